@@ -1,6 +1,7 @@
 // Every key with its default and its variable, written down once more, against the code's table;
 // and the example file against both.
 #include <gtest/gtest.h>
+#include <source_dir.h>
 
 #include <algorithm>
 #include <fstream>

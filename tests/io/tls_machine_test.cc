@@ -1,6 +1,7 @@
 // TLS over memory, both ends of it: what is read does not depend on how the records were cut.
 #include <gtest/gtest.h>
 #include <openssl/pem.h>
+#include <source_dir.h>
 #include <stdlib.h>
 
 #include <algorithm>

@@ -1,5 +1,6 @@
 // What the manual says to do: the manifest of the operator is applied and its cluster-wide role bound, then comes a RustQueue.
 // Everything runs as Pods with the rights that the manifest and the operator give them.
+#include <source_dir.h>
 #include <yaml-cpp/yaml.h>
 
 #include "core/operator/operator.h"

@@ -1,6 +1,7 @@
 #include "core/operator/schema.h"
 
 #include <gtest/gtest.h>
+#include <source_dir.h>
 
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>

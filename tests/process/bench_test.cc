@@ -1,6 +1,7 @@
 // rustqueue-bench and rustqueue-qualify from outside, the first one against a real rustqueued on loopback.
 #include <gtest/gtest.h>
 #include <signal.h>
+#include <source_dir.h>
 
 #include <boost/json.hpp>
 #include <cstdlib>

@@ -1,6 +1,7 @@
 // The program from outside: command line, exit statuses, signals, log lines.
 #include <gtest/gtest.h>
 #include <signal.h>
+#include <source_dir.h>
 #include <sys/stat.h>
 
 #include <boost/json.hpp>

@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <gtest/gtest.h>
 #include <netinet/in.h>
+#include <source_dir.h>
 #include <sys/socket.h>
 #include <sys/time.h>
 #include <unistd.h>

@@ -1,5 +1,6 @@
 // Fixed seeds, twice with the same hash; every regression; every drawn configuration is valid; plans as text.
 #include <gtest/gtest.h>
+#include <source_dir.h>
 
 #include <algorithm>
 #include <filesystem>
