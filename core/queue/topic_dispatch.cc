@@ -26,10 +26,12 @@ void Topic::mark_all_lanes() {
   mark();  // also without one: an operation or a pass may wait for the same thing
 }
 
+// A consumer's turn lasts until it has got something. If finding nothing ended it, messages that come one by one would all go to
+// the same few.
 Consumer* Topic::next_ready(ChannelLane& lane) {
-  for (std::size_t i = 0; i < lane.consumers.size(); ++i) {
+  for (std::size_t i = 0; i < lane.consumers.size(); ++i, ++lane.next_consumer) {
     if (lane.next_consumer >= lane.consumers.size()) lane.next_consumer = 0;
-    Consumer* consumer = shared_.consumers.find(lane.consumers[lane.next_consumer++]);
+    Consumer* consumer = shared_.consumers.find(lane.consumers[lane.next_consumer]);
     RQ_CHECK(consumer != nullptr);
     if (consumer->ready()) return consumer;
   }
@@ -79,6 +81,7 @@ bool Topic::fill(ChannelLane& lane, Consumer& consumer, Now now) {
   Taken taken = Taken::one;
   for (std::size_t i = 0; i < want && taken == Taken::one; ++i) taken = take_one(lane, consumer, batch, now);
   note_fetch(batch.messages, batch.bytes, batch.fetch != nullptr);
+  if (batch.messages > 0) ++lane.next_consumer;
   if (batch.fetch) {
     consumer.fetching = true;
     fetches_.push_back(std::move(batch.fetch));
@@ -130,7 +133,10 @@ void Topic::pass_on(ChannelLane& lane, Consumer& consumer, Batch& batch, const R
     consumer.held_bytes += held;
     return hand_over(consumer.id, reservation, std::move(body));
   }
-  if (!batch.fetch) batch.fetch = std::make_unique<Fetch>(shared_, *this, lane, consumer.id);
+  if (!batch.fetch) {
+    batch.fetch = std::make_unique<Fetch>(shared_, *this, lane, consumer.id);
+    batch.fetch->items.reserve(std::min<std::uint64_t>(consumer.rdy, kBatchMessages));
+  }
   batch.fetch->add(reservation, std::move(body));
 }
 
