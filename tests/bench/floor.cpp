@@ -3,7 +3,7 @@
 //   g++ -O2 -std=c++20 floor.cpp -o floor -lisal -lpthread -lssl -lcrypto -lz -lsnappy
 //   floor PORT FILE durable|relaxed [HOLD_US [CERTIFICATE KEY]]   PUB and MPUB: append, one barrier for all that arrived, answer
 //                                                  (relaxed: answer after the append, a barrier every 10 ms beside it)
-//                                                  SUB and RDY: 1 KiB messages from memory, FINs counted, not stored
+//                                                  SUB and RDY: $BODY_BYTES (1,024) from memory, FINs counted, not stored
 // Over TLS (with a certificate), Snappy or Deflate when IDENTIFY asks for one of them (floor_layers.hpp).
 // HOLD_US (default 300): after a barrier, wait at most this long for the publishers just answered before starting the next one.
 // That alone raised 16 closed-loop publishers by half here: without it they split into two groups that take turns.
@@ -131,8 +131,9 @@ int main(int argc, char** argv) {
       fdatasync(file);
     }
   });
-  std::string frame(4 + 4 + 26 + 1024, 'm');
-  const unsigned char head[8] = {0, 0, 4, 30, 0, 0, 0, 2};
+  const char* body_bytes = getenv("BODY_BYTES");
+  std::string frame(4 + 4 + 26 + size_t(body_bytes ? atol(body_bytes) : 1024), 'm');
+  const uint32_t head[2] = {htonl(uint32_t(frame.size() - 4)), htonl(2)};
   memcpy(frame.data(), head, 8);
   frame[16] = 0, frame[17] = 1;
   std::string pending;

@@ -114,9 +114,8 @@ def snapshot(directory):
 
 
 def cpu_us(pid):
-    with open("/proc/%d/stat" % pid) as f:
-        fields = f.read().rsplit(")", 1)[1].split()
-    return (int(fields[11]) + int(fields[12])) * 1000000 // os.sysconf("SC_CLK_TCK")
+    """Of all its threads, by the clock of clock_getcpuclockid(3): /proc counts in steps of 10 ms."""
+    return time.clock_gettime_ns(~pid << 3 | 2) // 1000
 
 
 def memory_bytes(pid, key):

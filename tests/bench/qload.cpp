@@ -25,7 +25,6 @@
 #include <deque>
 #include <fstream>
 #include <map>
-#include <sstream>
 #include <string>
 #include <vector>
 using Clock = std::chrono::steady_clock;
@@ -120,15 +119,11 @@ struct Usage {
 static Usage usage(long pid) {
   Usage u;
   if (!pid) return u;
-  std::ifstream f("/proc/" + std::to_string(pid) + "/stat");
+  clockid_t clock{};
+  timespec t{};
+  if (clock_getcpuclockid(pid_t(pid), &clock) || clock_gettime(clock, &t)) die("the server is gone");
+  u.cpu_us = double(t.tv_sec) * 1e6 + double(t.tv_nsec) / 1e3;
   std::string line;
-  std::getline(f, line);
-  std::istringstream s(line.substr(line.rfind(')') + 2));
-  std::string w;
-  long t = 0;
-  for (int i = 3; s >> w; ++i)
-    if (i == 14 || i == 15) t += atol(w.c_str());
-  u.cpu_us = double(t) * 1e6 / double(sysconf(_SC_CLK_TCK));
   std::ifstream g("/proc/" + std::to_string(pid) + "/status");
   while (std::getline(g, line)) {
     if (!line.compare(0, 6, "VmRSS:")) u.rss_kb = atol(line.c_str() + 6);
@@ -280,7 +275,7 @@ int main(int argc, char** argv) {
   if (!deliver.empty())
     printf(",\"e2e_p50_us\":%lu,\"e2e_p99_us\":%lu,\"e2e_p999_us\":%lu", pct(deliver, .5), pct(deliver, .99), pct(deliver, .999));
   if (consumes) printf(",\"redelivered\":%ld,\"missing\":%ld", redelivered, want - received);
-  if (pid) printf(",\"server_cpu_us_per_message\":%.2f,\"rss_kb\":%ld,\"peak_rss_kb\":%ld", per, after.rss_kb, after.peak_kb);
+  if (pid) printf(",\"server_cpu_us_per_message\":%.3f,\"rss_kb\":%ld,\"peak_rss_kb\":%ld", per, after.rss_kb, after.peak_kb);
   printf("}\n");
   return (publishes && acked < count) || (consumes && received < want);
 }

@@ -49,6 +49,8 @@ WORK = [
     Work("pub-64-relaxed", "PUB, 64 producers, 100 B, relaxed", pub(64, 100, 200000), relaxed=True),
     Work("sub", "consume with FIN, 4 consumers, RDY 256, 1 KiB", ["sub", "--channel", "c", "--conns", "4", "--rdy", "256", "--count", 300000],
          fill=mpub(4, 64, 1024, 300032), channels=["c"]),
+    Work("sub-100", "consume with FIN, 4 consumers, RDY 256, 100 B", ["sub", "--channel", "c", "--conns", "4", "--rdy", "256", "--count", 1000000],
+         fill=mpub(4, 64, 100, 1000000), channels=["c"]),
     Work("fan", "10 Channels, each a consumer, RDY 256, 1 KiB", ["fan", "--channel", "c", "--channels", "10", "--rdy", "256", "--count", 64000],
          fill=mpub(4, 64, 1024, 64000), channels=["c%d" % i for i in range(10)]),
     Work("e2e", "publish to delivery at 100/s", paced("e2e", 100, 5), floor=False),  # the floor has no path from a producer to a consumer
@@ -79,12 +81,15 @@ def build_programs(programs):
 
 def build(kinds):
     build_programs([("qload", []), ("floor", ["-lisal", "-lpthread", "-lssl", "-lcrypto", "-lz", "-lsnappy"])])
-    if "nsqd" not in kinds:
-        return
+    if "nsqd" in kinds:
+        go_install("nsqd", "github.com/nsqio/nsq/apps/nsqd")
+
+
+def go_install(module, package, go="go"):
     env = dict(os.environ, GOFLAGS="-mod=readonly -buildvcs=false", GOTOOLCHAIN="local", GOBIN=str(OUT))
     if "HOME" not in env and "GOCACHE" not in env:
         env.update(GOCACHE=str(OUT / "go-cache"), GOPATH=str(OUT / "go"))
-    run(["go", "install", "github.com/nsqio/nsq/apps/nsqd"], cwd=HERE / "nsqd", env=env)
+    run([go, "install", package], cwd=HERE / module, env=env)
 
 
 class Process:
@@ -105,7 +110,7 @@ class Process:
                     "queue": {"bootstrap_retention_seconds": 90, "publish_ack_mode": "nsq_relaxed" if relaxed else "durable"},
                     "storage": {"data_path": os.path.join(directory, "data")},
                     "network": {"tcp_address": "127.0.0.1:%d" % self.tcp, "http_address": "127.0.0.1:%d" % http}}), config)))
-            argv = [os.path.abspath(args.server), "--config", path]
+            argv = [os.path.abspath(args.baseline if kind == "baseline" else args.server), "--config", path]
         self.log = open(os.path.join(directory, "output"), "wb")
         self.process = subprocess.Popen(wrap(argv), stdin=subprocess.DEVNULL, stdout=self.log, stderr=self.log)
         try:
@@ -164,7 +169,8 @@ def qload(arguments, server, scale):
 
 
 def measure(kind, work, args, directory):
-    server = Process(kind, args, directory, work.relaxed)
+    size = work.fill[work.fill.index("--size") + 1] if work.fill else "1024"  # the floor is not filled: it makes its messages up
+    server = Process(kind, args, directory, work.relaxed, wrap=lambda argv: ["env", "BODY_BYTES=" + size, *argv])
 
     def load(arguments):
         try:
@@ -221,7 +227,7 @@ def figures(results, works, kinds):
         lost = sum(max(0, r.get("missing", 0)) for r in rows)
         rate = spread(column(RATE, 1)) if rows else "failed: %s" % errors[0]
         title = {"nsqd": "nsqd (not durable)", "rustqueued": "rustqueued (nsq_relaxed)", "floor": "floor (relaxed)"}.get(kind) if work.relaxed else None
-        return [work.what, title or {"nsqd": "nsqd (not durable)"}.get(kind, kind), rate + (", %d missing" % lost if lost else ""), spread(column(CPU, 1), 1), spread(column(LOAD_CPU, 1), 1),
+        return [work.what, title or {"nsqd": "nsqd (not durable)"}.get(kind, kind), rate + (", %d missing" % lost if lost else ""), spread(column(CPU, 1), 2), spread(column(LOAD_CPU, 1), 1),
                 pair(ACK), pair(DELIVERY), spread(column(RSS, 1024.0)), spread([(r[RSS] - r[EMPTY]) / 1024.0 for r in rows if RSS in r])]
     head = ["work", "server", "messages/s", "CPU us a message", "load generator's", "ack p50 / p99 ms", "delivery p50 / p99 ms", "peak RSS MiB", "above empty MiB"]
     return lines(head, [row(w, k) for w in works for k in kinds if (w.name, k) in results])
@@ -252,6 +258,7 @@ def machine(directory):
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--server", default=str(ROOT / "build" / "release" / "bin" / "rustqueued"))
+    parser.add_argument("--baseline", help="another build of rustqueued, measured in turn with the rest")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--scale", type=float, default=1.0)
     parser.add_argument("--only", default="")
@@ -264,6 +271,7 @@ def main():
     unknown = (set(only) - {w.name for w in WORK}) | (set(kinds) - {"rustqueued", "nsqd", "floor"})
     if unknown:
         parser.error("unknown: %s; works are %s" % (", ".join(sorted(unknown)), ", ".join(w.name for w in WORK)))
+    kinds += ["baseline"] if args.baseline else []
     build(kinds)
     works = [w for w in WORK if not only or w.name in only]
     results, directory = {}, tempfile.mkdtemp(prefix="run-", dir=args.dir)

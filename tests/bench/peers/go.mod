@@ -1,0 +1,5 @@
+module rustqueue.test/bench/peers
+
+go 1.19
+
+require github.com/rabbitmq/amqp091-go v1.9.0
