@@ -1,9 +1,10 @@
 #include "core/queue/outstanding.h"
 
 #include <algorithm>
+#include <bit>
+#include <utility>
 
 #include "core/base/check.h"
-#include "core/base/hash.h"
 #include "core/queue/deferred_scan.h"  // instant_of
 
 namespace rq::queue {
@@ -25,6 +26,7 @@ Outstanding::Entry& Outstanding::allocate(Position position) {
   free_ = entry.chain_;
   entry.chain_ = nullptr;
   entry.meta.position = position;
+  highest_ = std::max(highest_, position);
   entry.attempts = 0;
   entry.attempts_capped = false;
   entry.target_ms.reset();
@@ -35,7 +37,7 @@ void Outstanding::free(Entry& entry) {
   entry.state = State::free;
   entry.chain_ = free_;
   free_ = &entry;
-  if (chunks_.size() > kChunksKept && in_flight_.empty() && ready_.empty() && waiting_.empty()) trim();
+  if (chunks_.size() > kChunksKept && in_flight() == 0 && ready_.empty() && waiting_.empty()) trim();
 }
 
 // A Channel that once held much and holds nothing now gives the memory back.
@@ -53,11 +55,14 @@ void Outstanding::trim() {
 
 // --- by id
 
-std::size_t Outstanding::bucket(MessageId id) const { return mix64(id) & (buckets_.size() - 1); }
+// Multiples of the golden ratio spread ids that follow each other evenly, where a hash that mixes lets a third of them collide.
+std::size_t Outstanding::bucket(MessageId id) const {
+  return id * 0x9e3779b97f4a7c15 >> (64 - std::countr_zero(buckets_.size()));
+}
 
 void Outstanding::grow_index() {
   buckets_.assign(std::max<std::size_t>(kChunkEntries, buckets_.size() * 2), nullptr);
-  for (Entry& entry : in_flight_) {
+  for (Entry& entry : flying()) {
     Entry*& head = buckets_[bucket(entry.meta.id)];
     entry.chain_ = head;
     head = &entry;
@@ -65,7 +70,7 @@ void Outstanding::grow_index() {
 }
 
 void Outstanding::index(Entry& entry) {
-  if (in_flight_.size() >= buckets_.size()) grow_index();  // before `entry` is among them
+  if (2 * in_flight() >= buckets_.size()) grow_index();  // before `entry` is among them
   Entry*& head = buckets_[bucket(entry.meta.id)];
   entry.chain_ = head;
   head = &entry;
@@ -79,13 +84,18 @@ void Outstanding::unindex(Entry& entry) {
 }
 
 Outstanding::Entry* Outstanding::in_flight_by_id(MessageId id) {
-  if (in_flight_.empty()) return nullptr;
+  if (buckets_.empty()) return nullptr;
   Entry* entry = buckets_[bucket(id)];
   while (entry != nullptr && entry->meta.id != id) entry = entry->chain_;
   return entry;
 }
 
 // --- by position
+
+Outstanding::Positions& Outstanding::flying() const {
+  unsorted_.clear_and_dispose([this](Entry* entry) { insert(sorted_, *entry); });
+  return sorted_;
+}
 
 Outstanding::Entry* Outstanding::find(Positions& in, Position position) {
   if (in.empty() || in.rbegin()->position() < position) return nullptr;
@@ -94,14 +104,14 @@ Outstanding::Entry* Outstanding::find(Positions& in, Position position) {
 }
 
 Outstanding::Entry* Outstanding::at(Position position) {
-  for (Positions* positions : {&in_flight_, &ready_, &waiting_})
+  for (Positions* positions : {&flying(), &ready_, &waiting_})
     if (Entry* entry = find(*positions, position)) return entry;
   return nullptr;
 }
 
 std::optional<Position> Outstanding::next_position(Position from) const {
   std::optional<Position> next;
-  for (const Positions* positions : {&in_flight_, &ready_, &waiting_}) {
+  for (const Positions* positions : {&std::as_const(flying()), &ready_, &waiting_}) {
     const auto at = positions->lower_bound(from, PositionLess{});
     if (at != positions->end() && (!next || at->position() < *next)) next = at->position();
   }
@@ -110,7 +120,7 @@ std::optional<Position> Outstanding::next_position(Position from) const {
 
 Outstanding::Entry* Outstanding::lowest() {
   Entry* least = nullptr;
-  for (Positions* positions : {&in_flight_, &ready_, &waiting_})
+  for (Positions* positions : {&flying(), &ready_, &waiting_})
     if (!positions->empty() && (least == nullptr || positions->begin()->position() < least->position()))
       least = &*positions->begin();
   return least;
@@ -159,7 +169,8 @@ void Outstanding::enter_flight(Entry& entry, const MessageMeta& meta, Token toke
   entry.target_ms.reset();
   index(entry);
   entry.state = State::in_flight;
-  insert(in_flight_, entry);
+  if (unsorted_.size() == kUnsortedMax) flying();
+  unsorted_.push_back(entry);
   enter_holding(entry, id);
   lanes_.arm(entry, deadline, lease_ns);
 }
@@ -215,7 +226,11 @@ void Outstanding::renew(Entry& entry, Instant deadline, std::int64_t timeout_ns)
 void Outstanding::leave(Entry& entry) {
   switch (entry.state) {
     case State::in_flight: {
-      in_flight_.erase(in_flight_.iterator_to(entry));
+      if (entry.unsorted_.is_linked()) {
+        unsorted_.erase(unsorted_.iterator_to(entry));
+      } else {
+        sorted_.erase(sorted_.iterator_to(entry));
+      }
       unindex(entry);
       lanes_.disarm(entry);
       leave_holding(entry);
@@ -292,7 +307,7 @@ void Outstanding::check_invariants() const {
     RQ_CHECK(count == holder.count);
     held += count;
   }
-  RQ_CHECK(held == in_flight_.size() && lanes_.size() == held && by_wall_.size() == waiting_.size());
+  RQ_CHECK(held == in_flight() && lanes_.size() == held && by_wall_.size() == waiting_.size());
   lanes_.check_invariants();
   Position before = 0;
   for_each([&](const Entry& entry) {

@@ -4,8 +4,10 @@
 //
 //  I1 A position has at most one entry, and an entry is in exactly one of the three states.
 //  I2 An entry in flight has an owner, a token and an armed deadline and is found by its id; no other entry has any of them.
+//  I3 Entries in flight are put into the order of their positions when somebody asks for it. Most are finished before.
 #pragma once
 
+#include <boost/intrusive/list.hpp>
 #include <boost/intrusive/set.hpp>
 #include <cstdint>
 #include <map>
@@ -51,6 +53,7 @@ class Outstanding {
 
    private:
     friend class Outstanding;
+    intrusive::list_member_hook<> unsorted_;
     Link by_position_, by_wall_, by_mono_;
     Entry* owner_before_ = nullptr;
     Entry* owner_after_ = nullptr;
@@ -63,7 +66,7 @@ class Outstanding {
   Outstanding& operator=(const Outstanding&) = delete;
 
   // --- numbers
-  std::uint64_t in_flight() const { return in_flight_.size(); }
+  std::uint64_t in_flight() const { return sorted_.size() + unsorted_.size(); }
   std::uint64_t ready() const { return ready_.size(); }
   std::uint64_t waiting() const { return waiting_.size(); }
   std::uint64_t waiting_at(Now now) const;  // without those that wake() would move
@@ -72,11 +75,13 @@ class Outstanding {
   // --- lookup
   Entry* in_flight_by_id(MessageId id);
   Entry* at(Position position);
-  bool contains(Position position) const { return const_cast<Outstanding*>(this)->at(position) != nullptr; }
+  bool contains(Position position) const {
+    return position <= highest_ && const_cast<Outstanding*>(this)->at(position) != nullptr;
+  }
   // Smallest position >= from with an entry.
   std::optional<Position> next_position(Position from) const;
   Entry* lowest_ready() { return ready_.empty() ? nullptr : &*ready_.begin(); }
-  Entry* lowest_in_flight() { return in_flight_.empty() ? nullptr : &*in_flight_.begin(); }
+  Entry* lowest_in_flight() { return in_flight() == 0 ? nullptr : &*flying().begin(); }
   Entry* first_held_by(ConsumerId owner);
   Entry* earliest_in_flight() { return lanes_.first(); }
   Entry* lowest();  // of all states
@@ -107,11 +112,11 @@ class Outstanding {
   // Ascending by position, all states.
   template <class F>
   void for_each(F&& f) const {
-    auto a = in_flight_.begin();
+    auto a = flying().cbegin();
     auto b = ready_.begin();
     auto c = waiting_.begin();
     while (true) {
-      const Entry* least = a != in_flight_.end() ? &*a : nullptr;
+      const Entry* least = a != sorted_.cend() ? &*a : nullptr;
       if (b != ready_.end() && (least == nullptr || b->position() < least->position())) least = &*b;
       if (c != waiting_.end() && (least == nullptr || c->position() < least->position())) least = &*c;
       if (least == nullptr) return;
@@ -146,6 +151,7 @@ class Outstanding {
   using Tree = intrusive::set<Entry, intrusive::member_hook<Entry, Link, Hook>, intrusive::compare<Less>>;
   using Positions = Tree<&Entry::by_position_, PositionLess>;
 
+  Positions& flying() const;  // all in flight
   Entry& allocate(Position position);
   void free(Entry& entry);
   void trim();
@@ -164,12 +170,16 @@ class Outstanding {
 
   static constexpr std::size_t kChunkEntries = 64;
   static constexpr std::size_t kChunksKept = 16;
+  static constexpr std::size_t kUnsortedMax = 8'192;  // bounds the work of one call
   std::vector<std::unique_ptr<Entry[]>> chunks_;
   Entry* free_ = nullptr;
   std::vector<Entry*> buckets_;  // a power of two; chains through Entry::chain_
   std::map<ConsumerId, Owner> owners_;
   std::size_t idle_owners_ = 0;
-  Positions in_flight_, ready_, waiting_;
+  Position highest_ = 0;      // that ever had an entry
+  mutable Positions sorted_;  // in flight
+  mutable intrusive::list<Entry, intrusive::member_hook<Entry, intrusive::list_member_hook<>, &Entry::unsorted_>> unsorted_;
+  Positions ready_, waiting_;
   Tree<&Entry::by_wall_, WallLess> by_wall_;  // waiting
   Tree<&Entry::by_mono_, MonoLess> by_mono_;  // waiting, with a steady time
   DeadlineLanes<Entry> lanes_;                // in flight

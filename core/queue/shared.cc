@@ -57,10 +57,9 @@ Consumer& ConsumerTable::add() {
     free_.pop_back();
   } else {
     index = static_cast<std::uint32_t>(slots_.size());
-    slots_.emplace_back();
+    slots_.push_back(std::make_unique<Slot>());
   }
-  Slot& slot = slots_[index];
-  slot.used = true;
+  Slot& slot = *slots_[index];
   ++slot.generation;
   ++live_;
   slot.consumer = Consumer{};
@@ -68,19 +67,10 @@ Consumer& ConsumerTable::add() {
   return slot.consumer;
 }
 
-Consumer* ConsumerTable::find(ConsumerId id) {
-  const auto raw = static_cast<std::uint64_t>(id);
-  const std::uint64_t index = (raw & 0xffffffff) - 1;
-  if (index >= slots_.size()) return nullptr;
-  Slot& slot = slots_[index];
-  return slot.used && slot.generation == raw >> 32 ? &slot.consumer : nullptr;
-}
-
 void ConsumerTable::remove(ConsumerId id) {
   RQ_CHECK(find(id) != nullptr);
   const auto index = static_cast<std::uint32_t>((static_cast<std::uint64_t>(id) & 0xffffffff) - 1);
-  slots_[index].used = false;
-  slots_[index].consumer = Consumer{};
+  slots_[index]->consumer = Consumer{};
   free_.push_back(index);
   --live_;
 }

@@ -52,7 +52,10 @@ struct Consumer {
 class ConsumerTable {
  public:
   Consumer& add();
-  Consumer* find(ConsumerId id);
+  Consumer* find(ConsumerId id) {
+    const std::uint64_t index = (static_cast<std::uint64_t>(id) & 0xffffffff) - 1;
+    return index < slots_.size() && slots_[index]->consumer.id == id ? &slots_[index]->consumer : nullptr;
+  }
   const Consumer* find(ConsumerId id) const { return const_cast<ConsumerTable*>(this)->find(id); }
   void remove(ConsumerId id);
   std::size_t size() const { return live_; }
@@ -61,9 +64,8 @@ class ConsumerTable {
   struct Slot {
     Consumer consumer;
     std::uint32_t generation = 0;
-    bool used = false;
   };
-  std::deque<Slot> slots_;
+  std::vector<std::unique_ptr<Slot>> slots_;
   std::vector<std::uint32_t> free_;
   std::size_t live_ = 0;
 };
