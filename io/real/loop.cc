@@ -95,7 +95,7 @@ void Loop::wait(Instant until) {
   arm_timer(until);
   net_->flush();  // what was called outside a turn
   rest_.store(kWaiting);
-  if (!pool_->has_finished() && !net_->has_results()) context_.run_one();
+  if (!turn_->pending() && !pool_->has_finished() && !net_->has_results()) context_.run_one();
   rest_.store(kAwake);
 }
 

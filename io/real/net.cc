@@ -105,7 +105,17 @@ void RealNet::stale(io::Op& op, const char* name) {
 void RealNet::order(Slot& slot, Call call) {
   call.endpoint = &slot.endpoint;
   if (slot.thread != nullptr) return slot.thread->hand_over(std::move(call));
+  if (call.kind == Call::Kind::write) return writers_.push_back(&slot.endpoint);
+  if (call.kind != Call::Kind::read) start_writes();
   perform(call, *this);
+}
+
+void RealNet::start_writes() {
+  for (Endpoint* endpoint : writers_) {
+    Call call{Call::Kind::write, endpoint};
+    perform(call, *this);
+  }
+  writers_.clear();
 }
 
 void RealNet::read_some(io::ReadOp& op, io::StreamId id, ChunkPool& pool) {
@@ -283,6 +293,7 @@ void RealNet::collect_results() {
 }
 
 void RealNet::flush() {
+  start_writes();
   for (const auto& thread : threads_) thread->flush();
 }
 

@@ -7,6 +7,8 @@
 //  I3 Stale handles complete with Errc::cancelled and are counted. A stream is stale from close() on; its slot is used again when
 //     the endpoint has let go of it.
 //  I4 A stream stays with the thread that it was given to, the one with the fewest streams.
+//  I5 Writes wait for flush(), or for a call that must not overtake them. So the barrier of a turn is under way while its answers
+//     and messages are sent, which takes as long.
 // Sockets have TCP_NODELAY and keep-alive probes after 15 s of silence.
 #pragma once
 
@@ -125,6 +127,7 @@ class RealNet final : public io::Net, private EndpointOwner {
   io::StreamId add(int fd, Kind kind);
   bool place(Slot& slot);  // on the thread with the fewest streams; false: errno says why
   void drop(Slot& slot);
+  void start_writes();
   void order(Slot& slot, Call call);
   void stale(io::Op& op, const char* name);
   void complete(const Slot& slot, io::Op& op, io::Error error, std::uint64_t value);
@@ -166,6 +169,7 @@ class RealNet final : public io::Net, private EndpointOwner {
   std::vector<Relaying*> busy_relays_;
   std::unique_ptr<Relay::Piece> scratch_;
   std::vector<io::StreamId> handshaking_;
+  std::vector<Endpoint*> writers_;  // I5
   TlsContext tls_server_, tls_client_;
   bool asked_midway_ = false, asked_afresh_ = false;  // since take_midway()
   Lookups lookups_;

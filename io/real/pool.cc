@@ -13,9 +13,13 @@ void Pool::stop() {
     std::lock_guard lock(mutex_);
     stopping_ = true;
   }
-  work_.notify_all();
-  for (std::thread& thread : threads_) thread.join();
-  threads_.clear();
+  for (Worker& worker : workers_) {
+    ::sem_post(&worker.bell);
+    worker.thread.join();
+    ::sem_destroy(&worker.bell);
+  }
+  asleep_.clear();
+  workers_.clear();
   Job* job = finished_.take_all();
   while (job != nullptr) {
     Job* next = job->next;
@@ -26,52 +30,55 @@ void Pool::stop() {
 
 void Pool::submit(Job& job) {
   ++outstanding_;
-  bool start = false;
-  {
-    std::lock_guard lock(mutex_);
-    (job.lane == Lane::slow ? slow_ : quick_).push(job);
-    ++queued_;
-    start = queued_ > idle_ && threads_.size() < options_.threads_max;
-  }
-  if (!start) {
-    work_.notify_one();
+  std::unique_lock lock(mutex_);
+  (job.lane == Lane::slow ? slow_ : quick_).push(job);
+  if (!asleep_.empty()) {
+    Worker* worker = asleep_.back();
+    asleep_.pop_back();
+    lock.unlock();
+    ::sem_post(&worker->bell);
     return;
   }
-  threads_.push_back(start_thread("rq-pool", [this] { work(); }));
+  lock.unlock();
+  if (workers_.size() >= options_.threads_max) return;
+  Worker& worker = workers_.emplace_back();
+  ::sem_init(&worker.bell, 0, 0);
+  worker.thread = start_thread("rq-pool", [this, &worker] { work(worker); });
 }
 
-Job* Pool::next_job(std::unique_lock<std::mutex>& lock) {
-  for (;;) {
-    if (Job* job = quick_.pop()) return job;
-    if (slow_running_ < options_.slow_max) {
-      if (Job* job = slow_.pop()) return job;
-    }
-    if (stopping_ && slow_.empty()) return nullptr;
-    ++idle_;
-    work_.wait(lock);
-    --idle_;
-  }
+Job* Pool::next_job() {
+  if (Job* job = quick_.pop()) return job;
+  if (slow_.empty() || slow_running_ >= options_.slow_max) return nullptr;
+  ++slow_running_;
+  return slow_.pop();
 }
 
-void Pool::work() {
-  std::unique_lock lock(mutex_);
-  while (Job* job = next_job(lock)) {
-    const bool slow = job->lane == Lane::slow;
-    --queued_;
-    if (slow) ++slow_running_;
+// A worker counts as asleep before it hands its job back: what the loop submits in answer is for this one again.
+void Pool::work(Worker& self) {
+  for (Job* done = nullptr;;) {
+    std::unique_lock lock(mutex_);
+    if (done != nullptr && done->lane == Lane::slow) --slow_running_;
+    Job* job = next_job();
+    const bool ends = job == nullptr && stopping_;
+    if (job == nullptr) asleep_.push_back(&self);
     lock.unlock();
-    job->execute();
-    bool first = false;
-    {
-      std::lock_guard finished(finished_mutex_);
-      first = finished_.empty();
-      finished_.push(*job);
+    if (done != nullptr) hand_back(*done);
+    if (ends) return;
+    done = job;
+    if (job != nullptr) {
+      job->execute();
+      continue;
     }
-    if (first) wake_();
-    lock.lock();
-    if (slow) --slow_running_;
+    while (::sem_wait(&self.bell) != 0) continue;  // interrupted
   }
-  work_.notify_one();  // one that waited for a place in the slow lane may have to end, too
+}
+
+void Pool::hand_back(Job& job) {
+  std::unique_lock lock(finished_mutex_);
+  const bool first = finished_.empty();
+  finished_.push(job);
+  lock.unlock();
+  if (first) wake_();
 }
 
 bool Pool::has_finished() {

@@ -4,9 +4,12 @@
 //  I2 Jobs of the slow lane (writes and syncs, which may wait for a device) never occupy every thread, so that a read or an
 //     offloaded function does not wait behind them.
 //  I3 Finished jobs go back through one list; the loop is woken when it becomes non-empty.
+//  I4 The worker that went to sleep last is woken first: a light load stays on one thread, whose caches are warm.
 #pragma once
 
-#include <condition_variable>
+#include <semaphore.h>
+
+#include <deque>
 #include <functional>
 #include <mutex>
 #include <thread>
@@ -81,19 +84,24 @@ class Pool {
   unsigned slow_max() const { return options_.slow_max; }
 
  private:
-  void work();
-  Job* next_job(std::unique_lock<std::mutex>& lock);
+  struct Worker {
+    sem_t bell{};
+    std::thread thread;
+  };
+  void work(Worker& self);
+  void hand_back(Job& job);
+  Job* next_job();  // under mutex_
 
   const PoolOptions options_;
   const std::function<void()> wake_;
   std::size_t outstanding_ = 0;  // submitted and not finished; loop thread
 
   std::mutex mutex_;
-  std::condition_variable work_;
+  std::vector<Worker*> asleep_;
   JobQueue quick_, slow_;
-  unsigned queued_ = 0, idle_ = 0, slow_running_ = 0;
+  unsigned slow_running_ = 0;
   bool stopping_ = false;
-  std::vector<std::thread> threads_;
+  std::deque<Worker> workers_;  // loop thread
 
   std::mutex finished_mutex_;
   JobQueue finished_;

@@ -196,6 +196,17 @@ TEST_P(NetPorts, AfterShutdownTheReaderSeesTheBytesAndThenTheEnd) {
   EXPECT_EQ(read_bytes(pair.client, 6), "answer");
 }
 
+TEST_P(NetPorts, AShutdownDoesNotOvertakeAWriteOfItsTurn) {
+  const Pair pair = connected();
+  ASSERT_EQ(write_all(pair.client, "a"), Errc::ok);
+  WaitOp op;
+  const ConstBuf last = bytes_of(std::string_view("z"));
+  net().write_some(op, pair.client, {&last, 1});
+  net().shutdown_write(pair.client);
+  wait(op);
+  EXPECT_EQ(read_bytes(pair.server, 100), "az");
+}
+
 TEST_P(NetPorts, ACloseEndsThePeersRead) {
   const Pair pair = connected();
   EXPECT_EQ(write_all(pair.client, "bye"), Errc::ok);
