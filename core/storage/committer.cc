@@ -51,6 +51,7 @@ struct Committer::BarrierJob {
     std::uint64_t covered;
   };
   std::vector<Part> parts;
+  Role role = Role::segment;
   Instant started{};
   bool may_overlap = false;  // whatever else runs: a large set was, or started together with it
   bool running = false;
@@ -144,7 +145,7 @@ void Committer::reset(LogId id) {
 void Committer::note_answered(std::uint32_t answered, Now now) {
   expected_ = answered;
   arrived_ = 0;
-  hold_until_ = now.mono + kHoldNs;
+  hold_until_ = now.mono + hold_ns(answered);
 }
 
 void Committer::fail(const std::string& path, const io::Error& error) {
@@ -155,7 +156,10 @@ void Committer::settle(Now now) {
   now_ = now.mono;
   if (fault_) return;
   submit_appends();
-  start_barriers(now);
+  // The roles take turns at being first, since the first one may take the last place.
+  const bool wals_first = last_role_ == Role::segment;
+  start_barriers(wals_first ? Role::wal : Role::segment, now);
+  start_barriers(wals_first ? Role::segment : Role::wal, now);
   std::erase_if(dirty_, [this](LogId id) { return !logs_[id].dirty; });
 }
 
@@ -375,11 +379,10 @@ void Committer::repeat_appends(Log& log) {
   if (!std::exchange(log.dirty, true)) dirty_.push_back(log.id);
 }
 
-void Committer::start_barriers(Now now) {
-  if (waiting_.empty()) return;
+void Committer::start_barriers(Role role, Now now) {
+  if (std::none_of(waiting_.begin(), waiting_.end(), [&](LogId id) { return logs_[id].role == role; })) return;
   std::vector<LogId> keep, small, large;
   std::uint64_t small_bytes = 0;
-  bool publishes = false;
   for (LogId id : waiting_) {
     Log& log = logs_[id];
     if (!log.used || log.retired || log.durable >= log.wanted) {
@@ -387,7 +390,8 @@ void Committer::start_barriers(Now now) {
       drop_if_done(log);
       continue;
     }
-    if (log.in_barrier || log.file == io::FileId::none || log.closing || log.no_space || now.mono < log.not_before) {
+    if (log.role != role || log.in_barrier || log.file == io::FileId::none || log.closing || log.no_space ||
+        now.mono < log.not_before) {
       keep.push_back(id);
       continue;
     }
@@ -397,16 +401,13 @@ void Committer::start_barriers(Now now) {
     } else {
       small.push_back(id);
       small_bytes += bytes;
-      publishes = publishes || log.role == Role::segment;
     }
   }
   waiting_.swap(keep);
-  const bool held = publishes && running_barriers_ == 0 && arrived_ < expected_ && now.mono < hold_until_;
   const bool with_large = small_bytes > kLargeSetBytes || !large.empty();
-  const bool may_overlap = running_barriers_ == 0 || with_large || now.mono - last_start() >= kNextBarrierAfterNs ||
-                           io::planted(host_, "overlap_at_once");
-  if (!small.empty() && !held && may_overlap && running_barriers_ < kBarriersMax) {
-    RQ_SOMETIMES(running_barriers_ > 0, "committer: a second barrier overlaps a slow one");
+  const bool due = with_large || now.mono >= earliest_start(role) || io::planted(host_, "overlap_at_once");
+  if (!small.empty() && due && running_barriers_ < kBarriersMax) {
+    RQ_SOMETIMES(last_start(role).has_value(), "committer: a second barrier overlaps a slow one");
     start_barrier(small, with_large, now);
     small.clear();
   }
@@ -418,11 +419,16 @@ void Committer::start_barriers(Now now) {
   waiting_.insert(waiting_.end(), large.begin(), large.end());
 }
 
-Instant Committer::last_start() const {
-  Instant last{};
+std::optional<Instant> Committer::last_start(Role role) const {
+  std::optional<Instant> last;
   for (const auto& job : barrier_jobs_)
-    if (job->running) last = std::max(last, job->started);
+    if (job->running && job->role == role) last = std::max(last.value_or(job->started), job->started);
   return last;
+}
+
+Instant Committer::earliest_start(Role role) const {
+  if (const std::optional<Instant> last = last_start(role)) return *last + kNextBarrierAfterNs;
+  return role == Role::segment && arrived_ < expected_ ? hold_until_ : Instant{};
 }
 
 void Committer::start_barrier(const std::vector<LogId>& logs, bool with_large, Now now) {
@@ -451,7 +457,8 @@ void Committer::start_barrier(const std::vector<LogId>& logs, bool with_large, N
   }
   ++running_barriers_;
   ++barriers_;
-  expected_ = 0;
+  job->role = last_role_ = logs_[logs.front()].role;
+  if (job->role == Role::segment) expected_ = 0;
   job->running = true;
   job->started = now.mono;
   job->may_overlap = with_large;
@@ -464,7 +471,6 @@ void Committer::on_barrier(io::Op& op) noexcept {
   job.running = false;
   --c.running_barriers_;
   const auto took_us = static_cast<std::uint64_t>(std::max<std::int64_t>(0, c.host_.clock.now() - job.started)) / 1'000;
-  bool segments = false, wals = false;
   const bool again =
       op.error.code == io::Errc::no_space &&
       std::any_of(job.parts.begin(), job.parts.end(), [&c](const auto& part) { return c.logs_[part.log].no_space; });
@@ -478,7 +484,6 @@ void Committer::on_barrier(io::Op& op) noexcept {
   for (const BarrierJob::Part& part : job.parts) {
     Log& log = c.logs_[part.log];
     log.in_barrier = false;
-    (log.role == Role::wal ? wals : segments) = true;
     if (!c.fault_ && !log.retired) {
       if (again) {
         log.covered = log.durable;
@@ -495,8 +500,7 @@ void Committer::on_barrier(io::Op& op) noexcept {
     c.list_if_idle(log);
     c.drop_if_done(log);
   }
-  if (segments) c.segment_barrier_us_.add_us(took_us);
-  if (wals) c.wal_barrier_us_.add_us(took_us);
+  (job.role == Role::wal ? c.wal_barrier_us_ : c.segment_barrier_us_).add_us(took_us);
 }
 
 Instant Committer::next_deadline() const {
@@ -505,11 +509,12 @@ Instant Committer::next_deadline() const {
   if (waiting_.empty()) return Instant::never();
   // A point that has passed is not a deadline: what could start then did start, the rest waits for a completion.
   Instant next = Instant::never();
-  if (running_barriers_ == 0 && arrived_ < expected_) next = hold_until_;
-  if (running_barriers_ > 0 && running_barriers_ < kBarriersMax) next = last_start() + kNextBarrierAfterNs;
-  if (next <= now_) next = Instant::never();
-  for (const LogId id : waiting_)
-    if (logs_[id].not_before > now_) next = std::min(next, logs_[id].not_before);
+  const Instant segments = earliest_start(Role::segment), wals = earliest_start(Role::wal);
+  for (const LogId id : waiting_) {
+    const Log& log = logs_[id];
+    const Instant start = std::max(log.not_before, log.role == Role::wal ? wals : segments);
+    if (!log.in_barrier && start > now_) next = std::min(next, start);
+  }
   return next;
 }
 
@@ -523,7 +528,7 @@ void Committer::check_invariants() const {
     ++running;
     for (const BarrierJob::Part& part : job->parts) covered.push_back(part.log);
     for (const auto& other : barrier_jobs_)
-      if (other != job && other->running && !job->may_overlap && other->started <= job->started)
+      if (other != job && other->running && other->role == job->role && !job->may_overlap && other->started <= job->started)
         RQ_CHECK(job->started - other->started >= kNextBarrierAfterNs);  // I2
   }
   RQ_CHECK(running == running_barriers_ && running <= kBarriersMax);

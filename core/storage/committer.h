@@ -1,11 +1,12 @@
-// Append-only logs (active segments, Channel WALs) and the barriers over them. One settle() a turn: one barrier over every log
-// that waits for durability (core/README.md, the turn), and with it one append of all that came for the log since its last one.
-// Appends go ahead of their barrier only where somebody waits for the write (the relaxed modes) or from 1 MiB on.
+// Append-only logs (active segments, Channel WALs) and the barriers over them. One settle() a turn: one barrier over every
+// segment that waits for durability (core/README.md, the turn), one over every such WAL, and with them one append of all that
+// came for a log since its last one. Publishers and consumers have rhythms of their own: in one barrier each would wait for the
+// other's. Appends go ahead of their barrier only where somebody waits for the write (the relaxed modes) or from 1 MiB on.
 //
 //  I1 durable <= barrier_started <= appended, per log; all three only grow until reset() or close(), but for I5.
-//  I2 A log is in at most one running barrier. Up to kBarriersMax run: another one only when each of those has lasted 2 ms or a
-//     set holds more than 8 MiB, which goes alone. So a FIN never waits for somebody's 64 MiB, and barriers stay shared on a
-//     slow disk.
+//  I2 A log is in at most one running barrier. Up to kBarriersMax run: another one of a role only when each of that role has
+//     lasted 2 ms or a set holds more than 8 MiB, which goes alone. So nobody waits for somebody's 64 MiB, and barriers stay
+//     shared on a slow disk.
 //  I3 Once fault() is set nothing is submitted any more and nothing becomes durable.
 //  I4 Open write handles stay below `handles_max`, unless more logs are busy: idle clean logs are closed, the longest idle first.
 //  I5 A WAL whose append finds no space is cut back to what was written before, gets some of the reserve, and has the append
@@ -13,6 +14,7 @@
 //     worst, until there is space. A segment does so only for what may not be refused any more (keep_room()).
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <memory>
@@ -47,7 +49,11 @@ class Committer {
   static constexpr std::int64_t kNextBarrierAfterNs = 2 * kMillisecond;
   static constexpr std::uint64_t kLargeSetBytes = 8ull << 20;
   static constexpr std::uint64_t kEarlyAppendBytes = 1ull << 20;  // so much is written while its barrier has to wait
-  static constexpr std::int64_t kHoldNs = 300 * kMicrosecond;     // measured best for closed-loop publishers; at most 1 ms
+  // How long a barrier waits for publishers that were just answered: their way there and back, and what it takes to send to each
+  // and to read from it.
+  static constexpr std::int64_t hold_ns(std::uint32_t answered) {
+    return std::min((300 + 15 * std::int64_t{answered}) * kMicrosecond, kMillisecond);
+  }
 
   using LogId = std::uint32_t;
   static constexpr LogId kNoLog = ~0u;
@@ -102,7 +108,6 @@ class Committer {
   std::uint64_t barriers() const { return barriers_; }
   std::uint64_t appends() const { return appends_; }
   std::uint64_t appended_bytes() const { return appended_bytes_; }
-  // By what was in them; one over both kinds stands in both.
   const Histogram& segment_barrier_us() const { return segment_barrier_us_; }
   const Histogram& wal_barrier_us() const { return wal_barrier_us_; }
 
@@ -144,9 +149,10 @@ class Committer {
   bool waits_for_its_barrier(const Log& log) const;
   void open(Log& log);
   void submit(Log& log);
-  void start_barriers(Now now);
+  void start_barriers(Role role, Now now);
   void start_barrier(const std::vector<LogId>& logs, bool with_large, Now now);
-  Instant last_start() const;  // of the barriers that run
+  std::optional<Instant> last_start(Role role) const;  // of the barriers that run
+  Instant earliest_start(Role role) const;             // of a barrier over a small set
   void evict_handle();
   void close_handle(Log& log);
   void list_if_idle(Log& log);
@@ -178,6 +184,7 @@ class Committer {
   std::vector<AppendJob*> free_append_jobs_;
   std::vector<std::unique_ptr<BarrierJob>> barrier_jobs_;
   std::size_t running_barriers_ = 0;
+  Role last_role_ = Role::wal;  // of the latest barrier
   std::uint32_t arrived_ = 0;
   std::uint32_t expected_ = 0;
   Instant hold_until_{};

@@ -270,7 +270,7 @@ struct Held : Overlap {
     append(log);
   }
   void run_until_us(std::int64_t at) { bench.world.run_for(begin + at * kMicrosecond - bench.world.now()); }
-  static constexpr std::int64_t kHoldUs = Committer::kHoldNs / kMicrosecond;
+  static constexpr std::int64_t kHoldUs = Committer::hold_ns(3) / kMicrosecond;
 };
 
 TEST_F(Held, UntilAsManyHaveArrived) {
@@ -301,6 +301,35 @@ TEST_F(Held, OnlyOnce) {
   begin = bench.world.now();
   publish(1);
   run_until_us(1);
+  EXPECT_EQ(started(), 2u);
+}
+
+TEST_F(Held, AlsoWhenABarrierOverAWalComesBetween) {
+  answer(3);
+  logs.push_back(bench.committer().add("wal", 0, Committer::Role::wal, 0, 0));
+  append(3);
+  publish(0);
+  run_until_us(kHoldUs - 1);
+  EXPECT_EQ(bench.committer().durable(logs[3]), 1u);
+  EXPECT_EQ(started(), 1u);
+}
+
+TEST_F(Held, NeverBeyondAMillisecond) {
+  answer(10'000);
+  publish(0);
+  run_until_us(1'001);
+  EXPECT_EQ(started(), 1u);
+}
+
+TEST_F(Overlap, APublishDoesNotWaitForTheBarrierOverAWal) {
+  const Committer::LogId segment = bench.committer().add("segment", 0, Committer::Role::segment, 0, 0);
+  bench.append(segment, "a");
+  slow(kMillisecond, 1);
+  logs.push_back(segment);
+  append(0);
+  run_until_ms(0.1);
+  append(1);
+  run_until_ms(0.2);
   EXPECT_EQ(started(), 2u);
 }
 
