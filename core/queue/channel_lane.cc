@@ -1,7 +1,7 @@
 #include "core/queue/channel_lane.h"
 
 #include <algorithm>
-#include <cstring>
+#include <utility>
 
 #include "core/base/probe.h"
 #include "core/nsq/names.h"
@@ -18,7 +18,7 @@ ChannelLane::ChannelLane(Shared& shared, Topic& topic, storage::ChannelImage ima
       serial_(shared.next_serial++),
       channel_(image, in_memory, shared.channel_settings, shared.tokens),
       ephemeral_(nsq::ephemeral_name(image.name)) {
-  commands_ = image.wal_commands;
+  frames_ = image.wal_commands;
   changes_ = image.wal_commands;
   kept_ = now_kept();
   if (!in_memory)
@@ -46,46 +46,68 @@ ChannelLane::Kept ChannelLane::now_kept() const {
 }
 
 bool ChannelLane::idle() const {
-  if (script_ || !backlog_.empty() || checkpoint_pending_) return false;
-  return wal_ == storage::Committer::kNoLog || (shared_.committer.idle(wal_) && waiting_.empty());
+  if (script_ || !pending_.empty() || checkpoint_pending_) return false;
+  return wal_ == storage::Committer::kNoLog || shared_.committer.idle(wal_);
 }
 
 void ChannelLane::commit(const std::optional<storage::WalCommand>& command, const Done& done, Now now) {
   ++changes_;
-  if (wal_ == storage::Committer::kNoLog) return report(done, now.mono, now);
-  if (!command && backlog_.empty()) return answer_behind(done, now.mono, now);
-  if (shared_.committer.barrier_started(wal_) == shared_.committer.appended(wal_)) group_ = 0;
-  if (checkpoint_pending_ || !backlog_.empty() || group_ >= kGroupMax || commands_ >= kCommandsMax) {
-    RQ_SOMETIMES(checkpoint_pending_, "channel: commands wait for a checkpoint");
-    backlog_.push_back({command, done, now.mono, now_kept()});
-    return;
-  }
-  if (io::planted(shared_.host, "credit_before_barrier") && done.waiter == WaiterId::none) {
-    append(*command, {}, now.mono, now_kept());
-    return report(done, now.mono, now);
-  }
-  shared_.metrics.channel_wait_us.add_us(0);
-  append(*command, done, now.mono, now_kept());
+  if (wal_ == storage::Committer::kNoLog || (!command && pending_.empty())) return report(done, now.mono, now);
+  RQ_SOMETIMES(!command, "channel: an answer without a command waits for those before it");
+  RQ_SOMETIMES(checkpoint_pending_, "channel: commands wait for a checkpoint");
+  if (pending_.size() == group_) topic_.mark_dispatch(*this);  // what holds back earlier ones does so when it ends
+  pending_.push_back({command, done, now.mono, command ? now_kept() : Kept{}});
+  if (io::planted(shared_.host, "credit_before_barrier") && done.waiter == WaiterId::none)
+    return report(std::exchange(pending_.back().done, {}), now.mono, now);
+  if (Consumer* consumer = finishing(done)) ++consumer->finishing;
 }
 
-void ChannelLane::append(const storage::WalCommand& command, const Done& done, Instant since, const Kept& kept) {
+void ChannelLane::append_group(Now now) {
+  const std::uint32_t room = std::min(kGroupMax - group_, kFramesMax - std::min(kFramesMax, frames_));
+  const auto count = static_cast<std::uint32_t>(std::min<std::size_t>(room, pending_.size() - group_));
+  if (count == 0) return;
+  auto run = pending_.cbegin() + group_;
+  const auto end = run + count;
+  group_ += count;
+  bool urgent = group_ == kGroupMax;
+  for (auto at = run; at != end; ++at) {
+    shared_.metrics.channel_wait_us.add_us(static_cast<std::uint64_t>(std::max<std::int64_t>(0, now.mono - at->since)) / 1'000);
+    urgent = urgent || holds_up(at->done);
+    if (at->finishes()) continue;
+    append_finishes(std::exchange(run, std::next(at)), at);
+    if (at->command) append_frame(*at->command);
+  }
+  append_finishes(run, end);
+  shared_.committer.want_barrier(wal_, urgent ? Instant{} : answered_ + kHoldNs);
+}
+
+// Everything up to the floor is finished, by these commands or by those before, so an Empty through one of them replays to the
+// same state in every reader of the format. A crash between the frames leaves some of FINs that nobody was answered for.
+void ChannelLane::append_finishes(Queue::const_iterator first, Queue::const_iterator end) {
+  if (first == end) return;
+  const Position floor = io::planted(shared_.host, "finish_through_a_gap") ? ~Position{0} : std::prev(end)->kept.floor;
+  std::optional<storage::WalCommand> below;
+  for (; first != end; ++first) {
+    const storage::WalCommand& finish = *first->command;
+    if (finish.position > floor) {
+      append_frame(finish);
+    } else if (!below) {
+      below = finish;
+    } else {
+      below->kind = storage::WalCommand::Kind::empty;
+      below->position = std::max(below->position, finish.position);
+    }
+  }
+  RQ_SOMETIMES(below && below->kind == storage::WalCommand::Kind::empty, "channel: several FINs are one frame");
+  if (below) append_frame(*below);
+}
+
+void ChannelLane::append_frame(const storage::WalCommand& command) {
   std::byte* at = nullptr;
   Slice bytes = shared_.arena.take(storage::wal_frame_bytes(command), at);
   storage::encode_wal_frame(at, command);
   shared_.committer.append(wal_, std::move(bytes));
-  waiting_.push_back({shared_.committer.appended(wal_), since, done, kept});
-  ++group_;
-  ++commands_;
-  if (Consumer* consumer = finishing(done)) ++consumer->finishing;
-  shared_.committer.want_barrier(wal_, may_wait(done) ? answered_ + kHoldNs : Instant{});
-}
-
-// Everything before it is appended: its answer comes when that is durable.
-void ChannelLane::answer_behind(const Done& done, Instant since, Now now) {
-  if (waiting_.empty()) return report(done, since, now);
-  RQ_SOMETIMES(true, "channel: an answer without a command waits for those before it");
-  waiting_.push_back({shared_.committer.appended(wal_), since, done, {}});
-  shared_.committer.want_barrier(wal_);
+  ++frames_;
 }
 
 Consumer* ChannelLane::finishing(const Done& done) const {
@@ -94,39 +116,27 @@ Consumer* ChannelLane::finishing(const Done& done) const {
 
 // Right after a barrier the next one is held for as long as it holds nobody up: a FIN or REQ does so to its consumer only where
 // RDY does, and not before half of what it has is on the way to the disk.
-bool ChannelLane::may_wait(const Done& done) const {
-  if (done.id == 0 || group_ >= kGroupMax) return false;
+bool ChannelLane::holds_up(const Done& done) const {
+  if (done.id == 0) return true;
   const Consumer* consumer = finishing(done);
-  return consumer == nullptr || consumer->outstanding < consumer->rdy || 2 * consumer->finishing < consumer->outstanding;
+  return consumer != nullptr && consumer->outstanding >= consumer->rdy && 2 * consumer->finishing >= consumer->outstanding;
 }
 
 bool ChannelLane::checkpoint_due(Now now) const {
   if (script_ || removing) return false;
-  return commands_ >= storage::kWalCheckpointCommands ||
-         (commands_ > 0 && io::buggify(shared_.host, "channel: an early checkpoint", 16)) ||
+  return frames_ >= storage::kWalCheckpointCommands ||
+         (frames_ > 0 && io::buggify(shared_.host, "channel: an early checkpoint", 16)) ||
          (channel_.counters_dirty() && now.mono >= last_checkpoint_ + kCounterCheckpointNs);
 }
 
 void ChannelLane::pump(Now now) {
   finished_.reset();
   if (shared_.fault || wal_ == storage::Committer::kNoLog) return;
-  if (!checkpoint_pending_) {
-    if (shared_.committer.barrier_started(wal_) == shared_.committer.appended(wal_)) group_ = 0;
-    while (!backlog_.empty() && group_ < kGroupMax && commands_ < kCommandsMax) {
-      const Held held = backlog_.front();
-      backlog_.pop_front();
-      shared_.metrics.channel_wait_us.add_us(static_cast<std::uint64_t>(std::max<std::int64_t>(0, now.mono - held.since)) /
-                                             1'000);
-      if (held.command)
-        append(*held.command, held.done, held.since, held.kept);
-      else
-        answer_behind(held.done, held.since, now);
-    }
-  }
+  if (!checkpoint_pending_ && !shared_.committer.in_barrier(wal_)) append_group(now);
   if (checkpoint_due(now)) prepare_checkpoint(now);
   // Not beside a barrier: what came meanwhile would need another one before the file counts, with the Channel at a stand.
   if (script_ && script_->held() && !checkpoint_pending_ && !shared_.committer.in_barrier(wal_)) begin_checkpoint();
-  if (checkpoint_pending_ && shared_.committer.idle(wal_) && waiting_.empty()) script_->release(2);
+  if (checkpoint_pending_ && shared_.committer.idle(wal_) && group_ == 0) script_->release(2);
 }
 
 void ChannelLane::prepare_checkpoint(Now now) {
@@ -152,7 +162,7 @@ void ChannelLane::on_held(void* self, storage::Script&) {
 }
 
 void ChannelLane::begin_checkpoint() {
-  // Everything applied so far is appended, or waits in the backlog and will be appended again over the new checkpoint, which
+  // Everything applied so far is appended, or waits and will be appended again over the new checkpoint, which
   // is idempotent (R21).
   storage::ChannelImage image = channel_.image();
   image_changes_ = changes_;
@@ -169,8 +179,7 @@ void ChannelLane::on_checkpoint(void* self, storage::Script& script) {
     lane.shared_.set_fault(script.fault());
   } else {
     lane.shared_.committer.reset(lane.wal_);
-    lane.commands_ = 0;
-    lane.group_ = 0;
+    lane.frames_ = 0;
     lane.channel_.counters_stored(lane.checkpoint_kept_.timeouts);
     lane.checkpointed_changes_ = lane.image_changes_;
     lane.kept_.raise(lane.checkpoint_kept_);
@@ -180,24 +189,24 @@ void ChannelLane::on_checkpoint(void* self, storage::Script& script) {
   lane.topic_.mark_dispatch(lane);  // what waited behind the checkpoint goes on
 }
 
+// Nothing is appended beside a barrier, so one that ends covers the whole group.
 void ChannelLane::on_durable(Now now) {
-  const std::uint64_t durable = shared_.committer.durable(wal_);
-  std::uint32_t count = 0;
-  while (!waiting_.empty() && waiting_.front().end_offset <= durable) {
-    const Waiting waiting = waiting_.front();
-    waiting_.pop_front();
-    kept_.raise(waiting.kept);
-    ++count;
-    if (Consumer* consumer = finishing(waiting.done)) --consumer->finishing;
-    report(waiting.done, waiting.since, now);
-  }
-  if (count > 0) {
-    answered_ = now.mono;
-    ++shared_.metrics.channel_commits;
-    shared_.metrics.channel_requests += count;
-    shared_.metrics.channel_group_max = std::max<std::uint64_t>(shared_.metrics.channel_group_max, count);
-  }
+  RQ_CHECK(shared_.committer.durable(wal_) == shared_.committer.appended(wal_));
+  answered_ = now.mono;
+  ++shared_.metrics.channel_commits;
+  shared_.metrics.channel_requests += group_;
+  shared_.metrics.channel_group_max = std::max<std::uint64_t>(shared_.metrics.channel_group_max, group_);
+  for (; group_ > 0; --group_) answer_first(now);
+  while (!pending_.empty() && !pending_.front().command) answer_first(now);
   topic_.mark_dispatch(*this);
+}
+
+void ChannelLane::answer_first(Now now) {
+  const Pending& first = pending_.front();
+  kept_.raise(first.kept);
+  if (Consumer* consumer = finishing(first.done)) --consumer->finishing;
+  report(first.done, first.since, now);
+  pending_.pop_front();
 }
 
 void ChannelLane::report(const Done& done, Instant since, Now now) {
@@ -207,7 +216,7 @@ void ChannelLane::report(const Done& done, Instant since, Now now) {
   Consumer* consumer = shared_.consumers.find(done.consumer);
   if (consumer == nullptr) return;
   shared_.give_back_slot(*consumer);
-  topic_.mark_dispatch(*this);
+  if (!dispatch_marked) topic_.mark_dispatch(*this);
   if (done.silent) return;
   shared_.metrics.channel_ack_us.add_us(static_cast<std::uint64_t>(std::max<std::int64_t>(0, now.mono - since)) / 1'000);
   ++(done.requeue ? shared_.metrics.requeued_messages : shared_.metrics.finished_messages);
@@ -223,13 +232,12 @@ void ChannelLane::fail_waiting(const Outcome& outcome) {
     shared_.give_back_slot(*consumer);
     if (!done.silent) shared_.events.commands.push_back({done.consumer, done.id, done.requeue, outcome});
   };
-  for (const Waiting& waiting : waiting_) {
-    if (Consumer* consumer = finishing(waiting.done)) --consumer->finishing;
-    fail(waiting.done);
+  for (const Pending& pending : pending_) {
+    if (Consumer* consumer = finishing(pending.done)) --consumer->finishing;
+    fail(pending.done);
   }
-  for (const Held& held : backlog_) fail(held.done);
-  waiting_.clear();
-  backlog_.clear();
+  pending_.clear();
+  group_ = 0;
 }
 
 void ChannelLane::add_checkpoint(storage::Script& script) {
@@ -241,11 +249,6 @@ void ChannelLane::add_checkpoint(storage::Script& script) {
   script.replace_file(shared_.paths.checkpoint(topic_.name(), channel_.name()), storage::encode_checkpoint(image));
   script.truncate(wal, 0);
   script.sync_dir(storage::parent_of(wal));
-}
-
-bool ChannelLane::can_go_on() const {
-  return !backlog_.empty() && !checkpoint_pending_ && commands_ < kCommandsMax &&
-         shared_.committer.barrier_started(wal_) == shared_.committer.appended(wal_);
 }
 
 void ChannelLane::unschedule() {

@@ -6,12 +6,14 @@
 //     not be durable.
 //  I2 While a checkpoint is written the Channel's commands wait in memory and are appended afterwards; a file becomes the
 //     checkpoint only when the frames of all acknowledgements in it are durable. While its temporary file is made, which needs
-//     nothing of the Channel, and while a barrier over the WAL runs, commands go on.
-//  I3 At most kGroupMax commands are appended per barrier, and no more than kCommandsMax between two checkpoints.
+//     nothing of the Channel, commands go on.
+//  I3 A barrier answers at most kGroupMax commands, and the WAL has no more than kFramesMax frames.
+//  I4 Commands that come while a barrier runs are appended together behind it. Of FINs that follow each other, those at or below
+//     the floor that they leave are one frame, "finished through": consumers that keep up rarely need a checkpoint.
 #pragma once
 
+#include <boost/container/deque.hpp>
 #include <cstdint>
-#include <deque>
 #include <memory>
 #include <string>
 #include <vector>
@@ -27,7 +29,7 @@ class ChannelLane {
   static constexpr std::uint32_t kGroupMax = 1'024;      // commands in one barrier
   static constexpr std::int64_t kHoldNs = kMillisecond;  // at most
   // What comes while a checkpoint is due and not begun; far from the storage::kWalCommandsMax that a start accepts.
-  static constexpr std::uint32_t kCommandsMax = storage::kWalCheckpointCommands + 2 * kGroupMax;
+  static constexpr std::uint32_t kFramesMax = storage::kWalCheckpointCommands + 2 * kGroupMax;
   // Counters that moved without a WAL record are checkpointed at most this often.
   static constexpr std::int64_t kCounterCheckpointNs = 10 * kSecond;
 
@@ -55,9 +57,7 @@ class ChannelLane {
   // The effect is in the Channel already. Without a command nothing was left to do. An ephemeral Channel reports at once.
   void commit(const std::optional<storage::WalCommand>& command, const Done& done, Now now);
   void on_durable(Now now);  // the WAL's durable offset moved
-  void pump(Now now);        // appends what the group cap or a checkpoint held back; starts a due checkpoint
-  bool wants_pump() const { return !backlog_.empty(); }
-  bool can_go_on() const;  // held back by the group cap alone, and the barrier over the group has started
+  void pump(Now now);        // appends the commands that wait; starts a due checkpoint
 
   // --- consumers, in order of their subscription; delivery takes turns
   std::vector<ConsumerId> consumers;
@@ -92,19 +92,23 @@ class ChannelLane {
   void fail_waiting(const Outcome& outcome);
 
  private:
-  struct Waiting {
-    std::uint64_t end_offset;
-    Instant since;
+  struct Pending {
+    std::optional<storage::WalCommand> command;
     Done done;
+    Instant since;
     Kept kept;  // once this command is durable
+    bool finishes() const { return command && command->kind == storage::WalCommand::Kind::finish; }
   };
+  using Queue = boost::container::deque<Pending, void, boost::container::deque_options_t<boost::container::block_size<16>>>;
   bool checkpoint_due(Now now) const;
   void prepare_checkpoint(Now now);
   void begin_checkpoint();
-  void append(const storage::WalCommand& command, const Done& done, Instant since, const Kept& kept);
-  void answer_behind(const Done& done, Instant since, Now now);
+  void append_group(Now now);
+  void append_finishes(Queue::const_iterator first, Queue::const_iterator end);
+  void append_frame(const storage::WalCommand& command);
+  void answer_first(Now now);
   Kept now_kept() const;
-  bool may_wait(const Done& done) const;
+  bool holds_up(const Done& done) const;
   Consumer* finishing(const Done& done) const;  // null: nobody's, or gone
   void report(const Done& done, Instant since, Now now);
   static void on_prepared(void* self, storage::Script& script);
@@ -117,16 +121,9 @@ class ChannelLane {
   Channel channel_;
   bool ephemeral_;
   storage::Committer::LogId wal_ = storage::Committer::kNoLog;
-  std::deque<Waiting> waiting_;  // appended, not durable
-  struct Held {
-    std::optional<storage::WalCommand> command;
-    Done done;
-    Instant since;
-    Kept kept;
-  };
-  std::deque<Held> backlog_;                // not appended yet
-  std::uint32_t group_ = 0;                 // commands appended since the last barrier over the WAL started
-  std::uint32_t commands_ = 0;              // since the last checkpoint
+  Queue pending_;                           // not answered yet; the first one has a command
+  std::uint32_t group_ = 0;                 // so many of the first are appended
+  std::uint32_t frames_ = 0;                // in the WAL
   std::uint64_t changes_ = 0;               // of the Channel's state
   std::uint64_t checkpointed_changes_ = 0;  // that the stored checkpoint holds
   std::uint64_t image_changes_ = 0;         // that the checkpoint being written holds

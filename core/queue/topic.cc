@@ -157,18 +157,13 @@ void Topic::advance(Now now) {
   if (phase_ == Phase::gone) return;
   pump_discard(now);
   pump_publishes(now);
-  for (ChannelLane* lane : std::exchange(held_, {})) {  // the end of a checkpoint or a barrier marks only the Topic
-    if (!std::exchange(lane->dispatch_marked, true)) dispatch_.push_back(lane);
-  }
   std::vector<ChannelLane*> lanes;
   lanes.swap(dispatch_);
   for (ChannelLane* lane : lanes) {
     lane->dispatch_marked = false;
     lane->pump(now);
     dispatch(*lane, now);
-    if (lane->wants_pump()) held_.push_back(lane);
   }
-  more_ = more_ || !held_.empty();
 }
 
 void Topic::remove_lane(std::string_view channel, std::string_view reason) {
@@ -181,7 +176,6 @@ void Topic::remove_lane(std::string_view channel, std::string_view reason) {
   end_opening();
   if (memory_ != nullptr) let_go(lane, log_->written());
   std::erase(dispatch_, &lane);
-  std::erase(held_, &lane);
   lanes_.erase(found);
   if (phase_ == Phase::live) retire_if_unused();
 }

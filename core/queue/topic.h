@@ -309,7 +309,6 @@ class Topic {
   std::unique_ptr<storage::Script> finished_;
 
   std::vector<ChannelLane*> dispatch_;
-  std::vector<ChannelLane*> held_;  // lanes that hold commands back
   std::vector<std::unique_ptr<Fetch>> fetches_;
 };
 

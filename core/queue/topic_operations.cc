@@ -202,7 +202,6 @@ bool Topic::delete_topic(Operation& operation, Now now) {
     operation_running_ = false;
     phase_ = Phase::gone;
     dispatch_.clear();
-    held_.clear();
     lanes_.clear();
     log_.reset();
     disk_ = nullptr;

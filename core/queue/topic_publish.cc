@@ -32,10 +32,8 @@ bool Topic::can_go_on() const {
   if (disk_ == nullptr) return false;
   const storage::Committer& committer = shared_.committer;
   const storage::Committer::LogId log = disk_->active_log();
-  if (!queue_.empty() && !rotating_ && !waiting_for_ids_ && !metadata.waiting && !metadata.sealing && group_requests_ > 0 &&
-      committer.barrier_started(log) == committer.appended(log) && !disk_->needs_rotation(queue_.front().bytes))
-    return true;
-  return std::any_of(held_.begin(), held_.end(), [](const ChannelLane* lane) { return lane->can_go_on(); });
+  return !queue_.empty() && !rotating_ && !waiting_for_ids_ && !metadata.waiting && !metadata.sealing && group_requests_ > 0 &&
+         committer.barrier_started(log) == committer.appended(log) && !disk_->needs_rotation(queue_.front().bytes);
 }
 
 // False: the request has to wait, and so has everything behind it.

@@ -48,10 +48,11 @@ TEST(EngineModes, S_43_ATopicThatIsCreatedOverRemainsOfADeletionStartsEmptyAndRe
   EXPECT_EQ(w.bodies(), std::vector<std::string>{"new"});
 }
 
-TEST(EngineModes, S_60_ACheckpointAfter8192CommandsEmptiesTheWalAndTheFloorSurvivesAKill) {
+TEST(EngineModes, S_60_ACheckpointAfter8192CommandsEmptiesTheWalAndTheySurviveAKill) {
   EngineWorld w(60);
   w.shard().check_invariants = false;
   for (int i = 0; i < 17; ++i) ASSERT_EQ(w.publish_and_wait("t", std::vector<std::string>(482, "m")), Code::ok);
+  w.hold_the_floor("t", "c");
   w.subscribe("t", "c", 2500);
   std::size_t done = 0;
   while (done < 8'192) {
@@ -63,13 +64,14 @@ TEST(EngineModes, S_60_ACheckpointAfter8192CommandsEmptiesTheWalAndTheFloorSurvi
   ASSERT_TRUE(w.wait([&] { return w.engine().quiet(); }));
   EXPECT_EQ(w.disk.content("data/topics/74/channels/63.wal").size(), 0u);
   w.restart();
-  EXPECT_EQ(w.stats().at(0).channels.at(0).ack_cursor, 8'192u);
+  EXPECT_EQ(w.stats().at(0).channels.at(0).ack_gap, 8'192u);
 }
 
 TEST(EngineModes, CommandsGoOnWhileTheFileOfACheckpointIsCreatedAndTheWalStaysBounded) {
   EngineWorld w(61);
   w.shard().check_invariants = false;
   for (int i = 0; i < 28; ++i) ASSERT_EQ(w.publish_and_wait("t", std::vector<std::string>(500, "m")), Code::ok);
+  w.hold_the_floor("t", "c");
   const ConsumerId consumer = w.subscribe("t", "c", 1'000);
   const auto wal_commands = [&] { return w.disk.content("data/topics/74/channels/63.wal").size() / 29; };
   const auto consume_while = [&](const std::function<bool()>& wanted) {
@@ -78,14 +80,14 @@ TEST(EngineModes, CommandsGoOnWhileTheFileOfACheckpointIsCreatedAndTheWalStaysBo
   consume_while([&] { return wal_commands() < 7'000; });
   w.disk.faults.no_handles = 1'024;
   consume_while([] { return true; });  // until the consumer has no room left
-  EXPECT_EQ(wal_commands(), ChannelLane::kCommandsMax);
+  EXPECT_EQ(wal_commands(), ChannelLane::kFramesMax);
   EXPECT_EQ(w.engine().in_flight_of(consumer), 1'000u);
   w.disk.faults.no_handles = 0;
-  consume_while([&] { return w.stats().at(0).channels.at(0).depth > 0; });
+  consume_while([&] { return w.stats().at(0).channels.at(0).depth > 1; });
   ASSERT_TRUE(w.wait([&] { return w.engine().quiet() && w.engine().in_flight_of(consumer) == 0; }));
-  EXPECT_EQ(wal_commands(), 14'000u - ChannelLane::kCommandsMax);
+  EXPECT_EQ(wal_commands(), 13'999u - ChannelLane::kFramesMax);
   w.restart();
-  EXPECT_EQ(w.stats().at(0).channels.at(0).ack_cursor, 14'000u);
+  EXPECT_EQ(w.stats().at(0).channels.at(0).ack_gap, 13'999u);
 }
 
 TEST(EngineModes, Q_13_WriteAckAnswersAtOnceAndDeliversAfterTheBackgroundSync) {

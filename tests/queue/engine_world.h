@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/queue/engine.h"
@@ -172,6 +173,20 @@ class EngineWorld {
   }
   bool wait_deliveries(std::size_t count) {
     return wait([&] { return shard().deliveries.size() >= count; });
+  }
+  // The next message stays with a consumer of its own. Behind it the floor cannot rise, so each FIN is a frame of the WAL.
+  void hold_the_floor(std::string_view topic, std::string_view channel) {
+    subscribe(topic, channel, 1, {.message_timeout_ms = 900'000});
+    wait_deliveries(1);
+    shard().deliveries.clear();
+  }
+  // With a barrier for each, so that each is a frame of the WAL.
+  void finish_each() {
+    for (const Delivery& delivery : std::exchange(shard().deliveries, {})) {
+      const std::size_t before = shard().commands.size();
+      if (engine().finish(delivery.consumer, delivery.id, now()) == Code::ok)
+        wait([&] { return shard().commands.size() > before; });
+    }
   }
   void finish_all() {
     const std::size_t before = shard().commands.size();

@@ -117,7 +117,7 @@ void finish_but_one(EngineWorld& w, ConsumerId& consumer, MessageId& last) {
       w.shard().deliveries.pop_back();
     }
     done += w.shard().deliveries.size();
-    w.finish_all();
+    w.finish_each();
   }
   ASSERT_TRUE(w.wait([&] { return w.engine().quiet(); }));
 }
@@ -160,7 +160,7 @@ TEST(LifecycleCases, Q_51_ATornLastWalRecordIsCutAndAFlippedBitInACompleteOneRef
   for (int i = 0; i < 3; ++i) ASSERT_EQ(w.publish_and_wait("t", {"m"}), Code::ok);
   w.subscribe("t", "c", 2);
   ASSERT_TRUE(w.wait_deliveries(2));
-  w.finish_all();
+  w.finish_each();
   w.process->kill();
   const std::string wal = w.disk.content(kWal);
   ASSERT_EQ(wal.size(), 58u);

@@ -28,6 +28,7 @@ void live_feeds();
 // Storage (probe_scenarios_storage.cc)
 void emptied_while_its_body_is_read();
 void emptied_behind_a_fin();
+void read_without_handles();
 void damaged_body();
 void full_group();
 void large_group();
@@ -69,6 +70,7 @@ inline constexpr Scenario kAll[] = {
     {"live_feeds", live_feeds},
     {"emptied_while_its_body_is_read", emptied_while_its_body_is_read},
     {"emptied_behind_a_fin", emptied_behind_a_fin},
+    {"read_without_handles", read_without_handles},
     {"damaged_body", damaged_body},
     {"full_group", full_group},
     {"large_group", large_group},

@@ -61,6 +61,21 @@ void emptied_behind_a_fin() {
   EXPECT_TRUE(next.messages().empty());
 }
 
+// Out of descriptors a body waits on the disk, and is delivered later.
+void read_without_handles() {
+  BrokerHarness h(304);
+  ASSERT_TRUE(h.start());
+  ASSERT_EQ(h.publish("t", "cold"), "OK");
+  ASSERT_EQ(h.http("POST", "/channel/create?topic=t&channel=c").status, 200);
+  ASSERT_TRUE(h.restart());
+  h.disk().faults.no_handles = 1'024;
+  Client& consumer = h.consumer("t", "c", 1);
+  h.run_for(500);
+  EXPECT_TRUE(consumer.messages().empty());
+  h.disk().faults = {};
+  EXPECT_TRUE(consumer.message());
+}
+
 // A flipped bit in a sealed segment is found when its message is read: the Broker names file and offset, and ends.
 void damaged_body() {
   EngineWorld w(302);
