@@ -41,6 +41,14 @@ std::optional<manage::Refusal> look_at_origin(const http::Request& request) {
                          "only the Console's own page may change something; a proxy in front has to keep the header Host"};
 }
 
+http::Response foreign_host(const http::Request& request) {
+  const std::string_view host = host_of(request.header("Host"));
+  return refusal(400, "E_ORIGIN",
+                 fmt::format("{} is not known as a name of this Console; if it is one, add it to "
+                             "RUSTQUEUE_CONSOLE_MANAGEMENT_HOSTS (console.management.hosts in the chart)",
+                             is_host_name(host) ? host : "what the header Host says"));
+}
+
 // Of the session, out of all that the browser has for this host.
 std::string_view session_cookie(std::string_view rest) {
   while (!rest.empty()) {
@@ -69,6 +77,7 @@ Management::Management(io::Host& host, ManagementOptions options, const Place& p
     : options_(std::move(options)),
       scope_(place.kube.name_space + "/" + place.queue),
       base_path_(place.base_path),
+      hosts_(place.queue, place.kube.name_space, options_.hosts),
       manager_(host, {.kube = place.kube,
                       .queue = place.queue,
                       .discovery = options_.discovery,
@@ -96,6 +105,7 @@ std::string Management::cookie(std::string_view value, std::int64_t seconds) con
 }
 
 http::Response Management::status(const http::Request& request, Now now) const {
+  if (!hosts_.has(request.header("Host"))) return foreign_host(request);
   const Visitor who = visitor(request);
   const manage::Session* open = session(request, who, now);
   std::string out;
@@ -136,6 +146,7 @@ std::optional<http::Response> Management::ask(std::uint64_t id, ManageRoute rout
   }
   if (type != "application/json") return refusal(400, "E_CONTENT_TYPE", "the Content-Type has to be application/json");
   if (auto why = look_at_origin(request)) return refused(*why);
+  if (!hosts_.has(request.header("Host"))) return foreign_host(request);
   const Visitor who = visitor(request);
   if (route == ManageRoute::unlock) return unlock(document, who, now);
   const manage::Session* open = session(request, who, now);

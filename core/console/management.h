@@ -2,6 +2,7 @@
 //
 //  I1 Nothing is changed for a page of another origin, without an unlocked session, or for a token that was not made for it.
 //  I2 Where a proxy names people, a session is that of the one who opened it.
+//  I3 Under a name that is not the Console's own every request is refused.
 #pragma once
 
 #include <cstdint>
@@ -12,6 +13,7 @@
 
 #include "core/base/slice.h"
 #include "core/console/answers.h"
+#include "core/console/own_hosts.h"
 #include "core/http/request_parser.h"
 #include "core/http/response.h"
 #include "core/manage/manager.h"
@@ -24,6 +26,7 @@ struct ManagementOptions {
   std::int64_t session_ns = 1'800 * kSecond, tombstone_ns = 600 * kSecond;
   std::string user_header;         // in which a proxy names who asks; empty: everybody is alike
   std::vector<std::string> users;  // who may change something; empty: everybody the proxy names
+  std::vector<std::string> hosts;  // names of the Console beside those that it knows itself
 };
 
 class Management {
@@ -62,6 +65,7 @@ class Management {
 
   const ManagementOptions options_;
   const std::string scope_, base_path_;
+  const OwnHosts hosts_;
   manage::Manager manager_;
 };
 

@@ -230,6 +230,8 @@ console:
     userHeader: ""
     # Names in it that may make changes; empty means all.
     users: []
+    # Names under which an Ingress or a proxy shows it, such as ops.example. IP addresses, localhost and its Service need no entry.
+    hosts: []
   resources:
     # CPU and memory that it asks for.
     requests: {cpu: 50m, memory: 96Mi}

@@ -44,6 +44,8 @@ std::variant<ConsoleLine, int> parse_console_line(int argc, char** argv) {
       "header in which a proxy in front names the person; it has to take that header from everybody else", "NAME");
   add("--management-users", "RUSTQUEUE_CONSOLE_MANAGEMENT_USERS", line.users,
       "who may change something, with commas between them; by default everybody the proxy names", "LIST");
+  add("--management-hosts", "RUSTQUEUE_CONSOLE_MANAGEMENT_HOSTS", line.hosts,
+      "names under which changes are taken beside IP addresses, localhost and the Service's, with commas between them", "LIST");
   app.add_option("--log-format", line.log_format, "of the log on standard output; RUST_LOG has its level")
       ->envname("RUSTQUEUE_LOG_FORMAT")
       ->check(CLI::IsMember({"text", "json"}))

@@ -23,7 +23,7 @@ struct ConsoleLine {
   std::string broker_http_port = "4151";
   std::string management = "false", unlock_seconds = "1800", tombstone_seconds = "600";
   std::string discovery;
-  std::string user_header, users;
+  std::string user_header, users, hosts;
 };
 
 // The options, or the exit status of a process that has said all it was asked to.

@@ -7,6 +7,7 @@
 
 #include "core/base/host_port.h"
 #include "core/base/text.h"
+#include "core/console/own_hosts.h"
 #include "core/http/headers.h"
 #include "services/program/kube_config.h"
 #include "services/program/lists.h"
@@ -69,6 +70,10 @@ tl::expected<console::ManagementOptions, std::string> management_of(const Consol
   if (!out.users.empty() && out.user_header.empty())
     return tl::unexpected<std::string>(
         "RUSTQUEUE_CONSOLE_MANAGEMENT_USERS needs RUSTQUEUE_CONSOLE_USER_HEADER: nobody else says who asks");
+  out.hosts = items_of(line.hosts);
+  if (const auto wrong = std::ranges::find_if_not(out.hosts, console::is_host_name); wrong != out.hosts.end())
+    return tl::unexpected(fmt::format(
+        "RUSTQUEUE_CONSOLE_MANAGEMENT_HOSTS: \"{}\" is no name such as ops.example, without scheme, port or wildcard", *wrong));
   return out;
 }
 

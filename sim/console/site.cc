@@ -37,6 +37,7 @@ console::Options console_options(const std::string& api, std::int64_t tombstone_
   out.management.emplace();
   out.management->discovery = "discovery:4161";
   out.management->seed = fmt::format("{:x}{:x}", secrets.next(), secrets.next());
+  out.management->hosts = {"console"};
   out.management->tombstone_ns = tombstone_s * kSecond;
   return out;
 }

@@ -116,5 +116,20 @@ TEST(ConsoleLine, AValueOutOfRangeIsRefusedByTheNameOfItsVariable) {
   }
 }
 
+TEST(ConsoleLine, HostsOfManagementAreBareNames) {
+  service::ConsoleLine line;
+  line.brokers = "b";
+  line.management = "true";
+  line.hosts = "ops.example, Queue-1";
+  const auto options = service::console_options(line);
+  ASSERT_TRUE(options) << options.error();
+  EXPECT_EQ(options->management->hosts, (std::vector<std::string>{"ops.example", "Queue-1"}));
+  for (const char* wrong :
+       {"https://ops.example", "ops.example:443", "ops.example/queue", "*", "a,*.example", ".example", "a..b", "a."}) {
+    line.hosts = wrong;
+    EXPECT_TRUE(refusal_of(line).starts_with("RUSTQUEUE_CONSOLE_MANAGEMENT_HOSTS")) << wrong;
+  }
+}
+
 }  // namespace
 }  // namespace rq::console

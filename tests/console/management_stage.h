@@ -27,7 +27,8 @@ class Managing : public InKubernetes {
     begin_cluster(count);
     options.token_file = "token";
     disk->put("token", "console-secret\n");
-    options.management = ManagementOptions{.discovery = "discovery:4161", .seed = "nobody knows", .user_header = {}, .users = {}};
+    options.management = ManagementOptions{
+        .discovery = "discovery:4161", .seed = "nobody knows", .user_header = {}, .users = {}, .hosts = {"console"}};
     registry = std::make_unique<sim::WebServer>(*world, world->make_disk("discovery"), "discovery", "0.0.0.0:4161");
     registry->answer = [this](const std::string&) { return sim::WebServer::status(registry_status, "{}"); };
     registry->start();

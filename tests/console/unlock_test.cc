@@ -66,6 +66,34 @@ TEST_F(Managing, NobodyChangesAnythingFromElsewhereOrWhileItIsLocked) {
   EXPECT_EQ(post("preview", wanted, unlocked()).status, 200);
 }
 
+TEST_F(Managing, UnderAForeignNameThatPointsAtTheConsoleItOnlyObserves) {
+  begin_managed(1);
+  boot_managed();
+  const auto under = [&](const std::string& host) {
+    Headers headers = unlocked();
+    for (auto& [key, value] : headers) {
+      if (key == "Host") value = host;
+      if (key == "Origin") value = "http://" + host;
+    }
+    return headers;
+  };
+  const Headers foreign = under("elsewhere.example:4180");
+  EXPECT_EQ(result(post("unlock", R"({"confirmation":"default/rustqueue"})", foreign)), "400 E_ORIGIN");
+  const std::string body =
+      fmt::format(R"({},"action_token":"{}"}})", wish("create orders"), text(preview("create orders"), "action_token"));
+  for (const char* route : {"preview", "apply", "lock"}) EXPECT_EQ(result(post(route, body, foreign)), "400 E_ORIGIN") << route;
+  const sim::HttpReply status = get("/api/v1/management", foreign);
+  EXPECT_EQ(result(status), "400 E_ORIGIN");
+  EXPECT_EQ(text(status, "detail"),
+            "elsewhere.example is not known as a name of this Console; if it is one, add it to "
+            "RUSTQUEUE_CONSOLE_MANAGEMENT_HOSTS (console.management.hosts in the chart)");
+  for (const char* path : {"/", "/api/v1/snapshot", "/healthz", "/readyz", "/metrics"})
+    EXPECT_EQ(get(path, foreign).status, 200) << path;
+  EXPECT_EQ(phase("orders"), "");
+  EXPECT_EQ(result(post("preview", body, under("rustqueue-console.default.svc:4180"))), "200");
+  EXPECT_EQ(result(post("apply", body, under("rustqueue-console:4180"))), "202");
+}
+
 // M-06, M-07
 TEST_F(Managing, ASessionEndsWhenItsTimeIsOverOrSomebodyLocks) {
   begin_managed(1);
@@ -143,7 +171,7 @@ TEST_F(Managing, WhereAProxyNamesPeopleOnlyThoseWhoMayChangeSomething) {
   const std::string scope = R"({"confirmation":"default/rustqueue"})";
   EXPECT_EQ(result(post("unlock", scope, page())), "403 E_NOT_ALLOWED");
   EXPECT_EQ(result(post("unlock", scope, as(page(), "eve"))), "403 E_NOT_ALLOWED");
-  const kube::Json seen = boost::json::parse(get("/api/v1/management", {{"X-User", "eve"}}).body);
+  const kube::Json seen = boost::json::parse(get("/api/v1/management", as(page(), "eve")).body);
   EXPECT_EQ(kube::text_at(seen, {"user"}), "eve");
   EXPECT_FALSE(kube::flag_at(seen, {"may_unlock"}, true));
   const sim::HttpReply open = post("unlock", scope, as(page(), "alice"));

@@ -23,7 +23,7 @@ CASES: list[tuple[str, chart.Object, list[str], list[str]]] = [
      [UNLOCK, "WARNING", "outside the cluster"]),
     ("the operator alone", {"queue": {"create": False}}, ["is in namespace prod"], ["Broker", "Console"]),
     ("without a Console", {"console": {"enabled": False}}, [], ["Console"]),
-    ("a Console that changes things", {"console": {"management": {"enabled": True}}}, [CONSOLE, UNLOCK, RESTART], [READS]),
+    ("a Console that changes things", {"console": {"management": {"enabled": True}}}, [CONSOLE, UNLOCK, RESTART, "console.management.hosts"], [READS]),
     ("the same over several Brokers", {"console": {"management": {"enabled": True}}, "queue": {"minBrokers": 2}}, [UNLOCK], [RESTART]),
     ("memory of large messages", {"queue": {"maxMessageBytes": 104857600, "messageIndexCacheBytes": 67108865}}, [" 1729Mi "], []),
     ("a Broker that may be restarted", {"queue": {"rollout": {"allowLoneBrokerRestart": True}}}, [READS], [LONE, ALLOW]),

@@ -32,6 +32,7 @@ SCHEMA: list[tuple[chart.Object, str]] = [
     ({"console": {"management": {"unlockSeconds": 59}}}, "at '/console/management/unlockSeconds': minimum: got 59, want 60"),
     ({"console": {"management": {"users": ["one,two"]}}}, "at '/console/management/users/0': 'one,two' does not match pattern"),
     # One that says nothing would be as if nobody was named.
+    ({"console": {"management": {"hosts": ["https://ops.example"]}}}, "at '/console/management/hosts/0': 'https://ops.example' does not match pattern"),
     ({"console": {"management": {"users": [" "]}}}, "at '/console/management/users/0': ' ' does not match pattern"),
     ({"imagePullSecrets": ["my-registry"]}, "at '/imagePullSecrets/0': got string, want object"),
 ]

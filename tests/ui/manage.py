@@ -60,6 +60,19 @@ def locked_or_reading(browser, w, _):
             assert page.locator("button[aria-haspopup=menu], .strip button").count() == 0
 
 
+def under_other_names(browser, w, _):
+    """under a name that is listed Ann unlocks; under another the page shows the Topics, no action, and what to set"""
+    # A browser takes every name below localhost for this machine.
+    with opened(browser, w.url.replace("127.0.0.1", "listed.localhost"), "#topics", extra_http_headers={USER: ANN}) as page:
+        unlock(page)
+    with opened(browser, w.url.replace("127.0.0.1", "other.localhost"), "#topics", quiet=False, extra_http_headers={USER: ANN}) as page:
+        said = page.locator(".strip").text_content()
+        assert "other.localhost" in said and "console.management.hosts" in said, said
+        assert "reports" in page.evaluate(NAMES)
+        assert page.locator("button[aria-haspopup=menu], .strip button").count() == 0
+        assert not findings(page)
+
+
 def from_unlocking_to_the_event(browser, w, _):
     """Ann unlocks by typing the queue's name, makes a Topic and a Channel, and the Events say that it was her"""
     with opened(browser, w.url, "#topics", extra_http_headers={USER: ANN}) as page:
@@ -257,5 +270,5 @@ def open_part(page, name):
         page.locator("dialog select").select_option("live")
 
 
-CASES = [locked_or_reading, from_unlocking_to_the_event, a_wrong_name, deleted_and_created_again, a_dialog_stays_new, rows_stay_under_a_menu, the_time_runs_out,
+CASES = [locked_or_reading, under_other_names, from_unlocking_to_the_event, a_wrong_name, deleted_and_created_again, a_dialog_stays_new, rows_stay_under_a_menu, the_time_runs_out,
          names_and_lines_are_copied, looks, a_killed_console]

@@ -105,7 +105,8 @@ class World:
 
     def start_console(self):
         self.console = Console(self, "--kubeconfig", os.path.join(self.api.folder, "kubeconfig"), "--namespace", SPACE, "--name", QUEUE, "--broker-http-port", str(self.http),
-                               "--management-enabled", "true", "--discovery", "127.0.0.1:%d" % self.lookup, "--user-header", USER, "--management-users", ANN, address=self.at)
+                               "--management-enabled", "true", "--discovery", "127.0.0.1:%d" % self.lookup, "--user-header", USER, "--management-users", ANN,
+                               "--management-hosts", "listed.localhost", address=self.at)
         self.url = self.console.url
 
     def kill_console(self):

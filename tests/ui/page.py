@@ -1,5 +1,5 @@
 """The page as a person has it open: at an address, with what they chose, and with an ear for everything that goes wrong in it."""
-import contextlib, json, pathlib
+import contextlib, json, pathlib, re
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 UI = ROOT / "services" / "rustqueue-console" / "ui"
@@ -36,7 +36,8 @@ def guard(route, url, wrong):
         wrong.append("asks for " + route.request.url)
         route.abort()
     elif route.request.resource_type == "document":
-        answer = route.fetch()
+        # Only the browser is sure to know names below localhost.
+        answer = route.fetch(url=re.sub(r"//\w+\.localhost:", "//127.0.0.1:", route.request.url))
         route.fulfill(response=answer, headers={**answer.headers, "content-security-policy": POLICY})
     else:
         route.continue_()

@@ -107,6 +107,10 @@ spec:
             - name: RUSTQUEUE_CONSOLE_MANAGEMENT_USERS
               value: {{ join "," . | quote }}
             {{- end }}
+            {{- with .hosts }}
+            - name: RUSTQUEUE_CONSOLE_MANAGEMENT_HOSTS
+              value: {{ join "," . | quote }}
+            {{- end }}
             {{- end }}
             {{- with .Values.console.basePath }}
             - name: RUSTQUEUE_CONSOLE_BASE_PATH

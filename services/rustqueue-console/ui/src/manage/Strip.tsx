@@ -28,6 +28,13 @@ export function Strip({ create = null }: { create?: Wish | null }) {
     // eslint-disable-next-line react-hooks/exhaustive-deps
   }, [isEnding]);
   if (access === "unknown") return null;
+  if (status?.foreign !== undefined) {
+    return (
+      <p className="strip">
+        {say("foreignName")} <small>{status.foreign}</small>
+      </p>
+    );
+  }
   if (!acts(desk)) return <p className="strip">{say(access === "reader" ? "readsOnly" : "observesOnly")}</p>;
   const isUnlocked = access === "open";
   const lock = () => {

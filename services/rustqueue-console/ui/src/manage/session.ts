@@ -11,6 +11,8 @@ export interface Status {
   /** Whom a proxy vouches for. */
   user: string | null;
   may_unlock: boolean;
+  /** What the Console said instead of a status, when the page was opened under a name that is not its own. */
+  foreign?: string;
 }
 
 /** unknown: not asked yet. absent: the Console only observes. reader: this person does. */
@@ -54,7 +56,10 @@ export class Session {
   };
 
   async load(signal: AbortSignal) {
-    const status = (await this.ports.get(ADDRESS, signal)) as Status;
+    const status = (await this.ports.get(ADDRESS, signal).catch((reason: unknown) => {
+      if (reason instanceof Refused && reason.code === "E_ORIGIN") return { may_unlock: false, foreign: reason.message };
+      throw reason;
+    })) as Partial<Status>;
     if (!signal.aborted) this.set(status);
   }
 

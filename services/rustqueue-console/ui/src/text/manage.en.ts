@@ -5,6 +5,7 @@ export const manage = {
   actionsFor: "Actions for {name}",
   noAction: "Nothing can be changed in {name} now",
   observesOnly: "This Console only observes.",
+  foreignName: "Nothing can be changed under this address.",
   readsOnly: "You can look at everything here, and change nothing.",
   locked: "Changes are locked.",
   unlockedUntil: "Changes are unlocked until",

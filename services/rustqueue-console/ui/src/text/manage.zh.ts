@@ -6,6 +6,7 @@ export const manage: Record<keyof typeof en, string> = {
   actionsFor: "{name} 的操作",
   noAction: "现在无法更改 {name}",
   observesOnly: "此 Console 只能查看。",
+  foreignName: "无法通过此地址进行更改。",
   readsOnly: "您可以查看所有内容，但不能更改。",
   locked: "更改已锁定。",
   unlockedUntil: "更改已解锁，截止时间为",
