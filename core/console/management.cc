@@ -9,12 +9,16 @@
 #include "core/base/host_port.h"
 #include "core/base/json_writer.h"
 #include "core/base/text.h"
+#include "core/nsq/quote.h"
 
 namespace rq::console {
 namespace {
 
 constexpr std::string_view kCookie = "rustqueue_console_session";
-constexpr std::size_t kAgentBytesMax = 256;
+constexpr std::size_t kShownBytesMax = 256;
+
+// A header may hold any bytes; the log, Events and JSON hold UTF-8.
+std::string shown(std::string_view header) { return nsq::clean_utf8(header, kShownBytesMax); }
 
 http::Response refused(const manage::Refusal& refusal) { return console::refusal(refusal.status, refusal.code, refusal.detail); }
 
@@ -120,7 +124,7 @@ http::Response Management::status(const http::Request& request, Now now) const {
   if (who.name.empty()) {
     json.null();
   } else {
-    json.value(who.name);
+    json.value(shown(who.name));
   }
   json.key("may_unlock").value(who.may_change).end_object();
   return plain_json(200, std::move(out));
@@ -161,7 +165,7 @@ std::optional<http::Response> Management::ask(std::uint64_t id, ManageRoute rout
   order.token = kube::text_at(document, {"action_token"});
   order.confirmation = kube::text_at(document, {"confirmation"});
   const std::string_view agent = request.header("User-Agent");
-  order.person = {who.name, std::string(host_of(peer)), std::string(agent.empty() ? "unknown" : agent.substr(0, kAgentBytesMax))};
+  order.person = {shown(who.name), std::string(host_of(peer)), shown(agent.empty() ? "unknown" : agent)};
   manager_.apply(id, *open, std::move(order), now);
   return std::nullopt;
 }

@@ -8,18 +8,12 @@
 
 #include "core/base/json_writer.h"
 #include "core/kube/json.h"
+#include "core/nsq/quote.h"
 
 namespace rq::manage {
 namespace {
 
 Step wait_for(std::string why) { return {.what = Step::What::wait, .text = std::move(why)}; }
-
-// At most that many bytes, and so characters, without half of one at the end.
-std::string cut(std::string_view text) {
-  std::size_t size = std::min(text.size(), Resource::kErrorCharactersMax);
-  while (size > 0 && size < text.size() && (static_cast<unsigned char>(text[size]) & 0xc0) == 0x80) --size;
-  return std::string(text.substr(0, size));
-}
 
 }  // namespace
 
@@ -91,7 +85,7 @@ Resource with_done(Resource resource, std::string_view broker, std::int64_t now_
 }
 
 Resource with_error(Resource resource, std::string_view error, std::int64_t now_ms) {
-  resource.error = cut(error);
+  resource.error = nsq::clean_utf8(error, Resource::kErrorCharactersMax);  // as many bytes are no more characters
   resource.operation->updated_ms = now_ms;
   return resource;
 }

@@ -44,7 +44,9 @@ class Managing : public InKubernetes {
     return ask("console:4180", "POST", "/api/v1/management/" + std::string(route), body, headers);
   }
   Headers page() const {  // as the Console's own page sends them
-    return {{"Content-Type", "application/json"}, {"Host", "console:4180"}, {"Origin", "http://console:4180"}};
+    Headers out = {{"Content-Type", "application/json"}, {"Host", "console:4180"}, {"Origin", "http://console:4180"}};
+    out.insert(out.end(), person.begin(), person.end());
+    return out;
   }
   Headers unlocked() const {
     Headers out = page();
@@ -121,6 +123,7 @@ class Managing : public InKubernetes {
   std::unique_ptr<sim::WebServer> registry;
   int registry_status = 200;
   std::string session, csrf;
+  Headers person;  // what browser and proxy add to each request of the page
 };
 
 }  // namespace rq::console

@@ -220,5 +220,11 @@ TEST(Answers, OfBrokersEndAnOperationOnlyWhenTryingAgainIsOfNoUse) {
   EXPECT_EQ(failed.phase, Phase::failed);
 }
 
+TEST(ErrorOfAnOperation, HoldsWholeCharactersOnly) {
+  const std::string most(Resource::kErrorCharactersMax - 1, 'x');
+  EXPECT_EQ(with_error(configured({}), most + "é", 5).error, most);
+  EXPECT_EQ(with_error(configured({}), "caf\xe9", 5).error, "caf\uFFFD");
+}
+
 }  // namespace
 }  // namespace rq::manage

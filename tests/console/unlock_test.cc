@@ -190,5 +190,23 @@ TEST_F(Managing, WhereAProxyNamesPeopleOnlyThoseWhoMayChangeSomething) {
   EXPECT_TRUE(named);
 }
 
+TEST_F(Managing, WhatHeadersSayOfAPersonIsRecordedInWholeCharacters) {
+  begin_managed(1);
+  options.management->user_header = "X-User";
+  const std::string most(255, 'a');
+  person = {{"X-User", "Ren\xe9"}, {"User-Agent", most + "é"}};
+  boot_managed();
+  std::string line;
+  world->set_log([&](std::string_view, io::Level, std::string_view event, std::string_view fields) {
+    if (event == "management") line += fields;
+  });
+  EXPECT_EQ(change("create orders"), "202");
+  world->run_for(2 * kSecond);
+  world->set_log({});
+  EXPECT_NE(line.find("user_agent=\"" + most + "\" user=\"Ren\uFFFD\" "), std::string::npos) << line;
+  EXPECT_EQ(told("ConsoleManagementAccepted"), 1u);
+  EXPECT_EQ(text(get("/api/v1/management", page()), "user"), "Ren\uFFFD");
+}
+
 }  // namespace
 }  // namespace rq::console
