@@ -4,16 +4,15 @@
     console.py --programs build/release/bin [--page build/ui] [--brokers 500] [--topics 10000] [--seconds 60]
 
 One process here answers for all Brokers, with what a real one said of itself. Each Topic is on three of them and has two Channels; figures move all the time. Prints CPU and memory of the Console, and of the
-page the time until its first rows stand there, the bytes that came, and the longest task while somebody scrolls and types.
+page the time until its first rows stand there, the bytes that came, and the longest task while somebody scrolls, types and sorts, and while all Topics come anew.
 """
-import argparse, asyncio, json, multiprocessing, os, pathlib, resource, shutil, statistics, sys, tempfile, time, urllib.request
+import argparse, asyncio, contextlib, json, multiprocessing, os, pathlib, resource, shutil, statistics, sys, tempfile, time, urllib.request
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT / "tests" / "fixtures"), str(ROOT / "tests" / "bench")]
 import check, discovery
 
 OWNERS = 3
-TASKS = "new PerformanceObserver(l => l.getEntries().forEach(e => (window.tasks ??= []).push(e.duration))).observe({type: 'longtask', buffered: true})"
 BYTES = "[...performance.getEntriesByType('navigation'), ...performance.getEntriesByType('resource')].reduce((sum, e) => sum + e.transferSize, 0)"
 
 
@@ -63,12 +62,28 @@ def serve(count, port, topics, head, whole, ready):
     asyncio.run(main())
 
 
+@contextlib.contextmanager
+def longest_task(browser, page, doing):
+    """By the clock, and by the CPU time of the page's thread, which other work on the machine hardly changes. From a trace: a page itself is told only of tasks above 50 ms."""
+    browser.start_tracing(page=page, categories=["toplevel"])
+    yield
+    page.wait_for_timeout(200)
+    events = json.loads(browser.stop_tracing())["traceEvents"]
+    main = {(e["pid"], e["tid"]) for e in events if e["name"] == "thread_name" and e["args"]["name"] == "CrRendererMain"}
+    tasks = [e for e in events if "tdur" in e and (e["pid"], e["tid"]) in main]
+    print("longest task while %s: %d ms, by CPU time %d ms" % (doing, max(e["dur"] for e in tasks) / 1000, max(e["tdur"] for e in tasks) / 1000), flush=True)
+
+
+def next_stamp(page):
+    """Of the Topics that the page has when it next asks."""
+    return page.wait_for_event("request", lambda request: "catalog=" in request.url).url.partition("catalog=")[2]
+
+
 def use_page(url, topics):
     from playwright.sync_api import sync_playwright
     with sync_playwright() as playwright:
         browser = playwright.chromium.launch(executable_path=shutil.which("chromium-headless-shell"), args=["--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage"])
         page = browser.new_context(viewport={"width": 1440, "height": 900}, locale="en-US").new_page()
-        page.add_init_script(TASKS)
         shown = []
         for visit in range(4):
             began = time.monotonic()
@@ -78,18 +93,23 @@ def use_page(url, topics):
             if visit < 2:
                 print("%s visit: rows of %d Topics after %.2f s, %d KiB transferred" % ("first" if visit == 0 else "second", topics, shown[-1], page.evaluate(BYTES) / 1024), flush=True)
         print("with a warm cache: rows after %.2f s (median of 3)" % statistics.median(shown[1:]))
-        page.evaluate("window.tasks = []")
-        page.mouse.move(700, 600)
-        for _ in range(100):
-            page.mouse.wheel(0, 600)
-            page.wait_for_timeout(50)
-        print("longest task while scrolling: %d ms" % max(page.evaluate("window.tasks") or [0]))
-        page.evaluate("window.tasks = []")
-        field = page.get_by_role("searchbox").first
-        for text in ("topic-09", "events 77", "nothing like it"):
-            field.fill("")
-            field.press_sequentially(text, delay=80)
-        print("longest task while typing: %d ms" % max(page.evaluate("window.tasks") or [0]))
+        with longest_task(browser, page, "scrolling"):
+            page.mouse.move(700, 600)
+            for _ in range(100):
+                page.mouse.wheel(0, 600)
+                page.wait_for_timeout(50)
+        field = page.get_by_role("searchbox").first.element_handle()
+        with longest_task(browser, page, "typing"):
+            for text in ("topic-09", "events 77", "nothing like it", ""):
+                field.fill("")
+                page.keyboard.type(text, delay=80)
+        with longest_task(browser, page, "sorting"):
+            for heading in page.locator(".table__sort").all():
+                heading.click()
+        with longest_task(browser, page, "all Topics come anew"):
+            before = next_stamp(page)
+            while next_stamp(page) == before:
+                pass
         browser.close()
 
 
