@@ -1,4 +1,5 @@
 // Requests to the Console's API. Addresses are relative to the page, whatever path a proxy puts before it.
+import { parseInPieces } from "./json";
 
 /** An answer that is no success, or none at all: then the status is 0. The code is empty where the Console did not give one. */
 export class Refused extends Error {
@@ -27,9 +28,8 @@ export const refusal = (reason: unknown) => (reason instanceof Refused ? reason 
 
 async function ask(address: string, how: RequestInit, headers: Record<string, string> = {}): Promise<unknown> {
   const answer = await fetch(address, { ...how, cache: "no-store", headers: { Accept: "application/json", ...headers } });
-  const body = await answer.text();
-  if (!answer.ok) throw refused(answer.status, body);
-  return JSON.parse(body);
+  if (!answer.ok || answer.body === null) throw refused(answer.status, await answer.text());
+  return parseInPieces(answer.body);
 }
 
 export const get = (address: string, signal: AbortSignal) => ask(address, { signal });
