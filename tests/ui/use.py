@@ -26,6 +26,7 @@ def backlog_first(browser, world, _):
         assert figures == sorted(figures, reverse=True) and figures[0] > 0, figures
         page.get_by_role("button", name="Topic", exact=True).click()
         page.mouse.move(0, 0)
+        page.locator("thead th:first-child[aria-sort=ascending]").wait_for()
         names = page.evaluate(NAMES)
         assert names == sorted(names, key=str.lower), names
         assert page.url.endswith("#topics?sort=name"), page.url

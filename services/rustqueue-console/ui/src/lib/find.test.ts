@@ -1,22 +1,22 @@
 import { expect, test } from "vitest";
 import { channel, topic } from "../data/samples";
 import { topicsCsv } from "./csv";
-import { chips, clients, found, toggled, unread, worst } from "./find";
+import { chips, clients, matching, toggled, unread, worst } from "./find";
 
 const orders = topic("Orders", [channel("billing", { waiting: 2 }), channel("audit", { waiting: 9, client_count: 0 })], { waiting: 11 });
 
 test("every word must be found, in the Topic or a Channel, whatever its case", () => {
-  expect(found(orders, "ord BILL", [], [])).toBe(true);
-  expect(found(orders, "orders mail", [], [])).toBe(false);
-  expect(found(orders, "[", [], [])).toBe(false);
+  expect(matching("ord BILL", [], [])(orders)).toBe(true);
+  expect(matching("orders mail", [], [])(orders)).toBe(false);
+  expect(matching("[", [], [])(orders)).toBe(false);
 });
 
 test("every chip must hold", () => {
-  expect(found(orders, "", ["backlog", "unread"], [])).toBe(true);
-  expect(found(orders, "", ["backlog", "paused"], [])).toBe(false);
-  expect(found(orders, "", ["starred"], ["Orders"])).toBe(true);
-  expect(found(topic("quiet", []), "", ["unread"], [])).toBe(true);
-  expect([orders, topic("t", [channel("c", { managed_phase: "FAILED" })])].map((t) => found(t, "", ["failed"], []))).toEqual([false, true]);
+  expect(matching("", ["backlog", "unread"], [])(orders)).toBe(true);
+  expect(matching("", ["backlog", "paused"], [])(orders)).toBe(false);
+  expect(matching("", ["starred"], ["Orders"])(orders)).toBe(true);
+  expect(matching("", ["unread"], [])(topic("quiet", []))).toBe(true);
+  expect([orders, topic("t", [channel("c", { managed_phase: "FAILED" })])].map((t) => matching("", ["failed"], [])(t))).toEqual([false, true]);
 });
 
 test("a Channel without a client has no consumer; where nobody counts clients, standing still tells it", () => {

@@ -24,15 +24,17 @@ export function worst(topic: Topic): Channel | null {
   return topic.channels.reduce<Channel | null>((a, b) => (b.waiting > (a?.waiting ?? 0) ? b : a), null);
 }
 
-export function found(topic: Topic, words: string, on: readonly Chip[], starred: readonly string[]): boolean {
-  const names = [topic.name, ...topic.channels.map((c) => c.name)].map((name) => name.toLowerCase());
-  const holds: Record<Chip, () => boolean> = {
-    backlog: () => topic.waiting > 0,
-    paused: () => topic.paused || topic.channels.some((c) => c.paused),
-    unread: () => topic.channels.some(unread) || (topic.channels.length === 0 && topic.stored_messages > 0),
-    failed: () => [topic, ...topic.channels].some((one) => one.managed_phase === "FAILED"),
-    starred: () => starred.includes(topic.name),
-  };
+const HOLDS: Record<Chip, (topic: Topic, starred: readonly string[]) => boolean> = {
+  backlog: (topic) => topic.waiting > 0,
+  paused: (topic) => topic.paused || topic.channels.some((c) => c.paused),
+  unread: (topic) => topic.channels.some(unread) || (topic.channels.length === 0 && topic.stored_messages > 0),
+  failed: (topic) => [topic, ...topic.channels].some((one) => one.managed_phase === "FAILED"),
+  starred: (topic, starred) => starred.includes(topic.name),
+};
+
+const isNamed = (topic: Topic, word: string) => topic.name.toLowerCase().includes(word) || topic.channels.some((c) => c.name.toLowerCase().includes(word));
+
+export function matching(words: string, on: readonly Chip[], starred: readonly string[]): (topic: Topic) => boolean {
   const wanted = words.toLowerCase().split(/\s+/).filter(Boolean);
-  return wanted.every((word) => names.some((name) => name.includes(word))) && on.every((chip) => holds[chip]());
+  return (topic) => wanted.every((word) => isNamed(topic, word)) && on.every((chip) => HOLDS[chip](topic, starred));
 }

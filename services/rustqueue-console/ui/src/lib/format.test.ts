@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { bytes, count, duration, latency, moment, p95, rate, short, zone } from "./format";
 
 // CO-40
@@ -31,4 +31,14 @@ test("a moment of today is a time, another has its date, and a zone decides whic
 
 test("zones ahead of UTC, behind it, and with half an hour", () => {
   expect([zone("local", -120), zone("local", 210), zone("local", 0), zone("utc", -120)]).toEqual(["UTC+2", "UTC−3:30", "UTC", "UTC"]);
+});
+
+test("local times follow the computer into another zone", () => {
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const at = Date.UTC(2026, 0, 1, 15);
+  const later = Date.UTC(2026, 0, 1, 17);
+  vi.stubEnv("TZ", "America/New_York");
+  expect(moment("en", "local", at, later)).toBe("10:00:00");
+  vi.stubEnv("TZ", "Asia/Shanghai");
+  expect(moment("en", "local", at, later)).toBe("2026-01-01 23:00:00");
 });

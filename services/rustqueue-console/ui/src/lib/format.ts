@@ -12,16 +12,31 @@ const STEPS = [
   ["second", 1],
 ] as const;
 
+/** Making a formatter costs many times what using it does, and a table has hundreds of cells: each is made once. */
+function kept<Options, Formatter>(Make: new (locale: string, options: Options) => Formatter) {
+  const made = new Map<string, Formatter>();
+  return (locale: string, options: Options) => {
+    const key = locale + JSON.stringify(options);
+    const formatter = made.get(key) ?? new Make(locale, options);
+    made.set(key, formatter);
+    return formatter;
+  };
+}
+
+const numbers = kept<Intl.NumberFormatOptions, Intl.NumberFormat>(Intl.NumberFormat);
+const dates = kept<Intl.DateTimeFormatOptions, Intl.DateTimeFormat>(Intl.DateTimeFormat);
+const distances = kept<Intl.RelativeTimeFormatOptions, Intl.RelativeTimeFormat>(Intl.RelativeTimeFormat);
+
 /** Every digit, grouped. */
-export const count = (language: Language, value: number) => value.toLocaleString(LOCALE[language], { maximumFractionDigits: 0 });
+export const count = (language: Language, value: number) => numbers(LOCALE[language], { maximumFractionDigits: 0 }).format(value);
 
 /** For tiles; the exact value stands beside it for whoever asks. */
 export const short = (language: Language, value: number) =>
-  value.toLocaleString(LOCALE[language], { notation: "compact", maximumFractionDigits: value < 1000 ? 0 : 1 });
+  numbers(LOCALE[language], { notation: "compact", maximumFractionDigits: value < 1000 ? 0 : 1 }).format(value);
 
 export function rate(language: Language, value: number): string {
   const digits = Math.abs(value) < 10 ? 1 : 0;
-  return `${value.toLocaleString(LOCALE[language], { maximumFractionDigits: digits })}/s`;
+  return `${numbers(LOCALE[language], { maximumFractionDigits: digits }).format(value)}/s`;
 }
 
 export function bytes(value: number): string {
@@ -30,12 +45,12 @@ export function bytes(value: number): string {
   return `${(value / 1024 ** power).toFixed(power < 2 ? 0 : 1)} ${SIZES[power] ?? ""}`;
 }
 
-export const percent = (language: Language, value: number) => (value / 100).toLocaleString(LOCALE[language], { style: "percent", maximumFractionDigits: 1 });
+export const percent = (language: Language, value: number) => numbers(LOCALE[language], { style: "percent", maximumFractionDigits: 1 }).format(value / 100);
 
 /** A length of time in its largest unit that fits: "18 s", "12 min". */
 export function duration(language: Language, seconds: number): string {
   const [unit, size] = STEPS.find(([, s]) => seconds >= s) ?? (["second", 1] as const);
-  return Math.max(0, Math.floor(seconds / size)).toLocaleString(LOCALE[language], { style: "unit", unit, unitDisplay: "short" });
+  return numbers(LOCALE[language], { style: "unit", unit, unitDisplay: "short" }).format(Math.max(0, Math.floor(seconds / size)));
 }
 
 export function latency(us: number | null): string | null {
@@ -57,12 +72,14 @@ export function moment(language: Language, times: Times, ms: number, now: number
   if (times === "relative") {
     const seconds = (now - ms) / 1000;
     const [unit, size] = STEPS.find(([, s]) => Math.abs(seconds) >= s) ?? (["second", 1] as const);
-    return new Intl.RelativeTimeFormat(LOCALE[language], { numeric: "auto", style: "short" }).format(-Math.trunc(seconds / size), unit);
+    return distances(LOCALE[language], { numeric: "auto", style: "short" }).format(-Math.trunc(seconds / size), unit);
   }
-  const zone = times === "utc" ? { timeZone: "UTC" } : {};
-  const day = new Intl.DateTimeFormat("en-CA", { ...zone, dateStyle: "short" });
-  const clock = new Intl.DateTimeFormat("en-GB", { ...zone, timeStyle: "medium" }).format(ms);
-  return day.format(ms) === day.format(now) ? clock : `${day.format(ms)} ${clock}`;
+  // Shifted and shown as UTC: a formatter would stay in the zone that the computer was in when it was made.
+  const wall = (at: number) => (times === "utc" ? at : at - new Date(at).getTimezoneOffset() * 60_000);
+  const days = dates("en-CA", { timeZone: "UTC", dateStyle: "short" });
+  const day = days.format(wall(ms));
+  const clock = dates("en-GB", { timeZone: "UTC", timeStyle: "medium" }).format(wall(ms));
+  return day === days.format(wall(now)) ? clock : `${day} ${clock}`;
 }
 
 /** The zone that times are shown in: "UTC+2". */

@@ -9,19 +9,22 @@ export interface Sort {
 export const parseSort = (text: string): Sort => (text.startsWith("-") ? { key: text.slice(1), down: true } : { key: text, down: false });
 export const formatSort = ({ key, down }: Sort) => (down ? `-${key}` : key);
 
+// One for all: localeCompare with options makes a collator for each comparison.
+const collator = new Intl.Collator("en", { numeric: true });
+
 function compare(a: Exclude<Value, null>, b: Exclude<Value, null>): number {
   if (typeof a === "number" && typeof b === "number") return a - b;
-  return String(a).localeCompare(String(b), "en", { numeric: true });
+  return a === b ? 0 : collator.compare(String(a), String(b));
 }
 
 /** What is unknown comes last either way; equals stand by name. */
 export function sorted<Row>(rows: readonly Row[], by: (row: Row) => Value, down: boolean, id: (row: Row) => string): Row[] {
-  return [...rows].sort((x, y) => {
-    const a = by(x);
-    const b = by(y);
-    if (a === null || b === null) return a === b ? compare(id(x), id(y)) : a === null ? 1 : -1;
-    return (down ? -compare(a, b) : compare(a, b)) || compare(id(x), id(y));
+  const keyed = rows.map((row) => ({ row, value: by(row), name: id(row) }));
+  keyed.sort(({ value: a, name: x }, { value: b, name: y }) => {
+    if (a === null || b === null) return a === b ? compare(x, y) : a === null ? 1 : -1;
+    return (down ? -compare(a, b) : compare(a, b)) || compare(x, y);
   });
+  return keyed.map(({ row }) => row);
 }
 
 /** The rows in the order that they had, each as it is now; one that is gone stays as it was, and new ones stand at the end. */

@@ -1,4 +1,4 @@
-import { useState } from "react";
+import { useMemo, useState } from "react";
 import { held } from "./order";
 
 /** Holds the order of rows while the pointer or the focus is where `at` is spread, and while `kept`. What the person changes (`question`) orders them anew at once. */
@@ -15,5 +15,7 @@ export function useHeld<Row>(rows: Row[], id: (row: Row) => string, question: st
     onFocus: () => setFocused(true),
     onBlur: (event: React.FocusEvent) => setFocused(event.currentTarget.contains(event.relatedTarget)),
   };
-  return { rows: holding && frozen?.question === question ? held(frozen.rows, rows, id) : rows, holding, at };
+  const before = holding && frozen?.question === question ? frozen.rows : rows;
+  const shown = useMemo(() => (before === rows ? rows : held(before, rows, id)), [before, rows, id]);
+  return { rows: shown, holding, at };
 }

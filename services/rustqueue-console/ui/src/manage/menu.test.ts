@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { channel, topic } from "../data/samples";
-import { channelActions, present, topicActions } from "./menu";
+import { channelActions, departures, present, topicActions } from "./menu";
 
 test("a Topic or Channel offers what its phase allows", () => {
   expect(topicActions(topic("t", []))).toEqual(["configure", "pause", "empty", "delete"]);
@@ -23,4 +23,9 @@ test("what was deleted is shown until its name is free, and then no more", () =>
   expect(present(topics, 99)).toEqual(topics);
   const later = present(topics, 100);
   expect(later.map((t) => [t.name, ...t.channels.map((c) => c.name)])).toEqual([["a", "kept"]]);
+});
+
+test("what is present changes when the time of a deleted Topic or Channel is over", () => {
+  const deleted = (tombstone_until_ms: number) => ({ managed_phase: "TOMBSTONED" as const, tombstone_until_ms });
+  expect(departures([topic("a", [], deleted(9)), topic("b", [channel("c"), channel("d", deleted(5))])])).toEqual([9, 5]);
 });

@@ -26,6 +26,19 @@ export const channelActions = (topic: Pick<Topic, "managed_phase">, channel: Thi
 /** Its name is free again and nothing is left of it. */
 const isGone = (of: Managed, now: number) => of.managed_phase === "TOMBSTONED" && (of.tombstone_until_ms ?? 0) <= now;
 
+/** The moments at which one of them or of their Channels is gone. */
+export function departures(topics: readonly Topic[]): number[] {
+  const moments: number[] = [];
+  const note = (of: Managed) => {
+    if (isGone(of, Infinity)) moments.push(of.tombstone_until_ms ?? 0);
+  };
+  for (const topic of topics) {
+    note(topic);
+    topic.channels.forEach(note);
+  }
+  return moments;
+}
+
 /** Without those that are gone. */
 export function present(topics: readonly Topic[], now: number): Topic[] {
   return topics.filter((t) => !isGone(t, now)).map((t) => (t.channels.some((c) => isGone(c, now)) ? { ...t, channels: t.channels.filter((c) => !isGone(c, now)) } : t));

@@ -1,6 +1,6 @@
 import { ArrowDown, ArrowsVertical, ArrowUp } from "@carbon/icons-react";
 import { Pagination } from "@carbon/react";
-import { useId, type ReactNode } from "react";
+import { useDeferredValue, useId, useMemo, type ReactNode } from "react";
 import { formatSort, parseSort, sorted, type Value } from "../lib/order";
 import { replace, useAddress } from "../lib/useAddress";
 import { useFormat } from "../lib/useFormat";
@@ -36,23 +36,26 @@ interface Props<Row> {
 
 const SIZE = 50;
 
-/** Sorts by any column and draws 50 rows at a time. The first column names the row. */
+const look = <Row,>(column: Column<Row>) => [column.by === undefined ? "table__buttons" : "", column.number ? "number" : "", column.from ?? ""].join(" ").trim() || undefined;
+
+const useSorted = <Row,>(rows: readonly Row[], by: (row: Row) => Value, down: boolean, id: (row: Row) => string) => useMemo(() => sorted(rows, by, down, id), [rows, by, down, id]);
+
+/** Sorts by any column and draws 50 rows at a time. The first column names the row. While `rows`, `columns` and `id` are the same objects, no row is sorted or drawn again. */
 export function Table<Row>({ title, columns, rows, id, sort: usual, empty, question = "", hold = false }: Props<Row>) {
   const say = useSay();
   const heading = useId();
   const { count } = useFormat();
   const { query } = useAddress();
-  const asked = parseSort(query.sort ?? usual);
+  const asked = parseSort(useDeferredValue(query.sort) ?? usual);
   const sort = columns.some((c) => c.key === asked.key && c.by !== undefined) ? asked : parseSort(usual);
   const by = columns.find((c) => c.key === sort.key)?.by ?? id;
-  const { rows: all, holding, at } = useHeld(sorted(rows, by, sort.down, id), id, `${formatSort(sort)} ${question}`, hold);
+  const { rows: all, holding, at } = useHeld(useSorted(rows, by, sort.down, id), id, `${formatSort(sort)} ${question}`, hold);
   const pages = Math.max(1, Math.ceil(all.length / SIZE));
   const page = Math.min(pages, Math.max(1, Math.trunc(Number(query.page ?? 1)) || 1));
   const order = (column: Column<Row>) => {
     const down = column.key === sort.key ? !sort.down : (column.number ?? false);
     replace({ sort: formatSort({ key: column.key, down }), page: "" });
   };
-  const look = (column: Column<Row>) => [column.by === undefined ? "table__buttons" : "", column.number ? "number" : "", column.from ?? ""].join(" ").trim() || undefined;
   return (
     <section className="panel" aria-labelledby={heading}>
       <h2 id={heading}>
@@ -92,19 +95,7 @@ export function Table<Row>({ title, columns, rows, id, sort: usual, empty, quest
               </thead>
               <tbody>
                 {all.slice((page - 1) * SIZE, page * SIZE).map((row) => (
-                  <tr key={id(row)}>
-                    {columns.map((column, nth) =>
-                      nth === 0 ? (
-                        <th key={column.key} scope="row">
-                          {column.cell(row)}
-                        </th>
-                      ) : (
-                        <td key={column.key} className={look(column)}>
-                          {column.cell(row)}
-                        </td>
-                      ),
-                    )}
-                  </tr>
+                  <Line key={id(row)} row={row} columns={columns} />
                 ))}
               </tbody>
             </table>
@@ -128,5 +119,26 @@ export function Table<Row>({ title, columns, rows, id, sort: usual, empty, quest
         </div>
       )}
     </section>
+  );
+}
+
+function Line<Row>({ row, columns }: { row: Row; columns: Column<Row>[] }) {
+  return useMemo(
+    () => (
+      <tr>
+        {columns.map((column, nth) =>
+          nth === 0 ? (
+            <th key={column.key} scope="row">
+              {column.cell(row)}
+            </th>
+          ) : (
+            <td key={column.key} className={look(column)}>
+              {column.cell(row)}
+            </td>
+          ),
+        )}
+      </tr>
+    ),
+    [row, columns],
   );
 }

@@ -1,9 +1,10 @@
 import { Information } from "@carbon/icons-react";
 import { Toggletip, ToggletipButton, ToggletipContent } from "@carbon/react";
+import { memo } from "react";
 import { useSay, type Key } from "../text/text";
 
-/** One sentence on what a figure includes. */
-export function Tip({ of, text }: { of: string; text: Key }) {
+/** One sentence on what a figure includes. Kept as it is, since Carbon's popover makes the browser lay the page out whenever it is drawn. */
+export const Tip = memo(function Tip({ of, text }: { of: string; text: Key }) {
   const say = useSay();
   return (
     <Toggletip align="bottom" autoAlign className="tip">
@@ -15,4 +16,4 @@ export function Tip({ of, text }: { of: string; text: Key }) {
       </ToggletipContent>
     </Toggletip>
   );
-}
+});

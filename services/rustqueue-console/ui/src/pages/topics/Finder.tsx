@@ -9,14 +9,13 @@ import { useSay, type Key } from "../../text/text";
 
 const NAMES = { backlog: "chipBacklog", paused: "chipPaused", unread: "chipUnread", failed: "chipFailed", starred: "chipStarred" } satisfies Record<string, Key>;
 
-/** Words and chips, and how many of all match. */
-export function Finder({ found, all, children }: { found: number; all: number; children: ReactNode }) {
+/** Words and chips, and how many of all match. `asked` is what `found` answers: "WORDS|CHIPS". */
+export function Finder({ asked, found, all, children }: { asked: string; found: number; all: number; children: ReactNode }) {
   const say = useSay();
   const { count } = useFormat();
   const { query } = useAddress();
   const { management } = useSnapshot();
   const on = chips(query.only);
-  const asked = `${query.q ?? ""}|${query.only ?? ""}`;
   const result = say("matches", { count: count(found), all: count(all) });
   useEffect(() => {
     // Once the person has stopped typing, and not for figures that change by themselves.

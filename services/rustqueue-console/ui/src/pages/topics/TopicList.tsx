@@ -1,8 +1,9 @@
 import { Download, Star, StarFilled } from "@carbon/icons-react";
 import { Button, Tag } from "@carbon/react";
+import { useDeferredValue, useMemo } from "react";
 import type { Topic } from "../../data/snapshot";
 import { save, topicsCsv } from "../../lib/csv";
-import { chips, clients, found, worst } from "../../lib/find";
+import { chips, clients, matching, worst } from "../../lib/find";
 import { choose, usePreferences } from "../../lib/preferences";
 import { useAddress } from "../../lib/useAddress";
 import { useFormat } from "../../lib/useFormat";
@@ -18,43 +19,47 @@ import { useSay } from "../../text/text";
 import { Finder } from "./Finder";
 import { ChannelLink, useLinks } from "./links";
 
+const COLUMNS: Column<Topic>[] = [
+  { key: "name", title: "topic", by: (t) => t.name, cell: (t) => <Name topic={t} /> },
+  { key: "waiting", title: "waiting", tip: "waitingTip", number: true, by: (t) => t.waiting + (t.missing?.waiting ?? 0), cell: (t) => <Count value={t.waiting} missing={t.missing} of="waiting" /> },
+  { key: "inFlight", title: "inFlight", tip: "inFlightTip", number: true, from: "medium", by: (t) => t.in_flight, cell: (t) => <Count value={t.in_flight} missing={t.missing} of="in_flight" /> },
+  { key: "deferred", title: "deferred", tip: "deferredTip", number: true, from: "medium", by: (t) => t.deferred, cell: (t) => <Count value={t.deferred} missing={t.missing} of="deferred" /> },
+  { key: "total", title: "total", tip: "totalTip", number: true, from: "wide", by: (t) => t.depth, cell: (t) => <Count value={t.depth} missing={t.missing} of="unfinished" /> },
+  { key: "worst", title: "worst", tip: "worstTip", from: "wide", by: (t) => worst(t)?.name ?? null, cell: (t) => <Worst topic={t} /> },
+  { key: "oldest", title: "oldest", tip: "oldestTip", number: true, from: "medium", by: (t) => t.oldest_unfinished_at_ms, cell: (t) => <Time at={t.oldest_unfinished_at_ms} /> },
+  { key: "published", title: "published", tip: "publishedTip", number: true, from: "medium", by: (t) => t.published_per_second, cell: (t) => <Figure value={t.published_per_second} as="rate" /> },
+  { key: "clients", title: "clients", tip: "topicClientsTip", number: true, from: "wide", by: clients, cell: (t) => <Figure value={clients(t)} as="count" /> },
+  { key: "stored", title: "stored", tip: "storedTip", number: true, from: "wide", by: (t) => t.stored_messages, cell: (t) => <Count value={t.stored_messages} missing={t.missing} of="stored_messages" /> },
+];
+const WITH_ACTIONS: Column<Topic>[] = [...COLUMNS, { key: "actions", title: "actions", number: true, cell: (t) => <Actions topic={t} /> }];
+const nameOf = (topic: Topic) => topic.name;
+
 export function TopicList({ topics }: { topics: Topic[] }) {
   const say = useSay();
-  const { count, rate } = useFormat();
   const { query } = useAddress();
   const { starred } = usePreferences();
   const desk = useDesk();
-  const actions: Column<Topic> = { key: "actions", title: "actions", number: true, cell: (t) => <Actions topic={t} /> };
-  const rows = topics.filter((t) => found(t, query.q ?? "", chips(query.only), starred));
-  const columns: Column<Topic>[] = [
-    { key: "name", title: "topic", by: (t) => t.name, cell: (t) => <Name topic={t} /> },
-    { key: "waiting", title: "waiting", tip: "waitingTip", number: true, by: (t) => t.waiting + (t.missing?.waiting ?? 0), cell: (t) => <Count value={t.waiting} missing={t.missing} of="waiting" /> },
-    { key: "inFlight", title: "inFlight", tip: "inFlightTip", number: true, from: "medium", by: (t) => t.in_flight, cell: (t) => <Count value={t.in_flight} missing={t.missing} of="in_flight" /> },
-    { key: "deferred", title: "deferred", tip: "deferredTip", number: true, from: "medium", by: (t) => t.deferred, cell: (t) => <Count value={t.deferred} missing={t.missing} of="deferred" /> },
-    { key: "total", title: "total", tip: "totalTip", number: true, from: "wide", by: (t) => t.depth, cell: (t) => <Count value={t.depth} missing={t.missing} of="unfinished" /> },
-    { key: "worst", title: "worst", tip: "worstTip", from: "wide", by: (t) => worst(t)?.name ?? null, cell: (t) => <Worst topic={t} /> },
-    { key: "oldest", title: "oldest", tip: "oldestTip", number: true, from: "medium", by: (t) => t.oldest_unfinished_at_ms, cell: (t) => <Time at={t.oldest_unfinished_at_ms} /> },
-    { key: "published", title: "published", tip: "publishedTip", number: true, from: "medium", by: (t) => t.published_per_second, cell: (t) => show(t.published_per_second, rate) },
-    { key: "clients", title: "clients", tip: "topicClientsTip", number: true, from: "wide", by: clients, cell: (t) => show(clients(t), count) },
-    { key: "stored", title: "stored", tip: "storedTip", number: true, from: "wide", by: (t) => t.stored_messages, cell: (t) => <Count value={t.stored_messages} missing={t.missing} of="stored_messages" /> },
-    ...(acts(desk) ? [actions] : []),
-  ];
+  // A letter shows at once; its rows follow in short tasks, which the next letter breaks off.
+  const words = useDeferredValue(query.q ?? "");
+  const only = useDeferredValue(query.only ?? "");
+  const asked = `${words}|${only}`;
+  const rows = useMemo(() => topics.filter(matching(words, chips(only), starred)), [topics, words, only, starred]);
   return (
     <>
       <Title title={say("topics")} />
       <Strip create={{ action: "create", topic: "", channel: null, ttl: null }} />
-      <Finder found={rows.length} all={topics.length}>
+      <Finder asked={asked} found={rows.length} all={topics.length}>
         <Button kind="ghost" size="md" renderIcon={Download} disabled={rows.length === 0} onClick={() => save("topics.csv", topicsCsv(rows))}>
           {say("csv")}
         </Button>
       </Finder>
       <Table
         title={say("topics")}
-        columns={columns}
+        columns={acts(desk) ? WITH_ACTIONS : COLUMNS}
         rows={rows}
-        id={(t) => t.name}
+        id={nameOf}
         sort="-waiting"
-        question={`${query.q ?? ""} ${query.only ?? ""}`}
+        question={asked}
         hold={desk.opened !== null}
         empty={say(topics.length === 0 ? "noTopics" : "noMatch")}
       />
@@ -62,7 +67,10 @@ export function TopicList({ topics }: { topics: Topic[] }) {
   );
 }
 
-const show = (value: number | null, how: (value: number) => string) => (value === null ? "–" : how(value));
+function Figure({ value, as }: { value: number | null; as: "count" | "rate" }) {
+  const format = useFormat();
+  return value === null ? "–" : format[as](value);
+}
 
 function Name({ topic }: { topic: Topic }) {
   const say = useSay();

@@ -1,8 +1,9 @@
+import { useMemo } from "react";
 import { useCluster, useSnapshot } from "../../data/cluster";
 import type { Topic } from "../../data/snapshot";
 import { useAddress } from "../../lib/useAddress";
 import { Management } from "../../manage/Management";
-import { present } from "../../manage/menu";
+import { departures, present } from "../../manage/menu";
 import { Title } from "../../parts/Title";
 import { useSay } from "../../text/text";
 import { ChannelPage } from "./ChannelPage";
@@ -12,10 +13,14 @@ import { TopicPage } from "./TopicPage";
 export function Topics() {
   const { topics, missing_topics } = useSnapshot();
   const { now } = useCluster();
-  const all = [...topics, ...missing_topics];
+  const all = useMemo(() => [...topics, ...missing_topics], [topics, missing_topics]);
+  // The same list from second to second, until a deleted name leaves it.
+  const moments = useMemo(() => departures(all), [all]);
+  const last = moments.reduce((latest, at) => (at <= now ? Math.max(latest, at) : latest), 0);
+  const shown = useMemo(() => present(all, last), [all, last]);
   return (
     <Management topics={all}>
-      <Shown topics={present(all, now)} />
+      <Shown topics={shown} />
     </Management>
   );
 }
