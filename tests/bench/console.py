@@ -6,13 +6,15 @@
 One process here answers for all Brokers, with what a real one said of itself. Each Topic is on three of them and has two Channels; figures move all the time. Prints CPU and memory of the Console, and of the
 page the time until its first rows stand there, the bytes that came, and the longest task while somebody scrolls, types and sorts, and while all Topics come anew.
 """
-import argparse, asyncio, contextlib, json, multiprocessing, os, pathlib, resource, shutil, statistics, sys, tempfile, time, urllib.request
+import argparse, asyncio, contextlib, json, multiprocessing, os, pathlib, resource, statistics, sys, tempfile, time, urllib.request
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT / "tests" / "fixtures"), str(ROOT / "tests" / "bench")]
-import check, discovery
+import check, discovery, tab
 
 OWNERS = 3
+FIELD = "document.querySelector('.finder input')"
+HEADINGS = "document.querySelectorAll('.table__sort')"
 BYTES = "[...performance.getEntriesByType('navigation'), ...performance.getEntriesByType('resource')].reduce((sum, e) => sum + e.transferSize, 0)"
 
 
@@ -63,54 +65,51 @@ def serve(count, port, topics, head, whole, ready):
 
 
 @contextlib.contextmanager
-def longest_task(browser, page, doing):
-    """By the clock, and by the CPU time of the page's thread, which other work on the machine hardly changes. From a trace: a page itself is told only of tasks above 50 ms."""
-    browser.start_tracing(page=page, categories=["toplevel"])
+def longest_task(page, doing):
+    """By the clock, and by CPU time, which other work on the machine changes less. From a trace: a page itself is told only of tasks above 50 ms."""
+    page.trace()
     yield
-    page.wait_for_timeout(200)
-    events = json.loads(browser.stop_tracing())["traceEvents"]
-    main = {(e["pid"], e["tid"]) for e in events if e["name"] == "thread_name" and e["args"]["name"] == "CrRendererMain"}
-    tasks = [e for e in events if "tdur" in e and (e["pid"], e["tid"]) in main]
-    print("longest task while %s: %d ms, by CPU time %d ms" % (doing, max(e["dur"] for e in tasks) / 1000, max(e["tdur"] for e in tasks) / 1000), flush=True)
+    time.sleep(0.2)
+    clock, cpu = zip(*page.tasks())
+    print("longest task while %s: %d ms, by CPU time %d ms" % (doing, max(clock), max(cpu)), flush=True)
 
 
-def next_stamp(page):
-    """Of the Topics that the page has when it next asks."""
-    return page.wait_for_event("request", lambda request: "catalog=" in request.url).url.partition("catalog=")[2]
+def visit_page(page, url, topics):
+    shown = []
+    for visit in range(4):
+        began = time.monotonic()
+        page.ask("Page.navigate", url=url + "?visit=%d#topics" % visit)
+        page.until("location.search === '?visit=%d' && document.querySelector('tbody th a')?.offsetHeight" % visit)
+        shown.append(time.monotonic() - began)
+        if visit < 2:
+            print("%s visit: rows of %d Topics after %.2f s, %d KiB transferred" % ("first" if visit == 0 else "second", topics, shown[-1], page.value(BYTES) / 1024), flush=True)
+    print("with a warm cache: rows after %.2f s (median of 3)" % statistics.median(shown[1:]))
 
 
-def use_page(url, topics):
-    from playwright.sync_api import sync_playwright
-    with sync_playwright() as playwright:
-        browser = playwright.chromium.launch(executable_path=shutil.which("chromium-headless-shell"), args=["--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage"])
-        page = browser.new_context(viewport={"width": 1440, "height": 900}, locale="en-US").new_page()
-        shown = []
-        for visit in range(4):
-            began = time.monotonic()
-            page.goto(url + "#topics" if visit == 0 else url + "?visit=%d#topics" % visit)
-            page.get_by_role("link", name="topic-").first.wait_for(timeout=60_000)
-            shown.append(time.monotonic() - began)
-            if visit < 2:
-                print("%s visit: rows of %d Topics after %.2f s, %d KiB transferred" % ("first" if visit == 0 else "second", topics, shown[-1], page.evaluate(BYTES) / 1024), flush=True)
-        print("with a warm cache: rows after %.2f s (median of 3)" % statistics.median(shown[1:]))
-        with longest_task(browser, page, "scrolling"):
-            page.mouse.move(700, 600)
-            for _ in range(100):
-                page.mouse.wheel(0, 600)
-                page.wait_for_timeout(50)
-        field = page.get_by_role("searchbox").first.element_handle()
-        with longest_task(browser, page, "typing"):
-            for text in ("topic-09", "events 77", "nothing like it", ""):
-                field.fill("")
-                page.keyboard.type(text, delay=80)
-        with longest_task(browser, page, "sorting"):
-            for heading in page.locator(".table__sort").all():
-                heading.click()
-        with longest_task(browser, page, "all Topics come anew"):
-            before = next_stamp(page)
-            while next_stamp(page) == before:
-                pass
-        browser.close()
+def use_page(page):
+    with longest_task(page, "scrolling"):
+        page.mouse("mouseMoved", 700, 600)
+        for _ in range(100):
+            page.mouse("mouseWheel", 700, 600, deltaX=0, deltaY=600)
+            time.sleep(0.05)
+        page.until("scrollY > 0")
+    with longest_task(page, "typing"):
+        for text in ("topic-09", "events 77", "nothing like it", ""):
+            page.click(FIELD, times=3)
+            page.press(key="Backspace", windowsVirtualKeyCode=8)
+            for letter in text:
+                time.sleep(0.08)
+                page.press(key=letter, text=letter)
+            page.until("%s.value === '%s'" % (FIELD, text))
+        page.until(HEADINGS + ".length")
+    with longest_task(page, "sorting"):
+        for nth in range(page.value(HEADINGS + ".length")):
+            page.click("%s[%d]" % (HEADINGS, nth))
+            page.until("%s[%d].closest('th').ariaSort !== 'none'" % (HEADINGS, nth))
+    with longest_task(page, "all Topics come anew"):
+        # The page asks with the stamp of the Topics that it has.
+        page.value("performance.clearResourceTimings()")
+        page.until("new Set(performance.getEntriesByType('resource').map(e => e.name).filter(name => name.includes('catalog='))).size > 1")
 
 
 def main():
@@ -140,7 +139,9 @@ def main():
         time.sleep(args.seconds)
         print("%d Brokers, %d Topics: first round after %.1f s, then %.1f %% of a core and %d MiB" %
               (args.brokers, args.topics, took, (console.cpu() - before) / args.seconds * 100, console.memory()), flush=True)
-        use_page("http://127.0.0.1:%d/" % port, args.topics)
+        with tab.opened(1440, 900) as page:
+            visit_page(page, "http://127.0.0.1:%d/" % port, args.topics)
+            use_page(page)
         print("with a page open: %d MiB" % console.memory())
     finally:
         if console is not None:
