@@ -1,7 +1,6 @@
 #include "sim/cluster/plan.h"
 
 #include "sim/kit/plan_draws.h"
-#include "sim/kit/plan_text.h"
 
 namespace rq::sim::cluster {
 namespace {
@@ -72,9 +71,5 @@ Plan Plan::draw(const Random& random) {
   plan.disk_us = draws.one_of("disk_us", {50, 300, 5'000});
   return plan;
 }
-
-std::string Plan::text() const { return plan_text(*this, keys()); }
-
-bool Plan::apply(std::string_view pairs, std::string& error) { return apply_plan(*this, keys(), pairs, error); }
 
 }  // namespace rq::sim::cluster

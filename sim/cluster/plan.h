@@ -5,14 +5,13 @@
 
 #include <cstdint>
 #include <span>
-#include <string>
-#include <string_view>
 
 #include "core/base/random.h"
+#include "sim/kit/plan_text.h"
 
 namespace rq::sim::cluster {
 
-struct Plan {
+struct Plan : WrittenPlan<Plan> {
   std::int64_t brokers = 3, discoveries = 2, proxies = 1;
   std::int64_t nsq_producers = 2, http_producers = 1;    // each knows every proxy
   std::int64_t topics = 2, channels = 1, consumers = 1;  // Channels a Topic, consumers a Channel; each knows every discovery
@@ -36,14 +35,6 @@ struct Plan {
   std::int64_t net_us = 200, disk_us = 300;
 
   static Plan draw(const Random& random);
-  std::string text() const;  // only what differs from the defaults
-  // "key=value" pairs separated by spaces; false names an unknown key or a bad number in `error`.
-  bool apply(std::string_view pairs, std::string& error);
-
-  struct Key {
-    const char* name;
-    std::int64_t Plan::*value;
-  };
   static std::span<const Key> keys();
 };
 

@@ -6,14 +6,13 @@
 
 #include <cstdint>
 #include <span>
-#include <string>
-#include <string_view>
 
 #include "core/base/random.h"
+#include "sim/kit/plan_text.h"
 
 namespace rq::sim::desk {
 
-struct Plan {
+struct Plan : WrittenPlan<Plan> {
   std::int64_t brokers = 2, people = 2, clients = 2;
   std::int64_t topics = 2, channels = 1;  // names that there are for them; Channels a Topic
   std::int64_t safety_ms = 120'000;
@@ -34,14 +33,6 @@ struct Plan {
   std::int64_t disk_us = 300;
 
   static Plan draw(const Random& random);
-  std::string text() const;  // only what differs from the defaults
-  // "key=value" pairs separated by spaces; false names an unknown key or a bad number in `error`.
-  bool apply(std::string_view pairs, std::string& error);
-
-  struct Key {
-    const char* name;
-    std::int64_t Plan::*value;
-  };
   static std::span<const Key> keys();
 };
 

@@ -50,4 +50,17 @@ bool apply_plan(Plan& plan, std::span<const Key> keys, std::string_view pairs, s
   return true;
 }
 
+// The base of a plan that has `static std::span<const Key> keys()`.
+template <class Plan>
+struct WrittenPlan {
+  struct Key {
+    const char* name;
+    std::int64_t Plan::*value;
+  };
+  std::string text() const { return plan_text(static_cast<const Plan&>(*this), Plan::keys()); }
+  bool apply(std::string_view pairs, std::string& error) {
+    return apply_plan(static_cast<Plan&>(*this), Plan::keys(), pairs, error);
+  }
+};
+
 }  // namespace rq::sim

@@ -1,7 +1,6 @@
 #include "sim/operator/plan.h"
 
 #include "sim/kit/plan_draws.h"
-#include "sim/kit/plan_text.h"
 
 namespace rq::sim::ops {
 namespace {
@@ -44,9 +43,5 @@ Plan Plan::draw(const Random& random) {
   plan.skew_s = draws.maybe("skew_s", 4, 1, 3'600);
   return plan;
 }
-
-std::string Plan::text() const { return plan_text(*this, keys()); }
-
-bool Plan::apply(std::string_view pairs, std::string& error) { return apply_plan(*this, keys(), pairs, error); }
 
 }  // namespace rq::sim::ops

@@ -6,14 +6,13 @@
 
 #include <cstdint>
 #include <span>
-#include <string>
-#include <string_view>
 
 #include "core/base/random.h"
+#include "sim/kit/plan_text.h"
 
 namespace rq::sim::ops {
 
-struct Plan {
+struct Plan : WrittenPlan<Plan> {
   std::int64_t nodes = 3, operators = 2, min_brokers = 1;
   std::int64_t producers = 1, topics = 1;
   std::int64_t safety_ms = 300'000;
@@ -33,14 +32,6 @@ struct Plan {
   std::int64_t skew_s = 0;        // between the wall clocks of two operators
 
   static Plan draw(const Random& random);
-  std::string text() const;  // only what differs from the defaults
-  // "key=value" pairs separated by spaces; false names an unknown key or a bad number in `error`.
-  bool apply(std::string_view pairs, std::string& error);
-
-  struct Key {
-    const char* name;
-    std::int64_t Plan::*value;
-  };
   static std::span<const Key> keys();
 };
 
