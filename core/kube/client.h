@@ -87,6 +87,7 @@ class Client {
   bool at_rest() const { return http_.at_rest() && !token_op_.in_flight; }
   std::size_t requests() const { return tasks_.size(); }
   const Config& config() const { return config_; }
+  const io::Host& host() const { return host_; }
   void check_invariants() const;
 
  private:

@@ -1,6 +1,5 @@
 #include "core/kube/mirror.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "core/base/text.h"
@@ -9,10 +8,12 @@ namespace rq::kube {
 namespace {
 
 // Servers count up; whoever has another kind of version is believed to tell things in their order.
-bool is_older(const Json& a, const Json& b) {
-  const auto first = parse_decimal(version_of(a)), second = parse_decimal(version_of(b));
+bool is_before(std::string_view a, std::string_view b) {
+  const auto first = parse_decimal(a), second = parse_decimal(b);
   return first && second && *first < *second;
 }
+
+bool is_older(const Json& a, const Json& b) { return is_before(version_of(a), version_of(b)); }
 
 }  // namespace
 
@@ -37,20 +38,21 @@ bool Mirror::take(Event& event) {
           item = std::move(was->second);
         put(std::move(item));
       }
+      told_ = event.version;
       known_ = true;
       ++changes_;
       trouble_.clear();
       break;
     }
     case Event::What::changed:
-      learn(std::move(event.object));
+      told_ = version_of(event.object);
+      renew(std::move(event.object));
       trouble_.clear();
       break;
     case Event::What::deleted: {
       const auto at = objects_.find(std::string(name_of(event.object)));
       if (at != objects_.end() && !is_older(event.object, at->second)) objects_.erase(at);
-      if (!uid_of(event.object).empty()) gone_.emplace_back(uid_of(event.object));
-      if (gone_.size() > kGoneMax) gone_.pop_front();
+      told_ = version_of(event.object);
       ++changes_;
       break;
     }
@@ -71,7 +73,11 @@ bool Mirror::take(Event& event) {
 }
 
 void Mirror::learn(Json object) {
-  if (std::find(gone_.begin(), gone_.end(), uid_of(object)) != gone_.end()) return;
+  const bool overtaken = !told_.empty() && (version_of(object) == told_ || is_before(version_of(object), told_));
+  if (!overtaken || io::planted(client_.host(), "believe_a_late_answer")) renew(std::move(object));
+}
+
+void Mirror::renew(Json object) {
   const auto at = objects_.find(std::string(name_of(object)));
   const bool known = at != objects_.end() && uid_of(object) == uid_of(at->second);
   if (known && (is_older(object, at->second) || version_of(object) == version_of(at->second))) return;
@@ -79,8 +85,11 @@ void Mirror::learn(Json object) {
   put(std::move(object));
 }
 
-void Mirror::forget(const std::string& name) {
-  if (objects_.erase(name) > 0) ++changes_;
+void Mirror::forget(const std::string& name, std::string_view uid) {
+  const auto at = objects_.find(name);
+  if (at == objects_.end() || (!uid.empty() && uid != uid_of(at->second))) return;
+  objects_.erase(at);
+  ++changes_;
 }
 
 const Json* Mirror::find(const std::string& name) const {

@@ -7,13 +7,14 @@
 //   if (pods.known()) look_at(pods.objects());
 //
 //  I1 An object never gets older: what its owner learned by an answer stays until the watch tells something newer.
-//  I2 What the watch told as deleted stays away, also when the answer to a write of it comes later.
+//  I2 An answer that the watch has overtaken counts for nothing: what was deleted stays away, and so does what a new list lacks.
+//     Versions decide that, not uids: to a watch by labels an object is deleted when it loses them, and may come again.
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <string>
+#include <string_view>
 
 #include "core/kube/client.h"
 
@@ -27,9 +28,9 @@ class Mirror {
 
   void start(Now now);
   void stop();
-  bool take(Event& event);  // false: it belongs to somebody else
-  void learn(Json object);  // from the answer to a write
-  void forget(const std::string& name);
+  bool take(Event& event);                                          // false: it belongs to somebody else
+  void learn(Json object);                                          // from the answer to a write
+  void forget(const std::string& name, std::string_view uid = {});  // with a uid: a successor of that name stays
 
   bool known() const { return known_; }                                    // the first list has come
   const std::map<std::string, Json>& objects() const { return objects_; }  // by name: of one namespace, or of none
@@ -38,7 +39,7 @@ class Mirror {
   const std::string& trouble() const { return trouble_; }  // why nothing new comes; empty: it does
 
  private:
-  static constexpr std::size_t kGoneMax = 64;
+  void renew(Json object);
   void put(Json object);
 
   Client& client_;
@@ -47,7 +48,7 @@ class Mirror {
   RequestId request_ = RequestId::none;
   bool known_ = false;
   std::map<std::string, Json> objects_;
-  std::deque<std::string> gone_;  // uids of those that were deleted last
+  std::string told_;  // the version that the watch has come to
   std::uint64_t changes_ = 0;
   std::string trouble_;
 };

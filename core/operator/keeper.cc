@@ -63,6 +63,7 @@ void Keeper::begin(Now now) {
   absent_proxies_.refusal.reset();
   asked_about_ = nullptr;
   answers_.clear();
+  if (const auto known = sight_.queues().find(queue_); known != sight_.queues().end()) uid_ = kube::uid_of(known->second);
   stage_ = Stage::reading;
   start({.verb = kube::Verb::get, .resource = kRustQueues, .name = queue_}, now);
 }
@@ -88,7 +89,7 @@ void Keeper::on_answer(kube::Event& event, Now now) {
     const bool going = done && kube::find(event.object, {"metadata", "deletionTimestamp"}) != nullptr;
     const bool absent = !done && event.failure.kind == kube::Failure::Kind::not_found;
     if (request.verb == kube::Verb::remove && !going && (done || absent)) {
-      sight_.forget(request.resource, request.name);
+      sight_.forget(request.resource, request.name, kube::text_at(request.body, {"preconditions", "uid"}));
     } else if (done) {
       sight_.learn(request.resource, std::move(event.object));
     }
@@ -112,7 +113,7 @@ void Keeper::on_answer(kube::Event& event, Now now) {
   }
   if (!done) {
     if (event.failure.kind == kube::Failure::Kind::not_found && object_.is_null()) gone_ = true;
-    if (event.failure.kind == kube::Failure::Kind::not_found) sight_.forget(kRustQueues, queue_);
+    if (event.failure.kind == kube::Failure::Kind::not_found && !uid_.empty()) sight_.forget(kRustQueues, queue_, uid_);
     plan_ = {};
     return end(now);
   }

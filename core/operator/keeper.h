@@ -81,6 +81,7 @@ class Keeper {
 
   Stage stage_ = Stage::resting;
   kube::RequestId request_ = kube::RequestId::none;
+  std::string uid_;          // of the RustQueue that was known when this pass began
   Json object_;              // the RustQueue of this pass
   std::optional<Json> set_;  // fresh ones
   std::optional<std::vector<Pod>> pods_;

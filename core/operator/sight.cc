@@ -114,8 +114,8 @@ void Sight::learn(const kube::Resource& resource, Json object) {
   if (mirror != nullptr) mirror->learn(std::move(object));
 }
 
-void Sight::forget(const kube::Resource& resource, const std::string& name) {
-  if (kube::Mirror* mirror = find(resource, name)) mirror->forget(name);
+void Sight::forget(const kube::Resource& resource, const std::string& name, std::string_view uid) {
+  if (kube::Mirror* mirror = find(resource, name)) mirror->forget(name, uid);
 }
 
 // ---- one cluster

@@ -33,7 +33,7 @@ class Sight {
 
   const std::map<std::string, Json>& queues() const { return queues_.objects(); }
   void learn(const kube::Resource& resource, Json object);  // from the answer to a write
-  void forget(const kube::Resource& resource, const std::string& name);
+  void forget(const kube::Resource& resource, const std::string& name, std::string_view uid);
   std::uint64_t queue_changes() const { return queues_.changes(); }
   std::uint64_t pod_changes() const { return pods_.changes(); }
 

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <boost/json/parse.hpp>
+#include <optional>
 
 #include "tests/kube/scripted.h"
 
@@ -14,29 +15,63 @@ std::string pod(std::string_view uid, int version) {
   return fmt::format(R"({{"metadata":{{"name":"a","uid":"{}","resourceVersion":"{}"}}}})", uid, version);
 }
 
-// A server may tell the watch of a deletion before it answers who asked for it, and that answer has the object as it was.
-TEST(KubeMirror, ALateAnswerDoesNotBringBackWhatIsDeleted) {
+std::string told(std::string_view type, const std::string& object) {
+  return fmt::format("{{\"type\":\"{}\",\"object\":{}}}\n", type, object);
+}
+
+class KubeMirror : public testing::Test {
+ protected:
+  // The server lists `items` at `version`, and its watch tells `lines`.
+  void watch(const std::string& items, int version, const std::string& lines) {
+    const std::string list = fmt::format(R"({{"metadata":{{"resourceVersion":"{}"}},"items":[{}]}})", version, items);
+    std::string stream = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n";
+    if (!lines.empty()) stream += fmt::format("{:x}\r\n{}\r\n", lines.size(), lines);
+    server.start();
+    server.answers = {fmt::format("HTTP/1.1 200 OK\r\nContent-Length: {}\r\n\r\n{}", list.size(), list), stream};
+    world.run_for(kMillisecond);
+    pods.emplace(asker.shard().client, Request{.resource = kConfigMaps, .name_space = "prod"}, nullptr);
+    pods->start(asker.now());
+    asker.poke();
+    world.run_for(kSecond);
+    for (auto& [id, events] : asker.shard().told)
+      for (Event& event : events) EXPECT_TRUE(pods->take(event));
+    EXPECT_TRUE(pods->known());
+  }
+  void TearDown() override { EXPECT_TRUE(asker.stop()); }
+  std::string_view uid() const { return pods->find("a") == nullptr ? "none" : uid_of(*pods->find("a")); }
+
   sim::World world{7, {}};
   SimAsker asker{world, {.server = {.host = "10.0.0.2", .port = 80, .authority = "10.0.0.2", .target = "/"}}};
   Script server{world};
-  server.start();
-  const std::string line = fmt::format("{{\"type\":\"DELETED\",\"object\":{}}}\n", pod("u1", 9));
-  server.answers = {page(pod("u1", 5)),
-                    fmt::format("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n{:x}\r\n{}\r\n", line.size(), line)};
-  world.run_for(kMillisecond);
-  Mirror pods(asker.shard().client, {.resource = kConfigMaps, .name_space = "prod"}, nullptr);
-  pods.start(asker.now());
-  asker.poke();
-  world.run_for(kSecond);
-  for (auto& [id, events] : asker.shard().told)
-    for (Event& event : events) EXPECT_TRUE(pods.take(event));
-  EXPECT_TRUE(pods.known());
-  EXPECT_EQ(pods.find("a"), nullptr);
-  pods.learn(boost::json::parse(pod("u1", 8)));
-  EXPECT_EQ(pods.find("a"), nullptr);
-  pods.learn(boost::json::parse(pod("u2", 10)));  // another one of that name
-  EXPECT_NE(pods.find("a"), nullptr);
-  EXPECT_TRUE(asker.stop());
+  std::optional<Mirror> pods;
+};
+
+// A server may tell the watch of a deletion before it answers who asked for it, and that answer has the object as it was.
+TEST_F(KubeMirror, ALateAnswerDoesNotBringBackWhatIsDeleted) {
+  watch(pod("u1", 5), 5, told("DELETED", pod("u1", 9)));
+  for (const int version : {8, 9}) pods->learn(boost::json::parse(pod("u1", version)));
+  EXPECT_EQ(uid(), "none");
+  pods->learn(boost::json::parse(pod("u2", 10)));
+  EXPECT_EQ(uid(), "u2");
+}
+
+TEST_F(KubeMirror, ALateAnswerDoesNotBringBackWhatAListLacks) {
+  watch("", 9, "");
+  pods->learn(boost::json::parse(pod("u1", 8)));
+  EXPECT_EQ(uid(), "none");
+}
+
+TEST_F(KubeMirror, WhatGetsItsLabelsBackIsSeenAgain) {
+  watch(pod("u1", 5), 5, told("DELETED", pod("u1", 6)) + told("ADDED", pod("u1", 7)));
+  EXPECT_EQ(uid(), "u1");
+}
+
+TEST_F(KubeMirror, ALateAnswerToADeletionLeavesTheSuccessor) {
+  watch(pod("u1", 5), 5, told("DELETED", pod("u1", 6)) + told("ADDED", pod("u2", 7)));
+  pods->forget("a", "u1");
+  EXPECT_EQ(uid(), "u2");
+  pods->forget("a", "u2");
+  EXPECT_EQ(uid(), "none");
 }
 
 }  // namespace
