@@ -208,11 +208,15 @@ Plan Pass::stop_at_preflight(const Verdict& verdict) {
     const bool stuck = std::ranges::any_of(
         seen_.brokers, [&](const Pod& pod) { return is_stuck(seen_, pod) && !seen_.lost_nodes.contains(pod.node); });
     const bool failed = has_failed(operation.id);
-    if (!blocked && stuck && (failed || has_timed_out(operation.id))) {
-      phase = "RolloutFailed";
-      message = failed ? last_message() : failure_text(message);
+    const bool fails = !blocked && stuck && (failed || has_timed_out(operation.id));
+    // Only another operation ends a failure. Its time would not bring it back: a block resets it, and clocks differ.
+    if (fails || (failed && !seen_.planted("forget_a_failure"))) {
       operation.phase = "Failed";
-      operation.message = message;
+      operation.message = failed ? last_message() : failure_text(message);
+    }
+    if (fails) {
+      phase = "RolloutFailed";
+      message = operation.message;
     }
     report_.operation = std::move(operation);
   }

@@ -258,6 +258,21 @@ TEST(Reconcile, OP26_OP27_fails_at_its_time_and_tries_again_when_asked) {
   EXPECT_EQ(scene.phase(), "Ready");
 }
 
+TEST(Reconcile, a_failure_outlasts_a_blocked_preflight) {
+  Scene scene;
+  begin_rollout(scene);
+  scene.pass();
+  scene.wall.ns += 600 * kSecond;
+  scene.pass();
+  ASSERT_EQ(scene.phase(), "RolloutFailed");
+  scene.answers["q-0"].format = 6;
+  scene.pass();
+  EXPECT_EQ(scene.phase(), "PreflightBlocked");
+  scene.answers["q-0"].format = 7;
+  scene.settle();
+  EXPECT_EQ(scene.phase(), "RolloutFailed");
+}
+
 TEST(Reconcile, OP28_the_time_is_for_all_Brokers_together) {
   Scene scene;
   begin_rollout(scene);
