@@ -151,8 +151,12 @@ void FieldOwners::changed(const Manager& by, const Fields& before, const Fields&
   FieldSet touched;
   for (const auto& [path, value] : after)
     if (const auto old = before.find(path); old == before.end() || old->second != value) touched.insert(path);
-  for (auto& [manager, fields] : owned_)
-    std::erase_if(fields, [&](const FieldPath& path) { return touched.contains(path) || !after.contains(path); });
+  const auto disown = [&](const FieldPath& path) {
+    for (auto& [manager, fields] : owned_) fields.erase(path);
+  };
+  for (const FieldPath& path : touched) disown(path);
+  for (const auto& [path, value] : before)
+    if (!after.contains(path)) disown(path);
   owned_[by].merge(touched);
 }
 

@@ -41,6 +41,14 @@ bool is_name(std::string_view text) {
   return !text.empty() && text.size() <= 253 && std::ranges::all_of(text, fits) && text.front() != '-' && text.back() != '-';
 }
 
+// The members of `object` that `other` has not, or has otherwise: a write seldom touches both spec and status.
+Json unlike(const Json& object, const Json& other) {
+  json::object out{{"kind", object.at("kind")}};
+  for (const auto& [name, member] : object.get_object())
+    if (const Json* there = other.get_object().if_contains(name); there == nullptr || *there != member) out[name] = member;
+  return out;
+}
+
 }  // namespace
 
 Outcome refusal(int status, std::string_view reason, std::string_view message) {
@@ -241,21 +249,23 @@ Outcome Store::update(const Place& place, Stored& stored, Json wanted, const Wri
     if (write.subresource != "binding")
       if (auto refused = refuse_change(place, live, next, find_class)) return *refused;
   }
-  if (!applies)
-    stored.owners.changed({write.manager, false, write.subresource}, fields_of(*place.kind, live), fields_of(*place.kind, next));
   if (next == live) return {200, live};
+  if (!applies)
+    stored.owners.changed({write.manager, false, write.subresource}, fields_of(*place.kind, unlike(live, next)),
+                          fields_of(*place.kind, unlike(next, live)));
   if (place.kind->counts_changes && !same_wish(live, next))
     metadata_of(next)["generation"] = kube::number_at(live, {"metadata", "generation"}).value_or(0) + 1;
   const bool goes = kube::number_at(next, {"metadata", "deletionGracePeriodSeconds"}) == 0;
   if (goes && kube::list_at(next, {"metadata", "finalizers"}).empty()) return drop(place, {200, std::move(next)});
-  return commit(place, FieldOwners(stored.owners), std::move(next), 200);
+  return commit(place, stored.owners, std::move(next), 200);
 }
 
 Outcome Store::commit(const Place& place, const FieldOwners& owners, Json object, int status) {
   metadata_of(object)["resourceVersion"] = std::to_string(++version_);
   const Object after = std::make_shared<const Json>(std::move(object));
   Stored& stored = objects_[place];
-  const Object before = std::exchange(stored, {after, owners}).object;
+  if (&owners != &stored.owners) stored.owners = owners;
+  const Object before = std::exchange(stored.object, after);
   note(place, before, after);
   return {status, *after};
 }

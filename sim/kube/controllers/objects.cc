@@ -35,6 +35,7 @@ void Objects::set_status(const Json& from, Json status) {
   const Place place = place_of(from);
   const Object live = store_.find(place);
   if (live == nullptr || kube::uid_of(*live) != kube::uid_of(from)) return;
+  if (const Json* was = kube::find(*live, {"status"}); was != nullptr && *was == status) return;
   Json next = *live;
   next.get_object()["status"] = std::move(status);
   const Outcome outcome = store_.replace(place, std::move(next), write("status"));
