@@ -25,6 +25,7 @@ class WatchStream {
   void wait(Instant until) { not_before_ = until; }
   bool over(Now now) const { return over_ || now.mono >= ends_at_; }
   Instant next_deadline() const;
+  std::uint64_t version() const { return version_; }  // it has told all up to this one
 
  private:
   Instant bookmark_due() const;

@@ -56,6 +56,8 @@ class ApiServer::Shard final : public io::Shard {
       return true;
     });
     std::erase_if(watches_, [&](WatchStream& watch) { return !pump(watch, now); });
+    for (Late& answer : late_)
+      if (answer.due == Instant::never() && is_told(answer.version)) answer.due = now.mono + draw(owner_.faults.late_ns_max);
     pods_.settle(server_, now);
     server_.settle(now);
   }
@@ -69,11 +71,16 @@ class ApiServer::Shard final : public io::Shard {
  private:
   enum class Fate : std::uint8_t { whole, cut, lost };
   struct Late {
-    Instant due;
+    Instant due;  // never: it waits until watches have come to `version`
     http::ExchangeId id;
     http::Response response;
     Fate fate;
+    std::uint64_t version = 0;
   };
+
+  bool is_told(std::uint64_t version) const {
+    return std::ranges::all_of(watches_, [&](const WatchStream& watch) { return watch.version() >= version; });
+  }
 
   bool chance(std::uint32_t rate) { return rate > 0 && owner_.random_.chance(rate); }
 
@@ -105,6 +112,8 @@ class ApiServer::Shard final : public io::Shard {
                                      : outcome);
     }
     const Fate fate = chance(rates.lose_answer) ? Fate::lost : chance(rates.cut_answer) ? Fate::cut : Fate::whole;
+    if (server_.request(id).method != "GET" && chance(rates.overtaken))
+      return late_.push_back({Instant::never(), id, std::move(response), fate, owner_.store_.version()});
     if (!chance(rates.late)) return give(id, std::move(response), fate);
     late_.push_back({now.mono + draw(rates.late_ns_max), id, std::move(response), fate});
   }

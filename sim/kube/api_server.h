@@ -25,6 +25,7 @@ struct ApiFaults {
   std::uint32_t cut_answer = 0;    // in the middle of it
   std::uint32_t late = 0;          // by up to late_ns_max
   std::int64_t late_ns_max = 2 * kSecond;
+  std::uint32_t overtaken = 0;  // the answer to a write waits until every watch has told of it, and up to late_ns_max more
   std::uint32_t throttle = 0;   // 429 with Retry-After
   std::uint32_t fail = 0;       // 503 before, or 504 after it was done
   std::uint32_t forget = 0;     // versions and pages are too old before their time: 410

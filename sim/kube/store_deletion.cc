@@ -29,6 +29,15 @@ std::string_view finalizer_of(std::string_view propagation) {
   return propagation == "Orphan" ? "orphan" : "";
 }
 
+// Who deletes a Pod is answered with it and not with a Status, even when it is gone at once.
+Json last_of(Json pod, std::uint64_t version, WallTime now) {
+  json::object& metadata = members(pod, {"metadata"});
+  metadata["resourceVersion"] = std::to_string(version);
+  metadata["deletionTimestamp"] = rfc3339_seconds(now.ns / kSecond);
+  metadata["deletionGracePeriodSeconds"] = 0;
+  return pod;
+}
+
 }  // namespace
 
 Outcome Store::remove(const Place& place, const Json& options, const Write& write) {
@@ -46,6 +55,7 @@ Outcome Store::remove(const Place& place, const Json& options, const Write& writ
   const std::string_view finalizer = finalizer_of(kube::text_at(options, {"propagationPolicy"}));
   const std::int64_t grace = grace_of(place, live, options);
   if (grace == 0 && finalizer.empty() && kube::list_at(live, {"metadata", "finalizers"}).empty()) {
+    if (place.kind->name == "Pod") return drop(place, {200, last_of(live, version_ + 1, write.now)});
     json::object details{{"name", place.name}, {"kind", view(place.kind->resource.plural)}, {"uid", view(kube::uid_of(live))}};
     return drop(place, {200, json::object{{"kind", "Status"},
                                           {"apiVersion", "v1"},

@@ -2,6 +2,7 @@
 // throttling, forgotten versions, a server that dies and comes back.
 #include <gtest/gtest.h>
 
+#include <boost/json/parse.hpp>
 #include <map>
 #include <set>
 
@@ -176,6 +177,26 @@ TEST(KubeSeeds, OnlyAReadThatMayBeOldIsBehind) {
     behind += version_of(asker.ask(read).object) == version ? 0 : 1;
   }
   EXPECT_GT(behind, 50);
+  EXPECT_TRUE(asker.stop());
+}
+
+TEST(KubeSeeds, AnAnswerThatIsOvertakenArrivesBehindTheWatch) {
+  sim::World world(3, {});
+  sim::ApiServer server(world, world.make_disk("server"), "server", "0.0.0.0:80");
+  server.start();
+  server.faults = {.overtaken = 1'024, .lag_ns_max = 5 * kSecond};
+  SimAsker asker(world, {.server = {.host = server.process().ip(), .authority = server.process().ip(), .target = "/"}});
+  const Resource pods{"", "v1", "pods"};
+  const RequestId watch = asker.start({.verb = Verb::watch, .resource = pods, .name_space = "default"});
+  world.run_for(kSecond);
+  const Json pod = boost::json::parse(R"({"metadata":{"name":"a"},"spec":{"containers":[{"name":"c","image":"i"}]}})");
+  for (int i = 0; i < 10; ++i) {
+    const Event made = asker.ask({.verb = Verb::create, .resource = pods, .name_space = "default", .body = pod});
+    EXPECT_EQ(asker.shard().told[watch].back().what, What::changed);
+    const Event gone = asker.ask({.verb = Verb::remove, .resource = pods, .name_space = "default", .name = "a"});
+    EXPECT_EQ(asker.shard().told[watch].back().what, What::deleted);
+    EXPECT_EQ(uid_of(gone.object), uid_of(made.object));
+  }
   EXPECT_TRUE(asker.stop());
 }
 
