@@ -153,7 +153,8 @@ std::vector<Step> remove_old_probes(const Blueprint& blueprint, const Observatio
   std::vector<Step> out;
   for (const Json* pod : seen.probes) {
     const bool going = kube::find(*pod, {"metadata", "deletionTimestamp"}) != nullptr;
-    if (kube::name_of(*pod) != name && owner_uid_of(*pod) == blueprint.uid && !going) {
+    const bool own = owner_uid_of(*pod) == blueprint.uid || seen.planted("delete_a_stranger");
+    if (kube::name_of(*pod) != name && own && !going) {
       out.push_back(remove_pod(blueprint, *pod));
       out.back().best_effort = true;
     }

@@ -71,6 +71,7 @@ void Keeper::begin(Now now) {
 void Keeper::start(kube::Request request, Now now) {
   RQ_CHECK(request_ == kube::RequestId::none);
   request.name_space = client_.config().name_space;
+  if (request.resource == kEvents && io::planted(host_, "write_next_door")) request.name_space = "kube-system";
   request_ = client_.start(std::move(request), now);
 }
 
@@ -189,6 +190,8 @@ void Keeper::ask(Now now) {
     plan_ = {.steps = {}, .status = {}, .notices = {}, .again_ns = kSecretNs};
     return end(now);
   }
+  if (seen.planted("read_as_admin"))
+    for (auto& [pod, tokens] : tokens_) tokens.registry = tokens.admin;
   stage_ = Stage::asking;
   interview_.ask(seen.brokers, tokens_);
 }

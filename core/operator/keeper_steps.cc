@@ -89,6 +89,8 @@ void Keeper::fail(const std::string& why, Now now) {
 
 void Keeper::tell(Now now) {
   if (!told_) {
+    if (!plan_.status.empty() && io::planted(host_, "claim_the_newest"))
+      plan_.status["status"].as_object()["observedGeneration"] = sight_.queues().at(queue_).at("metadata").at("generation");
     if (!plan_.status.empty())
       return start({.verb = kube::Verb::merge,
                     .resource = kRustQueues,

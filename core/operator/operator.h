@@ -38,6 +38,7 @@ class Operator final : public io::Program {
   Instant next_deadline() const override;
 
   bool leads(Now now) const { return election_.leads(now); }
+  const Sight& sight() const { return sight_; }
   const std::map<std::string, std::unique_ptr<Keeper>>& keepers() const { return keepers_; }
 
  private:

@@ -80,7 +80,7 @@ bool Pass::has_timed_out(const std::string& operation) const {
   if (was_ == nullptr) return false;
   const std::string_view phase = kube::text_at(*was_, {"currentOperation", "phase"});
   for (const std::string_view rest : {"Completed", "Failed", "Blocked", "Paused", "AwaitingCanaryApproval"})
-    if (phase == rest) return false;
+    if (phase == rest && !(rest == "Paused" && seen_.planted("time_out_a_pause"))) return false;
   const auto since = started_at(*was_, operation);
   return since && seen_.wall.ns - since->ns >= blueprint_.spec.rollout.timeout_seconds * kSecond;
 }

@@ -165,7 +165,12 @@ Plan Pass::conclude() {
   warn_of_memory();
   const Json none;
   const Json& was = was_ == nullptr ? none : *was_;
-  plan_.status = status_patch(was, status_of(was, report_, blueprint_.spec, generation, seen_.wall));
+  Object status = status_of(was, report_, blueprint_.spec, generation, seen_.wall);
+  if (seen_.planted("stamp_every_condition"))
+    status["conditions"] = status_of(none, report_, blueprint_.spec, generation, seen_.wall)["conditions"];
+  if (const Array& history = kube::list_at(was, {"operationHistory"}); !history.empty() && seen_.planted("repeat_history"))
+    status["operationHistory"].as_array().push_back(history.back());
+  plan_.status = status_patch(was, status);
   tell_phase(was);
   return std::move(plan_);
 }

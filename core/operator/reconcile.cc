@@ -72,7 +72,8 @@ Plan Pass::run() {
   set_level(floor_, secrets->revision);
 
   const Verdict image = judge_image(blueprint_, seen_);
-  if (image.gate != Verdict::Gate::ready) return stop_at_preflight(image);
+  if (image.gate != Verdict::Gate::ready && !(image.gate == Verdict::Gate::blocked && seen_.planted("trust_the_image")))
+    return stop_at_preflight(image);
   if (current_ > 0) {
     const BrokersVerdict brokers = judge_brokers(blueprint_, seen_);
     if (!seen_.planted("lower_the_level")) set_level(std::max(floor_, brokers.level), secrets->revision);
@@ -123,6 +124,7 @@ void Pass::set_level(std::int64_t level, const std::string& secrets) {
 // Who does not answer cannot start, and only the new template can help it: the way to it is open.
 bool Pass::may_repair(const BrokersVerdict& brokers) const {
   if (brokers.gate != Verdict::Gate::pending) return false;
+  if (seen_.planted("ignore_the_silent")) return true;
   // Nor does anybody start whose Pod is refused as the old template has it.
   if (seen_.brokers.empty())
     return !seen_.refusal.empty() &&
@@ -227,6 +229,7 @@ Plan Pass::stop_at_volumes() {
   const bool blocked = volumes_.gate == Verdict::Gate::blocked;
   const std::string phase = blocked ? "StorageBlocked" : "StorageResizing";
   add(volumes_.steps);
+  if (seen_.planted("ignore_the_volumes")) apply_brokers();
   report_.conditions.push_back({"StorageReady", false, phase, volumes_.message});
   return stop(phase, volumes_.message);
 }

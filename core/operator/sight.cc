@@ -138,16 +138,17 @@ std::vector<std::pair<kube::Resource, std::string>> children_of(std::string_view
           {kBudgets, fmt::format("{}-discovery-pdb", queue)}};
 }
 
+const Json* Sight::child(const kube::Resource& resource, const std::string& name) const {
+  return children_.at(static_cast<std::size_t>(std::ranges::find(kChildren, resource) - kChildren.begin())).find(name);
+}
+
 Observation Sight::look_at(const Json& queue) const {
   Observation out{.queue = queue};
   out.whole_cluster = whole_cluster_;
   out.definitions = &definitions_;
   const std::string name(kube::name_of(queue));
-  for (const auto& [resource, child] : children_of(name)) {
-    const auto at = std::ranges::find(kChildren, resource);
-    const Json* object = children_[static_cast<std::size_t>(at - kChildren.begin())].find(child);
-    if (object != nullptr) out.objects[{resource.plural, child}] = object;
-  }
+  for (const auto& [resource, own] : children_of(name))
+    if (const Json* object = child(resource, own)) out.objects[{resource.plural, own}] = object;
   for (const auto& [secret, mirror] : secrets_)
     if (const Json* object = mirror->find(secret)) out.objects[{kSecrets.plural, secret}] = object;
   const auto is_own = [&](const Json& object, std::string_view component) {

@@ -32,7 +32,8 @@ class Sight {
   void keep_secrets(std::vector<std::string> names);  // and those of Pods; of all others the watch ends
 
   const std::map<std::string, Json>& queues() const { return queues_.objects(); }
-  void learn(const kube::Resource& resource, Json object);  // from the answer to a write
+  const Json* child(const kube::Resource& resource, const std::string& name) const;  // of children_of(); null: there is none
+  void learn(const kube::Resource& resource, Json object);                           // from the answer to a write
   void forget(const kube::Resource& resource, const std::string& name, std::string_view uid);
   std::uint64_t queue_changes() const { return queues_.changes(); }
   std::uint64_t pod_changes() const { return pods_.changes(); }

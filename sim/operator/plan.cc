@@ -12,7 +12,8 @@ constexpr Plan::Key kOperatorKeys[] = {
     {"node_ms", &Plan::node_ms},     {"pod_ms", &Plan::pod_ms},           {"child_ms", &Plan::child_ms},
     {"disk_ms", &Plan::disk_ms},     {"hold_ms", &Plan::hold_ms},         {"operator_ms", &Plan::operator_ms},
     {"api_ms", &Plan::api_ms},       {"api_trouble", &Plan::api_trouble}, {"api_lag_ms", &Plan::api_lag_ms},
-    {"skew_s", &Plan::skew_s},
+    {"skew_s", &Plan::skew_s},       {"blunder_ms", &Plan::blunder_ms},   {"overtaken", &Plan::overtaken},
+    {"walk", &Plan::walk},
 };
 
 }  // namespace
@@ -41,6 +42,8 @@ Plan Plan::draw(const Random& random) {
   plan.api_trouble = draws.maybe("api_trouble", 4, 2, 100);
   plan.api_lag_ms = draws.maybe("api_lag_ms", 4, 10, 3'000);
   plan.skew_s = draws.maybe("skew_s", 4, 1, 3'600);
+  plan.blunder_ms = draws.maybe("blunder_ms", 4, 5'000, 60'000);
+  plan.overtaken = draws.maybe("overtaken", 3, 10, 300);
   return plan;
 }
 

@@ -18,8 +18,10 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t safety_ms = 300'000;
   std::int64_t publishes = 200;  // of each producer
   std::int64_t timeout_s = 120;  // of a rollout
+  std::int64_t walk = 0;         // so many events in storms (walk.h), instead of safety_ms and the pauses below
   // Mean pauses; 0: never.
   std::int64_t spec_ms = 30'000;  // somebody changes the object
+  std::int64_t blunder_ms = 0;    // somebody gets something wrong (blunders.h)
   std::int64_t node_ms = 0;       // a Node dies, freezes, comes back, gets or loses its label
   std::int64_t pod_ms = 0;        // a Pod is deleted or evicted by hand
   std::int64_t child_ms = 0;      // an object of the operator is deleted or edited by hand
@@ -28,6 +30,7 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t operator_ms = 0;   // an operator dies, stands still or is cut off
   std::int64_t api_ms = 0;        // the API server dies and comes back
   std::int64_t api_trouble = 0;   // per 1024 requests: late, refused, lost or cut off, each
+  std::int64_t overtaken = 0;     // per 1024 writes: the answer arrives behind the watch
   std::int64_t api_lag_ms = 0;    // until a watch tells a change, at most
   std::int64_t skew_s = 0;        // between the wall clocks of two operators
 

@@ -1,21 +1,26 @@
 #include "sim/operator/runner.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <functional>
 #include <memory>
+#include <utility>
 
 #include "core/base/check.h"
 #include "sim/cluster/clients.h"
 #include "sim/kit/chaos.h"
 #include "sim/kit/timetable.h"
-#include "sim/operator/guard.h"
+#include "sim/operator/blunders.h"
+#include "sim/operator/volume_moves.h"
+#include "sim/operator/walk.h"
+#include "sim/operator/witness.h"
 
 namespace rq::sim::ops {
 namespace {
 
 constexpr std::int64_t kSettleNs = 3'600 * kSecond, kDrainNs = 600 * kSecond, kQuietNs = 60 * kSecond;
+// The last accidents end by themselves, and may show only when the cluster has looked well: a full volume, a watch that waits.
+constexpr std::int64_t kAftermathNs = 120 * kSecond;
+constexpr std::int64_t kWalkEventMs = 500;  // about what an event of a walk takes: publishes are spread over all of it
 
 class OperatorRun {
  public:
@@ -29,7 +34,7 @@ class OperatorRun {
         timetable_(world_, stage_.calm) {
     world_.set_chaos(&chaos_);
     site_ = std::make_unique<Site>(world_, plan_, stage_);
-    guard_ = std::make_unique<Guard>(*site_);
+    witness_ = std::make_unique<Witness>(*site_);
   }
 
   cluster::Result go() {
@@ -61,7 +66,7 @@ class OperatorRun {
     out.http_producers = 0;
     out.topics = plan.topics;
     out.publishes = plan.publishes;
-    out.gap_ms = plan.safety_ms / plan.publishes;
+    out.gap_ms = (plan.walk > 0 ? plan.walk * kWalkEventMs : plan.safety_ms) / plan.publishes;
     return out;
   }
 
@@ -70,31 +75,14 @@ class OperatorRun {
     return !stage_.failure.empty();
   }
 
-  void every(const char* name, std::int64_t mean_ms, void (Site::*action)(Random&)) {
-    timetable_.every(name, mean_ms, [this, action](Random& draws) { (site_.get()->*action)(draws); });
-  }
-
-  void trouble_api() {
-    ApiFaults& faults = site_->k8s().server().faults;
-    const auto rate = static_cast<std::uint32_t>(plan_.api_trouble);
-    faults.lose_request = faults.lose_answer = faults.cut_answer = faults.late = faults.throttle = faults.fail = rate / 4;
-    faults.forget = faults.end_watch = rate;
-    faults.lag_ns_max = plan_.api_lag_ms * kMillisecond;
-  }
-
   void safety() {
     stage_.hold_ns = plan_.hold_ms * kMillisecond;
+    prepare_blunders(*site_);
     site_->boot();
-    guard_->begin();
+    witness_->begin();
     clients_.begin();
-    trouble_api();
-    every("spec", plan_.spec_ms, &Site::change_spec);
-    every("node", plan_.node_ms, &Site::hurt_node);
-    every("pod", plan_.pod_ms, &Site::touch_pod);
-    every("child", plan_.child_ms, &Site::touch_child);
-    every("disk", plan_.disk_ms, &Site::fill_disk);
-    every("operator", plan_.operator_ms, &Site::hurt_operator);
-    every("api", plan_.api_ms, &Site::kill_api);
+    if (plan_.walk > 0) return walk(*site_, plan_);
+    schedule_events(*site_, plan_, timetable_);
     const Instant end = world_.now() + plan_.safety_ms * kMillisecond;
     while (world_.now() < end && !failed()) world_.run_for(std::min<std::int64_t>(kSecond, end - world_.now()));
   }
@@ -103,6 +91,7 @@ class OperatorRun {
     const Instant end = world_.now() + limit_ns;
     while (!condition()) {
       if (failed() || world_.now() >= end) return false;
+      part_volumes(site_->k8s());
       world_.run_for(kSecond);
     }
     return true;
@@ -110,20 +99,27 @@ class OperatorRun {
 
   void liveness() {
     stage_.calm = true;
-    site_->heal();
-    if (!wait([this] { return site_->settled(); }, kSettleNs))
-      return stage_.fail("liveness: the cluster is not as it should be: " + site_->story());
+    site_->heal(kSettleNs / kSecond + plan_.skew_s);  // by either clock
+    const Instant healed = world_.now();
+    if (!wait([this] { return site_->settled(); }, kSettleNs)) return site_->fail("liveness: the cluster is not as it should be");
     stage_.publish = false;
-    if (!wait([this] { return clients_.idle(); }, kDrainNs))
-      return stage_.fail("liveness: a producer cannot publish: " + site_->story());
+    if (!wait([this] { return clients_.idle(); }, kDrainNs)) return site_->fail("liveness: a producer cannot publish");
     if (!wait([this] { return stage_.account.missing().empty(); }, kDrainNs))
-      return stage_.fail("liveness: " + stage_.account.missing() + ": " + site_->story());
-    world_.run_for(10 * kSecond);
-    const std::uint64_t writes = guard_->writes();
-    world_.run_for(kQuietNs);
-    if (guard_->writes() != writes)
-      stage_.fail(fmt::format("liveness: {} needless writes, the last one {}: {}", guard_->writes() - writes,
-                              guard_->last_write(), site_->story()));
+      return site_->fail("liveness: " + stage_.account.missing());
+    if (!wait([this] { return witness_->illusion().empty(); }, kDrainNs)) return site_->fail("liveness: " + witness_->illusion());
+    rest(std::max(healed + kAftermathNs, world_.now() + 10 * kSecond));
+  }
+
+  // A minute without a write begins no later than `limit`.
+  void rest(Instant limit) {
+    std::uint64_t writes = witness_->writes();
+    for (Instant end = world_.now() + kQuietNs; world_.now() < end || (world_.now() < limit && !site_->settled());) {
+      world_.run_for(kSecond);
+      if (std::exchange(writes, witness_->writes()) == witness_->writes()) continue;
+      if (world_.now() > limit) return site_->fail("liveness: a needless write, " + witness_->last_write());
+      end = world_.now() + kQuietNs;
+    }
+    if (!site_->settled()) site_->fail("liveness: the cluster does not stay as it should be");
   }
 
   World world_;
@@ -134,7 +130,7 @@ class OperatorRun {
   cluster::Clients clients_;
   Timetable timetable_;
   std::unique_ptr<Site> site_;
-  std::unique_ptr<Guard> guard_;
+  std::unique_ptr<Witness> witness_;
 };
 
 }  // namespace

@@ -1,8 +1,8 @@
 // One seed of a RustQueue on Kubernetes: operators, Brokers, discovery, proxies and clients in one simulated cluster.
 //
-//  safety    users and accidents as the plan has them, and Guard looks at every change
+//  safety    users and accidents as the plan has them, and Witness looks at every request
 //  liveness  everything heals, and the object can be fulfilled: within bounded virtual time the cluster is as it says, every
-//            acknowledged message has reached its Channel, and from then on nothing is written
+//            acknowledged message has reached its Channel, operators see what is there, and nothing is written any more
 #pragma once
 
 #include <cstdint>

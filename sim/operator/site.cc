@@ -40,8 +40,10 @@ void Site::boot() {
         std::make_unique<ProgramProcess>(world_, name, world_.make_disk(name), [this, name](io::Host& host, io::Turn&) {
           kube::Config config = k8s_.config();
           config.user_agent = name;
+          auto& tap = taps_[name];
+          tap = std::make_unique<Tap>(host, [this, name](const Tap::Request& request) { on_request(name, request); });
           return std::make_unique<op::Operator>(
-              host, op::Options{.address = ":8080", .kube = std::move(config), .identity = name, .token_seed = name});
+              tap->host(), op::Options{.address = ":8080", .kube = std::move(config), .identity = name, .token_seed = name});
         }));
     operators_.back()->process().wall_offset_ns = i * plan_.skew_s * kSecond;
     operators_.back()->boot();
@@ -57,14 +59,18 @@ void Site::boot() {
 
 // ---- what users do
 
-void Site::patch(std::string_view spec) {
+bool Site::patch(std::string_view spec) {
+  const std::uint64_t before = k8s_.store().version();
   const Json body = boost::json::object{{"spec", parsed(spec)}};
   const Outcome made =
       k8s_.store().merge({&kind_named("RustQueue"), "default", "q"}, body, {.manager = "user", .now = k8s_.now().wall});
   RQ_CHECK(made.status == 200);
+  return k8s_.store().version() != before;
 }
 
-void Site::change_spec(Random& draws) {
+bool Site::ask_for_size() { return patch(fmt::format(R"({{"storageSize":"{}Gi"}})", gigabytes_)); }
+
+bool Site::change_spec(Random& draws) {
   const std::int64_t number = ++changes_;
   const Object queue = k8s_.find("RustQueue", "q");
   switch (draws.below(14)) {
@@ -95,7 +101,7 @@ void Site::change_spec(Random& draws) {
       return patch(fmt::format(R"({{"maxTopics":{}}})", 1'000 + draws.below(5)));
     case 12:
       gigabytes_ += static_cast<std::int64_t>(draws.below(3));
-      return patch(fmt::format(R"({{"storageSize":"{}Gi"}})", gigabytes_));
+      return ask_for_size();
     default:
       return patch(fmt::format(R"({{"rollout":{{"allowLoneBrokerRestart":{}}},"storageFeatureLevel":{}}})", draws.chance(512),
                                1 + draws.below(2)));
@@ -109,73 +115,83 @@ std::vector<std::string> Site::broker_pods() {
   return out;
 }
 
-void Site::touch_pod(Random& draws) {
+bool Site::touch_pod(Random& draws) {
   const auto pods = broker_pods();
-  if (pods.empty()) return;
+  if (pods.empty()) return false;
   const Place place{&kind_named("Pod"), "default", pods[draws.below(pods.size())]};
   const Store::Write write{.manager = "user", .now = k8s_.now().wall};
+  const std::uint64_t before = k8s_.store().version();
   if (draws.chance(512)) {
     k8s_.store().remove(place, {}, write);
   } else {
     k8s_.store().evict(place, {}, write);
   }
+  return k8s_.store().version() != before;
 }
 
-void Site::touch_child(Random& draws) {
+bool Site::touch_child(Random& draws) {
   const auto children = op::children_of(kQueueName);
   const auto& [resource, name] = children[1 + draws.below(children.size() - 1)];  // not the StatefulSet
   const Kind* kind = find_kind(resource.group, resource.version, resource.plural);
   const Place place{kind, "default", name};
   const Store::Write write{.manager = "user", .now = k8s_.now().wall};
-  if (k8s_.store().find(place) == nullptr) return;
+  if (k8s_.store().find(place) == nullptr) return false;
+  const std::uint64_t before = k8s_.store().version();
   if (draws.chance(512)) {
     k8s_.store().remove(place, {}, write);
   } else {
     k8s_.store().merge(place, parsed(R"({"metadata":{"labels":{"app.kubernetes.io/component":"none","mine":"yes"}}})"), write);
   }
+  return k8s_.store().version() != before;
 }
 
 // ---- accidents
 
-void Site::label_node(const std::string& node, bool eligible) {
+bool Site::label_node(const std::string& node, bool eligible) {
+  const std::uint64_t before = k8s_.store().version();
   boost::json::object labels;
   labels[boost::json::string_view(kEligible.data(), kEligible.size())] = eligible ? Json("true") : Json(nullptr);
   k8s_.store().merge({&kind_named("Node"), "", node},
                      boost::json::object{{"metadata", boost::json::object{{"labels", std::move(labels)}}}},
                      {.manager = "user", .now = k8s_.now().wall});
+  return k8s_.store().version() != before;
 }
 
-void Site::hurt_node(Random& draws) {
+bool Site::hurt_node(Random& draws) {
   const std::string& node = nodes_[draws.below(nodes_.size())];
   const bool label = draws.chance(256), eligible = draws.chance(512), power = draws.chance(512);
   const auto back = static_cast<std::int64_t>(1 + draws.below(120)) * kSecond;
   if (label) return label_node(node, eligible);
-  if (k8s_.lost(node)) return;
+  if (k8s_.lost(node)) return false;
   k8s_.lose_node(node, power ? Kubelet::Loss::power : Kubelet::Loss::frozen);
   world_.at(back, [this, node] {
     if (k8s_.lost(node)) k8s_.return_node(node);
   });
+  return true;
 }
 
-void Site::fill_disk(Random& draws) {
+bool Site::fill_disk(Random& draws) {
   SimDisk* disk = k8s_.disk(fmt::format("data-q-{}", draws.below(nodes_.size())));
   const auto ns = static_cast<std::int64_t>(10 + draws.below(60)) * kSecond;
-  if (disk == nullptr || disk->claims_full) return;
+  if (disk == nullptr || disk->claims_full) return false;
   disk->claims_full = true;
   world_.at(ns, [disk] { disk->claims_full = false; });
+  return true;
 }
 
-void Site::hurt_operator(Random& draws) {
+bool Site::hurt_operator(Random& draws) {
   ProgramProcess& one = *operators_[draws.below(operators_.size())];
   const auto ns = static_cast<std::int64_t>(1 + draws.below(40)) * kSecond;
-  switch (draws.below(3)) {
+  const std::uint64_t how = draws.below(3);
+  if (!one.running()) return false;
+  switch (how) {
     case 0:
       one.kill();
       world_.at(ns, [&one] { one.boot(); });
-      return;
+      return true;
     case 1:
-      if (one.running()) one.process().stand_still(ns);
-      return;
+      one.process().stand_still(ns);
+      return true;
     default: {
       const std::string name = one.process().name(), api = k8s_.server().process().name();
       world_.partition(name, api);
@@ -183,17 +199,19 @@ void Site::hurt_operator(Random& draws) {
       world_.at(ns, [this] { world_.heal(); });
     }
   }
+  return true;
 }
 
-void Site::kill_api(Random&) {
-  if (!k8s_.server().process().running()) return;
+bool Site::kill_api(Random&) {
+  if (!k8s_.server().process().running()) return false;
   k8s_.server().process().kill();
   world_.at(5 * kSecond, [this] { k8s_.server().start(); });
+  return true;
 }
 
 // ---- the end
 
-void Site::heal() {
+void Site::heal(std::int64_t timeout_s) {
   world_.heal();
   k8s_.server().start();
   k8s_.server().faults = {};
@@ -203,7 +221,9 @@ void Site::heal() {
     label_node(node, true);
   }
   patch(R"({"image":"rq:2","maintenance":null,"rollout":{"rollbackToImage":null,"paused":false,"requireCanaryApproval":false,
-            "retryNonce":"end","allowLoneBrokerRestart":true,"timeoutSeconds":3600}})");
+            "allowLoneBrokerRestart":true}})");
+  patch(fmt::format(R"({{"registrySecretName":null,"storageSize":"{}Gi","rollout":{{"retryNonce":"{}","timeoutSeconds":{}}}}})",
+                    gigabytes_, ++changes_, timeout_s));
 }
 
 bool Site::settled() {
@@ -222,7 +242,13 @@ std::string Site::holder() {
   return lease == nullptr ? std::string() : std::string(kube::text_at(*lease, {"spec", "holderIdentity"}));
 }
 
-std::string Site::story() {
+ProgramProcess& Site::operator_named(std::string_view name) const {
+  const auto at = std::ranges::find_if(operators_, [&](const auto& one) { return one->process().name() == name; });
+  RQ_CHECK(at != operators_.end());
+  return **at;
+}
+
+void Site::fail(std::string_view what) {
   const Object queue = k8s_.find("RustQueue", "q");
   std::string out =
       fmt::format("{}: {}", kube::text_at(*queue, {"status", "phase"}), kube::text_at(*queue, {"status", "message"}));
@@ -230,7 +256,7 @@ std::string Site::story() {
     const op::Pod seen = op::pod_of(*k8s_.find("Pod", pod));
     out += fmt::format("; {} {} on {}{}{}", pod, seen.image, seen.node, seen.ready ? "" : ": ", seen.trouble);
   }
-  return out;
+  stage_.fail(fmt::format("{} (after {} ms; {})", what, world_.now().ns / kMillisecond, out));
 }
 
 }  // namespace rq::sim::ops

@@ -1,6 +1,8 @@
 // One RustQueue in one simulated Kubernetes: who is there, and what its users and accidents do to it.
 #pragma once
 
+#include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -12,6 +14,7 @@
 #include "sim/kit/program_process.h"
 #include "sim/kube/nodes/kubernetes.h"
 #include "sim/operator/plan.h"
+#include "sim/operator/tap.h"
 
 namespace rq::sim::ops {
 
@@ -23,19 +26,21 @@ class Site {
   Site(const Site&) = delete;
 
   void boot();
-  // --- what users do
-  void change_spec(Random& draws);
-  void touch_pod(Random& draws);
-  void touch_child(Random& draws);
+  // --- what users do. False, here and below: there was nothing to do it to, or it changed nothing
+  bool patch(std::string_view spec);
+  bool ask_for_size();  // of volumes: the largest so far
+  bool change_spec(Random& draws);
+  bool touch_pod(Random& draws);
+  bool touch_child(Random& draws);
   // --- accidents
-  void hurt_node(Random& draws);
-  void fill_disk(Random& draws);
-  void hurt_operator(Random& draws);
-  void kill_api(Random&);
+  bool hurt_node(Random& draws);
+  bool fill_disk(Random& draws);
+  bool hurt_operator(Random& draws);
+  bool kill_api(Random&);
 
-  void heal();          // every Node, operator and way, and an object that can be fulfilled
-  bool settled();       // the cluster is as the object says
-  std::string story();  // phase, message and Pods, for a finding
+  void heal(std::int64_t timeout_s);  // every Node, operator and way, and an object that can be fulfilled
+  bool settled();                     // the cluster is as the object says
+  void fail(std::string_view what);   // a finding; phase, message and Pods are added
 
   World& world() { return world_; }
   Kubernetes& k8s() { return k8s_; }
@@ -43,17 +48,20 @@ class Site {
   std::vector<std::string> broker_pods();  // by ordinal, those that there are
   broker::Broker* broker(std::string_view pod) { return k8s_.program<broker::Broker>(pod); }
   std::string holder();  // of the operators' Lease
-  static bool is_operator(std::string_view agent) { return agent.starts_with("operator-"); }
+  const std::vector<std::unique_ptr<ProgramProcess>>& operators() const { return operators_; }
+  ProgramProcess& operator_named(std::string_view name) const;
+
+  std::function<void(const std::string& agent, const Tap::Request& request)> on_request;  // of an operator, as it leaves
 
  private:
-  void patch(std::string_view spec);
-  void label_node(const std::string& node, bool eligible);
+  bool label_node(const std::string& node, bool eligible);
 
   World& world_;
   const Plan& plan_;
   cluster::Stage& stage_;
   Kubernetes k8s_;
   std::vector<std::string> nodes_;
+  std::map<std::string, std::unique_ptr<Tap>> taps_;
   std::vector<std::unique_ptr<ProgramProcess>> operators_;
   std::int64_t gigabytes_ = 20, changes_ = 0;
 };

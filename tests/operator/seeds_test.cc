@@ -15,7 +15,17 @@ TEST(OperatorSeeds, OP102_whatever_happens_no_message_is_lost_and_the_cluster_co
 }
 
 // The configuration is deleted while a new storage level is asked for and not yet allowed.
-TEST(OperatorSeeds, a_restored_configuration_asks_for_nothing_new) { EXPECT_EQ(run_seed(700144).failure, ""); }
+TEST(OperatorSeeds, a_restored_configuration_asks_for_nothing_new) {
+  EXPECT_EQ(run_seed(700144, {{}, "blunder_ms=0 overtaken=0"}).failure, "");
+}
+
+// Two Brokers get their volumes on one Node.
+TEST(OperatorSeeds, a_cluster_goes_on_when_a_volume_was_moved) { EXPECT_EQ(run_seed(84).failure, ""); }
+
+TEST(OperatorSeeds, a_walk_ends_at_rest_and_finds_a_planted_bug) {
+  EXPECT_EQ(run_seed(1, {{}, "walk=500 nodes=3"}).failure, "");
+  EXPECT_NE(run_seed(1, {{"replace_two"}, "walk=10000 nodes=3"}).failure, "");
+}
 
 TEST(OperatorSeeds, the_same_seed_is_the_same_run) {
   const cluster::Result one = run_seed(7), other = run_seed(7);

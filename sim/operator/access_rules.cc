@@ -1,0 +1,70 @@
+#include "sim/operator/access_rules.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "core/base/base64.h"
+#include "core/base/text.h"
+#include "core/operator/names.h"
+
+namespace rq::sim::ops {
+
+namespace {
+
+using kube::Json;
+
+std::string token_in(const Json& secret, std::string_view key) {
+  std::string text(kube::text_at(secret, {"stringData", key}));
+  if (text.empty()) text = from_base64(kube::text_at(secret, {"data", key})).value_or("");
+  return std::string(trimmed(text, " \n"));
+}
+
+bool has_three_tokens(const Json& secret) {
+  const std::set<std::string> tokens{token_in(secret, "admin-token"), token_in(secret, "registry-token"),
+                                     token_in(secret, "console-token")};
+  return tokens.size() == 3 && !tokens.contains("");
+}
+
+// The users' Secrets never change, so no watch can be behind about them.
+bool names_bad_secret(Site& site, const Json& queue) {
+  const std::string_view name = kube::text_at(queue, {"spec", "registrySecretName"});
+  if (name.empty()) return false;
+  const Object secret = site.k8s().find("Secret", name);
+  return secret == nullptr || !has_three_tokens(*secret);
+}
+
+bool hits_stranger(Site& site, const Deed& deletion) {
+  const Object pod = site.k8s().find("Pod", deletion.name());
+  const std::string_view uid = kube::text_at(deletion.body, {"preconditions", "uid"});
+  return pod != nullptr && kube::list_at(*pod, {"metadata", "ownerReferences"}).empty() &&
+         (uid.empty() || uid == kube::uid_of(*pod));
+}
+
+}  // namespace
+
+std::string defect_of_access(Site& site, const Deed& deed, const Json& queue) {
+  if (deed.asked.place.name_space != kube::text_at(queue, {"metadata", "namespace"}))
+    return deed.text() + " is outside its namespace";
+  if (deed.kind() == "Pod" && deed.method == "DELETE" && hits_stranger(site, deed)) return deed.text() + " hits somebody else's";
+  if (deed.kind() == "Secret") {
+    if (deed.name() != op::generated_secret_name(kQueueName)) return deed.text() + " changes a user's";
+    if (deed.method == "POST" && !has_three_tokens(deed.body)) return "it makes a Secret without three tokens";
+  }
+  const bool reports = deed.kind() == "Event" || deed.asked.subresource == "status";
+  if (!reports && names_bad_secret(site, queue)) return deed.text() + " without three tokens";
+  return {};
+}
+
+std::string defect_of_call(Site& site, const Tap::Request& call, const Json& queue) {
+  const std::string_view key = call.method == "POST" && call.target == "/v1/drain" ? "admin-token" : "registry-token";
+  const auto has_it = [&](const Object& secret) { return token_in(*secret, key) == call.token; };
+  if (call.token.empty() || std::ranges::none_of(site.k8s().store().all(kind_named("Secret")), has_it))
+    return fmt::format("{} {} shows no {}", call.method, call.target, key);
+  if (call.body.find(R"("enabled":true)") != call.body.npos && names_bad_secret(site, queue))
+    return "it drains a Broker without three tokens";
+  return {};
+}
+
+}  // namespace rq::sim::ops

@@ -1,0 +1,59 @@
+#include "sim/operator/status_rules.h"
+
+#include <fmt/format.h>
+
+#include "core/base/utc.h"
+
+namespace rq::sim::ops {
+
+namespace {
+
+using kube::Json;
+
+bool waits_for_people(std::string_view phase) {
+  return phase == "Paused" || phase == "AwaitingCanaryApproval" || phase == "Blocked";
+}
+
+std::string defect_of_operation(const Json& queue, const Json& status, WallTime began) {
+  const std::string_view id = kube::text_at(status, {"currentOperation", "id"});
+  if (id != kube::text_at(queue, {"status", "currentOperation", "id"})) return {};
+  const std::string_view was = kube::text_at(queue, {"status", "currentOperation", "phase"});
+  const std::string_view is = kube::text_at(status, {"currentOperation", "phase"});
+  if (was == "Failed" && is != was) return fmt::format("operation {} had failed and is {}", id, is);
+  if (!waits_for_people(was) || waits_for_people(is) || is == "Completed") return {};
+  if (is == "Failed") return fmt::format("operation {} fails while it is {}", id, was);
+  if (parse_rfc3339(kube::text_at(status, {"currentOperation", "startedAt"})).value_or(0) < began.ns / kSecond)
+    return fmt::format("operation {} counts the time in which it was {}", id, was);
+  return {};
+}
+
+std::string defect_of_history(const boost::json::array& history) {
+  if (history.size() > 20) return fmt::format("the history has {} operations", history.size());
+  for (std::size_t i = 1; i < history.size(); ++i)
+    if (const std::string_view id = kube::text_at(history[i], {"id"}); id == kube::text_at(history[i - 1], {"id"}))
+      return fmt::format("the history has {} twice in a row", id);
+  return {};
+}
+
+std::string defect_of_conditions(const Json& queue, const Json& status) {
+  for (const Json& was : kube::list_at(queue, {"status", "conditions"}))
+    for (const Json& is : kube::list_at(status, {"conditions"})) {
+      const auto same = [&](std::string_view member) { return kube::text_at(was, {member}) == kube::text_at(is, {member}); };
+      if (same("type") && same("status") && same("reason") && !same("lastTransitionTime"))
+        return fmt::format("condition {} has a new time without a transition", kube::text_at(is, {"type"}));
+    }
+  return {};
+}
+
+}  // namespace
+
+std::string defect_of_status(const Json& queue, const Json& status, WallTime began) {
+  const std::int64_t read = kube::number_at(queue, {"metadata", "generation"}).value_or(0);
+  const std::int64_t said = kube::number_at(status, {"observedGeneration"}).value_or(0);
+  if (said != read) return fmt::format("it reports on generation {} and has read {}", said, read);
+  if (std::string defect = defect_of_operation(queue, status, began); !defect.empty()) return defect;
+  if (std::string defect = defect_of_history(kube::list_at(status, {"operationHistory"})); !defect.empty()) return defect;
+  return defect_of_conditions(queue, status);
+}
+
+}  // namespace rq::sim::ops

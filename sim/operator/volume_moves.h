@@ -1,0 +1,11 @@
+// While a Broker's Pod is away, the scheduler may give its Node to a Broker that has no volume yet. Two local volumes then lie on
+// one Node, where only one Broker may run. No operator can mend that; an administrator moves one of them.
+#pragma once
+
+#include "sim/kube/nodes/kubernetes.h"
+
+namespace rq::sim::ops {
+
+void part_volumes(Kubernetes& k8s);  // with their data, to Nodes that have none
+
+}  // namespace rq::sim::ops

@@ -1,0 +1,110 @@
+#include "sim/operator/witness.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/json/parse.hpp>
+#include <set>
+
+#include "core/base/check.h"
+#include "core/operator/names.h"
+#include "sim/operator/access_rules.h"
+#include "sim/operator/status_rules.h"
+
+namespace rq::sim::ops {
+
+namespace {
+
+using kube::Json;
+
+bool begins_pass(std::string_view method, const ApiRequest& asked) {
+  return method == "GET" && asked.place.kind->name == "RustQueue" && asked.place.name == kQueueName;
+}
+
+const op::Sight& sight_of(const ProgramProcess& process) { return static_cast<op::Operator&>(process.program()).sight(); }
+
+std::string identity_of(const Json& object) { return fmt::format("{} {}", kube::name_of(object), kube::uid_of(object)); }
+
+}  // namespace
+
+void Witness::begin() {
+  Kubernetes& k8s = site_.k8s();
+  site_.on_request = [this](const std::string& agent, const Tap::Request& request) { on_request(agent, request); };
+  k8s.server().on_ask = [this](std::string_view agent, std::string_view method, const ApiRequest& asked, const Json&) {
+    if (begins_pass(method, asked)) passes_[std::string(agent)].queues.push_back(site_.k8s().store().find(asked.place));
+  };
+  k8s.store().on_change = [this, controllers = k8s.store().on_change](const Change& change) {
+    controllers(change);
+    gates_.on_change(change);
+  };
+  for (const auto& one : site_.operators())
+    one->after_turn = [&process = *one, &pass = passes_[one->process().name()], name = op::config_name(kQueueName)](Now) {
+      pass.misses_config |= sight_of(process).child(kube::kConfigMaps, name) == nullptr;
+    };
+  guard_.begin();
+}
+
+// It is a finding when it is one for every RustQueue that the pass may have read.
+template <class Rule>
+void Witness::hold(const SeenPass& pass, const Rule& rule) {
+  std::string defect = "it acts without having read the RustQueue";
+  bool kept = false;
+  for (const Object& queue : pass.queues) {
+    defect = rule(*queue);
+    kept |= defect.empty();
+  }
+  if (!kept) site_.fail(defect);
+}
+
+void Witness::on_request(const std::string& agent, const Tap::Request& request) {
+  SeenPass& pass = passes_[agent];
+  if (request.target.starts_with("/v1/"))
+    return hold(pass, [&](const Json& queue) { return defect_of_call(site_, request, queue); });
+  const auto asked = read_api_request(request.target);
+  RQ_CHECK(asked.has_value());
+  if (begins_pass(request.method, *asked)) {
+    pass = {.began = site_.world().now(), .wall = site_.operator_named(agent).process().host()->clock.wall()};
+    gates_.begin(pass);
+  }
+  if (request.method == "GET" || (asked->place.kind->name == "Lease" && asked->place.name_space == "default")) return;
+  const Json body = request.body.empty() ? Json() : boost::json::parse({request.body.data(), request.body.size()});
+  const Deed deed{agent, request.method, *asked, body, pass};
+  ++writes_;
+  last_write_ = deed.text();
+  guard_.judge(deed);
+  hold(pass, [&](const Json& queue) { return defect_of(deed, queue); });
+}
+
+std::string Witness::defect_of(const Deed& deed, const Json& queue) {
+  if (std::string defect = defect_of_access(site_, deed, queue); !defect.empty()) return defect;
+  if (std::string defect = gates_.defect_of(deed, queue); !defect.empty()) return defect;
+  return deed.kind() == "RustQueue" ? defect_of_status(queue, deed.body.at("status"), deed.pass.wall) : std::string();
+}
+
+std::string Witness::illusion() {
+  Kubernetes& k8s = site_.k8s();
+  std::set<std::string> there;
+  for (const Object& pod : k8s.store().all(kind_named("Pod"))) {
+    const std::string_view component = kube::text_at(*pod, {"metadata", "labels", op::kComponentLabel});
+    if (component == op::kBroker || component == op::kProbe) there.insert(identity_of(*pod));
+  }
+  for (const auto& [resource, name] : op::children_of(kQueueName))
+    if (const Object child = k8s.store().find({find_kind(resource.group, resource.version, resource.plural), "default", name}))
+      there.insert(identity_of(*child));
+  const Object queue = k8s.find("RustQueue", kQueueName);
+  for (const auto& one : site_.operators()) {
+    const op::Observation look = sight_of(*one).look_at(*queue);
+    std::set<std::string> seen;
+    for (const op::Pod& pod : look.brokers) seen.insert(fmt::format("{} {}", pod.name, pod.uid));
+    for (const Json* pod : look.probes) seen.insert(identity_of(*pod));
+    for (const auto& [key, child] : look.objects)
+      if (key.first != op::kSecrets.plural) seen.insert(identity_of(*child));
+    for (const std::string& each : seen)
+      if (!there.contains(each)) return fmt::format("{} sees {}, which is gone", one->process().name(), each);
+    for (const std::string& each : there)
+      if (!seen.contains(each)) return fmt::format("{} does not see {}", one->process().name(), each);
+  }
+  return {};
+}
+
+}  // namespace rq::sim::ops
