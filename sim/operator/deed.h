@@ -17,7 +17,7 @@ struct SeenPass {
   WallTime wall{};  // then, by the operator's clock
   // The RustQueue as the server gave it since. More than one when a question of an earlier pass arrived late.
   std::vector<Object> queues{};
-  std::map<std::string, std::uint64_t> down{};  // uids of Broker Pods that ran no process then, and how many they had started
+  std::map<std::string, std::uint64_t> down{};  // versions of Broker Pods that ran no process then, and how many they had started
   bool misses_config = false;                   // its watch showed none at some time
   std::string broker_change{};                  // the last object of the Brokers that it changed
 };

@@ -42,7 +42,7 @@ void Gates::on_change(const Change& change) {
 void Gates::begin(SeenPass& pass) {
   for (const std::string& pod : site_.broker_pods())
     if (const ProgramProcess* process = site_.k8s().process(pod); process != nullptr && !process->running())
-      pass.down.emplace(kube::uid_of(*site_.k8s().find("Pod", pod)), process->boots);
+      pass.down.emplace(kube::version_of(*site_.k8s().find("Pod", pod)), process->boots);
 }
 
 std::pair<std::string, std::uint64_t> Gates::life_of(const Deed& deed) const {
@@ -81,16 +81,17 @@ std::string Gates::defect_of_image(const Deed& deed, const Json& queue) const {
   return fmt::format("{}, and image {} has passed no probe", deed.text(), image);
 }
 
-// A template is written from a list of Pods that the pass has asked for, so it knows each that was there all the time.
+// A template is written from a list of Pods that the pass has asked for, so it knows each that has not changed since.
 std::string Gates::defect_of_brokers(const Deed& deed) const {
   const Json* wanted = kube::find(deed.body, {"spec", "template"});
   if (wanted == nullptr) return {};
   for (const std::string& name : site_.broker_pods()) {
     const Object pod = site_.k8s().find("Pod", name);
     const ProgramProcess* process = site_.k8s().process(name);
-    const auto down = deed.pass.down.find(std::string(kube::uid_of(*pod)));
-    if (down != deed.pass.down.end() && process != nullptr && process->boots == down->second &&
-        revision_in(*pod) == revision_in(*wanted))
+    const auto down = deed.pass.down.find(std::string(kube::version_of(*pod)));
+    if (down == deed.pass.down.end() || process == nullptr || process->boots != down->second) continue;
+    const op::Pod seen = op::pod_of(*pod);
+    if (!(seen.stuck || seen.creating_since) || revision_in(*pod) == revision_in(*wanted))
       return fmt::format("{} while {} is down", deed.text(), name);
   }
   return {};

@@ -1,7 +1,7 @@
 // When an operator may change the Brokers' objects: their StatefulSet, configuration, budget and NetworkPolicy.
 //
 //  P1 After a probe of its own has shown that the image will do, for this retryNonce, size of messages and storage level.
-//  P2 Not while a Broker is down, unless that one gets a new template by it.
+//  P2 Not while a Broker is down, unless that one cannot start and gets a new template by it.
 //  P3 Not while a volume that it asked to grow is too small.
 //  P4 Not in a pass that says that it waits for a preflight or for storage.
 //

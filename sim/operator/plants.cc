@@ -11,7 +11,7 @@ const std::vector<Plant>& plants() {
       {"remove_with_messages", "a Broker goes for good while it has messages", "nodes=3 node_ms=15000 hold_ms=10000 producers=2",
        200},
       {"forget_a_drain", "a Broker stays out of service when its step is given up",
-       "nodes=3 spec_ms=10000 hold_ms=10000 producers=2 blunder_ms=0", 200},
+       "nodes=3 spec_ms=3000 hold_ms=10000 producers=2 blunder_ms=0 node_ms=0 pod_ms=0 safety_ms=120000", 200},
       {"write_without_leading", "an operator goes on after it lost the lead", "operators=2 operator_ms=15000", 200},
       {"lower_the_level", "the level of the data format follows the object down", "spec_ms=5000", 200},
       {"delete_orphans", "the claims of removed Brokers are deleted", "nodes=3 node_ms=15000", 200},
