@@ -1,6 +1,6 @@
 import { ArrowDown, ArrowsVertical, ArrowUp } from "@carbon/icons-react";
 import { Pagination } from "@carbon/react";
-import { useDeferredValue, useId, useMemo, type ReactNode } from "react";
+import { startTransition, useDeferredValue, useEffect, useId, useMemo, useState, type ReactNode } from "react";
 import { formatSort, parseSort, sorted, type Value } from "../lib/order";
 import { replace, useAddress } from "../lib/useAddress";
 import { useFormat } from "../lib/useFormat";
@@ -101,25 +101,37 @@ export function Table<Row>({ title, columns, rows, id, sort: usual, empty, quest
             </table>
           </div>
           {pages > 1 && (
-            <Pagination
-              page={page}
-              pageSize={SIZE}
-              pageSizes={[SIZE]}
-              pageSizeInputDisabled
-              totalItems={all.length}
-              backwardText={say("previousPage")}
-              forwardText={say("nextPage")}
-              itemsPerPageText={say("perPage")}
-              itemRangeText={(min, max, total) => say("range", { min: count(min), max: count(max), total: count(total) })}
-              pageRangeText={(_, total) => say("ofPages", { total: count(total) })}
-              onChange={(to) => replace({ page: to.page === 1 ? "" : String(to.page) })}
-            />
+            <AfterPaint>
+              <Pagination
+                page={page}
+                pageSize={SIZE}
+                pageSizes={[SIZE]}
+                pageSizeInputDisabled
+                totalItems={all.length}
+                backwardText={say("previousPage")}
+                forwardText={say("nextPage")}
+                itemsPerPageText={say("perPage")}
+                itemRangeText={(min, max, total) => say("range", { min: count(min), max: count(max), total: count(total) })}
+                pageRangeText={(_, total) => say("ofPages", { total: count(total) })}
+                onChange={(to) => replace({ page: to.page === 1 ? "" : String(to.page) })}
+              />
+            </AfterPaint>
           )}
           <p className="table__held">{holding && say("held")}</p>
         </div>
       )}
     </section>
   );
+}
+
+/** In a task of its own, when the rows are there: a choice of hundreds of pages takes as long to lay out as they do. */
+function AfterPaint({ children }: { children: ReactNode }) {
+  const [painted, setPainted] = useState(false);
+  useEffect(() => {
+    const frame = requestAnimationFrame(() => startTransition(() => setPainted(true)));
+    return () => cancelAnimationFrame(frame);
+  }, []);
+  return painted && children;
 }
 
 function Line<Row>({ row, columns }: { row: Row; columns: Column<Row>[] }) {
