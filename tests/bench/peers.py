@@ -19,11 +19,11 @@ from peer_servers import Peer, Place, peers
 
 Figures = dict[str, float]
 COLUMNS = {
-    "1 publisher: /s, CPU us": "{one:,.0f}, {one_cpu:,.0f}",
-    "64 publishers: /s, CPU us": "{many:,.0f}, {many_cpu:,.1f}",
-    "consume: /s, CPU us": "{consume:,.0f}, {consume_cpu:,.1f}",
+    "1 publisher: /s; CPU us": "{one:,.0f}; {one_cpu:,.0f}",
+    "64 publishers: /s; CPU us": "{many:,.0f}; {many_cpu:,.1f}",
+    "consume: /s; CPU us": "{consume:,.0f}; {consume_cpu:,.1f}",
     "delivery p50 / p99 ms": "{p50:.2f} / {p99:.2f}",
-    "peak RSS MiB, at a backlog of": "{rss:,.0f}, {backlog:,.0f}",
+    "peak RSS MiB; at a backlog of": "{rss:,.0f}; {backlog:,.0f}",
 }
 
 
