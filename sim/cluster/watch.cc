@@ -79,6 +79,10 @@ void Watch::look_at(const proxy::Proxy& proxy, std::size_t number) {
                                   [&](const auto& broker) { return broker.leaving || !undisturbed(broker.since); });
   if (more && stage_.plan.age_s == 0 && !reason && undisturbed({}))
     stage_.fail(members_.proxies()[number].name + " ended a tunnel without a reason");
+  for (std::size_t i = 0; i < members_.discoveries().size(); ++i) {
+    const discovery::Discovery* discovery = members_.discovery(i);
+    if (discovery == nullptr || !discovery->ready() || !undisturbed(members_.discoveries()[i].since)) return;
+  }
   for (const Members::Broker& broker : brokers) {
     const std::uint64_t node_id = broker.process->config.node.id;
     if (broker.leaving && broker.process->running() && undisturbed(std::max(broker.since, members_.proxies()[number].since)) &&

@@ -4,7 +4,7 @@
 //  W2 It names none that has been gone for as long, and no address that one left by then.
 //  W3 It says that it is not ready, instead of an empty list, when no Broker has been there for kSilenceNs.
 //  W4 A proxy ends no tunnel of a Broker without a reason: its age, or that the Broker leaves.
-//  W5 It has no tunnel to a Broker that has been leaving for as long.
+//  W5 It has no tunnel to a Broker that has been leaving for kBoundNs, if the discoveries were there to say so.
 #pragma once
 
 #include <cstdint>

@@ -20,6 +20,9 @@ TEST(Cluster, SeedsHaveNoFinding) { run_seeds(100); }
 // The only Broker's Pod is deleted for a while: its Service has no endpoints.
 TEST(Cluster, AServiceWithoutEndpointsIsAnAnswer) { EXPECT_EQ(run_seed(277868381667474).failure, ""); }
 
+// The only discovery dies while a Broker leaves: tunnels outlive it.
+TEST(Cluster, AProxyThatNobodyTellsKeepsItsTunnels) { EXPECT_EQ(run_seed(174462675714573).failure, ""); }
+
 TEST(Cluster, BrokersThatComeBackElsewhereAreFoundThere) {
   for (const std::string moves : {"moves=1", "moves=2"}) {
     for (std::uint64_t seed = 1; seed <= 20; ++seed)
