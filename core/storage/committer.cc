@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/probe.h"
+#include "core/storage/committer_jobs.h"
 #include "core/storage/script.h"
 
 namespace rq::storage {
@@ -26,36 +27,6 @@ Slice Arena::take(std::uint32_t bytes, std::byte*& at) {
   used_ += bytes;
   return slice;
 }
-
-namespace {
-// A fault of that file concerns what stands from the offset on.
-void locate(std::optional<Fault>& fault, const std::string& path, std::uint64_t offset) {
-  if (fault && fault->file == path && !fault->offset) fault->offset = offset;
-}
-}  // namespace
-
-struct Committer::AppendJob {
-  io::Op op;
-  Committer* committer = nullptr;
-  LogId log = kNoLog;
-  std::vector<Slice> pieces;
-  std::vector<ConstBuf> bufs;
-  std::uint64_t bytes = 0;
-};
-
-struct Committer::BarrierJob {
-  io::Op op;
-  Committer* committer = nullptr;
-  struct Part {
-    LogId log;
-    std::uint64_t covered;
-  };
-  std::vector<Part> parts;
-  Role role = Role::segment;
-  Instant started{};
-  bool may_overlap = false;  // whatever else runs: a large set was, or started together with it
-  bool running = false;
-};
 
 Committer::Committer(io::Host& host, std::size_t handles_max, SpaceReserve* reserve)
     : host_(host), reserve_(reserve), handles_max_(std::max<std::size_t>(handles_max, 4)) {}
@@ -150,6 +121,10 @@ void Committer::note_answered(std::uint32_t answered, Now now) {
 
 void Committer::fail(const std::string& path, const io::Error& error) {
   if (!fault_) fault_ = Fault{path, std::nullopt, describe(error)};
+}
+
+void Committer::locate_fault(const std::string& path, std::uint64_t offset) {
+  if (fault_ && fault_->file == path && !fault_->offset) fault_->offset = offset;
 }
 
 void Committer::settle(Now now) {
@@ -316,10 +291,10 @@ void Committer::on_appended(io::Op& op) noexcept {
   }
   if (op.error) {
     c.fail(log.path, op.error);
-    locate(c.fault_, log.path, log.written);
+    c.locate_fault(log.path, log.written);
   } else if (op.value != job.bytes) {
     c.fail(log.path, {io::Errc::io, 0, "append (short)"});
-    locate(c.fault_, log.path, log.written + op.value);
+    c.locate_fault(log.path, log.written + op.value);
   }
   log.written += op.value;  // appends to one file take effect in order
   if (log.reports_writes && !log.retired && !c.fault_) c.advances_.push_back({log.id, log.owner, log.sub, log.role});
@@ -367,7 +342,7 @@ void Committer::on_space(void* self, bool given) {
   Committer& c = *log.committer;
   if (given) return c.repeat_appends(log);
   c.fail(log.path, {io::Errc::no_space, 0, "append"});
-  locate(c.fault_, log.path, log.written);
+  c.locate_fault(log.path, log.written);
 }
 
 void Committer::repeat_appends(Log& log) {
@@ -377,163 +352,6 @@ void Committer::repeat_appends(Log& log) {
   log.again.insert(log.again.end(), std::make_move_iterator(log.pieces.begin()), std::make_move_iterator(log.pieces.end()));
   log.pieces = std::exchange(log.again, {});
   if (!std::exchange(log.dirty, true)) dirty_.push_back(log.id);
-}
-
-void Committer::start_barriers(Role role, Now now) {
-  if (std::none_of(waiting_.begin(), waiting_.end(), [&](LogId id) { return logs_[id].role == role; })) return;
-  std::vector<LogId> keep, small, large;
-  std::uint64_t small_bytes = 0;
-  for (LogId id : waiting_) {
-    Log& log = logs_[id];
-    if (!log.used || log.retired || log.durable >= log.wanted) {
-      log.wants = false;
-      drop_if_done(log);
-      continue;
-    }
-    if (log.role != role || log.in_barrier || log.file == io::FileId::none || log.closing || log.no_space ||
-        now.mono < log.not_before) {
-      keep.push_back(id);
-      continue;
-    }
-    const std::uint64_t bytes = log.appended - log.covered;
-    if (bytes > kLargeSetBytes) {
-      large.push_back(id);
-    } else {
-      small.push_back(id);
-      small_bytes += bytes;
-    }
-  }
-  waiting_.swap(keep);
-  const bool with_large = small_bytes > kLargeSetBytes || !large.empty();
-  const bool due = with_large || now.mono >= earliest_start(role) || io::planted(host_, "overlap_at_once");
-  if (!small.empty() && due && running_barriers_ < kBarriersMax) {
-    RQ_SOMETIMES(last_start(role).has_value(), "committer: a second barrier overlaps a slow one");
-    start_barrier(small, with_large, now);
-    small.clear();
-  }
-  while (!large.empty() && running_barriers_ < kBarriersMax) {
-    start_barrier({large.back()}, true, now);
-    large.pop_back();
-  }
-  waiting_.insert(waiting_.end(), small.begin(), small.end());
-  waiting_.insert(waiting_.end(), large.begin(), large.end());
-}
-
-std::optional<Instant> Committer::last_start(Role role) const {
-  std::optional<Instant> last;
-  for (const auto& job : barrier_jobs_)
-    if (job->running && job->role == role) last = std::max(last.value_or(job->started), job->started);
-  return last;
-}
-
-Instant Committer::earliest_start(Role role) const {
-  if (const std::optional<Instant> last = last_start(role)) return *last + kNextBarrierAfterNs;
-  return role == Role::segment && arrived_ < expected_ ? hold_until_ : Instant{};
-}
-
-void Committer::start_barrier(const std::vector<LogId>& logs, bool with_large, Now now) {
-  BarrierJob* job = nullptr;
-  for (const auto& candidate : barrier_jobs_)
-    if (!candidate->running) job = candidate.get();
-  if (job == nullptr) {
-    barrier_jobs_.push_back(std::make_unique<BarrierJob>());
-    job = barrier_jobs_.back().get();
-    job->committer = this;
-    job->op.done = &Committer::on_barrier;
-    job->op.self = job;
-  }
-  job->parts.clear();
-  std::vector<io::BarrierFile> files;
-  const bool forget_wals = io::planted(host_, "forget_wal_in_barrier");
-  for (LogId id : logs) {
-    Log& log = logs_[id];
-    if (log.dirty) submit(log);
-    log.wants = false;
-    log.in_barrier = true;
-    log.covered = log.submitted;
-    job->parts.push_back({id, log.submitted});
-    if (forget_wals && log.role == Role::wal) continue;
-    files.push_back({log.file, io::Durability::data});
-  }
-  ++running_barriers_;
-  ++barriers_;
-  job->role = last_role_ = logs_[logs.front()].role;
-  if (job->role == Role::segment) expected_ = 0;
-  job->running = true;
-  job->started = now.mono;
-  job->may_overlap = with_large;
-  host_.disk.barrier(job->op, files);
-}
-
-void Committer::on_barrier(io::Op& op) noexcept {
-  BarrierJob& job = *static_cast<BarrierJob*>(op.self);
-  Committer& c = *job.committer;
-  job.running = false;
-  --c.running_barriers_;
-  const auto took_us = static_cast<std::uint64_t>(std::max<std::int64_t>(0, c.host_.clock.now() - job.started)) / 1'000;
-  const bool again =
-      op.error.code == io::Errc::no_space &&
-      std::any_of(job.parts.begin(), job.parts.end(), [&c](const auto& part) { return c.logs_[part.log].no_space; });
-  if (op.error && !again) {
-    const Log& first = c.logs_[job.parts.front().log];
-    c.fail(first.path, op.error);
-    locate(c.fault_, first.path, first.durable);
-    if (job.parts.size() > 1 && c.fault_->file == first.path)
-      c.fault_->what += " (a barrier over " + std::to_string(job.parts.size()) + " files)";
-  }
-  for (const BarrierJob::Part& part : job.parts) {
-    Log& log = c.logs_[part.log];
-    log.in_barrier = false;
-    if (!c.fault_ && !log.retired) {
-      if (again) {
-        log.covered = log.durable;
-      } else {
-        log.durable = part.covered;
-        c.advances_.push_back({part.log, log.owner, log.sub, log.role});
-      }
-      if (log.wanted > log.durable && !log.wants) {
-        log.wants = true;
-        c.waiting_.push_back(part.log);
-      }
-      if (log.no_space) c.cut_back(log);
-    }
-    c.list_if_idle(log);
-    c.drop_if_done(log);
-  }
-  (job.role == Role::wal ? c.wal_barrier_us_ : c.segment_barrier_us_).add_us(took_us);
-}
-
-Instant Committer::next_deadline() const {
-  if (fault_) return Instant::never();
-  if (retry_opens_) return now_ + kMillisecond;
-  if (waiting_.empty()) return Instant::never();
-  // A point that has passed is not a deadline: what could start then did start, the rest waits for a completion.
-  Instant next = Instant::never();
-  const Instant segments = earliest_start(Role::segment), wals = earliest_start(Role::wal);
-  for (const LogId id : waiting_) {
-    const Log& log = logs_[id];
-    const Instant start = std::max(log.not_before, log.role == Role::wal ? wals : segments);
-    if (!log.in_barrier && start > now_) next = std::min(next, start);
-  }
-  return next;
-}
-
-void Committer::check_invariants() const {
-  for (const Log& log : logs_)
-    if (log.used) RQ_CHECK(log.durable <= log.covered && log.covered <= log.submitted && log.submitted <= log.appended);  // I1
-  std::size_t running = 0;
-  std::vector<LogId> covered;
-  for (const auto& job : barrier_jobs_) {
-    if (!job->running) continue;
-    ++running;
-    for (const BarrierJob::Part& part : job->parts) covered.push_back(part.log);
-    for (const auto& other : barrier_jobs_)
-      if (other != job && other->running && other->role == job->role && !job->may_overlap && other->started <= job->started)
-        RQ_CHECK(job->started - other->started >= kNextBarrierAfterNs);  // I2
-  }
-  RQ_CHECK(running == running_barriers_ && running <= kBarriersMax);
-  std::sort(covered.begin(), covered.end());
-  RQ_CHECK(std::adjacent_find(covered.begin(), covered.end()) == covered.end());
 }
 
 }  // namespace rq::storage

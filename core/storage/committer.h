@@ -159,6 +159,7 @@ class Committer {
   void unlist(Log& log);
   void drop_if_done(Log& log);
   void fail(const std::string& path, const io::Error& error);
+  void locate_fault(const std::string& path, std::uint64_t offset);  // one of that file concerns what stands from there on
   bool may_wait_for_space(const Log& log) const;
   void set_aside(Log& log, AppendJob& job);
   void cut_back(Log& log);
