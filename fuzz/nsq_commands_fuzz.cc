@@ -1,9 +1,11 @@
 // The command parser: any bytes in any pieces give the same steps, and never more memory than was admitted.
+#include <array>
 #include <cstdint>
 #include <string>
 
 #include "core/base/check.h"
 #include "core/base/hash.h"
+#include "core/base/hex.h"
 #include "core/nsq/command_parser.h"
 #include "core/nsq/mpub.h"
 #include "core/nsq/numbers.h"
@@ -12,6 +14,26 @@
 namespace {
 
 constexpr std::int32_t kBodyMax = 100'000;
+
+void add_line(rq::Hasher& hasher, const rq::nsq::Command& command) {
+  hasher.add(command.name);
+  hasher.add(std::uint64_t{command.param_count});
+  for (std::uint32_t i = 0; i < command.param_count && i < command.params.size(); ++i) {
+    hasher.add(rq::nsq::quote(command.params[i]));
+    hasher.add(rq::nsq::parse_number(command.params[i]).value_or(1));
+  }
+}
+
+// Small pieces never hold a whole FIN, so the short cut is held against the long way.
+void take_finishes(rq::nsq::CommandParser& parser, rq::Hasher& hasher) {
+  std::array<std::uint64_t, 3> ids{};
+  const std::size_t count = parser.peek_finishes(ids);
+  for (std::size_t i = 0; i < count; ++i) {
+    hasher.add(static_cast<std::uint64_t>(rq::nsq::CommandParser::Step::line));
+    add_line(hasher, rq::nsq::split_line("FIN " + rq::hex16(ids[i])));
+  }
+  parser.skip_finishes(count);
+}
 
 // Runs a stream in pieces of `piece` bytes (0: whole) and returns a hash of every step.
 std::uint64_t run(std::string_view stream, std::size_t piece) {
@@ -24,6 +46,7 @@ std::uint64_t run(std::string_view stream, std::size_t piece) {
     stream.remove_prefix(part.size());
     parser.push(rq::Slice::copy_of(rq::bytes_of(part)));
     for (bool more = true; more;) {
+      take_finishes(parser, hasher);
       const Step step = parser.next();
       if (step == Step::need_more) break;
       if (step == Step::room) {  // when depends on how the stream is cut
@@ -34,12 +57,7 @@ std::uint64_t run(std::string_view stream, std::size_t piece) {
       switch (step) {
         case Step::line: {
           const rq::nsq::Command& command = parser.command();
-          hasher.add(command.name);
-          hasher.add(std::uint64_t{command.param_count});
-          for (std::uint32_t i = 0; i < command.param_count && i < command.params.size(); ++i) {
-            hasher.add(rq::nsq::quote(command.params[i]));
-            hasher.add(rq::nsq::parse_number(command.params[i]).value_or(1));
-          }
+          add_line(hasher, command);
           skip = command.name == "SKIP";
           in_steps = command.name == "DPUB";
           if (skip || command.name.ends_with("PUB")) parser.expect_size();

@@ -15,12 +15,12 @@ struct Histogram {
   std::uint64_t count = 0;
   std::uint64_t sum_us = 0;
 
-  void add_us(std::uint64_t us) {
+  void add_us(std::uint64_t us, std::uint64_t times = 1) {
     std::size_t i = 0;
     while (i < kBoundsUs.size() && us > kBoundsUs[i]) ++i;
-    ++buckets[i];
-    ++count;
-    sum_us += us;
+    buckets[i] += times;
+    count += times;
+    sum_us += us * times;
   }
   void add(const Histogram& other) {
     for (std::size_t i = 0; i < buckets.size(); ++i) buckets[i] += other.buckets[i];

@@ -92,6 +92,7 @@ void Session::take_commands(Now now) {
       held == Held::line ? run_line(now) : run_size(now);
       continue;
     }
+    if (run_finishes(now)) continue;
     switch (parser_.next()) {
       case Step::line:
         run_line(now);

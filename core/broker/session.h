@@ -134,6 +134,7 @@ class Session {
   void run_control_line(Kind kind, Now now);
   void run_subscribe(Now now);
   void run_ready(Now now);
+  bool run_finishes(Now now);
   void run_finish(Now now);
   void run_requeue(Now now);
   void run_touch(Now now);

@@ -2,6 +2,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <array>
 
 #include "core/base/check.h"
 #include "core/broker/session.h"
@@ -185,6 +186,18 @@ bool Session::consumer_command(std::uint32_t params, Now now) {
   return true;
 }
 
+// FINs that arrived together. One that is refused is left to run_finish(), which says why. False: it took none.
+bool Session::run_finishes(Now now) {
+  if (consumer_ == queue::ConsumerId::none) return false;
+  std::array<queue::MessageId, queue::Channel::kBatchMax> ids;
+  const std::size_t seen = parser_.peek_finishes(ids);
+  const std::size_t count = seen == 0 ? 0 : env_.engine.finish(consumer_, std::span(ids).first(seen), now).count;
+  if (count == 0) return false;
+  parser_.skip_finishes(count);
+  complete(now);
+  return true;
+}
+
 void Session::run_finish(Now now) {
   if (!consumer_command(1, now)) return;
   const std::string_view text = parser_.command().params[0];
@@ -224,7 +237,7 @@ void Session::command_failed(std::string_view id, queue::Code why, Now now) {
 void Session::on_command_done(const queue::CommandDone& done) {
   mark_dirty();
   if (done.outcome.ok()) {
-    ++(done.requeue ? requeued_ : finished_);
+    (done.requeue ? requeued_ : finished_) += done.count;
     return;
   }
   std::string id;

@@ -4,8 +4,13 @@
 #include <cstring>
 
 #include "core/base/check.h"
+#include "core/nsq/frames.h"
 
 namespace rq::nsq {
+namespace {
+constexpr std::string_view kFinish = "FIN ";
+constexpr std::size_t kFinishLineBytes = kFinish.size() + kMessageIdBytes + 1;
+}  // namespace
 
 Command split_line(std::string_view line) {
   if (line.ends_with('\r')) line.remove_suffix(1);
@@ -105,6 +110,22 @@ CommandParser::Step CommandParser::next_line() {
   }
   return Step::need_more;
 }
+
+std::size_t CommandParser::peek_finishes(std::span<std::uint64_t> ids) const {
+  if (inside_command()) return 0;
+  std::string_view rest = text_of(front_.bytes());
+  std::size_t count = 0;
+  while (count < ids.size() && rest.size() >= kFinishLineBytes && rest.starts_with(kFinish) &&
+         rest[kFinishLineBytes - 1] == '\n') {
+    const std::optional<std::uint64_t> id = parse_message_id(rest.substr(kFinish.size(), kMessageIdBytes));
+    if (!id) break;
+    ids[count++] = *id;
+    rest.remove_prefix(kFinishLineBytes);
+  }
+  return count;
+}
+
+void CommandParser::skip_finishes(std::size_t count) { consume(static_cast<std::uint32_t>(count * kFinishLineBytes)); }
 
 void CommandParser::expect_size() {
   RQ_CHECK(state_ == State::line && line_done_);

@@ -14,6 +14,7 @@
 
 #include <array>
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -42,6 +43,11 @@ class CommandParser {
   Step next();  // after line_too_long nothing more is parsed
   // Moves input to `out` until it has `bytes` of them; for the magic before the first line.
   bool take_prefix(std::string& out, std::size_t bytes);
+
+  // A short cut for what consumers send most: the ids of the next lines, as far as they are FINs as clients write them and lie in
+  // one slice. Returns how many. They stay input, of which skip_finishes() drops the first ones.
+  std::size_t peek_finishes(std::span<std::uint64_t> ids) const;
+  void skip_finishes(std::size_t count);
 
   const Command& command() const { return command_; }
   void expect_size();

@@ -25,6 +25,4 @@ void put_message_header(std::string& out, std::int64_t timestamp_ns, std::uint16
 
 void put_message_id(std::string& out, std::uint64_t id) { out += hex16(id); }
 
-std::optional<std::uint64_t> parse_message_id(std::string_view text) { return parse_hex16(text); }
-
 }  // namespace rq::nsq

@@ -13,6 +13,7 @@
 #include <string_view>
 
 #include "core/base/bytes.h"
+#include "core/base/hex.h"
 
 namespace rq::nsq {
 
@@ -35,6 +36,6 @@ void put_message_header(std::string& out, std::int64_t timestamp_ns, std::uint16
 // The 16 lower-case hex digits of an id.
 void put_message_id(std::string& out, std::uint64_t id);
 // None for what is no id of this product; such an id is never in flight.
-std::optional<std::uint64_t> parse_message_id(std::string_view text);
+inline std::optional<std::uint64_t> parse_message_id(std::string_view text) { return parse_hex16(text); }
 
 }  // namespace rq::nsq

@@ -1,5 +1,6 @@
 #include "core/queue/ack_set.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/check.h"
@@ -33,14 +34,22 @@ void AckSet::drop(Pages::iterator page) {
 }
 
 bool AckSet::insert(Position position) {
-  Page& page = page_at(position / kPagePositions);
-  std::uint64_t& word = page.words[position % kPagePositions / 64];
-  const std::uint64_t bit = std::uint64_t{1} << (position % 64);
-  if ((word & bit) != 0) return false;
-  word |= bit;
-  ++page.count;
-  ++size_;
-  return true;
+  const std::uint64_t before = size_;
+  insert(position, position);
+  return size_ != before;
+}
+
+void AckSet::insert(Position first, Position last) {
+  for (std::uint64_t number = first / 64; number <= last / 64; ++number) {
+    const Position from = std::max(first, number * 64), to = std::min(last, number * 64 + 63);
+    Page& page = page_at(number / kWords);
+    std::uint64_t& word = page.words[number % kWords];
+    const std::uint64_t bits = ~std::uint64_t{0} >> (63 - (to - from)) << (from % 64);
+    const auto added = static_cast<std::uint32_t>(std::popcount(bits & ~word));
+    word |= bits;
+    page.count += added;
+    size_ += added;
+  }
 }
 
 bool AckSet::contains(Position position) const {

@@ -23,6 +23,7 @@ class AckSet {
   static constexpr std::uint64_t kPagePositions = 4'096;
 
   bool insert(Position position);  // false if it was there
+  void insert(Position first, Position last);
   bool contains(Position position) const;
   bool empty() const { return size_ == 0; }
   std::uint64_t size() const { return size_; }

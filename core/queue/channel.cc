@@ -38,14 +38,12 @@ void Channel::State::advance() {
   cursor = std::max(cursor, floor + 1);
 }
 
-void Channel::State::acknowledge(Position position) {
-  if (position <= floor) return;
-  if (reports_finished) finished.push_back(position);
-  if (position != floor + 1) {
-    acks.insert(position);
-    return;
-  }
-  floor = position;
+void Channel::State::acknowledge(storage::Range positions) {
+  const Position first = std::max(positions.first, floor + 1), last = positions.last;
+  if (first > last) return;
+  for (Position position = first; reports_finished && position <= last; ++position) finished.push_back(position);
+  if (first != floor + 1) return acks.insert(first, last);
+  floor = last;
   advance();
 }
 
@@ -55,9 +53,10 @@ void Channel::State::add_gap(Position first, Position last) {
 }
 
 void Channel::State::finish_through(Position through, std::vector<Released>& released) {
+  batches.single_out_through(through);
   while (Outstanding::Entry* entry = outstanding.lowest()) {
     if (entry->position() > through) break;
-    if (entry->state == Outstanding::State::in_flight) released.push_back({entry->owner->id, entry->meta.id});
+    if (entry->state == Outstanding::State::in_flight) released.push_back({entry->owner->id, entry->id});
     outstanding.erase(*entry);
   }
   floor = std::max(floor, through);
@@ -108,7 +107,7 @@ bool Channel::paused() const { return state_->paused; }
 // --- reservations that end without a command
 
 bool Channel::cancel(MessageId id, Token token) {
-  Outstanding::Entry* entry = state_->outstanding.in_flight_by_id(id);
+  Outstanding::Entry* entry = state_->entry_of(id);
   if (entry == nullptr || entry->token != token) return false;
   if (!entry->attempts_capped) --entry->attempts;
   state_->outstanding.offer(*entry);
@@ -116,39 +115,55 @@ bool Channel::cancel(MessageId id, Token token) {
 }
 
 std::size_t Channel::release_all(ConsumerId owner) {
+  state_->batches.single_out_through(state_->cursor);  // everybody's: when many leave, only the first has to look at all
   std::size_t released = 0;
   for (; Outstanding::Entry* entry = state_->outstanding.first_held_by(owner); ++released) state_->outstanding.offer(*entry);
   RQ_SOMETIMES(released > 0, "channel: a consumer left with messages in flight");
   return released;
 }
 
-std::uint64_t Channel::held_by(ConsumerId owner) const { return state_->outstanding.held_by(owner); }
+std::uint64_t Channel::held_by(ConsumerId owner) const {
+  return state_->outstanding.held_by(owner) + state_->batches.held_by(owner);
+}
 
 // --- consumer commands
 
 ConsumerId Channel::holder(MessageId id) const {
-  const Outstanding::Entry* entry = state_->outstanding.in_flight_by_id(id);
+  const Outstanding::Entry* entry = state_->entry_of(id);
   return entry == nullptr ? ConsumerId::none : entry->owner->id;
 }
 
-Held Channel::finish(ConsumerId owner, MessageId id, std::optional<storage::WalCommand>& out, MessageMeta* meta) {
+Held Channel::finish(ConsumerId owner, MessageId id, std::optional<storage::WalCommand>& out) {
   out.reset();
   State& s = *state_;
-  Outstanding::Entry* entry = s.outstanding.in_flight_by_id(id);
+  Outstanding::Entry* entry = s.entry_of(id);
   if (entry == nullptr) return Held::not_in_flight;
   if (entry->owner->id != owner) return Held::not_owner;
-  if (meta != nullptr) *meta = entry->meta;
   const Position position = entry->position();
   if (s.records()) out = storage::WalCommand{.kind = Kind::finish, .position = position, .id = id};
   s.outstanding.erase(*entry);
-  s.acknowledge(position);
+  s.acknowledge({position, position});
   return Held::ok;
+}
+
+Channel::Finished Channel::finish_run(ConsumerId owner, std::span<const MessageId> ids, std::optional<storage::WalCommand>& out) {
+  State& s = *state_;
+  const std::optional<storage::Range> run = s.batches.finish(owner, ids);
+  if (!run) {
+    const Held held = finish(owner, ids.front(), out);
+    return {held, held == Held::ok ? 1u : 0u};
+  }
+  RQ_SOMETIMES(run->last > run->first, "channel: several FINs are applied as one");
+  out.reset();
+  if (s.records()) out = storage::WalCommand{.kind = Kind::finish, .position = run->first, .id = ids.front()};
+  s.acknowledge(*run);
+  return {Held::ok, static_cast<std::uint32_t>(run->last - run->first + 1)};
 }
 
 Held Channel::requeue(ConsumerId owner, MessageId id, std::int64_t delay_ms, Now now, std::optional<storage::WalCommand>& out) {
   out.reset();
   State& s = *state_;
-  Outstanding::Entry* entry = s.outstanding.in_flight_by_id(id);
+  Outstanding::Entry* entry = s.entry_of(id);
   if (entry == nullptr) return Held::not_in_flight;
   if (entry->owner->id != owner) return Held::not_owner;
   delay_ms = std::max<std::int64_t>(delay_ms, 0);
@@ -177,7 +192,7 @@ Held Channel::requeue(ConsumerId owner, MessageId id, std::int64_t delay_ms, Now
 }
 
 Held Channel::touch(ConsumerId owner, MessageId id, Now now, std::int64_t timeout_ns, std::int64_t max_timeout_ns) {
-  Outstanding::Entry* entry = state_->outstanding.in_flight_by_id(id);
+  Outstanding::Entry* entry = state_->entry_of(id);
   if (entry == nullptr) return Held::not_in_flight;
   if (entry->owner->id != owner) return Held::not_owner;
   const Instant wanted = now.mono + timeout_ns;
@@ -191,27 +206,31 @@ Held Channel::touch(ConsumerId owner, MessageId id, Now now, std::int64_t timeou
   return Held::ok;
 }
 
+std::size_t Channel::touch_batch(const Reservation& first, Now now, std::int64_t max_timeout_ns) {
+  return state_->batches.renew(first, now.mono, max_timeout_ns);
+}
+
 void Channel::cap_lease(MessageId id, Instant limit) {
   constexpr std::int64_t kCappedLane = -1;  // deadlines that follow the timestamps of messages
-  Outstanding::Entry* entry = state_->outstanding.in_flight_by_id(id);
+  Outstanding::Entry* entry = state_->entry_of(id);
   if (entry != nullptr && limit < entry->deadline()) state_->outstanding.renew(*entry, limit, kCappedLane);
 }
 
 std::optional<std::int64_t> Channel::timestamp_in_flight(MessageId id) const {
-  const Outstanding::Entry* entry = state_->outstanding.in_flight_by_id(id);
+  const Outstanding::Entry* entry = state_->entry_of(id);
   if (entry == nullptr) return std::nullopt;
-  return entry->meta.timestamp_ns;
+  return entry->timestamp_ns;
 }
 
 bool Channel::take_over(MessageId id, Token token) {
-  Outstanding::Entry* entry = state_->outstanding.in_flight_by_id(id);
+  Outstanding::Entry* entry = state_->entry_of(id);
   if (entry == nullptr || entry->token != token) return false;
   state_->outstanding.hand_to(*entry, ConsumerId::broker);
   return true;
 }
 
 bool Channel::release(MessageId id, Token token) {
-  Outstanding::Entry* entry = state_->outstanding.in_flight_by_id(id);
+  Outstanding::Entry* entry = state_->entry_of(id);
   if (entry == nullptr || entry->token != token) return false;
   state_->outstanding.offer(*entry);
   return true;
@@ -221,9 +240,10 @@ bool Channel::finish_position(Position position, MessageId id, std::optional<sto
   out.reset();
   State& s = *state_;
   if (s.is_finished(position)) return false;
+  s.batches.single_out(id);
   if (Outstanding::Entry* entry = s.outstanding.at(position)) s.outstanding.erase(*entry);
   if (s.records()) out = storage::WalCommand{.kind = Kind::finish, .position = position, .id = id};
-  s.acknowledge(position);
+  s.acknowledge({position, position});
   return true;
 }
 
@@ -233,10 +253,11 @@ void Channel::expire(Now now, std::vector<Released>& released, std::optional<sto
   out.reset();
   State& s = *state_;
   const std::uint64_t before = s.timeout_count;
+  s.batches.single_out_overdue(now.mono);
   while (Outstanding::Entry* entry = s.outstanding.earliest_in_flight()) {
     if (entry->deadline() > now.mono) break;
     ++s.timeout_count;
-    released.push_back({entry->owner->id, entry->meta.id});
+    released.push_back({entry->owner->id, entry->id});
     s.outstanding.offer(*entry);
   }
   if (s.timeout_count == before) return;
@@ -245,7 +266,7 @@ void Channel::expire(Now now, std::vector<Released>& released, std::optional<sto
 }
 
 Instant Channel::next_deadline(Now now) const {
-  const Instant at = state_->outstanding.earliest_deadline();
+  const Instant at = std::min(state_->outstanding.earliest_deadline(), state_->batches.earliest_deadline());
   if (state_->paused) return at;
   return std::min({at, state_->outstanding.next_wake(now), state_->deferred.next_deadline(now)});
 }

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -46,6 +47,8 @@ enum class Held { ok, not_in_flight, not_owner };  // what FIN, REQ or TOUCH fou
 
 class Channel {
  public:
+  static constexpr std::size_t kBatchMax = 64;
+
   // A Channel found on disk, or a new one: then image.barrier is its start and the rest is empty. Ephemeral Channels
   // produce no WAL commands. `tokens` is the process-wide counter.
   Channel(storage::ChannelImage image, bool ephemeral, const ChannelSettings& settings, Token& tokens);
@@ -58,6 +61,13 @@ class Channel {
   // --- reservation. The lease ends at now.mono + lease_ns. Pausing is checked here for the Channel; the Topic checks its own
   // pause. `owner` is the consumer that will get it.
   Reserve reserve(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out);
+  // What as many calls of reserve() would give, for less: fresh messages that follow each other, as far as `out` (at most
+  // kBatchMax) and `bytes_max` have room. Returns how many; 0 says only that the next one, if any, is for reserve().
+  std::size_t reserve_batch(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, std::uint64_t bytes_max,
+                            std::span<Reservation> out);
+  // Starts the lease of the batch that begins with `first` anew, as touch() would for each. Returns how many it has, whose
+  // tokens follow each other; 0 when there is no such batch, or it is not whole any more.
+  std::size_t touch_batch(const Reservation& first, Now now, std::int64_t max_timeout_ns);
   // Takes a reservation back that was never handed over: attempts -1, offered again. False if the token is not current.
   bool cancel(MessageId id, Token token);
   // The consumer is gone: everything it holds is offered again, attempts kept. Returns how many.
@@ -67,7 +77,14 @@ class Channel {
   // --- consumer commands. On Held::ok the effect is applied at once (R31) and `out` holds the command to append (none for an
   // ephemeral Channel); the answer waits for its durability, which is the Topic's business.
   ConsumerId holder(MessageId id) const;  // none unless it is in flight
-  Held finish(ConsumerId owner, MessageId id, std::optional<storage::WalCommand>& out, MessageMeta* meta = nullptr);
+  Held finish(ConsumerId owner, MessageId id, std::optional<storage::WalCommand>& out);
+  // The first of `ids` and, where that costs less than a call each, those that follow it in id and position. `out` is of the
+  // first.
+  struct Finished {
+    Held held = Held::ok;
+    std::uint32_t count = 0;
+  };
+  Finished finish_run(ConsumerId owner, std::span<const MessageId> ids, std::optional<storage::WalCommand>& out);
   // delay_ms is already clamped to 0..max_defer_ms; the target is now.wall + delay, and in this process the earlier of wall and
   // steady.
   Held requeue(ConsumerId owner, MessageId id, std::int64_t delay_ms, Now now, std::optional<storage::WalCommand>& out);

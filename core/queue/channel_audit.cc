@@ -11,8 +11,9 @@ Position Channel::cursor() const { return state_->cursor; }
 
 std::optional<Position> Channel::lowest_in_flight() const {
   const Outstanding::Entry* entry = state_->outstanding.lowest_in_flight();
-  if (entry == nullptr) return std::nullopt;
-  return entry->position();
+  const std::optional<Position> in_batch = state_->batches.lowest();
+  if (entry == nullptr) return in_batch;
+  return std::min(entry->position(), in_batch.value_or(entry->position()));
 }
 
 std::uint64_t Channel::ack_gap() const { return state_->acks.size(); }
@@ -29,7 +30,7 @@ std::uint64_t Channel::depth_to(const MessageView& view, Position last) const {
   return span > gone ? span - gone : 0;
 }
 
-std::uint64_t Channel::in_flight_count() const { return state_->outstanding.in_flight(); }
+std::uint64_t Channel::in_flight_count() const { return state_->outstanding.in_flight() + state_->batches.in_flight(); }
 
 std::uint64_t Channel::requeued_future_count(Now now) const { return state_->outstanding.waiting_at(now); }
 bool Channel::is_fresh(Position position) const { return state_->is_fresh(position); }
@@ -58,6 +59,8 @@ storage::ChannelImage Channel::image() const {
     if (entry.target_ms) image.requeued_until_ms.emplace_hint(image.requeued_until_ms.end(), entry.position(), *entry.target_ms);
     if (entry.attempts != 0) image.attempts.emplace_hint(image.attempts.end(), entry.position(), entry.attempts);
   });
+  s.batches.for_each(
+      [&](Position position, Token, ConsumerId, Instant) { image.attempts.emplace_hint(image.attempts.end(), position, 1); });
   image.message_count_origin = s.origin;
   image.requeue_count = s.requeue_count;
   image.timeout_count = s.timeout_count;
@@ -103,6 +106,10 @@ void Channel::digest(Hasher& hasher) const {
       hasher.add(static_cast<std::uint64_t>(entry.deadline().ns));
     }
   });
+  s.batches.for_each([&](Position position, Token token, ConsumerId owner, Instant deadline) {
+    for (std::uint64_t value : {position, token, static_cast<std::uint64_t>(owner), static_cast<std::uint64_t>(deadline.ns)})
+      hasher.add(value);
+  });
   s.deferred.digest(hasher);
 }
 
@@ -110,6 +117,7 @@ void Channel::check_invariants(const MessageView& view) const {
   State& s = *state_;
   s.acks.check_invariants();
   s.outstanding.check_invariants();
+  s.batches.check_invariants();
 
   // R18: the floor is below everything, the cursor above it, the sets are disjoint. R19: the floor does not go back.
   RQ_CHECK(s.floor >= s.barrier && s.cursor > s.floor && s.floor >= s.checked_floor);
@@ -124,6 +132,9 @@ void Channel::check_invariants(const MessageView& view) const {
   s.outstanding.for_each([&](const Outstanding::Entry& entry) {
     RQ_CHECK(entry.position() > s.floor && !s.acks.contains(entry.position()));
     RQ_CHECK(entry.state != Outstanding::State::in_flight || (entry.token != 0 && entry.token <= s.tokens));
+  });
+  s.batches.for_each([&](Position position, Token token, ConsumerId, Instant) {
+    RQ_CHECK(position < s.cursor && !s.is_finished(position) && !s.outstanding.contains(position) && token <= s.tokens);
   });
 
   // R20: nothing unfinished is lost between the sets. Below the cursor and fresh means delayed and remembered.

@@ -11,6 +11,11 @@
 #include "core/storage/paths.h"
 
 namespace rq::queue {
+namespace {
+std::uint64_t microseconds_since(Instant since, Now now) {
+  return static_cast<std::uint64_t>(std::max<std::int64_t>(0, now.mono - since)) / 1'000;
+}
+}  // namespace
 
 ChannelLane::ChannelLane(Shared& shared, Topic& topic, storage::ChannelImage image, bool in_memory)
     : shared_(shared),
@@ -32,6 +37,7 @@ ChannelLane::~ChannelLane() {
   if (is_scheduled_) shared_.deadlines.erase({scheduled_, serial_});
   shared_.slot_turns.forget(*this);
   shared_.read_turns.forget(*this);
+  shared_.allowance_turns.forget(*this);
   shared_.lanes.erase(serial_);
 }
 
@@ -59,19 +65,17 @@ void ChannelLane::commit(const std::optional<storage::WalCommand>& command, cons
   pending_.push_back({command, done, now.mono, command ? now_kept() : Kept{}});
   if (io::planted(shared_.host, "credit_before_barrier") && done.waiter == WaiterId::none)
     return report(std::exchange(pending_.back().done, {}), now.mono, now);
-  if (Consumer* consumer = finishing(done)) ++consumer->finishing;
+  if (Consumer* consumer = finishing(done)) consumer->finishing += done.count;
 }
 
 void ChannelLane::append_group(Now now) {
-  const std::uint32_t room = std::min(kGroupMax - group_, kFramesMax - std::min(kFramesMax, frames_));
-  const auto count = static_cast<std::uint32_t>(std::min<std::size_t>(room, pending_.size() - group_));
-  if (count == 0) return;
-  auto run = pending_.cbegin() + group_;
-  const auto end = run + count;
-  group_ += count;
-  bool urgent = group_ == kGroupMax;
+  const std::uint32_t most = std::min(kGroupMax, group_commands_ + kFramesMax - std::min(kFramesMax, frames_));
+  auto run = pending_.cbegin() + group_, end = run;
+  for (; end != pending_.cend() && group_commands_ + end->done.count <= most; ++end, ++group_) group_commands_ += end->done.count;
+  bool urgent = group_commands_ == kGroupMax || end != pending_.cend();  // the group is full
+  if (group_ == 0 || (run == end && !urgent)) return;
   for (auto at = run; at != end; ++at) {
-    shared_.metrics.channel_wait_us.add_us(static_cast<std::uint64_t>(std::max<std::int64_t>(0, now.mono - at->since)) / 1'000);
+    shared_.metrics.channel_wait_us.add_us(microseconds_since(at->since, now), at->done.count);
     urgent = urgent || holds_up(at->done);
     if (at->finishes()) continue;
     append_finishes(std::exchange(run, std::next(at)), at);
@@ -88,14 +92,14 @@ void ChannelLane::append_finishes(Queue::const_iterator first, Queue::const_iter
   const Position floor = io::planted(shared_.host, "finish_through_a_gap") ? ~Position{0} : std::prev(end)->kept.floor;
   std::optional<storage::WalCommand> below;
   for (; first != end; ++first) {
-    const storage::WalCommand& finish = *first->command;
-    if (finish.position > floor) {
-      append_frame(finish);
-    } else if (!below) {
+    storage::WalCommand finish = *first->command;
+    const Position last = finish.position + (io::planted(shared_.host, "log_first_of_a_run") ? 0 : first->done.count - 1);
+    if (last > floor) {
+      for (; finish.position <= last; ++finish.position, ++finish.id) append_frame(finish);
+    } else if (!below && last == finish.position) {
       below = finish;
     } else {
-      below->kind = storage::WalCommand::Kind::empty;
-      below->position = std::max(below->position, finish.position);
+      below = {.kind = storage::WalCommand::Kind::empty, .position = std::max(last, below ? below->position : 0)};
     }
   }
   RQ_SOMETIMES(below && below->kind == storage::WalCommand::Kind::empty, "channel: several FINs are one frame");
@@ -194,8 +198,9 @@ void ChannelLane::on_durable(Now now) {
   RQ_CHECK(shared_.committer.durable(wal_) == shared_.committer.appended(wal_));
   answered_ = now.mono;
   ++shared_.metrics.channel_commits;
-  shared_.metrics.channel_requests += group_;
-  shared_.metrics.channel_group_max = std::max<std::uint64_t>(shared_.metrics.channel_group_max, group_);
+  shared_.metrics.channel_requests += group_commands_;
+  shared_.metrics.channel_group_max = std::max<std::uint64_t>(shared_.metrics.channel_group_max, group_commands_);
+  group_commands_ = 0;
   for (; group_ > 0; --group_) answer_first(now);
   while (!pending_.empty() && !pending_.front().command) answer_first(now);
   topic_.mark_dispatch(*this);
@@ -204,7 +209,7 @@ void ChannelLane::on_durable(Now now) {
 void ChannelLane::answer_first(Now now) {
   const Pending& first = pending_.front();
   kept_.raise(first.kept);
-  if (Consumer* consumer = finishing(first.done)) --consumer->finishing;
+  if (Consumer* consumer = finishing(first.done)) consumer->finishing -= first.done.count;
   report(first.done, first.since, now);
   pending_.pop_front();
 }
@@ -215,12 +220,12 @@ void ChannelLane::report(const Done& done, Instant since, Now now) {
   if (done.id == 0) return;
   Consumer* consumer = shared_.consumers.find(done.consumer);
   if (consumer == nullptr) return;
-  shared_.give_back_slot(*consumer);
+  shared_.give_back_slot(*consumer, done.count);
   if (!dispatch_marked) topic_.mark_dispatch(*this);
   if (done.silent) return;
-  shared_.metrics.channel_ack_us.add_us(static_cast<std::uint64_t>(std::max<std::int64_t>(0, now.mono - since)) / 1'000);
-  ++(done.requeue ? shared_.metrics.requeued_messages : shared_.metrics.finished_messages);
-  shared_.events.commands.push_back({done.consumer, done.id, done.requeue, {}});
+  shared_.metrics.channel_ack_us.add_us(microseconds_since(since, now), done.count);
+  (done.requeue ? shared_.metrics.requeued_messages : shared_.metrics.finished_messages) += done.count;
+  shared_.events.commands.push_back({done.consumer, done.id, done.requeue, {}, done.count});
 }
 
 void ChannelLane::fail_waiting(const Outcome& outcome) {
@@ -229,15 +234,17 @@ void ChannelLane::fail_waiting(const Outcome& outcome) {
     if (done.id == 0) return;
     Consumer* consumer = shared_.consumers.find(done.consumer);
     if (consumer == nullptr) return;
-    shared_.give_back_slot(*consumer);
-    if (!done.silent) shared_.events.commands.push_back({done.consumer, done.id, done.requeue, outcome});
+    shared_.give_back_slot(*consumer, done.count);
+    if (done.silent) return;
+    for (std::uint32_t i = 0; i < done.count; ++i)
+      shared_.events.commands.push_back({done.consumer, done.id + i, done.requeue, outcome});
   };
   for (const Pending& pending : pending_) {
-    if (Consumer* consumer = finishing(pending.done)) --consumer->finishing;
+    if (Consumer* consumer = finishing(pending.done)) consumer->finishing -= pending.done.count;
     fail(pending.done);
   }
   pending_.clear();
-  group_ = 0;
+  group_ = group_commands_ = 0;
 }
 
 void ChannelLane::add_checkpoint(storage::Script& script) {

@@ -49,6 +49,7 @@ class ChannelLane {
   struct Done {
     ConsumerId consumer = ConsumerId::none;
     MessageId id = 0;
+    std::uint32_t count = 1;  // a FIN stands for so many, whose ids and positions follow each other
     bool requeue = false;
     bool silent = false;               // a finish of the Broker itself: the slot comes back, nobody is told
     WaiterId waiter = WaiterId::none;  // pause, empty
@@ -68,9 +69,10 @@ class ChannelLane {
 
   // --- scheduling
   bool dispatch_marked = false;
-  bool waits_for_slot = false, waits_for_read = false;  // LaneTurns
-  void unschedule();                                    // its deadline has come
-  void reschedule(Now now);                             // after anything that may have moved the next deadline
+  bool waits_for_slot = false, waits_for_read = false, waits_for_allowance = false;  // LaneTurns
+  bool waits_for_page = false;
+  void unschedule();         // its deadline has come
+  void reschedule(Now now);  // after anything that may have moved the next deadline
 
   // What no crash takes back: collection decides from the floor alone (R02), /stats shows these counters.
   struct Kept {
@@ -123,6 +125,7 @@ class ChannelLane {
   storage::Committer::LogId wal_ = storage::Committer::kNoLog;
   Queue pending_;                           // not answered yet; the first one has a command
   std::uint32_t group_ = 0;                 // so many of the first are appended
+  std::uint32_t group_commands_ = 0;        // that they stand for
   std::uint32_t frames_ = 0;                // in the WAL
   std::uint64_t changes_ = 0;               // of the Channel's state
   std::uint64_t checkpointed_changes_ = 0;  // that the stored checkpoint holds

@@ -11,12 +11,51 @@ namespace rq::queue {
 Reserve Channel::reserve(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out) {
   State& s = *state_;
   if (s.paused) return Reserve::none;
-  s.outstanding.wake(now);
-  if (const std::optional<Position> from = s.deferred.rewind(now)) s.cursor = std::min(s.cursor, std::max(*from, s.floor + 1));
+  s.wake(now);
   Reserve result = s.take_ready(view, now, owner, lease_ns, out);
   if (result == Reserve::none) result = s.take_ripe(view, now, owner, lease_ns, out);
   if (result == Reserve::none) result = s.take_fresh(view, now, owner, lease_ns, out);
   return result;
+}
+
+std::size_t Channel::reserve_batch(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, std::uint64_t bytes_max,
+                                   std::span<Reservation> out) {
+  State& s = *state_;
+  if (s.paused || out.size() < 2 || s.cursor >= view.deliverable()) return 0;  // one alone is cheaper as an entry
+  s.wake(now);
+  if (s.outstanding.ready() > 0 || s.deferred.ripe(now)) return 0;
+  const Position end = s.plain_end(view, out.size());
+  MessageId highest = s.batches.highest_id();
+  std::size_t count = 0;
+  for (; s.cursor + count < end; ++count) {
+    MessageMeta& message = out[count].message;
+    if (view.find(s.cursor + count, message) != Lookup::found) break;
+    if (message.id <= highest || message.body_bytes > bytes_max || !view.due(message).reached(now)) break;
+    highest = message.id;
+    bytes_max -= message.body_bytes;
+    out[count].token = ++s.tokens;
+    out[count].attempts = 1;
+  }
+  if (count > 0) s.batches.add(out.first(count), owner, now.mono, lease_ns);
+  s.cursor += count;
+  return count;
+}
+
+// From the cursor up to this one, and without it, positions are deliverable, within the ack window, and new to the Channel.
+Position Channel::State::plain_end(const MessageView& view, std::size_t most) const {
+  const bool met_before = outstanding.highest() >= cursor || (!gaps.empty() && gaps.ranges().back().last >= cursor);
+  if (met_before || window_full()) return cursor;
+  const std::uint64_t window_left = settings.max_ack_gap - window_used() + 1;
+  const Position end = std::min(cursor + std::min<std::uint64_t>(most, window_left), view.deliverable() + 1);
+  return std::min(end, acks.next_set(cursor).value_or(end));
+}
+
+void Channel::State::wake(Now now) {
+  outstanding.wake(now);
+  const std::optional<Position> from = deferred.rewind(now);
+  if (!from) return;
+  batches.single_out_through(cursor);
+  cursor = std::min(cursor, std::max(*from, floor + 1));
 }
 
 Reserve Channel::State::take_ready(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "core/queue/ack_set.h"
+#include "core/queue/batch_leases.h"
 #include "core/queue/channel.h"
 #include "core/queue/deferred_scan.h"
 #include "core/queue/gap_list.h"
@@ -27,6 +28,7 @@ struct Channel::State {
   AckSet acks;
   GapList gaps;
   Outstanding outstanding;
+  BatchLeases batches{outstanding};  // all below the cursor
   DeferredScan deferred;
 
   std::uint64_t requeue_count = 0;
@@ -39,10 +41,17 @@ struct Channel::State {
   bool records() const { return !ephemeral; }
   bool counted() const { return settings.feature_level >= 2; }
   bool is_finished(Position position) const { return position <= floor || acks.contains(position) || gaps.contains(position); }
-  bool is_fresh(Position position) const { return !is_finished(position) && !outstanding.contains(position); }
+  bool is_fresh(Position position) const {
+    return !is_finished(position) && !outstanding.contains(position) && !batches.contains(position);
+  }
+  // Null unless it is in flight.
+  Outstanding::Entry* entry_of(MessageId id) {
+    Outstanding::Entry* entry = outstanding.in_flight_by_id(id);
+    return entry != nullptr ? entry : batches.single_out(id);
+  }
 
-  // `position` has no entry (any more) and is finished from now on.
-  void acknowledge(Position position);
+  // They have no entry (any more) and are finished from now on.
+  void acknowledge(storage::Range positions);
   // Raises the floor over finished and absent positions, and the cursor above it.
   void advance();
   // [first, last] is absent and holds no acknowledged position and no entry.
@@ -51,7 +60,10 @@ struct Channel::State {
   void finish_through(Position through, std::vector<Released>& released);
 
   // Selection.
-  bool window_full() const { return cursor - floor - gaps.positions_below(cursor) > settings.max_ack_gap; }
+  std::uint64_t window_used() const { return cursor - floor - gaps.positions_below(cursor); }  // with the cursor's own
+  bool window_full() const { return window_used() > settings.max_ack_gap; }
+  void wake(Now now);
+  Position plain_end(const MessageView& view, std::size_t most) const;
   Reserve take_ready(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out);
   Reserve take_ripe(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out);
   Reserve take_fresh(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out);

@@ -289,18 +289,27 @@ bool Engine::Impl::held_too_long(const Consumer& consumer, MessageId message, No
   return timestamp_ns && consumer.topic->expired(*timestamp_ns, now);
 }
 
-Code Engine::finish(ConsumerId id, MessageId message, Now now) {
-  if (impl_->shared.fault) return Code::storage;
+Code Engine::finish(ConsumerId id, MessageId message, Now now) { return finish(id, std::span(&message, 1), now).code; }
+
+Engine::Finished Engine::finish(ConsumerId id, std::span<const MessageId> messages, Now now) {
+  if (impl_->shared.fault) return {0, Code::storage};
   Consumer* consumer = impl_->shared.consumers.find(id);
-  if (consumer == nullptr || consumer->lane->removing) return Code::not_in_flight;
-  if (const Code code = impl_->access_of(*consumer, now); code != Code::ok) return code;
-  if (impl_->held_too_long(*consumer, message, now)) return Code::not_in_flight;
-  std::optional<storage::WalCommand> command;
-  const ConsumerId holder = io::planted(impl_->host, "finish_for_others") ? consumer->lane->channel().holder(message) : id;
-  const Held held = consumer->lane->channel().finish(holder, message, command);
-  const bool silent = consumer->options.live_feed || holder != id;
-  if (held == Held::ok) consumer->lane->commit(command, {.consumer = holder, .id = message, .silent = silent}, now);
-  return code_of(held);
+  if (consumer == nullptr || consumer->lane->removing) return {0, Code::not_in_flight};
+  if (const Code code = impl_->access_of(*consumer, now); code != Code::ok) return {0, code};
+  Channel& channel = consumer->lane->channel();
+  std::size_t done = 0;
+  while (done < messages.size()) {
+    const MessageId first = messages[done];
+    if (impl_->held_too_long(*consumer, first, now)) return {done, Code::not_in_flight};  // the rest of a run is no older
+    std::optional<storage::WalCommand> command;
+    const ConsumerId holder = io::planted(impl_->host, "finish_for_others") ? channel.holder(first) : id;
+    const auto [held, count] = channel.finish_run(holder, messages.subspan(done), command);
+    if (held != Held::ok) return {done, code_of(held)};
+    const bool silent = consumer->options.live_feed || holder != id;
+    consumer->lane->commit(command, {.consumer = holder, .id = first, .count = count, .silent = silent}, now);
+    done += count;
+  }
+  return {done, Code::ok};
 }
 
 Code Engine::requeue(ConsumerId id, MessageId message, std::int64_t delay_ms, Now now) {

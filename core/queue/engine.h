@@ -143,6 +143,7 @@ struct CommandDone {
   MessageId id;
   bool requeue = false;
   Outcome outcome;
+  std::uint32_t count = 1;  // ok only: FINs of so many ids from `id` on
 };
 struct TimedOut {
   ConsumerId consumer;  // its in-flight count has fallen by one
@@ -326,6 +327,12 @@ class Engine {
   void set_writable(ConsumerId consumer, bool writable);   // false while the connection's output is backed up
   // ok: a CommandDone follows when durable. Any other code is final and changes nothing.
   Code finish(ConsumerId consumer, MessageId id, Now now);
+  // FINs that came together, in their order, until one is refused.
+  struct Finished {
+    std::size_t count = 0;
+    Code code = Code::ok;  // of the one behind them
+  };
+  Finished finish(ConsumerId consumer, std::span<const MessageId> ids, Now now);
   Code requeue(ConsumerId consumer, MessageId id, std::int64_t delay_ms, Now now);  // delay clamped here
   Code touch(ConsumerId consumer, MessageId id, Now now);
   // So many bytes of bodies delivered to this consumer left for its socket: their part of the byte budget is free again.

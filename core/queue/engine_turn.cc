@@ -230,6 +230,8 @@ void Engine::Impl::serve_waiting(Now now) {
       serve(shared.slot_turns);
     else if (shared.read_left() && !shared.read_turns.empty())
       serve(shared.read_turns);
+    else if (shared.allowance.left() && !shared.allowance_turns.empty())
+      serve(shared.allowance_turns);
     else
       return;
   }
@@ -278,6 +280,7 @@ void Engine::submit(Now now) {
   Impl& impl = *impl_;
   impl.stats_go_on = std::exchange(impl.stats_looks, 0) >= Impl::kStatsLooksPerTurn && !impl.stats_jobs.empty();
   if (impl.shared.meta == nullptr || impl.shared.fault) return;
+  impl.shared.allowance.end_turn();
   impl.shared.meta->settle();
   impl.shared.committer.settle(now);
   impl.shared.pages.end_turn(impl.shared.metadata.left_for_pages());
@@ -292,6 +295,7 @@ Instant Engine::next_deadline(Now now) const {
   const Impl& impl = *impl_;
   if (impl.shared.fault || impl.shared.meta == nullptr) return Instant::never();
   if (!impl.shared.dirty.empty() || !impl.shared.events.empty() || impl.stats_go_on) return now.mono;
+  if (impl.state != EngineState::stopped && !impl.shared.allowance_turns.empty()) return now.mono;
   Instant next = std::min(impl.shared.committer.next_deadline(), impl.scrub.next_deadline(now));
   if (!impl.shared.retries.empty() || impl.shared.reads.starved()) next = std::min(next, std::max(impl.retry_at, now.mono + 1));
   if (impl.state == EngineState::open) next = std::min(next, impl.collect_at);
@@ -314,6 +318,7 @@ bool Engine::quiet() const {
   const Impl& impl = *impl_;
   if (impl.state == EngineState::opening || impl.state == EngineState::stopping) return false;
   if (!impl.shared.dirty.empty() || !impl.shared.events.empty() || !impl.stats_jobs.empty() || impl.scrub.asked()) return false;
+  if (!impl.shared.allowance_turns.empty() && !impl.shared.fault) return false;
   if (impl.shared.meta && !impl.shared.meta->idle()) return false;
   if (impl.management && !impl.management->idle()) return false;
   if (!impl.dead_letters.quiet() && !impl.shared.fault) return false;

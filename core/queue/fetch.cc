@@ -56,8 +56,9 @@ void Fetch::read() {
     for (std::size_t k = i + 1; k < items.size(); ++k) {
       const MessageMeta& next = items[k].reservation.message;
       if (!items[k].body.empty() || next.body_offset < end || next.body_offset - end > kGapBytesMax ||
-          next.body_offset + next.body_bytes - at > kReadBytesMax || log.segment_of(next.position) != segment)
+          next.body_offset + next.body_bytes - at > kReadBytesMax)
         break;
+      if (next.log_index != items[last].reservation.message.log_index && log.segment_of(next.position) != segment) break;
       end = next.body_offset + next.body_bytes;
       last = k;
     }

@@ -1,5 +1,5 @@
-// Channels that found none left of what all Topics share (message slots, reads), in the order in which they did. What comes back
-// is offered to them first, one after the other: whoever gave it back stands behind them.
+// Channels that found none left of what all Topics share (message slots, reads, a turn's allowance), in the order in which they
+// did. What comes back is offered to them first, one after the other: whoever gave it back stands behind them.
 //
 //  I1 While somebody waits nobody takes, except the one whose turn it is.
 //  I2 A Channel waits at most once, and not after its turn has come.

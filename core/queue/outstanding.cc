@@ -25,7 +25,7 @@ Outstanding::Entry& Outstanding::allocate(Position position) {
   Entry& entry = *free_;
   free_ = entry.chain_;
   entry.chain_ = nullptr;
-  entry.meta.position = position;
+  entry.place = position;
   highest_ = std::max(highest_, position);
   entry.attempts = 0;
   entry.attempts_capped = false;
@@ -63,7 +63,7 @@ std::size_t Outstanding::bucket(MessageId id) const {
 void Outstanding::grow_index() {
   buckets_.assign(std::max<std::size_t>(kChunkEntries, buckets_.size() * 2), nullptr);
   for (Entry& entry : flying()) {
-    Entry*& head = buckets_[bucket(entry.meta.id)];
+    Entry*& head = buckets_[bucket(entry.id)];
     entry.chain_ = head;
     head = &entry;
   }
@@ -71,13 +71,13 @@ void Outstanding::grow_index() {
 
 void Outstanding::index(Entry& entry) {
   if (2 * in_flight() >= buckets_.size()) grow_index();  // before `entry` is among them
-  Entry*& head = buckets_[bucket(entry.meta.id)];
+  Entry*& head = buckets_[bucket(entry.id)];
   entry.chain_ = head;
   head = &entry;
 }
 
 void Outstanding::unindex(Entry& entry) {
-  Entry** at = &buckets_[bucket(entry.meta.id)];
+  Entry** at = &buckets_[bucket(entry.id)];
   while (*at != &entry) at = &(*at)->chain_;
   *at = entry.chain_;
   entry.chain_ = nullptr;
@@ -86,7 +86,7 @@ void Outstanding::unindex(Entry& entry) {
 Outstanding::Entry* Outstanding::in_flight_by_id(MessageId id) {
   if (buckets_.empty()) return nullptr;
   Entry* entry = buckets_[bucket(id)];
-  while (entry != nullptr && entry->meta.id != id) entry = entry->chain_;
+  while (entry != nullptr && entry->id != id) entry = entry->chain_;
   return entry;
 }
 
@@ -163,7 +163,8 @@ Outstanding::Entry& Outstanding::add(Position position) {
 
 void Outstanding::enter_flight(Entry& entry, const MessageMeta& meta, Token token, ConsumerId id, Instant now, Instant deadline,
                                std::int64_t lease_ns) {
-  entry.meta = meta;
+  entry.id = meta.id;
+  entry.timestamp_ns = meta.timestamp_ns;
   entry.token = token;
   entry.delivered = now;
   entry.target_ms.reset();
@@ -315,7 +316,7 @@ void Outstanding::check_invariants() const {
     before = entry.position();
     RQ_CHECK(entry.armed() == (entry.state == State::in_flight));
     RQ_CHECK((entry.owner != nullptr) == (entry.state == State::in_flight));
-    if (entry.state == State::in_flight) RQ_CHECK(const_cast<Outstanding*>(this)->in_flight_by_id(entry.meta.id) == &entry);
+    if (entry.state == State::in_flight) RQ_CHECK(const_cast<Outstanding*>(this)->in_flight_by_id(entry.id) == &entry);
   });
 }
 

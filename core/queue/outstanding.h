@@ -38,10 +38,12 @@ class Outstanding {
   };
 
   struct Entry : DeadlineNode {
-    Position position() const { return meta.position; }
+    Position position() const { return place; }
 
-    MessageMeta meta;  // complete while in flight; otherwise only the position is certain
-    Token token = 0;   // in flight
+    Position place = 0;
+    MessageId id = 0;               // in flight
+    std::int64_t timestamp_ns = 0;  // in flight
+    Token token = 0;                // in flight
     Owner* owner = nullptr;
     Instant delivered;     // when it was taken
     MessageView::Due due;  // waiting
@@ -73,6 +75,7 @@ class Outstanding {
   std::uint64_t held_by(ConsumerId owner) const;
 
   // --- lookup
+  Position highest() const { return highest_; }  // no entry is above it
   Entry* in_flight_by_id(MessageId id);
   Entry* at(Position position);
   bool contains(Position position) const {

@@ -33,7 +33,8 @@ Shared::Shared(io::Host& host_ref, const EngineOptions& options_ref, std::size_t
       ephemeral{options_ref.node_ephemeral_bytes, 0},
       holds(options_ref.node_delivery_inflight_bytes),
       slot_turns(&ChannelLane::waits_for_slot),
-      read_turns(&ChannelLane::waits_for_read) {
+      read_turns(&ChannelLane::waits_for_read),
+      allowance_turns(&ChannelLane::waits_for_allowance) {
   channel_settings.max_ack_gap = options.max_ack_gap;
   channel_settings.feature_level = options.feature_level;
 }
@@ -44,10 +45,10 @@ void Shared::give_back_bytes(Consumer& consumer, std::uint64_t bytes) {
   holds.give_back(bytes);
 }
 
-void Shared::give_back_slot(Consumer& consumer) {
-  RQ_CHECK(consumer.outstanding > 0 && slots_in_use > 0);
-  --consumer.outstanding;
-  --slots_in_use;
+void Shared::give_back_slot(Consumer& consumer, std::uint32_t count) {
+  RQ_CHECK(consumer.outstanding >= count && slots_in_use >= count);
+  consumer.outstanding -= count;
+  slots_in_use -= count;
 }
 
 Consumer& ConsumerTable::add() {

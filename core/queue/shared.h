@@ -1,6 +1,7 @@
 // What the Topics of one Broker share: the disk machines, the consumers, the events, the budgets. Owned by the Engine.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <deque>
 #include <map>
@@ -15,6 +16,7 @@
 #include "core/queue/engine.h"
 #include "core/queue/lane_turns.h"
 #include "core/queue/metadata_budget.h"
+#include "core/queue/turn_allowance.h"
 #include "core/storage/committer.h"
 #include "core/storage/memory_log.h"
 #include "core/storage/meta_store.h"
@@ -98,9 +100,12 @@ struct Shared {
   ByteHolds holds;                 // bodies on their way to consumers
   LaneTurns slot_turns;            // who found no slot
   LaneTurns read_turns;            // who found the read queue full
+  LaneTurns allowance_turns;       // who found the allowance used up
+  TurnAllowance allowance;
   std::optional<storage::Fault> fault;
-  bool keep_for_channels = false;  // a new Topic in memory is opening until it is told otherwise
-  std::uint64_t next_serial = 1;   // of Topics and lanes
+  bool keep_for_channels = false;                        // a new Topic in memory is opening until it is told otherwise
+  std::uint64_t next_serial = 1;                         // of Topics and lanes
+  std::array<Reservation, Channel::kBatchMax> reserved;  // room for the batch that is being taken
 
   // Topics with something to do in this turn, in order of marking.
   std::vector<Topic*> dirty;
@@ -119,8 +124,8 @@ struct Shared {
   bool slot_left() const { return slots_in_use < options.node_delivery_inflight_messages; }
   bool read_left() const { return reads.active() < options.payload_read_queue; }
   bool durable_mode() const { return options.ack_mode == AckMode::durable; }
-  // A reservation's slot came back.
-  void give_back_slot(Consumer& consumer);
+  // The slot of a reservation, or of so many, came back.
+  void give_back_slot(Consumer& consumer, std::uint32_t count = 1);
   // Bytes of it were written, or it is gone.
   void give_back_bytes(Consumer& consumer, std::uint64_t bytes);
 };

@@ -97,7 +97,15 @@ void Topic::use_disk(storage::TopicImage& image) {
   if (!shared_.durable_mode()) disk_->set_reports_writes();
 }
 
-void Topic::on_page(void* self) { static_cast<Topic*>(self)->mark_all_lanes(); }
+// Pages that every Channel has finished make room for the next, so running through a backlog takes no more memory than standing
+// before it.
+void Topic::on_page(void* self) {
+  Topic& topic = *static_cast<Topic*>(self);
+  Position finished = topic.lanes_.empty() ? 0 : topic.log_->written();
+  for (const auto& [name, lane] : topic.lanes_) finished = std::min(finished, lane->channel().ack_floor());
+  topic.disk_->forget_pages_through(finished);
+  topic.mark_all_lanes();
+}
 
 void Topic::mark() {
   if (marked) return;

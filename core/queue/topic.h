@@ -233,7 +233,10 @@ class Topic {
   bool fill(ChannelLane& lane, Consumer& consumer, Now now);
   struct Batch;
   enum class Taken : std::uint8_t { one, batch_full, nothing };
+  std::int64_t lease_of(const Consumer& consumer) const;
+  bool take_many(ChannelLane& lane, Consumer& consumer, Batch& batch, std::size_t most, Now now);
   Taken take_one(ChannelLane& lane, Consumer& consumer, Batch& batch, Now now);
+  void admit(ChannelLane& lane, Consumer& consumer, Batch& batch, const Reservation& reservation, Slice body, Now now);
   void pass_on(ChannelLane& lane, Consumer& consumer, Batch& batch, const Reservation& reservation, Slice body);
   void note_fetch(std::uint64_t messages, std::uint64_t bytes, bool reads);
   void note_removal();

@@ -9,7 +9,11 @@
 
 namespace rq::queue {
 namespace {
-constexpr std::size_t kBatchMessages = 64;  // read together for one consumer
+constexpr std::size_t kBatchMessages = Channel::kBatchMax;  // read together for one consumer
+// A read and a send cost as much as dozens of small messages. Out of a backlog that has as many for every consumer, a batch grows
+// to:
+constexpr std::size_t kLongBatchMessages = 256;
+constexpr std::uint64_t kLongBatchBytes = 256 << 10;
 constexpr std::int64_t kWindowSilenceNs = 60 * kSecond;
 }  // namespace
 
@@ -66,7 +70,7 @@ void Topic::note_window(ChannelLane& lane, Now now) {
 }
 
 struct Topic::Batch {
-  std::uint64_t bytes_max = 0;
+  std::uint64_t bytes_max = 0, messages_max = 0;
   std::uint64_t bytes = 0, messages = 0;
   std::unique_ptr<Fetch> fetch;  // of what is not in the cache, and what comes after it
 };
@@ -74,13 +78,27 @@ struct Topic::Batch {
 // Reserves up to a batch for one consumer and hands it over, or starts reading it. False when the Channel has nothing more to
 // give now.
 bool Topic::fill(ChannelLane& lane, Consumer& consumer, Now now) {
+  // By the next turn a page that was waited for may be gone again, and a Channel in memory may have dropped messages.
+  const bool can_wait = !std::exchange(lane.waits_for_page, false) && !lane.in_memory();
+  if (can_wait && (!shared_.allowance.left() || !shared_.allowance_turns.may_take(lane))) {
+    RQ_SOMETIMES(!shared_.allowance.left(), "delivery: a Channel waits for the next turn");
+    shared_.allowance_turns.wait(lane);
+    return false;
+  }
   const std::size_t want = std::min<std::uint64_t>(consumer.rdy - consumer.outstanding, kBatchMessages);
+  const bool backlog = log_->deliverable() >= lane.channel().cursor() + kLongBatchMessages * lane.consumers.size();
   Batch batch;
+  batch.messages_max = backlog ? std::min<std::uint64_t>(consumer.rdy - consumer.outstanding, kLongBatchMessages) : want;
   batch.bytes_max =
       std::min(shared_.options.connection_delivery_inflight_bytes, shared_.options.node_delivery_inflight_bytes / 2);
   Taken taken = Taken::one;
-  for (std::size_t i = 0; i < want && taken == Taken::one; ++i) taken = take_one(lane, consumer, batch, now);
+  while (batch.messages < want && taken == Taken::one)
+    if (!take_many(lane, consumer, batch, want - batch.messages, now)) taken = take_one(lane, consumer, batch, now);
+  batch.bytes_max = std::min(batch.bytes_max, kLongBatchBytes);
+  while (taken == Taken::one && take_many(lane, consumer, batch, batch.messages_max - batch.messages, now)) continue;
   note_fetch(batch.messages, batch.bytes, batch.fetch != nullptr);
+  if (can_wait) shared_.allowance.delivered(batch.messages, batch.bytes);
+  if (can_wait && batch.messages > 0 && io::buggify(shared_.host, "delivery: a short turn", 512)) shared_.allowance.use_up();
   if (batch.messages > 0) ++lane.next_consumer;
   if (batch.fetch) {
     consumer.fetching = true;
@@ -90,6 +108,26 @@ bool Topic::fill(ChannelLane& lane, Consumer& consumer, Now now) {
   return taken != Taken::nothing;
 }
 
+std::int64_t Topic::lease_of(const Consumer& consumer) const {
+  return consumer.lease_ns() / (io::planted(shared_.host, "half_a_lease") ? 2 : 1);
+}
+
+// As take_one() for up to `most`, where none of them could have to be put back. False: it took none.
+[[gnu::flatten]] bool Topic::take_many(ChannelLane& lane, Consumer& consumer, Batch& batch, std::size_t most, Now now) {
+  if (expiring() || batch.bytes >= batch.bytes_max) return false;
+  if (!shared_.slot_left() || !shared_.slot_turns.may_take(lane) || !shared_.read_left() || !shared_.read_turns.may_take(lane))
+    return false;
+  const std::uint64_t slots = shared_.options.node_delivery_inflight_messages - shared_.slots_in_use;
+  const std::span room = std::span(shared_.reserved).first(std::min({most, slots, Channel::kBatchMax}));
+  const std::size_t count =
+      lane.channel().reserve_batch(*log_, now, consumer.id, lease_of(consumer), batch.bytes_max - batch.bytes, room);
+  if (count == 0) return false;
+  lane.note_changed();
+  for (const Reservation& reservation : room.first(count))
+    admit(lane, consumer, batch, reservation, log_->cached_body(reservation.message.position), now);
+  return true;
+}
+
 Topic::Taken Topic::take_one(ChannelLane& lane, Consumer& consumer, Batch& batch, Now now) {
   if (!shared_.slot_left() || !shared_.slot_turns.may_take(lane)) {
     RQ_SOMETIMES(!shared_.slot_left(), "delivery: no message slot is free");
@@ -97,8 +135,9 @@ Topic::Taken Topic::take_one(ChannelLane& lane, Consumer& consumer, Batch& batch
     return Taken::nothing;
   }
   Reservation reservation;
-  const std::int64_t lease_ns = consumer.lease_ns() / (io::planted(shared_.host, "half_a_lease") ? 2 : 1);
-  if (lane.channel().reserve(*log_, now, consumer.id, lease_ns, reservation) != Reserve::reserved) return Taken::nothing;
+  const Reserve result = lane.channel().reserve(*log_, now, consumer.id, lease_of(consumer), reservation);
+  lane.waits_for_page = result == Reserve::loading;
+  if (result != Reserve::reserved) return Taken::nothing;
   lane.note_changed();
   const MessageMeta& message = reservation.message;
   const auto put_back = [&] { lane.channel().cancel(message.id, reservation.token); };
@@ -116,13 +155,17 @@ Topic::Taken Topic::take_one(ChannelLane& lane, Consumer& consumer, Batch& batch
     shared_.read_turns.wait(lane);
     return Taken::nothing;
   }
-  batch.bytes += message.body_bytes;
+  admit(lane, consumer, batch, reservation, std::move(body), now);
+  return Taken::one;
+}
+
+void Topic::admit(ChannelLane& lane, Consumer& consumer, Batch& batch, const Reservation& reservation, Slice body, Now now) {
+  batch.bytes += reservation.message.body_bytes;
   ++batch.messages;
   ++consumer.outstanding;
   ++shared_.slots_in_use;
   if (!moved_away(lane, consumer, reservation, now) && !sampled_out(lane, consumer, reservation, now))
     pass_on(lane, consumer, batch, reservation, std::move(body));
-  return Taken::one;
 }
 
 // Now, or with the batch.
@@ -135,7 +178,7 @@ void Topic::pass_on(ChannelLane& lane, Consumer& consumer, Batch& batch, const R
   }
   if (!batch.fetch) {
     batch.fetch = std::make_unique<Fetch>(shared_, *this, lane, consumer.id);
-    batch.fetch->items.reserve(std::min<std::uint64_t>(consumer.rdy, kBatchMessages));
+    batch.fetch->items.reserve(batch.messages_max);
   }
   batch.fetch->add(reservation, std::move(body));
 }
@@ -211,13 +254,16 @@ void Topic::fetch_done(Fetch& fetch, Now now) {
     return mark_dispatch(lane);
   }
   if (expiring() && cancel_expired(fetch, *consumer, now)) return;
+  const std::int64_t max_timeout_ns = shared_.options.max_message_timeout_ms * kMillisecond;
   std::uint64_t not_handed = 0;
+  Token touched_below = 0;  // tokens rise along the items
   for (Fetch::Item& item : fetch.items) {
     const Reservation& reservation = item.reservation;
     // The lease starts at the hand-over. A message that was emptied or timed out meanwhile is dropped here alone.
-    const Held held = lane.channel().touch(consumer->id, reservation.message.id, now, consumer->lease_ns(),
-                                           shared_.options.max_message_timeout_ms * kMillisecond);
-    if (held != Held::ok) {
+    if (reservation.token >= touched_below)
+      touched_below = reservation.token + lane.channel().touch_batch(reservation, now, max_timeout_ns);
+    if (reservation.token >= touched_below &&
+        lane.channel().touch(consumer->id, reservation.message.id, now, consumer->lease_ns(), max_timeout_ns) != Held::ok) {
       RQ_SOMETIMES(true, "delivery: a message vanished while its body was read");
       not_handed += 2 * std::uint64_t{reservation.message.body_bytes};
       continue;

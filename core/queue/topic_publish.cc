@@ -96,6 +96,7 @@ void Topic::account(Publish& request, const storage::TopicLog::Appended& appende
   std::uint64_t body_bytes = 0;
   for (const Slice& body : request.bodies) body_bytes += body.size();
   published_bytes_ += body_bytes;
+  shared_.allowance.published(count, body_bytes, lanes_.size());
   ++group_requests_;
   group_bytes_ += request.bytes;
   committer.note_publishers(1);

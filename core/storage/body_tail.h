@@ -20,10 +20,10 @@ class BodyTail {
   }
   // Empty: not here.
   Slice find(Position position) const {
-    const auto after =
-        std::upper_bound(runs_.begin(), runs_.end(), position, [](Position p, const Run& run) { return p < run.first; });
-    if (after == runs_.begin()) return {};
-    const Run& run = *std::prev(after);
+    if (runs_.empty() || position < runs_.front().first) return {};
+    const auto before = [](Position p, const Run& run) { return p < run.first; };
+    const Run& run = position >= runs_.back().first ? runs_.back()
+                                                    : *std::prev(std::upper_bound(runs_.begin(), runs_.end(), position, before));
     return position - run.first < run.bodies.size() ? run.bodies[position - run.first] : Slice();
   }
   // The oldest ones.

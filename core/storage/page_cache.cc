@@ -1,5 +1,7 @@
 #include "core/storage/page_cache.h"
 
+#include <algorithm>
+
 namespace rq::storage {
 
 const PageCache::Page* PageCache::find(const Key& key) {
@@ -10,13 +12,26 @@ const PageCache::Page* PageCache::find(const Key& key) {
 void PageCache::add(const Key& key, Page page) {
   if (!pages_.emplace(key, std::move(page)).second) return;
   order_.push_back(key);
+  ++added_;
 }
 
 void PageCache::end_turn(std::uint64_t budget_bytes) {
+  added_ = 0;
   while (charged() > budget_bytes) {
     last_found_ = pages_.end();
     pages_.erase(order_.front());
     order_.pop_front();
+  }
+}
+
+void PageCache::drop_through(std::uint64_t log, Position through) {
+  last_found_ = pages_.end();
+  auto page = pages_.lower_bound(Key{log, 0, 0});
+  while (page != pages_.end() && page->first.log == log && page->second.back().position <= through) {
+    const auto place = std::find(order_.begin(), order_.end(), page->first);
+    if (static_cast<std::size_t>(order_.end() - place) <= added_) return;
+    order_.erase(place);
+    page = pages_.erase(page);
   }
 }
 

@@ -33,6 +33,8 @@ class PageCache {
   // until the rest is within the budget, in bytes: a page that does not fit at all was good for this turn.
   void add(const Key& key, Page page);
   void end_turn(std::uint64_t budget_bytes);
+  // Pages of that log whose positions are all <= through; not those of this turn.
+  void drop_through(std::uint64_t log, Position through);
   void drop_log(std::uint64_t log);
   void drop_segment(std::uint64_t log, LogIndex base);
   std::uint64_t charged() const { return pages_.size() * kPageCharge; }
@@ -41,6 +43,7 @@ class PageCache {
   std::map<Key, Page> pages_;
   std::map<Key, Page>::iterator last_found_ = pages_.end();  // most look-ups are for the page of the one before
   std::deque<Key> order_;
+  std::size_t added_ = 0;  // in this turn: the last ones of order_
 };
 
 }  // namespace rq::storage

@@ -16,7 +16,7 @@ namespace {
 constexpr std::uint64_t kAloneBytes = 1 << 20;  // a file with so much to write gets a job of its own
 constexpr std::size_t kGroupJobs = 8;           // jobs over which the files of one barrier are spread
 // A read of so much that the page cache holds is copied by the loop: a worker would copy as long and cost two switches beside it.
-constexpr std::size_t kReadHereBytes = 128 << 10;
+constexpr std::size_t kReadHereBytes = 384 << 10;
 constexpr std::size_t kAppendHereBytes = 64 << 10;  // longer appends are worth a worker
 
 }  // namespace

@@ -123,6 +123,19 @@ TEST_F(TcpConsume, C_55_FinOfAnUnknownIdFailsAndTheConnectionGoesOn) {
   EXPECT_USABLE(client);
 }
 
+TEST_F(TcpConsume, FinsInOnePacketGoOnBehindOneThatFails) {
+  publish("t", 10);
+  Client& client = h.consumer("t", "c", 5);
+  ASSERT_TRUE(client.wait_messages(5));
+  const auto messages = client.messages();
+  std::string lines;
+  for (const std::size_t i : {0, 1, 1, 2, 3, 4}) lines += "FIN " + messages[i].id + (i == 3 ? "\r\n" : "\n");
+  client.send(lines);
+  EXPECT_ERROR(client, "E_FIN_FAILED FIN " + messages[1].id + " failed ID not in flight");
+  EXPECT_TRUE(client.wait_messages(10));
+  EXPECT_USABLE(client);
+}
+
 TEST_F(TcpConsume, C_56_AnIdHasSixteenBytes) {
   for (const char* line : {"FIN 0123456789abcde\n", "FIN 0123456789abcdef0\n", "TOUCH x\n", "REQ 0123456789abcde 0\n"}) {
     SCOPED_TRACE(line);

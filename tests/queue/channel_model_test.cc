@@ -33,12 +33,18 @@ class Run {
     const std::uint32_t argument = word / 100;
     if (op < 18) {
       publish(argument);
+    } else if (op < 28) {
+      reserve_batch(argument);
     } else if (op < 40) {
       reserve(owner(argument));
+    } else if (op < 47) {
+      finish_run(argument);
     } else if (op < 54) {
       finish(argument);
     } else if (op < 62) {
       requeue(argument);
+    } else if (op < 64) {
+      touch_batch(argument);
     } else if (op < 66) {
       touch(argument);
     } else if (op < 70) {
@@ -125,6 +131,48 @@ class Run {
     item.flight = ChannelModel::Flight{owner, got.token, now_.mono, now_.mono + kLease, item.attempts == 0xffff};
     if (item.attempts != 0xffff) ++item.attempts;
     RC_ASSERT(got.attempts == item.attempts);
+  }
+  // However many it takes, they are what the model selects one by one.
+  void reserve_batch(std::uint32_t argument) {
+    std::vector<Reservation> got(argument % 7 + 2);
+    Token token = tokens_;
+    got.resize(channel_->reserve_batch(view_, now_, owner(argument), kLease, UINT64_MAX, got));
+    if (got.empty()) return reserve(owner(argument));
+    for (const Reservation& each : got) {
+      const Position p = each.message.position;
+      RC_ASSERT(model_.select(view_, now_).value_or(0) == p && model_.is_fresh(p));
+      ++token;
+      RC_ASSERT(each.message == view_.at(p) && each.token == token && each.attempts == 1);
+      model_.items[p].flight = ChannelModel::Flight{owner(argument), token, now_.mono, now_.mono + kLease, false};
+      model_.items[p].attempts = 1;
+    }
+  }
+  void touch_batch(std::uint32_t argument) {
+    const auto p = pick(argument, true);
+    if (!p) return;
+    const Token token = model_.items.at(*p).flight->token;
+    const std::size_t count = channel_->touch_batch({view_.at(*p), token, 1}, now_, kLeaseMax);
+    for (std::size_t i = 0; i < count; ++i) {
+      ChannelModel::Flight& flight = model_.items.at(*p + i).flight.value();
+      RC_ASSERT(flight.token == token + i);
+      flight.deadline = std::min(now_.mono + kLease, flight.delivered + kLeaseMax);
+    }
+  }
+  void finish_run(std::uint32_t argument) {
+    const auto p = pick(argument, true);
+    if (!p) return;
+    const ConsumerId who = asker(p, argument);
+    std::vector<MessageId> ids;
+    for (Position i = 0; i < 5; ++i) ids.push_back(VectorView::id(*p + i + (i > argument % 7 ? 1 : 0)));
+    std::optional<storage::WalCommand> command;
+    const Channel::Finished done = channel_->finish_run(who, ids, command);
+    RC_ASSERT(done.held == expected_held(p, who) && (done.count > 0) == (done.held == Held::ok));
+    for (std::uint32_t i = 0; i < done.count; ++i) {
+      RC_ASSERT(ids[i] == VectorView::id(*p + i) && expected_held(*p + i, who) == Held::ok);
+      record(command);
+      if (command) ++command->position, ++command->id;
+      model_.finish(*p + i);
+    }
   }
   Held expected_held(std::optional<Position> p, ConsumerId owner) const {
     if (!p || !model_.items.at(*p).flight) return Held::not_in_flight;

@@ -82,9 +82,8 @@ TEST(Channel, CommandsSayWhetherTheMessageIsHeldAndByWhom) {
   EXPECT_EQ(bench.touch(1, kB), Held::not_owner);
   EXPECT_TRUE(bench.wal.empty());
   std::optional<storage::WalCommand> command;
-  MessageMeta meta;
-  EXPECT_EQ(bench.channel->finish(kA, VectorView::id(1), command, &meta), Held::ok);
-  EXPECT_EQ(meta, bench.view.at(1));
+  ASSERT_EQ(bench.channel->finish(kA, VectorView::id(1), command), Held::ok);
+  EXPECT_EQ(command->position, 1u);
 }
 
 // --- durable commands

@@ -1,4 +1,4 @@
-// The consumers of a Channel take turns.
+// The consumers of a Channel take turns, and so do Channels.
 #include <gtest/gtest.h>
 
 #include "tests/queue/engine_world.h"
@@ -19,6 +19,62 @@ TEST(ConsumerTurns, MessagesThatComeOneByOneAreSharedEvenly) {
     }
     for (const auto& [consumer, count] : got) EXPECT_EQ(count, 5) << "of " << consumers << " consumers";
   }
+}
+
+std::vector<std::string> small_ones(std::size_t count) { return {count, "m"}; }
+
+std::map<ConsumerId, std::size_t> shares(EngineWorld& w) {
+  std::map<ConsumerId, std::size_t> got;
+  for (const Delivery& delivery : w.shard().deliveries) ++got[delivery.consumer];
+  return got;
+}
+
+TEST(ConsumerTurns, NoBatchIsLongWhileOthersWouldGetNothing) {
+  EngineWorld w(1);
+  for (int i = 0; i < 4; ++i) w.subscribe("t", "c", 1'000);
+  w.publish("t", small_ones(256));
+  ASSERT_TRUE(w.wait_deliveries(256));
+  for (const auto& [consumer, count] : shares(w)) EXPECT_EQ(count, 64u);
+}
+
+TEST(ChannelTurns, EachGetsOneLongBatchOfItsBacklogBeforeAnyGetsASecond) {
+  EngineWorld w(2);
+  const std::vector consumers{w.subscribe("t", "a", 0), w.subscribe("t", "b", 0), w.subscribe("t", "c", 0)};
+  w.publish_and_wait("t", small_ones(2'000));
+  for (const ConsumerId consumer : consumers) w.engine().set_ready(consumer, 2'000);
+  ASSERT_TRUE(w.wait_deliveries(1));
+  EXPECT_EQ(std::exchange(w.shard().deliveries, {}).size(), 256u);
+  ASSERT_TRUE(w.wait_deliveries(768));
+  for (const ConsumerId consumer : consumers) EXPECT_EQ(shares(w)[consumer], 256u);
+  EXPECT_TRUE(w.wait_deliveries(6'000 - 256));
+}
+
+TEST(ChannelTurns, ATurnDeliversAsMuchAsWasPublishedInIt) {
+  for (const char* topic : {"t", "t#ephemeral"}) {
+    EngineWorld w(3);
+    const std::vector consumers{w.subscribe(topic, "a", 0), w.subscribe(topic, "b", 0)};
+    w.publish_and_wait(topic, small_ones(2'000));
+    for (const ConsumerId consumer : consumers) w.engine().set_ready(consumer, 2'000);
+    w.publish(topic, small_ones(1'000));
+    ASSERT_TRUE(w.wait_deliveries(1));
+    EXPECT_GE(w.shard().deliveries.size(), 2'000u) << topic;
+  }
+}
+
+TEST(ChannelTurns, OneWhosePagesLastATurnGoesOnBesideABusyOne) {
+  EngineOptions options;
+  options.message_index_cache_bytes = 65'536;
+  EngineWorld w(4, options);
+  w.shard().check_invariants = false;
+  std::vector<ConsumerId> consumers;
+  for (const char* topic : {"a", "b", "c", "d"}) {
+    consumers.push_back(w.subscribe(topic, "c", 0));
+    w.publish_and_wait(topic, small_ones(2'000));
+  }
+  for (const ConsumerId consumer : consumers) w.engine().set_ready(consumer, 2'000);
+  ASSERT_TRUE(w.wait_deliveries(4'000));
+  EXPECT_EQ(shares(w).size(), 4u);
+  EXPECT_TRUE(w.wait_deliveries(8'000));
 }
 
 }  // namespace

@@ -61,5 +61,21 @@ RC_GTEST_PROP(PageCache, FindsWhatIsThereAndNothingElse, ()) {
   }
 }
 
+TEST(PageCache, FinishedPagesGoOnceTheirTurnIsOver) {
+  PageCache cache;
+  const auto ending_at = [](Position last) { return PageCache::Page{MessageMeta{.position = last}}; };
+  cache.add({1, 1, 0}, ending_at(1'024));
+  cache.add({1, 1, 1}, ending_at(2'048));
+  cache.add({2, 1, 0}, ending_at(1'024));
+  cache.drop_through(1, 2'047);
+  EXPECT_NE(cache.find({1, 1, 0}), nullptr);
+  cache.end_turn(3 * PageCache::kPageCharge);
+  cache.drop_through(1, 2'047);
+  EXPECT_EQ(cache.find({1, 1, 0}), nullptr);
+  EXPECT_EQ(cache.charged(), 2 * PageCache::kPageCharge);
+  cache.end_turn(PageCache::kPageCharge);
+  EXPECT_NE(cache.find({2, 1, 0}), nullptr);
+}
+
 }  // namespace
 }  // namespace rq::storage
