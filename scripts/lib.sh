@@ -123,6 +123,13 @@ build() {
   fi
 }
 
+fuzz_targets() { basename -s .cc fuzz/*_fuzz.cc; }
+build_fuzzers() {
+  local targets
+  mapfile -t targets < <(fuzz_targets)
+  build fuzz "${targets[@]}"
+}
+
 # The Python that drives a browser, with its modules in build/ui-tests.
 ui_python() {
   python3 -c 'import sys; sys.path.insert(0, "tests/support"); import modules
