@@ -90,7 +90,7 @@ void Ledger::delivered(ConsumerRef ref, std::string_view id, std::int64_t timest
   take_credit(consumer, now);
 }
 
-// L1, L2, L7 for DPUB, L9.
+// L1, L2, L7 for DPUB.
 void Ledger::check_identity(const Channel& channel, MessageRef ref, std::string_view id, std::int64_t timestamp_ns, Now now) {
   Record& record = messages_[ref];
   const Publish& publish = publishes_[record.publish];
@@ -119,16 +119,17 @@ void Ledger::check_identity(const Channel& channel, MessageRef ref, std::string_
          fmt::format("{} is delivered {} ms after its DPUB of {} ms", describe(channel, ref), waited / kMillisecond,
                      publish.defer_ns / kMillisecond),
          now);
-  if (channel.emptied && publish.answer == Answer::ok && publish.ended.mono < channel.emptied_sent &&
-      now.mono > channel.emptied->mono + settings_.transit_ns)
-    find("L9", describe(channel, ref) + " was acknowledged before Empty and is delivered after it", now);
 }
 
-// L3 and L6.
+// L3, L6 and L9.
 void Ledger::check_copy(ConsumerRef ref, MessageRef message, std::uint16_t attempts, Now now) {
   const Consumer& consumer = consumers_[ref];
   Channel& channel = channels_[consumer.channel];
   Copy& copy = channel.copies[message];
+  const Publish& publish = publishes_[messages_[message].publish];
+  if (channel.emptied && publish.answer == Answer::ok && publish.ended.mono < channel.emptied_sent && !consumer.cut &&
+      now.mono > channel.emptied->mono + settings_.transit_ns)
+    find("L9", describe(channel, message) + " was acknowledged before Empty and is delivered after it", now);
   if (copy.run != run_ && consumer.run == run_) {
     copy.run_start_floor = last_stop_ == Stop::clean && run_ > 0 && copy.run + 1 == run_ ? copy.highest : copy.requeued;
     copy.run = run_;

@@ -144,7 +144,7 @@ void Ledger::heard(ConsumerRef ref, Now now) {
   consumer.suspects = std::move(rest);
 }
 
-void Ledger::doubtful(ConsumerRef ref) { consumers_[ref].doubtful = true; }
+void Ledger::doubtful(ConsumerRef ref) { consumers_[ref].doubtful = consumers_[ref].cut = true; }
 
 void Ledger::closed(ConsumerRef ref, Now now) {
   Consumer& consumer = consumers_[ref];

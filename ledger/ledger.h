@@ -231,6 +231,7 @@ class Ledger {
     std::uint32_t run = 0;
     std::uint32_t rdy_bound = 0;
     bool open = true, doubtful = false;
+    bool cut = false;                  // doubtful for its network, not for a removal: its frames may take any time
     std::map<std::string, Held> held;  // by id
     std::vector<Suspect> suspects;
   };
