@@ -284,7 +284,7 @@ void Engine::submit(Now now) {
   impl.shared.meta->settle();
   impl.shared.committer.settle(now);
   impl.shared.pages.end_turn(impl.shared.metadata.left_for_pages());
-  impl.shared.logs.trim_bodies();
+  impl.shared.logs.trim_bodies([&impl](std::uint64_t owner) { return impl.by_owner.at(owner)->finished_through(); });
   std::erase_if(impl.held_back, [](Topic* topic) {
     if (topic->can_go_on()) topic->mark();
     return !(topic->listed_as_held = topic->more());

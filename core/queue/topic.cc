@@ -97,13 +97,17 @@ void Topic::use_disk(storage::TopicImage& image) {
   if (!shared_.durable_mode()) disk_->set_reports_writes();
 }
 
+Position Topic::finished_through() const {
+  Position finished = lanes_.empty() ? 0 : log_->written();
+  for (const auto& [name, lane] : lanes_) finished = std::min(finished, lane->channel().ack_floor());
+  return finished;
+}
+
 // Pages that every Channel has finished make room for the next, so running through a backlog takes no more memory than standing
 // before it.
 void Topic::on_page(void* self) {
   Topic& topic = *static_cast<Topic*>(self);
-  Position finished = topic.lanes_.empty() ? 0 : topic.log_->written();
-  for (const auto& [name, lane] : topic.lanes_) finished = std::min(finished, lane->channel().ack_floor());
-  topic.disk_->forget_pages_through(finished);
+  topic.disk_->forget_pages_through(topic.finished_through());
   topic.mark_all_lanes();
 }
 

@@ -63,6 +63,7 @@ class Topic {
   std::uint64_t reliable_epoch() const { return reliable_epoch_; }
   storage::MessageLog* log() { return log_.get(); }  // null while it is created
   storage::TopicLog* disk() { return disk_; }        // null for a Topic in memory as well
+  Position finished_through() const;                 // by every Channel, durably or not; 0 without one
   const std::map<std::string, std::unique_ptr<ChannelLane>, std::less<>>& lanes() const { return lanes_; }
   ChannelLane* lane(std::string_view channel);
   const storage::Manifest& manifest() const { return manifest_; }

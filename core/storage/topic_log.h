@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <limits>
 #include <map>
 #include <memory>
@@ -38,7 +39,7 @@ struct LogShared {
   ReadPool& reads;
   PageCache& pages;
   BodyCache& bodies;
-  Arena& arena;
+  Arena& arena;  // for what goes once it is written
   const DataPaths& paths;
   std::uint64_t max_segment_bytes;
   std::uint64_t next_serial = 1;
@@ -47,8 +48,9 @@ struct LogShared {
   std::optional<Fault> fault;                     // of a metadata read; isolates the storage
   std::string frame;                              // scratch of append()
   std::vector<MessageMeta> metas;                 // scratch of append()
-  // Applies the body budget: drops the oldest bodies of whichever Topic holds them.
-  void trim_bodies();
+  // Drops the oldest bodies of whichever Topic holds them: those beyond the budget, and those at or below the position that the
+  // owner of their log has finished.
+  void trim_bodies(const std::function<Position(std::uint64_t owner)>& finished);
 };
 
 class TopicLog final : public MessageLog {
@@ -143,6 +145,7 @@ class TopicLog final : public MessageLog {
   std::vector<Range> maybe_delayed(std::int64_t now_ms) const override;
   // Called by LogShared::trim_bodies().
   void drop_bodies(std::uint32_t count) { tail_.drop(count); }
+  std::uint64_t owner() const { return owner_; }
   std::uint64_t serial() const { return serial_; }
   bool pages_loading() const { return !page_reads_.empty(); }
 

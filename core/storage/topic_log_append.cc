@@ -100,12 +100,12 @@ TopicLog::Appended TopicLog::append(const std::vector<Slice>& bodies, MessageId 
   return {first, last, active_.bytes};
 }
 
-// Header, items and bodies in one piece of the arena; the tail's bodies are slices of it.
+// Header, items and bodies in one piece of an arena; the tail's bodies are slices of it.
 void TopicLog::write_contiguous(const std::vector<Slice>& bodies, std::uint64_t bytes) {
   const bool keep = cache_bodies(bodies.size(), bytes);
   Position position = next_position_;
   std::byte* at = nullptr;
-  Slice encoded = shared_.arena.take(static_cast<std::uint32_t>(bytes), at);
+  Slice encoded = (keep ? shared_.bodies.arena() : shared_.arena).take(static_cast<std::uint32_t>(bytes), at);
   const std::byte* const start = at;
   const char* frame = shared_.frame.data();
   std::size_t part = kRecordHeaderBytes + 4 + kBatchItemBytes;
@@ -144,7 +144,8 @@ void TopicLog::write_referenced(const std::vector<Slice>& bodies) {
 // False: they are not kept, and read from disk when wanted. So are those that are larger than the whole cache.
 bool TopicLog::cache_bodies(std::size_t count, std::uint64_t bytes) {
   if (!keeps_bodies_ || bytes > shared_.bodies.budget()) return false;
-  shared_.bodies.add({serial_, static_cast<std::uint32_t>(count), bytes + count * BodyCache::kOverheadPerMessage});
+  shared_.bodies.add(
+      {serial_, next_position_ + count - 1, static_cast<std::uint32_t>(count), bytes + count * BodyCache::kOverheadPerMessage});
   return true;
 }
 
