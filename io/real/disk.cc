@@ -21,17 +21,22 @@ constexpr std::size_t kAppendHereBytes = 64 << 10;  // longer appends are worth 
 
 }  // namespace
 
-// The queues of one or more files, run one after the other.
+// The queues of one or more files. All are written before the first is synced: the device has their blocks at once, and one
+// commit of a journal carries all their lengths.
 struct RealDisk::FilesJob final : Job {
   struct Part {
     std::uint32_t index;
     FileHandle* handle;  // null: syncs only, which run beside appends (I5) on a copy of the handle
     FileHandle beside;
     FileCall* calls;
+    FileCall* left = calls;  // to execute
+    FileHandle& file() { return handle != nullptr ? *handle : beside; }
   };
   explicit FilesJob(RealDisk& disk_) : disk(disk_) { lane = Lane::slow; }
   void execute() noexcept override {
-    for (Part& part : parts) execute_calls(part.handle != nullptr ? *part.handle : part.beside, part.calls);
+    if (parts.size() > 1)
+      for (Part& part : parts) part.left = write_ahead(part.file(), part.left);
+    for (Part& part : parts) execute_calls(part.file(), part.left);
   }
   void finish() override {
     for (Part& part : parts) {

@@ -28,7 +28,8 @@ ssize_t retried(Call call) {
   return result;
 }
 
-// Starts write-back and does not wait; its result says nothing about durability.
+// Starts write-back and does not wait; its result says nothing about durability. A flag that waits would also take the error
+// that the sync must report.
 void start_write_back(int fd, std::uint64_t from, std::uint64_t end) {
   (void)::sync_file_range(fd, static_cast<off_t>(from), static_cast<off_t>(end - from), SYNC_FILE_RANGE_WRITE);
 }
@@ -126,6 +127,16 @@ class AppendRun {
   std::uint64_t piece_taken_ = 0;  // bytes of it written
 };
 
+// Returns the first call that is no append.
+FileCall* execute_appends(FileHandle& file, FileCall* first) {
+  FileCall* end = first;
+  while (end != nullptr && end->kind == CallKind::append) end = end->next;
+  if (end == first) return end;
+  AppendRun(file, first, end).execute();
+  RQ_CRASH_FILE("append", file.fd);
+  return end;
+}
+
 void execute_read(FileHandle& file, FileCall& call) {
   while (call.value < call.into.size()) {
     const MutBuf rest = call.into.subspan(static_cast<std::size_t>(call.value));
@@ -220,17 +231,20 @@ void execute_sync(FileHandle& file, FileCall& call) {
 
 }  // namespace
 
+FileCall* write_ahead(FileHandle& file, FileCall* calls) noexcept {
+  FileCall* rest = execute_appends(file, calls);
+  if (rest != nullptr && rest->kind == CallKind::sync && rest->sync_here) start_write_back(file.fd, 0, file.end);
+  return rest;
+}
+
 void execute_calls(FileHandle& file, FileCall* calls) noexcept {
   while (calls != nullptr) {
     FileCall& call = *calls;
     calls = call.next;
     switch (call.kind) {
-      case CallKind::append: {
-        while (calls != nullptr && calls->kind == CallKind::append) calls = calls->next;
-        AppendRun(file, &call, calls).execute();
-        RQ_CRASH_FILE("append", file.fd);
+      case CallKind::append:
+        calls = execute_appends(file, &call);
         break;
-      }
       case CallKind::read:
         execute_read(file, call);
         break;

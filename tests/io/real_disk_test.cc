@@ -131,6 +131,44 @@ TEST_F(RealDiskTest, AppendsAndBarrierOfATurnAreOneJob) {
   EXPECT_EQ(runtime_->disk().counters().jobs, before + 1);
 }
 
+// So many files that each shares a job with others.
+class SharedJobs : public RealDiskTest {
+ protected:
+  static constexpr std::size_t kFiles = 24;
+  std::string path(std::size_t i) const { return root_ + "/f" + std::to_string(i); }
+  // Each file gets "ab", the barrier, and "c". Number `full` has no room.
+  io::Error write_around_a_barrier(std::size_t full = kFiles) {
+    start(real::BarrierStrategy::fdatasync);
+    std::vector<io::BarrierFile> files;
+    for (std::size_t i = 0; i < kFiles; ++i) files.push_back({open(i == full ? "/dev/full" : path(i), io::OpenMode::append)});
+    std::array<WaitOp, kFiles> before, behind;
+    WaitOp sync;
+    const ConstBuf first = bytes_of("ab"), second = bytes_of("c");
+    for (std::size_t i = 0; i < kFiles; ++i) disk().append(before[i], files[i].file, {&first, 1});
+    disk().barrier(sync, files);
+    for (std::size_t i = 0; i < kFiles; ++i) disk().append(behind[i], files[i].file, {&second, 1});
+    for (WaitOp& op : behind) wait(op);
+    wait(sync);
+    for (std::size_t i = 0; i < kFiles; ++i) EXPECT_EQ(before[i].error.code, i == full ? Errc::no_space : Errc::ok) << i;
+    runtime_.reset();
+    return sync.error;
+  }
+};
+
+TEST_F(SharedJobs, WriteEachByteOnceAlsoWhereWriteBackCannotBeStarted) {
+  with_refused({{__NR_sync_file_range, ENOSYS}}, [this] { EXPECT_EQ(write_around_a_barrier().code, Errc::ok); });
+  for (std::size_t i = 0; i < kFiles; ++i) EXPECT_EQ(std::filesystem::file_size(path(i)), 3u) << i;
+}
+
+TEST_F(SharedJobs, TakeNoWriteBackForASync) {
+  with_refused({{__NR_fdatasync}}, [this] { EXPECT_STREQ(write_around_a_barrier().op, "fdatasync"); });
+}
+
+TEST_F(SharedJobs, FailTheBarrierForAnyOneAppendAndLetTheOthersBe) {
+  for (const std::size_t full : {std::size_t{0}, kFiles / 2, kFiles - 1})
+    EXPECT_EQ(write_around_a_barrier(full).code, Errc::no_space);
+}
+
 // Appends without a barrier, as in the relaxed modes: no job, and none waits for a sync that runs.
 TEST_F(RealDiskTest, SmallAppendsWithoutABarrierAreWrittenByTheLoopBesideARunningSync) {
   const io::FileId id = open(root_ + "/log", io::OpenMode::append);
