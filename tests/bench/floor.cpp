@@ -4,6 +4,7 @@
 //   floor PORT FILE durable|relaxed [HOLD_US [CERTIFICATE KEY]]   PUB and MPUB: append, one barrier for all that arrived, answer
 //                                                  (relaxed: answer after the append, a barrier every 10 ms beside it)
 //                                                  SUB and RDY: $BODY_BYTES (1,024) from memory, FINs counted, not stored
+//   floor PORT FILE fin   as durable, and a FIN gives room only behind a barrier: a byte for each read that had some, in one file
 // Over TLS (with a certificate), Snappy or Deflate when IDENTIFY asks for one of them (floor_layers.hpp).
 // HOLD_US (default 300): after a barrier, wait at most this long for the publishers just answered before starting the next one.
 // That alone raised 16 closed-loop publishers by half here: without it they split into two groups that take turns.
@@ -23,6 +24,7 @@
 #include <mutex>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "floor_layers.hpp"
@@ -31,6 +33,7 @@ struct Conn {
   std::string in, out;
   bool magic = false, consumer = false, armed = false;
   long credit = 0, rdy = 0;
+  long fins_waiting = 0, fins_running = 0;
   Layer layer = {};
 };
 static uint32_t get32(const char* p) {
@@ -81,7 +84,7 @@ static void identify(Conn* c, std::string_view body, SSL_CTX* tls) {
 }
 int main(int argc, char** argv) {
   if (argc < 4) return 2;
-  const bool durable = !strcmp(argv[3], "durable");
+  const bool sync_fins = !strcmp(argv[3], "fin"), durable = sync_fins || !strcmp(argv[3], "durable");
   const uint64_t hold_us = argc > 4 ? uint64_t(atol(argv[4])) : 300;
   int listener = socket(AF_INET, SOCK_STREAM, 0), one = 1, wake = eventfd(0, EFD_NONBLOCK);
   setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one);
@@ -137,12 +140,16 @@ int main(int argc, char** argv) {
   memcpy(frame.data(), head, 8);
   frame[16] = 0, frame[17] = 1;
   std::string pending;
-  std::vector<Conn*> waiting, running;
+  std::vector<Conn*> waiting, running, consumers;
   bool busy = false;
   size_t expected = 0;
   uint64_t due = 0;
   std::string buf(1 << 18, 0);
   epoll_event evs[256];
+  const auto serve = [&](Conn* c) {
+    for (; c->consumer && c->credit > 0; --c->credit) c->out += frame;
+    if (!c->out.empty()) flush(c);
+  };
   for (;;) {
     const bool holding = !busy && !pending.empty();
     timespec left{};
@@ -168,6 +175,7 @@ int main(int argc, char** argv) {
         for (Conn* c : running)
           if (!c->out.empty()) flush(c);
         running.clear();
+        for (Conn* c : consumers) c->credit += std::exchange(c->fins_running, 0);
         continue;
       }
       Conn* c = static_cast<Conn*>(evs[i].data.ptr);
@@ -175,7 +183,7 @@ int main(int argc, char** argv) {
       if (!(evs[i].events & EPOLLIN)) continue;
       ssize_t got = c->layer.receive(c->fd, buf, c->in);
       if (got <= 0) {
-        if (got == 0) close(c->fd);
+        if (got == 0) close(c->fd), std::erase(consumers, c);
         continue;
       }
       size_t at = 0;
@@ -207,22 +215,25 @@ int main(int argc, char** argv) {
         }
         if (kind == 'R' && c->in.compare(at, 4, "RDY ") == 0)
           c->credit += atol(c->in.c_str() + at + 4) - c->rdy, c->rdy = atol(c->in.c_str() + at + 4);
-        if (kind == 'S') c->consumer = true, c->out.append(ok, 10);
-        if (kind == 'F') ++c->credit;
+        if (kind == 'S') c->consumer = true, consumers.push_back(c), c->out.append(ok, 10);
+        if (kind == 'F') ++(sync_fins ? c->fins_waiting : c->credit);
         at = nl + 1;
       }
       c->in.erase(0, at);
-      for (; c->consumer && c->credit > 0; --c->credit) c->out += frame;
-      if (!c->out.empty()) flush(c);
+      if (c->fins_waiting > 0) pending += 'F';
+      serve(c);
     }
     if (!busy && !pending.empty() && (waiting.size() >= expected || now_us() >= due)) {
       busy = true;
       running.swap(waiting);
+      for (Conn* c : consumers) c->fins_running = std::exchange(c->fins_waiting, 0);
       std::lock_guard l(m);
       batch.swap(pending);
       pending.clear();
       job = true;
       cv.notify_one();
     }
+    if (sync_fins)  // beside the next barrier
+      for (Conn* c : consumers) serve(c);
   }
 }

@@ -6,6 +6,7 @@
 //   qload sub  --port 4150 --topic t --channel c --conns 4 --rdy 256 --count 500000
 //   qload fan  --port 4150 --topic t --channels 10 --rdy 256 --count 100000   (publish with mpub first; each Channel gets all)
 //   (--obt MS sets output_buffer_timeout; the server's default otherwise)
+//   (--late N finishes every Nth message only when the next such one comes, as with a handler that is slow now and then)
 //   qload e2e  --port 4150 --topic t --channel c --rate 100 --secs 5          (publish to delivery, and publish to OK)
 //   qload pace --port 4150 --topic t --rate 100 --secs 5                      (e2e without its consumer: publish to OK)
 // Prints one JSON object: rate in messages per second, latencies in microseconds,
@@ -26,6 +27,7 @@
 #include <fstream>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 using Clock = std::chrono::steady_clock;
 static uint64_t now_us() {
@@ -179,6 +181,12 @@ int main(int argc, char** argv) {
   std::vector<uint64_t> ack, deliver;
   uint64_t ack_at = 0, ack_gap = 0;
   long sent = 0, acked = 0, received = 0, redelivered = 0;
+  // The clock of a backlog stops before the last windows: nsqd holds what does not fill its buffer for up to 250 ms.
+  const long timed = publishes ? 0 : want - n_sub * rdy;
+  uint64_t timed_at = 0;
+  const long late = num("late", 0);
+  Conn* owing = nullptr;
+  std::string owed;
   Usage before = usage(pid);
   uint64_t start = now_us(), last = start;
   for (size_t i = size_t(n_pub); i < conns.size(); ++i) {
@@ -244,16 +252,20 @@ int main(int argc, char** argv) {
               acked += batch;
               if (!paced && sent < count) publish(c);
             } else if (type == 2) {
-              ++received;
+              if (++received == timed) timed_at = now_us();
               if (body[8] != 0 || body[9] != 1) ++redelivered;
               if (mode == "e2e") {
                 uint64_t t0;
                 memcpy(&t0, body + 26, 8);
                 deliver.push_back(now_us() - t0);
               }
-              c.out += "FIN ";
-              c.out.append(body + 10, 16);
-              c.out += "\n";
+              const bool keeps = late > 0 && received % late == 0;
+              if (keeps && owing) {
+                owing->out += std::exchange(owed, {});
+                flush(*owing);
+              }
+              if (keeps) owing = &c;
+              (keeps ? owed : c.out).append("FIN ").append(body + 10, 16).append("\n");
             }
             at += 4 + len;
           }
@@ -268,7 +280,7 @@ int main(int argc, char** argv) {
   long total = consumes && mode != "e2e" ? received : acked;
   double per = total ? (after.cpu_us - before.cpu_us) / double(total) : 0;
   printf("{\"mode\":\"%s\",\"messages\":%ld,\"seconds\":%.3f,\"per_second\":%.0f", mode.c_str(), total, secs,
-         double(total) / secs);
+         timed_at ? double(timed) * 1e6 / double(timed_at - start) : double(total) / secs);
   if (!ack.empty())
     printf(",\"ack_p50_us\":%lu,\"ack_p99_us\":%lu,\"ack_p999_us\":%lu,\"longest_ack_gap_us\":%lu", pct(ack, .5), pct(ack, .99),
            pct(ack, .999), ack_gap);

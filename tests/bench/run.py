@@ -18,6 +18,7 @@ import check, host
 
 OUT = ROOT / "build" / "bench"
 RUN_SECONDS = 600
+FLOORS = {"floor": "durable", "floor-fin": "fin"}  # and the mode of each
 
 # What qload does; integers among its arguments are counts and are scaled by --scale. `fill` runs before and is not measured.
 # `channels` are made before anything is published, since nsqd's later ones start empty.
@@ -51,8 +52,12 @@ WORK = [
          fill=mpub(4, 64, 1024, 300032), channels=["c"]),
     Work("sub-100", "consume with FIN, 4 consumers, RDY 256, 100 B", ["sub", "--channel", "c", "--conns", "4", "--rdy", "256", "--count", 1000000],
          fill=mpub(4, 64, 100, 1000000), channels=["c"]),
+    Work("sub-late", "consume 1 KiB, one FIN in 10,000 late", ["sub", "--channel", "c", "--conns", "4", "--rdy", "256", "--late", "10000", "--count", 300000],
+         fill=mpub(4, 64, 1024, 300032), channels=["c"]),
     Work("fan", "10 Channels, each a consumer, RDY 256, 1 KiB", ["fan", "--channel", "c", "--channels", "10", "--rdy", "256", "--count", 64000],
          fill=mpub(4, 64, 1024, 64000), channels=["c%d" % i for i in range(10)]),
+    Work("fan-64", "64 Channels, each a consumer, RDY 32, 1 KiB", ["fan", "--channel", "c", "--channels", "64", "--rdy", "32", "--count", 6400],
+         fill=mpub(4, 64, 1024, 6400), channels=["c%d" % i for i in range(64)]),
     Work("e2e", "publish to delivery at 100/s", paced("e2e", 100, 5), floor=False),  # the floor has no path from a producer to a consumer
     Work("pace", "PUB at 100/s, 1 producer, 1 KiB", paced("pace", 100, 5)),
     Work("e2e-1000", "publish to delivery at 1,000/s, one connection", paced("e2e", 1000, 5), floor=False),
@@ -99,8 +104,8 @@ class Process:
         self.tcp, self.http = check.free_port(None), check.free_port(None)
         http = self.http
         os.makedirs(directory)
-        if kind == "floor":
-            argv = [str(OUT / "floor"), str(self.tcp), os.path.join(directory, "log"), "relaxed" if relaxed else "durable"]
+        if kind in FLOORS:
+            argv = [str(OUT / "floor"), str(self.tcp), os.path.join(directory, "log"), "relaxed" if relaxed else FLOORS[kind]]
         elif kind == "nsqd":
             argv = [str(OUT / "nsqd"), "-data-path", directory, "-tcp-address", "127.0.0.1:%d" % self.tcp, "-http-address", "127.0.0.1:%d" % http, *flags]
         else:
@@ -179,7 +184,7 @@ def measure(kind, work, args, directory):
             return {"error": str(e)[:100]}
     try:
         empty = server.rss_kb()
-        if work.fill and kind != "floor":
+        if work.fill and kind not in FLOORS:
             server.create(work.channels)
             filled = load(work.fill)
             if "error" in filled:
@@ -262,13 +267,13 @@ def main():
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--scale", type=float, default=1.0)
     parser.add_argument("--only", default="")
-    parser.add_argument("--servers", default="rustqueued,nsqd,floor")
+    parser.add_argument("--servers", default="rustqueued,nsqd,floor,floor-fin")
     parser.add_argument("--out", help="also write the table here")
     parser.add_argument("--dir", default=str(OUT), help="where data directories are made")
     args = parser.parse_args()
     kinds = args.servers.split(",")
     only = [n for n in args.only.split(",") if n]
-    unknown = (set(only) - {w.name for w in WORK}) | (set(kinds) - {"rustqueued", "nsqd", "floor"})
+    unknown = (set(only) - {w.name for w in WORK}) | (set(kinds) - {"rustqueued", "nsqd", *FLOORS})
     if unknown:
         parser.error("unknown: %s; works are %s" % (", ".join(sorted(unknown)), ", ".join(w.name for w in WORK)))
     kinds += ["baseline"] if args.baseline else []
@@ -279,7 +284,7 @@ def main():
         for number in range(args.rounds):
             for work in works:
                 for kind in kinds if number % 2 == 0 else kinds[::-1]:
-                    if kind == "floor" and not work.floor:
+                    if (kind == "floor" and not work.floor) or (kind == "floor-fin" and not work.fill):
                         continue
                     result = measure(kind, work, args, os.path.join(directory, "%s-%s-%d" % (work.name, kind, number)))
                     results.setdefault((work.name, kind), []).append(result)
