@@ -108,6 +108,7 @@ struct Engine::Impl final : TopicBook {
   void take_advances(Now now);
   void run_topics(Now now);
   void serve_waiting(Now now);
+  void trim_bodies();
   void remove_gone(Topic& topic, Now now);
   Code access_of(const Consumer& consumer, Now now) const {
     return shared.access.check(consumer.topic->name(), consumer.lane->channel().name(), now.wall);

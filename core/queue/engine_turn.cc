@@ -276,6 +276,20 @@ void Engine::Impl::fault_now() {
   state = EngineState::faulted;
 }
 
+// The oldest bodies go, of whichever Topic: those beyond the budget, and those that every Channel has finished.
+void Engine::Impl::trim_bodies() {
+  storage::BodyCache& bodies = shared.bodies;
+  if (!bodies.take_look() && !bodies.over()) return;
+  while (const storage::BodyCache::Batch* oldest = bodies.oldest()) {
+    if (const auto found = shared.logs.logs.find(oldest->log); found != shared.logs.logs.end()) {
+      storage::TopicLog& log = *found->second;
+      if (!bodies.over() && oldest->last > by_owner.at(log.owner())->finished_through()) return;
+      log.drop_bodies(oldest->count);
+    }
+    bodies.pop();
+  }
+}
+
 void Engine::submit(Now now) {
   Impl& impl = *impl_;
   impl.stats_go_on = std::exchange(impl.stats_looks, 0) >= Impl::kStatsLooksPerTurn && !impl.stats_jobs.empty();
@@ -284,7 +298,7 @@ void Engine::submit(Now now) {
   impl.shared.meta->settle();
   impl.shared.committer.settle(now);
   impl.shared.pages.end_turn(impl.shared.metadata.left_for_pages());
-  impl.shared.logs.trim_bodies([&impl](std::uint64_t owner) { return impl.by_owner.at(owner)->finished_through(); });
+  impl.trim_bodies();
   std::erase_if(impl.held_back, [](Topic* topic) {
     if (topic->can_go_on()) topic->mark();
     return !(topic->listed_as_held = topic->more());

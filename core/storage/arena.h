@@ -1,6 +1,5 @@
 // Where encoded records are built: bytes appended by reference stay alive through their slices, and neighbours in one chunk
-// become one piece of a gathered write. Any slice keeps its whole chunk, so one arena is for bytes that go at about the same
-// time.
+// become one piece of a gathered write. Any slice keeps its whole chunk, so one arena is for bytes that go together.
 #pragma once
 
 #include <cstdint>

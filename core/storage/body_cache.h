@@ -2,7 +2,7 @@
 // stand in each TopicLog's tail; this is the order in which they go.
 //
 //  I1 Bodies share chunks with nothing but their neighbours in that order, and go in no other. So what they keep alive is what
-//  they are charged, but for the ends of chunks.
+//     they are charged, but for the ends of chunks.
 #pragma once
 
 #include <algorithm>

@@ -9,18 +9,6 @@
 
 namespace rq::storage {
 
-void LogShared::trim_bodies(const std::function<Position(std::uint64_t owner)>& finished) {
-  if (!bodies.take_look() && !bodies.over()) return;
-  while (const BodyCache::Batch* oldest = bodies.oldest()) {
-    if (const auto found = logs.find(oldest->log); found != logs.end()) {
-      TopicLog& log = *found->second;
-      if (!bodies.over() && oldest->last > finished(log.owner())) return;
-      log.drop_bodies(oldest->count);
-    }
-    bodies.pop();
-  }
-}
-
 struct TopicLog::PageRead {
   TopicLog* log = nullptr;
   LogIndex base = 0;

@@ -10,7 +10,6 @@
 
 #include <cstdint>
 #include <deque>
-#include <functional>
 #include <limits>
 #include <map>
 #include <memory>
@@ -48,9 +47,6 @@ struct LogShared {
   std::optional<Fault> fault;                     // of a metadata read; isolates the storage
   std::string frame;                              // scratch of append()
   std::vector<MessageMeta> metas;                 // scratch of append()
-  // Drops the oldest bodies of whichever Topic holds them: those beyond the budget, and those at or below the position that the
-  // owner of their log has finished.
-  void trim_bodies(const std::function<Position(std::uint64_t owner)>& finished);
 };
 
 class TopicLog final : public MessageLog {
@@ -143,7 +139,7 @@ class TopicLog final : public MessageLog {
   LogIndex segment_of(Position position) const;  // the base of its segment: equal for positions in one file
   // By sealed segment.
   std::vector<Range> maybe_delayed(std::int64_t now_ms) const override;
-  // Called by LogShared::trim_bodies().
+  // The oldest, in step with BodyCache::pop().
   void drop_bodies(std::uint32_t count) { tail_.drop(count); }
   std::uint64_t owner() const { return owner_; }
   std::uint64_t serial() const { return serial_; }

@@ -50,8 +50,7 @@ struct FileHandle {
 };
 
 void execute_calls(FileHandle& file, FileCall* calls) noexcept;
-// Executes the appends at the front and, if a sync follows, sends them on their way to the device. Returns the calls that are
-// left.
+// Executes the appends at the front and, if a sync follows, sends them on their way to the device. Returns what is left.
 FileCall* write_ahead(FileHandle& file, FileCall* calls) noexcept;
 
 }  // namespace rq::real
