@@ -82,15 +82,11 @@ compat_packages() {
   command -v openssl >/dev/null || printf 'openssl\n'
 }
 
-# configure PRESET: once; later runs of ninja notice changes by themselves.
+# configure PRESET: runs CMake the first time and when the presets have changed. Ninja notices every other change by itself.
 configure() {
-  local options=()
-  # Nobody edits where CI builds, so it may compile several files at once. The fuzz build shows that each one includes what it uses.
-  [ -z "${CI:-}" ] || [ "$1" = fuzz ] || options=(-DCMAKE_UNITY_BUILD=ON -DCMAKE_UNITY_BUILD_BATCH_SIZE=6)
-  if [ ! -f "build/$1/build.ninja" ]; then
-    mkdir -p "build/$1"
-    cmake --preset "$1" "${options[@]}" >"build/$1/configure.log" 2>&1 || { tail -n 30 "build/$1/configure.log" >&2; die "cmake --preset $1 failed"; }
-  fi
+  if [ -f "build/$1/build.ninja" ] && cmp -s CMakePresets.json "build/$1/presets.json"; then return 0; fi
+  cmake --preset "$1" >"build/$1/configure.log" 2>&1 || { tail -n 30 "build/$1/configure.log" >&2; die "cmake --preset $1 failed"; }
+  cp CMakePresets.json "build/$1/presets.json"
 }
 
 # progress: passes ninja's output on and says how far it is, on the terminal in one line, elsewhere once in 30 seconds. PROGRESS_FD is
@@ -110,10 +106,14 @@ progress() {
   [ ! -t "$fd" ] || printf '\r\033[K' >&"$fd"
 }
 
-# build PRESET [TARGET...]: says how far it is; its whole output is in a file, and what failed is shown.
-build() {
+# build PRESET [TARGET...]: says how far it is; its whole output is in a file, and what failed is shown. Stages that run side by side
+# take turns at a build directory.
+build() (
   local preset=$1 log
   shift
+  mkdir -p "build/$preset"
+  exec 9>"build/$preset/lock"
+  flock 9
   configure "$preset"
   log=build/$preset/build.log
   say "building $preset ${*:-}"
@@ -121,7 +121,7 @@ build() {
     grep -E -A 30 '^FAILED|error:|^ninja: error' "$log" | head -n 120 >&2
     die "build $preset failed (whole output in $log)"
   fi
-}
+)
 
 fuzz_targets() { basename -s .cc fuzz/*_fuzz.cc; }
 build_fuzzers() {

@@ -8,6 +8,7 @@
 
 #include "core/base/check.h"
 #include "core/console/pick.h"
+#include "core/io/ports.h"
 
 namespace rq::console {
 namespace {
@@ -101,7 +102,8 @@ void Picture::add_up() {
   errors_.clear();
   sums_ = {};
   for (const auto& [name, broker] : brokers_) {
-    parts.push_back({name, broker.catalog ? &*broker.catalog : nullptr, broker.seen_at_ms, broker.answers || planted_});
+    parts.push_back({name, broker.catalog ? &*broker.catalog : nullptr, broker.seen_at_ms,
+                     broker.answers || (io::kFaultInjection && planted_)});
     if (!broker.answers) {
       errors_.push_back(fmt::format("{}: {}", name, broker.error));
       continue;

@@ -7,8 +7,6 @@
 
 namespace rq::http {
 
-using Stage = CallFailure::Stage;
-
 ClientConnection::ClientConnection(io::Host& host, ChunkPool& chunks, std::vector<ClientConnection*>& touched, ClientPool& pool)
     : host_(host), chunks_(chunks), touched_list_(touched), pool_(pool) {
   io::bind<&ClientConnection::on_op>(op_, this);
@@ -23,7 +21,7 @@ void ClientConnection::carry(ClientCall& call) {
   RQ_CHECK(call_ == nullptr && !closed() && call.connection == nullptr && !writing_bytes_);
   call_ = &call;
   call.connection = this;
-  if (step_ == Step::open) call.reached(Stage::sending);
+  if (step_ == Step::open) call.reached(CallFailure::Stage::sending);
   touch();
 }
 
@@ -73,7 +71,7 @@ void ClientConnection::on_op(io::Op& op) {
   } else {
     step_ = Step::open;
   }
-  call_->reached(step_ == Step::open ? Stage::sending : Stage::securing);
+  call_->reached(step_ == Step::open ? CallFailure::Stage::sending : CallFailure::Stage::securing);
 }
 
 // A server that refuses the rest of a request may have answered before: what it said is read first. How much of a failed write

@@ -270,9 +270,20 @@ struct Host {
   Chaos* chaos = nullptr;
 };
 
-inline bool planted(const Host& host, const char* bug) { return host.chaos != nullptr && host.chaos->planted(bug); }
+// Only the builds for the simulator and the tests have fault injection. In every other build these two functions are constant, so
+// the compiler removes each planted bug. scripts/package refuses a program that carries the mark.
+#ifdef RQ_FAULT_INJECTION
+inline constexpr bool kFaultInjection = true;
+[[gnu::used]] inline constexpr char kFaultInjectionMark[] = "built with RQ_FAULT_INJECTION";
+#else
+inline constexpr bool kFaultInjection = false;
+#endif
+
+inline bool planted(const Host& host, const char* bug) {
+  return kFaultInjection && host.chaos != nullptr && host.chaos->planted(bug);
+}
 inline bool buggify(const Host& host, const char* site, std::uint32_t per_1024) {
-  return host.chaos != nullptr && host.chaos->fire(site, per_1024);
+  return kFaultInjection && host.chaos != nullptr && host.chaos->fire(site, per_1024);
 }
 
 }  // namespace rq::io

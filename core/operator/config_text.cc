@@ -14,7 +14,7 @@
 namespace rq::op {
 namespace {
 
-constexpr std::string_view kSecrets = "/run/secrets/rustqueue/", kTls = "/run/tls/rustqueue/";
+constexpr std::string_view kTokenFolder = "/run/secrets/rustqueue/", kTlsFolder = "/run/tls/rustqueue/";
 
 class Toml {
  public:
@@ -80,15 +80,15 @@ void put_limits(Toml& out, const Spec& spec) {
 void put_security(Toml& out, const Spec& spec) {
   out.section("security");
   for (const std::string_view who : {"admin", "registry", "console"})
-    out.put(fmt::format("{}_token_file", who), fmt::format("{}{}-token", kSecrets, who));
+    out.put(fmt::format("{}_token_file", who), fmt::format("{}{}-token", kTokenFolder, who));
   out.put("console_management_enabled", spec.management);
   out.put("kodo_cleanup_enabled", false);
   if (!spec.auth_addresses.empty()) out.put("auth_http_addresses", spec.auth_addresses);
   if (spec.tls_secret.empty()) return;
   out.section("security.tls");
-  out.put("certificate_file", fmt::format("{}tls.crt", kTls));
-  out.put("private_key_file", fmt::format("{}tls.key", kTls));
-  out.put("client_ca_file", fmt::format("{}ca.crt", kTls));
+  out.put("certificate_file", fmt::format("{}tls.crt", kTlsFolder));
+  out.put("private_key_file", fmt::format("{}tls.key", kTlsFolder));
+  out.put("client_ca_file", fmt::format("{}ca.crt", kTlsFolder));
   out.put("require_client_certificate", false);
   out.put("required", false);
   if (spec.tls_client_auth != "none") out.put("client_auth", spec.tls_client_auth);

@@ -6,7 +6,7 @@ namespace {
 
 using std::string_view;
 
-constexpr string_view kPhases[] = {"PREPARING", "ACTIVE", "APPLYING", "FAILED", "TOMBSTONED"};
+constexpr string_view kTopicPhases[] = {"PREPARING", "ACTIVE", "APPLYING", "FAILED", "TOMBSTONED"};
 constexpr string_view kModes[] = {"RELIABLE", "TTL_DISCARD"};
 constexpr string_view kTopicActions[] = {"CREATE", "CONFIGURE", "PAUSE", "UNPAUSE", "EMPTY", "DELETE"};
 constexpr string_view kChannelActions[] = {"CREATE", "PAUSE", "UNPAUSE", "EMPTY", "DELETE"};
@@ -40,7 +40,7 @@ constexpr Field kTopic{
 constexpr Field kPhase{.name = "phase",
                        .type = Type::text,
                        .about = "How far the latest operation is.",
-                       .limits = {.choices = kPhases, .required = true}};
+                       .limits = {.choices = kTopicPhases, .required = true}};
 constexpr Field kOwners{.name = "owners", .type = Type::list, .about = "Brokers that have it.", .preset = "[]"};
 constexpr Field kRevision{
     .name = "revision", .type = Type::int64, .about = "Grows with every change.", .preset = "0", .limits = {.least = 0}};

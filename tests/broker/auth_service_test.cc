@@ -9,12 +9,12 @@
 namespace rq::broker::test {
 namespace {
 
-constexpr const char* kServer = "127.0.0.1:4181";
+constexpr const char* kAuthService = "127.0.0.1:4181";
 
 class Auth : public testing::Test {
  protected:
   Auth() {
-    config.security.auth_http_addresses = {kServer};
+    config.security.auth_http_addresses = {kAuthService};
     config.limits.auth_max_ttl_seconds = 60;
     server.answer = [this](const std::string&) { return reply; };
     server.start();
@@ -45,7 +45,7 @@ class Auth : public testing::Test {
   Config config;
   sim::World world{1, {.one_machine = true}};
   sim::SimDisk& disk = world.make_disk("disk");
-  sim::AuthServer server{world, disk, "auth", kServer};
+  sim::AuthServer server{world, disk, "auth", kAuthService};
   std::string reply = sim::AuthServer::grant(R"(["publish"])", "t", R"([".*"])", 10);
   std::optional<MachineProcess<AuthService>> process;
 };

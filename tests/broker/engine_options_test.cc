@@ -11,7 +11,7 @@ namespace {
 
 using queue::EngineOptions;
 
-struct Row {
+struct OptionRow {
   const char* key;
   std::string (*option)(const EngineOptions&);
 };
@@ -22,7 +22,7 @@ std::string number(const EngineOptions& options) {
 }
 
 // clang-format off
-const Row kRows[] = {
+const OptionRow kOptionRows[] = {
     {"node.id", number<&EngineOptions::node_id>},
     {"storage.data_path", [](const EngineOptions& o) { return o.data_path; }},
     {"storage.feature_level", number<&EngineOptions::feature_level>},
@@ -76,7 +76,7 @@ void change(const ConfigSlot& slot) {
 
 std::vector<std::string> all(const EngineOptions& options) {
   std::vector<std::string> values;
-  for (const Row& row : kRows) values.push_back(row.option(options));
+  for (const OptionRow& row : kOptionRows) values.push_back(row.option(options));
   return values;
 }
 
@@ -87,11 +87,11 @@ TEST(EngineOptions, EveryKeyReachesItsOptionAndNoOther) {
     change(find_config_key(key)->slot(config));
     const std::vector<std::string> values = all(engine_options(config, {}));
     for (std::size_t i = 0; i < values.size(); ++i) {
-      if (kRows[i].key == key) {
+      if (kOptionRows[i].key == key) {
         EXPECT_EQ(values[i], config_value_text(config, key)) << key;
         EXPECT_NE(values[i], defaults[i]) << key;
       } else {
-        EXPECT_EQ(values[i], defaults[i]) << key << " reaches the option of " << kRows[i].key;
+        EXPECT_EQ(values[i], defaults[i]) << key << " reaches the option of " << kOptionRows[i].key;
       }
     }
   }
@@ -99,7 +99,7 @@ TEST(EngineOptions, EveryKeyReachesItsOptionAndNoOther) {
 
 TEST(EngineOptions, DefaultsAreThoseOfTheConfiguration) {
   const EngineOptions options = engine_options(Config{}, {});
-  for (const Row& row : kRows) {
+  for (const OptionRow& row : kOptionRows) {
     ASSERT_NE(find_config_key(row.key), nullptr) << row.key;
     EXPECT_EQ(row.option(options), config_value_text(Config{}, row.key)) << row.key;
   }

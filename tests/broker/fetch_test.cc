@@ -9,14 +9,14 @@
 namespace rq::broker::test {
 namespace {
 
-constexpr const char* kServer = "127.0.0.1:8080";
+constexpr const char* kHttpServer = "127.0.0.1:8080";
 
 class Probe final : public http::Fetch {
  public:
   Probe(io::Host& host, ChunkPool& pool) : Fetch(host, pool, 100) {}
   void settle(Now now) {
     if (std::exchange(wanted, false))
-      start({kServer, false, "GET /x HTTP/1.1\r\nHost: h\r\n\r\n", 2 * kSecond, 5 * kSecond}, now);
+      start({kHttpServer, false, "GET /x HTTP/1.1\r\nHost: h\r\n\r\n", 2 * kSecond, 5 * kSecond}, now);
     if (std::exchange(given_up, false)) {
       stop();
       ended_before = ends.size();
@@ -51,7 +51,7 @@ class Fetch : public testing::Test {
 
   sim::World world{1, {.one_machine = true}};
   sim::SimDisk& disk = world.make_disk("disk");
-  sim::WebServer server{world, disk, "server", kServer};
+  sim::WebServer server{world, disk, "server", kHttpServer};
   MachineProcess<Probe> probe{world, disk, [](io::Host& host, ChunkPool& pool) { return std::make_unique<Probe>(host, pool); }};
   std::int64_t took_ns = 0;
 };

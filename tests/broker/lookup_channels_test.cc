@@ -34,11 +34,11 @@ TEST_F(Lookup, ANewTopicGetsTheChannelsThatTheServersKnow) {
 
 // An ephemeral Topic has no window to look back into: it keeps its messages until the servers have said which Channels they know.
 TEST_F(Lookup, ANewEphemeralTopicKeepsItsMessagesForEveryChannelThatTheServersKnow) {
-  h.config().network.nsqlookupd_tcp_addresses = {kFirst, kSecond};
+  h.config().network.nsqlookupd_tcp_addresses = {kFirstLookupd, kSecondLookupd};
   sim::WebServer http{h.world(), disk, "lookup-http", "127.0.0.1:4161"}, late{h.world(), disk, "lookup-http-2", "127.0.0.1:4261"};
   http.answer = [](const std::string&) { return sim::WebServer::document(R"({"channels":["one","two"]})"); };
   late.answer = [](const std::string&) { return std::string(); };  // never
-  LookupServer slow{h.world(), disk, "lookup-3", kSecond, 4261};
+  LookupServer slow{h.world(), disk, "lookup-3", kSecondLookupd, 4261};
   first.start();
   slow.start();
   http.start();

@@ -11,12 +11,12 @@
 namespace rq::broker::test {
 namespace {
 
-constexpr const char* kServer = "127.0.0.1:4160";
+constexpr const char* kPeerAddress = "127.0.0.1:4160";
 
 // A process that is nothing but a peer.
 class PeerShard final : public io::Shard {
  public:
-  explicit PeerShard(io::Host& host) : peer(host, pool_, kServer, "{}") {}
+  explicit PeerShard(io::Host& host) : peer(host, pool_, kPeerAddress, "{}") {}
   void expire(Now now) override { peer.expire(now); }
   void settle(Now now) override {
     peer.send(std::exchange(commands, {}));
@@ -36,7 +36,7 @@ class PeerShard final : public io::Shard {
 TEST(LookupPeer, ItStartsOverRatherThanKeepMoreChangesThanItMay) {
   sim::World world(1, {.one_machine = true});
   sim::SimDisk& disk = world.make_disk("disk");
-  sim::LookupServer server(world, disk, "lookup", kServer);
+  sim::LookupServer server(world, disk, "lookup", kPeerAddress);
   std::vector<std::string> lost;
   world.set_log([&](std::string_view, io::Level, std::string_view event, std::string_view fields) {
     if (event == "nsqlookupd_lost") lost.emplace_back(fields);

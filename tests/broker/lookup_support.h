@@ -15,12 +15,12 @@ namespace rq::broker::test {
 using sim::LookupServer;
 using Names = std::set<std::string>;
 
-inline constexpr const char* kFirst = "127.0.0.1:4160";
-inline constexpr const char* kSecond = "127.0.0.1:4260";
+inline constexpr const char* kFirstLookupd = "127.0.0.1:4160";
+inline constexpr const char* kSecondLookupd = "127.0.0.1:4260";
 
 class Lookup : public testing::Test {
  protected:
-  Lookup() { h.config().network.nsqlookupd_tcp_addresses = {kFirst}; }
+  Lookup() { h.config().network.nsqlookupd_tcp_addresses = {kFirstLookupd}; }
   bool shows(const LookupServer& server, const Names& names, std::int64_t limit_ms = 3'000) {
     return h.run_until([&] { return server.names() == names; }, limit_ms);
   }
@@ -34,7 +34,7 @@ class Lookup : public testing::Test {
 
   BrokerHarness h;
   sim::SimDisk& disk = h.world().make_disk("lookup");
-  LookupServer first{h.world(), disk, "lookup-1", kFirst}, second{h.world(), disk, "lookup-2", kSecond};
+  LookupServer first{h.world(), disk, "lookup-1", kFirstLookupd}, second{h.world(), disk, "lookup-2", kSecondLookupd};
 };
 
 }  // namespace rq::broker::test

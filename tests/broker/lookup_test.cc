@@ -215,7 +215,7 @@ TEST_F(Lookup, EveryUnexpectedAnswerEndsTheConnectionAndIsTriedAgain) {
 }
 
 TEST_F(Lookup, ABrokenServerDoesNotHoldUpAnotherOne) {
-  h.config().network.nsqlookupd_tcp_addresses = {kFirst, kSecond, kFirst};
+  h.config().network.nsqlookupd_tcp_addresses = {kFirstLookupd, kSecondLookupd, kFirstLookupd};
   first.answer = [](std::size_t, const std::string&, const std::string&) { return std::string(); };
   first.start();
   second.start();

@@ -12,11 +12,11 @@ boost::json::value parsed(std::string_view text) {
   return boost::json::parse(boost::json::string_view(text.data(), text.size()));
 }
 
-struct Row {
+struct CounterRow {
   const char* key;
   std::uint64_t BrokerCounters::*counter;
 };
-constexpr Row kRuntime[] = {
+constexpr CounterRow kRuntime[] = {
     {"websocket_messages", &BrokerCounters::websocket_messages},
     {"websocket_bytes", &BrokerCounters::websocket_bytes},
     {"websocket_auth_failures", &BrokerCounters::websocket_auth_failures},
@@ -36,7 +36,7 @@ constexpr Row kRuntime[] = {
 TEST(ObserveJson, EveryCounterMovesItsKeyAndNoOther) {
   FakeNode fake;
   const boost::json::value before = parsed(observe_head_json(fake.node(), WallTime{})).at("runtime");
-  for (const Row& row : kRuntime) {
+  for (const CounterRow& row : kRuntime) {
     fake.counted = {};
     fake.counted.*row.counter = 4'711;
     const boost::json::value runtime = parsed(observe_head_json(fake.node(), WallTime{})).at("runtime");

@@ -11,7 +11,7 @@ namespace {
 using sim::AuthServer;
 
 constexpr const char* kFirst = "127.0.0.1:4181";
-constexpr const char* kSecond = "127.0.0.1:4182";
+constexpr const char* kSecondAuthServer = "127.0.0.1:4182";
 constexpr const char* kBoth = R"(["subscribe","publish"])";
 
 std::string auth(std::string_view secret) {
@@ -44,7 +44,7 @@ class TcpAuth : public testing::Test {
 
   BrokerHarness h;
   sim::SimDisk& disk = h.world().make_disk("auth");
-  AuthServer first{h.world(), disk, "auth-1", kFirst}, second{h.world(), disk, "auth-2", kSecond};
+  AuthServer first{h.world(), disk, "auth-1", kFirst}, second{h.world(), disk, "auth-2", kSecondAuthServer};
   std::string reply = AuthServer::grant(kBoth, ".*", R"([".*"])");
 };
 
@@ -187,7 +187,7 @@ TEST_F(TcpAuth, TheQuestionNamesTlsAndTheCertificateAndIsEncoded) {
 }
 
 TEST_F(TcpAuth, B_34_ADenialIsFinalAndAnUnusableAnswerIsNot) {
-  h.config().security.auth_http_addresses = {kFirst, kSecond};
+  h.config().security.auth_http_addresses = {kFirst, kSecondAuthServer};
   second.start();
   start();
   // The first address asked is a random one: whichever it is says no, and the other one is not asked.

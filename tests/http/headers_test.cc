@@ -10,7 +10,7 @@
 namespace rq::http {
 namespace {
 
-std::string text_of(const Headers& headers) {
+std::string lines_of(const Headers& headers) {
   std::string out;
   headers.write(out);
   return out;
@@ -25,7 +25,7 @@ Headers three() {
 }
 
 TEST(Headers, KeepTheirOrderAndTheirCase) {
-  EXPECT_EQ(text_of(three()), "Host: a\r\nX-Part: 1\r\nx-part: 2, 3\r\n");
+  EXPECT_EQ(lines_of(three()), "Host: a\r\nX-Part: 1\r\nx-part: 2, 3\r\n");
   EXPECT_EQ(three().size(), 3U);
 }
 
@@ -52,14 +52,14 @@ TEST(Headers, SetReplacesAllOfTheNameInThePlaceOfTheFirst) {
   headers.add("Via", "x");
   headers.set("X-PART", "4");
   headers.set("Accept", "*/*");
-  EXPECT_EQ(text_of(headers), "Host: a\r\nX-Part: 4\r\nVia: x\r\nAccept: */*\r\n");
+  EXPECT_EQ(lines_of(headers), "Host: a\r\nX-Part: 4\r\nVia: x\r\nAccept: */*\r\n");
 }
 
 TEST(Headers, RemoveTakesAllOfTheName) {
   Headers headers = three();
   EXPECT_EQ(headers.remove("X-part"), 2U);
   EXPECT_EQ(headers.remove("X-part"), 0U);
-  EXPECT_EQ(text_of(headers), "Host: a\r\n");
+  EXPECT_EQ(lines_of(headers), "Host: a\r\n");
 }
 
 TEST(Headers, ListsAreSearchedElementByElement) {
@@ -73,7 +73,7 @@ TEST(Headers, ListsAreSearchedElementByElement) {
 TEST(Headers, AValueCannotEndItsLine) {
   Headers headers;
   headers.add("Location", std::string("/a\r\nSet-Cookie: b\0c", 19));
-  EXPECT_EQ(text_of(headers), "Location: /a  Set-Cookie: b c\r\n");
+  EXPECT_EQ(lines_of(headers), "Location: /a  Set-Cookie: b c\r\n");
 }
 
 TEST(Headers, ANameIsAToken) {

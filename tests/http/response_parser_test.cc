@@ -8,9 +8,9 @@ namespace {
 
 using Stage = ResponseParser::Stage;
 
-struct Parsed final : BodySink {
+struct ParsedResponse final : BodySink {
   void on_body(ConstBuf bytes) override { put_bytes(body, bytes); }
-  bool operator==(const Parsed& other) const {
+  bool operator==(const ParsedResponse& other) const {
     return stage == other.stage && status == other.status && body == other.body && rest == other.rest;
   }
   Stage stage = Stage::head;
@@ -20,9 +20,9 @@ struct Parsed final : BodySink {
   std::optional<ResponseHead> head;
 };
 
-Parsed parse(std::string_view text, std::size_t piece, bool ends, bool to_head) {
+ParsedResponse parse_response(std::string_view text, std::size_t piece, bool ends, bool to_head) {
   ResponseParser parser(1'024, to_head);
-  Parsed out;
+  ParsedResponse out;
   for (std::size_t at = 0; at < text.size(); at += piece) {
     ConstBuf input = bytes_of(text.substr(at, piece));
     while (!input.empty() && (parser.stage() == Stage::head || parser.stage() == Stage::body))
@@ -38,10 +38,10 @@ Parsed parse(std::string_view text, std::size_t piece, bool ends, bool to_head) 
   return out;
 }
 // The same whatever the pieces.
-Parsed parse(std::string_view text, bool ends = false, bool to_head = false) {
-  Parsed whole = parse(text, text.size(), ends, to_head);
+ParsedResponse parse_response(std::string_view text, bool ends = false, bool to_head = false) {
+  ParsedResponse whole = parse_response(text, text.size(), ends, to_head);
   for (const std::size_t piece : {1, 2, 3, 7}) {
-    const Parsed cut = parse(text, piece, ends, to_head);
+    const ParsedResponse cut = parse_response(text, piece, ends, to_head);
     EXPECT_EQ(cut.stage, whole.stage) << text;
     if (whole.stage != Stage::failed) {
       EXPECT_TRUE(cut == whole) << text;
@@ -52,7 +52,7 @@ Parsed parse(std::string_view text, bool ends = false, bool to_head = false) {
 
 // "status body|rest" of a complete answer.
 std::string answer(std::string_view text, bool ends = false, bool to_head = false) {
-  const Parsed parsed = parse(text, ends, to_head);
+  const ParsedResponse parsed = parse_response(text, ends, to_head);
   if (parsed.stage != Stage::complete) return parsed.stage == Stage::failed ? "failed" : "not yet";
   return std::to_string(parsed.status) + " " + parsed.body + "|" + parsed.rest;
 }
@@ -87,7 +87,7 @@ TEST(ResponseParser, InterimAnswersAreSkippedWithinABound) {
 }
 
 TEST(ResponseParser, TheHeadSaysAllOfItInItsOrder) {
-  const auto parsed = parse(
+  const auto parsed = parse_response(
       "HTTP/1.1 404 Not \tFound\r\nServer : a b \r\nx-1:\r\nX-Long: a\r\n \t b \r\n\tc\r\nServer: d\r\nContent-Length: "
       "7\r\n\r\n");
   ASSERT_TRUE(parsed.head);
@@ -101,7 +101,7 @@ TEST(ResponseParser, TheHeadSaysAllOfItInItsOrder) {
 
 TEST(ResponseParser, AConnectionIsKeptWhenBothSidesKnowWhereTheNextAnswerBegins) {
   const auto kept = [](std::string_view head, bool to_head = false) {
-    const Parsed parsed = parse(std::string(head) + "\r\n\r\n", false, to_head);
+    const ParsedResponse parsed = parse_response(std::string(head) + "\r\n\r\n", false, to_head);
     EXPECT_TRUE(parsed.head) << head;
     return parsed.head && parsed.head->keep_alive;
   };

@@ -18,7 +18,8 @@ namespace rq::kube::test {
 using What = Event::What;
 using Kind = Failure::Kind;
 
-inline constexpr Resource kNamespaces{"", "v1", "namespaces"};
+inline constexpr Resource kNamespaces{"", "v1", "namespaces"}, kPods{"", "v1", "pods"},
+    kStatefulSets{"apps", "v1", "statefulsets"};
 
 inline Json json(std::string_view text) { return boost::json::parse({text.data(), text.size()}); }
 

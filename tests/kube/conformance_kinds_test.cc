@@ -24,9 +24,9 @@ class KindsConformance : public Conformance {
 };
 INSTANTIATE_TEST_SUITE_P(Servers, KindsConformance, testing::ValuesIn(servers()), server_name);
 
-constexpr Resource kPods{"", "v1", "pods"}, kSecrets{"", "v1", "secrets"}, kServices{"", "v1", "services"};
+constexpr Resource kSecrets{"", "v1", "secrets"}, kServices{"", "v1", "services"};
 constexpr Resource kClaims{"", "v1", "persistentvolumeclaims"}, kClasses{"storage.k8s.io", "v1", "storageclasses"};
-constexpr Resource kStatefulSets{"apps", "v1", "statefulsets"}, kDeployments{"apps", "v1", "deployments"};
+constexpr Resource kDeployments{"apps", "v1", "deployments"};
 constexpr Resource kDaemonSets{"apps", "v1", "daemonsets"}, kBudgets{"policy", "v1", "poddisruptionbudgets"};
 constexpr Resource kQueues{"rustqueue.io", "v1alpha1", "rustqueues"}, kTopics{"rustqueue.io", "v1alpha1", "rustqueuetopics"};
 

@@ -4,7 +4,7 @@
 namespace rq::kube::test {
 namespace {
 
-constexpr Resource kAccounts{"", "v1", "serviceaccounts"}, kPods{"", "v1", "pods"};
+constexpr Resource kAccounts{"", "v1", "serviceaccounts"};
 constexpr Resource kRoles{"rbac.authorization.k8s.io", "v1", "roles"},
     kBindings{"rbac.authorization.k8s.io", "v1", "rolebindings"};
 

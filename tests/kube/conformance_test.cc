@@ -9,7 +9,6 @@
 namespace rq::kube::test {
 namespace {
 
-constexpr Resource kStatefulSets{"apps", "v1", "statefulsets"};
 INSTANTIATE_TEST_SUITE_P(Servers, Conformance, testing::ValuesIn(servers()), server_name);
 
 // ---- objects

@@ -8,7 +8,7 @@
 namespace rq::op {
 namespace {
 
-Json parsed(std::string_view text) { return boost::json::parse(to_json(text)); }
+Json parsed_json(std::string_view text) { return boost::json::parse(to_json(text)); }
 
 // Of each component, as the operator asks for it.
 std::map<std::string_view, Json> pods_of(Scene& scene) {
@@ -25,7 +25,7 @@ TEST(Pods, every_one_may_pull_from_a_private_registry) {
   Scene scene(R"({"imagePullSecrets":[{"name":"registry"}]})");
   scene.settle();
   for (const auto& [component, pod] : pods_of(scene))
-    EXPECT_EQ(pod.at("spec").at("imagePullSecrets"), parsed(R"([{"name":"registry"}])")) << component;
+    EXPECT_EQ(pod.at("spec").at("imagePullSecrets"), parsed_json(R"([{"name":"registry"}])")) << component;
 }
 
 TEST(Pods, labels_of_users_stand_beside_those_that_select) {
@@ -34,7 +34,7 @@ TEST(Pods, labels_of_users_stand_beside_those_that_select) {
   for (const char* component : {"broker", "discovery", "proxy", "probe"}) {
     std::string text = kOwn;
     text.replace(text.find("COMPONENT"), 9, component);
-    settings[component] = parsed(text);
+    settings[component] = parsed_json(text);
   }
   Scene scene;
   scene.set("podTemplate", settings);
@@ -52,7 +52,7 @@ TEST(Pods, a_spread_counts_the_Pods_of_its_component) {
   constexpr const char* kSpread =
       R"({"topologySpreadConstraints":[{"maxSkew":1,"topologyKey":"zone","whenUnsatisfiable":"DoNotSchedule"}]})";
   Scene scene;
-  scene.set("podTemplate", Object{{"broker", parsed(kSpread)}, {"discovery", parsed(kSpread)}});
+  scene.set("podTemplate", Object{{"broker", parsed_json(kSpread)}, {"discovery", parsed_json(kSpread)}});
   scene.settle();
   const auto pods = pods_of(scene);
   for (const std::string_view component : {kBroker, kDiscovery}) {

@@ -35,11 +35,11 @@ class FormulaView final : public MessageView {
   }
 };
 
-using Bench = ChannelBench<FormulaView>;
+using CostBench = ChannelBench<FormulaView>;
 
 TEST(ChannelCost, ReserveAndFinishInOrderAllocateNothing) {
   for (int window : {1, 64, 1'000}) {
-    Bench bench;
+    CostBench bench;
     bench.view.last = 1'000'000;
     std::optional<storage::WalCommand> command;
     Position next = 1;
@@ -55,7 +55,7 @@ TEST(ChannelCost, ReserveAndFinishInOrderAllocateNothing) {
 }
 
 TEST(ChannelCost, FinishesOutOfOrderAllocateNothingEither) {
-  Bench bench;
+  CostBench bench;
   bench.view.last = 1'000'000;
   std::optional<storage::WalCommand> command;
   Position base = 0;
@@ -73,7 +73,7 @@ TEST(ChannelCost, FinishesOutOfOrderAllocateNothingEither) {
 }
 
 TEST(ChannelCost, RequeueTouchCancelAndTimeoutAllocateNothing) {
-  Bench bench;
+  CostBench bench;
   bench.view.last = 1'000'000;
   std::optional<storage::WalCommand> command;
   std::vector<Channel::Released> released;
@@ -103,7 +103,7 @@ TEST(ChannelCost, RequeueTouchCancelAndTimeoutAllocateNothing) {
 }
 
 TEST(ChannelCost, WhatABurstHeldIsGivenBackWhenItIsFinished) {
-  Bench bench;
+  CostBench bench;
   bench.view.last = 60'000;
   std::optional<storage::WalCommand> command;
   const std::size_t before = rq::test::bytes_in_use();
@@ -116,7 +116,7 @@ TEST(ChannelCost, WhatABurstHeldIsGivenBackWhenItIsFinished) {
 }
 
 TEST(ChannelCost, Q_36_AMillionFarDelayedMessagesCostConstantMemoryAndHoldBackWhatIsBehindThem) {
-  Bench bench;
+  CostBench bench;
   bench.view.delayed = 1'000'000;
   bench.view.last = 1'000'001;
   bench.view.due_at = {bench.now.wall.ns + 3'600 * kSecond};
@@ -142,7 +142,7 @@ TEST(ChannelCost, Q_36_AMillionFarDelayedMessagesCostConstantMemoryAndHoldBackWh
 }
 
 TEST(ChannelCost, DelayedMessagesThatComeDueOneByOneAreNotLookedAtManyTimes) {
-  Bench bench;
+  CostBench bench;
   bench.view.delayed = bench.view.last = 20'000;
   bench.view.due_at = bench.now.wall;
   bench.view.spread_ns = kMillisecond;

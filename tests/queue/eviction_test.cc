@@ -8,7 +8,7 @@
 namespace rq::queue {
 namespace {
 
-EngineOptions small_segments() {
+EngineOptions evictable_segments() {
   EngineOptions options;
   options.max_segment_bytes = 4'096;
   options.maintenance_startup_delay_seconds = 1'000'000;
@@ -34,7 +34,7 @@ std::vector<std::string> audits(const EngineWorld& w) {
 
 TEST(Eviction, AnOperationThatWaitsForOneGoesOnBehindItAlsoWithoutAnyChannel) {
   for (std::int64_t ms = 0; ms < 400; ms += 20) {
-    EngineWorld w(static_cast<std::uint64_t>(ms), small_segments());
+    EngineWorld w(static_cast<std::uint64_t>(ms), evictable_segments());
     fill(w, "t", 30);
     w.disk.faults.latency_ns_min = w.disk.faults.latency_ns_max = 20 * kMillisecond;
     w.engine().evict_oldest(w.now());
@@ -45,7 +45,7 @@ TEST(Eviction, AnOperationThatWaitsForOneGoesOnBehindItAlsoWithoutAnyChannel) {
 }
 
 TEST(Eviction, S_67_TheOldestSegmentGoesWithAnAuditFileAndEveryFloorBehindIt) {
-  EngineWorld w(67, small_segments());
+  EngineWorld w(67, evictable_segments());
   ASSERT_EQ(w.admin(Admin::create_channel, "t", "a"), Code::ok);
   ASSERT_EQ(w.admin(Admin::create_channel, "t", "b"), Code::ok);
   fill(w, "t", 30);
@@ -76,7 +76,7 @@ TEST(Eviction, S_67_TheOldestSegmentGoesWithAnAuditFileAndEveryFloorBehindIt) {
 TEST(Eviction, Q_72_ACrashAtEveryStepLeavesTheSegmentReadableOrEveryFloorBeyondIt) {
   int crashes = 0;
   for (int nth = 1, hit = 1; hit == 1; ++nth) {
-    EngineWorld w(static_cast<std::uint64_t>(nth), small_segments());
+    EngineWorld w(static_cast<std::uint64_t>(nth), evictable_segments());
     ASSERT_EQ(w.admin(Admin::create_channel, "t", "a"), Code::ok);
     ASSERT_EQ(w.admin(Admin::create_channel, "t", "b"), Code::ok);
     fill(w, "t", 30);
@@ -112,7 +112,7 @@ TEST(Eviction, Q_72_ACrashAtEveryStepLeavesTheSegmentReadableOrEveryFloorBeyondI
 }
 
 TEST(Eviction, Q_72_TheTokenOfAnEvictedMessageIsStale) {
-  EngineWorld w(72, small_segments());
+  EngineWorld w(72, evictable_segments());
   const ConsumerId consumer = w.subscribe("t", "c", 1);
   fill(w, "t", 30);
   ASSERT_TRUE(w.wait_deliveries(1));
@@ -124,7 +124,7 @@ TEST(Eviction, Q_72_TheTokenOfAnEvictedMessageIsStale) {
 }
 
 TEST(Eviction, TheTopicWithTheOldestMessageLosesItsActiveTailWhenNothingIsSealed) {
-  EngineWorld w(1, small_segments());
+  EngineWorld w(1, evictable_segments());
   fill(w, "old", 2);
   w.world.run_for(kSecond);
   fill(w, "young", 30);
@@ -142,7 +142,7 @@ TEST(Eviction, TheTopicWithTheOldestMessageLosesItsActiveTailWhenNothingIsSealed
 }
 
 TEST(Eviction, Q_71_ASegmentThatIsBeingReadIsLeftAloneThisTime) {
-  EngineOptions options = small_segments();
+  EngineOptions options = evictable_segments();
   options.entry_cache_bytes = 0;
   EngineWorld w(71, options);
   ASSERT_EQ(w.admin(Admin::create_channel, "t", "c"), Code::ok);

@@ -12,7 +12,7 @@ namespace {
 
 using Kind = storage::WalCommand::Kind;
 using Frames = std::vector<std::pair<Kind, Position>>;
-constexpr std::string_view kWal = "data/topics/74/channels/63.wal";
+constexpr std::string_view kRunsWal = "data/topics/74/channels/63.wal";
 
 // One consumer holds all messages; the body of each is its position.
 struct Holding : EngineWorld {
@@ -36,7 +36,7 @@ struct Holding : EngineWorld {
   }
   Frames frames() {
     wait([&] { return engine().quiet(); });
-    const std::string wal = disk.content(kWal);
+    const std::string wal = disk.content(kRunsWal);
     Frames found;
     storage::WalCommand command;
     std::uint32_t bytes = 0;

@@ -10,7 +10,7 @@
 namespace rq::queue {
 namespace {
 
-constexpr std::int64_t kHourMs = 3'600'000;
+constexpr std::int64_t kTombstoneMs = 3'600'000;
 
 struct Step {
   ManagedAction action = ManagedAction::create;
@@ -48,7 +48,7 @@ TEST(ManagementProperty, R55_I_56_EveryIdHasOneEffectAndOneAnswerWhateverCrashes
       ManagedRequest request = on_topic(++number, step.action, topic, before);
       request.on_channel = step.on_channel;
       if (step.on_channel) request.channel = "c";
-      if (request.sets_fence()) request.tombstone_until_ms = in_ms(w, kHourMs);
+      if (request.sets_fence()) request.tombstone_until_ms = in_ms(w, kTombstoneMs);
       const std::uint64_t waiter = w.manage(request);
       for (int i = 0; i < step.crash_after && !w.shard().managed.contains(waiter); ++i) w.world.step();
       const bool answered = w.shard().managed.contains(waiter);

@@ -6,8 +6,8 @@
 namespace rq::queue {
 namespace {
 
-const std::string kSegments = "data/topics/74/segments/";  // of Topic "t"
-const std::string kFirst = kSegments + "segment-00000000000000000001";
+const std::string kScrubbedSegments = "data/topics/74/segments/";  // of Topic "t"
+const std::string kFirst = kScrubbedSegments + "segment-00000000000000000001";
 
 EngineOptions scrubbing() {
   EngineOptions options;

@@ -35,13 +35,13 @@ struct FullShard final : io::Shard {
   bool done = false;
 };
 
-class Reserve : public testing::Test {
+class SpaceReserveTest : public testing::Test {
  protected:
-  Reserve() {
+  SpaceReserveTest() {
     disk.capacity = 4 * kReserve;
     process.start();
   }
-  ~Reserve() override { process.kill(); }
+  ~SpaceReserveTest() override { process.kill(); }
   FullShard& shard() { return *static_cast<FullShard*>(process.shard()); }
   void hold() {
     shard().reserve.load();
@@ -75,7 +75,7 @@ class Reserve : public testing::Test {
   });
 };
 
-TEST_F(Reserve, IsMadeOnlyWhereThereIsRoomAndKnownAgainAfterAKill) {
+TEST_F(SpaceReserveTest, IsMadeOnlyWhereThereIsRoomAndKnownAgainAfterAKill) {
   shard().reserve.load();
   settle();
   shard().reserve.hold({world.now(), {}}, disk.capacity, false);
@@ -93,7 +93,7 @@ TEST_F(Reserve, IsMadeOnlyWhereThereIsRoomAndKnownAgainAfterAKill) {
   EXPECT_EQ(shard().reserve.held(), kReserve);
 }
 
-TEST_F(Reserve, AScriptWithoutSpaceGetsSomeAndIsRepeatedWhereItFailed) {
+TEST_F(SpaceReserveTest, AScriptWithoutSpaceGetsSomeAndIsRepeatedWhereItFailed) {
   hold();
   disk.put("/wal", "commands");
   disk.fill_up();
@@ -110,7 +110,7 @@ TEST_F(Reserve, AScriptWithoutSpaceGetsSomeAndIsRepeatedWhereItFailed) {
   EXPECT_LE(shard().reserve.missing(), 2 * content.size());
 }
 
-TEST_F(Reserve, AFileThatIsRepeatedIsNotHeldAgain) {
+TEST_F(SpaceReserveTest, AFileThatIsRepeatedIsNotHeldAgain) {
   hold();
   disk.fill_up();
   Script& script = shard().script;
@@ -123,14 +123,14 @@ TEST_F(Reserve, AFileThatIsRepeatedIsNotHeldAgain) {
   EXPECT_EQ(disk.content("/file"), "content");
 }
 
-TEST_F(Reserve, WhoCannotWaitIsRefusedWhenNothingIsLeft) {
+TEST_F(SpaceReserveTest, WhoCannotWaitIsRefusedWhenNothingIsLeft) {
   disk.fill_up();
   shard().script.write_new("/file", "content");
   ASSERT_TRUE(run_script());
   EXPECT_EQ(shard().script.error().code, io::Errc::no_space);
 }
 
-TEST_F(Reserve, WhoCanWaitGoesOnWhenThereIsRoom) {
+TEST_F(SpaceReserveTest, WhoCanWaitGoesOnWhenThereIsRoom) {
   disk.fill_up();
   shard().reserve.set_patient(true);
   shard().script.write_new("/file", "content");
@@ -143,7 +143,7 @@ TEST_F(Reserve, WhoCanWaitGoesOnWhenThereIsRoom) {
   EXPECT_EQ(disk.content("/file"), "content");
 }
 
-TEST_F(Reserve, AWalGetsItsCommandsInOrderAndOtherLogsOfTheBarrierLoseNothing) {
+TEST_F(SpaceReserveTest, AWalGetsItsCommandsInOrderAndOtherLogsOfTheBarrierLoseNothing) {
   hold();
   const Committer::LogId wal = log("/wal", Committer::Role::wal), other = log("/other", Committer::Role::wal);
   append(wal, "first ");
@@ -165,7 +165,7 @@ TEST_F(Reserve, AWalGetsItsCommandsInOrderAndOtherLogsOfTheBarrierLoseNothing) {
   EXPECT_EQ(disk.content("/other"), "01234");
 }
 
-TEST_F(Reserve, IsNotForSegmentsButForWhatMayNotBeRefused) {
+TEST_F(SpaceReserveTest, IsNotForSegmentsButForWhatMayNotBeRefused) {
   hold();
   const Committer::LogId first = log("/first", Committer::Role::segment), second = log("/second", Committer::Role::segment);
   disk.fill_up();
@@ -179,7 +179,7 @@ TEST_F(Reserve, IsNotForSegmentsButForWhatMayNotBeRefused) {
   EXPECT_EQ(shard().committer.fault()->file, "/second");
 }
 
-TEST_F(Reserve, ALogMayBeClosedWhileItWaits) {
+TEST_F(SpaceReserveTest, ALogMayBeClosedWhileItWaits) {
   disk.fill_up();
   shard().reserve.set_patient(true);
   const Committer::LogId wal = log("/wal", Committer::Role::wal);
