@@ -3,12 +3,21 @@
 #
 # `docker compose up -d proxy` starts a cluster instead: three Brokers, two discoveries on ports 4161 and 4163, and the producer proxy in front of the
 # Brokers on 4150 and 4151. Consumers follow discovery to the Brokers by name, so they run in containers of the same network.
+
+# The example configuration refuses publishes on a disk that is 85 % full or has less than 10 GiB free. A developer's disk often
+# is, so these limits replace it. Remove them in production.
+x-development-disk-limits: &development-disk-limits
+  RUSTQUEUE_DISK_HIGH_WATERMARK_PERCENT: "100"
+  RUSTQUEUE_DISK_LOW_WATERMARK_PERCENT: "99"
+  RUSTQUEUE_MIN_FREE_BYTES: "67108864"
+
 services:
   rustqueue:
     image: rustqueue:dev
     build: .
     command: ["--config", "/etc/rustqueue/rustqueue.toml"]
     environment:
+      <<: *development-disk-limits
       RUST_LOG: ${RUST_LOG:-info}
     ports:
       - "4150:4150"
@@ -34,17 +43,17 @@ services:
     build: .
     profiles: [cluster]
     command: ["--config", "/etc/rustqueue/rustqueue.toml"]
-    environment: {RUSTQUEUE_NODE_ID: "1", RUSTQUEUE_BROADCAST_ADDRESS: broker-1}
+    environment: {<<: *development-disk-limits, RUSTQUEUE_NODE_ID: "1", RUSTQUEUE_BROADCAST_ADDRESS: broker-1}
     volumes: ["broker-1:/data"]
     restart: unless-stopped
     stop_grace_period: 45s
   broker-2:
     <<: *broker
-    environment: {RUSTQUEUE_NODE_ID: "2", RUSTQUEUE_BROADCAST_ADDRESS: broker-2}
+    environment: {<<: *development-disk-limits, RUSTQUEUE_NODE_ID: "2", RUSTQUEUE_BROADCAST_ADDRESS: broker-2}
     volumes: ["broker-2:/data"]
   broker-3:
     <<: *broker
-    environment: {RUSTQUEUE_NODE_ID: "3", RUSTQUEUE_BROADCAST_ADDRESS: broker-3}
+    environment: {<<: *development-disk-limits, RUSTQUEUE_NODE_ID: "3", RUSTQUEUE_BROADCAST_ADDRESS: broker-3}
     volumes: ["broker-3:/data"]
   discovery: &discovery
     image: rustqueue:dev

@@ -46,9 +46,9 @@ constexpr Row kRows[] = {
     {"storage.payload_read_workers", "0", ""},
     {"storage.payload_read_queue", "4096", ""},
     {"storage.maintenance_startup_delay_seconds", "30", "RUSTQUEUE_MAINTENANCE_STARTUP_DELAY_SECONDS"},
-    {"storage.disk_high_watermark_percent", "85", ""},
-    {"storage.disk_low_watermark_percent", "75", ""},
-    {"storage.min_free_bytes", "10737418240", ""},
+    {"storage.disk_high_watermark_percent", "85", "RUSTQUEUE_DISK_HIGH_WATERMARK_PERCENT"},
+    {"storage.disk_low_watermark_percent", "75", "RUSTQUEUE_DISK_LOW_WATERMARK_PERCENT"},
+    {"storage.min_free_bytes", "10737418240", "RUSTQUEUE_MIN_FREE_BYTES"},
     {"storage.protective_eviction_enabled", "false", "RUSTQUEUE_PROTECTIVE_EVICTION_ENABLED"},
     {"storage.disk_pressure_grace_seconds", "60", "RUSTQUEUE_DISK_PRESSURE_GRACE_SECONDS"},
     {"queue.max_message_bytes", "20971520", "RUSTQUEUE_MAX_MESSAGE_BYTES"},
@@ -135,7 +135,7 @@ TEST(ConfigTable, HoldsEveryKeyWithItsDefaultAndItsVariable) {
 // One "key = value" of the example file, in comments or not.
 struct Shown {
   std::string value;
-  std::string comment;  // what stands behind it and on the lines below it
+  std::string comment;  // the comment lines above it
   bool active = true;
 };
 
@@ -146,38 +146,32 @@ std::map<std::string, Shown> read_example() {
   std::ifstream file(RQ_SOURCE_DIR "/rustqueued.example.toml");
   EXPECT_TRUE(file.is_open());
   std::map<std::string, Shown> shown;
-  std::string line, section, last;
+  std::string line, section, comment;
   while (std::getline(file, line)) {
     const bool commented = line.starts_with("# ");
     const std::string text = commented ? line.substr(2) : line;
     if (text.starts_with("[")) {
       section = text.substr(1, text.find(']') - 1) + ".";
-      last.clear();
       continue;
     }
     std::size_t end = 0;
     while (end < text.size() && is_key_character(text[end])) ++end;
     if (end == 0 || text.substr(end, 3) != " = ") {
-      const std::size_t hash = line.find('#');
-      if (!last.empty() && hash != std::string::npos) shown[last].comment += line.substr(hash);
+      comment = commented ? comment + text + " " : "";
       continue;
     }
-    last = section + text.substr(0, end);
-    EXPECT_FALSE(shown.contains(last)) << last << " stands twice";
-    const std::size_t hash = text.find(" #", end);
-    std::string value = text.substr(end + 3, hash == std::string::npos ? hash : hash - end - 3);
-    value.erase(value.find_last_not_of(' ') + 1);
+    const std::string key = section + text.substr(0, end);
+    EXPECT_FALSE(shown.contains(key)) << key << " is listed twice";
+    std::string value = text.substr(end + 3);
     if (value.size() > 1 && value.front() == '"') value = value.substr(1, value.size() - 2);
-    shown[last] = {value, hash == std::string::npos ? "" : text.substr(hash), !commented};
+    shown[key] = {value, comment, !commented};
   }
   return shown;
 }
 
 TEST(ConfigExample, ShowsEveryKeyOnceWithItsVariableAndItsDefault) {
-  // Thresholds for a developer's machine, and the volume of the image. Keys that are unset by default show a value to
-  // copy.
-  const std::set<std::string_view> differs = {"storage.disk_high_watermark_percent", "storage.disk_low_watermark_percent",
-                                              "storage.min_free_bytes", "storage.data_path"};
+  // People install this file, so only the data directory, which is the image's volume, may differ from the defaults. Keys that
+  // are unset by default show a value to copy.
   const std::map<std::string, Shown> shown = read_example();
   for (const Row& row : kRows) {
     const auto found = shown.find(row.key);
@@ -186,7 +180,7 @@ TEST(ConfigExample, ShowsEveryKeyOnceWithItsVariableAndItsDefault) {
     if (*row.environment != 0) {
       EXPECT_NE(example.comment.find(row.environment), std::string::npos) << row.key << " without " << row.environment;
     }
-    if (differs.contains(row.key)) {
+    if (std::string_view(row.key) == "storage.data_path") {
       const std::size_t at = example.comment.find("built-in default ");
       EXPECT_NE(example.comment.find(row.value, std::min(at, example.comment.size())), std::string::npos) << row.key;
     } else if (*row.value != 0) {

@@ -13,6 +13,7 @@ sys.path[:0] = [str(HERE), str(ROOT / "tests" / "support")]
 import dockerfile, modules
 
 VENV = ROOT / "build" / "image" / "venv"
+DEVELOPMENT_DISK_LIMITS = {"RUSTQUEUE_DISK_HIGH_WATERMARK_PERCENT": "100", "RUSTQUEUE_DISK_LOW_WATERMARK_PERCENT": "99", "RUSTQUEUE_MIN_FREE_BYTES": "67108864"}
 
 
 def need(condition, what):
@@ -69,13 +70,15 @@ def compose(_):
     wanted = {
         "image": "rustqueue:dev", "build": ".", "command": ["--config", "/etc/rustqueue/rustqueue.toml"], "ports": ["4150:4150", "4151:4151"],
         "volumes": ["rustqueue-data:/data", "./rustqueued.example.toml:/etc/rustqueue/rustqueue.toml:ro"],
-        "environment": {"RUST_LOG": "${RUST_LOG:-info}"}, "restart": "unless-stopped", "read_only": True,
+        "environment": {"RUST_LOG": "${RUST_LOG:-info}", **DEVELOPMENT_DISK_LIMITS}, "restart": "unless-stopped", "read_only": True,
         "healthcheck": {"test": ["CMD", "curl", "-fsS", "http://127.0.0.1:4151/v1/health"], "interval": "2s", "timeout": "1s", "retries": 20},
     }
     for key, value in wanted.items():
         need(service.get(key) == value, "%s: %s" % (key, service.get(key)))
     need("rustqueue-data" in document["volumes"], "volumes")
     cluster = {name: one for name, one in document["services"].items() if one.get("profiles") == ["cluster"]}
+    for name in ("broker-1", "broker-2", "broker-3"):
+        need(DEVELOPMENT_DISK_LIMITS.items() <= cluster[name]["environment"].items(), "%s has production disk limits" % name)
     discoveries = [name for name, one in cluster.items() if one.get("entrypoint") == ["/usr/local/bin/rustqueue-discovery"]]
     need(len(discoveries) == 2 and sorted(cluster["proxy"]["depends_on"]) == sorted(discoveries), "discoveries: %s" % discoveries)
     need(cluster["proxy"]["command"] == ["--discovery-urls", ",".join("http://%s:4161" % name for name in discoveries)], "the proxy's discoveries")
