@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""What the pages for operators promise about the programs: their tables of log events, and the packages that the Broker needs."""
-import configparser, re, sys
-from common import ROOT, Report, cpp, text
+"""Checks the manual: the links between pages, the tables of log events, and the packages that the Broker needs."""
+import collections, configparser, posixpath, re, sys, urllib.parse
+from common import ROOT, Report, cpp, text, tracked
 
 sys.path.insert(0, str(ROOT / "tests" / "image"))
 import dockerfile
@@ -54,7 +54,43 @@ def documented(page):
     return {event for line in section.splitlines() if line.startswith("| `") for event in re.findall(r"`([a-z_]+)`", line.split("|")[1])}
 
 
-report = Report()
+def prose(page):
+    """The page with its fenced code blocks blanked out. Line numbers stay."""
+    return re.sub(r"(?ms)^ *```.*?^ *```$", lambda block: "\n" * block[0].count("\n"), text(page))
+
+
+def anchors(page):
+    """As GitHub derives them from headings: lower case, no punctuation, hyphens for spaces, and a number for a repeated one."""
+    seen = collections.Counter()
+    for heading in re.findall(r"(?m)^#+ +(.*?) *$", prose(page)):
+        slug = re.sub(r"[^\w\- ]", "", re.sub(r"\]\([^)]*\)", "", heading).lower()).replace(" ", "-")
+        yield "%s-%d" % (slug, seen[slug]) if seen[slug] else slug
+        seen[slug] += 1
+
+
+def links(page):
+    """Yields (line, path from the root, anchor) for each link or image that stays in the tree."""
+    for number, line in enumerate(prose(page).splitlines(), 1):
+        for target in re.findall(r"\]\(([^)\s]+)[^)]*\)", re.sub(r"`[^`]*`", "", line)):
+            url = urllib.parse.urlsplit(target)
+            if not url.scheme:
+                path = posixpath.join(posixpath.dirname(page), urllib.parse.unquote(url.path)) if url.path else page
+                yield number, posixpath.normpath(path), url.fragment
+
+
+def broken_links(files):
+    for page in (name for name in files if name.endswith(".md")):
+        for number, path, anchor in links(page):
+            if path not in files and not any(name.startswith(path + "/") for name in files):
+                yield "%s:%d: %s does not exist" % (page, number, path)
+            elif anchor and path.endswith(".md") and anchor not in anchors(path):
+                yield "%s:%d: %s has no heading #%s" % (page, number, path, anchor)
+
+
+report, files = Report(), tracked()
+report.check("every link leads to a file and a heading", broken_links(files))
+listed = {path for _, path, _ in links("README.md")}
+report.check("the README links to every page", (n for n in files if n.startswith("docs/") and n.endswith(".md") and n not in listed and "/releases/" not in n))
 events = logged()
 report.check("log events are found", [] if len(events) > 20 else ["only %d" % len(events)])
 elsewhere = tuple(folder for folders in OTHERS.values() for folder in folders)

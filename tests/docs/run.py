@@ -1,0 +1,136 @@
+#!/usr/bin/env python3
+"""Pastes the command blocks of the README and of the HTTP reference into a shell, and checks the references against running programs.
+
+    run.py [--programs build/dev/bin]
+
+It needs rustqueued, rustqueue-discovery, rustqueue-proxy and rustqueue-console, already built, and curl, jq and openssl.
+Two blocks of the README cannot run here and are only checked for what they name: the tests themselves, and the Helm install.
+"""
+import argparse, contextlib, http.client, json, os, re, subprocess, sys
+
+import sandbox
+from sandbox import ROOT, need
+
+TOKENS = {name: name + "-secret" for name in ("admin", "publish", "registry", "console")}
+READY = {"scripts/run": "serving", "scripts/cluster": "stops everything"}
+
+
+def request(port, method, path, headers=None):
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=sandbox.SECONDS)) as connection:
+        connection.request(method, path, headers=headers or {})
+        response = connection.getresponse()
+        return response.status, response.read().decode()
+
+
+def has_development_disk_limits(port):
+    disk = json.loads(request(port, "GET", "/v1/observe/head")[1])["disk"]
+    need((disk["high_watermark_percent"], disk["low_watermark_percent"], disk["pressure"]) == (100, 99, False), "port %d: %s" % (port, disk))
+
+
+def has_documented_metric_types(port):
+    documented = dict(re.findall(r"^\| `(rustqueue_\w+)` \| (\w+) \|", (ROOT / "docs/reference/metrics.md").read_text(), re.M))
+    exported = dict(re.findall(r"^# TYPE (\w+) (\w+)$", request(port, "GET", "/metrics")[1], re.M))
+    wrong = {name: kind for name, kind in exported.items() if documented.get(name) != kind}
+    need(exported and not wrong, "port %d exports metrics that the reference lacks or gives another type: %s" % (port, wrong))
+
+
+def names_what_exists(block):
+    """Its syntax, the files of this tree that it uses, its chart values and its image tags."""
+    subprocess.run(["bash", "-n", "-c", block], check=True)
+    for path in re.findall(r"(?<!\S)(?:scripts|k8s|helm)/[\w./-]+", block):
+        need((ROOT / path).exists(), "%s does not exist" % path)
+    for value in re.findall(r"--set ([\w.]+)=", block):
+        schema = json.loads((ROOT / "helm/rustqueue/values.schema.json").read_text())
+        for part in value.split("."):
+            need(part in schema.get("properties", {}), "the chart has no value %s" % value)
+            schema = schema["properties"][part]
+    version = re.search(r"^project\(rustqueue VERSION ([^ )]+)", (ROOT / "CMakeLists.txt").read_text(), re.M)[1]
+    need(set(re.findall(r":(\d+\.\d+\.\d+)\b", block)) <= {version}, "an image tag is not %s" % version)
+
+
+def readme(tree):
+    """A block that starts servers keeps running until the next such block. Others must print what their `# prints` comments say."""
+    seen = []
+    with contextlib.ExitStack() as running:
+        for block in sandbox.blocks("README.md"):
+            command = block.strip()
+            if command in READY:
+                running.close()
+                running.enter_context(sandbox.terminal(command, tree, READY[command]))
+                seen.append(command)
+            elif "scripts/test" in block or "helm install" in block:
+                names_what_exists(block)
+            else:
+                promised, printed = re.findall(r"# prints (.*)", block), sandbox.paste(block, tree).splitlines()
+                need(printed == promised, "%sprinted %s" % (block, printed))
+                seen.append(promised[-1])
+                cluster = seen[-2] == "scripts/cluster"
+                has_development_disk_limits(4261 if cluster else 4151)
+                for port in (4151, 4161, 4180) if cluster else ():
+                    has_documented_metric_types(port)
+    need(seen == ["scripts/run", "hello", "scripts/cluster", "hello"], "the README no longer reads a message back in both setups: %s" % seen)
+
+
+def production_limits(tree):
+    """The example as it is installed must protect the disk, and the variables that the reference gives must lift that."""
+    broker = "env RUSTQUEUE_DATA_PATH=example-data %s $PROGRAMS/rustqueued --config rustqueued.example.toml"
+    with sandbox.terminal(broker % "", tree, "disk_pressure_on"):
+        disk = json.loads(request(4151, "GET", "/v1/observe/head")[1])["disk"]
+        need((disk["high_watermark_percent"], disk["low_watermark_percent"], disk["min_free_bytes"]) == (85, 75, 10 << 30), disk)
+    variables = re.search(r"^RUSTQUEUE_DISK_HIGH.*", (ROOT / "docs/reference/configuration.md").read_text(), re.M)[0]
+    with sandbox.terminal(broker % variables, tree, "serving"):
+        has_development_disk_limits(4151)
+        need(sandbox.paste("curl -d hello 'http://127.0.0.1:4151/pub?topic=greetings'", tree) == "OK", "the publish failed")
+
+
+def http_reference(tree):
+    """Against a Broker with all four tokens: every block works, and each route accepts exactly the tokens in its row."""
+    config = "[storage]\ndata_path = 'api-data'\nmin_free_bytes = 0\n[metrics]\ndetailed_queue_metrics = true\n"
+    config += "[websocket]\nenabled = true\n[security]\nconsole_management_enabled = true\n"
+    for name, token in TOKENS.items():
+        (tree / (name + ".token")).write_text(token + "\n")
+        config += "%s_token_file = '%s.token'\n" % (name, name)
+    (tree / "api.toml").write_text(config)
+    variables = {name.upper() + "_TOKEN": token for name, token in TOKENS.items()}
+    page = "docs/reference/http-api.md"
+    with sandbox.terminal("$PROGRAMS/rustqueued --config api.toml", tree, "serving"):
+        *others, ttl_topic = sandbox.blocks(page)  # the last block synchronises the fences, which the others need
+        for block in (ttl_topic, *others):
+            sandbox.paste(block, tree, **variables)
+        prices = json.loads(request(4151, "GET", "/v1/stats?topic=prices")[1])["topics"][0]
+        need((prices["delivery_mode"], prices["message_ttl_seconds"], len(prices["channels"])) == ("TTL_DISCARD", 30, 1), prices)
+        has_documented_metric_types(4151)
+        rows = re.findall(r"^\| `([A-Z]+) (/[^`]*)` \| ([a-z ]+) \|", (ROOT / page).read_text(), re.M)
+        need(len(rows) > 30, "only %d routes were found" % len(rows))
+        for method, path, documented in rows:
+            for header, prefix in (("Authorization", "Bearer "), ("X-RustQueue-Token", "")):
+                statuses = {name: request(4151, method, re.sub(r"\{\w+\}", "x", path), {header: prefix + TOKENS.get(name, "wrong")})[0]
+                            for name in (*TOKENS, "none")}
+                accepted = {name for name, status in statuses.items() if status != 401}
+                wanted = set(statuses) if documented == "none" else set(documented.split(" or "))
+                need(accepted == wanted and 405 not in statuses.values(), "%s %s with %s: %s" % (method, path, header, statuses))
+
+
+def main():
+    parser = argparse.ArgumentParser()
+    parser.add_argument("--programs", default=str(ROOT / "build" / "dev" / "bin"))
+    os.environ["PROGRAMS"] = os.path.abspath(parser.parse_args().programs)
+    checks, failed = (readme, production_limits, http_reference), 0
+    tree = sandbox.enter()
+    if tree is None:
+        print("skipped: this machine does not permit user, network and mount namespaces\n0 passed, 0 failed, %d skipped" % len(checks))
+        return 0
+    for check in checks:
+        name = check.__name__.replace("_", " ")
+        try:
+            check(tree)
+            print("ok   " + name, flush=True)
+        except (AssertionError, LookupError, OSError, ValueError, subprocess.SubprocessError) as error:
+            print("FAIL %s: %s" % (name, error), flush=True)
+            failed += 1
+    print("%d passed, %d failed" % (len(checks) - failed, failed))
+    return 1 if failed else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

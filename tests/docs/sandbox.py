@@ -1,0 +1,70 @@
+"""A place to paste the manual's commands: private ports, a small disk, and no process that outlives the test."""
+import contextlib, fcntl, os, pathlib, re, shutil, signal, socket, struct, subprocess, sys, tempfile, time
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+UNSHARE = ["unshare", "--map-root-user", "--net", "--mount", "--pid", "--fork", "--kill-child"]
+INSIDE = "RUSTQUEUE_DOCS_SANDBOX"
+SECONDS = 60  # only a failing step waits this long
+DISK = "384m"  # far below the 10 GiB that production limits keep free
+
+
+def need(condition, what):
+    if not condition:
+        raise AssertionError(what)
+
+
+def enter():
+    """Runs this program again in new namespaces, and returns the root of a copy of the tree there. Returns None if that is not permitted."""
+    if INSIDE not in os.environ:
+        with tempfile.TemporaryDirectory(prefix="rustqueue-docs-") as directory:
+            mount = ["mount", "-t", "tmpfs", "-o", "size=" + DISK, "tmpfs", directory]
+            if not shutil.which("unshare") or subprocess.run([*UNSHARE, *mount], stderr=subprocess.DEVNULL).returncode != 0:
+                return None
+            sys.exit(subprocess.run([*UNSHARE, sys.executable, *sys.argv], env={**os.environ, INSIDE: directory}).returncode)
+    tree = pathlib.Path(os.environ[INSIDE])
+    subprocess.run(["mount", "-t", "tmpfs", "-o", "size=" + DISK, "tmpfs", tree], check=True)
+    with socket.socket() as handle:
+        set_flags, up = 0x8914, 1  # SIOCSIFFLAGS, IFF_UP
+        fcntl.ioctl(handle, set_flags, struct.pack("16sH22x", b"lo", up))
+    for name in [name for name in os.environ if name.lower().endswith("_proxy") or name.startswith("RUSTQUEUE_") or name == "RUST_LOG"]:
+        del os.environ[name]
+    for folder in ("scripts", "examples"):
+        shutil.copytree(ROOT / folder, tree / folder)
+    shutil.copy(ROOT / "rustqueued.example.toml", tree)
+    # scripts/cluster would build a missing web page with npm. No command here opens it.
+    (tree / "build" / "ui").mkdir(parents=True)
+    (tree / "build" / "ui" / "index.html").touch()
+    return tree
+
+
+def blocks(page):
+    return re.findall(r"^```sh\n(.*?)^```$", (ROOT / page).read_text(), re.M | re.S)
+
+
+def paste(block, tree, **variables):
+    """Runs a block whole and returns its output. Any command that fails, and any HTTP error status, fails the block."""
+    (tree / ".curlrc").write_text("fail\nsilent\nshow-error\n")
+    done = subprocess.run(["bash", "-e", "-o", "pipefail", "-c", block], cwd=tree, env={**os.environ, "CURL_HOME": str(tree), **variables},
+                          stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=SECONDS)
+    need(done.returncode == 0, "exit status %d of\n%s%s" % (done.returncode, block, done.stderr))
+    return done.stdout
+
+
+@contextlib.contextmanager
+def terminal(command, tree, ready):
+    """A command that keeps running. The body starts once it has printed `ready`, and Ctrl-C follows the body."""
+    with tempfile.NamedTemporaryFile("a+") as output:
+        process = subprocess.Popen(["bash", "-c", "exec " + command], cwd=tree, stdin=subprocess.DEVNULL, stdout=output, stderr=output,
+                                   start_new_session=True, preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL))
+        printed = pathlib.Path(output.name).read_text
+        try:
+            deadline = time.monotonic() + SECONDS
+            while ready not in printed():
+                need(process.poll() is None and time.monotonic() < deadline, "%s did not start:\n%s" % (command, printed()[-2000:]))
+                time.sleep(0.05)
+            yield
+        finally:
+            if process.poll() is None:
+                os.killpg(process.pid, signal.SIGINT)
+            process.wait(SECONDS)
+        need(process.returncode == 0, "exit status %d of %s after Ctrl-C:\n%s" % (process.returncode, command, printed()[-2000:]))
