@@ -1,12 +1,13 @@
 #!/usr/bin/env python3
 """Prints the messages of a Channel, one per line, and finishes each after it is printed.
 
-This is the smallest useful NSQ consumer and needs only Python's standard library. It has no TLS, AUTH or reconnection: use an
+This is a minimal NSQ consumer that needs only Python 3.11. It has no AUTH and does not reconnect, so use an
 NSQ client library in an application.
 """
 import argparse
 import asyncio
 import json
+import ssl
 import struct
 import sys
 import urllib.error
@@ -27,19 +28,38 @@ def owners(lookup: str, topic: str) -> list[str]:
         raise
 
 
+async def read_frame(reader: asyncio.StreamReader) -> tuple[int, bytes]:
+    size, kind = struct.unpack(">II", await reader.readexactly(8))
+    data = await reader.readexactly(size - 4)
+    if kind == ERROR:
+        raise ConnectionError(data.decode(errors="replace"))
+    return kind, data
+
+
+async def connect(address: str, tls: ssl.SSLContext | None) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
+    host, _, port = address.rpartition(":")
+    host = host.strip("[]")
+    reader, writer = await asyncio.open_connection(host, int(port))
+    writer.write(b"  V2")
+    if tls:  # NSQ starts in clear text and upgrades after IDENTIFY
+        wish = json.dumps({"feature_negotiation": True, "tls_v1": True}).encode()
+        writer.write(b"IDENTIFY\n" + struct.pack(">I", len(wish)) + wish)
+        _, granted = await read_frame(reader)
+        if not json.loads(granted)["tls_v1"]:
+            raise ConnectionError(f"{address} does not offer TLS")
+        await writer.start_tls(tls, server_hostname=host)
+    return reader, writer
+
+
 class Consumer:
-    def __init__(self, topic: str, channel: str, count: int | None) -> None:
-        self.topic, self.channel, self.left = topic, channel, count
+    def __init__(self, topic: str, channel: str, count: int | None, tls: ssl.SSLContext | None) -> None:
+        self.topic, self.channel, self.left, self.tls = topic, channel, count, tls
 
     async def read_from(self, address: str) -> None:
-        host, _, port = address.rpartition(":")
-        reader, writer = await asyncio.open_connection(host.strip("[]"), int(port))
-        writer.write(f"  V2SUB {self.topic} {self.channel}\nRDY 1\n".encode())
+        reader, writer = await connect(address, self.tls)
+        writer.write(f"SUB {self.topic} {self.channel}\nRDY 1\n".encode())
         while True:
-            size, kind = struct.unpack(">II", await reader.readexactly(8))
-            data = await reader.readexactly(size - 4)
-            if kind == ERROR:
-                raise ConnectionError(f"{address}: {data.decode(errors='replace')}")
+            kind, data = await read_frame(reader)
             if kind == RESPONSE and data == b"_heartbeat_":
                 writer.write(b"NOP\n")
             if kind == RESPONSE and data == b"CLOSE_WAIT":
@@ -75,11 +95,13 @@ def main() -> None:
     parser.add_argument("--address", default="127.0.0.1:4150", metavar="HOST:PORT", help="NSQ address of one Broker (%(default)s)")
     parser.add_argument("--lookup", metavar="HOST:PORT", help="HTTP address of discovery or nsqlookupd, instead of --address")
     parser.add_argument("--count", type=int, metavar="N", help="exit after N messages")
+    parser.add_argument("--tls-ca", metavar="FILE", help="use TLS, and verify Brokers with the CA certificates in FILE")
     args = parser.parse_args()
     if args.count is not None and args.count < 1:
         parser.error("--count must be at least 1")
     try:
-        asyncio.run(Consumer(args.topic, args.channel, args.count).run(args.address, args.lookup))
+        tls = ssl.create_default_context(cafile=args.tls_ca) if args.tls_ca else None
+        asyncio.run(Consumer(args.topic, args.channel, args.count, tls).run(args.address, args.lookup))
     except asyncio.IncompleteReadError:
         sys.exit("Error: the Broker closed the connection")
     except (OSError, ValueError) as error:

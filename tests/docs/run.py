@@ -111,11 +111,23 @@ def http_reference(tree):
                 need(accepted == wanted and 405 not in statuses.values(), "%s %s with %s: %s" % (method, path, header, statuses))
 
 
+def example_consumer_over_tls(tree):
+    """With the [security.tls] section of the security page, the example consumer gets a message over TLS and none without."""
+    page = (ROOT / "docs/security.md").read_text()
+    section = re.search(r"^\[security\.tls\]\n.*?(?=^```)", page, re.M | re.S)[0].replace("/etc/rustqueue/server", "certs/node-1")
+    (tree / "tls.toml").write_text("[storage]\ndata_path = 'tls-data'\nmin_free_bytes = 0\n" + section)
+    sandbox.paste("scripts/dev-certs certs", tree)
+    block = next(block for block in sandbox.blocks("docs/security.md") if "--tls-ca" in block)
+    with sandbox.terminal("$PROGRAMS/rustqueued --config tls.toml", tree, "serving"):
+        need(sandbox.paste(block.replace("/etc/rustqueue/", "certs/"), tree) == "OKhello\n", "the message did not arrive")
+        need("TLS required" in sandbox.paste("! examples/consume.py tls-test check 2>&1", tree), "a clear-text consumer was not refused")
+
+
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--programs", default=str(ROOT / "build" / "dev" / "bin"))
     os.environ["PROGRAMS"] = os.path.abspath(parser.parse_args().programs)
-    checks, failed = (readme, production_limits, http_reference), 0
+    checks, failed = (readme, production_limits, http_reference, example_consumer_over_tls), 0
     tree = sandbox.enter()
     if tree is None:
         print("skipped: this machine does not permit user, network and mount namespaces\n0 passed, 0 failed, %d skipped" % len(checks))
