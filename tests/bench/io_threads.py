@@ -49,7 +49,7 @@ def measure(mode, work, args, directory):
     server = run.Process("rustqueued", argparse.Namespace(server=program), directory, work.relaxed)
     try:
         if work.fill:
-            server.create(work.channels)
+            server.create(work.channels, work.delayed)
             load(work.fill, server, args.scale)
         return load(work.load, server, args.scale)
     finally:

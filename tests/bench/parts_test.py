@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""The parts of qualify.py and compare.py without servers: limits, the disk, what may become evidence, medians and ratios. One line each; the last is
+"""The parts of the benchmarks without servers: limits, the disk, what may become evidence, medians and ratios. One line each; the last is
 `N passed, N failed`."""
 import argparse, contextlib, io, json, os, pathlib, signal, subprocess, sys, tempfile, time
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE)]
-import compare, host, limits, qualify, run
+import aims, compare, host, limits, mixed, qualify, run
 
 passed = failed = 0
 
@@ -504,6 +504,36 @@ def wrong_use_of_compare_is_told_precisely():
                         (["--payloads", "100,100"], "one stands twice"), (["--runs", "0"], "above 0"), (["--rate", "15"], "--rate 15 is below the number of producers, 16"),
                         (["--server", "/none"], "/none is no program"), (["--payloads", "x"], "invalid numbers value")):
         equal(refused(lambda: compare_args(*argv), words), 2)
+
+
+# mixed.py and aims.py.
+
+@test
+def the_ledger_of_mixed_refuses_wrong_deliveries():
+    run.go("mixed", "test", ".")
+
+
+@test
+def wrong_use_of_mixed_is_told_precisely():
+    for argv, words in ((["--servers", "floor"], "no server floor"), (["--seconds", "51"], "at most 50"), (["--rate", "50000"], "from 100 to 400000 messages"),
+                        (["--baseline", "/none"], "/none is no program")):
+        equal(refused(lambda argv=argv: mixed.arguments(["--server", sys.executable, *argv]), words), 2)
+
+
+@test
+def aims_are_ratios_within_a_round_and_a_stopped_channel_misses_its_aim():
+    rates = {"sub": [100, 200], "sub-late": [95, 190], "sub-delayed": [None, None], "sub-100": [70, 70], "fan": [80, 80]}
+    results = {(name, "rustqueued"): [{run.RATE: rate} for rate in found] for name, found in rates.items()}
+    results.update({(name, "floor-fin"): [{run.RATE: 100}] * 2 for name in aims.FLOOR_WORKS})
+    text = aims.table(results, {"rustqueued": [{mixed.CPU: 110, mixed.P99: 10}], "nsqd": [{mixed.CPU: 100, mixed.P99: 100}]})
+    equal([line.strip("| ").split(" | ")[1::2] for line in text.splitlines()[2:]],
+          [["-", "MISSED"], ["0.95", "met"], ["1.50 (1.00 to 2.00)", "met"], ["0.70", "MISSED"], ["0.80", "met"], ["1.10", "MISSED"], ["0.10", "met"]])
+
+
+@test
+def only_the_baseline_may_stop_behind_a_delayed_message():
+    equal(run.failures({(name, kind): [{"missing": 5}] for name in ("sub", "sub-delayed") for kind in ("rustqueued", "baseline")}),
+          ["sub rustqueued", "sub baseline", "sub-delayed rustqueued"])
 
 
 print("%d passed, %d failed" % (passed, failed))

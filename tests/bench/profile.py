@@ -52,7 +52,7 @@ def profile(kind, work, args, directory):
     data = directory + ".perf"
     try:
         if work.fill and kind != "floor":
-            server.create(work.channels)
+            server.create(work.channels, work.delayed)
             run.qload(work.fill, server, args.scale)
         recorder = subprocess.Popen(["perf", "record", "-q", "-F", "4999", "-g", "-o", data, "-p", str(server.process.pid)], stderr=subprocess.DEVNULL)
         time.sleep(0.5)  # perf says nothing when it is ready; what it misses of the load's begin is not counted

@@ -21,11 +21,15 @@ RUN_SECONDS = 600
 FLOORS = {"floor": "durable", "floor-fin": "fin"}  # and the mode of each
 
 # What qload does; integers among its arguments are counts and are scaled by --scale. `fill` runs before and is not measured.
-# `channels` are made before anything is published, since nsqd's later ones start empty.
+# `channels` are made before anything is published, since nsqd's later ones start empty. `delayed` puts one message that is deferred for an hour before the fill.
 class Work:
-    def __init__(self, name, what, load, fill=None, channels=(), relaxed=False, floor=True):
+    def __init__(self, name, what, load, fill=None, channels=(), relaxed=False, floor=True, delayed=False):
         self.name, self.what, self.load, self.fill = name, what, load, fill
-        self.channels, self.relaxed, self.floor = channels, relaxed, floor
+        self.channels, self.relaxed, self.floor, self.delayed = channels, relaxed, floor, delayed
+
+    def runs_on(self, kind):
+        """A floor runs only what it has a path for, and floor-fin only what consumes a backlog."""
+        return kind not in FLOORS or (self.floor and (kind == "floor" or bool(self.fill)))
 
 
 def pub(conns, size, count):
@@ -54,6 +58,8 @@ WORK = [
          fill=mpub(4, 64, 100, 1000000), channels=["c"]),
     Work("sub-late", "consume 1 KiB, one FIN in 10,000 late", ["sub", "--channel", "c", "--conns", "4", "--rdy", "256", "--late", "10000", "--count", 300000],
          fill=mpub(4, 64, 1024, 300032), channels=["c"]),
+    Work("sub-delayed", "consume 1 KiB behind one message that is delayed", ["sub", "--channel", "c", "--conns", "4", "--rdy", "256", "--timeout", "3", "--count", 300000],
+         fill=mpub(4, 64, 1024, 300032), channels=["c"], floor=False, delayed=True),
     Work("fan", "10 Channels, each a consumer, RDY 256, 1 KiB", ["fan", "--channel", "c", "--channels", "10", "--rdy", "256", "--count", 64000],
          fill=mpub(4, 64, 1024, 64000), channels=["c%d" % i for i in range(10)]),
     Work("fan-64", "64 Channels, each a consumer, RDY 32, 1 KiB", ["fan", "--channel", "c", "--channels", "64", "--rdy", "32", "--count", 6400],
@@ -90,11 +96,15 @@ def build(kinds):
         go_install("nsqd", "github.com/nsqio/nsq/apps/nsqd")
 
 
-def go_install(module, package, go="go"):
+def go(module, *arguments, program="go"):
     env = dict(os.environ, GOFLAGS="-mod=readonly -buildvcs=false", GOTOOLCHAIN="local", GOBIN=str(OUT))
     if "HOME" not in env and "GOCACHE" not in env:
         env.update(GOCACHE=str(OUT / "go-cache"), GOPATH=str(OUT / "go"))
-    run([go, "install", package], cwd=HERE / module, env=env)
+    run([program, *arguments], cwd=HERE / module, env=env)
+
+
+def go_install(module, package, program="go"):
+    go(module, "install", package, program=program)
 
 
 class Process:
@@ -144,10 +154,15 @@ class Process:
         with open("/proc/%d/status" % self.process.pid) as f:
             return next(int(l.split()[1]) for l in f if l.startswith("VmRSS:"))
 
-    def create(self, channels):
+    def post(self, path, body=b""):
+        request = urllib.request.Request("http://127.0.0.1:%d/%s" % (self.http, path), data=body, method="POST")
+        urllib.request.urlopen(request, timeout=check.ANSWER_SECONDS).close()
+
+    def create(self, channels, delayed=False):
         for path in ["topic/create?topic=bench"] + ["channel/create?topic=bench&channel=" + c for c in channels]:
-            request = urllib.request.Request("http://127.0.0.1:%d/%s" % (self.http, path), data=b"", method="POST")
-            urllib.request.urlopen(request, timeout=check.ANSWER_SECONDS).close()
+            self.post(path)
+        if delayed:
+            self.post("pub?topic=bench&defer=3600000", b"delayed")
 
     def stop(self):
         if self.process.poll() is None:
@@ -185,13 +200,15 @@ def measure(kind, work, args, directory):
     try:
         empty = server.rss_kb()
         if work.fill and kind not in FLOORS:
-            server.create(work.channels)
+            server.create(work.channels, work.delayed)
             filled = load(work.fill)
             if "error" in filled:
                 return filled
         before = resource.getrusage(resource.RUSAGE_CHILDREN)  # the server still runs, so what is added is qload's
         result = load(work.load)
         after = resource.getrusage(resource.RUSAGE_CHILDREN)
+        if result.get("missing", 0) > 0:
+            del result[RATE]  # a Channel that has stopped has no rate
         spent = after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime
         return dict(result, **{EMPTY: empty, LOAD_CPU: round(spent * 1e6 / max(1, result.get("messages", 1)), 2)})
     except OSError as e:
@@ -260,6 +277,24 @@ def machine(directory):
     return "%d x %s, Linux %s, data on %s" % (os.cpu_count() or 1, model, platform.release().split("-")[0], file_system(directory))
 
 
+def measure_all(works, kinds_of, args, directory):
+    """(name of the work, server) -> its result in each round."""
+    results = {}
+    for number in range(args.rounds):
+        for work in works:
+            for kind in kinds_of(work)[::-1 if number % 2 else 1]:
+                result = measure(kind, work, args, os.path.join(directory, "%s-%s-%d" % (work.name, kind, number)))
+                results.setdefault((work.name, kind), []).append(result)
+                print("round %d %s %s: %s" % (number + 1, work.name, kind, json.dumps(result)), file=sys.stderr, flush=True)
+    return results
+
+
+def failures(results):
+    """The runs that failed or missed messages. Older builds stop behind a delayed message, which is a result and no failure of the run."""
+    return ["%s %s" % key for key, rows in results.items()
+            if any("error" in r or (r.get("missing", 0) > 0 and key != ("sub-delayed", "baseline")) for r in rows)]
+
+
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--server", default=str(ROOT / "build" / "release" / "bin" / "rustqueued"))
@@ -279,16 +314,9 @@ def main():
     kinds += ["baseline"] if args.baseline else []
     build(kinds)
     works = [w for w in WORK if not only or w.name in only]
-    results, directory = {}, tempfile.mkdtemp(prefix="run-", dir=args.dir)
+    directory = tempfile.mkdtemp(prefix="run-", dir=args.dir)
     try:
-        for number in range(args.rounds):
-            for work in works:
-                for kind in kinds if number % 2 == 0 else kinds[::-1]:
-                    if (kind == "floor" and not work.floor) or (kind == "floor-fin" and not work.fill):
-                        continue
-                    result = measure(kind, work, args, os.path.join(directory, "%s-%s-%d" % (work.name, kind, number)))
-                    results.setdefault((work.name, kind), []).append(result)
-                    print("round %d %s %s: %s" % (number + 1, work.name, kind, json.dumps(result)), file=sys.stderr, flush=True)
+        results = measure_all(works, lambda work: [kind for kind in kinds if work.runs_on(kind)], args, directory)
         tables = [figures(results, works, kinds)]
         if "rustqueued" in kinds and len(kinds) > 1:
             tables.append(ratios(results, works, [k for k in kinds if k != "rustqueued"]))
@@ -298,7 +326,7 @@ def main():
     print(text)
     if args.out:
         pathlib.Path(args.out).write_text(text)
-    bad = ["%s %s" % key for key, rows in results.items() if any("error" in r or r.get("missing", 0) > 0 for r in rows)]
+    bad = failures(results)
     if bad:
         sys.exit("Error: failed or lost messages: %s" % ", ".join(bad))
 
