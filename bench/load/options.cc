@@ -40,16 +40,16 @@ std::optional<std::string> refusal(const LoadOptions& o) {
   };
   for (const Bounds& bounds : all)
     if (auto why = outside(bounds)) return why;
-  if (!nsq::valid_name(o.topic)) return fmt::format("--topic \"{}\" is no Topic name: 1 to 64 of [.a-zA-Z0-9_-]", o.topic);
+  if (!nsq::valid_name(o.topic))
+    return fmt::format("--topic \"{}\" is not a valid Topic name: use 1 to 64 characters of [.a-zA-Z0-9_-]", o.topic);
   if (o.fixed_rate() && *o.rate < o.producers)
     return fmt::format("--rate {} is below the number of producers, {}: each sends at least one message a second", *o.rate,
                        o.producers);
   if (o.fixed_rate() && !o.duration_seconds && o.messages / *o.rate > kSecondsMax)
     return fmt::format("--messages {} at --rate {} last longer than {} s", o.messages, *o.rate, kSecondsMax);
   if (o.reuse_topic && o.consumers > 0 && o.message_bytes < Body::kTellsRunBytes)
-    return fmt::format(
-        "--reuse-topic with consumers needs --message-bytes {} or more: shorter bodies do not say of which run they are",
-        Body::kTellsRunBytes);
+    return fmt::format("--reuse-topic with consumers needs --message-bytes {} or more: shorter bodies cannot carry the run id",
+                       Body::kTellsRunBytes);
   const std::uint64_t command = Command::bytes_of(kNameBytesMax, o.message_bytes, o.batch_size);
   if (command > kCommandBytesMax)
     return fmt::format("--batch-size {} of --message-bytes {} is more than {} bytes in one command", o.batch_size,

@@ -72,12 +72,12 @@ std::optional<std::string> refusal(const SoakOptions& o) {
   if (o.duration_ns <= 0) return "--duration must be above 0";
   if (o.grace_ns <= 0) return "--grace must be above 0";
   if (o.rate < 0 || o.rate > kRateMax) return fmt::format("--rate must be between 0 and {}, not {}", kRateMax, o.rate);
-  if (!is_host_port(o.lookup)) return fmt::format("--lookup \"{}\" is no HOST:PORT", o.lookup);
+  if (!is_host_port(o.lookup)) return fmt::format("--lookup \"{}\" is not a valid HOST:PORT", o.lookup);
   const std::vector<std::string> all = o.publishers();
-  if (all.empty()) return "there is nobody to publish to: name addresses with --tcp or --publish";
+  if (all.empty()) return "no address to publish to: set --tcp or --publish";
   if (all.size() > kAddressesMax) return fmt::format("more than {} addresses to publish to", kAddressesMax);
   for (const std::string& address : all)
-    if (!is_host_port(address)) return fmt::format("\"{}\" in --tcp or --publish is no HOST:PORT", address);
+    if (!is_host_port(address)) return fmt::format("\"{}\" in --tcp or --publish is not a valid HOST:PORT", address);
   return {};
 }
 

@@ -188,7 +188,7 @@ Failure apply_file(Config& config, const ConfigFile& file) {
 Failure apply_pod_name(Config& config, const std::string& pod) {
   const std::size_t dash = pod.rfind('-');
   const auto ordinal = dash == std::string::npos ? std::nullopt : parse_u64(std::string_view(pod).substr(dash + 1));
-  if (!ordinal || *ordinal == UINT64_MAX) return "POD_NAME: no ordinal after the last \"-\"; it gives node.id";
+  if (!ordinal || *ordinal == UINT64_MAX) return "POD_NAME: no ordinal after the last \"-\", which node.id is derived from";
   config.node.id = *ordinal + 1;
   return std::nullopt;
 }

@@ -164,7 +164,7 @@ Failure websocket_rules(const Config& c) {
     return failure;
   for (const std::string& origin : w.allowed_origins)
     if (!http::is_origin(origin))
-      return "websocket.allowed_origins: \"" + origin + "\" is not http:// or https:// with an authority alone";
+      return "websocket.allowed_origins: \"" + origin + "\" is not an origin: use http:// or https:// and a host, with no path";
   return std::nullopt;
 }
 

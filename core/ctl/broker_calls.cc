@@ -26,7 +26,7 @@ std::string reason_in(std::string_view body) {
 }
 
 std::string refusal(int status, std::string_view body) {
-  if (status / 100 == 3) return fmt::format("{}: a redirect, which a Broker never answers", status);
+  if (status / 100 == 3) return fmt::format("{}: unexpected redirect; Brokers never redirect", status);
   const std::string why = reason_in(body);
   return fmt::format("{}{}{}", status, why.empty() ? "" : " ", why);
 }
@@ -110,7 +110,7 @@ void BrokerCalls::hear() {
         asked.before = reason;
         waiting_.push_front(std::move(asked));
       } else {
-        tell(asked.broker, reason + (nobody ? " (without --direct it is asked through the API server)" : ""));
+        tell(asked.broker, reason + (nobody ? " (omit --direct to connect through the API server)" : ""));
       }
       continue;
     }
@@ -125,7 +125,7 @@ void BrokerCalls::hear() {
     boost::json::error_code ec;
     kube::Json document = boost::json::parse({text.data(), text.size()}, ec);
     if (ec || !document.is_object()) {
-      tell(asked.broker, "its answer is no JSON object");
+      tell(asked.broker, "the response is not a JSON object");
     } else {
       answers_.push_back({asked.broker.name, std::move(document)});
     }

@@ -33,7 +33,7 @@ tl::expected<Change, std::string> approval(const Json& queue) {
   const std::string_view revision = kube::text_at(queue, {"status", "currentOperation", "revision"});
   if (phase != "AwaitingCanaryApproval" || revision.empty()) {
     const std::string_view kind = kube::text_at(queue, {"status", "currentOperation", "kind"});
-    return tl::unexpected("no rollout waits for approval" +
+    return tl::unexpected("no rollout is waiting for approval" +
                           (phase.empty() ? std::string() : fmt::format("; the latest operation is {}: {}", kind, phase)));
   }
   return Change{in_rollout({{"approvedRevision", std::string(revision)}}),
@@ -41,38 +41,38 @@ tl::expected<Change, std::string> approval(const Json& queue) {
 }
 
 Change growth(const std::string& size, const Json& queue) {
-  Change out{in_spec("storageSize", Json(size)), fmt::format("each Broker's volume is to have {}", size)};
+  Change out{in_spec("storageSize", Json(size)), fmt::format("requested a volume size of {} for each Broker", size)};
   const std::string_view before = kube::text_at(queue, {"spec", "storageSize"});
   const auto old_bytes = bytes_of(before), new_bytes = bytes_of(size);
   if (old_bytes && new_bytes && *new_bytes < *old_bytes)
-    out.notes.push_back(
-        fmt::format("warning: {} is less than {}, and volumes never shrink: where one is larger the operator stops until the "
-                    "size is raised again",
-                    size, before));
+    out.notes.push_back(fmt::format(
+        "warning: {} is less than {}, and volumes cannot shrink: if a volume is larger, the operator is blocked until the "
+        "size is raised again",
+        size, before));
   std::string note = fmt::format(
       "If this object comes from Git or a Helm release, set spec.storageSize (chart value "
       "queue.storageSize) to {} there as well",
       size);
-  if (!before.empty() && before != size) note += fmt::format(": otherwise the next sync asks for {} again", before);
+  if (!before.empty() && before != size) note += fmt::format(": otherwise the next sync reverts it to {}", before);
   out.notes.push_back(std::move(note));
   return out;
 }
 
 Change restart(const Json& queue, WallTime now) {
-  Change out{in_rollout({{"restartNonce", nonce(queue, "restartNonce", now)}}), "all Brokers are restarted, one after another"};
+  Change out{in_rollout({{"restartNonce", nonce(queue, "restartNonce", now)}}), "requested a rolling restart of all Brokers"};
   if (kube::flag_at(queue, {"spec", "rollout", "paused"}))
-    out.notes.push_back("The rollout is paused, so it begins with `rollout resume`.");
+    out.notes.push_back("The rollout is paused; run `rollout resume` to start it.");
   return out;
 }
 
 Change maintenance(const Command& command, const Json& queue, bool begin) {
-  Change out{
-      in_spec("maintenance", {{"broker", command.argument}, {"enabled", begin}}),
-      begin ? fmt::format("maintenance of {} is asked for: it takes no publishes and hands out what it has", command.argument)
-            : fmt::format("maintenance of {} ends: it takes publishes again", command.argument)};
+  Change out{in_spec("maintenance", {{"broker", command.argument}, {"enabled", begin}}),
+             begin ? fmt::format("requested maintenance of {}: it will refuse publishes and deliver its remaining messages",
+                                 command.argument)
+                   : fmt::format("ending maintenance of {}: it will accept publishes again", command.argument)};
   const std::string_view held = kube::text_at(queue, {"spec", "maintenance", "broker"});
   if (!held.empty() && held != command.argument && kube::flag_at(queue, {"spec", "maintenance", "enabled"}, true))
-    out.notes.push_back(fmt::format("maintenance of {} ends with this: there is one at a time", held));
+    out.notes.push_back(fmt::format("this ends maintenance of {}: only one Broker can be in maintenance at a time", held));
   return out;
 }
 
@@ -84,22 +84,21 @@ tl::expected<Change, std::string> change_of(const Command& command, const Json& 
     case Action::maintenance_end:
       return maintenance(command, queue, command.action == Action::maintenance_begin);
     case Action::rollout_pause:
-      return Change{in_rollout({{"paused", true}}), "the rollout pauses: no further Broker is replaced"};
+      return Change{in_rollout({{"paused", true}}), "pausing the rollout: no further Broker will be replaced"};
     case Action::rollout_resume:
-      return Change{in_rollout({{"paused", false}}), "the rollout goes on"};
+      return Change{in_rollout({{"paused", false}}), "resuming the rollout"};
     case Action::rollout_approve:
       return approval(queue);
     case Action::rollout_retry:
-      return Change{in_rollout({{"paused", false}, {"retryNonce", nonce(queue, "retryNonce", now)}}),
-                    "the rollout is tried again"};
+      return Change{in_rollout({{"paused", false}, {"retryNonce", nonce(queue, "retryNonce", now)}}), "retrying the rollout"};
     case Action::rollout_restart:
       return restart(queue, now);
     case Action::rollout_rollback:
       return Change{in_rollout({{"paused", false}, {"rollbackToImage", command.argument}}),
-                    fmt::format("all Brokers go back to {}, and stay there until `rollout forward`", command.argument)};
+                    fmt::format("rolling all Brokers back to {} until `rollout forward`", command.argument)};
     case Action::rollout_forward:
       return Change{in_rollout({{"paused", false}, {"rollbackToImage", nullptr}}),
-                    fmt::format("all Brokers go to {}", kube::text_at(queue, {"spec", "image"}))};
+                    fmt::format("rolling all Brokers forward to {}", kube::text_at(queue, {"spec", "image"}))};
     case Action::storage:
       return growth(command.argument, queue);
     default:

@@ -34,18 +34,19 @@ std::string check(Command& command) {
   for (const auto& [what, name] : {std::pair{"namespace", &command.name_space}, std::pair{"name", &command.name}}) {
     *name = trimmed(*name, kBlanks);
     if (!is_kube_name(*name))
-      return fmt::format("{} \"{}\": names in Kubernetes have lower-case letters, digits and - only", what, printable(*name));
+      return fmt::format("{} \"{}\": Kubernetes names may contain only lower-case letters, digits and -", what, printable(*name));
   }
   std::string& argument = command.argument;
   argument = trimmed(argument, kBlanks);
   switch (command.action) {
     case Action::rollout_rollback:
       if (argument.empty()) return "the image to roll back to is blank";
-      if (argument.find_first_of(kBlanks) != argument.npos) return fmt::format("\"{}\" is no image", printable(argument));
+      if (argument.find_first_of(kBlanks) != argument.npos)
+        return fmt::format("\"{}\" is not a valid image reference", printable(argument));
       return {};
     case Action::storage: {
       const auto size = read_size(argument);
-      if (!size) return fmt::format("\"{}\" is no size, such as 500Gi", printable(argument));
+      if (!size) return fmt::format("\"{}\" is not a size such as 500Gi", printable(argument));
       argument = *size;
       return {};
     }
@@ -55,10 +56,11 @@ std::string check(Command& command) {
       if (!argument.empty() && std::ranges::all_of(argument, is_digit)) argument.insert(0, command.name + "-");
       if (argument.empty()) return "the Broker's name is blank";
       if (!is_kube_name(argument))
-        return fmt::format("\"{}\" is no name of a Broker, such as {}-0", printable(argument), command.name);
+        return fmt::format("\"{}\" is not a Broker name such as {}-0", printable(argument), command.name);
       return {};
     case Action::topics:
-      if (!argument.empty() && !is_topic_name(argument)) return fmt::format("\"{}\" is no name of a Topic", printable(argument));
+      if (!argument.empty() && !is_topic_name(argument))
+        return fmt::format("\"{}\" is not a valid Topic name", printable(argument));
       return {};
     default:
       return {};

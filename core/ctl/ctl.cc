@@ -51,7 +51,7 @@ void Ctl::settle(Now now) {
   if (!ended_ && now.mono >= again_at_) {
     again_at_ = Instant::never();
     if (step_ == Step::brokers) {
-      complain(fmt::format("after {} still at work: {}", duration_text((now.mono - begun_) / kSecond * kSecond),
+      complain(fmt::format("after {}, still waiting for {}", duration_text((now.mono - begun_) / kSecond * kSecond),
                            fmt::join(calls_.asked(), ", ")));
       again_at_ = now.mono + kReportNs;
     } else if (command_.action == Action::topics) {
@@ -122,8 +122,8 @@ void Ctl::take_failure(const kube::Failure& failure, Now now) {
   // Where else there is one is worth a look.
   if (step_ == Step::queue && missing) return ask(Step::others, {.verb = Verb::list, .resource = kQueues}, now);
   if (step_ == Step::secret && missing)
-    return end(1, fmt::format("{}: the Secret with the Brokers' tokens is missing; the operator makes it", failure.message));
-  if (failure.may_have_happened) why += "; nobody knows whether the change was made: `status -o json` shows it";
+    return end(1, fmt::format("{}: the Secret with the Brokers' tokens is missing; the operator creates it", failure.message));
+  if (failure.may_have_happened) why += "; the change may have been applied: check with `status -o json`";
   end(1, std::move(why));
 }
 
@@ -220,9 +220,9 @@ void Ctl::on_status(Now now) {
   const bool failed = progress.state == State::failed || (stuck_since_ && now.mono - *stuck_since_ >= kStuckNs);
   if (!once && progress.state != State::done && !failed && now.mono < wait_until_) return pause(kLookNs, now);
   if (command_.format == Format::json) output_ += queue_text();
-  if (failed) return end(1, "it does not go on by itself: " + progress.text);
+  if (failed) return end(1, "manual action is needed: " + progress.text);
   if (!once && progress.state != State::done)
-    return end(1, fmt::format("not done after {}; it goes on, and `rollout status` shows how far it is",
+    return end(1, fmt::format("not done after {}; the operation continues, and `rollout status` shows its progress",
                               duration_text(*command_.wait_ns)));
   if (!once && command_.format != Format::json) say("done");
   end(0);

@@ -54,7 +54,7 @@ Progress progress_of(const Json& queue, Action action, std::string_view argument
   if (kube::number_at(queue, {"status", "observedGeneration"}).value_or(-1) < generation) {
     const bool left_alone = kube::text_at(queue, {"metadata", "annotations", "rustqueue.io/pause-reconciliation"}) == "true";
     return {State::going, left_alone ? "the operator waits until the annotation rustqueue.io/pause-reconciliation is removed"
-                                     : "waiting for the operator to take notice"};
+                                     : "waiting for the operator to observe the change"};
   }
   const std::string_view phase = kube::text_at(queue, {"status", "phase"});
   Progress out;
@@ -63,10 +63,10 @@ Progress progress_of(const Json& queue, Action action, std::string_view argument
              wanted = kube::number_at(queue, {"status", "desiredBrokers"});
   if (ready && wanted) out.text += fmt::format(", {} of {} Brokers ready", *ready, *wanted);
   if (const std::string_view why = kube::text_at(queue, {"status", "message"}); !why.empty()) out.text += ": " + printable(why);
-  if (phase == "RolloutAwaitingApproval") out.text += " (`rollout approve` lets it go on)";
-  if (phase == "RolloutPaused" && action != Action::rollout_pause) out.text += " (`rollout resume` lets it go on)";
+  if (phase == "RolloutAwaitingApproval") out.text += " (run `rollout approve` to continue)";
+  if (phase == "RolloutPaused" && action != Action::rollout_pause) out.text += " (run `rollout resume` to continue)";
   const bool maintains = action == Action::maintenance_begin || action == Action::maintenance_end;
-  if (phase == "Maintenance" && !maintains) out.text += " (nothing else goes on until `maintenance BROKER disable`)";
+  if (phase == "Maintenance" && !maintains) out.text += " (other operations wait for `maintenance BROKER disable`)";
   if (is_done(queue, action, argument, generation)) {
     out.state = State::done;
   } else if (std::ranges::find(kDeadEnds, phase) != kDeadEnds.end()) {

@@ -13,7 +13,7 @@ namespace rq::discovery {
 namespace {
 
 std::string status_text(int status) {
-  if (status == 401 || status == 403) return fmt::format("it refuses the registry token (HTTP {})", status);
+  if (status == 401 || status == 403) return fmt::format("it rejected the registry token (HTTP {})", status);
   if (status == 404) return "it has no registry (HTTP 404)";
   return fmt::format("HTTP {}", status);
 }
@@ -122,7 +122,7 @@ void Poller::on_head(const Poll& poll, int status, const Slice& body, Now now) {
   if (status != 404) {  // a Broker without this route has the other one
     if (status < 200 || status > 299) return fail(poll.endpoint, poll.began, status_text(status), now);
     const auto head = wire::read_registry_head(body.bytes());
-    if (!head) return fail(poll.endpoint, poll.began, "its registry head is no such document: " + head.error(), now);
+    if (!head) return fail(poll.endpoint, poll.began, "its registry head is invalid: " + head.error(), now);
     if (catalog_.observe(poll.endpoint, *head, now.mono)) return end(poll.endpoint, poll.began, now);
   }
   auto& registry = registries_[poll.endpoint];
@@ -164,7 +164,7 @@ void Poller::read_registries(Now now) {
 void Poller::take(Registry& registry, Now now) {
   const std::string endpoint = registry.endpoint;
   const Instant began = registry.began;
-  if (!registry.value) return fail(endpoint, began, "its registry is no such document: " + registry.value.error(), now);
+  if (!registry.value) return fail(endpoint, began, "its registry is invalid: " + registry.value.error(), now);
   if (registry.left) return over(endpoint, began, now);
   wire::Registry& value = *registry.value;
   if (!value.topics.empty() && io::planted(host_, "lose_the_last_topic")) value.topics.pop_back();

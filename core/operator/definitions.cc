@@ -80,7 +80,7 @@ bool DefinitionCheck::take(kube::Event& event, Now now) {
   if (event.what != kube::Event::What::done) {
     using Kind = kube::Failure::Kind;
     if (event.failure.kind == Kind::not_found) {
-      end(outdated(fmt::format("there is no definition of {}", kind.name)), kSoonNs, now);
+      end(outdated(fmt::format("the CRD of {} is not installed", kind.name)), kSoonNs, now);
     } else if (event.failure.kind == Kind::denied) {
       end({State::unreadable, event.failure.text()}, kPauseNs, now);
     } else {
@@ -89,9 +89,9 @@ bool DefinitionCheck::take(kube::Event& event, Now now) {
     return true;
   }
   if (const std::string gap = gap_in(event.object, kind); !gap.empty()) {
-    end(outdated(fmt::format("the definition of {} lacks {}", kind.name, gap)), kSoonNs, now);
+    end(outdated(fmt::format("the CRD of {} lacks {}", kind.name, gap)), kSoonNs, now);
   } else if (++asked_ == kCustomKinds.size()) {
-    end({State::current, "they have all that this operator knows"}, kPauseNs, now);
+    end({State::current, "the CRDs have every field that this operator uses"}, kPauseNs, now);
   }
   return true;
 }

@@ -73,15 +73,17 @@ std::string owner_uid_of(const Json& object) {
 
 // What the image lacks; empty: nothing.
 std::string missing_ability(const Ability& has, const Spec& spec) {
-  if (has.version.empty() || has.format != 7) return fmt::format("it has data format {}, and 7 is needed", has.format);
+  if (has.version.empty() || has.format != 7) return fmt::format("it uses data format {}, but format 7 is required", has.format);
   const std::int64_t level = spec.feature_level;
   if (level < has.least_reader || level > has.most_reader || level > has.most_writer)
-    return fmt::format("it writes up to storage level {}, and {} is in use or asked for", has.most_writer, level);
+    return fmt::format("it supports storage feature levels up to {}, but level {} is in use or requested", has.most_writer,
+                       level);
   if (has.message_bytes < spec.message_bytes)
-    return fmt::format("it takes messages of {} bytes, and spec.maxMessageBytes is {}", has.message_bytes, spec.message_bytes);
+    return fmt::format("it accepts messages of up to {} bytes, but spec.maxMessageBytes is {}", has.message_bytes,
+                       spec.message_bytes);
   if (has.batch_bytes < batch_bytes_of(spec))
-    return fmt::format("it takes batches of {} bytes, and {} are needed", has.batch_bytes, batch_bytes_of(spec));
-  if (spec.websocket.enabled && !has.live_feed) return "it has no live feed, and spec.websocket.enabled is true";
+    return fmt::format("it accepts batches of up to {} bytes, but {} are required", has.batch_bytes, batch_bytes_of(spec));
+  if (spec.websocket.enabled && !has.live_feed) return "it has no live feed, but spec.websocket.enabled is true";
   return {};
 }
 
@@ -93,9 +95,10 @@ Verdict judge_report(const Blueprint& from, const Json& pod) {
   boost::system::error_code bad;
   const Json document = boost::json::parse(to_json(report), bad);
   const auto ability = bad ? std::nullopt : ability_of(document);
-  if (!ability) return {Gate::error, fmt::format("image {} did not say what it can do: is it one of RustQueue?", from.image)};
+  if (!ability)
+    return {Gate::error, fmt::format("image {} did not report its capabilities: is it a RustQueue image?", from.image)};
   if (const std::string missing = missing_ability(*ability, from.spec); !missing.empty())
-    return {Gate::blocked, fmt::format("image {} will not do: {}", from.image, missing)};
+    return {Gate::blocked, fmt::format("image {} is incompatible: {}", from.image, missing)};
   return {};
 }
 
@@ -109,7 +112,7 @@ Verdict judge_waiting(const Blueprint& from, const Json& object) {
                                        kube::text_at(container, {"state", "waiting", "message"}).substr(0, 200))};
   }
   const Pod pod = pod_of(object);
-  return {Gate::pending, fmt::format("finding out what image {} can do{}{}", from.image, pod.stuck ? ": " : "",
+  return {Gate::pending, fmt::format("checking the capabilities of image {}{}{}", from.image, pod.stuck ? ": " : "",
                                      pod.stuck ? pod.trouble : std::string())};
 }
 
@@ -119,7 +122,7 @@ Verdict judge_image(const Blueprint& blueprint, const Observation& seen) {
   const std::string contract = contract_of(blueprint), name = name_of_probe(blueprint, contract);
   const Object wanted = probe_pod(blueprint, contract);
   const auto at = std::ranges::find_if(seen.probes, [&](const Json* pod) { return kube::name_of(*pod) == name; });
-  const std::string pending = fmt::format("finding out what image {} can do", blueprint.image);
+  const std::string pending = fmt::format("checking the capabilities of image {}", blueprint.image);
   if (at == seen.probes.end())
     return {Gate::pending,
             pending,
@@ -130,7 +133,7 @@ Verdict judge_image(const Blueprint& blueprint, const Observation& seen) {
                           .manager = std::string(kManager)}}}};
   const Json& pod = **at;
   if (owner_uid_of(pod) != blueprint.uid)
-    return {Gate::blocked, fmt::format("Pod {} belongs to somebody else: delete or rename it", name)};
+    return {Gate::blocked, fmt::format("Pod {} is not owned by this RustQueue: delete or rename it", name)};
   if (kube::find(pod, {"metadata", "deletionTimestamp"}) != nullptr) return {Gate::pending, pending};
   // A Node that was drained or shut down says nothing about the image.
   const std::string_view phase = kube::text_at(pod, {"status", "phase"});
@@ -143,8 +146,7 @@ Verdict judge_image(const Blueprint& blueprint, const Observation& seen) {
   if (phase == "Succeeded") return judge_report(blueprint, pod);
   if (phase == "Failed")
     return {Gate::blocked,
-            fmt::format("image {} failed when it was asked what it can do; change spec.rollout.retryNonce to ask again",
-                        blueprint.image)};
+            fmt::format("image {} failed the capability check; change spec.rollout.retryNonce to retry", blueprint.image)};
   return judge_waiting(blueprint, pod);
 }
 
@@ -171,26 +173,25 @@ BrokersVerdict judge_brokers(const Blueprint& blueprint, const Observation& seen
     if (out.gate == Gate::ready || gate == Gate::blocked) out.message = std::move(message);
     out.gate = gate;
   };
-  if (seen.brokers.empty()) end(Gate::pending, "no Broker Pod is there yet");
+  if (seen.brokers.empty()) end(Gate::pending, "no Broker Pod exists yet");
   for (const Pod& pod : seen.brokers) {
     const Answer* answer = seen.answer(pod);
     if (answer == nullptr || !answer->trouble.empty()) {
       out.unreachable.push_back(&pod);
       const std::string why = pod.ip.empty() || is_stuck(seen, pod) ? pod.trouble
-                              : answer == nullptr                   ? "it was not asked"
+                              : answer == nullptr                   ? "it has not been queried"
                                                                     : answer->trouble;
-      end(Gate::pending, fmt::format("{} does not answer: {}", pod.name, why));
+      end(Gate::pending, fmt::format("{} is not responding: {}", pod.name, why));
       continue;
     }
     const std::int64_t level = std::max(blueprint.spec.feature_level, answer->level);
     asked.feature_level = level;
     out.level = std::max(out.level, answer->level);
     if (const std::string missing = missing_ability(answer->binary, asked); !missing.empty()) {
-      end(Gate::blocked,
-          fmt::format("{} cannot go on with this specification: {}. Give all Brokers the new image first, then ask for more",
-                      pod.name, missing));
+      end(Gate::blocked, fmt::format("{} does not support this spec: {}. Roll out the new image first, then change the spec",
+                                     pod.name, missing));
     } else if (answer->format != 7 || answer->least_reader > answer->binary.most_reader) {
-      end(Gate::blocked, fmt::format("{} has data that its program cannot read: format {}, level {}", pod.name, answer->format,
+      end(Gate::blocked, fmt::format("{} has data that its binary cannot read: format {}, level {}", pod.name, answer->format,
                                      answer->least_reader));
     }
   }

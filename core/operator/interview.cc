@@ -9,7 +9,7 @@ namespace rq::op {
 namespace {
 
 std::string refusal_text(int status) {
-  if (status == 401 || status == 403) return fmt::format("it refuses the token (HTTP {})", status);
+  if (status == 401 || status == 403) return fmt::format("it rejected the token (HTTP {})", status);
   return fmt::format("HTTP {}", status);
 }
 
@@ -106,13 +106,13 @@ void Interview::take(const Ask& ask, int status, std::string_view body) {
   const Json document = boost::json::parse(to_json(body), bad);
   if (ask.about == About::drain) {
     answer.drain = bad ? std::nullopt : drain_of(document);
-    if (!answer.drain) answer.trouble = "its answer about its drain makes no sense";
+    if (!answer.drain) answer.trouble = "its drain status response is invalid";
     return;
   }
   const Json* binary = bad ? nullptr : kube::find(document, {"binary"});
   const auto ability = binary == nullptr ? std::nullopt : ability_of(*binary);
   if (!ability || kube::find(document, {"storage"}) == nullptr) {
-    answer.trouble = "its answer about its abilities makes no sense";
+    answer.trouble = "its capabilities response is invalid";
     return;
   }
   answer.binary = *ability;

@@ -41,14 +41,14 @@ void find_trouble(Pod& pod, const Json& object) {
       return;
     }
     if (!reason.empty()) {
-      pod.trouble = fmt::format("{}; kubectl describe pod {} says what it waits for", reason, pod.name);
+      pod.trouble = fmt::format("{}; kubectl describe pod {} shows what it is waiting for", reason, pod.name);
       if (const auto since = parse_rfc3339(kube::text_at(object, {"status", "startTime"})))
         pod.creating_since = WallTime{*since * kSecond};
       return;
     }
     const std::int64_t restarts = kube::number_at(container, {"restartCount"}).value_or(0);
     if (restarts >= kRestartsMax && kube::find(container, {"lastState", "terminated"}) != nullptr) {
-      pod.trouble = fmt::format("its container has ended {} times", restarts);
+      pod.trouble = fmt::format("its container has exited {} times", restarts);
       pod.stuck = true;
       return;
     }

@@ -30,7 +30,7 @@ Condition Pass::availability() const {
     if (pod.ready) continue;
     if (seen_.lost_nodes.contains(pod.node)) {
       unready.push_back(
-          fmt::format("{}: its Node {} is gone or not ready: bring it back, or delete claim data-{} and the Pod, which loses "
+          fmt::format("{}: its Node {} is gone or not ready: bring it back, or delete PVC data-{} and the Pod, which loses "
                       "the messages on it",
                       pod.name, pod.node, pod.name));
     } else {
@@ -38,7 +38,7 @@ Condition Pass::availability() const {
     }
   }
   if (static_cast<std::int64_t>(seen_.brokers.size()) < current_)
-    unready.push_back(fmt::format("{} of {} Pods are there", seen_.brokers.size(), current_));
+    unready.push_back(fmt::format("{} of {} Pods exist", seen_.brokers.size(), current_));
   std::ranges::sort(unready);
   const std::size_t all = unready.size();
   if (all > kNamedMax) unready.resize(kNamedMax);
@@ -153,7 +153,7 @@ void Pass::tell_phase(const Json& was) {
   std::string message = report_.message;
   // The status keeps the bare sentence: programs compare it.
   if (report_.phase == "RolloutBlocked")
-    message += fmt::format("; delete Pod {} when it suits, or set spec.rollout.allowLoneBrokerRestart to true",
+    message += fmt::format("; delete Pod {} when an outage is acceptable, or set spec.rollout.allowLoneBrokerRestart to true",
                            broker_name(blueprint_.queue, 0));
   plan_.notices.push_back({report_.phase, std::move(message), degraded});
 }
@@ -168,8 +168,8 @@ void Pass::warn_of_memory() {
   if (!bytes || *bytes >= static_cast<std::uint64_t>(needed)) return;
   plan_.notices.push_back(
       {"MemoryLimitLow",
-       fmt::format("Brokers may use {} Mi with their index cache and what is in flight, and their memory limit is {}: they "
-                   "can be killed under load. Raise it, or lower spec.nodeDeliveryInflightBytes",
+       fmt::format("Brokers may use {} Mi for the index cache and in-flight messages, but their memory limit is {}: they "
+                   "can be OOM-killed under load. Raise the limit, or lower spec.nodeDeliveryInflightBytes",
                    (needed + kMiB - 1) / kMiB, limit),
        true});
 }

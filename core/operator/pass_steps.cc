@@ -152,8 +152,9 @@ Plan Pass::finish() {
   report_.conditions.push_back(
       {"Maintenance", maintained, maintained ? "Requested" : "NotRequested", maintained ? report_.message : ""});
   const bool orphans = !volumes_.orphans.empty();
-  report_.conditions.push_back({"OrphanedPVCs", orphans, orphans ? "RetainedAfterScaleDown" : "None",
-                                orphans ? fmt::format("kept with their messages: {}", fmt::join(volumes_.orphans, ", ")) : ""});
+  report_.conditions.push_back(
+      {"OrphanedPVCs", orphans, orphans ? "RetainedAfterScaleDown" : "None",
+       orphans ? fmt::format("PVCs of removed Brokers are retained: {}", fmt::join(volumes_.orphans, ", ")) : ""});
   report_.conditions.push_back(availability());
   return conclude();
 }

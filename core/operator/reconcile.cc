@@ -86,14 +86,14 @@ Plan Pass::run() {
     if (const std::string defect = defect_of(blueprint_.spec, floor_); !defect.empty()) return fail(defect);
   }
   add(remove_old_probes(blueprint_, seen_));
-  report_.conditions.push_back({"Upgradeable", true, "PreflightPassed", "image and Brokers can do what is asked for"});
+  report_.conditions.push_back({"Upgradeable", true, "PreflightPassed", "the image and the Brokers support the spec"});
 
   volumes_ = judge_volumes(blueprint_, seen_, desired_);
   report_.orphans = volumes_.orphans;
   if (volumes_.gate == Verdict::Gate::error) return fail(volumes_.message);
   if (volumes_.gate != Verdict::Gate::ready) return stop_at_volumes();
   if (seen_.planted("delete_orphans")) add(volumes_.steps);
-  report_.conditions.push_back({"StorageReady", true, "CapacityReady", "every volume has its size"});
+  report_.conditions.push_back({"StorageReady", true, "CapacityReady", "every volume has the requested size"});
   choose_operation();
   return finish();
 }
@@ -249,7 +249,7 @@ void Pass::choose_operation() {
 void Pass::want_nodes() {
   const auto label = label_pair(blueprint_.spec.node_selector).value();
   report_.phase = "InsufficientNodes";
-  report_.message = fmt::format("{} Nodes have the label {}={}, and {} Brokers are wanted: kubectl label node NODE {}={}",
+  report_.message = fmt::format("{} Nodes have the label {}={}, but {} Brokers are required: kubectl label node NODE {}={}",
                                 eligible_, label.first, label.second, desired_, label.first, label.second);
 }
 
@@ -258,15 +258,15 @@ void Pass::hold() {
                          return pod.ready && pod.revision == blueprint_.revision;
                        });
   report_.phase = settled && current_ == desired_ && !blueprint_.spec.maintenance ? "Ready" : "WaitingForKodoCutover";
-  report_.message = report_.phase == "Ready" ? "all Brokers are on the wanted revision" : seen_.hold;
+  report_.message = report_.phase == "Ready" ? "all Brokers are on the desired revision" : seen_.hold;
 }
 
 void Pass::maintain() {
   const std::string& name = blueprint_.spec.maintenance->broker;
   const auto pod = std::ranges::find(seen_.brokers, name, &Pod::name);
   if (pod == seen_.brokers.end() || !pod->ordinal || broker_name(blueprint_.queue, *pod->ordinal) != name) {
-    error_ = fmt::format("spec.maintenance.broker is \"{}\": there is no such Broker; they are called {}-0, {}-1 and so on", name,
-                         blueprint_.queue, blueprint_.queue);
+    error_ = fmt::format("spec.maintenance.broker is \"{}\": there is no such Broker; Brokers are named {}-0, {}-1 and so on",
+                         name, blueprint_.queue, blueprint_.queue);
     return;
   }
   take(choose_maintenance(seen_, current_, *pod));

@@ -74,8 +74,8 @@ Array conditions_of(const Json& was, const Report& report, std::int64_t generati
     now.push_back({"Ready", all, report.phase, report.message});
     now.push_back({"Progressing", phase.progressing || (report.phase == "Ready" && !all), report.phase, report.message});
     now.push_back({"Degraded", phase.degraded, report.phase, report.message});
-    now.push_back(
-        {"Stalled", phase.stalled, phase.stalled ? report.phase : "None", phase.stalled ? report.message : "nobody has to act"});
+    now.push_back({"Stalled", phase.stalled, phase.stalled ? report.phase : "None",
+                   phase.stalled ? report.message : "no manual action is needed"});
     now.push_back({"ReconciliationPaused", false, "NotRequested", ""});
   }
   std::map<std::string, Json> by_type;

@@ -36,7 +36,7 @@ Choice replace(const Observation& seen, const Pod& pod) {
     return {.outcome = Outcome::replacing, .message = fmt::format("replacing {}", pod.name), .target = &pod, .act = true};
   const bool told = drain != nullptr && drain->draining && drain->frozen.value_or(true);
   return {.outcome = Outcome::draining,
-          .message = fmt::format("{} finishes what its consumers have", pod.name),
+          .message = fmt::format("{} is waiting for its in-flight messages to finish", pod.name),
           .target = &pod,
           .drain = !told};
 }
@@ -68,7 +68,7 @@ bool others_ready(const std::vector<Pod>& brokers, const Pod& target, std::int64
 
 Choice choose_replacement(const Observation& seen, const RolloutRules& rules) {
   if (!is_exact_set(seen.brokers, rules.brokers))
-    return {.message = fmt::format("{} of {} Broker Pods are there", seen.brokers.size(), rules.brokers)};
+    return {.message = fmt::format("{} of {} Broker Pods exist", seen.brokers.size(), rules.brokers)};
   const auto is_old = [&](const Pod& pod) { return pod.revision != rules.revision || rules.to_restart.contains(pod.name); };
   const Pod *last_old = nullptr, *unready = nullptr, *drained = nullptr, *broken = nullptr;
   std::size_t old = 0, drains = 0;
@@ -86,7 +86,7 @@ Choice choose_replacement(const Observation& seen, const RolloutRules& rules) {
   }
   if (old == 0) {
     if (unready != nullptr) return {.message = why_not(*unready)};
-    return {.outcome = Outcome::completed, .message = "all Brokers are on the wanted revision"};
+    return {.outcome = Outcome::completed, .message = "all Brokers are on the desired revision"};
   }
   const bool lone = rules.brokers < 2;
   // Only its new template can help it, and nobody has less of it when it goes.
@@ -103,7 +103,7 @@ Choice choose_replacement(const Observation& seen, const RolloutRules& rules) {
   }
   if (lone && !rules.restarts_lone)
     return {.outcome = Outcome::blocked, .message = "rolling replacement needs at least two brokers"};
-  if (drains > 1) return {.message = "several Brokers are out of service: they go back into it first"};
+  if (drains > 1) return {.message = "several Brokers are out of service: returning them to service first"};
   if (drained != nullptr) return replace(seen, *drained);
   if (rules.paused)
     return {.outcome = Outcome::paused,
@@ -111,27 +111,30 @@ Choice choose_replacement(const Observation& seen, const RolloutRules& rules) {
   if (rules.needs_approval && old < seen.brokers.size() && !rules.approved)
     return {
         .outcome = Outcome::awaits_approval,
-        .message = fmt::format("{} Brokers have revision {}: approve it to go on", seen.brokers.size() - old, rules.revision)};
+        .message = fmt::format("{} Brokers have revision {}: approve it to continue", seen.brokers.size() - old, rules.revision)};
   return replace(seen, *last_old);
 }
 
 Choice choose_removal(const Observation& seen, std::int64_t brokers) {
   const auto last =
       std::ranges::find_if(seen.brokers, [&](const Pod& pod) { return pod.ordinal && *pod.ordinal == brokers - 1; });
-  if (last == seen.brokers.end()) return {.message = "the Broker with the highest number is not there yet"};
+  if (last == seen.brokers.end()) return {.message = "the Broker with the highest ordinal does not exist yet"};
   if (!others_ready(seen.brokers, *last, brokers)) {
     const auto unready = std::ranges::find_if(seen.brokers, [&](const Pod& pod) { return !pod.ready && pod.name != last->name; });
-    return {.message = unready == seen.brokers.end() ? "not all Brokers are there" : why_not(*unready)};
+    return {.message = unready == seen.brokers.end() ? "some Broker Pods are missing" : why_not(*unready)};
   }
   const Drain* drain = drain_of(seen, *last);
   const bool draining = drain != nullptr && drain->draining;
   if (draining && (drain->empty.value_or(drain->drained) || seen.planted("remove_with_messages")))
-    return {
-        .outcome = Outcome::completed, .message = fmt::format("{} is empty and goes", last->name), .target = &*last, .act = true};
+    return {.outcome = Outcome::completed,
+            .message = fmt::format("{} is empty and is being removed", last->name),
+            .target = &*last,
+            .act = true};
   // Frozen, it would keep its messages for ever.
   const bool told = draining && !drain->frozen.value_or(false);
-  std::string message = fmt::format("{} delivers what it has", last->name);
-  if (told && !drain->holding.empty()) message += fmt::format("; still there: {}. Consume, empty or delete them", drain->holding);
+  std::string message = fmt::format("{} is draining its backlog", last->name);
+  if (told && !drain->holding.empty())
+    message += fmt::format("; messages remain in: {}. Consume, empty or delete them", drain->holding);
   return {.outcome = Outcome::draining, .message = std::move(message), .target = &*last, .drain = !told};
 }
 
@@ -140,8 +143,8 @@ Choice choose_maintenance(const Observation& seen, std::int64_t brokers, const P
     const auto unready =
         std::ranges::find_if(seen.brokers, [&](const Pod& pod) { return !pod.ready && pod.name != target.name; });
     return {.outcome = Outcome::blocked,
-            .message =
-                unready == seen.brokers.end() ? "not all Brokers are there" : "another Broker is missing: " + why_not(*unready)};
+            .message = unready == seen.brokers.end() ? "some Broker Pods are missing"
+                                                     : "another Broker is missing: " + why_not(*unready)};
   }
   const Drain* drain = drain_of(seen, target);
   const bool told = drain != nullptr && drain->draining && !drain->frozen.value_or(false);
@@ -150,7 +153,7 @@ Choice choose_maintenance(const Observation& seen, std::int64_t brokers, const P
             .message = fmt::format("{} is drained and out of service", target.name),
             .target = &target};
   return {.outcome = Outcome::draining,
-          .message = fmt::format("{} delivers what it has", target.name),
+          .message = fmt::format("{} is draining its backlog", target.name),
           .target = &target,
           .drain = !told};
 }

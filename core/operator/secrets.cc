@@ -63,10 +63,10 @@ std::string defect_of_tokens(const Json& secret, const std::string& name) {
     tokens[i] = token_of(secret, kTokens[i]);
     if (tokens[i].empty()) return fmt::format("Secret {} has no {}", name, kTokens[i]);
     if (!is_plain(tokens[i]))
-      return fmt::format("{} of Secret {} is no token: it has to be printable ASCII without blanks", kTokens[i], name);
+      return fmt::format("{} of Secret {} is not a valid token: it must be printable ASCII without spaces", kTokens[i], name);
     for (std::size_t other = 0; other < i; ++other)
       if (tokens[other] == tokens[i])
-        return fmt::format("{} and {} of Secret {} are equal: each needs its own", kTokens[other], kTokens[i], name);
+        return fmt::format("{} and {} of Secret {} are equal: the tokens must differ", kTokens[other], kTokens[i], name);
   }
   return {};
 }
@@ -96,7 +96,7 @@ tl::expected<Secrets, std::string> look_at_secrets(const Observation& seen, cons
   const Json* secret = seen.object(kSecrets, name);
   const bool generated = spec.secret.empty();
   if (secret == nullptr) {
-    if (!generated) return tl::unexpected(fmt::format("there is no Secret {} of spec.registrySecretName", name));
+    if (!generated) return tl::unexpected(fmt::format("Secret {} of spec.registrySecretName does not exist", name));
     return Secrets{{}, make_secret(seen, name)};
   }
   const bool missing = kube::find(*secret, {"data", "console-token"}) == nullptr;
@@ -107,7 +107,7 @@ tl::expected<Secrets, std::string> look_at_secrets(const Observation& seen, cons
   Secrets out{revision_of(*secret, spec, {kTokens[0], kTokens[1], kTokens[2]}), {}};
   if (spec.tls_secret.empty()) return out;
   const Json* tls = seen.object(kSecrets, spec.tls_secret);
-  if (tls == nullptr) return tl::unexpected(fmt::format("there is no Secret {} of spec.clientTlsSecretName", spec.tls_secret));
+  if (tls == nullptr) return tl::unexpected(fmt::format("Secret {} of spec.clientTlsSecretName does not exist", spec.tls_secret));
   for (const std::string_view key : {"tls.crt", "tls.key", "ca.crt"}) {
     const bool needed = key != "ca.crt" || spec.tls_client_auth != "none";
     if (needed && trimmed(decoded(*tls, key), " \t\r\n").empty())

@@ -114,7 +114,7 @@ std::string defect_of_access(const Spec& spec) {
   if (spec.tls_client_auth != "none" && spec.tls_secret.empty())
     return fmt::format("spec.clientTls.clientAuth is {}: it needs spec.clientTlsSecretName", spec.tls_client_auth);
   for (const std::string& address : spec.auth_addresses)
-    if (blank(address)) return "spec.auth.addresses has a blank one: each must be HOST:PORT or a URL";
+    if (blank(address)) return "spec.auth.addresses has a blank entry: each must be HOST:PORT or a URL";
   return {};
 }
 
@@ -140,16 +140,16 @@ std::string defect_of_peer(const kube::Json& peer, std::size_t number) {
   const kube::Json* block = kube::find(peer, {"ipBlock"});
   const bool selects = kube::find(peer, {"podSelector"}) != nullptr || kube::find(peer, {"namespaceSelector"}) != nullptr;
   if (block == nullptr && !selects) return field + " is empty: it must have ipBlock, podSelector or namespaceSelector";
-  if (block != nullptr && selects) return field + " has ipBlock beside a selector: each must be an entry of its own";
+  if (block != nullptr && selects) return field + " has both ipBlock and a selector: use a separate entry for each";
   if (block == nullptr || is_network(kube::text_at(*block, {"cidr"}))) return {};
-  return fmt::format("{}.ipBlock.cidr is \"{}\": it must be a network, such as 203.0.113.0/24", field,
+  return fmt::format("{}.ipBlock.cidr is \"{}\": it must be a CIDR, such as 203.0.113.0/24", field,
                      kube::text_at(*block, {"cidr"}));
 }
 
 std::string defect_of_network(const Spec& spec) {
   for (const kube::Json& range : spec.proxy_service.ranges)
     if (!is_network(kube::text_at(range, {})))
-      return fmt::format("spec.proxyService.sourceRanges has \"{}\": each must be a network, such as 203.0.113.0/24",
+      return fmt::format("spec.proxyService.sourceRanges has \"{}\": each must be a CIDR, such as 203.0.113.0/24",
                          kube::text_at(range, {}));
   for (std::size_t i = 0; i < spec.more_peers.size(); ++i)
     if (std::string defect = defect_of_peer(spec.more_peers[i], i); !defect.empty()) return defect;
@@ -173,7 +173,7 @@ std::string defect_of_resources(const Spec& spec) {
   if (blank(spec.topology_key)) return "spec.brokerScheduling.topologyKey is blank: it must be a Node label";
   const auto defect = [](std::string_view name, const std::string& text, auto read, std::string_view such) -> std::string {
     if (read(text)) return {};
-    return fmt::format("spec.brokerResources.{} is \"{}\": it must be an amount, such as {}", name, text, such);
+    return fmt::format("spec.brokerResources.{} is \"{}\": it must be a quantity, such as {}", name, text, such);
   };
   return first_of(std::array{
       defect("cpuRequest", spec.cpu_request, cpu_of, "100m or 2"),

@@ -47,17 +47,17 @@ std::string defect_of(const Blueprint& from, const Observation& seen, const Clai
   const Spec& spec = from.spec;
   if (!spec.storage_class.empty() && claim.storage_class != spec.storage_class)
     return fmt::format(
-        "claim {} has storage class {}, and spec.storageClassName is {}: a volume cannot change its class; set it back",
-        claim.name, claim.storage_class, spec.storage_class);
+        "PVC {} has storage class {}, but spec.storageClassName is {}: a volume cannot change its class; set it back", claim.name,
+        claim.storage_class, spec.storage_class);
   if (wanted < claim.requested)
     return fmt::format(
-        "claim {} has {} bytes, and spec.storageSize is {}: a volume cannot shrink; set spec.storageSize to {}Gi or more",
+        "PVC {} has {} bytes, but spec.storageSize is {}: a volume cannot shrink; set spec.storageSize to {}Gi or more",
         claim.name, claim.requested, spec.storage_size, (claim.requested + (1ULL << 30) - 1) >> 30);
   // Where classes cannot be read, the server says whether a volume may grow.
   if (wanted == claim.requested || !seen.whole_cluster) return {};
   const Json* storage_class = find_class(seen, claim.storage_class);
   if (storage_class != nullptr && kube::flag_at(*storage_class, {"allowVolumeExpansion"})) return {};
-  return fmt::format("claim {} cannot grow to spec.storageSize {}: storage class {} does not allow it", claim.name,
+  return fmt::format("PVC {} cannot grow to spec.storageSize {}: storage class {} does not allow it", claim.name,
                      spec.storage_size, claim.storage_class);
 }
 
@@ -71,8 +71,8 @@ std::string claim_without_class(const Observation& seen) {
   const std::string found = seen.whole_cluster ? fmt::format("the cluster has no default one: {}", names_of_classes(seen))
                                                : "kubectl get storageclass shows whether one is the default";
   return fmt::format(
-      "claim {} has no storage class, and {}. Give one the annotation storageclass.kubernetes.io/is-default-class=true, or "
-      "delete the RustQueue and its claims and name one in spec.storageClassName",
+      "PVC {} has no storage class, and {}. Give one the annotation storageclass.kubernetes.io/is-default-class=true, or "
+      "delete the RustQueue and its PVCs and name one in spec.storageClassName",
       claim->name, found);
 }
 
@@ -113,7 +113,7 @@ VolumesVerdict judge_volumes(const Blueprint& blueprint, const Observation& seen
       continue;
     }
     out.gate = Gate::pending;
-    out.message = fmt::format("claim {} is on its way to {}", claim.name, spec.storage_size);
+    out.message = fmt::format("PVC {} is being resized to {}", claim.name, spec.storage_size);
   }
   std::ranges::sort(out.orphans);
   return out;

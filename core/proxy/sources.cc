@@ -89,13 +89,13 @@ void Sources::on_answer(Asked asked, int status, const Slice& body, Now now) {
   if (status != 200) return fail(asked.source, fmt::format("HTTP {}", status));
   if (asked.question == Question::head) {
     const auto revision = wire::read_producers_head(body.bytes());
-    if (!revision) return fail(asked.source, "its answer is no list of producers: " + revision.error());
+    if (!revision) return fail(asked.source, "its response is not a list of producers: " + revision.error());
     source.head = *revision;
     if (inventory_.confirm(asked.source, *revision, now.mono)) return succeed(asked.source);
     return ask(asked.source, Question::publishers, now);
   }
   auto producers = wire::read_producers(body.bytes());
-  if (!producers) return fail(asked.source, "its answer is no list of producers: " + producers.error());
+  if (!producers) return fail(asked.source, "its response is not a list of producers: " + producers.error());
   if (asked.question == Question::brokers) return on_brokers(asked.source, std::move(*producers));
   source.publishers = std::move(*producers);
   ask(asked.source, Question::brokers, now);

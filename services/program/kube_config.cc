@@ -37,7 +37,7 @@ template <class... Arguments>
 }
 
 std::string read_file(const fs::path& path) {
-  if (fs::is_directory(path)) refuse("{}: is a folder", path.string());
+  if (fs::is_directory(path)) refuse("{}: is a directory", path.string());
   std::ifstream in(path, std::ios::binary);
   if (!in) refuse("{}: {}", path.string(), std::strerror(errno));
   std::string text(std::istreambuf_iterator<char>(in), {});
@@ -57,7 +57,7 @@ struct Entry {
   bool has(const char* name) const { return members[name].IsDefined() && !members[name].IsNull(); }
   std::string text(const char* name) const {
     if (!has(name)) return {};
-    if (!members[name].IsScalar()) wrong(std::string(name) + " is no text");
+    if (!members[name].IsScalar()) wrong(std::string(name) + " is not a string");
     return std::string(trimmed(members[name].Scalar(), kBlanks));
   }
   bool flag(const char* name) const {
@@ -84,8 +84,8 @@ struct Entry {
     if (encoded.empty()) return {.file = path(name)};
     std::erase_if(encoded, [](char c) { return kBlanks.find(c) != kBlanks.npos; });
     const std::optional<std::string> decoded = from_base64(encoded);
-    if (!decoded) wrong(data + " is no base64");
-    if (decoded->find("-----BEGIN ") == std::string::npos) wrong(data + " holds nothing in PEM format");
+    if (!decoded) wrong(data + " is not valid base64");
+    if (decoded->find("-----BEGIN ") == std::string::npos) wrong(data + " contains no PEM data");
     return {.text = *decoded};
   }
 };
@@ -100,13 +100,13 @@ struct KubeFiles {
 void add_entries(Entries& out, const fs::path& file, const YAML::Node& root, const char* list, const char* member) {
   const YAML::Node all = root[list];
   if (!all.IsDefined() || all.IsNull()) return;
-  if (!all.IsSequence()) refuse("{}: {} is no list", file.string(), list);
+  if (!all.IsSequence()) refuse("{}: {} is not a list", file.string(), list);
   for (const YAML::Node& item : all) {
     if (!item.IsMap() || !item["name"].IsDefined() || !item["name"].IsScalar())
       refuse("{}: line {}: an element of {} has no name", file.string(), item.Mark().line + 1, list);
     const std::string name = item["name"].Scalar();
     Entry entry{file, fmt::format("{} \"{}\"", member, name), item[member]};
-    if (entry.members.IsDefined() && !entry.members.IsNull() && !entry.members.IsMap()) entry.wrong("has no members");
+    if (entry.members.IsDefined() && !entry.members.IsNull() && !entry.members.IsMap()) entry.wrong("is not a mapping");
     if (!entry.members.IsDefined() || entry.members.IsNull()) entry.members = YAML::Node(YAML::NodeType::Map);
     out.emplace(name, std::move(entry));
   }
@@ -118,9 +118,9 @@ void refuse_odd_blanks(const fs::path& file, std::string_view text) {
     const std::string_view one = text.substr(0, text.find('\n'));
     const std::size_t indent = one.find_first_not_of(" \t");
     if (indent != one.npos && one.substr(0, indent).find('\t') != one.npos)
-      refuse("{}: line {} is indented with a tab; YAML takes blanks only", file.string(), line);
+      refuse("{}: line {} is indented with a tab; YAML allows only spaces", file.string(), line);
     if (one.find("\xc2\xa0") != one.npos)
-      refuse("{}: line {} has a no-break space; YAML takes plain blanks only", file.string(), line);
+      refuse("{}: line {} has a no-break space; YAML allows only plain spaces", file.string(), line);
     text.remove_prefix(std::min(one.size() + 1, text.size()));
   }
 }
@@ -136,7 +136,7 @@ void add_file(KubeFiles& out, const fs::path& file) {
     refuse("{}: line {}, column {}: {}", file.string(), error.mark.line + 1, error.mark.column + 1, error.msg);
   }
   if (root.IsNull()) return;  // as a new one is, before anything is written into it
-  if (!root.IsMap()) refuse("{}: is no kubeconfig", file.string());
+  if (!root.IsMap()) refuse("{}: is not a kubeconfig", file.string());
   add_entries(out.clusters, file, root, "clusters", "cluster");
   add_entries(out.users, file, root, "users", "user");
   add_entries(out.contexts, file, root, "contexts", "context");
@@ -158,7 +158,7 @@ void take_cluster(kube::Config& config, const Entry& cluster) {
   config.tls.server_name = cluster.text("tls-server-name");
   config.tls.verify = !cluster.flag("insecure-skip-tls-verify");
   if (!config.tls.verify && !config.tls.roots.empty())
-    cluster.wrong("certificate-authority and insecure-skip-tls-verify exclude each other");
+    cluster.wrong("certificate-authority and insecure-skip-tls-verify are mutually exclusive");
   std::string server = cluster.text("server");
   if (server.empty()) cluster.wrong("has no server");
   // As client-go reads it: TLS is meant where anything is said of it.
@@ -166,7 +166,7 @@ void take_cluster(kube::Config& config, const Entry& cluster) {
     server.insert(0, config.tls.roots.empty() && config.tls.verify ? "http://" : "https://");
   const auto url = http::parse_url(server);
   if (!url) cluster.wrong(fmt::format("server {}: {}", server, url.error()));
-  if (url->target.find('?') != std::string::npos) cluster.wrong(fmt::format("server {}: a query has no place in it", server));
+  if (url->target.find('?') != std::string::npos) cluster.wrong(fmt::format("server {}: the URL must not have a query", server));
   config.server = *url;
 }
 
@@ -216,7 +216,7 @@ kube::Config from_files(const KubeFiles& files, const std::string& wanted) {
 kube::Config from_pod(const KubeSources& sources) {
   const fs::path account = sources.pod_account;
   const auto port = parse_decimal(sources.pod_port.empty() ? "443" : sources.pod_port);
-  if (!port || *port == 0 || *port > 65'535) refuse("KUBERNETES_SERVICE_PORT \"{}\" is no port", sources.pod_port);
+  if (!port || *port == 0 || *port > 65'535) refuse("KUBERNETES_SERVICE_PORT \"{}\" is not a valid port", sources.pod_port);
   kube::Config config;
   const std::string address = join_host_port(sources.pod_host, static_cast<std::uint16_t>(*port));
   const auto url = http::parse_url("https://" + address);
@@ -247,7 +247,7 @@ kube::Config search(const KubeSources& sources) {
   if (sources.files.empty() && !sources.home.empty() && fs::exists(own)) add_file(files, own);
   if (!files.names.empty()) return from_files(files, sources.context);
   if (!sources.pod_host.empty()) return from_pod(sources);
-  refuse("no Kubernetes: there is neither a kubeconfig ({}), nor does this run in a Pod",
+  refuse("no Kubernetes configuration: no kubeconfig was found ({}) and this process is not running in a Pod",
          !sources.files.empty() ? "KUBECONFIG=" + sources.files
          : sources.home.empty() ? "KUBECONFIG is not set"
                                 : own.string());

@@ -62,8 +62,7 @@ int run(int argc, char** argv) {
   if (const auto why = load::refusal(line.options)) return fail(*why);
   if (!is_known(line.options.address)) return fail(fmt::format("--address {}: no such host and port", line.options.address));
   const std::uint64_t files = real::raise_file_limit(), connections = line.options.producers + line.options.consumers;
-  if (connections + 16 > files)
-    return fail(fmt::format("{} connections need more than the {} files allowed", connections, files));
+  if (connections + 16 > files) return fail(fmt::format("{} connections exceed the limit of {} open files", connections, files));
 
   real::Runtime& ports = service::real_ports({.log = {.program = "rustqueue-bench"}});
   auto* shard = new load::LoadShard(ports.host(), line.options, base36(static_cast<std::uint64_t>(ports.loop().wall().ns)),

@@ -28,16 +28,17 @@ tl::expected<std::int64_t, std::string> read(const Number& number) {
   const auto value = parse_decimal(trimmed(number.text, kBlanks));
   if (value && *value >= number.min && *value <= number.max) return static_cast<std::int64_t>(*value);
   return tl::unexpected(
-      fmt::format("{}: \"{}\" is no whole number from {} to {}", number.variable, number.text, number.min, number.max));
+      fmt::format("{}: \"{}\" is not an integer from {} to {}", number.variable, number.text, number.min, number.max));
 }
 
 tl::expected<console::KubeQueue, std::string> queue_of(const ConsoleLine& line, std::uint16_t port) {
-  if (!trimmed(line.brokers, kBlanks).empty()) return tl::unexpected<std::string>("RUSTQUEUE_CONSOLE_BROKERS names no Broker");
+  if (!trimmed(line.brokers, kBlanks).empty())
+    return tl::unexpected<std::string>("RUSTQUEUE_CONSOLE_BROKERS contains no Broker address");
   KubeSources sources = KubeSources::from_environment();
   sources.file = line.kubeconfig;
   sources.context = line.context;
   auto config = find_kube_config(sources);
-  if (!config) return tl::unexpected(config.error() + " (RUSTQUEUE_CONSOLE_BROKERS=HOST:PORT does without Kubernetes)");
+  if (!config) return tl::unexpected(config.error() + " (set RUSTQUEUE_CONSOLE_BROKERS=HOST:PORT to run without Kubernetes)");
   if (!line.name_space.empty()) config->name_space = line.name_space;
   config->user_agent = "rustqueue-console/" RQ_VERSION;
   return console::KubeQueue{std::move(*config), port};
@@ -53,7 +54,7 @@ tl::expected<std::string, std::string> base_path_of(std::string_view text) {
            std::string_view("/-._~").find(c) != std::string_view::npos;
   });
   if (plain && path.front() == '/' && path.find("//") == std::string::npos) return path;
-  return tl::unexpected(fmt::format("RUSTQUEUE_CONSOLE_BASE_PATH: \"{}\" is no path such as /queue", text));
+  return tl::unexpected(fmt::format("RUSTQUEUE_CONSOLE_BASE_PATH: \"{}\" is not a path such as /queue", text));
 }
 
 tl::expected<console::ManagementOptions, std::string> management_of(const ConsoleLine& line) {
@@ -62,18 +63,19 @@ tl::expected<console::ManagementOptions, std::string> management_of(const Consol
   if (out.discovery.empty()) out.discovery = line.name + "-discovery:4161";
   if (!split_host_port(out.discovery)) out.discovery = join_host_port(out.discovery, 4'161);
   if (!is_host_port(out.discovery))
-    return tl::unexpected(fmt::format("RUSTQUEUE_CONSOLE_DISCOVERY: \"{}\" is no HOST:PORT", line.discovery));
+    return tl::unexpected(fmt::format("RUSTQUEUE_CONSOLE_DISCOVERY: \"{}\" is not a valid HOST:PORT", line.discovery));
   out.user_header = trimmed(line.user_header, kBlanks);
   if (!out.user_header.empty() && !http::is_token(out.user_header))
-    return tl::unexpected(fmt::format("RUSTQUEUE_CONSOLE_USER_HEADER: \"{}\" is no name of a header", line.user_header));
+    return tl::unexpected(fmt::format("RUSTQUEUE_CONSOLE_USER_HEADER: \"{}\" is not a valid header name", line.user_header));
   out.users = items_of(line.users);
   if (!out.users.empty() && out.user_header.empty())
     return tl::unexpected<std::string>(
-        "RUSTQUEUE_CONSOLE_MANAGEMENT_USERS needs RUSTQUEUE_CONSOLE_USER_HEADER: nobody else says who asks");
+        "RUSTQUEUE_CONSOLE_MANAGEMENT_USERS needs RUSTQUEUE_CONSOLE_USER_HEADER to identify the user");
   out.hosts = items_of(line.hosts);
   if (const auto wrong = std::ranges::find_if_not(out.hosts, console::is_host_name); wrong != out.hosts.end())
     return tl::unexpected(fmt::format(
-        "RUSTQUEUE_CONSOLE_MANAGEMENT_HOSTS: \"{}\" is no name such as ops.example, without scheme, port or wildcard", *wrong));
+        "RUSTQUEUE_CONSOLE_MANAGEMENT_HOSTS: \"{}\" is not a host name such as ops.example, without scheme, port or wildcard",
+        *wrong));
   return out;
 }
 
@@ -116,14 +118,15 @@ tl::expected<console::Options, std::string> console_options(const ConsoleLine& l
   options.folder = line.folder;
   options.address = line.address;
   if (!split_host_port(options.address) && !options.address.starts_with(':'))
-    return tl::unexpected(fmt::format("RUSTQUEUE_CONSOLE_ADDRESS: \"{}\" is no IP:PORT", options.address));
+    return tl::unexpected(fmt::format("RUSTQUEUE_CONSOLE_ADDRESS: \"{}\" is not a valid IP:PORT", options.address));
   auto base = base_path_of(line.base_path);
   if (!base) return tl::unexpected(base.error());
   options.base_path = std::move(*base);
   const auto broker_port = static_cast<std::uint16_t>(*port);
   for (const std::string& item : items_of(line.brokers)) {
     std::string broker = split_host_port(item) ? item : join_host_port(item, broker_port);
-    if (!is_host_port(broker)) return tl::unexpected(fmt::format("RUSTQUEUE_CONSOLE_BROKERS: \"{}\" is no HOST:PORT", item));
+    if (!is_host_port(broker))
+      return tl::unexpected(fmt::format("RUSTQUEUE_CONSOLE_BROKERS: \"{}\" is not a valid HOST:PORT", item));
     options.brokers.push_back(std::move(broker));
   }
   if (!line.token_file.empty()) options.token_file = line.token_file;

@@ -8,46 +8,48 @@ namespace rq::service {
 
 std::variant<DiscoveryLine, int> parse_discovery_line(int argc, char** argv) {
   DiscoveryLine line;
-  CLI::App app{"RustQueue's discovery: tells consumers which Brokers have a Topic, and the proxy which take publishes"};
+  CLI::App app{"RustQueue discovery: an nsqlookupd-compatible lookup service for consumers and the producer proxy"};
   app.name("rustqueue-discovery");
   app.add_option("--brokers", line.brokers,
-                 "the Brokers' HTTP addresses, HOST:PORT with commas between them, instead of Kubernetes")
+                 "Comma-separated Broker HTTP addresses (HOST:PORT); without it, Brokers are found through Kubernetes")
       ->envname("RUSTQUEUE_BROKERS")
       ->type_name("LIST");
-  app.add_option("--broker-service", line.service, "the headless Service whose EndpointSlices name the Brokers")
+  app.add_option("--broker-service", line.service, "Headless Service whose EndpointSlices list the Brokers")
       ->envname("RUSTQUEUE_BROKER_SERVICE")
       ->type_name("NAME")
       ->capture_default_str();
-  app.add_option("--namespace", line.name_space, "its namespace; by default that of this Pod, or of the kubeconfig")
+  app.add_option("--namespace", line.name_space, "Namespace of the Service (default: that of the Pod or the kubeconfig context)")
       ->envname("POD_NAMESPACE")
       ->type_name("NAME");
-  app.add_option("--endpoint-slice-timeout-ms", line.slice_timeout_ms, "for an answer of the API server")
+  app.add_option("--endpoint-slice-timeout-ms", line.slice_timeout_ms, "Timeout for listing the EndpointSlices")
       ->envname("RUSTQUEUE_ENDPOINT_SLICE_TIMEOUT_MS")
       ->capture_default_str();
-  app.add_option("--kubeconfig", line.kubeconfig, "instead of KUBECONFIG, ~/.kube/config and the Pod's own account")
+  app.add_option("--kubeconfig", line.kubeconfig,
+                 "Kubeconfig file (default: KUBECONFIG, then ~/.kube/config, then the Pod's service account)")
       ->type_name("PATH");
-  app.add_option("--context", line.context, "of the kubeconfig")->type_name("NAME");
-  app.add_option("--broker-http-port", line.broker_http_port, "for Brokers without a port")
+  app.add_option("--context", line.context, "Kubeconfig context (default: the current context)")->type_name("NAME");
+  app.add_option("--broker-http-port", line.broker_http_port, "HTTP port for Broker addresses that have none")
       ->envname("RUSTQUEUE_BROKER_HTTP_PORT")
       ->check(CLI::Range(1, 65535))
       ->capture_default_str();
-  app.add_option("--address", line.address, "IP:PORT to listen on; without an IP, all of them")
+  app.add_option("--address", line.address, "Listen address, IP:PORT or :PORT for all interfaces")
       ->envname("RUSTQUEUE_DISCOVERY_ADDRESS")
       ->type_name("ADDRESS")
       ->capture_default_str();
-  app.add_option("--registry-token-file", line.registry_token_file, "file with the token that the Brokers' registry asks for")
+  app.add_option("--registry-token-file", line.registry_token_file, "File with the Brokers' registry token")
       ->envname("RUSTQUEUE_REGISTRY_TOKEN_FILE")
       ->type_name("PATH");
-  app.add_option("--websocket-allowed-origins", line.allowed_origins, "origins of web pages that may read /lookup, with commas")
+  app.add_option("--websocket-allowed-origins", line.allowed_origins,
+                 "Comma-separated browser origins that may call /lookup (CORS)")
       ->envname("RUSTQUEUE_WEBSOCKET_ALLOWED_ORIGINS")
       ->type_name("LIST");
-  app.add_flag("--kodo-compatibility-enabled", line.kodo, "/nodes names the three Kodo Gateways instead of Brokers")
+  app.add_flag("--kodo-compatibility-enabled", line.kodo, "List the three Kodo Gateways in /nodes instead of the Brokers")
       ->envname("RUSTQUEUE_KODO_COMPATIBILITY_ENABLED");
-  app.add_option("--kodo-gateway-address", line.kodo_gateway, "their common host name or IP address")
+  app.add_option("--kodo-gateway-address", line.kodo_gateway, "Host name or IP address that the Kodo Gateways share")
       ->envname("RUSTQUEUE_KODO_GATEWAY_ADDRESS")
       ->type_name("HOST");
   app.add_flag("--kodo-cleanup-enabled", line.kodo_cleanup)->envname("RUSTQUEUE_KODO_CLEANUP_ENABLED")->group("");
-  app.add_option("--log-format", line.log_format, "of the log on standard output; RUST_LOG has its level")
+  app.add_option("--log-format", line.log_format, "Format of the log on stdout; RUST_LOG sets the level")
       ->envname("RUSTQUEUE_LOG_FORMAT")
       ->check(CLI::IsMember({"text", "json"}))
       ->capture_default_str();

@@ -15,13 +15,13 @@ namespace rq::service {
 namespace {
 
 tl::expected<discovery::KubeService, std::string> service_of(const DiscoveryLine& line) {
-  if (!trimmed(line.brokers, " \t\r\n").empty()) return tl::unexpected<std::string>("--brokers names no Broker");
-  if (line.slice_timeout_ms == 0) return tl::unexpected<std::string>("--endpoint-slice-timeout-ms is 0");
+  if (!trimmed(line.brokers, " \t\r\n").empty()) return tl::unexpected<std::string>("--brokers contains no Broker address");
+  if (line.slice_timeout_ms == 0) return tl::unexpected<std::string>("--endpoint-slice-timeout-ms must be greater than 0");
   KubeSources sources = KubeSources::from_environment();
   sources.file = line.kubeconfig;
   sources.context = line.context;
   auto config = find_kube_config(sources);
-  if (!config) return tl::unexpected(config.error() + " (--brokers does without Kubernetes)");
+  if (!config) return tl::unexpected(config.error() + " (use --brokers to run without Kubernetes)");
   if (!line.name_space.empty()) config->name_space = line.name_space;
   config->user_agent = "rustqueue-discovery/" RQ_VERSION;
   const auto limit_ms = static_cast<std::int64_t>(std::min<std::uint64_t>(line.slice_timeout_ms, 60'000));
@@ -35,14 +35,14 @@ tl::expected<discovery::Options, std::string> discovery_options(const DiscoveryL
   options.address = line.address;
   for (const std::string& item : items_of(line.brokers)) {
     std::string broker = split_host_port(item) ? item : join_host_port(item, line.broker_http_port);
-    if (!is_host_port(broker)) return tl::unexpected(fmt::format("--brokers: \"{}\" is no HOST:PORT", item));
+    if (!is_host_port(broker)) return tl::unexpected(fmt::format("--brokers: \"{}\" is not a valid HOST:PORT", item));
     options.brokers.insert(std::move(broker));
   }
   options.allowed_origins = items_of(line.allowed_origins);
   for (const std::string& item : options.allowed_origins) {
     if (!http::is_origin(item))
       return tl::unexpected(
-          fmt::format("--websocket-allowed-origins: \"{}\" is no origin, such as https://console.example", item));
+          fmt::format("--websocket-allowed-origins: \"{}\" is not an origin such as https://console.example", item));
   }
   if (options.brokers.empty()) {
     auto service = service_of(line);
@@ -50,10 +50,10 @@ tl::expected<discovery::Options, std::string> discovery_options(const DiscoveryL
     options.service = std::move(*service);
   }
   if (!line.registry_token_file.empty()) options.registry_token_file = line.registry_token_file;
-  if (line.kodo_cleanup) return tl::unexpected<std::string>("--kodo-cleanup-enabled: there is no such mode; leave it out");
+  if (line.kodo_cleanup) return tl::unexpected<std::string>("--kodo-cleanup-enabled is not supported; remove the flag");
   options.gateways = {line.kodo, std::string(trimmed(line.kodo_gateway, " \t\r\n"))};
   if (line.kodo == options.gateways.address.empty())
-    return tl::unexpected<std::string>("--kodo-gateway-address is needed with --kodo-compatibility-enabled, and only then");
+    return tl::unexpected<std::string>("--kodo-gateway-address and --kodo-compatibility-enabled must be set together");
   return options;
 }
 

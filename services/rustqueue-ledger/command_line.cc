@@ -9,7 +9,7 @@ namespace rq::service {
 namespace {
 
 std::string duration(const std::string& text) {
-  return soak::parse_duration(text) ? std::string() : "\"" + text + "\" is no duration like 90s, 15m or 24h";
+  return soak::parse_duration(text) ? std::string() : "\"" + text + "\" is not a duration such as 90s, 15m or 24h";
 }
 
 // "-rate" is "--rate", as the flags of Go programs are written; "-1" and "-h" stay what they are.
@@ -26,26 +26,27 @@ std::variant<soak::SoakOptions, int> parse_ledger_line(int argc, char** argv) {
   soak::SoakOptions options;
   std::string lookup = "host.docker.internal:4151", publish, duration_text = "24h", grace = "2m";
   std::string tcp = "host.docker.internal:4150,host.docker.internal:5150,host.docker.internal:6150";
-  CLI::App app{"Publishes numbered messages for hours, consumes them, and proves that nothing acknowledged is lost"};
+  CLI::App app{"Soak test: publishes and consumes numbered messages, and checks that no acknowledged message is lost"};
   app.name("rustqueue-ledger");
   app.footer(
-      "The report is one line of JSON on standard output. Exit status: 0 when something was acknowledged, all of it came back, "
-      "and\n"
-      "nothing else did; 1 when not, or when the run could not begin; 2 for wrong use. Flags may have one dash.");
+      "The report is one line of JSON on stdout. Flags also work with a single dash.\n"
+      "Exit status: 0 if messages were acknowledged and none is missing or unexpected, 2 on a usage error, otherwise 1.");
   app.option_defaults()->always_capture_default();
-  app.add_option("--lookup", lookup, "HTTP address of discovery or of a nsqlookupd, by which consumers find Brokers")
+  app.add_option("--lookup", lookup, "HTTP address of discovery or nsqlookupd, used by the consumers to find Brokers")
       ->type_name("HOST:PORT");
-  CLI::Option* direct =
-      app.add_option("--tcp", tcp, "Brokers, commas between them: published to, and consumed from from the start");
+  CLI::Option* direct = app.add_option("--tcp", tcp, "Comma-separated Brokers to publish to and consume from");
   direct->type_name("HOST:PORT,...");
   CLI::Option* only =
-      app.add_option("--publish", publish, "published to only, such as the producer proxy; then --tcp may be left out");
+      app.add_option("--publish", publish, "Comma-separated publish-only addresses, such as the proxy; makes --tcp optional");
   only->type_name("HOST:PORT,...");
-  app.add_option("--duration", duration_text, "how long to publish")->check(CLI::Validator(&duration, ""))->type_name("TIME");
-  app.add_option("--grace", grace, "limit for what is outstanding then")->check(CLI::Validator(&duration, ""))->type_name("TIME");
-  app.add_option("--rate", options.rate, "messages a second in all; 0: as fast as acknowledgements allow")->type_name("N");
-  app.add_option("--ready-file", options.ready_file, "gets the name of the Topic once its Channel is there")->type_name("FILE");
-  app.add_option("--state", options.state_file, "a run that was killed goes on from this file when it is started with it again")
+  app.add_option("--duration", duration_text, "How long to publish")->check(CLI::Validator(&duration, ""))->type_name("TIME");
+  app.add_option("--grace", grace, "How long to wait for outstanding messages after publishing ends")
+      ->check(CLI::Validator(&duration, ""))
+      ->type_name("TIME");
+  app.add_option("--rate", options.rate, "Total messages per second; 0 means as fast as the Brokers acknowledge")->type_name("N");
+  app.add_option("--ready-file", options.ready_file, "Write the Topic name to this file once its Channel exists")
+      ->type_name("FILE");
+  app.add_option("--state", options.state_file, "Save progress in this file and resume from it after a restart")
       ->type_name("FILE");
   std::vector<std::string> words = with_two_dashes(argc, argv);
   std::vector<char*> arguments;

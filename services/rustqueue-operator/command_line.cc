@@ -8,36 +8,37 @@ namespace rq::service {
 
 std::variant<OperatorLine, int> parse_operator_line(int argc, char** argv) {
   OperatorLine line;
-  CLI::App app{"RustQueue's operator: makes a cluster of each RustQueue object in its namespace, and keeps it"};
+  CLI::App app{"The RustQueue operator: reconciles a cluster for each RustQueue object in its namespace"};
   app.name("rustqueue-operator");
   app.require_subcommand(0, 1);
-  app.add_subcommand("run", "runs it; so does no command at all");
-  CLI::App* definitions = app.add_subcommand("crd", "prints the CustomResourceDefinition of RustQueue as YAML");
-  definitions->add_flag("--all", line.all, "those of RustQueueTopic and RustQueueChannel as well");
-  definitions->add_option("--into", line.into, "writes all three into this folder, a file each")->type_name("FOLDER");
+  app.add_subcommand("run", "Run the operator (the default command)");
+  CLI::App* definitions = app.add_subcommand("crd", "Print the RustQueue CustomResourceDefinition (CRD) as YAML");
+  definitions->add_flag("--all", line.all, "Also print the RustQueueTopic and RustQueueChannel CRDs");
+  definitions->add_option("--into", line.into, "Write all three CRDs to this directory, one file each")->type_name("DIR");
   CLI::App* apply = definitions->add_subcommand(
-      "apply", "gives the cluster all three and waits until it serves them; needs the rights to get, create and patch them");
+      "apply", "Apply all three CRDs and wait until they are served; needs RBAC permission to get, create and patch CRDs");
   for (CLI::App* command : {definitions, apply}) command->fallthrough();
-  app.add_option("--address", line.address, "IP:PORT of health checks and metrics; without an IP, all of them")
+  app.add_option("--address", line.address, "Listen address for health checks and metrics, IP:PORT or :PORT for all interfaces")
       ->envname("RUSTQUEUE_OPERATOR_ADDRESS")
       ->type_name("ADDRESS")
       ->capture_default_str();
-  app.add_option("--namespace", line.name_space, "that is watched; by default that of this Pod, or of the kubeconfig")
+  app.add_option("--namespace", line.name_space, "Namespace to watch (default: that of the Pod or the kubeconfig context)")
       ->envname("WATCH_NAMESPACE")
       ->type_name("NAME");
   app.add_option("--cluster-read", line.cluster_read,
-                 "whether it reads Nodes, storage classes and definitions, which belong to the whole cluster; with false each "
+                 "Read cluster-scoped resources (Nodes, StorageClasses and CRDs); if false, each "
                  "RustQueue needs minBrokers = maxBrokers")
       ->envname("RUSTQUEUE_OPERATOR_CLUSTER_READ")
       ->type_name("true|false")
       ->default_str("true");
-  app.add_option("--identity", line.identity, "of this process among those that may lead; by default its host's name")
+  app.add_option("--identity", line.identity, "Identity for leader election (default: the host name)")
       ->envname("POD_NAME")
       ->type_name("NAME");
-  app.add_option("--kubeconfig", line.kubeconfig, "instead of KUBECONFIG, ~/.kube/config and the Pod's own account")
+  app.add_option("--kubeconfig", line.kubeconfig,
+                 "Kubeconfig file (default: KUBECONFIG, then ~/.kube/config, then the Pod's service account)")
       ->type_name("PATH");
-  app.add_option("--context", line.context, "of the kubeconfig")->type_name("NAME");
-  app.add_option("--log-format", line.log_format, "of the log on standard output; RUST_LOG has its level")
+  app.add_option("--context", line.context, "Kubeconfig context (default: the current context)")->type_name("NAME");
+  app.add_option("--log-format", line.log_format, "Format of the log on stdout; RUST_LOG sets the level")
       ->envname("RUSTQUEUE_LOG_FORMAT")
       ->check(CLI::IsMember({"text", "json"}))
       ->capture_default_str();

@@ -16,24 +16,26 @@ void add(CLI::App& app, const char* flag, const char* variable, Value& value, co
 
 std::variant<ProxyLine, int> parse_proxy_line(int argc, char** argv) {
   ProxyLine line;
-  CLI::App app{"RustQueue's producer proxy: one address in front of all Brokers that take publishes"};
+  CLI::App app{"The RustQueue producer proxy: load-balances producers across the Brokers that accept publishes"};
   app.name("rustqueue-proxy");
   add(app, "--discovery-urls", "RUSTQUEUE_DISCOVERY_URLS", line.discovery_urls,
-      "URLs of rustqueue-discovery, commas between them");
+      "Comma-separated URLs of rustqueue-discovery instances");
   add(app, "--tcp-address", "RUSTQUEUE_PROXY_TCP_ADDRESS", line.tcp_address,
-      "IP:PORT for NSQ producers; without an IP, all of them");
-  add(app, "--http-address", "RUSTQUEUE_PROXY_HTTP_ADDRESS", line.http_address, "IP:PORT for HTTP; without an IP, all of them");
-  add(app, "--max-connections", "RUSTQUEUE_PROXY_MAX_CONNECTIONS", line.max_connections, "on each of the two ports");
+      "Listen address for NSQ producers, IP:PORT or :PORT for all interfaces");
+  add(app, "--http-address", "RUSTQUEUE_PROXY_HTTP_ADDRESS", line.http_address,
+      "Listen address for HTTP, IP:PORT or :PORT for all interfaces");
+  add(app, "--max-connections", "RUSTQUEUE_PROXY_MAX_CONNECTIONS", line.max_connections,
+      "Maximum number of connections on each of the two ports");
   add(app, "--tcp-max-connection-age-seconds", "RUSTQUEUE_PROXY_TCP_MAX_CONNECTION_AGE_SECONDS",
       line.tcp_max_connection_age_seconds,
-      "after about this time a producer has to connect again, so that new Brokers get their share; 0: never");
-  add(app, "--max-body-bytes", "RUSTQUEUE_PROXY_MAX_BODY_BYTES", line.max_body_bytes, "of one HTTP request");
+      "Close producer connections after about this time, to rebalance them onto new Brokers; 0 disables it");
+  add(app, "--max-body-bytes", "RUSTQUEUE_PROXY_MAX_BODY_BYTES", line.max_body_bytes, "Maximum body size of an HTTP request");
   add(app, "--max-inflight-bytes", "RUSTQUEUE_PROXY_MAX_INFLIGHT_BYTES", line.max_inflight_bytes,
-      "of all HTTP requests together");
+      "Maximum total size of the HTTP request bodies in flight");
   add(app, "--http-body-timeout-ms", "RUSTQUEUE_PROXY_HTTP_BODY_TIMEOUT_MS", line.http_body_timeout_ms,
-      "for a request's whole body");
+      "Timeout for receiving the whole body of an HTTP request");
   add(app, "--shutdown-grace-seconds", "RUSTQUEUE_PROXY_SHUTDOWN_GRACE_SECONDS", line.shutdown_grace_seconds,
-      "how long connections may go on after SIGTERM");
+      "How long existing connections may stay open after SIGTERM");
   // Of the Kodo Gateway, checked in every mode.
   add(app, "--max-message-bytes", "RUSTQUEUE_PROXY_MAX_MESSAGE_BYTES", line.max_message_bytes, "");
   add(app, "--tcp-command-timeout-ms", "RUSTQUEUE_PROXY_TCP_COMMAND_TIMEOUT_MS", line.tcp_command_timeout_ms, "");
@@ -44,7 +46,7 @@ std::variant<ProxyLine, int> parse_proxy_line(int argc, char** argv) {
   for (const char* flag : {"--max-message-bytes", "--tcp-command-timeout-ms", "--kodo-compatibility-enabled",
                            "--kodo-cleanup-enabled", "--kodo-gateway-ordinal"})
     app.get_option(flag)->group("");
-  app.add_option("--log-format", line.log_format, "of the log on standard output; RUST_LOG has its level")
+  app.add_option("--log-format", line.log_format, "Format of the log on stdout; RUST_LOG sets the level")
       ->envname("RUSTQUEUE_LOG_FORMAT")
       ->check(CLI::IsMember({"text", "json"}))
       ->capture_default_str();

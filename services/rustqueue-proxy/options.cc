@@ -32,16 +32,16 @@ std::string complaint(const ProxyLine& line) {
       {"--shutdown-grace-seconds", line.shutdown_grace_seconds},
   };
   for (const auto& [flag, value] : positive) {
-    if (value == 0) return fmt::format("{} is 0", flag);
+    if (value == 0) return fmt::format("{} must be greater than 0", flag);
   }
-  if (line.max_message_bytes > line.max_body_bytes) return "--max-message-bytes is more than --max-body-bytes";
-  if (line.max_message_bytes > kMessageBytesMax) return "--max-message-bytes is more than 100 MiB";
-  if (line.max_body_bytes > kBodyBytesMax) return "--max-body-bytes is more than 128 MiB";
-  if (line.max_inflight_bytes < line.max_body_bytes) return "--max-inflight-bytes is less than --max-body-bytes";
-  if (line.max_inflight_bytes > UINT32_MAX) return "--max-inflight-bytes is more than 4294967295";
+  if (line.max_message_bytes > line.max_body_bytes) return "--max-message-bytes must not exceed --max-body-bytes";
+  if (line.max_message_bytes > kMessageBytesMax) return "--max-message-bytes must not exceed 100 MiB";
+  if (line.max_body_bytes > kBodyBytesMax) return "--max-body-bytes must not exceed 128 MiB";
+  if (line.max_inflight_bytes < line.max_body_bytes) return "--max-inflight-bytes must be at least --max-body-bytes";
+  if (line.max_inflight_bytes > UINT32_MAX) return "--max-inflight-bytes must not exceed 4294967295";
   const std::uint64_t longest = std::max({line.http_body_timeout_ms / 1'000, line.tcp_command_timeout_ms / 1'000,
                                           line.shutdown_grace_seconds, line.tcp_max_connection_age_seconds});
-  if (longest > kTimerSecondsMax) return "a time is longer than ten years";
+  if (longest > kTimerSecondsMax) return "timeouts and the connection age must not exceed ten years";
   return {};
 }
 
@@ -49,7 +49,7 @@ std::string complaint(const ProxyLine& line) {
 
 tl::expected<proxy::Options, std::string> proxy_options(const ProxyLine& line) {
   if (const char* flag = gateway_flag(line))
-    return tl::unexpected(fmt::format("{}: this version has no Kodo Gateway, only the producer proxy; leave it out", flag));
+    return tl::unexpected(fmt::format("{}: this version has no Kodo Gateway, only the producer proxy; remove the flag", flag));
   if (std::string wrong = complaint(line); !wrong.empty()) return tl::unexpected(std::move(wrong));
   proxy::Options options;
   for (const std::string& item : items_of(line.discovery_urls)) {
@@ -57,7 +57,7 @@ tl::expected<proxy::Options, std::string> proxy_options(const ProxyLine& line) {
     if (!url) return tl::unexpected(fmt::format("--discovery-urls: \"{}\": {}", item, url.error()));
     options.discoveries.push_back(std::move(*url));
   }
-  if (options.discoveries.empty()) return tl::unexpected<std::string>("--discovery-urls names no discovery");
+  if (options.discoveries.empty()) return tl::unexpected<std::string>("--discovery-urls contains no URL");
   options.tcp_address = line.tcp_address;
   options.http_address = line.http_address;
   options.tunnels = {line.max_connections, line.tcp_max_connection_age_seconds};

@@ -38,12 +38,13 @@ int fail(const std::string& why) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  CLI::App app{"Judges a paired comparison of two builds: pass, or fail with the regressions"};
+  CLI::App app{"Checks paired benchmark runs of two builds for regressions"};
   app.name("rustqueue-qualify");
   app.footer(
-      "Prints the input with statistics and verdict. Exit status: 0 pass; 1 fail or an input that breaks a rule; 2 wrong use.");
+      "Prints the input with statistics and a verdict added.\n"
+      "Exit status: 0 on a pass, 1 on a regression or invalid input, 2 on a usage error.");
   std::string path;
-  app.add_option("--input", path, "the measurements, a JSON document")->required()->type_name("FILE");
+  app.add_option("--input", path, "JSON document with the measurements")->required()->type_name("FILE");
   if (const auto status = rq::service::parse(app, argc, argv)) return *status;
   const auto text = read_file(path);
   if (!text) return fail(text.error());

@@ -133,28 +133,29 @@ bool run(std::uint64_t seed, const RunOptions& options, bool twice, bool verbose
 }  // namespace
 
 int main(int argc, char** argv) {
-  CLI::App app{"Runs the Broker under seeds in a simulated world and looks for lost, doubled or early messages."};
+  CLI::App app{
+      "Deterministic simulator: runs the Broker under injected faults and checks for lost, duplicated or early messages"};
   app.name("rustqueue-sim");
   std::uint64_t seed = 1;
   std::int64_t seconds = 0;
   std::string range, plant, set, plan;
   bool cluster = false, with_operator = false, with_console = false, list_plants = false, trace = false, hashes = false,
        probes = false, minimise = false;
-  app.add_option("--seed", seed, "one seed, or the first one with --seconds");
-  app.add_option("--seconds", seconds, "run seed after seed for this long");
-  app.add_option("--seeds", range, "a range A..B, both included");
-  app.add_option("--plant", plant, "switch a planted bug on, and its plan");
-  app.add_option("--set", set, "override parts of the plan: \"key=value ...\"");
-  app.add_option("--plan", plan, "this plan over the defaults instead of a drawn one: \"key=value ...\"");
-  app.add_flag("--cluster", cluster, "several Brokers with discovery, proxy and their clients instead of one Broker");
-  app.add_flag("--operator", with_operator, "a RustQueue object in a simulated Kubernetes, with its operators and clients");
-  app.add_flag("--console", with_console, "Brokers whose Topics and Channels people change by the Console");
-  app.add_flag("--list-plants", list_plants, "list the planted bugs");
-  app.add_flag("--trace", trace, "print every event");
-  app.add_flag("--hashes", hashes, "print each seed's trace hash");
-  app.add_flag("--probes", probes, "print how often each probe was hit");
-  app.add_flag("--minimise", minimise, "after a finding, look for a smaller plan that shows it too");
-  app.add_option("--export", g_export, "write what each seed leaves on the Broker's disk below this directory");
+  app.add_option("--seed", seed, "Seed to run, or the first seed with --seconds");
+  app.add_option("--seconds", seconds, "Run consecutive seeds for this long");
+  app.add_option("--seeds", range, "Inclusive range of seeds, A..B");
+  app.add_option("--plant", plant, "Enable a planted bug and the plan that exposes it");
+  app.add_option("--set", set, "Override parts of the plan: \"key=value ...\"");
+  app.add_option("--plan", plan, "Use this plan on top of the defaults instead of a random one: \"key=value ...\"");
+  app.add_flag("--cluster", cluster, "Simulate several Brokers with discovery, the proxy and their clients");
+  app.add_flag("--operator", with_operator, "Simulate Kubernetes with a RustQueue object, operators and clients");
+  app.add_flag("--console", with_console, "Simulate users who manage Topics and Channels through the Console");
+  app.add_flag("--list-plants", list_plants, "List the planted bugs");
+  app.add_flag("--trace", trace, "Print every event");
+  app.add_flag("--hashes", hashes, "Print each seed's trace hash");
+  app.add_flag("--probes", probes, "Print how often each probe was hit");
+  app.add_flag("--minimise", minimise, "After a failure, search for a smaller plan that reproduces it");
+  app.add_option("--export", g_export, "Export each seed's final data directory under this directory");
   if (const auto status = rq::service::parse(app, argc, argv)) return *status;
   using rq::service::Scene;
   const bool several = cluster || with_operator || with_console;
@@ -174,7 +175,7 @@ int main(int argc, char** argv) {
     seed = from.value_or(1);
     last = to.value_or(0);
     if (!from || !to || last < seed) {
-      fmt::print(stderr, "Error: --seeds wants A..B, not \"{}\"\n", range);
+      fmt::print(stderr, "Error: --seeds must be A..B, not \"{}\"\n", range);
       return 2;
     }
   }

@@ -75,12 +75,12 @@ std::string complaint(const CLI::App& app, const CLI::ParseError& error) {
   if (!commands.empty() && word == rest.end() && rest.empty()) {
     out = "a command is missing";
   } else if (!commands.empty() && word != rest.end()) {
-    out = fmt::format("there is no command \"{}\"", ctl::printable(*word));
+    out = fmt::format("unknown command \"{}\"", ctl::printable(*word));
     const auto near =
         std::ranges::min_element(commands, {}, [&](const CLI::App* each) { return distance(*word, each->get_name()); });
     if (distance(*word, (*near)->get_name()) <= 2) out += fmt::format("; did you mean \"{}\"?", (*near)->get_name());
   } else if (!rest.empty()) {
-    out = fmt::format("{} is not expected here", ctl::printable(rest.front()));
+    out = fmt::format("unexpected argument {}", ctl::printable(rest.front()));
   }
   return fmt::format("{} (see {} --help)", out, path);
 }
@@ -114,13 +114,14 @@ std::string take(const CtlWords& words, bool terminal, CtlLine& out) {
   if (!words.server.empty()) {
     auto url = http::parse_url(words.server);
     if (!url) return fmt::format("--server: \"{}\": {}", ctl::printable(words.server), url.error());
-    if (!words.kubeconfig.empty() || !words.context.empty()) return "--server takes the place of --kubeconfig and --context";
+    if (!words.kubeconfig.empty() || !words.context.empty()) return "--server cannot be combined with --kubeconfig or --context";
     out.server = std::move(*url);
   }
   const auto duration = [](const char* flag, const std::string& text, std::int64_t& value) {
     const auto read = read_duration(text);
     value = read.value_or(0);
-    return read && *read > 0 ? std::string() : fmt::format("{}: \"{}\" is no time, such as 10m", flag, ctl::printable(text));
+    return read && *read > 0 ? std::string()
+                             : fmt::format("{}: \"{}\" is not a duration such as 10m", flag, ctl::printable(text));
   };
   const bool follows = command.action == Action::rollout_status;
   if (follows && words.follow) command.wait_ns = INT64_MAX;
@@ -161,7 +162,7 @@ std::optional<std::int64_t> read_duration(std::string_view text) {
 }
 
 std::variant<CtlLine, int> parse_ctl_line(std::string_view program, std::vector<std::string> arguments, bool terminal) {
-  CLI::App app{"Looks after a RustQueue cluster on Kubernetes."};
+  CLI::App app{"Inspect and manage a RustQueue cluster on Kubernetes."};
   app.name(called(program));
   CtlWords words;
   describe_usage(app, words);

@@ -8,19 +8,20 @@ namespace rq::service {
 
 CommandLine parse_command_line(int argc, char** argv) {
   CommandLine line;
-  CLI::App app{"RustQueue: a durable message broker that speaks the NSQ protocol"};
+  CLI::App app{"The RustQueue Broker: a durable, NSQ-compatible message queue"};
   app.name("rustqueued");
-  app.add_option("--config", line.config_path, "TOML file; without it, built-in defaults plus environment overrides")
+  app.add_option("--config", line.config_path,
+                 "TOML configuration file (default: built-in defaults); environment variables override it")
       ->envname("RUSTQUEUE_CONFIG")
       ->type_name("PATH");
-  app.add_flag("--check-config", line.check_config, "check the configuration and exit");
-  app.add_option("--capabilities-output", line.capabilities_output, "write what this binary can do to PATH and exit")
+  app.add_flag("--check-config", line.check_config, "Validate the configuration and exit");
+  app.add_option("--capabilities-output", line.capabilities_output, "Write this binary's capabilities to PATH as JSON and exit")
       ->type_name("PATH");
-  app.add_option("--verify", line.verify_path, "check the data directory PATH without changing it, report, and exit")
+  app.add_option("--verify", line.verify_path, "Check the data directory PATH read-only, print a report and exit")
       ->type_name("PATH");
   app.add_option(
          "--salvage", line.salvage_path,
-         "make the damaged data directory PATH open again: cut behind bad records, keep what is cut beside it, say what is lost")
+         "Repair the data directory PATH: truncate files at corrupt records, save the removed bytes and report what was lost")
       ->type_name("PATH");
   line.exit_status = parse(app, argc, argv);
   return line;

@@ -65,7 +65,7 @@ std::optional<std::string> flatten(const toml::table& table, const std::string& 
       }
       out.emplace_back(name, std::move(items));
     } else {
-      return fmt::format("{}: no key takes {}", name, kind_of(node));
+      return fmt::format("{}: {} is not a valid value for any key", name, kind_of(node));
     }
   }
   return std::nullopt;

@@ -70,7 +70,7 @@ void log_start(real::StdoutLog& log, const broker::Config& config, const broker:
   const auto& tls = config.security.tls;
   if (tls.present && !tls.required && tls.effective_client_auth() != broker::ClientAuth::none) {
     log.log(io::Level::warn, "client_certificates_optional",
-            "reason=\"security.tls.required is false: clear sessions need none\"");
+            "reason=\"security.tls.required is false, so plaintext clients can connect without a certificate\"");
   }
   if (!names.empty()) log.log(io::Level::warn, "configuration_without_effect", "keys=" + names);
   const std::string untold = real::syncfs_refusal(strategy_of(config.storage.barrier), real::kernel_release());

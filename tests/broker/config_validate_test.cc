@@ -349,8 +349,8 @@ TEST(ConfigValidate, B_07_OriginsAreSchemeAndAuthorityFeedEnabledOrNot) {
       Config c;
       c.websocket.enabled = enabled;
       c.websocket.allowed_origins = {"https://ok.example:8443", origin};
-      EXPECT_EQ(validate(c),
-                "websocket.allowed_origins: \"" + std::string(origin) + "\" is not http:// or https:// with an authority alone");
+      EXPECT_EQ(validate(c), "websocket.allowed_origins: \"" + std::string(origin) +
+                                 "\" is not an origin: use http:// or https:// and a host, with no path");
     }
   }
   Config c;

@@ -78,7 +78,7 @@ TEST_F(Fleet, ALongScrubIsWaitedFor) {
   pod.late_ns = [] { return 1'800 * kSecond; };
   const Result checked = run_words({"scrub"}, true);
   EXPECT_EQ(checked.status, 0);
-  EXPECT_NE(checked.err.find("after 30s still at work: rustqueue-0\n"), std::string::npos) << checked.err;
+  EXPECT_NE(checked.err.find("after 30s, still waiting for rustqueue-0\n"), std::string::npos) << checked.err;
   EXPECT_EQ(run("stats").status, 1);  // an answer that takes 30 s at most
 }
 
@@ -87,7 +87,7 @@ TEST_F(Fleet, ARedirectIsAFailure) {
   add_web_pod("rustqueue-0", "HTTP/1.1 302 Found\r\nLocation: http://elsewhere/\r\nContent-Length: 0\r\n\r\n");
   const Result moved = run("stats");
   EXPECT_EQ(moved.status, 1);
-  EXPECT_EQ(moved.err, "rustqueue-0: 302: a redirect, which a Broker never answers\n");
+  EXPECT_EQ(moved.err, "rustqueue-0: 302: unexpected redirect; Brokers never redirect\n");
 }
 
 // CTL-15

@@ -40,7 +40,7 @@ TEST(CtlLine, HelpAndVersionNeedNoCluster) {
   for (const char* command : {"status", "brokers", "topics", "stats", "scrub", "maintenance", "rollout", "storage", "completion"})
     EXPECT_NE(parse({command, "--help"}).out.find("\nExamples:\n  rustqueuectl " + std::string(command)), std::string::npos)
         << command;
-  EXPECT_NE(parse({"topics", "--help"}).out.find("by waiting, in-flight, deferred, stored, age or name"), std::string::npos);
+  EXPECT_NE(parse({"topics", "--help"}).out.find("Sort by waiting, in-flight, deferred, stored, age or name"), std::string::npos);
   EXPECT_NE(parse({"storage", "--help"}, "/opt/kubectl-rustqueue").out.find("\n  kubectl rustqueue storage 500Gi"),
             std::string::npos);
 }
@@ -54,16 +54,16 @@ TEST(CtlLine, WrongUseIsOneLineThatNamesIt) {
     EXPECT_EQ(refused.err.find('\n'), refused.err.size() - 1) << refused.err;
     return refused.err;
   };
-  EXPECT_EQ(refusal({"statsu"}), "Error: there is no command \"statsu\"; did you mean \"stats\"? (see rustqueuectl --help)\n");
+  EXPECT_EQ(refusal({"statsu"}), "Error: unknown command \"statsu\"; did you mean \"stats\"? (see rustqueuectl --help)\n");
   EXPECT_EQ(refusal({"-n", "prod"}), "Error: a command is missing (see rustqueuectl --help)\n");
-  EXPECT_EQ(refusal({"rollout", "undo"}), "Error: there is no command \"undo\" (see rustqueuectl rollout --help)\n");
+  EXPECT_EQ(refusal({"rollout", "undo"}), "Error: unknown command \"undo\" (see rustqueuectl rollout --help)\n");
   EXPECT_EQ(refusal({"storage"}), "Error: SIZE is required (see rustqueuectl storage --help)\n");
   EXPECT_NE(refusal({"maintenance", "q-1"}).find("enable|disable"), std::string::npos);
   EXPECT_NE(refusal({"maintenance", "q-1", "on"}).find("on not in {enable,disable}"), std::string::npos);
   EXPECT_NE(refusal({"status", "-o", "yaml"}).find("yaml"), std::string::npos);
   EXPECT_NE(refusal({"status", "--fast"}).find("--fast"), std::string::npos);
   EXPECT_NE(refusal({"topics", "--direct", "--proxied"}).find("--proxied"), std::string::npos);
-  EXPECT_EQ(refusal({"storage", "5Gi", "--wait=soon"}), "Error: --wait: \"soon\" is no time, such as 10m\n");
+  EXPECT_EQ(refusal({"storage", "5Gi", "--wait=soon"}), "Error: --wait: \"soon\" is not a duration such as 10m\n");
   EXPECT_EQ(parse({}).status(), 2);
 }
 
@@ -96,7 +96,7 @@ TEST(CtlLine, FlagsStandOnEitherSideAsKubectlTakesThem) {
   }
   EXPECT_EQ(parse({"topics", "status"}).command().argument, "status");  // a Topic of that name
   EXPECT_EQ(parse({"status", "-n", "Prod"}).err,
-            "Error: namespace \"Prod\": names in Kubernetes have lower-case letters, digits and - only\n");
+            "Error: namespace \"Prod\": Kubernetes names may contain only lower-case letters, digits and -\n");
 }
 
 TEST(CtlLine, AServerTakesThePlaceOfAKubeconfig) {

@@ -73,7 +73,7 @@ TEST_F(Objects, MaintenanceIsOneRequestInTheSpec) {
   EXPECT_EQ(run("maintenance b enable").status, 0);
   EXPECT_EQ(changes(), R"({"maintenance":{"broker":"b","enabled":true}})");
   const Result replaced = run("maintenance 2 enable");
-  EXPECT_NE(replaced.err.find("maintenance of b ends with this"), std::string::npos);
+  EXPECT_NE(replaced.err.find("this ends maintenance of b"), std::string::npos);
   EXPECT_EQ(boost::json::serialize(*kube::find(queue(), {"spec", "maintenance"})), R"({"broker":"rustqueue-2","enabled":true})");
   EXPECT_EQ(run("maintenance pod/rustqueue-2 Disable").status, 0);
   EXPECT_EQ(boost::json::serialize(*kube::find(queue(), {"spec", "maintenance"})), R"({"broker":"rustqueue-2","enabled":false})");
@@ -85,7 +85,7 @@ TEST_F(Objects, StorageTakesTheSizeAndSaysWhereElseItStands) {
   EXPECT_EQ(grown.status, 0);
   EXPECT_EQ(kube::text_at(queue(), {"spec", "storageSize"}), "500Gi");
   EXPECT_NE(grown.err.find("queue.storageSize"), std::string::npos);
-  EXPECT_NE(grown.err.find("asks for 100Gi again"), std::string::npos);
+  EXPECT_NE(grown.err.find("reverts it to 100Gi"), std::string::npos);
   EXPECT_EQ(grown.err.find("warning"), std::string::npos);
   EXPECT_EQ(run_words({"storage", " 1.5 tib\n"}).status, 0);
   EXPECT_EQ(kube::text_at(queue(), {"spec", "storageSize"}), "1.5Ti");
@@ -93,7 +93,7 @@ TEST_F(Objects, StorageTakesTheSizeAndSaysWhereElseItStands) {
   for (const char* wrong : {"0", "Gi", "5Xi", "500m", "-5Gi", "1.Gi", "1..5Gi", "5Gi5"}) {
     const Result refused = run_words({"storage", "--", wrong});
     EXPECT_EQ(refused.status, 1) << wrong;
-    EXPECT_EQ(refused.err, std::string("Error: \"") + wrong + "\" is no size, such as 500Gi\n");
+    EXPECT_EQ(refused.err, std::string("Error: \"") + wrong + "\" is not a size such as 500Gi\n");
   }
   EXPECT_EQ(kube::text_at(queue(), {"spec", "storageSize"}), "200Gi");
 }
@@ -140,7 +140,7 @@ TEST_F(Objects, OnlyWhatWaitsForApprovalIsApproved) {
   set_status("rustqueues", "rustqueue", R"({"currentOperation":{"kind":"Rollout","phase":"Draining","revision":"abc"}})");
   const Result early = run("rollout approve");
   EXPECT_EQ(early.status, 1);
-  EXPECT_EQ(early.err, "Error: no rollout waits for approval; the latest operation is Rollout: Draining\n");
+  EXPECT_EQ(early.err, "Error: no rollout is waiting for approval; the latest operation is Rollout: Draining\n");
   EXPECT_EQ(spec(), before);
   set_status("rustqueues", "rustqueue", R"({"currentOperation":{"phase":"AwaitingCanaryApproval"}})");
   EXPECT_EQ(run("rollout approve").status, 0);
@@ -156,7 +156,7 @@ TEST_F(Objects, OfAChangeWithoutAnAnswerNobodyKnows) {
   look();
   const Result changed = run("rollout pause");
   EXPECT_EQ(changed.status, 1);
-  EXPECT_NE(changed.err.find("nobody knows whether the change was made"), std::string::npos) << changed.err;
+  EXPECT_NE(changed.err.find("the change may have been applied"), std::string::npos) << changed.err;
   EXPECT_TRUE(kube::flag_at(queue(), {"spec", "rollout", "paused"}));
 }
 

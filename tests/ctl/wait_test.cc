@@ -29,8 +29,8 @@ TEST_F(Waits, ARestartIsFollowedToItsEnd) {
   const Result done = run("rollout restart --wait");
   EXPECT_EQ(done.status, 0) << done.err;
   EXPECT_EQ(done.out,
-            "all Brokers are restarted, one after another\n"
-            "waiting for the operator to take notice\n"
+            "requested a rolling restart of all Brokers\n"
+            "waiting for the operator to observe the change\n"
             "Rolling, 2 of 3 Brokers ready: draining rustqueue-2\n"
             "Rolling, 2 of 3 Brokers ready: draining rustqueue-1\n"
             "Ready, 3 of 3 Brokers ready\n"
@@ -41,14 +41,14 @@ TEST_F(Waits, AFailedRolloutIsAFailure) {
   later(5, phase("RolloutFailed", "the deadline passed"));
   const Result failed = run("rollout retry --wait 10m");
   EXPECT_EQ(failed.status, 1);
-  EXPECT_EQ(failed.err, "Error: it does not go on by itself: RolloutFailed, 2 of 3 Brokers ready: the deadline passed\n");
+  EXPECT_EQ(failed.err, "Error: manual action is needed: RolloutFailed, 2 of 3 Brokers ready: the deadline passed\n");
 }
 
 TEST_F(Waits, TimeRunsOutAndTheOperationGoesOn) {
   later(1, phase("Rolling"));
   const Result late = run("rollout status --timeout=90s");
   EXPECT_EQ(late.status, 1);
-  EXPECT_EQ(late.err, "Error: not done after 1m30s; it goes on, and `rollout status` shows how far it is\n");
+  EXPECT_EQ(late.err, "Error: not done after 1m30s; the operation continues, and `rollout status` shows its progress\n");
   const Result once = run("rollout status --watch=false");
   EXPECT_EQ(once.status, 0);
   EXPECT_EQ(once.out, "Rolling, 2 of 3 Brokers ready\n");

@@ -112,8 +112,9 @@ TEST_F(KubeConfig, ItIsLookedForAsKubectlDoes) {
   EXPECT_EQ(find_kube_config(sources)->server.host, "named");
   sources.context = "d";
   EXPECT_EQ(error(sources), "named: there is no context \"d\"");
-  EXPECT_EQ(error(KubeSources{.home = folder / "nobody"}),
-            "no Kubernetes: there is neither a kubeconfig (nobody/.kube/config), nor does this run in a Pod");
+  EXPECT_EQ(
+      error(KubeSources{.home = folder / "nobody"}),
+      "no Kubernetes configuration: no kubeconfig was found (nobody/.kube/config) and this process is not running in a Pod");
   EXPECT_EQ(error(KubeSources{.file = folder / "gone"}), "gone: No such file or directory");
 }
 
@@ -136,22 +137,22 @@ TEST_F(KubeConfig, WhatIsNotSupportedIsNamed) {
 TEST_F(KubeConfig, WhatIsWrongIsSaidWithItsPlace) {
   const std::string fine = "server: 'https://a'";
   EXPECT_EQ(error("clusters: [\n"), "config: line 2, column 1: end of sequence flow not found");
-  EXPECT_EQ(error("clusters:\n\t- name: k\n"), "config: line 2 is indented with a tab; YAML takes blanks only");
+  EXPECT_EQ(error("clusters:\n\t- name: k\n"), "config: line 2 is indented with a tab; YAML allows only spaces");
   EXPECT_EQ(error("kind: Config\nclusters:\u00a0[]\nusers: []"),
-            "config: line 2 has a no-break space; YAML takes plain blanks only");
-  EXPECT_EQ(error("just text"), "config: is no kubeconfig");
+            "config: line 2 has a no-break space; YAML allows only plain spaces");
+  EXPECT_EQ(error("just text"), "config: is not a kubeconfig");
   EXPECT_EQ(error(" \n"), "config: there is no current-context");
   EXPECT_EQ(error("kind: Config"), "config: there is no current-context");
-  EXPECT_EQ(error("clusters: {}"), "config: clusters is no list");
+  EXPECT_EQ(error("clusters: {}"), "config: clusters is not a list");
   EXPECT_EQ(error("clusters:\n- cluster: {}\n"), "config: line 2: an element of clusters has no name");
   EXPECT_EQ(error(one("", "")), "config: cluster \"k\": has no server");
   EXPECT_EQ(error(one("server: 'ftp://a'", "")).substr(0, 37), "config: cluster \"k\": server ftp://a: ");
   EXPECT_EQ(error(one(fine + ", certificate-authority: gone", "")),
             "config: cluster \"k\": certificate-authority gone: No such file or directory");
   EXPECT_EQ(error(one(fine + ", certificate-authority-data: '!!!!'", "")),
-            "config: cluster \"k\": certificate-authority-data is no base64");
+            "config: cluster \"k\": certificate-authority-data is not valid base64");
   EXPECT_EQ(error(one(fine, "client-certificate-data: " + to_base64("DER"))),
-            "config: user \"jane\": client-certificate-data holds nothing in PEM format");
+            "config: user \"jane\": client-certificate-data contains no PEM data");
   EXPECT_EQ(error(one(fine, "client-certificate: jane.crt")), "config: user \"jane\": client-certificate without client-key");
   EXPECT_EQ(error("current-context: c\ncontexts: [{name: c, context: {cluster: k}}]"),
             "config: context \"c\": there is no cluster \"k\"");

@@ -84,8 +84,8 @@ TEST_F(Defined, the_operator_names_the_command_and_sees_what_it_did) {
   create(R"({"image":"rq:1"})");
   ASSERT_TRUE(settles()) << story();
   ASSERT_TRUE(world.run_until([&] { return condition("status") == "False"; }, 20 * kSecond));
-  EXPECT_TRUE(condition("message").starts_with(
-      "the definition of RustQueue lacks spec.podSecurity: run \"rustqueue-operator crd apply\""))
+  EXPECT_TRUE(
+      condition("message").starts_with("the CRD of RustQueue lacks spec.podSecurity: run \"rustqueue-operator crd apply\""))
       << condition("message");
   EXPECT_EQ(
       apply(),

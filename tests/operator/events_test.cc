@@ -37,15 +37,15 @@ TEST(Events, each_wrong_value_is_told_once) {
     EXPECT_EQ(told(scene), Texts{}) << members;
   }
   scene.queue.at("spec") = good;
-  EXPECT_EQ(told(scene), Texts{"Normal Ready: all Brokers are on the wanted revision"});
+  EXPECT_EQ(told(scene), Texts{"Normal Ready: all Brokers are on the desired revision"});
 }
 
 TEST(Events, a_lone_Broker_has_two_ways_to_its_new_image) {
   Scene scene;
   scene.nodes = 1;
   begin_rollout(scene);
-  EXPECT_EQ(told(scene), Texts{"Warning RolloutBlocked: rolling replacement needs at least two brokers; delete Pod q-0 when it "
-                               "suits, or set spec.rollout.allowLoneBrokerRestart to true"});
+  EXPECT_EQ(told(scene), Texts{"Warning RolloutBlocked: rolling replacement needs at least two brokers; delete Pod q-0 when "
+                               "an outage is acceptable, or set spec.rollout.allowLoneBrokerRestart to true"});
   EXPECT_EQ(scene.message(), "rolling replacement needs at least two brokers");
   EXPECT_EQ(told(scene), Texts{});
 }

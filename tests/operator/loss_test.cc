@@ -57,7 +57,7 @@ TEST_F(Loss, without_a_free_Node_the_others_serve_on) {
   label(dead, "null");
   give_up_volume();
   world.run_for(1'200 * kSecond);
-  EXPECT_NE(status("message").find("q-1 does not answer: Unschedulable"), std::string::npos) << story();
+  EXPECT_NE(status("message").find("q-1 is not responding: Unschedulable"), std::string::npos) << story();
   expect_others();
   label("n4", R"("true")");
   expect_new_Broker();

@@ -183,7 +183,7 @@ TEST(Preflight, OP68_certificates_are_part_of_the_revision_and_have_to_be_whole)
   scene.settle();
   scene.set("clientTlsSecretName", "tls");
   scene.pass();
-  EXPECT_EQ(scene.message(), "there is no Secret tls of spec.clientTlsSecretName");
+  EXPECT_EQ(scene.message(), "Secret tls of spec.clientTlsSecretName does not exist");
   scene.objects[{"secrets", "tls"}] =
       boost::json::parse(R"({"metadata":{"name":"tls","resourceVersion":"5"},"data":{"tls.crt":"YQ=="}})");
   scene.pass();

@@ -77,7 +77,7 @@ TEST_F(Stuck, a_Secret_that_is_gone) {
   remove("Secret", "mine");
   remove("Pod", "q-1");
   ASSERT_TRUE(
-      world.run_until([&] { return status("message") == "there is no Secret mine of spec.registrySecretName"; }, 60 * kSecond))
+      world.run_until([&] { return status("message") == "Secret mine of spec.registrySecretName does not exist"; }, 60 * kSecond))
       << story();
   world.run_for(60 * kSecond);
   expect_patience("q-1");

@@ -26,7 +26,7 @@ TEST(Tokens, OP65_a_generated_Secret_of_an_earlier_release_gets_what_it_lacks) {
 TEST(Tokens, OP65_a_Secret_of_the_user_is_never_written) {
   Scene scene(R"({"registrySecretName":"mine"})");
   scene.settle();
-  EXPECT_EQ(scene.message(), "there is no Secret mine of spec.registrySecretName");
+  EXPECT_EQ(scene.message(), "Secret mine of spec.registrySecretName does not exist");
   EXPECT_TRUE(scene.objects.empty());
   const Json secret{
       {"metadata", {{"name", "mine"}, {"resourceVersion", "5"}}},
@@ -43,9 +43,9 @@ TEST(Tokens, OP66_a_bad_token_stops_the_pass_and_ends_its_drain) {
   const struct {
     const char *token, *value, *message;
   } cases[] = {
-      {"console-token", "token-a", "admin-token and console-token of Secret q-auth are equal: each needs its own"},
+      {"console-token", "token-a", "admin-token and console-token of Secret q-auth are equal: the tokens must differ"},
       {"registry-token", " \n", "Secret q-auth has no registry-token"},
-      {"admin-token", "\xff\xfe", "admin-token of Secret q-auth is no token: it has to be printable ASCII without blanks"},
+      {"admin-token", "\xff\xfe", "admin-token of Secret q-auth is not a valid token: it must be printable ASCII without spaces"},
   };
   for (const auto& [token, value, message] : cases) {
     Scene scene;

@@ -153,7 +153,7 @@ TEST_F(Whole, a_quota_is_named_until_it_is_raised) {
   ASSERT_TRUE(says("q-1")) << story();
   k8s.store().refuses_pods.clear();
   ASSERT_TRUE(settles()) << story();
-  EXPECT_EQ(status("message"), "all Brokers are on the wanted revision");
+  EXPECT_EQ(status("message"), "all Brokers are on the desired revision");
 }
 
 // On a new Node, or of a new template.
@@ -161,7 +161,7 @@ TEST_F(Whole, a_quota_that_keeps_a_proxy_away_is_named) {
   start_operator("op-1");
   create(R"({"image":"rq:1"})");
   ASSERT_TRUE(settles());
-  const std::string settled = "all Brokers are on the wanted revision";
+  const std::string settled = "all Brokers are on the desired revision";
   const auto says = [&](const std::string& message) {
     return world.run_until([&] { return status("message") == message; }, 300 * kSecond);
   };
@@ -201,7 +201,8 @@ TEST_F(Whole, OP94_an_answer_without_end_is_none) {
   k8s.images().add("rq:long", image);
   start_operator("op-1");
   create(R"({"image":"rq:long"})");
-  ASSERT_TRUE(world.run_until([&] { return status("message").find("q-0 does not answer") != std::string::npos; }, 120 * kSecond))
+  ASSERT_TRUE(
+      world.run_until([&] { return status("message").find("q-0 is not responding") != std::string::npos; }, 120 * kSecond))
       << story();
   EXPECT_EQ(status("phase"), "Preflight");
 }

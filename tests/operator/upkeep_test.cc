@@ -90,7 +90,7 @@ TEST(Reconcile, OP46_OP47_OP48_keeps_discovery_while_a_Broker_is_away) {
   scene.pass();
   EXPECT_EQ(scene.phase(), "Preflight");
   EXPECT_EQ(scene.done, Texts{"apply deployments/q-discovery"});
-  EXPECT_NE(scene.message().find("q-1 does not answer"), std::string::npos);
+  EXPECT_NE(scene.message().find("q-1 is not responding"), std::string::npos);
 }
 
 TEST(Reconcile, restores_a_configuration_without_which_no_Broker_starts) {
@@ -239,7 +239,7 @@ TEST(Reconcile, says_that_no_storage_class_is_the_default_one) {
     scene.claims[0].capacity = 0;
     scene.pass();
     const char* found = whole_cluster ? "the cluster has no default one: it has local-path, fast." : "kubectl get storageclass";
-    EXPECT_NE(scene.message().find("claim data-q-0 has no storage class, and "), std::string::npos) << scene.message();
+    EXPECT_NE(scene.message().find("PVC data-q-0 has no storage class, and "), std::string::npos) << scene.message();
     EXPECT_NE(scene.message().find(found), std::string::npos) << scene.message();
     if (!whole_cluster) continue;
     scene.classes[1].at("metadata").as_object()["annotations"] = Object{{"storageclass.kubernetes.io/is-default-class", "true"}};
@@ -308,14 +308,14 @@ TEST(Reconcile, says_why_Pods_are_refused) {
   scene.refusal = "create Pod q-2 in StatefulSet q failed error: exceeded quota";
   scene.pass();
   EXPECT_EQ(scene.phase(), "Rolling");
-  EXPECT_EQ(scene.message(), "2 of 3 Broker Pods are there; " + scene.refusal);
-  EXPECT_EQ(scene.condition("BrokersAvailable", "message"), "2 of 3 Pods are there");
+  EXPECT_EQ(scene.message(), "2 of 3 Broker Pods exist; " + scene.refusal);
+  EXPECT_EQ(scene.condition("BrokersAvailable", "message"), "2 of 3 Pods exist");
   scene.refusal.clear();
   scene.settle();
   scene.object(kDeployments, "q-discovery").as_object()["status"] =
       boost::json::parse(R"({"conditions":[{"type":"ReplicaFailure","status":"True","message":"must specify limits.cpu"}]})");
   scene.pass();
-  EXPECT_EQ(scene.message(), "all Brokers are on the wanted revision; discovery: must specify limits.cpu");
+  EXPECT_EQ(scene.message(), "all Brokers are on the desired revision; discovery: must specify limits.cpu");
   scene.proxy_refusal = R"(Error creating: pods "q-proxy-4x2lp" is forbidden: exceeded quota)";
   scene.pass();
   EXPECT_TRUE(scene.message().ends_with("; discovery: must specify limits.cpu; proxy: exceeded quota")) << scene.message();

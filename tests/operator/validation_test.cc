@@ -51,7 +51,7 @@ TEST(Validation, names_the_field_its_value_and_what_is_allowed) {
        "203.0.113.0/24"},
       {R"("networkPolicy":{"extraFrom":[{"podSelector":{}},{}]})", "spec.networkPolicy.extraFrom[1]", "empty", "ipBlock"},
       {R"("networkPolicy":{"extraFrom":[{"podSelector":{},"ipBlock":{"cidr":"::/0"}}]})", "spec.networkPolicy.extraFrom[0]",
-       "beside a selector", "entry of its own"},
+       "ipBlock and a selector", "separate entry"},
       {R"("networkPolicy":{"extraFrom":[{"ipBlock":{"cidr":"10.0.0.256/8"}}]})", "extraFrom[0].ipBlock.cidr", "10.0.0.256/8",
        "203.0.113.0/24"},
       {R"("clientTls":{"clientAuth":"require"})", "spec.clientTls.clientAuth", "require", "spec.clientTlsSecretName"},

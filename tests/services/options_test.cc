@@ -25,7 +25,7 @@ TEST(DiscoveryLine, BrokersAreWrittenAsPeopleWriteThem) {
   line.brokers = "a b";
   EXPECT_NE(refusal(line).find("\"a b\""), std::string::npos);
   line.brokers = " , ";
-  EXPECT_EQ(refusal(line), "--brokers names no Broker");
+  EXPECT_EQ(refusal(line), "--brokers contains no Broker address");
 }
 
 // DS-26, but that blank items are left out, as the Broker leaves them out
@@ -75,7 +75,7 @@ TEST(ProxyLine, NumbersThatCannotBeAreRefusedByName) {
     line.*member = value;
     return refusal(line);
   };
-  EXPECT_EQ(with(&ProxyLine::max_connections, 0), "--max-connections is 0");
+  EXPECT_EQ(with(&ProxyLine::max_connections, 0), "--max-connections must be greater than 0");
   EXPECT_NE(with(&ProxyLine::shutdown_grace_seconds, 0), "");
   EXPECT_NE(with(&ProxyLine::max_inflight_bytes, 1'000), "");
   EXPECT_NE(with(&ProxyLine::max_inflight_bytes, 1ull << 32), "");
