@@ -19,6 +19,8 @@ void try_file(ConstBuf file) {
   const std::string encoded = encode_checkpoint(first->channel, first->ephemeral);
   const auto second = decode_checkpoint(bytes_of(encoded));
   if (!second || encode_checkpoint(second->channel, second->ephemeral) != encoded) std::abort();
+  first->channel.acknowledged.check_invariants();
+  if (second->channel.acknowledged != first->channel.acknowledged) std::abort();
 }
 
 }  // namespace

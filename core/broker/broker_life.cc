@@ -115,6 +115,8 @@ bool Broker::Impl::step(Now at) {
         phase = Phase::serving;
         listener.enable();
         lookups.begin(config.network.advertised_tcp_port, config.network.advertised_http_port);
+        if (config.queue.max_ack_gap == kAckGapUnset)
+          host.log.log(io::Level::info, "ack_window_unset", R"(reason="queue.max_ack_gap = 65536 counts as unset")");
         host.log.log(io::Level::info, "serving",
                      fmt::format("node_id={} tcp={} http={} format=7 topics={}", config.node.id, listener.port(),
                                  http_server.port(), engine.recovered_topics()));

@@ -31,6 +31,9 @@ enum class BarrierStrategy : std::uint8_t { automatic, fdatasync, syncfs };
 enum class ClientAuth : std::uint8_t { none, request, require, require_verify };
 enum class TlsVersion : std::uint8_t { tls1_2, tls1_3 };
 
+// Every released example configuration sets queue.max_ack_gap to this value, so it cannot be taken as a wish for a window.
+inline constexpr std::uint64_t kAckGapUnset = 65'536;
+
 struct Config {
   std::string log_format = "text";  // text | json, checked by validate() only, since logging starts before it
 
@@ -84,7 +87,7 @@ struct Config {
     std::uint64_t message_timeout_ms = 60'000;
     std::uint64_t max_message_timeout_ms = 900'000;
     std::uint64_t max_defer_ms = 3'600'000;
-    std::uint64_t max_ack_gap = 65'536;
+    std::uint64_t max_ack_gap = kAckGapUnset;
     std::uint64_t max_topics = 10'000;
     std::uint64_t max_publish_workers = 1'024;
     std::uint64_t publish_worker_idle_seconds = 60;
@@ -134,6 +137,7 @@ struct Config {
     std::uint64_t max_http_connections = 1'024;
     std::uint64_t max_channel_consumers = 0;          // 0 = unlimited
     std::uint64_t node_ephemeral_bytes = 67'108'864;  // of all ephemeral Topics
+    std::uint64_t node_gap_bytes = 268'435'456;       // what all Channels hold between their finished ranges
     std::uint64_t client_handshake_timeout_ms = 5'000;
     std::uint64_t tcp_command_timeout_ms = 30'000;
     std::uint64_t heartbeat_interval_ms = 30'000;

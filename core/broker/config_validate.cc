@@ -145,6 +145,7 @@ Failure positive_rules(const Config& c) {
       at_least("limits.max_http_connections", l.max_http_connections, 1),
       at_least("limits.max_rdy_count", l.max_rdy_count, 1),
       at_least("limits.node_ephemeral_bytes", l.node_ephemeral_bytes, 1),
+      at_least("limits.node_gap_bytes", l.node_gap_bytes, 1),
       at_least("shutdown.grace_seconds", c.shutdown.grace_seconds, 1),
       at_least("metrics.max_detailed_series", c.metrics.max_detailed_series, 1),
       between("network.max_deflate_level", c.network.max_deflate_level, 1, 9),

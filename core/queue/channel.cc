@@ -12,6 +12,9 @@ namespace {
 
 using Kind = storage::WalCommand::Kind;
 
+// No event tells a Channel that others have given back some of the node's gap budget.
+constexpr std::int64_t kBudgetRetryNs = 100 * kMillisecond;
+
 WallTime wall_of_ms(std::int64_t ms) {
   std::int64_t ns = 0;
   if (__builtin_mul_overflow(ms, kMillisecond, &ns))
@@ -25,8 +28,8 @@ WallTime wall_of_ms(std::int64_t ms) {
 
 void Channel::State::advance() {
   while (true) {
-    if (acks.contains(floor + 1)) {
-      floor = acks.next_clear(floor + 1) - 1;
+    if (!acks.empty() && acks.front().first <= floor + 1) {
+      floor = std::max(floor, acks.front().last);
       acks.erase_through(floor);
     } else if (!gaps.empty() && gaps.ranges().front().first <= floor + 1) {
       floor = std::max(floor, gaps.ranges().front().last);
@@ -42,7 +45,7 @@ void Channel::State::acknowledge(storage::Range positions) {
   const Position first = std::max(positions.first, floor + 1), last = positions.last;
   if (first > last) return;
   for (Position position = first; reports_finished && position <= last; ++position) finished.push_back(position);
-  if (first != floor + 1) return acks.insert(first, last);
+  if (first != floor + 1) return acks.insert(storage::Range{first, last});
   floor = last;
   advance();
 }
@@ -68,10 +71,10 @@ void Channel::State::finish_through(Position through, std::vector<Released>& rel
 
 // --- life
 
-Channel::Channel(storage::ChannelImage image, bool ephemeral, const ChannelSettings& settings, Token& tokens)
+Channel::Channel(const storage::ChannelImage& image, bool ephemeral, const ChannelSettings& settings, Token& tokens)
     : state_(std::make_unique<State>(settings, tokens)) {
   State& s = *state_;
-  s.name = std::move(image.name);
+  s.name = image.name;
   s.ephemeral = ephemeral;
   s.paused = image.paused;
   s.barrier = image.barrier;
@@ -82,8 +85,7 @@ Channel::Channel(storage::ChannelImage image, bool ephemeral, const ChannelSetti
   s.requeue_count = image.requeue_count;
   s.timeout_count = image.timeout_count;
   s.stored_timeout_count = image.timeout_count;
-  for (Position position : image.acknowledged)
-    if (position > s.floor) s.acks.insert(position);
+  s.acks = image.acknowledged;
   s.advance();
 
   // A recorded attempt or target makes an unfinished position one to offer again.
@@ -96,6 +98,7 @@ Channel::Channel(storage::ChannelImage image, bool ephemeral, const ChannelSetti
     entry->target_ms = target_ms;
     s.outstanding.wait(*entry, {wall_of_ms(target_ms), Instant::never()});
   }
+  charge_gaps();
 }
 
 Channel::~Channel() = default;
@@ -109,15 +112,15 @@ bool Channel::paused() const { return state_->paused; }
 bool Channel::cancel(MessageId id, Token token) {
   Outstanding::Entry* entry = state_->entry_of(id);
   if (entry == nullptr || entry->token != token) return false;
-  if (!entry->attempts_capped) --entry->attempts;
   state_->outstanding.offer(*entry);
+  if (!entry->attempts_capped) --entry->attempts;
   return true;
 }
 
 std::size_t Channel::release_all(ConsumerId owner) {
   state_->batches.single_out_through(state_->cursor);  // everybody's: when many leave, only the first has to look at all
-  std::size_t released = 0;
-  for (; Outstanding::Entry* entry = state_->outstanding.first_held_by(owner); ++released) state_->outstanding.offer(*entry);
+  Outstanding& outstanding = state_->outstanding;
+  const std::size_t released = outstanding.release_each(state_->release_turn(), [&] { return outstanding.first_held_by(owner); });
   RQ_SOMETIMES(released > 0, "channel: a consumer left with messages in flight");
   return released;
 }
@@ -172,7 +175,6 @@ Held Channel::requeue(ConsumerId owner, MessageId id, std::int64_t delay_ms, Now
   std::int64_t target_ms = 0;
   if (__builtin_add_overflow(from_ms, delay_ms, &target_ms)) target_ms = std::numeric_limits<std::int64_t>::max();
   ++s.requeue_count;
-  entry->target_ms = target_ms;
   if (s.records()) {
     out = storage::WalCommand{.kind = s.counted() ? Kind::requeue_counted : Kind::requeue,
                               .position = entry->position(),
@@ -188,6 +190,7 @@ Held Channel::requeue(ConsumerId owner, MessageId id, std::int64_t delay_ms, Now
     if (__builtin_mul_overflow(delay_ms, kMillisecond, &delay_ns)) delay_ns = std::numeric_limits<std::int64_t>::max();
     s.outstanding.wait(*entry, {wall_of_ms(target_ms), now.mono + delay_ns});
   }
+  entry->target_ms = target_ms;
   return Held::ok;
 }
 
@@ -252,23 +255,27 @@ bool Channel::finish_position(Position position, MessageId id, std::optional<sto
 void Channel::expire(Now now, std::vector<Released>& released, std::optional<storage::WalCommand>& out) {
   out.reset();
   State& s = *state_;
-  const std::uint64_t before = s.timeout_count;
+  s.scan_goes_on = false;  // the next reservation sets it again, if there is one
   s.batches.single_out_overdue(now.mono);
-  while (Outstanding::Entry* entry = s.outstanding.earliest_in_flight()) {
-    if (entry->deadline() > now.mono) break;
-    ++s.timeout_count;
+  const std::size_t count = s.outstanding.release_each(s.release_turn(), [&]() -> Outstanding::Entry* {
+    Outstanding::Entry* entry = s.outstanding.earliest_in_flight();
+    if (entry == nullptr || entry->deadline() > now.mono) return nullptr;
     released.push_back({entry->owner->id, entry->id});
-    s.outstanding.offer(*entry);
-  }
-  if (s.timeout_count == before) return;
+    return entry;
+  });
+  if (count == 0) return;
+  s.timeout_count += count;
   RQ_SOMETIMES(true, "channel: a message timed out");
   if (s.records() && s.counted()) out = storage::WalCommand{.kind = Kind::timeout, .count = s.timeout_count};
 }
 
 Instant Channel::next_deadline(Now now) const {
-  const Instant at = std::min(state_->outstanding.earliest_deadline(), state_->batches.earliest_deadline());
-  if (state_->paused) return at;
-  return std::min({at, state_->outstanding.next_wake(now), state_->deferred.next_deadline(now)});
+  const State& s = *state_;
+  Instant at = std::min(s.outstanding.earliest_deadline(), s.batches.earliest_deadline());
+  if (s.paused) return at;
+  if (s.scan_goes_on) return now.mono;
+  if (s.limit.over_budget(s.load(), GapLimit::Place::ahead)) at = std::min(at, now.mono + kBudgetRetryNs);
+  return std::min({at, s.outstanding.next_wake(now), s.deferred.next_deadline(now)});
 }
 
 // --- administration
@@ -307,6 +314,7 @@ void Channel::drop_absent(const MessageView& view) {
   }
 }
 
+void Channel::charge_gaps() { state_->limit.charge(state_->load()); }
 void Channel::drop(Position first, Position last) { state_->add_gap(first, last); }
 void Channel::report_finished() { state_->reports_finished = true; }
 std::vector<Position> Channel::take_finished() { return std::exchange(state_->finished, {}); }

@@ -15,7 +15,9 @@
 
 #include "core/base/hash.h"
 #include "core/base/time.h"
+#include "core/queue/gap_limit.h"
 #include "core/queue/view.h"
+#include "core/storage/checkpoint.h"
 #include "core/storage/image.h"
 #include "core/storage/wal.h"  // storage::WalCommand
 
@@ -24,11 +26,16 @@ namespace rq::queue {
 enum class ConsumerId : std::uint64_t { none = 0, broker = ~std::uint64_t{0} };
 using Token = std::uint64_t;  // delivery token, from a process-wide counter
 
+inline constexpr std::uint64_t kNoAckWindow = UINT64_MAX;
+
 struct ChannelSettings {
-  std::uint64_t max_ack_gap = 65'536;
+  std::uint64_t max_ack_gap = kNoAckWindow;  // positions from the oldest unfinished message to the newest delivered one
+  std::uint64_t checkpoint_bytes = GapLimit::kCheckpointBytes;
+  GapBudget* gap_budget = nullptr;  // the node's; it outlives the Channel
   std::uint32_t feature_level = 1;
-  // Delayed fresh messages remembered one by one; all beyond are one pair of position and time (R24).
-  std::uint32_t deferred_near = 512;
+  std::uint32_t deferred_run = 64;  // neighbouring deferred messages that are remembered as one (R24)
+  // A message that a timeout or a disconnect released waits behind at most so many first deliveries (R22).
+  std::uint32_t released_wait = 10'000;
 };
 
 struct Reservation {
@@ -51,7 +58,7 @@ class Channel {
 
   // A Channel found on disk, or a new one: then image.barrier is its start and the rest is empty. Ephemeral Channels
   // produce no WAL commands. `tokens` is the process-wide counter.
-  Channel(storage::ChannelImage image, bool ephemeral, const ChannelSettings& settings, Token& tokens);
+  Channel(const storage::ChannelImage& image, bool ephemeral, const ChannelSettings& settings, Token& tokens);
   ~Channel();
 
   const std::string& name() const;
@@ -70,7 +77,7 @@ class Channel {
   std::size_t touch_batch(const Reservation& first, Now now, std::int64_t max_timeout_ns);
   // Takes a reservation back that was never handed over: attempts -1, offered again. False if the token is not current.
   bool cancel(MessageId id, Token token);
-  // The consumer is gone: everything it holds is offered again, attempts kept. Returns how many.
+  // The consumer is gone: everything it holds is released, attempts kept. Returns how many.
   std::size_t release_all(ConsumerId owner);
   std::uint64_t held_by(ConsumerId owner) const;
 
@@ -130,6 +137,8 @@ class Channel {
   // --- numbers
   Position ack_floor() const;
   Position cursor() const;
+  // Every message up to here is finished, or was overtaken by one that is. Caches need not keep what lies below.
+  Position passed_through() const;
   std::optional<Position> lowest_in_flight() const;
   std::uint64_t ack_gap() const;                                         // number of sparse acks
   std::uint64_t depth(const MessageView& view) const;                    // native: includes in-flight and deferred
@@ -143,10 +152,17 @@ class Channel {
   std::uint64_t message_count(const MessageView& view) const;
   std::uint64_t requeue_count() const;
   std::uint64_t timeout_count() const;
-  bool blocked_by_ack_window(const MessageView& view) const;  // fresh ones wait for an old one
+  // Fresh messages are waiting, and their delivery is paused by the ack window or by the gap limit (R23).
+  bool blocked_by_ack_window(const MessageView& view) const;
+  // Brings this Channel's part of the node's gap budget up to date.
+  void charge_gaps();
 
   // --- persistence: the state as a checkpoint, in-flight attempts included. Also the source of golden tests.
   storage::ChannelImage image() const;
+  // The same state in slices: `into` gets the Channel as it is now, whatever happens to it until continue_snapshot(), which
+  // copies up to `most` messages, returns true. One snapshot at a time.
+  void begin_snapshot(storage::ChannelSnapshot& into);
+  bool continue_snapshot(std::size_t most);
   // Counters changed since the last image() was stored without a WAL record.
   bool counters_dirty() const;
   void counters_stored();

@@ -9,6 +9,8 @@ namespace rq::queue {
 Position Channel::ack_floor() const { return state_->floor; }
 Position Channel::cursor() const { return state_->cursor; }
 
+Position Channel::passed_through() const { return std::max(state_->floor, std::min(state_->cursor - 1, state_->acks.highest())); }
+
 std::optional<Position> Channel::lowest_in_flight() const {
   const Outstanding::Entry* entry = state_->outstanding.lowest_in_flight();
   const std::optional<Position> in_batch = state_->batches.lowest();
@@ -47,26 +49,41 @@ std::uint64_t Channel::timeout_count() const { return state_->timeout_count; }
 
 // --- persistence
 
+storage::ChannelImage Channel::State::image_without_messages() const {
+  storage::ChannelImage image;
+  image.name = name;
+  image.barrier = barrier;
+  image.ack_floor = floor;
+  image.acknowledged = acks;
+  image.message_count_origin = origin;
+  image.requeue_count = requeue_count;
+  image.timeout_count = timeout_count;
+  image.paused = paused;
+  return image;
+}
+
 storage::ChannelImage Channel::image() const {
   const State& s = *state_;
-  storage::ChannelImage image;
-  image.name = s.name;
-  image.barrier = s.barrier;
-  image.ack_floor = s.floor;
-  image.acknowledged.reserve(s.acks.size());
-  s.acks.for_each([&](Position position) { image.acknowledged.push_back(position); });
+  storage::ChannelImage image = s.image_without_messages();
   s.outstanding.for_each([&](const Outstanding::Entry& entry) {
     if (entry.target_ms) image.requeued_until_ms.emplace_hint(image.requeued_until_ms.end(), entry.position(), *entry.target_ms);
     if (entry.attempts != 0) image.attempts.emplace_hint(image.attempts.end(), entry.position(), entry.attempts);
   });
   s.batches.for_each(
       [&](Position position, Token, ConsumerId, Instant) { image.attempts.emplace_hint(image.attempts.end(), position, 1); });
-  image.message_count_origin = s.origin;
-  image.requeue_count = s.requeue_count;
-  image.timeout_count = s.timeout_count;
-  image.paused = s.paused;
   return image;
 }
+
+void Channel::begin_snapshot(storage::ChannelSnapshot& into) {
+  State& s = *state_;
+  into.image = s.image_without_messages();
+  into.requeued_until_ms.reserve(s.outstanding.returned());
+  into.attempts.reserve(s.outstanding.returned() + in_flight_count());
+  s.batches.for_each([&](Position position, Token, ConsumerId, Instant) { into.attempts.emplace_back(position, 1); });
+  s.outstanding.begin_snapshot(into);
+}
+
+bool Channel::continue_snapshot(std::size_t most) { return state_->outstanding.continue_snapshot(most); }
 
 bool Channel::counters_dirty() const {
   return state_->records() && !state_->counted() && state_->timeout_count != state_->stored_timeout_count;
@@ -90,11 +107,12 @@ void Channel::digest(Hasher& hasher) const {
   for (std::uint64_t value : {s.barrier, s.origin, s.floor, s.cursor, s.requeue_count, s.timeout_count, s.stored_timeout_count,
                               static_cast<std::uint64_t>(s.paused), s.acks.size()})
     hasher.add(value);
-  s.acks.for_each([&](Position position) { hasher.add(position); });
-  for (const storage::Range& range : s.gaps.ranges()) {
+  const auto add_range = [&](const storage::Range& range) {
     hasher.add(range.first);
     hasher.add(range.last);
-  }
+  };
+  s.acks.for_each_range(add_range);
+  for (const storage::Range& range : s.gaps.ranges()) add_range(range);
   s.outstanding.for_each([&](const Outstanding::Entry& entry) {
     hasher.add(entry.position());
     hasher.add(static_cast<std::uint64_t>(entry.state));
@@ -138,11 +156,12 @@ void Channel::check_invariants(const MessageView& view) const {
   });
 
   // R20: nothing unfinished is lost between the sets. Below the cursor and fresh means delayed and remembered.
+  storage::PositionSet deferred;
+  for (const storage::Range& run : s.deferred.remembered()) deferred.insert(run);
   const Position last = std::min(s.cursor - 1, view.deliverable());
-  for (Position position = view.next_present(s.floor + 1); position <= last; position = view.next_present(position + 1)) {
-    if (!s.is_fresh(position)) continue;
-    RQ_CHECK(s.deferred.remembers(position));
-  }
+  for (Position position = view.next_present(s.floor + 1); position <= last;
+       position = view.next_present(s.acks.next_clear(position + 1)))
+    RQ_CHECK(!s.is_fresh(position) || deferred.contains(position));
 }
 
 }  // namespace rq::queue

@@ -17,7 +17,7 @@ std::uint64_t microseconds_since(Instant since, Now now) {
 }
 }  // namespace
 
-ChannelLane::ChannelLane(Shared& shared, Topic& topic, storage::ChannelImage image, bool in_memory)
+ChannelLane::ChannelLane(Shared& shared, Topic& topic, const storage::ChannelImage& image, bool in_memory)
     : shared_(shared),
       topic_(topic),
       serial_(shared.next_serial++),
@@ -79,7 +79,7 @@ void ChannelLane::append_group(Now now) {
     urgent = urgent || holds_up(at->done);
     if (at->finishes()) continue;
     append_finishes(std::exchange(run, std::next(at)), at);
-    if (at->command) append_frame(*at->command);
+    if (at->command) append_frames(*at->command);
   }
   append_finishes(run, end);
   shared_.committer.want_barrier(wal_, urgent ? Instant{} : answered_ + kHoldNs);
@@ -92,10 +92,10 @@ void ChannelLane::append_finishes(Queue::const_iterator first, Queue::const_iter
   const Position floor = io::planted(shared_.host, "finish_through_a_gap") ? ~Position{0} : std::prev(end)->kept.floor;
   std::optional<storage::WalCommand> below;
   for (; first != end; ++first) {
-    storage::WalCommand finish = *first->command;
+    const storage::WalCommand& finish = *first->command;
     const Position last = finish.position + (io::planted(shared_.host, "log_first_of_a_run") ? 0 : first->done.count - 1);
     if (last > floor) {
-      for (; finish.position <= last; ++finish.position, ++finish.id) append_frame(finish);
+      append_frames(finish, static_cast<std::uint32_t>(last - finish.position + 1));
     } else if (!below && last == finish.position) {
       below = finish;
     } else {
@@ -103,15 +103,18 @@ void ChannelLane::append_finishes(Queue::const_iterator first, Queue::const_iter
     }
   }
   RQ_SOMETIMES(below && below->kind == storage::WalCommand::Kind::empty, "channel: several FINs are one frame");
-  if (below) append_frame(*below);
+  if (below) append_frames(*below);
 }
 
-void ChannelLane::append_frame(const storage::WalCommand& command) {
+// More than one: the same command for the positions and ids that follow.
+void ChannelLane::append_frames(storage::WalCommand command, std::uint32_t count) {
+  const std::size_t frame_bytes = storage::wal_frame_bytes(command);
   std::byte* at = nullptr;
-  Slice bytes = shared_.arena.take(storage::wal_frame_bytes(command), at);
-  storage::encode_wal_frame(at, command);
+  Slice bytes = shared_.arena.take(frame_bytes * count, at);
+  for (std::uint32_t i = 0; i < count; ++i, ++command.position, ++command.id)
+    storage::encode_wal_frame(at + i * frame_bytes, command);
   shared_.committer.append(wal_, std::move(bytes));
-  ++frames_;
+  frames_ += count;
 }
 
 Consumer* ChannelLane::finishing(const Done& done) const {
@@ -140,7 +143,11 @@ void ChannelLane::pump(Now now) {
   if (checkpoint_due(now)) prepare_checkpoint(now);
   // Not beside a barrier: what came meanwhile would need another one before the file counts, with the Channel at a stand.
   if (script_ && script_->held() && !checkpoint_pending_ && !shared_.committer.in_barrier(wal_)) begin_checkpoint();
-  if (checkpoint_pending_ && shared_.committer.idle(wal_) && group_ == 0) script_->release(2);
+  if (encoder_ && encoder_->done()) {
+    script_->supply(std::exchange(encoder_, nullptr)->take_file());
+    script_->release(1);
+  }
+  if (checkpoint_pending_ && !encoder_ && shared_.committer.idle(wal_) && group_ == 0) script_->release(2);
 }
 
 void ChannelLane::prepare_checkpoint(Now now) {
@@ -168,13 +175,16 @@ void ChannelLane::on_held(void* self, storage::Script&) {
 void ChannelLane::begin_checkpoint() {
   // Everything applied so far is appended, or waits and will be appended again over the new checkpoint, which
   // is idempotent (R21).
-  storage::ChannelImage image = channel_.image();
   image_changes_ = changes_;
-  checkpoint_kept_ = {image.ack_floor, image.requeue_count, image.timeout_count};
+  checkpoint_kept_ = now_kept();
   checkpoint_pending_ = true;
   if (!shared_.committer.idle(wal_)) shared_.committer.want_barrier(wal_);
-  script_->supply(storage::encode_checkpoint(image));
-  script_->release(1);
+  encoder_ = std::make_unique<CheckpointEncoder>(shared_.host, channel_, this, &ChannelLane::on_encoded);
+}
+
+void ChannelLane::on_encoded(void* self) {
+  ChannelLane& lane = *static_cast<ChannelLane*>(self);
+  lane.topic_.mark_dispatch(lane);
 }
 
 void ChannelLane::on_checkpoint(void* self, storage::Script& script) {
@@ -264,6 +274,7 @@ void ChannelLane::unschedule() {
 }
 
 void ChannelLane::reschedule(Now now) {
+  channel_.charge_gaps();
   Instant next = removing ? Instant::never() : channel_.next_deadline(now);
   if (!removing && !in_memory() && !script_ && !shared_.committer.in_barrier(wal_) && channel_.counters_dirty())
     next = std::min(next, last_checkpoint_ + kCounterCheckpointNs);

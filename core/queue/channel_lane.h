@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "core/queue/channel.h"
+#include "core/queue/checkpoint_encoder.h"
 #include "core/queue/shared.h"
 #include "core/storage/script.h"
 
@@ -28,12 +29,13 @@ class ChannelLane {
  public:
   static constexpr std::uint32_t kGroupMax = 1'024;      // commands in one barrier
   static constexpr std::int64_t kHoldNs = kMillisecond;  // at most
-  // What comes while a checkpoint is due and not begun; far from the storage::kWalCommandsMax that a start accepts.
+  // What comes while a checkpoint is due and not begun still fits into the WAL.
   static constexpr std::uint32_t kFramesMax = storage::kWalCheckpointCommands + 2 * kGroupMax;
+  static_assert(kFramesMax <= storage::kWalCommandsMax, "every released reader refuses a longer WAL");
   // Counters that moved without a WAL record are checkpointed at most this often.
   static constexpr std::int64_t kCounterCheckpointNs = 10 * kSecond;
 
-  ChannelLane(Shared& shared, Topic& topic, storage::ChannelImage image, bool in_memory);
+  ChannelLane(Shared& shared, Topic& topic, const storage::ChannelImage& image, bool in_memory);
   ~ChannelLane();
   ChannelLane(const ChannelLane&) = delete;
   ChannelLane& operator=(const ChannelLane&) = delete;
@@ -107,13 +109,13 @@ class ChannelLane {
   void begin_checkpoint();
   void append_group(Now now);
   void append_finishes(Queue::const_iterator first, Queue::const_iterator end);
-  void append_frame(const storage::WalCommand& command);
+  void append_frames(storage::WalCommand command, std::uint32_t count = 1);
   void answer_first(Now now);
   Kept now_kept() const;
   bool holds_up(const Done& done) const;
   Consumer* finishing(const Done& done) const;  // null: nobody's, or gone
   void report(const Done& done, Instant since, Now now);
-  static void on_prepared(void* self, storage::Script& script);
+  static void on_encoded(void* self);
   static void on_held(void* self, storage::Script& script);
   static void on_checkpoint(void* self, storage::Script& script);
 
@@ -135,6 +137,7 @@ class ChannelLane {
   Kept checkpoint_kept_;        // by the checkpoint being written
   Instant answered_{-kHoldNs};  // the last barrier over the WAL ended
   Instant last_checkpoint_{-kCounterCheckpointNs};
+  std::unique_ptr<CheckpointEncoder> encoder_;  // until script_ has the content
   std::unique_ptr<storage::Script> script_;
   std::unique_ptr<storage::Script> finished_;
   std::int64_t scheduled_ = 0;

@@ -2,18 +2,19 @@
 // (channel_audit.cc) share. Included by those files only.
 #pragma once
 
-#include "core/queue/ack_set.h"
 #include "core/queue/batch_leases.h"
 #include "core/queue/channel.h"
 #include "core/queue/deferred_scan.h"
+#include "core/queue/gap_limit.h"
 #include "core/queue/gap_list.h"
 #include "core/queue/outstanding.h"
+#include "core/storage/position_set.h"
 
 namespace rq::queue {
 
 struct Channel::State {
   State(const ChannelSettings& given, Token& process_tokens)
-      : settings(given), tokens(process_tokens), deferred(given.deferred_near) {}
+      : settings(given), tokens(process_tokens), deferred(given.deferred_run), limit(given.checkpoint_bytes, given.gap_budget) {}
 
   std::string name;
   bool ephemeral = false;
@@ -25,11 +26,14 @@ struct Channel::State {
   Position origin = 0;  // base of message_count
   Position floor = 0;
   Position cursor = 1;
-  AckSet acks;
+  storage::PositionSet acks;  // finished above the floor
   GapList gaps;
   Outstanding outstanding;
   BatchLeases batches{outstanding};  // all below the cursor
   DeferredScan deferred;
+  GapLimit limit;
+  std::uint64_t first_deliveries = 0;  // by this process; the clock by which released messages wait
+  bool scan_goes_on = false;           // the cursor used up its steps for one call, and continues in the next turn
 
   std::uint64_t requeue_count = 0;
   std::uint64_t timeout_count = 0;
@@ -59,12 +63,25 @@ struct Channel::State {
   // Everything <= through is finished; what was in flight there goes to `released`.
   void finish_through(Position through, std::vector<Released>& released);
 
+  storage::ChannelImage image_without_messages() const;
+
   // Selection.
   std::uint64_t window_used() const { return cursor - floor - gaps.positions_below(cursor); }  // with the cursor's own
-  bool window_full() const { return window_used() > settings.max_ack_gap; }
-  void wake(Now now);
+  bool window_full() const { return settings.max_ack_gap != kNoAckWindow && window_used() > settings.max_ack_gap; }
+  GapLoad load() const {
+    return {.in_flight = outstanding.in_flight() + batches.in_flight(),
+            .returned = outstanding.returned(),
+            .ranges = acks.range_count() + gaps.ranges().size(),
+            .deferred_runs = deferred.run_count()};
+  }
+  // How many first deliveries the gap limit admits, from `position` on.
+  std::uint64_t room_at(Position position) const;
+  std::uint64_t release_turn() const { return first_deliveries + settings.released_wait; }
   Position plain_end(const MessageView& view, std::size_t most) const;
-  Reserve take_ready(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out);
+  // Null unless a message is to be delivered again: a ready one, or a released one whose turn is at most `turn`.
+  Outstanding::Entry* next_returned(std::uint64_t turn);
+  Reserve take_returned(std::uint64_t turn, MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns,
+                        Reservation& out);
   Reserve take_ripe(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out);
   Reserve take_fresh(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out);
   void reserve_fresh(const MessageMeta& meta, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out);

@@ -1,14 +1,27 @@
 #include "core/queue/deferred_scan.h"
 
 #include <algorithm>
-#include <functional>
+#include <limits>
+#include <utility>
 
 namespace rq::queue {
 namespace {
 
-void lower(DeferredScan::Due& a, const DeferredScan::Due& b) {
-  a.wall = std::min(a.wall, b.wall);
-  a.mono = std::min(a.mono, b.mono);
+// A smaller change of the offset between the clocks is jitter. It can delay a run by as much.
+constexpr std::int64_t kClockJitterNs = kMillisecond;
+constexpr std::size_t kCapacityKept = 256;
+
+bool higher(const storage::Range& a, const storage::Range& b) { return a.first > b.first; }
+
+std::int64_t saturated_difference(std::int64_t a, std::int64_t b) {
+  std::int64_t difference = 0;
+  if (!__builtin_sub_overflow(a, b, &difference)) return difference;
+  return b < 0 ? std::numeric_limits<std::int64_t>::max() : std::numeric_limits<std::int64_t>::min();
+}
+
+template <class Vector>
+void shrink_if_sparse(Vector& vector) {
+  if (vector.capacity() > kCapacityKept && vector.size() < vector.capacity() / 4) vector.shrink_to_fit();
 }
 
 }  // namespace
@@ -20,97 +33,107 @@ Instant instant_of(const MessageView::Due& due, Now now) {
   return std::min(due.mono, too_far ? Instant::never() : now.mono + left);
 }
 
-void DeferredScan::fold(const Item& item) {
-  if (!far_) {
-    far_ = item;
-    return;
-  }
-  far_->position = std::min(far_->position, item.position);
-  lower(far_->due, item.due);
-}
-
-void DeferredScan::remeasure() {
-  if (near_.empty()) return;
-  earliest_ = near_.front().due;
-  for (const Item& item : near_) lower(earliest_, item.due);
+bool DeferredScan::Later::operator()(const Run& a, const Run& b) const {
+  const auto key = [this](const Run& run) {
+    return std::pair(std::min(run.due.mono.ns, saturated_difference(run.due.wall.ns, wall_offset_ns)), run.positions.first);
+  };
+  return key(a) > key(b);
 }
 
 void DeferredScan::add(Position position, const Due& due) {
-  const Item item{position, due};
-  if (near_.size() >= near_max_) {
-    if (near_.empty() || !Later{}(item, near_.front())) return fold(item);
-    std::pop_heap(near_.begin(), near_.end(), Later{});
-    fold(near_.back());
-    near_.pop_back();
+  lowest_ = std::min(lowest_, position);
+  if (open_ && position == open_->positions.last + 1 && position - open_->positions.first < run_max_) {
+    open_->positions.last = position;
+    open_->due = {std::min(open_->due.wall, due.wall), std::min(open_->due.mono, due.mono)};
+    return;
   }
-  if (near_.empty()) earliest_ = due;
-  lower(earliest_, due);
-  near_.push_back(item);
-  std::push_heap(near_.begin(), near_.end(), Later{});
+  close_open_run();
+  open_ = Run{{position, position}, due};
 }
 
-std::optional<Position> DeferredScan::rewind(Now now) {
-  if (!far_ || !far_->due.reached(now)) return std::nullopt;
-  const Position from = far_->position;
-  far_.reset();
-  near_.erase(std::remove_if(near_.begin(), near_.end(), [from](const Item& item) { return item.position >= from; }),
-              near_.end());
-  std::make_heap(near_.begin(), near_.end(), Later{});
-  remeasure();
-  ripe_.erase(ripe_.begin(), std::partition_point(ripe_.begin(), ripe_.end(), [from](Position p) { return p >= from; }));
-  return from;
+void DeferredScan::close_open_run() {
+  if (!open_) return;
+  waiting_.push_back(*open_);
+  std::push_heap(waiting_.begin(), waiting_.end(), later_);
+  open_.reset();
+}
+
+void DeferredScan::follow_wall_clock(Now now) {
+  const std::int64_t offset_ns = saturated_difference(now.wall.ns, now.mono.ns);
+  const std::int64_t moved_ns = saturated_difference(offset_ns, later_.wall_offset_ns);
+  if (-kClockJitterNs <= moved_ns && moved_ns <= kClockJitterNs) return;
+  later_ = Later{offset_ns};
+  std::make_heap(waiting_.begin(), waiting_.end(), later_);
 }
 
 std::optional<Position> DeferredScan::ripe(Now now) {
-  if (!near_.empty() && earliest_.reached(now)) {
-    const auto due = std::partition(near_.begin(), near_.end(), [now](const Item& item) { return !item.due.reached(now); });
-    for (auto at = due; at != near_.end(); ++at) ripe_.push_back(at->position);
-    std::sort(ripe_.begin(), ripe_.end(), std::greater<>());
-    near_.erase(due, near_.end());
-    std::make_heap(near_.begin(), near_.end(), Later{});
-    remeasure();
+  follow_wall_clock(now);
+  const auto ripen = [this](const Run& run) {
+    ripe_.push_back(run.positions);
+    std::push_heap(ripe_.begin(), ripe_.end(), higher);
+  };
+  if (open_ && open_->due.reached(now)) ripen(*std::exchange(open_, std::nullopt));
+  while (!waiting_.empty() && waiting_.front().due.reached(now)) {
+    ripen(waiting_.front());
+    std::pop_heap(waiting_.begin(), waiting_.end(), later_);
+    waiting_.pop_back();
   }
   if (ripe_.empty()) return std::nullopt;
-  return ripe_.back();
+  return ripe_.front().first;
 }
 
-void DeferredScan::take_ripe() { ripe_.pop_back(); }
+void DeferredScan::take_ripe() {
+  storage::Range& run = ripe_.front();
+  if (run.first < run.last) {
+    ++run.first;  // runs are disjoint, so it is still the lowest
+    return;
+  }
+  std::pop_heap(ripe_.begin(), ripe_.end(), higher);
+  ripe_.pop_back();
+  give_memory_back();
+}
 
 void DeferredScan::erase_through(Position through) {
-  near_.erase(std::remove_if(near_.begin(), near_.end(), [through](const Item& item) { return item.position <= through; }),
-              near_.end());
-  std::make_heap(near_.begin(), near_.end(), Later{});
-  remeasure();
-  ripe_.erase(std::partition_point(ripe_.begin(), ripe_.end(), [through](Position p) { return p > through; }), ripe_.end());
-  if (far_ && far_->position <= through) far_->position = through + 1;
+  if (through < lowest_) return;
+  close_open_run();
+  std::erase_if(waiting_, [through](const Run& run) { return run.positions.last <= through; });
+  std::erase_if(ripe_, [through](const storage::Range& run) { return run.last <= through; });
+  lowest_ = ~Position{0};
+  const auto cut = [this, through](storage::Range& run) {
+    run.first = std::max(run.first, through + 1);
+    lowest_ = std::min(lowest_, run.first);
+  };
+  for (Run& run : waiting_) cut(run.positions);
+  for (storage::Range& run : ripe_) cut(run);
+  std::make_heap(waiting_.begin(), waiting_.end(), later_);
+  std::make_heap(ripe_.begin(), ripe_.end(), higher);
+  give_memory_back();
+}
+
+void DeferredScan::give_memory_back() {
+  shrink_if_sparse(waiting_);
+  shrink_if_sparse(ripe_);
 }
 
 Instant DeferredScan::next_deadline(Now now) const {
   Instant at = Instant::never();
-  if (far_ && !far_->due.reached(now)) at = instant_of(far_->due, now);
-  if (near_.empty()) return at;
-  if (!earliest_.reached(now)) return std::min(at, instant_of(earliest_, now));
-  for (const Item& item : near_)
-    if (!item.due.reached(now)) at = std::min(at, instant_of(item.due, now));
-  return at;
+  if (open_) at = instant_of(open_->due, now);
+  if (!waiting_.empty()) at = std::min(at, instant_of(waiting_.front().due, now));
+  return at > now.mono ? at : Instant::never();
 }
 
-bool DeferredScan::remembers(Position position) const {
-  if (far_ && far_->position <= position) return true;
-  if (std::binary_search(ripe_.begin(), ripe_.end(), position, std::greater<>())) return true;
-  return std::any_of(near_.begin(), near_.end(), [position](const Item& item) { return item.position == position; });
+std::vector<storage::Range> DeferredScan::remembered() const {
+  std::vector<storage::Range> runs = ripe_;
+  for (const Run& run : waiting_) runs.push_back(run.positions);
+  if (open_) runs.push_back(open_->positions);
+  std::sort(runs.rbegin(), runs.rend(), higher);
+  return runs;
 }
 
 void DeferredScan::digest(Hasher& hasher) const {
-  hasher.add(near_.size());
-  for (const Item& item : near_) {
-    hasher.add(item.position);
-    hasher.add(static_cast<std::uint64_t>(item.due.wall.ns));
-  }
-  for (Position position : ripe_) hasher.add(position);
-  if (far_) {
-    hasher.add(far_->position);
-    hasher.add(static_cast<std::uint64_t>(far_->due.wall.ns));
+  for (const storage::Range& run : remembered()) {
+    hasher.add(run.first);
+    hasher.add(run.last);
   }
 }
 

@@ -1,13 +1,13 @@
-// Delayed fresh messages that a Channel's scan has stepped over: bounded memory whatever their number (R24). The nearest ones
-// are kept one by one; all others are folded into one pair of lowest position and earliest time, and when that time comes the
-// scan looks again from that position on.
+// Deferred messages that a Channel's cursor has stepped over, as runs of neighbouring positions with the earliest due time of
+// each (R24). When that time comes the run is ripe: the Channel looks at its positions again, delivers those that are due and
+// adds the others anew. So the cursor never goes back, and a message that comes due costs at most one run of look-ups.
 //
-//  I1 Every position added and not yet handed back is among the near or ripe ones, or the far pair covers it: its position is not
-//     below the pair's and it is not due before the pair.
-//  I2 near and ripe hold at most `near_max` each.
+//  I1 Every position that was added and not taken since is in exactly one run, and is not due before that run.
+//  I2 A run has at most `run_max` positions.
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <vector>
 
@@ -21,44 +21,44 @@ class DeferredScan {
  public:
   using Due = MessageView::Due;
 
-  explicit DeferredScan(std::size_t near_max) : near_max_(near_max) {}
+  explicit DeferredScan(std::uint64_t run_max) : run_max_(run_max) {}
 
-  bool empty() const { return near_.empty() && ripe_.empty() && !far_.has_value(); }
+  std::uint64_t run_count() const { return waiting_.size() + ripe_.size() + (open_ ? 1 : 0); }
 
-  // The scan stepped over `position`, which is not here yet.
+  // The cursor stepped over `position`, which is not here yet.
   void add(Position position, const Due& due);
-  // If the far pair is due: forgets it and everything at or above its position, and returns that position, from which the scan
-  // has to look again.
-  std::optional<Position> rewind(Now now);
-  // The lowest near position that is due; it stays until taken.
+  // The lowest position of all ripe runs; it stays until taken. It need not be due itself.
   std::optional<Position> ripe(Now now);
   void take_ripe();
   void erase_through(Position through);
 
-  // Earliest instant after `now` at which rewind() or ripe() gives more; wall deadlines are mapped through `now`.
+  // The next instant after `now` at which a run ripens; wall deadlines are mapped through `now`. Never, while a run is due that
+  // ripe() has not seen: the Channel is then waiting for a consumer, not for time.
   Instant next_deadline(Now now) const;
-  // False: `position` would never be looked at again, and be lost (R20).
-  bool remembers(Position position) const;
+  // Every position that will be looked at again (R20). Costs as much as there are runs.
+  std::vector<storage::Range> remembered() const;
   void digest(Hasher& hasher) const;
 
  private:
-  struct Item {
-    Position position;
+  struct Run {
+    storage::Range positions;
     Due due;
   };
+  // Orders runs by the steady time at which they are due, given the offset between the two clocks.
   struct Later {
-    bool operator()(const Item& a, const Item& b) const {
-      return a.due.wall != b.due.wall ? a.due.wall < b.due.wall : a.position < b.position;
-    }
+    std::int64_t wall_offset_ns;
+    bool operator()(const Run& a, const Run& b) const;
   };
-  void fold(const Item& item);
-  void remeasure();
+  void close_open_run();
+  void follow_wall_clock(Now now);
+  void give_memory_back();
 
-  std::size_t near_max_;
-  std::vector<Item> near_;      // a heap by Later: the latest in front
-  std::vector<Position> ripe_;  // descending: the lowest at the back
-  Due earliest_{{}, {}};        // of near_, or earlier; meaningless when near_ is empty
-  std::optional<Item> far_;
+  std::uint64_t run_max_;
+  std::optional<Run> open_;           // the last one added to; it may still grow
+  std::vector<Run> waiting_;          // a heap by `later_`: the earliest in front
+  std::vector<storage::Range> ripe_;  // a heap: the lowest in front
+  Later later_{0};
+  Position lowest_ = ~Position{0};  // no run begins below it
 };
 
 // The steady instant at which `due` is reached if the wall clock runs on from `now`.

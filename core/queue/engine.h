@@ -27,7 +27,8 @@ namespace rq::queue {
 
 enum class WaiterId : std::uint64_t { none = 0 };  // chosen by the caller
 
-inline constexpr std::uint64_t kReserveBytes = 16ull << 20;  // blocks that let a full volume be drained
+// Blocks that let a full volume be drained. A large volume also keeps room for the largest checkpoint.
+inline constexpr std::uint64_t kReserveBytes = 16ull << 20;
 
 enum class AckMode : std::uint8_t { durable, write_ack, nsq_relaxed };
 
@@ -41,7 +42,8 @@ struct EngineOptions {
   std::uint64_t message_index_cache_bytes = 64ull << 20;
   std::uint64_t max_message_bytes = 20ull << 20;
   std::uint64_t max_topics = 10'000;
-  std::uint64_t max_ack_gap = 65'536;
+  std::uint64_t max_ack_gap = kNoAckWindow;
+  std::uint64_t node_gap_bytes = 256ull << 20;  // memory for what all Channels hold between their finished ranges
   std::uint64_t max_publish_workers = 1'024;
   std::uint64_t publish_worker_idle_seconds = 60;
   std::uint64_t bootstrap_retention_seconds = 90;

@@ -276,14 +276,14 @@ void Engine::Impl::fault_now() {
   state = EngineState::faulted;
 }
 
-// The oldest bodies go, of whichever Topic: those beyond the budget, and those that every Channel has finished.
+// The oldest bodies go, of whichever Topic: those beyond the budget, and those that every Channel has passed.
 void Engine::Impl::trim_bodies() {
   storage::BodyCache& bodies = shared.bodies;
   if (!bodies.take_look() && !bodies.over()) return;
   while (const storage::BodyCache::Batch* oldest = bodies.oldest()) {
     if (const auto found = shared.logs.logs.find(oldest->log); found != shared.logs.logs.end()) {
       storage::TopicLog& log = *found->second;
-      if (!bodies.over() && oldest->last > by_owner.at(log.owner())->finished_through()) return;
+      if (!bodies.over() && oldest->last > by_owner.at(log.owner())->passed_through()) return;
       log.drop_bodies(oldest->count);
     }
     bodies.pop();

@@ -6,24 +6,32 @@
 
 #include "core/base/check.h"
 #include "core/queue/deferred_scan.h"  // instant_of
+#include "core/queue/gap_limit.h"
 
 namespace rq::queue {
 
-Outstanding::Outstanding() = default;
-Outstanding::~Outstanding() = default;
+static_assert(sizeof(Outstanding::Entry) + 2 * sizeof(void*) <= GapLimit::kReturnedBytes);
 
-// --- the slab
+Outstanding::Outstanding() = default;
+
+Outstanding::~Outstanding() {
+  released_.clear();
+  unsorted_.clear_and_dispose(std::default_delete<Entry>());
+  for (Positions* positions : {&sorted_, &ready_, &waiting_}) positions->clear_and_dispose(std::default_delete<Entry>());
+  keep_spares(0);
+}
+
+// --- entries
 
 Outstanding::Entry& Outstanding::allocate(Position position) {
   if (free_ == nullptr) {
-    chunks_.push_back(std::make_unique<Entry[]>(kChunkEntries));
-    for (std::size_t i = kChunkEntries; i-- > 0;) {
-      chunks_.back()[i].chain_ = free_;
-      free_ = &chunks_.back()[i];
-    }
+    free_ = std::make_unique<Entry>().release();
+    ++spares_;
   }
   Entry& entry = *free_;
   free_ = entry.chain_;
+  --spares_;
+  entry.snapshot_ = snapshots_;
   entry.chain_ = nullptr;
   entry.place = position;
   highest_ = std::max(highest_, position);
@@ -37,20 +45,46 @@ void Outstanding::free(Entry& entry) {
   entry.state = State::free;
   entry.chain_ = free_;
   free_ = &entry;
-  if (chunks_.size() > kChunksKept && in_flight() == 0 && ready_.empty() && waiting_.empty()) trim();
+  ++spares_;
+  keep_spares(kSparesMax);
+  if (spares_ <= kIdleSparesMax || in_flight() > 0 || returned() > 0) return;
+  // A Channel that once held much and holds nothing now gives the memory back.
+  keep_spares(kBucketsMin);
+  buckets_.assign(kBucketsMin, nullptr);
+  buckets_.shrink_to_fit();
 }
 
-// A Channel that once held much and holds nothing now gives the memory back.
-void Outstanding::trim() {
-  chunks_.resize(1);
-  chunks_.shrink_to_fit();
-  free_ = nullptr;
-  for (std::size_t i = kChunkEntries; i-- > 0;) {
-    chunks_.front()[i].chain_ = free_;
-    free_ = &chunks_.front()[i];
-  }
-  buckets_.assign(kChunkEntries, nullptr);
-  buckets_.shrink_to_fit();
+void Outstanding::keep_spares(std::size_t count) {
+  for (; spares_ > count; --spares_) std::default_delete<Entry>()(std::exchange(free_, free_->chain_));
+}
+
+// --- snapshots
+
+void Outstanding::begin_snapshot(storage::ChannelSnapshot& into) {
+  RQ_CHECK(snapshot_ == nullptr);
+  snapshot_ = &into;
+  snapshot_from_ = 0;
+  snapshot_through_ = highest_;
+  ++snapshots_;
+}
+
+bool Outstanding::continue_snapshot(std::size_t most) {
+  const bool at_end = walk(snapshot_from_, [&](Entry& entry) {
+    snapshot_from_ = entry.position();
+    if (snapshot_from_ > snapshot_through_) return false;
+    if (most-- == 0) return false;
+    copy_to_snapshot(entry);
+    return true;
+  });
+  const bool complete = at_end || snapshot_from_ > snapshot_through_;
+  if (complete) snapshot_ = nullptr;
+  return complete;
+}
+
+void Outstanding::copy_to_snapshot(Entry& entry) {
+  if (std::exchange(entry.snapshot_, snapshots_) == snapshots_) return;
+  if (entry.target_ms) snapshot_->requeued_until_ms.emplace_back(entry.position(), *entry.target_ms);
+  if (entry.attempts != 0) snapshot_->attempts.emplace_back(entry.position(), entry.attempts);
 }
 
 // --- by id
@@ -61,7 +95,7 @@ std::size_t Outstanding::bucket(MessageId id) const {
 }
 
 void Outstanding::grow_index() {
-  buckets_.assign(std::max<std::size_t>(kChunkEntries, buckets_.size() * 2), nullptr);
+  buckets_.assign(std::max<std::size_t>(kBucketsMin, buckets_.size() * 2), nullptr);
   for (Entry& entry : flying()) {
     Entry*& head = buckets_[bucket(entry.id)];
     entry.chain_ = head;
@@ -204,10 +238,10 @@ void Outstanding::hand_to(Entry& entry, ConsumerId id) {
 
 void Outstanding::take(Entry& entry, const MessageMeta& meta, Token token, ConsumerId owner, Instant now, Instant deadline,
                        std::int64_t lease_ns) {
-  RQ_CHECK(entry.state == State::ready && entry.position() == meta.position);
+  RQ_CHECK((entry.state == State::ready || entry.state == State::released) && entry.position() == meta.position);
+  leave(entry);
   entry.attempts_capped = entry.attempts == 0xffff;
   if (!entry.attempts_capped) ++entry.attempts;
-  leave(entry);
   enter_flight(entry, meta, token, owner, now, deadline, lease_ns);
 }
 
@@ -225,9 +259,10 @@ void Outstanding::renew(Entry& entry, Instant deadline, std::int64_t timeout_ns)
 }
 
 void Outstanding::leave(Entry& entry) {
+  if (snapshot_ != nullptr) copy_to_snapshot(entry);
   switch (entry.state) {
     case State::in_flight: {
-      if (entry.unsorted_.is_linked()) {
+      if (entry.listed_.is_linked()) {
         unsorted_.erase(unsorted_.iterator_to(entry));
       } else {
         sorted_.erase(sorted_.iterator_to(entry));
@@ -245,6 +280,10 @@ void Outstanding::leave(Entry& entry) {
       waiting_.erase(waiting_.iterator_to(entry));
       by_wall_.erase(by_wall_.iterator_to(entry));
       if (entry.due.mono != Instant::never()) by_mono_.erase(by_mono_.iterator_to(entry));
+      return;
+    case State::released:
+      waiting_.erase(waiting_.iterator_to(entry));
+      released_.erase(released_.iterator_to(entry));
       return;
     case State::free:
       RQ_CHECK(entry.state != State::free);
@@ -286,7 +325,7 @@ std::uint64_t Outstanding::waiting_at(Now now) const {
     if (entry.due.mono > now.mono) break;
     if (entry.due.wall > now.wall) ++due;
   }
-  return waiting_.size() - due;
+  return by_wall_.size() - due;
 }
 
 Instant Outstanding::next_wake(Now now) const {
@@ -308,7 +347,7 @@ void Outstanding::check_invariants() const {
     RQ_CHECK(count == holder.count);
     held += count;
   }
-  RQ_CHECK(held == in_flight() && lanes_.size() == held && by_wall_.size() == waiting_.size());
+  RQ_CHECK(held == in_flight() && lanes_.size() == held && by_wall_.size() + released_.size() == waiting_.size());
   lanes_.check_invariants();
   Position before = 0;
   for_each([&](const Entry& entry) {

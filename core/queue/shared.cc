@@ -10,7 +10,7 @@ Shared::Shared(io::Host& host_ref, const EngineOptions& options_ref, std::size_t
     : host(host_ref),
       options(options_ref),
       paths(options_ref.data_path),
-      reserve(host_ref, paths.reserve(), kReserveBytes),
+      reserve(host_ref, paths.reserve(), kReserveBytes, storage::kCheckpointFileBytesMax),
       committer(host_ref, write_handles_max, &reserve),
       retries(&reserve),
       reads(host_ref),
@@ -35,6 +35,8 @@ Shared::Shared(io::Host& host_ref, const EngineOptions& options_ref, std::size_t
       slot_turns(&ChannelLane::waits_for_slot),
       read_turns(&ChannelLane::waits_for_read),
       allowance_turns(&ChannelLane::waits_for_allowance) {
+  gap_budget.bytes_max = options.node_gap_bytes;
+  channel_settings.gap_budget = &gap_budget;
   channel_settings.max_ack_gap = options.max_ack_gap;
   channel_settings.feature_level = options.feature_level;
 }

@@ -89,6 +89,7 @@ struct Shared {
   MetadataBudget metadata;
   storage::MemoryBudget ephemeral;
   std::unique_ptr<storage::MetaStore> meta;
+  GapBudget gap_budget;
   ChannelSettings channel_settings;
   ConsumerTable consumers;
   Access access;

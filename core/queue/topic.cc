@@ -25,7 +25,7 @@ Topic::Topic(Shared& shared, storage::TopicImage image) : shared_(shared), owner
   use_disk(image);
   for (storage::ChannelImage& channel : channels) {
     std::string channel_name = channel.name;
-    lanes_.emplace(std::move(channel_name), std::make_unique<ChannelLane>(shared_, *this, std::move(channel), false));
+    lanes_.emplace(std::move(channel_name), std::make_unique<ChannelLane>(shared_, *this, std::exchange(channel, {}), false));
   }
   note_tail();
   schedule_discard(log_->oldest_timestamp_after(manifest_.expired_through));
@@ -103,11 +103,20 @@ Position Topic::finished_through() const {
   return finished;
 }
 
-// Pages that every Channel has finished make room for the next, so running through a backlog takes no more memory than standing
-// before it.
+Position Topic::passed_through() const {
+  Position passed = lanes_.empty() ? 0 : log_->written();
+  for (const auto& [name, lane] : lanes_) passed = std::min(passed, lane->channel().passed_through());
+  return passed;
+}
+
+// Pages that every Channel has passed make room for the next, so running through a backlog takes no more memory than standing
+// before it, also behind a delayed message. A page that a redelivery reads again stays until it is finished or the cache is full.
 void Topic::on_page(void* self) {
   Topic& topic = *static_cast<Topic*>(self);
+  const Position passed = topic.passed_through();
   topic.disk_->forget_pages_through(topic.finished_through());
+  if (passed > topic.pages_passed_) topic.disk_->forget_pages_through(passed, topic.pages_passed_ + 1);
+  topic.pages_passed_ = passed;
   topic.mark_all_lanes();
 }
 
@@ -137,7 +146,8 @@ std::string Topic::manifest_with(bool deleted) const {
 
 Position Topic::routed_through() const {
   if (manifest_.unrouted_from) return *manifest_.unrouted_from - 1;
-  return paused() ? std::max(paused_at_, manifest_.expired_through) : log_->deliverable();
+  // A Channel that was emptied or created during the pause starts behind what the Topic held, and will never get that.
+  return paused() ? std::max({paused_at_, manifest_.expired_through, finished_through()}) : log_->deliverable();
 }
 
 std::uint64_t Topic::unrouted_depth() const {

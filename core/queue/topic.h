@@ -64,6 +64,7 @@ class Topic {
   storage::MessageLog* log() { return log_.get(); }  // null while it is created
   storage::TopicLog* disk() { return disk_; }        // null for a Topic in memory as well
   Position finished_through() const;                 // by every Channel, durably or not; 0 without one
+  Position passed_through() const;                   // the same, ignoring messages that were overtaken by finished ones
   const std::map<std::string, std::unique_ptr<ChannelLane>, std::less<>>& lanes() const { return lanes_; }
   ChannelLane* lane(std::string_view channel);
   const storage::Manifest& manifest() const { return manifest_; }
@@ -280,7 +281,8 @@ class Topic {
   std::uint32_t group_requests_ = 0;
   std::uint64_t group_bytes_ = 0;
   std::uint64_t published_bytes_ = 0;
-  storage::Position paused_at_ = 0;  // the written position when the Topic was paused
+  storage::Position paused_at_ = 0;     // the written position when the Topic was paused
+  storage::Position pages_passed_ = 0;  // passed_through() when pages were last dropped
   struct Discard {
     enum class Step : std::uint8_t { idle, searching, evicting, storing };
     Step step = Step::idle;

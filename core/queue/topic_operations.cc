@@ -129,7 +129,7 @@ bool Topic::create_channel(Operation& operation, Now now) {
       script_->replace_file(shared_.paths.manifest(name_), storage::encode_manifest(manifest));
     }
   }
-  auto created = std::make_unique<ChannelLane>(shared_, *this, std::move(image), in_memory);
+  auto created = std::make_unique<ChannelLane>(shared_, *this, image, in_memory);
   ChannelLane& lane_ref = *created;
   lanes_.emplace(operation.channel, std::move(created));
   readers_look_ = {};

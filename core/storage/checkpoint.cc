@@ -23,24 +23,37 @@ Decoded<ConstBuf> frame_body(ConstBuf file) {
   return body;
 }
 
-}  // namespace
+void put_acknowledged(JsonWriter& json, const PositionSet& acknowledged, std::uint64_t listed_max) {
+  json.key("acknowledged").begin_array();
+  if (acknowledged.size() <= listed_max) {
+    acknowledged.for_each_range([&](const Range& range) {
+      for (std::uint64_t offset = 0; offset <= range.last - range.first; ++offset) json.value(range.first + offset);
+    });
+  } else {
+    json.value(acknowledged.highest()).end_array();
+    json.key("acknowledged_ranges").begin_array();
+    acknowledged.for_each_range([&](const Range& range) { json.value(range.first).value(range.last); });
+  }
+  json.end_array();
+}
 
-std::string encode_checkpoint(const ChannelImage& channel, bool ephemeral) {
-  std::string body;
-  JsonWriter json(body);
+// `targets` and `attempts` are pairs of position and value, ascending. The body is written in place behind its frame header.
+template <class Targets, class Attempts>
+void put_checkpoint(std::string& file, const ChannelImage& channel, const Targets& targets, const Attempts& attempts,
+                    std::uint64_t listed_max, bool ephemeral) {
+  file.append(kCheckpointMagic).resize(kFrameHeaderBytes);
+  JsonWriter json(file);
   json.begin_object();
   json.key("format").value(kDataFormat);
   json.key("name").value(channel.name);
   json.key("barrier_position").value(channel.barrier);
   json.key("ack_floor_position").value(channel.ack_floor);
-  json.key("acknowledged").begin_array();
-  for (const Position position : channel.acknowledged) json.value(position);
-  json.end_array();
+  put_acknowledged(json, channel.acknowledged, listed_max);
   json.key("requeued_until").begin_object();
-  for (const auto& [position, until_ms] : channel.requeued_until_ms) json.number_key(position).value(until_ms);
+  for (const auto& [position, until_ms] : targets) json.number_key(position).value(until_ms);
   json.end_object();
   json.key("attempts").begin_object();
-  for (const auto& [position, attempts] : channel.attempts) json.number_key(position).value(std::uint64_t{attempts});
+  for (const auto& [position, count] : attempts) json.number_key(position).value(std::uint64_t{count});
   json.end_object();
   json.key("message_count_origin_position").value(channel.message_count_origin);
   json.key("requeue_count").value(channel.requeue_count);
@@ -48,10 +61,49 @@ std::string encode_checkpoint(const ChannelImage& channel, bool ephemeral) {
   json.key("paused").value(channel.paused);
   json.key("ephemeral").value(ephemeral);
   json.end_object();
-  std::string out;
-  out.reserve(kFrameHeaderBytes + body.size());
-  put_frame(out, kCheckpointMagic, bytes_of(body));
-  return out;
+  const ConstBuf body = bytes_of(file).subspan(kFrameHeaderBytes);
+  std::byte* const header = reinterpret_cast<std::byte*>(file.data());
+  store32(header + 4, static_cast<std::uint32_t>(body.size()));
+  store32(header + 8, crc32c(body));
+}
+
+template <class Vector>
+void sort_unless_sorted(Vector& values) {
+  if (!std::is_sorted(values.begin(), values.end())) std::sort(values.begin(), values.end());
+}
+
+// Both fields may be in any order and may overlap.
+Decoded<PositionSet> join_acknowledged(const std::vector<Position>& listed, const std::vector<Position>& bounds) {
+  if (bounds.size() % 2 != 0) return tl::unexpected(std::string("acknowledged_ranges has an odd number of positions"));
+  PositionSet acknowledged;
+  for (std::size_t at = 0; at < bounds.size(); at += 2) {
+    if (bounds[at] == 0 || bounds[at] > bounds[at + 1])
+      return tl::unexpected(std::string("acknowledged_ranges has a range that begins at 0 or ends before it begins"));
+    acknowledged.insert(Range{bounds[at], bounds[at + 1]});
+  }
+  for (const Position position : listed) acknowledged.insert(position);
+  return acknowledged;
+}
+
+}  // namespace
+
+std::uint64_t ChannelSnapshot::file_bytes_max() const {
+  const PositionSet& acknowledged = image.acknowledged;
+  const std::uint64_t finished = acknowledged.size() <= listed_max ? acknowledged.size() * kCheckpointPositionBytes
+                                                                   : acknowledged.range_count() * kCheckpointRangeBytes;
+  return kCheckpointFixedBytes + finished + std::max(requeued_until_ms.size(), attempts.size()) * kCheckpointMessageBytes;
+}
+
+std::string encode_checkpoint(const ChannelImage& channel, bool ephemeral) {
+  std::string file;
+  put_checkpoint(file, channel, channel.requeued_until_ms, channel.attempts, kListedPositionsMax, ephemeral);
+  return file;
+}
+
+void encode_checkpoint(ChannelSnapshot& snapshot, std::string& file) {
+  sort_unless_sorted(snapshot.requeued_until_ms);
+  sort_unless_sorted(snapshot.attempts);
+  put_checkpoint(file, snapshot.image, snapshot.requeued_until_ms, snapshot.attempts, snapshot.listed_max, false);
 }
 
 Decoded<Checkpoint> decode_checkpoint(ConstBuf file) {
@@ -65,7 +117,8 @@ Decoded<Checkpoint> decode_checkpoint(ConstBuf file) {
   JsonUnsigned format_target(format, UINT8_MAX), barrier_target(channel.barrier), floor_target(channel.ack_floor);
   JsonUnsigned requeues_target(channel.requeue_count), timeouts_target(channel.timeout_count);
   JsonText name_target(channel.name);
-  JsonUnsignedArray acknowledged_target(channel.acknowledged);
+  std::vector<Position> listed, bounds;
+  JsonUnsignedArray acknowledged_target(listed), ranges_target(bounds);
   JsonNumberMap<std::int64_t> requeued_target(channel.requeued_until_ms);
   JsonNumberMap<std::uint16_t> attempts_target(channel.attempts);
   JsonOptionalUnsigned origin_target(origin);
@@ -76,6 +129,7 @@ Decoded<Checkpoint> decode_checkpoint(ConstBuf file) {
   document.add("barrier_position", barrier_target);
   document.add("ack_floor_position", floor_target);
   document.add("acknowledged", acknowledged_target);
+  document.add("acknowledged_ranges", ranges_target, Need::optional);
   document.add("requeued_until", requeued_target);
   document.add("attempts", attempts_target, Need::optional);
   document.add("message_count_origin_position", origin_target, Need::optional);
@@ -90,9 +144,9 @@ Decoded<Checkpoint> decode_checkpoint(ConstBuf file) {
   channel.message_count_origin = origin.value_or(channel.barrier);
   if (channel.message_count_origin > channel.barrier)
     return tl::unexpected(std::string("message_count_origin_position is above barrier_position"));
-  std::vector<Position>& acknowledged = channel.acknowledged;
-  if (!std::is_sorted(acknowledged.begin(), acknowledged.end())) std::sort(acknowledged.begin(), acknowledged.end());
-  acknowledged.erase(std::unique(acknowledged.begin(), acknowledged.end()), acknowledged.end());
+  Decoded<PositionSet> acknowledged = join_acknowledged(listed, bounds);
+  if (!acknowledged) return tl::unexpected(acknowledged.error());
+  channel.acknowledged = std::move(*acknowledged);
   return out;
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/storage/management_files.h"
+#include "core/storage/position_set.h"
 #include "core/storage/types.h"
 
 namespace rq::storage {
@@ -48,7 +49,7 @@ struct ChannelImage {
   std::string name;
   Position barrier = 0;
   Position ack_floor = 0;
-  std::vector<Position> acknowledged;                  // ascending, unique, all > ack_floor, none absent
+  PositionSet acknowledged;                            // all > ack_floor, none absent
   std::map<Position, std::int64_t> requeued_until_ms;  // explicit REQ targets
   std::map<Position, std::uint16_t> attempts;
   Position message_count_origin = 0;

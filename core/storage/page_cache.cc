@@ -24,10 +24,14 @@ void PageCache::end_turn(std::uint64_t budget_bytes) {
   }
 }
 
-void PageCache::drop_through(std::uint64_t log, Position through) {
+void PageCache::drop_through(std::uint64_t log, Position through, Position from) {
   last_found_ = pages_.end();
   auto page = pages_.lower_bound(Key{log, 0, 0});
   while (page != pages_.end() && page->first.log == log && page->second.back().position <= through) {
+    if (page->second.back().position < from) {
+      ++page;
+      continue;
+    }
     const auto place = std::find(order_.begin(), order_.end(), page->first);
     if (static_cast<std::size_t>(order_.end() - place) <= added_) return;
     order_.erase(place);

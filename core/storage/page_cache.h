@@ -33,8 +33,8 @@ class PageCache {
   // until the rest is within the budget, in bytes: a page that does not fit at all was good for this turn.
   void add(const Key& key, Page page);
   void end_turn(std::uint64_t budget_bytes);
-  // Pages of that log whose positions are all <= through; not those of this turn.
-  void drop_through(std::uint64_t log, Position through);
+  // Pages of that log whose last position is at least `from` and at most `through`; not those of this turn.
+  void drop_through(std::uint64_t log, Position through, Position from = 0);
   void drop_log(std::uint64_t log);
   void drop_segment(std::uint64_t log, LogIndex base);
   std::uint64_t charged() const { return pages_.size() * kPageCharge; }

@@ -11,8 +11,7 @@ namespace {
 
 // The highest position that a Channel knows of, also of messages that are lost.
 Position highest_position(const ChannelImage& channel) {
-  Position high = channel.ack_floor;
-  if (!channel.acknowledged.empty()) high = std::max(high, channel.acknowledged.back());
+  Position high = std::max(channel.ack_floor, channel.acknowledged.highest());
   if (!channel.requeued_until_ms.empty()) high = std::max(high, channel.requeued_until_ms.rbegin()->first);
   if (!channel.attempts.empty()) high = std::max(high, channel.attempts.rbegin()->first);
   return high;
@@ -81,6 +80,21 @@ void evict_expired(TopicPlan& plan) {
   }
 }
 
+PositionSet without_absent(const PositionSet& positions, const std::vector<Range>& absent) {
+  PositionSet present;
+  auto gap = absent.begin();
+  positions.for_each_range([&](Range rest) {
+    while (gap != absent.end() && gap->last < rest.first) ++gap;
+    for (; gap != absent.end() && gap->first <= rest.last; ++gap) {
+      if (gap->first > rest.first) present.insert(Range{rest.first, gap->first - 1});
+      if (gap->last >= rest.last) return;  // it may cover the next range as well
+      rest.first = gap->last + 1;
+    }
+    present.insert(rest);
+  });
+  return present;
+}
+
 void set_boundary(TopicImage& topic) {
   if (!topic.channels.empty()) {
     topic.unrouted_from.reset();
@@ -147,36 +161,20 @@ std::vector<Range> absent_ranges(const TopicImage& topic) {
 }
 
 void settle_channel(ChannelImage& channel, const std::vector<Range>& absent) {
-  std::vector<Position>& acknowledged = channel.acknowledged;
-  auto gap = absent.begin();
-  std::erase_if(acknowledged, [&](Position position) {
-    while (gap != absent.end() && gap->last < position) ++gap;
-    return gap != absent.end() && gap->first <= position;
-  });
-  gap = absent.begin();
-  std::size_t used = 0;  // acknowledgements that the floor has passed
-  for (bool moved = true; moved;) {
-    moved = false;
-    while (gap != absent.end() && gap->last <= channel.ack_floor) ++gap;
-    if (gap != absent.end() && gap->first <= channel.ack_floor + 1) {
-      channel.ack_floor = gap->last;
-      moved = true;
-    }
-    for (; used < acknowledged.size() && acknowledged[used] <= channel.ack_floor + 1; ++used) {
-      moved = moved || acknowledged[used] > channel.ack_floor;
-      channel.ack_floor = std::max(channel.ack_floor, acknowledged[used]);
-    }
+  channel.acknowledged = without_absent(channel.acknowledged, absent);
+  advance_floor(channel);
+  for (const Range& gap : absent) {
+    if (gap.first - 1 > channel.ack_floor) break;
+    channel.ack_floor = std::max(channel.ack_floor, gap.last);
+    advance_floor(channel);
   }
-  acknowledged.erase(acknowledged.begin(), acknowledged.begin() + static_cast<std::ptrdiff_t>(used));
   const auto forget = [&](auto& map) {
     auto next_gap = absent.begin();
-    auto next_ack = acknowledged.begin();
     std::erase_if(map, [&](const auto& entry) {
       const Position position = entry.first;
       while (next_gap != absent.end() && next_gap->last < position) ++next_gap;
-      while (next_ack != acknowledged.end() && *next_ack < position) ++next_ack;
       return position <= channel.ack_floor || (next_gap != absent.end() && next_gap->first <= position) ||
-             (next_ack != acknowledged.end() && *next_ack == position);
+             channel.acknowledged.contains(position);
     });
   };
   forget(channel.requeued_until_ms);

@@ -6,20 +6,14 @@ namespace rq::storage {
 namespace {
 
 bool finished(const ChannelImage& image, Position position) {
-  return position <= image.ack_floor || std::binary_search(image.acknowledged.begin(), image.acknowledged.end(), position);
+  return position <= image.ack_floor || image.acknowledged.contains(position);
 }
 
 void finish(ChannelImage& image, Position position) {
   image.requeued_until_ms.erase(position);
   image.attempts.erase(position);
   if (position <= image.ack_floor) return;
-  if (position == image.ack_floor + 1) {
-    image.ack_floor = position;
-    advance_floor(image);
-    return;
-  }
-  const auto at = std::lower_bound(image.acknowledged.begin(), image.acknowledged.end(), position);
-  if (at == image.acknowledged.end() || *at != position) image.acknowledged.insert(at, position);
+  image.acknowledged.insert(position);
   advance_floor(image);
 }
 
@@ -37,8 +31,6 @@ void requeue(ChannelImage& image, const WalCommand& command) {
 
 void finish_through(ChannelImage& image, Position through) {
   image.ack_floor = std::max(image.ack_floor, through);
-  const auto keep = std::upper_bound(image.acknowledged.begin(), image.acknowledged.end(), through);
-  image.acknowledged.erase(image.acknowledged.begin(), keep);
   image.requeued_until_ms.erase(image.requeued_until_ms.begin(), image.requeued_until_ms.upper_bound(through));
   image.attempts.erase(image.attempts.begin(), image.attempts.upper_bound(through));
   advance_floor(image);
@@ -47,11 +39,13 @@ void finish_through(ChannelImage& image, Position through) {
 }  // namespace
 
 bool advance_floor(ChannelImage& image) {
-  auto at = image.acknowledged.begin();
-  for (; at != image.acknowledged.end() && (*at <= image.ack_floor || *at - image.ack_floor == 1); ++at)
-    image.ack_floor = std::max(image.ack_floor, *at);
-  if (at == image.acknowledged.begin()) return false;
-  image.acknowledged.erase(image.acknowledged.begin(), at);
+  PositionSet& acknowledged = image.acknowledged;
+  if (acknowledged.empty() || acknowledged.front().first - 1 > image.ack_floor) return false;
+  acknowledged.erase_through(image.ack_floor);
+  if (!acknowledged.empty() && acknowledged.front().first - 1 == image.ack_floor) {
+    image.ack_floor = acknowledged.front().last;
+    acknowledged.erase_through(image.ack_floor);
+  }
   return true;
 }
 

@@ -11,8 +11,7 @@
 
 namespace rq::storage {
 
-// Applies `command` to the queue state of `image`; wal_commands and wal_bytes are the caller's. Cheap in command order as the
-// Broker writes it; a Finish far from the end of `acknowledged` costs one move of the numbers behind it.
+// Applies `command` to the queue state of `image`; wal_commands and wal_bytes are the caller's.
 void apply(ChannelImage& image, const WalCommand& command);
 
 // Raises the floor over consecutive acknowledged positions. True if it moved.

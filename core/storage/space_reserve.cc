@@ -20,8 +20,8 @@ std::uint64_t whole_blocks(std::uint64_t bytes) {
 
 }  // namespace
 
-SpaceReserve::SpaceReserve(io::Host& host, std::string path, std::uint64_t bytes)
-    : host_(host), path_(std::move(path)), bytes_(bytes) {
+SpaceReserve::SpaceReserve(io::Host& host, std::string path, std::uint64_t bytes, std::uint64_t more_bytes)
+    : host_(host), path_(std::move(path)), bytes_(bytes), bytes_max_(bytes + more_bytes) {
   io::bind<&SpaceReserve::on_op>(op_, this);
 }
 
@@ -88,6 +88,7 @@ void SpaceReserve::on_op(io::Op& op) {
   switch (step_) {
     case Step::measure:
       free_ = op.error ? 0 : usage_.available;
+      if (!op.error) bytes_ = std::clamp(usage_.total / kVolumeParts / kBlockBytes * kBlockBytes, bytes_, bytes_max_);
       open(Step::find);
       break;
     case Step::find:

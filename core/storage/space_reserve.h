@@ -23,6 +23,7 @@ class SpaceReserve {
   static constexpr std::int64_t kRetryNs = 60 * kSecond;  // after the file could not be made
   static constexpr std::uint64_t kForOpening = 256 * 1024;
   static constexpr std::uint64_t kBlockBytes = 4096;
+  static constexpr std::uint64_t kVolumeParts = 32;
   static constexpr unsigned kDoublingsMax = 2;  // of what a write asks for that finds no space again
 
   // A write that found no space. `answered` runs at depth 0 of a turn: true, there may be some now; false, nothing is left. Where
@@ -34,7 +35,8 @@ class SpaceReserve {
     std::uint64_t bytes = 0;
   };
 
-  SpaceReserve(io::Host& host, std::string path, std::uint64_t bytes);
+  // The reserve is one of kVolumeParts of its volume, at least `bytes` and at most `more_bytes` above that.
+  SpaceReserve(io::Host& host, std::string path, std::uint64_t bytes, std::uint64_t more_bytes = 0);
 
   void ask(Request& request, std::uint64_t bytes, io::FileId file = io::FileId::none);
   void forget(Request& request);
@@ -68,7 +70,8 @@ class SpaceReserve {
 
   io::Host& host_;
   const std::string path_;
-  const std::uint64_t bytes_;
+  std::uint64_t bytes_;
+  const std::uint64_t bytes_max_;
   io::Op op_;
   Step step_ = Step::measure;
   io::DiskUsage usage_;

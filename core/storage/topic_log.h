@@ -93,7 +93,7 @@ class TopicLog final : public MessageLog {
   const SegmentInfo* leased() const;  // the lowest one held, null if none
   void release_leased();              // the lowest one
   void release_leases();              // all
-  void forget_pages_through(Position through) { shared_.pages.drop_through(serial_, through); }
+  void forget_pages_through(Position through, Position from = 0) { shared_.pages.drop_through(serial_, through, from); }
   Position lowest_loading() const;  // of the metadata pages being read; next_position() if none
 
   bool expired_prefix(Position after, std::int64_t cutoff_ns, std::uint64_t limit, Prefix& out) override;

@@ -4,8 +4,16 @@
 
 #include <iterator>
 
+#include "core/storage/checkpoint.h"
+
 namespace rq::storage {
 namespace {
+
+// Says when the checkpoint needs the field that released versions ignore: they would deliver these messages again.
+std::string ranges_note(const ChannelImage& channel) {
+  if (channel.acknowledged.size() <= kListedPositionsMax) return {};
+  return fmt::format(" (stored as {} ranges)", channel.acknowledged.range_count());
+}
 
 void add_topic(std::string& out, const TopicImage& topic) {
   std::uint64_t messages = topic.active.info.message_count, bytes = topic.active.info.bytes,
@@ -26,9 +34,10 @@ void add_topic(std::string& out, const TopicImage& topic) {
   out += '\n';
   for (const ChannelImage& channel : topic.channels)
     fmt::format_to(std::back_inserter(out),
-                   "channel {}/{}: floor {}, {} finished above it, {} requeued, {} with attempts, {} commands{}\n", topic.name,
-                   channel.name, channel.ack_floor, channel.acknowledged.size(), channel.requeued_until_ms.size(),
-                   channel.attempts.size(), channel.wal_commands, channel.paused ? ", paused" : "");
+                   "channel {}/{}: floor {}, {} finished above it{}, {} requeued, {} with attempts, {} commands{}\n", topic.name,
+                   channel.name, channel.ack_floor, channel.acknowledged.size(), ranges_note(channel),
+                   channel.requeued_until_ms.size(), channel.attempts.size(), channel.wal_commands,
+                   channel.paused ? ", paused" : "");
 }
 
 }  // namespace

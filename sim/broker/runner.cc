@@ -183,7 +183,9 @@ class Run {
   bool crowd() {
     const auto ready = [this] {
       if (!life_->serving() || !cast_->published()) return false;
-      return life_->broker().engine().reserve_held() == queue::kReserveBytes && life_->broker().publish_bytes_in_flight() == 0;
+      const queue::Engine& engine = life_->broker().engine();
+      return engine.reserve_held() >= queue::kReserveBytes && engine.reserve_missing() == 0 &&
+             life_->broker().publish_bytes_in_flight() == 0;
     };
     for (int i = 0; i < 2; ++i) {
       if (!wait(ready, swarm_.slow(kConvergeLimit))) {

@@ -117,6 +117,7 @@ constexpr Row kRows[] = {
     {"limits.max_http_connections", "1024", ""},
     {"limits.max_channel_consumers", "0", ""},
     {"limits.node_ephemeral_bytes", "67108864", ""},
+    {"limits.node_gap_bytes", "268435456", ""},
 };
 // clang-format on
 
@@ -198,7 +199,7 @@ TEST(ConfigExample, KeysOfThisBrokerAloneAndSecurityStandInComments) {
   const std::set<std::string> ours = {
       "network.nsqlookupd_tcp_addresses", "network.io_threads",          "storage.barrier",
       "queue.ephemeral_queue_messages",   "limits.max_http_connections", "limits.max_channel_consumers",
-      "limits.node_ephemeral_bytes"};
+      "limits.node_ephemeral_bytes",      "limits.node_gap_bytes"};
   for (const auto& [key, example] : read_example()) {
     if (ours.contains(key) || key.starts_with("security.") || key.find("kodo") != std::string::npos) {
       EXPECT_FALSE(example.active) << key;

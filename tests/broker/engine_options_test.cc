@@ -4,7 +4,6 @@
 #include <gtest/gtest.h>
 
 #include "core/broker/config_keys.h"
-#include "core/storage/checkpoint.h"
 
 namespace rq::broker {
 namespace {
@@ -49,6 +48,7 @@ const OptionRow kOptionRows[] = {
     {"queue.message_retention_seconds", [](const EngineOptions& o) { return std::to_string(o.dead_letters.message_retention_seconds); }},
     {"queue.dead_letter_suffix", [](const EngineOptions& o) { return o.dead_letters.suffix; }},
     {"queue.ephemeral_queue_messages", number<&EngineOptions::ephemeral_queue_messages>},
+    {"limits.node_gap_bytes", number<&EngineOptions::node_gap_bytes>},
     {"limits.node_ephemeral_bytes", number<&EngineOptions::node_ephemeral_bytes>},
     {"limits.max_channel_consumers", number<&EngineOptions::max_channel_consumers>},
     {"limits.node_delivery_inflight_messages", number<&EngineOptions::node_delivery_inflight_messages>},
@@ -101,6 +101,7 @@ TEST(EngineOptions, DefaultsAreThoseOfTheConfiguration) {
   const EngineOptions options = engine_options(Config{}, {});
   for (const OptionRow& row : kOptionRows) {
     ASSERT_NE(find_config_key(row.key), nullptr) << row.key;
+    if (std::string_view(row.key) == "queue.max_ack_gap") continue;  // its default means no window
     EXPECT_EQ(row.option(options), config_value_text(Config{}, row.key)) << row.key;
   }
 }
@@ -113,10 +114,12 @@ TEST(EngineOptions, TheProcessSaysItsNumberAndLeavesHalfOfItsDescriptors) {
   EXPECT_EQ(engine_options(Config{}, {.file_limit = 1 << 30}).write_handles_max, kWriteHandlesMax);
 }
 
-TEST(EngineOptions, TheAckWindowIsNotLargerThanACheckpointHolds) {
+TEST(EngineOptions, AnAckWindowOf65536CountsAsUnsetAndEveryOtherKeepsItsMeaning) {
   Config config;
-  config.queue.max_ack_gap = UINT64_MAX;
-  EXPECT_EQ(engine_options(config, {}).max_ack_gap, storage::kAckGapMax);
+  config.queue.max_ack_gap = 65'536;
+  EXPECT_EQ(engine_options(config, {}).max_ack_gap, queue::kNoAckWindow);
+  config.queue.max_ack_gap = 65'535;
+  EXPECT_EQ(engine_options(config, {}).max_ack_gap, 65'535u);
 }
 
 }  // namespace

@@ -79,18 +79,18 @@ TEST(Channel, AbsentPositionsAmongFinishedAndRequeuedOnesAreFoundOneByOne) {
   std::optional<storage::WalCommand> command;
   EXPECT_TRUE(bench.channel->finish_position(14, VectorView::id(14), command));
   bench.view.remove(1, 18);
-  EXPECT_EQ(bench.reserve(), 19u);
+  EXPECT_EQ(bench.reserve_all(), (std::vector<Position>{19, 20}));
   bench.channel->check_invariants(bench.view);
   EXPECT_EQ(bench.channel->ack_floor(), 3u);  // 4 waits for its target
   bench.pass(kSecond);
-  EXPECT_EQ(bench.reserve(), 20u);
+  EXPECT_EQ(bench.reserve(), 0u);
   EXPECT_EQ(bench.channel->ack_floor(), 18u);
   bench.channel->check_invariants(bench.view);
 }
 
 TEST(Channel, AJumpOverAbsentPositionsStopsAtOneThatWaitsForItsTarget) {
   ChannelSettings settings;
-  settings.deferred_near = 0;
+  settings.deferred_run = 1;
   Bench bench(settings, true);
   bench.publish(1, 5'000);
   bench.publish(1);

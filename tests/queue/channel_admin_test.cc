@@ -23,7 +23,7 @@ TEST(Channel, APausedChannelHandsOutNothingButSettlesCommandsAndTimeouts) {
   EXPECT_EQ(bench.channel->next_deadline(bench.now), Instant::never());
   EXPECT_TRUE(bench.channel->image().paused);
   EXPECT_EQ(bench.channel->set_paused(false), (storage::WalCommand{.kind = Kind::pause, .paused = false}));
-  EXPECT_EQ(bench.reserve_all(), (std::vector<Position>{2, 3, 4}));
+  EXPECT_EQ(bench.reserve_all(), (std::vector<Position>{2, 4, 3}));  // requeued, fresh, timed out
 }
 
 TEST(Channel, EmptyVoidsEveryTokenAndLeavesLaterMessagesAlone) {

@@ -128,8 +128,8 @@ TEST(ChannelCases, Q_33_OneMissedTouchTimesOutAfterTheMessageTimeout) {
   EXPECT_EQ(bench.channel->timeout_count(), 1u);
 }
 
-TEST(ChannelCases, Q_34_OneUnfinishedPositionLimitsTheChannelToTheAckWindow) {
-  Bench bench;
+TEST(ChannelCases, Q_34_OneUnfinishedPositionLimitsTheChannelToAnExplicitAckWindow) {
+  Bench bench(ChannelSettings{.max_ack_gap = 65'536});
   bench.publish(65'540);
   EXPECT_EQ(bench.reserve_all(), range(1, 65'536));
   EXPECT_TRUE(bench.channel->blocked_by_ack_window(bench.view));
@@ -178,11 +178,11 @@ TEST(ChannelCases, Q_37_DelayedMessagesComeAtTheirTimesEachOnce) {
   EXPECT_EQ(bench.channel->ack_floor(), 3u);
 }
 
-// With everything folded into one pair, and with single messages remembered.
-TEST(ChannelCases, Q_38_ANearerDelayedMessageComesAtItsOwnTimeNotAtTheOlderPairs) {
-  for (std::uint32_t near : {0u, 512u}) {
+// With single messages remembered, and with both in one run.
+TEST(ChannelCases, Q_38_ANearerDelayedMessageComesAtItsOwnTimeNotAtItsNeighbours) {
+  for (std::uint32_t run : {1u, 64u}) {
     ChannelSettings settings;
-    settings.deferred_near = near;
+    settings.deferred_run = run;
     Bench bench(settings);
     bench.publish(1, 60'000);
     EXPECT_EQ(bench.reserve(), 0u);
@@ -214,9 +214,9 @@ TEST(ChannelCases, Q_39_AWallClockSetBackHoldsUpNothingThatThisProcessDelayed) {
 }
 
 TEST(ChannelCases, Q_39_AWallClockSetBackShiftsOlderDelaysWithoutLossOrDuplicate) {
-  for (std::uint32_t near : {0u, 512u}) {
+  for (std::uint32_t run : {1u, 64u}) {
     ChannelSettings settings;
-    settings.deferred_near = near;
+    settings.deferred_run = run;
     Bench bench(settings);
     bench.publish(3, 30'000);
     bench.stop_and_start();

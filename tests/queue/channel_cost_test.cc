@@ -1,4 +1,4 @@
-// What a Channel costs: no allocation in steady state and memory that does not grow with what is delayed.
+// What a Channel costs: no allocation in steady state and memory that grows only with its gaps.
 #include <gtest/gtest.h>
 
 #include "tests/queue/allocation_count.h"
@@ -69,16 +69,16 @@ TEST(ChannelCost, FinishesOutOfOrderAllocateNothingEither) {
   round();
   const std::uint64_t before = rq::test::allocations();
   for (int i = 0; i < 200; ++i) round();
-  EXPECT_LE(rq::test::allocations() - before, 2u);  // the second page, the first time a round crosses a border
+  EXPECT_EQ(rq::test::allocations(), before);
 }
 
 TEST(ChannelCost, RequeueTouchCancelAndTimeoutAllocateNothing) {
   CostBench bench;
-  bench.view.last = 1'000'000;
   std::optional<storage::WalCommand> command;
   std::vector<Channel::Released> released;
   released.reserve(16);
   const auto round = [&] {
+    bench.view.last += 4;
     for (int i = 0; i < 4; ++i) ASSERT_NE(bench.reserve(), 0u);
     const Position first = *bench.channel->lowest_in_flight();
     ASSERT_EQ(bench.channel->requeue(kA, FormulaView::id(first), 0, bench.now, command), Held::ok);
@@ -91,9 +91,9 @@ TEST(ChannelCost, RequeueTouchCancelAndTimeoutAllocateNothing) {
     released.clear();
     bench.channel->expire(bench.now, released, command);
     ASSERT_EQ(released.size(), 2u);
-    for (int i = 0; i < 4; ++i) {
-      ASSERT_EQ(bench.reserve(), first + static_cast<Position>(i));
-      ASSERT_EQ(bench.channel->finish(kA, FormulaView::id(first + static_cast<Position>(i)), command), Held::ok);
+    for (const Position offset : {0u, 3u, 1u, 2u}) {  // those that timed out come last
+      ASSERT_EQ(bench.reserve(), first + offset);
+      ASSERT_EQ(bench.channel->finish(kA, FormulaView::id(first + offset), command), Held::ok);
     }
   };
   round();
@@ -115,30 +115,49 @@ TEST(ChannelCost, WhatABurstHeldIsGivenBackWhenItIsFinished) {
   EXPECT_LT(rq::test::bytes_in_use() - before, 64u * 1'024);
 }
 
-TEST(ChannelCost, Q_36_AMillionFarDelayedMessagesCostConstantMemoryAndHoldBackWhatIsBehindThem) {
+TEST(ChannelCost, Q_36_AMillionDeferredMessagesCostAByteEachAndHoldBackNothing) {
   CostBench bench;
   bench.view.delayed = 1'000'000;
   bench.view.last = 1'000'001;
   bench.view.due_at = {bench.now.wall.ns + 3'600 * kSecond};
   const std::size_t before = rq::test::bytes_in_use();
-  EXPECT_EQ(bench.reserve(), 0u);
-  EXPECT_TRUE(bench.channel->blocked_by_ack_window(bench.view));
-  EXPECT_LT(rq::test::bytes_in_use() - before, 32u * 1'024);
+  int turns = 0;
+  for (; bench.reserve() == 0; ++turns, bench.pass(0)) ASSERT_EQ(bench.channel->next_deadline(bench.now), bench.now.mono);
+  EXPECT_EQ(bench.last.message.position, 1'000'001u);
+  EXPECT_GT(turns, 50);  // no single call steps over them all
+  ASSERT_EQ(bench.finish(1'000'001), Held::ok);
+  EXPECT_LT(rq::test::bytes_in_use() - before, 1'000'000u);
   const std::uint64_t finds = bench.view.finds;
   for (int i = 0; i < 1'000; ++i) EXPECT_EQ(bench.reserve(), 0u);
   EXPECT_EQ(bench.view.finds, finds);  // waiting does not look again
   const storage::ChannelImage image = bench.channel->image();
-  EXPECT_TRUE(image.requeued_until_ms.empty() && image.attempts.empty() && image.acknowledged.empty());
+  EXPECT_TRUE(image.requeued_until_ms.empty() && image.attempts.empty());
 
   bench.pass(3'600 * kSecond);
   std::optional<storage::WalCommand> command;
-  for (Position position = 1; position <= 1'000'000 - 65'536 + 1; ++position) {
+  for (Position position = 1; position <= 1'000'000; ++position) {
     ASSERT_EQ(bench.reserve(), position);
     ASSERT_EQ(bench.channel->finish(kA, FormulaView::id(position), command), Held::ok);
   }
-  // Only now is the plain message within the window of the oldest unfinished one.
-  for (Position position = 1'000'000 - 65'536 + 2; position <= 1'000'001; ++position) ASSERT_EQ(bench.reserve(), position);
-  EXPECT_EQ(bench.reserve(), 0u);
+  EXPECT_EQ(bench.channel->ack_floor(), 1'000'001u);
+}
+
+TEST(ChannelCost, MemoryGrowsWithTheGapsAndNotWithTheMessagesBetweenThem) {
+  constexpr std::uint64_t kGaps = 2'000;
+  for (const Position distance : {2u, 200u}) {
+    CostBench bench;
+    bench.view.last = kGaps * distance;
+    std::optional<storage::WalCommand> command;
+    const std::size_t before = rq::test::bytes_in_use();
+    while (const Position position = bench.reserve()) {
+      const MessageId id = FormulaView::id(position);
+      ASSERT_EQ(position % distance == 1 ? bench.channel->requeue(kA, id, 90'000, bench.now, command)
+                                         : bench.channel->finish(kA, id, command),
+                Held::ok);
+    }
+    EXPECT_EQ(bench.channel->ack_gap(), kGaps * (distance - 1));
+    EXPECT_LT(rq::test::bytes_in_use() - before, kGaps * (GapLimit::kReturnedBytes + GapLimit::kRangeBytes));
+  }
 }
 
 TEST(ChannelCost, DelayedMessagesThatComeDueOneByOneAreNotLookedAtManyTimes) {

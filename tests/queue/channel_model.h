@@ -23,11 +23,14 @@ struct ChannelModel {
     std::optional<Flight> flight;
     bool redeliver = false;
     std::uint16_t attempts = 0;
+    std::uint64_t release = 0;      // the number of the timeout or disconnect that released it; 0 without one
+    std::uint64_t released_at = 0;  // by the count of first deliveries
     std::optional<std::int64_t> target_ms;
     std::optional<MessageView::Due> wait;  // the target, until a reservation has seen it reached
   };
 
-  std::uint64_t gap_max = 65'536;
+  std::uint64_t gap_max = kNoAckWindow;
+  std::uint64_t released_wait = 0, releases = 0, first_deliveries = 0;
   Position start = 0;
   bool paused = false;
   std::uint64_t requeues = 0, timeouts = 0;
@@ -59,12 +62,24 @@ struct ChannelModel {
     for (auto& [p, item] : items)
       if (item.wait && item.wait->reached(now)) item.wait.reset();
     for (auto& [p, item] : items)
-      if (item.redeliver && !item.wait && view.present(p) && view.due(view.at(p)).reached(now)) return p;
+      if (item.redeliver && item.release == 0 && !item.wait && view.present(p) && view.due(view.at(p)).reached(now)) return p;
+    if (const std::optional<Position> overdue = first_released(view, now, released_wait)) return overdue;
     for (const auto& [p, meta] : view.messages()) {
       if (p > view.deliverable()) break;
       if (!is_fresh(p)) continue;
       if (!in_window(view, p)) break;
       if (view.due(meta).reached(now)) return p;
+    }
+    return first_released(view, now, 0);
+  }
+  // Among those that have waited for so many first deliveries. One that a wall clock set back has made early loses its place.
+  std::optional<Position> first_released(const VectorView& view, Now now, std::uint64_t waited) {
+    std::set<std::pair<std::uint64_t, Position>> queue;
+    for (const auto& [p, item] : items)
+      if (item.redeliver && item.release != 0 && first_deliveries - item.released_at >= waited) queue.emplace(item.release, p);
+    for (const auto& [release, p] : queue) {
+      if (view.due(view.at(p)).reached(now)) return p;
+      items.at(p).release = 0;
     }
     return std::nullopt;
   }
@@ -94,6 +109,12 @@ struct ChannelModel {
     Item& item = items.at(p);
     item.flight.reset();
     item.redeliver = true;
+    item.release = 0;
+  }
+  void release(Position p) {
+    offer(p);
+    items.at(p).release = releases;
+    items.at(p).released_at = first_deliveries;
   }
 };
 

@@ -25,6 +25,7 @@ class Run {
  public:
   explicit Run(const Setup& setup) : setup_(setup), channel_(make(start_image())), checkpoint_(channel_->image()) {
     model_.gap_max = setup.settings.max_ack_gap;
+    model_.released_wait = setup.settings.released_wait;
     model_.start = checkpoint_.barrier;
   }
 
@@ -73,6 +74,7 @@ class Run {
       restart_from_wal(argument);
     }
     compare();
+    step_snapshot();
   }
 
  private:
@@ -124,6 +126,7 @@ class Run {
     RC_ASSERT(got.message.position == *expected);
     RC_ASSERT(got.message == view_.at(*expected));
     RC_ASSERT(got.token == before + 1 && tokens_ == before + 1);
+    if (model_.is_fresh(*expected)) ++model_.first_deliveries;
     ChannelModel::Item& item = model_.items[*expected];
     item.redeliver = false;
     item.target_ms.reset();
@@ -142,6 +145,7 @@ class Run {
       const Position p = each.message.position;
       RC_ASSERT(model_.select(view_, now_).value_or(0) == p && model_.is_fresh(p));
       ++token;
+      ++model_.first_deliveries;
       RC_ASSERT(each.message == view_.at(p) && each.token == token && each.attempts == 1);
       model_.items[p].flight = ChannelModel::Flight{owner(argument), token, now_.mono, now_.mono + kLease, false};
       model_.items[p].attempts = 1;
@@ -232,9 +236,10 @@ class Run {
   }
   void release(ConsumerId owner) {
     std::size_t expected = 0;
+    ++model_.releases;
     for (auto& [p, item] : model_.items) {
       if (!item.flight || item.flight->owner != owner) continue;
-      model_.offer(p);
+      model_.release(p);
       ++expected;
     }
     RC_ASSERT(channel_->held_by(owner) == expected);
@@ -245,9 +250,10 @@ class Run {
     now_.mono.ns += step;
     now_.wall.ns += step;
     std::set<MessageId> expected;
+    ++model_.releases;
     for (auto& [p, item] : model_.items) {
       if (!item.flight || item.flight->deadline > now_.mono) continue;
-      model_.offer(p);
+      model_.release(p);
       ++model_.timeouts;
       expected.insert(VectorView::id(p));
     }
@@ -297,6 +303,19 @@ class Run {
     if (setup_.ephemeral) model_.finish_through(std::min(last, view_.deliverable()));
   }
 
+  // A snapshot is always under way, one message a step. It must show the Channel as it was when it began.
+  void step_snapshot() {
+    if (!snapshot_) {
+      file_at_snapshot_ = storage::encode_checkpoint(channel_->image());
+      channel_->begin_snapshot(snapshot_.emplace());
+      return;
+    }
+    if (!channel_->continue_snapshot(1)) return;
+    std::string file;
+    storage::encode_checkpoint(*snapshot_, file);
+    RC_ASSERT(file == file_at_snapshot_);
+    snapshot_.reset();
+  }
   void take_checkpoint() {
     checkpoint_ = channel_->image();
     wal_.clear();
@@ -344,6 +363,7 @@ class Run {
   }
   void reopen(const storage::ChannelImage& image) {
     channel_ = make(image);
+    snapshot_.reset();
     view_.restart();
     channel_->drop_absent(view_);
     // Finished stays finished, unfinished stays unfinished (R58); the rest is what the image says.
@@ -395,7 +415,8 @@ class Run {
     }
     RC_ASSERT(image.requeued_until_ms == targets);
     RC_ASSERT(image.attempts == attempts);
-    for (Position p : image.acknowledged) RC_ASSERT(model_.is_finished(p));
+    for (const storage::Range& range : image.acknowledged.ranges())
+      for (Position p = range.first; p <= range.last; ++p) RC_ASSERT(model_.is_finished(p));
     RC_ASSERT(image.acknowledged.size() == channel_->ack_gap());
   }
 
@@ -407,6 +428,8 @@ class Run {
   std::set<Position> cancelled_;  // since the checkpoint: the image may count one attempt more
   std::unique_ptr<Channel> channel_;
   storage::ChannelImage checkpoint_;
+  std::optional<storage::ChannelSnapshot> snapshot_;
+  std::string file_at_snapshot_;
   ChannelModel model_;
 };
 
@@ -416,8 +439,9 @@ void agrees(bool ephemeral, std::uint32_t feature_level) {
     setup.ephemeral = ephemeral;
     setup.gaps = *rc::gen::arbitrary<bool>();
     setup.settings.feature_level = feature_level;
-    setup.settings.max_ack_gap = *rc::gen::element<std::uint64_t>(1, 2, 5, 16, 1'000);
-    setup.settings.deferred_near = *rc::gen::element<std::uint32_t>(0, 1, 3, 512);
+    setup.settings.max_ack_gap = *rc::gen::element<std::uint64_t>(1, 2, 5, 16, kNoAckWindow, kNoAckWindow);
+    setup.settings.released_wait = *rc::gen::element<std::uint32_t>(0, 1, 4, 10'000);
+    setup.settings.deferred_run = *rc::gen::element<std::uint32_t>(1, 3, 64);
     const auto length = *rc::gen::noShrink(rc::gen::resize(100, rc::gen::inRange<std::size_t>(1, 250)));
     const auto words = *rc::gen::container<std::vector<std::uint32_t>>(length, rc::gen::inRange<std::uint32_t>(0, 100 * 840));
     Run run(setup);

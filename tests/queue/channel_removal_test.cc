@@ -100,5 +100,20 @@ TEST(ChannelRemoval, Q_89_ASubscriberThatMeetsTheLastLeaveOfAnEphemeralChannelGe
   }
 }
 
+TEST(ChannelRemoval, APausedTopicDoesNotCountMessagesThatNoChannelWillGet) {
+  for (const Admin action : {Admin::delete_channel, Admin::empty_channel}) {
+    EngineWorld w(9);
+    ASSERT_EQ(w.admin(Admin::create_channel, "t", "c"), Code::ok);
+    ASSERT_EQ(w.admin(Admin::pause_topic, "t"), Code::ok);
+    ASSERT_EQ(w.publish_and_wait("t", std::vector<std::string>(10, "m")), Code::ok);
+    EXPECT_EQ(w.stats().at(0).unrouted_depth, 10u);
+    ASSERT_EQ(w.admin(action, "t", "c"), Code::ok);
+    ASSERT_EQ(w.admin(Admin::create_channel, "t", "c"), Code::ok);
+    EXPECT_EQ(w.stats().at(0).unrouted_depth, 0u);
+    ASSERT_EQ(w.publish_and_wait("t", {"kept"}), Code::ok);
+    EXPECT_EQ(w.stats().at(0).unrouted_depth, 1u);
+  }
+}
+
 }  // namespace
 }  // namespace rq::queue

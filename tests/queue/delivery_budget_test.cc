@@ -82,7 +82,7 @@ TEST(DeliveryBudget, Q_66_ASlotCountsAsLongAsTheConnectionHasTheId) {
   EngineOptions options;
   options.node_delivery_inflight_messages = 1;
   EngineWorld w(66, options);
-  fill(w, "t", 2, 10);
+  fill(w, "t", 1, 10);
   SubscribeOptions lease;
   lease.message_timeout_ms = 1'000;
   const ConsumerId a = w.subscribe("t", "c", 1, lease);

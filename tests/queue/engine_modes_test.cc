@@ -48,36 +48,36 @@ TEST(EngineModes, S_43_ATopicThatIsCreatedOverRemainsOfADeletionStartsEmptyAndRe
   EXPECT_EQ(w.bodies(), std::vector<std::string>{"new"});
 }
 
-TEST(EngineModes, S_60_ACheckpointAfter8192CommandsEmptiesTheWalAndTheySurviveAKill) {
+TEST(EngineModes, S_60_ACheckpointAfter14336CommandsEmptiesTheWalAndTheySurviveAKill) {
   EngineWorld w(60);
   w.shard().check_invariants = false;
-  for (int i = 0; i < 17; ++i) ASSERT_EQ(w.publish_and_wait("t", std::vector<std::string>(482, "m")), Code::ok);
+  for (int i = 0; i < 30; ++i) ASSERT_EQ(w.publish_and_wait("t", std::vector<std::string>(482, "m")), Code::ok);
   w.hold_the_floor("t", "c");
   w.subscribe("t", "c", 2500);
   std::size_t done = 0;
-  while (done < 8'192) {
+  while (done < 14'336) {
     ASSERT_TRUE(w.wait([&] { return !w.shard().deliveries.empty(); }));
-    if (w.shard().deliveries.size() > 8'192 - done) w.shard().deliveries.resize(8'192 - done);
+    if (w.shard().deliveries.size() > 14'336 - done) w.shard().deliveries.resize(14'336 - done);
     done += w.shard().deliveries.size();
     w.finish_all();
   }
   ASSERT_TRUE(w.wait([&] { return w.engine().quiet(); }));
   EXPECT_EQ(w.disk.content("data/topics/74/channels/63.wal").size(), 0u);
   w.restart();
-  EXPECT_EQ(w.stats().at(0).channels.at(0).ack_gap, 8'192u);
+  EXPECT_EQ(w.stats().at(0).channels.at(0).ack_gap, 14'336u);
 }
 
 TEST(EngineModes, CommandsGoOnWhileTheFileOfACheckpointIsCreatedAndTheWalStaysBounded) {
   EngineWorld w(61);
   w.shard().check_invariants = false;
-  for (int i = 0; i < 28; ++i) ASSERT_EQ(w.publish_and_wait("t", std::vector<std::string>(500, "m")), Code::ok);
+  for (int i = 0; i < 40; ++i) ASSERT_EQ(w.publish_and_wait("t", std::vector<std::string>(500, "m")), Code::ok);
   w.hold_the_floor("t", "c");
   const ConsumerId consumer = w.subscribe("t", "c", 1'000);
   const auto wal_commands = [&] { return w.disk.content("data/topics/74/channels/63.wal").size() / 29; };
   const auto consume_while = [&](const std::function<bool()>& wanted) {
     while (wanted() && w.wait([&] { return !w.shard().deliveries.empty(); })) w.finish_all();
   };
-  consume_while([&] { return wal_commands() < 7'000; });
+  consume_while([&] { return wal_commands() < 13'000; });
   w.disk.faults.no_handles = 1'024;
   consume_while([] { return true; });  // until the consumer has no room left
   EXPECT_EQ(wal_commands(), ChannelLane::kFramesMax);
@@ -85,9 +85,9 @@ TEST(EngineModes, CommandsGoOnWhileTheFileOfACheckpointIsCreatedAndTheWalStaysBo
   w.disk.faults.no_handles = 0;
   consume_while([&] { return w.stats().at(0).channels.at(0).depth > 1; });
   ASSERT_TRUE(w.wait([&] { return w.engine().quiet() && w.engine().in_flight_of(consumer) == 0; }));
-  EXPECT_EQ(wal_commands(), 13'999u - ChannelLane::kFramesMax);
+  EXPECT_EQ(wal_commands(), 19'999u - ChannelLane::kFramesMax);
   w.restart();
-  EXPECT_EQ(w.stats().at(0).channels.at(0).ack_gap, 13'999u);
+  EXPECT_EQ(w.stats().at(0).channels.at(0).ack_gap, 19'999u);
 }
 
 TEST(EngineModes, Q_13_WriteAckAnswersAtOnceAndDeliversAfterTheBackgroundSync) {

@@ -105,14 +105,14 @@ TEST(LifecycleCases, Q_49_Of257FinsOnOneConnectionNoneFails) {
   EXPECT_EQ(channel(w).ack_cursor, 257u);
 }
 
-// Finishes all but one of 8,192; the last FIN makes the checkpoint due.
+// Finishes all but one of 14,336; the last FIN makes the checkpoint due.
 void finish_but_one(EngineWorld& w, ConsumerId& consumer, MessageId& last) {
   w.shard().check_invariants = false;
-  for (int i = 0; i < 16; ++i) ASSERT_EQ(w.publish_and_wait("t", std::vector<std::string>(512, "m")), Code::ok);
+  for (int i = 0; i < 28; ++i) ASSERT_EQ(w.publish_and_wait("t", std::vector<std::string>(512, "m")), Code::ok);
   consumer = w.subscribe("t", "c", 2'500);
-  for (std::size_t done = 0; done < 8'191;) {
+  for (std::size_t done = 0; done < 14'335;) {
     ASSERT_TRUE(w.wait([&] { return !w.shard().deliveries.empty(); }));
-    if (done + w.shard().deliveries.size() == 8'192) {
+    if (done + w.shard().deliveries.size() == 14'336) {
       last = w.shard().deliveries.back().id;
       w.shard().deliveries.pop_back();
     }
@@ -130,7 +130,7 @@ TEST(LifecycleCases, Q_50_ACrashAtEachStepOfACheckpointRecoversTheSameState) {
     ConsumerId consumer = ConsumerId::none;
     MessageId last = 0;
     finish_but_one(w, consumer, last);
-    ASSERT_GT(w.disk.content(kWal).size(), 8'191u * 29 - 1);
+    ASSERT_GT(w.disk.content(kWal).size(), 14'335u * 29 - 1);
     int seen = 0;
     bool dead = false;
     w.disk.on_step = [&] {
@@ -148,9 +148,9 @@ TEST(LifecycleCases, Q_50_ACrashAtEachStepOfACheckpointRecoversTheSameState) {
     ASSERT_EQ(dead, crash_at > 0);
     w.restart(crash_at % 2 == 0);
     ASSERT_EQ(w.engine().state(), EngineState::open) << crash_at;
-    EXPECT_EQ(channel(w).ack_cursor, 8'192u) << crash_at;
+    EXPECT_EQ(channel(w).ack_cursor, 14'336u) << crash_at;
     EXPECT_EQ(channel(w).depth, 0u) << crash_at;
-    EXPECT_EQ(channel(w).message_count, 8'192u) << crash_at;
+    EXPECT_EQ(channel(w).message_count, 14'336u) << crash_at;
   }
   EXPECT_TRUE(cut);
 }

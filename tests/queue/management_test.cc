@@ -230,9 +230,9 @@ TEST(Management, AFencedChannelRefusesItsConsumersAndTheirCommandsAndComesBackAf
   EXPECT_EQ(w.shard().subscribed.rbegin()->second.outcome.code, Code::channel_tombstoned);
   w.world.run_for(kSecond);
   w.shard().deliveries.clear();
-  w.subscribe("t", "c", 1);
-  EXPECT_TRUE(w.wait_deliveries(1));
-  EXPECT_EQ(w.shard().deliveries[0].attempts, 2);
+  w.subscribe("t", "c", 3);
+  ASSERT_TRUE(w.wait_deliveries(3));
+  EXPECT_EQ(w.shard().deliveries[2].attempts, 2);  // behind the fresh ones
 }
 
 // M-43

@@ -105,7 +105,7 @@ TEST(CheckpointFile, S_57_OptionalKeysHaveDefaults) {
 )");
   ASSERT_TRUE(checkpoint) << checkpoint.error();
   EXPECT_EQ(checkpoint->channel.message_count_origin, 4u);
-  EXPECT_EQ(checkpoint->channel.acknowledged, (std::vector<Position>{11, 12}));
+  EXPECT_EQ(checkpoint->channel.acknowledged, (PositionSet{11, 12}));
   EXPECT_TRUE(checkpoint->channel.paused);
 }
 
@@ -128,6 +128,9 @@ TEST(CheckpointFile, S_57_DefectsAreRefused) {
   EXPECT_FALSE(checkpoint_of(with("\"attempts\":{\"10\":2}", "\"attempts\":{\"10\":65536}")));
   EXPECT_FALSE(checkpoint_of(with("{\"10\":2}", "{\"010\":2}")));
   EXPECT_FALSE(checkpoint_of(with("[11,12]", "[11,-12]")));
+  EXPECT_TRUE(checkpoint_of(with("[11,12]", R"([12],"acknowledged_ranges":[11,12])")));
+  for (const std::string ranges : {"[11]", "[12,11]", "[0,12]", "[[11,12]]", "{}"})
+    EXPECT_FALSE(checkpoint_of(with("[11,12]", R"([12],"acknowledged_ranges":)" + ranges))) << ranges;
   EXPECT_FALSE(checkpoint_of(with("\"requeue_count\":3", "\"requeue_count\":18446744073709551616")));
   EXPECT_FALSE(checkpoint_of(with("\"workers\"", "\"work ers\"")));
   EXPECT_FALSE(checkpoint_of(with("\"workers\"", "\"work\xff\"")));
@@ -136,16 +139,36 @@ TEST(CheckpointFile, S_57_DefectsAreRefused) {
   EXPECT_FALSE(decode_checkpoint(bytes_of(std::string_view(kEx6).substr(0, 11))));
 }
 
-TEST(CheckpointFile, TheLargestWindowFits) {
-  ChannelImage channel;
-  channel.name = std::string(64, 'n');
-  const std::uint64_t empty = encode_checkpoint(channel).size();
-  for (std::uint64_t i = 0; i < 1'000; ++i) {
-    channel.requeued_until_ms[UINT64_MAX - i] = INT64_MIN;
-    channel.attempts[UINT64_MAX - i] = UINT16_MAX;
+TEST(CheckpointFile, NoPartIsLargerThanItsBound) {
+  for (const std::uint64_t listed_max : {std::uint64_t{0}, kListedPositionsMax}) {
+    ChannelSnapshot snapshot;
+    snapshot.listed_max = listed_max;
+    ChannelImage& image = snapshot.image;
+    image.name = std::string(64, 'n');
+    image.barrier = image.ack_floor = image.message_count_origin = image.requeue_count = image.timeout_count = UINT64_MAX;
+    for (std::uint64_t i = 0; i < 10'000; ++i) {
+      snapshot.requeued_until_ms.emplace_back(UINT64_MAX - 2 * i, INT64_MIN);
+      snapshot.attempts.emplace_back(UINT64_MAX - 2 * i, UINT16_MAX);
+      image.acknowledged.insert(UINT64_MAX - 2 * i - 1);
+    }
+    std::string file;
+    encode_checkpoint(snapshot, file);
+    EXPECT_LE(file.size(), snapshot.file_bytes_max());
+    EXPECT_GT(file.size(), snapshot.file_bytes_max() - kCheckpointFixedBytes);
   }
-  const std::uint64_t position = (encode_checkpoint(channel).size() - empty + 999) / 1'000;
-  EXPECT_LE(empty + position * kAckGapMax, kCheckpointFileBytesMax);
+}
+
+TEST(CheckpointFile, Above65536FinishedPositionsRangesAreAddedAndTheHighestStaysListed) {
+  ChannelImage channel = ex6_channel();
+  channel.acknowledged.insert(Range{20, 20 + 65'533});
+  ASSERT_EQ(channel.acknowledged.size(), 65'536u);
+  EXPECT_EQ(encode_checkpoint(channel).find("acknowledged_ranges"), std::string::npos);
+  channel.acknowledged.insert(70'000);
+  const std::string file = encode_checkpoint(channel);
+  EXPECT_NE(file.find(R"("acknowledged":[70000],"acknowledged_ranges":[11,12,20,65553,70000,70000],)"), std::string::npos);
+  const auto decoded = decode_checkpoint(bytes_of(file));
+  ASSERT_TRUE(decoded) << decoded.error();
+  EXPECT_EQ(decoded->channel.acknowledged, channel.acknowledged);
 }
 
 TEST(CheckpointFile, NumbersUpTo64BitsSurvive) {
@@ -335,7 +358,8 @@ RC_GTEST_PROP(DocumentProperties, CheckpointsComeBackAsTheyWere, ()) {
   channel.ack_floor = channel.barrier + *rc::gen::inRange<Position>(0, 1'000);
   channel.message_count_origin = *rc::gen::inRange<Position>(0, channel.barrier + 1);
   const auto acknowledged = *rc::gen::arbitrary<std::set<Position>>();
-  channel.acknowledged.assign(acknowledged.begin(), acknowledged.end());
+  for (const Position position : acknowledged) channel.acknowledged.insert(position);
+  if (*rc::gen::arbitrary<bool>()) channel.acknowledged.insert(Range{5'000, 5'000 + kListedPositionsMax});
   channel.requeued_until_ms = *rc::gen::arbitrary<std::map<Position, std::int64_t>>();
   channel.attempts = *rc::gen::arbitrary<std::map<Position, std::uint16_t>>();
   channel.requeue_count = *rc::gen::arbitrary<std::uint64_t>();

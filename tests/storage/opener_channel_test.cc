@@ -264,7 +264,7 @@ TEST(Floor, AdvancesOverGapsAndAcknowledgementsInTurn) {
   channel.attempts = {{5, 1}, {11, 1}};
   settle_channel(channel, {{3, 4}, {7, 7}, {9, 10}});
   EXPECT_EQ(channel.ack_floor, 10u);
-  EXPECT_EQ(channel.acknowledged, (std::vector<Position>{12}));
+  EXPECT_EQ(channel.acknowledged, (PositionSet{12}));
   EXPECT_EQ(channel.requeued_until_ms, (std::map<Position, std::int64_t>{{11, 1}}));
   EXPECT_EQ(channel.attempts, (std::map<Position, std::uint16_t>{{11, 1}}));
 }

@@ -76,7 +76,8 @@ class Writer {
     steps.push_back([this] {
       const std::set<Position> stored = synced_finishes;
       if (stored != finished) return;  // something came after the barrier
-      channel.acknowledged.assign(stored.begin(), stored.end());
+      channel.acknowledged = {};
+      for (const Position position : stored) channel.acknowledged.insert(position);
       replace(kCheckpoint, encode_checkpoint(channel));
       steps.push_back([this, stored] {
         ModelFile& wal = files[kWal];
@@ -150,7 +151,7 @@ void crash(const Writer& writer, Machine& machine) {
 
 bool finished_in(const TopicImage& topic, Position position) {
   const ChannelImage& channel = topic.channels[0];
-  return position <= channel.ack_floor || std::binary_search(channel.acknowledged.begin(), channel.acknowledged.end(), position);
+  return position <= channel.ack_floor || channel.acknowledged.contains(position);
 }
 
 bool absent_in(const TopicImage& topic, Position position) {

@@ -29,10 +29,10 @@ TEST(Replay, FinishesInOrderRaiseTheFloorOnly) {
 TEST(Replay, AFinishThatClosesTheHoleRaisesTheFloorOverAllThatFollow) {
   ChannelImage image;
   for (Position p : {5u, 3u, 2u, 7u, 3u}) apply(image, finish(p));
-  EXPECT_EQ(image.acknowledged, (std::vector<Position>{2, 3, 5, 7}));
+  EXPECT_EQ(image.acknowledged, (PositionSet{2, 3, 5, 7}));
   apply(image, finish(1));
   EXPECT_EQ(image.ack_floor, 3u);
-  EXPECT_EQ(image.acknowledged, (std::vector<Position>{5, 7}));
+  EXPECT_EQ(image.acknowledged, (PositionSet{5, 7}));
 }
 
 TEST(Replay, FinishForgetsTargetAndAttempts) {
@@ -52,7 +52,7 @@ TEST(Replay, EmptyAndEvictDropEverythingUpToTheirPosition) {
     apply(image, finish(8));
     apply(image, {.kind = kind, .position = 5});
     EXPECT_EQ(image.ack_floor, 5u);
-    EXPECT_EQ(image.acknowledged, std::vector<Position>{8});
+    EXPECT_EQ(image.acknowledged, PositionSet{8});
     EXPECT_EQ(image.requeued_until_ms, (std::map<Position, std::int64_t>{{6, 5000}}));
     EXPECT_EQ(image.attempts, (std::map<Position, std::uint16_t>{{6, 1}}));
     apply(image, {.kind = kind, .position = 3});

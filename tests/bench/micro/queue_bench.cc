@@ -4,8 +4,8 @@
 #include <deque>
 
 #include "core/base/deadline_lanes.h"
-#include "core/queue/ack_set.h"
 #include "core/queue/channel.h"
+#include "core/storage/position_set.h"
 
 namespace rq::queue {
 namespace {
@@ -13,7 +13,7 @@ namespace {
 // Positions acknowledged in an order that is out by `distance`, the floor following.
 void ack_set(benchmark::State& state) {
   const auto distance = static_cast<Position>(state.range(0));
-  AckSet acks;
+  storage::PositionSet acks;
   Position position = 1, floor = 0;
   for (auto _ : state) {
     acks.insert(position % 2 == 0 ? position : position + distance * 2);
