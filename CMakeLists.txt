@@ -248,6 +248,7 @@ if(GTest_FOUND AND RQ_FAULT_INJECTION AND NOT RQ_FUZZ)
   rq_test(load simulator bench)
   rq_test(allocations broker real)  # counts them through an operator new of its own
   rq_test(process base)  # the program from outside
+  set_tests_properties(operator sim queue console PROPERTIES COST 100)  # The longest start first.
   if(TARGET test_process AND TARGET rustqueued)
     add_dependencies(test_process rustqueued rustqueue-bench rustqueue-qualify)
     target_link_libraries(test_process PRIVATE ssl)  # for its clients
@@ -256,13 +257,21 @@ if(GTest_FOUND AND RQ_FAULT_INJECTION AND NOT RQ_FUZZ)
   endif()
 endif()
 
-if(RQ_FUZZ)
+# Fuzz targets: fuzz/<name>_fuzz.cc becomes bin/<name>_fuzz. Without libFuzzer it is built on request, and replays its corpus.
+if(RQ_FAULT_INJECTION)
+  add_library(rq_replay_main OBJECT EXCLUDE_FROM_ALL fuzz/replay_main.cc)
   file(GLOB fuzz_sources CONFIGURE_DEPENDS fuzz/*_fuzz.cc)
   foreach(source ${fuzz_sources})
     get_filename_component(name ${source} NAME_WE)
     add_executable(${name} ${source})
     rq_link(${name} cluster kube console)
     target_link_libraries(${name} PRIVATE Threads::Threads)
-    target_link_options(${name} PRIVATE -fsanitize=fuzzer,address,undefined)
+    if(RQ_FUZZ)
+      target_link_options(${name} PRIVATE -fsanitize=fuzzer,address,undefined)
+    else()
+      set_target_properties(${name} PROPERTIES EXCLUDE_FROM_ALL ON)
+      target_link_libraries(${name} PRIVATE rq_replay_main)
+      target_compile_options(${name} PRIVATE -O0)
+    endif()
   endforeach()
 endif()

@@ -51,8 +51,9 @@ install_packages() {
   say "installing ${missing[*]}"
   mkdir -p build
   log=build/setup.log
-  if ! { "${sudo[@]}" apt-get -o Acquire::Retries=5 update -q && "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive \
-      apt-get -o Acquire::Retries=5 install -y -q --no-install-recommends "${missing[@]}"; } >"$log" 2>&1 </dev/null; then
+  # Stages that run side by side take turns at apt.
+  if ! { flock 8 && "${sudo[@]}" apt-get -o Acquire::Retries=5 update -q && "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive \
+      apt-get -o Acquire::Retries=5 install -y -q --no-install-recommends "${missing[@]}"; } 8>build/setup.lock >"$log" 2>&1 </dev/null; then
     tail -n 20 "$log" >&2
     die "apt-get failed (whole output in $log)"
   fi

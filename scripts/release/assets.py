@@ -54,6 +54,8 @@ def program(path: pathlib.Path, version: str, processor: str) -> bytes:
         fail("%s is %s, not for %s" % (path, "for " + machine if machine else "no program", processor))
     if not re.search(rb"(?<![0-9])%s(?![0-9])" % re.escape(version.encode()), content):
         fail("%s is not of version %s" % (path, version))
+    if b"built with RQ_FAULT_INJECTION" in content:
+        fail("%s contains planted bugs, since it was built with RQ_FAULT_INJECTION; package the programs of scripts/build" % path)
     return content
 
 

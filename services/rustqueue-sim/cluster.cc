@@ -3,7 +3,6 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <chrono>
 
 #include "core/base/check.h"
 #include "sim/cluster/plan.h"
@@ -77,12 +76,10 @@ int run_cluster(ClusterSeeds seeds) {
     g_cluster_options += " --plant " + seeds.plant;
   }
   set_check_handler(&on_cluster_check);
-  const auto start = std::chrono::steady_clock::now();
-  const auto elapsed = [&] { return std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count(); };
   std::uint64_t count = 0, sends = 0, acknowledged = 0, deliveries = 0, kills = 0;
   std::int64_t virtual_ns = 0;
-  for (std::uint64_t seed = seeds.first; seeds.seconds > 0 ? elapsed() < static_cast<double>(seeds.seconds) : seed <= seeds.last;
-       ++seed) {
+  for (std::uint64_t seed = seeds.first;
+       seeds.seconds > 0 ? cpu_seconds() < static_cast<double>(seeds.seconds) : seed <= seeds.last; ++seed) {
     g_cluster_seed = seed;
     const sim::cluster::Result run = mode.run(seed, seeds.options);
     if (seeds.hashes) fmt::print("seed {} hash {:016x} events {}\n", seed, run.trace_hash, run.events);
@@ -97,7 +94,7 @@ int run_cluster(ClusterSeeds seeds) {
     kills += run.kills;
     virtual_ns += run.virtual_ns;
   }
-  fmt::print("{} seeds in {:.1f} s, {:.1f} simulated hours: {}, {} kills\n", count, elapsed(),
+  fmt::print("{} seeds in {:.1f} s, {:.1f} simulated hours: {}, {} kills\n", count, cpu_seconds(),
              static_cast<double>(virtual_ns) / 3.6e12, fmt::format(fmt::runtime(mode.counts), sends, acknowledged, deliveries),
              kills);
   return 0;

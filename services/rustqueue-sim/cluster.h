@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <ctime>
 #include <string>
 #include <vector>
 
@@ -10,6 +11,9 @@
 #include "sim/cluster/runner.h"
 
 namespace rq::service {
+
+// --seconds counts CPU time, so a busy machine runs as many seeds as an idle one.
+inline double cpu_seconds() { return static_cast<double>(std::clock()) / CLOCKS_PER_SEC; }
 
 enum class Scene : std::uint8_t { cluster, with_operator, with_console };
 const std::vector<sim::Plant>& plants_of(Scene scene);

@@ -4,7 +4,6 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <chrono>
 #include <cstdio>
 
 #include "core/base/check.h"
@@ -142,7 +141,7 @@ int main(int argc, char** argv) {
   bool cluster = false, with_operator = false, with_console = false, list_plants = false, trace = false, hashes = false,
        probes = false, minimise = false;
   app.add_option("--seed", seed, "Seed to run, or the first seed with --seconds");
-  app.add_option("--seconds", seconds, "Run consecutive seeds for this long");
+  app.add_option("--seconds", seconds, "Run consecutive seeds for this many seconds of CPU time");
   app.add_option("--seeds", range, "Inclusive range of seeds, A..B");
   app.add_option("--plant", plant, "Enable a planted bug and the plan that exposes it");
   app.add_option("--set", set, "Override parts of the plan: \"key=value ...\"");
@@ -210,15 +209,13 @@ int main(int argc, char** argv) {
   }
   rq::set_check_handler(&on_check);
   const bool many = seconds > 0 || last > seed;
-  const auto start = std::chrono::steady_clock::now();
-  const auto elapsed = [&] { return std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count(); };
   Sums sums;
   bool good = true;
   for (std::uint64_t each = seed; good; ++each) {
-    if (seconds > 0 ? elapsed() >= static_cast<double>(seconds) : each > last) break;
+    if (seconds > 0 ? rq::service::cpu_seconds() >= static_cast<double>(seconds) : each > last) break;
     good = run(each, options, !many || each % 16 == 0, !many, hashes, minimise, sums);
   }
-  if (many) sums.print(elapsed());
+  if (many) sums.print(rq::service::cpu_seconds());
   if (probes) print_probes();
   return good ? 0 : 1;
 }

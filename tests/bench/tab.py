@@ -2,7 +2,7 @@
 
 Playwright always records the network, and for that the page's own thread copies and decodes each answer: with a large one that task is longer than any of the page.
 """
-import contextlib, json, os, subprocess, tempfile, time
+import contextlib, json, os, signal, subprocess, tempfile, time
 
 
 @contextlib.contextmanager
@@ -11,11 +11,12 @@ def opened(width, height):
         flags = ["--disable-background-networking", "--disable-gpu", "--disable-dev-shm-usage", "--remote-debugging-pipe", "--accept-lang=en-US", "--user-data-dir=" + profile]
         flags += ["--no-sandbox"] if os.geteuid() == 0 else []      # it has none for root
         # It reads descriptor 3 and writes 4.
-        with subprocess.Popen(["sh", "-c", 'exec "$@" 3<&0 4>&1 >/dev/null 2>&1', "sh", "chromium-headless-shell", *flags], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as browser:
+        with subprocess.Popen(["sh", "-c", 'exec "$@" 3<&0 4>&1 >/dev/null 2>&1', "sh", "chromium-headless-shell", *flags], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                              process_group=0) as browser:
             try:
                 yield Tab(browser, width, height)
             finally:
-                browser.terminate()
+                os.killpg(browser.pid, signal.SIGKILL)     # The command is a shell script that starts the browser.
 
 
 class Tab:

@@ -2,7 +2,7 @@
 
 Every function returns the command that starts its program. Versions are pinned in go/, nsq/, python/, js/ and java/.
 """
-import hashlib, os, pathlib, shutil, subprocess, sys, time
+import fcntl, functools, hashlib, os, pathlib, shutil, subprocess, sys, time
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
@@ -21,6 +21,17 @@ def run(argv, cwd=None, env=None, tries=1):
         if left:
             time.sleep(5)
     sys.exit("Error: %s\n%s" % (" ".join(map(str, argv)), done.stdout[-3000:]))
+
+
+def one_at_a_time(build):
+    """Stages that run side by side need the same clients: one builds a client, and the others wait for it."""
+    @functools.wraps(build)
+    def locked():
+        OUT.mkdir(parents=True, exist_ok=True)
+        with open(OUT / (build.__name__ + ".lock"), "w") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            return build()
+    return locked
 
 
 def fresh(directory, *sources):
@@ -48,17 +59,20 @@ def go_build(directory, output, *packages):
     run(["go", "build", "-o", output, *packages], directory, env, 3)
 
 
+@one_at_a_time
 def go_client():
     go_build(HERE / "go", OUT / "go-client", ".")
     return [str(OUT / "go-client")]
 
 
+@one_at_a_time
 def go_ledger():
     """tests/soak, the twin of rustqueue-ledger."""
     go_build(ROOT / "tests" / "soak", OUT / "go-ledger", ".")
     return [str(OUT / "go-ledger")]
 
 
+@one_at_a_time
 def nsq_programs():
     """Name -> path of the programs of NSQ 1.3.0."""
     directory = OUT / "nsq"
@@ -70,6 +84,7 @@ def nsq_programs():
     return {name: str(directory / name) for name in NSQ_PROGRAMS}
 
 
+@one_at_a_time
 def python_client():
     venv, wanted = OUT / "venv", HERE / "python" / "requirements.txt"
     python = venv / "bin" / "python"
@@ -80,6 +95,7 @@ def python_client():
     return [str(python), "-W", "ignore", str(HERE / "python" / "cases.py")]
 
 
+@one_at_a_time
 def node_client():
     directory = OUT / "js"
     sources = HERE / "js" / "package.json", HERE / "js" / "package-lock.json"
@@ -92,6 +108,7 @@ def node_client():
     return ["env", "NODE_PATH=%s" % (directory / "node_modules"), "node", str(HERE / "js" / "cases.js")]
 
 
+@one_at_a_time
 def java_client():
     directory = OUT / "java"
     sources = HERE / "java" / "pom.xml", HERE / "java" / "Cases.java"

@@ -6,7 +6,7 @@
 
 A released file that was only moved to another folder is still one.
 """
-import concurrent.futures, hashlib, json, os, pathlib, re, shlex, shutil, subprocess, sys, time
+import collections, concurrent.futures, hashlib, json, os, pathlib, re, shlex, shutil, subprocess, sys, time
 from common import ROOT, Report, cpp, text, tracked
 
 sys.path.insert(0, str(ROOT / "tests" / "support"))
@@ -34,6 +34,14 @@ def is_shell(name):
     return name.endswith(".sh") or not pathlib.PurePath(name).suffix and re.match(r"#!.*\b(ba)?sh\b", text(name)) is not None
 
 
+def unit_of(name):
+    """The translation unit in which clang-tidy reads a file. The names in anonymous namespaces must be unique within it."""
+    top, folder = name.split("/")[0], os.path.dirname(name)
+    if top == "fuzz" or folder == "tests/bench":     # Each of these files has an entry point of its own.
+        return name
+    return top if top in ("core", "sim") else folder
+
+
 class Tidy:
     """clang-tidy, .clang-tidy being its list of checks. What it found nothing in is remembered by content, headers included, beside the compiler's
     cache: another clone finds it there."""
@@ -44,53 +52,44 @@ class Tidy:
         for stamp in self.clean.iterdir():
             if stamp.stat().st_mtime < time.time() - 30 * 86400:
                 stamp.unlink(missing_ok=True)
-        self.flags = {os.path.relpath(os.path.join(e["directory"], e["file"]), ROOT): self.usable(e) for e in json.loads((build / "compile_commands.json").read_text())}
+        self.folder = build / "tidy"
+        self.folder.mkdir(exist_ok=True)
+        # Every folder, definition and standard of the build. The other flags are g++'s own, above all its precompiled headers.
+        words = (word for entry in json.loads((build / "compile_commands.json").read_text()) for word in shlex.split(entry["command"]))
+        self.flags = sorted({word for word in words if word.startswith(("-I", "-D", "-std="))})
         self.filter = json.dumps([{"name": str(ROOT / n)} for n in new])
 
-    @staticmethod
-    def usable(entry):
-        """Folders, definitions and the standard. The rest is g++'s own, above all its precompiled headers, which clang cannot read."""
-        words, kept = shlex.split(entry["command"]), []
-        for at, word in enumerate(words):
-            if word == "-isystem":
-                kept += words[at:at + 2]
-            elif word.startswith(("-I", "-D", "-std=")):
-                kept.append(word)
-        return kept
-
     def units(self):
-        """Where CI builds several sources of a folder as one, they are looked at as one: most of the time goes into headers."""
-        for name in self.flags:
-            if "/Unity/" in name:
-                yield from ((i.replace(str(ROOT) + "/", ""), name) for i in INCLUDE.findall(text(name)))
-
-    def sources(self):
-        """Every new source, and every new header that none of them includes, each with its flags: its own in the build, or those of a neighbour."""
+        """The new sources, and the new headers that none of them includes, in as few translation units as possible: most of clang-tidy's time
+        goes into the headers of libraries, again for each unit."""
         included = {i for n in self.new for i in INCLUDE.findall(text(n))}
-        units = dict(self.units())
-        yield from ((u, self.flags[u]) for u in sorted({units[n] for n in self.new if n in units}))
-        for n in self.new:
-            if n not in units and (not n.endswith(".h") or n not in included):
-                near = (f for s, f in self.flags.items() if os.path.dirname(s) == os.path.dirname(n))
-                yield n, self.flags.get(n) or next(near, next(iter(self.flags.values())))
+        units = collections.defaultdict(list)
+        for name in self.new:
+            if not name.endswith(".h") or name not in included:
+                units[unit_of(name)].append(name)
+        # The largest start first.
+        return sorted(units.items(), key=lambda unit: -len(unit[1]))
 
-    def key(self, name, flags):
-        seen, open_ = set(), [name]
+    def key(self, names):
+        seen, open_ = set(), list(names)
         while open_:
             at = open_.pop()
             if at not in seen and (ROOT / at).is_file():
                 seen.add(at)
-                open_ += [i.replace(str(ROOT) + "/", "") for i in INCLUDE.findall(text(at))]
-        content = [" ".join(flags), *(n + "\n" + text(n) for n in [".clang-tidy", *sorted(seen)])]
+                open_ += INCLUDE.findall(text(at))
+        content = [" ".join(self.flags), *(n + "\n" + text(n) for n in [".clang-tidy", *sorted(seen)])]
         return hashlib.sha256("\0".join(content).replace(str(ROOT), "").encode()).hexdigest()[:32]
 
-    def look(self, source):
-        name, flags = source
-        stamp = self.clean / self.key(name, flags)
+    def look(self, unit):
+        name, members = unit
+        stamp = self.clean / self.key(members)
         if stamp.exists():
             stamp.touch()
             return []
-        found = findings(["clang-tidy-14", "--quiet", "--header-filter=.*", "--line-filter=" + self.filter, name, "--", "-xc++", *flags, "-w"])
+        source = self.folder / (name.replace("/", "-") + ".cxx")
+        source.write_text("".join('#include "%s"\n' % member for member in members))
+        found = findings(["clang-tidy-14", "--quiet", "--config-file=.clang-tidy", "--header-filter=.*", "--line-filter=" + self.filter, str(source), "--",
+                          "-xc++", *self.flags, "-w"])
         if not found:
             stamp.touch()
         return [f.replace(str(ROOT) + "/", "") for f in found if re.search(r": (warning|error): |^no ", f)] or ["%s: %s" % (name, f) for f in found]
@@ -117,7 +116,7 @@ else:
     build = ROOT / sys.argv[1]
     if (build / "compile_commands.json").exists():
         tidy = Tidy(build, [n for n in cpp() if n in set(new)])
-        sources = list(tidy.sources())
+        sources = tidy.units()
         with concurrent.futures.ThreadPoolExecutor(int(os.environ.get("JOBS", os.cpu_count() or 2))) as pool:
             report.check("clang-tidy: %d new sources and headers, in %d units" % (len(tidy.new), len(sources)), (f for found in pool.map(tidy.look, sources) for f in found))
     report.check("go vet: new Go files", vet(new))

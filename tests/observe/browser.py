@@ -1,5 +1,5 @@
 """A page in a real browser (Debian's chromium-headless-shell) reads a live feed, and is kept out where its origin is not allowed."""
-import json, queue, subprocess, tempfile
+import json, os, queue, signal, subprocess, tempfile
 
 import web
 
@@ -51,19 +51,16 @@ class Browser:
         # The remote port keeps the shell open until it is ended here.
         argv = [BROWSER, "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run", "--disable-background-networking",
                 "--user-data-dir=" + self.profile.name, "--remote-debugging-port=0", url]
-        self.process = subprocess.Popen(argv, stdin=subprocess.DEVNULL, stdout=self.log, stderr=self.log)
+        self.process = subprocess.Popen(argv, stdin=subprocess.DEVNULL, stdout=self.log, stderr=self.log, process_group=0)
 
     def output(self):
         self.log.seek(0)
         return self.log.read().decode(errors="replace")[-600:]
 
     def close(self):
-        self.process.terminate()
-        try:
-            self.process.wait(60)
-        except subprocess.TimeoutExpired:
-            self.process.kill()
-            self.process.wait()
+        # The command is a shell script that starts the browser, so the signal must reach the whole group.
+        os.killpg(self.process.pid, signal.SIGKILL)
+        self.process.wait()
         self.profile.cleanup()
         self.log.close()
 

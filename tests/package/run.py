@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """What a release consists of, and the memory gate, with programs that are built already.
 
-    run.py --programs build/dev/bin [--ui build/ui]
+    run.py --programs build/release/bin [--ui build/ui]
 
 scripts/package runs in small repositories of its own, which hold what it reads. Without the Console's built page its sources are packed, which are files as well. One line a check, a last line
 `N passed, N failed`.
@@ -155,6 +155,10 @@ def refusals(bench):
     of_another = bench.folder / "old"
     good(["cp", "-r", bench.programs[OTHER], of_another], ROOT)
     (of_another / "rustqueued").write_bytes((of_another / "rustqueued").read_bytes().replace(VERSION.encode(), b"0" * len(VERSION)))
+    planted = bench.folder / "planted"
+    good(["cp", "-r", bench.programs[OTHER], planted], ROOT)
+    with open(planted / "rustqueue-operator", "ab") as file:
+        file.write(re.search(r'kFaultInjectionMark\[\] = "(.*)"', (ROOT / "core/io/ports.h").read_text())[1].encode())
     ui = ("--ui", bench.ui)
     for arguments, wanted, why in (
             (("everything", VERSION), 2, "everything"), (("binaries", VERSION, none, "riscv64"), 2, "riscv64"), (("binaries", VERSION), 2, "architecture"), (("common", "1.0", none), 2, "1.0"),
@@ -163,6 +167,7 @@ def refusals(bench):
             (("binaries", VERSION, none, OTHER, "--ui", programs, "--programs", programs), 1, "page of the Console"),
             (("binaries", VERSION, none, platform.machine(), *ui, "--programs", bench.programs[OTHER]), 1, "not for " + platform.machine()),
             (("binaries", VERSION, none, OTHER, *ui, "--programs", of_another), 1, "rustqueued is not of version"),
+            (("binaries", VERSION, none, OTHER, *ui, "--programs", planted), 1, "rustqueue-operator contains planted bugs"),
             (("binaries", VERSION, none, OTHER, *ui), 1, "are built on such a machine")):
         status, said = bench.package(*arguments)
         need(status == wanted and why in said, "%s: %d, %s" % (" ".join(map(str, arguments)), status, said))
@@ -190,7 +195,7 @@ def l26_the_memory_gate(bench):
 
 def main():
     parser = argparse.ArgumentParser()
-    parser.add_argument("--programs", type=pathlib.Path, default=ROOT / "build" / "dev" / "bin")
+    parser.add_argument("--programs", type=pathlib.Path, default=ROOT / "build" / "release" / "bin")
     parser.add_argument("--ui", type=pathlib.Path, default=ROOT / "build" / "ui")
     args = parser.parse_args()
     passed = failed = 0

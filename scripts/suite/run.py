@@ -1,0 +1,172 @@
+#!/usr/bin/env python3
+"""Runs stages of stages.py, side by side where their load allows it, and adds up what they count. scripts/test says how it is called."""
+import concurrent.futures
+import dataclasses
+import os
+import pathlib
+import re
+import signal
+import subprocess
+import sys
+import time
+from collections.abc import Sequence
+
+import stages
+from stages import Load, Stage
+
+HERE = pathlib.Path(__file__).resolve().parent
+ROOT = HERE.parents[1]
+COUNT = re.compile(r"^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$", re.M)
+FAILURE = re.compile(r"^ *FAIL|\[  FAILED  \]|Failure$|error:|^Error:")
+SLOTS = {Load.ALONE: 1, Load.WAITS: 3, Load.UNBLOCKS: 1, Load.COMPUTES: 1}
+NICENESS = {Load.ALONE: 0, Load.WAITS: 0, Load.UNBLOCKS: 5, Load.COMPUTES: 19}
+
+
+@dataclasses.dataclass(frozen=True)
+class Count:
+    passed: int = 0
+    failed: int = 0
+    skipped: int = 0
+
+    def __add__(self, other: "Count") -> "Count":
+        return Count(self.passed + other.passed, self.failed + other.failed, self.skipped + other.skipped)
+
+    def __str__(self) -> str:
+        return f"{self.passed} passed, {self.failed} failed" + (f", {self.skipped} skipped" if self.skipped else "")
+
+
+def count_of(output: str, succeeded: bool) -> Count:
+    """What a command counted. A command that failed has at least one failure, whatever it printed."""
+    lines = COUNT.findall(output)
+    count = Count(*(int(number or 0) for number in lines[-1])) if lines else Count(passed=int(succeeded))
+    return count if succeeded or count.failed else count + Count(failed=1)
+
+
+def may_start(stage: Stage, waiting: Sequence[Stage], running: Sequence[Stage]) -> bool:
+    ahead = [*running, *waiting[:waiting.index(stage)]]
+    if ahead and any(each.load is Load.ALONE for each in (stage, *ahead)):
+        return False
+    if any(other.name in stage.after for other in (*running, *waiting)):
+        return False
+    return sum(other.load is stage.load for other in running) < SLOTS[stage.load]
+
+
+def excerpt(log: str) -> list[str]:
+    """The lines that say what failed, or else the end of the log."""
+    lines = log.splitlines()
+    wanted = sorted({near for at, line in enumerate(lines) if FAILURE.search(line) for near in range(at, min(at + 13, len(lines)))})
+    return [lines[at] for at in wanted[:60]] or lines[-30:]
+
+
+def minutes(seconds: float) -> str:
+    return "%d min %d s" % divmod(seconds, 60)
+
+
+class Run:
+    def __init__(self, logs: pathlib.Path) -> None:
+        self.logs = logs
+        self.total = Count()
+        self.broken: list[str] = []
+        self.stopped = False
+        self.processes: set[subprocess.Popen[bytes]] = set()
+        logs.mkdir(parents=True, exist_ok=True)
+
+    def interrupt(self, *_: object) -> None:
+        self.stopped = True
+        for process in list(self.processes):
+            process.send_signal(signal.SIGINT)
+
+    def log_of(self, stage: Stage) -> pathlib.Path:
+        return self.logs / (stage.name + ".log")
+
+    def command(self, stage: Stage, text: str) -> Count:
+        if self.stopped:
+            return Count(failed=1)
+        argv = [sys.executable, str(HERE / "supervise.py"), str(NICENESS[stage.load]), "bash", "-c", ". scripts/lib.sh; " + text]
+        # A stage that runs alone may show how far its build is.
+        progress = os.dup(2)
+        env = {**os.environ, "PROGRESS_FD": str(progress) if stage.load is Load.ALONE else "2"}
+        with self.log_of(stage).open("ab") as log:
+            start = log.tell()
+            process = subprocess.Popen(argv, cwd=ROOT, env=env, stdin=subprocess.DEVNULL, stdout=log, stderr=log, pass_fds=[progress],
+                                       start_new_session=True)
+        os.close(progress)
+        self.processes.add(process)
+        process.wait()
+        self.processes.discard(process)
+        return count_of(self.log_of(stage).read_bytes()[start:].decode(errors="replace"), process.returncode == 0)
+
+    def stage(self, stage: Stage) -> tuple[Count, float]:
+        began = time.monotonic()
+        self.log_of(stage).write_bytes(b"")
+        if stage.prepare and self.command(stage, stage.prepare).failed:
+            return Count(failed=1), time.monotonic() - began
+        return sum((self.command(stage, text) for text in stage.commands), Count()), time.monotonic() - began
+
+    def report(self, stage: Stage, count: Count, seconds: float) -> None:
+        self.total += count
+        log = self.log_of(stage).read_text(errors="replace")
+        reason = re.search(r"^skipped: (.*)", log, re.M)
+        note = f"  {count.skipped} skipped: {reason[1] if reason else 'see the log'}" if count.skipped else ""
+        if not count.failed:
+            print(f"== {stage.name:<10} {count.passed:4} passed  {seconds:4.0f} s{note}", flush=True)
+            return
+        self.broken.append(stage.name)
+        self.stopped |= stage.essential
+        print(f"== {stage.name:<10} {count.passed:4} passed, {count.failed} FAILED  {seconds:4.0f} s  ({os.path.relpath(self.log_of(stage))})")
+        print("".join("    " + line + "\n" for line in excerpt(log)), end="", flush=True)
+
+    def all(self, chosen: Sequence[Stage]) -> None:
+        waiting = list(chosen)
+        running: dict[concurrent.futures.Future[tuple[Count, float]], Stage] = {}
+        with concurrent.futures.ThreadPoolExecutor(sum(SLOTS.values())) as pool:
+            while running or (waiting and not self.stopped):
+                for stage in list(waiting):
+                    if not self.stopped and may_start(stage, waiting, list(running.values())):
+                        waiting.remove(stage)
+                        running[pool.submit(self.stage, stage)] = stage
+                for ended in concurrent.futures.wait(running, return_when=concurrent.futures.FIRST_COMPLETED).done:
+                    self.report(running.pop(ended), *ended.result())
+
+
+def phases_of(names: Sequence[str], acceptance: bool) -> list[Sequence[Stage]]:
+    """What the command line asks for. A phase starts when the one before it has ended."""
+    if not names:
+        return [stages.SUITE]
+    if list(names) == ["gate"]:
+        return [stages.SUITE, (stages.K8S_ACCEPTANCE if acceptance else ()) + stages.GATE]
+    known = {stage.name: stage for stage in stages.SUITE + stages.K8S_ACCEPTANCE + stages.GATE}
+    wanted = {each for name in names for each in (stages.QUICK if name == "quick" else (name,))}
+    for name in sorted(wanted - known.keys()):
+        sys.exit(f"Error: there is no stage \"{name}\". The stages are: {' '.join(known)}. `quick` stands for: {' '.join(stages.QUICK)}.")
+    # Some stages need only a few of the packages of a whole run, and install those themselves.
+    setup = dataclasses.replace(known["setup"], commands=("scripts/setup",))
+    return [[known["setup"] if "setup" in wanted else setup, *(known[name] for name in known if name in wanted - {"setup"})]]
+
+
+def main() -> int:
+    acceptance = sys.argv[1:] == ["gate"] and os.environ.get("K8S_ACCEPTANCE") == "1"
+    phases = phases_of(sys.argv[1:], acceptance)
+    run, began = Run(ROOT / "build" / "test"), time.monotonic()
+    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, run.interrupt)
+    if phases[0] is stages.SUITE:
+        print("== On two cores scripts/test takes about 40 minutes the first time, and 20 after that.", flush=True)
+    for phase in phases:
+        if not run.stopped:
+            print("== stages: " + " ".join(stage.name for stage in phase), flush=True)
+            run.all(phase)
+            print(f"== {minutes(time.monotonic() - began)} so far, {run.total.passed} tests passed", flush=True)
+    if acceptance and run.total.skipped:
+        print("FAIL K8S_ACCEPTANCE=1 permits no skipped test")
+        run.total += Count(failed=1)
+    if run.stopped and not run.total.failed:
+        print("FAIL the run was interrupted")
+        run.total += Count(failed=1)
+    print("\nfailed: " + " ".join(run.broken) if run.broken else "")
+    print(run.total)
+    return 1 if run.total.failed else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

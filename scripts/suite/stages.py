@@ -1,0 +1,88 @@
+"""The stages of scripts/test and scripts/release-gate.sh. Stages start in the order of these tables."""
+import dataclasses
+import enum
+
+
+class Load(enum.Enum):
+    """How a stage uses the machine, which decides what may run beside it."""
+
+    ALONE = enum.auto()     # It runs by itself, and the run ends if a later stage cannot do without it.
+    WAITS = enum.auto()     # It tests real processes and mostly waits for them. A few such stages run side by side.
+    UNBLOCKS = enum.auto()  # It only computes, but a long stage waits for it. It gets the CPU that the waiting stages leave.
+    COMPUTES = enum.auto()  # It only computes, and gets the CPU that nothing else wants.
+
+
+@dataclasses.dataclass(frozen=True)
+class Stage:
+    name: str
+    load: Load
+    # Bash commands, with scripts/lib.sh loaded. Each counts what its last line `N passed, N failed` says, or else as one test.
+    commands: tuple[str, ...]
+    # A command that builds or installs what the others need. It does nothing when an earlier stage has done that.
+    prepare: str = ""
+    # Stages that must have ended first, if they are part of the run.
+    after: tuple[str, ...] = ()
+    essential: bool = False
+
+
+DEV = "build/dev/bin"
+BROKER = DEV + "/rustqueued"
+FIXTURES = "python3 tests/fixtures/check.py --jobs 4"
+COMPAT_PACKAGES = "install_packages $(compat_packages)"
+
+SUITE = (
+    Stage("setup", Load.ALONE, ("scripts/setup suite",), essential=True),
+    Stage("check", Load.ALONE, ("scripts/check --static",)),
+    Stage("build", Load.ALONE, ("build dev",), essential=True),
+    Stage("k8s-tools", Load.UNBLOCKS, ("k8s/cluster/build",)),
+    # A real API server, changes through the Console's page over one, and then a whole cluster with the chart installed.
+    Stage("kubernetes", Load.WAITS,
+          ("scripts/kube-conformance", "scripts/ui manage", f"python3 tests/k8s/run.py base --programs {DEV}"),
+          prepare="install_packages $(k8s_packages) && build dev", after=("k8s-tools", "ui")),
+    Stage("ui", Load.WAITS, ("scripts/ui",)),
+    Stage("unit", Load.WAITS, ("scripts/suite/unit",), prepare="build dev"),
+    Stage("compat", Load.WAITS, ("scripts/compat",)),
+    Stage("cluster", Load.WAITS, (f"python3 tests/cluster/run.py --programs {DEV}",),
+          prepare=COMPAT_PACKAGES + " && build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-ledger"),
+    Stage("kill", Load.WAITS,
+          (f"python3 tests/kill/kill.py --server {BROKER} --seed $(commit_seed)",
+           f"python3 tests/kill/points.py --server {BROKER} --worker {BROKER}-crash --seed $(commit_seed)"),
+          prepare="build dev rustqueued rustqueued-crash"),
+    Stage("observe", Load.WAITS, ("scripts/observe",)),
+    Stage("fixtures", Load.WAITS, (f"{FIXTURES} --server '{BROKER} --config {{config}}'",), prepare="build dev rustqueued"),
+    Stage("roundtrip", Load.WAITS,
+          (f"{FIXTURES} --server '{BROKER} --config {{config}}' --round-trip --skip ttl,dead-letters-pending,outbox-pending",),
+          prepare="build dev rustqueued"),
+    Stage("verify", Load.WAITS, (f"{FIXTURES} --verify '{BROKER} --verify {{data}}'",), prepare="build dev rustqueued"),
+    Stage("disks", Load.WAITS, (f"python3 tests/sim/directories.py --program {DEV}/rustqueue-sim",), prepare="build dev rustqueue-sim"),
+    Stage("volume", Load.WAITS, (f"python3 tests/volume/volume.py --server {BROKER}",), prepare="build dev rustqueued"),
+    Stage("bench", Load.WAITS, ("scripts/bench smoke",)),
+    Stage("docs", Load.WAITS, (f"python3 tests/docs/run.py --programs {DEV}",),
+          prepare="install_packages curl jq openssl && build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-console"),
+    Stage("corpus", Load.WAITS, ("scripts/fuzz-smoke --replay",)),
+    Stage("runner", Load.WAITS, ("python3 tests/suite/run.py",)),
+    Stage("chart", Load.WAITS, ("scripts/helm-lint",), after=("k8s-tools",)),
+    Stage("release", Load.COMPUTES, (f"python3 tests/lint/fault_injection.py build/release/bin --control {DEV}",),
+          prepare="build dev rustqueue-sim rustqueued-crash && build release"),
+    Stage("image", Load.WAITS,
+          ("python3 tests/image/verify.py --program build/release/bin/rustqueued",
+           "python3 tests/package/run.py --programs build/release/bin"),
+          prepare="install_packages skopeo && build release", after=("release", "ui")),
+    Stage("built", Load.COMPUTES, ("scripts/check --built",)),
+    Stage("sim", Load.COMPUTES, ("scripts/sim",)),
+)
+
+QUICK = ("check", "build", "unit", "fixtures", "verify")
+
+GATE = (
+    Stage("fuzz-build", Load.COMPUTES, ("build_fuzzers",)),
+    # The fuzzers stop by the wall clock, so they must not be left with the CPU that nothing else wants.
+    Stage("fuzz", Load.WAITS, ("scripts/fuzz-smoke",), after=("fuzz-build",)),
+    Stage("soak", Load.WAITS, ("scripts/soak --minutes ${SOAK_MINUTES:-10}",)),
+    Stage("hashes", Load.COMPUTES, ("scripts/hashes",)),
+    Stage("headers", Load.COMPUTES, ("python3 tests/lint/headers.py build/dev",)),
+    Stage("package", Load.COMPUTES, (f"python3 tests/lint/fault_injection.py build/package/bin --control {DEV}",),
+          prepare="build dev rustqueue-sim rustqueued-crash && scripts/release/programs"),
+)
+
+K8S_ACCEPTANCE = (Stage("acceptance", Load.WAITS, ("scripts/k8s-acceptance", "scripts/k8s-multi-acceptance"), after=("kubernetes",)),)

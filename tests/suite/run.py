@@ -1,0 +1,75 @@
+#!/usr/bin/env python3
+"""The runner behind scripts/test, on stages that are made up: what it counts, in which order it runs them, and what it leaves behind."""
+import contextlib, io, os, pathlib, sys, tempfile, threading, time, unittest
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "scripts" / "suite"))
+import stages
+from run import Count, Run, phases_of
+from stages import Load, Stage
+
+
+class Runner(unittest.TestCase):
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.said = self.enterContext(contextlib.redirect_stdout(io.StringIO()))
+        self.suite = Run(self.folder)
+        os.environ.update(SUPERVISE_EXIT_SECONDS="0.2", HERE=str(self.folder))
+
+    def total_of(self, *chosen):
+        self.suite.all(chosen)
+        return self.suite.total
+
+    def assert_gone(self):
+        self.assertFalse(pathlib.Path("/proc", (self.folder / "pid").read_text().strip()).exists())
+
+    def test_each_command_is_counted_by_its_last_count_or_as_one(self):
+        commands = ("echo 9 passed, 9 failed; echo 3 passed, 0 failed, 2 skipped", "true", "false", "echo 5 passed, 0 failed; exit 3")
+        self.assertEqual(self.total_of(Stage("a", Load.WAITS, commands)), Count(9, 2, 2))
+
+    def test_a_failed_preparation_fails_the_stage_and_only_an_essential_stage_ends_the_run(self):
+        total = self.total_of(Stage("a", Load.ALONE, ("true",), prepare="false"), Stage("b", Load.ALONE, ("true",)),
+                              Stage("c", Load.ALONE, ("false",), essential=True), Stage("d", Load.WAITS, ("true",)))
+        self.assertEqual((total, self.suite.broken), (Count(1, 2), ["a", "c"]))
+
+    def test_stages_run_side_by_side_and_after_those_they_name(self):
+        os.mkfifo(self.folder / "pipe")
+        total = self.total_of(Stage("last", Load.WAITS, ("grep -q hello $HERE/heard",), after=("reader", "not-in-this-run")),
+                              Stage("reader", Load.WAITS, ("timeout 600 cp $HERE/pipe $HERE/heard",)),
+                              Stage("writer", Load.WAITS, ("echo hello | timeout 600 tee $HERE/pipe",)))
+        self.assertEqual(total, Count(3))
+
+    def test_a_detached_process_that_stays_fails_its_stage_and_is_killed(self):
+        leak = "setsid sleep 600 & echo $! >$HERE/pid; until grep -q ^sleep /proc/$!/cmdline; do :; done; echo 4 passed, 0 failed"
+        self.assertEqual(self.total_of(Stage("a", Load.WAITS, (leak,))), Count(4, 1))
+        self.assertIn("left running: sleep 600", self.said.getvalue())
+        self.assert_gone()
+
+    def test_an_interrupt_lets_a_stage_clean_up_and_starts_no_other(self):
+        waiting = "trap 'touch $HERE/cleaned; exit 1' INT; setsid sleep 600 & echo $! >$HERE/new; mv $HERE/new $HERE/pid; wait"
+        thread = threading.Thread(target=self.total_of, args=(Stage("a", Load.ALONE, (waiting,)), Stage("b", Load.WAITS, ("true",))))
+        thread.start()
+        while thread.is_alive() and not (self.suite.processes and (self.folder / "pid").exists()):
+            time.sleep(0.01)
+        self.suite.interrupt()
+        thread.join()
+        self.assertEqual(self.suite.total, Count(0, 1))
+        self.assertTrue((self.folder / "cleaned").exists())
+        self.assert_gone()
+
+    def test_the_gate_runs_the_whole_suite_first_and_every_stage_once(self):
+        suite, rest = phases_of(["gate"], acceptance=True)
+        self.assertEqual(suite, phases_of([], acceptance=False)[0])
+        names = [stage.name for stage in (*suite, *rest)]
+        self.assertEqual(len(names), len(set(names)))
+        self.assertEqual(set(rest).difference(phases_of(["gate"], acceptance=False)[1]), set(stages.K8S_ACCEPTANCE))
+        self.assertLessEqual({name for stage in (*suite, *rest) for name in stage.after} | set(stages.QUICK), set(names))
+
+    def test_an_unknown_stage_is_named(self):
+        with self.assertRaisesRegex(SystemExit, 'no stage "unti"'):
+            phases_of(["unti"], acceptance=False)
+
+
+result = unittest.main(exit=False).result
+failed = len(result.failures) + len(result.errors)
+print("%d passed, %d failed" % (result.testsRun - failed, failed))
+sys.exit(failed > 0)
