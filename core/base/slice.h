@@ -83,6 +83,7 @@ class Slice {
   // True if `other` continues this slice in the same chunk; then extend() makes one slice of both.
   bool joins(const Slice& other) const { return chunk_ != nullptr && chunk_ == other.chunk_ && data_ + size_ == other.data_; }
   void extend(std::uint32_t bytes) { size_ += bytes; }
+  bool shares_chunk(const Slice& other) const { return chunk_ == other.chunk_; }
   // Bytes of memory that this slice keeps alive.
   std::uint32_t pinned_bytes() const { return chunk_ == nullptr ? 0 : chunk_->capacity; }
 

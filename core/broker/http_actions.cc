@@ -191,7 +191,7 @@ void HttpApi::act_drain(Exchange& exchange) {
     env_.broker.set_drain(parsed.value.enabled, parsed.value.freeze_deliveries);
   }
   if (refuse_after_fault(exchange)) return;
-  env_.engine.stats({}, {}, wait(exchange), now_);
+  env_.engine.summary({}, wait(exchange));
 }
 
 void HttpApi::act_managed(Exchange& exchange) {

@@ -63,7 +63,8 @@ void HttpApi::act_stats(Exchange& exchange) {
   if (auto answer = lookup_refusal(route, *query, env_.engine)) return respond(exchange, std::move(*answer));
   const bool filtered = route != Route::metrics && route != Route::topics && route != Route::nodes;
   const std::string topic = filtered ? text_or_empty(*query, "topic") : "";
-  const std::string channel = filtered && !is_lookup(route) ? text_or_empty(*query, "channel") : "";
+  if (is_lookup(route)) return env_.engine.summary(topic, wait(exchange));
+  const std::string channel = filtered ? text_or_empty(*query, "channel") : "";
   env_.engine.stats(topic, channel, wait(exchange), now_);
 }
 

@@ -134,7 +134,7 @@ void LookupRegistration::take_snapshot(Now now, queue::Engine& engine) {
   stale_ = false;
   revision_ = engine.registry_revision();
   snapshot_at_ = now.mono + kSnapshotNs + static_cast<std::int64_t>(names_.count()) * kSnapshotNsPerName;
-  engine.stats({}, {}, make_waiter(WaiterKind::lookup, 0), now);
+  engine.summary({}, make_waiter(WaiterKind::lookup, 0));
 }
 
 void LookupRegistration::settle(Now now, queue::Engine& engine) {

@@ -1,27 +1,31 @@
 #include "core/queue/byte_holds.h"
 
-#include <algorithm>
-
 #include "core/base/probe.h"
 
 namespace rq::queue {
 
-bool ByteHolds::take(std::uint64_t bytes) {
+bool ByteHolds::fits(const Queue& queue, std::uint64_t bytes) const {
+  if (&queue == &small_) return bytes <= limit_ - in_use_;
+  return small_.empty() && in_use_ + bytes <= unreserved();
+}
+
+bool ByteHolds::take(std::uint64_t bytes, Size size) {
   if (bytes == 0) return true;
-  if (!waiting_.empty() || bytes > limit_ - in_use_) return false;
+  const Queue& queue = queue_of(bytes, size);
+  if (!queue.empty() || !fits(queue, bytes)) return false;
   in_use_ += bytes;
   return true;
 }
 
 void ByteHolds::ask(Waiter& waiter) {
   RQ_CHECK(waiter.bytes <= limit_ && !waiter.granted);
-  if (take(waiter.bytes)) {
+  if (take(waiter.bytes, waiter.size)) {
     waiter.granted = true;
     return waiter.grant(waiter);
   }
   RQ_SOMETIMES(true, "delivery: a batch waits for the node's byte budget");
   ++waited_;
-  waiting_.push_back(&waiter);
+  queue_of(waiter.bytes, waiter.size).push_back(&waiter);
 }
 
 void ByteHolds::withdraw(Waiter& waiter) {
@@ -29,9 +33,7 @@ void ByteHolds::withdraw(Waiter& waiter) {
     waiter.granted = false;
     return give_back(waiter.bytes);
   }
-  const auto found = std::find(waiting_.begin(), waiting_.end(), &waiter);
-  if (found == waiting_.end()) return;
-  waiting_.erase(found);
+  if (std::erase(queue_of(waiter.bytes, waiter.size), &waiter) == 0) return;
   serve();  // it may have been the one that did not fit
 }
 
@@ -41,13 +43,20 @@ void ByteHolds::give_back(std::uint64_t bytes) {
   serve();
 }
 
+void ByteHolds::close() {
+  small_.clear();
+  large_.clear();
+}
+
 void ByteHolds::serve() {
-  while (!waiting_.empty() && waiting_.front()->bytes <= limit_ - in_use_) {
-    Waiter& first = *waiting_.front();
-    waiting_.pop_front();
-    in_use_ += first.bytes;
-    first.granted = true;
-    first.grant(first);
+  for (Queue* queue : {&small_, &large_}) {
+    while (!queue->empty() && fits(*queue, queue->front()->bytes)) {
+      Waiter& first = *queue->front();
+      queue->pop_front();
+      in_use_ += first.bytes;
+      first.granted = true;
+      first.grant(first);
+    }
   }
 }
 

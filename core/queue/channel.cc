@@ -239,6 +239,14 @@ bool Channel::release(MessageId id, Token token) {
   return true;
 }
 
+bool Channel::postpone(MessageId id, Token token, Instant until, Now now) {
+  Outstanding::Entry* entry = state_->entry_of(id);
+  if (entry == nullptr || entry->token != token) return false;
+  state_->outstanding.wait(*entry, {WallTime{now.wall.ns + (until - now.mono)}, until});
+  if (!entry->attempts_capped) --entry->attempts;
+  return true;
+}
+
 bool Channel::finish_position(Position position, MessageId id, std::optional<storage::WalCommand>& out) {
   out.reset();
   State& s = *state_;
@@ -268,6 +276,8 @@ void Channel::expire(Now now, std::vector<Released>& released, std::optional<sto
   RQ_SOMETIMES(true, "channel: a message timed out");
   if (s.records() && s.counted()) out = storage::WalCommand{.kind = Kind::timeout, .count = s.timeout_count};
 }
+
+void Channel::wake_requeued(Now now) { state_->outstanding.wake(now); }
 
 Instant Channel::next_deadline(Now now) const {
   const State& s = *state_;

@@ -105,6 +105,8 @@ class Channel {
   bool take_over(MessageId id, Token token);
   // Gives that back: offered again, attempts kept. False if it was emptied or evicted meanwhile.
   bool release(MessageId id, Token token);
+  // Takes a reservation back as cancel() does, and offers it again at `until`. That time is not stored.
+  bool postpone(MessageId id, Token token, Instant until, Now now);
   // Finish by position for the Broker's own finishes (sampling). False if already finished.
   bool finish_position(Position position, MessageId id, std::optional<storage::WalCommand>& out);
 
@@ -115,6 +117,7 @@ class Channel {
     MessageId id;
   };
   void expire(Now now, std::vector<Released>& released, std::optional<storage::WalCommand>& out);
+  void wake_requeued(Now now);  // those that are due are offered again; reserve() does it by itself
   // Earliest steady instant at which expire() or reserve() can do something that it cannot do now; wall deadlines are
   // mapped through `now`. Instant::never() if only an event can.
   Instant next_deadline(Now now) const;
@@ -144,6 +147,9 @@ class Channel {
   std::uint64_t depth(const MessageView& view) const;                    // native: includes in-flight and deferred
   std::uint64_t depth_to(const MessageView& view, Position last) const;  // the same with all positions <= last
   std::uint64_t in_flight_count() const;
+  // How many messages reserve() could give now, at most: it does not look at them, so some may turn out to be deferred.
+  std::uint64_t offerable(const MessageView& view, Now now);
+  Position next_unfinished(Position from) const;  // the smallest position >= from that is not finished or dropped
   // Requeued with a target in the future (without delayed fresh ones, which a DeferredScan counts).
   std::uint64_t requeued_future_count(Now now) const;
   bool is_finished(Position position) const;  // or dropped

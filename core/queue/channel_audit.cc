@@ -39,6 +39,13 @@ bool Channel::is_fresh(Position position) const { return state_->is_fresh(positi
 
 bool Channel::is_finished(Position position) const { return state_->is_finished(position); }
 
+Position Channel::next_unfinished(Position from) const {
+  const State& s = *state_;
+  Position position = std::max(from, s.floor + 1);
+  while (s.is_finished(position)) position = s.gaps.next_clear(s.acks.next_clear(position));
+  return position;
+}
+
 std::uint64_t Channel::message_count(const MessageView& view) const {
   const Position last = view.deliverable();
   return last > state_->origin ? last - state_->origin : 0;

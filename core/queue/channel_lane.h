@@ -69,6 +69,13 @@ class ChannelLane {
   Instant window_said = Instant::never();  // when a full ack window was last logged; never: not yet
   bool window_full = false;
 
+  struct LetterBackoff {
+    std::int64_t ns = 0;          // doubles with each refusal of a retry; 0 before the first
+    Instant until{};              // refused dead letters wait for this
+    bool target_refused = false;  // the reason applies to every dead letter of the Channel
+  };
+  LetterBackoff letter_backoff;
+
   // --- scheduling
   bool dispatch_marked = false;
   bool waits_for_slot = false, waits_for_read = false, waits_for_allowance = false;  // LaneTurns

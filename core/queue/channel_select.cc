@@ -192,6 +192,14 @@ void Channel::State::skip_absent(const MessageView& view) {
   add_gap(first, next - 1);
 }
 
+std::uint64_t Channel::offerable(const MessageView& view, Now now) {
+  State& s = *state_;
+  s.outstanding.wake(now);
+  const Position end = view.deliverable() + 1;
+  const std::uint64_t fresh = blocked_by_ack_window(view) ? 0 : end - std::min(end, s.cursor);
+  return s.outstanding.returned() - s.outstanding.waiting_at(now) + s.deferred.ripe_count(now) + fresh;
+}
+
 bool Channel::blocked_by_ack_window(const MessageView& view) const {
   const State& s = *state_;
   return (s.window_full() || s.room_at(s.cursor) == 0) && view.next_present(s.cursor) <= view.deliverable();

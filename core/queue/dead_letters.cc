@@ -13,19 +13,6 @@ namespace {
 
 constexpr storage::Position kNowhere = std::numeric_limits<storage::Position>::max();
 
-std::string_view reason_of(Code code) {
-  switch (code) {
-    case Code::topic_limit:
-      return "the dead-letter Topic is over the limit of Topics";
-    case Code::message_too_large:
-      return "the message is too large for a dead letter";
-    case Code::storage:
-      return "the volume has no room for a copy";
-    default:
-      return "the dead-letter Topic does not accept the message";
-  }
-}
-
 }  // namespace
 
 DeadLetters::DeadLetters(Shared& shared, TopicBook& topics, DeadLetterSettings settings)
@@ -45,12 +32,17 @@ DeadLetterCause DeadLetters::cause(const Topic& topic, const Reservation& reserv
   return dead_letter_cause(settings_, topic.name(), reservation.attempts, reservation.message.timestamp_ns, now.wall);
 }
 
-void DeadLetters::want(ChannelLane& lane, ConsumerId consumer, const Reservation& reservation, DeadLetterCause cause) {
-  wanted_.push_back({lane.serial(), consumer, reservation.message, reservation.token, cause});
+void DeadLetters::want(ChannelLane& lane, ConsumerId consumer, const Reservation& reservation, DeadLetterCause cause, Now now) {
+  const Wanted wanted{lane.serial(), consumer, reservation.message, reservation.token, cause};
+  if (lane.letter_backoff.target_refused && now.mono < lane.letter_backoff.until) return postpone(lane, wanted, now);
+  wanted_[wanted.lane].push_back(wanted);
 }
 
 void DeadLetters::forget(ConsumerId consumer) {
-  std::erase_if(wanted_, [consumer](const Wanted& wanted) { return wanted.consumer == consumer; });
+  const auto found = wanted_.find(shared_.consumers.find(consumer)->lane->serial());
+  if (found == wanted_.end()) return;
+  std::erase_if(found->second, [consumer](const Wanted& wanted) { return wanted.consumer == consumer; });
+  if (found->second.empty()) wanted_.erase(found);
 }
 
 // --- policy changes
@@ -119,7 +111,7 @@ void DeadLetters::advance(Now now) {
 bool DeadLetters::step(Now now) {
   switch (step_) {
     case Step::idle:
-      return files_.empty() ? begin_next() : load_next();
+      return files_.empty() ? begin_next(now) : load_next();
     case Step::loading:
       return std::exchange(arrived_, false) && take_file(now);
     case Step::locating:
@@ -140,20 +132,24 @@ bool DeadLetters::step(Now now) {
   return false;
 }
 
-bool DeadLetters::begin_next() {
+bool DeadLetters::begin_next(Now now) {
   if (!waiting_changes_.empty()) {
     for (Topic* topic : std::exchange(waiting_changes_, {})) topic->mark();
     return false;
   }
   if (policy_changes_ > 0 || wanted_.empty()) return false;
-  const Wanted wanted = wanted_.front();
-  wanted_.pop_front();
-  return start(wanted);
+  auto turn = wanted_.upper_bound(last_lane_);
+  if (turn == wanted_.end()) turn = wanted_.begin();
+  last_lane_ = turn->first;
+  const Wanted wanted = turn->second.front();
+  turn->second.pop_front();
+  if (turn->second.empty()) wanted_.erase(turn);
+  return start(wanted, now);
 }
 
 // Step 0: only what is still in flight under its token moves; a message that was finished, emptied or timed out meanwhile has
 // settled its slot on its own.
-bool DeadLetters::start(const Wanted& wanted) {
+bool DeadLetters::start(const Wanted& wanted, Now now) {
   const auto lane = shared_.lanes.find(wanted.lane);
   if (lane == shared_.lanes.end() || lane->second->removing) return true;
   ChannelLane& from = *lane->second;
@@ -174,11 +170,11 @@ bool DeadLetters::start(const Wanted& wanted) {
   Code why = Code::message_too_large;
   const bool full = intents_.size() >= kIntentsMax && topics_.target_topic(move_.entry.target_topic, why) == nullptr;
   if (full || wanted.message.body_bytes > dead_letter_body_max(shared_.options.feature_level)) {
-    refuse(why);
+    refuse(why, now);
     return true;
   }
   if (!shared_.reserve.room_for(2 * std::uint64_t{wanted.message.body_bytes})) {  // the intent, and the copy
-    refuse(Code::storage);
+    refuse(Code::storage, now);
     return true;
   }
   move_.body = topic.log()->cached_body(wanted.message.position);
@@ -231,7 +227,7 @@ bool DeadLetters::publish(Now now) {
   const bool room = shared_.reserve.room_for(move_.body.size());  // a replay on a full volume; the intent stays
   Topic* target = room ? topics_.target_topic(move_.entry.target_topic, why) : nullptr;
   if (target == nullptr) {
-    refuse(why);
+    refuse(why, now);
     return true;
   }
   step_ = Step::publishing;
@@ -258,7 +254,7 @@ void DeadLetters::on_published(const Outcome& outcome) {
 
 bool DeadLetters::finish(Now now) {
   if (!published_.ok()) {
-    refuse(published_.code);
+    refuse(published_.code, now);
     return true;
   }
   move_.copied = true;
@@ -293,28 +289,18 @@ bool DeadLetters::clear() {
 void DeadLetters::end_move() {
   drop(move_.file);
   if (move_.copied) ++shared_.metrics.dead_letter_messages;
+  if (ChannelLane* from = source(); from != nullptr && from->letter_backoff.target_refused) from->letter_backoff = {};
   if (move_.cause == DeadLetterCause::age) ++shared_.metrics.retention_expired_messages;
-  if (Consumer* consumer = shared_.consumers.find(move_.consumer)) {
-    shared_.give_back_slot(*consumer);
-    shared_.events.timed_out.push_back({move_.consumer, move_.message.id});
-    consumer->topic->mark_dispatch(*consumer->lane);
-  }
+  free_slot(move_);
   step_ = Step::idle;
 }
 
-// The message stays where it is; its intent stays too, once it is stored, for the next delivery or the next start.
-void DeadLetters::refuse(Code code) {
-  RQ_SOMETIMES(true, "dead letters: the target is refused");
-  shared_.host.log.log(io::Level::warn, "dead_letter_refused",
-                       "topic=" + move_.entry.source_topic + " channel=" + move_.entry.source_channel +
-                           " target=" + move_.entry.target_topic + " reason=\"" + std::string(reason_of(code)) + "\"");
-  const ConsumerId id = move_.consumer;
-  give_up();
-  if (Consumer* consumer = shared_.consumers.find(id)) {
-    consumer->topic->detach(*consumer);
-    shared_.consumers.remove(id);
-    shared_.events.closed.push_back({id, "E_DELIVERY_FAILED " + std::string(reason_of(code))});
-  }
+void DeadLetters::free_slot(const Wanted& wanted) {
+  Consumer* consumer = shared_.consumers.find(wanted.consumer);
+  if (consumer == nullptr) return;
+  shared_.give_back_slot(*consumer);
+  shared_.events.timed_out.push_back({wanted.consumer, wanted.message.id});
+  consumer->topic->mark_dispatch(*consumer->lane);
 }
 
 void DeadLetters::give_up() {
@@ -325,10 +311,7 @@ void DeadLetters::give_up() {
     from->note_changed();
     from->topic().mark_dispatch(*from);
   }
-  Consumer* consumer = shared_.consumers.find(move_.consumer);
-  if (consumer == nullptr) return;
-  shared_.give_back_slot(*consumer);
-  shared_.events.timed_out.push_back({move_.consumer, move_.message.id});
+  free_slot(move_);
 }
 
 ChannelLane* DeadLetters::source() const {

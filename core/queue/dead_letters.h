@@ -9,6 +9,9 @@
 //  I1 A message leaves its source only after its copy is durable (R51); an intent file goes only after that finish is durable.
 //  I2 A move and a policy change exclude each other (R04): none starts while a change runs or waits.
 //  I3 Memory: one body. Who waits for a move holds its reservation and slot; an intent that is kept is one small entry.
+//  I4 A refused message stays in its Channel and waits out a backoff there; its consumer gets the slot back. While a Channel's
+//     target is refused, its other dead letters wait as well, without any I/O.
+//  I5 Channels take turns, so a Channel with many dead letters holds up another for one move at a time.
 #pragma once
 
 #include <cstdint>
@@ -44,6 +47,7 @@ class DeadLetters {
  public:
   // Intents of refused targets that are kept; above it a refused move leaves none.
   static constexpr std::size_t kIntentsMax = 65'536;
+  static constexpr std::int64_t kBackoffNsMin = kSecond, kBackoffNsMax = 60 * kSecond;
 
   DeadLetters(Shared& shared, TopicBook& topics, DeadLetterSettings settings);
   ~DeadLetters();
@@ -53,7 +57,7 @@ class DeadLetters {
   // --- at the hand-over of a reservation
   DeadLetterCause cause(const Topic& topic, const Reservation& reservation, Now now) const;
   // The consumer keeps the reservation and its slot until the move is over.
-  void want(ChannelLane& lane, ConsumerId consumer, const Reservation& reservation, DeadLetterCause cause);
+  void want(ChannelLane& lane, ConsumerId consumer, const Reservation& reservation, DeadLetterCause cause, Now now);
   void forget(ConsumerId consumer);  // it is gone; what already moves goes on
 
   // --- replay, before anything else. File names in byte order.
@@ -97,15 +101,14 @@ class DeadLetters {
   };
 
   bool step(Now now);  // true: something changed, go on
-  bool begin_next();
-  bool start(const Wanted& wanted);
+  bool begin_next(Now now);
+  bool start(const Wanted& wanted, Now now);
   bool take_body();
   bool store();
   bool publish(Now now);
   bool finish(Now now);
   bool clear();
   void end_move();
-  void refuse(Code code);
   void give_up();               // without a move: the message is offered again
   ChannelLane* source() const;  // null once the Channel is gone
   void begin_script();
@@ -114,6 +117,12 @@ class DeadLetters {
   std::string path_of(const std::string& file) const;
   static void on_script(void* self, storage::Script& script);
   static void on_read(storage::ReadPool::Read& read);
+
+  void free_slot(const Wanted& wanted);
+
+  // dead_letters_refusal.cc
+  void refuse(Code code, Now now);
+  void postpone(ChannelLane& lane, const Wanted& wanted, Now now);
 
   // dead_letters_replay.cc
   bool load_next();
@@ -125,8 +134,9 @@ class DeadLetters {
   Shared& shared_;
   TopicBook& topics_;
   const DeadLetterSettings settings_;
-  std::deque<Wanted> wanted_;
-  std::deque<std::string> files_;  // to replay
+  std::map<std::uint64_t, std::deque<Wanted>> wanted_;  // by lane; none is empty
+  std::uint64_t last_lane_ = 0;                         // whose turn it was
+  std::deque<std::string> files_;                       // to replay
   Step step_ = Step::idle;
   bool arrived_ = false;  // what the step waits for
   Outcome published_;

@@ -70,6 +70,7 @@ std::optional<Position> DeferredScan::ripe(Now now) {
   follow_wall_clock(now);
   const auto ripen = [this](const Run& run) {
     ripe_.push_back(run.positions);
+    ripe_positions_ += run.positions.last - run.positions.first + 1;
     std::push_heap(ripe_.begin(), ripe_.end(), higher);
   };
   if (open_ && open_->due.reached(now)) ripen(*std::exchange(open_, std::nullopt));
@@ -84,6 +85,7 @@ std::optional<Position> DeferredScan::ripe(Now now) {
 
 void DeferredScan::take_ripe() {
   storage::Range& run = ripe_.front();
+  --ripe_positions_;
   if (run.first < run.last) {
     ++run.first;  // runs are disjoint, so it is still the lowest
     return;
@@ -104,7 +106,11 @@ void DeferredScan::erase_through(Position through) {
     lowest_ = std::min(lowest_, run.first);
   };
   for (Run& run : waiting_) cut(run.positions);
-  for (storage::Range& run : ripe_) cut(run);
+  ripe_positions_ = 0;
+  for (storage::Range& run : ripe_) {
+    cut(run);
+    ripe_positions_ += run.last - run.first + 1;
+  }
   std::make_heap(waiting_.begin(), waiting_.end(), later_);
   std::make_heap(ripe_.begin(), ripe_.end(), higher);
   give_memory_back();

@@ -30,6 +30,7 @@ class DeferredScan {
   // The lowest position of all ripe runs; it stays until taken. It need not be due itself.
   std::optional<Position> ripe(Now now);
   void take_ripe();
+  std::uint64_t ripe_count(Now now) { return ripe(now) ? ripe_positions_ : 0; }
   void erase_through(Position through);
 
   // The next instant after `now` at which a run ripens; wall deadlines are mapped through `now`. Never, while a run is due that
@@ -57,6 +58,7 @@ class DeferredScan {
   std::optional<Run> open_;           // the last one added to; it may still grow
   std::vector<Run> waiting_;          // a heap by `later_`: the earliest in front
   std::vector<storage::Range> ripe_;  // a heap: the lowest in front
+  std::uint64_t ripe_positions_ = 0;
   Later later_{0};
   Position lowest_ = ~Position{0};  // no run begins below it
 };

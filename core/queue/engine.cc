@@ -2,6 +2,7 @@
 #include "core/queue/engine.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/nsq/names.h"
 #include "core/queue/engine_impl.h"
@@ -345,7 +346,23 @@ Code Engine::touch(ConsumerId id, MessageId message, Now now) {
 }
 
 void Engine::written(ConsumerId id, std::uint64_t body_bytes) {
-  if (Consumer* consumer = impl_->shared.consumers.find(id)) impl_->shared.give_back_bytes(*consumer, 2 * body_bytes);
+  Consumer* consumer = impl_->shared.consumers.find(id);
+  if (consumer == nullptr) return;
+  impl_->shared.give_back_bytes(*consumer, 2 * body_bytes);
+  if (std::exchange(consumer->full, false)) consumer->topic->mark_dispatch(*consumer->lane);
+}
+
+std::uint64_t Engine::keep_charge(ConsumerId id) {
+  Consumer* consumer = impl_->shared.consumers.find(id);
+  if (consumer == nullptr) return 0;
+  impl_->shared.kept_bytes += consumer->held_bytes;
+  return std::exchange(consumer->held_bytes, 0);
+}
+
+void Engine::release_charge(std::uint64_t charge) {
+  RQ_CHECK(charge <= impl_->shared.kept_bytes);
+  impl_->shared.kept_bytes -= charge;
+  impl_->shared.holds.give_back(charge);
 }
 
 void Engine::cancel(ConsumerId id, MessageId message, Token token) {
@@ -370,7 +387,11 @@ bool Engine::can_take(ConsumerId id) const {
 }
 
 void Engine::stats(std::string_view topic, std::string_view channel, WaiterId waiter, Now) {
-  impl_->stats_jobs.push_back({.waiter = waiter, .topic = std::string(topic), .channel = std::string(channel)});
+  impl_->statistics.jobs.push_back({.waiter = waiter, .topic = std::string(topic), .channel = std::string(channel)});
+}
+
+void Engine::summary(std::string_view topic, WaiterId waiter) {
+  impl_->summaries.jobs.push_back({.waiter = waiter, .topic = std::string(topic)});
 }
 
 void Engine::scrub(WaiterId waiter) {
@@ -389,7 +410,7 @@ void Engine::digest(Hasher& hasher) const {
 
 void Engine::check_invariants() const {
   impl_->shared.committer.check_invariants();
-  std::uint64_t slots = 0, bytes = 0;
+  std::uint64_t slots = 0, bytes = impl_->shared.kept_bytes;
   for (const auto& [name, topic] : impl_->topics) {
     topic->check_invariants();
     bytes += topic->fetch_bytes();

@@ -54,7 +54,7 @@ struct EngineOptions {
   std::int64_t max_message_timeout_ms = 900'000;
   std::uint64_t node_delivery_inflight_messages = 262'144;
   std::uint64_t node_delivery_inflight_bytes = 512ull << 20;       // twice the bodies on their way to consumers
-  std::uint64_t connection_delivery_inflight_bytes = 32ull << 20;  // bodies of one batch, beyond its first message
+  std::uint64_t connection_delivery_inflight_bytes = 32ull << 20;  // unwritten bodies of one consumer, or one larger one
   std::uint64_t payload_read_queue = 4'096;                        // reads queued or running
   DeadLetterSettings dead_letters;
   std::uint64_t write_handles_max = 512;             // half of RLIMIT_NOFILE at most
@@ -130,6 +130,8 @@ struct SubscribeDone {
   ConsumerId consumer = ConsumerId::none;
 };
 struct Delivery {
+  // A body up to this size may keep any amount of memory alive: its receiver copies it. Larger ones are covered by their charge.
+  static constexpr std::uint32_t kCopyBytesMax = 1'024;
   ConsumerId consumer;
   MessageId id;
   Token token;
@@ -269,6 +271,7 @@ struct EngineMetrics {
   std::uint64_t channel_commits = 0, channel_requests = 0, channel_group_max = 0;
   std::uint64_t published_messages = 0, published_bytes = 0;
   std::uint64_t dead_letter_messages = 0, retention_expired_messages = 0;  // moves; those for their age
+  std::uint64_t dead_letter_refusals = 0;                                  // retries included
   std::uint64_t finished_messages = 0, requeued_messages = 0, timed_out_messages = 0;
   std::uint64_t barriers = 0, appends = 0, appended_bytes = 0;
   std::uint64_t ttl_discarded_messages = 0;
@@ -339,6 +342,10 @@ class Engine {
   Code touch(ConsumerId consumer, MessageId id, Now now);
   // So many bytes of bodies delivered to this consumer left for its socket: their part of the byte budget is free again.
   void written(ConsumerId consumer, std::uint64_t body_bytes);
+  // For a connection that leaves its Channel with messages still to write: their charge outlives unsubscribe(), until the
+  // returned amount is given to release_charge().
+  std::uint64_t keep_charge(ConsumerId consumer);
+  void release_charge(std::uint64_t charge);
   void cancel(ConsumerId consumer, MessageId id, Token token);  // a Delivery that was never written
   std::uint32_t ready_of(ConsumerId consumer) const;
   std::uint64_t in_flight_of(ConsumerId consumer) const;  // counts until FIN/REQ is durable or it timed out
@@ -373,7 +380,9 @@ class Engine {
 
   // --- statistics; StatsDone follows always. Empty filters mean everything.
   void stats(std::string_view topic, std::string_view channel, WaiterId waiter, Now now);
-  // The same for the registry: first every change answered so far gets its revision. No Topics unless asked for.
+  // The same without deferred counts, which stay 0. It looks at no message and does not wait behind stats().
+  void summary(std::string_view topic, WaiterId waiter);
+  // A summary for the registry: first every change answered so far gets its revision. No Topics unless asked for.
   void registry(bool topics, WaiterId waiter);
 
   // --- scrub: a whole pass of its own over every sealed segment; ScrubDone follows always.

@@ -6,9 +6,11 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/queue/dead_letters.h"
+#include "core/queue/deferred_count.h"
 #include "core/queue/management.h"
 #include "core/queue/scrub.h"
 #include "core/queue/shared.h"
@@ -46,27 +48,26 @@ struct Engine::Impl final : TopicBook {
   std::map<std::uint64_t, std::int64_t> committer_use;
 
   struct StatsJob {
-    struct Deferred {
-      std::uint64_t count = 0;
-      std::uint64_t held = 0;  // of them, by a paused Topic
-    };
     WaiterId waiter;
     std::string topic = {}, channel = {};  // of them alone; empty: all
     std::vector<TopicStats> done = {};
     bool no_topics = false;      // the names of the registry are not asked for, its revision alone
     std::uint64_t revision = 0;  // to wait for
     bool begun = false;
-    // Resume point while metadata pages are read.
+    // Where it goes on in a later turn.
     std::string current = {};
-    std::map<std::string, Deferred> deferred = {};
-    std::size_t range = 0;
-    Position position = 0;
-    std::vector<storage::Range> ranges = {};
+    DeferredCount deferred = {};
   };
-  std::deque<StatsJob> stats_jobs;
-  static constexpr std::size_t kStatsLooksPerTurn = 8'192;  // at a Topic, a Channel, or a delayed message of one
-  std::size_t stats_looks = 0;                              // in this turn
-  bool stats_go_on = false;                                 // in the next one
+  static constexpr std::size_t kStatsLooksPerTurn = 8'192;  // at a Topic, a Channel or a message; for each queue
+  struct StatsQueue {
+    bool counts_deferred;
+    std::deque<StatsJob> jobs = {};
+    std::size_t looks = 0;  // in this turn
+    // True if it stopped at its looks, and goes on in the next turn.
+    bool end_turn() { return std::exchange(looks, 0) >= kStatsLooksPerTurn && !jobs.empty(); }
+  };
+  StatsQueue summaries{false}, statistics{true};
+  bool stats_go_on = false;
 
   // Stop.
   std::vector<std::unique_ptr<storage::Script>> flushes;
@@ -116,8 +117,9 @@ struct Engine::Impl final : TopicBook {
   void manage(Now now);
   void take_managed();
   void advance_stats(Now now);
-  bool advance_job(StatsJob& job, Now now);
-  bool may_look(std::size_t looks);
+  void advance_queue(StatsQueue& queue, Now now);
+  bool advance_job(StatsQueue& queue, Now now);  // the first one; true when it is done
+  void count_deferred(TopicStats& stats, Topic& topic, const DeferredCount& count, Now now);
   TopicStats topic_stats(Topic& topic, const StatsJob& job, Now now);
   void advance_stop();
   static void on_flushed(void* self, storage::Script& script);

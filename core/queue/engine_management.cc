@@ -26,8 +26,8 @@ bool Engine::fences_ready() const { return impl_->shared.access.ready(); }
 
 void Engine::registry(bool topics, WaiterId waiter) {
   Impl& impl = *impl_;
-  impl.stats_jobs.push_back({.waiter = waiter, .no_topics = !topics});
-  if (impl.shared.meta) impl.stats_jobs.back().revision = impl.shared.meta->revision_wanted();
+  impl.summaries.jobs.push_back({.waiter = waiter, .no_topics = !topics});
+  if (impl.shared.meta) impl.summaries.jobs.back().revision = impl.shared.meta->revision_wanted();
 }
 
 // Answers to the operation under way are taken out of the events before anybody else sees them.
@@ -53,7 +53,7 @@ void Engine::Impl::manage(Now now) {
     for (Management::Wanted& wanted : std::exchange(management->wanted, {}))
       operate(wanted.topic, std::move(wanted.operation), wanted.create_missing, now);
     if (!std::exchange(management->wants_count, false)) continue;
-    stats_jobs.push_back({.waiter = kManagedWaiter, .topic = management->topic(), .channel = management->channel()});
+    statistics.jobs.push_back({.waiter = kManagedWaiter, .topic = management->topic(), .channel = management->channel()});
     advance_stats(now);
   }
 }

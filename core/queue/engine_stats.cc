@@ -1,6 +1,6 @@
-// Statistics snapshots. The count of delayed messages may need metadata pages of sealed segments; a job then waits for them and
-// goes on where it stopped. So it does when a turn has looked at enough: whoever asks often or for much holds up other askers,
-// not those who publish and consume.
+// Statistics snapshots. A job goes on in the next turn when this one has looked at enough, or when it waits for a metadata page:
+// whoever asks often or for much holds up other askers, not those who publish and consume. Summaries, on which discovery and a
+// drain depend, have a queue of their own and never wait for a page.
 #include <algorithm>
 #include <limits>
 
@@ -9,20 +9,26 @@
 namespace rq::queue {
 
 void Engine::Impl::advance_stats(Now now) {
-  while (!stats_jobs.empty()) {
-    StatsJob& job = stats_jobs.front();
+  advance_queue(summaries, now);
+  advance_queue(statistics, now);
+}
+
+void Engine::Impl::advance_queue(StatsQueue& queue, Now now) {
+  while (!queue.jobs.empty()) {
+    StatsJob& job = queue.jobs.front();
     if (shared.fault || state == EngineState::faulted) {
       shared.events.stats.push_back({job.waiter, {Code::storage, shared.fault ? shared.fault->message() : "storage fault"}, {}});
-    } else if (!advance_job(job, now)) {
+    } else if (!advance_job(queue, now)) {
       return;
     } else {
       shared.events.stats.push_back({job.waiter, {}, std::move(job.done)});
     }
-    stats_jobs.pop_front();
+    queue.jobs.pop_front();
   }
 }
 
-bool Engine::Impl::advance_job(StatsJob& job, Now now) {
+bool Engine::Impl::advance_job(StatsQueue& queue, Now now) {
+  StatsJob& job = queue.jobs.front();
   if (job.revision > 0 && shared.meta->revision() < job.revision) return false;
   if (job.no_topics) return true;
   auto at = topics.lower_bound(job.begun ? job.current : job.topic);
@@ -31,49 +37,29 @@ bool Engine::Impl::advance_job(StatsJob& job, Now now) {
     Topic& topic = *at->second;
     if (!job.topic.empty() && at->first != job.topic) break;
     if (topic.phase() != Topic::Phase::live) continue;
-    const std::size_t looks = 1 + topic.lanes().size();
     if (!resumed) {
       job.begun = true;
       job.current = at->first;
-      job.deferred.clear();
-      job.range = 0;
-      job.position = 0;
-      job.ranges = topic.log()->maybe_delayed(now.wall.ms());
+      job.deferred = {};
     }
-    for (; job.range < job.ranges.size(); ++job.range, job.position = 0) {
-      const storage::Range range = job.ranges[job.range];
-      for (Position p = std::max(job.position, range.first); p <= range.last; ++p) {
-        if (!may_look(looks)) {
-          job.position = p;
-          return false;
-        }
-        MessageMeta meta;
-        const Lookup lookup = topic.log()->find(p, meta);
-        if (lookup == Lookup::loading) {
-          job.position = p;
-          return false;
-        }
-        if (lookup == Lookup::absent || topic.log()->due(meta).reached(now)) continue;
-        const bool held = topic.paused() && p > topic.routed_through();
-        for (const auto& [name, lane] : topic.lanes()) {
-          if (!lane->channel().is_fresh(p)) continue;
-          StatsJob::Deferred& deferred = job.deferred[name];
-          ++deferred.count;
-          if (held) ++deferred.held;
-        }
-      }
-    }
-    if (!may_look(looks)) return false;
+    if (queue.looks >= kStatsLooksPerTurn) return false;
+    if (queue.counts_deferred && !job.deferred.advance(topic, now, queue.looks, kStatsLooksPerTurn)) return false;
+    queue.looks += 1 + topic.lanes().size();
     job.done.push_back(topic_stats(topic, job, now));
+    if (queue.counts_deferred) count_deferred(job.done.back(), topic, job.deferred, now);
   }
   return true;
 }
 
-// Always true for the first look of a turn.
-bool Engine::Impl::may_look(std::size_t looks) {
-  if (stats_looks >= kStatsLooksPerTurn) return false;
-  stats_looks += looks;
-  return true;
+void Engine::Impl::count_deferred(TopicStats& stats, Topic& topic, const DeferredCount& count, Now now) {
+  for (ChannelStats& row : stats.channels) {
+    Channel& channel = topic.lane(row.name)->channel();
+    channel.wake_requeued(now);  // or each snapshot of a Channel without consumers would walk those that are due
+    const DeferredCount::Figures figures = count.of(row.name);
+    const std::uint64_t not_in_flight = row.depth - std::min(row.depth, row.in_flight_count);
+    row.deferred_count = std::min(channel.requeued_future_count(now) + figures.deferred, not_in_flight);  // R33
+    row.held_deferred = std::min(figures.held, row.deferred_count);
+  }
 }
 
 TopicStats Engine::Impl::topic_stats(Topic& topic, const StatsJob& job, Now now) {
@@ -104,11 +90,6 @@ TopicStats Engine::Impl::topic_stats(Topic& topic, const StatsJob& job, Now now)
     row.depth = channel.depth(log);
     row.message_count = channel.message_count(log) - std::min(channel.message_count(log), stats.visible_unsynced);
     row.in_flight_count = channel.in_flight_count();
-    const auto found = job.deferred.find(name);
-    const StatsJob::Deferred deferred = found == job.deferred.end() ? StatsJob::Deferred{} : found->second;
-    row.deferred_count = channel.requeued_future_count(now) + deferred.count;
-    row.deferred_count = std::min(row.deferred_count, row.depth - std::min(row.depth, row.in_flight_count));  // R33
-    row.held_deferred = std::min(deferred.held, row.deferred_count);
     const bool volatile_counters = lane->in_memory() || io::planted(host, "show_counters_before_they_are_durable");
     row.requeue_count = volatile_counters ? channel.requeue_count() : lane->kept().requeues;  // kept(): what no crash takes back
     row.timeout_count = volatile_counters            ? channel.timeout_count()

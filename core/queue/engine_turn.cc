@@ -268,8 +268,8 @@ void Engine::Impl::fault_now() {
   const Outcome outcome{Code::storage, shared.fault->message()};
   for (const auto& [name, topic] : topics) topic->fail_all(outcome);
   if (management) management->fail_all(outcome);
-  for (const StatsJob& job : stats_jobs) shared.events.stats.push_back({job.waiter, outcome, {}});
-  stats_jobs.clear();
+  for (StatsQueue* queue : {&summaries, &statistics})
+    for (const StatsJob& job : std::exchange(queue->jobs, {})) shared.events.stats.push_back({job.waiter, outcome, {}});
   take_managed();
   scrub.end(outcome);
   if (state != EngineState::faulted) host.log.log(io::Level::error, "storage_fault", "reason=" + quoted(shared.fault->message()));
@@ -292,7 +292,8 @@ void Engine::Impl::trim_bodies() {
 
 void Engine::submit(Now now) {
   Impl& impl = *impl_;
-  impl.stats_go_on = std::exchange(impl.stats_looks, 0) >= Impl::kStatsLooksPerTurn && !impl.stats_jobs.empty();
+  const bool summaries_go_on = impl.summaries.end_turn();
+  impl.stats_go_on = impl.statistics.end_turn() || summaries_go_on;
   if (impl.shared.meta == nullptr || impl.shared.fault) return;
   impl.shared.allowance.end_turn();
   impl.shared.meta->settle();
@@ -331,7 +332,8 @@ Instant Engine::next_deadline(Now now) const {
 bool Engine::quiet() const {
   const Impl& impl = *impl_;
   if (impl.state == EngineState::opening || impl.state == EngineState::stopping) return false;
-  if (!impl.shared.dirty.empty() || !impl.shared.events.empty() || !impl.stats_jobs.empty() || impl.scrub.asked()) return false;
+  if (!impl.shared.dirty.empty() || !impl.shared.events.empty() || impl.scrub.asked()) return false;
+  if (!impl.summaries.jobs.empty() || !impl.statistics.jobs.empty()) return false;
   if (!impl.shared.allowance_turns.empty() && !impl.shared.fault) return false;
   if (impl.shared.meta && !impl.shared.meta->idle()) return false;
   if (impl.management && !impl.management->idle()) return false;

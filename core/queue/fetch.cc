@@ -21,9 +21,15 @@ void Fetch::add(const Reservation& reservation, Slice body) {
   items.push_back({reservation, std::move(body)});
 }
 
-// A message over the whole budget, which no valid configuration has, is alone with it.
 void Fetch::start() {
-  hold_.bytes = std::min(2 * bytes_, shared_.holds.limit());
+  hold_.size = shared_.size_of(bytes_);
+  plan();
+  hold_.granted = shared_.holds.take(hold_.bytes, hold_.size);
+  if (hold_.granted) return read();
+  if (topic_.disk() != nullptr) {
+    for (Item& item : items) item.body = {};  // I2
+    plan();
+  }
   shared_.holds.ask(hold_);
 }
 
@@ -39,10 +45,14 @@ void Fetch::give_up() {
 std::uint64_t Fetch::pass_on() {
   RQ_CHECK(hold_.granted);
   hold_.granted = false;
-  return hold_.bytes;
+  const std::uint64_t charge = std::min(hold_.bytes, 2 * bytes_);
+  shared_.holds.give_back(hold_.bytes - charge);
+  return charge;
 }
 
-void Fetch::read() {
+void Fetch::plan() {
+  parts_.clear();
+  std::uint64_t gap_bytes = 0;
   for (std::size_t i = 0; i < items.size();) {
     if (!items[i].body.empty()) {
       ++i;
@@ -55,10 +65,11 @@ void Fetch::read() {
     std::size_t last = i;
     for (std::size_t k = i + 1; k < items.size(); ++k) {
       const MessageMeta& next = items[k].reservation.message;
-      if (!items[k].body.empty() || next.body_offset < end || next.body_offset - end > kGapBytesMax ||
-          next.body_offset + next.body_bytes - at > kReadBytesMax)
-        break;
+      if (!items[k].body.empty() || next.body_offset < end || next.body_offset + next.body_bytes - at > kReadBytesMax) break;
+      const std::uint64_t gap = next.body_offset - end;
+      if (gap > kShortGapBytes && (gap > kGapBytesMax || gap_bytes + gap > bytes_)) break;
       if (next.log_index != items[last].reservation.message.log_index && log.segment_of(next.position) != segment) break;
+      gap_bytes += gap;
       end = next.body_offset + next.body_bytes;
       last = k;
     }
@@ -67,21 +78,28 @@ void Fetch::read() {
     part->first = i;
     part->last = last;
     part->at = at;
-    Chunk* chunk = new_chunk(static_cast<std::uint32_t>(end - at));
-    part->buffer = Slice(chunk, chunk->data(), static_cast<std::uint32_t>(end - at));
-    part->read.path = log.segment_path(items[i].reservation.message.position);
-    part->read.at = at;
-    part->read.into = {chunk->data(), static_cast<std::size_t>(end - at)};
-    part->read.done = &Fetch::on_read;
-    part->read.self = part.get();
+    part->end = end;
     parts_.push_back(std::move(part));
     i = last + 1;
   }
+  // A message over the whole budget, which no valid configuration has, is alone with it.
+  hold_.bytes = std::min(bytes_ + std::max(bytes_, gap_bytes), shared_.holds.limit());
+}
+
+void Fetch::read() {
   started_ = true;
   running_ = parts_.size();
   RQ_SOMETIMES(parts_.size() > 1, "fetch: a batch needs several reads");
   if (parts_.empty()) topic_.mark();
   for (const auto& part : parts_) {
+    const auto size = static_cast<std::uint32_t>(part->end - part->at);
+    Chunk* chunk = new_chunk(size);
+    part->buffer = Slice(chunk, chunk->data(), size);
+    part->read.path = topic_.disk()->segment_path(items[part->first].reservation.message.position);
+    part->read.at = part->at;
+    part->read.into = {chunk->data(), size};
+    part->read.done = &Fetch::on_read;
+    part->read.self = part.get();
     ++shared_.metrics.payload_reads;
     shared_.reads.start(part->read);
   }

@@ -41,6 +41,19 @@ Shared::Shared(io::Host& host_ref, const EngineOptions& options_ref, std::size_t
   channel_settings.feature_level = options.feature_level;
 }
 
+// Large batches are made only out of the first half of the node's budget. From there on each stalled connection costs little.
+std::uint64_t Shared::room_of(const Consumer& consumer) const {
+  const std::uint64_t limit = std::min(options.connection_delivery_inflight_bytes, holds.limit() / 2);
+  if (io::planted(host, "hoard_deliveries")) return limit;
+  const auto left_of = [unwritten = consumer.held_bytes / 2](std::uint64_t bytes) { return bytes - std::min(bytes, unwritten); };
+  return std::min(left_of(limit), std::max(left_of(ByteHolds::kSmallBodyBytes), holds.plenty() / 2));
+}
+
+ByteHolds::Size Shared::size_of(std::uint64_t body_bytes) const {
+  const bool small = body_bytes <= ByteHolds::kSmallBodyBytes || io::planted(host, "hoard_deliveries");
+  return small ? ByteHolds::Size::small : ByteHolds::Size::large;
+}
+
 void Shared::give_back_bytes(Consumer& consumer, std::uint64_t bytes) {
   bytes = std::min(bytes, consumer.held_bytes);
   consumer.held_bytes -= bytes;

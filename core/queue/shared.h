@@ -47,8 +47,9 @@ struct Consumer {
   std::uint32_t sample_turn = 0;  // cycles 0..99
   bool writable = true;
   bool fetching = false;  // a batch is being read for it
+  bool full = false;      // its next message did not fit beside held_bytes
   std::int64_t lease_ns() const { return options.message_timeout_ms * kMillisecond; }
-  bool ready() const { return rdy > outstanding && writable && !fetching; }
+  bool ready() const { return rdy > outstanding && writable && !fetching && !(full && held_bytes > 0); }
 };
 
 class ConsumerTable {
@@ -99,6 +100,7 @@ struct Shared {
   Token tokens = 0;                // last delivery token given out
   std::uint64_t slots_in_use = 0;  // messages that consumers hold
   ByteHolds holds;                 // bodies on their way to consumers
+  std::uint64_t kept_bytes = 0;    // of them, at connections that left their Channel
   LaneTurns slot_turns;            // who found no slot
   LaneTurns read_turns;            // who found the read queue full
   LaneTurns allowance_turns;       // who found the allowance used up
@@ -125,6 +127,9 @@ struct Shared {
   bool slot_left() const { return slots_in_use < options.node_delivery_inflight_messages; }
   bool read_left() const { return reads.active() < options.payload_read_queue; }
   bool durable_mode() const { return options.ack_mode == AckMode::durable; }
+  // Bytes of bodies that its next batch may have. A consumer that holds none gets one message of any size.
+  std::uint64_t room_of(const Consumer& consumer) const;
+  ByteHolds::Size size_of(std::uint64_t body_bytes) const;
   // The slot of a reservation, or of so many, came back.
   void give_back_slot(Consumer& consumer, std::uint32_t count = 1);
   // Bytes of it were written, or it is gone.

@@ -27,6 +27,7 @@ Topic::Topic(Shared& shared, storage::TopicImage image) : shared_(shared), owner
     std::string channel_name = channel.name;
     lanes_.emplace(std::move(channel_name), std::make_unique<ChannelLane>(shared_, *this, std::exchange(channel, {}), false));
   }
+  deferred.unread = {1, log_->written()};
   note_tail();
   schedule_discard(log_->oldest_timestamp_after(manifest_.expired_through));
   mark_all_lanes();

@@ -24,6 +24,7 @@
 #include <vector>
 
 #include "core/queue/channel_lane.h"
+#include "core/queue/deferred_tally.h"
 #include "core/queue/metadata_budget.h"
 #include "core/queue/shared.h"
 #include "core/storage/audit_file.h"
@@ -112,6 +113,7 @@ class Topic {
   std::uint32_t answered = 0;          // publishers answered since the Engine looked
   bool waits_for_ids = false;          // is in Shared::waiting_for_ids
   MetadataBudget::Tail metadata;
+  DeferredTally deferred;
 
   // --- Channels that others know (Engine::keep_for_known_channels)
   bool opening() const { return opening_; }
@@ -171,6 +173,7 @@ class Topic {
   bool publish_one(Publish& request, Now now);
   bool has_place(const Publish& request);
   storage::TopicLog::Appended append(const Publish& request, storage::MessageId first_id, Now now);
+  void tally_deferred(storage::Range positions, Now now);
   void account(Publish& request, const storage::TopicLog::Appended& appended, Now now);
   Instant sync_deadline() const;  // relaxed modes: when the background sync is due
   void sync_if_due(Now now);
@@ -232,7 +235,8 @@ class Topic {
   std::string manifest_with(bool deleted) const;
   void dispatch(ChannelLane& lane, Now now);
   Consumer* next_ready(ChannelLane& lane);
-  bool fill(ChannelLane& lane, Consumer& consumer, Now now);
+  std::uint64_t fair_share(ChannelLane& lane, Now now);
+  bool fill(ChannelLane& lane, Consumer& consumer, std::uint64_t share, Now now);
   struct Batch;
   enum class Taken : std::uint8_t { one, batch_full, nothing };
   std::int64_t lease_of(const Consumer& consumer) const;

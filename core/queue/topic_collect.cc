@@ -30,6 +30,7 @@ storage::Position Topic::retain_from(Now now) const {
 }
 
 bool Topic::collect(Now now) {
+  deferred.forget_due(now);
   if (phase_ != Phase::live || disk_ == nullptr || script_ || rotating_ || exclusive() || !operations_.empty() || shared_.fault)
     return false;
   const storage::Position retain = retain_from(now);

@@ -5,6 +5,7 @@
 #include "core/base/probe.h"
 #include "core/queue/dead_letters.h"
 #include "core/queue/fetch.h"
+#include "core/queue/sparse_bodies.h"
 #include "core/queue/topic.h"
 
 namespace rq::queue {
@@ -42,6 +43,18 @@ Consumer* Topic::next_ready(ChannelLane& lane) {
   return nullptr;
 }
 
+// The most messages that one batch may have: those that wait, divided by the ready consumers. Otherwise one consumer works
+// through a burst while the others idle.
+std::uint64_t Topic::fair_share(ChannelLane& lane, Now now) {
+  if (lane.consumers.size() == 1) return kLongBatchMessages;
+  const std::uint64_t waiting = lane.channel().offerable(*log_, now);
+  if (waiting >= kLongBatchMessages * lane.consumers.size()) return kLongBatchMessages;
+  std::uint64_t ready = 0;
+  for (auto id = lane.consumers.begin(); id != lane.consumers.end() && ready < waiting; ++id)
+    if (shared_.consumers.find(*id)->ready()) ++ready;
+  return ready == 0 ? 1 : (waiting + ready - 1) / ready;
+}
+
 void Topic::dispatch(ChannelLane& lane, Now now) {
   const Code access = shared_.access.check(name_, lane.channel().name(), now.wall);
   const bool settled = !exclusive() && !discard_due(now);  // otherwise its end comes back here
@@ -49,8 +62,9 @@ void Topic::dispatch(ChannelLane& lane, Now now) {
   if (phase_ == Phase::live && access != Code::ok && !lane.removing) {
     refuse_consumers(lane, access);
   } else if (settled && phase_ == Phase::live && !paused() && !lane.removing && !lane.channel().paused()) {
-    while (Consumer* consumer = next_ready(lane))
-      if (!fill(lane, *consumer, now)) break;
+    Consumer* consumer = next_ready(lane);
+    const std::uint64_t share = consumer != nullptr ? fair_share(lane, now) : 0;
+    while (consumer != nullptr && fill(lane, *consumer, share, now)) consumer = next_ready(lane);
   }
   if (memory_ != nullptr) let_go_of_finished(lane);
   note_window(lane, now);
@@ -77,7 +91,7 @@ struct Topic::Batch {
 
 // Reserves up to a batch for one consumer and hands it over, or starts reading it. False when the Channel has nothing more to
 // give now.
-bool Topic::fill(ChannelLane& lane, Consumer& consumer, Now now) {
+bool Topic::fill(ChannelLane& lane, Consumer& consumer, std::uint64_t share, Now now) {
   // By the next turn a page that was waited for may be gone again, and a Channel in memory may have dropped messages.
   const bool can_wait = !std::exchange(lane.waits_for_page, false) && !lane.in_memory();
   if (can_wait && (!shared_.allowance.left() || !shared_.allowance_turns.may_take(lane))) {
@@ -85,17 +99,20 @@ bool Topic::fill(ChannelLane& lane, Consumer& consumer, Now now) {
     shared_.allowance_turns.wait(lane);
     return false;
   }
-  const std::size_t want = std::min<std::uint64_t>(consumer.rdy - consumer.outstanding, kBatchMessages);
+  const std::uint64_t most = std::min(consumer.rdy - consumer.outstanding, share);
+  const std::size_t want = std::min<std::uint64_t>(most, kBatchMessages);
   const bool backlog = log_->deliverable() >= lane.channel().cursor() + kLongBatchMessages * lane.consumers.size();
   Batch batch;
-  batch.messages_max = backlog ? std::min<std::uint64_t>(consumer.rdy - consumer.outstanding, kLongBatchMessages) : want;
-  batch.bytes_max =
-      std::min(shared_.options.connection_delivery_inflight_bytes, shared_.options.node_delivery_inflight_bytes / 2);
+  batch.messages_max = backlog ? std::min<std::uint64_t>(most, kLongBatchMessages) : want;
+  batch.bytes_max = shared_.room_of(consumer);
+  const std::size_t handed_before = shared_.events.deliveries.size();
   Taken taken = Taken::one;
   while (batch.messages < want && taken == Taken::one)
     if (!take_many(lane, consumer, batch, want - batch.messages, now)) taken = take_one(lane, consumer, batch, now);
   batch.bytes_max = std::min(batch.bytes_max, kLongBatchBytes);
   while (taken == Taken::one && take_many(lane, consumer, batch, batch.messages_max - batch.messages, now)) continue;
+  consumer.full = taken == Taken::batch_full;
+  copy_sparse_bodies(std::span(shared_.events.deliveries).subspan(handed_before));
   note_fetch(batch.messages, batch.bytes, batch.fetch != nullptr);
   if (can_wait) shared_.allowance.delivered(batch.messages, batch.bytes);
   if (can_wait && batch.messages > 0 && io::buggify(shared_.host, "delivery: a short turn", 512)) shared_.allowance.use_up();
@@ -146,7 +163,8 @@ Topic::Taken Topic::take_one(ChannelLane& lane, Consumer& consumer, Batch& batch
     return Taken::nothing;
   }
   Slice body = log_->cached_body(message.position);
-  if (batch.bytes > 0 && batch.bytes + message.body_bytes > batch.bytes_max) {  // the first one is always taken
+  const bool alone = batch.bytes == 0 && consumer.held_bytes == 0;
+  if (!alone && batch.bytes + message.body_bytes > batch.bytes_max) {
     put_back();
     return Taken::batch_full;
   }
@@ -172,7 +190,7 @@ void Topic::admit(ChannelLane& lane, Consumer& consumer, Batch& batch, const Res
 void Topic::pass_on(ChannelLane& lane, Consumer& consumer, Batch& batch, const Reservation& reservation, Slice body) {
   const std::uint64_t held = 2 * std::uint64_t{reservation.message.body_bytes};
   if (!body.empty()) ++shared_.metrics.payload_cache_hits;
-  if (!batch.fetch && !body.empty() && shared_.holds.take(held)) {
+  if (!batch.fetch && !body.empty() && shared_.holds.take(held, shared_.size_of(body.size()))) {
     consumer.held_bytes += held;
     return hand_over(consumer.id, reservation, std::move(body));
   }
@@ -202,7 +220,7 @@ bool Topic::moved_away(ChannelLane& lane, Consumer& consumer, const Reservation&
   if (cause == DeadLetterCause::none) return false;
   RQ_SOMETIMES(cause == DeadLetterCause::attempts, "dead letters: attempts are used up");
   RQ_SOMETIMES(cause == DeadLetterCause::age, "dead letters: a message is too old");
-  shared_.dead_letters->want(lane, consumer.id, reservation, cause);
+  shared_.dead_letters->want(lane, consumer.id, reservation, cause, now);
   return true;
 }
 
@@ -255,6 +273,7 @@ void Topic::fetch_done(Fetch& fetch, Now now) {
   }
   if (expiring() && cancel_expired(fetch, *consumer, now)) return;
   const std::int64_t max_timeout_ns = shared_.options.max_message_timeout_ms * kMillisecond;
+  const std::size_t handed_before = shared_.events.deliveries.size();
   std::uint64_t not_handed = 0;
   Token touched_below = 0;  // tokens rise along the items
   for (Fetch::Item& item : fetch.items) {
@@ -275,6 +294,7 @@ void Topic::fetch_done(Fetch& fetch, Now now) {
     if (expiring()) limit_lease(lane, reservation.message, now);
     hand_over(consumer->id, reservation, std::move(item.body));
   }
+  copy_sparse_bodies(std::span(shared_.events.deliveries).subspan(handed_before));
   consumer->held_bytes += fetch.pass_on();
   shared_.give_back_bytes(*consumer, not_handed);
   mark_dispatch(lane);

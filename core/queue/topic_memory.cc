@@ -51,6 +51,7 @@ void Topic::publish_in_memory(Publish& request, MessageId first_id, Now now) {
     if (waits) opening_held_.push_back(position);
     if (kept) {
       memory_->append(body, meta, due, holders);
+      if (request.delay_ms > 0) tally_deferred({position, position}, now);
     } else {
       memory_->skip();
     }

@@ -81,11 +81,18 @@ storage::TopicLog::Appended Topic::append(const Publish& request, MessageId firs
   RQ_CHECK(manifest_.unrouted_from || durable_lanes() > 0);  // R36
   look_for_readers(request, now);
   const storage::TopicLog::Appended appended = disk_->append(request.bodies, first_id, request.delay_ms, now);
+  if (request.delay_ms > 0) tally_deferred({appended.first, appended.last}, now);
   note_tail();
   shared_.metadata.after_append(*this);
   schedule_first_discard();
   drop_newest(appended.first, request.bodies.size());
   return appended;
+}
+
+// The messages of one request, which have just been appended and share their due time.
+void Topic::tally_deferred(storage::Range positions, Now now) {
+  MessageMeta meta;
+  if (log_->find(positions.first, meta) == Lookup::found) deferred.add(positions, log_->due(meta), now);
 }
 
 // Who is answered when, and what the barrier over it may wait for.

@@ -28,7 +28,9 @@ class Shard final : public io::Shard {
   void settle(Now now) override {
     do {
       for (const queue::StatsDone& done : engine.events().stats)
-        if (waiter_kind(done.waiter) == WaiterKind::lookup) registration.on_stats(done, now);
+        if (waiter_kind(done.waiter) == WaiterKind::lookup) snapshots.push_back(done);
+      if (!snapshots_are_late)
+        for (const queue::StatsDone& done : std::exchange(snapshots, {})) registration.on_stats(done, now);
       engine.events().clear();
       registration.settle(now, engine);
       engine.advance(now);
@@ -43,6 +45,8 @@ class Shard final : public io::Shard {
  public:
   queue::Engine engine;
   LookupRegistration registration;
+  bool snapshots_are_late = false;  // as one of thousands of Topics is, which takes several turns
+  std::vector<queue::StatsDone> snapshots;
 
  private:
   io::Turn& turn_;
@@ -124,6 +128,19 @@ TEST_F(Registration, ADeletedTopicIsTakenBackChannelsFirstAndComesBackAnew) {
   shard().registration.removed("t", {});
   process.poke();
   EXPECT_EQ(heard(2 * kSecond), (Lines{"UNREGISTER t c", "UNREGISTER t", "REGISTER t c"}));
+}
+
+// A consumer that is sent here for the name would make the Topic again.
+TEST_F(Registration, ATopicThatIsDeletedWhileASnapshotIsTakenStaysUnregistered) {
+  server.start();
+  admin(queue::Admin::create_topic, "a");
+  ASSERT_EQ(heard(20 * kSecond), (Lines{"REGISTER a"}));
+  shard().snapshots_are_late = true;
+  admin(queue::Admin::create_topic, "c");
+  ASSERT_TRUE(world.run_until([&] { return !shard().snapshots.empty(); }, kSecond));
+  admin(queue::Admin::delete_topic, "a", {}, true);
+  shard().snapshots_are_late = false;
+  EXPECT_EQ(heard(2 * kSecond), (Lines{"UNREGISTER a", "REGISTER c"}));
 }
 
 TEST_F(Registration, AnAddressThatIsTakenAwayEndsItsConnectionAndOneThatIsAddedHearsAll) {

@@ -9,8 +9,12 @@
 namespace rq::queue {
 namespace {
 
+using Size = ByteHolds::Size;
+
 struct Asker {
-  explicit Asker(std::vector<int>& log_ref, int which, std::uint64_t bytes) : log(log_ref), number(which) {
+  explicit Asker(std::vector<int>& log_ref, int which, std::uint64_t bytes, Size size = Size::small)
+      : log(log_ref), number(which) {
+    waiter.size = size;
     waiter.bytes = bytes;
     waiter.self = this;
     waiter.grant = [](ByteHolds::Waiter& granted) {
@@ -31,8 +35,8 @@ TEST(ByteHolds, WaitersAreServedInTheOrderOfAskingEvenWhenALaterOneWouldFit) {
   EXPECT_EQ(log, (std::vector<int>{1}));
   EXPECT_EQ(holds.waiting(), 3u);
   EXPECT_EQ(holds.waited(), 3u);
-  EXPECT_FALSE(holds.take(1));
-  EXPECT_TRUE(holds.take(0));
+  EXPECT_FALSE(holds.take(1, Size::small));
+  EXPECT_TRUE(holds.take(0, Size::small));
   holds.withdraw(a.waiter);
   EXPECT_EQ(log, (std::vector<int>{1, 2, 3}));
   EXPECT_EQ(holds.in_use(), 70u);
@@ -56,6 +60,27 @@ TEST(ByteHolds, AWaiterThatLeavesHoldsNothingAndLetsTheNextOneIn) {
   holds.withdraw(c.waiter);
   holds.withdraw(a.waiter);
   EXPECT_EQ(holds.in_use(), 0u);
+}
+
+TEST(ByteHolds, LargeDeliveriesLeaveAnEighthInWhichSmallOnesPassThem) {
+  std::vector<int> log;
+  ByteHolds holds(800);
+  Asker a(log, 1, 600, Size::large), b(log, 2, 150, Size::large), c(log, 3, 50, Size::large), d(log, 4, 200);
+  for (Asker* asker : {&a, &b, &c, &d}) holds.ask(asker->waiter);
+  EXPECT_EQ(log, (std::vector<int>{1, 4}));
+  holds.withdraw(a.waiter);
+  EXPECT_EQ(log, (std::vector<int>{1, 4, 2, 3}));
+}
+
+TEST(ByteHolds, ADeliveryThatNeedsTheReserveTooIsNotStarved) {
+  std::vector<int> log;
+  ByteHolds holds(800);
+  Asker a(log, 1, 10), b(log, 2, 800, Size::large), c(log, 3, 10), d(log, 4, 100, Size::large);
+  for (Asker* asker : {&a, &b, &c, &d}) holds.ask(asker->waiter);
+  holds.withdraw(a.waiter);
+  EXPECT_EQ(log, (std::vector<int>{1, 2}));
+  holds.withdraw(b.waiter);
+  EXPECT_EQ(log, (std::vector<int>{1, 2, 3, 4}));
 }
 
 }  // namespace

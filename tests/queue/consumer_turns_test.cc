@@ -37,6 +37,52 @@ TEST(ConsumerTurns, NoBatchIsLongWhileOthersWouldGetNothing) {
   for (const auto& [consumer, count] : shares(w)) EXPECT_EQ(count, 64u);
 }
 
+TEST(ConsumerTurns, ABurstIsSharedAmongTheReadyConsumers) {
+  for (const std::int64_t defer_ms : {0, 1'000}) {
+    for (const std::uint64_t cache_bytes : {0, 1 << 20}) {
+      EngineOptions options;
+      options.entry_cache_bytes = cache_bytes;
+      EngineWorld w(5, options);
+      for (int i = 0; i < 12; ++i) w.subscribe("t", "c", i < 8 ? 100 : 0);
+      w.publish("t", small_ones(64), defer_ms);
+      ASSERT_TRUE(w.wait_deliveries(64));
+      for (const auto& [consumer, count] : shares(w)) EXPECT_EQ(count, 8u) << defer_ms << " ms, cache " << cache_bytes;
+    }
+  }
+}
+
+TEST(ConsumerTurns, WhatALeavingConsumerHeldIsSharedWhateverIsDeferredBesideIt) {
+  EngineWorld w(6);
+  const ConsumerId leaving = w.subscribe("t", "c", 64);
+  w.publish_and_wait("t", small_ones(2'000), 600'000);
+  w.publish("t", small_ones(64));
+  ASSERT_TRUE(w.wait_deliveries(64));
+  w.shard().deliveries.clear();
+  for (int i = 0; i < 4; ++i) w.subscribe("t", "c", 100);
+  w.engine().unsubscribe(leaving, w.now());
+  ASSERT_TRUE(w.wait_deliveries(64));
+  for (const auto& [consumer, count] : shares(w)) EXPECT_EQ(count, 16u);
+}
+
+TEST(ConsumerTurns, WhatOneConsumerHasNoRoomForGoesToTheOthers) {
+  EngineWorld w(7);
+  const ConsumerId narrow = w.subscribe("t", "c", 1), wide = w.subscribe("t", "c", 100);
+  w.publish("t", small_ones(64));
+  ASSERT_TRUE(w.wait_deliveries(64));
+  EXPECT_EQ(shares(w), (std::map<ConsumerId, std::size_t>{{narrow, 1}, {wide, 63}}));
+}
+
+TEST(ConsumerTurns, ADeepBacklogIsStillDeliveredInLongBatches) {
+  EngineWorld w(8);
+  w.shard().check_invariants = false;
+  std::vector<ConsumerId> consumers;
+  for (int i = 0; i < 4; ++i) consumers.push_back(w.subscribe("t", "c", 0));
+  w.publish_and_wait("t", small_ones(10'000));
+  for (const ConsumerId consumer : consumers) w.engine().set_ready(consumer, 1'024);
+  ASSERT_TRUE(w.wait_deliveries(4'096));
+  EXPECT_EQ(w.engine().metrics().fetch_batches, 4'096u / 256);
+}
+
 TEST(ChannelTurns, EachGetsOneLongBatchOfItsBacklogBeforeAnyGetsASecond) {
   EngineWorld w(2);
   const std::vector consumers{w.subscribe("t", "a", 0), w.subscribe("t", "b", 0), w.subscribe("t", "c", 0)};

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "core/storage/outbox.h"
+#include "sim/kit/chaos.h"
 #include "tests/queue/engine_world.h"
 
 namespace rq::queue {
@@ -48,6 +49,10 @@ void exhaust(EngineWorld& w) {
   w.subscribe("t", "c", 1);
   ASSERT_TRUE(w.wait_deliveries(1));
   EXPECT_EQ(w.shard().deliveries[0].attempts, 1);
+}
+
+bool wait_for_refusals(EngineWorld& w, std::uint64_t count) {
+  return w.wait([&] { return w.engine().metrics().dead_letter_refusals >= count; });
 }
 
 TEST(DeadLetters, Q_82_TheSixteenthReservationIsAMoveAndAClientSeesFifteenAttemptsAtMost) {
@@ -174,24 +179,76 @@ TEST(DeadLetters, Q_83_TheCopyIsFsyncedInEveryAckMode) {
   crash_in_a_move(AckMode::nsq_relaxed, true);
 }
 
-TEST(DeadLetters, ARefusedTargetClosesTheConnectionAndKeepsIntentAndMessage) {
+bool good_messages_pass_a_refused_letter(std::set<std::string> plants) {
+  sim::SimChaos chaos(std::move(plants), Random(1), 0);
+  EngineOptions options = few_attempts(2);
+  options.max_topics = 1;
+  EngineWorld w(84, options);
+  w.world.set_chaos(&chaos);
+  w.restart();
+  exhaust(w);
+  w.publish("t", std::vector<std::string>(20, "good"));
+  requeue_all(w);
+  for (int i = 0; i < 20; ++i) {
+    if (!w.wait([&] { return !w.shard().deliveries.empty(); }, 200 * kMillisecond)) return false;
+    w.finish_all();
+  }
+  return w.shard().closed.empty();
+}
+
+TEST(DeadLetters, ARefusedLetterHoldsUpNoOtherMessageOfAConsumerWithRdyOne) {
+  EXPECT_TRUE(good_messages_pass_a_refused_letter({}));
+  EXPECT_FALSE(good_messages_pass_a_refused_letter({"retry_letter_at_once"}));
+}
+
+TEST(DeadLetters, RefusedLettersBackOffTogetherAndMoveOnceThereIsRoom) {
+  EngineOptions options = few_attempts(2);
+  options.max_topics = 2;
+  EngineWorld w(85, options);
+  std::vector<std::string> retries;
+  w.world.set_log([&](std::string_view, io::Level, std::string_view event, std::string_view fields) {
+    if (event == "dead_letter_refused") retries.emplace_back(fields.substr(fields.rfind('=') + 1));
+  });
+  w.restart();
+  ASSERT_EQ(w.admin(Admin::create_topic, "in-the-way"), Code::ok);
+  ASSERT_EQ(w.publish_and_wait("t", std::vector<std::string>(10, "poison")), Code::ok);
+  w.subscribe("t", "c", 10);
+  ASSERT_TRUE(w.wait_deliveries(10));
+  requeue_all(w);
+  w.world.run_for(130 * kSecond);
+  EXPECT_EQ(retries, (std::vector<std::string>{"1000", "2000", "4000", "8000", "16000", "32000", "60000", "60000"}));
+  EXPECT_EQ(w.engine().metrics().dead_letter_refusals, 80u);
+  EXPECT_EQ(w.stats().at(1).channels.at(0).deferred_count, 10u);
+  EXPECT_EQ(intents(w).size(), 1u);
+  ASSERT_EQ(w.admin(Admin::delete_topic, "in-the-way"), Code::ok);
+  ASSERT_TRUE(w.wait([&] { return w.engine().metrics().dead_letter_messages == 10; }));
+  EXPECT_EQ(messages_of(w, "t.c.DLQ"), 10u);
+  EXPECT_TRUE(intents(w).empty() && w.shard().closed.empty() && w.shard().deliveries.empty());
+}
+
+TEST(DeadLetters, AChannelWithManyLettersHoldsUpAnotherForOneMoveAtATime) {
+  EngineWorld w(86, few_attempts(2));
+  ASSERT_EQ(w.publish_and_wait("many", std::vector<std::string>(30, "poison")), Code::ok);
+  w.subscribe("many", "c", 30);
+  ASSERT_TRUE(w.wait_deliveries(30));
+  ASSERT_EQ(w.publish_and_wait("t", {"poison", "good"}), Code::ok);
+  w.subscribe("t", "c", 1);
+  ASSERT_TRUE(w.wait_deliveries(31));
+  requeue_all(w);
+  ASSERT_TRUE(w.wait_deliveries(1));
+  EXPECT_LE(w.engine().metrics().dead_letter_messages, 3u);
+}
+
+TEST(DeadLetters, ARefusedTargetKeepsIntentAndMessageOverARestart) {
   EngineOptions options = few_attempts(2);
   options.max_topics = 1;
   EngineWorld w(84, options);
   exhaust(w);
-  const ConsumerId consumer = w.shard().deliveries[0].consumer;
   requeue_all(w);
-  ASSERT_TRUE(w.wait([&] { return !w.shard().closed.empty(); }));
-  EXPECT_EQ(w.shard().closed[0].consumer, consumer);
-  EXPECT_EQ(w.shard().closed[0].frame, "E_DELIVERY_FAILED the dead-letter Topic is over the limit of Topics");
+  ASSERT_TRUE(wait_for_refusals(w, 2));
   EXPECT_EQ(intents(w).size(), 1u);
   EXPECT_EQ(depth_of(w, "t"), 1u);
   EXPECT_EQ(w.engine().metrics().in_flight_messages, 0u);
-  // Once more: the same file, the same answer.
-  w.shard().closed.clear();
-  w.subscribe("t", "c", 1);
-  ASSERT_TRUE(w.wait([&] { return !w.shard().closed.empty(); }));
-  EXPECT_EQ(intents(w).size(), 1u);
   // The start goes on with the intent still there (S-66), and moves it once the target may exist.
   w.restart();
   ASSERT_EQ(w.engine().state(), EngineState::open);
@@ -211,8 +268,7 @@ TEST(DeadLetters, Q_84_ATombstonedTargetKeepsIntentAndMessageUntilItsFenceIsGone
   fences.topics.emplace_back("t.c.DLQ", w.now().wall.ms() + 3'600'000);
   ASSERT_EQ(w.sync(fences), Code::ok);
   requeue_all(w);
-  ASSERT_TRUE(w.wait([&] { return !w.shard().closed.empty(); }));
-  EXPECT_TRUE(w.shard().closed[0].frame.starts_with("E_DELIVERY_FAILED "));
+  ASSERT_TRUE(wait_for_refusals(w, 1));
   EXPECT_EQ(intents(w).size(), 1u);
   // S-66: the start keeps the file and its source while the fence holds.
   w.restart();
@@ -233,7 +289,7 @@ TEST(DeadLetters, EnablingTtlDropsTheIntentsOfTheTopic) {
   EngineWorld w(4, options);
   exhaust(w);
   requeue_all(w);
-  ASSERT_TRUE(w.wait([&] { return !w.shard().closed.empty(); }));
+  ASSERT_TRUE(wait_for_refusals(w, 1));
   ASSERT_EQ(intents(w).size(), 1u);
   ASSERT_EQ(w.configure("t", {true, 3'600}).code, Code::ok);
   EXPECT_TRUE(intents(w).empty());
@@ -258,7 +314,7 @@ TEST(DeadLetters, CollectionKeepsTheSegmentOfAnIntent) {
   EngineWorld w(6, options);
   exhaust(w);
   requeue_all(w);
-  ASSERT_TRUE(w.wait([&] { return !w.shard().closed.empty(); }));
+  ASSERT_TRUE(wait_for_refusals(w, 1));
   for (int i = 0; i < 30; ++i) ASSERT_EQ(w.publish_and_wait("t", {std::string(500, 'x')}), Code::ok);
   ASSERT_EQ(w.admin(Admin::empty_channel, "t", "c"), Code::ok);
   w.world.run_for(60 * kSecond);

@@ -34,13 +34,17 @@ TEST(DeliveryBudget, Q_41_ABatchEndsAtItsByteLimitAndTheNextMessageHasLostNoAtte
   w.world.run_for(kSecond);
   w.subscribe("t", "c", 64);
   ASSERT_TRUE(w.wait_deliveries(3));
+  w.world.run_for(kSecond);
   EXPECT_EQ(w.shard().deliveries.size(), 3u);
+  w.shard().writes_at_once = true;
+  w.engine().written(w.shard().deliveries[0].consumer, 3'000);
   ASSERT_TRUE(w.wait_deliveries(8));
   for (const Delivery& delivery : w.shard().deliveries) EXPECT_EQ(delivery.attempts, 1);
 }
 
 TEST(DeliveryBudget, Q_42_AMessageLargerThanTheConnectionsLimitIsDeliveredAlone) {
   EngineWorld w(42, uncached(1 << 20, 500));
+  w.shard().writes_at_once = true;
   fill(w, "t", 1, 100);
   fill(w, "t", 1, 4'000);
   fill(w, "t", 1, 100);
@@ -211,6 +215,7 @@ struct Shares : testing::Test {
   static constexpr int kMessages = 100;
   void begin(EngineOptions options, std::uint32_t rdy) {
     w = std::make_unique<EngineWorld>(1, options);
+    w->shard().writes_at_once = true;
     for (const char* topic : {"a", "b", "c"}) fill(*w, topic, kMessages, 100);
     for (const char* topic : {"a", "b", "c"}) topic_of[w->subscribe(topic, "c", rdy)] = topic;
   }

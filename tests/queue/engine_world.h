@@ -35,6 +35,8 @@ struct EngineShard final : io::Shard {
       for (auto& e : events.commands) commands.push_back(e);
       for (auto& e : events.timed_out) timed_out.push_back(e);
       for (auto& e : events.closed) closed.push_back(e);
+      if (writes_at_once)
+        for (auto& e : events.deliveries) engine.written(e.consumer, e.body.size());
       events.clear();
     }
     engine.submit(now);
@@ -45,6 +47,7 @@ struct EngineShard final : io::Shard {
   Engine engine;
   io::Turn& turn;
   bool check_invariants = true;  // costs as much as the Channels hold; off for very many messages
+  bool writes_at_once = false;   // otherwise consumers are stalled until the test calls written()
   std::map<std::uint64_t, Outcome> published, admin;
   std::map<std::uint64_t, bool> changed;
   std::map<std::uint64_t, SubscribeDone> subscribed;

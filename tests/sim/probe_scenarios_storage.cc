@@ -208,7 +208,7 @@ void ephemeral_bounds() {
   for (const char* channel : {"a", "b"}) w.subscribe("u#ephemeral", channel, 0);
 }
 
-// A refused target closes the connection and keeps the intent; the start after an Empty finds its source finished. Then both
+// A refused target keeps the connection and the intent; the start after an Empty finds its source finished. Then both
 // triggers, with room for the target.
 void dead_letters() {
   BrokerHarness h(310, [](broker::Config& c) {
@@ -222,8 +222,8 @@ void dead_letters() {
   const auto first = refused.message();
   ASSERT_TRUE(first);
   refused.req(first->id, 0);
-  EXPECT_TRUE(refused.answer().is_error("E_DELIVERY_FAILED"));
-  EXPECT_TRUE(refused.wait_closed());
+  EXPECT_TRUE(h.run_until([&] { return h.broker().engine().metrics().dead_letter_refusals == 1; }));
+  EXPECT_FALSE(refused.wait_closed(100));
   EXPECT_EQ(h.http("POST", "/channel/empty?topic=t&channel=c").status, 200);
   h.kill();
   h.config().queue.max_topics = 10;
