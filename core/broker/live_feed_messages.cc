@@ -57,7 +57,8 @@ void LiveFeed::begin_message(const queue::Delivery& delivery, Now now) {
   std::string header;
   ws::put_frame_header(header, ws::Opcode::binary, kLiveHeaderBytes + delivery.body.size());
   put_live_header(header, delivery.attempts, delivery.timestamp_ns, delivery.id);
-  output_.message(std::move(header), delivery.body);
+  const bool copied = delivery.body.size() <= queue::Delivery::kCopyBytesMax;
+  output_.message(std::move(header), copied ? Slice::copy_of(delivery.body.bytes()) : delivery.body);
 }
 
 void LiveFeed::message_written(Now now) {
@@ -70,7 +71,10 @@ void LiveFeed::message_written(Now now) {
   const queue::Code code = env_.engine.finish(consumer_, message.id, now);
   // One that left in the meantime is no matter; a closed Topic is.
   if (code != queue::Code::ok && code != queue::Code::not_in_flight) end(end_for(code), now);
-  if (next_tick_ <= now.mono) next_tick_ = now.mono + interval_ns();  // no ping while it was written
+  if (next_tick_ > now.mono) return;
+  // No ping went out while it was written, so the peer owes no answer for that time.
+  next_tick_ = now.mono + interval_ns();
+  last_frame_ = now.mono;
 }
 
 // One that was not begun: nobody has seen it. One that went out whole this turn was seen.

@@ -108,6 +108,7 @@ std::size_t Output::fill(std::span<ConstBuf> out, std::size_t bytes_max) {
 Output::Progress Output::advance(std::size_t bytes) {
   RQ_CHECK(bytes <= writing_.total - done_);
   Progress progress;
+  progress.stride = (done_ + bytes) / kStrideBytes > done_ / kStrideBytes;
   done_ += bytes;
   while (piece_ < writing_.pieces.size()) {
     const std::size_t left = writing_.pieces[piece_].length - piece_done_;

@@ -18,7 +18,8 @@ namespace rq::broker {
 
 class Output {
  public:
-  static constexpr std::uint32_t kCopyBytesMax = 1'024;     // larger bodies are written from their chunk
+  static constexpr std::uint32_t kCopyBytesMax = queue::Delivery::kCopyBytesMax;  // larger bodies are written from their chunk
+  static constexpr std::size_t kStrideBytes = 64 * 1024;    // so much of a batch taken shows that the peer reads
   static constexpr std::size_t kBuffersMax = 64;            // per write
   static constexpr std::size_t kIdleCapacityBytes = 4'096;  // what an idle connection may keep
 
@@ -77,9 +78,10 @@ class Output {
   // The unwritten rest of the batch, or its beginning when `out` is short or it is larger than bytes_max; returns how many
   // buffers were filled.
   std::size_t fill(std::span<ConstBuf> out, std::size_t bytes_max = SIZE_MAX);
-  // That many bytes were taken. `piece` when at least one whole piece left with them, `batch` when it was the last byte.
+  // That many bytes were taken. `piece` when at least one whole piece left with them, `batch` when it was the last byte,
+  // `stride` when the batch got past another multiple of kStrideBytes.
   struct Progress {
-    bool piece = false, batch = false;
+    bool piece = false, batch = false, stride = false;
     std::uint64_t body_bytes = 0;  // of the messages in a batch that is done
   };
   Progress advance(std::size_t bytes);

@@ -54,7 +54,9 @@ void Session::on_write(io::Op& op) {
   const bool answers = output_.batch_has_answers();
   const Output::Progress progress = output_.advance(transport_.compressed() ? transport_.written(op.value) : op.value);
   if (progress.body_bytes > 0) env_.engine.written(consumer_, progress.body_bytes);
+  if (kept_charge_ > 0 && !output_.has_messages()) env_.engine.release_charge(std::exchange(kept_charge_, 0));
   write_moved_ |= progress.piece;
+  peer_read_ |= progress.stride;
   answers_written_ |= progress.batch && answers;
   update_writable();
 }
@@ -65,7 +67,8 @@ void Session::resume(Now now) {
   if (bytes_arrived_) last_bytes_ = now.mono;
   if (write_moved_) write_since_ = now.mono;
   if (answers_written_) last_done_ = now.mono;
-  bytes_arrived_ = write_moved_ = answers_written_ = false;
+  if (peer_read_) excuse_reading(now);
+  bytes_arrived_ = write_moved_ = answers_written_ = peer_read_ = false;
   if (phase_ == Phase::magic) take_magic(now);
   if (phase_ == Phase::commands && taking_) take_commands(now);
 }
@@ -200,7 +203,10 @@ Instant Session::idle_deadline() const {
 
 Instant Session::write_deadline() const {
   if (!output_.writing()) return Instant::never();
-  return write_since_ + (output_.batch_has_messages() ? message_limit_ns() : progress_limit_ns());
+  if (!output_.batch_has_messages()) return write_since_ + progress_limit_ns();
+  // A large frame may take longer while the socket keeps accepting it, until its message has timed out anyway.
+  const Instant accepting = std::min(read_at_ + message_limit_ns(), write_since_ + settings_.msg_timeout_ms * kMillisecond);
+  return std::max(write_since_ + message_limit_ns(), accepting);
 }
 
 Instant Session::next_deadline() const {
@@ -249,6 +255,14 @@ void Session::expire(Now now) {
     return;
   }
   if (heartbeats_on() && due(next_tick_)) heartbeat(now);
+}
+
+// The peer cannot see a heartbeat that waits behind a large frame. The socket buffers on the way still hold the end of the batch
+// when its last byte is accepted; for that the peer gets as much time again as the batch has taken.
+void Session::excuse_reading(Now now) {
+  read_at_ = now.mono;
+  const std::int64_t behind_ns = std::min(now.mono - batch_since_, settings_.msg_timeout_ms * kMillisecond);
+  excused_until_ = std::max(excused_until_, now.mono + behind_ns + message_limit_ns());
 }
 
 // This process, or its machine, stood still while the deadline came: heartbeats did not go out, and what the peer has said was
@@ -314,7 +328,7 @@ void Session::flush(Now now) {
   if (upgrade_ == Upgrade::answering) step_upgrade(now);
   if (phase_ == Phase::closed) return;
   if (!write_.in_flight) {
-    if (output_.begin()) write_since_ = now.mono;
+    if (output_.begin()) batch_since_ = write_since_ = now.mono;
     if (output_.writing()) submit_write();
   }
   const bool stands = phase_ == Phase::commands && taking_ && (parser_.has_input() || transport_.holds() || input_stands());
@@ -329,6 +343,7 @@ void Session::flush(Now now) {
 
 void Session::leave_channel() {
   if (consumer_ == queue::ConsumerId::none) return;
+  if (phase_ != Phase::closed && output_.has_messages()) kept_charge_ = env_.engine.keep_charge(consumer_);
   env_.engine.unsubscribe(std::exchange(consumer_, queue::ConsumerId::none), env_.turn.now());
 }
 
@@ -344,6 +359,7 @@ void Session::close() {
     if (consumer_ != queue::ConsumerId::none) env_.engine.cancel(consumer_, handed.id, handed.token);
   }
   leave_channel();
+  if (kept_charge_ > 0) env_.engine.release_charge(std::exchange(kept_charge_, 0));
   env_.host.net.close(stream_);
 }
 

@@ -116,6 +116,7 @@ class Session {
   Instant idle_deadline() const;
   Instant write_deadline() const;
   bool heartbeats_on() const { return settings_.heartbeat_ms > 0; }
+  void excuse_reading(Now now);
   void excuse_standstill(Now now);
   void heartbeat(Now now);
   void update_writable();
@@ -210,6 +211,7 @@ class Session {
   bool first_done_ = false;                                                     // a first command was completed
   bool stage_fresh_ = true;                                                     // the next wait for bytes begins a new stage
   bool bytes_arrived_ = false, write_moved_ = false, answers_written_ = false;  // since the last resume()
+  bool peer_read_ = false;                                                      // the same: a stride of a long batch was taken
 
   // The command whose body is awaited.
   Kind kind_ = Kind::none;
@@ -238,9 +240,11 @@ class Session {
   std::string topic_, channel_;  // of the subscription
   queue::ConsumerId consumer_ = queue::ConsumerId::none;
   bool writable_ = true;
+  std::uint64_t kept_charge_ = 0;  // of the delivery budget, for messages still to write after the Channel was left
   Output output_;
 
-  Instant connected_, last_bytes_, last_done_, next_tick_, write_since_, linger_until_;
+  Instant connected_, last_bytes_, last_done_, next_tick_, linger_until_;
+  Instant batch_since_, write_since_, read_at_;  // of the batch being written: its start, its last whole piece, its last stride
   Instant excused_for_ = Instant::never(), excused_until_{};  // the last_done_ of the latest excuse, and until when it holds
   Stage stage_ = Stage::first_byte;
   Instant stage_since_;

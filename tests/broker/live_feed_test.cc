@@ -111,6 +111,18 @@ TEST_F(LiveFeed, B_80_APeerThatAnswersNoPingIsGivenUpAfterTwoIntervals) {
   EXPECT_EQ(counters().websocket_slow_disconnects, 1u);
 }
 
+TEST_F(LiveFeed, APeerIsNotJudgedByPingsThatALongWriteKeptBack) {
+  start([](broker::Config& c) { c.limits.heartbeat_interval_ms = 1'000; });
+  h.world().net().fragment = false;
+  Feed& slow = ready();
+  slow.client().stop_reading(true);
+  ASSERT_EQ(h.publish("t", std::string(1 << 20, 'x')), "OK");
+  h.run_for(3'000);
+  slow.client().stop_reading(false);
+  EXPECT_EQ(slow.next().opcode, 2);
+  EXPECT_EQ(slow.heard(3'500), "nothing");
+}
+
 TEST_F(LiveFeed, AStandstillOfTheBrokerIsNotHeldAgainstItsFeeds) {
   start([](broker::Config& c) { c.limits.heartbeat_interval_ms = 1'000; });
   Feed& good = ready();
