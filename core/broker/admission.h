@@ -20,6 +20,13 @@ constexpr std::uint64_t publish_charge(std::uint64_t body_bytes, std::uint64_t m
 }
 constexpr std::uint64_t control_charge(std::uint64_t body_bytes) { return admission_units(2 * body_bytes); }
 
+// A body is charged before it arrives, so a few slow uploads of large ones could hold all of the node's budget. They leave an
+// eighth of it to small publishes, unless the budget is so tight that one of them needs most of it.
+inline constexpr std::uint64_t kSmallPublishChargeBytes = 512 << 10;
+constexpr bool intrudes_on_reserve(std::uint64_t charge, std::uint64_t used_by_others, std::uint64_t limit) {
+  return charge > kSmallPublishChargeBytes && charge <= limit / 4 * 3 && used_by_others + charge > limit - limit / 8;
+}
+
 struct Gates {
   bool draining = false;       // publishes refused
   bool frozen = false;         // deliveries stopped

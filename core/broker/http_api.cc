@@ -21,6 +21,12 @@ http::Response still_opening() {
   return response;
 }
 
+http::Response no_connection_left() {
+  http::Response response = http::error_response(503, "E_CONNECTION_LIMIT", "limits.max_http_connections is reached");
+  response.headers.add("Retry-After", "1");
+  return response;
+}
+
 http::Response too_long(Route route) {
   if (is_json(route)) return json_body_too_long();
   if (route == Route::config_put) return http::error_response(413, "INVALID_VALUE");
@@ -32,7 +38,8 @@ http::Response too_long(Route route) {
 HttpApi::HttpApi(const HttpApiEnv& env)
     : env_(env),
       server_(env.host, {.connections_max = env.config.limits.max_http_connections,
-                         .body_ns = static_cast<std::int64_t>(env.config.limits.http_body_timeout_ms) * kMillisecond}) {}
+                         .body_ns = static_cast<std::int64_t>(env.config.limits.http_body_timeout_ms) * kMillisecond,
+                         .reserved_max = io::planted(env.host, "no_reserved_connections") ? 0 : kReservedConnections}) {}
 
 // --- the turn
 
@@ -115,6 +122,8 @@ void HttpApi::on_head(http::ExchangeId id) {
   exchange.id = id;
   RouteResult result = find_route(server_.request(id));
   exchange.routed = std::move(result.routed);
+  if (server_.reserved(id) && (!exchange.routed || !is_probe(exchange.routed->route) || server_.request(id).has_body()))
+    return respond_closing(exchange, no_connection_left());
   if (!exchange.routed) {
     exchange.refusal = std::move(result.answer);
     return;
@@ -180,7 +189,9 @@ bool HttpApi::charge_body(Exchange& exchange, std::uint64_t bytes) {
   const std::uint64_t charge =
       publish_charge(bytes, batch ? std::min<std::uint64_t>(storage::kBatchMessagesMax, bytes / 2 + 1) : 1);
   if (charge <= exchange.charge) return true;
-  if (!env_.gates.disk_pressure && env_.node_budget.take(charge - exchange.charge)) {
+  const bool intrudes =
+      intrudes_on_reserve(charge, env_.node_budget.used() - exchange.charge, env_.config.limits.node_publish_inflight_bytes);
+  if (!env_.gates.disk_pressure && !intrudes && env_.node_budget.take(charge - exchange.charge)) {
     exchange.charge = charge;
     return true;
   }
@@ -244,8 +255,9 @@ void HttpApi::respond(Exchange& exchange, std::unique_ptr<http::Rendering> text,
                       std::uint64_t source_bytes) {
   http::Response response;
   response.content_type = content_type;
+  const auto urgency = exchange.routed->route == Route::registry ? http::Urgency::first : http::Urgency::in_order;
   allow_origin(exchange, response);
-  server_.answer(exchange.id, std::move(response), std::move(text), source_bytes);
+  server_.answer(exchange.id, std::move(response), std::move(text), source_bytes, urgency);
   end(exchange);
 }
 

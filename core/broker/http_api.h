@@ -53,6 +53,7 @@ struct HttpApiEnv {
 class HttpApi {
  public:
   static constexpr std::int64_t kOpeningWaitNs = 2 * kSecond;
+  static constexpr std::uint64_t kReservedConnections = 64;       // for probes, beyond limits.max_http_connections
   static constexpr std::uint64_t kOutputBytesMax = 256ull << 20;  // of http::Server; beyond it statistics are refused
 
   explicit HttpApi(const HttpApiEnv& env);

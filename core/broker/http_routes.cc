@@ -209,6 +209,22 @@ bool is_json(Route route) { return is_management(route) || route == Route::drain
 bool takes_body(Route route) { return is_publish(route) || is_json(route) || route == Route::config_put; }
 bool serves_while_opening(Route route) { return route == Route::ping || route == Route::health; }
 
+bool is_probe(Route route) {
+  switch (route) {
+    case Route::ping:
+    case Route::health:
+    case Route::registry:
+    case Route::registry_head:
+    case Route::capabilities:
+    case Route::observe_head:
+    case Route::drain_get:
+    case Route::metrics:
+      return true;
+    default:
+      return false;
+  }
+}
+
 TokenClass token_class(Route route) {
   if (is_publish(route)) return TokenClass::publish;
   if (is_management(route)) return TokenClass::console;

@@ -71,6 +71,8 @@ RouteResult find_route(const http::Request& request);
 bool takes_body(Route route);
 // Answered while the data directory is still being opened.
 bool serves_while_opening(Route route);
+// Asked by the kubelet, discovery, the operator or monitoring; answered on a reserved connection, too.
+bool is_probe(Route route);
 bool is_publish(Route route);
 bool is_lookup(Route route);      // /lookup and its kin
 bool is_json(Route route);        // takes a JSON body

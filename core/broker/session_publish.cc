@@ -174,7 +174,9 @@ void Session::run_publish_size() {
     return;
   }
   auto refused = refusal();
-  if (!refused && !env_.node_budget.take(charge)) refused = fmt::format("E_THROTTLED {} publish budget", name_of(kind_));
+  const bool intrudes = intrudes_on_reserve(charge, env_.node_budget.used(), env_.config.limits.node_publish_inflight_bytes);
+  if (!refused && (intrudes || !env_.node_budget.take(charge)))
+    refused = fmt::format("E_THROTTLED {} publish budget", name_of(kind_));
   if (refused) {
     RQ_SOMETIMES(true, "broker.publish_refused_before_its_body");
     count_refusal(*refused, charge);

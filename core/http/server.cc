@@ -95,17 +95,19 @@ void Server::settle(Now now) {
 Instant Server::next_deadline() const {
   const Shared& s = *shared_;
   const bool work = told_ != nullptr || batch_at_ < batch_.size() || !s.dirty.empty() || resumed_ != kNoSlot;
-  if (work || !s.renderings.empty()) return s.now.mono;
+  if (work || !s.renderings.empty() || !s.urgent_renderings.empty()) return s.now.mono;
   return std::min(listener_.next_deadline(), s.deadlines.earliest());
 }
 
 // One answer after the other. A slot whose connection has gone, or renders nothing any more, has nothing to say.
 void Server::render() {
   Shared& s = *shared_;
-  while (!s.renderings.empty() && s.render_left > 0) {
-    Connection* connection = slots_.at(s.renderings.front());
-    if (connection != nullptr && !connection->render()) continue;
-    s.renderings.pop_front();
+  for (std::deque<std::uint32_t>* queue : {&s.urgent_renderings, &s.renderings}) {
+    while (!queue->empty() && s.render_left > 0) {
+      Connection* connection = slots_.at(queue->front());
+      if (connection != nullptr && !connection->render()) continue;
+      queue->pop_front();
+    }
   }
 }
 
@@ -114,13 +116,16 @@ void Server::render() {
 void Server::take_accepted() {
   Shared& s = *shared_;
   for (const io::StreamId stream : listener_.take_accepted()) {
-    const bool full = slots_.size() >= s.limits.connections_max;
-    if (s.closing || (full && !make_room())) {
-      refuse(stream);
+    const bool full = slots_.size() - s.reserved >= s.limits.connections_max;
+    const bool over = !s.closing && full && !make_room();
+    if (over) note_limit(stream);
+    if (s.closing || (over && s.limits.reserved_max == 0)) {
+      s.host.net.close(stream);
       continue;
     }
+    if (over) make_reserved_room();
     if (!full) at_limit_ = false;
-    slots_.add([&](std::uint32_t slot) { return std::make_unique<Connection>(s, slot, stream); }).start();
+    slots_.add([&](std::uint32_t slot) { return std::make_unique<Connection>(s, slot, stream, over); }).start();
   }
 }
 
@@ -134,13 +139,26 @@ bool Server::make_room() {
   return true;
 }
 
-void Server::refuse(io::StreamId stream) {
+// A connection whose request is being served goes last.
+void Server::make_reserved_room() {
+  if (shared_->reserved < shared_->limits.reserved_max) return;
+  const auto rank = [](const Connection& connection) { return std::pair(connection.serving(), connection.number()); };
+  Connection* oldest = nullptr;
+  std::uint64_t open = 0;
+  slots_.for_each([&](Connection& connection) {
+    if (!connection.reserved() || connection.closed()) return;
+    ++open;
+    if (oldest == nullptr || rank(connection) < rank(*oldest)) oldest = &connection;
+  });
+  if (open >= shared_->limits.reserved_max) oldest->close();
+}
+
+void Server::note_limit(io::StreamId stream) {
   const Shared& s = *shared_;
-  RQ_SOMETIMES(!s.closing, "http.connection_limit");
-  if (!s.closing && !std::exchange(at_limit_, true))
+  RQ_SOMETIMES(true, "http.connection_limit");
+  if (!std::exchange(at_limit_, true))
     s.host.log.log(io::Level::warn, "http_connection_limit",
                    fmt::format("limit={} peer={}", s.limits.connections_max, s.host.net.info(stream).address));
-  s.host.net.close(stream);
 }
 
 // --- exchanges
@@ -165,6 +183,7 @@ bool Server::alive(ExchangeId id) const { return find(id) != nullptr; }
 
 const Request& Server::request(ExchangeId id) const { return open(id).request(); }
 std::string Server::peer(ExchangeId id) const { return shared_->host.net.info(open(id).stream()).address; }
+bool Server::reserved(ExchangeId id) const { return open(id).reserved(); }
 Slice Server::body(ExchangeId id) { return open(id).body(); }
 HandedOver Server::hand_over(ExchangeId id) { return open(id).hand_over(); }
 
@@ -186,8 +205,11 @@ std::size_t Server::held() const { return shared_->held; }
 void Server::answer(ExchangeId id, Response response) {
   if (Connection* connection = find(id)) connection->answer(std::move(response));
 }
-void Server::answer(ExchangeId id, Response head, std::unique_ptr<Rendering> text, std::uint64_t source_bytes) {
-  if (Connection* connection = find(id)) connection->answer(std::move(head), std::move(text), source_bytes);
+void Server::answer(ExchangeId id, Response head, std::unique_ptr<Rendering> text, std::uint64_t source_bytes, Urgency urgency) {
+  Connection* connection = find(id);
+  if (connection == nullptr) return;
+  connection->answer(std::move(head), std::move(text), source_bytes);
+  (urgency == Urgency::first ? shared_->urgent_renderings : shared_->renderings).push_back(connection->slot());
 }
 void Server::begin_answer(ExchangeId id, const Response& head, std::optional<std::uint64_t> length) {
   if (Connection* connection = find(id)) connection->begin_answer(head, length);

@@ -13,7 +13,8 @@
 // Whoever does nothing about an event gets what stands beside it in Arrived, so a service of GET routes needs no more than that.
 //
 //  I1 At most connections_max connections. One more takes the place of the one that has been idle longest between two requests,
-//     so that clients which keep connections lock no health check out; without any it is closed at once.
+//     so that clients which keep connections lock no health check out. Without any it is closed at once, or is one
+//     of reserved_max more: those serve one request, which the owner may refuse, and the oldest gives way to a new one.
 //  I2 A connection has one request at a time, and one deadline in every phase but where it waits for the owner. An idle one costs
 //     one node in a lane of deadlines and no work per turn.
 //  I3 Requests are told in the order in which their bytes came, and nothing is read while an event is with the owner: what
@@ -39,7 +40,7 @@
 
 namespace rq::http {
 
-// One request and its answer. The lower half is the slot of its connection: less than connections_max and a few, so that an
+// One request and its answer. The lower half is the slot of its connection: less than the limits and a few, so that an
 // owner may keep what it knows of an exchange in a vector.
 enum class ExchangeId : std::uint64_t { none = 0 };
 constexpr std::uint32_t slot_of(ExchangeId id) { return static_cast<std::uint32_t>(id); }
@@ -64,7 +65,11 @@ struct Arrived {
 struct ServerLimits {
   std::uint64_t connections_max = 1'024;
   std::int64_t body_ns = 30 * kSecond;  // for a whole body, or each part of a streamed one
+  std::uint64_t reserved_max = 0;       // connections beyond connections_max, for health checks
 };
+
+// Long texts are made one after the other. An urgent one does not wait for those that are not.
+enum class Urgency : std::uint8_t { in_order, first };
 
 struct HandedOver {
   io::StreamId stream = io::StreamId::none;
@@ -96,6 +101,7 @@ class Server {
   bool alive(ExchangeId id) const;
   const Request& request(ExchangeId id) const;  // behind its head
   std::string peer(ExchangeId id) const;        // "ip:port" of who asks
+  bool reserved(ExchangeId id) const;           // it came on a reserved connection
   Slice body(ExchangeId id);                    // once, after `request`
   Slice take_part(ExchangeId id);  // after `part`; the next one is read from then on. Empty: there is none, or no more
   // After `request` when its body was not taken, or the head of one without a body: the stream is the caller's, as it is.
@@ -116,7 +122,8 @@ class Server {
   // short unwanted body waits until that is gone, so that the connection can be kept, unless it says `close`.
   void answer(ExchangeId id, Response response);
   // A long text, made over several turns. What it is made from takes source_bytes until then.
-  void answer(ExchangeId id, Response head, std::unique_ptr<Rendering> text, std::uint64_t source_bytes);
+  void answer(ExchangeId id, Response head, std::unique_ptr<Rendering> text, std::uint64_t source_bytes,
+              Urgency urgency = Urgency::in_order);
   // In pieces: with a length, or in chunks (for HTTP/1.0 up to the end of the connection). Who gives faster than the client reads
   // waits for `sent`. end_answer() before `length` bytes ends the connection, so that the client notices.
   void begin_answer(ExchangeId id, const Response& head, std::optional<std::uint64_t> length);
@@ -144,7 +151,8 @@ class Server {
   void render();
   void take_accepted();
   bool make_room();  // true: an idle connection was closed
-  void refuse(io::StreamId stream);
+  void make_reserved_room();
+  void note_limit(io::StreamId stream);
   Connection* find(ExchangeId id) const;
   Connection& open(ExchangeId id) const;     // which is alive
   Connection& current(ExchangeId id) const;  // which was told last

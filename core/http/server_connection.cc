@@ -9,18 +9,20 @@
 
 namespace rq::http {
 
-Server::Connection::Connection(Shared& shared, std::uint32_t slot, io::StreamId stream)
-    : shared_(shared), slot_(slot), stream_(stream) {
+Server::Connection::Connection(Shared& shared, std::uint32_t slot, io::StreamId stream, bool reserved)
+    : shared_(shared), slot_(slot), stream_(stream), number_(++shared.accepted), reserved_(reserved) {
+  if (reserved_) ++shared_.reserved;
   io::bind<&Connection::on_read>(read_, this);
   io::bind<&Connection::on_write>(write_, this);
 }
 
 Server::Connection::~Connection() {
+  if (reserved_) --shared_.reserved;
   if (armed()) shared_.deadlines.disarm(*this);
 }
 
 void Server::Connection::start() {
-  arm(kHeadTimeoutNs);
+  arm(reserved_ ? kReservedHeadTimeoutNs : kHeadTimeoutNs);
   read_more();
 }
 

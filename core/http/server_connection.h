@@ -41,9 +41,12 @@ struct Server::Shared {
   DeadlineLanes<Connection> deadlines;
   std::vector<std::uint32_t> dirty;      // slots with work for this turn
   std::deque<std::uint32_t> renderings;  // slots whose answers are being rendered, the oldest first
+  std::deque<std::uint32_t> urgent_renderings;
   std::size_t render_left = kRenderBytesPerTurn;
   std::uint64_t output_bytes = 0, rendered_bytes = 0;
   std::size_t held = 0;
+  std::size_t reserved = 0;     // connections, closed ones that still have a slot included
+  std::uint64_t accepted = 0;   // connections so far
   std::uint32_t exchanges = 0;  // so far; their numbers begin again after 2^32
   bool closing = false;         // answers end their connections
   Now now;                      // of this turn, from expire() on
@@ -54,6 +57,7 @@ struct Server::Shared {
 class Server::Connection final : public DeadlineNode {
  public:
   static constexpr std::int64_t kHeadTimeoutNs = 30 * kSecond;
+  static constexpr std::int64_t kReservedHeadTimeoutNs = 2 * kSecond;
   static constexpr std::int64_t kIdleTimeoutNs = 300 * kSecond;  // between requests
   static constexpr std::int64_t kWriteTimeoutNs = 30 * kSecond;  // without progress
   // An answer has kWriteTimeoutNs and the time that it takes at this rate, so that reading a byte now and then keeps none.
@@ -62,7 +66,7 @@ class Server::Connection final : public DeadlineNode {
   static constexpr std::size_t kHeadBytesMax = 64 * 1024;
   static constexpr std::uint64_t kDiscardBytesMax = 256 * 1024;
 
-  Connection(Shared& shared, std::uint32_t slot, io::StreamId stream);
+  Connection(Shared& shared, std::uint32_t slot, io::StreamId stream, bool reserved);
   ~Connection();
   Connection(const Connection&) = delete;
 
@@ -79,6 +83,10 @@ class Server::Connection final : public DeadlineNode {
   void close();
   std::uint32_t slot() const { return slot_; }
   io::StreamId stream() const { return stream_; }
+  std::uint64_t number() const { return number_; }  // in the order of accepting
+  bool reserved() const { return reserved_; }
+  bool closed() const { return phase_ == Phase::closed; }
+  bool serving() const { return phase_ == Phase::held || phase_ == Phase::whole || phase_ == Phase::writing; }
   bool held() const { return phase_ == Phase::held; }
   bool between_requests() const { return phase_ == Phase::head && served_ && !parser_.started() && input_.empty(); }
   bool dead() const { return phase_ == Phase::closed && gone_ == ExchangeId::none && !read_.in_flight && !write_.in_flight; }
@@ -155,6 +163,8 @@ class Server::Connection final : public DeadlineNode {
   Shared& shared_;
   const std::uint32_t slot_;
   const io::StreamId stream_;
+  const std::uint64_t number_;
+  const bool reserved_;
   Phase phase_ = Phase::head;
   What asked_ = What::head;  // of Phase::asked
   bool dirty_ = false;

@@ -33,7 +33,7 @@ ResponseFraming Server::Connection::framing_of(const Response& response) {
   const bool known = parser_.has_head();
   ResponseFraming framing;
   framing.version = known ? parser_.request().version : 11;
-  framing.keep_alive = complete() && parser_.request().keep_alive && !shared_.closing && !body_.overflow();
+  framing.keep_alive = complete() && parser_.request().keep_alive && !shared_.closing && !body_.overflow() && !reserved_;
   framing.date = shared_.date;
   framing.head = known && parser_.request().method == "HEAD";
   close_after_ = response.close || !framing.keep_alive;
@@ -68,7 +68,6 @@ void Server::Connection::answer(Response head, std::unique_ptr<Rendering> text, 
   rendering_ = std::move(text);
   source_bytes_ = source_bytes;
   shared_.output_bytes += source_bytes;
-  shared_.renderings.push_back(slot_);
 }
 
 bool Server::Connection::render() {

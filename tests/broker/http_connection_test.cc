@@ -111,7 +111,7 @@ TEST(HttpConnections, AHeadTakesAtMostThirtySecondsHoweverItTrickles) {
   EXPECT_NE(slow.raw().find(" 408 "), std::string::npos);
 }
 
-TEST(HttpConnections, OneConnectionAboveTheLimitIsClosedAtOnce) {
+TEST(HttpConnections, OneConnectionAboveTheLimitIsRefusedUntilThereIsRoom) {
   BrokerHarness h(1, [](broker::Config& c) { c.limits.max_http_connections = 2; });
   ASSERT_TRUE(h.start());
   Client& first = h.client();
@@ -119,10 +119,10 @@ TEST(HttpConnections, OneConnectionAboveTheLimitIsClosedAtOnce) {
   Client& second = h.client();
   ASSERT_TRUE(second.connect(h.http_address(), ""));
   h.run_for(100);
-  EXPECT_EQ(h.http_raw("GET /ping HTTP/1.1\r\n\r\n", false, 1'000), "");
+  EXPECT_EQ(result_of(h.http("GET", "/info")), "503 E_CONNECTION_LIMIT");
   first.close();
   h.run_for(100);
-  EXPECT_EQ(h.http("GET", "/ping").body, "OK");
+  EXPECT_EQ(h.http("GET", "/info").status, 200);
 }
 
 TEST(HttpConnections, AtTheLimitTheOneThatWasIdleLongestGivesWay) {
@@ -143,7 +143,7 @@ TEST(HttpConnections, AtTheLimitTheOneThatWasIdleLongestGivesWay) {
   ASSERT_TRUE(third.connect(h.http_address(), ""));
   second.send("GET /ping HTTP/1.1\r\n");
   h.run_for(100);
-  EXPECT_EQ(h.http_raw("GET /ping HTTP/1.1\r\n\r\n", false, 1'000), "");
+  EXPECT_EQ(result_of(h.http("GET", "/info")), "503 E_CONNECTION_LIMIT");
   EXPECT_FALSE(second.closed());
   EXPECT_EQ(std::count_if(h.log.begin(), h.log.end(),
                           [](const std::string& line) { return line.find(" http_connection_limit limit=2 ") != line.npos; }),

@@ -251,7 +251,7 @@ TEST_F(TcpUpgrade, ABombCostsNoMoreThanItsCommands) {
   h.config().queue.max_message_bytes = 1u << 20;
   h.config().limits.max_body_bytes = kBody;
   h.config().limits.connection_publish_inflight_bytes = charge;
-  h.config().limits.node_publish_inflight_bytes = 3 * charge;
+  h.config().limits.node_publish_inflight_bytes = 3 * charge + charge / 2;  // with the reserve for small publishes
   ASSERT_TRUE(h.restart());
   std::uint64_t charged = 0, received = 0;  // at most
   const auto watch = [&](const auto& done, std::int64_t limit_ms) {

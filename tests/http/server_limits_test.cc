@@ -125,6 +125,53 @@ TEST(HttpServer, OneConnectionMoreTakesThePlaceOfTheOneThatWasIdleLongest) {
   EXPECT_TRUE(w.log[0].starts_with("http_connection_limit limit=2 peer=")) << w.log[0];
 }
 
+TEST(HttpServer, AReservedConnectionServesOneRequestAndTheOldestThatIsNotServedGivesWay) {
+  ServerWorld w(nullptr, {.connections_max = 1, .reserved_max = 2});
+  sim::Link& ordinary = w.connect();
+  sim::Link& served = w.connect();
+  w.send(served, get("/a"));
+  ASSERT_TRUE(w.run_until([&] { return w.count(What::request) == 1; }));
+  EXPECT_TRUE(w.server().reserved(w.last(What::request)));
+  sim::Link& silent = w.connect();
+  sim::Link& newest = w.connect();
+  ASSERT_TRUE(w.run_until([&] { return silent.ended(); }, kSecond));
+  EXPECT_FALSE(served.ended() || newest.ended());
+  w.then([&](Server& server) { server.answer(w.last(What::request), plain("a")); });
+  EXPECT_TRUE(w.run_until([&] { return served.ended() && newest.ended(); }, 3 * kSecond));
+  EXPECT_EQ(count(served.inbox, "Connection: close"), 1u);
+  EXPECT_FALSE(ordinary.ended());
+}
+
+TEST(HttpServer, AnUrgentTextDoesNotWaitForALongOne) {
+  struct Rows final : Rendering {
+    explicit Rows(int count) : left(count) {}
+    bool step() override {
+      text_.append(1'024, 'x');
+      return --left > 0;
+    }
+    int left;
+  };
+  ServerWorld w(nullptr);
+  std::vector<ExchangeId> ids;
+  for (std::size_t i = 1; i <= 2; ++i) {
+    w.send(w.connect(), get("/"));
+    ASSERT_TRUE(w.run_until([&] { return w.count(What::request) == i; }));
+    ids.push_back(w.last(What::request));
+  }
+  bool rendered = false;
+  struct Noting final : Rendering {
+    explicit Noting(bool& flag) : done(flag) {}
+    bool step() override { return !(done = true); }
+    bool& done;
+  };
+  w.then([&](Server& server) {
+    server.answer(ids[0], plain(""), std::make_unique<Rows>(1'024), 0);
+    server.answer(ids[1], plain(""), std::make_unique<Noting>(rendered), 0, Urgency::first);
+  });
+  EXPECT_TRUE(rendered);
+  EXPECT_LT(w.server().rendered_bytes(), 1u << 20);
+}
+
 TEST(HttpServer, AStopClosesWhoIsIdleAndOthersBehindTheirAnswer) {
   ServerWorld w(nullptr);
   sim::Link& idle = w.connect();

@@ -139,7 +139,7 @@ void http_limits() {
   ASSERT_TRUE(second.connect(h.http_address(), ""));
   Client& third = h.client();
   third.connect(h.http_address(), "");
-  EXPECT_TRUE(third.wait_closed(1'000));
+  EXPECT_TRUE(third.wait_closed(3'000));
   second.close();
   h.run_for(100);
   // A body over the limit is refused before it is read; the rest is read and dropped, so that the answer arrives.
