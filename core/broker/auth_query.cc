@@ -71,8 +71,9 @@ std::optional<AuthServer> parse_auth_server(std::string_view text) {
 }
 
 std::string auth_parameters(const AuthQuestion& question) {
-  return fmt::format("common_name={}&remote_ip={}&secret={}&tls={}", query_escaped(question.common_name),
-                     query_escaped(question.remote_ip), query_escaped(question.secret), question.tls);
+  const std::string secret = query_escaped(question.secret);
+  return fmt::format("common_name={}&remote_ip={}&secret={}&tls={}&auth_secret={}", query_escaped(question.common_name),
+                     query_escaped(question.remote_ip), secret, question.tls, secret);
 }
 
 AuthQuery::AuthQuery(io::Host& host, const Config& config, ChunkPool& pool, AuthQuestion question)

@@ -38,7 +38,8 @@ struct AuthServer {
 };
 // A URL is asked as it stands, without a path for "/"; "host:port" means http://host:port/auth. Nothing for what is neither.
 std::optional<AuthServer> parse_auth_server(std::string_view text);
-// The parameters as nsqd sends them: sorted, encoded as a query string.
+// The query string: the parameters that nsqd sends, in its order, and then the secret again as `auth_secret`, the name that auth
+// servers of existing RustQueue installations read.
 std::string auth_parameters(const AuthQuestion& question);
 
 class AuthQuery final : public http::Fetch {

@@ -78,7 +78,8 @@ void AuthService::ask(std::uint32_t slot, AuthQuestion question, Now now) {
     oldest_.erase(found->second.order);
     cache_.erase(found);
   }
-  const std::uint64_t charge = admission_units(kAnswersCharged * config_.limits.auth_response_bytes);
+  const std::uint64_t charge = admission_units(
+      std::max<std::uint64_t>(kAnswersCharged * config_.limits.auth_response_bytes, kSecretsCharged * question.secret.size()));
   if (!reserve(charge)) {
     RQ_SOMETIMES(true, "broker.auth_memory_short");
     host_.log.log(io::Level::warn, "auth_overloaded", "");

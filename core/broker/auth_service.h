@@ -52,6 +52,7 @@ struct AuthAnswer {
 class AuthService {
  public:
   static constexpr std::uint64_t kAnswersCharged = 3;
+  static constexpr std::uint64_t kSecretsCharged = 6;  // if that is more: the request has it twice, percent-encoded
 
   AuthService(io::Host& host, const Config& config, ChunkPool& pool);
   ~AuthService();

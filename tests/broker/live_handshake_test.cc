@@ -179,7 +179,8 @@ TEST_F(LiveHandshakeAuth, AGoodSecretInTheHeaderGoesStraightToReady) {
   begin();
   ready("t", Feed::with({{"Authorization", "bearer s"}}));  // a scheme has no case
   ASSERT_EQ(server.heads.size(), 1u);
-  EXPECT_TRUE(server.heads[0].starts_with("GET /auth?common_name=&remote_ip=127.0.0.1&secret=s&tls=false HTTP/1.1\r\n"))
+  EXPECT_TRUE(
+      server.heads[0].starts_with("GET /auth?common_name=&remote_ip=127.0.0.1&secret=s&tls=false&auth_secret=s HTTP/1.1\r\n"))
       << server.heads[0];
   EXPECT_NE(h.http("GET", "/stats?format=json").body.find(R"("authed":true,"auth_identity":"someone")"), std::string::npos);
 }

@@ -162,11 +162,12 @@ TEST_F(TcpAuth, C_81_ExpiredGrantsAreAskedForAgainOnceAndASubscriptionGoesOn) {
   EXPECT_FALSE(consumer.closed());
 }
 
-TEST_F(TcpAuth, C_82_TheQuestionIsExactlyThatOfNsqd) {
+TEST_F(TcpAuth, C_82_TheQuestionIsThatOfNsqdWithTheSecretUnderBothNames) {
   start();
   authed();
   ASSERT_EQ(first.heads.size(), 1u);
-  EXPECT_TRUE(first.heads[0].starts_with("GET /auth?common_name=&remote_ip=127.0.0.1&secret=s&tls=false HTTP/1.1\r\n"))
+  EXPECT_TRUE(
+      first.heads[0].starts_with("GET /auth?common_name=&remote_ip=127.0.0.1&secret=s&tls=false&auth_secret=s HTTP/1.1\r\n"))
       << first.heads[0];
   EXPECT_NE(first.heads[0].find("\r\nAccept: application/vnd.nsq; version=1.0\r\n"), std::string::npos);
 }
@@ -182,7 +183,9 @@ TEST_F(TcpAuth, TheQuestionNamesTlsAndTheCertificateAndIsEncoded) {
   client.send(auth("a&b=ü"));
   EXPECT_EQ(client.answer().type, 0);
   ASSERT_EQ(first.heads.size(), 1u);
-  EXPECT_NE(first.heads[0].find("common_name=node+one&remote_ip=127.0.0.1&secret=a%26b%3D%C3%BC&tls=true "), std::string::npos)
+  EXPECT_NE(
+      first.heads[0].find("common_name=node+one&remote_ip=127.0.0.1&secret=a%26b%3D%C3%BC&tls=true&auth_secret=a%26b%3D%C3%BC "),
+      std::string::npos)
       << first.heads[0];
 }
 
@@ -377,7 +380,8 @@ TEST_F(TcpAuth, WhatIsAskedOfEachFormOfAddress) {
     heads.push_back(head);
     return reply;
   };
-  const std::string parameters = "common_name=&remote_ip=127.0.0.1&secret=s&tls=false HTTP/1.1\r\nHost: 127.0.0.1:4181\r\n";
+  const std::string parameters =
+      "common_name=&remote_ip=127.0.0.1&secret=s&tls=false&auth_secret=s HTTP/1.1\r\nHost: 127.0.0.1:4181\r\n";
   for (const auto& [address, line] :
        std::vector<std::pair<std::string, std::string>>{{kFirst, "/auth?"},
                                                         {"http://" + std::string(kFirst), "/?"},

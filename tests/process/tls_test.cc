@@ -165,7 +165,8 @@ TEST_P(Tls, B_32_TheNameInTheClientsCertificateReachesTheAuthServer) {
   EXPECT_EQ(client.frame(), "OK");
   client.send(command_with_body("AUTH", "s"));
   EXPECT_EQ(client.frame(), R"({"identity":"","identity_url":"","permission_count":1})");
-  EXPECT_TRUE(auth.head().starts_with("GET /auth?common_name=rustqueue-1&remote_ip=127.0.0.1&secret=s&tls=true HTTP/1.1\r\n"));
+  EXPECT_TRUE(auth.head().starts_with(
+      "GET /auth?common_name=rustqueue-1&remote_ip=127.0.0.1&secret=s&tls=true&auth_secret=s HTTP/1.1\r\n"));
   client.send(command_with_body("PUB t", "x"));
   EXPECT_EQ(client.frame(), "OK");
 }
