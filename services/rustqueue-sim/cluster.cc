@@ -5,6 +5,8 @@
 #include <algorithm>
 
 #include "core/base/check.h"
+#include "sim/broker/liveness_plan.h"
+#include "sim/broker/liveness_runner.h"
 #include "sim/cluster/plan.h"
 #include "sim/cluster/plants.h"
 #include "sim/console/plan.h"
@@ -38,12 +40,28 @@ std::string defect_of(std::string_view pairs) {
   return Plan().apply(pairs, error) ? std::string() : error;
 }
 
+sim::cluster::Result run_liveness(std::uint64_t seed, const sim::cluster::Options& options) {
+  const sim::liveness::Result run =
+      sim::liveness::run_seed(seed, {.plants = options.plants, .overrides = options.overrides, .trace = options.trace});
+  sim::cluster::Result out;
+  out.failure = run.failure;
+  out.plan = run.plan;
+  out.trace_hash = run.trace_hash;
+  out.events = run.events;
+  out.virtual_ns = run.virtual_ns;
+  out.sends = run.sent;
+  out.acknowledgements = run.acknowledged;
+  out.deliveries = run.deliveries;
+  return out;
+}
+
 constexpr const char* kMessages = "{} publishes, {} acknowledged, {} deliveries";
 const Mode kModes[] = {
     {"cluster", &sim::cluster::plants, &defect_of<sim::cluster::Plan>, &sim::cluster::run_seed, kMessages},
     {"operator", &sim::ops::plants, &defect_of<sim::ops::Plan>, &sim::ops::run_seed, kMessages},
     {"console", &sim::desk::plants, &defect_of<sim::desk::Plan>, &sim::desk::run_seed,
      "{} changes of people, {} of them done, {} messages"},
+    {"liveness", &sim::liveness::plants, &defect_of<sim::liveness::Plan>, &run_liveness, kMessages},
 };
 const Mode& mode_of(Scene scene) { return kModes[static_cast<std::size_t>(scene)]; }
 

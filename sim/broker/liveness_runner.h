@@ -1,0 +1,31 @@
+// One seed of the liveness simulation: a healthy Broker whose clients get in each other's way, judged by the liveness oracle.
+//
+//  traffic  clients publish, defer, requeue, time out and reconnect, beside stalled consumers, floods and refused dead letters
+//  calm     publishing ends and consumers finish what they get, while the stalled ones still hold on
+//  drain    the stalled consumers are replaced by working ones, until nothing is due in the near future
+//
+// Disk, network and process do not fail here, and io::buggify() slows nothing down, because no bound would hold.
+// sim/broker/runner.h has those faults.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "sim/broker/plants.h"
+#include "sim/broker/runner.h"
+
+namespace rq::sim::liveness {
+
+struct Result {
+  std::string failure;  // empty: no finding
+  std::string plan;
+  std::uint64_t trace_hash = 0, events = 0;
+  std::int64_t virtual_ns = 0;
+  std::uint64_t sent = 0, acknowledged = 0, deliveries = 0;
+};
+
+Result run_seed(std::uint64_t seed, const RunOptions& options = {});
+const std::vector<Plant>& plants();
+
+}  // namespace rq::sim::liveness

@@ -1,0 +1,102 @@
+// The liveness oracle by itself, seeds of its simulation, and the bugs that are planted for it.
+#include <gtest/gtest.h>
+
+#include "sim/broker/liveness_oracle.h"
+#include "sim/broker/liveness_runner.h"
+
+namespace rq::sim::liveness {
+namespace {
+
+Instant second(std::int64_t count) { return Instant{count * kSecond}; }
+
+// A bound of 2 s, three attempts, 5 s for a move to the dead letters, and one consumer with RDY 1.
+class LivenessOracle : public testing::Test {
+ protected:
+  void publish(Oracle::Serial serial, Instant due) {
+    oracle.sent("t", serial, second(0));
+    oracle.acknowledged("t", serial, due);
+  }
+  Oracle oracle{2 * kSecond, 3, 5 * kSecond};
+  const Oracle::ConsumerId consumer = oracle.subscribed("t", "c", 1, true, second(0));
+};
+
+TEST_F(LivenessOracle, TheBoundRunsFromTheEndOfTheDelay) {
+  publish(7, second(10));
+  EXPECT_EQ(oracle.finding(second(11)), std::nullopt);
+  EXPECT_EQ(oracle.finding(second(12)), "t/c: message 7 has been due for 2000 ms, and a consumer has been ready for 12000 ms");
+}
+
+TEST_F(LivenessOracle, TheBoundRunsFromWhenTheConsumerHasRoom) {
+  publish(1, second(0));
+  publish(2, second(0));
+  oracle.received({consumer, 1, 1}, second(1));
+  EXPECT_EQ(oracle.finding(second(9)), std::nullopt);
+  oracle.finished({consumer, 1, 1}, second(10));
+  EXPECT_EQ(oracle.finding(second(11)), std::nullopt);
+  EXPECT_NE(oracle.finding(second(12)), std::nullopt);
+}
+
+TEST_F(LivenessOracle, AStalledConsumerExcusesAsManyMessagesAsItsRdyUntilItLeaves) {
+  const Oracle::ConsumerId stalled = oracle.subscribed("t", "c", 1, false, second(0));
+  publish(1, second(0));
+  EXPECT_EQ(oracle.finding(second(9)), std::nullopt);
+  Oracle more = oracle;
+  more.sent("t", 2, second(0));
+  more.acknowledged("t", 2, second(0));
+  EXPECT_NE(more.finding(second(9)), std::nullopt);
+  oracle.left(stalled, second(10));
+  EXPECT_EQ(oracle.finding(second(11)), std::nullopt);
+  EXPECT_NE(oracle.finding(second(13)), std::nullopt);
+}
+
+TEST_F(LivenessOracle, ARequeuedMessageIsExpectedUntilItsAttemptsAreUsedUp) {
+  publish(1, second(0));
+  oracle.received({consumer, 1, 1}, second(0));
+  oracle.returned({consumer, 1, 1}, second(1), second(1));
+  EXPECT_NE(oracle.finding(second(3)), std::nullopt);
+  oracle.received({consumer, 1, 2}, second(3));
+  oracle.returned({consumer, 1, 2}, second(3), second(3));
+  EXPECT_EQ(oracle.finding(second(99)), std::nullopt);
+}
+
+TEST_F(LivenessOracle, EachDeadLetterAddsTheTimeOfItsMove) {
+  publish(1, second(0));
+  publish(2, second(0));
+  oracle.received({consumer, 1, 2}, second(0));
+  oracle.returned({consumer, 1, 2}, second(1), second(1));
+  EXPECT_EQ(oracle.finding(second(7)), std::nullopt);
+  EXPECT_NE(oracle.finding(second(8)), std::nullopt);
+}
+
+TEST(Liveness, SeedsHaveNoFinding) {
+  std::uint64_t deliveries = 0;
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    const Result result = run_seed(seed);
+    ASSERT_EQ(result.failure, "") << "rustqueue-sim --liveness --seed " << seed << "\nplan: " << result.plan;
+    deliveries += result.deliveries;
+  }
+  EXPECT_GT(deliveries, 2'000u);
+}
+
+TEST(Liveness, TheSameSeedIsTheSameRun) { EXPECT_EQ(run_seed(7).trace_hash, run_seed(7).trace_hash); }
+
+class LivenessPlants : public testing::TestWithParam<std::size_t> {};
+
+TEST_P(LivenessPlants, IsCaughtByTheOracle) {
+  const Plant& plant = plants()[GetParam()];
+  RunOptions options;
+  options.plants = {plant.name};
+  options.overrides = plant.plan;
+  std::string caught;
+  std::uint64_t seed = 0;
+  while (caught.empty() && seed < plant.seeds_max) caught = liveness::run_seed(++seed, options).failure;
+  EXPECT_TRUE(caught.starts_with("liveness: ")) << "seed " << seed << ": " << caught;
+  options.plants.clear();
+  EXPECT_EQ(liveness::run_seed(seed, options).failure, "") << "the finding is not the planted bug's: seed " << seed;
+}
+
+INSTANTIATE_TEST_SUITE_P(All, LivenessPlants, testing::Range(std::size_t{0}, plants().size()),
+                         [](const auto& param) { return plants()[param.param].name; });
+
+}  // namespace
+}  // namespace rq::sim::liveness
