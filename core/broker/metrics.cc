@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/broker/disk_guard.h"
+#include "core/broker/metrics_backlog.h"
 #include "core/broker/metrics_series.h"
 #include "core/broker/queue_totals.h"
 
@@ -63,8 +64,11 @@ void put_runtime(MetricsText& out, const MetricsInput& input) {
   out.counter("rustqueue_consumer_fetch_messages_total", "Messages fetched.", engine.fetch_messages);
   out.counter("rustqueue_consumer_fetch_bytes_total", "Bodies fetched.", engine.fetch_bytes);
   out.counter("rustqueue_finished_messages_total", "Durable FIN.", engine.finished_messages);
+  out.counter("rustqueue_timed_out_messages_total", "Deliveries whose message timeout ran out.", engine.timed_out_messages);
   out.counter("rustqueue_requeued_messages_total", "Durable REQ.", engine.requeued_messages);
   out.counter("rustqueue_dead_letter_messages_total", "Messages moved to dead letters.", engine.dead_letter_messages);
+  out.counter("rustqueue_dead_letter_refusals_total", "Moves to dead letters that were refused, retries included.",
+              engine.dead_letter_refusals);
   out.counter("rustqueue_retention_expired_messages_total", "Messages moved for their age.", engine.retention_expired_messages);
   out.counter("rustqueue_protocol_errors_total", "Fatal protocol errors of clients.", n.protocol_errors);
   out.counter("rustqueue_auth_failures_total", "AUTH refused, on NSQ connections and live feeds.", n.auth_failures);
@@ -123,6 +127,7 @@ class Metrics final : public http::Rendering {
     put_histograms(out_, input_.engine);
     put_runtime(out_, input_);
     put_aggregates(out_, input_);
+    put_backlog_metrics(out_, input_.topics, input_.disk.total);
     series_.emplace(out_, input_.topics, input_.detailed ? input_.max_detailed_series : 0);
     return true;
   }

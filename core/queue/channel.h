@@ -143,6 +143,9 @@ class Channel {
   // Every message up to here is finished, or was overtaken by one that is. Caches need not keep what lies below.
   Position passed_through() const;
   std::optional<Position> lowest_in_flight() const;
+  // The lowest position that waits for a consumer, found without a walk: of released messages only the first in line counts, and
+  // one at the cursor or in a ripe run counts even if it is delayed.
+  std::optional<Position> lowest_waiting(const MessageView& view, Now now);
   std::uint64_t ack_gap() const;                                         // number of sparse acks
   std::uint64_t depth(const MessageView& view) const;                    // native: includes in-flight and deferred
   std::uint64_t depth_to(const MessageView& view, Position last) const;  // the same with all positions <= last

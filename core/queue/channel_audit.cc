@@ -18,6 +18,16 @@ std::optional<Position> Channel::lowest_in_flight() const {
   return std::min(entry->position(), in_batch.value_or(entry->position()));
 }
 
+std::optional<Position> Channel::lowest_waiting(const MessageView& view, Now now) {
+  State& s = *state_;
+  s.outstanding.wake(now);
+  Position lowest = view.next_present(next_unfinished(s.cursor));
+  for (const Outstanding::Entry* entry : {s.outstanding.lowest_ready(), s.outstanding.first_released()})
+    if (entry != nullptr) lowest = std::min(lowest, entry->position());
+  if (const std::optional<Position> ripe = s.deferred.ripe(now)) lowest = std::min(lowest, *ripe);
+  return lowest <= view.deliverable() ? std::optional(lowest) : std::nullopt;
+}
+
 std::uint64_t Channel::ack_gap() const { return state_->acks.size(); }
 
 std::uint64_t Channel::depth(const MessageView& view) const { return depth_to(view, view.deliverable()); }

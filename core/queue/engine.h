@@ -220,6 +220,9 @@ struct ChannelStats {
   Position ack_cursor = 0;
   std::uint64_t ack_gap = 0;
   std::optional<std::int64_t> oldest_unfinished_ms;  // wall time since which there is an unfinished message, at least
+  std::uint64_t waiting_seconds = 0;  // since the oldest message that is neither in flight nor delayed was stored, at least
+  std::uint64_t retained_bytes = 0;   // of the sealed segments from the oldest unfinished message on
+  std::uint64_t delayed_retained_bytes = 0;  // of those of them that come before every message in flight or waiting
   std::vector<ConsumerId> consumers;
 };
 struct TopicStats {
@@ -234,6 +237,7 @@ struct TopicStats {
   std::uint64_t unrouted_depth = 0;   // what no Channel holds
   std::uint64_t segment_count = 0;
   std::uint64_t segment_bytes = 0;
+  std::uint64_t delayed_retained_bytes = 0;  // what collection could remove if no message were delayed
   Position last_durable_position = 0;
   std::uint64_t visible_unsynced = 0;  // deliverable and not durable yet (nsq_relaxed); unrouted_depth holds them, too
   std::uint64_t unsynced_messages = 0;

@@ -46,7 +46,9 @@ bool Engine::Impl::advance_job(StatsQueue& queue, Now now) {
     if (queue.counts_deferred && !job.deferred.advance(topic, now, queue.looks, kStatsLooksPerTurn)) return false;
     queue.looks += 1 + topic.lanes().size();
     job.done.push_back(topic_stats(topic, job, now));
-    if (queue.counts_deferred) count_deferred(job.done.back(), topic, job.deferred, now);
+    if (!queue.counts_deferred) continue;
+    count_deferred(job.done.back(), topic, job.deferred, now);
+    topic.measure_backlog(job.done.back(), now);
   }
   return true;
 }

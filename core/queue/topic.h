@@ -145,6 +145,8 @@ class Topic {
 
   // --- collection. True if something was begun.
   bool collect(Now now);
+  // Adds the waiting times and the retained bytes to statistics that have their deferred counts.
+  void measure_backlog(TopicStats& stats, Now now);
 
   // --- life
   void on_sync_deadline(Now now);         // of Shared::syncs

@@ -30,6 +30,7 @@ TopicLog::TopicLog(LogShared& shared, std::uint64_t owner, TopicImage& image, vo
       next_position_(image.next_position),
       next_index_(image.next_index) {
   shared_.logs[serial_] = this;
+  for (const SegmentInfo& segment : sealed_) bytes_before_.push_back(bytes_before_.back() + segment.bytes);
   active_ = image.active.info;
   std::size_t message = 0;
   for (const RecordIndex& record : image.active.records) {
@@ -153,11 +154,7 @@ std::uint64_t TopicLog::stored_messages() const {
   return sum;
 }
 
-std::uint64_t TopicLog::segment_bytes() const {
-  std::uint64_t sum = active_.bytes;
-  for (const SegmentInfo& segment : sealed_) sum += segment.bytes;
-  return sum;
-}
+std::uint64_t TopicLog::segment_bytes() const { return bytes_before_.back() - bytes_before_.front() + active_.bytes; }
 
 Position TopicLog::first_not_older(WallTime cutoff) const {
   // Timestamps rise, and every sealed segment holds a message.

@@ -86,6 +86,8 @@ class TopicLog final : public MessageLog {
   bool active_collectable(Position retain_from) const;
   // Forgets them at once, so that nobody looks any more, and adds the steps that remove their files.
   void collect(std::size_t count, Script& script);
+  // What collection gains when `retain_from` rises from one position to the other; 0 unless it rises.
+  std::uint64_t sealed_bytes_between(Position from, Position to) const;
   const SegmentInfo* oldest_sealed() const { return sealed_.empty() ? nullptr : &sealed_.front(); }
   // --- leases: a reader of whole sealed segments holds them, and collection ends before the first one held. One reader at a
   // time.
@@ -196,8 +198,10 @@ class TopicLog final : public MessageLog {
   void (*changed_)(void*);
 
   std::vector<SegmentInfo> sealed_;
-  std::size_t sealed_index(LogIndex base) const;  // of the first sealed segment with that base or a higher one
-  LogIndex lease_from_ = 1, lease_through_ = 0;   // bases of what is leased; nothing while from > through
+  std::vector<std::uint64_t> bytes_before_{0};        // running sums of their bytes: before each of them, and after the last
+  std::size_t sealed_below(Position position) const;  // how many end below it
+  std::size_t sealed_index(LogIndex base) const;      // of the first sealed segment with that base or a higher one
+  LogIndex lease_from_ = 1, lease_through_ = 0;       // bases of what is leased; nothing while from > through
   SegmentInfo active_;
   ChunkedVector<Record> records_;
   std::map<std::size_t, std::int64_t> far_available_;  // by ordinal in records_, in ms

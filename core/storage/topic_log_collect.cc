@@ -13,6 +13,16 @@ std::size_t TopicLog::collectable(Position retain_from) const {
   return count;
 }
 
+// Positions rise, and every sealed segment holds a message.
+std::size_t TopicLog::sealed_below(Position position) const {
+  const auto below = [position](const SegmentInfo& segment) { return segment.last_position < position; };
+  return static_cast<std::size_t>(std::partition_point(sealed_.begin(), sealed_.end(), below) - sealed_.begin());
+}
+
+std::uint64_t TopicLog::sealed_bytes_between(Position from, Position to) const {
+  return to > from ? bytes_before_[sealed_below(to)] - bytes_before_[sealed_below(from)] : 0;
+}
+
 std::size_t TopicLog::sealed_index(LogIndex base) const {
   const auto found = std::lower_bound(sealed_.begin(), sealed_.end(), base,
                                       [](const SegmentInfo& segment, LogIndex wanted) { return segment.base < wanted; });
@@ -57,6 +67,7 @@ void TopicLog::collect(std::size_t count, Script& script) {
     shared_.pages.drop_segment(serial_, sealed_[i].base);
   }
   sealed_.erase(sealed_.begin(), sealed_.begin() + static_cast<std::ptrdiff_t>(count));
+  bytes_before_.erase(bytes_before_.begin(), bytes_before_.begin() + static_cast<std::ptrdiff_t>(count));
   std::erase_if(absent_, [last](const Range& range) { return range.last <= last; });
   if (!absent_.empty() && absent_.front().first <= last + 1) {
     absent_.front().first = 1;

@@ -64,9 +64,8 @@ std::int64_t TopicLog::oldest_timestamp_after(Position after) const {
 }
 
 std::int64_t TopicLog::stored_since(Position after) const {
-  for (const SegmentInfo& segment : sealed_)
-    if (segment.message_count > 0 && segment.last_position > after)
-      return segment.first_position > after ? segment.first_timestamp_ns : segment.last_timestamp_ns;
+  if (const std::size_t index = sealed_below(after + 1); index < sealed_.size())
+    return sealed_[index].first_position > after ? sealed_[index].first_timestamp_ns : sealed_[index].last_timestamp_ns;
   if (active_.message_count == 0 || active_.last_position <= after) return kNever;
   MessageMeta meta;
   active_meta(std::max(after + 1, active_.first_position) - active_.first_position, meta);

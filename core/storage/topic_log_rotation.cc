@@ -60,6 +60,7 @@ void TopicLog::finish_rotation() {
   RQ_SOMETIMES(true, "log: a segment is sealed and the next one begins");
   const LogIndex base = next_base();
   sealed_.push_back(active_);
+  bytes_before_.push_back(bytes_before_.back() + active_.bytes);
   shared_.committer.close(log_);
   start_active(base, 0);
 }

@@ -11,6 +11,7 @@ OPERATOR, BROKERS, DISCOVERY, PROXY, GATEWAYS = "try-rustqueue-operator", "rustq
 LATER = "x60"   # that many more samples, one every 30 s
 WHEN = "20m"
 FSYNC = "rustqueue_storage_fsync_duration_seconds_bucket"
+RETAINED = "rustqueue_channel_retained_bytes"
 
 
 def series(metric: str, service: str, pod: str, extra: str = "", namespace: str = chart.NAMESPACE) -> str:
@@ -22,6 +23,8 @@ def cluster(namespace: str = chart.NAMESPACE) -> dict[str, str]:
     out = {series("rustqueue_operator_leader", OPERATOR, "op-0"): "1", series("rustqueue_operator_leader", OPERATOR, "op-1"): "0"}
     for pod in ("rustqueue-0", "rustqueue-1"):
         out[series("rustqueue_disk_pressure", BROKERS, pod)] = "0"
+        out[series("rustqueue_disk_total_bytes", BROKERS, pod)] = "1000"
+        out[series(RETAINED, BROKERS, pod, ',topic="orders",channel="audit"')] = "250"
         for counter in ("rustqueue_storage_errors_total", "rustqueue_protective_evicted_messages_total", "rustqueue_publish_throttled_requests_total"):
             out[series(counter, BROKERS, pod)] = "7"
         for bound in ("0.1", "1", "5", "+Inf"):
@@ -54,12 +57,15 @@ def of_pod(service: str, pod: str) -> dict[str, str]:
 
 
 ONE = of_pod(BROKERS, "rustqueue-1")
+MAIL, MAIL_OF_ONE = ',topic="orders",channel="mail"', {**ONE, "topic": "orders", "channel": "mail"}
 TROUBLES = [
     Trouble("all is well"),
     Trouble("nobody leads", {series("rustqueue_operator_leader", OPERATOR, "op-0"): "0"}, (("RustQueueOperatorHasNoLeader", {}),)),
     Trouble("no operator", {series("rustqueue_operator_leader", OPERATOR, "op-0"): None, series("rustqueue_operator_leader", OPERATOR, "op-1"): None}, (("RustQueueOperatorHasNoLeader", {}),)),
     Trouble("no Broker gives metrics", {s: None for s in cluster() if BROKERS in s}, (("RustQueueBrokerMetricsMissing", {"namespace": chart.NAMESPACE, "service": BROKERS}),)),
     Trouble("a full disk", broker("rustqueue_disk_pressure", "1"), (("RustQueueBrokerDiskPressure", ONE),)),
+    Trouble("a Channel that holds the disk", broker(RETAINED, "251", MAIL), (("RustQueueChannelHoldsDisk", MAIL_OF_ONE),)),
+    Trouble("a blocked Channel", broker("rustqueue_channel_blocked", "1", MAIL), (("RustQueueChannelBlocked", MAIL_OF_ONE),)),
     Trouble("a storage failure", broker("rustqueue_storage_errors_total", "0+1"), (("RustQueueStorageErrors", ONE),)),
     Trouble("messages dropped for space", broker("rustqueue_protective_evicted_messages_total", "0+1"), (("RustQueueProtectiveEviction", ONE),)),
     Trouble("publishes refused", broker("rustqueue_publish_throttled_requests_total", "0+1"), (("RustQueuePublishThrottling", ONE),)),
@@ -82,6 +88,12 @@ def groups(kodo: bool) -> chart.Object:
     return spec
 
 
+def filled(text: str, labels: dict[str, str]) -> str:
+    for name, value in labels.items():
+        text = text.replace("{{ $labels.%s }}" % name, value)
+    return text
+
+
 def test_of(trouble: Trouble, rules: list[chart.Object]) -> chart.Object:
     """For promtool: every alert, and what it is expected to say."""
     values = {**cluster(), **trouble.change}
@@ -92,7 +104,7 @@ def test_of(trouble: Trouble, rules: list[chart.Object]) -> chart.Object:
         expected = []
         for name, labels in trouble.raises:
             if name == rule["alert"]:
-                said = {k: text.replace("{{ $labels.pod }}", labels.get("pod", "")) for k, text in rule["annotations"].items()}
+                said = {k: filled(text, labels) for k, text in rule["annotations"].items()}
                 expected.append({"exp_labels": {**rule["labels"], **labels}, "exp_annotations": said})
         checks.append({"eval_time": WHEN, "alertname": rule["alert"], "exp_alerts": expected})
     inputs = [{"series": s, "values": (v if "+" in v else v + "+0") + LATER} for s, v in {**values, **elsewhere}.items() if v is not None]

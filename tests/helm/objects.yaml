@@ -430,6 +430,24 @@ spec:
       annotations:
         summary: '{{ $labels.pod }} refuses publishes for want of disk space'
         description: Let consumers catch up, delete Channels that nobody reads, or set a larger queue.storageSize.
+    - alert: RustQueueChannelHoldsDisk
+      expr: rustqueue_channel_retained_bytes{namespace="prod",service="rustqueue-brokers"} > ignoring (topic, channel) group_left () rustqueue_disk_total_bytes{namespace="prod",service="rustqueue-brokers"}
+        / 4
+      for: 10m
+      labels:
+        severity: warning
+      annotations:
+        summary: Channel {{ $labels.topic }}/{{ $labels.channel }} holds more than a quarter of the disk of {{ $labels.pod }}
+        description: Everything from its oldest unfinished message on stays on disk. If rustqueue_channel_delayed_retained_bytes is about as large, shorten its delays.
+          Otherwise add consumers, or delete the Channel if nobody reads it.
+    - alert: RustQueueChannelBlocked
+      expr: rustqueue_channel_blocked{namespace="prod",service="rustqueue-brokers"} == 1
+      for: 5m
+      labels:
+        severity: warning
+      annotations:
+        summary: Channel {{ $labels.topic }}/{{ $labels.channel }} on {{ $labels.pod }} delivers no new messages
+        description: Too many older messages are unfinished. Redelivery goes on. Find the handler that requeues or holds them.
     - alert: RustQueueStorageErrors
       expr: increase(rustqueue_storage_errors_total{namespace="prod",service="rustqueue-brokers"}[5m]) > 0
       labels:

@@ -9,6 +9,7 @@
 {{- $gateways := printf `{%s="%s-kodo-publish"}` $in $queue -}}
 {{- $publishers := printf `{%s=~"%s-proxy|%s-kodo-publish"}` $in $queue $queue -}}
 {{- $pod := "{{ $labels.pod }}" -}}
+{{- $channel := "{{ $labels.topic }}/{{ $labels.channel }}" -}}
 - alert: RustQueueOperatorHasNoLeader
   expr: (sum(rustqueue_operator_leader{{ $operator }}) or vector(0)) < 1
   for: 1m
@@ -30,6 +31,20 @@
   annotations:
     summary: "{{ $pod }} refuses publishes for want of disk space"
     description: Let consumers catch up, delete Channels that nobody reads, or set a larger queue.storageSize.
+- alert: RustQueueChannelHoldsDisk
+  expr: rustqueue_channel_retained_bytes{{ $brokers }} > ignoring (topic, channel) group_left () rustqueue_disk_total_bytes{{ $brokers }} / 4
+  for: 10m
+  labels: {severity: warning}
+  annotations:
+    summary: "Channel {{ $channel }} holds more than a quarter of the disk of {{ $pod }}"
+    description: Everything from its oldest unfinished message on stays on disk. If rustqueue_channel_delayed_retained_bytes is about as large, shorten its delays. Otherwise add consumers, or delete the Channel if nobody reads it.
+- alert: RustQueueChannelBlocked
+  expr: rustqueue_channel_blocked{{ $brokers }} == 1
+  for: 5m
+  labels: {severity: warning}
+  annotations:
+    summary: "Channel {{ $channel }} on {{ $pod }} delivers no new messages"
+    description: Too many older messages are unfinished. Redelivery goes on. Find the handler that requeues or holds them.
 - alert: RustQueueStorageErrors
   expr: increase(rustqueue_storage_errors_total{{ $brokers }}[5m]) > 0
   labels: {severity: critical}
