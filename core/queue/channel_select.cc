@@ -202,6 +202,7 @@ std::uint64_t Channel::offerable(const MessageView& view, Now now) {
 
 bool Channel::blocked_by_ack_window(const MessageView& view) const {
   const State& s = *state_;
+  if (const std::optional<Position> ripe = s.deferred.lowest_ripe(); ripe && s.room_at(*ripe) == 0) return true;
   return (s.window_full() || s.room_at(s.cursor) == 0) && view.next_present(s.cursor) <= view.deliverable();
 }
 

@@ -79,8 +79,7 @@ std::optional<Position> DeferredScan::ripe(Now now) {
     std::pop_heap(waiting_.begin(), waiting_.end(), later_);
     waiting_.pop_back();
   }
-  if (ripe_.empty()) return std::nullopt;
-  return ripe_.front().first;
+  return lowest_ripe();
 }
 
 void DeferredScan::take_ripe() {

@@ -31,6 +31,8 @@ class DeferredScan {
   std::optional<Position> ripe(Now now);
   void take_ripe();
   std::uint64_t ripe_count(Now now) { return ripe(now) ? ripe_positions_ : 0; }
+  // What ripe() gave last, unless it was taken since.
+  std::optional<Position> lowest_ripe() const { return ripe_.empty() ? std::nullopt : std::optional(ripe_.front().first); }
   void erase_through(Position through);
 
   // The next instant after `now` at which a run ripens; wall deadlines are mapped through `now`. Never, while a run is due that

@@ -56,6 +56,8 @@ SUITE = (
     Stage("verify", Load.WAITS, (f"{FIXTURES} --verify '{BROKER} --verify {{data}}'",), prepare="build dev rustqueued"),
     Stage("disks", Load.WAITS, (f"python3 tests/sim/directories.py --program {DEV}/rustqueue-sim",), prepare="build dev rustqueue-sim"),
     Stage("volume", Load.WAITS, (f"python3 tests/volume/volume.py --server {BROKER}",), prepare="build dev rustqueued"),
+    Stage("gaps", Load.WAITS, (f"python3 tests/gaps/run.py --server {BROKER} --only one_deferred many_requeued requeue_until_paused",),
+          prepare="build dev rustqueued"),
     Stage("bench", Load.WAITS, ("scripts/bench smoke",)),
     Stage("docs", Load.WAITS, (f"python3 tests/docs/run.py --programs {DEV}",),
           prepare="install_packages curl jq openssl && build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-console"),
@@ -79,6 +81,9 @@ GATE = (
     # The fuzzers stop by the wall clock, so they must not be left with the CPU that nothing else wants.
     Stage("fuzz", Load.WAITS, ("scripts/fuzz-smoke",), after=("fuzz-build",)),
     Stage("soak", Load.WAITS, ("scripts/soak --minutes ${SOAK_MINUTES:-10}",)),
+    Stage("gaps-full", Load.WAITS,
+          ("python3 tests/gaps/run.py --server build/release/bin/rustqueued --full ${OLDER_BROKER:+--older \"$OLDER_BROKER\"}",),
+          prepare="build release rustqueued"),
     Stage("hashes", Load.COMPUTES, ("scripts/hashes",)),
     Stage("headers", Load.COMPUTES, ("python3 tests/lint/headers.py build/dev",)),
     Stage("package", Load.COMPUTES, (f"python3 tests/lint/fault_injection.py build/package/bin --control {DEV}",),

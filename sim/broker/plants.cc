@@ -21,7 +21,9 @@ const std::vector<Plant>& plants() {
       {"log_first_of_a_run", "of FINs that are applied as one, only the first reaches the WAL",
        "kill_ms=600 rdy=5 think_ms=0 ignore=0 disk_us=5000", 60},
       {"checkpoint_without_ranges", "a checkpoint keeps only the highest finished position above the floor",
-       "buggify=1000 kill_ms=1500 rdy=50 think_ms=0 ignore=200 ack_gap=65536", 60},
+       "buggify=1000 kill_ms=1500 rdy=2 think_ms=0 ignore=200 ack_gap=65536 gap_bytes=100000000 publish_gap_ms=10 "
+       "requests=500 dpub=100 dpub_ms=3000 net_us=20 stall=0 disk_us=50",
+       60},
       {"answer_pause_early", "the pause of a Channel is answered before it is durable",
        "admin_gap_ms=5 removals=0 power_loss_ms=1200 disk_us=20000 net_us=20 stall=0 kill_ms=0 stop_ms=0 crash_step=0 "
        "safety_ms=15000",

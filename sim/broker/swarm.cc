@@ -15,6 +15,7 @@ constexpr Swarm::Key kKeys[] = {
     {"body_bytes", &Swarm::body_bytes},
     {"segment_bytes", &Swarm::segment_bytes},
     {"ack_gap", &Swarm::ack_gap},
+    {"gap_bytes", &Swarm::gap_bytes},
     {"entry_cache_bytes", &Swarm::entry_cache_bytes},
     {"index_cache_bytes", &Swarm::index_cache_bytes},
     {"slots", &Swarm::slots},
@@ -108,6 +109,7 @@ Swarm Swarm::draw(const Random& random) {
   s.body_bytes = draws.one_of("body_bytes", {600, 1'500, 4'032, 20'000});
   s.segment_bytes = s.body_bytes + 64 + draws.one_of("segment_bytes", {0, 1, 1'000, 8'000, 200'000});
   s.ack_gap = draws.one_of("ack_gap", {1, 2, 5, 20, 1'000, 65'536});
+  if (s.ack_gap >= 1'000) s.gap_bytes = draws.one_of("gap_bytes", {1, 2'000, 1 << 28, 1 << 28});
   s.entry_cache_bytes = draws.one_of("entry_cache_bytes", {1, 4'096, 65'536, 1 << 20});
   s.index_cache_bytes = draws.one_of("index_cache_bytes", {65'536, 69'632, 1 << 20});
   s.slots = draws.one_of("slots", {1, 3, 50, 262'144, 262'144});
@@ -206,6 +208,7 @@ broker::Config Swarm::config() const {
   config.storage.message_index_cache_bytes = positive(index_cache_bytes);
   config.queue.max_message_bytes = positive(body_bytes);
   config.queue.max_ack_gap = positive(ack_gap);
+  config.limits.node_gap_bytes = positive(gap_bytes);
   config.queue.ephemeral_queue_messages = positive(ephemeral_queue);
   config.queue.bootstrap_retention_seconds = positive(bootstrap_s);
   config.queue.publish_ack_mode = static_cast<queue::AckMode>(ack_mode);

@@ -25,6 +25,7 @@ struct Swarm {
   std::int64_t body_bytes = 4'000;  // limits.max_body_bytes, also queue.max_message_bytes
   std::int64_t segment_bytes = 8'192;
   std::int64_t ack_gap = 65'536;
+  std::int64_t gap_bytes = 1 << 28;
   std::int64_t entry_cache_bytes = 1 << 20;
   std::int64_t index_cache_bytes = 1 << 20;
   std::int64_t slots = 262'144;  // limits.node_delivery_inflight_messages

@@ -53,6 +53,8 @@ class Checks:
             need(consumer.seen == b"\0" + b"\1" * messages, "not every message came exactly once")
             cost = broker.peak_bytes(), broker.cpu_seconds(), broker.written_bytes()
             broker.kill()
+            if deferred and not backlog:
+                broker.offline(self.program, "--salvage")  # it must leave a sound directory as it is
             self.only_delayed_are_left(broker.start(self.program), deferred + gaps)
             return cost
 
@@ -103,7 +105,7 @@ class Checks:
                 broker.kill()
                 need(broker.checkpoint_bytes() <= CHECKPOINT_BYTES_MAX, "a checkpoint of %d bytes" % broker.checkpoint_bytes())
                 for program in filter(None, (self.older, self.program)):
-                    broker.verify(program)
+                    broker.offline(program, "--verify")
                 channel = broker.start(self.program).channel()
                 need((channel["depth"], channel["deferred_count"]) == (messages - consumer.count + requeued, requeued), str(channel))
                 notes.append("%d of %d delivered, %d requeued, checkpoint %.1f MiB" % (
@@ -131,7 +133,7 @@ class Checks:
             end(broker)
             self.only_delayed_are_left(broker.start(self.program), 1 + published // 1_000)
         end(broker)
-        need("ranges" in broker.verify(self.program), "the checkpoint has no ranges")
+        need("ranges" in broker.offline(self.program, "--verify"), "the checkpoint has no ranges")
 
         # The older Broker takes finished messages for unfinished ones. It keeps the delays and uses no position twice.
         broker.start(self.older).publish(third - second)

@@ -1,5 +1,5 @@
 """A Broker with one Topic and one Channel, and a client that is fast enough for millions of numbered messages."""
-import os, pathlib, re, socket, struct, subprocess, sys
+import os, pathlib, re, socket, struct, subprocess, sys, time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests" / "fixtures"))
@@ -29,9 +29,12 @@ class Broker:
         self.data, self.server, self.published = os.path.join(folder, "data"), None, 0
 
     def start(self, program):
-        self.program = program
         config = {"queue": {"max_ack_gap": 65536}}
         self.server = check.Server("%s --config {config}" % program, self.data, 1, 1, config).wait_ready()
+        deadline = time.monotonic() + 120
+        while self.server.get("/v1/health")[0] != 200:
+            need(time.monotonic() < deadline, "the directory does not open: " + self.server.tail())
+            time.sleep(0.02)
         self.server.post("/topic/create?topic=t")
         self.server.post("/channel/create?topic=t&channel=c")
         return self
@@ -46,9 +49,9 @@ class Broker:
     def channel(self):
         return self.server.stats()["t"]["channels"]["c"]
 
-    def verify(self, program):
-        done = subprocess.run([program, "--verify", self.data], capture_output=True, text=True)
-        need(done.returncode == 0, "--verify: " + (done.stdout + done.stderr)[-400:])
+    def offline(self, program, flag):
+        done = subprocess.run([program, flag, self.data], capture_output=True, text=True)
+        need(done.returncode == 0, flag + ": " + (done.stdout + done.stderr)[-400:])
         return done.stdout
 
     def checkpoint_bytes(self):

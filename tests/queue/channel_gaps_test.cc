@@ -60,6 +60,7 @@ TEST(ChannelGaps, APauseEndsEvenIfRangesAloneFillTheCheckpoint) {
     bench.pass(kSecond);
     const std::uint64_t early = finish_all(bench);
     EXPECT_EQ(early, 16u);
+    EXPECT_TRUE(bench.channel->blocked_by_ack_window(bench.view));
     if (restart) bench.crash();
     EXPECT_EQ(bench.reserve(), 0u);
     bench.pass(kHourMs * kMillisecond);

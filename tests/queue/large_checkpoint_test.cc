@@ -48,5 +48,17 @@ TEST(LargeCheckpoint, BehindADeferredMessageEverythingIsDeliveredAndStaysFinishe
   EXPECT_EQ(w.bodies(), std::vector<std::string>{"later"});
 }
 
+TEST(LargeCheckpoint, TheDiskReserveCoversTheLargestOneWhereTheVolumeIsLargeEnough) {
+  constexpr std::uint64_t kMiB = 1 << 20;
+  for (const auto& [volume_mib, reserve_mib] : {std::pair{100u, 16u}, {1'024u, 32u}, {2'560u, 80u}, {100'000u, 80u}}) {
+    EngineWorld w(3);
+    w.disk.capacity = volume_mib * kMiB;
+    w.restart();
+    w.engine().hold_reserve(w.now(), volume_mib * kMiB, true);
+    ASSERT_TRUE(w.wait([&] { return w.engine().reserve_held() > 0; }));
+    EXPECT_EQ(w.engine().reserve_held(), reserve_mib * kMiB);
+  }
+}
+
 }  // namespace
 }  // namespace rq::queue::test
