@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks the manual: the links between pages, the tables of log events, and the packages that the Broker needs."""
+"""Checks the manual: the links between pages, the README's figures, the tables of log events, and the packages that the Broker needs."""
 import collections, configparser, posixpath, re, sys, urllib.parse
 from common import ROOT, Report, cpp, text, tracked
 
@@ -87,10 +87,17 @@ def broken_links(files):
                 yield "%s:%d: %s has no heading #%s" % (page, number, path, anchor)
 
 
+def stale_figures():
+    """Rows of the README's performance table whose size, rate and ratio are in no row of the page that they are quoted from."""
+    rows = re.findall(r"(?m)^\| [^|]+ (\| \d+ K?i?B \| [\d,]+ \| [\d.]+ \|)$", text("README.md"))
+    return [row for row in rows if row not in text("docs/performance.md")] if rows else ["the README has no figures"]
+
+
 report, files = Report(), tracked()
 report.check("every link leads to a file and a heading", broken_links(files))
 listed = {path for _, path, _ in links("README.md")}
 report.check("the README links to every page", (n for n in files if n.startswith("docs/") and n.endswith(".md") and n not in listed and "/releases/" not in n))
+report.check("the README's figures are those of docs/performance.md", stale_figures())
 events = logged()
 report.check("log events are found", [] if len(events) > 20 else ["only %d" % len(events)])
 elsewhere = tuple(folder for folders in OTHERS.values() for folder in folders)
