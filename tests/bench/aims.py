@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Every speed aim of the Broker as a ratio in one run, within five minutes.
+"""Every speed aim of the Broker as a ratio in one run, within five minutes on an idle machine.
 
     aims.py [--baseline BIN] [--rounds 3] [--scale 1.0]
 
-The works are those of run.py and mixed.py; those at a fixed rate are shorter here. Each ratio is taken within a round, and its median is set against the aim.
+The works are those of run.py and mixed.py; those that publish message by message are shorter here. Each ratio is taken within a round, and its median is set against the aim.
 With --baseline every work of run.py and `mixed` also run against that build: rates, or at a fixed rate the median latency, may be 5 % worse, which is less than
 two runs of one build differ. The exit status is 1 when a run failed or missed messages; a missed aim only stands in the table.
 """
@@ -15,15 +15,17 @@ OURS = "rustqueued"
 FLOOR_WORKS = ("sub", "sub-100", "fan")
 DISTURBED_WORKS = ("sub-delayed", "sub-late")
 NOISE = 0.05
-PACED_SECONDS, MIXED_SECONDS = 1, 5
+PACED_SECONDS, MIXED_SECONDS, PUB_DIVISOR = 1, 5, 4
 
 
 def shortened(work):
-    if "--secs" not in work.load:
-        return work
+    """Works that wait for each publish take several times as long as the others."""
     work = copy.copy(work)
     work.load = list(work.load)
-    work.load[work.load.index("--secs") + 1] = str(PACED_SECONDS)
+    if "--secs" in work.load:
+        work.load[work.load.index("--secs") + 1] = str(PACED_SECONDS)
+    elif work.load[0] == "pub":
+        work.load[work.load.index("--count") + 1] //= PUB_DIVISOR
     return work
 
 

@@ -11,15 +11,14 @@ replaces it after the last publish. A run counts only if every Channel got every
 Delivery latency runs from the scheduled publish to the start of the handler, for messages without a delay, outside the stalled Channel and after the first tenth of
 the run. CPU is the server's user and system time until the last delivery, divided by the messages published. This Broker is durable. `relaxed` is this Broker
 with publish_ack_mode = "nsq_relaxed". nsqd has its defaults: it keeps messages in memory, and holds output back for up to the 250 ms that go-nsq asks for.
-`nsqd-disk` has --mem-queue-size=0. Everything is bounded and on loopback. The exit status is 1 when a run failed.
+With --mem-queue-size=0 it delivers deferred messages at once, so it cannot run this on disk. Everything is bounded and on loopback. The exit status is 1 when a run failed.
 """
 import argparse, json, os, subprocess, sys, tempfile
 
 import host, run
 
 # Name -> arguments of run.Process.
-SERVERS = {"rustqueued": {"kind": "rustqueued"}, "relaxed": {"kind": "rustqueued", "relaxed": True}, "baseline": {"kind": "baseline"},
-           "nsqd": {"kind": "nsqd"}, "nsqd-disk": {"kind": "nsqd", "flags": ("-mem-queue-size=0",)}}
+SERVERS = {"rustqueued": {"kind": "rustqueued"}, "relaxed": {"kind": "rustqueued", "relaxed": True}, "baseline": {"kind": "baseline"}, "nsqd": {"kind": "nsqd"}}
 CPU, P99 = "server_cpu_us_per_message", "delivery_p99_us"
 DRAIN_SECONDS = 30
 MESSAGES_MAX = 400_000  # 4 GB of bodies
@@ -29,7 +28,7 @@ SECONDS_MAX = 50        # the stalled consumer is replaced before it has missed 
 def build(names):
     run.OUT.mkdir(parents=True, exist_ok=True)
     run.go_install("mixed", ".")
-    if any(SERVERS[name]["kind"] == "nsqd" for name in names):
+    if "nsqd" in names:
         run.go_install("nsqd", "github.com/nsqio/nsq/apps/nsqd")
 
 
@@ -95,7 +94,7 @@ def arguments(argv=None):
     parser = argparse.ArgumentParser(prog="scripts/bench mixed", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--server", default=str(run.ROOT / "build" / "release" / "bin" / "rustqueued"))
     parser.add_argument("--baseline", help="another build of rustqueued, measured in turn with the rest")
-    parser.add_argument("--servers", default="rustqueued,nsqd", help="of rustqueued, relaxed, nsqd and nsqd-disk (%(default)s)")
+    parser.add_argument("--servers", default="rustqueued,nsqd", help="of rustqueued, relaxed and nsqd (%(default)s)")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--rate", type=int, default=2000, help="messages published a second (%(default)s)")
     parser.add_argument("--seconds", type=float, default=10, help="of publishing (%(default)s)")
@@ -106,7 +105,7 @@ def arguments(argv=None):
     args = parser.parse_args(argv)
     args.servers = args.servers.split(",")
     if unknown := [name for name in args.servers if name not in SERVERS or name == "baseline"]:
-        parser.error("no server %s; there are rustqueued, relaxed, nsqd and nsqd-disk" % ", ".join(unknown))
+        parser.error("no server %s; there are rustqueued, relaxed and nsqd" % ", ".join(unknown))
     args.servers = list(dict.fromkeys(args.servers)) + (["baseline"] if args.baseline else [])
     if args.rounds < 1 or not 0 < args.seconds <= SECONDS_MAX or not 0 < args.delay <= 90:
         parser.error("--rounds is at least 1, --seconds above 0 and at most %d, --delay above 0 and at most 90" % SECONDS_MAX)
