@@ -39,7 +39,7 @@ def unit_of(name):
     top, folder = name.split("/")[0], os.path.dirname(name)
     if top == "fuzz" or folder == "tests/bench":     # Each of these files has an entry point of its own.
         return name
-    return top if top in ("core", "sim") else folder
+    return top if top == "core" else folder     # Each folder of core/ has a namespace of its own.
 
 
 class Tidy:

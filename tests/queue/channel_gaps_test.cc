@@ -18,14 +18,14 @@ ChannelSettings with_room_for(std::uint64_t messages) {
 // Requeues whatever it gets, for an hour. Returns how many.
 std::uint64_t requeue_all(ChannelBench<>& bench) {
   std::uint64_t count = 0;
-  for (; const Position position = bench.reserve(); ++count) bench.requeue(position, kHourMs);
+  for (Position position = 0; (position = bench.reserve()) != 0; ++count) bench.requeue(position, kHourMs);
   bench.channel->charge_gaps();
   return count;
 }
 
 std::uint64_t finish_all(ChannelBench<>& bench) {
   std::uint64_t count = 0;
-  for (; const Position position = bench.reserve(); ++count) bench.finish(position);
+  for (Position position = 0; (position = bench.reserve()) != 0; ++count) bench.finish(position);
   bench.channel->charge_gaps();
   return count;
 }

@@ -17,7 +17,7 @@ namespace {
 namespace json = boost::json;
 using kube::Json;
 
-constexpr std::string_view kSelectedNode = "volume.kubernetes.io/selected-node", kProtection = "kubernetes.io/pvc-protection";
+constexpr std::string_view kProtection = "kubernetes.io/pvc-protection";
 
 std::string_view requested(const Json& claim) { return kube::text_at(claim, {"spec", "resources", "requests", "storage"}); }
 std::string_view capacity(const Json& claim) { return kube::text_at(claim, {"status", "capacity", "storage"}); }

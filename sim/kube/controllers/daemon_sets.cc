@@ -17,8 +17,6 @@ namespace {
 namespace json = boost::json;
 using kube::Json;
 
-constexpr std::string_view kRevision = "controller-revision-hash";
-
 class DaemonSets final : public Controller {
  public:
   explicit DaemonSets(Store& store) : Controller(store, "kube-controller-manager") {}

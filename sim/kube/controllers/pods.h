@@ -10,6 +10,9 @@
 
 namespace rq::sim {
 
+inline constexpr std::string_view kRevision = "controller-revision-hash";                // a label of a Pod
+inline constexpr std::string_view kSelectedNode = "volume.kubernetes.io/selected-node";  // an annotation of a Pod's claim
+
 inline bool is_ready(const kube::Json& pod) { return has_condition(pod, "Ready"); }
 inline bool has_ended(const kube::Json& pod) {
   const std::string_view phase = kube::text_at(pod, {"status", "phase"});

@@ -17,8 +17,6 @@ namespace {
 namespace json = boost::json;
 using kube::Json;
 
-constexpr std::string_view kSelectedNode = "volume.kubernetes.io/selected-node";
-
 const json::array& rivals_of(const Json& pod) {
   return kube::list_at(pod, {"spec", "affinity", "podAntiAffinity", "requiredDuringSchedulingIgnoredDuringExecution"});
 }

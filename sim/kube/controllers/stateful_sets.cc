@@ -17,8 +17,6 @@ namespace {
 namespace json = boost::json;
 using kube::Json;
 
-constexpr std::string_view kRevision = "controller-revision-hash";
-
 class StatefulSets final : public Controller {
  public:
   explicit StatefulSets(Store& store) : Controller(store, "kube-controller-manager") {}

@@ -149,7 +149,7 @@ export const en = {
   why_no_clients: "Nothing flows: no client is connected.",
   why_ready_zero: "Nothing flows: clients are connected with RDY 0, so they are paused or backing off.",
   why_clients_busy: "Every client holds as many messages as it asked for. More clients, or a higher RDY, would take more.",
-  why_ack_window: "Nothing flows: too many messages behind the oldest unfinished one are finished. That one has to be finished first.",
+  why_ack_window: "New messages are not delivered: the Channel has too many unfinished messages, or has reached max_ack_gap. Finish the older ones first.",
   why_only_deferred: "Nothing flows: every message is deferred.",
   why_unknown: "The Brokers' answers do not tell whether messages flow.",
   noClients: "Its Brokers did not say who is connected",

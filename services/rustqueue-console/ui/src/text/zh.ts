@@ -150,7 +150,7 @@ export const zh: Record<keyof typeof en, string> = {
   why_no_clients: "消息没有流动：没有客户端连接。",
   why_ready_zero: "消息没有流动：客户端已连接但 RDY 为 0，即已暂停或正在退避。",
   why_clients_busy: "每个客户端持有的消息数都已达到其请求的数量。增加客户端或提高 RDY 可以处理更多。",
-  why_ack_window: "消息没有流动：最早的未完成消息之后已完成的消息过多，必须先完成那一条。",
+  why_ack_window: "新消息暂停投递：该 Channel 未完成的消息过多，或已达到 max_ack_gap。请先完成较早的消息。",
   why_only_deferred: "消息没有流动：所有消息都在延迟中。",
   why_unknown: "从 Broker 的应答无法判断消息是否在流动。",
   noClients: "Broker 没有报告有哪些客户端连接",
