@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """Runs stages of stages.py, side by side where their load allows it, and adds up what they count. scripts/test says how it is called."""
+import collections
 import concurrent.futures
+import contextlib
 import dataclasses
 import os
 import pathlib
@@ -68,13 +70,15 @@ class Run:
         self.total = Count()
         self.broken: list[str] = []
         self.stopped = False
+        self.cpu_seconds: dict[str, float] = collections.defaultdict(float)
         self.processes: set[subprocess.Popen[bytes]] = set()
         logs.mkdir(parents=True, exist_ok=True)
 
     def interrupt(self, *_: object) -> None:
         self.stopped = True
         for process in list(self.processes):
-            process.send_signal(signal.SIGINT)
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(process.pid, signal.SIGINT)
 
     def log_of(self, stage: Stage) -> pathlib.Path:
         return self.logs / (stage.name + ".log")
@@ -92,7 +96,9 @@ class Run:
                                        start_new_session=True)
         os.close(progress)
         self.processes.add(process)
-        process.wait()
+        _, status, usage = os.wait4(process.pid, 0)
+        process.returncode = os.waitstatus_to_exitcode(status)
+        self.cpu_seconds[stage.name] += usage.ru_utime + usage.ru_stime
         self.processes.discard(process)
         return count_of(self.log_of(stage).read_bytes()[start:].decode(errors="replace"), process.returncode == 0)
 
@@ -108,12 +114,13 @@ class Run:
         log = self.log_of(stage).read_text(errors="replace")
         reason = re.search(r"^skipped: (.*)", log, re.M)
         note = f"  {count.skipped} skipped: {reason[1] if reason else 'see the log'}" if count.skipped else ""
+        took = f"{seconds:4.0f} s, {self.cpu_seconds[stage.name]:4.0f} s of CPU"
         if not count.failed:
-            print(f"== {stage.name:<10} {count.passed:4} passed  {seconds:4.0f} s{note}", flush=True)
+            print(f"== {stage.name:<10} {count.passed:4} passed  {took}{note}", flush=True)
             return
         self.broken.append(stage.name)
         self.stopped |= stage.essential
-        print(f"== {stage.name:<10} {count.passed:4} passed, {count.failed} FAILED  {seconds:4.0f} s  ({os.path.relpath(self.log_of(stage))})")
+        print(f"== {stage.name:<10} {count.passed:4} passed, {count.failed} FAILED  {took}  ({os.path.relpath(self.log_of(stage))})")
         print("".join("    " + line + "\n" for line in excerpt(log)), end="", flush=True)
 
     def all(self, chosen: Sequence[Stage]) -> None:

@@ -89,6 +89,10 @@ PROBES = {
     "config: e2e_processing_latency_window_time": ("rule", "latency is in the metrics", NO_OPTION),
     "config: log_prefix": ("rule", "log lines have no prefix", NO_OPTION),
     "auth: wrong": ("rule", "401 and 403 of the auth server are a denial, not a failure", ["error E_UNAUTHORIZED AUTH no authorizations found", "closed"]),
+    **{server + ": what is asked": ("rule", "the secret is also sent as auth_secret, which auth servers written for RustQueue read", [
+        'response {"identity":"GET %s","identity_url":"common_name=,remote_ip=127.0.0.1,secret=echo,tls=false,auth_secret=echo","permission_count":1}' % path,
+        "error E_INVALID AUTH already set", "closed"])
+       for server, path in (("auth", "/auth"), ("auth over TLS", "/auth"), ("auth at root", "/"), ("auth at check", "/check"), ("auth below a path", "/a/auth"))},
     "auth: identity": ("rule", "`<` needs no escape in JSON", ['response {"identity":"i<d>","identity_url":"http://u","permission_count":2}', "closed"]),
     "auth: first PUB of nothing": ("rule", "authorisation is checked before a body is read", ["error E_AUTH_FIRST AUTH required before PUB", "closed"]),
     "auth: PUB of nothing with publish and no channels": ("rule", "the same", [GRANTED, 'error E_UNAUTHORIZED AUTH failed for PUB on "TOPIC" ""', "closed"]),
