@@ -1,6 +1,6 @@
 // Which sockets have become readable or writable: one epoll set, edge-triggered, each socket added once and never re-armed.
 // The loop waits for its set as a whole through Asio, so that a turn costs one call however many sockets are ready; a wait per
-// socket and message in Asio costs an epoll_ctl each (docs/performance.md). A network thread waits in its set itself.
+// socket and message in Asio costs an epoll_ctl each. A network thread waits in its set itself.
 #pragma once
 
 #include <sys/epoll.h>
