@@ -121,16 +121,15 @@ std::string Pass::phase_of(Outcome outcome) {
 }
 
 void Pass::note_definitions() {
-  using State = Definitions::State;
-  if (seen_.definitions == nullptr || seen_.definitions->state == State::unasked) return;
+  if (seen_.definitions == nullptr || seen_.definitions->state == Definitions::State::unasked) return;
   const State state = seen_.definitions->state;
   report_.conditions.push_back({.type = "CRDsCurrent",
-                                .holds = state == State::current,
-                                .reason = state == State::current    ? "Current"
-                                          : state == State::outdated ? "Outdated"
-                                                                     : "NotReadable",
+                                .holds = state == Definitions::State::current,
+                                .reason = state == Definitions::State::current    ? "Current"
+                                          : state == Definitions::State::outdated ? "Outdated"
+                                                                                  : "NotReadable",
                                 .message = seen_.definitions->message,
-                                .unknown = state == State::unreadable});
+                                .unknown = state == Definitions::State::unreadable});
 }
 
 // Pods that the server does not let anybody create, by a quota or an admission.
