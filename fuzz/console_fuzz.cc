@@ -1,11 +1,11 @@
-// What Brokers answer to the Console: whatever is read of it becomes a picture that is JSON in every form, also beside another
+// What Brokers answer to the Console: whatever is read of it becomes a snapshot that is JSON in every form, also beside another
 // Broker and after a change.
 #include <boost/json/parse.hpp>
 #include <cstdint>
 
 #include "core/base/check.h"
 #include "core/console/clients.h"
-#include "core/console/picture.h"
+#include "core/console/snapshot.h"
 
 namespace {
 
@@ -31,15 +31,15 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto catalog = console::read_catalog(text);
   if (!head || !catalog) return 0;
   const std::string names[] = {"a:1", "b:1"};
-  console::Picture picture(2, "x");
+  console::Snapshot snapshot(2, "x");
   for (int round = 0; round < 3; ++round) {
     console::Round one{.at = {round * kSecond}, .failure = {}, .site = console::listed_site("q", names), .heard = {}};
     for (const std::string& name : names) one.heard.push_back({name, *head, *catalog, {}});
     one.heard[1].catalog->collected_at_ms += static_cast<std::uint64_t>(round);
     if (round == 2) one.heard[0] = {"a:1", {}, {}, "silent"};
-    picture.take(std::move(one));
+    snapshot.take(std::move(one));
     for (const auto form : {console::Form::whole, console::Form::topics_once, console::Form::without_topics})
-      check_json(picture.json(form));
+      check_json(snapshot.json(form));
   }
   return 0;
 }

@@ -134,7 +134,7 @@ std::optional<http::Response> Management::ask(std::uint64_t id, ManageRoute rout
                                               const Slice& body, std::string_view peer, Now now) {
   const std::string type = media_type(request);
   kube::Json document;
-  tl::expected<manage::Wish, manage::Refusal> wish;
+  tl::expected<manage::ChangeRequest, manage::Refusal> change;
   if (route != ManageRoute::lock) {
     if (type != "application/json" && !(type.starts_with("application/") && type.ends_with("+json")))
       return refusal(415, "E_CONTENT_TYPE", "the body has to be application/json");
@@ -144,8 +144,8 @@ std::optional<http::Response> Management::ask(std::uint64_t id, ManageRoute rout
     if (route == ManageRoute::unlock) {
       const kube::Json* typed = kube::find(document, {"confirmation"});
       if (typed == nullptr || !typed->is_string()) return refusal(422, "E_BAD_BODY", "confirmation has to be a text");
-    } else if (wish = manage::read_wish(document); !wish && wish.error().status == 422) {
-      return refused(wish.error());
+    } else if (change = manage::read_change_request(document); !change && change.error().status == 422) {
+      return refused(change.error());
     }
   }
   if (type != "application/json") return refusal(400, "E_CONTENT_TYPE", "the Content-Type has to be application/json");
@@ -157,11 +157,11 @@ std::optional<http::Response> Management::ask(std::uint64_t id, ManageRoute rout
   if (open == nullptr || !manage::equal_secretly(request.header("X-RustQueue-CSRF"), open->csrf))
     return refusal(401, "E_MANAGEMENT_LOCKED", "changes are locked: unlock them first");
   if (route == ManageRoute::lock) return lock(*open);
-  if (!wish) return refused(wish.error());
-  if (route == ManageRoute::preview) return preview(*open, *wish, now);
+  if (!change) return refused(change.error());
+  if (route == ManageRoute::preview) return preview(*open, *change, now);
 
   manage::Manager::Order order;
-  order.wish = std::move(*wish);
+  order.request = std::move(*change);
   order.token = kube::text_at(document, {"action_token"});
   order.confirmation = kube::text_at(document, {"confirmation"});
   const std::string_view agent = request.header("User-Agent");
@@ -202,8 +202,8 @@ http::Response Management::lock(const manage::Session& session) {
   return response;
 }
 
-http::Response Management::preview(const manage::Session& session, const manage::Wish& wish, Now now) {
-  const auto offered = manager_.preview(session, wish, now);
+http::Response Management::preview(const manage::Session& session, const manage::ChangeRequest& change, Now now) {
+  const auto offered = manager_.preview(session, change, now);
   if (!offered) return refused(offered.error());
   std::string out;
   JsonWriter json(out);

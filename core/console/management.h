@@ -61,7 +61,7 @@ class Management {
   std::string cookie(std::string_view value, std::int64_t seconds) const;
   http::Response unlock(const kube::Json& body, const Visitor& visitor, Now now);
   http::Response lock(const manage::Session& session);
-  http::Response preview(const manage::Session& session, const manage::Wish& wish, Now now);
+  http::Response preview(const manage::Session& session, const manage::ChangeRequest& change, Now now);
 
   const ManagementOptions options_;
   const std::string scope_, base_path_;

@@ -12,9 +12,9 @@ constexpr int kPagesLevel = 3;  // half the time of the default for a tenth more
 }  // namespace
 
 Pages::Pages(io::Host& host, std::size_t samples_max, std::string serial)
-    : host_(host), picture_(samples_max, std::move(serial)), stamp_(picture_.stamp()) {
+    : host_(host), snapshot_(samples_max, std::move(serial)), stamp_(snapshot_.stamp()) {
   op_.done = [](io::Op&) noexcept {};  // settle() comes next and looks
-  if (io::planted(host, "count_the_silent")) picture_.plant();
+  if (io::planted(host, "count_the_silent")) snapshot_.plant();
 }
 
 void Pages::take(Round round) {
@@ -32,10 +32,10 @@ void Pages::settle() {
   if (op_.in_flight) return;
   if (job_) end_job();
   if (next_round_) {
-    job_.emplace(Job{picture_, std::exchange(next_round_, std::nullopt), {}, {}, {}});
+    job_.emplace(Job{snapshot_, std::exchange(next_round_, std::nullopt), {}, {}, {}});
   } else {
     for (std::size_t at = 0; at < kForms && !job_ && known_; ++at)
-      if (wanted_[at]) job_.emplace(Job{picture_, {}, static_cast<Form>(at), {}, {}});
+      if (wanted_[at]) job_.emplace(Job{snapshot_, {}, static_cast<Form>(at), {}, {}});
     if (!job_) return;
   }
   host_.offload.run(
@@ -43,11 +43,11 @@ void Pages::settle() {
       [](void* given) noexcept {
         Job& job = *static_cast<Job*>(given);
         if (job.round) {
-          job.picture.take(std::move(*job.round));
-          job.seen = job.picture.take_seen();
+          job.snapshot.take(std::move(*job.round));
+          job.seen = job.snapshot.take_seen();
           return;
         }
-        job.plain = job.picture.json(job.form);
+        job.plain = job.snapshot.json(job.form);
         if (job.plain.size() >= kPackedBytesMin) job.packed = codec::gzip(job.plain, kPagesLevel);
       },
       &*job_);
@@ -56,8 +56,8 @@ void Pages::settle() {
 void Pages::end_job() {
   if (job_->round) {
     texts_ = {};
-    known_ = picture_.known();
-    stamp_ = picture_.stamp();
+    known_ = snapshot_.known();
+    stamp_ = snapshot_.stamp();
     seen_ = std::move(job_->seen);
   } else {
     const auto at = static_cast<std::size_t>(job_->form);

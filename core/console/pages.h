@@ -1,7 +1,7 @@
-// The picture of the cluster and its texts. Both are made on a worker, one job after another, so that neither ten thousand Topics
-// nor a browser that wants all of them hold up a health check.
+// The snapshot of the cluster and its texts. Both are made on a worker, one job after another, so that neither ten thousand
+// Topics nor a browser that wants all of them hold up a health check.
 //
-//  I1 While a job runs nobody else touches the picture. Texts that are there can be read.
+//  I1 While a job runs nobody else touches the snapshot. Texts that are there can be read.
 //  I2 A text is made when somebody asks for it, once a round, whoever else asks.
 #pragma once
 
@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "core/base/slice.h"
-#include "core/console/picture.h"
+#include "core/console/snapshot.h"
 #include "core/io/ports.h"
 
 namespace rq::console {
@@ -38,7 +38,7 @@ class Pages {
  private:
   static constexpr std::size_t kPackedBytesMin = 1'024;
   struct Job {
-    Picture& picture;
+    Snapshot& snapshot;
     std::optional<Round> round;  // otherwise a text in this form
     Form form = Form::whole;
     std::string plain, packed;
@@ -47,7 +47,7 @@ class Pages {
   void end_job();
 
   io::Host& host_;
-  Picture picture_;
+  Snapshot snapshot_;
   io::Op op_;
   std::optional<Job> job_;
   std::optional<Round> next_round_;

@@ -15,7 +15,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/console/picture.h"
+#include "core/console/snapshot.h"
 #include "core/http/client.h"
 #include "core/manage/fences.h"
 

@@ -68,9 +68,9 @@ std::optional<Refusal> Manager::trouble(Now now) const {
 
 // --- people
 
-tl::expected<Manager::Offered, Refusal> Manager::preview(const Session& session, const Wish& wish, Now now) {
+tl::expected<Manager::Offered, Refusal> Manager::preview(const Session& session, const ChangeRequest& request, Now now) {
   if (auto why = trouble(now)) return tl::unexpected(std::move(*why));
-  auto preview = look_ahead(wish, records_, *seen_);
+  auto preview = look_ahead(request, records_, *seen_);
   if (!preview) return tl::unexpected(std::move(preview.error()));
   Offered out;
   out.token = sessions_.promise(session, preview->offer, now);
@@ -82,7 +82,8 @@ tl::expected<Manager::Offered, Refusal> Manager::preview(const Session& session,
 void Manager::apply(std::uint64_t id, const Session& session, Order order, Now now) {
   auto taken = sessions_.take(session, order.token, now);
   if (!taken) return answer(id, {409, "E_ACTION_TOKEN_EXPIRED", "this preview is over or was used: ask for another"});
-  if (taken->offer.wish != order.wish) return answer(id, {409, "E_ACTION_TOKEN_MISMATCH", "the preview was for another change"});
+  if (taken->offer.request != order.request)
+    return answer(id, {409, "E_ACTION_TOKEN_MISMATCH", "the preview was for another change"});
   if (taken->offer.confirmation != order.confirmation)
     return answer(id, {400, "E_CONFIRMATION_MISMATCH", "the text that was typed is not the name"});
   if (waiting_.size() >= kWaitingMax) return answer(id, {503, "E_MANAGEMENT_UNAVAILABLE", "too many changes wait"});

@@ -68,9 +68,9 @@ class Manager {
     std::int64_t expires_ms = 0;
     Preview preview;
   };
-  tl::expected<Offered, Refusal> preview(const Session& session, const Wish& wish, Now now);
+  tl::expected<Offered, Refusal> preview(const Session& session, const ChangeRequest& request, Now now);
   struct Order {
-    Wish wish;
+    ChangeRequest request;
     std::string token, confirmation;
     Person person;
   };
@@ -152,7 +152,7 @@ class Manager {
   bool adopted_ = false;  // something, of those that are being written
   std::string adoption_trouble_ = "Topics and Channels are being taken over";  // empty: all were
   std::string adoption_failure_;                                               // of the latest attempt
-  std::uint64_t notices_ = 0;
+  std::uint64_t events_ = 0;
 };
 
 }  // namespace rq::manage

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "core/base/json_writer.h"
-#include "core/kube/notice.h"
+#include "core/kube/object_event.h"
 #include "core/manage/manager.h"
 
 namespace rq::manage {
@@ -49,7 +49,7 @@ void Manager::write(const Resource& resource, Work work, Now now) {
 
 void Manager::on_written(kube::Event& event, Now now) {
   const auto at = writes_.find(event.id);
-  if (at == writes_.end()) return;  // a notice, or nobody's any more
+  if (at == writes_.end()) return;  // an Event, or nobody's any more
   const Target target = std::move(at->second);
   writes_.erase(at);
   const bool done = event.what == kube::Event::What::done;
@@ -91,7 +91,7 @@ void Manager::begin_apply(Now now) {
     return;
   }
   const std::int64_t now_ms = now.wall.ms();
-  write(begin(order.offer, records_.find(order.offer.wish.target),
+  write(begin(order.offer, records_.find(order.offer.request.target),
               {order.operation, now_ms, now_ms + options_.tombstone_ns / kMillisecond}),
         Work::applying, now);
 }
@@ -102,15 +102,15 @@ void Manager::end_apply(const kube::Failure* failure, Now now) {
   std::string fields = fmt::format("source_ip={} user_agent=", order.person.address);
   put_json_string(fields, order.person.agent);
   if (!order.person.name.empty()) put_json_string(fields += " user=", order.person.name);
-  const Wish& wish = order.offer.wish;
-  fields += fmt::format(" action={}.{} target={} result={}", wish.target.is_channel() ? "channel" : "topic", wish.action(),
-                        wish.target.text(), failure == nullptr ? "accepted" : "failed");
+  const ChangeRequest& request = order.offer.request;
+  fields += fmt::format(" action={}.{} target={} result={}", request.target.is_channel() ? "channel" : "topic", request.action(),
+                        request.target.text(), failure == nullptr ? "accepted" : "failed");
   host_.log.log(io::Level::info, "management", fields);
   const std::string by = order.person.name.empty() ? std::string() : fmt::format("asked for by {}", order.person.name);
   if (failure == nullptr) {
     answers_.push_back({order.id, at_work_->operation->id, at_work_->revision, {}});
     hurries_ = true;
-    todo_.push_back(wish.target);
+    todo_.push_back(request.target);
     return tell("ConsoleManagementAccepted", *at_work_, by, now);
   }
   tell("ConsoleManagementFailed", *at_work_, failure->text(), now);
@@ -262,16 +262,16 @@ void Manager::tell(std::string_view reason, const Resource& resource, std::strin
   const std::string_view result = reason.substr(std::string_view("ConsoleManagement").size());
   const std::string message =
       fmt::format("{} of {}: {}{}{}", action, resource.target.text(), result, detail.empty() ? "" : ", ", detail);
-  kube_.start(kube::notice_request({.kind = "RustQueue",
-                                    .name = queue_.name,
-                                    .uid = queue_.uid,
-                                    .name_space = queue_.name_space,
-                                    .component = "rustqueue-console",
-                                    .reason = reason,
-                                    .message = message,
-                                    .action = action,
-                                    .warning = result == "Failed"},
-                                   now.wall, ++notices_),
+  kube_.start(kube::event_request({.kind = "RustQueue",
+                                   .name = queue_.name,
+                                   .uid = queue_.uid,
+                                   .name_space = queue_.name_space,
+                                   .component = "rustqueue-console",
+                                   .reason = reason,
+                                   .message = message,
+                                   .action = action,
+                                   .warning = result == "Failed"},
+                                  now.wall, ++events_),
               now);
 }
 

@@ -13,22 +13,22 @@ kube::Request watch_of(const kube::Resource& resource, const std::string& name_s
 
 Records::Records(kube::Client& client, std::string name_space, std::string queue)
     : queue_(std::move(queue)),
-      topics_{kube::Mirror(client, watch_of(kTopicObjects, name_space, queue_), nullptr), 0, {}},
-      channels_{kube::Mirror(client, watch_of(kChannelObjects, name_space, queue_), nullptr), 0, {}} {}
+      topics_{kube::Informer(client, watch_of(kTopicObjects, name_space, queue_), nullptr), 0, {}},
+      channels_{kube::Informer(client, watch_of(kChannelObjects, name_space, queue_), nullptr), 0, {}} {}
 
 void Records::start(Now now) {
-  topics_.mirror.start(now);
-  channels_.mirror.start(now);
+  topics_.informer.start(now);
+  channels_.informer.start(now);
 }
 
-bool Records::take(kube::Event& event) { return topics_.mirror.take(event) || channels_.mirror.take(event); }
+bool Records::take(kube::Event& event) { return topics_.informer.take(event) || channels_.informer.take(event); }
 
 void Records::learn(const kube::Json& object) {
-  (kube::text_at(object, {"spec", "channel"}).empty() ? topics_ : channels_).mirror.learn(object);
+  (kube::text_at(object, {"spec", "channel"}).empty() ? topics_ : channels_).informer.learn(object);
 }
 
 void Records::forget(const Target& target) {
-  (target.is_channel() ? channels_ : topics_).mirror.forget(object_name(queue_, target));
+  (target.is_channel() ? channels_ : topics_).informer.forget(object_name(queue_, target));
 }
 
 void Records::settle() {
@@ -43,13 +43,13 @@ Records::Row Records::find(const Target& target) const {
 
 // Walks the objects and the rows made of them side by side: both are in the order of their names.
 void Records::read(Kind& kind) {
-  if (std::exchange(kind.read, kind.mirror.changes()) == kind.mirror.changes()) return;
+  if (std::exchange(kind.read, kind.informer.changes()) == kind.informer.changes()) return;
   ++changes_;
   const auto drop = [&](const std::unique_ptr<const Resource>& row) {
     if (row) rows_.erase(row->target);
   };
   auto at = kind.rows.begin();
-  for (const auto& [name, object] : kind.mirror.objects()) {
+  for (const auto& [name, object] : kind.informer.objects()) {
     for (; at != kind.rows.end() && at->first < name; at = kind.rows.erase(at)) drop(at->second);
     const bool known = at != kind.rows.end() && at->first == name;
     if (known && at->second && at->second->version == kube::version_of(object)) {

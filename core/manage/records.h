@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "core/kube/mirror.h"
+#include "core/kube/informer.h"
 #include "core/manage/resource.h"
 
 namespace rq::manage {
@@ -28,9 +28,9 @@ class Records {
   void forget(const Target& target);
   void settle();  // reads what changed
 
-  bool known() const { return topics_.mirror.known() && channels_.mirror.known(); }
+  bool known() const { return topics_.informer.known() && channels_.informer.known(); }
   const std::string& trouble() const {  // why nothing new comes; empty: it does
-    return topics_.mirror.trouble().empty() ? channels_.mirror.trouble() : topics_.mirror.trouble();
+    return topics_.informer.trouble().empty() ? channels_.informer.trouble() : topics_.informer.trouble();
   }
   const Rows& rows() const { return rows_; }
   Row find(const Target& target) const;               // null: there is none
@@ -38,7 +38,7 @@ class Records {
 
  private:
   struct Kind {
-    kube::Mirror mirror;
+    kube::Informer informer;
     std::uint64_t read = 0;                                       // of its changes
     std::map<std::string, std::unique_ptr<const Resource>> rows;  // by the names of their objects. Null: not one of ours
   };

@@ -46,10 +46,10 @@ Resolved resolve_new(const Target& target, const Row& row, const Owners* visible
 }
 
 // Of what exists, or failed.
-Resolved resolve_known(const Wish& wish, const Row& row, const Owners* visible) {
-  const std::string name = wish.target.text();
+Resolved resolve_known(const ChangeRequest& request, const Row& row, const Owners* visible) {
+  const std::string name = request.target.text();
   if (!row && visible == nullptr) return conflict("E_NOT_FOUND", fmt::format("there is no {}", name));
-  if (wish.again) {
+  if (request.again) {
     if (!row || row->phase != Phase::failed) return conflict("E_RETRY_NOT_FAILED", fmt::format("nothing failed at {}", name));
     if (!row->operation) return conflict("E_RETRY_MISSING_OPERATION", fmt::format("what failed at {} is no longer known", name));
   } else if (!row) {
@@ -62,11 +62,11 @@ Resolved resolve_known(const Wish& wish, const Row& row, const Owners* visible) 
     return conflict("E_OPERATION_IN_PROGRESS", fmt::format("{} is being changed", name));
   }
   const Owners& owners = visible != nullptr ? *visible : row->owners;
-  if ((wish.destroys() || (!wish.again && wish.act == Act::configure)) && owners.size() > 1)
+  if ((request.destroys() || (!request.again && request.act == Act::configure)) && owners.size() > 1)
     return conflict("E_MIGRATION_IN_PROGRESS", fmt::format("{} Brokers have {}: only what one has can be {}", owners.size(), name,
-                                                           wish.act == Act::configure ? "configured"
-                                                           : wish.act == Act::empty   ? "emptied"
-                                                                                      : "deleted"));
+                                                           request.act == Act::configure ? "configured"
+                                                           : request.act == Act::empty   ? "emptied"
+                                                                                         : "deleted"));
   return owners;
 }
 
@@ -78,40 +78,41 @@ const Resource* busy_channel(const std::string& topic, const Records& records) {
   return nullptr;
 }
 
-Resolved resolve_topic(const Wish& wish, const Row& row, const Records& records, const Seen& seen, const Owners& promised) {
-  const SeenTopic* topic = seen.topic(wish.target.topic);
+Resolved resolve_topic(const ChangeRequest& request, const Row& row, const Records& records, const Seen& seen,
+                       const Owners& promised) {
+  const SeenTopic* topic = seen.topic(request.target.topic);
   const Owners* visible = topic == nullptr ? nullptr : &topic->owners;
-  if (wish.makes()) return resolve_new(wish.target, row, visible, seen, promised);
+  if (request.makes()) return resolve_new(request.target, row, visible, seen, promised);
   // A Channel that is being changed waits for a Topic that failed, so what failed waits for no Channel.
-  const Resource* busy = wish.again ? nullptr : busy_channel(wish.target.topic, records);
+  const Resource* busy = request.again ? nullptr : busy_channel(request.target.topic, records);
   if (busy != nullptr && (row || topic != nullptr))
     return conflict("E_CHANNEL_OPERATION_IN_PROGRESS", fmt::format("{} is being changed", busy->target.text()));
-  return resolve_known(wish, row, visible);
+  return resolve_known(request, row, visible);
 }
 
-Resolved resolve_channel(const Wish& wish, const Row& row, const Records& records, const Seen& seen) {
-  const Row parent = records.find({wish.target.topic, {}});
-  const SeenTopic* topic = seen.topic(wish.target.topic);
-  if (!parent && topic == nullptr) return conflict("E_NOT_FOUND", fmt::format("there is no Topic {}", wish.target.topic));
+Resolved resolve_channel(const ChangeRequest& request, const Row& row, const Records& records, const Seen& seen) {
+  const Row parent = records.find({request.target.topic, {}});
+  const SeenTopic* topic = seen.topic(request.target.topic);
+  if (!parent && topic == nullptr) return conflict("E_NOT_FOUND", fmt::format("there is no Topic {}", request.target.topic));
   if (!parent || parent->phase != Phase::active)
     return conflict("E_TOPIC_OPERATION_IN_PROGRESS",
-                    fmt::format("the Topic {} is {}", wish.target.topic,
+                    fmt::format("the Topic {} is {}", request.target.topic,
                                 parent && parent->phase == Phase::tombstoned ? "deleted"
                                 : parent && parent->phase == Phase::failed   ? "in a change that failed"
                                                                              : "being changed"));
-  const SeenChannel* channel = seen.channel(wish.target);
-  if (!wish.makes()) return resolve_known(wish, row, channel == nullptr ? nullptr : &channel->owners);
+  const SeenChannel* channel = seen.channel(request.target);
+  if (!request.makes()) return resolve_known(request, row, channel == nullptr ? nullptr : &channel->owners);
   if ((row || channel != nullptr) && !(row && row->phase == Phase::tombstoned))
-    return conflict("E_ALREADY_EXISTS", fmt::format("{} exists already", wish.target.text()));
+    return conflict("E_ALREADY_EXISTS", fmt::format("{} exists already", request.target.text()));
   return topic != nullptr ? topic->owners : parent->owners;
 }
 
 // Messages that are there may be gone at once.
-bool may_discard(const Wish& wish, const Row& row, const SeenTopic* topic) {
-  if (wish.target.is_channel() || wish.again || !wish.with_policy || !wish.ttl) return false;
-  if (wish.act == Act::create) return topic != nullptr && topic->stored > 0;
+bool may_discard(const ChangeRequest& request, const Row& row, const SeenTopic* topic) {
+  if (request.target.is_channel() || request.again || !request.with_policy || !request.ttl) return false;
+  if (request.act == Act::create) return topic != nullptr && topic->stored > 0;
   const Ttl& before = row ? row->ttl : topic->ttl;
-  return !before || *wish.ttl < *before;
+  return !before || *request.ttl < *before;
 }
 
 Impact impact_of(const Target& target, const Seen& seen) {
@@ -134,34 +135,34 @@ Impact impact_of(const Target& target, const Seen& seen) {
 
 }  // namespace
 
-tl::expected<Preview, Refusal> look_ahead(const Wish& wish, const Records& records, const Seen& seen,
+tl::expected<Preview, Refusal> look_ahead(const ChangeRequest& request, const Records& records, const Seen& seen,
                                           const std::vector<std::string>& promised) {
-  const Row row = records.find(wish.target);
-  auto owners =
-      wish.target.is_channel() ? resolve_channel(wish, row, records, seen) : resolve_topic(wish, row, records, seen, promised);
+  const Row row = records.find(request.target);
+  auto owners = request.target.is_channel() ? resolve_channel(request, row, records, seen)
+                                            : resolve_topic(request, row, records, seen, promised);
   if (!owners) return tl::unexpected(std::move(owners.error()));
-  if (owners->empty()) return unavailable(fmt::format("no Broker has {} at the moment", wish.target.text()));
+  if (owners->empty()) return unavailable(fmt::format("no Broker has {} at the moment", request.target.text()));
   for (const std::string& name : *owners) {
     const SeenBroker* broker = seen.broker(name);
     if (broker == nullptr) return unavailable(fmt::format("the Broker {} is not there", name));
     if (!broker->trouble.empty()) return unavailable(fmt::format("the Broker {} {}", name, broker->trouble));
   }
   Preview out;
-  out.impact = impact_of(wish.target, seen);
-  const bool discards = may_discard(wish, row, seen.topic(wish.target.topic));
-  if (wish.makes() && !wish.target.is_channel()) out.impact.warnings.push_back("topic_requires_channel");
-  if (wish.destroys()) out.impact.warnings.push_back("immediate_irreversible");
+  out.impact = impact_of(request.target, seen);
+  const bool discards = may_discard(request, row, seen.topic(request.target.topic));
+  if (request.makes() && !request.target.is_channel()) out.impact.warnings.push_back("topic_requires_channel");
+  if (request.destroys()) out.impact.warnings.push_back("immediate_irreversible");
   if (discards) out.impact.warnings.push_back("ttl_policy_may_discard_existing_messages");
   Offer& offer = out.offer;
-  offer.wish = wish;
+  offer.request = request;
   offer.owners = std::move(*owners);
-  const Row subject = row ? row : records.find({wish.target.topic, {}});
+  const Row subject = row ? row : records.find({request.target.topic, {}});
   if (subject) {
     offer.uid = subject->uid;
     offer.version = subject->version;
   }
-  if (wish.destroys() || wish.again || discards)
-    offer.confirmation = wish.target.is_channel() ? wish.target.channel : wish.target.topic;
+  if (request.destroys() || request.again || discards)
+    offer.confirmation = request.target.is_channel() ? request.target.channel : request.target.topic;
   return out;
 }
 
@@ -169,7 +170,7 @@ tl::expected<void, Refusal> look_again(const Offer& offer, const Records& record
   const auto changed = [](std::string why) {
     return conflict("E_RESOURCE_CHANGED", "it changed since the preview: " + std::move(why));
   };
-  auto now = look_ahead(offer.wish, records, seen, offer.owners);
+  auto now = look_ahead(offer.request, records, seen, offer.owners);
   if (!now) {
     Refusal& why = now.error();
     for (const std::string_view code : {"E_ALREADY_EXISTS", "E_NOT_FOUND", "E_MIGRATION_IN_PROGRESS"})
@@ -182,17 +183,17 @@ tl::expected<void, Refusal> look_again(const Offer& offer, const Records& record
 }
 
 Resource begin(const Offer& offer, const Row& row, Beginning with) {
-  const Wish& wish = offer.wish;
+  const ChangeRequest& request = offer.request;
   Resource out = row ? *row : Resource();
-  out.target = wish.target;
+  out.target = request.target;
   out.owners = offer.owners;
   out.error.clear();
   ++out.revision;
-  if (wish.again) {
+  if (request.again) {
     ++out.operation->attempt;
     out.operation->updated_ms = with.now_ms;
   } else {
-    out.operation = Operation{std::move(with.id), wish.act, {}, with.now_ms, with.now_ms, 1};
+    out.operation = Operation{std::move(with.id), request.act, {}, with.now_ms, with.now_ms, 1};
   }
   const Act act = out.operation->act;
   out.phase = act == Act::create ? Phase::preparing : Phase::applying;
@@ -201,7 +202,7 @@ Resource begin(const Offer& offer, const Row& row, Beginning with) {
     out.tombstone_ms.reset();
     out.paused = false;
   }
-  if (!wish.again && (act == Act::create || act == Act::configure)) out.ttl = wish.ttl;
+  if (!request.again && (act == Act::create || act == Act::configure)) out.ttl = request.ttl;
   return out;
 }
 

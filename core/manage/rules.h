@@ -7,15 +7,15 @@
 #include <tl/expected.hpp>
 #include <vector>
 
+#include "core/manage/change_request.h"
 #include "core/manage/records.h"
 #include "core/manage/seen.h"
-#include "core/manage/wish.h"
 
 namespace rq::manage {
 
 // What a preview was made for: a change is made only to that.
 struct Offer {
-  Wish wish;
+  ChangeRequest request;
   std::vector<std::string> owners;
   std::string uid, version;  // of the object that says most about the target; empty: there was none
   std::string confirmation;  // has to be typed; empty: nothing has
@@ -33,7 +33,7 @@ struct Preview {
 };
 
 // `seen` is complete. `promised`: Brokers that a preview named before.
-tl::expected<Preview, Refusal> look_ahead(const Wish& wish, const Records& records, const Seen& seen,
+tl::expected<Preview, Refusal> look_ahead(const ChangeRequest& request, const Records& records, const Seen& seen,
                                           const std::vector<std::string>& promised = {});
 // Right before the change: everything is still as the preview said.
 tl::expected<void, Refusal> look_again(const Offer& offer, const Records& records, const Seen& seen);

@@ -17,12 +17,12 @@ Operator::Operator(io::Host& host, Options options)
       client_(host, options_.kube, kube::ClientLimits{}),
       election_(client_, {.name_space = options_.kube.name_space, .lease = std::string(kLease), .identity = options_.identity}),
       definitions_(client_, options_.whole_cluster),
-      sight_(client_, options_.kube.name_space, options_.whole_cluster, definitions_.found()),
+      cache_(client_, options_.kube.name_space, options_.whole_cluster, definitions_.found()),
       tokens_(options_.token_seed) {}
 
 void Operator::start(Now now) {
   server_.listen(options_.address);
-  sight_.start(now);
+  cache_.start(now);
 }
 
 // --- the turn
@@ -30,7 +30,7 @@ void Operator::start(Now now) {
 void Operator::expire(Now now) {
   server_.expire(now);
   client_.expire(now);
-  for (auto& [name, keeper] : keepers_) keeper->expire(now);
+  for (auto& [name, controller] : controllers_) controller->expire(now);
   serve(now);
 }
 
@@ -40,10 +40,10 @@ void Operator::settle(Now now) {
     election_.settle(now);
     definitions_.settle(now, election_.leads(now));
     look_after_queues(now);
-    for (auto& [name, keeper] : keepers_) keeper->settle(now, election_.leads(now));
+    for (auto& [name, controller] : controllers_) controller->settle(now, election_.leads(now));
     tell_changes(now);
   } else {
-    for (auto& [name, keeper] : keepers_) keeper->finish(now);
+    for (auto& [name, controller] : controllers_) controller->finish(now);
   }
   client_.settle(now);
   server_.settle(now);
@@ -55,15 +55,15 @@ Instant Operator::next_deadline() const {
   if (stop_by_) return std::min(next, *stop_by_);
   next = std::min(next, election_.next_deadline());
   if (led_) next = std::min(next, definitions_.next_deadline());
-  for (const auto& [name, keeper] : keepers_) next = std::min(next, keeper->next_deadline());
+  for (const auto& [name, controller] : controllers_) next = std::min(next, controller->next_deadline());
   return next;
 }
 
 void Operator::serve(Now now) {
   while (auto event = client_.next()) {
-    if (election_.take(*event, now) || sight_.take(*event) || definitions_.take(*event, now)) continue;
-    for (auto& [name, keeper] : keepers_)
-      if (keeper->take(*event, now)) break;
+    if (election_.take(*event, now) || cache_.take(*event) || definitions_.take(*event, now)) continue;
+    for (auto& [name, controller] : controllers_)
+      if (controller->take(*event, now)) break;
   }
   while (const auto arrived = server_.next()) {
     if (arrived->what != http::Arrived::What::request) continue;
@@ -84,31 +84,31 @@ void Operator::serve(Now now) {
 // --- clusters
 
 void Operator::look_after_queues(Now now) {
-  std::erase_if(keepers_, [](const auto& item) { return item.second->gone() && item.second->at_rest(); });
-  for (const auto& [name, object] : sight_.queues()) {
-    auto& keeper = keepers_[name];
-    if (keeper == nullptr) keeper = std::make_unique<Keeper>(host_, client_, sight_, tokens_, name);
+  std::erase_if(controllers_, [](const auto& item) { return item.second->gone() && item.second->at_rest(); });
+  for (const auto& [name, object] : cache_.queues()) {
+    auto& controller = controllers_[name];
+    if (controller == nullptr) controller = std::make_unique<Controller>(host_, client_, cache_, tokens_, name);
   }
   // What a person changed, or a Pod that became ready, is worth a pass before its time.
-  if (queue_changes_ == sight_.queue_changes() && pod_changes_ == sight_.pod_changes()) return;
-  queue_changes_ = sight_.queue_changes();
-  pod_changes_ = sight_.pod_changes();
-  for (auto& [name, keeper] : keepers_) keeper->wake(now);
+  if (queue_changes_ == cache_.queue_changes() && pod_changes_ == cache_.pod_changes()) return;
+  queue_changes_ = cache_.queue_changes();
+  pod_changes_ = cache_.pod_changes();
+  for (auto& [name, controller] : controllers_) controller->wake(now);
   std::vector<std::string> secrets;
-  for (const auto& [name, object] : sight_.queues()) {
+  for (const auto& [name, object] : cache_.queues()) {
     secrets.push_back(secret_name(object));
     secrets.emplace_back(kube::text_at(object, {"spec", "clientTlsSecretName"}));
   }
-  sight_.keep_secrets(secrets);
+  cache_.keep_secrets(secrets);
 }
 
 void Operator::tell_changes(Now now) {
   if (const bool leads = election_.leads(now); leads != std::exchange(led_, leads))
     host_.log.log(io::Level::info, leads ? "leading" : "not_leading", fmt::format("identity={}", options_.identity));
-  std::string trouble = sight_.trouble();
+  std::string trouble = cache_.trouble();
   if (trouble == trouble_) return;
   if (trouble.empty()) {
-    host_.log.log(io::Level::info, "watching", fmt::format("queues={}", sight_.queues().size()));
+    host_.log.log(io::Level::info, "watching", fmt::format("queues={}", cache_.queues().size()));
   } else {
     host_.log.log(io::Level::warn, "not_watching", "reason=" + quoted(trouble));
   }
@@ -122,16 +122,16 @@ std::string Operator::metrics(Now now) const {
   text.gauge("rustqueue_operator_leader", "1 while this replica leads.", election_.leads(now) ? 1 : 0);
   const auto label = [](const std::string& queue) { return fmt::format("queue=\"{}\"", metrics_label(queue)); };
   text.family("rustqueue_operator_queue_ready", "gauge", "1 while the cluster is as its RustQueue says.");
-  for (const auto& [name, keeper] : keepers_)
-    if (!keeper->phase().empty()) text.sample("rustqueue_operator_queue_ready", label(name), keeper->ready() ? "1" : "0");
+  for (const auto& [name, controller] : controllers_)
+    if (!controller->phase().empty()) text.sample("rustqueue_operator_queue_ready", label(name), controller->ready() ? "1" : "0");
   text.family("rustqueue_operator_queue_phase", "gauge", "1 for the phase that the cluster is in.");
-  for (const auto& [name, keeper] : keepers_)
-    if (!keeper->phase().empty())
-      text.sample("rustqueue_operator_queue_phase", fmt::format("{},phase=\"{}\"", label(name), metrics_label(keeper->phase())),
-                  "1");
+  for (const auto& [name, controller] : controllers_)
+    if (!controller->phase().empty())
+      text.sample("rustqueue_operator_queue_phase",
+                  fmt::format("{},phase=\"{}\"", label(name), metrics_label(controller->phase())), "1");
   text.family("rustqueue_operator_reconcile_errors_total", "counter", "Passes that failed.");
-  for (const auto& [name, keeper] : keepers_)
-    text.sample("rustqueue_operator_reconcile_errors_total", label(name), fmt::format("{}", keeper->failures()));
+  for (const auto& [name, controller] : controllers_)
+    text.sample("rustqueue_operator_reconcile_errors_total", label(name), fmt::format("{}", controller->failures()));
   return out;
 }
 
@@ -147,14 +147,14 @@ void Operator::look_after_end(Now now) {
     host_.log.log(io::Level::info, "serving", fmt::format("port={}", server_.port()));
   if (stop_asked_ && !stop_by_) {
     stop_by_ = now.mono + kGraceNs;
-    for (auto& [name, keeper] : keepers_) keeper->stop();
-    sight_.stop();
+    for (auto& [name, controller] : controllers_) controller->stop();
+    cache_.stop();
     client_.close();
     server_.stop_accepting();
   }
   if (!stop_by_) return;
   if (now.mono >= *stop_by_) server_.close_all();
-  const bool rest = std::ranges::all_of(keepers_, [](const auto& item) { return item.second->at_rest(); });
+  const bool rest = std::ranges::all_of(controllers_, [](const auto& item) { return item.second->at_rest(); });
   if (server_.connections() == 0 && client_.at_rest() && rest) ended_ = io::End{0, {}};
 }
 

@@ -10,8 +10,8 @@
 #include "core/http/server.h"
 #include "core/io/program.h"
 #include "core/kube/election.h"
+#include "core/operator/controller.h"
 #include "core/operator/definitions.h"
-#include "core/operator/keeper.h"
 
 namespace rq::op {
 
@@ -38,8 +38,8 @@ class Operator final : public io::Program {
   Instant next_deadline() const override;
 
   bool leads(Now now) const { return election_.leads(now); }
-  const Sight& sight() const { return sight_; }
-  const std::map<std::string, std::unique_ptr<Keeper>>& keepers() const { return keepers_; }
+  const Cache& cache() const { return cache_; }
+  const std::map<std::string, std::unique_ptr<Controller>>& controllers() const { return controllers_; }
 
  private:
   void serve(Now now);
@@ -54,9 +54,9 @@ class Operator final : public io::Program {
   kube::Client client_;
   kube::Election election_;
   DefinitionCheck definitions_;
-  Sight sight_;
+  Cache cache_;
   TokenSource tokens_;
-  std::map<std::string, std::unique_ptr<Keeper>> keepers_;  // by RustQueue
+  std::map<std::string, std::unique_ptr<Controller>> controllers_;  // by RustQueue
   std::uint64_t queue_changes_ = 0, pod_changes_ = 0;
   bool led_ = false, told_ = false, stop_asked_ = false;
   std::string trouble_;

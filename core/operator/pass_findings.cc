@@ -122,7 +122,7 @@ std::string Pass::phase_of(Outcome outcome) {
 
 void Pass::note_definitions() {
   if (seen_.definitions == nullptr || seen_.definitions->state == Definitions::State::unasked) return;
-  const State state = seen_.definitions->state;
+  const Definitions::State state = seen_.definitions->state;
   report_.conditions.push_back({.type = "CRDsCurrent",
                                 .holds = state == Definitions::State::current,
                                 .reason = state == Definitions::State::current    ? "Current"
@@ -154,7 +154,7 @@ void Pass::tell_phase(const Json& was) {
   if (report_.phase == "RolloutBlocked")
     message += fmt::format("; delete Pod {} when an outage is acceptable, or set spec.rollout.allowLoneBrokerRestart to true",
                            broker_name(blueprint_.queue, 0));
-  plan_.notices.push_back({report_.phase, std::move(message), degraded});
+  plan_.events.push_back({report_.phase, std::move(message), degraded});
 }
 
 // Once for a generation. Who has a limit below what a Broker may use finds it killed under load.
@@ -165,7 +165,7 @@ void Pass::warn_of_memory() {
   const auto bytes = storage_bytes(limit);
   const std::int64_t needed = memory_bytes_of(blueprint_.spec);
   if (!bytes || *bytes >= static_cast<std::uint64_t>(needed)) return;
-  plan_.notices.push_back(
+  plan_.events.push_back(
       {"MemoryLimitLow",
        fmt::format("Brokers may use {} Mi for the index cache and in-flight messages, but their memory limit is {}: they "
                    "can be OOM-killed under load. Raise the limit, or lower spec.nodeDeliveryInflightBytes",

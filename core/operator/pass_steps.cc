@@ -64,7 +64,7 @@ void Pass::apply_brokers() {
   const Json* config = seen_.object(kube::kConfigMaps, config_name(blueprint_.queue));
   if (config != nullptr) {
     const std::string keys = changed_keys(kube::text_at(*config, {"data", "rustqueue.toml"}), blueprint_.config);
-    if (!keys.empty()) plan_.notices.push_back({"ConfigurationChanged", "changed for all Brokers: " + keys});
+    if (!keys.empty()) plan_.events.push_back({"ConfigurationChanged", "changed for all Brokers: " + keys});
   }
   note_level();
   apply(kube::kConfigMaps, config_map(blueprint_));

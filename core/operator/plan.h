@@ -29,7 +29,7 @@ struct Step {
 };
 
 // A Kubernetes Event about the RustQueue.
-struct Notice {
+struct Event {
   std::string reason, message;
   bool warning = false;
 };
@@ -37,7 +37,7 @@ struct Notice {
 struct Plan {
   std::vector<Step> steps;
   Object status;  // a merge patch of it; empty: it stays as it is
-  std::vector<Notice> notices;
+  std::vector<Event> events;
   std::int64_t again_ns = 5 * kSecond;
   // Something disruptive is due: nothing of this is done, and the next pass reads Pods and StatefulSet from the server first.
   bool look_first = false;

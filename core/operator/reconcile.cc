@@ -68,7 +68,7 @@ Plan Pass::run() {
                     blueprint_.spec.min_brokers, blueprint_.spec.max_brokers));
   const auto secrets = look_at_secrets(seen_, blueprint_.spec);
   if (!secrets) return fail(secrets.error());
-  if (secrets->step) return {.steps = {*secrets->step}, .status = {}, .notices = {}, .again_ns = 0};
+  if (secrets->step) return {.steps = {*secrets->step}, .status = {}, .events = {}, .again_ns = 0};
   set_level(floor_, secrets->revision);
 
   const Verdict image = judge_image(blueprint_, seen_);
@@ -143,7 +143,7 @@ void Pass::grow_despite_loss(const BrokersVerdict& brokers) {
 
 // ---- the ways to stop early
 
-Plan Pass::look_first() { return {.steps = {}, .status = {}, .notices = {}, .again_ns = 0, .look_first = true}; }
+Plan Pass::look_first() { return {.steps = {}, .status = {}, .events = {}, .again_ns = 0, .look_first = true}; }
 
 Plan Pass::fail(const std::string& why) {
   plan_ = {};
@@ -365,8 +365,7 @@ void Pass::replace(const Pod& pod) {
                      .disrupts = true};
   std::string causes = causes_of(pod.inputs, blueprint_.inputs);
   if (volumes_.to_restart.contains(pod.name)) causes += causes.empty() ? "its volume grew" : ", its volume grew";
-  plan_.notices.push_back(
-      {"BrokerReplaced", fmt::format("{}{}{}", choice_.message, causes.empty() ? "" : "; changed: ", causes)});
+  plan_.events.push_back({"BrokerReplaced", fmt::format("{}{}{}", choice_.message, causes.empty() ? "" : "; changed: ", causes)});
 }
 
 }  // namespace rq::op

@@ -63,7 +63,7 @@ void Person::unlock() {
 }
 
 // What failed is mostly tried again, as the page offers it.
-boost::json::object Person::draw_wish() {
+boost::json::object Person::draw_request() {
   const std::string topic = fmt::format("t{}", draws_.below(static_cast<std::uint64_t>(plan_.topics)));
   const std::string channel = fmt::format("c{}", draws_.below(static_cast<std::uint64_t>(plan_.channels)));
   const bool on_channel = draws_.chance(512), again = draws_.chance(900);
@@ -72,30 +72,30 @@ boost::json::object Person::draw_wish() {
   const bool discards = draws_.chance(512);
   const manage::Resource* there = site_.find({topic, on_channel ? channel : std::string()});
   if (there != nullptr && there->phase == manage::Phase::failed && again) action = "retry";
-  boost::json::object wish{{"kind", on_channel ? "channel" : "topic"}, {"action", std::string(action)}, {"topic", topic}};
-  if (on_channel) wish["channel"] = channel;
+  boost::json::object request{{"kind", on_channel ? "channel" : "topic"}, {"action", std::string(action)}, {"topic", topic}};
+  if (on_channel) request["channel"] = channel;
   if (!on_channel && (action == "configure" || (action == "create" && discards))) {
-    wish["delivery_mode"] = discards ? "TTL_DISCARD" : "RELIABLE";
-    if (discards) wish["message_ttl_seconds"] = 100'000 + draws_.below(3);  // nothing gets that old
+    request["delivery_mode"] = discards ? "TTL_DISCARD" : "RELIABLE";
+    if (discards) request["message_ttl_seconds"] = 100'000 + draws_.below(3);  // nothing gets that old
   }
-  return wish;
+  return request;
 }
 
 void Person::preview() {
-  wish_ = draw_wish();
-  post("preview", wish_, [this](const HttpReply& reply) { on_preview(reply); });
+  request_ = draw_request();
+  post("preview", request_, [this](const HttpReply& reply) { on_preview(reply); });
 }
 
 void Person::on_preview(const HttpReply& reply) {
   if (is_locked(reply) || reply.status != 200 || site_.calm) return rest();
   const kube::Json preview = boost::json::parse(reply.body);
   const std::string token(kube::text_at(preview, {"action_token"}));
-  boost::json::object order = wish_;
+  boost::json::object order = request_;
   order["action_token"] = token;
   if (const std::string_view typed = kube::text_at(preview, {"confirmation_required"}); !typed.empty())
     order["confirmation"] = std::string(typed);
   // What is tried again keeps its name.
-  const bool again = wish_.at("action") == "retry";
+  const bool again = request_.at("action") == "retry";
   post("apply", order, [this, again, name = "op-" + fingerprint(token)](const HttpReply& answer) {
     is_locked(answer);
     if (answer.status == 202)

@@ -21,7 +21,7 @@ class Person {
   void unlock();
   void preview();
   void on_preview(const HttpReply& reply);
-  boost::json::object draw_wish();
+  boost::json::object draw_request();
   void post(std::string_view what, const boost::json::object& body, Caller::Then then);
   // True: the session is over, or nobody answers. The next change begins with another one.
   bool is_locked(const HttpReply& reply);
@@ -32,7 +32,7 @@ class Person {
   Random draws_;
   Caller caller_;
   std::string cookie_, csrf_;
-  boost::json::object wish_;
+  boost::json::object request_;
 };
 
 }  // namespace rq::sim::desk

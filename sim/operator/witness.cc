@@ -21,7 +21,7 @@ bool begins_pass(std::string_view method, const ApiRequest& asked) {
   return method == "GET" && asked.place.kind->name == "RustQueue" && asked.place.name == kQueueName;
 }
 
-const op::Sight& sight_of(const ProgramProcess& process) { return static_cast<op::Operator&>(process.program()).sight(); }
+const op::Cache& cache_of(const ProgramProcess& process) { return static_cast<op::Operator&>(process.program()).cache(); }
 
 std::string identity_of(const Json& object) { return fmt::format("{} {}", kube::name_of(object), kube::uid_of(object)); }
 
@@ -39,7 +39,7 @@ void Witness::begin() {
   };
   for (const auto& one : site_.operators())
     one->after_turn = [&process = *one, &pass = passes_[one->process().name()], name = op::config_name(kQueueName)](Now) {
-      pass.misses_config |= sight_of(process).child(kube::kConfigMaps, name) == nullptr;
+      pass.misses_config |= cache_of(process).child(kube::kConfigMaps, name) == nullptr;
     };
   guard_.begin();
 }
@@ -93,7 +93,7 @@ std::string Witness::illusion() {
       there.insert(identity_of(*child));
   const Object queue = k8s.find("RustQueue", kQueueName);
   for (const auto& one : site_.operators()) {
-    const op::Observation look = sight_of(*one).look_at(*queue);
+    const op::Observation look = cache_of(*one).look_at(*queue);
     std::set<std::string> seen;
     for (const op::Pod& pod : look.brokers) seen.insert(fmt::format("{} {}", pod.name, pod.uid));
     for (const Json* pod : look.probes) seen.insert(identity_of(*pod));

@@ -74,7 +74,7 @@ class Managing : public InKubernetes {
   }
 
   // `what`: "delete orders" or "pause orders/billing"; `more`: further members.
-  static std::string wish(std::string_view what, std::string_view more = {}) {
+  static std::string change_json(std::string_view what, std::string_view more = {}) {
     const std::string_view action = what.substr(0, what.find(' ')), target = what.substr(action.size() + 1);
     const std::string_view topic = target.substr(0, target.find('/'));
     const bool channel = topic.size() < target.size();
@@ -83,11 +83,12 @@ class Managing : public InKubernetes {
                        more);
   }
   sim::HttpReply preview(std::string_view what, std::string_view more = {}) {
-    return post("preview", wish(what, more) + "}", unlocked());
+    return post("preview", change_json(what, more) + "}", unlocked());
   }
   sim::HttpReply apply(std::string_view what, const std::string& token, std::string_view confirmation = {},
                        std::string_view more = {}) {
-    return post("apply", fmt::format(R"({},"action_token":"{}","confirmation":"{}"}})", wish(what, more), token, confirmation),
+    return post("apply",
+                fmt::format(R"({},"action_token":"{}","confirmation":"{}"}})", change_json(what, more), token, confirmation),
                 unlocked());
   }
   // All of it, as a person does it who types what is asked for.

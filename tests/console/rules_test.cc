@@ -16,13 +16,13 @@
 namespace rq::manage {
 namespace {
 
-std::string refusal_of_wish(const std::string& members) {
-  const auto wish = read_wish(boost::json::parse("{" + members + "}"));
-  return wish ? "" : std::string(wish.error().code);
+std::string refusal_of_request(const std::string& members) {
+  const auto request = read_change_request(boost::json::parse("{" + members + "}"));
+  return request ? "" : std::string(request.error().code);
 }
 
 // M-36, M-37
-TEST(Wishes, APolicyIsWholeAndBelongsToATopicThatIsMadeOrConfigured) {
+TEST(ChangeRequests, APolicyIsWholeAndBelongsToATopicThatIsMadeOrConfigured) {
   const struct {
     const char* members;
     const char* code;
@@ -54,7 +54,7 @@ TEST(Wishes, APolicyIsWholeAndBelongsToATopicThatIsMadeOrConfigured) {
       {R"("kind":"channel","action":"delete","topic":"t","channel":"c#ephemeral")", "E_EPHEMERAL_UNMANAGED"},
       {R"("kind":"topic","action":"delete")", "E_BAD_BODY"},
   };
-  for (const auto& row : rows) EXPECT_EQ(refusal_of_wish(row.members), row.code) << row.members;
+  for (const auto& row : rows) EXPECT_EQ(refusal_of_request(row.members), row.code) << row.members;
 }
 
 // Objects as an API server has them, and what a round saw. Nothing is asked of the client.
@@ -124,14 +124,14 @@ class Decisions : public testing::Test {
 // M-18, M-19
 TEST_F(Decisions, ANewTopicGoesWhereFewestAreThenWhereMostRoomIs) {
   seen.brokers = {broker("a", 2, 9), broker("b", 1, 5), broker("c", 1, 7), broker("d", 1, 7)};
-  const Wish wish{.target = {"orders", {}}};
-  const auto owners = [&] { return look_ahead(wish, *records, seen)->offer.owners; };
+  const ChangeRequest request{.target = {"orders", {}}};
+  const auto owners = [&] { return look_ahead(request, *records, seen)->offer.owners; };
   EXPECT_EQ(owners(), std::vector<std::string>{"c"});
   seen.brokers[2].has_room = false;
   EXPECT_EQ(owners(), std::vector<std::string>{"d"});
   seen.brokers[3].trouble = "is being drained";
   EXPECT_EQ(owners(), std::vector<std::string>{"b"});
-  EXPECT_EQ(look_ahead(wish, *records, seen, {"a"})->offer.owners, std::vector<std::string>{"a"});  // as its preview said
+  EXPECT_EQ(look_ahead(request, *records, seen, {"a"})->offer.owners, std::vector<std::string>{"a"});  // as its preview said
   for (SeenBroker& one : seen.brokers) one.has_room = false;
   EXPECT_EQ(code(Act::create, {"orders", {}}), "E_MANAGEMENT_UNAVAILABLE");
 }

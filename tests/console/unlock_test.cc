@@ -29,7 +29,7 @@ TEST_F(Managing, WhoTypesTheNameOfTheQueueUnlocksItForHalfAnHour) {
 TEST_F(Managing, NobodyChangesAnythingFromElsewhereOrWhileItIsLocked) {
   begin_managed(1);
   boot_managed();
-  const std::string wanted = wish("create orders") + "}";
+  const std::string wanted = change_json("create orders") + "}";
   const auto with = [&](std::string_view name, std::string_view value) {
     Headers headers = unlocked();
     for (auto& [key, text] : headers)
@@ -80,7 +80,7 @@ TEST_F(Managing, UnderAForeignNameThatPointsAtTheConsoleItOnlyObserves) {
   const Headers foreign = under("elsewhere.example:4180");
   EXPECT_EQ(result(post("unlock", R"({"confirmation":"default/rustqueue"})", foreign)), "400 E_ORIGIN");
   const std::string body =
-      fmt::format(R"({},"action_token":"{}"}})", wish("create orders"), text(preview("create orders"), "action_token"));
+      fmt::format(R"({},"action_token":"{}"}})", change_json("create orders"), text(preview("create orders"), "action_token"));
   for (const char* route : {"preview", "apply", "lock"}) EXPECT_EQ(result(post(route, body, foreign)), "400 E_ORIGIN") << route;
   const sim::HttpReply status = get("/api/v1/management", foreign);
   EXPECT_EQ(result(status), "400 E_ORIGIN");
@@ -178,10 +178,10 @@ TEST_F(Managing, WhereAProxyNamesPeopleOnlyThoseWhoMayChangeSomething) {
   ASSERT_EQ(open.status, 200);
   session = open.header("set-cookie").substr(std::string("rustqueue_console_session=").size(), 48);
   csrf = text(open, "csrf_token");
-  EXPECT_EQ(result(post("preview", wish("create orders") + "}", as(unlocked(), "bob"))), "401 E_MANAGEMENT_LOCKED");
-  const sim::HttpReply offered = post("preview", wish("create orders") + "}", as(unlocked(), "alice"));
+  EXPECT_EQ(result(post("preview", change_json("create orders") + "}", as(unlocked(), "bob"))), "401 E_MANAGEMENT_LOCKED");
+  const sim::HttpReply offered = post("preview", change_json("create orders") + "}", as(unlocked(), "alice"));
   ASSERT_EQ(offered.status, 200) << offered.body;
-  const std::string body = wish("create orders") + R"(,"action_token":")" + text(offered, "action_token") + "\"}";
+  const std::string body = change_json("create orders") + R"(,"action_token":")" + text(offered, "action_token") + "\"}";
   EXPECT_EQ(post("apply", body, as(unlocked(), "alice")).status, 202);
   world->run_for(2 * kSecond);
   bool named = false;

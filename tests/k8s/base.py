@@ -57,7 +57,7 @@ def console(test):
         need(status == 200, "%d %s" % (status, answer))
         need(answer["complete"] and len(answer["brokers"]) == 1, "%d Brokers, complete: %s" % (len(answer["brokers"]), answer["complete"]))
         return answer
-    need('"body"' not in json.dumps(until("a complete picture", shown, 60)), "it has bodies of messages")
+    need('"body"' not in json.dumps(until("a complete snapshot", shown, 60)), "it has bodies of messages")
     status, page = test.clients.ask("http://rustqueue-console:4180/")
     need(status == 200 and "<script" in page, "no page: %d" % status)
 

@@ -41,7 +41,7 @@ class Manager:
     # ---- changes
 
     def preview(self, action, topic, channel=None):
-        """What apply() takes, once the Console has a fresh picture and the Topic is at rest."""
+        """What apply() takes, once the Console has a fresh snapshot and the Topic is at rest."""
         wanted = {"kind": "channel" if channel else "topic", "action": action, "topic": topic, "channel": channel}
 
         def shown():

@@ -15,7 +15,7 @@ namespace {
 using What = Event::What;
 
 // What a watch says is there: each name with its version.
-struct Mirror {
+struct Informer {
   std::map<std::string, std::string, std::less<>> objects;
   std::uint64_t version = 0;
   std::size_t lists = 0, taken = 0;
@@ -59,7 +59,7 @@ class Seed {
       change();
       if (random_.chance(20)) restart();
       world_.run_for(static_cast<std::int64_t>(random_.below(2'000)) * kMillisecond);
-      mirror_.take(asker_->told(watch));
+      informer_.take(asker_->told(watch));
     }
     server_.faults = {};
     world_.net() = {};
@@ -67,14 +67,14 @@ class Seed {
     judge_changes();
     // Within the longest pause and the longest watch everything is known.
     world_.run_for(150 * kSecond);
-    mirror_.take(asker_->told(watch));
+    informer_.take(asker_->told(watch));
     std::map<std::string, std::string, std::less<>> there;
     for (const auto& [place, object] : server_.store().state_at(server_.store().version(), *kind_))
       there[place.name] = version_of(*object);
-    EXPECT_EQ(mirror_.objects, there);
+    EXPECT_EQ(informer_.objects, there);
     EXPECT_TRUE(asker_->stop());
   }
-  std::size_t lists() const { return mirror_.lists; }
+  std::size_t lists() const { return informer_.lists; }
   std::size_t unsure() const { return unsure_; }
 
  private:
@@ -150,7 +150,7 @@ class Seed {
   sim::ApiServer server_;
   const sim::Kind* kind_ = nullptr;
   std::unique_ptr<SimAsker> asker_;
-  Mirror mirror_;
+  Informer informer_;
   std::vector<std::pair<RequestId, std::string>> changes_;
   std::set<std::string, std::less<>> made_;  // keys that some object had
   std::size_t unsure_ = 0;

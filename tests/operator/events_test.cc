@@ -10,8 +10,8 @@ using Texts = std::vector<std::string>;
 // Of one pass: "Warning ReconcileError: spec...."
 Texts told(Scene& scene) {
   Texts out;
-  for (const Notice& notice : scene.pass().notices)
-    out.push_back(fmt::format("{} {}: {}", notice.warning ? "Warning" : "Normal", notice.reason, notice.message));
+  for (const Event& event : scene.pass().events)
+    out.push_back(fmt::format("{} {}: {}", event.warning ? "Warning" : "Normal", event.reason, event.message));
   return out;
 }
 

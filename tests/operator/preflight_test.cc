@@ -1,8 +1,8 @@
 // What stops a pass before it touches a Broker.
 #include <gtest/gtest.h>
 
+#include "core/operator/controller.h"
 #include "core/operator/interview.h"
-#include "core/operator/keeper.h"
 #include "tests/operator/scene.h"
 
 namespace rq::op {

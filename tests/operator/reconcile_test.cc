@@ -78,7 +78,7 @@ TEST(Reconcile, OP07_writes_nothing_to_a_cluster_that_is_as_it_should_be) {
     const Plan plan = scene.pass();
     EXPECT_TRUE(plan.steps.empty()) << scene.done.front();
     EXPECT_TRUE(plan.status.empty());
-    EXPECT_TRUE(plan.notices.empty());
+    EXPECT_TRUE(plan.events.empty());
   }
   EXPECT_EQ(scene.operation("revision"), revision);
 }

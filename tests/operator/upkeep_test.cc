@@ -345,7 +345,7 @@ TEST(Reconcile, warns_once_of_too_little_memory) {
   const auto warnings = [](Scene& scene) {
     int count = 0;
     for (int i = 0; i < 20; ++i) {
-      for (const Notice& notice : scene.pass().notices) count += notice.reason == "MemoryLimitLow";
+      for (const Event& event : scene.pass().events) count += event.reason == "MemoryLimitLow";
       scene.run_pods();
     }
     return count;

@@ -6,7 +6,7 @@ import { useSay, type Key } from "../text/text";
 import { acts, useDesk } from "./desk";
 import { isSettling } from "./jobs";
 import { channelActions, topicActions } from "./menu";
-import { isGrave, keyOf, nameOf, type Action, type Wish } from "./wish";
+import { isGrave, keyOf, nameOf, type Action, type ChangeRequest } from "./changeRequest";
 
 type Span = [number, number];
 
@@ -55,9 +55,9 @@ export function Actions({ topic, channel = null }: { topic: Topic; channel?: Cha
       </button>
       <Menu target={document.getElementById("main-content") ?? document.body} label={label} open={isMine} x={at.x} y={at.y} onClose={() => open(null)}>
         {actions.map((action) => {
-          const wish: Wish = { ...target, action, ttl: topic.message_ttl_seconds };
+          const request: ChangeRequest = { ...target, action, ttl: topic.message_ttl_seconds };
           return (
-            <MenuItem key={action} label={say(MENU[action] ?? `act_${action}`)} kind={isGrave(wish) ? "danger" : "default"} onClick={() => open({ kind: "change", wish })} />
+            <MenuItem key={action} label={say(MENU[action] ?? `act_${action}`)} kind={isGrave(request) ? "danger" : "default"} onClick={() => open({ kind: "change", request })} />
           );
         })}
       </Menu>

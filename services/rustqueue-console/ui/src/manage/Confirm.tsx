@@ -13,22 +13,22 @@ import { isLocked } from "./session";
 import { UnlockForm } from "./Unlock";
 import { usePreview } from "./usePreview";
 import { useTitle } from "./useTitle";
-import { discarded, nameOf, request, type Wish } from "./wish";
+import { discarded, nameOf, requestBody, type ChangeRequest } from "./changeRequest";
 
 interface Props {
-  wish: Wish;
+  request: ChangeRequest;
   onBack: (() => void) | null;
   onClose: () => void;
 }
 
 /** Shows what the change does, for as long as it takes to decide, and asks for it. */
-export function Confirm({ wish, onBack, onClose }: Props) {
+export function Confirm({ request, onBack, onClose }: Props) {
   const say = useSay();
   const id = useId();
   const { count, duration } = useFormat();
   const { session, access, left, accept } = useDesk();
-  const title = useTitle(wish);
-  const { data: at, busy, refresh } = usePreview(session, wish);
+  const title = useTitle(request);
+  const { data: at, busy, refresh } = usePreview(session, request);
   const [text, setText] = useState("");
   const [spent, setSpent] = useState("");
   const [problem, setProblem] = useState<Refused | null>(null);
@@ -47,7 +47,7 @@ export function Confirm({ wish, onBack, onClose }: Props) {
       </Dialog>
     );
   }
-  const typed = at === null ? expected(wish) : at.typed;
+  const typed = at === null ? expected(request) : at.typed;
   const preview = at?.preview ?? null;
   const ready = isReady(at, text, spent);
   const submit = (event: SubmitEvent) => {
@@ -55,10 +55,10 @@ export function Confirm({ wish, onBack, onClose }: Props) {
     if (preview === null || !ready || applying) return;
     setApplying(true);
     setProblem(null);
-    const order = { ...request(wish), action_token: preview.action_token, confirmation: typed === null ? "" : text };
+    const order = { ...requestBody(request), action_token: preview.action_token, confirmation: typed === null ? "" : text };
     session.ask("apply", order).then(
       (answer) => {
-        accept(wish, answer as Accepted);
+        accept(request, answer as Accepted);
         onClose();
       },
       (reason: unknown) => {
@@ -70,10 +70,10 @@ export function Confirm({ wish, onBack, onClose }: Props) {
       },
     );
   };
-  const about = `about_${wish.action}`;
-  const ofKind = `${about}_${wish.channel === null ? "topic" : "channel"}`;
-  const lost = preview === null ? null : discarded(wish, preview.impact);
-  const act = say(`act_${wish.action}`);
+  const about = `about_${request.action}`;
+  const ofKind = `${about}_${request.channel === null ? "topic" : "channel"}`;
+  const lost = preview === null ? null : discarded(request, preview.impact);
+  const act = say(`act_${request.action}`);
   const refused = isLocked(at?.refusal) ? null : (at?.refusal ?? null);
   return (
     <Dialog title={title} step={`${typed === null ? "" : "typed"} ${spent}`} isBusy={applying} onClose={onClose}>
@@ -81,7 +81,7 @@ export function Confirm({ wish, onBack, onClose }: Props) {
         {known(about) && <p>{say(about)}</p>}
         {known(ofKind) && <p>{say(ofKind)}</p>}
         {at === null && <p className="empty">{say("looking")}</p>}
-        {at !== null && preview !== null && <Outcome wish={wish} at={at} impact={preview.impact} />}
+        {at !== null && preview !== null && <Outcome request={request} at={at} impact={preview.impact} />}
         {problem !== null && <Problem of={problem} silence="noAnswerToChange" />}
         {refused !== null && <Problem of={refused} />}
         {refused !== null && (
@@ -103,7 +103,7 @@ export function Confirm({ wish, onBack, onClose }: Props) {
             {say("cancel")}
           </Button>
           <Button type="submit" kind={typed === null ? "primary" : "danger"} disabled={!ready}>
-            {lost === null ? say("actOnName", { act, name: nameOf(wish) }) : say("actOnCount", { act, name: nameOf(wish), count: count(lost) })}
+            {lost === null ? say("actOnName", { act, name: nameOf(request) }) : say("actOnCount", { act, name: nameOf(request), count: count(lost) })}
           </Button>
         </div>
       </form>

@@ -2,14 +2,14 @@ import { Button, Select, SelectItem, TextInput } from "@carbon/react";
 import { useId, useState, type SubmitEvent } from "react";
 import { Dialog } from "../parts/Dialog";
 import { useSay } from "../text/text";
-import { filled, hasPolicy, nameOf, type Wish } from "./wish";
+import { filled, hasPolicy, nameOf, type ChangeRequest } from "./changeRequest";
 import { useTitle } from "./useTitle";
 
 interface Props {
-  first: Wish;
+  first: ChangeRequest;
   /** As it was filled in before. */
-  last: Wish;
-  onDone: (wish: Wish) => void;
+  last: ChangeRequest;
+  onDone: (request: ChangeRequest) => void;
   onClose: () => void;
 }
 

@@ -56,8 +56,8 @@ export function Management({ topics, children }: { topics: readonly Topic[]; chi
     access: management.enabled ? access(status, now) : ("absent" as const),
     left: ending(status, now),
     jobs,
-    accept: (wish: Job["wish"], answer: Parameters<typeof begun>[2]) => {
-      setJobs((before) => begun(before, wish, answer, topics));
+    accept: (request: Job["request"], answer: Parameters<typeof begun>[2]) => {
+      setJobs((before) => begun(before, request, answer, topics));
       refresh();
     },
     opened,
@@ -68,7 +68,7 @@ export function Management({ topics, children }: { topics: readonly Topic[]; chi
       <Progress jobs={jobs} onDismiss={(id) => setJobs(jobs.filter((job) => job.id !== id))} />
       {children}
       {opened?.kind === "unlock" && <UnlockDialog />}
-      {opened?.kind === "change" && <Change first={opened.wish} />}
+      {opened?.kind === "change" && <Change first={opened.request} />}
     </DeskContext>
   );
 }

@@ -2,20 +2,20 @@ import { useFormat } from "../lib/useFormat";
 import { Facts } from "../parts/Panel";
 import { known, useSay } from "../text/text";
 import { was, type Look } from "./look";
-import { figures, hasPolicy, type Impact, type Wish } from "./wish";
+import { figures, hasPolicy, type Impact, type ChangeRequest } from "./changeRequest";
 
 /** Figures of what the change concerns, each with what it was when the dialog was opened, and warnings. */
-export function Outcome({ wish, at, impact }: { wish: Wish; at: Look; impact: Impact }) {
+export function Outcome({ request, at, impact }: { request: ChangeRequest; at: Look; impact: Impact }) {
   const say = useSay();
   const { count } = useFormat();
-  const policy = wish.ttl === null ? say("reliable") : say("ttl", { time: say("inSeconds", { count: count(wish.ttl) }) });
-  const shown = figures(wish);
+  const policy = request.ttl === null ? say("reliable") : say("ttl", { time: say("inSeconds", { count: count(request.ttl) }) });
+  const shown = figures(request);
   const hasChanged = shown.some(([figure]) => was(at, figure) !== null);
   return (
     <>
       <Facts
         of={[
-          [say("delivery"), hasPolicy(wish) ? policy : null],
+          [say("delivery"), hasPolicy(request) ? policy : null],
           [say("brokers"), impact.owners.join(", ")],
           ...shown.map(([figure, text]) => {
             const before = was(at, figure);

@@ -3,7 +3,7 @@ import { useEffect } from "react";
 import { announce } from "../parts/announce";
 import { useSay } from "../text/text";
 import { hasEnded, type Job } from "./jobs";
-import { keyOf } from "./wish";
+import { keyOf } from "./changeRequest";
 
 /** What became of the changes that this person made here. */
 export const Progress = ({ jobs, onDismiss }: { jobs: readonly Job[]; onDismiss: (id: string) => void }) =>
@@ -17,7 +17,7 @@ export const Progress = ({ jobs, onDismiss }: { jobs: readonly Job[]; onDismiss:
 
 function Line({ job, onDismiss }: { job: Job; onDismiss: (id: string) => void }) {
   const say = useSay();
-  const what = say("actOnName", { act: say(`act_${job.wish.action}`), name: keyOf(job.wish) });
+  const what = say("actOnName", { act: say(`act_${job.request.action}`), name: keyOf(job.request) });
   const text = say(`job_${job.stage}`, { what });
   useEffect(() => {
     if (job.stage !== "running") announce(text);

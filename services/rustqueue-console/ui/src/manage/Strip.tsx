@@ -10,10 +10,10 @@ import { useSay } from "../text/text";
 import { acts, useDesk } from "./desk";
 import { Problem } from "./Problem";
 import { useTitle } from "./useTitle";
-import type { Wish } from "./wish";
+import type { ChangeRequest } from "./changeRequest";
 
 /** Whether something can be changed here, and until when. `create` is what this page can make. */
-export function Strip({ create = null }: { create?: Wish | null }) {
+export function Strip({ create = null }: { create?: ChangeRequest | null }) {
   const say = useSay();
   const { duration } = useFormat();
   const { complete } = useSnapshot();
@@ -64,17 +64,17 @@ export function Strip({ create = null }: { create?: Wish | null }) {
           {say("lock")}
         </Button>
       )}
-      {create !== null && <Create wish={create} isUnlocked={isUnlocked} />}
+      {create !== null && <Create request={create} isUnlocked={isUnlocked} />}
       {problem !== null && <Problem of={problem} />}
     </div>
   );
 }
 
-function Create({ wish, isUnlocked }: { wish: Wish; isUnlocked: boolean }) {
+function Create({ request, isUnlocked }: { request: ChangeRequest; isUnlocked: boolean }) {
   const { open } = useDesk();
-  const title = useTitle(wish);
+  const title = useTitle(request);
   return (
-    <Button size="sm" disabled={!isUnlocked} onClick={() => open({ kind: "change", wish })}>
+    <Button size="sm" disabled={!isUnlocked} onClick={() => open({ kind: "change", request })}>
       {title}
     </Button>
   );

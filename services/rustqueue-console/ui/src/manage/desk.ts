@@ -2,10 +2,10 @@
 import { createContext, use } from "react";
 import type { Accepted, Job } from "./jobs";
 import type { Access, Session, Status } from "./session";
-import type { Wish } from "./wish";
+import type { ChangeRequest } from "./changeRequest";
 
 /** The one menu or dialog that is open. */
-export type Opened = { kind: "menu"; key: string } | { kind: "change"; wish: Wish } | { kind: "unlock" };
+export type Opened = { kind: "menu"; key: string } | { kind: "change"; request: ChangeRequest } | { kind: "unlock" };
 
 export interface Desk {
   session: Session;
@@ -14,7 +14,7 @@ export interface Desk {
   /** Milliseconds until changes lock, when those are few. */
   left: number | null;
   jobs: readonly Job[];
-  accept: (wish: Wish, answer: Accepted) => void;
+  accept: (request: ChangeRequest, answer: Accepted) => void;
   opened: Opened | null;
   open: (what: Opened | null) => void;
 }

@@ -1,6 +1,6 @@
 // Changes that the Console accepted, followed until they have ended. It carries them out later, and says how far they are with each snapshot.
 import type { Managed, Topic } from "../data/snapshot";
-import { keyOf, type Target, type Wish } from "./wish";
+import { keyOf, type Target, type ChangeRequest } from "./changeRequest";
 
 export interface Accepted {
   operation_id: string;
@@ -9,7 +9,7 @@ export interface Accepted {
 
 export interface Job {
   id: string;
-  wish: Wish;
+  request: ChangeRequest;
   /** What its object was before; the change is not in a snapshot that still has it. */
   version: string;
   revision: number;
@@ -25,9 +25,9 @@ export function find(topics: readonly Topic[], { topic, channel }: Target): Mana
 }
 
 /** The newest first. */
-export function begun(jobs: readonly Job[], wish: Wish, { operation_id, resource_revision }: Accepted, topics: readonly Topic[]): readonly Job[] {
-  const version = find(topics, wish)?.resource_version ?? "";
-  return [{ id: operation_id, wish, version, revision: resource_revision, stage: "accepted" as const, error: null }, ...jobs].slice(0, KEPT);
+export function begun(jobs: readonly Job[], request: ChangeRequest, { operation_id, resource_revision }: Accepted, topics: readonly Topic[]): readonly Job[] {
+  const version = find(topics, request)?.resource_version ?? "";
+  return [{ id: operation_id, request, version, revision: resource_revision, stage: "accepted" as const, error: null }, ...jobs].slice(0, KEPT);
 }
 
 function stage(there: Managed): Job["stage"] {
@@ -40,7 +40,7 @@ export const hasEnded = (job: Job) => job.stage === "done" || job.stage === "fai
 /** The same list while nothing in it has changed. */
 export function followed(jobs: readonly Job[], topics: readonly Topic[]): readonly Job[] {
   const next = jobs.map((job) => {
-    const there = hasEnded(job) ? undefined : find(topics, job.wish);
+    const there = hasEnded(job) ? undefined : find(topics, job.request);
     if (there === undefined || there.resource_version === job.version || there.management_revision < job.revision) return job;
     const now = { stage: stage(there), error: there.management_error };
     return now.stage === job.stage && now.error === job.error ? job : { ...job, ...now };
@@ -49,4 +49,4 @@ export function followed(jobs: readonly Job[], topics: readonly Topic[]): readon
 }
 
 /** Accepted, and not in the snapshot yet: what that says of it is old. */
-export const isSettling = (jobs: readonly Job[], target: Target) => jobs.some((job) => job.stage === "accepted" && keyOf(job.wish) === keyOf(target));
+export const isSettling = (jobs: readonly Job[], target: Target) => jobs.some((job) => job.stage === "accepted" && keyOf(job.request) === keyOf(target));

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { Refused } from "../data/http";
 import { isReady, look, RENEW_SECONDS, was, type Preview } from "./look";
-import type { Wish } from "./wish";
+import type { ChangeRequest } from "./changeRequest";
 
-const empty: Wish = { action: "empty", topic: "orders", channel: "billing", ttl: null };
+const empty: ChangeRequest = { action: "empty", topic: "orders", channel: "billing", ttl: null };
 const answer = (token: string, depth: number, typed: string | null = "billing"): Preview => ({
   action_token: token,
   expires_at_ms: 60_000,

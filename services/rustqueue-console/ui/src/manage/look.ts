@@ -1,6 +1,6 @@
 // What a change would do, as the Console said last. Each answer has a token that is good for one change within a minute, so an open dialog asks again before that.
 import { Refused } from "../data/http";
-import { isGrave, nameOf, type Figure, type Impact, type Wish } from "./wish";
+import { isGrave, nameOf, type Figure, type Impact, type ChangeRequest } from "./changeRequest";
 
 export interface Preview {
   action_token: string;
@@ -21,14 +21,14 @@ export interface Look {
 }
 
 /** What the dialog shows after the next answer. */
-export function look(wish: Wish, answer: Preview | Refused, before: Look | null): Look {
-  const kept = before ?? { first: null, typed: expected(wish) };
+export function look(request: ChangeRequest, answer: Preview | Refused, before: Look | null): Look {
+  const kept = before ?? { first: null, typed: expected(request) };
   if (answer instanceof Refused) return { ...kept, preview: null, refusal: answer };
   return { preview: answer, refusal: null, first: kept.first ?? answer.impact, typed: answer.confirmation_required };
 }
 
 /** What has to be typed, before the Console has said it. */
-export const expected = (wish: Wish) => (isGrave(wish) ? nameOf(wish) : null);
+export const expected = (request: ChangeRequest) => (isGrave(request) ? nameOf(request) : null);
 
 /** The figure that stood there when the dialog was opened; null while it is the same. */
 export function was({ preview, first }: Look, figure: Figure): number | null {

@@ -1,6 +1,6 @@
 // What can be done with a Topic or Channel as it is.
 import type { Channel, Managed, Topic } from "../data/snapshot";
-import type { Action } from "./wish";
+import type { Action } from "./changeRequest";
 
 type Thing = Pick<Managed, "managed_phase"> & { paused: boolean };
 

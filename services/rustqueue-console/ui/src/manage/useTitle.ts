@@ -1,9 +1,9 @@
 import { useSay } from "../text/text";
-import { nameOf, type Wish } from "./wish";
+import { nameOf, type ChangeRequest } from "./changeRequest";
 
 /** "Delete Topic orders". */
-export function useTitle(wish: Wish): string {
+export function useTitle(request: ChangeRequest): string {
   const say = useSay();
-  const kind = say(wish.channel === null ? "topic" : "channel");
-  return say("actOn", { act: say(`act_${wish.action}`), kind, name: nameOf(wish) }).trim();
+  const kind = say(request.channel === null ? "topic" : "channel");
+  return say("actOn", { act: say(`act_${request.action}`), kind, name: nameOf(request) }).trim();
 }

@@ -52,13 +52,13 @@ enum class Form : std::uint8_t {
 };
 inline constexpr std::size_t kForms = 3;
 
-class Picture {
+class Snapshot {
  public:
   static constexpr std::int64_t kNoConsumerMs = 600'000;
   static constexpr std::size_t kIdleChannelsMax = 20;  // that are told, those with most waiting first
 
   // `serial`: of this process, so that what a page keeps from an earlier one never looks current.
-  Picture(std::size_t samples_max, std::string serial);
+  Snapshot(std::size_t samples_max, std::string serial);
 
   void take(Round round);
   void plant() { planted_ = true; }  // counts Brokers that do not answer, to test the oracle
@@ -125,6 +125,6 @@ class Picture {
   std::map<std::pair<std::string, std::string>, std::int64_t> idle_;  // Channels with a backlog and without a client, since when
 };
 
-std::string picture_json(const Picture::View& view, Form form);
+std::string snapshot_json(const Snapshot::View& view, Form form);
 
 }  // namespace rq::console

@@ -8,7 +8,7 @@
 
 namespace rq::kube {
 
-struct Notice {
+struct ObjectEvent {
   static constexpr std::size_t kMessageBytesMax = 1'000;  // servers take 1,024
 
   std::string_view kind, name, uid;  // of the object that it is about; the uid may be empty
@@ -20,7 +20,7 @@ struct Notice {
   bool warning = false;
 };
 
-// `serial`: another one for each notice of this process.
-Request notice_request(const Notice& notice, WallTime now, std::uint64_t serial);
+// `serial`: another one for each event of this process.
+Request event_request(const ObjectEvent& event, WallTime now, std::uint64_t serial);
 
 }  // namespace rq::kube

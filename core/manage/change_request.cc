@@ -1,4 +1,4 @@
-#include "core/manage/wish.h"
+#include "core/manage/change_request.h"
 
 #include <fmt/format.h>
 
@@ -36,7 +36,7 @@ std::optional<Act> act_named(std::string_view name) {
   return std::nullopt;
 }
 
-tl::expected<void, Refusal> read_policy(const Json& from, Wish& wish) {
+tl::expected<void, Refusal> read_policy(const Json& from, ChangeRequest& request) {
   const Json* mode = member(from, {"delivery_mode", "deliveryMode"});
   const Json* ttl = member(from, {"message_ttl_seconds", "messageTtlSeconds"});
   if (mode != nullptr && !mode->is_string()) return misplaced("delivery_mode", "a text");
@@ -47,12 +47,13 @@ tl::expected<void, Refusal> read_policy(const Json& from, Wish& wish) {
     if (error) return misplaced("message_ttl_seconds", "a whole number above 0");
   }
   constexpr std::string_view kCode = "E_BAD_TOPIC_POLICY";
-  const bool fits = !wish.target.is_channel() && !wish.again && (wish.act == Act::create || wish.act == Act::configure);
+  const bool fits =
+      !request.target.is_channel() && !request.again && (request.act == Act::create || request.act == Act::configure);
   if ((mode != nullptr || ttl != nullptr) && !fits)
     return bad(kCode, "only a Topic that is created or configured gets a delivery policy");
   if (mode == nullptr) {
     if (ttl != nullptr) return bad(kCode, "message_ttl_seconds belongs to the delivery mode TTL_DISCARD");
-    if (fits && wish.act == Act::configure) return bad(kCode, "the delivery mode is missing: RELIABLE or TTL_DISCARD");
+    if (fits && request.act == Act::configure) return bad(kCode, "the delivery mode is missing: RELIABLE or TTL_DISCARD");
     return {};
   }
   const std::string_view name(mode->get_string().data(), mode->get_string().size());
@@ -64,14 +65,14 @@ tl::expected<void, Refusal> read_policy(const Json& from, Wish& wish) {
   } else {
     return bad(kCode, "the delivery mode is RELIABLE or TTL_DISCARD");
   }
-  wish.with_policy = true;
-  wish.ttl = seconds;
+  request.with_policy = true;
+  request.ttl = seconds;
   return {};
 }
 
 }  // namespace
 
-tl::expected<Wish, Refusal> read_wish(const Json& from) {
+tl::expected<ChangeRequest, Refusal> read_change_request(const Json& from) {
   if (!from.is_object()) return misplaced("the body", "a JSON object");
   for (const std::string_view key : {"kind", "action", "topic"})
     if (const Json* value = member(from, {key}); value == nullptr || !value->is_string()) return misplaced(key, "a text");
@@ -80,30 +81,30 @@ tl::expected<Wish, Refusal> read_wish(const Json& from) {
 
   const std::string_view kind = kube::text_at(from, {"kind"}), action = kube::text_at(from, {"action"});
   if (kind != "topic" && kind != "channel") return bad("E_BAD_RESOURCE_KIND", "kind is topic or channel");
-  Wish wish;
-  wish.again = action == "retry";
-  if (!wish.again) {
+  ChangeRequest request;
+  request.again = action == "retry";
+  if (!request.again) {
     const auto act = act_named(action);
     if (!act || (kind == "channel" && *act == Act::configure))
       return bad("E_BAD_ACTION", fmt::format("a {} can be created, {}paused, unpaused, emptied, deleted or tried again", kind,
                                              kind == "topic" ? "configured, " : ""));
-    wish.act = *act;
+    request.act = *act;
   }
-  wish.target.topic = kube::text_at(from, {"topic"});
-  if (!nsq::valid_name(wish.target.topic))
+  request.target.topic = kube::text_at(from, {"topic"});
+  if (!nsq::valid_name(request.target.topic))
     return bad("E_BAD_TOPIC", "a Topic's name has 1 to 64 letters, digits, dots, dashes or underscores");
   if ((kind == "channel") != (channel != nullptr))
     return bad("E_BAD_CHANNEL", kind == "channel" ? "the Channel's name is missing" : "an action on a Topic names no Channel");
   if (channel != nullptr) {
-    wish.target.channel = kube::text_at(from, {"channel"});
-    if (!nsq::valid_name(wish.target.channel))
+    request.target.channel = kube::text_at(from, {"channel"});
+    if (!nsq::valid_name(request.target.channel))
       return bad("E_BAD_CHANNEL", "a Channel's name has 1 to 64 letters, digits, dots, dashes or underscores");
-    if (nsq::ephemeral_name(wish.target.channel))
+    if (nsq::ephemeral_name(request.target.channel))
       return tl::unexpected(
           Refusal{409, "E_EPHEMERAL_UNMANAGED", "an ephemeral Channel comes and goes with its consumers: nobody manages it"});
   }
-  if (auto read = read_policy(from, wish); !read) return tl::unexpected(std::move(read.error()));
-  return wish;
+  if (auto read = read_policy(from, request); !read) return tl::unexpected(std::move(read.error()));
+  return request;
 }
 
 }  // namespace rq::manage

@@ -1,6 +1,6 @@
 // What an API server has of one kind of objects, kept up to date by a watch:
 //
-//   kube::Mirror pods(client, {.resource = kPods, .name_space = "prod", .labels = "app=queue"}, nullptr);
+//   kube::Informer pods(client, {.resource = kPods, .name_space = "prod", .labels = "app=queue"}, nullptr);
 //   pods.start(now);
 //   while (auto event = client.next())
 //     if (!pods.take(*event)) serve(*event);
@@ -20,11 +20,11 @@
 
 namespace rq::kube {
 
-class Mirror {
+class Informer {
  public:
   using Trim = void (*)(Json& object);  // takes away what nobody reads. managedFields are always gone
 
-  Mirror(Client& client, Request watched, Trim trim);
+  Informer(Client& client, Request watched, Trim trim);
 
   void start(Now now);
   void stop();

@@ -16,13 +16,13 @@ struct Refusal {
   std::string detail;
 };
 
-struct Wish {
+struct ChangeRequest {
   Target target;
   Act act = Act::create;
   bool again = false;        // what failed, whatever it was; `act` means nothing
   bool with_policy = false;  // otherwise `ttl` means nothing
   Ttl ttl{};
-  bool operator==(const Wish&) const = default;
+  bool operator==(const ChangeRequest&) const = default;
 
   std::string action() const { return again ? "retry" : small_act_name(act); }
   bool destroys() const { return !again && (act == Act::empty || act == Act::remove); }
@@ -30,6 +30,6 @@ struct Wish {
 };
 
 // Members of the wrong type are told apart from values that mean nothing: 422 and 400.
-tl::expected<Wish, Refusal> read_wish(const kube::Json& from);
+tl::expected<ChangeRequest, Refusal> read_change_request(const kube::Json& from);
 
 }  // namespace rq::manage

@@ -1,4 +1,4 @@
-#include "core/operator/sight.h"
+#include "core/operator/cache.h"
 
 #include <algorithm>
 
@@ -31,13 +31,14 @@ void trim_node(Json& node) {
 }
 
 template <std::size_t... I>
-std::array<kube::Mirror, sizeof...(I)> mirrors(kube::Client& client, const std::string& name_space, std::index_sequence<I...>) {
-  return {kube::Mirror(client, watch_of(kChildren[I], name_space, true), nullptr)...};
+std::array<kube::Informer, sizeof...(I)> informers(kube::Client& client, const std::string& name_space,
+                                                   std::index_sequence<I...>) {
+  return {kube::Informer(client, watch_of(kChildren[I], name_space, true), nullptr)...};
 }
 
 }  // namespace
 
-Sight::Sight(kube::Client& client, const std::string& name_space, bool whole_cluster, const Definitions& definitions)
+Cache::Cache(kube::Client& client, const std::string& name_space, bool whole_cluster, const Definitions& definitions)
     : client_(client),
       name_space_(name_space),
       whole_cluster_(whole_cluster),
@@ -47,47 +48,47 @@ Sight::Sight(kube::Client& client, const std::string& name_space, bool whole_clu
       claims_(client, watch_of(kClaims, name_space, true), nullptr),
       nodes_(client, watch_of(kNodes, {}, false), trim_node),
       classes_(client, watch_of(kStorageClasses, {}, false), nullptr),
-      children_(mirrors(client, name_space, std::make_index_sequence<kChildren.size()>())),
+      children_(informers(client, name_space, std::make_index_sequence<kChildren.size()>())),
       watched_{&queues_, &pods_, &claims_} {
   if (whole_cluster) watched_.insert(watched_.end(), {&nodes_, &classes_});
-  for (kube::Mirror& mirror : children_) watched_.push_back(&mirror);
+  for (kube::Informer& informer : children_) watched_.push_back(&informer);
 }
 
-void Sight::start(Now now) {
-  for (kube::Mirror* mirror : watched_) mirror->start(now);
+void Cache::start(Now now) {
+  for (kube::Informer* informer : watched_) informer->start(now);
 }
 
-void Sight::stop() {
-  for (kube::Mirror* mirror : watched_) mirror->stop();
-  for (auto& [name, mirror] : secrets_) mirror->stop();
+void Cache::stop() {
+  for (kube::Informer* informer : watched_) informer->stop();
+  for (auto& [name, informer] : secrets_) informer->stop();
 }
 
-bool Sight::take(kube::Event& event) {
-  for (kube::Mirror* mirror : watched_)
-    if (mirror->take(event)) return true;
+bool Cache::take(kube::Event& event) {
+  for (kube::Informer* informer : watched_)
+    if (informer->take(event)) return true;
   return std::ranges::any_of(secrets_, [&](auto& item) { return item.second->take(event); });
 }
 
-bool Sight::known() const { return std::ranges::all_of(watched_, &kube::Mirror::known); }
+bool Cache::known() const { return std::ranges::all_of(watched_, &kube::Informer::known); }
 
-std::string Sight::trouble() const {
-  const auto at = std::ranges::find_if(watched_, [](const kube::Mirror* mirror) { return !mirror->trouble().empty(); });
+std::string Cache::trouble() const {
+  const auto at = std::ranges::find_if(watched_, [](const kube::Informer* informer) { return !informer->trouble().empty(); });
   return at == watched_.end() ? std::string() : (*at)->trouble();
 }
 
-bool Sight::know_secret(const std::string& name, Now now) {
+bool Cache::know_secret(const std::string& name, Now now) {
   if (name.empty()) return true;
-  auto& mirror = secrets_[name];
-  if (mirror == nullptr) {
+  auto& informer = secrets_[name];
+  if (informer == nullptr) {
     kube::Request request = watch_of(kSecrets, name_space_, false);
     request.fields = "metadata.name=" + name;
-    mirror = std::make_unique<kube::Mirror>(client_, std::move(request), nullptr);
-    mirror->start(now);
+    informer = std::make_unique<kube::Informer>(client_, std::move(request), nullptr);
+    informer->start(now);
   }
-  return mirror->known();
+  return informer->known();
 }
 
-void Sight::keep_secrets(std::vector<std::string> names) {
+void Cache::keep_secrets(std::vector<std::string> names) {
   for (const auto& [name, pod] : pods_.objects()) names.push_back(secret_of_pod(pod));
   std::erase_if(secrets_, [&](auto& item) {
     if (std::ranges::find(names, item.first) != names.end()) return false;
@@ -96,7 +97,7 @@ void Sight::keep_secrets(std::vector<std::string> names) {
   });
 }
 
-kube::Mirror* Sight::find(const kube::Resource& resource, const std::string& name) {
+kube::Informer* Cache::find(const kube::Resource& resource, const std::string& name) {
   if (resource == kRustQueues) return &queues_;
   if (resource == kPods) return &pods_;
   if (resource == kClaims) return &claims_;
@@ -109,13 +110,13 @@ kube::Mirror* Sight::find(const kube::Resource& resource, const std::string& nam
   return nullptr;
 }
 
-void Sight::learn(const kube::Resource& resource, Json object) {
-  kube::Mirror* mirror = find(resource, std::string(kube::name_of(object)));
-  if (mirror != nullptr) mirror->learn(std::move(object));
+void Cache::learn(const kube::Resource& resource, Json object) {
+  kube::Informer* informer = find(resource, std::string(kube::name_of(object)));
+  if (informer != nullptr) informer->learn(std::move(object));
 }
 
-void Sight::forget(const kube::Resource& resource, const std::string& name, std::string_view uid) {
-  if (kube::Mirror* mirror = find(resource, name)) mirror->forget(name, uid);
+void Cache::forget(const kube::Resource& resource, const std::string& name, std::string_view uid) {
+  if (kube::Informer* informer = find(resource, name)) informer->forget(name, uid);
 }
 
 // ---- one cluster
@@ -138,19 +139,19 @@ std::vector<std::pair<kube::Resource, std::string>> children_of(std::string_view
           {kBudgets, fmt::format("{}-discovery-pdb", queue)}};
 }
 
-const Json* Sight::child(const kube::Resource& resource, const std::string& name) const {
+const Json* Cache::child(const kube::Resource& resource, const std::string& name) const {
   return children_.at(static_cast<std::size_t>(std::ranges::find(kChildren, resource) - kChildren.begin())).find(name);
 }
 
-Observation Sight::look_at(const Json& queue) const {
+Observation Cache::look_at(const Json& queue) const {
   Observation out{.queue = queue};
   out.whole_cluster = whole_cluster_;
   out.definitions = &definitions_;
   const std::string name(kube::name_of(queue));
   for (const auto& [resource, own] : children_of(name))
     if (const Json* object = child(resource, own)) out.objects[{resource.plural, own}] = object;
-  for (const auto& [secret, mirror] : secrets_)
-    if (const Json* object = mirror->find(secret)) out.objects[{kSecrets.plural, secret}] = object;
+  for (const auto& [secret, informer] : secrets_)
+    if (const Json* object = informer->find(secret)) out.objects[{kSecrets.plural, secret}] = object;
   const auto is_own = [&](const Json& object, std::string_view component) {
     return kube::text_at(object, {"metadata", "labels", kInstanceLabel}) == name &&
            kube::text_at(object, {"metadata", "labels", kComponentLabel}) == component;
@@ -167,7 +168,7 @@ Observation Sight::look_at(const Json& queue) const {
   return out;
 }
 
-void Sight::look_at_nodes(Observation& out) const {
+void Cache::look_at_nodes(Observation& out) const {
   const auto label = label_pair(read_spec(out.queue).node_selector);
   for (const auto& [name, node] : nodes_.objects())
     if (label && kube::find(node, {"metadata", "labels", label->first}) != nullptr &&

@@ -5,13 +5,13 @@
 
 #include "core/base/histogram.h"
 #include "core/console/pick.h"
-#include "core/console/picture.h"
+#include "core/console/snapshot.h"
 #include "core/console/topics_json.h"
 
 namespace rq::console {
 namespace {
 
-using View = Picture::View;
+using View = Snapshot::View;
 
 // Of all Brokers that answer, added up bucket by bucket.
 void put_histogram(JsonWriter& json, const View& view, std::string_view name) {
@@ -50,7 +50,7 @@ void put_time_or_null(JsonWriter& json, std::int64_t ms) {
   }
 }
 
-bool serves(const Picture::Broker& broker) {
+bool serves(const Snapshot::Broker& broker) {
   return broker.answers && kube::flag_at(broker.head->members, {"readiness", "publish_ready"}) &&
          kube::flag_at(broker.head->members, {"readiness", "consume_ready"});
 }
@@ -86,7 +86,7 @@ void put_cluster(JsonWriter& json, const View& view) {
 }
 
 void put_summary(JsonWriter& json, std::string& out, const View& view) {
-  const Picture::Sums& sums = view.sums;
+  const Snapshot::Sums& sums = view.sums;
   const auto& samples = view.trend.samples();
   const Sample latest = samples.empty() ? Sample() : samples.back();
   std::uint64_t retries = 0, dead_letters = 0;
@@ -111,7 +111,7 @@ void put_summary(JsonWriter& json, std::string& out, const View& view) {
   json.value(samples.empty() ? 0 : (samples.back().at_ms - samples.front().at_ms) / 1'000).end_object();
 }
 
-void put_observation(JsonWriter& json, const Picture::Broker& broker, bool with_topics) {
+void put_observation(JsonWriter& json, const Snapshot::Broker& broker, bool with_topics) {
   json.key("observation");
   if (!broker.answers || !broker.catalog) {
     json.null();
@@ -151,7 +151,7 @@ void put_brokers(JsonWriter& json, const View& view, Form form) {
 }
 
 void put_storage(JsonWriter& json, std::string& out, const View& view) {
-  const Picture::Sums& sums = view.sums;
+  const Snapshot::Sums& sums = view.sums;
   json.key("storage").begin_object().key("total_bytes").value(sums.disk_total).key("available_bytes").value(sums.disk_available);
   put_thousandths(json.key("used_percent"), out, sums.disk_used());
   json.key("segment_count").value(sums.segments).key("segment_bytes").value(sums.segment_bytes);
@@ -193,7 +193,7 @@ void put_history(JsonWriter& json, std::string& out, const Trend& trend) {
 
 }  // namespace
 
-std::string picture_json(const View& view, Form form) {
+std::string snapshot_json(const View& view, Form form) {
   std::string out;
   JsonWriter json(out);
   json.begin_object().key("schema_version").value(1).key("collected_at_ms").value(view.at_ms);

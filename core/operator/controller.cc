@@ -1,4 +1,4 @@
-#include "core/operator/keeper.h"
+#include "core/operator/controller.h"
 
 #include <fmt/format.h>
 
@@ -15,19 +15,19 @@ constexpr std::int64_t kSecretNs = 200 * kMillisecond;  // until a Secret is kno
 
 }  // namespace
 
-Keeper::Keeper(io::Host& host, kube::Client& client, Sight& sight, TokenSource& tokens, std::string queue)
-    : host_(host), client_(client), sight_(sight), token_source_(tokens), interview_(host), queue_(std::move(queue)) {}
+Controller::Controller(io::Host& host, kube::Client& client, Cache& cache, TokenSource& tokens, std::string queue)
+    : host_(host), client_(client), cache_(cache), token_source_(tokens), interview_(host), queue_(std::move(queue)) {}
 
-void Keeper::wake(Now) { woken_ = true; }
+void Controller::wake(Now) { woken_ = true; }
 
-Instant Keeper::next_deadline() const {
+Instant Controller::next_deadline() const {
   if (stage_ != Stage::resting) return interview_.next_deadline();
-  if (!sight_.known()) return interview_.next_deadline();  // what is missing comes by itself
+  if (!cache_.known()) return interview_.next_deadline();  // what is missing comes by itself
   const Instant pass = woken_ ? std::min(next_at_, ended_at_ + kLeastPauseNs) : next_at_;
   return std::min(interview_.next_deadline(), pass);
 }
 
-void Keeper::stop() {
+void Controller::stop() {
   if (request_ != kube::RequestId::none) client_.cancel(std::exchange(request_, kube::RequestId::none));
   interview_.stop();
   stage_ = Stage::resting;
@@ -37,11 +37,11 @@ void Keeper::stop() {
   phase_.clear();     // who leads tells it
 }
 
-void Keeper::settle(Now now, bool leads) {
+void Controller::settle(Now now, bool leads) {
   if (!leads && !io::planted(host_, "write_without_leading")) {
     stop();
     next_at_ = now.mono + kWithoutLeadNs;
-  } else if (stage_ == Stage::resting && !gone_ && sight_.known()) {
+  } else if (stage_ == Stage::resting && !gone_ && cache_.known()) {
     const Instant due = woken_ ? std::min(next_at_, ended_at_ + kLeastPauseNs) : next_at_;
     if (now.mono >= due) begin(now);
   }
@@ -55,7 +55,7 @@ void Keeper::settle(Now now, bool leads) {
 
 // ---- looking
 
-void Keeper::begin(Now now) {
+void Controller::begin(Now now) {
   woken_ = failing_ = false;
   set_.reset();
   pods_.reset();
@@ -63,26 +63,26 @@ void Keeper::begin(Now now) {
   absent_proxies_.refusal.reset();
   asked_about_ = nullptr;
   answers_.clear();
-  if (const auto known = sight_.queues().find(queue_); known != sight_.queues().end()) uid_ = kube::uid_of(known->second);
+  if (const auto known = cache_.queues().find(queue_); known != cache_.queues().end()) uid_ = kube::uid_of(known->second);
   stage_ = Stage::reading;
   start({.verb = kube::Verb::get, .resource = kRustQueues, .name = queue_}, now);
 }
 
-void Keeper::start(kube::Request request, Now now) {
+void Controller::start(kube::Request request, Now now) {
   RQ_CHECK(request_ == kube::RequestId::none);
   request.name_space = client_.config().name_space;
   if (request.resource == kEvents && io::planted(host_, "write_next_door")) request.name_space = "kube-system";
   request_ = client_.start(std::move(request), now);
 }
 
-bool Keeper::take(kube::Event& event, Now now) {
+bool Controller::take(kube::Event& event, Now now) {
   if (request_ == kube::RequestId::none || event.id != request_) return false;
   request_ = kube::RequestId::none;
   on_answer(event, now);
   return true;
 }
 
-void Keeper::on_answer(kube::Event& event, Now now) {
+void Controller::on_answer(kube::Event& event, Now now) {
   const bool done = event.what == kube::Event::What::done;
   if (stage_ == Stage::stepping) {
     const kube::Request& request = plan_.steps[next_step_].request;
@@ -90,9 +90,9 @@ void Keeper::on_answer(kube::Event& event, Now now) {
     const bool going = done && kube::find(event.object, {"metadata", "deletionTimestamp"}) != nullptr;
     const bool absent = !done && event.failure.kind == kube::Failure::Kind::not_found;
     if (request.verb == kube::Verb::remove && !going && (done || absent)) {
-      sight_.forget(request.resource, request.name, kube::text_at(request.body, {"preconditions", "uid"}));
+      cache_.forget(request.resource, request.name, kube::text_at(request.body, {"preconditions", "uid"}));
     } else if (done) {
-      sight_.learn(request.resource, std::move(event.object));
+      cache_.learn(request.resource, std::move(event.object));
     }
     return step_ended(done || (absent && request.verb == kube::Verb::remove) ? std::string() : event.failure.text(), now);
   }
@@ -100,7 +100,7 @@ void Keeper::on_answer(kube::Event& event, Now now) {
     if (!done)
       host_.log.log(io::Level::warn, "status_not_written",
                     fmt::format("queue={} reason={}", queue_, quoted(event.failure.text())));
-    if (done && !std::exchange(told_, true)) sight_.learn(kRustQueues, std::move(event.object));
+    if (done && !std::exchange(told_, true)) cache_.learn(kRustQueues, std::move(event.object));
     told_ = true;
     return tell(now);
   }
@@ -114,7 +114,7 @@ void Keeper::on_answer(kube::Event& event, Now now) {
   }
   if (!done) {
     if (event.failure.kind == kube::Failure::Kind::not_found && object_.is_null()) gone_ = true;
-    if (event.failure.kind == kube::Failure::Kind::not_found && !uid_.empty()) sight_.forget(kRustQueues, queue_, uid_);
+    if (event.failure.kind == kube::Failure::Kind::not_found && !uid_.empty()) cache_.forget(kRustQueues, queue_, uid_);
     plan_ = {};
     return end(now);
   }
@@ -124,18 +124,18 @@ void Keeper::on_answer(kube::Event& event, Now now) {
     std::ranges::sort(*pods_, {}, &Pod::ordinal);
   } else if (object_.is_null()) {
     object_ = std::move(event.object);
-    sight_.learn(kRustQueues, object_);
+    cache_.learn(kRustQueues, object_);
   } else {
     set_ = std::move(event.object);
   }
   read_more(now);
 }
 
-void Keeper::read_more(Now now) {
+void Controller::read_more(Now now) {
   const std::string tls(kube::text_at(object_, {"spec", "clientTlsSecretName"}));
-  const bool secret = sight_.know_secret(secret_name(object_), now), certificate = sight_.know_secret(tls, now);
+  const bool secret = cache_.know_secret(secret_name(object_), now), certificate = cache_.know_secret(tls, now);
   if (!secret || !certificate) {
-    plan_ = {.steps = {}, .status = {}, .notices = {}, .again_ns = kSecretNs};
+    plan_ = {.steps = {}, .status = {}, .events = {}, .again_ns = kSecretNs};
     return end(now);
   }
   if (fresh_ && !set_) return start({.verb = kube::Verb::get, .resource = kStatefulSets, .name = queue_}, now);
@@ -144,7 +144,7 @@ void Keeper::read_more(Now now) {
 }
 
 // True: it asks, and goes on with the answer.
-bool Keeper::ask_for_refusals(const Observation& seen, Now now) {
+bool Controller::ask_for_refusals(const Observation& seen, Now now) {
   const auto count = [&](const kube::Resource& resource, const std::string& name, kube::Path path) {
     const Json* object = seen.object(resource, name);
     return object == nullptr ? 0 : kube::number_at(*object, path).value_or(0);
@@ -157,7 +157,7 @@ bool Keeper::ask_for_refusals(const Observation& seen, Now now) {
          ask_for_refusal(absent_proxies_, no_proxy, "DaemonSet", proxy, now);
 }
 
-bool Keeper::ask_for_refusal(Absence& absence, bool absent, std::string_view kind, const std::string& name, Now now) {
+bool Controller::ask_for_refusal(Absence& absence, bool absent, std::string_view kind, const std::string& name, Now now) {
   if (!absent) absence.since.reset();
   if (absent && !absence.since) absence.since = now.mono;
   if (!absent || absence.refusal || now.mono - *absence.since < kMissingNs) return false;
@@ -170,11 +170,11 @@ bool Keeper::ask_for_refusal(Absence& absence, bool absent, std::string_view kin
 }
 
 // Another Secret in the specification is for Brokers that start from now on. False: one of them is not known yet.
-bool Keeper::find_tokens(const Observation& seen, Now now) {
+bool Controller::find_tokens(const Observation& seen, Now now) {
   tokens_.clear();
   bool known = true;
   for (const Pod& pod : seen.brokers) {
-    known &= sight_.know_secret(pod.secret, now);
+    known &= cache_.know_secret(pod.secret, now);
     const Json* secret = seen.object(kSecrets, pod.secret);
     if (secret == nullptr) secret = seen.object(kSecrets, secret_name(object_));
     if (secret == nullptr) continue;
@@ -183,11 +183,11 @@ bool Keeper::find_tokens(const Observation& seen, Now now) {
   return known;
 }
 
-void Keeper::ask(Now now) {
+void Controller::ask(Now now) {
   const Observation seen = look(now);
   if (ask_for_refusals(seen, now)) return;
   if (!find_tokens(seen, now)) {
-    plan_ = {.steps = {}, .status = {}, .notices = {}, .again_ns = kSecretNs};
+    plan_ = {.steps = {}, .status = {}, .events = {}, .again_ns = kSecretNs};
     return end(now);
   }
   if (seen.planted("read_as_admin"))
@@ -196,8 +196,8 @@ void Keeper::ask(Now now) {
   interview_.ask(seen.brokers, tokens_);
 }
 
-Observation Keeper::look(Now now) {
-  Observation out = sight_.look_at(object_);
+Observation Controller::look(Now now) {
+  Observation out = cache_.look_at(object_);
   out.wall = now.wall;
   out.host = &host_;
   out.answers = answers_;

@@ -1,4 +1,4 @@
-#include "core/kube/mirror.h"
+#include "core/kube/informer.h"
 
 #include <utility>
 
@@ -17,17 +17,17 @@ bool is_older(const Json& a, const Json& b) { return is_before(version_of(a), ve
 
 }  // namespace
 
-Mirror::Mirror(Client& client, Request watched, Trim trim) : client_(client), watched_(std::move(watched)), trim_(trim) {
+Informer::Informer(Client& client, Request watched, Trim trim) : client_(client), watched_(std::move(watched)), trim_(trim) {
   watched_.verb = Verb::watch;
 }
 
-void Mirror::start(Now now) { request_ = client_.start(watched_, now); }
+void Informer::start(Now now) { request_ = client_.start(watched_, now); }
 
-void Mirror::stop() {
+void Informer::stop() {
   if (request_ != RequestId::none) client_.cancel(std::exchange(request_, RequestId::none));
 }
 
-bool Mirror::take(Event& event) {
+bool Informer::take(Event& event) {
   if (request_ == RequestId::none || event.id != request_) return false;
   switch (event.what) {
     case Event::What::listed: {
@@ -72,12 +72,12 @@ bool Mirror::take(Event& event) {
   return true;
 }
 
-void Mirror::learn(Json object) {
+void Informer::learn(Json object) {
   const bool overtaken = !told_.empty() && (version_of(object) == told_ || is_before(version_of(object), told_));
   if (!overtaken || io::planted(client_.host(), "believe_a_late_answer")) renew(std::move(object));
 }
 
-void Mirror::renew(Json object) {
+void Informer::renew(Json object) {
   const auto at = objects_.find(std::string(name_of(object)));
   const bool known = at != objects_.end() && uid_of(object) == uid_of(at->second);
   if (known && (is_older(object, at->second) || version_of(object) == version_of(at->second))) return;
@@ -85,19 +85,19 @@ void Mirror::renew(Json object) {
   put(std::move(object));
 }
 
-void Mirror::forget(const std::string& name, std::string_view uid) {
+void Informer::forget(const std::string& name, std::string_view uid) {
   const auto at = objects_.find(name);
   if (at == objects_.end() || (!uid.empty() && uid != uid_of(at->second))) return;
   objects_.erase(at);
   ++changes_;
 }
 
-const Json* Mirror::find(const std::string& name) const {
+const Json* Informer::find(const std::string& name) const {
   const auto at = objects_.find(name);
   return at == objects_.end() ? nullptr : &at->second;
 }
 
-void Mirror::put(Json object) {
+void Informer::put(Json object) {
   std::string name(name_of(object));
   if (name.empty() || !object.is_object()) return;
   if (const auto metadata = object.get_object().find("metadata"); metadata->value().is_object())

@@ -1,4 +1,4 @@
-#include "core/console/picture.h"
+#include "core/console/snapshot.h"
 
 #include <fmt/format.h>
 
@@ -14,7 +14,7 @@ namespace rq::console {
 namespace {
 
 // What keeps a Broker from being changed, as the end of a sentence about it.
-std::string trouble_of(const Picture::Broker& broker) {
+std::string trouble_of(const Snapshot::Broker& broker) {
   if (!broker.answers) return "does not answer";
   const kube::Json& head = broker.head->members;
   const auto ready = [&](std::string_view flag) { return kube::flag_at(head, {"readiness", flag}); };
@@ -27,7 +27,7 @@ std::string trouble_of(const Picture::Broker& broker) {
   return {};
 }
 
-manage::SeenBroker seen_broker(const std::string& name, const Picture::Broker& broker) {
+manage::SeenBroker seen_broker(const std::string& name, const Snapshot::Broker& broker) {
   manage::SeenBroker out{.name = name, .address = broker.place.address};
   out.trouble = trouble_of(broker);
   if (!broker.head) return out;
@@ -42,16 +42,16 @@ manage::SeenBroker seen_broker(const std::string& name, const Picture::Broker& b
 
 }  // namespace
 
-std::uint64_t Picture::Sums::disk_used() const {
+std::uint64_t Snapshot::Sums::disk_used() const {
   if (disk_total == 0) return 0;
   return static_cast<std::uint64_t>(static_cast<double>(disk_total - std::min(disk_total, disk_available)) * 1e5 /
                                     static_cast<double>(disk_total));
 }
 
-Picture::Picture(std::size_t samples_max, std::string serial)
+Snapshot::Snapshot(std::size_t samples_max, std::string serial)
     : serial_(std::move(serial)), stamp_(serial_ + "-0"), trend_(samples_max) {}
 
-void Picture::take(Round round) {
+void Snapshot::take(Round round) {
   if (!round.failure.empty()) {
     complete_ = false;
     errors_ = {std::move(round.failure)};
@@ -76,7 +76,7 @@ void Picture::take(Round round) {
   if (round.managed) look_at_management(std::move(*round.managed), counted);
 }
 
-void Picture::take_broker(const Place& place, Heard heard, std::int64_t at_ms) {
+void Snapshot::take_broker(const Place& place, Heard heard, std::int64_t at_ms) {
   const auto [at, fresh] = brokers_.try_emplace(place.name);
   Broker& broker = at->second;
   if (!fresh && broker.place.identity != place.identity) broker.catalog.reset();
@@ -97,7 +97,7 @@ void Picture::take_broker(const Place& place, Heard heard, std::int64_t at_ms) {
   ++changes_;
 }
 
-void Picture::add_up() {
+void Snapshot::add_up() {
   std::vector<Part> parts;
   errors_.clear();
   sums_ = {};
@@ -130,7 +130,7 @@ void Picture::add_up() {
   complete_ = !brokers_.empty() && errors_.empty() && brokers_.size() >= site_.desired_brokers;
 }
 
-void Picture::look_at_management(Managed managed, bool counted) {
+void Snapshot::look_at_management(Managed managed, bool counted) {
   manage::Seen seen;
   seen.same_topics = std::exchange(topics_told_, true) && !counted;
   if (!seen.same_topics) seen.topics = seen_topics(topics_);
@@ -156,7 +156,7 @@ void Picture::look_at_management(Managed managed, bool counted) {
   managed_ = std::move(managed);
 }
 
-void Picture::judge() {
+void Snapshot::judge() {
   anomalies_.clear();
   if (!site_.listed && kube::text_at(site_.cluster, {"phase"}) != "Ready") {
     const std::string_view phase = kube::text_at(site_.cluster, {"phase"}), message = kube::text_at(site_.cluster, {"message"});
@@ -176,7 +176,7 @@ void Picture::judge() {
   judge_channels();
 }
 
-void Picture::judge_channels() {
+void Snapshot::judge_channels() {
   decltype(idle_) idle;
   std::vector<std::pair<const Topic*, const Channel*>> told;
   for (const Topic& topic : topics_) {
@@ -200,7 +200,7 @@ void Picture::judge_channels() {
   }
 }
 
-void Picture::add_sample() {
+void Snapshot::add_sample() {
   Counters counters;
   std::uint64_t members = 0;
   for (const auto& [name, broker] : brokers_) {
@@ -218,8 +218,8 @@ void Picture::add_sample() {
              !errors_.empty());
 }
 
-std::string Picture::json(Form form) const {
-  return picture_json({site_, brokers_, topics_, anomalies_, errors_, trend_, sums_, stamp_, managed_, at_ms_, complete_}, form);
+std::string Snapshot::json(Form form) const {
+  return snapshot_json({site_, brokers_, topics_, anomalies_, errors_, trend_, sums_, stamp_, managed_, at_ms_, complete_}, form);
 }
 
 }  // namespace rq::console

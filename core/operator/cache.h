@@ -10,16 +10,16 @@
 #include <utility>
 #include <vector>
 
-#include "core/kube/mirror.h"
+#include "core/kube/informer.h"
 #include "core/operator/observation.h"
 
 namespace rq::op {
 
-class Sight {
+class Cache {
  public:
   // Without the whole cluster nothing outside the namespace is asked for.
-  Sight(kube::Client& client, const std::string& name_space, bool whole_cluster, const Definitions& definitions);
-  Sight(const Sight&) = delete;
+  Cache(kube::Client& client, const std::string& name_space, bool whole_cluster, const Definitions& definitions);
+  Cache(const Cache&) = delete;
 
   void start(Now now);
   void stop();
@@ -42,17 +42,17 @@ class Sight {
   Observation look_at(const Json& queue) const;
 
  private:
-  kube::Mirror* find(const kube::Resource& resource, const std::string& name);
+  kube::Informer* find(const kube::Resource& resource, const std::string& name);
   void look_at_nodes(Observation& out) const;
 
   kube::Client& client_;
   const std::string name_space_;
   const bool whole_cluster_;
   const Definitions& definitions_;  // read by somebody else
-  kube::Mirror queues_, pods_, claims_, nodes_, classes_;
-  std::array<kube::Mirror, 10> children_;
-  std::vector<kube::Mirror*> watched_;  // of these, all that are
-  std::map<std::string, std::unique_ptr<kube::Mirror>> secrets_;
+  kube::Informer queues_, pods_, claims_, nodes_, classes_;
+  std::array<kube::Informer, 10> children_;
+  std::vector<kube::Informer*> watched_;  // of these, all that are
+  std::map<std::string, std::unique_ptr<kube::Informer>> secrets_;
 };
 
 // The objects of a cluster that are looked at by name.

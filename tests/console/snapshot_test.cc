@@ -1,5 +1,5 @@
 // What follows from what Brokers say: sums, rates, what is wrong. No world, no program.
-#include "core/console/picture.h"
+#include "core/console/snapshot.h"
 
 #include <gtest/gtest.h>
 
@@ -13,7 +13,7 @@ namespace {
 
 ConstBuf bytes(const std::string& text) { return std::as_bytes(std::span(text)); }
 
-class Pictures : public testing::Test {
+class Snapshots : public testing::Test {
  protected:
   // A round in which these Brokers answered; null: that one did not.
   void take(const std::vector<const Told*>& brokers, std::int64_t after_ms = 1'000) {
@@ -34,9 +34,9 @@ class Pictures : public testing::Test {
       }
       round.heard.push_back(std::move(heard));
     }
-    picture.take(std::move(round));
+    snapshot.take(std::move(round));
   }
-  kube::Json seen(Form form = Form::whole) const { return boost::json::parse(picture.json(form)); }
+  kube::Json seen(Form form = Form::whole) const { return boost::json::parse(snapshot.json(form)); }
   double last(const char* key) const {
     const kube::Json now = seen();
     return kube::find(kube::list_at(now, {"history"}).back(), {key})->to_number<double>();
@@ -44,11 +44,11 @@ class Pictures : public testing::Test {
   const kube::Json topic() const { return kube::list_at(seen(), {"topics"}).at(0); }
 
   std::int64_t at_ms = 1'000'000;
-  Picture picture{3, "x"};
+  Snapshot snapshot{3, "x"};
 };
 
 // CO-20
-TEST_F(Pictures, RatesAreDifferencesASecond) {
+TEST_F(Snapshots, RatesAreDifferencesASecond) {
   Told told;
   take({&told});
   EXPECT_EQ(last("publish_per_second"), 0);
@@ -64,7 +64,7 @@ TEST_F(Pictures, RatesAreDifferencesASecond) {
 }
 
 // CO-21
-TEST_F(Pictures, ABrokerThatComesOrGoesMakesAGapAndNoFall) {
+TEST_F(Snapshots, ABrokerThatComesOrGoesMakesAGapAndNoFall) {
   Told one, two;
   two.node_id = 2;
   take({&one});
@@ -80,7 +80,7 @@ TEST_F(Pictures, ABrokerThatComesOrGoesMakesAGapAndNoFall) {
 }
 
 // CO-22
-TEST_F(Pictures, ACounterThatBeganAnewHasNoRate) {
+TEST_F(Snapshots, ACounterThatBeganAnewHasNoRate) {
   Told told;
   told.published = 100;
   take({&told});
@@ -90,7 +90,7 @@ TEST_F(Pictures, ACounterThatBeganAnewHasNoRate) {
 }
 
 // CO-23
-TEST_F(Pictures, TheOldestSampleMakesRoom) {
+TEST_F(Snapshots, TheOldestSampleMakesRoom) {
   const Told told;
   for (int i = 0; i < 5; ++i) take({&told});
   const kube::Json now = seen();
@@ -99,7 +99,7 @@ TEST_F(Pictures, TheOldestSampleMakesRoom) {
 }
 
 // CO-25
-TEST_F(Pictures, ATopicOfTwoBrokersIsOne) {
+TEST_F(Snapshots, ATopicOfTwoBrokersIsOne) {
   Told one, two;
   one.topics = {{.name = "t", .stored = 5, .channels = {{.depth = 5, .in_flight = 1}}}};
   two.topics = {{.name = "t", .stored = 7, .paused = true, .channels = {{.depth = 7, .deferred = 2}}}};
@@ -113,7 +113,7 @@ TEST_F(Pictures, ATopicOfTwoBrokersIsOne) {
 }
 
 // CO-26
-TEST_F(Pictures, WithoutABrokerSumsAreNothing) {
+TEST_F(Snapshots, WithoutABrokerSumsAreNothing) {
   take({nullptr, nullptr});
   const kube::Json now = seen();
   EXPECT_EQ(kube::number_at(now, {"storage", "total_bytes"}), 0);
@@ -137,14 +137,14 @@ bool has_key(const kube::Json& value, std::string_view key) {
 }
 
 // CO-06
-TEST_F(Pictures, WhatNobodyAskedForIsLeftOut) {
+TEST_F(Snapshots, WhatNobodyAskedForIsLeftOut) {
   const Told told;  // has a "body"
   take({&told});
   EXPECT_TRUE(has_key(boost::json::parse(head_json(told)), "body"));
   EXPECT_FALSE(has_key(seen(), "body"));
 }
 
-TEST_F(Pictures, AChannelSaysHowFastItShrinksAndWhenItIsEmpty) {
+TEST_F(Snapshots, AChannelSaysHowFastItShrinksAndWhenItIsEmpty) {
   Told told;
   told.topics = {{.stored = 900, .published = 900, .channels = {{.depth = 900}}}};
   take({&told});
@@ -165,7 +165,7 @@ TEST_F(Pictures, AChannelSaysHowFastItShrinksAndWhenItIsEmpty) {
   EXPECT_TRUE(kube::find(kube::list_at(topic(), {"channels"})[0], {"finished_per_second"})->is_null());
 }
 
-TEST_F(Pictures, AChannelThatNobodyConsumesIsToldAfterTenMinutes) {
+TEST_F(Snapshots, AChannelThatNobodyConsumesIsToldAfterTenMinutes) {
   Told told;
   told.topics = {{.stored = 5, .channels = {{.depth = 5, .more = R"(,"client_count":0)"}}}};
   take({&told});
@@ -178,7 +178,7 @@ TEST_F(Pictures, AChannelThatNobodyConsumesIsToldAfterTenMinutes) {
   EXPECT_EQ(kube::text_at(kube::list_at(now, {"anomalies"})[0], {"channel"}), "c");
 }
 
-TEST_F(Pictures, EachBrokerHasItsWorstTroubleAlone) {
+TEST_F(Snapshots, EachBrokerHasItsWorstTroubleAlone) {
   Told full, broken;
   full.pressure = true;
   full.healthy = false;

@@ -1,12 +1,12 @@
-// What a Keeper does when it knows enough: the steps of a plan, then the status and Events.
+// What a Controller does when it knows enough: the steps of a plan, then the status and Events.
 #include <fmt/format.h>
 
 #include <algorithm>
 
 #include "core/base/check.h"
 #include "core/base/json_writer.h"
-#include "core/kube/notice.h"
-#include "core/operator/keeper.h"
+#include "core/kube/object_event.h"
+#include "core/operator/controller.h"
 
 namespace rq::op {
 namespace {
@@ -25,7 +25,7 @@ std::string text_of_step(const Step& step) {
 
 }  // namespace
 
-void Keeper::plan(Now now) {
+void Controller::plan(Now now) {
   ++passes_;
   Plan plan = reconcile(look(now));
   if (plan.look_first) {
@@ -38,14 +38,14 @@ void Keeper::plan(Now now) {
   step(now);
 }
 
-void Keeper::adopt(Plan plan) {
+void Controller::adopt(Plan plan) {
   plan_ = std::move(plan);
-  next_step_ = next_notice_ = 0;
+  next_step_ = next_event_ = 0;
   told_ = false;
   stage_ = Stage::stepping;
 }
 
-void Keeper::step(Now now) {
+void Controller::step(Now now) {
   if (next_step_ == plan_.steps.size()) {
     stage_ = Stage::telling;
     return tell(now);
@@ -65,7 +65,7 @@ void Keeper::step(Now now) {
   step_ended(interview_.take_refusal(), now);
 }
 
-void Keeper::step_ended(const std::string& trouble, Now now) {
+void Controller::step_ended(const std::string& trouble, Now now) {
   const Step& step = plan_.steps[next_step_];
   if (!trouble.empty()) {
     const std::string why = fmt::format("{}: {}", text_of_step(step), trouble);
@@ -76,7 +76,7 @@ void Keeper::step_ended(const std::string& trouble, Now now) {
   this->step(now);
 }
 
-void Keeper::fail(const std::string& why, Now now) {
+void Controller::fail(const std::string& why, Now now) {
   ++failures_;
   host_.log.log(io::Level::warn, "pass_failed", fmt::format("queue={} reason={}", queue_, quoted(why)));
   const bool again = std::exchange(failing_, true);
@@ -87,10 +87,10 @@ void Keeper::fail(const std::string& why, Now now) {
 
 // ---- telling
 
-void Keeper::tell(Now now) {
+void Controller::tell(Now now) {
   if (!told_) {
     if (!plan_.status.empty() && io::planted(host_, "claim_the_newest"))
-      plan_.status["status"].as_object()["observedGeneration"] = sight_.queues().at(queue_).at("metadata").at("generation");
+      plan_.status["status"].as_object()["observedGeneration"] = cache_.queues().at(queue_).at("metadata").at("generation");
     if (!plan_.status.empty())
       return start({.verb = kube::Verb::merge,
                     .resource = kRustQueues,
@@ -101,23 +101,23 @@ void Keeper::tell(Now now) {
                    now);
     told_ = true;
   }
-  if (next_notice_ < plan_.notices.size()) return start(event_of(plan_.notices[next_notice_++], now), now);
+  if (next_event_ < plan_.events.size()) return start(event_of(plan_.events[next_event_++], now), now);
   end(now);
 }
 
-kube::Request Keeper::event_of(const Notice& notice, Now now) {
-  return kube::notice_request({.kind = "RustQueue",
-                               .name = queue_,
-                               .uid = kube::uid_of(object_),
-                               .name_space = client_.config().name_space,
-                               .component = kManager,
-                               .reason = notice.reason,
-                               .message = notice.message,
-                               .warning = notice.warning},
-                              now.wall, ++notices_);
+kube::Request Controller::event_of(const Event& event, Now now) {
+  return kube::event_request({.kind = "RustQueue",
+                              .name = queue_,
+                              .uid = kube::uid_of(object_),
+                              .name_space = client_.config().name_space,
+                              .component = kManager,
+                              .reason = event.reason,
+                              .message = event.message,
+                              .warning = event.warning},
+                             now.wall, ++events_);
 }
 
-void Keeper::end(Now now) {
+void Controller::end(Now now) {
   const Json written(plan_.status);
   const Json* status = kube::find(plan_.status.empty() ? object_ : written, {"status"});
   if (status != nullptr) {

@@ -1,5 +1,5 @@
 // What a program keeps of an API server's objects, when answers to its own writes and the watch come in another order.
-#include "core/kube/mirror.h"
+#include "core/kube/informer.h"
 
 #include <gtest/gtest.h>
 
@@ -19,7 +19,7 @@ std::string told(std::string_view type, const std::string& object) {
   return fmt::format("{{\"type\":\"{}\",\"object\":{}}}\n", type, object);
 }
 
-class KubeMirror : public testing::Test {
+class KubeInformer : public testing::Test {
  protected:
   // The server lists `items` at `version`, and its watch tells `lines`.
   void watch(const std::string& items, int version, const std::string& lines) {
@@ -43,11 +43,11 @@ class KubeMirror : public testing::Test {
   sim::World world{7, {}};
   SimAsker asker{world, {.server = {.host = "10.0.0.2", .port = 80, .authority = "10.0.0.2", .target = "/"}}};
   Script server{world};
-  std::optional<Mirror> pods;
+  std::optional<Informer> pods;
 };
 
 // A server may tell the watch of a deletion before it answers who asked for it, and that answer has the object as it was.
-TEST_F(KubeMirror, ALateAnswerDoesNotBringBackWhatIsDeleted) {
+TEST_F(KubeInformer, ALateAnswerDoesNotBringBackWhatIsDeleted) {
   watch(pod("u1", 5), 5, told("DELETED", pod("u1", 9)));
   for (const int version : {8, 9}) pods->learn(boost::json::parse(pod("u1", version)));
   EXPECT_EQ(uid(), "none");
@@ -55,18 +55,18 @@ TEST_F(KubeMirror, ALateAnswerDoesNotBringBackWhatIsDeleted) {
   EXPECT_EQ(uid(), "u2");
 }
 
-TEST_F(KubeMirror, ALateAnswerDoesNotBringBackWhatAListLacks) {
+TEST_F(KubeInformer, ALateAnswerDoesNotBringBackWhatAListLacks) {
   watch("", 9, "");
   pods->learn(boost::json::parse(pod("u1", 8)));
   EXPECT_EQ(uid(), "none");
 }
 
-TEST_F(KubeMirror, WhatGetsItsLabelsBackIsSeenAgain) {
+TEST_F(KubeInformer, WhatGetsItsLabelsBackIsSeenAgain) {
   watch(pod("u1", 5), 5, told("DELETED", pod("u1", 6)) + told("ADDED", pod("u1", 7)));
   EXPECT_EQ(uid(), "u1");
 }
 
-TEST_F(KubeMirror, ALateAnswerToADeletionLeavesTheSuccessor) {
+TEST_F(KubeInformer, ALateAnswerToADeletionLeavesTheSuccessor) {
   watch(pod("u1", 5), 5, told("DELETED", pod("u1", 6)) + told("ADDED", pod("u2", 7)));
   pods->forget("a", "u1");
   EXPECT_EQ(uid(), "u2");

@@ -17,17 +17,17 @@
 
 #include "core/base/token_source.h"
 #include "core/kube/client.h"
+#include "core/operator/cache.h"
 #include "core/operator/interview.h"
-#include "core/operator/sight.h"
 
 namespace rq::op {
 
-class Keeper {
+class Controller {
  public:
   static constexpr std::int64_t kLeastPauseNs = kSecond;    // between two passes that changes ask for
   static constexpr std::int64_t kMissingNs = 10 * kSecond;  // a Pod that is replaced is there again by then
 
-  Keeper(io::Host& host, kube::Client& client, Sight& sight, TokenSource& tokens, std::string queue);
+  Controller(io::Host& host, kube::Client& client, Cache& cache, TokenSource& tokens, std::string queue);
 
   void wake(Now now);  // something changed: the next pass comes soon
   // --- the turn
@@ -70,11 +70,11 @@ class Keeper {
   void start(kube::Request request, Now now);
   void on_answer(kube::Event& event, Now now);
   Observation look(Now now);
-  kube::Request event_of(const Notice& notice, Now now);
+  kube::Request event_of(const Event& event, Now now);
 
   io::Host& host_;
   kube::Client& client_;
-  Sight& sight_;
+  Cache& cache_;
   TokenSource& token_source_;
   Interview interview_;
   const std::string queue_;
@@ -91,11 +91,11 @@ class Keeper {
   std::map<std::string, Tokens> tokens_;  // by Pod
   std::vector<std::string> new_tokens_;
   Plan plan_;
-  std::size_t next_step_ = 0, next_notice_ = 0;
+  std::size_t next_step_ = 0, next_event_ = 0;
   bool told_ = false, failing_ = false, fresh_ = false, woken_ = false, gone_ = false, ready_ = false;
   Instant next_at_{}, ended_at_{};
   std::string phase_, trouble_;  // trouble_: the one that was logged last
-  std::uint64_t passes_ = 0, failures_ = 0, notices_ = 0;
+  std::uint64_t passes_ = 0, failures_ = 0, events_ = 0;
 };
 
 }  // namespace rq::op
