@@ -36,7 +36,9 @@ void NativeTopics::begin_topic(const queue::TopicStats& topic) {
   json_.key("segment_count").value(topic.segment_count).key("segment_bytes").value(topic.segment_bytes);
   json_.key("last_durable_position").value(topic.last_durable_position);
   json_.key("unsynced_messages").value(topic.unsynced_messages).key("unsynced_bytes").value(topic.unsynced_bytes);
-  json_.key("sync_lag_ms").value(topic.sync_lag_ms).key("channels").begin_array();
+  json_.key("sync_lag_ms").value(topic.sync_lag_ms).key("unrouted_depth").value(topic.unrouted_depth);
+  if (topic.oldest_unrouted_ms) json_.key("oldest_unrouted_at_ms").value(*topic.oldest_unrouted_ms);
+  json_.key("channels").begin_array();
 }
 
 void NativeTopics::begin_channel(const queue::TopicStats&, const queue::ChannelStats& channel) {
@@ -47,6 +49,8 @@ void NativeTopics::begin_channel(const queue::TopicStats&, const queue::ChannelS
   json_.key("paused").value(channel.paused).key("ephemeral").value(channel.ephemeral);
   json_.key("ack_cursor").value(channel.ack_cursor).key("ack_gap").value(channel.ack_gap);
   json_.key("client_count").value(std::uint64_t{channel.consumers.size()});
+  json_.key("waiting_seconds").value(channel.waiting_seconds).key("timeouts_since_finish").value(channel.timeouts_since_finish);
+  json_.key("blocked_by_ack_window").value(channel.blocked_by_ack_window);
   if (channel.oldest_unfinished_ms) json_.key("oldest_unfinished_at_ms").value(*channel.oldest_unfinished_ms);
   json_.end_object();
 }

@@ -26,7 +26,7 @@ void put_readiness(JsonWriter& json, const NodeView& node) {
   json.key("storage_healthy").value(engine.fault() == nullptr).key("disk_ready").value(!node.gates.disk_pressure);
   json.key("publish_ready").value(publish_ready(node)).key("consume_ready").value(head_consume_ready(node));
   json.key("draining").value(!node.gates.accepting()).key("management_fences_ready").value(engine.fences_ready());
-  json.end_object();
+  json.key("delivery_frozen").value(node.gates.frozen).end_object();
 }
 
 void put_disk(JsonWriter& json, const NodeView& node) {
@@ -69,6 +69,7 @@ void put_runtime(JsonWriter& json, const NodeView& node) {
       {"fetch_bytes", engine.fetch_bytes},
       {"finished_messages", engine.finished_messages},
       {"requeued_messages", engine.requeued_messages},
+      {"timed_out_messages", engine.timed_out_messages},
       {"dead_letter_messages", engine.dead_letter_messages},
       {"retention_expired_messages", engine.retention_expired_messages},
       {"protocol_errors", n.protocol_errors},
@@ -99,6 +100,7 @@ void put_limits(JsonWriter& json, const Config& config) {
   json.key("relaxed_sync_bytes").value(config.queue.relaxed_sync_bytes);
   json.key("relaxed_sync_interval_ms").value(config.queue.relaxed_sync_interval_ms);
   json.key("message_index_cache_bytes").value(config.storage.message_index_cache_bytes);
+  json.key("dead_letter_suffix").value(config.queue.dead_letter_suffix);
   json.key("max_connections").value(config.limits.max_connections).end_object();
 }
 

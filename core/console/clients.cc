@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "core/base/json_writer.h"
-#include "core/console/rows.h"
+#include "core/wire/json_rows.h"
 
 namespace rq::console {
 namespace {
@@ -16,7 +16,7 @@ struct Client {
   std::string_view broker;
 };
 
-class Clients final : public Rows<Client> {
+class Clients final : public wire::Rows<Client> {
  public:
   Clients() {
     add("client_id", texts_[0]);
@@ -47,7 +47,7 @@ struct Holding {
   std::vector<Client> clients;
 };
 
-class Holdings final : public Rows<Holding> {
+class Holdings final : public wire::Rows<Holding> {
  public:
   Holdings() {
     need("channel_name", name_);
@@ -75,7 +75,7 @@ struct Stored {
   std::vector<Holding> channels;
 };
 
-class StoredTopics final : public Rows<Stored> {
+class StoredTopics final : public wire::Rows<Stored> {
  public:
   explicit StoredTopics(std::vector<Stored>& list) {
     out_ = &list;

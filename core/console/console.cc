@@ -125,7 +125,7 @@ void Console::begin_polls(Now now) {
   step_ = Step::polling;
   const manage::Fences* fences = nullptr;
   if (management_) {
-    management_->manager().begin_round(now);
+    management_->manager().begin_round();
     fences = management_->manager().fences();
   }
   fences_ = fences == nullptr ? 0 : fences->serial;

@@ -19,7 +19,8 @@ std::string escaped(std::string_view name) {
 
 }  // namespace
 
-Inquiries::Inquiries(io::Host& host) : host_(host), client_(host, {.connections_max = 256, .connections_by_origin_max = 4}) {
+Inquiries::Inquiries(io::Host& host)
+    : host_(host), client_(host, {.in_flight_max = 256, .connections_max = 256, .connections_per_broker_max = 4}) {
   op_.done = [](io::Op&) noexcept {};  // settle() comes next and looks
 }
 
@@ -33,22 +34,16 @@ bool Inquiries::ask(std::uint64_t id, std::string_view topic, std::string_view c
   inquiry.topic = topic;
   inquiry.channel = channel;
   inquiry.at_ms = now.wall.ms();
-  inquiry.answers.resize(places.size());
-  for (std::size_t i = 0; i < places.size(); ++i) {
-    inquiry.answers[i].broker = places[i].name;
-    if (places[i].address.empty()) {
-      inquiry.answers[i].error = "its Pod has no address yet";
-      continue;
-    }
-    http::Call call;
-    call.origin.address = places[i].address;
-    call.target = fmt::format("/stats?format=json&include_mem=false&topic={}&channel={}", escaped(topic), escaped(channel));
-    call.gather_bytes_max = kStatsBytesMax;
-    call.repeatable = true;
-    call.limits.connect_ns = kConnectNs;
-    call.limits.all_ns = kRequestNs;
-    ++inquiry.left;
-    questions_.emplace(client_.start(std::move(call), now), Question{&inquiry, i});
+  inquiry.left = places.size();
+  const admin::Request request{
+      .tag = id,
+      .target = fmt::format("/stats?format=json&include_mem=false&topic={}&channel={}", escaped(topic), escaped(channel)),
+      .response_bytes_max = kStatsBytesMax,
+      .connect_ns = kConnectNs,
+      .timeout_ns = kRequestNs};
+  for (const Place& place : places) {
+    inquiry.answers.push_back({place.name, {}, {}});
+    client_.start(request, admin::Broker{place.name, place.address});
   }
   return true;
 }
@@ -88,24 +83,16 @@ void Inquiries::settle(Now now) {
 
 void Inquiries::stop() {
   RQ_CHECK(!asking());
-  client_.close_all();
+  client_.cancel_all();
 }
 
 void Inquiries::serve() {
-  while (const auto event = client_.next()) {
-    const auto at = questions_.find(event->id);
-    if (at == questions_.end()) continue;
-    const Question question = at->second;
-    questions_.erase(at);
-    StatsAnswer& answer = question.inquiry->answers[question.place];
-    --question.inquiry->left;
-    if (event->what == http::CallEvent::What::failed) {
-      answer.error = event->failure.reason;
-    } else if (const int status = client_.head(event->id).status; status == 200) {
-      answer.body = client_.body(event->id);
-    } else {
-      answer.error = fmt::format("HTTP {}", status);
-    }
+  while (auto reply = client_.next()) {
+    Inquiry& inquiry = **std::ranges::find(open_, reply->tag, [](const auto& one) { return one->id; });
+    StatsAnswer& answer = *std::ranges::find(inquiry.answers, reply->broker, &StatsAnswer::broker);
+    --inquiry.left;
+    answer.error = reply->failure();
+    if (reply->done()) answer.body = std::move(reply->body);
   }
 }
 

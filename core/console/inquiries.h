@@ -6,16 +6,15 @@
 
 #include <cstdint>
 #include <deque>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "core/admin/broker_client.h"
 #include "core/console/clients.h"
 #include "core/console/site.h"
-#include "core/http/client.h"
 
 namespace rq::console {
 
@@ -51,15 +50,10 @@ class Inquiries {
     std::size_t left = 0;              // that have not answered
     ClientsText text;
   };
-  struct Question {
-    Inquiry* inquiry;
-    std::size_t place;
-  };
   void serve();
 
   io::Host& host_;
-  http::Client client_;
-  std::map<http::CallId, Question> questions_;
+  admin::BrokerClient client_;
   std::deque<std::unique_ptr<Inquiry>> open_;
   Inquiry* writing_ = nullptr;  // with the worker
   std::deque<Done> done_;

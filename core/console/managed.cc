@@ -21,22 +21,25 @@ bool is_forgotten(const manage::Resource& resource, std::int64_t now_ms) {
 }
 
 void put_channel_beside(Topic& topic, const manage::Resource& resource, std::int64_t now_ms) {
-  Channel* channel = find_row(topic.channels, resource.target.channel);
-  if (channel == nullptr) {
-    if (is_forgotten(resource, now_ms)) return;
-    Channel unseen;
-    unseen.name = resource.target.channel;
-    unseen.owners.assign(resource.owners.begin(), resource.owners.end());
-    unseen.paused = resource.paused;
-    unseen.ephemeral = resource.ephemeral;
-    const auto at = std::lower_bound(topic.channels.begin(), topic.channels.end(), unseen.name,
-                                     [](const Channel& one, std::string_view name) { return one.name < name; });
-    channel = &*topic.channels.insert(at, std::move(unseen));
-  }
-  channel->managed = &resource;
+  if (find_row(topic.channels, resource.target.channel) != nullptr || is_forgotten(resource, now_ms)) return;
+  Channel unseen;
+  unseen.name = resource.target.channel;
+  unseen.owners.assign(resource.owners.begin(), resource.owners.end());
+  unseen.paused = resource.paused;
+  unseen.ephemeral = resource.ephemeral;
+  const auto at = std::lower_bound(topic.channels.begin(), topic.channels.end(), unseen.name,
+                                   [](const Channel& one, std::string_view name) { return one.name < name; });
+  topic.channels.insert(at, std::move(unseen));
 }
 
 }  // namespace
+
+const manage::Resource* find_object(const manage::Listed& rows, std::string_view topic, std::string_view channel) {
+  using Key = std::pair<std::string_view, std::string_view>;
+  const auto key_of = [](const manage::Resource& row) { return Key(row.target.topic, row.target.channel); };
+  const auto at = std::ranges::lower_bound(rows, Key(topic, channel), {}, key_of);
+  return at == rows.end() || key_of(*at) != Key(topic, channel) ? nullptr : &*at;
+}
 
 void join(std::vector<Topic>& topics, const manage::Listed& rows, std::int64_t now_ms) {
   std::vector<Topic> unseen;
@@ -54,7 +57,6 @@ void join(std::vector<Topic>& topics, const manage::Listed& rows, std::int64_t n
       topic->owners.assign(resource.owners.begin(), resource.owners.end());
       topic->paused = resource.paused;
     }
-    topic->managed = &resource;
     topic->delivery_mode = manage::mode_name(resource.ttl);
     topic->message_ttl_seconds = resource.ttl;
   }

@@ -7,11 +7,14 @@
 #include <string>
 #include <vector>
 
-#include "core/console/merge.h"
 #include "core/manage/records.h"
 #include "core/manage/seen.h"
+#include "core/wire/topic_merge.h"
 
 namespace rq::console {
+
+using Topic = wire::MergedTopic;
+using Channel = wire::MergedChannel;
 
 // What a round knows of management.
 struct Managed {
@@ -22,8 +25,10 @@ struct Managed {
   Instant began;                       // the round
 };
 
-// Puts beside each Topic and Channel what stands in its object, and adds those that no Broker has yet or any more: for as long as
-// a deleted one is fenced.
+// The object of a Topic, or of one of its Channels; null if it has none.
+const manage::Resource* find_object(const manage::Listed& rows, std::string_view topic, std::string_view channel = {});
+
+// Adds the Topics and Channels that have an object but no owner: those being created, and deleted ones while they are fenced.
 void join(std::vector<Topic>& topics, const manage::Listed& rows, std::int64_t now_ms);
 
 // Without those that only a Broker has which does not answer.

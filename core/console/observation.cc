@@ -6,8 +6,8 @@
 
 #include "core/base/json_reader.h"
 #include "core/console/pick.h"
-#include "core/console/topics_reader.h"
 #include "core/console/tree.h"
+#include "core/wire/topics_reader.h"
 
 namespace rq::console {
 namespace {
@@ -32,6 +32,7 @@ constexpr Member kHead[] = {
     {"readiness", "consume_ready", Kind::flag, true},
     {"readiness", "draining", Kind::flag, true},
     {"readiness", "management_fences_ready", Kind::flag},
+    {"readiness", "delivery_frozen", Kind::flag},
     {"disk", "total_bytes", Kind::number, true},
     {"disk", "available_bytes", Kind::number, true},
     {"disk", "used_percent", Kind::number, true},
@@ -55,6 +56,7 @@ constexpr Member kHead[] = {
     {"runtime", "fetch_bytes", Kind::number, true},
     {"runtime", "finished_messages", Kind::number, true},
     {"runtime", "requeued_messages", Kind::number, true},
+    {"runtime", "timed_out_messages"},
     {"runtime", "dead_letter_messages", Kind::number, true},
     {"runtime", "retention_expired_messages", Kind::number, true},
     {"runtime", "protocol_errors", Kind::number, true},
@@ -135,18 +137,10 @@ class Queue final : public JsonTarget {
   }
 
  private:
-  Topics topics_;
+  wire::TopicsReader topics_;
   Tree rest_;
   bool with_topics_ = false;
 };
-
-template <class Row>
-void put_in_order(std::vector<Row>& rows) {
-  const auto less = [](const Row& a, const Row& b) { return a.name < b.name; };
-  if (!std::is_sorted(rows.begin(), rows.end(), less)) std::stable_sort(rows.begin(), rows.end(), less);
-  const auto equal = [](const Row& a, const Row& b) { return a.name == b.name; };
-  rows.erase(std::unique(rows.begin(), rows.end(), equal), rows.end());
-}
 
 }  // namespace
 
@@ -157,7 +151,10 @@ tl::expected<Head, std::string> read_head(ConstBuf json) {
   if (error) return tl::unexpected<std::string>("not a JSON document");
   auto members = pick(document, kHead);
   if (!members) return tl::unexpected(members.error());
+  auto health = wire::read_health(json);
+  if (!health) return tl::unexpected<std::string>("its readiness cannot be read");
   Head head;
+  head.health = std::move(*health);
   head.revision = count_at(*members, {"registry_revision"});
   head.version = kube::text_at(*members, {"node", "version"});
   head.members = std::move(*members);
@@ -187,8 +184,7 @@ tl::expected<Catalog, std::string> read_catalog(ConstBuf json) {
   if (!picked) return tl::unexpected("queue: " + picked.error());
   catalog.queue = std::move(*picked);
   if (catalog.collected_at_ms == 0) catalog.collected_at_ms = collected;
-  for (TopicCounts& topic : catalog.topics) put_in_order(topic.channels);
-  put_in_order(catalog.topics);
+  wire::sort_by_name(catalog.topics);
   return catalog;
 }
 

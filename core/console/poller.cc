@@ -22,7 +22,7 @@ std::string status_text(int status) {
 }  // namespace
 
 Poller::Poller(io::Host& host, std::int64_t refresh_ns)
-    : host_(host), refresh_ns_(refresh_ns), client_(host, {.connections_max = 1'024, .connections_by_origin_max = 1}) {
+    : host_(host), refresh_ns_(refresh_ns), client_(host, {.in_flight_max = kBrokersMax}) {
   reading_.done = [](io::Op&) noexcept {};  // settle() comes next and looks
 }
 
@@ -30,13 +30,14 @@ void Poller::begin(const std::vector<Place>& places, std::string_view token, con
   RQ_CHECK(!asking() && documents_.empty());
   places_ = places;
   began_ = now.mono;
-  authorization_ = token.empty() ? std::string() : std::string("Bearer ").append(token);
+  token_ = token;
   if (const std::uint64_t serial = fences == nullptr ? 0 : fences->serial; serial != fences_) {
     fences_ = serial;
     fences_text_ = serial == 0 ? Slice() : Slice::copy_of(bytes_of(fences->text));
   }
   heard_.assign(places_.size(), {});
   for (std::size_t i = 0; i < places_.size(); ++i) heard_[i].name = places_[i].name;
+  asked_.resize(places_.size());
   left_ = places_.size();
   busy_ = next_ = 0;
   const auto gone = [&](const auto& entry) {
@@ -56,70 +57,64 @@ std::vector<Heard> Poller::take() {
 
 void Poller::expire(Now now) {
   client_.expire(now);
-  serve(now);
+  serve();
 }
 
 void Poller::settle(Now now) {
-  serve(now);
+  serve();
   read_next();
   for (; next_ < places_.size() && busy_ < kBrokersMax; ++next_) {
     ++busy_;
-    if (places_[next_].address.empty()) {
-      fail(next_, "its Pod has no address yet");
-    } else {
-      ask({Question::What::head, next_}, now);
-    }
+    ask({Question::What::head, next_});
   }
   for (; !wanted_.empty() && coming_ + documents_.size() < kCatalogsMax; wanted_.pop_front()) {
     ++coming_;
-    ask(wanted_.front(), now);
+    ask(wanted_.front());
   }
   client_.settle(now);
 }
 
 void Poller::stop() {
-  client_.close_all();
-  questions_.clear();
+  client_.cancel_all();
   wanted_.clear();
   coming_ = 0;
   left_ = 0;
   next_ = places_.size();
 }
 
-void Poller::serve(Now now) {
-  while (const auto event = client_.next()) {
-    const auto at = questions_.find(event->id);
-    if (at == questions_.end()) continue;
-    const Question question = at->second;
-    questions_.erase(at);
-    if (question.what != Question::What::head) --coming_;
-    if (event->what == http::CallEvent::What::failed) {
-      fail(question.place, std::string(event->failure.reason));
-      continue;
+void Poller::serve() {
+  while (auto reply = client_.next()) {
+    const std::size_t place = reply->tag;
+    const Question::What what = asked_[place];
+    if (what != Question::What::head) --coming_;
+    if (!reply->responded()) {
+      fail(place, reply->failure());
+    } else if (what == Question::What::head) {
+      on_head(place, reply->status, reply->body);
+    } else if (what == Question::What::fences) {
+      on_fences(place, reply->status);
+    } else {
+      on_catalog(place, reply->status, std::move(reply->body));
     }
-    const int status = client_.head(event->id).status;
-    if (question.what == Question::What::head) on_head(question.place, status, client_.body(event->id));
-    if (question.what == Question::What::fences) on_fences(question.place, status, now);
-    if (question.what == Question::What::catalog) on_catalog(question.place, status, client_.body(event->id));
   }
 }
 
-void Poller::ask(Question question, Now now) {
-  http::Call call;
-  call.origin.address = places_[question.place].address;
+void Poller::ask(Question question) {
   const bool tells = question.what == Question::What::fences, whole = question.what == Question::What::catalog;
-  call.target = tells ? "/v1/manage/fences/sync" : whole ? "/v1/observe" : "/v1/observe/head";
-  if (tells) {
-    call.method = "POST";
-    call.headers.add("Content-Type", "application/json");
-    call.body = fences_text_;
-  }
-  if (!authorization_.empty()) call.headers.add("Authorization", authorization_);
-  call.gather_bytes_max = whole ? kCatalogBytesMax : kHeadBytesMax;
-  call.repeatable = true;
-  call.limits.connect_ns = kConnectNs;
-  call.limits.all_ns = tells ? kFencesNs : kRequestNs;
-  questions_.emplace(client_.start(std::move(call), now), question);
+  const Place& place = places_[question.place];
+  asked_[question.place] = question.what;
+  client_.start({.tag = question.place,
+                 .method = tells ? "POST" : "GET",
+                 .target = tells   ? "/v1/manage/fences/sync"
+                           : whole ? "/v1/observe"
+                                   : "/v1/observe/head",
+                 .body = tells ? fences_text_ : Slice(),
+                 .token = token_,
+                 .idempotent = true,
+                 .response_bytes_max = whole ? kCatalogBytesMax : kHeadBytesMax,
+                 .connect_ns = kConnectNs,
+                 .timeout_ns = tells ? kFencesNs : kRequestNs},
+                admin::Broker{place.name, place.address});
 }
 
 // One that started again in the same Pod says itself that it does not know them.
@@ -153,11 +148,11 @@ void Poller::on_head(std::size_t place, int status, const Slice& body) {
   wanted_.push_back({lacks ? Question::What::fences : Question::What::catalog, place});
 }
 
-void Poller::on_fences(std::size_t place, int status, Now now) {
+void Poller::on_fences(std::size_t place, int status) {
   heard_[place].unmanaged = status == 404;
   if (status / 100 != 2 && status != 404) return fail(place, "it does not take the fences: " + status_text(status));
   ++coming_;
-  ask({Question::What::catalog, place}, now);
+  ask({Question::What::catalog, place});
 }
 
 void Poller::on_catalog(std::size_t place, int status, Slice body) {

@@ -15,8 +15,8 @@
 #include <string_view>
 #include <vector>
 
+#include "core/admin/broker_client.h"
 #include "core/console/snapshot.h"
-#include "core/http/client.h"
 #include "core/manage/fences.h"
 
 namespace rq::console {
@@ -63,9 +63,9 @@ class Poller {
     tl::expected<Catalog, std::string> value;
   };
 
-  void serve(Now now);
-  void ask(Question question, Now now);
-  void on_fences(std::size_t place, int status, Now now);
+  void serve();
+  void ask(Question question);
+  void on_fences(std::size_t place, int status);
   void on_head(std::size_t place, int status, const Slice& body);
   void on_catalog(std::size_t place, int status, Slice body);
   void read_next();
@@ -76,15 +76,15 @@ class Poller {
 
   io::Host& host_;
   const std::int64_t refresh_ns_;
-  http::Client client_;
-  std::string authorization_;
+  admin::BrokerClient client_;
+  std::string token_;
   std::uint64_t fences_ = 0;  // of this round
   Slice fences_text_;
   std::vector<Place> places_;
   Instant began_;  // the round
   std::vector<Heard> heard_;
-  std::size_t left_ = 0, busy_ = 0, next_ = 0;  // of the places: without an answer; asked; to be asked
-  std::map<http::CallId, Question> questions_;
+  std::size_t left_ = 0, busy_ = 0, next_ = 0;                // of the places: without an answer; asked; to be asked
+  std::vector<Question::What> asked_;                         // by place: what its request in flight is for
   std::deque<Question> wanted_;                               // fences and catalogs
   std::size_t coming_ = 0;                                    // of these
   std::map<std::string, Known, std::less<>> known_;           // by name

@@ -90,7 +90,10 @@ void Snapshot::take_broker(const Place& place, Heard heard, std::int64_t at_ms) 
   broker.seen_at_ms = at_ms;
   if (!heard.catalog) return;
   const std::uint64_t finished = count_at(broker.head->members, {"runtime", "finished_messages"});
-  if (broker.catalog) set_rates(*heard.catalog, *broker.catalog, finished - std::min(finished, broker.finished));
+  if (broker.catalog && heard.catalog->collected_at_ms > broker.catalog->collected_at_ms)
+    wire::set_rates(heard.catalog->topics, broker.catalog->topics,
+                    heard.catalog->collected_at_ms - broker.catalog->collected_at_ms,
+                    finished - std::min(finished, broker.finished));
   broker.finished = finished;
   broker.catalog = std::move(heard.catalog);
   broker.catalog_at_ms = at_ms;
@@ -98,11 +101,11 @@ void Snapshot::take_broker(const Place& place, Heard heard, std::int64_t at_ms) 
 }
 
 void Snapshot::add_up() {
-  std::vector<Part> parts;
+  std::vector<wire::Part> parts;
   errors_.clear();
   sums_ = {};
   for (const auto& [name, broker] : brokers_) {
-    parts.push_back({name, broker.catalog ? &*broker.catalog : nullptr, broker.seen_at_ms,
+    parts.push_back({name, broker.catalog ? &broker.catalog->topics : nullptr, broker.seen_at_ms,
                      broker.answers || (io::kFaultInjection && planted_)});
     if (!broker.answers) {
       errors_.push_back(fmt::format("{}: {}", name, broker.error));
@@ -119,7 +122,7 @@ void Snapshot::add_up() {
     sums_.segments += count_at(broker.catalog->storage, {"segment_count"});
     sums_.segment_bytes += count_at(broker.catalog->storage, {"segment_bytes"});
   }
-  topics_ = merge(parts);
+  topics_ = wire::merge_by_topic(parts);
   for (const Topic& topic : topics_) {
     sums_.stored += topic.stored;
     sums_.depth += topic.depth;
@@ -219,7 +222,8 @@ void Snapshot::add_sample() {
 }
 
 std::string Snapshot::json(Form form) const {
-  return snapshot_json({site_, brokers_, topics_, anomalies_, errors_, trend_, sums_, stamp_, managed_, at_ms_, complete_}, form);
+  return snapshot_json({site_, brokers_, topics_, anomalies_, errors_, trend_, sums_, stamp_, managed_, rows_, at_ms_, complete_},
+                       form);
 }
 
 }  // namespace rq::console

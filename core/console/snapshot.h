@@ -15,7 +15,6 @@
 
 #include "core/base/time.h"
 #include "core/console/managed.h"
-#include "core/console/merge.h"
 #include "core/console/observation.h"
 #include "core/console/site.h"
 #include "core/console/trend.h"
@@ -94,6 +93,7 @@ class Snapshot {
     const Sums& sums;
     const std::string& stamp;
     const std::optional<Managed>& managed;
+    const manage::Listed& objects;
     std::int64_t at_ms;
     bool complete;
   };

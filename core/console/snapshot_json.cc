@@ -207,10 +207,10 @@ std::string snapshot_json(const View& view, Form form) {
   if (form != Form::without_topics) {
     json.key("topics").begin_array();
     for (const Topic& topic : view.topics)
-      if (!topic.owners.empty()) put_topic(json, out, topic);
+      if (!topic.owners.empty()) put_topic(json, out, topic, view.objects);
     json.end_array().key("missing_topics").begin_array();
     for (const Topic& topic : view.topics)
-      if (topic.owners.empty()) put_topic(json, out, topic);
+      if (topic.owners.empty()) put_topic(json, out, topic, view.objects);
     json.end_array();
   }
   put_storage(json, out, view);

@@ -4,13 +4,10 @@
 
 #include <utility>
 
+#include "core/api/names.h"
+#include "core/api/resources.h"
+
 namespace rq::console {
-namespace {
-
-constexpr kube::Resource kQueues{"rustqueue.io", "v1alpha1", "rustqueues"}, kPods{"", "v1", "pods"},
-    kClaims{"", "v1", "persistentvolumeclaims"}, kEvents{"", "v1", "events"};
-
-}  // namespace
 
 Source::Source(io::Host& host, std::string name, std::vector<std::string> listed, std::optional<KubeQueue> queue)
     : name_(std::move(name)), queue_(std::move(queue)) {
@@ -30,11 +27,12 @@ void Source::ask(Now now) {
     request.limit_ns = kRequestNs;
     requests_.emplace(client_->start(std::move(request), now), part);
   };
-  const std::string brokers = fmt::format("app.kubernetes.io/instance={},app.kubernetes.io/component=broker", name_);
-  start(Part::queue, {.verb = kube::Verb::get, .resource = kQueues, .name = name_});
-  start(Part::pods, {.verb = kube::Verb::list, .resource = kPods, .labels = brokers, .may_be_old = true});
-  start(Part::claims, {.verb = kube::Verb::list, .resource = kClaims, .labels = brokers, .may_be_old = true});
-  if (rounds_++ % kEventsEvery == 0) start(Part::events, {.verb = kube::Verb::list, .resource = kEvents, .may_be_old = true});
+  const std::string brokers = api::selector_of(name_, api::kBroker);
+  start(Part::queue, {.verb = kube::Verb::get, .resource = api::kRustQueues, .name = name_});
+  start(Part::pods, {.verb = kube::Verb::list, .resource = api::kPods, .labels = brokers, .may_be_old = true});
+  start(Part::claims, {.verb = kube::Verb::list, .resource = api::kClaims, .labels = brokers, .may_be_old = true});
+  if (rounds_++ % kEventsEvery == 0)
+    start(Part::events, {.verb = kube::Verb::list, .resource = api::kEvents, .may_be_old = true});
 }
 
 void Source::expire(Now now) {

@@ -40,7 +40,7 @@ void put_names(JsonWriter& json, const std::vector<std::string_view>& names) {
   json.end_array();
 }
 
-void put_missing(JsonWriter& json, const Missing& missing) {
+void put_missing(JsonWriter& json, const wire::Missing& missing) {
   json.key("missing");
   if (missing.owners.empty()) {
     json.null();
@@ -75,12 +75,12 @@ std::optional<std::uint64_t> seconds_until_empty(const Channel& channel) {
   return static_cast<std::uint64_t>(static_cast<double>(channel.depth) * 1'000 / static_cast<double>(pace));
 }
 
-void put_channel(JsonWriter& json, std::string& out, const Channel& channel) {
+void put_channel(JsonWriter& json, std::string& out, const Channel& channel, const manage::Resource* object) {
   json.begin_object().key("name").value(channel.name);
   put_names(json.key("owners"), channel.owners);
   json.key("depth").value(channel.depth).key("in_flight").value(channel.in_flight).key("deferred").value(channel.deferred);
   json.key("ack_gap").value(channel.ack_gap).key("paused").value(channel.paused).key("ephemeral").value(channel.ephemeral);
-  put_managed(json, channel.managed);
+  put_managed(json, object);
   json.key("waiting").value(channel.waiting).key("requeue_count").value(channel.requeued);
   json.key("timeout_count").value(channel.timed_out);
   put_or_null(json.key("client_count"), channel.clients);
@@ -117,16 +117,16 @@ void put_thousandths(JsonWriter& json, std::string& out, std::uint64_t thousandt
   put_plain(json, out, fmt::format("{}.{:03}", thousandths / 1'000, thousandths % 1'000));
 }
 
-void put_topic(JsonWriter& json, std::string& out, const Topic& topic) {
+void put_topic(JsonWriter& json, std::string& out, const Topic& topic, const manage::Listed& objects) {
   json.begin_object().key("name").value(topic.name);
   put_names(json.key("owners"), topic.owners);
   json.key("paused").value(topic.paused).key("delivery_mode").value(topic.delivery_mode);
   put_or_null(json.key("message_ttl_seconds"), topic.message_ttl_seconds);
   json.key("ttl_discarded_messages").value(topic.ttl_discarded).key("stored_messages").value(topic.stored);
   json.key("segment_count").value(topic.segments).key("segment_bytes").value(topic.segment_bytes).key("channels").begin_array();
-  for (const Channel& channel : topic.channels) put_channel(json, out, channel);
+  for (const Channel& channel : topic.channels) put_channel(json, out, channel, find_object(objects, topic.name, channel.name));
   json.end_array();
-  put_managed(json, topic.managed);
+  put_managed(json, find_object(objects, topic.name));
   json.key("depth").value(topic.depth).key("waiting").value(topic.waiting).key("in_flight").value(topic.in_flight);
   json.key("deferred").value(topic.deferred).key("published_count").value(topic.published);
   put_rate(json.key("published_per_second"), out, topic.publish_rate);

@@ -4,13 +4,14 @@
 #include <string>
 
 #include "core/base/json_writer.h"
-#include "core/console/merge.h"
+#include "core/console/managed.h"
+#include "core/console/observation.h"
 
 namespace rq::console {
 
 // `out` is what `json` writes to.
 void put_thousandths(JsonWriter& json, std::string& out, std::uint64_t thousandths);
-void put_topic(JsonWriter& json, std::string& out, const Topic& topic);
+void put_topic(JsonWriter& json, std::string& out, const Topic& topic, const manage::Listed& objects);
 void put_observed(JsonWriter& json, const TopicCounts& topic);
 
 }  // namespace rq::console

@@ -46,8 +46,8 @@ std::string sums_text(std::span<const Answer> answers) {
     one.add(answer.broker, answer.document);
     const Backlog::Sums sums = one.sums();
     table.add({answer.broker, grouped(one.topics()), grouped(sums.channels), grouped(sums.stored),
-               grouped((sums.segment_bytes + (1 << 20) - 1) >> 20), grouped(sums.counts.waiting), grouped(sums.counts.in_flight),
-               grouped(sums.counts.deferred)});
+               grouped((sums.segment_bytes + (1 << 20) - 1) >> 20), grouped(sums.waiting), grouped(sums.in_flight),
+               grouped(sums.deferred)});
   }
   return table.text();
 }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <boost/json/value.hpp>
+#include <span>
 #include <utility>
 
 #include "core/base/time.h"
@@ -14,21 +15,44 @@ namespace {
 
 using kube::Json;
 
-std::uint64_t count_at(const Json& from, std::string_view member) {
-  const auto value = kube::number_at(from, {member});
-  return value && *value > 0 ? static_cast<std::uint64_t>(*value) : 0;
+// The figures of one row of output.
+struct Counts {
+  std::uint64_t waiting = 0, in_flight = 0, deferred = 0, requeued = 0, timed_out = 0;
+  bool paused = false;
+  std::optional<std::uint64_t> oldest_ms{};
+};
+
+Counts counts_of(const wire::ChannelCounts& from) {
+  return {from.waiting(), from.in_flight, from.deferred, from.requeued, from.timed_out, from.paused, from.oldest_ms};
 }
 
-Counts counts_of(const Json& channel) {
-  Counts out;
-  out.in_flight = count_at(channel, "in_flight_count");
-  out.deferred = count_at(channel, "deferred_count");
-  const std::uint64_t depth = count_at(channel, "depth");
-  out.waiting = depth - std::min(depth, out.in_flight + out.deferred);
-  out.requeued = count_at(channel, "requeue_count");
-  out.timed_out = count_at(channel, "timeout_count");
-  out.paused = kube::flag_at(channel, {"paused"});
-  if (const std::uint64_t at = count_at(channel, "oldest_unfinished_at_ms"); at > 0) out.oldest_ms = at;
+Counts counts_of(const wire::MergedChannel& from) {
+  return {from.waiting, from.in_flight, from.deferred, from.requeued, from.timed_out, from.paused, from.oldest_ms};
+}
+
+Counts counts_of(const wire::MergedTopic& from) {
+  Counts out{from.waiting, from.in_flight, from.deferred, 0, 0, from.paused, from.oldest_ms};
+  for (const wire::MergedChannel& channel : from.channels) {
+    out.requeued += channel.requeued;
+    out.timed_out += channel.timed_out;
+  }
+  return out;
+}
+
+// One Channel on one Broker. The messages that wait for a first Channel have a row with an empty name.
+struct Share {
+  std::string_view channel, broker;
+  Counts counts;
+};
+
+std::vector<Share> shares_of(const wire::MergedTopic& topic) {
+  std::vector<Share> out;
+  for (std::size_t i = 0; i < topic.owners.size(); ++i)
+    if (const wire::TopicCounts& share = *topic.shares[i]; share.channels.empty() || share.unrouted() > 0)
+      out.push_back({{}, topic.owners[i], {.waiting = share.unrouted(), .oldest_ms = share.oldest_unrouted_ms}});
+  for (const wire::MergedChannel& channel : topic.channels)
+    for (std::size_t i = 0; i < channel.owners.size(); ++i)
+      out.push_back({channel.name, channel.owners[i], counts_of(*channel.shares[i])});
   return out;
 }
 
@@ -68,83 +92,11 @@ void put_counts(boost::json::object& out, const Counts& counts) {
   if (counts.oldest_ms) out["oldest_unfinished_at_ms"] = *counts.oldest_ms;
 }
 
-}  // namespace
-
-void Counts::add(const Counts& other) {
-  waiting += other.waiting;
-  in_flight += other.in_flight;
-  deferred += other.deferred;
-  requeued += other.requeued;
-  timed_out += other.timed_out;
-  paused = paused || other.paused;
-  if (other.oldest_ms) oldest_ms = std::min(oldest_ms.value_or(*other.oldest_ms), *other.oldest_ms);
-}
-
-bool Backlog::add(std::string_view broker, const Json& stats) {
-  const Json* topics = kube::find(stats, {"topics"});
-  if (topics == nullptr || !topics->is_array()) return false;
-  answered_.emplace(broker);
-  for (const Json& each : topics->get_array()) {
-    const std::string_view name = kube::text_at(each, {"name"});
-    Topic& topic = topics_.try_emplace(std::string(name)).first->second;
-    const std::uint64_t stored = count_at(each, "message_count");
-    topic.stored += stored;
-    topic.segment_bytes += count_at(each, "segment_bytes");
-    topic.paused = topic.paused || kube::flag_at(each, {"paused"});
-    const auto add_channel = [&](std::string_view channel, const Counts& counts) {
-      topic.all.add(counts);
-      topic.channels[std::string(channel)][std::string(broker)].add(counts);
-    };
-    const auto& channels = kube::list_at(each, {"channels"});
-    for (const Json& channel : channels) add_channel(kube::text_at(channel, {"name"}), counts_of(channel));
-    if (channels.empty()) add_channel({}, {.waiting = stored});
-  }
-  return true;
-}
-
-Backlog::Sums Backlog::sums() const {
-  Sums out;
-  for (const auto& [name, topic] : topics_) {
-    out.counts.add(topic.all);
-    out.stored += topic.stored;
-    out.segment_bytes += topic.segment_bytes;
-    out.channels += topic.channels.size() - topic.channels.count("");
-  }
-  return out;
-}
-
-std::vector<const Backlog::Entry*> Backlog::chosen(const Command& command) const {
-  std::vector<const Entry*> out;
-  for (const Entry& entry : topics_) {
-    if (!command.argument.empty() && entry.first != command.argument) continue;
-    if (!command.backlog_only || entry.second.all.waiting > 0) out.push_back(&entry);
-  }
-  std::ranges::stable_sort(out, std::greater(),
-                           [&](const Entry* entry) { return rank_of(entry->second.all, entry->second.stored, command.sort); });
-  return out;
-}
-
-bool Backlog::tells_ages() const {
-  return std::ranges::any_of(topics_, [](const Entry& entry) { return entry.second.all.oldest_ms.has_value(); });
-}
-
-// Sums over other Brokers than before say nothing about what happened meanwhile.
-std::string Backlog::change_of(const Entry& entry, const Earlier& earlier) const {
-  if (earlier.backlog == nullptr || earlier.ago_ns <= 0 || earlier.backlog->answered_ != answered_) return {};
-  const auto before = earlier.backlog->topics_.find(entry.first);
-  const std::uint64_t was = before == earlier.backlog->topics_.end() ? 0 : before->second.all.waiting,
-                      is = entry.second.all.waiting;
-  const double seconds = static_cast<double>(earlier.ago_ns) / kSecond;
-  const std::string rate = fmt::format("{:.0f}", static_cast<double>(std::max(was, is) - std::min(was, is)) / seconds);
-  return (rate == "0" ? "" : is > was ? "+" : "-") + rate;
-}
-
-// Where the messages wait: Brokers, the one with the most first.
-std::string Backlog::places_of(const Topic& topic, Format format) {
+// The Brokers on which messages wait, the one with the most first.
+std::string places_of(const wire::MergedTopic& topic, Format format) {
   std::map<std::string_view, std::uint64_t> by_broker;
-  for (const auto& [channel, brokers] : topic.channels)
-    for (const auto& [broker, counts] : brokers) by_broker[broker] += counts.waiting;
-  std::erase_if(by_broker, [](const auto& entry) { return entry.second == 0; });
+  for (const Share& share : shares_of(topic))
+    if (share.counts.waiting > 0) by_broker[share.broker] += share.counts.waiting;
   std::vector<std::pair<std::string_view, std::uint64_t>> places(by_broker.begin(), by_broker.end());
   std::ranges::stable_sort(places, std::greater(), &std::pair<std::string_view, std::uint64_t>::second);
   const std::size_t shown = format == Format::table ? std::min<std::size_t>(places.size(), 3) : places.size();
@@ -153,16 +105,91 @@ std::string Backlog::places_of(const Topic& topic, Format format) {
   return shown < places.size() ? out + fmt::format(" and {} more", places.size() - shown) : out;
 }
 
-std::string Backlog::worst_channel_of(const Topic& topic) {
-  std::string_view worst;
-  std::uint64_t most = 0;
-  for (const auto& [channel, brokers] : topic.channels) {
-    std::uint64_t waiting = 0;
-    for (const auto& [broker, counts] : brokers) waiting += counts.waiting;
-    if (waiting > std::exchange(most, std::max(most, waiting)))
-      worst = channel.empty() ? std::string_view("(no Channel)") : channel;
-  }
+std::string worst_channel_of(const wire::MergedTopic& topic) {
+  std::uint64_t most = topic.unrouted;
+  std::string_view worst = most > 0 ? "(no Channel)" : "";
+  for (const wire::MergedChannel& channel : topic.channels)
+    if (channel.waiting > std::exchange(most, std::max(most, channel.waiting))) worst = channel.name;
   return std::string(worst);
+}
+
+// Takes the leading shares, which are those of this Channel.
+boost::json::object channel_json(std::string_view name, const Counts& sum, std::span<const Share>& shares) {
+  boost::json::array parts;
+  for (; !shares.empty() && shares.front().channel == name; shares = shares.subspan(1)) {
+    boost::json::object part;
+    part["name"] = std::string(shares.front().broker);
+    put_counts(part, shares.front().counts);
+    parts.push_back(std::move(part));
+  }
+  boost::json::object out;
+  out["name"] = name.empty() ? Json() : Json(std::string(name));
+  put_counts(out, sum);
+  out["brokers"] = std::move(parts);
+  return out;
+}
+
+}  // namespace
+
+bool Backlog::add(std::string_view broker, const Json& stats) {
+  auto topics = wire::read_topic_stats(bytes_of(compact(stats)));
+  if (!topics) return false;
+  merged_.reset();
+  stats_[std::string(broker)] = std::move(*topics);
+  return true;
+}
+
+const std::vector<Backlog::Topic>& Backlog::merged() const {
+  if (merged_) return *merged_;
+  std::vector<wire::Part> parts;
+  for (const auto& [broker, topics] : stats_) parts.push_back({broker, &topics});
+  return merged_.emplace(wire::merge_by_topic(parts));
+}
+
+const Backlog::Topic* Backlog::find(std::string_view topic) const {
+  const auto at = std::ranges::lower_bound(merged(), topic, {}, &Topic::name);
+  return at == merged().end() || at->name != topic ? nullptr : &*at;
+}
+
+Backlog::Sums Backlog::sums() const {
+  Sums out;
+  for (const Topic& topic : merged()) {
+    out.waiting += topic.waiting;
+    out.in_flight += topic.in_flight;
+    out.deferred += topic.deferred;
+    out.channels += topic.channels.size();
+    out.stored += topic.stored;
+    out.segment_bytes += topic.segment_bytes;
+  }
+  return out;
+}
+
+std::vector<const Backlog::Topic*> Backlog::chosen(const Command& command) const {
+  std::vector<const Topic*> out;
+  for (const Topic& topic : merged()) {
+    if (!command.argument.empty() && topic.name != command.argument) continue;
+    if (!command.backlog_only || topic.waiting > 0) out.push_back(&topic);
+  }
+  std::ranges::stable_sort(out, std::greater(),
+                           [&](const Topic* topic) { return rank_of(counts_of(*topic), topic->stored, command.sort); });
+  return out;
+}
+
+bool Backlog::tells_ages() const {
+  return std::ranges::any_of(merged(), [](const Topic& topic) { return topic.oldest_ms.has_value(); });
+}
+
+// Sums over other Brokers than before say nothing about what happened meanwhile.
+std::string Backlog::change_of(const Topic& topic, const Earlier& earlier) const {
+  const auto name_of = [](const auto& entry) { return std::string_view(entry.first); };
+  if (earlier.backlog == nullptr || earlier.ago_ns <= 0 ||
+      !std::ranges::equal(earlier.backlog->stats_, stats_, {}, name_of, name_of))
+    return {};
+  const Topic* before = earlier.backlog->find(topic.name);
+  const std::uint64_t was = before == nullptr ? 0 : before->waiting, is = topic.waiting;
+  const double seconds = static_cast<double>(earlier.ago_ns) / kSecond;
+  const std::string rate = fmt::format("{:.0f}", static_cast<double>(std::max(was, is) - std::min(was, is)) / seconds);
+  return (rate == "0" ? "" : is > was ? "+" : "-") + rate;
 }
 
 std::string Backlog::overview(const Command& command, std::int64_t now_ms, const Earlier& earlier) const {
@@ -173,20 +200,20 @@ std::string Backlog::overview(const Command& command, std::int64_t now_ms, const
   columns.insert(columns.end(), {{"IN FLIGHT", true}, {"DEFERRED", true}, {"STORED", true}, {"MOST IN"}, {"BROKERS"}});
   Table table(command.format, columns);
   std::size_t behind = 0;
-  for (const Entry* entry : chosen(command)) {
-    const Topic& topic = entry->second;
-    if (topic.all.waiting > 0) ++behind;
-    std::vector<std::string> cells{entry->first + (topic.paused && command.format == Format::table ? " (paused)" : ""),
-                                   table.number(topic.all.waiting)};
-    if (trends) cells.push_back(change_of(*entry, earlier));
-    if (ages) cells.push_back(age_of(topic.all, now_ms));
-    cells.insert(cells.end(), {table.number(topic.all.in_flight), table.number(topic.all.deferred), table.number(topic.stored),
+  for (const Topic* entry : chosen(command)) {
+    const Topic& topic = *entry;
+    if (topic.waiting > 0) ++behind;
+    std::vector<std::string> cells{std::string(topic.name) + (topic.paused && command.format == Format::table ? " (paused)" : ""),
+                                   table.number(topic.waiting)};
+    if (trends) cells.push_back(change_of(topic, earlier));
+    if (ages) cells.push_back(age_of(counts_of(topic), now_ms));
+    cells.insert(cells.end(), {table.number(topic.in_flight), table.number(topic.deferred), table.number(topic.stored),
                                worst_channel_of(topic), places_of(topic, command.format)});
     table.add(std::move(cells));
   }
   std::string out = table.text();
   if (command.format == Format::table)
-    out += fmt::format("\n{} of {} Topics with messages waiting\n", grouped(behind), grouped(topics_.size()));
+    out += fmt::format("\n{} of {} Topics with messages waiting\n", grouped(behind), grouped(topics()));
   return out;
 }
 
@@ -196,22 +223,17 @@ std::string Backlog::detail(const Command& command, std::int64_t now_ms) const {
   if (ages) columns.push_back({"OLDEST", true});
   columns.insert(columns.end(), {{"IN FLIGHT", true}, {"DEFERRED", true}, {"REQUEUED", true}, {"TIMED OUT", true}, {"PAUSED"}});
   Table table(command.format, columns);
-  struct Row {
-    std::string_view channel, broker;
-    const Counts* counts;
-  };
-  std::vector<Row> rows;
-  for (const Entry* entry : chosen(command))
-    for (const auto& [channel, brokers] : entry->second.channels)
-      for (const auto& [broker, counts] : brokers)
-        if (!command.backlog_only || counts.waiting > 0) rows.push_back({channel, broker, &counts});
-  std::ranges::stable_sort(rows, std::greater(), [&](const Row& row) { return rank_of(*row.counts, 0, command.sort); });
+  std::vector<Share> rows;
+  for (const Topic* topic : chosen(command))
+    for (const Share& share : shares_of(*topic))
+      if (!command.backlog_only || share.counts.waiting > 0) rows.push_back(share);
+  std::ranges::stable_sort(rows, std::greater(), [&](const Share& row) { return rank_of(row.counts, 0, command.sort); });
   for (const auto& [channel, broker, counts] : rows) {
     std::vector<std::string> cells{channel.empty() ? "(no Channel)" : std::string(channel), std::string(broker),
-                                   table.number(counts->waiting)};
-    if (ages) cells.push_back(age_of(*counts, now_ms));
-    cells.insert(cells.end(), {table.number(counts->in_flight), table.number(counts->deferred), table.number(counts->requeued),
-                               table.number(counts->timed_out), counts->paused ? "true" : "false"});
+                                   table.number(counts.waiting)};
+    if (ages) cells.push_back(age_of(counts, now_ms));
+    cells.insert(cells.end(), {table.number(counts.in_flight), table.number(counts.deferred), table.number(counts.requeued),
+                               table.number(counts.timed_out), counts.paused ? "true" : "false"});
     table.add(std::move(cells));
   }
   return table.text();
@@ -219,30 +241,18 @@ std::string Backlog::detail(const Command& command, std::int64_t now_ms) const {
 
 std::string Backlog::json(const Command& command) const {
   boost::json::array topics;
-  for (const Entry* entry : chosen(command)) {
-    const Topic& topic = entry->second;
+  for (const Topic* entry : chosen(command)) {
+    const Topic& topic = *entry;
     boost::json::object out;
-    out["name"] = entry->first;
+    out["name"] = std::string(topic.name);
     out["stored"] = topic.stored;
-    put_counts(out, topic.all);
-    out["paused"] = topic.paused;
+    put_counts(out, counts_of(topic));
+    const std::vector<Share> all = shares_of(topic);
+    std::span<const Share> shares = all;
     boost::json::array channels;
-    for (const auto& [name, brokers] : topic.channels) {
-      Counts sum;
-      boost::json::array parts;
-      for (const auto& [broker, counts] : brokers) {
-        sum.add(counts);
-        boost::json::object part;
-        part["name"] = broker;
-        put_counts(part, counts);
-        parts.push_back(std::move(part));
-      }
-      boost::json::object channel;
-      channel["name"] = name.empty() ? Json() : Json(name);
-      put_counts(channel, sum);
-      channel["brokers"] = std::move(parts);
-      channels.push_back(std::move(channel));
-    }
+    if (!all.empty() && all.front().channel.empty()) channels.push_back(channel_json({}, {.waiting = topic.unrouted}, shares));
+    for (const wire::MergedChannel& channel : topic.channels)
+      channels.push_back(channel_json(channel.name, counts_of(channel), shares));
     out["channels"] = std::move(channels);
     topics.push_back(std::move(out));
   }

@@ -8,7 +8,6 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,21 +15,17 @@
 #include "core/ctl/command.h"
 #include "core/ctl/table.h"
 #include "core/kube/json.h"
+#include "core/wire/topic_merge.h"
 
 namespace rq::ctl {
 
-struct Counts {
-  std::uint64_t waiting = 0, in_flight = 0, deferred = 0, requeued = 0, timed_out = 0;
-  bool paused = false;  // somewhere
-  // When the oldest unfinished message was published, by Brokers that tell it.
-  std::optional<std::uint64_t> oldest_ms{};
-
-  void add(const Counts& other);
-};
-
 class Backlog {
  public:
-  // False: that is no answer of /v1/stats, and nothing of it counts.
+  Backlog() = default;
+  Backlog(Backlog&&) = default;
+  Backlog& operator=(Backlog&&) = default;
+
+  // Returns false for a document that is no response to /v1/stats; nothing of it counts then.
   bool add(std::string_view broker, const kube::Json& stats);
   void add_missing(std::string_view broker) { missing_.emplace_back(broker); }
 
@@ -40,35 +35,27 @@ class Backlog {
     std::int64_t ago_ns = 0;
   };
   std::string text(const Command& command, std::int64_t now_ms, const Earlier& earlier) const;
-  bool has(std::string_view topic) const { return topics_.contains(topic); }
-  std::size_t topics() const { return topics_.size(); }
+  bool has(std::string_view topic) const { return find(topic) != nullptr; }
+  std::size_t topics() const { return merged().size(); }
   struct Sums {
-    Counts counts;
-    std::uint64_t channels = 0, stored = 0, segment_bytes = 0;
+    std::uint64_t waiting = 0, in_flight = 0, deferred = 0, channels = 0, stored = 0, segment_bytes = 0;
   };
   Sums sums() const;
 
  private:
-  struct Topic {
-    Counts all;
-    std::uint64_t stored = 0, segment_bytes = 0;
-    bool paused = false;
-    // By Channel, then by Broker. A Topic without Channels has one without a name.
-    std::map<std::string, std::map<std::string, Counts, std::less<>>, std::less<>> channels;
-  };
-  using Entry = std::pair<const std::string, Topic>;
+  using Topic = wire::MergedTopic;
 
-  std::vector<const Entry*> chosen(const Command& command) const;
+  const std::vector<Topic>& merged() const;
+  const Topic* find(std::string_view topic) const;
+  std::vector<const Topic*> chosen(const Command& command) const;
   std::string overview(const Command& command, std::int64_t now_ms, const Earlier& earlier) const;
   std::string detail(const Command& command, std::int64_t now_ms) const;
   bool tells_ages() const;
-  std::string change_of(const Entry& entry, const Earlier& earlier) const;
+  std::string change_of(const Topic& topic, const Earlier& earlier) const;
   std::string json(const Command& command) const;
-  static std::string places_of(const Topic& topic, Format format);
-  static std::string worst_channel_of(const Topic& topic);
 
-  std::map<std::string, Topic, std::less<>> topics_;
-  std::set<std::string, std::less<>> answered_;
+  std::map<std::string, std::vector<wire::TopicCounts>> stats_;  // by Broker
+  mutable std::optional<std::vector<Topic>> merged_;             // points into stats_; made when it is first needed
   std::vector<std::string> missing_;
 };
 

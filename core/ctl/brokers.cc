@@ -4,6 +4,7 @@
 #include <boost/json/value.hpp>
 #include <tuple>
 
+#include "core/api/names.h"
 #include "core/ctl/json_text.h"
 #include "core/ctl/table.h"
 
@@ -32,8 +33,7 @@ bool is_ready(const kube::Json& pod) {
 }  // namespace
 
 std::string labels_of_brokers(std::string_view queue) {
-  return std::string("app.kubernetes.io/name=rustqueue,app.kubernetes.io/component=broker,app.kubernetes.io/instance=")
-      .append(queue);
+  return fmt::format("{}=rustqueue,{}", api::kNameLabel, api::selector_of(queue, api::kBroker));
 }
 
 std::vector<Broker> read_brokers(std::span<const kube::Json> pods) {
@@ -43,7 +43,7 @@ std::vector<Broker> read_brokers(std::span<const kube::Json> pods) {
     broker.name = kube::name_of(pod);
     broker.node = kube::text_at(pod, {"spec", "nodeName"});
     broker.ip = kube::text_at(pod, {"status", "podIP"});
-    broker.revision = kube::text_at(pod, {"metadata", "annotations", "rustqueue.io/revision"});
+    broker.revision = kube::text_at(pod, {"metadata", "annotations", api::kRevisionAnnotation});
     broker.state = state_of(pod);
     broker.ready = is_ready(pod);
     out.push_back(std::move(broker));

@@ -6,13 +6,13 @@
 #include <string_view>
 #include <vector>
 
+#include "core/api/resources.h"
 #include "core/ctl/command.h"
 #include "core/kube/json.h"
-#include "core/kube/request.h"
 
 namespace rq::ctl {
 
-inline constexpr kube::Resource kPods{"", "v1", "pods"};
+using api::kPods;
 
 struct Broker {
   std::string name, node, ip, revision;  // empty: it has none yet

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/api/names.h"
 #include "core/base/base64.h"
 #include "core/base/text.h"
 #include "core/base/utc.h"
@@ -74,11 +75,13 @@ Instant Ctl::next_deadline() const { return std::min({api_.next_deadline(), call
 
 void Ctl::ask(Step step, kube::Request request, Now now) {
   step_ = step;
-  if (request.resource != kQueues || request.verb != Verb::list) request.name_space = command_.name_space;
+  if (request.resource != api::kRustQueues || request.verb != Verb::list) request.name_space = command_.name_space;
   request_ = api_.start(std::move(request), now);
 }
 
-void Ctl::get_queue(Step step, Now now) { ask(step, {.verb = Verb::get, .resource = kQueues, .name = command_.name}, now); }
+void Ctl::get_queue(Step step, Now now) {
+  ask(step, {.verb = Verb::get, .resource = api::kRustQueues, .name = command_.name}, now);
+}
 
 void Ctl::get_pods(Now now) {
   ask(Step::pods, {.verb = Verb::list, .resource = kPods, .labels = labels_of_brokers(command_.name)}, now);
@@ -120,7 +123,7 @@ void Ctl::take_failure(const kube::Failure& failure, Now now) {
   }
   if (step_ == Step::others) return on_others({});
   // Where else there is one is worth a look.
-  if (step_ == Step::queue && missing) return ask(Step::others, {.verb = Verb::list, .resource = kQueues}, now);
+  if (step_ == Step::queue && missing) return ask(Step::others, {.verb = Verb::list, .resource = api::kRustQueues}, now);
   if (step_ == Step::secret && missing)
     return end(1, fmt::format("{}: the Secret with the Brokers' tokens is missing; the operator creates it", failure.message));
   if (failure.may_have_happened) why += "; the change may have been applied: check with `status -o json`";
@@ -146,11 +149,8 @@ void Ctl::on_queue(Now now) {
     case Action::topics:
       return get_pods(now);
     case Action::stats:
-    case Action::scrub: {
-      std::string secret(kube::text_at(queue_, {"spec", "registrySecretName"}));
-      if (secret.empty()) secret = command_.name + "-auth";
-      return ask(Step::secret, {.verb = Verb::get, .resource = kSecrets, .name = std::move(secret)}, now);
-    }
+    case Action::scrub:
+      return ask(Step::secret, {.verb = Verb::get, .resource = api::kSecrets, .name = api::secret_name(queue_)}, now);
     default:
       break;
   }
@@ -163,7 +163,7 @@ void Ctl::on_queue(Now now) {
   for (const std::string& note : change->notes) complain(note);
   ask(Step::patch,
       {.verb = Verb::merge,
-       .resource = kQueues,
+       .resource = api::kRustQueues,
        .name = command_.name,
        .body = std::move(change->patch),
        .manager = "rustqueuectl"},

@@ -21,9 +21,6 @@
 
 namespace rq::ctl {
 
-inline constexpr kube::Resource kQueues{"rustqueue.io", "v1alpha1", "rustqueues"};
-inline constexpr kube::Resource kSecrets{"", "v1", "secrets"};
-
 class Ctl final : public io::Program {
  public:
   Ctl(io::Host& host, kube::Config config, Command command);  // which check() has nothing against

@@ -3,20 +3,17 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 
+#include "core/api/names.h"
+#include "core/api/phase.h"
 #include "core/ctl/table.h"
 
 namespace rq::ctl {
 namespace {
 
+using api::Phase;
 using kube::Json;
 using State = Progress::State;
-
-// Phases in which only a person can help.
-constexpr std::array<std::string_view, 5> kDeadEnds{"PreflightBlocked", "StorageBlocked", "RolloutBlocked", "RolloutFailed",
-                                                    "KodoDecommissionBlocked"};
-constexpr std::array<std::string_view, 3> kTroubles{"ReconcileError", "MaintenanceBlocked", "InsufficientNodes"};
 
 const Json* condition(const Json& queue, std::string_view type) {
   const auto& all = kube::list_at(queue, {"status", "conditions"});
@@ -30,21 +27,21 @@ bool holds(const Json* condition, std::int64_t generation) {
 }
 
 bool is_done(const Json& queue, Action action, std::string_view argument, std::int64_t generation) {
-  const std::string_view phase = kube::text_at(queue, {"status", "phase"});
+  const auto phase = api::phase_of(queue);
   switch (action) {
     case Action::maintenance_begin:
       return kube::text_at(queue, {"status", "currentOperation", "kind"}) == "Maintenance" &&
              kube::text_at(queue, {"status", "currentOperation", "target"}) == argument &&
              kube::text_at(queue, {"status", "currentOperation", "phase"}) == "Completed";
     case Action::maintenance_end:
-      return phase != "Maintenance" && phase != "MaintenanceBlocked" && phase != "ReconcileError";
+      return phase != Phase::maintenance && phase != Phase::maintenance_blocked && phase != Phase::reconcile_error;
     case Action::storage:
-      return kube::text_at(queue, {"status", "desiredStorageSize"}) == argument && phase != "StorageResizing" &&
+      return kube::text_at(queue, {"status", "desiredStorageSize"}) == argument && phase != Phase::storage_resizing &&
              holds(condition(queue, "StorageReady"), generation);
     case Action::rollout_pause:
-      return phase == "RolloutPaused" || phase == "Ready";
+      return phase == Phase::rollout_paused || phase == Phase::ready;
     default:
-      return phase == "Ready" && holds(condition(queue, "Ready"), generation);
+      return phase == Phase::ready && holds(condition(queue, "Ready"), generation);
   }
 }
 
@@ -52,26 +49,27 @@ bool is_done(const Json& queue, Action action, std::string_view argument, std::i
 
 Progress progress_of(const Json& queue, Action action, std::string_view argument, std::int64_t generation) {
   if (kube::number_at(queue, {"status", "observedGeneration"}).value_or(-1) < generation) {
-    const bool left_alone = kube::text_at(queue, {"metadata", "annotations", "rustqueue.io/pause-reconciliation"}) == "true";
+    const bool left_alone = kube::text_at(queue, {"metadata", "annotations", api::kPauseAnnotation}) == "true";
     return {State::going, left_alone ? "the operator waits until the annotation rustqueue.io/pause-reconciliation is removed"
                                      : "waiting for the operator to observe the change"};
   }
-  const std::string_view phase = kube::text_at(queue, {"status", "phase"});
+  const std::string_view name = kube::text_at(queue, {"status", "phase"});
+  const auto phase = api::parse_phase(name);
   Progress out;
-  out.text = phase.empty() ? "no phase yet" : std::string(phase);
+  out.text = name.empty() ? "no phase yet" : std::string(name);
   const auto ready = kube::number_at(queue, {"status", "readyBrokers"}),
              wanted = kube::number_at(queue, {"status", "desiredBrokers"});
   if (ready && wanted) out.text += fmt::format(", {} of {} Brokers ready", *ready, *wanted);
   if (const std::string_view why = kube::text_at(queue, {"status", "message"}); !why.empty()) out.text += ": " + printable(why);
-  if (phase == "RolloutAwaitingApproval") out.text += " (run `rollout approve` to continue)";
-  if (phase == "RolloutPaused" && action != Action::rollout_pause) out.text += " (run `rollout resume` to continue)";
+  if (phase == Phase::rollout_awaiting_approval) out.text += " (run `rollout approve` to continue)";
+  if (phase == Phase::rollout_paused && action != Action::rollout_pause) out.text += " (run `rollout resume` to continue)";
   const bool maintains = action == Action::maintenance_begin || action == Action::maintenance_end;
-  if (phase == "Maintenance" && !maintains) out.text += " (other operations wait for `maintenance BROKER disable`)";
+  if (phase == Phase::maintenance && !maintains) out.text += " (other operations wait for `maintenance BROKER disable`)";
   if (is_done(queue, action, argument, generation)) {
     out.state = State::done;
-  } else if (std::ranges::find(kDeadEnds, phase) != kDeadEnds.end()) {
+  } else if (phase && api::outlook_of(*phase) == api::Outlook::blocked) {
     out.state = State::failed;
-  } else if (std::ranges::find(kTroubles, phase) != kTroubles.end()) {
+  } else if (phase && api::is_degraded(*phase)) {
     out.state = State::stuck;
   }
   return out;

@@ -28,7 +28,7 @@ Request event_request(const ObjectEvent& event, WallTime now, std::uint64_t seri
   const std::string time = rfc3339_seconds(now.ns / kSecond);
   const std::string name =
       fmt::format("{}.{}", event.name, hex16(hash64(fmt::format("{} {} {}", now.ns, serial, event.message))));
-  object about{{"apiVersion", "rustqueue.io/v1alpha1"},
+  object about{{"apiVersion", json_text(event.api_version)},
                {"kind", json_text(event.kind)},
                {"name", json_text(event.name)},
                {"namespace", json_text(event.name_space)}};

@@ -11,7 +11,7 @@ namespace rq::kube {
 struct ObjectEvent {
   static constexpr std::size_t kMessageBytesMax = 1'000;  // servers take 1,024
 
-  std::string_view kind, name, uid;  // of the object that it is about; the uid may be empty
+  std::string_view api_version, kind, name, uid;  // of the object that it is about; the uid may be empty
   std::string_view name_space;
   std::string_view component;  // who tells it
   std::string_view reason;     // one word

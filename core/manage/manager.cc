@@ -13,7 +13,7 @@ Manager::Manager(io::Host& host, Options options)
       options_(std::move(options)),
       queue_{options_.kube.name_space, options_.queue, {}},
       kube_(host, options_.kube, {}),
-      http_(host, {.connections_max = 64, .connections_by_origin_max = 1}),
+      brokers_(host, {.connections_max = 64}),
       records_(kube_, queue_.name_space, queue_.name),
       sessions_(options_.seed, options_.session_ns) {}
 
@@ -21,12 +21,10 @@ Manager::Manager(io::Host& host, Options options)
 
 void Manager::start(Now now) { records_.start(now); }
 
-void Manager::begin_round(Now now) {
-  if (probing()) return;
-  http::Call call{.origin = {options_.discovery}, .target = "/v1/health", .gather_bytes_max = 64 * 1024, .repeatable = true};
-  call.limits.connect_ns = kConnectNs;
-  call.limits.all_ns = kProbeNs;
-  probe_ = http_.start(std::move(call), now);
+void Manager::begin_round() {
+  if (std::exchange(probing_, true)) return;
+  brokers_.start({.tag = kProbe, .target = "/v1/health", .connect_ns = kConnectNs, .timeout_ns = kProbeNs},
+                 admin::Broker{"discovery", options_.discovery});
 }
 
 std::optional<Listed> Manager::take_listed() {
@@ -39,7 +37,7 @@ std::optional<Listed> Manager::take_listed() {
 
 void Manager::take(Seen seen, std::string_view queue_uid, std::string_view token, Now now) {
   queue_.uid = queue_uid;
-  authorization_ = token.empty() ? std::string() : std::string("Bearer ").append(token);
+  token_ = token;
   if (seen.same_topics && seen_) seen.topics = std::move(seen_->topics);
   seen_ = std::move(seen);
   revisions_.clear();
@@ -104,7 +102,7 @@ void Manager::answer(std::uint64_t id, Refusal refusal) { answers_.push_back({id
 
 void Manager::expire(Now now) {
   kube_.expire(now);
-  http_.expire(now);
+  brokers_.expire(now);
   serve(now);
 }
 
@@ -113,24 +111,24 @@ void Manager::settle(Now now) {
   refresh(now);
   work(now);
   kube_.settle(now);
-  http_.settle(now);
+  brokers_.settle(now);
 }
 
 void Manager::stop() {
   stopped_ = true;
   kube_.close();
-  http_.close_all();
+  brokers_.cancel_all();
 }
 
 void Manager::serve(Now now) {
   while (auto event = kube_.next()) {
     if (!records_.take(*event)) on_written(*event, now);
   }
-  while (const auto event = http_.next()) {
-    if (event->id == probe_) {
-      on_probe(*event);
-    } else if (event->id == call_) {
-      on_answer(*event, now);
+  while (const auto reply = brokers_.next()) {
+    if (reply->tag == kProbe) {
+      on_probe(*reply);
+    } else {
+      on_answer(*reply, now);
     }
   }
 }
@@ -141,12 +139,12 @@ void Manager::refresh(Now now) {
   update_fences(fences_, io::planted(host_, "forget_the_fences") ? Records::Rows() : records_.rows(), now.wall);
 }
 
-void Manager::on_probe(const http::CallEvent& event) {
-  probe_ = http::CallId::none;
-  if (event.what == http::CallEvent::What::failed) {
-    registry_trouble_ = fmt::format("{} does not answer: {}", options_.discovery, event.failure.reason);
-  } else if (const int status = http_.head(event.id).status; status / 100 != 2) {
-    registry_trouble_ = fmt::format("{} is not ready (HTTP {})", options_.discovery, status);
+void Manager::on_probe(const admin::Reply& reply) {
+  probing_ = false;
+  if (!reply.responded()) {
+    registry_trouble_ = fmt::format("{} does not answer: {}", options_.discovery, reply.reason);
+  } else if (!reply.done()) {
+    registry_trouble_ = fmt::format("{} is not ready (HTTP {})", options_.discovery, reply.status);
   } else {
     registry_trouble_.clear();
   }

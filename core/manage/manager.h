@@ -17,7 +17,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/http/client.h"
+#include "core/admin/broker_client.h"
 #include "core/kube/client.h"
 #include "core/manage/adoption.h"
 #include "core/manage/fences.h"
@@ -49,8 +49,8 @@ class Manager {
 
   // --- rounds
   void start(Now now);
-  void begin_round(Now now);  // asks the registry how it is
-  bool probing() const { return probe_ != http::CallId::none; }
+  void begin_round();  // asks the registry how it is
+  bool probing() const { return probing_; }
   const Fences* fences() const { return fences_.serial == 0 ? nullptr : &fences_; }  // null: they are not known yet
   const std::string& registry_trouble() const { return registry_trouble_; }          // of this round; empty: it is well
   bool fresh() const {
@@ -86,9 +86,9 @@ class Manager {
   // --- the turn
   void expire(Now now);
   void settle(Now now);
-  Instant next_deadline() const { return std::min(kube_.next_deadline(), http_.next_deadline()); }
+  Instant next_deadline() const { return std::min(kube_.next_deadline(), brokers_.next_deadline()); }
   void stop();
-  bool at_rest() const { return kube_.at_rest() && http_.at_rest(); }
+  bool at_rest() const { return kube_.at_rest() && brokers_.at_rest(); }
 
  private:
   struct Waiting {
@@ -101,10 +101,12 @@ class Manager {
   // What is on its way. Whoever waits for it goes on in on_written() or on_answer().
   enum class Work : std::uint8_t { none, applying, adopting, asking, recording, ending };
 
+  enum Tag : std::uint64_t { kProbe, kOperation };  // of a request
+
   std::optional<Refusal> trouble(Now now) const;  // why nothing can be changed at present
   void serve(Now now);
-  void on_probe(const http::CallEvent& event);
-  void on_answer(const http::CallEvent& event, Now now);
+  void on_probe(const admin::Reply& reply);
+  void on_answer(const admin::Reply& reply, Now now);
   void on_written(kube::Event& event, Now now);
 
   void refresh(Now now);
@@ -125,23 +127,21 @@ class Manager {
   const Options options_;
   Queue queue_;
   kube::Client kube_;
-  http::Client http_;
+  admin::BrokerClient brokers_;
   Records records_;
   Fences fences_;
   std::uint64_t fenced_changes_ = 0, listed_changes_ = 0;  // of the records, that these are made of
   Sessions sessions_;
 
   std::optional<Seen> seen_;
-  std::string authorization_;
+  std::string token_;
   std::string registry_trouble_ = "it was not asked yet";
-  http::CallId probe_ = http::CallId::none;
+  bool probing_ = false;
 
   Work work_ = Work::none;
   std::map<kube::RequestId, Target> writes_;
-  http::CallId call_ = http::CallId::none;
   std::optional<Resource> at_work_;                 // as it is being written, or was when its Broker was asked
   Act doing_ = Act::create;                         // with it
-  std::string asked_;                               // the Broker
   std::map<std::string, std::uint64_t> revisions_;  // of registries that moved on since the round
   std::deque<Target> todo_;                         // pending ones of this round
   std::deque<Waiting> waiting_;

@@ -150,43 +150,34 @@ void Manager::ask(const Resource& resource, const SeenBroker& broker, Now now) {
   const std::uint64_t revision = moved == revisions_.end() ? broker.revision : moved->second;
   Resource named = resource;
   if (io::planted(host_, "another_name_each_time")) named.operation->id += fmt::format("-{}", now.mono.ns);
-  http::Call call{.origin = {broker.address},
-                  .method = "POST",
-                  .target = manage_path(resource),
-                  .body = Slice::copy_of(bytes_of(manage_body(named, revision))),
-                  .gather_bytes_max = 64 * 1024,
-                  .repeatable = true};
-  call.headers.add("Content-Type", "application/json");
-  if (!authorization_.empty()) call.headers.add("Authorization", authorization_);
-  call.limits.connect_ns = kConnectNs;
-  call.limits.all_ns = kAskNs;
   host_.log.log(io::Level::debug, "management_asked",
                 fmt::format("target={} broker={} operation={}", resource.target.text(), broker.name, resource.operation->id));
   work_ = Work::asking;
   at_work_ = resource;
-  asked_ = broker.name;
-  call_ = http_.start(std::move(call), now);
+  brokers_.start({.tag = kOperation,
+                  .method = "POST",
+                  .target = manage_path(resource),
+                  .body = Slice::copy_of(bytes_of(manage_body(named, revision))),
+                  .token = token_,
+                  .idempotent = true,
+                  .connect_ns = kConnectNs,
+                  .timeout_ns = kAskNs},
+                 admin::Broker{broker.name, broker.address});
 }
 
-void Manager::on_answer(const http::CallEvent& event, Now now) {
-  call_ = http::CallId::none;
+void Manager::on_answer(const admin::Reply& reply, Now now) {
   work_ = Work::none;
   const Resource before = std::move(*at_work_);
   const std::int64_t now_ms = now.wall.ms();
-  Verdict verdict;
-  if (event.what == http::CallEvent::What::failed) {
-    verdict.text = event.failure.reason;
-    if (io::planted(host_, "take_silence_for_done")) verdict.what = Verdict::What::done;
-  } else {
-    verdict = judge(http_.head(event.id).status, http_.body(event.id).bytes());
-  }
+  Verdict verdict = judge(reply);
+  if (!reply.responded() && io::planted(host_, "take_silence_for_done")) verdict.what = Verdict::What::done;
   if (verdict.what == Verdict::What::done) {
-    revisions_[asked_] = verdict.revision;
+    revisions_[reply.broker] = verdict.revision;
     moves_ = true;
     if (io::planted(host_, "forget_an_owner")) return;
-    return write(with_done(before, asked_, now_ms), Work::recording, now);
+    return write(with_done(before, reply.broker, now_ms), Work::recording, now);
   }
-  const std::string said = verdict.text.empty() ? std::string() : fmt::format("{}: {}", asked_, verdict.text);
+  const std::string said = verdict.text.empty() ? std::string() : fmt::format("{}: {}", reply.broker, verdict.text);
   if (verdict.what == Verdict::What::refused) return write(with_failure(before, said, now_ms), Work::recording, now);
   if (!said.empty() && said != before.error) write(with_error(before, said, now_ms), Work::recording, now);
 }
@@ -223,7 +214,7 @@ void Manager::begin_adoption(Now now) {
 void Manager::remove(const Resource& resource, Now now) {
   work_ = Work::adopting;
   kube::Request request{.verb = kube::Verb::remove,
-                        .resource = resource.target.is_channel() ? kChannelObjects : kTopicObjects,
+                        .resource = resource.target.is_channel() ? api::kRustQueueChannels : api::kRustQueueTopics,
                         .name_space = queue_.name_space,
                         .name = object_name(queue_.name, resource.target),
                         .body = kube::deletion({.uid = resource.uid, .version = resource.version})};
@@ -262,7 +253,8 @@ void Manager::tell(std::string_view reason, const Resource& resource, std::strin
   const std::string_view result = reason.substr(std::string_view("ConsoleManagement").size());
   const std::string message =
       fmt::format("{} of {}: {}{}{}", action, resource.target.text(), result, detail.empty() ? "" : ", ", detail);
-  kube_.start(kube::event_request({.kind = "RustQueue",
+  kube_.start(kube::event_request({.api_version = api::kApiVersion,
+                                   .kind = "RustQueue",
                                    .name = queue_.name,
                                    .uid = queue_.uid,
                                    .name_space = queue_.name_space,

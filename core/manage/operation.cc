@@ -3,11 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/json/parse.hpp>
 #include <utility>
 
+#include "core/base/json_reader.h"
 #include "core/base/json_writer.h"
-#include "core/kube/json.h"
 #include "core/nsq/quote.h"
 
 namespace rq::manage {
@@ -60,16 +59,17 @@ std::string manage_body(const Resource& resource, std::uint64_t registry_revisio
   return out;
 }
 
-Verdict judge(int status, ConstBuf body) {
-  boost::json::error_code error;
-  const kube::Json answer = boost::json::parse({reinterpret_cast<const char*>(body.data()), body.size()}, error);
-  if (status >= 200 && status < 300) {
-    const auto revision = kube::number_at(answer, {"revision"});
-    return {.what = Verdict::What::done, .revision = static_cast<std::uint64_t>(std::max<std::int64_t>(0, revision.value_or(0)))};
+Verdict judge(const admin::Reply& reply) {
+  if (reply.done()) {
+    Verdict done{.what = Verdict::What::done};
+    JsonUnsigned revision(done.revision);
+    JsonObject document;
+    document.add("revision", revision);
+    if (read_json(reply.body.bytes(), document)) done.revision = 0;  // The next request to this Broker waits for a round.
+    return done;
   }
-  const std::string_view code = kube::text_at(answer, {"message"}), detail = kube::text_at(answer, {"detail"});
-  const std::string said =
-      fmt::format("HTTP {}{}{}{}{}", status, code.empty() ? "" : " ", code, detail.empty() ? "" : ": ", detail);
+  const int status = reply.status;
+  const std::string code = reply.code(), said = reply.failure();
   if (status == 409 && code == "E_REVISION_CONFLICT") return {};  // it changed since the round: the next one knows more
   if (status == 409) return {.what = Verdict::What::refused, .text = "E_BROKER_STATE_DRIFT: " + said};
   if (status == 400 || status == 404 || status == 422)

@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "core/base/bytes.h"
+#include "core/admin/broker_client.h"
 #include "core/manage/resource.h"
 #include "core/manage/seen.h"
 
@@ -37,7 +37,7 @@ struct Verdict {
   std::string text{};          // for people; empty: nothing worth a word
   std::uint64_t revision = 0;  // of the registry, when done
 };
-Verdict judge(int status, ConstBuf body);
+Verdict judge(const admin::Reply& reply);
 
 Resource with_done(Resource resource, std::string_view broker, std::int64_t now_ms);
 Resource with_error(Resource resource, std::string_view error, std::int64_t now_ms);  // it waits

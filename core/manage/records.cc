@@ -2,19 +2,24 @@
 
 #include <utility>
 
+#include "core/api/names.h"
+
 namespace rq::manage {
 namespace {
 
 kube::Request watch_of(const kube::Resource& resource, const std::string& name_space, const std::string& queue) {
-  return {.verb = kube::Verb::watch, .resource = resource, .name_space = name_space, .labels = "rustqueue.io/queue=" + queue};
+  return {.verb = kube::Verb::watch,
+          .resource = resource,
+          .name_space = name_space,
+          .labels = fmt::format("{}={}", api::kQueueLabel, queue)};
 }
 
 }  // namespace
 
 Records::Records(kube::Client& client, std::string name_space, std::string queue)
     : queue_(std::move(queue)),
-      topics_{kube::Informer(client, watch_of(kTopicObjects, name_space, queue_), nullptr), 0, {}},
-      channels_{kube::Informer(client, watch_of(kChannelObjects, name_space, queue_), nullptr), 0, {}} {}
+      topics_{kube::Informer(client, watch_of(api::kRustQueueTopics, name_space, queue_), nullptr), 0, {}},
+      channels_{kube::Informer(client, watch_of(api::kRustQueueChannels, name_space, queue_), nullptr), 0, {}} {}
 
 void Records::start(Now now) {
   topics_.informer.start(now);

@@ -6,6 +6,7 @@
 #include <array>
 #include <utility>
 
+#include "core/api/names.h"
 #include "core/base/fingerprint.h"
 
 namespace rq::manage {
@@ -141,7 +142,8 @@ std::optional<Resource> read_resource(const Json& object, std::string_view queue
 kube::Request write_request(const Resource& resource, const Queue& queue) {
   object spec = spec_of(resource, queue.name);
   const std::string name = object_name(queue.name, resource.target);
-  kube::Request out{.resource = resource.target.is_channel() ? kChannelObjects : kTopicObjects, .name_space = queue.name_space};
+  kube::Request out{.resource = resource.target.is_channel() ? api::kRustQueueChannels : api::kRustQueueTopics,
+                    .name_space = queue.name_space};
   if (!resource.version.empty()) {
     out.verb = kube::Verb::merge;
     out.name = name;
@@ -149,19 +151,15 @@ kube::Request write_request(const Resource& resource, const Queue& queue) {
     return out;
   }
   leave_out_nulls(spec);
-  const Json owner = object{{"apiVersion", "rustqueue.io/v1alpha1"},
-                            {"kind", "RustQueue"},
-                            {"name", text(queue.name)},
-                            {"uid", text(queue.uid)},
-                            {"controller", true},
-                            {"blockOwnerDeletion", false}};
+  const Json owner = object{{"apiVersion", api::kApiVersion}, {"kind", "RustQueue"}, {"name", text(queue.name)},
+                            {"uid", text(queue.uid)},         {"controller", true},  {"blockOwnerDeletion", false}};
   out.verb = kube::Verb::create;
-  out.body = object{{"apiVersion", "rustqueue.io/v1alpha1"},
+  out.body = object{{"apiVersion", api::kApiVersion},
                     {"kind", resource.target.is_channel() ? "RustQueueChannel" : "RustQueueTopic"},
                     {"metadata",
                      {{"name", text(name)},
                       {"namespace", text(queue.name_space)},
-                      {"labels", {{"rustqueue.io/queue", text(queue.name)}}},
+                      {"labels", {{api::kQueueLabel, text(queue.name)}}},
                       {"ownerReferences", array{owner}}}},
                     {"spec", std::move(spec)}};
   return out;

@@ -9,13 +9,10 @@
 #include <string_view>
 #include <vector>
 
+#include "core/api/resources.h"
 #include "core/kube/json.h"
-#include "core/kube/request.h"
 
 namespace rq::manage {
-
-inline constexpr kube::Resource kTopicObjects{"rustqueue.io", "v1alpha1", "rustqueuetopics"},
-    kChannelObjects{"rustqueue.io", "v1alpha1", "rustqueuechannels"};
 
 struct Target {
   std::string topic, channel;  // without a channel it is the Topic itself

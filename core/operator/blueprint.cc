@@ -45,12 +45,8 @@ Object labels_of(std::string_view queue, std::string_view component) {
           {to_json(kComponentLabel), to_json(component)}};
 }
 
-std::string selector_of(std::string_view queue, std::string_view component) {
-  return fmt::format("{}={},{}={}", kInstanceLabel, queue, kComponentLabel, component);
-}
-
 Object owner_of(std::string_view queue, std::string_view uid) {
-  return {{"apiVersion", "rustqueue.io/v1alpha1"},
+  return {{"apiVersion", api::kApiVersion},
           {"kind", "RustQueue"},
           {"name", to_json(queue)},
           {"uid", to_json(uid)},

@@ -32,7 +32,6 @@ Object head_of(const Blueprint& from, std::string_view api_version, std::string_
                std::string_view component);
 Object owner_of(std::string_view queue, std::string_view uid);
 Object labels_of(std::string_view queue, std::string_view component);
-std::string selector_of(std::string_view queue, std::string_view component);  // for a list: "a=b,c=d"
 
 Object variable(std::string_view name, std::string_view value);
 Object field_variable(std::string_view name, std::string_view path);  // of the Pod itself

@@ -61,15 +61,15 @@ void Controller::begin(Now now) {
   pods_.reset();
   absent_brokers_.refusal.reset();
   absent_proxies_.refusal.reset();
-  asked_about_ = nullptr;
   answers_.clear();
   if (const auto known = cache_.queues().find(queue_); known != cache_.queues().end()) uid_ = kube::uid_of(known->second);
   stage_ = Stage::reading;
-  start({.verb = kube::Verb::get, .resource = kRustQueues, .name = queue_}, now);
+  start(Asked::queue, {.verb = kube::Verb::get, .resource = kRustQueues, .name = queue_}, now);
 }
 
-void Controller::start(kube::Request request, Now now) {
+void Controller::start(Asked asked, kube::Request request, Now now) {
   RQ_CHECK(request_ == kube::RequestId::none);
+  asked_ = asked;
   request.name_space = client_.config().name_space;
   if (request.resource == kEvents && io::planted(host_, "write_next_door")) request.name_space = "kube-system";
   request_ = client_.start(std::move(request), now);
@@ -84,51 +84,49 @@ bool Controller::take(kube::Event& event, Now now) {
 
 void Controller::on_answer(kube::Event& event, Now now) {
   const bool done = event.what == kube::Event::What::done;
-  if (stage_ == Stage::stepping) {
-    const kube::Request& request = plan_.steps[next_step_].request;
-    if (request.resource == kSecrets) new_tokens_.clear();  // somebody has seen them
-    const bool going = done && kube::find(event.object, {"metadata", "deletionTimestamp"}) != nullptr;
-    const bool absent = !done && event.failure.kind == kube::Failure::Kind::not_found;
-    if (request.verb == kube::Verb::remove && !going && (done || absent)) {
-      cache_.forget(request.resource, request.name, kube::text_at(request.body, {"preconditions", "uid"}));
-    } else if (done) {
-      cache_.learn(request.resource, std::move(event.object));
-    }
-    return step_ended(done || (absent && request.verb == kube::Verb::remove) ? std::string() : event.failure.text(), now);
+  switch (asked_) {
+    case Asked::queue:
+      return on_queue(event, now);
+    case Asked::stateful_set:
+      if (!done && event.failure.kind != kube::Failure::Kind::not_found) return give_up(now);
+      set_ = done ? std::move(event.object) : Json();  // null: there is no StatefulSet yet
+      return read_more(now);
+    case Asked::pods:
+      if (!done) return give_up(now);
+      pods_.emplace();
+      for (const Json& pod : event.items) pods_->push_back(pod_of(pod));
+      std::ranges::sort(*pods_, {}, &Pod::ordinal);
+      return read_more(now);
+    case Asked::broker_refusals:
+      absent_brokers_.refusal = refusal_of(event.items);  // empty where the operator may not read Events
+      return ask(now);
+    case Asked::proxy_refusals:
+      absent_proxies_.refusal = refusal_of(event.items);
+      return ask(now);
+    case Asked::step:
+      return on_step(event, now);
+    case Asked::status:
+    case Asked::event:
+      return on_told(event, now);
   }
-  if (stage_ == Stage::telling) {
-    if (!done)
-      host_.log.log(io::Level::warn, "status_not_written",
-                    fmt::format("queue={} reason={}", queue_, quoted(event.failure.text())));
-    if (done && !std::exchange(told_, true)) cache_.learn(kRustQueues, std::move(event.object));
-    told_ = true;
-    return tell(now);
-  }
-  if (Absence* absence = std::exchange(asked_about_, nullptr)) {
-    absence->refusal = refusal_of(event.items);  // none, where Events may not be read
-    return ask(now);
-  }
-  if (!done && event.failure.kind == kube::Failure::Kind::not_found && !object_.is_null()) {
-    set_.emplace();  // there is no StatefulSet yet
-    return read_more(now);
-  }
-  if (!done) {
-    if (event.failure.kind == kube::Failure::Kind::not_found && object_.is_null()) gone_ = true;
-    if (event.failure.kind == kube::Failure::Kind::not_found && !uid_.empty()) cache_.forget(kRustQueues, queue_, uid_);
-    plan_ = {};
-    return end(now);
-  }
-  if (!event.items.empty() || kube::name_of(event.object).empty()) {
-    pods_.emplace();
-    for (const Json& pod : event.items) pods_->push_back(pod_of(pod));
-    std::ranges::sort(*pods_, {}, &Pod::ordinal);
-  } else if (object_.is_null()) {
+}
+
+void Controller::on_queue(kube::Event& event, Now now) {
+  if (event.what == kube::Event::What::done) {
     object_ = std::move(event.object);
     cache_.learn(kRustQueues, object_);
-  } else {
-    set_ = std::move(event.object);
+    return read_more(now);
   }
-  read_more(now);
+  if (event.failure.kind == kube::Failure::Kind::not_found) {
+    gone_ = true;
+    if (!uid_.empty()) cache_.forget(kRustQueues, queue_, uid_);
+  }
+  give_up(now);
+}
+
+void Controller::give_up(Now now) {
+  plan_ = {};
+  end(now);
 }
 
 void Controller::read_more(Now now) {
@@ -138,8 +136,10 @@ void Controller::read_more(Now now) {
     plan_ = {.steps = {}, .status = {}, .events = {}, .again_ns = kSecretNs};
     return end(now);
   }
-  if (fresh_ && !set_) return start({.verb = kube::Verb::get, .resource = kStatefulSets, .name = queue_}, now);
-  if (fresh_ && !pods_) return start({.verb = kube::Verb::list, .resource = kPods, .labels = selector_of(queue_, kBroker)}, now);
+  if (fresh_ && !set_)
+    return start(Asked::stateful_set, {.verb = kube::Verb::get, .resource = kStatefulSets, .name = queue_}, now);
+  if (fresh_ && !pods_)
+    return start(Asked::pods, {.verb = kube::Verb::list, .resource = kPods, .labels = selector_of(queue_, kBroker)}, now);
   ask(now);
 }
 
@@ -153,16 +153,17 @@ bool Controller::ask_for_refusals(const Observation& seen, Now now) {
   const bool no_broker = static_cast<std::int64_t>(seen.brokers.size()) < count(kStatefulSets, queue_, {"spec", "replicas"});
   const bool no_proxy = count(kDaemonSets, proxy, {"status", "updatedNumberScheduled"}) <
                         count(kDaemonSets, proxy, {"status", "desiredNumberScheduled"});
-  return ask_for_refusal(absent_brokers_, no_broker, "StatefulSet", queue_, now) ||
-         ask_for_refusal(absent_proxies_, no_proxy, "DaemonSet", proxy, now);
+  return ask_for_refusal(Asked::broker_refusals, absent_brokers_, no_broker, "StatefulSet", queue_, now) ||
+         ask_for_refusal(Asked::proxy_refusals, absent_proxies_, no_proxy, "DaemonSet", proxy, now);
 }
 
-bool Controller::ask_for_refusal(Absence& absence, bool absent, std::string_view kind, const std::string& name, Now now) {
+bool Controller::ask_for_refusal(Asked asked, Absence& absence, bool absent, std::string_view kind, const std::string& name,
+                                 Now now) {
   if (!absent) absence.since.reset();
   if (absent && !absence.since) absence.since = now.mono;
   if (!absent || absence.refusal || now.mono - *absence.since < kMissingNs) return false;
-  asked_about_ = &absence;
-  start({.verb = kube::Verb::list,
+  start(asked,
+        {.verb = kube::Verb::list,
          .resource = kEvents,
          .fields = fmt::format("involvedObject.kind={},involvedObject.name={},reason=FailedCreate", kind, name)},
         now);

@@ -49,6 +49,9 @@ class Controller {
  private:
   enum class Stage : std::uint8_t { resting, reading, asking, stepping, telling };
 
+  // What the request in flight asks the API server for. Its response is handled by this alone.
+  enum class Asked : std::uint8_t { queue, stateful_set, pods, broker_refusals, proxy_refusals, step, status, event };
+
   void begin(Now now);
   void read_more(Now now);
   // Pods that a controller may not make: it tells that in Events only.
@@ -57,7 +60,7 @@ class Controller {
     std::optional<std::string> refusal{};  // in this pass
   };
   bool ask_for_refusals(const Observation& seen, Now now);
-  bool ask_for_refusal(Absence& absence, bool absent, std::string_view kind, const std::string& name, Now now);
+  bool ask_for_refusal(Asked asked, Absence& absence, bool absent, std::string_view kind, const std::string& name, Now now);
   bool find_tokens(const Observation& seen, Now now);
   void ask(Now now);
   void plan(Now now);
@@ -67,8 +70,12 @@ class Controller {
   void tell(Now now);
   void end(Now now);
   void fail(const std::string& why, Now now);
-  void start(kube::Request request, Now now);
+  void start(Asked asked, kube::Request request, Now now);
   void on_answer(kube::Event& event, Now now);
+  void on_queue(kube::Event& event, Now now);
+  void on_step(kube::Event& event, Now now);
+  void on_told(kube::Event& event, Now now);
+  void give_up(Now now);  // A read failed, so the pass ends without a plan.
   Observation look(Now now);
   kube::Request event_of(const Event& event, Now now);
 
@@ -81,12 +88,12 @@ class Controller {
 
   Stage stage_ = Stage::resting;
   kube::RequestId request_ = kube::RequestId::none;
+  Asked asked_ = Asked::queue;
   std::string uid_;          // of the RustQueue that was known when this pass began
   Json object_;              // the RustQueue of this pass
   std::optional<Json> set_;  // fresh ones
   std::optional<std::vector<Pod>> pods_;
   Absence absent_brokers_, absent_proxies_;
-  Absence* asked_about_ = nullptr;  // why it is
   std::map<std::string, Answer> answers_;
   std::map<std::string, Tokens> tokens_;  // by Pod
   std::vector<std::string> new_tokens_;

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/api/phase.h"
 #include "core/base/check.h"
 #include "core/base/json_writer.h"
 #include "core/kube/object_event.h"
@@ -53,7 +54,7 @@ void Controller::step(Now now) {
   const Step& step = plan_.steps[next_step_];
   if (step.what == Step::What::write) {
     host_.log.log(io::Level::info, "changing", fmt::format("queue={} what=\"{}\"", queue_, text_of_step(step)));
-    return start(step.request, now);
+    return start(Asked::step, step.request, now);
   }
   if (!interview_.commanded()) {
     host_.log.log(io::Level::info, "changing", fmt::format("queue={} what=\"{}\"", queue_, text_of_step(step)));
@@ -63,6 +64,20 @@ void Controller::step(Now now) {
     return step_ended("the Pod has no address", now);
   }
   step_ended(interview_.take_refusal(), now);
+}
+
+void Controller::on_step(kube::Event& event, Now now) {
+  const bool done = event.what == kube::Event::What::done;
+  const kube::Request& request = plan_.steps[next_step_].request;
+  if (request.resource == kSecrets) new_tokens_.clear();  // The API server may have stored them, so they are not new any more.
+  const bool going = done && kube::find(event.object, {"metadata", "deletionTimestamp"}) != nullptr;
+  const bool absent = !done && event.failure.kind == kube::Failure::Kind::not_found;
+  if (request.verb == kube::Verb::remove && !going && (done || absent)) {
+    cache_.forget(request.resource, request.name, kube::text_at(request.body, {"preconditions", "uid"}));
+  } else if (done) {
+    cache_.learn(request.resource, std::move(event.object));
+  }
+  step_ended(done || (absent && request.verb == kube::Verb::remove) ? std::string() : event.failure.text(), now);
 }
 
 void Controller::step_ended(const std::string& trouble, Now now) {
@@ -92,7 +107,8 @@ void Controller::tell(Now now) {
     if (!plan_.status.empty() && io::planted(host_, "claim_the_newest"))
       plan_.status["status"].as_object()["observedGeneration"] = cache_.queues().at(queue_).at("metadata").at("generation");
     if (!plan_.status.empty())
-      return start({.verb = kube::Verb::merge,
+      return start(Asked::status,
+                   {.verb = kube::Verb::merge,
                     .resource = kRustQueues,
                     .name = queue_,
                     .subresource = "status",
@@ -101,12 +117,23 @@ void Controller::tell(Now now) {
                    now);
     told_ = true;
   }
-  if (next_event_ < plan_.events.size()) return start(event_of(plan_.events[next_event_++], now), now);
+  if (next_event_ < plan_.events.size()) return start(Asked::event, event_of(plan_.events[next_event_++], now), now);
   end(now);
 }
 
+void Controller::on_told(kube::Event& event, Now now) {
+  if (event.what != kube::Event::What::done) {
+    host_.log.log(io::Level::warn, "status_not_written", fmt::format("queue={} reason={}", queue_, quoted(event.failure.text())));
+  } else if (asked_ == Asked::status) {
+    cache_.learn(kRustQueues, std::move(event.object));
+  }
+  told_ = true;
+  tell(now);
+}
+
 kube::Request Controller::event_of(const Event& event, Now now) {
-  return kube::event_request({.kind = "RustQueue",
+  return kube::event_request({.api_version = api::kApiVersion,
+                              .kind = "RustQueue",
                               .name = queue_,
                               .uid = kube::uid_of(object_),
                               .name_space = client_.config().name_space,
@@ -122,7 +149,8 @@ void Controller::end(Now now) {
   const Json* status = kube::find(plan_.status.empty() ? object_ : written, {"status"});
   if (status != nullptr) {
     phase_ = kube::text_at(*status, {"phase"});
-    ready_ = phase_ == "Ready" && kube::number_at(*status, {"readyBrokers"}) == kube::number_at(*status, {"desiredBrokers"});
+    ready_ = api::parse_phase(phase_) == api::Phase::ready &&
+             kube::number_at(*status, {"readyBrokers"}) == kube::number_at(*status, {"desiredBrokers"});
   }
   stage_ = Stage::resting;
   fresh_ = false;

@@ -1,6 +1,5 @@
 // What an image and the programs that run can do, beside what the specification asks for.
 #include <algorithm>
-#include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include <string_view>
 #include <utility>
@@ -72,7 +71,7 @@ std::string owner_uid_of(const Json& object) {
 }
 
 // What the image lacks; empty: nothing.
-std::string missing_ability(const Ability& has, const Spec& spec) {
+std::string missing_ability(const wire::Capabilities& has, const Spec& spec) {
   if (has.version.empty() || has.format != 7) return fmt::format("it uses data format {}, but format 7 is required", has.format);
   const std::int64_t level = spec.feature_level;
   if (level < has.least_reader || level > has.most_reader || level > has.most_writer)
@@ -92,9 +91,7 @@ Verdict judge_report(const Blueprint& from, const Json& pod) {
   if (containers.empty() || kube::text_at(containers.front(), {"imageID"}).empty())
     return {Gate::blocked, fmt::format("image {} was not run: its Pod has no image id", from.image)};
   const std::string_view report = kube::text_at(containers.front(), {"state", "terminated", "message"});
-  boost::system::error_code bad;
-  const Json document = boost::json::parse(to_json(report), bad);
-  const auto ability = bad ? std::nullopt : ability_of(document);
+  const auto ability = wire::read_capabilities(report);
   if (!ability)
     return {Gate::error, fmt::format("image {} did not report its capabilities: is it a RustQueue image?", from.image)};
   if (const std::string missing = missing_ability(*ability, from.spec); !missing.empty())

@@ -1,18 +1,15 @@
-// Asks the Brokers of a cluster what they can do and whether they are out of service, and tells one to be.
+// Asks the Brokers of a cluster for their capabilities and drain state, and starts or ends a drain.
 //
-//  I1 At most kAsksMax requests are on their way; each has kAllNs, and an answer at most kBytesMax bytes.
-//  I2 The admin token leaves with a command only.
+//  I1 The admin token is sent only with a command.
 #pragma once
 
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
-#include "core/http/client.h"
+#include "core/admin/broker_client.h"
 #include "core/operator/observation.h"
 #include "core/operator/plan.h"
 #include "core/operator/reconcile.h"
@@ -21,23 +18,18 @@ namespace rq::op {
 
 class Interview {
  public:
-  static constexpr std::size_t kAsksMax = 32;
-  static constexpr std::int64_t kConnectNs = kSecond, kAllNs = 3 * kSecond;
-  static constexpr std::uint32_t kBytesMax = 64 * 1024;
-  static constexpr std::uint16_t kPort = 4151;
+  explicit Interview(io::Host& host) : client_(host, {}) {}
 
-  explicit Interview(io::Host& host) : client_(host, {.connections_max = 1'024, .connections_by_origin_max = 1}) {}
+  static std::string address_of(const std::string& ip);  // of a Broker's HTTP port
 
-  static std::string address_of(const std::string& ip);  // to connect to
-
-  // All of them that have an address and tokens, which are by Pod.
+  // Asks every Broker that has an address and tokens. `tokens` is keyed by Pod.
   void ask(const std::vector<Pod>& brokers, const std::map<std::string, Tokens>& tokens);
   void tell(const Command& command, const std::string& ip, const Tokens& tokens);
-  bool busy() const { return !waiting_.empty() || !asked_.empty(); }
+  bool busy() const { return client_.open() > 0; }
 
   std::map<std::string, Answer> take_answers() { return std::exchange(answers_, {}); }
-  bool commanded() const { return commanded_; }  // a command ended, and nobody has asked how
-  std::string take_refusal() { return commanded_ = false, std::exchange(refusal_, {}); }  // empty: it was taken
+  bool commanded() const { return commanded_; }  // A command has ended, and take_refusal() has its result.
+  std::string take_refusal() { return commanded_ = false, std::exchange(refusal_, {}); }  // empty: the Broker obeyed
 
   // --- the turn
   void expire(Now now);
@@ -47,19 +39,11 @@ class Interview {
   bool at_rest() const { return client_.at_rest(); }
 
  private:
-  enum class About : std::uint8_t { abilities, drain, command };
-  struct Ask {
-    std::string pod, ip;
-    About about;
-    std::string token, body;
-  };
+  enum About : std::uint64_t { kCapabilities, kDrain, kCommand };  // the tag of a request
   void serve();
-  void send(Ask ask, Now now);
-  void take(const Ask& ask, int status, std::string_view body);
+  void take(const admin::Reply& reply);
 
-  http::Client client_;
-  std::vector<Ask> waiting_;  // the last is next
-  std::map<http::CallId, Ask> asked_;
+  admin::BrokerClient client_;
   std::map<std::string, Answer> answers_;
   std::string refusal_;
   bool commanded_ = false;

@@ -1,4 +1,4 @@
-// What the objects of a cluster are called, and the labels by which they are found.
+// The names, labels and annotations that only the operator uses. Those that other programs know as well are in core/api.
 #pragma once
 
 #include <fmt/core.h>
@@ -7,27 +7,30 @@
 #include <string>
 #include <string_view>
 
-#include "core/kube/request.h"
+#include "core/api/names.h"
+#include "core/api/resources.h"
 
 namespace rq::op {
 
 inline constexpr std::string_view kManager = "rustqueue-operator";  // of fields, and in a label
 
-inline constexpr std::string_view kNameLabel = "app.kubernetes.io/name", kInstanceLabel = "app.kubernetes.io/instance",
-                                  kManagedByLabel = "app.kubernetes.io/managed-by",
-                                  kComponentLabel = "app.kubernetes.io/component";
-// On Pod templates, and so on Pods.
-inline constexpr std::string_view kRevisionAnnotation = "rustqueue.io/revision",
-                                  kInputsAnnotation = "rustqueue.io/revision-inputs";
+// The operator uses these on almost every line.
+using api::generated_secret_name, api::secret_name, api::selector_of;
+using api::kAccounts, api::kBudgets, api::kClaims, api::kDaemonSets, api::kDeployments, api::kEvents, api::kNodes, api::kPods,
+    api::kPolicies, api::kRoleBindings, api::kRoles, api::kRustQueues, api::kSecrets, api::kServices, api::kStatefulSets,
+    api::kStorageClasses;
+using api::kBroker, api::kDiscovery, api::kProxy;
+using api::kComponentLabel, api::kInstanceLabel, api::kManagedByLabel, api::kNameLabel;
+using api::kPauseAnnotation, api::kRevisionAnnotation;
+
+inline constexpr std::string_view kInputsAnnotation = "rustqueue.io/revision-inputs";  // on Pod templates, and so on Pods
 inline constexpr std::string_view kAppliedAnnotation = "rustqueue.io/applied";      // what the operator last wanted of an object
 inline constexpr std::string_view kLevelAnnotation = "rustqueue.io/storage-level";  // that the Brokers were last told to write
-inline constexpr std::string_view kPauseAnnotation = "rustqueue.io/pause-reconciliation";
 inline constexpr std::string_view kContractAnnotation = "rustqueue.io/preflight-contract";
 inline constexpr std::string_view kRestartedAnnotation = "kubectl.kubernetes.io/restartedAt";  // kubectl rollout restart
 inline constexpr std::string_view kModeLabel = "rustqueue.io/discovery-publisher-mode";
 
-inline constexpr std::string_view kBroker = "broker", kDiscovery = "discovery", kProxy = "proxy", kRuntime = "runtime",
-                                  kProbe = "capability-preflight";
+inline constexpr std::string_view kRuntime = "runtime", kProbe = "capability-preflight";
 
 inline std::string config_name(std::string_view queue) { return fmt::format("{}-config", queue); }
 inline std::string brokers_name(std::string_view queue) { return fmt::format("{}-brokers", queue); }
@@ -37,20 +40,7 @@ inline std::string external_name(std::string_view queue) { return fmt::format("{
 inline std::string broker_policy_name(std::string_view queue) { return fmt::format("{}-broker-ingress", queue); }
 inline std::string internal_policy_name(std::string_view queue) { return fmt::format("{}-internal", queue); }
 inline std::string runtime_name(std::string_view queue) { return fmt::format("{}-runtime", queue); }
-inline std::string generated_secret_name(std::string_view queue) { return fmt::format("{}-auth", queue); }
 inline std::string broker_name(std::string_view queue, std::uint32_t ordinal) { return fmt::format("{}-{}", queue, ordinal); }
 inline std::string claim_name(std::string_view queue, std::uint32_t ordinal) { return fmt::format("data-{}-{}", queue, ordinal); }
-
-inline constexpr kube::Resource kRustQueues{"rustqueue.io", "v1alpha1", "rustqueues"};
-inline constexpr kube::Resource kStatefulSets{"apps", "v1", "statefulsets"}, kDeployments{"apps", "v1", "deployments"},
-    kDaemonSets{"apps", "v1", "daemonsets"};
-inline constexpr kube::Resource kServices{"", "v1", "services"}, kSecrets{"", "v1", "secrets"}, kPods{"", "v1", "pods"},
-    kClaims{"", "v1", "persistentvolumeclaims"}, kAccounts{"", "v1", "serviceaccounts"}, kNodes{"", "v1", "nodes"},
-    kEvents{"", "v1", "events"};
-inline constexpr kube::Resource kRoles{"rbac.authorization.k8s.io", "v1", "roles"},
-    kRoleBindings{"rbac.authorization.k8s.io", "v1", "rolebindings"};
-inline constexpr kube::Resource kBudgets{"policy", "v1", "poddisruptionbudgets"};
-inline constexpr kube::Resource kPolicies{"networking.k8s.io", "v1", "networkpolicies"};
-inline constexpr kube::Resource kStorageClasses{"storage.k8s.io", "v1", "storageclasses"};
 
 }  // namespace rq::op

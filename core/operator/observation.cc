@@ -12,7 +12,6 @@
 namespace rq::op {
 namespace {
 
-constexpr std::size_t kHoldingMax = 5;  // Topics and Channels in a message, whatever a Broker says
 constexpr std::size_t kRefusalBytesMax = 400;
 constexpr std::int64_t kRestartsMax = 3;  // of a container that never gets ready; then it does not by itself
 
@@ -119,42 +118,6 @@ Claim claim_of(const Json& object) {
       continue;
     if (const auto since = parse_rfc3339(kube::text_at(condition, {"lastTransitionTime"})))
       out.waits_since = WallTime{*since * kSecond};
-  }
-  return out;
-}
-
-std::optional<Ability> ability_of(const Json& document) {
-  if (!document.is_object()) return std::nullopt;
-  const auto number = [&](std::string_view name, std::int64_t otherwise) {
-    return kube::number_at(document, {name}).value_or(otherwise);
-  };
-  Ability out;
-  out.version = string_at(document, {"binary_version"});
-  out.format = number("data_format", 0);
-  out.least_reader = number("minimum_reader_feature_level", 0);
-  out.most_reader = number("maximum_reader_feature_level", 0);
-  out.most_writer = number("maximum_writer_feature_level", 0);
-  // Programs from before these members had these limits.
-  out.message_bytes = number("maximum_message_bytes", 32 << 20);
-  out.batch_bytes = number("maximum_batch_bytes", 64 << 20);
-  out.live_feed = kube::flag_at(document, {"websocket_ttl_live_v1"});
-  return out;
-}
-
-std::optional<Drain> drain_of(const Json& document) {
-  const auto flag = [&](std::string_view name) -> std::optional<bool> {
-    const Json* value = kube::find(document, {name});
-    return value != nullptr && value->is_bool() ? std::optional(value->get_bool()) : std::nullopt;
-  };
-  const auto draining = flag("draining"), drained = flag("drained");
-  if (!draining || !drained) return std::nullopt;
-  Drain out{*draining, *drained, flag("quiesced"), flag("delivery_frozen"), flag("empty"), {}};
-  std::size_t named = 0;
-  for (const Json& item : kube::list_at(document, {"holding"})) {
-    if (++named > kHoldingMax) break;
-    const std::string_view channel = kube::text_at(item, {"channel"});
-    out.holding += fmt::format("{}{}{}{}: {}", out.holding.empty() ? "" : ", ", kube::text_at(item, {"topic"}),
-                               channel.empty() ? "" : "/", channel, kube::number_at(item, {"messages"}).value_or(0));
   }
   return out;
 }

@@ -13,6 +13,7 @@
 #include "core/base/time.h"
 #include "core/io/ports.h"
 #include "core/kube/request.h"
+#include "core/wire/broker_status.h"
 
 namespace rq::op {
 
@@ -41,26 +42,12 @@ struct Claim {
 };
 Claim claim_of(const Json& object);
 
-// What a program can do, as `rustqueued --capabilities-output` and a running Broker say it.
-struct Ability {
-  std::string version;
-  std::int64_t format = 0, least_reader = 0, most_reader = 0, most_writer = 0;
-  std::int64_t message_bytes = 0, batch_bytes = 0;
-  bool live_feed = false;
-};
-std::optional<Ability> ability_of(const Json& document);
-
-struct Drain {
-  bool draining = false, drained = false;
-  std::optional<bool> quiesced, frozen, empty;  // which an old Broker does not say
-  std::string holding;                          // Topics and Channels that still have messages
-};
-std::optional<Drain> drain_of(const Json& document);
+using wire::Drain;
 
 // What a Broker answered in this pass.
 struct Answer {
   std::string trouble;  // why there is none, or none that can be used
-  Ability binary;
+  wire::Capabilities binary;
   std::int64_t format = 0, level = 0, least_reader = 0;  // of its data
   std::optional<Drain> drain;
 };

@@ -30,7 +30,7 @@ class Pass {
   static Plan look_first();
   Plan pause();
   bool is_own_drain_unknown() const;
-  Plan stop(std::string phase, std::string message);  // and keeps discovery and proxy as they should be
+  Plan stop(Phase phase, std::string message);  // and keeps discovery and proxy as they should be
   Plan stop_at_preflight(const Verdict& verdict);
   Plan stop_at_volumes();
 

@@ -134,7 +134,7 @@ void Pass::note_definitions() {
 
 // Pods that the server does not let anybody create, by a quota or an admission.
 void Pass::note_refusals() {
-  if (report_.phase.empty()) return;
+  if (!report_.phase) return;
   if (!seen_.refusal.empty()) report_.message += "; " + seen_.refusal;
   if (const Json* discovery = seen_.object(kDeployments, discovery_name(blueprint_.queue)))
     for (const Json& condition : kube::list_at(*discovery, {"status", "conditions"}))
@@ -145,22 +145,23 @@ void Pass::note_refusals() {
 
 // An Event for each phase, and for each further cause of one that somebody has to mend.
 void Pass::tell_phase(const Json& was) {
-  if (report_.phase.empty()) return;
-  const bool degraded = is_degraded(report_.phase);
-  const bool same = kube::text_at(was, {"phase"}) == report_.phase;
+  if (!report_.phase) return;
+  const std::string phase(api::phase_name(*report_.phase));
+  const bool degraded = api::is_degraded(*report_.phase);
+  const bool same = kube::text_at(was, {"phase"}) == phase;
   if (same && (!degraded || kube::text_at(was, {"message"}) == report_.message)) return;
   std::string message = report_.message;
   // The status keeps the bare sentence: programs compare it.
-  if (report_.phase == "RolloutBlocked")
+  if (report_.phase == Phase::rollout_blocked)
     message += fmt::format("; delete Pod {} when an outage is acceptable, or set spec.rollout.allowLoneBrokerRestart to true",
                            broker_name(blueprint_.queue, 0));
-  plan_.events.push_back({report_.phase, std::move(message), degraded});
+  plan_.events.push_back({phase, std::move(message), degraded});
 }
 
 // Once for a generation. Who has a limit below what a Broker may use finds it killed under load.
 void Pass::warn_of_memory() {
   const std::int64_t generation = kube::number_at(seen_.queue, {"metadata", "generation"}).value_or(0);
-  if (report_.phase.empty() || (was_ != nullptr && kube::number_at(*was_, {"observedGeneration"}) == generation)) return;
+  if (!report_.phase || (was_ != nullptr && kube::number_at(*was_, {"observedGeneration"}) == generation)) return;
   const std::string limit = memory_limit_of(blueprint_.spec);
   const auto bytes = storage_bytes(limit);
   const std::int64_t needed = memory_bytes_of(blueprint_.spec);

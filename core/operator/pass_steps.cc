@@ -122,7 +122,7 @@ Plan Pass::finish() {
   if (!error_.empty()) return fail(error_);
   if (choice_.drain)
     disruption_ = Step{.what = Step::What::command,
-                       .command = {.pod = choice_.target->name, .drain = true, .freeze = report_.phase == "Rolling"},
+                       .command = {.pod = choice_.target->name, .drain = true, .freeze = report_.phase == Phase::rolling},
                        .disrupts = true};
   if (disruption_ && !seen_.fresh) return look_first();
   put_back_all_but(choice_.target == nullptr ? std::string_view() : std::string_view(choice_.target->name));

@@ -149,7 +149,7 @@ Plan Pass::fail(const std::string& why) {
   plan_ = {};
   report_ = {};
   put_back_all_but({});
-  report_.phase = "ReconcileError";
+  report_.phase = Phase::reconcile_error;
   report_.message = why;
   if (was_ == nullptr || kube::number_at(*was_, {"observedGeneration"}).value_or(-1) < 0) {
     report_.desired = blueprint_.spec.min_brokers;
@@ -181,9 +181,9 @@ bool Pass::is_own_drain_unknown() const {
   return answer == nullptr || !answer->drain;
 }
 
-Plan Pass::stop(std::string phase, std::string message) {
+Plan Pass::stop(Phase phase, std::string message) {
   put_back_all_but({});
-  report_.phase = std::move(phase);
+  report_.phase = phase;
   report_.message = std::move(message);
   report_.desired = desired_;
   report_.ready = std::min(count_ready(), current_);
@@ -197,8 +197,8 @@ Plan Pass::stop_at_preflight(const Verdict& verdict) {
   if (verdict.gate == Verdict::Gate::error) return fail(verdict.message);
   add(verdict.steps);
   const bool blocked = verdict.gate == Verdict::Gate::blocked;
-  std::string phase = blocked ? "PreflightBlocked" : "Preflight";
-  report_.conditions.push_back({"Upgradeable", false, phase, verdict.message});
+  Phase phase = blocked ? Phase::preflight_blocked : Phase::preflight;
+  report_.conditions.push_back({"Upgradeable", false, std::string(api::phase_name(phase)), verdict.message});
   report_.conditions.push_back(availability());
   std::string message = verdict.message;
   if (const std::string claim = claim_without_class(seen_); !claim.empty()) message += "; " + claim;
@@ -217,20 +217,20 @@ Plan Pass::stop_at_preflight(const Verdict& verdict) {
       operation.message = failed ? last_message() : failure_text(message);
     }
     if (fails) {
-      phase = "RolloutFailed";
+      phase = Phase::rollout_failed;
       message = operation.message;
     }
     report_.operation = std::move(operation);
   }
-  return stop(std::move(phase), std::move(message));
+  return stop(phase, std::move(message));
 }
 
 Plan Pass::stop_at_volumes() {
   const bool blocked = volumes_.gate == Verdict::Gate::blocked;
-  const std::string phase = blocked ? "StorageBlocked" : "StorageResizing";
+  const Phase phase = blocked ? Phase::storage_blocked : Phase::storage_resizing;
   add(volumes_.steps);
   if (seen_.planted("ignore_the_volumes")) apply_brokers();
-  report_.conditions.push_back({"StorageReady", false, phase, volumes_.message});
+  report_.conditions.push_back({"StorageReady", false, std::string(api::phase_name(phase)), volumes_.message});
   return stop(phase, volumes_.message);
 }
 
@@ -248,7 +248,7 @@ void Pass::choose_operation() {
 
 void Pass::want_nodes() {
   const auto label = label_pair(blueprint_.spec.node_selector).value();
-  report_.phase = "InsufficientNodes";
+  report_.phase = Phase::insufficient_nodes;
   report_.message = fmt::format("{} Nodes have the label {}={}, but {} Brokers are required: kubectl label node NODE {}={}",
                                 eligible_, label.first, label.second, desired_, label.first, label.second);
 }
@@ -257,8 +257,9 @@ void Pass::hold() {
   const bool settled = is_exact_set(seen_.brokers, current_) && std::ranges::all_of(seen_.brokers, [&](const Pod& pod) {
                          return pod.ready && pod.revision == blueprint_.revision;
                        });
-  report_.phase = settled && current_ == desired_ && !blueprint_.spec.maintenance ? "Ready" : "WaitingForKodoCutover";
-  report_.message = report_.phase == "Ready" ? "all Brokers are on the desired revision" : seen_.hold;
+  report_.phase =
+      settled && current_ == desired_ && !blueprint_.spec.maintenance ? Phase::ready : Phase::waiting_for_kodo_cutover;
+  report_.message = report_.phase == Phase::ready ? "all Brokers are on the desired revision" : seen_.hold;
 }
 
 void Pass::maintain() {
@@ -270,7 +271,7 @@ void Pass::maintain() {
     return;
   }
   take(choose_maintenance(seen_, current_, *pod));
-  report_.phase = choice_.outcome == Outcome::blocked ? "MaintenanceBlocked" : "Maintenance";
+  report_.phase = choice_.outcome == Outcome::blocked ? Phase::maintenance_blocked : Phase::maintenance;
   report_.operation = Operation{.id = operation_id("maintenance", name, "enabled"),
                                 .kind = "Maintenance",
                                 .phase = phase_of(choice_.outcome),
@@ -281,7 +282,7 @@ void Pass::maintain() {
 }
 
 void Pass::scale_up() {
-  report_.phase = "Scaling";
+  report_.phase = Phase::scaling;
   report_.message = fmt::format("from {} to {} Brokers", current_, desired_);
   const std::string target = fmt::format("{}", desired_);
   report_.operation = Operation{.id = operation_id("scale-up", target, blueprint_.revision),
@@ -295,7 +296,7 @@ void Pass::scale_up() {
 void Pass::scale_down() {
   take(choose_removal(seen_, current_));
   if (choice_.act) disruption_ = scale_to(current_ - 1);
-  report_.phase = "Draining";
+  report_.phase = Phase::draining;
   const std::string target = broker_name(blueprint_.queue, static_cast<std::uint32_t>(current_ - 1));
   report_.operation = Operation{.id = operation_id("scale-down", target, fmt::format("{}", desired_)),
                                 .kind = "ScaleDown",
@@ -313,7 +314,7 @@ void Pass::roll_out() {
   if (failed || has_timed_out(operation.id)) {
     operation.phase = "Failed";
     operation.message = failed ? last_message() : failure_text(last_message());
-    report_.phase = "RolloutFailed";
+    report_.phase = Phase::rollout_failed;
     report_.message = operation.message;
     report_.operation = std::move(operation);
     return;
@@ -332,21 +333,21 @@ void Pass::roll_out() {
   report_.operation = std::move(operation);
   switch (choice_.outcome) {
     case Outcome::completed:
-      report_.phase = "Ready";
+      report_.phase = Phase::ready;
       break;
     case Outcome::blocked:
-      report_.phase = "RolloutBlocked";
+      report_.phase = Phase::rollout_blocked;
       break;
     case Outcome::paused:
-      report_.phase = "RolloutPaused";
+      report_.phase = Phase::rollout_paused;
       break;
     case Outcome::awaits_approval:
-      report_.phase = "RolloutAwaitingApproval";
+      report_.phase = Phase::rollout_awaiting_approval;
       break;
     case Outcome::waiting:
     case Outcome::draining:
     case Outcome::replacing:
-      report_.phase = "Rolling";
+      report_.phase = Phase::rolling;
       break;
   }
 }

@@ -10,6 +10,7 @@
 #include <string>
 #include <tl/expected.hpp>
 
+#include "core/operator/names.h"
 #include "core/operator/observation.h"
 #include "core/operator/plan.h"
 
@@ -24,7 +25,6 @@ Plan after_failure(const Observation& seen, const std::string& why);
 struct Tokens {
   std::string admin, registry;
 };
-std::string secret_name(const kube::Json& queue);  // the Secret that has them
 tl::expected<Tokens, std::string> read_tokens(const kube::Json& secret);
 
 }  // namespace rq::op

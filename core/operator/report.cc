@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "core/base/bytes.h"
-#include "core/base/check.h"
 #include "core/base/crc32c.h"
 #include "core/base/utc.h"
 
@@ -17,37 +16,8 @@ using kube::Json;
 
 constexpr std::size_t kHistoryMax = 20;
 
-struct Phase {
-  std::string_view name;
-  bool progressing, degraded, stalled;  // stalled: somebody has to act
-};
-constexpr std::array kPhases = std::to_array<Phase>({
-    {"Preflight", true, false, false},
-    {"PreflightBlocked", false, true, true},
-    {"StorageResizing", true, false, false},
-    {"StorageBlocked", false, true, true},
-    {"ReconcileError", false, true, false},
-    {"InsufficientNodes", false, true, true},
-    {"Maintenance", false, false, false},
-    {"MaintenanceBlocked", false, true, true},
-    {"Draining", true, false, false},
-    {"Scaling", true, false, false},
-    {"Rolling", true, false, false},
-    {"RolloutPaused", true, false, false},
-    {"RolloutAwaitingApproval", true, false, false},
-    {"RolloutBlocked", false, true, true},
-    {"RolloutFailed", false, true, true},
-    {"WaitingForKodoCutover", true, false, false},
-    {"Ready", false, false, false},
-});
 constexpr std::array<std::string_view, 3> kEnds{"Completed", "Failed", "Blocked"};
 constexpr std::array<std::string_view, 4> kRests{"Paused", "AwaitingCanaryApproval", "Blocked", "Completed"};
-
-const Phase& find_phase(std::string_view name) {
-  const auto at = std::ranges::find(kPhases, name, &Phase::name);
-  RQ_CHECK(at != kPhases.end());
-  return *at;
-}
 
 bool is_one_of(auto& list, std::string_view name) { return std::ranges::find(list, name) != std::end(list); }
 
@@ -68,14 +38,15 @@ Object condition_of(const Json& was, const Condition& condition, std::int64_t ge
 // The conditions of this pass over those of before, sorted by their type.
 Array conditions_of(const Json& was, const Report& report, std::int64_t generation, const std::string& time) {
   std::vector<Condition> now = report.conditions;
-  if (!report.phase.empty()) {
-    const Phase& phase = find_phase(report.phase);
-    const bool all = report.ready == report.desired && report.phase == "Ready";
-    now.push_back({"Ready", all, report.phase, report.message});
-    now.push_back({"Progressing", phase.progressing || (report.phase == "Ready" && !all), report.phase, report.message});
-    now.push_back({"Degraded", phase.degraded, report.phase, report.message});
-    now.push_back({"Stalled", phase.stalled, phase.stalled ? report.phase : "None",
-                   phase.stalled ? report.message : "no manual action is needed"});
+  if (report.phase) {
+    const std::string name(api::phase_name(*report.phase));
+    const bool ready = report.phase == Phase::ready, all = ready && report.ready == report.desired;
+    const bool progressing = api::outlook_of(*report.phase) == api::Outlook::progressing,
+               stalled = api::is_stalled(*report.phase);
+    now.push_back({"Ready", all, name, report.message});
+    now.push_back({"Progressing", progressing || (ready && !all), name, report.message});
+    now.push_back({"Degraded", api::is_degraded(*report.phase), name, report.message});
+    now.push_back({"Stalled", stalled, stalled ? name : "None", stalled ? report.message : "no manual action is needed"});
     now.push_back({"ReconciliationPaused", false, "NotRequested", ""});
   }
   std::map<std::string, Json> by_type;
@@ -121,8 +92,6 @@ Json without_nulls(const Json& value) {
 
 }  // namespace
 
-bool is_degraded(std::string_view phase) { return find_phase(phase).degraded; }
-
 std::string operation_id(std::string_view prefix, std::string_view target, std::string_view rest) {
   std::string material(target);
   material.push_back('\0');
@@ -139,9 +108,9 @@ std::optional<WallTime> started_at(const Json& status, std::string_view id) {
 Object status_of(const Json& was, const Report& report, const Spec& spec, std::int64_t generation, WallTime now) {
   const std::string time = rfc3339_seconds(now.ns / kSecond);
   Object out = without_nulls(was).is_object() ? without_nulls(was).get_object() : Object();
-  if (!report.phase.empty()) {
+  if (report.phase) {
     out["observedGeneration"] = generation;
-    out["phase"] = to_json(report.phase);
+    out["phase"] = to_json(api::phase_name(*report.phase));
     out["message"] = to_json(report.message);
     out["desiredStorageSize"] = to_json(spec.storage_size);
   }

@@ -9,10 +9,13 @@
 #include <string_view>
 #include <vector>
 
+#include "core/api/phase.h"
 #include "core/base/time.h"
 #include "core/operator/blueprint.h"
 
 namespace rq::op {
+
+using api::Phase;
 
 // A rollout, a change of size, a maintenance.
 struct Operation {
@@ -29,7 +32,8 @@ struct Condition {
 };
 
 struct Report {
-  std::string phase, message;  // without a phase only the conditions are new
+  std::optional<Phase> phase{};  // without a phase only the conditions are new
+  std::string message{};
   std::optional<std::int64_t> desired{}, ready{}, level{};
   std::vector<Condition> conditions{};  // beside those that follow from the phase
   std::optional<Operation> operation{};
@@ -41,8 +45,6 @@ Object status_of(const kube::Json& was, const Report& report, const Spec& spec, 
 
 // What has to be written to turn one into the other; empty: nothing.
 Object status_patch(const kube::Json& was, const Object& status);
-
-bool is_degraded(std::string_view phase);
 
 // Since when the time of the current operation counts, if it is this one.
 std::optional<WallTime> started_at(const kube::Json& status, std::string_view operation_id);

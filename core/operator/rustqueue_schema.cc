@@ -535,7 +535,7 @@ constexpr Column kColumns[] = {
 
 const CustomKind kRustQueue{
     .name = "RustQueue",
-    .plural = "rustqueues",
+    .plural = api::kRustQueues.plural,
     .singular = "rustqueue",
     .short_name = {},
     .about = "A RustQueue cluster: Brokers with a volume each, discovery for consumers and a proxy for producers.",

@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/api/resources.h"
 #include "core/kube/json.h"
 
 namespace rq::op {
@@ -62,7 +63,7 @@ struct CustomKind {
   std::span<const Column> columns;
 };
 
-inline constexpr std::string_view kGroup = "rustqueue.io", kVersion = "v1alpha1";
+using api::kGroup, api::kVersion;
 
 extern const CustomKind kRustQueue, kRustQueueTopic, kRustQueueChannel;
 

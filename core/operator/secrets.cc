@@ -8,6 +8,7 @@
 #include "core/base/check.h"
 #include "core/base/fingerprint.h"
 #include "core/base/text.h"
+#include "core/operator/names.h"
 #include "core/operator/reconcile.h"
 
 namespace rq::op {
@@ -79,11 +80,6 @@ std::string revision_of(const Json& secret, const Spec& spec, std::initializer_l
 }
 
 }  // namespace
-
-std::string secret_name(const Json& queue) {
-  const std::string_view given = kube::text_at(queue, {"spec", "registrySecretName"});
-  return given.empty() ? generated_secret_name(kube::name_of(queue)) : std::string(given);
-}
 
 tl::expected<Tokens, std::string> read_tokens(const Json& secret) {
   const std::string name(kube::name_of(secret));

@@ -123,7 +123,7 @@ constexpr Column kChannelColumns[] = {
 
 const CustomKind kRustQueueTopic{
     .name = "RustQueueTopic",
-    .plural = "rustqueuetopics",
+    .plural = api::kRustQueueTopics.plural,
     .singular = "rustqueuetopic",
     .short_name = "rqt",
     .about =
@@ -139,7 +139,7 @@ const CustomKind kRustQueueTopic{
 
 const CustomKind kRustQueueChannel{
     .name = "RustQueueChannel",
-    .plural = "rustqueuechannels",
+    .plural = api::kRustQueueChannels.plural,
     .singular = "rustqueuechannel",
     .short_name = "rqc",
     .about =

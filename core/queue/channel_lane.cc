@@ -235,6 +235,7 @@ void ChannelLane::report(const Done& done, Instant since, Now now) {
   if (done.silent) return;
   shared_.metrics.channel_ack_us.add_us(microseconds_since(since, now), done.count);
   (done.requeue ? shared_.metrics.requeued_messages : shared_.metrics.finished_messages) += done.count;
+  if (!done.requeue) timeouts_since_finish = 0;
   shared_.events.commands.push_back({done.consumer, done.id, done.requeue, {}, done.count});
 }
 

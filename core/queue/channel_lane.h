@@ -68,6 +68,7 @@ class ChannelLane {
 
   Instant window_said = Instant::never();  // when a full ack window was last logged; never: not yet
   bool window_full = false;
+  std::uint64_t timeouts_since_finish = 0;  // It tells hung consumers from slow ones.
 
   struct LetterBackoff {
     std::int64_t ns = 0;          // doubles with each refusal of a retry; 0 before the first

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "core/base/time.h"
+#include "core/nsq/dead_letter_name.h"
 
 namespace rq::queue {
 
@@ -22,9 +23,7 @@ enum class DeadLetterCause : std::uint8_t { none, attempts, age };
 DeadLetterCause dead_letter_cause(const DeadLetterSettings& settings, std::string_view topic, std::uint16_t attempts,
                                   std::int64_t timestamp_ns, WallTime now);
 
-// "<topic>.<channel><suffix>" where that is a name, else a prefix of the topic, ".", 8 hex digits of a CRC-32C over both names,
-// and the suffix. Always a valid name without "#ephemeral".
-std::string dead_letter_target(std::string_view topic, std::string_view channel, std::string_view suffix);
+using nsq::dead_letter_target;
 
 // Largest body that a move takes along, in bytes; the publish limit of the configuration does not count here.
 std::uint64_t dead_letter_body_max(std::uint32_t feature_level);

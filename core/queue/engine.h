@@ -214,6 +214,7 @@ struct ChannelStats {
   std::uint64_t held_deferred = 0;  // of those, what a paused Topic holds back and counts as its own
   std::uint64_t requeue_count = 0;
   std::uint64_t timeout_count = 0;
+  std::uint64_t timeouts_since_finish = 0;  // since a consumer last finished a message; not stored
   bool paused = false;
   bool ephemeral = false;
   bool blocked_by_ack_window = false;
@@ -231,10 +232,11 @@ struct TopicStats {
   bool ttl_discard = false;
   std::optional<std::uint64_t> message_ttl_seconds;
   std::uint64_t ttl_discarded_messages = 0;
-  std::uint64_t published_count = 0;  // next position - 1, without what a crash could still take back
-  std::uint64_t published_bytes = 0;  // since start
-  std::uint64_t message_count = 0;    // stored
-  std::uint64_t unrouted_depth = 0;   // what no Channel holds
+  std::uint64_t published_count = 0;               // next position - 1, without what a crash could still take back
+  std::uint64_t published_bytes = 0;               // since start
+  std::uint64_t message_count = 0;                 // stored
+  std::uint64_t unrouted_depth = 0;                // what no Channel holds
+  std::optional<std::int64_t> oldest_unrouted_ms;  // wall time since which there is such a message, at least
   std::uint64_t segment_count = 0;
   std::uint64_t segment_bytes = 0;
   std::uint64_t delayed_retained_bytes = 0;  // what collection could remove if no message were delayed

@@ -97,6 +97,7 @@ TopicStats Engine::Impl::topic_stats(Topic& topic, const StatsJob& job, Now now)
     row.timeout_count = volatile_counters            ? channel.timeout_count()
                         : options.feature_level >= 2 ? lane->kept().timeouts
                                                      : channel.stored_timeout_count();
+    row.timeouts_since_finish = lane->timeouts_since_finish;
     row.paused = channel.paused();
     row.ephemeral = lane->ephemeral();
     row.blocked_by_ack_window = channel.blocked_by_ack_window(log);

@@ -7,6 +7,9 @@
 namespace rq::queue {
 
 void Topic::measure_backlog(TopicStats& stats, Now now) {
+  if (stats.unrouted_depth > 0)
+    if (const std::int64_t since_ns = log_->stored_since(routed_through()); since_ns <= now.wall.ns)
+      stats.oldest_unrouted_ms = since_ns / kMillisecond;
   const Position end = log_->next_position();
   Position unfinished_from = end, needed_from = end;  // over all durable Channels
   for (ChannelStats& row : stats.channels) {

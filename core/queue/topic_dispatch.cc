@@ -321,6 +321,7 @@ void Topic::expire(ChannelLane& lane, Now now) {
     RQ_SOMETIMES(true, "delivery: a message times out");
     shared_.give_back_slot(*consumer);
     ++shared_.metrics.timed_out_messages;
+    ++lane.timeouts_since_finish;
     shared_.events.timed_out.push_back({entry.owner, entry.id});
   }
   if (command) lane.commit(command, {}, now);

@@ -36,6 +36,7 @@ const Keys kRuntime = {"tcp_connections",
                        "fetch_bytes",
                        "finished_messages",
                        "requeued_messages",
+                       "timed_out_messages",
                        "dead_letter_messages",
                        "retention_expired_messages",
                        "protocol_errors",
@@ -74,7 +75,7 @@ TEST(HttpObserve, TheHeadHasItsKeys) {
   EXPECT_EQ(keys_of(head.at("node")), (Keys{"id", "address", "version", "data_format", "compatibility"}));
   EXPECT_EQ(keys_of(head.at("node").at("compatibility")), (Keys{"binary", "storage"}));
   EXPECT_EQ(keys_of(head.at("readiness")), (Keys{"process_ready", "storage_healthy", "disk_ready", "publish_ready",
-                                                 "consume_ready", "draining", "management_fences_ready"}));
+                                                 "consume_ready", "draining", "management_fences_ready", "delivery_frozen"}));
   EXPECT_EQ(keys_of(head.at("disk")),
             (Keys{"total_bytes", "available_bytes", "used_percent", "pressure", "high_watermark_percent", "low_watermark_percent",
                   "min_free_bytes", "protective_eviction_enabled"}));
@@ -84,7 +85,7 @@ TEST(HttpObserve, TheHeadHasItsKeys) {
   EXPECT_EQ(keys_of(head.at("delivery_budget")), (Keys{"in_flight_bytes", "in_flight_messages", "waiters", "waits_total"}));
   EXPECT_EQ(keys_of(head.at("limits")),
             (Keys{"max_message_bytes", "publish_ack_mode", "relaxed_sync_messages", "relaxed_sync_bytes",
-                  "relaxed_sync_interval_ms", "message_index_cache_bytes", "max_connections"}));
+                  "relaxed_sync_interval_ms", "message_index_cache_bytes", "dead_letter_suffix", "max_connections"}));
   EXPECT_EQ(head.at("limits").at("publish_ack_mode").as_string(), "durable");
 }
 

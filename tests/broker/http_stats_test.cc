@@ -187,15 +187,16 @@ TEST(HttpStats, NativeStatisticsHaveTheirKeys) {
       keys_of(first_topic(stats)),
       (std::vector<std::string>{"name", "paused", "delivery_mode", "message_ttl_seconds", "ttl_discarded_messages",
                                 "published_count", "message_count", "segment_count", "segment_bytes", "last_durable_position",
-                                "unsynced_messages", "unsynced_bytes", "sync_lag_ms", "channels"}));
+                                "unsynced_messages", "unsynced_bytes", "sync_lag_ms", "unrouted_depth", "channels"}));
   EXPECT_EQ(first_topic(stats).at("delivery_mode").as_string(), "RELIABLE");
   EXPECT_TRUE(first_topic(stats).at("message_ttl_seconds").is_null());
   EXPECT_EQ(number(first_topic(stats), "published_count"), 1);
   EXPECT_EQ(number(first_topic(stats), "last_durable_position"), 1);
-  EXPECT_EQ(keys_of(first_channel(stats)),
-            (std::vector<std::string>{"name", "depth", "message_count", "in_flight_count", "deferred_count", "requeue_count",
-                                      "timeout_count", "paused", "ephemeral", "ack_cursor", "ack_gap", "client_count",
-                                      "oldest_unfinished_at_ms"}));
+  EXPECT_EQ(
+      keys_of(first_channel(stats)),
+      (std::vector<std::string>{"name", "depth", "message_count", "in_flight_count", "deferred_count", "requeue_count",
+                                "timeout_count", "paused", "ephemeral", "ack_cursor", "ack_gap", "client_count",
+                                "waiting_seconds", "timeouts_since_finish", "blocked_by_ack_window", "oldest_unfinished_at_ms"}));
   EXPECT_EQ(number(first_channel(stats), "depth"), 1);
 }
 

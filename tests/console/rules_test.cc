@@ -202,7 +202,12 @@ TEST_F(Decisions, AConfigurationOfATopicThatGotASecondOwnerFails) {
   EXPECT_EQ(step.broker->name, "a");
 }
 
-Verdict judged(int status, std::string_view body) { return judge(status, bytes_of(body)); }
+Verdict judged(int status, std::string_view body) {
+  return judge({.broker = "b",
+                .outcome = status == 200 ? admin::Outcome::done : admin::Outcome::refused,
+                .status = status,
+                .body = Slice::copy_of(bytes_of(body))});
+}
 
 // M-24, M-25, M-26, M-32
 TEST(Answers, OfBrokersEndAnOperationOnlyWhenTryingAgainIsOfNoUse) {

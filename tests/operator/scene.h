@@ -107,7 +107,7 @@ class Scene {
     pod.inputs = kube::text_at(shape, {"metadata", "annotations", kInputsAnnotation});
     brokers[ordinal] = pod;
     Answer answer;
-    answer.binary = ability_of(boost::json::parse(to_json(ability))).value();
+    answer.binary = wire::read_capabilities(ability).value();
     answer.format = 7;
     answer.level = answer.least_reader = level;
     answer.drain = Drain{false, false, true, false, false, {}};

@@ -1,17 +1,17 @@
-// The Topics of a Broker's observation, with their Channels.
+// JSON targets for the list of Topics in a Broker's statistics. Call sort_by_name() on the result.
 #pragma once
 
 #include <string>
 #include <vector>
 
-#include "core/console/observation.h"
-#include "core/console/rows.h"
+#include "core/wire/json_rows.h"
+#include "core/wire/topic_stats.h"
 
-namespace rq::console {
+namespace rq::wire {
 
-class Channels final : public Rows<ChannelCounts> {
+class ChannelsReader final : public Rows<ChannelCounts> {
  public:
-  Channels() {
+  ChannelsReader() {
     need("name", name_);
     need("depth", numbers_[0]);
     add("message_count", numbers_[1]);
@@ -25,22 +25,28 @@ class Channels final : public Rows<ChannelCounts> {
     add("ephemeral", flags_[1]);
     add("oldest_unfinished_at_ms", optional_[0]);
     add("client_count", optional_[1]);
+    add("waiting_seconds", optional_[2]);
+    add("timeouts_since_finish", numbers_[8]);
+    add("provisional", flags_[2]);
+    add("blocked_by_ack_window", flags_[3]);
   }
   void into(std::vector<ChannelCounts>& list) { out_ = &list; }
 
  private:
   JsonText name_{current_.name};
-  JsonUnsigned numbers_[8] = {JsonUnsigned(current_.depth),      JsonUnsigned(current_.message_count),
-                              JsonUnsigned(current_.in_flight),  JsonUnsigned(current_.deferred),
-                              JsonUnsigned(current_.requeued),   JsonUnsigned(current_.timed_out),
-                              JsonUnsigned(current_.ack_cursor), JsonUnsigned(current_.ack_gap)};
-  JsonBool flags_[2] = {JsonBool(current_.paused), JsonBool(current_.ephemeral)};
-  JsonOptionalUnsigned optional_[2] = {JsonOptionalUnsigned(current_.oldest_ms), JsonOptionalUnsigned(current_.clients)};
+  JsonUnsigned numbers_[9] = {
+      JsonUnsigned(current_.depth),      JsonUnsigned(current_.message_count), JsonUnsigned(current_.in_flight),
+      JsonUnsigned(current_.deferred),   JsonUnsigned(current_.requeued),      JsonUnsigned(current_.timed_out),
+      JsonUnsigned(current_.ack_cursor), JsonUnsigned(current_.ack_gap),       JsonUnsigned(current_.timeouts_since_finish)};
+  JsonBool flags_[4] = {JsonBool(current_.paused), JsonBool(current_.ephemeral), JsonBool(current_.provisional),
+                        JsonBool(current_.blocked)};
+  JsonOptionalUnsigned optional_[3] = {JsonOptionalUnsigned(current_.oldest_ms), JsonOptionalUnsigned(current_.clients),
+                                       JsonOptionalUnsigned(current_.waiting_seconds)};
 };
 
-class Topics final : public Rows<TopicCounts> {
+class TopicsReader final : public Rows<TopicCounts> {
  public:
-  explicit Topics(std::vector<TopicCounts>& list) {
+  explicit TopicsReader(std::vector<TopicCounts>& list) {
     out_ = &list;
     need("name", name_);
     need("paused", paused_);
@@ -55,6 +61,8 @@ class Topics final : public Rows<TopicCounts> {
     add("unsynced_messages", numbers_[6]);
     add("unsynced_bytes", numbers_[7]);
     add("sync_lag_ms", numbers_[8]);
+    add("unrouted_depth", unrouted_);
+    add("oldest_unrouted_at_ms", oldest_unrouted_);
     need("channels", channels_);
   }
 
@@ -62,7 +70,8 @@ class Topics final : public Rows<TopicCounts> {
   void begin() override { channels_.into(current_.channels); }
   JsonText name_{current_.name}, mode_{current_.delivery_mode};
   JsonBool paused_{current_.paused};
-  JsonOptionalUnsigned ttl_{current_.message_ttl_seconds};
+  JsonOptionalUnsigned ttl_{current_.message_ttl_seconds}, unrouted_{current_.unrouted_depth},
+      oldest_unrouted_{current_.oldest_unrouted_ms};
   JsonUnsigned numbers_[9] = {JsonUnsigned(current_.ttl_discarded),
                               JsonUnsigned(current_.published),
                               JsonUnsigned(current_.stored),
@@ -72,7 +81,7 @@ class Topics final : public Rows<TopicCounts> {
                               JsonUnsigned(current_.unsynced_messages),
                               JsonUnsigned(current_.unsynced_bytes),
                               JsonUnsigned(current_.sync_lag_ms)};
-  Channels channels_;
+  ChannelsReader channels_;
 };
 
-}  // namespace rq::console
+}  // namespace rq::wire

@@ -1,14 +1,12 @@
-#include "core/console/merge.h"
+#include "core/wire/topic_merge.h"
 
 #include <algorithm>
 
-#include "core/base/check.h"
-
-namespace rq::console {
+namespace rq::wire {
 namespace {
 
 // Counters come from outside: their sum ends at the largest number instead of beginning anew.
-void add(std::uint64_t& sum, std::uint64_t value) {
+void add_up(std::uint64_t& sum, std::uint64_t value) {
   if (__builtin_add_overflow(sum, value, &sum)) sum = UINT64_MAX;
 }
 
@@ -21,25 +19,25 @@ void add_missing(Missing& missing, const Part& part) {
   missing.owners.push_back(part.broker);
 }
 
-void add_rates(Channel& to, const ChannelCounts& from, bool first) {
+void add_rates(MergedChannel& to, const ChannelCounts& from, bool first) {
   if (first) {
     to.rates = from.rates;
   } else if (to.rates && from.rates) {
-    add(to.rates->finished, from.rates->finished);
-    add(to.rates->requeued, from.rates->requeued);
-    add(to.rates->timed_out, from.rates->timed_out);
+    add_up(to.rates->finished, from.rates->finished);
+    add_up(to.rates->requeued, from.rates->requeued);
+    add_up(to.rates->timed_out, from.rates->timed_out);
     to.rates->depth += from.rates->depth;
   } else {
     to.rates.reset();
   }
 }
 
-void add_channel(Channel& to, const ChannelCounts& from, const Part& part) {
+void add_channel(MergedChannel& to, const ChannelCounts& from, const Part& part) {
   if (!part.answers) {
     add_missing(to.missing, part);
-    add(to.missing.waiting, from.waiting());
-    add(to.missing.in_flight, from.in_flight);
-    add(to.missing.deferred, from.deferred);
+    add_up(to.missing.waiting, from.waiting());
+    add_up(to.missing.in_flight, from.in_flight);
+    add_up(to.missing.deferred, from.deferred);
     return;
   }
   const bool first = to.owners.empty();
@@ -47,48 +45,55 @@ void add_channel(Channel& to, const ChannelCounts& from, const Part& part) {
   if (first) {
     to.clients = from.clients;
   } else if (to.clients && from.clients) {
-    add(*to.clients, *from.clients);
+    add_up(*to.clients, *from.clients);
   } else {
     to.clients.reset();
   }
   to.owners.push_back(part.broker);
-  add(to.depth, from.depth);
-  add(to.waiting, from.waiting());
-  add(to.in_flight, from.in_flight);
-  add(to.deferred, from.deferred);
-  add(to.ack_gap, from.ack_gap);
-  add(to.requeued, from.requeued);
-  add(to.timed_out, from.timed_out);
+  to.shares.push_back(&from);
+  add_up(to.depth, from.depth);
+  add_up(to.waiting, from.waiting());
+  add_up(to.in_flight, from.in_flight);
+  add_up(to.deferred, from.deferred);
+  add_up(to.ack_gap, from.ack_gap);
+  add_up(to.requeued, from.requeued);
+  add_up(to.timed_out, from.timed_out);
   to.paused = to.paused || from.paused;
   to.ephemeral = to.ephemeral || from.ephemeral;
   add_earliest(to.oldest_ms, from.oldest_ms);
 }
 
-void add_topic(Topic& to, const TopicCounts& from, const Part& part) {
+void add_topic(MergedTopic& to, const TopicCounts& from, const Part& part) {
   if (!part.answers) {
     add_missing(to.missing, part);
-    add(to.missing.stored, from.stored);
-    if (from.channels.empty()) add(to.missing.waiting, from.stored);
+    add_up(to.missing.stored, from.stored);
+    add_up(to.missing.waiting, from.unrouted());
     if (to.delivery_mode.empty()) to.delivery_mode = from.delivery_mode;
     return;
   }
   if (to.owners.empty()) {
     to.publish_rate = from.publish_rate;
   } else if (to.publish_rate && from.publish_rate) {
-    add(*to.publish_rate, *from.publish_rate);
+    add_up(*to.publish_rate, *from.publish_rate);
   } else {
     to.publish_rate.reset();
   }
   to.owners.push_back(part.broker);
+  to.shares.push_back(&from);
   to.paused = to.paused || from.paused;
-  to.delivery_mode = from.delivery_mode;
-  to.message_ttl_seconds = from.message_ttl_seconds;
-  add(to.ttl_discarded, from.ttl_discarded);
-  add(to.published, from.published);
-  add(to.stored, from.stored);
-  add(to.segments, from.segments);
-  add(to.segment_bytes, from.segment_bytes);
-  if (from.channels.empty()) add(to.waiting, from.stored);
+  to.policies_differ = to.policies_differ || from.message_ttl_seconds != to.shares.front()->message_ttl_seconds;
+  if (!to.message_ttl_seconds) {
+    to.delivery_mode = from.delivery_mode;
+    to.message_ttl_seconds = from.message_ttl_seconds;
+  }
+  add_up(to.ttl_discarded, from.ttl_discarded);
+  add_up(to.published, from.published);
+  add_up(to.stored, from.stored);
+  add_up(to.segments, from.segments);
+  add_up(to.segment_bytes, from.segment_bytes);
+  if (from.unrouted() == 0) return;
+  for (std::uint64_t* sum : {&to.unrouted, &to.depth, &to.waiting}) add_up(*sum, from.unrouted());
+  add_earliest(to.oldest_ms, from.oldest_unrouted_ms);
 }
 
 // Calls `act(name, rows)` for each name in any of the lists, in their order; `rows` has one entry a list, null where it has none.
@@ -112,33 +117,33 @@ void walk(const std::vector<const std::vector<Row>*>& lists, Act&& act) {
   }
 }
 
-void add_to_topic(Topic& topic, const Channel& channel) {
-  add(topic.depth, channel.depth);
-  add(topic.waiting, channel.waiting);
-  add(topic.in_flight, channel.in_flight);
-  add(topic.deferred, channel.deferred);
-  add(topic.missing.waiting, channel.missing.waiting);
-  add(topic.missing.in_flight, channel.missing.in_flight);
-  add(topic.missing.deferred, channel.missing.deferred);
+void add_to_topic(MergedTopic& topic, const MergedChannel& channel) {
+  add_up(topic.depth, channel.depth);
+  add_up(topic.waiting, channel.waiting);
+  add_up(topic.in_flight, channel.in_flight);
+  add_up(topic.deferred, channel.deferred);
+  add_up(topic.missing.waiting, channel.missing.waiting);
+  add_up(topic.missing.in_flight, channel.missing.in_flight);
+  add_up(topic.missing.deferred, channel.missing.deferred);
   add_earliest(topic.oldest_ms, channel.oldest_ms);
 }
 
 }  // namespace
 
-std::vector<Topic> merge(std::span<const Part> parts) {
-  std::vector<Topic> out;
+std::vector<MergedTopic> merge_by_topic(std::span<const Part> parts) {
+  std::vector<MergedTopic> out;
   std::vector<const std::vector<TopicCounts>*> lists;
-  for (const Part& part : parts) lists.push_back(part.catalog == nullptr ? nullptr : &part.catalog->topics);
+  for (const Part& part : parts) lists.push_back(part.topics);
   std::vector<const std::vector<ChannelCounts>*> channels(parts.size());
   walk<TopicCounts>(lists, [&](std::string_view name, const std::vector<const TopicCounts*>& rows) {
-    Topic& topic = out.emplace_back();
+    MergedTopic& topic = out.emplace_back();
     topic.name = name;
     for (std::size_t i = 0; i < rows.size(); ++i) {
       channels[i] = rows[i] == nullptr ? nullptr : &rows[i]->channels;
       if (rows[i] != nullptr) add_topic(topic, *rows[i], parts[i]);
     }
     walk<ChannelCounts>(channels, [&](std::string_view channel_name, const std::vector<const ChannelCounts*>& channel_rows) {
-      Channel& channel = topic.channels.emplace_back();
+      MergedChannel& channel = topic.channels.emplace_back();
       channel.name = channel_name;
       for (std::size_t i = 0; i < channel_rows.size(); ++i)
         if (channel_rows[i] != nullptr) add_channel(channel, *channel_rows[i], parts[i]);
@@ -148,4 +153,4 @@ std::vector<Topic> merge(std::span<const Part> parts) {
   return out;
 }
 
-}  // namespace rq::console
+}  // namespace rq::wire

@@ -7,7 +7,7 @@
 
 #include "core/base/json_reader.h"
 
-namespace rq::console {
+namespace rq::wire {
 
 // One target for all elements of a list: the members of each are read into `current`, which then joins the list.
 template <class Row>
@@ -45,4 +45,4 @@ class Rows : public JsonTarget {
   Members members_{*this};
 };
 
-}  // namespace rq::console
+}  // namespace rq::wire

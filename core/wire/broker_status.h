@@ -1,0 +1,49 @@
+// What a Broker reports about itself: its capabilities, the state of its drain, and its health.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/base/bytes.h"
+
+namespace rq::wire {
+
+// What a binary supports.
+struct Capabilities {
+  std::string version;
+  std::int64_t format = 0, least_reader = 0, most_reader = 0, most_writer = 0;
+  std::int64_t message_bytes = 0, batch_bytes = 0;
+  bool live_feed = false;
+};
+std::optional<Capabilities> read_capabilities(std::string_view json);  // the output of `rustqueued --capabilities-output`
+
+// The response to GET /v1/capabilities: the binary, and what its stored data requires.
+struct BrokerCapabilities {
+  Capabilities binary;
+  std::int64_t format = 0, level = 0, least_reader = 0;
+};
+std::optional<BrokerCapabilities> read_broker_capabilities(std::string_view json);
+
+// The response to GET /v1/drain.
+struct Drain {
+  bool draining = false, drained = false;
+  std::optional<bool> quiesced, frozen, empty;  // An old Broker does not report them.
+  std::string holding;                          // for people: Topics and Channels that still have messages
+};
+std::optional<Drain> read_drain(std::string_view json);
+std::string drain_body(bool enabled, bool freeze_deliveries);  // of POST /v1/drain
+
+// The part of GET /v1/observe/head that tells whether the Broker serves.
+struct Health {
+  std::uint64_t collected_at_ms = 0;  // by the Broker's clock
+  std::uint64_t finished_messages = 0;
+  bool process_ready = true, storage_healthy = true, disk_pressure = false, publish_ready = true, consume_ready = true;
+  bool draining = false, frozen = false, fences_ready = true;
+  bool bootstrap_extension_ended = false;
+  std::string dead_letter_suffix = ".DLQ";
+};
+std::optional<Health> read_health(ConstBuf json);
+
+}  // namespace rq::wire

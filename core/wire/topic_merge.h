@@ -1,0 +1,60 @@
+// The statistics of all Brokers merged by Topic: sums, and each owner's share. The result points into the parts.
+//
+//  I1 What a Broker reported before it stopped responding is in no sum. It is listed as `missing`.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "core/wire/topic_stats.h"
+
+namespace rq::wire {
+
+// One Broker's statistics.
+struct Part {
+  std::string_view broker;
+  const std::vector<TopicCounts>* topics;  // null: it never reported any
+  std::int64_t seen_at_ms = 0;             // by the reader's clock
+  bool answers = true;
+};
+
+struct Missing {
+  std::vector<std::string_view> owners;
+  std::int64_t seen_at_ms = 0;  // the earliest
+  std::uint64_t stored = 0, waiting = 0, in_flight = 0, deferred = 0;
+};
+
+struct MergedChannel {
+  std::string_view name;
+  std::vector<std::string_view> owners;
+  std::vector<const ChannelCounts*> shares;  // one for each owner
+  std::uint64_t depth = 0, waiting = 0, in_flight = 0, deferred = 0, ack_gap = 0, requeued = 0, timed_out = 0;
+  bool paused = false, ephemeral = false;  // on at least one owner
+  std::optional<std::uint64_t> oldest_ms{}, clients{};
+  std::optional<ChannelRates> rates{};  // if every owner has them
+  Missing missing;
+};
+
+struct MergedTopic {
+  std::string_view name;
+  std::vector<std::string_view> owners;
+  std::vector<const TopicCounts*> shares;  // one for each owner
+  bool paused = false;                     // on at least one owner
+  std::string_view delivery_mode;          // With message_ttl_seconds, the policy of the first owner that has a TTL, if any has.
+  std::optional<std::uint64_t> message_ttl_seconds{};
+  bool policies_differ = false;
+  std::uint64_t ttl_discarded = 0, published = 0, stored = 0, segments = 0, segment_bytes = 0;
+  std::uint64_t unrouted = 0;                                         // on owners without a durable Channel
+  std::uint64_t depth = 0, waiting = 0, in_flight = 0, deferred = 0;  // of its Channels; `unrouted` counts as waiting
+  std::optional<std::uint64_t> oldest_ms{}, publish_rate{};
+  std::vector<MergedChannel> channels;
+  Missing missing;
+};
+
+// Topics and Channels are sorted by name, and owners are in the order of `parts`.
+std::vector<MergedTopic> merge_by_topic(std::span<const Part> parts);
+
+}  // namespace rq::wire

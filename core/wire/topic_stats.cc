@@ -1,0 +1,80 @@
+#include "core/wire/topic_stats.h"
+
+#include "core/wire/topics_reader.h"
+
+namespace rq::wire {
+namespace {
+
+std::uint64_t grown(std::uint64_t now, std::uint64_t before) { return now - std::min(now, before); }
+
+// Thousandths a second.
+std::uint64_t rate_of(std::uint64_t count, std::uint64_t ms) {
+  return static_cast<std::uint64_t>(static_cast<double>(count) * 1e6 / static_cast<double>(ms));
+}
+
+std::optional<ChannelRates> rates_of(const ChannelCounts& now, const ChannelCounts& before, std::uint64_t ms,
+                                     std::uint64_t finished_max) {
+  const std::uint64_t finished = grown(now.ack_cursor + now.ack_gap, before.ack_cursor + before.ack_gap);
+  if (finished > finished_max) return std::nullopt;
+  ChannelRates rates{rate_of(finished, ms), rate_of(grown(now.requeued, before.requeued), ms),
+                     rate_of(grown(now.timed_out, before.timed_out), ms)};
+  rates.depth = now.depth >= before.depth ? static_cast<std::int64_t>(rate_of(now.depth - before.depth, ms))
+                                          : -static_cast<std::int64_t>(rate_of(before.depth - now.depth, ms));
+  return rates;
+}
+
+// The row of that name; null without one. `at` goes along with names in order.
+template <class Row>
+const Row* follow(typename std::vector<Row>::const_iterator& at, const std::vector<Row>& rows, std::string_view name) {
+  while (at != rows.end() && at->name < name) ++at;
+  return at != rows.end() && at->name == name ? &*at : nullptr;
+}
+
+template <class Row>
+void sort_rows(std::vector<Row>& rows) {
+  if (!std::ranges::is_sorted(rows, {}, &Row::name)) std::ranges::stable_sort(rows, {}, &Row::name);
+  rows.erase(std::ranges::unique(rows, {}, &Row::name).begin(), rows.end());
+}
+
+}  // namespace
+
+// A released Broker reports only how many messages it stores, which may include finished ones.
+std::uint64_t TopicCounts::unrouted() const {
+  if (!unrouted_depth) return channels.empty() ? stored : 0;
+  // A paused Topic counts what it holds back from its Channels as unrouted.
+  const bool routes = paused ? !channels.empty() : !std::ranges::all_of(channels, &ChannelCounts::ephemeral);
+  return routes ? 0 : *unrouted_depth;
+}
+
+tl::expected<std::vector<TopicCounts>, std::string> read_topic_stats(ConstBuf json) {
+  std::vector<TopicCounts> topics;
+  TopicsReader reader(topics);
+  JsonObject document;
+  document.add("topics", reader);
+  if (const JsonDefect defect = read_json(json, document)) return tl::unexpected(*defect);
+  sort_by_name(topics);
+  return topics;
+}
+
+void sort_by_name(std::vector<TopicCounts>& topics) {
+  for (TopicCounts& topic : topics) sort_rows(topic.channels);
+  sort_rows(topics);
+}
+
+void set_rates(std::vector<TopicCounts>& now, const std::vector<TopicCounts>& before, std::uint64_t elapsed_ms,
+               std::uint64_t finished) {
+  if (elapsed_ms == 0) return;
+  auto at = before.begin();
+  for (TopicCounts& topic : now) {
+    const TopicCounts* old = follow(at, before, topic.name);
+    if (old == nullptr) continue;
+    topic.publish_rate = rate_of(grown(topic.published, old->published), elapsed_ms);
+    auto channel_at = old->channels.begin();
+    for (ChannelCounts& channel : topic.channels) {
+      const ChannelCounts* old_channel = follow(channel_at, old->channels, channel.name);
+      if (old_channel != nullptr) channel.rates = rates_of(channel, *old_channel, elapsed_ms, finished);
+    }
+  }
+}
+
+}  // namespace rq::wire

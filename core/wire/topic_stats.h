@@ -1,0 +1,66 @@
+// One Broker's statistics by Topic and Channel, as GET /v1/stats and GET /v1/observe list them.
+//
+//  I1 Topics, and the Channels of each, are sorted by name, and no name appears twice.
+//  I2 Unknown members are ignored. A figure that released Brokers do not report is optional, or zero.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <tl/expected.hpp>
+#include <vector>
+
+#include "core/base/bytes.h"
+
+namespace rq::wire {
+
+// In thousandths per second, between two readings.
+struct ChannelRates {
+  std::uint64_t finished = 0, requeued = 0, timed_out = 0;
+  std::int64_t depth = 0;  // positive while the backlog grows
+};
+
+struct ChannelCounts {
+  std::string name;
+  std::uint64_t depth = 0;  // all unfinished messages, including those in flight and deferred
+  std::uint64_t message_count = 0, in_flight = 0, deferred = 0, requeued = 0, timed_out = 0;
+  std::uint64_t timeouts_since_finish = 0;  // timeouts since a consumer last finished a message
+  bool paused = false, ephemeral = false;
+  bool provisional = false;  // The Broker holds messages for it because another owner has it.
+  bool blocked = false;      // The ack window stops the delivery of new messages.
+  std::uint64_t ack_cursor = 0, ack_gap = 0;
+  std::optional<std::uint64_t> oldest_ms{};        // when the oldest unfinished message was published
+  std::optional<std::uint64_t> waiting_seconds{};  // the age of the oldest message that is neither in flight nor deferred
+  std::optional<std::uint64_t> clients{};
+  std::optional<ChannelRates> rates{};  // set by set_rates()
+
+  std::uint64_t waiting() const { return depth - std::min(depth, in_flight + deferred); }
+};
+
+struct TopicCounts {
+  std::string name;
+  bool paused = false;
+  std::string delivery_mode = "RELIABLE";
+  std::optional<std::uint64_t> message_ttl_seconds{};
+  std::uint64_t ttl_discarded = 0, published = 0, stored = 0, segments = 0, segment_bytes = 0, last_durable_position = 0;
+  std::uint64_t unsynced_messages = 0, unsynced_bytes = 0, sync_lag_ms = 0;
+  std::optional<std::uint64_t> unrouted_depth{}, oldest_unrouted_ms{};  // the messages that no Channel holds
+  std::vector<ChannelCounts> channels;
+  std::optional<std::uint64_t> publish_rate{};  // set by set_rates()
+
+  // The messages that wait for the Topic's first durable Channel.
+  std::uint64_t unrouted() const;
+};
+
+// Reads the response to GET /v1/stats. The error says what is wrong with the document.
+tl::expected<std::vector<TopicCounts>, std::string> read_topic_stats(ConstBuf json);
+
+void sort_by_name(std::vector<TopicCounts>& topics);  // establishes I1
+
+// Sets the rates of `now` from a reading of the same Broker `elapsed_ms` earlier. `finished` is how many messages the whole
+// Broker finished in between: a Channel that seems to have finished more was emptied, and gets no rates.
+void set_rates(std::vector<TopicCounts>& now, const std::vector<TopicCounts>& before, std::uint64_t elapsed_ms,
+               std::uint64_t finished);
+
+}  // namespace rq::wire
