@@ -62,6 +62,7 @@ TEST_F(Whole, only_the_leader_says_how_a_cluster_is) {
   create(R"({"image":"rq:1"})");
   ASSERT_TRUE(settles());
   start_operator("op-2");
+  world.run_for(kSecond);  // The metric changes when the pass that wrote the status has also written its Events.
   constexpr const char* kPhase = R"(rustqueue_operator_queue_phase{queue="q",phase="Ready"} 1)";
   EXPECT_NE(metrics_of(world, operators.at("op-1")->process()).find(kPhase), std::string::npos);
   cut_off("op-1");
