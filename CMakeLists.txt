@@ -143,8 +143,9 @@ rq_part(run services/program/run.cc real)
 target_compile_definitions(rq_run PRIVATE ASIO_STANDALONE ASIO_NO_DEPRECATED)
 rq_part(command_line services/program/command_line.cc)
 # Where a program finds its API server. Only those that ask one are linked with it, and so with a reader of YAML.
-rq_part(kubeconfig services/program/kube_config.cc kube)
-target_link_libraries(rq_kubeconfig PUBLIC yaml-cpp)
+rq_part(kubeconfig "services/program/kube_config.cc;services/program/kube_exec.cc;services/program/kube_file.cc;services/program/kube_proxy.cc"
+        kube)
+target_link_libraries(rq_kubeconfig PUBLIC yaml-cpp Threads::Threads)
 
 rq_part(server "services/program/server.cc;services/program/lists.cc" run command_line)
 target_compile_definitions(rq_server PRIVATE ASIO_STANDALONE ASIO_NO_DEPRECATED)

@@ -33,6 +33,7 @@
 
 #include "core/base/deadline_lanes.h"
 #include "core/base/slice.h"
+#include "core/http/forward_proxy.h"
 #include "core/http/headers.h"
 #include "core/http/response_parser.h"
 #include "core/io/ports.h"
@@ -46,6 +47,7 @@ struct Origin {
   std::string address;  // "host:port"
   bool tls = false;
   io::TlsClientOptions tls_options{};  // without a server_name that of `address` is taken
+  ForwardProxy proxy{};
   bool operator==(const Origin&) const = default;
 };
 

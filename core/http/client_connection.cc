@@ -6,6 +6,15 @@
 #include "core/base/host_port.h"
 
 namespace rq::http {
+namespace {
+
+// The real TLS layer explains a failure in the place of the call's name.
+std::string_view cause_of(const io::Error& error) {
+  const std::string_view explained = error.op;
+  return error.code == io::Errc::tls && explained.starts_with("tls: ") ? explained : io::errc_name(error.code);
+}
+
+}  // namespace
 
 ClientConnection::ClientConnection(io::Host& host, ChunkPool& chunks, std::vector<ClientConnection*>& touched, ClientPool& pool)
     : host_(host), chunks_(chunks), touched_list_(touched), pool_(pool) {
@@ -31,7 +40,11 @@ void ClientConnection::settle() {
     case Step::connecting:
       if (op_.in_flight || connect_op_) return;
       connect_op_ = true;
-      return host_.net.connect(op_, pool_.origin.address, call_->connect_deadline());
+      if (pool_.origin.proxy.kind != ForwardProxy::Kind::none)
+        tunnel_ = std::make_unique<ProxyHandshake>(pool_.origin.proxy, pool_.origin.address);
+      return host_.net.connect(op_, tunnel_ ? pool_.origin.proxy.address : pool_.origin.address, call_->connect_deadline());
+    case Step::tunnelling:
+      return continue_tunnel();
     case Step::securing: {
       if (op_.in_flight) return;
       io::TlsClientOptions options = pool_.origin.tls_options;
@@ -55,11 +68,24 @@ void ClientConnection::settle() {
   if (!read_.in_flight && (call_ == nullptr || call_->listens())) host_.net.read_some(read_, stream_, chunks_);
 }
 
+// The proxy and this client take turns, so only one call is in flight.
+void ClientConnection::continue_tunnel() {
+  if (op_.in_flight || read_.in_flight) return;
+  if (tunnel_output_.empty()) tunnel_output_ = tunnel_->take_output();
+  if (tunnel_output_.empty()) return host_.net.read_some(read_, stream_, chunks_);
+  const ConstBuf piece = bytes_of(tunnel_output_);
+  host_.net.write_some(op_, stream_, {&piece, 1});
+}
+
 void ClientConnection::on_op(io::Op& op) {
   touch();
   if (std::exchange(connect_op_, false) && !op.error) {
     stream_ = op.stream();
     if (closed()) return close();  // given up meanwhile
+    if (tunnel_) {
+      step_ = Step::tunnelling;
+      return tunnel_->failure().empty() ? void() : fail(tunnel_->failure());
+    }
     step_ = pool_.origin.tls ? Step::securing : Step::open;
   } else if (closed()) {
     writing_.clear();
@@ -67,7 +93,10 @@ void ClientConnection::on_op(io::Op& op) {
   } else if (step_ == Step::open) {
     return wrote(op);
   } else if (op.error) {
-    return lose(op.error.code);
+    return tunnel_ ? fail("no connection to the proxy") : lose(op.error);
+  } else if (step_ == Step::tunnelling) {
+    tunnel_output_.erase(0, op.value);
+    return;
   } else {
     step_ = Step::open;
   }
@@ -90,10 +119,19 @@ void ClientConnection::on_read(io::ReadOp& op) {
   const Slice data = std::move(op.data);
   if (closed()) return;
   if (call_ == nullptr) return close();
-  if (op.error && op.error.code != io::Errc::eof) return lose(op.error.code);
+  if (step_ == Step::tunnelling) {
+    if (op.error) return fail("the proxy closed the connection");
+    tunnel_->feed(text_of(data.bytes()));
+    if (!tunnel_->failure().empty()) return fail(tunnel_->failure());
+    if (!tunnel_->done()) return;
+    tunnel_.reset();
+    step_ = pool_.origin.tls ? Step::securing : Step::open;
+    return call_->reached(step_ == Step::open ? CallFailure::Stage::sending : CallFailure::Stage::securing);
+  }
+  if (op.error && op.error.code != io::Errc::eof) return lose(op.error);
   if (op.error) {
     call_->end_of_input();
-    return call_->over() ? finish(false) : lose(io::Errc::eof);
+    return call_->over() ? finish(false) : lose(op.error);
   }
   const bool clean = call_->take(data);
   if (call_->over()) finish(clean);
@@ -107,13 +145,18 @@ void ClientConnection::finish(bool clean) {
   if (!keep) close();
 }
 
-void ClientConnection::lose(io::Errc code) {
+void ClientConnection::lose(const io::Error& error) {
   ClientCall& call = detach();
   if (used_ && call.can_be_sent_again()) {
     returned_ = call.id();
   } else {
-    call.fail(io::errc_name(code));
+    call.fail(cause_of(error));
   }
+  close();
+}
+
+void ClientConnection::fail(std::string_view why) {
+  detach().fail(why);
   close();
 }
 

@@ -1,6 +1,6 @@
 // One connection of a Client: connects, shakes hands, and carries one call after another.
 //
-//   connecting -> (securing) -> open -> closed
+//   connecting -> (tunnelling) -> (securing) -> open -> closed
 //
 //  I1 A read is in flight while it is idle, so that a server which ends it is noticed before the next request leaves. What comes
 //     then was asked by nobody and ends it, too.
@@ -10,11 +10,13 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <utility>
 #include <vector>
 
 #include "core/base/deadline_lanes.h"
 #include "core/http/client_call.h"
+#include "core/http/proxy_handshake.h"
 #include "core/io/ports.h"
 
 namespace rq::http {
@@ -42,11 +44,13 @@ class ClientConnection final : public DeadlineNode {  // armed while it is idle
   CallId take_returned() { return std::exchange(returned_, CallId::none); }
 
  private:
-  enum class Step : std::uint8_t { connecting, securing, open, closed };
+  enum class Step : std::uint8_t { connecting, tunnelling, securing, open, closed };
   void on_op(io::Op& op);
   void on_read(io::ReadOp& op);
   void wrote(const io::Op& op);
-  void lose(io::Errc code);
+  void continue_tunnel();
+  void lose(const io::Error& error);
+  void fail(std::string_view why);
   void finish(bool clean);
   ClientCall& detach();
 
@@ -64,6 +68,8 @@ class ClientConnection final : public DeadlineNode {  // armed while it is idle
   bool refused_ = false;        // the server takes no more of the request
   std::vector<Slice> writing_;  // in flight
   std::uint64_t writing_bytes_ = 0;
+  std::unique_ptr<ProxyHandshake> tunnel_;  // while tunnelling
+  std::string tunnel_output_;               // in flight, or not yet written
   ClientCall* call_ = nullptr;
   CallId returned_ = CallId::none;
 };

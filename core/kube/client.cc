@@ -151,7 +151,14 @@ void Client::go_on(std::uint32_t slot, Now now) {
 
 void Client::ask(std::uint32_t slot, ClientTask& task, Now now) {
   http::Call call = task.next_call(now);
-  call.origin = {.address = config_.server.address(), .tls = config_.server.https, .tls_options = config_.tls};
+  call.origin = {
+      .address = config_.server.address(), .tls = config_.server.https, .tls_options = config_.tls, .proxy = config_.proxy};
+  if (config_.credentials != nullptr) {
+    CredentialSource::Credential credential = config_.credentials->current();
+    token_ = std::move(credential.token);
+    call.origin.tls_options.certificate = std::move(credential.certificate);
+    call.origin.tls_options.private_key = std::move(credential.private_key);
+  }
   call.target.insert(0, prefix_);
   call.headers.add("Accept", "application/json");
   call.headers.add("User-Agent", config_.user_agent);
@@ -170,7 +177,10 @@ void Client::take(const http::CallEvent& event) {
     case http::CallEvent::What::sent:
       return;
     case http::CallEvent::What::head:
-      if (http_.head(event.id).status == 401) token_at_ = {};  // there may be a new one
+      if (http_.head(event.id).status == 401) {
+        token_at_ = {};  // there may be a new one
+        if (config_.credentials != nullptr) config_.credentials->rejected();
+      }
       return task.on_head(http_.head(event.id));
     case http::CallEvent::What::part:
       task.on_part(text_of(http_.take_part(event.id).bytes()));

@@ -73,6 +73,7 @@ Failure failure_of(const http::CallFailure& why, bool changes) {
   Failure out;
   out.message = why.reason;
   if (why.reason == "tls") out.message = "the TLS handshake failed";
+  if (why.reason.starts_with("tls: ")) out.message.replace(0, 3, "the TLS handshake failed");
   out.may_have_happened = changes && why.may_have_arrived();
   return out;
 }

@@ -50,6 +50,9 @@ struct Request {
   bool may_be_old = false;   // a get or list from the server's memory: cheap for it, and perhaps behind what was read before
   std::uint32_t page = 500;  // objects in one answer of a list; 0: as many as the server gives
   std::int64_t limit_ns = 10 * kSecond;  // for all of it. A watch has none
+  // The body of a request that the Pod proxy passes on. Neither it nor a successful response has to be JSON, and a
+  // refusal is not retried.
+  std::optional<std::string> raw{};
 };
 
 // Options of a deletion. An object with another uid or version is left alone: the failure is a conflict.

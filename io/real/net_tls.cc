@@ -25,7 +25,11 @@ struct RealNet::ClientPreparation final : Job {
     }
     if (common == nullptr) common = tls_client_context().value_or(nullptr);
     if (common != nullptr) context = is_common(options) ? share(*common) : tls_client_context(options, *common).value_or(nullptr);
-    if (context == nullptr) error = kUnusable;
+    if (context != nullptr) return;
+    const bool roots_usable = common != nullptr && tls_client_context({.roots = options.roots}, *common).has_value();
+    error = {io::Errc::tls, 0,
+             roots_usable ? "tls: the client certificate or its key is unusable, or they do not belong together"
+                          : "tls: the CA certificate is unusable"};
   }
   void finish() override {
     net.finish_preparation(*this);

@@ -44,7 +44,7 @@ Step Socket::handshake() {
     int os = 0;
     if (!send_records(os) && os != 0) return {true, stream_error(os, "tls")};
     if (result == TlsMachine::Result::done) return {true, {}};
-    if (result != TlsMachine::Result::need_input) return {true, {io::Errc::tls, 0, "tls"}};
+    if (result != TlsMachine::Result::need_input) return {true, {io::Errc::tls, 0, tls_->failure()}};
     if (!readable_) return {};
     const Moved moved = feed_tls();
     if (moved == Moved::none) return {};
@@ -113,7 +113,7 @@ Step Socket::receive_tls(MutBuf into) {
     if (writable_ && !send_records(os) && os != 0) return {true, stream_error(os, "read_some")};
     if (result == TlsMachine::Result::done) return {true, {}, got};
     if (result == TlsMachine::Result::ended) return {true, {io::Errc::eof, 0, "read_some"}};
-    if (result == TlsMachine::Result::failed) return {true, {io::Errc::tls, 0, "read_some"}};
+    if (result == TlsMachine::Result::failed) return {true, {io::Errc::tls, 0, tls_->failure()}};
     const Moved moved = readable_ ? feed_tls() : Moved::none;
     if (moved == Moved::none) return {};
     if (moved == Moved::ended) return {true, {io::Errc::eof, 0, "read_some"}};  // without a goodbye, which many do

@@ -6,6 +6,38 @@
 #include "core/base/check.h"
 
 namespace rq::real {
+namespace {
+
+const char* explain_client_failure(const SSL& ssl) {
+  switch (ERR_GET_REASON(ERR_peek_error())) {
+    case SSL_R_CERTIFICATE_VERIFY_FAILED:
+      break;
+    case SSL_R_WRONG_VERSION_NUMBER:
+      return "tls: the server does not speak TLS on this port";
+    case SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED:
+      return "tls: the server requires a client certificate";
+    case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
+      return "tls: the client certificate has expired";
+    case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
+    case SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN:
+    case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
+      return "tls: the server rejected the client certificate";
+    default:
+      return "tls";
+  }
+  switch (SSL_get_verify_result(&ssl)) {
+    case X509_V_ERR_HOSTNAME_MISMATCH:
+    case X509_V_ERR_IP_ADDRESS_MISMATCH:
+      return "tls: the server's certificate is not valid for this name or address";
+    case X509_V_ERR_CERT_HAS_EXPIRED:
+    case X509_V_ERR_CERT_NOT_YET_VALID:
+      return "tls: the server's certificate has expired or is not valid yet";
+    default:
+      return "tls: the server's certificate is not signed by a trusted CA";
+  }
+}
+
+}  // namespace
 
 TlsMachine::TlsMachine(SSL_CTX& context, const std::string* server_name)
     : ssl_(SSL_new(&context)), in_(BIO_new(BIO_s_mem())), out_(BIO_new(BIO_s_mem())) {
@@ -46,9 +78,7 @@ TlsMachine::Result TlsMachine::handshake() {
     return Result::done;
   }
   if (error == SSL_ERROR_WANT_READ) return Result::need_input;
-  ERR_clear_error();
-  failed_ = true;
-  return Result::failed;
+  return fail();
 }
 
 TlsMachine::Result TlsMachine::read(MutBuf out, std::size_t& got) {
@@ -69,6 +99,11 @@ TlsMachine::Result TlsMachine::read(MutBuf out, std::size_t& got) {
   if (got > 0) return Result::done;  // what ended it comes again
   if (error == SSL_ERROR_WANT_READ) return Result::need_input;
   if (error == SSL_ERROR_ZERO_RETURN) return Result::ended;
+  return fail();
+}
+
+TlsMachine::Result TlsMachine::fail() {
+  if (!SSL_is_server(ssl_)) failure_ = explain_client_failure(*ssl_);
   ERR_clear_error();
   failed_ = true;
   return Result::failed;

@@ -38,6 +38,8 @@ class TlsMachine {
   bool write(ConstBuf plain);  // not empty; all of it is taken, or false: failed
   void end();                  // tells the peer that nothing more comes
 
+  const char* failure() const { return failure_; }  // a literal: "tls", or "tls: " and the cause where it is known
+
   ConstBuf pending() const;  // to be sent
   void sent(std::size_t bytes);
 
@@ -46,6 +48,7 @@ class TlsMachine {
   std::string common_name() const;  // of the peer's certificate, the last where there are several; empty without one
 
  private:
+  Result fail();
   void collect();  // what OpenSSL wants to send
 
   SSL* ssl_;
@@ -55,6 +58,7 @@ class TlsMachine {
   std::size_t outgoing_done_ = 0;
   std::size_t handshake_bytes_ = 0;
   bool established_ = false, failed_ = false;
+  const char* failure_ = "tls";
   bool drained_ = false;  // everything fed was read, up to a part of a record
 };
 

@@ -3,157 +3,24 @@
 #include <fmt/format.h>
 #include <yaml-cpp/yaml.h>
 
-#include <cerrno>
 #include <cstdlib>
-#include <cstring>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
-#include <map>
-#include <optional>
-#include <stdexcept>
 #include <utility>
-#include <vector>
 
 #include "core/base/base64.h"
 #include "core/base/host_port.h"
 #include "core/base/text.h"
+#include "services/program/kube_exec.h"
+#include "services/program/kube_file.h"
 
 namespace rq::service {
 namespace {
 
-namespace fs = std::filesystem;
+using namespace kubeconfig;
 
-constexpr std::string_view kBlanks = " \t\r\n";
-constexpr std::size_t kFileBytesMax = 4 << 20;
+// ---- a kubeconfig
 
-// Ends the search; find_kube_config() makes a value of it.
-struct Refusal : std::runtime_error {
-  using std::runtime_error::runtime_error;
-};
-template <class... Arguments>
-[[noreturn]] void refuse(fmt::format_string<Arguments...> form, Arguments&&... arguments) {
-  throw Refusal(fmt::format(form, std::forward<Arguments>(arguments)...));
-}
-
-std::string read_file(const fs::path& path) {
-  if (fs::is_directory(path)) refuse("{}: is a directory", path.string());
-  std::ifstream in(path, std::ios::binary);
-  if (!in) refuse("{}: {}", path.string(), std::strerror(errno));
-  std::string text(std::istreambuf_iterator<char>(in), {});
-  if (text.size() > kFileBytesMax) refuse("{}: is larger than {} MiB", path.string(), kFileBytesMax >> 20);
-  return text;
-}
-
-// ---- kubeconfig files
-
-// A named cluster, user or context, and where it stands.
-struct Entry {
-  fs::path file;
-  std::string label;  // `user "jane"`
-  YAML::Node members;
-
-  [[noreturn]] void wrong(std::string_view why) const { refuse("{}: {}: {}", file.string(), label, why); }
-  bool has(const char* name) const { return members[name].IsDefined() && !members[name].IsNull(); }
-  std::string text(const char* name) const {
-    if (!has(name)) return {};
-    if (!members[name].IsScalar()) wrong(std::string(name) + " is not a string");
-    return std::string(trimmed(members[name].Scalar(), kBlanks));
-  }
-  bool flag(const char* name) const {
-    const std::string value = lower(text(name));
-    if (value != "" && value != "true" && value != "false") wrong(std::string(name) + " is neither true nor false");
-    return value == "true";
-  }
-  // Of the file that names it when it is relative.
-  std::string path(const char* name) const {
-    const std::string named = text(name);
-    if (named.empty()) return {};
-    const fs::path full = (file.parent_path() / named).lexically_normal();
-    try {
-      read_file(full);
-    } catch (const Refusal& refusal) {
-      wrong(fmt::format("{} {}", name, refusal.what()));
-    }
-    return full.string();
-  }
-  // `NAME-data` as base64, or the file `NAME`.
-  io::Pem pem(const char* name) const {
-    const std::string data = std::string(name) + "-data";
-    std::string encoded = text(data.c_str());
-    if (encoded.empty()) return {.file = path(name)};
-    std::erase_if(encoded, [](char c) { return kBlanks.find(c) != kBlanks.npos; });
-    const std::optional<std::string> decoded = from_base64(encoded);
-    if (!decoded) wrong(data + " is not valid base64");
-    if (decoded->find("-----BEGIN ") == std::string::npos) wrong(data + " contains no PEM data");
-    return {.text = *decoded};
-  }
-};
-
-using Entries = std::map<std::string, Entry>;
-struct KubeFiles {
-  std::string current;
-  Entries clusters, users, contexts;
-  std::string names;  // of the files
-};
-
-void add_entries(Entries& out, const fs::path& file, const YAML::Node& root, const char* list, const char* member) {
-  const YAML::Node all = root[list];
-  if (!all.IsDefined() || all.IsNull()) return;
-  if (!all.IsSequence()) refuse("{}: {} is not a list", file.string(), list);
-  for (const YAML::Node& item : all) {
-    if (!item.IsMap() || !item["name"].IsDefined() || !item["name"].IsScalar())
-      refuse("{}: line {}: an element of {} has no name", file.string(), item.Mark().line + 1, list);
-    const std::string name = item["name"].Scalar();
-    Entry entry{file, fmt::format("{} \"{}\"", member, name), item[member]};
-    if (entry.members.IsDefined() && !entry.members.IsNull() && !entry.members.IsMap()) entry.wrong("is not a mapping");
-    if (!entry.members.IsDefined() || entry.members.IsNull()) entry.members = YAML::Node(YAML::NodeType::Map);
-    out.emplace(name, std::move(entry));
-  }
-}
-
-// What looks like a blank and is none for YAML, whose parser complains of something behind it.
-void refuse_odd_blanks(const fs::path& file, std::string_view text) {
-  for (std::size_t line = 1; !text.empty(); ++line) {
-    const std::string_view one = text.substr(0, text.find('\n'));
-    const std::size_t indent = one.find_first_not_of(" \t");
-    if (indent != one.npos && one.substr(0, indent).find('\t') != one.npos)
-      refuse("{}: line {} is indented with a tab; YAML allows only spaces", file.string(), line);
-    if (one.find("\xc2\xa0") != one.npos)
-      refuse("{}: line {} has a no-break space; YAML allows only plain spaces", file.string(), line);
-    text.remove_prefix(std::min(one.size() + 1, text.size()));
-  }
-}
-
-void add_file(KubeFiles& out, const fs::path& file) {
-  const std::string text = read_file(file);
-  out.names += (out.names.empty() ? "" : ", ") + file.string();
-  YAML::Node root;
-  try {
-    root = YAML::Load(text);
-  } catch (const YAML::Exception& error) {
-    refuse_odd_blanks(file, text);
-    refuse("{}: line {}, column {}: {}", file.string(), error.mark.line + 1, error.mark.column + 1, error.msg);
-  }
-  if (root.IsNull()) return;  // as a new one is, before anything is written into it
-  if (!root.IsMap()) refuse("{}: is not a kubeconfig", file.string());
-  add_entries(out.clusters, file, root, "clusters", "cluster");
-  add_entries(out.users, file, root, "users", "user");
-  add_entries(out.contexts, file, root, "contexts", "context");
-  const YAML::Node current = root["current-context"];
-  if (out.current.empty() && current.IsDefined() && current.IsScalar()) out.current = trimmed(current.Scalar(), kBlanks);
-}
-
-const Entry& look_up(const Entries& entries, const std::string& name, std::string_view member, const Entry& context) {
-  const auto found = entries.find(name);
-  if (found == entries.end()) context.wrong(fmt::format("there is no {} \"{}\"", member, name));
-  return found->second;
-}
-
-// ---- what they say
-
-void take_cluster(kube::Config& config, const Entry& cluster) {
-  if (cluster.has("proxy-url")) cluster.wrong("proxy-url is not supported");
+void take_cluster(kube::Config& config, const Entry& cluster, const ProxyVariables& proxies) {
   config.tls.roots = cluster.pem("certificate-authority");
   config.tls.server_name = cluster.text("tls-server-name");
   config.tls.verify = !cluster.flag("insecure-skip-tls-verify");
@@ -168,22 +35,65 @@ void take_cluster(kube::Config& config, const Entry& cluster) {
   if (!url) cluster.wrong(fmt::format("server {}: {}", server, url.error()));
   if (url->target.find('?') != std::string::npos) cluster.wrong(fmt::format("server {}: the URL must not have a query", server));
   config.server = *url;
+  const auto proxy = choose_proxy(*url, cluster.text("proxy-url"), proxies);
+  if (!proxy) cluster.wrong(proxy.error());
+  config.proxy = *proxy;
 }
 
-void take_user(kube::Config& config, const Entry& user) {
-  if (user.has("exec")) {
-    const YAML::Node command = user.members["exec"]["command"];
-    user.wrong(fmt::format(
-        "exec gets its credentials from the program \"{}\", which is not supported; use a token or a client certificate",
-        command.IsDefined() && command.IsScalar() ? command.Scalar() : ""));
+// The user's `exec` section. The plugin learns about the cluster only if it asks for that.
+ExecPlugin::Spec read_plugin(const Entry& user, const Entry& cluster, const kube::Config& config) {
+  const Entry exec = user.section("exec");
+  ExecPlugin::Spec spec{
+      .command = exec.text("command"), .api_version = exec.text("apiVersion"), .install_hint = exec.text("installHint")};
+  if (spec.command.empty()) exec.wrong("has no command");
+  if (spec.command.find('/') != std::string::npos)
+    spec.command = fs::absolute(user.file.parent_path() / spec.command).lexically_normal();
+  if (spec.api_version != "client.authentication.k8s.io/v1" && spec.api_version != "client.authentication.k8s.io/v1beta1")
+    exec.wrong(fmt::format("apiVersion \"{}\" is not client.authentication.k8s.io/v1 or v1beta1", spec.api_version));
+  spec.arguments = exec.texts("args");
+  for (const YAML::Node& item : exec.list("env")) {
+    const Entry variable{user.file, exec.label + ": env", item};
+    if (!item.IsMap() || variable.text("name").empty()) exec.wrong("an element of env has no name");
+    spec.environment.emplace_back(variable.text("name"), variable.text("value"));
   }
-  if (user.has("auth-provider")) {
-    const YAML::Node name = user.members["auth-provider"]["name"];
-    user.wrong(fmt::format("auth-provider \"{}\" is not supported; use a token or a client certificate",
-                           name.IsDefined() && name.IsScalar() ? name.Scalar() : ""));
+  const std::string mode = exec.text("interactiveMode");
+  if (mode != "" && mode != "Never" && mode != "IfAvailable" && mode != "Always")
+    exec.wrong("interactiveMode is not Never, IfAvailable or Always");
+  spec.may_prompt = mode != "Never";
+  spec.must_prompt = mode == "Always";
+  if (!exec.flag("provideClusterInfo")) return spec;
+  boost::json::object& info = spec.cluster;
+  info["server"] = cluster.text("server");
+  for (const char* name : {"tls-server-name", "proxy-url"})
+    if (!cluster.text(name).empty()) info[name] = cluster.text(name);
+  if (!config.tls.verify) info["insecure-skip-tls-verify"] = true;
+  const io::Pem& roots = config.tls.roots;
+  if (!roots.empty()) info["certificate-authority-data"] = to_base64(roots.file.empty() ? roots.text : read_file(roots.file));
+  for (const YAML::Node& item : cluster.list("extensions"))
+    if (item.IsMap() && Entry{cluster.file, cluster.label, item}.text("name") == "client.authentication.k8s.io/exec")
+      info["config"] = json_of(member_of(item, "extension"));
+  return spec;
+}
+
+void take_impersonation(kube::Config& config, const Entry& user) {
+  if (const std::string name = user.text("as"); !name.empty()) config.headers.add("Impersonate-User", name);
+  if (const std::string uid = user.text("as-uid"); !uid.empty()) config.headers.add("Impersonate-Uid", uid);
+  for (const std::string& group : user.texts("as-groups")) config.headers.add("Impersonate-Group", group);
+  if (!user.has("as-user-extra")) return;
+  const Entry extra = user.section("as-user-extra");
+  for (const auto& member : extra.members) {
+    const std::string key = member.first.Scalar();
+    std::string header = "Impersonate-Extra-";
+    for (const char c : key)
+      header += c != '%' && http::is_token({&c, 1}) ? std::string(1, c) : fmt::format("%{:02X}", static_cast<unsigned char>(c));
+    for (const std::string& value : extra.texts(key.c_str())) config.headers.add(header, value);
   }
-  if (user.has("username") || user.has("password"))
-    user.wrong("username and password are not supported; use a token or a client certificate");
+}
+
+void take_user(kube::Config& config, const Entry& user, const Entry& cluster) {
+  take_impersonation(config, user);
+  // Credentials never cross a network in clear text.
+  if (!config.server.https && !is_loopback(config.server.host)) return;
   config.tls.certificate = user.pem("client-certificate");
   config.tls.private_key = user.pem("client-key");
   if (config.tls.certificate.empty() != config.tls.private_key.empty())
@@ -191,22 +101,36 @@ void take_user(kube::Config& config, const Entry& user) {
                                               : "client-certificate without client-key");
   config.token = user.text("token");
   config.token_file = user.path("tokenFile");
-  if (const std::string name = user.text("as"); !name.empty()) config.headers.add("Impersonate-User", name);
-  if (const std::string uid = user.text("as-uid"); !uid.empty()) config.headers.add("Impersonate-Uid", uid);
-  for (const YAML::Node& group : user.members["as-groups"])
-    if (group.IsScalar()) config.headers.add("Impersonate-Group", group.Scalar());
-  if (user.has("as-user-extra")) user.wrong("as-user-extra is not supported");
+  const bool has_token = !config.token.empty() || !config.token_file.empty();
+  if (const std::string name = user.text("username"); !name.empty()) {
+    if (has_token) user.wrong("a token and a username are mutually exclusive");
+    return config.headers.add("Authorization", "Basic " + to_base64(name + ":" + user.text("password")));
+  }
+  if (has_token || !config.tls.certificate.empty()) return;
+  if (user.has("exec")) {
+    const auto plugin = ExecPlugin::start(read_plugin(user, cluster, config));
+    if (!plugin) user.wrong(plugin.error());
+    config.credentials = *plugin;
+  } else if (user.has("auth-provider")) {
+    const Entry provider = user.section("auth-provider");
+    if (provider.text("name") == "oidc" && provider.has("config")) config.token = provider.section("config").text("id-token");
+    if (config.token.empty())
+      provider.wrong(fmt::format("\"{}\" is not supported; use an exec plugin, or run `kubectl proxy` and connect to that",
+                                 provider.text("name")));
+  }
 }
 
-kube::Config from_files(const KubeFiles& files, const std::string& wanted) {
-  const std::string name = wanted.empty() ? files.current : wanted;
+kube::Config from_files(const KubeFiles& files, const KubeSources& sources) {
+  const std::string name = sources.context.empty() ? files.current : sources.context;
   if (name.empty()) refuse("{}: there is no current-context", files.names);
   const auto context = files.contexts.find(name);
   if (context == files.contexts.end()) refuse("{}: there is no context \"{}\"", files.names, name);
   const Entry& chosen = context->second;
   kube::Config config;
-  take_cluster(config, look_up(files.clusters, chosen.text("cluster"), "cluster", chosen));
-  if (const std::string user = chosen.text("user"); !user.empty()) take_user(config, look_up(files.users, user, "user", chosen));
+  const Entry& cluster = look_up(files.clusters, chosen.text("cluster"), "cluster", chosen);
+  take_cluster(config, cluster, sources.proxies);
+  if (const std::string user = chosen.text("user"); !user.empty())
+    take_user(config, look_up(files.users, user, "user", chosen), cluster);
   if (const std::string name_space = chosen.text("namespace"); !name_space.empty()) config.name_space = name_space;
   return config;
 }
@@ -234,7 +158,7 @@ kube::Config search(const KubeSources& sources) {
   KubeFiles files;
   if (!sources.file.empty()) {
     add_file(files, sources.file);
-    return from_files(files, sources.context);
+    return from_files(files, sources);
   }
   std::string_view rest = sources.files;
   while (!rest.empty()) {
@@ -245,7 +169,7 @@ kube::Config search(const KubeSources& sources) {
   }
   const fs::path own = fs::path(sources.home) / ".kube" / "config";
   if (sources.files.empty() && !sources.home.empty() && fs::exists(own)) add_file(files, own);
-  if (!files.names.empty()) return from_files(files, sources.context);
+  if (!files.names.empty()) return from_files(files, sources);
   if (!sources.pod_host.empty()) return from_pod(sources);
   refuse("no Kubernetes configuration: no kubeconfig was found ({}) and this process is not running in a Pod",
          !sources.files.empty() ? "KUBECONFIG=" + sources.files
@@ -258,13 +182,21 @@ std::string variable(const char* name) {
   return value == nullptr ? "" : value;
 }
 
+std::string variable_in_either_case(const char* name) {
+  const std::string value = variable(name);
+  return value.empty() ? variable(lower(name).c_str()) : value;
+}
+
 }  // namespace
 
 KubeSources KubeSources::from_environment() {
   return {.files = variable("KUBECONFIG"),
           .home = variable("HOME"),
           .pod_host = variable("KUBERNETES_SERVICE_HOST"),
-          .pod_port = variable("KUBERNETES_SERVICE_PORT")};
+          .pod_port = variable("KUBERNETES_SERVICE_PORT"),
+          .proxies = {.https = variable_in_either_case("HTTPS_PROXY"),
+                      .http = variable_in_either_case("HTTP_PROXY"),
+                      .except = variable_in_either_case("NO_PROXY")}};
 }
 
 tl::expected<kube::Config, std::string> find_kube_config(const KubeSources& sources) {

@@ -2,13 +2,14 @@
 //
 // The first of these counts: the file that the command line names; the files that KUBECONFIG lists, merged; ~/.kube/config; the
 // service account of the Pod that this runs in. Of merged files the first one that names a cluster, user, context or current
-// context counts.
+// context counts. A user's exec plugin runs before this returns, and again whenever its credential is about to expire.
 #pragma once
 
 #include <string>
 #include <tl/expected.hpp>
 
 #include "core/kube/config.h"
+#include "services/program/kube_proxy.h"
 
 namespace rq::service {
 
@@ -20,6 +21,8 @@ struct KubeSources {
   std::string pod_host{};  // KUBERNETES_SERVICE_HOST
   std::string pod_port{};  // KUBERNETES_SERVICE_PORT
   std::string pod_account = "/var/run/secrets/kubernetes.io/serviceaccount";
+  // HTTPS_PROXY, HTTP_PROXY and NO_PROXY apply to a kubeconfig's cluster without proxy-url, and never to a Pod's own API server.
+  ProxyVariables proxies{};
 
   static KubeSources from_environment();  // `file` and `context` are left to the command line
 };

@@ -124,14 +124,102 @@ TEST_F(KubeConfig, SomebodyElseCanBeMeant) {
   EXPECT_EQ(config.headers.joined("Impersonate-Group"), "a, b");
 }
 
-TEST_F(KubeConfig, WhatIsNotSupportedIsNamed) {
-  EXPECT_EQ(error(one("server: 'https://a'", "exec: {apiVersion: client.authentication.k8s.io/v1, command: aws, args: [eks]}")),
-            "config: user \"jane\": exec gets its credentials from the program \"aws\", which is not supported; use a token or a "
-            "client "
-            "certificate");
+TEST_F(KubeConfig, EmptyMembersAndMergeKeysAreReadAsKubectlReadsThem) {
+  const kube::Config config = read(
+      "shared: &shared {namespace: prod, user: nobody}\ncurrent-context: c\n"
+      "clusters: [{name: k, cluster: {server: 'https://a', proxy-url: '', insecure-skip-tls-verify: yes}}]\n"
+      "users: [{name: jane, user: {token: t, username: '', password: '', as-user-extra: {}, exec: null}}]\n"
+      "contexts: [{name: c, context: {<<: [*shared], cluster: k, user: jane}}]");
+  EXPECT_EQ(config.name_space, "prod");
+  EXPECT_EQ(config.token, "t");
+  EXPECT_FALSE(config.tls.verify);
+  EXPECT_EQ(config.proxy, http::ForwardProxy{});
+  const kube::Config extra = read(one("server: 'https://a'", "as: root, as-user-extra: {acme.com/project: [x, y]}"));
+  EXPECT_EQ(extra.headers.joined("Impersonate-Extra-acme.com%2Fproject"), "x, y");
+}
+
+TEST_F(KubeConfig, CredentialsDoNotCrossANetworkInClearText) {
+  EXPECT_EQ(read(one("server: 'http://api'", "token: t")).token, "");
+  EXPECT_EQ(read(one("server: 'api:8080'", "tokenFile: ca.crt")).token_file, "");
+  EXPECT_TRUE(read(one("server: 'http://api'", "username: a, password: b")).headers.empty());
+  EXPECT_EQ(read(one("server: 'http://127.0.0.1:8001'", "token: t")).token, "t");
+}
+
+TEST_F(KubeConfig, OfAuthProvidersOnlyAnOidcTokenIsUsed) {
+  EXPECT_EQ(read(one("server: 'https://a'", "auth-provider: {name: oidc, config: {id-token: t}}")).token, "t");
   EXPECT_EQ(error(one("server: 'https://a'", "auth-provider: {name: gcp}")),
-            "config: user \"jane\": auth-provider \"gcp\" is not supported; use a token or a client certificate");
-  EXPECT_EQ(error(one("server: 'https://a', proxy-url: 'http://p'", "")), "config: cluster \"k\": proxy-url is not supported");
+            "config: user \"jane\": auth-provider: \"gcp\" is not supported; use an exec plugin, or run `kubectl proxy` and "
+            "connect to that");
+}
+
+TEST_F(KubeConfig, TheProxyIsThatOfTheClusterOrOfTheEnvironment) {
+  using Kind = http::ForwardProxy::Kind;
+  EXPECT_EQ(read(one("server: 'https://localhost', proxy-url: 'socks5://jane:p%40ss@bastion'", "")).proxy,
+            (http::ForwardProxy{Kind::socks5, "bastion:1080", "jane", "p@ss"}));
+  EXPECT_EQ(error(one("server: 'https://a', proxy-url: 'ftp://jane:secret@p'", "")).find("secret"), std::string::npos);
+  const auto proxy_for = [&](const std::string& server, const char* except) {
+    return find_kube_config(
+               {.file = put("config", one("server: '" + server + "'", "")), .proxies = {.https = "gate:3128", .except = except}})
+        ->proxy.address;
+  };
+  for (const char* except : {"", "ample.com", ".api.example.com", "example.com:80", "10.0.0.0/8"})
+    EXPECT_EQ(proxy_for("https://api.example.com", except), "gate:3128") << except;
+  for (const char* except : {"*", "x, Example.com", ".example.com", "*.example.com", "api.example.com:443"})
+    EXPECT_EQ(proxy_for("https://api.example.com", except), "") << except;
+  EXPECT_EQ(proxy_for("https://10.127.0.1", "10.0.0.0/9"), "");
+  EXPECT_EQ(proxy_for("https://10.128.0.1", "10.0.0.0/9"), "gate:3128");
+  EXPECT_EQ(proxy_for("https://[::1]:6443", ""), "");
+  EXPECT_EQ(proxy_for("http://api", ""), "");
+}
+
+class KubeExec : public KubeConfig {
+ protected:
+  // A kubeconfig whose plugin is this shell script. `answer STATUS` prints an ExecCredential.
+  std::string with_plugin(const std::string& script, const std::string& more = "") {
+    const std::string file = put("bin/plugin", R"(#!/bin/sh
+answer() { echo '{"kind":"ExecCredential","apiVersion":"client.authentication.k8s.io/v1","status":{'"$1"'}}'; }
+)" + script);
+    std::filesystem::permissions(file, std::filesystem::perms::owner_all);
+    return one("server: 'https://a', certificate-authority: ca.crt",
+               "exec: {apiVersion: client.authentication.k8s.io/v1, command: bin/plugin, interactiveMode: Never" + more + "}");
+  }
+  static void wait_for_token(kube::CredentialSource& source, const std::string& token) {
+    for (int i = 0; i < 6'000 && source.current().token != token; ++i) ::usleep(10'000);
+    EXPECT_EQ(source.current().token, token);
+  }
+};
+
+TEST_F(KubeExec, ThePluginGetsItsArgumentsAndEnvironmentAndNoInput) {
+  const kube::Config config =
+      read(with_plugin(R"(echo "$KUBERNETES_EXEC_INFO" > "$0.info"; answer "\"token\":\"$1|$2|$REGION|$(cat)\"")",
+                       ", args: [get token, 7], env: [{name: REGION, value: eu}], provideClusterInfo: true"));
+  ASSERT_NE(config.credentials, nullptr);
+  EXPECT_EQ(config.credentials->current().token, "get token|7|eu|");
+  std::string info;
+  std::getline(std::ifstream(folder / "bin/plugin.info"), info);
+  EXPECT_EQ(info, R"({"kind":"ExecCredential","apiVersion":"client.authentication.k8s.io/v1","spec":{"interactive":false,)"
+                  R"("cluster":{"server":"https://a","certificate-authority-data":")" +
+                      to_base64(kPem) + "\"}}}");
+}
+
+TEST_F(KubeExec, ACredentialIsRenewedWhenItExpiresOrIsRejected) {
+  const kube::Config config = read(with_plugin(R"(echo >> "$0.runs"; runs=$(wc -l < "$0.runs")
+[ $runs = 1 ] && answer '"token":"1","expirationTimestamp":"2001-01-01T02:00:00+02:00"' || answer "\"token\":\"$runs\"")"));
+  ASSERT_NE(config.credentials, nullptr);
+  wait_for_token(*config.credentials, "2");
+  config.credentials->rejected();
+  wait_for_token(*config.credentials, "3");
+}
+
+TEST_F(KubeExec, AFailingPluginIsNamed) {
+  const std::string start = "config: user \"jane\": the exec plugin \"bin/plugin\" ";
+  EXPECT_EQ(error(with_plugin("exit 3")), start + "failed with exit status 3");
+  EXPECT_EQ(error(with_plugin("echo log in first")), start + "did not print an ExecCredential as JSON");
+  EXPECT_EQ(error(with_plugin("answer")), start + "returned neither a token nor a certificate");
+  EXPECT_EQ(error(with_plugin("yes")), start + "printed more than 1 MiB");
+  EXPECT_EQ(error(one("server: 'https://a'",
+                      "exec: {apiVersion: client.authentication.k8s.io/v1beta1, command: ./missing, installHint: Get it.}")),
+            "config: user \"jane\": the exec plugin \"missing\" was not found\nGet it.");
 }
 
 TEST_F(KubeConfig, WhatIsWrongIsSaidWithItsPlace) {
