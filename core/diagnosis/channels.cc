@@ -1,0 +1,107 @@
+// The findings about one Channel.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "core/diagnosis/diagnoser.h"
+
+namespace rq::diagnosis {
+namespace {
+
+constexpr std::uint64_t kIdleGraces = 10;  // A backlog that does not grow may be without consumers for this many grace periods.
+constexpr std::uint64_t kFinishesPerTimeoutMin = 10;
+
+// The Channel's state over the owners on which it is not paused.
+struct Symptoms {
+  bool paused = true;  // on every owner
+  std::uint64_t timeouts_since_finish = 0;
+  std::uint64_t waiting_seconds = 0, paused_seconds = 0, blocked_seconds = 0;
+  bool blocked = false;
+};
+
+}  // namespace
+
+void Diagnoser::judge_channel_owners(const Topic& topic, const Channel& channel) {
+  const std::string names = fmt::format("{} {}", topic.name, channel.name);
+  const auto paused = static_cast<std::size_t>(std::ranges::count_if(channel.shares, &wire::ChannelCounts::paused));
+  if (paused > 0 && paused < channel.shares.size())
+    return report("owners_differ", topic.name, channel.name, channel.waiting,
+                  fmt::format("it is paused on {} of {} owners", paused, channel.shares.size()), "channel unpause " + names);
+  // A new Channel needs a moment to reach all owners. One that has rates already existed at the reading before.
+  if (channel.ephemeral || !channel.rates) return;
+  for (std::size_t i = 0; i < topic.owners.size(); ++i) {
+    const wire::TopicCounts& share = *topic.shares[i];
+    if (share.stored == 0 || !share.publish_rate || std::ranges::count(channel.owners, topic.owners[i]) > 0) continue;
+    return report("owners_differ", topic.name, channel.name, share.stored,
+                  fmt::format("it exists on {} of {} owners, and does not receive the messages on {}", channel.owners.size(),
+                              topic.owners.size(), topic.owners[i]),
+                  "channel create " + names);
+  }
+}
+
+void Diagnoser::judge_delivery(const Topic& topic, const Channel& channel) {
+  if (channel.depth == 0) return;
+  Symptoms is;
+  for (std::size_t i = 0; i < channel.owners.size(); ++i) {
+    const wire::ChannelCounts& share = *channel.shares[i];
+    const auto owner = static_cast<std::size_t>(std::ranges::find(topic.owners, channel.owners[i]) - topic.owners.begin());
+    const std::uint64_t age = age_seconds(channel.owners[i], share.oldest_ms);
+    const std::uint64_t waited = share.waiting() == 0 ? 0 : share.waiting_seconds.value_or(age);
+    if (share.paused || topic.shares[owner]->paused) {
+      is.paused_seconds = std::max(is.paused_seconds, age);
+      continue;
+    }
+    is.paused = false;
+    is.waiting_seconds = std::max(is.waiting_seconds, waited);
+    if (share.in_flight > 0) is.timeouts_since_finish += share.timeouts_since_finish;
+    is.blocked = is.blocked || share.blocked;
+    if (share.blocked) is.blocked_seconds = std::max(is.blocked_seconds, age);
+  }
+  const std::string names = fmt::format("{} {}", topic.name, channel.name);
+  const auto tell = [&](std::string_view code, std::uint64_t count, std::string detail, const std::string& arguments) {
+    report(code, topic.name, channel.name, count, std::move(detail), arguments);
+  };
+  const std::uint64_t grace = options_.grace_seconds;
+  if (is.paused) {
+    if (is.paused_seconds < grace || channel.waiting == 0) return;
+    return tell("paused", channel.waiting,
+                fmt::format("{} paused, and {} messages wait", topic.paused ? "its Topic is" : "it is", channel.waiting),
+                topic.paused ? fmt::format("topic unpause {}", topic.name) : "channel unpause " + names);
+  }
+  const wire::ChannelRates rates = channel.rates.value_or(wire::ChannelRates{});
+  const std::string show_holders = fmt::format("peek {} --state in-flight", names);
+  if (is.timeouts_since_finish > 0 && rates.finished <= rates.timed_out)
+    return tell(
+        "consumers_hung", channel.in_flight,
+        fmt::format("its consumers hold {} messages and let them time out ({} timeouts since the last finish); restart the "
+                    "consumers that hold them, and do not raise RDY",
+                    channel.in_flight, is.timeouts_since_finish),
+        show_holders);
+  if (rates.timed_out > rates.finished / kFinishesPerTimeoutMin && channel.in_flight > 0)
+    return tell("messages_time_out", channel.in_flight,
+                "more than one message in ten times out and is redelivered; a consumer hangs, or needs a longer msg_timeout",
+                show_holders);
+  if (is.blocked && is.blocked_seconds >= grace)
+    return tell("channel_blocked", channel.waiting,
+                fmt::format("its oldest unfinished message holds the ack window, so {} messages wait; peek shows that message "
+                            "first, and `dead-letters move` releases it",
+                            channel.waiting),
+                "peek " + names);
+  if (channel.waiting == 0 || is.waiting_seconds < grace) return;
+  const std::string backlog =
+      fmt::format("{} messages have waited for up to {}", channel.waiting, duration_text(is.waiting_seconds));
+  if (channel.clients == std::uint64_t{0}) {
+    if (rates.depth <= 0 && is.waiting_seconds / kIdleGraces < grace) return;
+    return tell("no_consumer", channel.waiting,
+                fmt::format("it has no consumer, and {}; start one, or delete the Channel if it is abandoned", backlog),
+                "channel delete " + names);
+  }
+  const std::string show_backlog = fmt::format("topics {}", topic.name);
+  if (channel.rates && rates.finished == 0)
+    return tell("backlog_stalled", channel.waiting, fmt::format("its consumers finish nothing, and {}", backlog), show_backlog);
+  if (rates.depth > 0)
+    tell("backlog_growing", channel.waiting,
+         fmt::format("its consumers are slower than its producers, and {}; add consumers", backlog), show_backlog);
+}
+
+}  // namespace rq::diagnosis

@@ -1,0 +1,176 @@
+#include "core/diagnosis/diagnosis.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <iterator>
+
+#include "core/diagnosis/diagnoser.h"
+#include "core/nsq/dead_letter_name.h"
+#include "core/nsq/names.h"
+
+namespace rq::diagnosis {
+namespace {
+
+std::string policy_text(const wire::TopicCounts& share) {
+  return share.message_ttl_seconds ? fmt::format("a TTL of {} s", *share.message_ttl_seconds) : "no TTL";
+}
+
+}  // namespace
+
+std::vector<Finding> diagnose(std::span<const BrokerReport> brokers, std::span<const wire::MergedTopic> topics,
+                              const Options& options) {
+  return Diagnoser(brokers, topics, options).run();
+}
+
+Diagnoser::Diagnoser(std::span<const BrokerReport> brokers, std::span<const Topic> topics, const Options& options)
+    : brokers_(brokers), topics_(topics), options_(options) {
+  for (const BrokerReport& broker : brokers) {
+    if (broker.health == nullptr) continue;
+    counted_at_ms_[broker.name] = broker.counted_at_ms;
+    if (!broker.health->dead_letter_suffix.empty()) dead_letter_suffix_ = broker.health->dead_letter_suffix;
+  }
+}
+
+std::vector<Finding> Diagnoser::run() {
+  std::vector<Finding> out;
+  for (const BrokerReport& broker : brokers_)
+    if (auto finding = judge_broker(broker)) out.push_back(std::move(*finding));
+  for (const Topic& topic : topics_) {
+    if (topic.owners.empty()) continue;
+    if (topic.name.ends_with(dead_letter_suffix_)) {
+      judge_dead_letters(topic);
+      continue;
+    }
+    judge_topic(topic);
+    for (const Channel& channel : topic.channels) {
+      if (channel.owners.empty()) continue;
+      judge_channel_owners(topic, channel);
+      judge_delivery(topic, channel);
+    }
+  }
+  for (auto& [code, findings] : by_code_) {
+    std::ranges::stable_sort(findings, std::greater(), &Finding::count);
+    findings.resize(std::min(findings.size(), kFindingsPerCodeMax));
+    std::ranges::move(findings, std::back_inserter(out));
+  }
+  return out;
+}
+
+std::optional<Finding> Diagnoser::judge_broker(const BrokerReport& broker) const {
+  const auto finding = [&](std::string_view severity, std::string_view code, std::string_view detail, const std::string& fix) {
+    return Finding{severity, code, std::string(broker.name), std::string(detail), {}, {}, command(fix)};
+  };
+  const std::string show_pods = options_.kubernetes ? "brokers" : "";
+  if (broker.health == nullptr) return finding("critical", "broker_unreachable", broker.error, show_pods);
+  const wire::Health& health = *broker.health;
+  if (health.disk_pressure)
+    return finding("critical", "disk_pressure", "it refuses publishes until disk space is freed", "topics --sort stored");
+  if (!health.storage_healthy)
+    return finding("critical", "storage_unhealthy", "its storage has failed; its log says how", show_pods);
+  const std::string undrain = fmt::format("{} {} disable", options_.kubernetes ? "maintenance" : "drain", broker.name);
+  if (health.frozen)
+    return finding("critical", "broker_frozen", "it is frozen: it accepts no publishes and delivers no messages",
+                   options_.kubernetes ? "rollout status" : undrain);
+  if (health.draining)
+    return finding("warning", "broker_draining", "it is draining: it delivers its backlog but accepts no publishes", undrain);
+  if (!health.fences_ready)
+    return finding("critical", "broker_fences_stale",
+                   "it refuses all clients until a Console with management sends it the list of deleted names; start that "
+                   "Console, or turn off security.console_management_enabled",
+                   "");
+  if (!health.process_ready || !health.publish_ready || !health.consume_ready)
+    return finding("critical", "broker_not_ready", "it is not ready to serve clients; its /v1/health says why", show_pods);
+  if (health.bootstrap_extension_ended)
+    return finding(
+        "warning", "bootstrap_extension_ended",
+        "it has had no complete answer from discovery for too long, so a Channel that exists only on other Brokers may "
+        "miss messages",
+        show_pods);
+  return std::nullopt;
+}
+
+// Letters are those that no Channel holds, or the backlog of a durable Channel that nobody consumes.
+void Diagnoser::judge_dead_letters(const Topic& letters) {
+  std::uint64_t count = letters.unrouted;
+  std::string via;
+  for (const Channel& channel : letters.channels) {
+    if (channel.ephemeral || channel.clients.value_or(0) > 0 || channel.depth <= count) continue;
+    count = channel.depth;
+    via = fmt::format(" --via {}", channel.name);
+  }
+  if (count == 0) return;
+  if (sources_.empty())
+    for (const Topic& topic : topics_)
+      for (const Channel& channel : topic.channels)
+        sources_.try_emplace(nsq::dead_letter_target(topic.name, channel.name, dead_letter_suffix_), topic.name, channel.name);
+  const auto source = sources_.find(letters.name);
+  if (source == sources_.end())
+    return report("dead_letters", letters.name, {}, count,
+                  fmt::format("it holds {} dead letters of a Channel that no longer exists", count),
+                  fmt::format("topic delete {}", letters.name));
+  const auto [topic, channel] = source->second;
+  report("dead_letters", topic, channel, count,
+         fmt::format("{} dead letters wait in {}; fix the consumer, then redrive them", count, letters.name),
+         fmt::format("dead-letters redrive {} {}{}", topic, channel, via));
+}
+
+void Diagnoser::judge_topic(const Topic& topic) {
+  if (topic.policies_differ) judge_policies(topic);
+  const auto paused = static_cast<std::size_t>(std::ranges::count_if(topic.shares, &wire::TopicCounts::paused));
+  if (paused > 0 && paused < topic.shares.size())
+    report("owners_differ", topic.name, {}, topic.waiting,
+           fmt::format("it is paused on {} of {} owners", paused, topic.shares.size()),
+           fmt::format("topic unpause {}", topic.name));
+  // A TTL Topic may have live feeds instead of Channels, and an ephemeral Topic is bounded.
+  if (topic.message_ttl_seconds || nsq::ephemeral_name(topic.name) || !topic.missing.owners.empty()) return;
+  if (topic.unrouted == 0 || !std::ranges::all_of(topic.channels, &Channel::ephemeral)) return;
+  std::uint64_t age = 0;
+  for (std::size_t i = 0; i < topic.owners.size(); ++i)
+    age = std::max(age, age_seconds(topic.owners[i], topic.shares[i]->oldest_unrouted_ms));
+  if (age < options_.grace_seconds) return;
+  report("no_channel", topic.name, {}, topic.unrouted,
+         fmt::format("it has no durable Channel, and {} messages have waited for up to {}; subscribe to it, or delete it if its "
+                     "name is a mistake",
+                     topic.unrouted, duration_text(age)),
+         fmt::format("topic delete {}", topic.name));
+}
+
+void Diagnoser::judge_policies(const Topic& topic) {
+  const wire::TopicCounts& first = *topic.shares.front();
+  std::size_t other = 1;
+  while (topic.shares[other]->message_ttl_seconds == first.message_ttl_seconds) ++other;
+  std::uint64_t longest = 0;  // The longest TTL discards the least.
+  for (const wire::TopicCounts* share : topic.shares) longest = std::max(longest, share->message_ttl_seconds.value_or(0));
+  report("owners_differ", topic.name, {}, topic.stored,
+         fmt::format("it has {} on {} but {} on {}; set the TTL everywhere, or remove it with --reliable", policy_text(first),
+                     topic.owners.front(), policy_text(*topic.shares[other]), topic.owners[other]),
+         fmt::format("topic configure {} --ttl {}s", topic.name, longest));
+}
+
+void Diagnoser::report(std::string_view code, std::string_view topic, std::string_view channel, std::uint64_t count,
+                       std::string detail, const std::string& arguments) {
+  // People paste the command into a shell, so it never contains a name that a Broker could not have accepted.
+  const bool safe = nsq::valid_name(topic) && (channel.empty() || nsq::valid_name(channel)) && !topic.starts_with('-') &&
+                    !channel.starts_with('-');
+  by_code_[code].push_back({"warning", code, channel.empty() ? std::string(topic) : fmt::format("{}/{}", topic, channel),
+                            std::move(detail), std::string(topic), std::string(channel), safe ? command(arguments) : "", count});
+}
+
+std::string Diagnoser::command(const std::string& arguments) const {
+  return arguments.empty() ? ""
+                           : fmt::format("rustqueuectl {}{}{}", arguments, options_.flags.empty() ? "" : " ", options_.flags);
+}
+
+std::uint64_t Diagnoser::age_seconds(std::string_view broker, std::optional<std::uint64_t> since_ms) const {
+  const auto now = counted_at_ms_.find(broker);
+  if (!since_ms || now == counted_at_ms_.end()) return 0;
+  return (now->second - std::min(now->second, *since_ms)) / 1'000;
+}
+
+std::string Diagnoser::duration_text(std::uint64_t seconds) {
+  if (seconds < 120) return fmt::format("{} s", seconds);
+  return seconds < 7'200 ? fmt::format("{} min", seconds / 60) : fmt::format("{} h", seconds / 3'600);
+}
+
+}  // namespace rq::diagnosis

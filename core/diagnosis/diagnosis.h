@@ -1,0 +1,47 @@
+// Finds what is wrong with a cluster from what its Brokers report. The Console's anomalies and `rustqueuectl doctor` are both
+// this function. It is pure and keeps no history: ages come from the Brokers, and rates from two readings (wire::set_rates).
+//
+//  I1 A Broker that does not respond is a finding of its own. Nothing is concluded from what it reported earlier.
+//  I2 A Channel has at most one finding about its delivery, which names the first cause that applies.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/wire/broker_status.h"
+#include "core/wire/topic_merge.h"
+
+namespace rq::diagnosis {
+
+struct BrokerReport {
+  std::string_view name;
+  const wire::Health* health = nullptr;  // null: it did not respond, and `error` says why
+  std::string_view error{};
+  std::uint64_t counted_at_ms = 0;  // when it counted its Topics, by its own clock
+};
+
+struct Options {
+  std::uint64_t grace_seconds = 60;  // A backlog younger than this is normal.
+  bool kubernetes = false;           // The operator runs the Brokers, so other commands apply.
+  std::string flags{};               // appended to each command so that it reaches this cluster, such as "-n prod"
+};
+
+struct Finding {
+  std::string_view severity, code;  // "critical" or "warning"; docs/operations/console.md lists the codes
+  std::string subject;              // a Broker, a Topic or "topic/channel"
+  std::string detail;               // in English
+  std::string topic{}, channel{};   // of the subject, if it has them
+  std::string fix{};                // the command that fixes it, or that shows whom to fix; empty if rustqueuectl cannot help
+  std::uint64_t count = 0;          // the messages concerned
+};
+
+inline constexpr std::size_t kFindingsPerCodeMax = 20;  // about Topics and Channels; those with the most messages are kept
+
+// Findings about Brokers come first. `topics` is the merge of the same Brokers' statistics.
+std::vector<Finding> diagnose(std::span<const BrokerReport> brokers, std::span<const wire::MergedTopic> topics,
+                              const Options& options);
+
+}  // namespace rq::diagnosis

@@ -1,0 +1,32 @@
+// Diagnoses a cluster from the responses to GET /v1/observe, for a caller that keeps no snapshot of its own. Read each Broker
+// twice, a few seconds apart: without rates, a growing or stalled backlog is not found.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/base/bytes.h"
+#include "core/diagnosis/diagnosis.h"
+
+namespace rq::diagnosis {
+
+class Examination {
+ public:
+  static constexpr std::uint32_t kDocumentBytesMax = 256 << 20;
+
+  void add(const std::string& broker, ConstBuf observation);  // An invalid document counts as a failure.
+  void add_failure(const std::string& broker, std::string why);
+  std::vector<Finding> findings(const Options& options) const;  // from the latest reading of each Broker
+
+ private:
+  struct Reading {
+    std::optional<wire::Health> health{};
+    std::string error{};
+    std::vector<wire::TopicCounts> topics{};
+  };
+  std::map<std::string, Reading> readings_;
+};
+
+}  // namespace rq::diagnosis
