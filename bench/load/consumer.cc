@@ -9,7 +9,7 @@ void Consumer::subscribe(std::string_view topic, std::string_view channel, std::
 }
 
 void Consumer::on_bytes(ConstBuf bytes, std::string& out) {
-  if (!frames_.feed(bytes, [&](const Frame& frame) { on_frame(frame, out); })) fail("received what is no frame");
+  if (!frames_.feed(bytes, [&](const nsq::Frame& frame) { on_frame(frame, out); })) fail("received what is no frame");
 }
 
 void Consumer::stop(std::string& out) {
@@ -22,7 +22,7 @@ void Consumer::fail(std::string why) {
   if (error_.empty()) error_ = std::move(why);
 }
 
-void Consumer::on_frame(const Frame& frame, std::string& out) {
+void Consumer::on_frame(const nsq::Frame& frame, std::string& out) {
   const std::string_view payload = text_of(frame.payload);
   if (frame.type == 2 && payload.size() >= nsq::kMessageHeaderBytes && subscribed()) return on_message(frame.payload, out);
   if (frame.type == 0) return on_response(payload, out);

@@ -9,8 +9,8 @@
 #include <string_view>
 
 #include "bench/load/body.h"
-#include "bench/load/frames.h"
 #include "core/base/id_ranges.h"
+#include "core/nsq/frame_reader.h"
 
 namespace rq::load {
 
@@ -37,14 +37,14 @@ class Consumer {
 
  private:
   enum class State : std::uint8_t { subscribing, consuming, stopping, close_wait };
-  void on_frame(const Frame& frame, std::string& out);
+  void on_frame(const nsq::Frame& frame, std::string& out);
   void on_response(std::string_view payload, std::string& out);
   void on_message(ConstBuf payload, std::string& out);
   void fail(std::string why);
 
   const Body& body_;
   Deliveries& deliveries_;
-  Frames frames_;
+  nsq::FrameReader frames_;
   State state_ = State::subscribing;
   std::uint32_t credit_ = 0;  // of the last RDY
   std::string error_;

@@ -14,11 +14,12 @@ ConstBuf Producer::publish(std::uint64_t first, std::uint32_t count, Instant sin
 
 Producer::Answered Producer::on_bytes(ConstBuf bytes, std::string& out) {
   Answered answered;
-  if (!frames_.feed(bytes, [&](const Frame& frame) { on_frame(frame, out, answered); })) error_ = "received what is no frame";
+  if (!frames_.feed(bytes, [&](const nsq::Frame& frame) { on_frame(frame, out, answered); }))
+    error_ = "received what is no frame";
   return answered;
 }
 
-void Producer::on_frame(const Frame& frame, std::string& out, Answered& answered) {
+void Producer::on_frame(const nsq::Frame& frame, std::string& out, Answered& answered) {
   const std::string_view payload = text_of(frame.payload);
   if (frame.type == 0 && payload == nsq::kHeartbeat) {
     out += "NOP\n";

@@ -5,8 +5,8 @@
 #include <string>
 
 #include "bench/load/body.h"
-#include "bench/load/frames.h"
 #include "core/base/time.h"
+#include "core/nsq/frame_reader.h"
 
 namespace rq::load {
 
@@ -27,10 +27,10 @@ class Producer {
   const std::string& error() const { return error_; }
 
  private:
-  void on_frame(const Frame& frame, std::string& out, Answered& answered);
+  void on_frame(const nsq::Frame& frame, std::string& out, Answered& answered);
 
   Command command_;
-  Frames frames_;
+  nsq::FrameReader frames_;
   std::uint32_t count_ = 0;  // of the command on its way
   Instant since_{};
   std::string error_;

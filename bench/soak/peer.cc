@@ -33,7 +33,7 @@ void Peer::greet(Now now) {
   out += kIdentify;
 }
 
-bool Peer::answer(const load::Frame& frame) {
+bool Peer::answer(const nsq::Frame& frame) {
   const std::string_view payload = text_of(frame.payload);
   if (frame.type == 0 && payload == nsq::kHeartbeat) {
     link_->text() += "NOP\n";

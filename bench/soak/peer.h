@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "bench/load/frames.h"
 #include "bench/load/link.h"
+#include "core/nsq/frame_reader.h"
 #include "core/nsq/frames.h"
 
 namespace rq::soak {
@@ -25,14 +25,14 @@ class Peer {
   void connect(Now now);  // can_connect()
   bool can_connect(Now now) const { return link_ == nullptr && now.mono >= rested_; }
   Instant next_attempt() const { return link_ == nullptr ? rested_ : Instant::never(); }  // of one that is down
-  // Takes what came and gives each frame but heartbeats to `take(const load::Frame&)`; notices that it is connected or lost.
+  // Takes what came and gives each frame but heartbeats to `take(const nsq::Frame&)`; notices that it is connected or lost.
   template <class Take>
   void receive(Now now, Take&& take) {
     if (link_ == nullptr) return;
     if (state_ == State::connecting && link_->connected() && !greeted_) greet(now);
     if (const Slice data = link_->take(); !data.empty()) {
       heard_ = now.mono;
-      const auto on_frame = [&](const load::Frame& frame) {
+      const auto on_frame = [&](const nsq::Frame& frame) {
         if (!answer(frame) && state_ == State::up) take(frame);
       };
       if (!frames_.feed(data.bytes(), on_frame)) drop("it sent what is no frame");
@@ -55,7 +55,7 @@ class Peer {
  private:
   enum class State : std::uint8_t { down, connecting, up };
   void greet(Now now);
-  bool answer(const load::Frame& frame);  // false: it is the owner's
+  bool answer(const nsq::Frame& frame);  // false: it is the owner's
   void fall(Now now);
 
   io::Host& host_;
@@ -63,7 +63,7 @@ class Peer {
   const std::string address_;
   std::vector<load::Link*> active_;
   std::unique_ptr<load::Link> link_;
-  load::Frames frames_;
+  nsq::FrameReader frames_;
   State state_ = State::down;
   bool greeted_ = false;
   Instant heard_{}, rested_{};

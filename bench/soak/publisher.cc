@@ -23,7 +23,7 @@ void Publisher::send(std::uint64_t number) {
 }
 
 void Publisher::receive(Now now, std::vector<Publish>& acknowledged, std::vector<Publish>& refused) {
-  peer_.receive(now, [&](const load::Frame& frame) {
+  peer_.receive(now, [&](const nsq::Frame& frame) {
     const std::string_view payload = text_of(frame.payload);
     if (waiting_.empty() || frame.type > 1) return peer_.drop("it sent an answer to nothing");
     const bool ok = frame.type == 0 && payload == nsq::kOk;

@@ -24,7 +24,7 @@ class Subscriber {
   // Gives the body of each message to `take(std::string_view)`.
   template <class Take>
   void receive(Now now, Take&& take) {
-    peer_.receive(now, [&](const load::Frame& frame) {
+    peer_.receive(now, [&](const nsq::Frame& frame) {
       if (frame.type == 2 && frame.payload.size() >= nsq::kMessageHeaderBytes) {
         finished_.append("FIN ").append(text_of(frame.payload.subspan(10, nsq::kMessageIdBytes))).append("\n");
         take(text_of(frame.payload.subspan(nsq::kMessageHeaderBytes)));

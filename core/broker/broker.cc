@@ -192,6 +192,11 @@ const BrokerCounters& Broker::counters() const { return impl_->counters; }
 ByteBudget& Broker::node_budget() { return impl_->node_budget; }
 const http::Server& Broker::http_server() const { return impl_->http_server; }
 std::uint64_t Broker::tcp_connections() const { return impl_->sessions.size(); }
+bool Broker::has_client(std::string_view client_id) const {
+  bool found = false;
+  impl_->sessions.for_each([&](const Session& session) { found = found || session.row().client_id == client_id; });
+  return found;
+}
 std::uint64_t Broker::websocket_connections() const { return impl_->feeds.connections(); }
 bool Broker::disk_pressure() const { return impl_->gates.disk_pressure; }
 std::uint64_t Broker::publish_bytes_in_flight() const { return impl_->node_budget.used_by_publishes(); }

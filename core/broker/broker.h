@@ -61,6 +61,7 @@ class Broker final : public io::Program, public ServerView {
   ByteBudget& node_budget();
   const http::Server& http_server() const;
   std::uint64_t tcp_connections() const;
+  bool has_client(std::string_view client_id) const;
   std::uint64_t websocket_connections() const;
   bool disk_pressure() const;
   std::uint64_t publish_bytes_in_flight() const;

@@ -3,6 +3,7 @@
 #include "core/base/check.h"
 #include "core/base/host_port.h"
 #include "core/base/probe.h"
+#include "core/nsq/rejections.h"
 
 namespace rq::broker {
 
@@ -71,6 +72,17 @@ void Session::resume(Now now) {
   bytes_arrived_ = write_moved_ = answers_written_ = peer_read_ = false;
   if (phase_ == Phase::magic) take_magic(now);
   if (phase_ == Phase::commands && taking_) take_commands(now);
+  if (phase_ == Phase::commands && taking_ && proxied_ && env_.gates.stopping) announce_close(now);
+}
+
+// A publish that crosses a silent close looks like one that met a crash. This frame tells a proxy that nothing after the last
+// response was taken, so it can send the rest to another Broker.
+void Session::announce_close(Now now) {
+  if (io::planted(env_.host, "stop_without_notice")) return;
+  taking_ = false;
+  parser_.clear();
+  release_body();
+  answer_ready(std::string(nsq::kClosing), true, now);
 }
 
 void Session::take_magic(Now now) {

@@ -103,6 +103,7 @@ class Session {
   void mark_dirty();
   void note_stage(Now now);
   void end_of_input(Now now);
+  void announce_close(Now now);
   void leave_channel();
   void close();  // closes the socket; Ops come back later
   bool finished() const;
@@ -170,6 +171,7 @@ class Session {
   std::optional<std::string> refusal() const;  // draining, disk pressure
   void count_refusal(std::string_view text, std::uint64_t charge);
   void refuse(std::string text, Now now);  // certainly not stored; the connection goes on unless configured otherwise
+  void reject(Answer& answer, std::string text) const;
   void settle_publish(Answer& answer, const queue::Outcome& outcome, bool at_once);
   void release_charge(std::uint64_t bytes);
   void release_control(std::uint64_t bytes);  // of an IDENTIFY or AUTH
@@ -208,8 +210,9 @@ class Session {
   bool input_taken_ = false;  // ... and everything it sent was taken
   bool taking_ = true;        // false after a fatal error or the end of input
   bool subscribing_ = false;
-  bool first_done_ = false;                                                     // a first command was completed
-  bool stage_fresh_ = true;                                                     // the next wait for bytes begins a new stage
+  bool proxied_ = false;     // the peer is a proxy that reads the responses itself; SUB, AUTH or an upgrade ends that
+  bool first_done_ = false;  // a first command was completed
+  bool stage_fresh_ = true;  // the next wait for bytes begins a new stage
   bool bytes_arrived_ = false, write_moved_ = false, answers_written_ = false;  // since the last resume()
   bool peer_read_ = false;                                                      // the same: a stride of a long batch was taken
 

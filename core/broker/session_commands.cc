@@ -87,6 +87,7 @@ void Session::run_control_line(Kind kind, Now now) {
     return;
   }
   kind_ = kind;
+  proxied_ = false;
   parser_.expect_size();
 }
 
@@ -105,6 +106,7 @@ void Session::run_subscribe(Now now) {
   }
   if (!authorized(AuthGrants::Permission::subscribe, topic, channel, now)) return;
   if (env_.gates.stopping) return fail("E_SUB_FAILED SUB failed exiting", now);
+  proxied_ = false;
   topic_ = topic;
   channel_ = channel;
   queue::SubscribeOptions options;
@@ -264,6 +266,7 @@ void Session::finish_identify(Slice body, Now now) {
   auto granted = nsq::negotiate(wish, settings_, limits);
   if (!granted) return fail(std::move(granted.error()), now);
   settings_ = *granted;
+  proxied_ = wish.rustqueue_proxy && !settings_.tls && !settings_.snappy && !settings_.deflate;
   client_id_ = std::move(wish.client_id);
   hostname_ = std::move(wish.hostname);
   user_agent_ = std::move(wish.user_agent);

@@ -10,6 +10,7 @@
 #include "core/nsq/names.h"
 #include "core/nsq/numbers.h"
 #include "core/nsq/quote.h"
+#include "core/nsq/rejections.h"
 #include "core/storage/types.h"
 
 namespace rq::broker {
@@ -300,10 +301,8 @@ void Session::settle_publish(Answer& answer, const queue::Outcome& outcome, bool
   }
   if (!retriable) {
     answer.error = fmt::format("E_{0}_FAILED {0} failed {1}", name, reason);
-  } else if (env_.config.limits.disconnect_on_retriable_publish_error) {
-    answer.fatal = true;
   } else {
-    answer.error = fmt::format("E_PUB_RETRY {} not stored: {}", name, reason);
+    reject(answer, fmt::format("E_PUB_RETRY {} not stored: {}", name, reason));
   }
   if (answer.fatal) ++env_.counters.protocol_errors;
 }
@@ -316,8 +315,20 @@ void Session::count_refusal(std::string_view text, std::uint64_t charge) {
 
 void Session::refuse(std::string text, Now now) {
   complete(now);
-  const bool silent = env_.config.limits.disconnect_on_retriable_publish_error;
-  answer_ready(silent ? std::string() : std::move(text), silent, now);
+  Answer answer;
+  reject(answer, std::move(text));
+  answer_ready(std::move(answer.error), answer.fatal, now);
+}
+
+// A proxy needs the frame to know that nothing was stored, so it is asked to disconnect its client instead.
+void Session::reject(Answer& answer, std::string text) const {
+  if (!env_.config.limits.disconnect_on_retriable_publish_error) {
+    answer.error = std::move(text);
+  } else if (proxied_) {
+    answer.error = text.append(nsq::kDisconnectSuffix);
+  } else {
+    answer.fatal = true;
+  }
 }
 
 void Session::release_charge(std::uint64_t bytes) {

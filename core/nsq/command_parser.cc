@@ -208,6 +208,14 @@ ConstBuf CommandParser::arrived() const {
   return gathered_.bytes().first(filled());
 }
 
+Slice CommandParser::take_skipped() {
+  RQ_CHECK(state_ == State::skip);
+  Slice piece = front_.sub(0, std::min(left_, front_.size()));
+  left_ -= piece.size();
+  consume(piece.size());
+  return piece;
+}
+
 CommandParser::Step CommandParser::next_skip() {
   while (left_ > 0 && !front_.empty()) {
     const std::uint32_t part = std::min(left_, front_.size());

@@ -50,6 +50,7 @@ class CommandParser {
   void skip_finishes(std::size_t count);
 
   const Command& command() const { return command_; }
+  std::string_view line() const { return line_; }  // of command(), without its line feed
   void expect_size();
   std::int32_t size() const { return size_; }
   void take_body() { take_body(static_cast<std::uint32_t>(size_)); }
@@ -58,6 +59,8 @@ class CommandParser {
   std::uint32_t room_wanted() const;
   void more_room(std::uint32_t room);
   void skip_body();  // size() > 0; the bytes are dropped as they come
+  // After skip_body(): the input that next() would drop, one slice at a time. Empty when there is none.
+  Slice take_skipped();
   Slice take() { return std::move(body_); }
 
   // While a body arrives: its first bytes, in one piece.

@@ -5,7 +5,22 @@
 #include <algorithm>
 #include <limits>
 
+#include "core/base/json_writer.h"
+
 namespace rq::nsq {
+
+std::string encode_plain_identify(const Identify& wish) {
+  std::string out;
+  JsonWriter json(out);
+  json.begin_object();
+  json.key("client_id").value(wish.client_id).key("hostname").value(wish.hostname).key("user_agent").value(wish.user_agent);
+  json.key("feature_negotiation").value(wish.feature_negotiation).key("heartbeat_interval").value(wish.heartbeat_interval);
+  json.key("output_buffer_timeout").value(wish.output_buffer_timeout).key("output_buffer_size").value(wish.output_buffer_size);
+  json.key("sample_rate").value(wish.sample_rate).key("msg_timeout").value(wish.msg_timeout);
+  json.key("rustqueue_proxy").value(wish.rustqueue_proxy);
+  json.end_object();
+  return out;
+}
 
 Negotiated defaults(const IdentifyLimits& limits) {
   Negotiated n;

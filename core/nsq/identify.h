@@ -19,12 +19,15 @@ struct Identify {
   std::int64_t msg_timeout = 0;            // ms; 0 = the Broker's default
   bool tls_v1 = false, snappy = false, deflate = false;
   std::int64_t deflate_level = 0;  // <= 0: 6
+  bool rustqueue_proxy = false;    // the peer is a proxy or Gateway, and understands the frames of core/nsq/rejections.h
 };
 inline constexpr std::size_t kIdentifyTextBytesMax = 1'024;
 inline constexpr std::uint32_t kJsonDepthMax = 32;
 
 // False when the body does not decode: E_BAD_BODY IDENTIFY failed to decode JSON body.
 bool decode_identify(std::string_view json, Identify& out);
+// The body of an IDENTIFY that asks for the same, but for neither TLS nor compression.
+std::string encode_plain_identify(const Identify& wish);
 
 struct IdentifyLimits {
   std::int64_t heartbeat_ms = 30'000, max_heartbeat_ms = 60'000;

@@ -29,7 +29,7 @@ constexpr Field integer_field(std::string_view key, std::int64_t Identify::*at) 
   return {key, Kind::integer, nullptr, nullptr, at};
 }
 
-constexpr std::array<Field, 13> kFields = {
+constexpr std::array<Field, 14> kFields = {
     text_field("client_id", &Identify::client_id),
     text_field("hostname", &Identify::hostname),
     text_field("user_agent", &Identify::user_agent),
@@ -43,6 +43,7 @@ constexpr std::array<Field, 13> kFields = {
     flag_field("snappy", &Identify::snappy),
     flag_field("deflate", &Identify::deflate),
     integer_field("deflate_level", &Identify::deflate_level),
+    flag_field("rustqueue_proxy", &Identify::rustqueue_proxy),
 };
 // Values at depth 1 under a known key are fields; everything deeper or under other keys is skipped.
 struct Handler {

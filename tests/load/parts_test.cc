@@ -2,11 +2,11 @@
 #include <gtest/gtest.h>
 
 #include "bench/load/body.h"
-#include "bench/load/frames.h"
 #include "bench/load/latency.h"
 #include "bench/load/options.h"
 #include "bench/load/schedule.h"
 #include "core/base/random.h"
+#include "core/nsq/frame_reader.h"
 #include "core/nsq/names.h"
 
 namespace rq::load {
@@ -100,10 +100,10 @@ TEST(LoadFrames, FramesComeOutWholeHoweverTheBytesArrive) {
       "abc",
       29);
   for (std::size_t piece = 1; piece <= stream.size(); ++piece) {
-    Frames frames;
+    nsq::FrameReader frames;
     std::string seen;
     for (std::size_t at = 0; at < stream.size(); at += piece)
-      ASSERT_TRUE(frames.feed(bytes_of(std::string_view(stream).substr(at, piece)), [&](const Frame& frame) {
+      ASSERT_TRUE(frames.feed(bytes_of(std::string_view(stream).substr(at, piece)), [&](const nsq::Frame& frame) {
         seen += std::to_string(frame.type) + std::string(text_of(frame.payload)) + ";";
       }));
     EXPECT_EQ(seen, "0OK;2;1abc;") << piece;
@@ -115,10 +115,10 @@ TEST(LoadFrames, ASizeThatMakesNoSenseIsRefused) {
   for (const std::string& stream :
        {std::string("\0\0\0\x03\0\0\0\0", 8), std::string("\x7f\0\0\0\0\0\0\0", 8), std::string("HTTP/1.1")}) {
     for (std::size_t piece : {1u, 8u}) {
-      Frames frames;
+      nsq::FrameReader frames;
       bool good = true;
       for (std::size_t at = 0; at < stream.size() && good; at += piece)
-        good = frames.feed(bytes_of(std::string_view(stream).substr(at, piece)), [](const Frame&) { FAIL(); });
+        good = frames.feed(bytes_of(std::string_view(stream).substr(at, piece)), [](const nsq::Frame&) { FAIL(); });
       EXPECT_FALSE(good) << stream;
     }
   }

@@ -8,16 +8,19 @@
 
 #include "core/base/bytes.h"
 
-namespace rq::load {
+namespace rq::nsq {
 
 struct Frame {
   std::uint32_t type;  // 0 response, 1 error, 2 message
   ConstBuf payload;
 };
 
-class Frames {
+class FrameReader {
  public:
-  static constexpr std::uint32_t kFrameBytesMax = 128u << 20;  // of the size field; more breaks the connection
+  static constexpr std::uint32_t kFrameBytesMax = 128u << 20;
+
+  FrameReader() = default;
+  explicit FrameReader(std::uint32_t bytes_max) : bytes_max_(bytes_max) {}
 
   // Calls on_frame(const Frame&) for each frame that is complete now. False when the stream makes no sense.
   template <class F>
@@ -50,11 +53,12 @@ class Frames {
     const ConstBuf known = partial_.empty() ? bytes : bytes_of(partial_);
     if (known.size() < 8) return partial_.empty() ? 8 : 8 - partial_.size();
     const std::uint32_t size = load32(known.data());
-    if (size < 4 || size > kFrameBytesMax) return kBroken;
+    if (size < 4 || size > bytes_max_) return kBroken;
     return 4 + std::size_t{size} - partial_.size();
   }
 
+  std::uint32_t bytes_max_ = kFrameBytesMax;  // of the size field; more breaks the connection
   std::string partial_;
 };
 
-}  // namespace rq::load
+}  // namespace rq::nsq
