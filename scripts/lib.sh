@@ -124,16 +124,19 @@ build() (
   fi
 )
 
-# build_released COMMIT: the optimised rustqueued of a released commit of this repository, as build/released/COMMIT/rustqueued.
-build_released() {
+# build_released COMMIT: the optimised Broker, discovery and proxy of a released commit of this repository, in build/released/COMMIT.
+build_released() (
   local folder=build/released/$1
-  [ ! -x "$folder/rustqueued" ] || return 0
+  mkdir -p "$folder"
+  exec 7>"$folder/lock"  # stages that run side by side take turns
+  flock 7
+  [ ! -x "$folder/rustqueue-proxy" ] || return 0
   git cat-file -e "$1^{commit}" 2>/dev/null || die "the released commit $1 is not in this clone; a shallow one needs git fetch --unshallow"
   mkdir -p "$folder/source"
   git archive "$1" | tar -x -C "$folder/source"
-  bash -c '. "$1/scripts/lib.sh"; build release rustqueued' - "$folder/source"
-  cp "$folder/source/build/release/bin/rustqueued" "$folder/"
-}
+  bash -c '. "$1/scripts/lib.sh"; build release rustqueued rustqueue-discovery rustqueue-proxy' - "$folder/source"
+  cp "$folder"/source/build/release/bin/{rustqueued,rustqueue-discovery,rustqueue-proxy} "$folder/"
+)
 
 fuzz_targets() { basename -s .cc fuzz/*_fuzz.cc; }
 build_fuzzers() {

@@ -266,7 +266,7 @@ void Session::finish_identify(Slice body, Now now) {
   auto granted = nsq::negotiate(wish, settings_, limits);
   if (!granted) return fail(std::move(granted.error()), now);
   settings_ = *granted;
-  proxied_ = wish.rustqueue_proxy && !settings_.tls && !settings_.snappy && !settings_.deflate;
+  proxied_ = wish.via_proxy && !settings_.tls && !settings_.snappy && !settings_.deflate;
   client_id_ = std::move(wish.client_id);
   hostname_ = std::move(wish.hostname);
   user_agent_ = std::move(wish.user_agent);

@@ -19,7 +19,7 @@ struct Identify {
   std::int64_t msg_timeout = 0;            // ms; 0 = the Broker's default
   bool tls_v1 = false, snappy = false, deflate = false;
   std::int64_t deflate_level = 0;  // <= 0: 6
-  bool rustqueue_proxy = false;    // the peer is a proxy or Gateway, and understands the frames of core/nsq/rejections.h
+  bool via_proxy = false;          // the peer is a proxy or Gateway, and understands the frames of core/nsq/rejections.h
 };
 inline constexpr std::size_t kIdentifyTextBytesMax = 1'024;
 inline constexpr std::uint32_t kJsonDepthMax = 32;

@@ -43,7 +43,7 @@ constexpr std::array<Field, 14> kFields = {
     flag_field("snappy", &Identify::snappy),
     flag_field("deflate", &Identify::deflate),
     integer_field("deflate_level", &Identify::deflate_level),
-    flag_field("rustqueue_proxy", &Identify::rustqueue_proxy),
+    flag_field("via_proxy", &Identify::via_proxy),
 };
 // Values at depth 1 under a known key are fields; everything deeper or under other keys is skipped.
 struct Handler {

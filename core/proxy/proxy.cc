@@ -14,11 +14,12 @@ Proxy::Proxy(io::Host& host, Options options)
       options_(std::move(options)),
       inventory_(options_.discoveries.size()),
       sources_(host, inventory_, options_.discoveries),
-      tunnels_(host, options_.tunnels),
+      retry_budget_(options_.tcp.retry_bytes_max),
+      tcp_(host, options_.tcp, retry_budget_),
       forwarder_(host, options_.forwards) {}
 
 void Proxy::start(Now) {
-  tunnels_.listen(options_.tcp_address);
+  tcp_.listen(options_.tcp_address);
   forwarder_.listen(options_.http_address);
 }
 
@@ -26,14 +27,14 @@ void Proxy::start(Now) {
 
 void Proxy::expire(Now now) {
   sources_.expire(now);
-  tunnels_.expire(now);
+  tcp_.expire(now);
   forwarder_.expire(now);
 }
 
 void Proxy::settle(Now now) {
   sources_.settle(now);
   if (sources_.take_round()) look_at_round(now);
-  tunnels_.settle(inventory_.publishers(), now);
+  tcp_.settle(now);
   for (;;) {
     const http::ExchangeId own = forwarder_.next_own(inventory_.publishers(), now);
     if (own == http::ExchangeId::none) break;
@@ -44,12 +45,13 @@ void Proxy::settle(Now now) {
 }
 
 Instant Proxy::next_deadline() const {
-  const Instant next = std::min({sources_.next_deadline(), tunnels_.next_deadline(), forwarder_.next_deadline()});
+  const Instant next = std::min({sources_.next_deadline(), tcp_.next_deadline(), finish_at_, forwarder_.next_deadline()});
   return stop_by_ ? std::min(next, *stop_by_) : next;
 }
 
 void Proxy::look_at_round(Now now) {
-  for (const wire::Producer& gone : inventory_.end_round(now.mono)) tunnels_.leave(gone);
+  inventory_.end_round(now.mono);
+  tcp_.set_brokers(inventory_.publishers(), now);
   const std::size_t publishers = inventory_.publishers().size();
   if (publishers == told_publishers_) return;
   host_.log.log(publishers == 0 ? io::Level::warn : io::Level::info, "brokers",
@@ -75,19 +77,24 @@ std::string Proxy::metrics_text() const {
   std::string out;
   MetricsText text(out);
   Histogram backend = forwarder_.attempts();
-  backend.add(tunnels_.connects());
+  backend.add(tcp_.counters().connects);
   text.histogram("rustqueue_proxy_backend_duration_seconds",
                  "Time of one HTTP request to a Broker, or of one connect for a tunnel.", backend);
   text.histogram("rustqueue_proxy_discovery_poll_duration_seconds", "Time of one round over all discoveries.", sources_.rounds());
-  text.counter("rustqueue_proxy_tcp_connection_rotations_total", "Tunnels ended by their age or because their Broker left.",
-               tunnels_.rotations());
+  text.counter("rustqueue_proxy_tcp_connection_rotations_total",
+               "TCP connections moved to another Broker, or tunnels closed, by age or because their Broker left.",
+               tcp_.counters().rotations);
   text.counter("rustqueue_proxy_producer_retries_total",
-               "Requests given to another Broker, since the first one had not got them.", forwarder_.retries());
+               "Requests and publishes that a Broker rejected or never received, and that could be retried.",
+               forwarder_.retries() + tcp_.counters().retries);
   text.counter("rustqueue_proxy_producer_ambiguous_failures_total", "Publishes of which nobody knows whether they were stored.",
-               forwarder_.ambiguous());
+               forwarder_.ambiguous() + tcp_.counters().ambiguous);
+  text.counter("rustqueue_proxy_tcp_unbuffered_publishes_total",
+               "TCP publishes that could not be retried because the retry buffer was full.", tcp_.counters().unkept);
+  text.gauge("rustqueue_proxy_tcp_retry_buffer_bytes", "Bytes of TCP publishes that are kept for a retry.", retry_budget_.used());
   text.gauge("rustqueue_proxy_publish_backends", "Brokers that take publishes.", inventory_.publishers().size());
   text.gauge("rustqueue_proxy_broker_backends", "Brokers that discovery knows.", inventory_.all().size());
-  text.gauge("rustqueue_proxy_tcp_connections", "Tunnels.", tunnels_.size());
+  text.gauge("rustqueue_proxy_tcp_connections", "Client connections on the TCP port.", tcp_.size());
   text.gauge("rustqueue_proxy_kodo_gateway", "1 in the mode of the Kodo Gateway.", 0);
   return out;
 }
@@ -97,25 +104,30 @@ std::string Proxy::metrics_text() const {
 void Proxy::look_after_end(Now now) {
   if (ended_) return;
   const http::Server& http = forwarder_.server();
-  if (tunnels_.listener().failed() || http.failed()) {
-    ended_ = io::End{1, tunnels_.listener().failed() ? tunnels_.listener().failure() : http.failure()};
+  if (tcp_.listener().failed() || http.failed()) {
+    ended_ = io::End{1, tcp_.listener().failed() ? tcp_.listener().failure() : http.failure()};
     return;
   }
-  if (!serving_ && tunnels_.listener().listening() && http.listening()) {
+  if (!serving_ && tcp_.listener().listening() && http.listening()) {
     serving_ = true;
-    host_.log.log(io::Level::info, "serving", fmt::format("tcp_port={} http_port={}", tunnels_.listener().port(), http.port()));
+    host_.log.log(io::Level::info, "serving", fmt::format("tcp_port={} http_port={}", tcp_.listener().port(), http.port()));
   }
   if (stop_asked_ && !stop_by_) {
     stop_by_ = now.mono + options_.grace_ns;
-    sources_.stop();
-    tunnels_.stop_accepting();
+    finish_at_ = *stop_by_ + -std::min(5 * kSecond, options_.grace_ns / 6);
+    tcp_.stop_accepting();
     forwarder_.stop_accepting();
   }
   if (!stop_by_) return;
   const bool over = now.mono >= *stop_by_;
-  if (over) tunnels_.cut_all();
+  if (now.mono >= finish_at_) {
+    finish_at_ = Instant::never();
+    tcp_.finish_all();
+  }
+  if (over) tcp_.cut_all();
+  if (tcp_.size() == 0) sources_.stop();  // until then, sessions may have to change Brokers
   if (over || http.connections() == 0) forwarder_.close_all();
-  if (tunnels_.size() == 0 && forwarder_.at_rest() && sources_.at_rest()) ended_ = io::End{0, {}};
+  if (tcp_.size() == 0 && forwarder_.at_rest() && sources_.at_rest()) ended_ = io::End{0, {}};
 }
 
 }  // namespace rq::proxy

@@ -1,6 +1,7 @@
 // The program rustqueue-proxy: producers that know one address reach whichever Broker takes publishes.
 //
-//  I1 The end: nobody new is let in, HTTP requests get their answers, tunnels may end by themselves for the grace, then are cut.
+//  I1 At shutdown, existing connections may continue for the grace period. Shortly before its end, TCP sessions stop taking
+//     commands, so that every publish they forwarded is answered before they close.
 #pragma once
 
 #include <cstdint>
@@ -12,15 +13,16 @@
 #include "core/io/program.h"
 #include "core/proxy/forwarder.h"
 #include "core/proxy/inventory.h"
+#include "core/proxy/session.h"
 #include "core/proxy/sources.h"
-#include "core/proxy/tunnels.h"
+#include "core/proxy/tcp_port.h"
 
 namespace rq::proxy {
 
 struct Options {
   std::vector<http::Url> discoveries;
   std::string tcp_address = ":4150", http_address = ":4151";
-  TunnelLimits tunnels;
+  TcpLimits tcp;
   ForwardLimits forwards;
   std::int64_t grace_ns = 30 * kSecond;
 };
@@ -37,7 +39,8 @@ class Proxy final : public io::Program {
   Instant next_deadline() const override;
 
   const Inventory& inventory() const { return inventory_; }
-  const Tunnels& tunnels() const { return tunnels_; }
+  const TcpPort<Session>& tcp() const { return tcp_; }
+  std::uint64_t retry_budget_used() const { return retry_budget_.used(); }
   const Forwarder& forwarder() const { return forwarder_; }
 
  private:
@@ -50,11 +53,13 @@ class Proxy final : public io::Program {
   const Options options_;
   Inventory inventory_;
   Sources sources_;
-  Tunnels tunnels_;
+  ByteBudget retry_budget_;
+  TcpPort<Session> tcp_;
   Forwarder forwarder_;
   std::size_t told_publishers_ = 0;
   bool serving_ = false, stop_asked_ = false;
   std::optional<Instant> stop_by_;
+  Instant finish_at_ = Instant::never();  // of the TCP sessions
   std::optional<io::End> ended_;
 };
 

@@ -30,7 +30,9 @@ void RealNet::look_at_relays(Slot& slot) {
 
 void RealNet::go_on(Relaying& relaying) {
   if (relaying.busy) return;  // its turn comes
-  switch (relaying.relay.move(*scratch_)) {
+  const Relay::State state = relaying.relay.move(*scratch_);
+  relaying.op.value = relaying.relay.moved();  // its owner may watch the progress
+  switch (state) {
     case Relay::State::waiting:
       return;
     case Relay::State::busy:

@@ -48,6 +48,7 @@ void SimRelays::go_on(Relay& relay) {
   }
   if (relay.write.error) return end(relay, relay.write.error);
   relay.moved += relay.write.value;
+  relay.op->value = relay.moved;
   relay.held = relay.held.sub(static_cast<std::uint32_t>(relay.write.value),
                               relay.held.size() - static_cast<std::uint32_t>(relay.write.value));
   if (!relay.held.empty()) return write(relay);

@@ -28,7 +28,11 @@ std::variant<ProxyLine, int> parse_proxy_line(int argc, char** argv) {
       "Maximum number of connections on each of the two ports");
   add(app, "--tcp-max-connection-age-seconds", "RUSTQUEUE_PROXY_TCP_MAX_CONNECTION_AGE_SECONDS",
       line.tcp_max_connection_age_seconds,
-      "Close producer connections after about this time, to rebalance them onto new Brokers; 0 disables it");
+      "Move each producer connection to another Broker after about this time, to rebalance them; 0 disables it");
+  add(app, "--tcp-retry-buffer-bytes", "RUSTQUEUE_PROXY_TCP_RETRY_BUFFER_BYTES", line.tcp_retry_buffer_bytes,
+      "Maximum total size of the TCP publishes that are kept for a retry; further ones are forwarded without one");
+  app.add_flag("--tcp-opaque", line.tcp_opaque, "Forward TCP connections as plain bytes, and close them instead of moving them")
+      ->envname("RUSTQUEUE_PROXY_TCP_OPAQUE");
   add(app, "--max-body-bytes", "RUSTQUEUE_PROXY_MAX_BODY_BYTES", line.max_body_bytes, "Maximum body size of an HTTP request");
   add(app, "--max-inflight-bytes", "RUSTQUEUE_PROXY_MAX_INFLIGHT_BYTES", line.max_inflight_bytes,
       "Maximum total size of the HTTP request bodies in flight");
@@ -36,15 +40,15 @@ std::variant<ProxyLine, int> parse_proxy_line(int argc, char** argv) {
       "Timeout for receiving the whole body of an HTTP request");
   add(app, "--shutdown-grace-seconds", "RUSTQUEUE_PROXY_SHUTDOWN_GRACE_SECONDS", line.shutdown_grace_seconds,
       "How long existing connections may stay open after SIGTERM");
-  // Of the Kodo Gateway, checked in every mode.
-  add(app, "--max-message-bytes", "RUSTQUEUE_PROXY_MAX_MESSAGE_BYTES", line.max_message_bytes, "");
-  add(app, "--tcp-command-timeout-ms", "RUSTQUEUE_PROXY_TCP_COMMAND_TIMEOUT_MS", line.tcp_command_timeout_ms, "");
+  add(app, "--max-message-bytes", "RUSTQUEUE_PROXY_MAX_MESSAGE_BYTES", line.max_message_bytes,
+      "Maximum size of one message; by default only the Broker's limit applies");
+  add(app, "--tcp-command-timeout-ms", "RUSTQUEUE_PROXY_TCP_COMMAND_TIMEOUT_MS", line.tcp_command_timeout_ms,
+      "Timeout for receiving a whole TCP command; by default only the Broker's timeout applies");
   // Known, so that whoever asks for a Gateway hears that there is none.
   app.add_flag("--kodo-compatibility-enabled", line.kodo)->envname("RUSTQUEUE_KODO_COMPATIBILITY_ENABLED");
   app.add_flag("--kodo-cleanup-enabled", line.kodo_cleanup)->envname("RUSTQUEUE_KODO_CLEANUP_ENABLED");
   add(app, "--kodo-gateway-ordinal", "RUSTQUEUE_KODO_GATEWAY_ORDINAL", line.kodo_ordinal, "");
-  for (const char* flag : {"--max-message-bytes", "--tcp-command-timeout-ms", "--kodo-compatibility-enabled",
-                           "--kodo-cleanup-enabled", "--kodo-gateway-ordinal"})
+  for (const char* flag : {"--kodo-compatibility-enabled", "--kodo-cleanup-enabled", "--kodo-gateway-ordinal"})
     app.get_option(flag)->group("");
   app.add_option("--log-format", line.log_format, "Format of the log on stdout; RUST_LOG sets the level")
       ->envname("RUSTQUEUE_LOG_FORMAT")

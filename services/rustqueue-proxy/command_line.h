@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <tl/expected.hpp>
 #include <variant>
@@ -14,9 +15,12 @@ struct ProxyLine {
   std::string log_format = "text";
   std::string discovery_urls = "http://rustqueue-discovery:4161";
   std::string tcp_address = ":4150", http_address = ":4151";
-  std::uint64_t max_body_bytes = 67'108'864, max_message_bytes = 20'971'520, max_inflight_bytes = 536'870'912;
+  std::uint64_t max_body_bytes = 67'108'864, max_inflight_bytes = 536'870'912;
   std::uint64_t max_connections = 10'000;
-  std::uint64_t http_body_timeout_ms = 30'000, tcp_command_timeout_ms = 120'000;
+  std::uint64_t http_body_timeout_ms = 30'000;
+  std::optional<std::uint64_t> max_message_bytes, tcp_command_timeout_ms;  // unset: the Broker decides
+  std::uint64_t tcp_retry_buffer_bytes = 67'108'864;
+  bool tcp_opaque = false;
   std::uint64_t tcp_max_connection_age_seconds = 300, shutdown_grace_seconds = 30;
   bool kodo = false, kodo_cleanup = false;
   std::string kodo_ordinal;

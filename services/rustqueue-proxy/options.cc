@@ -24,11 +24,11 @@ const char* gateway_flag(const ProxyLine& line) {
 std::string complaint(const ProxyLine& line) {
   const std::pair<const char*, std::uint64_t> positive[] = {
       {"--max-body-bytes", line.max_body_bytes},
-      {"--max-message-bytes", line.max_message_bytes},
+      {"--max-message-bytes", line.max_message_bytes.value_or(1)},
       {"--max-inflight-bytes", line.max_inflight_bytes},
       {"--max-connections", line.max_connections},
       {"--http-body-timeout-ms", line.http_body_timeout_ms},
-      {"--tcp-command-timeout-ms", line.tcp_command_timeout_ms},
+      {"--tcp-command-timeout-ms", line.tcp_command_timeout_ms.value_or(1)},
       {"--shutdown-grace-seconds", line.shutdown_grace_seconds},
   };
   for (const auto& [flag, value] : positive) {
@@ -39,7 +39,7 @@ std::string complaint(const ProxyLine& line) {
   if (line.max_body_bytes > kBodyBytesMax) return "--max-body-bytes must not exceed 128 MiB";
   if (line.max_inflight_bytes < line.max_body_bytes) return "--max-inflight-bytes must be at least --max-body-bytes";
   if (line.max_inflight_bytes > UINT32_MAX) return "--max-inflight-bytes must not exceed 4294967295";
-  const std::uint64_t longest = std::max({line.http_body_timeout_ms / 1'000, line.tcp_command_timeout_ms / 1'000,
+  const std::uint64_t longest = std::max({line.http_body_timeout_ms / 1'000, line.tcp_command_timeout_ms.value_or(0) / 1'000,
                                           line.shutdown_grace_seconds, line.tcp_max_connection_age_seconds});
   if (longest > kTimerSecondsMax) return "timeouts and the connection age must not exceed ten years";
   return {};
@@ -60,7 +60,12 @@ tl::expected<proxy::Options, std::string> proxy_options(const ProxyLine& line) {
   if (options.discoveries.empty()) return tl::unexpected<std::string>("--discovery-urls contains no URL");
   options.tcp_address = line.tcp_address;
   options.http_address = line.http_address;
-  options.tunnels = {line.max_connections, line.tcp_max_connection_age_seconds};
+  options.tcp.connections_max = line.max_connections;
+  options.tcp.age_seconds = line.tcp_max_connection_age_seconds;
+  options.tcp.retry_bytes_max = line.tcp_retry_buffer_bytes;
+  options.tcp.message_bytes_max = line.max_message_bytes.value_or(0);
+  options.tcp.command_ns = static_cast<std::int64_t>(line.tcp_command_timeout_ms.value_or(0)) * kMillisecond;
+  options.tcp.opaque = line.tcp_opaque;
   options.forwards = {line.max_connections, line.max_body_bytes, line.max_inflight_bytes,
                       static_cast<std::int64_t>(line.http_body_timeout_ms) * kMillisecond};
   options.grace_ns = static_cast<std::int64_t>(line.shutdown_grace_seconds) * kSecond;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "sim/cluster/steady_producer.h"
+
 namespace rq::sim::cluster {
 
 template <class Client, class... Args>
@@ -23,6 +25,8 @@ void Clients::begin() {
     publishers_.push_back(add<NsqPublisher>("producer-" + std::to_string(number), number));
   for (std::uint64_t i = 0; i < count(plan.http_producers); ++i, ++number)
     publishers_.push_back(add<HttpPublisher>("producer-" + std::to_string(number), number));
+  for (std::uint64_t i = 0; i < count(plan.steady_producers); ++i, ++number)
+    publishers_.push_back(add<SteadyProducer>("producer-" + std::to_string(number), number));
   for (std::uint64_t t = 0; t < count(plan.topics); ++t) {
     for (std::uint64_t c = 0; c < count(plan.channels); ++c) {
       stage_.account.add_channel(topic_name(t), channel_name(c));
@@ -34,7 +38,7 @@ void Clients::begin() {
 }
 
 bool Clients::idle() const {
-  return std::ranges::all_of(publishers_, [](const Publisher* publisher) { return publisher->idle(); });
+  return std::ranges::all_of(publishers_, [](const Workload* publisher) { return publisher->idle(); });
 }
 
 }  // namespace rq::sim::cluster

@@ -23,7 +23,7 @@ class Clients {
 
   Stage& stage_;
   SimDisk& disk_;
-  std::vector<const Publisher*> publishers_;
+  std::vector<const Workload*> publishers_;
 };
 
 }  // namespace rq::sim::cluster

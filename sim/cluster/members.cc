@@ -44,7 +44,7 @@ Members::Members(Stage& stage)
     stage.world.name(name, {name});
     options.discoveries.push_back(*http::parse_url("http://" + name + ":4161"));
   }
-  options.tunnels.age_seconds = count(stage.plan.age_s);
+  options.tcp.age_seconds = count(stage.plan.age_s);
   options.grace_ns = 2 * kSecond;
   for (std::uint64_t i = 0; i < count(stage.plan.proxies); ++i) {
     const std::string name = proxy_name(i);
@@ -105,21 +105,35 @@ void Members::start_later(Broker& broker) {
   });
 }
 
+// In an orderly run another Broker is always ready. It may have returned just now, so that no proxy knows of it yet.
+bool Members::may_disturb(const Broker& broker) {
+  if (stage_.plan.orderly == 0) return true;
+  const bool another = std::ranges::any_of(brokers_, [&](const Broker& other) { return &other != &broker && other.steady(); });
+  if (!another || stage_.world.now() - disturbed_at_ < kSettleNs) return false;
+  disturbed_at_ = stage_.world.now();
+  return true;
+}
+
 void Members::kill(Broker& broker, bool power) {
-  if (!broker.process->running()) return;
+  if (!broker.process->running() || !may_disturb(broker)) return;
+  // The reset travels to the proxy, behind whatever is on its way.
+  const Instant noticed_by = stage_.world.now() + (2 * stage_.plan.net_us * kMicrosecond + kMillisecond);
+  stage_.errors.on_crash([&](const std::string& client) { return broker.process->broker().has_client(client); }, noticed_by);
   broker.process->kill();
   if (power) broker.disk.power_loss();
   start_later(broker);
 }
 
 void Members::drain(Broker& broker) {
-  if (!broker.steady()) return;
+  if (!broker.steady() || !may_disturb(broker)) return;
   broker.leaving = true;
   broker.since = stage_.world.now();
   broker.process->broker().set_drain(true, false);
   broker.process->process().poke();
-  const auto pause = static_cast<std::int64_t>(draws_.below(12'000)) * kMillisecond;
-  stage_.world.at(pause, [&broker] { broker.process->request_stop(); });
+  const auto further_ms = static_cast<std::int64_t>(draws_.below(static_cast<std::uint64_t>(stage_.plan.drained_ms) + 1));
+  stage_.world.at((stage_.plan.notice_ms + further_ms) * kMillisecond, [&broker] {
+    if (broker.leaving) broker.process->request_stop();
+  });
 }
 
 void Members::on_end(Broker& broker, const io::End& end) {
@@ -193,6 +207,14 @@ const discovery::Discovery* Members::discovery(std::size_t number) const {
 const proxy::Proxy* Members::proxy(std::size_t number) const {
   ProgramProcess& process = *proxies_[number].process;
   return process.running() ? static_cast<const proxy::Proxy*>(&process.program()) : nullptr;
+}
+
+bool Members::budgets_are_free() const {
+  for (std::size_t i = 0; i < proxies_.size(); ++i) {
+    const proxy::Proxy* one = proxy(i);
+    if (one != nullptr && one->retry_budget_used() + one->forwarder().budget_used() > 0) return false;
+  }
+  return true;
 }
 
 // --- the network

@@ -18,6 +18,8 @@ namespace rq::sim::cluster {
 
 class Members {
  public:
+  static constexpr std::int64_t kSettleNs = 8 * kSecond;  // in an orderly run: after the start, and between two Brokers' changes
+
   explicit Members(Stage& stage);
   Members(const Members&) = delete;
 
@@ -44,6 +46,7 @@ class Members {
   void cut(Random& draws);  // the way between two of them, for a while
   void heal();              // all of them run, and every way is open
   bool all_serve() const;
+  bool budgets_are_free() const;  // of all proxies
 
   std::vector<Broker>& brokers() { return brokers_; }
   std::vector<Program>& discoveries() { return discoveries_; }
@@ -54,6 +57,7 @@ class Members {
 
  private:
   void add_broker(std::uint64_t number);
+  bool may_disturb(const Broker& broker);
   void on_end(Broker& broker, const io::End& end);
   void start_later(Broker& broker);
   void settle_in(Broker& broker);
@@ -67,7 +71,7 @@ class Members {
   Random draws_;
   std::vector<Broker> brokers_;
   std::vector<Program> discoveries_, proxies_;
-  Instant cut_at_{};
+  Instant cut_at_{}, disturbed_at_{};
 };
 
 }  // namespace rq::sim::cluster

@@ -11,6 +11,9 @@ constexpr Plan::Key kPlanKeys[] = {
     {"proxies", &Plan::proxies},
     {"nsq_producers", &Plan::nsq_producers},
     {"http_producers", &Plan::http_producers},
+    {"steady_producers", &Plan::steady_producers},
+    {"burst", &Plan::burst},
+    {"heartbeat_ms", &Plan::heartbeat_ms},
     {"topics", &Plan::topics},
     {"channels", &Plan::channels},
     {"consumers", &Plan::consumers},
@@ -19,6 +22,9 @@ constexpr Plan::Key kPlanKeys[] = {
     {"gap_ms", &Plan::gap_ms},
     {"lookup_ms", &Plan::lookup_ms},
     {"age_s", &Plan::age_s},
+    {"orderly", &Plan::orderly},
+    {"notice_ms", &Plan::notice_ms},
+    {"drained_ms", &Plan::drained_ms},
     {"kill_ms", &Plan::kill_ms},
     {"power_loss_ms", &Plan::power_loss_ms},
     {"drain_ms", &Plan::drain_ms},
@@ -69,6 +75,12 @@ Plan Plan::draw(const Random& random) {
   plan.reset = draws.maybe("reset", 2, 1, 4);
   plan.net_us = draws.one_of("net_us", {20, 200, 5'000, 20'000});
   plan.disk_us = draws.one_of("disk_us", {50, 300, 5'000});
+  plan.steady_producers = draws.one_of("steady_producers", {1, 1, 2});
+  plan.burst = draws.one_of("burst", {1, 4, 16});
+  plan.heartbeat_ms = draws.one_of("heartbeat_ms", {1'000, 6'000, 30'000});
+  plan.orderly = draws.one_of("orderly", {0, 0, 1});
+  plan.notice_ms = draws.one_of("notice_ms", {0, 5'000});
+  plan.drained_ms = draws.one_of("drained_ms", {0, 12'000});
   return plan;
 }
 

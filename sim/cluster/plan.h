@@ -14,12 +14,17 @@ namespace rq::sim::cluster {
 struct Plan : WrittenPlan<Plan> {
   std::int64_t brokers = 3, discoveries = 2, proxies = 1;
   std::int64_t nsq_producers = 2, http_producers = 1;    // each knows every proxy
+  std::int64_t steady_producers = 0;                     // never retry, and keep one connection
+  std::int64_t burst = 4, heartbeat_ms = 30'000;         // theirs: most publishes sent at once, and the heartbeat interval
   std::int64_t topics = 2, channels = 1, consumers = 1;  // Channels a Topic, consumers a Channel; each knows every discovery
   std::int64_t safety_ms = 40'000;
   std::int64_t publishes = 150;  // of each producer
   std::int64_t gap_ms = 100;     // mean pause between them
   std::int64_t lookup_ms = 2'000;
-  std::int64_t age_s = 0;  // of the proxies' tunnels; 0: for ever
+  std::int64_t age_s = 0;  // of the proxies' Broker connections; 0: for ever
+  // 1: Brokers are drained or killed one at a time, nothing else goes wrong, and errors of producers are findings.
+  std::int64_t orderly = 0;
+  std::int64_t notice_ms = 0, drained_ms = 12'000;  // least and further time between a drain and the stop that follows it
   // 1: half of the Brokers that come back are somewhere else, and their names lead there; 2: and they tell addresses, not names.
   std::int64_t moves = 0;
   // Mean pauses; 0: never.

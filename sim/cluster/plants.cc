@@ -11,8 +11,18 @@ const std::vector<Plant>& plants() {
        "http_producers=3 kill_ms=3000 publishes=300 gap_ms=50 brokers=3", 60},
       {"refuse_in_doubt", "the proxy says that nothing was sent when the Broker gives no answer",
        "http_producers=3 kill_ms=3000 publishes=300 gap_ms=50 brokers=3", 60},
-      {"keep_tunnels_of_the_leaving", "the proxy leaves producers at a Broker that drains",
-       "drain_ms=5000 age_s=0 nsq_producers=3", 60},
+      {"stay_with_a_broker_that_left", "the proxy leaves idle producers at a Broker that drains",
+       "drain_ms=5000 age_s=0 nsq_producers=3 publishes=3 brokers=3 notice_ms=20000", 60},
+      {"resend_unanswered_publish", "the proxy sends a TCP publish to a second Broker when the first one crashes",
+       "orderly=1 brokers=3 kill_ms=1000 publishes=600 gap_ms=30 disk_us=20000", 60},
+      {"relay_the_first_rejection", "the proxy passes E_DRAINING on although another Broker is ready", "orderly=1 brokers=3", 60},
+      {"move_without_waiting", "the proxy changes Brokers while responses are outstanding",
+       "orderly=1 brokers=3 age_s=1 publishes=600 gap_ms=30 disk_us=20000", 60},
+      {"close_idle_client_of_a_lost_broker", "the proxy closes a client that had nothing outstanding when its Broker crashed",
+       "orderly=1 brokers=3 kill_ms=1000", 60},
+      {"stop_without_notice", "a stopping Broker closes a proxy's connection without a frame",
+       "orderly=1 brokers=3 notice_ms=0 drained_ms=0 net_us=20000 publishes=600 gap_ms=30", 60},
+      {"leak_retry_budget", "the proxy does not return the budget of a publish that it retried", "orderly=1 brokers=3", 60},
   };
   return all;
 }

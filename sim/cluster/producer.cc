@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sim/cluster/steady_producer.h"
 #include "sim/kit/http_text.h"
 #include "sim/kit/nsq_wire.h"
 
@@ -82,8 +83,7 @@ Publisher::Fate NsqPublisher::judge(bool closed, Now now) {
     } else if (frame->type == 0) {
       return Fate::stored;
     } else {
-      // Refused before it was stored, but for a publish that failed on its way to the disk.
-      return frame->is_error("E_PUB") || frame->is_error("E_MPUB") ? Fate::in_doubt : Fate::not_stored;
+      return proves_not_stored(frame->payload) ? Fate::not_stored : Fate::in_doubt;
     }
   }
   return closed ? Fate::in_doubt : Fate::unknown;

@@ -12,15 +12,20 @@
 
 namespace rq::sim::cluster {
 
-class Publisher : public io::Shard {
+// A client process that produces messages.
+struct Workload : io::Shard {
+  virtual ~Workload() = default;
+  virtual bool idle() const = 0;  // no publish is under way
+};
+
+class Publisher : public Workload {
  public:
   Publisher(Stage& stage, io::Host& host, std::uint32_t number, std::uint16_t port);
-  virtual ~Publisher() = default;
 
   void expire(Now now) override;
   void settle(Now now) override;
   Instant next_deadline() const override;
-  bool idle() const { return !outstanding_ && body_.empty(); }
+  bool idle() const override { return !outstanding_ && body_.empty(); }
 
  protected:
   enum class Fate : std::uint8_t { unknown, stored, not_stored, in_doubt };

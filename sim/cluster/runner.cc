@@ -50,11 +50,17 @@ class ClusterRun {
     Plan plan = Plan::draw(world.random("cluster"));
     std::string error;
     RQ_CHECK(plan.apply(options.overrides, error));
+    if (plan.orderly > 0) {
+      plan.cut_ms = plan.discovery_ms = plan.proxy_ms = plan.api_ms = plan.api_trouble = plan.reset = 0;
+      plan.slice_lag_ms = std::min<std::int64_t>(plan.slice_lag_ms, 1'000);
+      if (plan.drain_ms == 0) plan.drain_ms = 4'000;
+    }
     return plan;
   }
 
   bool failed() {
     if (!stage_.account.finding().empty()) stage_.fail(stage_.account.finding());
+    if (!stage_.errors.finding().empty()) stage_.fail(stage_.errors.finding());
     return !stage_.failure.empty();
   }
 
@@ -67,6 +73,7 @@ class ClusterRun {
     NetFaults& net = world_.net();
     net.reset = static_cast<std::uint32_t>(plan_.reset);
     net.latency_ns_max = std::max(net.latency_ns_min, plan_.net_us * kMicrosecond);
+    stage_.errors.excuse_until(plan_.orderly > 0 ? world_.now() + Members::kSettleNs : Instant::never());
     members_->boot();
     clients_.begin();
     watch_->begin();
@@ -101,6 +108,8 @@ class ClusterRun {
     if (!wait([this] { return clients_.idle(); }, kConvergeNs)) return stage_.fail("liveness: a producer cannot publish");
     if (!wait([this] { return stage_.account.missing().empty(); }, kConvergeNs))
       return stage_.fail("liveness: " + stage_.account.missing());
+    if (!wait([this] { return members_->budgets_are_free(); }, kConvergeNs))
+      return stage_.fail("liveness: a proxy's budget does not return to zero");
     world_.run_for(5 * kSecond);  // what comes now must not have come twice
   }
 

@@ -6,6 +6,7 @@
 #include "io/sim/world.h"
 #include "sim/cluster/account.h"
 #include "sim/cluster/plan.h"
+#include "sim/cluster/producer_errors.h"
 
 namespace rq::sim::cluster {
 
@@ -14,6 +15,7 @@ struct Stage {
   World& world;
   const Plan& plan;
   Account account;
+  ProducerErrors errors;
   bool calm = false;             // everything has healed
   bool publish = true;           // producers may begin something new
   std::string proxy, discovery;  // host names of all proxies and all discoveries; empty: each has its own

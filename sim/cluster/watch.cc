@@ -71,23 +71,25 @@ bool Watch::has_had(const Members::Broker& broker, const std::string& topic) {
 }
 
 void Watch::look_at(const proxy::Proxy& proxy, std::size_t number) {
-  const std::uint64_t ended = proxy.tunnels().rotations();
+  const std::uint64_t ended = proxy.tcp().counters().rotations;
   const bool more = ended > rotations_[number];
   rotations_[number] = ended;
   const auto& brokers = members_.brokers();
   const bool reason = std::any_of(brokers.begin(), brokers.end(),
                                   [&](const auto& broker) { return broker.leaving || !undisturbed(broker.since); });
   if (more && stage_.plan.age_s == 0 && !reason && undisturbed({}))
-    stage_.fail(members_.proxies()[number].name + " ended a tunnel without a reason");
+    stage_.fail(members_.proxies()[number].name + " moved a connection without a reason");
   for (std::size_t i = 0; i < members_.discoveries().size(); ++i) {
     const discovery::Discovery* discovery = members_.discovery(i);
     if (discovery == nullptr || !discovery->ready() || !undisturbed(members_.discoveries()[i].since)) return;
   }
+  if (std::ranges::none_of(brokers, [&](const auto& broker) { return broker.steady() && undisturbed(broker.since); })) return;
   for (const Members::Broker& broker : brokers) {
     const std::uint64_t node_id = broker.process->config.node.id;
     if (broker.leaving && broker.process->running() && undisturbed(std::max(broker.since, members_.proxies()[number].since)) &&
-        proxy.tunnels().to(node_id) > 0)
-      stage_.fail(fmt::format("{} still has a tunnel to {}, which left long ago", members_.proxies()[number].name, broker.name));
+        proxy.tcp().brokers().connections_to(node_id) > 0)
+      stage_.fail(
+          fmt::format("{} still has a connection to {}, which left long ago", members_.proxies()[number].name, broker.name));
   }
 }
 

@@ -3,8 +3,9 @@
 //  W1 A discovery names every Broker that delivers and has the Topic, once both have been undisturbed for kBoundNs.
 //  W2 It names none that has been gone for as long, and no address that one left by then.
 //  W3 It says that it is not ready, instead of an empty list, when no Broker has been there for kSilenceNs.
-//  W4 A proxy ends no tunnel of a Broker without a reason: its age, or that the Broker leaves.
-//  W5 It has no tunnel to a Broker that has been leaving for kBoundNs, if the discoveries were there to say so.
+//  W4 A proxy moves no connection without a reason: its age, or that the Broker leaves.
+//  W5 It has no connection to a Broker that has been leaving for kBoundNs, if the discoveries could say so and another Broker
+//     has been ready for as long.
 #pragma once
 
 #include <cstdint>

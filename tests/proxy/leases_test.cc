@@ -22,7 +22,7 @@ TEST(Leases, EightConnectionsGoToEightBrokers) {
   EXPECT_EQ(chosen.size(), 8u);
   leases.take(all);
   std::uint32_t sum = 0;
-  for (const auto& broker : all) sum += leases.of(broker.node_id);
+  for (const auto& broker : all) sum += leases.of(broker);
   EXPECT_EQ(sum, 9u);
 }
 
@@ -34,7 +34,7 @@ TEST(Leases, ShortConnectionsReachEveryBroker) {
   for (int i = 0; i < 3; ++i) {
     const std::size_t one = leases.take(all);
     chosen.insert(one);
-    leases.give(all[one].node_id);
+    leases.give(all[one]);
   }
   EXPECT_EQ(chosen.size(), 3u);
 }
@@ -45,7 +45,7 @@ TEST(Leases, CountsOutliveAListWithoutTheBroker) {
   const std::uint64_t first = all[leases.take(all)].node_id;
   const std::uint64_t second = all[leases.take(all)].node_id;
   EXPECT_NE(first, second);
-  leases.give(second);
+  leases.give(all[second - 1]);
   for (int i = 0; i < 2; ++i) EXPECT_NE(all[leases.take(all)].node_id, i == 0 ? first : 0);
 }
 

@@ -70,7 +70,7 @@ TEST(ProxyLine, WhoAsksForAGatewayGetsNoProxyInstead) {
 // P-24
 TEST(ProxyLine, NumbersThatCannotBeAreRefusedByName) {
   EXPECT_EQ(refusal(ProxyLine()), "");
-  const auto with = [](std::uint64_t ProxyLine::*member, std::uint64_t value) {
+  const auto with = [](auto ProxyLine::*member, std::uint64_t value) {
     ProxyLine line;
     line.*member = value;
     return refusal(line);

@@ -20,7 +20,7 @@ TEST(Cluster, SeedsHaveNoFinding) { run_seeds(100); }
 // The only Broker's Pod is deleted for a while: its Service has no endpoints.
 TEST(Cluster, AServiceWithoutEndpointsIsAnAnswer) { EXPECT_EQ(run_seed(277868381667474).failure, ""); }
 
-// The only discovery dies while a Broker leaves: tunnels outlive it.
+// The only discovery dies while a Broker leaves: connections outlive it.
 TEST(Cluster, AProxyThatNobodyTellsKeepsItsTunnels) { EXPECT_EQ(run_seed(174462675714573).failure, ""); }
 
 TEST(Cluster, BrokersThatComeBackElsewhereAreFoundThere) {
@@ -52,4 +52,11 @@ INSTANTIATE_TEST_SUITE_P(All, ClusterPlants, testing::Range(std::size_t{0}, plan
 }  // namespace
 }  // namespace rq::sim::cluster
 
-void rq::sim::scenarios::cluster_seeds() { cluster::run_seeds(60); }
+void rq::sim::scenarios::cluster_seeds() {
+  cluster::run_seeds(60);
+  // Brokers stop without a drain beforehand, so that publishes cross their close.
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    const char* plan = "orderly=1 brokers=3 notice_ms=0 drained_ms=0 net_us=20000 publishes=600 gap_ms=30";
+    ASSERT_EQ(cluster::run_seed(seed, {{}, plan}).failure, "") << seed;
+  }
+}

@@ -117,7 +117,7 @@ std::unique_ptr<io::Program> make_proxy(const Container& container, io::Host& ho
   }
   if (options.discoveries.empty()) return failing_program("RUSTQUEUE_DISCOVERY_URLS names no discovery");
   const auto number = [&](const char* name) { return parse_decimal(container.variable(name)); };
-  options.tunnels.age_seconds = number("RUSTQUEUE_PROXY_TCP_MAX_CONNECTION_AGE_SECONDS").value_or(options.tunnels.age_seconds);
+  options.tcp.age_seconds = number("RUSTQUEUE_PROXY_TCP_MAX_CONNECTION_AGE_SECONDS").value_or(options.tcp.age_seconds);
   if (const auto grace = number("RUSTQUEUE_PROXY_SHUTDOWN_GRACE_SECONDS"))
     options.grace_ns = static_cast<std::int64_t>(*grace) * kSecond;
   return std::make_unique<proxy::Proxy>(host, std::move(options));

@@ -3,6 +3,7 @@
 //   Cases cases  --tcp HOST:PORT --http HOST:PORT [--only NAME,...] [--snappy] [--deflate] [--tls-ca F --tls-cert F --tls-key F]
 //                [--auth-secret S] [--nsqd]   the key in PKCS#8 form; the last: the server is nsqd, which samples by chance
 //   Cases lookup --lookup HOST:PORT --topic T --count N    finds the server by a nsqlookupd, consumes and prints N bodies; 0: all, as they come
+//   Cases steady --tcp HOST:PORT --topic T    publishes with the defaults and no retry; prints acknowledged bodies and errors
 //
 // One line per case: `ok NAME (seconds)` or `FAIL NAME: why`. All cases run side by side, each on a Topic of its own.
 import com.google.gson.JsonArray;
@@ -447,6 +448,19 @@ public final class Cases {
         return got.size() == count ? 0 : 1;
     }
 
+    static void publishSteadily() throws Exception {
+        Publisher publisher = new Publisher(flags.get("tcp"));
+        for (int number = 0; ; number++, Thread.sleep(20)) {
+            String body = flags.get("topic") + "." + number;
+            try {
+                publisher.publish(flags.get("topic"), bytes(body));
+                System.out.println(body);
+            } catch (RuntimeException e) {
+                System.out.println("error: " + e);
+            }
+        }
+    }
+
     public static void main(String[] argv) throws Exception {
         for (int i = 1; i < argv.length; i++) {
             String name = argv[i].replaceFirst("^--", "");
@@ -455,6 +469,7 @@ public final class Cases {
         ExecutorService handlers = Executors.newFixedThreadPool(32);
         Client.getDefaultClient().setExecutor(handlers);
         if (argv[0].equals("lookup")) System.exit(consumeByLookup());
+        if (argv[0].equals("steady")) publishSteadily();
         if (flags.containsKey("auth-secret")) Client.getDefaultClient().setAuthSecret(flags.get("auth-secret"));
         if (flags.containsKey("tls-ca")) Client.getDefaultClient().setSSLSocketFactory(sockets());
         List<String> only = Arrays.asList(flags.getOrDefault("only", "").split(","));

@@ -3,6 +3,7 @@
 //   cases.js cases  --tcp HOST:PORT --http HOST:PORT [--only NAME,...] [--snappy] [--deflate] [--tls-ca F --tls-cert F --tls-key F]
 //                   [--auth-secret S] [--nsqd]    the last: the server is nsqd, which samples by chance
 //   cases.js lookup --lookup HOST:PORT --topic T --count N    finds the server by a nsqlookupd, consumes and prints N bodies; 0: all, as they come
+//   cases.js steady --tcp HOST:PORT --topic T    publishes with the defaults and no retry; prints acknowledged bodies and errors
 //
 // One line per case: `ok NAME (seconds)` or `FAIL NAME: why`. All cases run side by side, each on a Topic of its own.
 'use strict';
@@ -355,6 +356,20 @@ function consumeByLookup(flags) {
   if (count > 0) setTimeout(end, 3 * patience);
 }
 
+function publishSteadily(flags) {
+  const [host, port] = flags.tcp.split(':');
+  const writer = new Writer(host, Number(port));
+  let number = 0;
+  const publish = () => {
+    const body = `${flags.topic}.${number++}`;
+    writer.publish(flags.topic, body, (error) => console.log(error ? `error: ${error}` : body));
+  };
+  writer.on('error', (error) => console.log(`error: ${error}`));
+  writer.on('closed', () => console.log('error: closed'));
+  writer.once('ready', () => setInterval(publish, 20));
+  writer.connect();
+}
+
 // nsqjs has no listener for the error of its own inflater, which it gets when a server closes a Deflate connection; nsqd does the same to it.
 process.on('uncaughtException', (error) => {
   if (error.code === 'Z_BUF_ERROR') return;
@@ -365,6 +380,7 @@ process.on('uncaughtException', (error) => {
 async function main() {
   const flags = parse(process.argv.slice(3));
   if (process.argv[2] === 'lookup') return consumeByLookup(flags);
+  if (process.argv[2] === 'steady') return publishSteadily(flags);
   const wanted = (flags.only || '').split(',').filter(Boolean);
   const names = Object.keys(CASES).filter((name) => wanted.length === 0 || wanted.includes(name));
   const results = await Promise.all(names.map((name) => runCase(name, flags)));

@@ -1,0 +1,30 @@
+#include "core/proxy/broker_pool.h"
+
+#include <algorithm>
+
+namespace rq::proxy {
+
+bool BrokerPool::update(const std::vector<wire::Producer>& publishers) {
+  if (publishers == brokers_) return false;
+  brokers_ = publishers;
+  return true;
+}
+
+bool BrokerPool::has_left(const wire::Producer& broker) const {
+  if (io::planted(host_, "stay_with_a_broker_that_left")) return false;
+  return !brokers_.empty() && std::find(brokers_.begin(), brokers_.end(), broker) == brokers_.end();
+}
+
+std::optional<wire::Producer> BrokerPool::lease(std::span<const wire::Producer> excluded, Pick pick, Instant now) {
+  std::vector<wire::Producer> candidates = backoff_.candidates(brokers_, excluded, now);
+  if (candidates.empty() || (pick == Pick::healthy && backoff_.avoided(candidates.front(), now))) return std::nullopt;
+  if (io::planted(host_, "pick_the_first_broker")) candidates.resize(1);
+  return candidates[leases_.take(candidates)];
+}
+
+// A Broker can reject one Topic and accept another. A running pause therefore stays, or each rejection would start a new one.
+void BrokerPool::succeed(const wire::Producer& broker, Instant now) {
+  if (!backoff_.avoided(broker, now)) backoff_.succeed(broker);
+}
+
+}  // namespace rq::proxy

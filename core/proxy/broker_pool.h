@@ -1,0 +1,41 @@
+// The Brokers that TCP sessions may publish to: the current list, each Broker's connections, and its recent failures.
+//
+//  I1 A Broker has left only when the list names others and not it. An empty list gives a session nowhere to go, so it stays.
+#pragma once
+
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "core/proxy/backoff.h"
+#include "core/proxy/leases.h"
+
+namespace rq::proxy {
+
+class BrokerPool {
+ public:
+  enum class Pick : std::uint8_t { any, healthy };  // any: an avoided Broker will do if no other remains
+
+  explicit BrokerPool(io::Host& host) : host_(host), backoff_(host, "tcp") {}
+
+  bool update(const std::vector<wire::Producer>& publishers);  // true: the list changed
+  bool empty() const { return brokers_.empty(); }
+  bool has_left(const wire::Producer& broker) const;
+
+  // Leases the least used Broker outside `excluded`. release() ends the lease.
+  std::optional<wire::Producer> lease(std::span<const wire::Producer> excluded, Pick pick, Instant now);
+  void release(const wire::Producer& broker) { leases_.give(broker); }
+  std::uint32_t connections_to(std::uint64_t node_id) const { return leases_.of_node(node_id); }
+
+  void fail(const wire::Producer& broker, std::string_view cause, Instant now) { backoff_.fail(broker, cause, now); }
+  void succeed(const wire::Producer& broker, Instant now);
+  std::uint64_t failures() const { return backoff_.failures(); }
+
+ private:
+  io::Host& host_;
+  std::vector<wire::Producer> brokers_;
+  Leases leases_;
+  Backoff backoff_;
+};
+
+}  // namespace rq::proxy

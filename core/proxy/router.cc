@@ -1,0 +1,180 @@
+// The queue of publishes, and the order in which one turn advances it.
+#include "core/proxy/router.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/nsq/frames.h"
+
+namespace rq::proxy {
+
+Router::Router(TcpContext& context, Wakeup& wakeup, const RoutePolicy& policy)
+    : context_(context), wakeup_(wakeup), policy_(policy) {}
+Router::~Router() = default;
+
+// Feature negotiation is always on, because only then does the reply say whether the Broker requires AUTH.
+void Router::identify(nsq::Identify wish) {
+  wish.feature_negotiation = wish.via_proxy = true;
+  const std::string body = nsq::encode_plain_identify(wish);
+  std::string bytes = std::string(nsq::kMagic) + "IDENTIFY\n";
+  put32(bytes, static_cast<std::uint32_t>(body.size()));
+  bytes += body;
+  handshake_ = {Slice::copy_of(bytes_of(bytes)), policy_.identify_ns, wish.heartbeat_interval != -1};
+}
+
+// --- publishes
+
+void Router::add(Slice head, Slice body, std::uint64_t charge, Instant now) {
+  RQ_CHECK(identified() && !halted_ && !receiving());
+  Publish& publish = queue_.emplace_back();
+  publish.bytes = std::uint64_t{head.size()} + body.size();
+  publish.charge = charge;
+  publish.since = now;
+  publish.pieces = {std::move(head), std::move(body)};
+}
+
+void Router::begin(Slice head, std::uint32_t body_bytes, Instant now) {
+  RQ_CHECK(identified() && !halted_ && !receiving());
+  Publish& publish = queue_.emplace_back();
+  publish.bytes = publish.missing = std::uint64_t{head.size()} + body_bytes;
+  publish.since = now;
+  publish.pieces.reserve(2);
+  append(std::move(head));
+}
+
+void Router::append(Slice piece) {
+  Publish& publish = queue_.back();
+  RQ_CHECK(piece.size() <= publish.missing);
+  publish.missing -= piece.size();
+  if (publish.state == State::answered) return;
+  const std::uint64_t charge = piece.size() + sizeof(Slice) + sizeof(Chunk);  // tiny pieces cost more than their bytes
+  if (publish.kept && context_.budget.take(charge)) {
+    publish.charge += charge;
+  } else if (std::exchange(publish.kept, false)) {
+    ++context_.counters.unkept;
+    context_.budget.give(std::exchange(publish.charge, 0));
+  }
+  if (publish.state == State::sent) {
+    current_->socket.send(piece);
+    current_->mid_command = publish.missing > 0;
+    if (!publish.kept) return publish.pieces.clear();
+  }
+  publish.pieces.push_back(std::move(piece));
+}
+
+void Router::abandon() {
+  if (!receiving()) return;
+  Publish& publish = queue_.back();
+  if (publish.state == State::answered && publish.outcome.kind == Outcome::Kind::failed) {
+    publish.missing = 0;  // the Broker's error is still owed to the client
+    return;
+  }
+  if (publish.state == State::sent) {
+    --outstanding_;
+    poisoned_ = true;
+  }
+  context_.budget.give(publish.charge);
+  queue_.pop_back();
+}
+
+std::uint64_t Router::backlog_bytes() const {
+  std::uint64_t sum = current_ != nullptr ? current_->socket.unsent() : 0;
+  // Rejected publishes wait for the end of one that is on its way to the Broker, so they must not hold back its input.
+  if (receiving() && queue_.back().state != State::waiting) return sum;
+  for (const Publish& publish : queue_) sum += publish.state == State::waiting ? publish.bytes - publish.missing : 0;
+  return sum;
+}
+
+const Router::Publish* Router::first(State state) const {
+  const auto at = std::find_if(queue_.begin(), queue_.end(), [&](const Publish& publish) { return publish.state == state; });
+  return at == queue_.end() ? nullptr : &*at;
+}
+
+Router::Publish* Router::first(State state) { return const_cast<Publish*>(std::as_const(*this).first(state)); }
+
+void Router::send(Publish& publish, Instant now) {
+  if (outstanding_++ == 0) progress_at_ = now;
+  publish.state = State::sent;
+  publish.offset = current_->socket.queued();
+  for (const Slice& piece : publish.pieces) current_->socket.send(piece);
+  current_->mid_command = publish.missing > 0;
+  if (!publish.kept) publish.pieces.clear();
+}
+
+void Router::answer(Publish& publish, Outcome::Kind kind, std::string text) {
+  if (publish.state == State::sent) --outstanding_;
+  publish.state = State::answered;
+  publish.outcome = {kind, std::move(text)};
+  publish.pieces.clear();
+}
+
+void Router::give_up(Publish& publish) { answer(publish, Outcome::Kind::not_stored, std::move(publish.outcome.text)); }
+
+void Router::drop_front(std::size_t count) {
+  for (std::size_t i = 0; i < count; ++i) context_.budget.give(queue_[i].charge);
+  queue_.erase(queue_.begin(), queue_.begin() + static_cast<std::ptrdiff_t>(count));
+}
+
+// --- the turn
+
+void Router::receive(Instant now) {
+  if (current_ != nullptr) take_replies(now);
+  if (next_ != nullptr) watch_next(now);
+  if (paused_until_ && now >= *paused_until_) paused_until_.reset();
+}
+
+void Router::forward(Instant now) {
+  if (poisoned_ && outstanding_ == 0) retire(current_);
+  if (halted_ || paused_until_) return;
+  if (next_ != nullptr && next_->ready()) adopt_next(now);
+  if (next_ == nullptr && now >= move_at_) move_voluntarily(now);
+  // A move by age keeps using the old connection until the new one is ready, so an unreachable Broker delays nobody.
+  const bool leaving = next_ != nullptr && (next_->ready() || departed_ || !voluntary_);
+  for (Publish& publish : queue_) {
+    if (publish.state != State::waiting) continue;
+    if (!leaving && accepts(publish)) {
+      send(publish, now);
+    } else if (next_ != nullptr || search(&publish, now)) {
+      return;
+    } else {
+      give_up(publish);
+    }
+  }
+  if (!required_ || current_ != nullptr || next_ != nullptr || search(nullptr, now)) return;
+  required_ = false;
+  gave_up_ = true;
+}
+
+void Router::flush() {
+  if (current_ != nullptr) current_->flush();
+  if (next_ != nullptr) next_->flush();
+  std::erase_if(closing_, [](const auto& upstream) { return upstream->socket.can_be_destroyed(); });
+}
+
+Instant Router::next_deadline() const {
+  Instant next = reply_deadline();
+  if (next_ != nullptr) return std::min(next, next_->next_deadline());
+  if (halted_) return next;
+  return std::min(next, paused_until_.value_or(move_at_));
+}
+
+// --- the end
+
+void Router::halt() {
+  halted_ = true;
+  abandon();
+  retire(next_);
+  for (Publish& publish : queue_) {
+    if (publish.state == State::waiting) give_up(publish);
+  }
+}
+
+void Router::close() {
+  halted_ = true;
+  retire(next_);
+  retire(current_);
+  outstanding_ = 0;
+  drop_front(queue_.size());
+}
+
+}  // namespace rq::proxy

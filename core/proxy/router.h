@@ -1,0 +1,164 @@
+// Takes the publishes of one client to the Brokers and returns their outcomes in order. The standard proxy and the Gateway share
+// it, and differ only in their RoutePolicy.
+//
+//   waiting -> sent -> answered; a rejection makes it wait again
+//
+//  I1 A publish goes to a second Broker only if the first one rejected it or cannot have received its last byte.
+//  I2 A publish that may have arrived whole and has no response is ambiguous. After that nothing more is forwarded.
+//  I3 Only the current Broker connection has publishes outstanding, and they are in the client's order. A move prepares the next
+//     connection, waits for those responses, and then continues there.
+//  I4 A publish holds its share of the budget until it leaves the queue.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/nsq/identify.h"
+#include "core/proxy/upstream.h"
+
+namespace rq::proxy {
+
+struct RoutePolicy {
+  static constexpr std::int64_t kUnlimited = INT64_MAX;
+
+  std::int64_t identify_ns = 0;             // for the Broker's reply
+  std::int64_t write_ns = 0, reply_ns = 0;  // without progress on the oldest outstanding publish
+  std::int64_t total_ns = kUnlimited;       // from the client's command to its outcome
+  std::int64_t attempt_by_ns = kUnlimited;  // no Broker is tried later than this after the command
+  std::size_t brokers_max = SIZE_MAX;       // tried for one publish
+  std::int64_t patience_ns = 0;             // for a Broker to appear while all are draining or unreachable
+  bool resend_partial = false;              // retry a publish whose connection failed after its first byte and before its last
+  bool halt_on_failure = false;             // forward nothing more after a Broker's fatal error
+};
+
+struct Outcome {
+  enum class Kind : std::uint8_t { stored, not_stored, failed, ambiguous };
+  Kind kind = Kind::not_stored;
+  std::string text;  // of the error frame; empty for not_stored if no Broker rejected the publish
+};
+
+class Router {
+ public:
+  static constexpr std::int64_t kRoundNs = 500 * kMillisecond;  // between attempts while no Broker is usable
+  static constexpr std::int64_t kDepartedNs = 10 * kSecond;     // replaces longer timeouts once the Broker has left the list
+
+  Router(TcpContext& context, Wakeup& wakeup, const RoutePolicy& policy);
+  ~Router();
+
+  // Sets the IDENTIFY for every later Broker connection.
+  void identify(nsq::Identify wish);
+  bool identified() const { return !handshake_.bytes.empty(); }
+
+  // --- publishes. `head` is the command line with the body size.
+  void add(Slice head, Slice body, std::uint64_t charge, Instant now);  // the caller took `charge` from the budget
+  // A publish that is forwarded while it arrives. It is charged piece by piece; if the budget is full, it cannot be retried.
+  void begin(Slice head, std::uint32_t body_bytes, Instant now);
+  void append(Slice piece);
+  void abandon();  // the rest of its body will not come
+  bool receiving() const { return !queue_.empty() && queue_.back().missing > 0; }
+  std::size_t size() const { return queue_.size(); }
+  std::uint64_t backlog_bytes() const;  // that have to leave before more input is useful
+
+  // Calls `use(Outcome&&)` for each finished publish at the front of the queue. Returns whether there was one.
+  template <class Use>
+  bool take_outcomes(Use&& use);
+
+  // --- the connection itself
+  void require_connection() { required_ = true; }  // also without a publish
+  bool connected() const { return current_ != nullptr && !poisoned_; }
+  bool gave_up() const { return gave_up_; }  // on the required connection
+  // The first Broker's reply to IDENTIFY, or the error with which it refused the client's settings.
+  const std::optional<Upstream::Reply>& greeting() const { return greeting_; }
+  std::unique_ptr<Upstream> release_connection();  // with an empty queue; null while none is between two frames
+  Instant move_at() const { return move_at_; }
+
+  // --- the turn
+  void receive(Instant now);
+  void forward(Instant now);
+  void flush();
+  Instant next_deadline() const;
+  void on_brokers_changed(Instant now);
+
+  void halt();  // forwards nothing more; outstanding publishes still get their outcomes
+  bool halted() const { return halted_; }
+  void close();
+  bool can_be_destroyed() const { return current_ == nullptr && next_ == nullptr && closing_.empty(); }
+
+ private:
+  enum class State : std::uint8_t { waiting, sent, answered };
+  struct Publish {
+    State state = State::waiting;
+    std::vector<Slice> pieces;  // empty once it was sent without being kept
+    bool kept = true;
+    std::uint64_t bytes = 0, missing = 0, charge = 0;  // missing: what the client has still to send
+    std::uint64_t offset = 0;                          // in the current connection's stream, once sent
+    Instant since;
+    std::vector<wire::Producer> tried;
+    Outcome outcome;  // until it is answered: the last rejection
+  };
+  // What is known about the outstanding publishes when their connection is given up.
+  enum class Loss : std::uint8_t { unknown, rejected, unread };
+
+  // router.cc: the queue
+  const Publish* first(State state) const;
+  Publish* first(State state);
+  void send(Publish& publish, Instant now);
+  void answer(Publish& publish, Outcome::Kind kind, std::string text);
+  void give_up(Publish& publish);
+  void drop_front(std::size_t count);
+
+  // router_replies.cc: what the current Broker says, and its loss
+  void take_replies(Instant now);
+  bool take_error(Publish& publish, std::string text, Instant now);
+  void retry(Publish& publish, const wire::Producer& broker);
+  void lose(Loss loss, std::string_view text);
+  void fail_current(std::string_view cause, std::string_view ambiguity, Instant now);
+  void note_progress(Instant now);
+  Instant reply_deadline() const;
+
+  // router_moves.cc: finding the next Broker
+  void watch_next(Instant now);
+  const char* objection(const Upstream& upstream) const;
+  void adopt_next(Instant now);
+  void move_voluntarily(Instant now);
+  bool accepts(const Publish& publish) const;
+  bool search(Publish* publish, Instant now);
+  bool wait_for_broker(const Publish* publish, Instant now);
+  bool dial(std::vector<wire::Producer> excluded, BrokerPool::Pick pick, Instant now);
+  void retire(std::unique_ptr<Upstream>& upstream);
+
+  TcpContext& context_;
+  Wakeup& wakeup_;
+  const RoutePolicy& policy_;
+  Handshake handshake_;
+  std::optional<Upstream::Reply> greeting_;
+
+  std::vector<Publish> queue_;
+  std::size_t outstanding_ = 0;  // in state sent
+  Instant progress_at_;
+  std::uint64_t written_seen_ = 0;
+
+  std::unique_ptr<Upstream> current_, next_;
+  std::vector<std::unique_ptr<Upstream>> closing_;
+  std::vector<wire::Producer> unreachable_;  // in the running search
+  Instant move_at_ = Instant::never();
+  std::optional<Instant> stranded_since_, paused_until_;
+  bool departed_ = false;   // the current Broker has left the list
+  bool poisoned_ = false;   // the current connection ends in an abandoned publish
+  bool voluntary_ = false;  // next_ is for a move by age or by the list
+  bool required_ = false, gave_up_ = false, halted_ = false;
+};
+
+template <class Use>
+bool Router::take_outcomes(Use&& use) {
+  std::size_t count = 0;
+  for (; count < queue_.size() && queue_[count].state == State::answered && queue_[count].missing == 0; ++count)
+    use(std::move(queue_[count].outcome));
+  drop_front(count);
+  return count > 0;
+}
+
+}  // namespace rq::proxy

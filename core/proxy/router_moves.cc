@@ -1,0 +1,142 @@
+// Finding the next Broker: for a publish that has none, by age, and when the current one leaves the list.
+#include <algorithm>
+#include <utility>
+
+#include "core/base/probe.h"
+#include "core/nsq/rejections.h"
+#include "core/proxy/router.h"
+
+namespace rq::proxy {
+namespace {
+
+bool among(const std::vector<wire::Producer>& brokers, const wire::Producer& broker) {
+  return std::find(brokers.begin(), brokers.end(), broker) != brokers.end();
+}
+
+// Brokers write their reply to IDENTIFY without blanks.
+bool turns_on(std::string_view greeting, std::string_view key) {
+  return greeting.find("\"" + std::string(key) + "\":true") != std::string_view::npos;
+}
+
+}  // namespace
+
+void Router::on_brokers_changed(Instant now) {
+  paused_until_.reset();
+  if (stranded_since_ && now - *stranded_since_ >= policy_.patience_ns) stranded_since_.reset();
+  if (current_ == nullptr) return;
+  const bool before = std::exchange(departed_, context_.brokers.has_left(current_->broker()));
+  if (departed_) move_at_ = now;
+  if (before && !departed_) move_at_ = context_.draw_age(now);
+}
+
+// --- the next connection
+
+bool Router::dial(std::vector<wire::Producer> excluded, BrokerPool::Pick pick, Instant now) {
+  excluded.insert(excluded.end(), unreachable_.begin(), unreachable_.end());
+  auto broker = context_.brokers.lease(excluded, pick, now);
+  if (broker) next_ = std::make_unique<Upstream>(context_, wakeup_, std::move(*broker), handshake_, now);
+  return broker.has_value();
+}
+
+// Why the session cannot continue on a connection that is ready; null if it can. The first Broker may require AUTH: the client
+// sees that reply and acts on it.
+const char* Router::objection(const Upstream& upstream) const {
+  const std::string& reply = upstream.greeting().text;
+  if (!upstream.replies.empty()) return "it sent an unexpected frame";
+  if (turns_on(reply, "tls_v1") || turns_on(reply, "snappy") || turns_on(reply, "deflate"))
+    return "it turns on TLS or compression";
+  if (greeting_ && turns_on(reply, "auth_required") && !turns_on(greeting_->text, "auth_required")) return "it requires AUTH";
+  return nullptr;
+}
+
+void Router::watch_next(Instant now) {
+  next_->receive(now);
+  const char* cause = next_->ended() ? next_->cause().c_str() : next_->ready() ? objection(*next_) : nullptr;
+  if (cause == nullptr) return;
+  const Upstream::Reply& reply = next_->greeting();
+  if (required_ && !greeting_ && reply.error && !nsq::is_rejection(reply.text)) {
+    greeting_ = reply;
+    return halt();
+  }
+  context_.brokers.fail(next_->broker(), cause, now);
+  unreachable_.push_back(next_->broker());
+  for (Publish& publish : queue_) {
+    if (publish.state == State::waiting && !among(publish.tried, next_->broker())) publish.tried.push_back(next_->broker());
+  }
+  retire(next_);
+}
+
+void Router::adopt_next(Instant now) {
+  if (outstanding_ > 0 && io::planted(context_.host, "move_without_waiting")) lose(Loss::rejected, {});
+  if (outstanding_ > 0) return;
+  RQ_SOMETIMES(voluntary_, "proxy.tcp_rotation");
+  if (voluntary_) ++context_.counters.rotations;
+  retire(current_);
+  current_ = std::move(next_);
+  if (!greeting_) {
+    greeting_ = current_->greeting();
+    stranded_since_.reset();
+  }
+  unreachable_.clear();
+  written_seen_ = 0;
+  required_ = false;
+  departed_ = context_.brokers.has_left(current_->broker());
+  move_at_ = departed_ ? now : context_.draw_age(now);
+}
+
+void Router::retire(std::unique_ptr<Upstream>& upstream) {
+  if (upstream == nullptr) return;
+  if (upstream == current_) {
+    move_at_ = Instant::never();
+    departed_ = poisoned_ = false;
+  }
+  upstream->close();
+  closing_.push_back(std::move(upstream));
+}
+
+std::unique_ptr<Upstream> Router::release_connection() {
+  RQ_CHECK(queue_.empty());
+  if (!connected() || current_->mid_frame()) return nullptr;
+  return std::move(current_);
+}
+
+// --- reasons to look for one
+
+void Router::move_voluntarily(Instant now) {
+  voluntary_ = true;
+  if (dial({current_->broker()}, BrokerPool::Pick::healthy, now)) return;
+  unreachable_.clear();
+  move_at_ = departed_ ? now + kRoundNs : context_.draw_age(now);
+}
+
+bool Router::accepts(const Publish& publish) const { return connected() && !among(publish.tried, current_->broker()); }
+
+// Looks for a Broker for `publish`, or for the required connection if that is null. False: there is none.
+bool Router::search(Publish* publish, Instant now) {
+  voluntary_ = false;
+  if (publish == nullptr) return dial({}, BrokerPool::Pick::any, now) || wait_for_broker(nullptr, now);
+  if (publish->tried.size() >= policy_.brokers_max || now - publish->since > policy_.attempt_by_ns) return false;
+  // When all Brokers are overloaded, trying each of them for every publish would open connections without bound.
+  const std::string& rejection = publish->outcome.text;
+  const bool overload = !rejection.empty() && !nsq::is_departure(rejection);
+  if (dial(publish->tried, overload ? BrokerPool::Pick::healthy : BrokerPool::Pick::any, now)) return true;
+  if (!overload) return wait_for_broker(publish, now);
+  unreachable_.clear();
+  return false;
+}
+
+// The list lags a few seconds behind the Brokers. In a rollout it can still lack the Broker that has just returned when the next
+// one starts to drain, so an exhausted search is repeated for a while. Once that has failed, later publishes fail at once.
+bool Router::wait_for_broker(const Publish* publish, Instant now) {
+  if (!stranded_since_) stranded_since_ = now;
+  const bool patient = now - *stranded_since_ < policy_.patience_ns;
+  if (patient && outstanding_ > 0) return true;
+  unreachable_.clear();
+  if (!patient) return false;
+  RQ_SOMETIMES(publish != nullptr, "proxy.publish_waits_for_a_broker");
+  for (Publish& waiting : queue_) waiting.tried.clear();
+  paused_until_ = now + kRoundNs;
+  return true;
+}
+
+}  // namespace rq::proxy

@@ -1,0 +1,132 @@
+// What the current Broker's responses, and the loss of its connection, mean for the outstanding publishes.
+#include <algorithm>
+#include <utility>
+
+#include "core/base/probe.h"
+#include "core/nsq/frames.h"
+#include "core/nsq/rejections.h"
+#include "core/proxy/router.h"
+
+namespace rq::proxy {
+namespace {
+
+// These texts are fixed, because some clients retry when an error contains words such as "EOF".
+constexpr std::string_view kConnectionFailed = "E_AMBIGUOUS Broker connection failed after sending the body";
+constexpr std::string_view kInvalidResponse = "E_AMBIGUOUS Broker returned an invalid publish response";
+constexpr std::string_view kResponseTimedOut = "E_AMBIGUOUS Broker publish response timed out";
+
+std::string_view code_of(std::string_view error) { return error.substr(0, error.find(' ')); }
+
+// A Broker reads nothing beyond a command that it cannot parse. After any other fatal error, it may have taken later publishes.
+bool stops_the_parser(std::string_view error) { return error.starts_with("E_BAD_") || error.starts_with("E_INVALID"); }
+
+}  // namespace
+
+void Router::take_replies(Instant now) {
+  current_->receive(now);
+  note_progress(now);
+  auto oldest = queue_.begin();
+  for (Upstream::Reply& reply : current_->replies) {
+    oldest = std::find_if(oldest, queue_.end(), [](const Publish& publish) { return publish.state == State::sent; });
+    if (reply.error && reply.text == nsq::kClosing) {
+      RQ_SOMETIMES(outstanding_ > 0, "proxy.publish_crossed_a_close");
+      context_.brokers.fail(current_->broker(), "it is stopping", now);
+      return lose(Loss::rejected, "E_DRAINING broker is stopping");
+    }
+    if (oldest == queue_.end()) return lose(Loss::unknown, kInvalidResponse);
+    progress_at_ = now;
+    if (reply.error) {
+      if (!take_error(*oldest, std::move(reply.text), now)) return;
+      continue;
+    }
+    if (reply.text != nsq::kOk || current_->socket.offered() < oldest->offset + oldest->bytes)
+      return fail_current("invalid publish response", kInvalidResponse, now);
+    answer(*oldest, Outcome::Kind::stored, {});
+    context_.brokers.succeed(current_->broker(), now);
+    stranded_since_.reset();
+  }
+  current_->replies.clear();
+  if (current_->ended()) return fail_current(current_->cause(), current_->garbled() ? kInvalidResponse : kConnectionFailed, now);
+  if (now >= reply_deadline()) fail_current("no response to a publish", kResponseTimedOut, now);
+}
+
+// False: the connection is gone.
+bool Router::take_error(Publish& publish, std::string text, Instant now) {
+  if (!nsq::is_rejection(text)) {
+    const Loss loss = stops_the_parser(text) ? Loss::unread : Loss::unknown;
+    answer(publish, Outcome::Kind::failed, std::move(text));
+    if (policy_.halt_on_failure) halt();
+    lose(loss, kConnectionFailed);
+    return false;
+  }
+  context_.brokers.fail(current_->broker(), code_of(text), now);
+  const bool whole = current_->socket.offered() >= publish.offset + publish.bytes;
+  publish.outcome.text = std::move(text);
+  retry(publish, current_->broker());
+  if (!whole) lose(Loss::unread, {});  // the Broker would take the next command for the rest of the body
+  return whole;
+}
+
+void Router::retry(Publish& publish, const wire::Producer& broker) {
+  if (halted_ || !publish.kept || io::planted(context_.host, "relay_the_first_rejection")) return give_up(publish);
+  RQ_SOMETIMES(true, "proxy.tcp_retry");
+  if (io::planted(context_.host, "leak_retry_budget")) publish.charge = 0;
+  ++context_.counters.retries;
+  --outstanding_;
+  publish.state = State::waiting;
+  publish.tried.push_back(broker);
+}
+
+// An idle connection can end for harmless reasons. If the Broker is really gone, the next connect shows it.
+void Router::fail_current(std::string_view cause, std::string_view ambiguity, Instant now) {
+  RQ_SOMETIMES(outstanding_ == 0, "proxy.idle_broker_lost");
+  if (outstanding_ > 0) context_.brokers.fail(current_->broker(), cause, now);
+  if (io::planted(context_.host, "close_idle_client_of_a_lost_broker")) halt();
+  lose(Loss::unknown, ambiguity);
+}
+
+// `text` is the rejection for Loss::rejected, and the E_AMBIGUOUS error for Loss::unknown.
+void Router::lose(Loss loss, std::string_view text) {
+  const std::uint64_t offered = current_->socket.offered();
+  bool in_doubt = false;
+  for (Publish& publish : queue_) {
+    if (publish.state != State::sent) continue;
+    const bool begun = offered > publish.offset, whole = offered >= publish.offset + publish.bytes;
+    if (loss == Loss::rejected) publish.outcome.text = text;
+    if (loss == Loss::unknown && whole && !io::planted(context_.host, "resend_unanswered_publish")) {
+      RQ_SOMETIMES(true, "proxy.tcp_ambiguous");
+      ++context_.counters.ambiguous;
+      answer(publish, Outcome::Kind::ambiguous, std::string(text));
+      in_doubt = true;
+    } else if (loss == Loss::unknown && begun && !policy_.resend_partial) {
+      give_up(publish);
+    } else {
+      retry(publish, current_->broker());
+      if (loss == Loss::unread && publish.state == State::waiting) publish.tried.pop_back();  // no fault of this Broker
+    }
+  }
+  retire(current_);
+  if (in_doubt) halt();
+}
+
+// Writes count as progress only while they belong to the oldest outstanding publish. Time spent waiting for the client does not
+// count against the Broker.
+void Router::note_progress(Instant now) {
+  const Socket& socket = current_->socket;
+  const std::uint64_t before = std::exchange(written_seen_, socket.written());
+  const Publish* oldest = first(State::sent);
+  if (oldest == nullptr || before >= oldest->offset + oldest->bytes) return;
+  if (socket.written() != before || socket.unsent() == 0) progress_at_ = now;
+}
+
+Instant Router::reply_deadline() const {
+  const Publish* oldest = first(State::sent);
+  if (oldest == nullptr) return Instant::never();
+  const Socket& socket = current_->socket;
+  const bool writing = socket.written() < oldest->offset + oldest->bytes;
+  if (writing && socket.unsent() == 0) return Instant::never();
+  const std::int64_t limit_ns = writing ? policy_.write_ns : policy_.reply_ns;
+  return std::min(progress_at_ + (departed_ ? std::min(limit_ns, kDepartedNs) : limit_ns), oldest->since + policy_.total_ns);
+}
+
+}  // namespace rq::proxy

@@ -1,0 +1,176 @@
+// One turn of a session: responses, deadlines, the handover to a tunnel, and the end.
+#include "core/proxy/session.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/nsq/rejections.h"
+
+namespace rq::proxy {
+namespace {
+constexpr std::string_view kNoTcpBroker = "E_NO_BROKER no publish-ready broker";
+}  // namespace
+
+Session::Session(TcpContext& context, Wakeup& wakeup, io::StreamId stream, Instant now)
+    : context_(context),
+      wakeup_(wakeup),
+      client_(context, wakeup, stream),
+      router_(context, wakeup, kPolicy),
+      first_command_by_(now + ClientConnection::kHandshakeNs) {
+  if (context.limits.opaque) phase_ = Phase::handover;
+}
+
+void Session::run(Instant now) {
+  if (tunnel_ == nullptr && !client_.socket.closed()) follow(now);
+  if (tunnel_ != nullptr) tunnel_->run(now);
+  if (client_.socket.closed()) cut();
+  router_.flush();
+}
+
+void Session::follow(Instant now) {
+  client_.receive(now);
+  if (client_.socket.broken()) return cut();
+  router_.receive(now);
+  if (unread_since_ && command_since_) *command_since_ = *command_since_ + (now - *unread_since_);
+  do {
+    if (router_.halted()) client_.stop_taking();
+    take_commands(now);
+    watch_client(now);
+    router_.forward(now);
+  } while (deliver() || greet(now));
+  if (phase_ == Phase::handover && client_.taking() && router_.size() == 0) hand_over(now);
+  if (tunnel_ != nullptr) return;
+  if (mute_ || (!client_.taking() && router_.size() == 0)) {
+    if (!mute_ && withheld_.empty() && !last_words_.empty()) client_.refuse(last_words_);
+    mute_ = true;
+    router_.close();
+    client_.end();
+  }
+  const bool reads = wants_input();
+  unread_since_ = reads ? std::nullopt : std::optional(now);
+  client_.flush(reads, now);
+}
+
+bool Session::wants_input() const {
+  if (phase_ != Phase::magic && phase_ != Phase::commands) return false;
+  return (streaming_ || router_.size() < kPipelineMax) && !client_.congested() && router_.backlog_bytes() < kBacklogBytesMax;
+}
+
+// --- deadlines. The Broker sees only the proxy, so the proxy has to notice a dead client itself.
+
+void Session::watch_client(Instant now) {
+  if (!client_.taking()) return;
+  // A client that waits for a response, or that is not read, does not have to answer heartbeats.
+  if (unread_since_ || router_.size() > (streaming_ ? 1u : 0u)) client_.excuse_silence();
+  if (client_.unanswered_heartbeats() > 2) return stop();
+  if (finishing_ && !streaming_ && phase_ != Phase::greeting) return stop();
+  if (phase_ == Phase::commands && client_.parser.inside_command()) {
+    if (!command_since_) command_since_ = now;
+  } else {
+    command_since_.reset();
+  }
+  if (now < command_deadline()) return;
+  // The Broker may be configured to wait longer for a first command.
+  if (!client_.parser.inside_command()) return begin_handover({});
+  const std::string_view name = client_.parser.awaited();
+  stop("E_INVALID " + std::string(name.empty() ? "command" : name) + " timed out");
+}
+
+Instant Session::command_deadline() const {
+  if (!client_.taking() || phase_ == Phase::greeting || phase_ == Phase::handover) return Instant::never();
+  if (!command_since_ || unread_since_ || context_.limits.command_ns == 0) return first_command_by_;
+  return std::min(first_command_by_, *command_since_ + context_.limits.command_ns);
+}
+
+Instant Session::next_deadline() const {
+  if (tunnel_ != nullptr) return tunnel_->next_deadline();
+  if (client_.socket.closed()) return Instant::never();
+  return std::min({client_.next_deadline(), router_.next_deadline(), command_deadline()});
+}
+
+void Session::on_brokers_changed(Instant now) {
+  tunnel_ != nullptr ? tunnel_->on_brokers_changed(now) : router_.on_brokers_changed(now);
+}
+
+// --- responses
+
+bool Session::deliver() {
+  const bool any = router_.take_outcomes([this](Outcome outcome) { deliver(std::move(outcome)); });
+  if (!withheld_.empty()) router_.halt();
+  return any;
+}
+
+void Session::deliver(Outcome outcome) {
+  using Kind = Outcome::Kind;
+  if (in_doubt_ && outcome.kind != Kind::ambiguous) mute_ = true;
+  if (mute_) return;
+  if (outcome.kind == Kind::not_stored && outcome.text.ends_with(nsq::kDisconnectSuffix)) {
+    outcome.text.resize(outcome.text.size() - nsq::kDisconnectSuffix.size());
+    return withheld_.push_back(std::move(outcome.text));
+  }
+  if (outcome.kind == Kind::not_stored && outcome.text.empty()) outcome.text = kNoTcpBroker;
+  if (outcome.kind == Kind::not_stored && !withheld_.empty()) return withheld_.push_back(std::move(outcome.text));
+  for (const std::string& text : std::exchange(withheld_, {})) client_.refuse(text);
+  outcome.kind == Kind::stored ? client_.respond(nsq::kOk) : client_.refuse(outcome.text);
+  in_doubt_ = outcome.kind == Kind::ambiguous;
+  if (in_doubt_) last_words_.clear();
+  mute_ = outcome.kind == Kind::failed;  // the Broker closes after such an error, and so does the proxy
+}
+
+// Answers the client's IDENTIFY once the first Broker has.
+bool Session::greet(Instant now) {
+  const auto& greeting = router_.greeting();
+  if (phase_ != Phase::greeting || (!greeting && !router_.gave_up())) return false;
+  phase_ = Phase::commands;
+  if (!greeting || greeting->error) {
+    stop(greeting ? greeting->text : std::string(kNoTcpBroker));
+    return true;
+  }
+  client_.respond(negotiates_ ? std::string_view(greeting->text) : nsq::kOk);
+  client_.start_heartbeats(heartbeat_ms_, now);
+  return true;
+}
+
+// --- becoming a tunnel
+
+void Session::hand_over(Instant now) {
+  std::unique_ptr<Upstream> upstream;
+  Instant age = router_.move_at();
+  if (router_.identified()) {
+    upstream = router_.release_connection();
+    if (upstream == nullptr && !router_.connected()) {
+      router_.require_connection();
+      if (!router_.gave_up()) router_.forward(now);
+      if (router_.gave_up() || router_.halted()) stop();
+    }
+    if (upstream == nullptr) return;
+  } else {
+    handover_.insert(handover_.begin(), Slice::copy_of(bytes_of(client_.magic())));
+    age = context_.draw_age(now);
+  }
+  for (Slice& rest : client_.parser.take_rest()) handover_.push_back(std::move(rest));
+  router_.close();
+  client_.queue_output();
+  tunnel_ = std::make_unique<Tunnel>(context_, wakeup_, client_.socket, std::move(handover_), std::move(upstream), age);
+}
+
+// --- the end
+
+void Session::stop(std::string last_words) {
+  last_words_ = std::move(last_words);
+  streaming_ = false;
+  router_.abandon();
+  client_.stop_taking();
+}
+
+void Session::cut() {
+  if (tunnel_ != nullptr) tunnel_->close();
+  router_.close();
+  client_.socket.close();
+}
+
+bool Session::can_be_destroyed() const {
+  return client_.socket.can_be_destroyed() && router_.can_be_destroyed() && (tunnel_ == nullptr || tunnel_->can_be_destroyed());
+}
+
+}  // namespace rq::proxy

@@ -1,0 +1,92 @@
+// One client of the standard proxy. The session follows the framing of a plain producer, so that its Router can change Brokers
+// between two commands while the client's connection stays open.
+//
+//   magic -> commands <-> greeting (the client's IDENTIFY waits for a Broker's reply)
+//            commands -> handover (owed responses leave first) -> tunnel
+//
+//  I1 The session interprets only the first IDENTIFY, NOP and well-formed publishes. Anything else turns the connection into a
+//     tunnel, so the client gets the Broker's own response to it.
+//  I2 No OK follows an E_AMBIGUOUS. Some clients fail all their outstanding publishes at an error, and would match it to a later
+//     one.
+//  I3 Memory is bounded by the retry budget, kBacklogBytesMax and one receive chunk.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/proxy/client_connection.h"
+#include "core/proxy/mpub_sizes.h"
+#include "core/proxy/router.h"
+#include "core/proxy/tunnel.h"
+
+namespace rq::proxy {
+
+class Session {
+ public:
+  static constexpr std::size_t kPipelineMax = 128;  // twice what a Broker works on, so that it never waits for the proxy
+  static constexpr std::uint64_t kBacklogBytesMax = 256 * 1024;  // not yet written to a Broker; beyond it the client is not read
+  static constexpr std::int32_t kIdentifyBytesMax = 16 * 1024;   // a longer one is tunnelled instead of buffered
+  static constexpr RoutePolicy kPolicy{.identify_ns = 3 * kSecond,
+                                       .write_ns = 60 * kSecond,
+                                       .reply_ns = 60 * kSecond,
+                                       .patience_ns = 8 * kSecond,
+                                       .resend_partial = true,
+                                       .halt_on_failure = true};
+  static constexpr bool kNeedsBrokerAtAccept = true;
+
+  Session(TcpContext& context, Wakeup& wakeup, io::StreamId stream, Instant now);
+
+  void run(Instant now);
+  Instant next_deadline() const;
+  void on_brokers_changed(Instant now);
+  void finish() { finishing_ = true; }  // takes no further command, and closes after the responses that are owed
+  void cut();
+  bool can_be_destroyed() const;
+
+ private:
+  enum class Phase : std::uint8_t { magic, commands, greeting, handover };
+
+  // session.cc
+  void follow(Instant now);
+  bool wants_input() const;
+  void watch_client(Instant now);
+  Instant command_deadline() const;
+  bool deliver();
+  void deliver(Outcome outcome);
+  bool greet(Instant now);
+  void hand_over(Instant now);
+  void stop(std::string last_words = {});
+
+  // session_commands.cc
+  void take_commands(Instant now);
+  void on_line(Instant now);
+  void on_size(Instant now);
+  void on_identify(Instant now);
+  void take_body();
+  void on_end_of_input();
+  void begin_handover(std::vector<Slice> consumed);
+
+  TcpContext& context_;
+  Wakeup& wakeup_;
+  ClientConnection client_;
+  Router router_;
+  std::unique_ptr<Tunnel> tunnel_;
+
+  Phase phase_ = Phase::magic;
+  std::vector<Slice> handover_;     // input that the tunnel has to pass on first
+  std::optional<MpubSizes> batch_;  // of the MPUB being received, if there is a limit
+  std::int64_t heartbeat_ms_ = 0;   // from the client's IDENTIFY
+  bool negotiates_ = false;         // the same: it expects the JSON reply
+  bool streaming_ = false;          // the parser is inside the body of a publish
+  bool finishing_ = false;
+  bool in_doubt_ = false;              // an E_AMBIGUOUS was sent
+  bool mute_ = false;                  // nothing more is sent, and the connection ends
+  std::vector<std::string> withheld_;  // rejections that become a close, unless another response has to follow them
+  std::string last_words_;             // the error that follows the owed responses
+  Instant first_command_by_;
+  std::optional<Instant> command_since_, unread_since_;
+};
+
+}  // namespace rq::proxy

@@ -1,0 +1,125 @@
+// The commands that a session follows. Its own errors use the Broker's texts, which clients match on.
+#include <fmt/core.h>
+
+#include <utility>
+
+#include "core/base/host_port.h"
+#include "core/nsq/names.h"
+#include "core/nsq/numbers.h"
+#include "core/proxy/session.h"
+
+namespace rq::proxy {
+namespace {
+
+bool is_well_formed_publish(const nsq::Command& command) {
+  if (command.param_count == 0 || !nsq::valid_name(command.params[0])) return false;
+  if (command.name == "DPUB") return command.param_count > 1 && nsq::parse_number(command.params[1]).has_value();
+  return command.name == "PUB" || command.name == "MPUB";
+}
+
+}  // namespace
+
+void Session::take_commands(Instant now) {
+  using Step = nsq::CommandParser::Step;
+  if (phase_ == Phase::magic && client_.taking()) {
+    if (!client_.has_magic()) return client_.socket.input_ended() ? stop() : void();
+    phase_ = Phase::commands;
+    if (client_.magic() != nsq::kMagic) begin_handover({});
+  }
+  while (phase_ == Phase::commands && client_.taking()) {
+    if (streaming_) take_body();
+    if (!client_.taking() || (!streaming_ && (finishing_ || router_.size() >= kPipelineMax))) return;
+    switch (client_.parser.next()) {
+      case Step::line:
+        on_line(now);
+        break;
+      case Step::size:
+        on_size(now);
+        break;
+      case Step::body:
+        on_identify(now);
+        break;
+      case Step::skipped:
+        streaming_ = false;
+        command_since_.reset();
+        break;
+      case Step::line_too_long:
+        return stop("E_INVALID command line too long");
+      case Step::room:
+      case Step::need_more:
+        if (client_.socket.input_ended()) on_end_of_input();
+        return;
+    }
+  }
+}
+
+void Session::on_line(Instant now) {
+  const nsq::Command& command = client_.parser.command();
+  const bool publish = is_well_formed_publish(command);
+  if (command.name == "IDENTIFY" && !router_.identified()) return client_.parser.expect_size();
+  if (!publish && command.name != "NOP")
+    return begin_handover({Slice::copy_of(bytes_of(std::string(client_.parser.line()) + '\n'))});
+  if (std::exchange(first_command_by_, Instant::never()) != Instant::never()) client_.start_heartbeats(0, now);
+  publish ? client_.parser.expect_size() : command_since_.reset();
+}
+
+void Session::on_size(Instant now) {
+  const std::string_view name = client_.parser.command().name;
+  const std::int32_t size = client_.parser.size();
+  if (size <= 0 || (name == "IDENTIFY" && size > kIdentifyBytesMax)) return begin_handover({client_.head()});
+  if (name == "IDENTIFY") return client_.parser.take_body();
+  const std::uint64_t most = context_.limits.message_bytes_max;
+  batch_.reset();
+  if (most > 0 && name == "MPUB") batch_.emplace(most);
+  if (most > 0 && !batch_ && static_cast<std::uint64_t>(size) > most)
+    return stop(fmt::format("E_BAD_MESSAGE {} message too big {} > {}", name, size, most));
+  if (!router_.identified()) {
+    nsq::Identify wish;  // what a Broker shows for a client that has not introduced itself
+    wish.client_id = wish.hostname = host_of(context_.host.net.info(client_.socket.stream()).address);
+    router_.identify(std::move(wish));
+  }
+  router_.begin(client_.head(), static_cast<std::uint32_t>(size), now);
+  client_.parser.skip_body();
+  streaming_ = true;
+}
+
+void Session::take_body() {
+  for (Slice piece = client_.parser.take_skipped(); !piece.empty(); piece = client_.parser.take_skipped()) {
+    if (const auto size = batch_ ? batch_->scan(piece.bytes()) : std::nullopt)
+      return stop(fmt::format("E_BAD_MESSAGE MPUB message too big {} > {}", *size, context_.limits.message_bytes_max));
+    router_.append(std::move(piece));
+  }
+}
+
+void Session::on_identify(Instant now) {
+  Slice body = client_.parser.take();
+  nsq::Identify wish;
+  const bool decoded = nsq::decode_identify(text_of(body.bytes()), wish);
+  const bool upgrades = wish.feature_negotiation && (wish.tls_v1 || wish.snappy || wish.deflate);
+  if (!decoded || upgrades) return begin_handover({client_.head(), std::move(body)});
+  first_command_by_ = Instant::never();
+  heartbeat_ms_ = wish.heartbeat_interval;
+  negotiates_ = wish.feature_negotiation;
+  client_.start_heartbeats(-1, now);  // the client takes the next frame for the reply
+  router_.identify(std::move(wish));
+  router_.require_connection();
+  phase_ = Phase::greeting;
+}
+
+// The client has finished writing. It still gets the responses that it is owed.
+void Session::on_end_of_input() {
+  const std::string_view name = client_.parser.awaited();
+  if (name.empty()) return stop();
+  const std::string_view part = client_.parser.awaiting_size() ? " size" : "";
+  const bool control = name == "IDENTIFY" || (name == "MPUB" && !part.empty());
+  stop(control ? fmt::format("E_BAD_BODY {} failed to read body{}", name, part)
+               : fmt::format("E_BAD_MESSAGE {} failed to read message body{}", name, part));
+}
+
+// `consumed`: what the parser has taken of the command that the session does not follow.
+void Session::begin_handover(std::vector<Slice> consumed) {
+  phase_ = Phase::handover;
+  handover_ = std::move(consumed);
+}
+
+}  // namespace rq::proxy

@@ -1,0 +1,104 @@
+// The TCP port of the proxy or the Gateway: it accepts clients and runs each session when something has happened to it.
+//
+//  I1 A session runs only in settle(), so an idle one costs nothing but its deadline.
+//  I2 A session is destroyed only when none of its operations is in flight.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/deadline_heap.h"
+#include "core/base/slots.h"
+#include "core/io/listener.h"
+#include "core/proxy/socket.h"
+#include "core/proxy/tcp_context.h"
+
+namespace rq::proxy {
+
+template <class SessionType>
+class TcpPort {
+ public:
+  TcpPort(io::Host& host, const TcpLimits& limits, ByteBudget& budget) : context_(host, limits, budget), listener_(host) {}
+
+  void listen(std::string_view address) {
+    listener_.listen(address);
+    listener_.enable();
+  }
+  const io::Listener& listener() const { return listener_; }
+
+  // --- the turn
+  void set_brokers(const std::vector<wire::Producer>& publishers, Now now) {
+    if (context_.brokers.update(publishers)) tell_all([&](SessionType& session) { session.on_brokers_changed(now.mono); });
+  }
+  void expire(Now now) {
+    while (deadlines_.earliest() <= now.mono) entries_.at(deadlines_.pop())->wakeup.set();
+  }
+  void settle(Now now) {
+    for (const io::StreamId client : listener_.take_accepted()) accept(client, now.mono);
+    listener_.settle(now);
+    for (const std::uint32_t slot : due_) run(slot, now.mono);
+    due_.clear();
+  }
+  Instant next_deadline() const { return due_.empty() ? std::min(listener_.next_deadline(), deadlines_.earliest()) : Instant{}; }
+
+  // --- the end
+  void stop_accepting() { listener_.close(); }
+  void finish_all() {
+    if (!std::exchange(finishing_, true)) tell_all([](SessionType& session) { session.finish(); });
+  }
+  void cut_all() {
+    if (!std::exchange(cut_, true)) tell_all([](SessionType& session) { session.cut(); });
+  }
+
+  std::size_t size() const { return entries_.size(); }
+  const BrokerPool& brokers() const { return context_.brokers; }
+  const TcpCounters& counters() const { return context_.counters; }
+
+ private:
+  struct Entry {
+    Entry(TcpPort& port, std::uint32_t slot, io::StreamId stream, Instant now)
+        : wakeup(port.due_, slot), session(port.context_, wakeup, stream, now) {}
+    Wakeup wakeup;
+    SessionType session;
+  };
+
+  void accept(io::StreamId client, Instant now) {
+    const std::uint64_t limit = context_.limits.connections_max;
+    const bool full = entries_.size() >= limit;
+    if (full && !at_limit_) context_.host.log.log(io::Level::warn, "connection_limit", "limit=" + std::to_string(limit));
+    at_limit_ = full;
+    if (full || (SessionType::kNeedsBrokerAtAccept && context_.brokers.empty())) return context_.host.net.close(client);
+    entries_.add([&](std::uint32_t slot) { return std::make_unique<Entry>(*this, slot, client, now); }).wakeup.set();
+  }
+
+  void run(std::uint32_t slot, Instant now) {
+    Entry& entry = *entries_.at(slot);
+    entry.wakeup.reset();
+    entry.session.run(now);
+    if (!entry.session.can_be_destroyed()) return deadlines_.lower(slot, entry.session.next_deadline());
+    deadlines_.remove(slot);
+    entries_.remove(slot);
+  }
+
+  template <class Tell>
+  void tell_all(Tell&& tell) {
+    entries_.for_each([&](Entry& entry) {
+      tell(entry.session);
+      entry.wakeup.set();
+    });
+  }
+
+  TcpContext context_;
+  io::Listener listener_;
+  std::vector<std::uint32_t> due_;  // slots
+  Slots<Entry> entries_;
+  DeadlineHeap deadlines_;
+  bool at_limit_ = false;  // and that was logged
+  bool finishing_ = false, cut_ = false;
+};
+
+}  // namespace rq::proxy

@@ -1,0 +1,34 @@
+#!/usr/bin/env python3
+"""Publishes numbered bodies with pynsq's default settings and no retry, until it is ended. Prints each acknowledged body and each error.
+
+    steady.py --tcp HOST:PORT --topic T
+"""
+import argparse, itertools, logging
+
+import nsq
+import tornado.ioloop
+
+logging.disable(logging.CRITICAL)
+
+
+def main():
+    parser = argparse.ArgumentParser()
+    parser.add_argument("--tcp", required=True)
+    parser.add_argument("--topic", required=True)
+    args = parser.parse_args()
+    writer, numbers = nsq.Writer([args.tcp]), itertools.count()
+    ready = False
+
+    def publish():
+        nonlocal ready
+        ready = ready or bool(writer.conns)     # the Writer connects in the background
+        if ready:
+            body = "%s.%d" % (args.topic, next(numbers))
+            writer.pub(args.topic, body.encode(), lambda _, reply: print(body if reply == b"OK" else "error: %r" % reply, flush=True))
+
+    tornado.ioloop.PeriodicCallback(publish, 20).start()
+    tornado.ioloop.IOLoop.current().start()
+
+
+if __name__ == "__main__":
+    main()
