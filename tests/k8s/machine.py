@@ -15,8 +15,10 @@ def tool(name, *arguments, check=True):
 
 
 class Machine:
-    def __init__(self, nodes):
-        self.nodes = nodes
+    def __init__(self, nodes, policies=False):
+        """policies: the nodes enforce NetworkPolicies."""
+        self.nodes, self.policies = nodes, policies
+        os.environ["POLICIES"] = str(int(policies))
         self.folder = pathlib.Path(os.environ.get("K8S_DIR") or pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "k8s")
         os.environ.update(NODES=" ".join(nodes), KUBECONFIG=str(self.folder / "run" / "admin.kubeconfig"), PATH="%s:%s" % (self.folder / "bin", os.environ["PATH"]))
 
@@ -26,6 +28,8 @@ class Machine:
         if not again or running.exists() and running.read_text().split() != self.nodes:
             tool("down")
         tool("build")
+        if self.policies:
+            tool("build", "policies")
         tool("images")
         tool("up")
 
