@@ -29,7 +29,11 @@ constexpr std::array kPhases = std::to_array<Row>({
     {Phase::rollout_awaiting_approval, "RolloutAwaitingApproval", Outlook::progressing},
     {Phase::rollout_blocked, "RolloutBlocked", Outlook::blocked},
     {Phase::rollout_failed, "RolloutFailed", Outlook::blocked},
+    {Phase::waiting_for_kodo_gateways, "WaitingForKodoGateways", Outlook::progressing},
+    {Phase::waiting_for_kodo_advertisement, "WaitingForKodoAdvertisement", Outlook::progressing},
     {Phase::waiting_for_kodo_cutover, "WaitingForKodoCutover", Outlook::progressing},
+    {Phase::waiting_for_kodo_producer_restart, "WaitingForKodoProducerRestart", Outlook::progressing},
+    {Phase::disabling_kodo, "DisablingKodo", Outlook::progressing},
     {Phase::kodo_decommission_blocked, "KodoDecommissionBlocked", Outlook::blocked},
     {Phase::ready, "Ready", Outlook::steady},
 });

@@ -26,7 +26,11 @@ enum class Phase : std::uint8_t {
   rollout_awaiting_approval,
   rollout_blocked,
   rollout_failed,
+  waiting_for_kodo_gateways,
+  waiting_for_kodo_advertisement,
   waiting_for_kodo_cutover,
+  waiting_for_kodo_producer_restart,
+  disabling_kodo,
   kodo_decommission_blocked,
   ready,
 };

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/operator/cutover.h"
 #include "core/operator/json_text.h"
 #include "core/operator/names.h"
 #include "core/operator/spec.h"
@@ -25,6 +26,7 @@ struct Blueprint {
   std::string revision, inputs;
   std::int64_t brokers = 0;             // replicas
   std::string claim_size, claim_class;  // of a new Broker's volume; no class: the default one
+  Topology topology;                    // where the Kodo cutover stands
 };
 
 // apiVersion, kind and metadata: the name, the labels of a component, and the RustQueue as its owner.
@@ -61,13 +63,16 @@ Object runtime_account(const Blueprint& from);
 Object runtime_role(const Blueprint& from);
 Object runtime_binding(const Blueprint& from);
 
-Object discovery_labels(std::string_view queue);
+Object discovery_labels(std::string_view queue, DiscoveryMode mode);
 Object brokers_service(const Blueprint& from);
 Object discovery_service(const Blueprint& from);
 Object proxy_service(const Blueprint& from);
 Object external_service(const Blueprint& from);
+
 Object broker_policy(const Blueprint& from);
 Object internal_policy(const Blueprint& from);
+Object proxy_policy(const Blueprint& from);    // only under the Kodo profile
+Object gateway_policy(const Blueprint& from);  // the same
 
 Object discovery_deployment(const Blueprint& from);
 Object proxy_set(const Blueprint& from);

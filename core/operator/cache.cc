@@ -136,7 +136,13 @@ std::vector<std::pair<kube::Resource, std::string>> children_of(std::string_view
           {kPolicies, broker_policy_name(queue)},
           {kPolicies, internal_policy_name(queue)},
           {kBudgets, brokers_name(queue)},
-          {kBudgets, fmt::format("{}-discovery-pdb", queue)}};
+          {kBudgets, fmt::format("{}-discovery-pdb", queue)},
+          {kPolicies, proxy_policy_name(queue)},
+          {kPolicies, gateway_policy_name(queue)},
+          {kStatefulSets, gateway_name(queue)},
+          {kServices, gateway_publish_name(queue)},
+          {kServices, gateways_name(queue)},
+          {kBudgets, gateway_budget_name(queue)}};
 }
 
 const Json* Cache::child(const kube::Resource& resource, const std::string& name) const {
@@ -159,6 +165,8 @@ Observation Cache::look_at(const Json& queue) const {
   for (const auto& [pod, object] : pods_.objects()) {
     if (is_own(object, kBroker)) out.brokers.push_back(pod_of(object));
     if (is_own(object, kProbe)) out.probes.push_back(&object);
+    if (is_own(object, kDiscovery)) out.discoveries.push_back(&object);
+    if (is_own(object, kGateway)) out.gateways.push_back(&object);
   }
   std::ranges::sort(out.brokers, {}, &Pod::ordinal);
   for (const auto& [claim, object] : claims_.objects())

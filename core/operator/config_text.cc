@@ -81,6 +81,7 @@ void put_security(Toml& out, const Spec& spec) {
   out.section("security");
   for (const std::string_view who : {"admin", "registry", "console"})
     out.put(fmt::format("{}_token_file", who), fmt::format("{}{}-token", kTokenFolder, who));
+  if (spec.kodo.enabled) out.put("publish_token_file", fmt::format("{}admin-token", kTokenFolder));
   out.put("console_management_enabled", spec.management);
   out.put("kodo_cleanup_enabled", false);
   if (!spec.auth_addresses.empty()) out.put("auth_http_addresses", spec.auth_addresses);

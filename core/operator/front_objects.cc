@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/operator/blueprint.h"
+#include "core/operator/kodo_objects.h"
 
 namespace rq::op {
 namespace {
@@ -22,6 +23,7 @@ Object discovery_container(const Blueprint& from) {
             variable("RUSTQUEUE_REGISTRY_TOKEN_FILE", "/run/secrets/rustqueue/registry-token")};
   if (!from.spec.websocket.origins.empty())
     env.push_back(variable("RUSTQUEUE_WEBSOCKET_ALLOWED_ORIGINS", joined(from.spec.websocket.origins)));
+  for (auto& item : discovery_mode_variables(from)) env.push_back(std::move(item));
   return {{"name", "discovery"},
           {"image", to_json(from.image)},
           {"command", Array{"rustqueue-discovery"}},
@@ -34,7 +36,7 @@ Object discovery_container(const Blueprint& from) {
 }
 
 Object proxy_container(const Blueprint& from) {
-  return {
+  Object out{
       {"name", "proxy"},
       {"image", to_json(from.image)},
       {"command", Array{"rustqueue-proxy"}},
@@ -46,6 +48,8 @@ Object proxy_container(const Blueprint& from) {
       {"readinessProbe", probe_of("/v1/health", "http", 2, 3)},
       {"livenessProbe", probe_of("/ping", "http", 10, 3)},
       {"resources", small_resources()}};
+  if (from.topology.profile) out["env"].as_array().push_back(variable("RUSTQUEUE_PROXY_REFUSE_CHANNEL_DELETE", "true"));
+  return out;
 }
 
 }  // namespace
@@ -61,9 +65,10 @@ Object discovery_deployment(const Blueprint& from) {
       {"minReadySeconds", 30},
       {"strategy", Object{{"type", "RollingUpdate"}, {"rollingUpdate", Object{{"maxUnavailable", 0}, {"maxSurge", "100%"}}}}},
       {"selector", Object{{"matchLabels", labels_of(from.queue, kDiscovery)}}},
-      {"template", pod_template(from, kDiscovery, discovery_labels(from.queue), from.spec.discovery, discovery_container(from),
-                                std::move(pod))},
+      {"template", pod_template(from, kDiscovery, discovery_labels(from.queue, from.topology.mode), from.spec.discovery,
+                                discovery_container(from), std::move(pod))},
   };
+  if (from.topology.profile) keep_previous_discovery(from, out["spec"].as_object());
   return out;
 }
 

@@ -96,6 +96,11 @@ Verdict judge_report(const Blueprint& from, const Json& pod) {
     return {Gate::error, fmt::format("image {} did not report its capabilities: is it a RustQueue image?", from.image)};
   if (const std::string missing = missing_ability(*ability, from.spec); !missing.empty())
     return {Gate::blocked, fmt::format("image {} is incompatible: {}", from.image, missing)};
+  // The Brokers that run need not have it, since a Gateway speaks plain NSQ to them.
+  if (from.spec.kodo.enabled && !ability->kodo_gateway)
+    return {
+        Gate::blocked,
+        fmt::format("image {} is incompatible: it has no Kodo Gateway, but spec.kodoCompatibility.enabled is true", from.image)};
   return {};
 }
 

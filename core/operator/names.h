@@ -30,7 +30,7 @@ inline constexpr std::string_view kContractAnnotation = "rustqueue.io/preflight-
 inline constexpr std::string_view kRestartedAnnotation = "kubectl.kubernetes.io/restartedAt";  // kubectl rollout restart
 inline constexpr std::string_view kModeLabel = "rustqueue.io/discovery-publisher-mode";
 
-inline constexpr std::string_view kRuntime = "runtime", kProbe = "capability-preflight";
+inline constexpr std::string_view kGateway = "kodo-gateway", kRuntime = "runtime", kProbe = "capability-preflight";
 
 inline std::string config_name(std::string_view queue) { return fmt::format("{}-config", queue); }
 inline std::string brokers_name(std::string_view queue) { return fmt::format("{}-brokers", queue); }
@@ -39,6 +39,12 @@ inline std::string proxy_name(std::string_view queue) { return fmt::format("{}-p
 inline std::string external_name(std::string_view queue) { return fmt::format("{}-external", queue); }
 inline std::string broker_policy_name(std::string_view queue) { return fmt::format("{}-broker-ingress", queue); }
 inline std::string internal_policy_name(std::string_view queue) { return fmt::format("{}-internal", queue); }
+inline std::string proxy_policy_name(std::string_view queue) { return fmt::format("{}-proxy-ingress", queue); }
+inline std::string gateway_name(std::string_view queue) { return fmt::format("{}-kodo-gateway", queue); }
+inline std::string gateways_name(std::string_view queue) { return fmt::format("{}-kodo-gateways", queue); }
+inline std::string gateway_publish_name(std::string_view queue) { return fmt::format("{}-kodo-publish", queue); }
+inline std::string gateway_policy_name(std::string_view queue) { return fmt::format("{}-kodo-gateway-ingress", queue); }
+inline std::string gateway_budget_name(std::string_view queue) { return fmt::format("{}-kodo-gateway-pdb", queue); }
 inline std::string runtime_name(std::string_view queue) { return fmt::format("{}-runtime", queue); }
 inline std::string broker_name(std::string_view queue, std::uint32_t ordinal) { return fmt::format("{}-{}", queue, ordinal); }
 inline std::string claim_name(std::string_view queue, std::uint32_t ordinal) { return fmt::format("data-{}-{}", queue, ordinal); }

@@ -65,6 +65,7 @@ struct Observation {
   std::map<std::pair<std::string_view, std::string>, const Json*> objects{};  // by resource and name
   std::vector<Pod> brokers{};                                                 // by ordinal
   std::vector<const Json*> probes{};                                          // Pods that ask an image what it can do
+  std::vector<const Json*> discoveries{}, gateways{};                         // their Pods
   std::vector<Claim> claims{};
   bool whole_cluster = true;                // Nodes and storage classes are known
   std::int64_t eligible = 0;                // Nodes with the label
@@ -75,7 +76,6 @@ struct Observation {
   std::string refusal{};                    // why Pods of Brokers are missing, after a while
   std::string proxy_refusal{};              // and of proxies
   const Definitions* definitions = nullptr;
-  std::string hold{};              // why no Broker may be taken out of service at present; empty: it may
   const io::Host* host = nullptr;  // for planted bugs
 
   const Json* object(const kube::Resource& resource, std::string_view name) const {

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/operator/cutover_report.h"
 #include "core/operator/observation.h"
 #include "core/operator/plan.h"
 #include "core/operator/preflight.h"
@@ -36,7 +37,6 @@ class Pass {
 
   void choose_operation();
   void want_nodes();
-  void hold();
   void maintain();
   void scale_up();
   void scale_down();
@@ -56,6 +56,17 @@ class Pass {
   void apply_if(bool wanted, const kube::Resource& resource, Object object);
   void add(std::vector<Step> steps);
   Step scale_to(std::int64_t brokers) const;
+
+  // ---- pass_kodo.cc
+  bool keep_topology();  // false: the decommission is blocked
+  Plan stop_at_decommission();
+  void advance_cutover();
+  void hold();
+  void wait_for_cutover();
+  void apply_topology(const Blueprint& from, bool wanted, const kube::Resource& resource, Object object);
+  void remove_if_owned(const kube::Resource& resource, const std::string& name);
+  void apply_gateways(const Blueprint& from);
+  void keep_profile(Spec& spec) const;
 
   // ---- pass_findings.cc
   void note_definitions();
@@ -79,6 +90,8 @@ class Pass {
   std::int64_t floor_ = 1, current_ = 0, desired_ = 0;
   std::int64_t eligible_ = 0;  // Nodes; where they cannot be counted, as many as have to be there
   VolumesVerdict volumes_;
+  std::optional<CutoverWait> cutover_;  // set when this pass has advanced the Kodo cutover
+  bool held_ = false;                   // the cutover lets no Broker be disrupted
   Choice choice_;
   std::optional<Step> disruption_;  // at the end of all steps
   std::string error_;

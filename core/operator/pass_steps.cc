@@ -77,14 +77,16 @@ void Pass::apply_front(const Blueprint& from) {
   apply(kAccounts, runtime_account(from));
   apply(kRoles, runtime_role(from));
   apply(kRoleBindings, runtime_binding(from));
-  apply_if(from.spec.has_policies, kPolicies, internal_policy(from));
+  if (from.topology.profile) apply_topology(from, from.spec.has_policies, kPolicies, proxy_policy(from));
+  apply_topology(from, from.spec.has_policies, kPolicies, internal_policy(from));
   apply(kServices, brokers_service(from));
-  apply(kServices, discovery_service(from));
+  apply_topology(from, true, kServices, discovery_service(from));
   apply(kServices, proxy_service(from));
-  apply_if(from.spec.proxy_service.external(), kServices, external_service(from));
-  apply(kDeployments, discovery_deployment(from));
-  apply(kDaemonSets, proxy_set(from));
+  apply_if(from.spec.proxy_service.external() && !from.topology.profile, kServices, external_service(from));
+  apply_topology(from, true, kDeployments, discovery_deployment(from));
+  apply_topology(from, true, kDaemonSets, proxy_set(from));
   apply(kBudgets, discovery_budget(from));
+  apply_gateways(from);
 }
 
 // With the image and revision that the Brokers have: nothing new gets out by it.
@@ -96,11 +98,12 @@ bool Pass::repair_front() {
   live.revision = kube::text_at(*set_, {"spec", "template", "metadata", "annotations", kRevisionAnnotation});
   live.brokers = current_;
   if (live.image.empty()) return false;
-  apply_front(live);
+  apply_front(cutover_ ? blueprint_ : live);  // the cutover advances only with an image that has passed its preflight
   // Without it no Broker starts, and none that does not answer would let it be written. A new level has to wait.
   if (seen_.object(kube::kConfigMaps, config_name(blueprint_.queue)) == nullptr) {
     live.spec = read_spec(seen_.queue);
     live.spec.feature_level = floor_;
+    keep_profile(live.spec);
     adjust(live.spec, floor_);
     live.config = config_text(live.spec, live.secret);
     apply(kube::kConfigMaps, config_map(live));
@@ -145,6 +148,7 @@ Plan Pass::finish() {
           plan_.steps.back().request.body = kube::deletion({.uid = pod.uid});
         }
   }
+  wait_for_cutover();
   report_.desired = desired_;
   report_.ready = count_ready();
   report_.level = floor_;

@@ -70,6 +70,7 @@ Plan Pass::run() {
   if (!secrets) return fail(secrets.error());
   if (secrets->step) return {.steps = {*secrets->step}, .status = {}, .events = {}, .again_ns = 0};
   set_level(floor_, secrets->revision);
+  if (!keep_topology()) return stop_at_decommission();
 
   const Verdict image = judge_image(blueprint_, seen_);
   if (image.gate != Verdict::Gate::ready && !(image.gate == Verdict::Gate::blocked && seen_.planted("trust_the_image")))
@@ -79,6 +80,8 @@ Plan Pass::run() {
     if (!seen_.planted("lower_the_level")) set_level(std::max(floor_, brokers.level), secrets->revision);
     if (brokers.gate != Verdict::Gate::ready && !may_repair(brokers)) {
       grow_despite_loss(brokers);
+      // A silent Broker holds back the Brokers' configuration, but not the Gateways and discovery.
+      if (blueprint_.spec.kodo.enabled && brokers.gate == Verdict::Gate::pending) advance_cutover();
       return stop_at_preflight(brokers);
     }
     // Who does not answer does not say which level its data has: what it was told counts, as it is now.
@@ -94,6 +97,7 @@ Plan Pass::run() {
   if (volumes_.gate != Verdict::Gate::ready) return stop_at_volumes();
   if (seen_.planted("delete_orphans")) add(volumes_.steps);
   report_.conditions.push_back({"StorageReady", true, "CapacityReady", "every volume has the requested size"});
+  advance_cutover();
   choose_operation();
   return finish();
 }
@@ -239,10 +243,10 @@ Plan Pass::stop_at_volumes() {
 void Pass::choose_operation() {
   const Spec& spec = blueprint_.spec;
   if (eligible_ < desired_) return want_nodes();
-  if (spec.maintenance && spec.maintenance->enabled) return seen_.hold.empty() ? maintain() : hold();
-  if (current_ > desired_) return seen_.hold.empty() ? scale_down() : hold();
+  if (spec.maintenance && spec.maintenance->enabled) return held_ ? hold() : maintain();
+  if (current_ > desired_) return held_ ? hold() : scale_down();
   if (current_ < desired_) return scale_up();
-  if (!seen_.hold.empty()) return hold();
+  if (held_) return hold();
   roll_out();
 }
 
@@ -251,15 +255,6 @@ void Pass::want_nodes() {
   report_.phase = Phase::insufficient_nodes;
   report_.message = fmt::format("{} Nodes have the label {}={}, but {} Brokers are required: kubectl label node NODE {}={}",
                                 eligible_, label.first, label.second, desired_, label.first, label.second);
-}
-
-void Pass::hold() {
-  const bool settled = is_exact_set(seen_.brokers, current_) && std::ranges::all_of(seen_.brokers, [&](const Pod& pod) {
-                         return pod.ready && pod.revision == blueprint_.revision;
-                       });
-  report_.phase =
-      settled && current_ == desired_ && !blueprint_.spec.maintenance ? Phase::ready : Phase::waiting_for_kodo_cutover;
-  report_.message = report_.phase == Phase::ready ? "all Brokers are on the desired revision" : seen_.hold;
 }
 
 void Pass::maintain() {

@@ -118,6 +118,10 @@ Object status_of(const Json& was, const Report& report, const Spec& spec, std::i
   if (report.ready) out["readyBrokers"] = *report.ready;
   if (report.level) out["activeStorageFeatureLevel"] = *report.level;
   out["conditions"] = conditions_of(was, report, generation, time);
+  if (report.restart_baseline) {
+    out.erase("kodoProducerRestartBaselineNonce");
+    if (*report.restart_baseline) out["kodoProducerRestartBaselineNonce"] = to_json(**report.restart_baseline);
+  }
   if (report.orphans) {
     Array& orphans = out["orphanedPvcs"].emplace_array();
     for (const std::string& name : *report.orphans) orphans.push_back(to_json(name));

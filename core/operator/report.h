@@ -38,6 +38,7 @@ struct Report {
   std::vector<Condition> conditions{};  // beside those that follow from the phase
   std::optional<Operation> operation{};
   std::optional<std::vector<std::string>> orphans{};
+  std::optional<std::optional<std::string>> restart_baseline{};  // of the Kodo cutover; an empty inner value removes it
 };
 
 // `was`: the status so far, or null. Members that the report has nothing about stay.

@@ -47,7 +47,7 @@ constexpr Field kWebsocket[] = {
 constexpr Field kKodo[] = {
     {.name = "enabled",
      .type = Type::flag,
-     .about = "Puts Kodo Gateways in front of the Brokers. This release refuses true.",
+     .about = "Starts three Kodo Gateways and advertises them to publishers instead of the Brokers.",
      .preset = "false"},
     {.name = "decommissionConfirmed",
      .type = Type::flag,
@@ -59,7 +59,7 @@ constexpr Field kKodo[] = {
      .preset = R"("")"},
     {.name = "cleanupEnabled",
      .type = Type::flag,
-     .about = "Has no effect.",
+     .about = "Must be false: Kodo's automatic Channel cleanup is not supported.",
      .preset = "false",
      .limits = {.choices = kFalseOnly}},
     {.name = "cutoverGraceSeconds",

@@ -114,6 +114,7 @@ void read_pods(Spec& out, const Members& from) {
   out.broker = settings_of(pods["broker"]);
   out.discovery = settings_of(pods["discovery"]);
   out.proxy = settings_of(pods["proxy"]);
+  out.gateway = settings_of(pods["gateway"]);
   out.probe = settings_of(pods["probe"]);
 }
 
@@ -148,8 +149,14 @@ Spec read_spec(const Json& object) {
   out.websocket = {websocket["enabled"].flag(), websocket["maxConnections"].number(),
                    websocket["maxConnectionsPerTopic"].number(), websocket["frameInflightBytes"].number(),
                    websocket["allowedOrigins"].texts()};
-  out.kodo = from["kodoCompatibility"]["enabled"].flag();
-  out.kodo_grace_seconds = from["kodoCompatibility"]["cutoverGraceSeconds"].number();
+  const Members kodo = from["kodoCompatibility"];
+  out.kodo = {.enabled = kodo["enabled"].flag(),
+              .decommission_confirmed = kodo["decommissionConfirmed"].flag(),
+              .cleanup = kodo["cleanupEnabled"].flag(),
+              .nonce = kodo["producerRestartNonce"].text(),
+              .grace_seconds = kodo["cutoverGraceSeconds"].number(),
+              .pods = kodo["allowedPodSelector"].object(),
+              .namespaces = kodo["allowedNamespaceSelector"].object()};
   if (const Members maintenance = from["maintenance"])
     out.maintenance = Spec::Maintenance{maintenance["broker"].text(), maintenance["enabled"].flag()};
   read_rollout(out.rollout, from["rollout"]);

@@ -61,8 +61,12 @@ struct Spec {
     std::vector<std::string> origins;
   } websocket;
 
-  bool kodo = false;
-  std::int64_t kodo_grace_seconds = 0;
+  struct Kodo {
+    bool enabled = false, decommission_confirmed = false, cleanup = false;
+    std::string nonce;
+    std::int64_t grace_seconds = 0;
+    boost::json::object pods, namespaces;  // the labels that identify Kodo
+  } kodo;
 
   struct Maintenance {
     std::string broker;
@@ -82,7 +86,7 @@ struct Spec {
   std::string cpu_request, memory_request;
   std::optional<std::string> cpu_limit, memory_limit;
   bool platform_user = false;  // who its Pods run as is for the cluster to say
-  PodSettings broker, discovery, proxy, probe;
+  PodSettings broker, discovery, proxy, gateway, probe;
 
   // The image that counts now.
   const std::string& target_image() const { return rollout.back_to ? *rollout.back_to : image; }

@@ -158,12 +158,11 @@ std::string defect_of_network(const Spec& spec) {
 
 std::string defect_of_rollout(const Spec& spec) {
   if (std::string defect = first_of(std::array{
-          outside("kodoCompatibility.cutoverGraceSeconds", spec.kodo_grace_seconds, 630, 86'400),
+          outside("kodoCompatibility.cutoverGraceSeconds", spec.kodo.grace_seconds, 630, 86'400),
           outside("rollout.timeoutSeconds", spec.rollout.timeout_seconds, 1, 86'400),
       });
       !defect.empty())
     return defect;
-  if (spec.kodo) return "spec.kodoCompatibility.enabled is true: this release has no Kodo Gateways yet; it must be false";
   if (spec.rollout.back_to && blank(*spec.rollout.back_to))
     return "spec.rollout.rollbackToImage is blank: it must name an image, or be absent";
   return {};
@@ -185,7 +184,7 @@ std::string defect_of_resources(const Spec& spec) {
 
 }  // namespace
 
-std::int64_t batch_bytes_of(const Spec& spec) { return std::max(64 * kMiB, spec.message_bytes); }
+std::int64_t batch_bytes_of(const Spec& spec) { return spec.kodo.enabled ? 128 * kMiB : std::max(64 * kMiB, spec.message_bytes); }
 
 std::int64_t publish_bytes_of(const Spec& spec) { return (spec.message_bytes > 64 * kMiB ? 1'024 : 512) * kMiB; }
 
@@ -211,6 +210,7 @@ std::string defect_of(const Spec& spec, std::int64_t floor) {
       defect_of_network(spec),
       defect_of_rollout(spec),
       defect_of_resources(spec),
+      defect_of_kodo(spec),
   });
 }
 

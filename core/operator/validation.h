@@ -23,6 +23,7 @@ std::string memory_limit_of(const Spec& spec);  // of its container; empty: none
 // The first thing, as a line that names the field, its value and what is allowed; empty: none. `floor` is the level of the data
 // format that Brokers write already, which never goes down.
 std::string defect_of(const Spec& spec, std::int64_t floor);
+std::string defect_of_kodo(const Spec& spec);  // the part of it that the Kodo profile adds
 
 // Raises what the level and the size of messages need: the level to the floor, the memory for deliveries to one message at least.
 void adjust(Spec& spec, std::int64_t floor);

@@ -49,7 +49,8 @@ std::optional<Capabilities> capabilities_in(const Value& from) {
                       // Binaries that do not report these two limits had these values.
                       .message_bytes = number_in(from, "maximum_message_bytes", 32 << 20),
                       .batch_bytes = number_in(from, "maximum_batch_bytes", 64 << 20),
-                      .live_feed = flag_in(from, "websocket_ttl_live_v1").value_or(false)};
+                      .live_feed = flag_in(from, "websocket_ttl_live_v1").value_or(false),
+                      .kodo_gateway = flag_in(from, "kodo_gateway_v1").value_or(false)};
 }
 
 }  // namespace

@@ -15,7 +15,7 @@ struct Capabilities {
   std::string version;
   std::int64_t format = 0, least_reader = 0, most_reader = 0, most_writer = 0;
   std::int64_t message_bytes = 0, batch_bytes = 0;
-  bool live_feed = false;
+  bool live_feed = false, kodo_gateway = false;
 };
 std::optional<Capabilities> read_capabilities(std::string_view json);  // the output of `rustqueued --capabilities-output`
 

@@ -79,6 +79,9 @@ std::optional<Outcome> refuse_new(const Place& place, const Json& object) {
     if (ports.size() > 1 && std::ranges::any_of(ports, nameless)) return invalid(place, "spec.ports[*].name: Required value");
   }
   if (place.kind->resource.group != "apps") return std::nullopt;
+  if (place.kind->name == "Deployment" && kube::number_at(object, {"spec", "progressDeadlineSeconds"}).value_or(600) <=
+                                              kube::number_at(object, {"spec", "minReadySeconds"}).value_or(0))
+    return invalid(place, "spec.progressDeadlineSeconds: Invalid value: must be greater than minReadySeconds");
   const Json* wanted = kube::find(object, {"spec", "selector", "matchLabels"});
   const json::object* labels = wanted == nullptr ? nullptr : wanted->if_object();
   if (labels == nullptr || labels->empty()) return invalid(place, "spec.selector: Required value");

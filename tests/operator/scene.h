@@ -43,8 +43,8 @@ class Scene {
     Plan plan = reconcile(observe(false));
     if (plan.look_first) plan = reconcile(observe(true));
     done.clear();
-    for (const Step& step : plan.steps) take(step);
-    merge(queue, plan.status);
+    for (std::size_t i = 0; i < std::min(plan.steps.size(), steps_max); ++i) take(plan.steps[i]);
+    if (plan.steps.size() <= steps_max) merge(queue, plan.status);
     wall.ns += 5 * kSecond;
     return plan;
   }
@@ -150,7 +150,8 @@ class Scene {
     out.answers = answers;
     out.new_tokens = {"token-a", "token-b", "token-c"};
     out.definitions = &definitions;
-    out.hold = hold;
+    for (const Json& pod : discoveries) out.discoveries.push_back(&pod);
+    for (const Json& pod : gateways) out.gateways.push_back(&pod);
     out.refusal = refusal;
     out.proxy_refusal = proxy_refusal;
     return out;
@@ -161,15 +162,17 @@ class Scene {
   std::map<std::int64_t, Pod> brokers;
   std::map<std::string, Answer> answers;
   std::vector<Claim> claims;
-  std::vector<Json> classes;
+  std::vector<Json> classes, discoveries, gateways;
+  std::size_t steps_max = SIZE_MAX;  // after these a pass ends without a status
   std::set<std::string> lost_nodes;
   std::int64_t nodes = 3, level = 1;
-  std::string hold, refusal, proxy_refusal;
+  std::string refusal, proxy_refusal;
   Definitions definitions;
   bool probes_end = true, whole_cluster = true;
   std::string ability =
       R"({"binary_version":"0.10.1","data_format":7,"minimum_reader_feature_level":1,"maximum_reader_feature_level":2,
-          "maximum_writer_feature_level":2,"maximum_message_bytes":104857600,"maximum_batch_bytes":134217728,"websocket_ttl_live_v1":true})";
+          "maximum_writer_feature_level":2,"maximum_message_bytes":104857600,"maximum_batch_bytes":134217728,"websocket_ttl_live_v1":true,
+          "kodo_gateway_v1":true})";
   std::vector<std::string> done;  // "apply statefulsets/q", "delete pods/q-2", "drain q-2", "resume q-2"
   WallTime wall{1'800'000'000 * kSecond};
   int uids = 0;

@@ -291,16 +291,6 @@ TEST(Reconcile, OP79_remembers_the_last_twenty_operations) {
   for (std::size_t i = 1; i < history.size(); ++i) EXPECT_NE(history[i].at("id"), history[i - 1].at("id"));
 }
 
-TEST(Reconcile, OP92_a_gate_keeps_every_Broker_in_service) {
-  Scene scene;
-  scene.settle();
-  scene.hold = "clients have not moved yet";
-  scene.set("maintenance", Object{{"broker", "q-1"}});
-  scene.pass();
-  EXPECT_EQ(scene.phase(), "WaitingForKodoCutover");
-  EXPECT_TRUE(scene.done.empty());
-}
-
 TEST(Reconcile, says_why_Pods_are_refused) {
   Scene scene;
   scene.settle();

@@ -41,7 +41,7 @@ TEST(Validation, names_the_field_its_value_and_what_is_allowed) {
       {R"("websocket":{"maxConnectionsPerTopic":2000})", "spec.websocket.maxConnectionsPerTopic", "2000", "1 to 1024"},
       {R"("websocket":{"frameInflightBytes":100})", "spec.websocket.frameInflightBytes", "100", "20971544"},
       {R"("websocket":{"allowedOrigins":["*"]})", "spec.websocket.allowedOrigins", "*", "https://console.example"},
-      {R"("kodoCompatibility":{"enabled":true})", "spec.kodoCompatibility.enabled", "true", "must be false"},
+      {R"("kodoCompatibility":{"enabled":true})", "spec.minBrokers", "1", "the Kodo profile requires 3"},
       {R"("kodoCompatibility":{"cutoverGraceSeconds":5})", "spec.kodoCompatibility.cutoverGraceSeconds", "5", "630 to 86400"},
       {R"("rollout":{"timeoutSeconds":0})", "spec.rollout.timeoutSeconds", "0", "1 to 86400"},
       {R"("rollout":{"rollbackToImage":" "})", "spec.rollout.rollbackToImage", "blank", "absent"},

@@ -87,6 +87,11 @@ class Deployments final : public Controller {
 
   void roll(const Json& deployment, const Json& newest, const std::vector<Object>& old) {
     const std::int64_t wanted = replicas_of(deployment), now = replicas_of(newest);
+    if (const std::int64_t seconds = kube::number_at(deployment, {"spec", "minReadySeconds"}).value_or(0);
+        seconds != kube::number_at(newest, {"spec", "minReadySeconds"}).value_or(0)) {
+      objects_.merge(newest, {{"spec", {{"minReadySeconds", seconds}}}});
+      return;
+    }
     if (now > wanted) return scale(newest, wanted);
     const std::int64_t room = std::max<std::int64_t>(0, most(deployment) - now - sum(old));
     if (now < wanted && room > 0) return scale(newest, std::min(wanted, now + room));
