@@ -80,7 +80,7 @@ queue:
     # Memory that it may use at most; empty means no limit.
     memoryLimit: ""
   # Labels, annotations, tolerations, topologySpreadConstraints, priorityClassName, resources and env of the Pods of
-  # broker, discovery, proxy and probe, such as {proxy: {tolerations: [{operator: Exists}]}}.
+  # broker, discovery, proxy, gateway and probe, such as {proxy: {tolerations: [{operator: Exists}]}}.
   podTemplate: {}
 
   # Storage class of the volumes. Empty means the default class of the cluster. It cannot change later.
@@ -180,6 +180,27 @@ queue:
   # How many of those a Broker gives at most.
   maxDetailedMetricSeries: 1000
 
+  # The profile for Kodo clients. Read docs/operations/kodo.md before you enable or disable it.
+  kodoCompatibility:
+    # Starts three Gateways and advertises them to publishers. It overrides the number of Brokers, their requests and their limits.
+    enabled: false
+    # Change it after you restarted every Kodo publisher, once KodoGatewaysAdvertised is True.
+    producerRestartNonce: ""
+    # How long the Gateways are advertised before a Broker is restarted: at least two of Kodo's nsq.refresh_at intervals plus 30.
+    cutoverGraceSeconds: 630
+    # Labels of the Kodo Pods, which alone may connect to NSQ ports. Empty means app.kubernetes.io/name: kodo.
+    allowedPodSelector: {}
+    # Labels of the namespaces of those Pods. Empty means the namespace of the release.
+    allowedNamespaceSelector: {}
+    # CPU request of each Broker under the profile, at least 1.
+    brokerCpuRequest: "1"
+    # Memory request of each Broker under the profile, at least 2Gi.
+    brokerMemoryRequest: 2Gi
+    # With enabled: false, confirms that every Kodo workload is stopped and the Gateways may be removed.
+    decommissionConfirmed: false
+    # Must be false: Kodo's automatic Channel cleanup is not supported.
+    cleanupEnabled: false
+
   # How Brokers are replaced. What is left at its default stays as the command line sets it.
   rollout:
     # No further Broker is replaced.
@@ -217,6 +238,9 @@ console:
   historyMinutes: 15
   # Where a proxy shows it, such as /queue.
   basePath: ""
+  # The only NetworkPolicy peers that may connect, such as your login proxy: [{podSelector: {matchLabels: {app: oauth2-proxy}}}].
+  # Empty means every Pod of the cluster and queue.networkPolicy.extraFrom.
+  allowedFrom: []
   # Changes of Topics and Channels: create, pause, empty, delete and more.
   management:
     # Lets people make them there. Brokers are restarted for it, a lone one only with queue.rollout.allowLoneBrokerRestart.

@@ -76,8 +76,8 @@ def cases() -> Iterator[tuple[str, str | None]]:
 
     text = (chart.CHART / "values.yaml").read_text()
     given = set(paths(yaml.safe_load(text)))
-    # Not those of the Kodo profile, nor what Helm adds.
-    wanted = {path for path in schema_paths(values_schema.whole()) if not path.startswith(("queue.kodoCompatibility.", "queue.podTemplate.")) and path not in ("global", "enabled")}
+    # Not the members of a Pod template, nor what Helm adds.
+    wanted = {path for path in schema_paths(values_schema.whole()) if not path.startswith("queue.podTemplate.") and path not in ("global", "enabled")}
     missing = sorted(path for path in wanted if not any(path == g or path.startswith(g + ".") or g.startswith(path + ".") for g in given))
     yield "values.yaml has every value", ", ".join(missing) or None
 

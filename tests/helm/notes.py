@@ -31,7 +31,13 @@ CASES: list[tuple[str, chart.Object, list[str], list[str]]] = [
     ("no rights to count Nodes", {"rbac": {"clusterRead": False}}, ["WARNING: without rbac.clusterRead"], []),
     ("no need to count them", {"rbac": {"clusterRead": False}, "queue": {"minBrokers": 2, "maxBrokers": 2}}, [], ["WARNING"]),
     ("producers outside the cluster", {"queue": {"proxyService": {"type": "NodePort"}}}, ["\nProducers outside the cluster: kubectl get -n prod service/rustqueue-external\n"], []),
-    ("the Kodo profile", {"queue": {"imagePullPolicy": "Never", "kodoCompatibility": {"enabled": True}}}, ["WARNING: this release has no Kodo Gateways"], []),
+    ("the Kodo profile", {"queue": {"imagePullPolicy": "Never", "kodoCompatibility": {"enabled": True}}},
+     ["--for=condition=KodoGatewaysAdvertised", "helm upgrade try CHART -n prod --reuse-values --set-string queue.kodoCompatibility.producerRestartNonce="], ["WARNING"]),
+    ("the Kodo profile without NetworkPolicies", {"queue": {"imagePullPolicy": "Never", "kodoCompatibility": {"enabled": True}, "networkPolicy": {"enabled": False}}},
+     ["WARNING: without queue.networkPolicy.enabled"], []),
+    ("a login proxy that every Pod can bypass", {"console": {"management": {"enabled": True, "userHeader": "X-User"}}}, ["WARNING: every Pod can reach the Console"], []),
+    ("a login proxy that is the only peer", {"console": {"management": {"enabled": True, "userHeader": "X-User"}, "allowedFrom": [{"podSelector": {"matchLabels": {"app": "login"}}}]}},
+     [], ["WARNING"]),
     ("a Job for the definitions", {"crds": {"upgradeJob": {"enabled": True}}}, [], ["Before an upgrade"]),
 ]
 

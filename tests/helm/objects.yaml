@@ -375,6 +375,30 @@ spec:
             drop:
             - ALL
 ---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: rustqueue-console
+  labels:
+    app.kubernetes.io/name: rustqueue
+    app.kubernetes.io/instance: rustqueue
+    app.kubernetes.io/component: console
+    app.kubernetes.io/managed-by: Helm
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: rustqueue
+      app.kubernetes.io/instance: rustqueue
+      app.kubernetes.io/component: console
+  policyTypes:
+  - Ingress
+  ingress:
+  - from:
+    - namespaceSelector: {}
+    ports:
+    - protocol: TCP
+      port: 4180
+---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

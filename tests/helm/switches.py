@@ -11,7 +11,7 @@ DEPLOYMENT = "Deployment/%s" % OPERATOR
 POD = DEPLOYMENT + ".spec.template.spec"
 CONTAINER = POD + ".containers[0]"
 SPEC = "RustQueue/rustqueue.spec"
-CONSOLE = tuple(kind + "/rustqueue-console" for kind in ("ServiceAccount", "Role", "RoleBinding", "Service", "Deployment"))
+CONSOLE = tuple(kind + "/rustqueue-console" for kind in ("NetworkPolicy", "ServiceAccount", "Role", "RoleBinding", "Service", "Deployment"))
 CONSOLE_POD = CONSOLE[-1] + ".spec.template.spec"
 CONSOLE_CONTAINER = CONSOLE_POD + ".containers[0]"
 
@@ -131,8 +131,14 @@ SWITCHES = [
     queue("both IP families", {"ipFamilyPolicy": "PreferDualStack", "ipFamilies": ["IPv6", "IPv4"]}, ipFamilyPolicy="PreferDualStack", ipFamilies=["IPv6", "IPv4"]),
     queue("producers outside the cluster", {"proxyService": {"type": "LoadBalancer", "annotations": {"a": "b"}, "sourceRanges": ["203.0.113.0/24"]}},
           proxyService={"type": "LoadBalancer", "annotations": {"a": "b"}, "sourceRanges": ["203.0.113.0/24"]}),
-    queue("network policies", {"networkPolicy": {"extraFrom": [PEER]}}, networkPolicy={"extraFrom": [PEER]}),
-    queue("no network policies", {"networkPolicy": {"enabled": False}}, networkPolicy={"enabled": False}),
+    Switch("network policies", {"queue": {"networkPolicy": {"extraFrom": [PEER]}}},
+           {SPEC + ".networkPolicy": {"extraFrom": [PEER]}, CONSOLE[0] + ".spec.ingress[0].from": [{"namespaceSelector": {}}, PEER]}),
+    Switch("no network policies", {"queue": {"networkPolicy": {"enabled": False}}}, {SPEC + ".networkPolicy": {"enabled": False}, CONSOLE[0]: GONE}),
+    Switch("the Console's peers replace all others", {"console": {"allowedFrom": [PEER, PEER, PEER]}}, {CONSOLE[0] + ".spec.ingress[0].from": [PEER, PEER, PEER]}),
+    Switch("--reuse-values of a chart without these values", {"console": {"allowedFrom": None}, "queue": {"networkPolicy": None, "kodoCompatibility": None}}),
+    queue("a selector for Kodo replaces the default one", {"kodoCompatibility": {"allowedPodSelector": {"app": "k"}, "allowedNamespaceSelector": {"team": "k"}}},
+          kodoCompatibility={"allowedPodSelector": {"app": "k"}, "allowedNamespaceSelector": {"team": "k"}}),
+    queue("a decommission lifts the forced values", {"kodoCompatibility": {"enabled": False, "decommissionConfirmed": True}}, kodoCompatibility={"decommissionConfirmed": True}),
     queue("the live feed", {"websocket": {"enabled": True, "allowedOrigins": ["https://console.example"]}}, websocket__enabled=True, websocket__allowedOrigins=["https://console.example"]),
     queue("the Kodo profile fixes what it needs", {"imagePullPolicy": "Never", "minBrokers": 1, "brokerResources": {"memoryLimit": "4Gi"},
                                                    "kodoCompatibility": {"enabled": True, "producerRestartNonce": 7, "brokerMemoryRequest": "3Gi", "cutoverGraceSeconds": 630}},

@@ -82,7 +82,8 @@ def console() -> Schema:
                         userHeader={"type": "string", "pattern": "^[-_A-Za-z0-9]*$"}, users={"type": "array", "items": name}, hosts={"type": "array", "items": host})
     return fields("enabled pollIntervalSeconds catalogRefreshIntervalSeconds historyMinutes", enabled=FLAG, image=text(), imagePullPolicy=text("", "Always", "IfNotPresent", "Never"),
                   resources=RESOURCES, pollIntervalSeconds={**number(1), "maximum": 5}, catalogRefreshIntervalSeconds={**number(1), "maximum": 300},
-                  historyMinutes={**number(1), "maximum": 60}, basePath=text(), management=management)
+                  historyMinutes={**number(1), "maximum": 60}, basePath=text(), management=management,
+                  allowedFrom=of_field("", chart.definition("rustqueues")["spec"]["properties"]["networkPolicy"]["properties"]["extraFrom"]))
 
 
 def whole() -> Schema:

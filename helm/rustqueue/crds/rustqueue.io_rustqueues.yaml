@@ -482,7 +482,7 @@ spec:
                   properties:
                     enabled:
                       type: boolean
-                      description: Puts Kodo Gateways in front of the Brokers. This release refuses true.
+                      description: Starts three Kodo Gateways and advertises them to publishers instead of the Brokers.
                       default: false
                     decommissionConfirmed:
                       type: boolean
@@ -494,7 +494,7 @@ spec:
                       default: ""
                     cleanupEnabled:
                       type: boolean
-                      description: Has no effect.
+                      description: "Must be false: Kodo's automatic Channel cleanup is not supported."
                       enum:
                         - false
                       default: false

@@ -56,7 +56,12 @@ which is not what the definition does without that field. */ -}}
     "maxMessageBytes" 104857600
     "brokerResources" (merge $requests $queue.brokerResources)) -}}
 {{- end -}}
-{{- merge $own $queue | toJson -}}
+{{- /* Helm would merge a default selector into the user's, so the default is the definition's, and an empty one is left out. */ -}}
+{{- $all := merge $own (deepCopy $queue) -}}
+{{- if not $kodo.allowedPodSelector -}}
+  {{- $_ := set $all "kodoCompatibility" (omit $kodo "allowedPodSelector") -}}
+{{- end -}}
+{{- toJson $all -}}
 {{- end -}}
 
 {{- define "rustqueue.spec" -}}

@@ -1,0 +1,16 @@
+{{- $policies := default dict .Values.queue.networkPolicy }}
+{{- if and .Values.queue.create .Values.console.enabled (ne (toString $policies.enabled) "false") }}
+# NetworkPolicies only add up, so no other policy selects the Console: these peers are the only ones.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ .Values.queue.name }}-console
+  labels: {{- include "rustqueue.consoleLabels" . | nindent 4 }}
+spec:
+  podSelector:
+    matchLabels: {{- include "rustqueue.consoleSelector" . | nindent 6 }}
+  policyTypes: [Ingress]
+  ingress:
+    - from: {{- default (prepend (default list $policies.extraFrom) (dict "namespaceSelector" dict)) .Values.console.allowedFrom | toYaml | nindent 8 }}
+      ports: [{protocol: TCP, port: 4180}]
+{{- end }}
