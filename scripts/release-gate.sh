@@ -2,9 +2,12 @@
 # What a commit must pass before it is released: scripts/test, and then the checks that take long and rarely fail.
 #   scripts/release-gate.sh                     needs no Kubernetes beyond what scripts/test tries
 #   K8S_ACCEPTANCE=1 scripts/release-gate.sh    also runs both Kubernetes acceptances with the optimised programs, and skips nothing
+#   KODO_ACCEPTANCE=1 scripts/release-gate.sh   also tests the Kodo profile: on Kubernetes if K8S_ACCEPTANCE=1, and with Kodo's own code if
+#                                               KODO_SOURCE_DIR names its source
+[[ -z ${KODO_SOURCE_DIR:-} ]] || KODO_SOURCE_DIR=$(realpath -m "$KODO_SOURCE_DIR")
 # shellcheck source=scripts/lib.sh
 . "$(dirname "$0")/lib.sh"
 [ $# = 0 ] || die "scripts/release-gate.sh takes no arguments; scripts/test STAGE runs one of its stages"
 [[ ${K8S_ACCEPTANCE:-0} == [01] ]] || die "K8S_ACCEPTANCE must be 0 or 1, not \"$K8S_ACCEPTANCE\""
-[ "${KODO_ACCEPTANCE:-0}" = 0 ] || die "KODO_ACCEPTANCE is set, but this version has no Kodo profile to test"
+[[ ${KODO_ACCEPTANCE:-0} == [01] ]] || die "KODO_ACCEPTANCE must be 0 or 1, not \"$KODO_ACCEPTANCE\""
 exec scripts/test gate

@@ -136,13 +136,15 @@ class Run:
                     self.report(running.pop(ended), *ended.result())
 
 
-def phases_of(names: Sequence[str], acceptance: bool) -> list[Sequence[Stage]]:
+def phases_of(names: Sequence[str], acceptance: bool, kodo: bool = False, kodo_source: bool = False) -> list[Sequence[Stage]]:
     """What the command line asks for. A phase starts when the one before it has ended."""
     if not names:
         return [stages.SUITE]
     if list(names) == ["gate"]:
-        return [stages.SUITE, (stages.K8S_ACCEPTANCE if acceptance else ()) + stages.GATE]
-    known = {stage.name: stage for stage in stages.SUITE + stages.K8S_ACCEPTANCE + stages.GATE}
+        profile = (stages.KODO,) * kodo + (stages.KODO_REPLAY,) * (kodo and kodo_source) + (stages.KODO_K8S,) * (kodo and acceptance)
+        return [stages.SUITE, (stages.K8S_ACCEPTANCE if acceptance else ()) + profile + stages.GATE]
+    optional = (*stages.K8S_ACCEPTANCE, stages.KODO, stages.KODO_REPLAY, stages.KODO_K8S)
+    known = {stage.name: stage for stage in stages.SUITE + optional + stages.GATE}
     wanted = {each for name in names for each in (stages.QUICK if name == "quick" else (name,))}
     for name in sorted(wanted - known.keys()):
         sys.exit(f"Error: there is no stage \"{name}\". The stages are: {' '.join(known)}. `quick` stands for: {' '.join(stages.QUICK)}.")
@@ -153,7 +155,8 @@ def phases_of(names: Sequence[str], acceptance: bool) -> list[Sequence[Stage]]:
 
 def main() -> int:
     acceptance = sys.argv[1:] == ["gate"] and os.environ.get("K8S_ACCEPTANCE") == "1"
-    phases = phases_of(sys.argv[1:], acceptance)
+    kodo, kodo_source = sys.argv[1:] == ["gate"] and os.environ.get("KODO_ACCEPTANCE") == "1", bool(os.environ.get("KODO_SOURCE_DIR"))
+    phases = phases_of(sys.argv[1:], acceptance, kodo, kodo_source)
     run, began = Run(ROOT / "build" / "test"), time.monotonic()
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, run.interrupt)
@@ -167,6 +170,8 @@ def main() -> int:
     if acceptance and run.total.skipped:
         print("FAIL K8S_ACCEPTANCE=1 permits no skipped test")
         run.total += Count(failed=1)
+    if kodo and not kodo_source:
+        print("NOT RUN the replay of Kodo's own source: KODO_SOURCE_DIR is not set")
     if run.stopped and not run.total.failed:
         print("FAIL the run was interrupted")
         run.total += Count(failed=1)

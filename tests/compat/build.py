@@ -73,6 +73,12 @@ def go_ledger():
 
 
 @one_at_a_time
+def kodo_standin():
+    go_build(ROOT / "tests" / "kodo" / "standin", OUT / "kodo-standin", "./cmd/kodo-standin")
+    return [str(OUT / "kodo-standin")]
+
+
+@one_at_a_time
 def nsq_programs():
     """Name -> path of the programs of NSQ 1.3.0."""
     directory = OUT / "nsq"

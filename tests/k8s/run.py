@@ -4,12 +4,13 @@
     run.py base|multi [--only A1,A2] [--programs build/release/bin] [--keep]     on a cluster that it starts on this machine (k8s/cluster)
     run.py base|multi --context NAME                                             on one that is there, which has the images of images.py and a default storage class
 
-base has one Broker, multi three. One line a row; logs and objects of what failed are kept; a last line `N passed, N failed`.
+base has one Broker and multi three; kodo, which runs like them, takes the Kodo profile through its life on six Nodes that enforce NetworkPolicies.
+One line a row; logs and objects of what failed are kept; a last line `N passed, N failed`.
 """
 import argparse, os, pathlib, shutil, subprocess, sys, time
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "compat"))
-import base, build, multi     # noqa: F401  some hold the rows
+import base, build, kodo, multi     # noqa: F401  some hold the rows
 from cluster_under_test import Queue
 from images import ROOT, Images
 from kube import Kube, until
@@ -59,27 +60,28 @@ def refused():
 
 def main():
     parser = argparse.ArgumentParser(usage=__doc__)
-    parser.add_argument("which", choices=("base", "multi"))
+    parser.add_argument("which", choices=("base", "multi", "kodo"))
     parser.add_argument("--only", default="")
     parser.add_argument("--context")
     parser.add_argument("--programs", default=ROOT / "build" / "release" / "bin", type=pathlib.Path)
     parser.add_argument("--nodes", default="")
     parser.add_argument("--keep", action="store_true", help="leave the cluster running, for a look or the next run")
     line = parser.parse_args()
-    nodes = (line.nodes or ("n1 n2" if line.which == "base" else "n1 n2 n3")).split()
+    nodes = (line.nodes or {"base": "n1 n2", "kodo": "n1 n2 n3 n4 n5 n6"}.get(line.which, "n1 n2 n3")).split()
     folder = ROOT / "build" / "k8s" / line.which
     shutil.rmtree(folder, ignore_errors=True)
     folder.mkdir(parents=True)
     if not line.context and refused():
         print("skipped: %s\n0 passed, 0 failed, 1 skipped" % refused())
         return
-    machine = None if line.context else Machine(nodes)
+    machine = None if line.context else Machine(nodes, policies=line.which == "kodo")
     name = "acceptance-%d" % (time.time() % 1e6)
     kube = Kube(line.context, name)
     try:
         if machine:
             machine.up(line.keep)
-            archives = Images(machine.folder / "images" / "test", line.programs, build.go_client()).make()
+            clients = build.go_client() + (build.kodo_standin() if line.which == "kodo" else [])
+            archives = Images(machine.folder / "images" / "test", line.programs, clients).make()
             for node in nodes:
                 machine.load(node, *archives)
             machine.disks(name, megabytes=multi.DISK_MEGABYTES if line.which == "multi" else None)

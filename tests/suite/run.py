@@ -64,6 +64,13 @@ class Runner(unittest.TestCase):
         self.assertEqual(set(rest).difference(phases_of(["gate"], acceptance=False)[1]), set(stages.K8S_ACCEPTANCE))
         self.assertLessEqual({name for stage in (*suite, *rest) for name in stage.after} | set(stages.QUICK), set(names))
 
+    def test_the_Kodo_stages_run_when_what_they_need_is_there(self):
+        def chosen(*flags):
+            return [stage.name for stage in phases_of(["gate"], *flags)[1] if stage.name.startswith("kodo")]
+        self.assertEqual(chosen(True, False, True), [])
+        self.assertEqual(chosen(False, True, False), ["kodo"])
+        self.assertEqual(chosen(True, True, True), ["kodo", "kodo-replay", "kodo-k8s"])
+
     def test_an_unknown_stage_is_named(self):
         with self.assertRaisesRegex(SystemExit, 'no stage "unti"'):
             phases_of(["unti"], acceptance=False)
