@@ -2,10 +2,10 @@
 """rustqueue-proxy beside haproxy in TCP mode, in turn in one run: rustqueue-bench publishes through each to the same Broker, and without a proxy. The
 Topic is ephemeral, so that no disk is measured.
 
-    proxy.py [--programs build/release/bin] [--rounds 3] [--messages 400000] [--tunnels 10000]
+    proxy.py [--programs build/release/bin] [--rounds 3] [--messages 400000] [--tunnels 10000] [--older PROGRAM]
 
 Prints, for each kind of publish, messages a second and the CPU that the proxy took for each; then what idle tunnels cost: memory of the proxy's process for each,
-and its CPU over ten seconds. With `--rounds 0` only that.
+and its CPU over ten seconds. With `--rounds 0` only that. `--older` adds the rustqueue-proxy of an earlier release to the comparison.
 """
 import argparse, json, os, pathlib, resource, socket, statistics, subprocess, sys, tempfile, time
 
@@ -73,7 +73,9 @@ def publish(bench, port, messages, flags):
 def has_ended(connection):
     connection.setblocking(False)
     try:
-        return connection.recv(1, socket.MSG_PEEK) == b""       # otherwise a heartbeat
+        while connection.recv(4096):        # the reply to IDENTIFY, and heartbeats
+            pass
+        return True
     except BlockingIOError:
         return False
 
@@ -84,7 +86,7 @@ def idle(process, port, count):
     try:
         for _ in range(count):
             tunnels.append(socket.create_connection(("127.0.0.1", port), 20))
-            tunnels[-1].sendall(b"  V2")
+            tunnels[-1].sendall(b"  V2IDENTIFY\n\0\0\0\2{}")
         time.sleep(3)
         memory, cpu = resident_bytes(process) - before, cpu_seconds(process)
         time.sleep(10)
@@ -103,6 +105,7 @@ def main():
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--messages", type=int, default=400000)
     parser.add_argument("--tunnels", type=int, default=10000)
+    parser.add_argument("--older")
     args = parser.parse_args()
     bin, processes = pathlib.Path(args.programs), {}
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
@@ -111,7 +114,7 @@ def main():
     with tempfile.TemporaryDirectory(prefix="rustqueue-proxy-") as directory:
         broker = check.Server("%s --config {config}" % (bin / "rustqueued"), os.path.join(directory, "data"), 1, 1,
                               {"limits": {"max_connections": 30000, "heartbeat_interval_ms": 60000}}).wait_ready()
-        ports = {name: check.free_port(None) for name in ("haproxy", "proxy", "http", "discovery")}
+        ports = {name: check.free_port(None) for name in ("haproxy", "discovery")}
         try:
             config = os.path.join(directory, "haproxy.cfg")
             pathlib.Path(config).write_text(HAPROXY % (hard // 2 - 100, ports["haproxy"], broker.tcp))
@@ -120,11 +123,15 @@ def main():
             processes["haproxy"] = start(["haproxy", "-f", config], ports["haproxy"], directory, "haproxy")
             start_discovery = [str(bin / "rustqueue-discovery"), "--brokers", "127.0.0.1:%d" % broker.http, "--address", "127.0.0.1:%d" % ports["discovery"]]
             processes["discovery"] = start(start_discovery, ports["discovery"], directory, "discovery")
-            processes["rustqueue-proxy"] = start([str(bin / "rustqueue-proxy"), "--discovery-urls", "http://127.0.0.1:%d" % ports["discovery"], "--tcp-address",
-                                                  "127.0.0.1:%d" % ports["proxy"], "--http-address", "127.0.0.1:%d" % ports["http"], "--max-connections", "30000",
-                                                  "--tcp-max-connection-age-seconds", "0"], ports["proxy"], directory, "proxy")
+            ways = {"no proxy": (broker.tcp, None), "haproxy": (ports["haproxy"], processes["haproxy"])}
+            for name, program in {"rustqueue-proxy": str(bin / "rustqueue-proxy"), "older rustqueue-proxy": args.older}.items():
+                if program:
+                    port = check.free_port(None)
+                    processes[name] = start([program, "--discovery-urls", "http://127.0.0.1:%d" % ports["discovery"], "--tcp-address", "127.0.0.1:%d" % port,
+                                             "--http-address", "127.0.0.1:0", "--max-connections", "30000", "--tcp-max-connection-age-seconds", "0"],
+                                            port, directory, name)
+                    ways[name] = (port, processes[name])
             time.sleep(3)
-            ways = {"no proxy": (broker.tcp, None), "haproxy": (ports["haproxy"], processes["haproxy"]), "rustqueue-proxy": (ports["proxy"], processes["rustqueue-proxy"])}
             print("| publish | " + " | ".join(ways) + " |\n| --- |" + " --- |" * len(ways))
             for work, flags in WORKS.items() if args.rounds else ():
                 rates, costs = {w: [] for w in ways}, {w: [] for w in ways}
@@ -137,7 +144,7 @@ def main():
                         costs[way].append((cpu_seconds(process) - before) / count * 1e6 if process else 0)
                 print("| %s | " % work + " | ".join("%s/s, %.2f us" % (format(round_to(statistics.median(rates[w])), ","), statistics.median(costs[w]))
                                                    for w in ways) + " |", flush=True)
-            for name in ("haproxy", "rustqueue-proxy"):
+            for name in list(ways)[1:] if args.tunnels else ():
                 memory, cpu = idle(processes[name], ways[name][0], args.tunnels)
                 print("%s: %d idle tunnels take %.0f bytes each and %.2f s of CPU in 10 s" % (name, args.tunnels, memory, cpu), flush=True)
         finally:
