@@ -91,8 +91,7 @@ Cutover next_cutover(const CutoverInputs& in) {
   next.profile = in.enabled || out.retained;
   next.gateways = out.gateways_active || out.retained ? kGatewayCount : 0;
 
-  const bool gateways_serve = out.gateways_ready || cutover_bug(in, "disrupt_without_gateways");
-  out.disruptions_allowed = !in.enabled || (gateways_serve && out.grace_elapsed && out.restart_confirmed);
+  out.disruptions_allowed = !in.enabled || (out.gateways_ready && out.grace_elapsed && out.restart_confirmed);
   return out;
 }
 

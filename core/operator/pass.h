@@ -63,6 +63,7 @@ class Pass {
   void advance_cutover();
   void hold();
   void wait_for_cutover();
+  void guard_baseline();
   void apply_topology(const Blueprint& from, bool wanted, const kube::Resource& resource, Object object);
   void remove_if_owned(const kube::Resource& resource, const std::string& name);
   void apply_gateways(const Blueprint& from);

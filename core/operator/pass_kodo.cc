@@ -85,6 +85,15 @@ void Pass::wait_for_cutover() {
   report_.message = cutover_->message;
 }
 
+// A nonce that is set between this pass's read and its status write precedes the advertisement, and must not confirm it. The
+// status that captures the baseline is therefore written only if the RustQueue has not changed.
+void Pass::guard_baseline() {
+  if (!report_.restart_baseline || !*report_.restart_baseline || plan_.status.empty()) return;
+  const Json* stored = kube::find(seen_.queue, {"status", "kodoProducerRestartBaselineNonce"});
+  if (stored == nullptr || !stored->is_string())
+    plan_.status["metadata"] = Object{{"resourceVersion", to_json(kube::version_of(seen_.queue))}};
+}
+
 // For the objects that the cutover controls.
 void Pass::apply_topology(const Blueprint& from, bool wanted, const kube::Resource& resource, Object object) {
   const std::string name(from_json(object.at("metadata").at("name").get_string()));

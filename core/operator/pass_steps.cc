@@ -176,6 +176,7 @@ Plan Pass::conclude() {
   if (const Array& history = kube::list_at(was, {"operationHistory"}); !history.empty() && seen_.planted("repeat_history"))
     status["operationHistory"].as_array().push_back(history.back());
   plan_.status = status_patch(was, status);
+  guard_baseline();
   tell_phase(was);
   return std::move(plan_);
 }

@@ -23,7 +23,7 @@ TEST(KodoCutover, K_31_OP_84_a_new_installation_starts_direct_and_advances_in_or
   EXPECT_EQ(scene.phase(), "WaitingForKodoAdvertisement");
   scene.discoveries_ready["kodo"] = 2;
   scene.turn();
-  EXPECT_EQ(scene.done, std::vector<std::string>{"apply services/q-discovery"});
+  EXPECT_EQ(scene.done, std::vector{fmt::format("apply {}/q-discovery", kServices.plural)});
   EXPECT_EQ(scene.route(), "kodo");
   EXPECT_EQ(scene.phase(), "WaitingForKodoCutover");
   scene.skip(630);
@@ -218,6 +218,17 @@ TEST(KodoCutover, K_43_the_grace_starts_with_the_first_status_after_the_switch) 
   EXPECT_TRUE(scene.advertised());
   EXPECT_EQ(scene.baseline(), R"("restarted")");
   EXPECT_EQ(scene.condition("KodoCutoverReady"), "False WaitingForDiscoveryGrace");
+}
+
+TEST(KodoCutover, K_09_the_baseline_is_stored_only_over_the_version_that_it_was_read_from) {
+  KodoScene scene;
+  scene.install();
+  scene.enable();
+  ASSERT_TRUE(scene.run_until([&] { return scene.mode() == "kodo"; }));
+  scene.queue.at("metadata").as_object()["resourceVersion"] = "77";
+  EXPECT_EQ(kube::version_of(scene.turn().status), "77");
+  scene.kodo("producerRestartNonce", "1");
+  EXPECT_FALSE(scene.turn().status.contains("metadata"));
 }
 
 TEST(KodoCutover, a_switch_back_that_no_status_recorded_still_resets_the_fence) {

@@ -59,10 +59,13 @@ TEST(KodoDecommission, K_19_K_49_OP_91_Brokers_roll_first_then_discovery_and_the
   EXPECT_EQ(scene.gateway_replicas(), 3);
   scene.skip(660);
   scene.turn();
-  for (const char* step :
-       {"statefulsets/q-kodo-gateway", "services/q-kodo-publish", "services/q-kodo-gateways",
-        "poddisruptionbudgets/q-kodo-gateway-pdb", "networkpolicies/q-kodo-gateway-ingress", "networkpolicies/q-proxy-ingress"})
-    EXPECT_EQ(std::ranges::count(scene.done, std::string("delete ") + step), 1) << step;
+  for (const auto& [resource, name] : {std::pair{kStatefulSets, "q-kodo-gateway"},
+                                       {kServices, "q-kodo-publish"},
+                                       {kServices, "q-kodo-gateways"},
+                                       {kBudgets, "q-kodo-gateway-pdb"},
+                                       {kPolicies, "q-kodo-gateway-ingress"},
+                                       {kPolicies, "q-proxy-ingress"}})
+    EXPECT_EQ(std::ranges::count(scene.done, fmt::format("delete {}/{}", resource.plural, name)), 1) << name;
   EXPECT_EQ(scene.condition("Ready"), "True Ready");
   EXPECT_EQ(scene.condition("KodoDirectBrokersAdvertised"), "True Advertised");
   const std::string_view config = kube::text_at(scene.object(kube::kConfigMaps, "q-config"), {"data", "rustqueue.toml"});
