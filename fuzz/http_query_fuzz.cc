@@ -3,8 +3,26 @@
 #include <string>
 
 #include "core/base/check.h"
+#include "core/broker/http_arguments.h"
 #include "core/broker/http_publish.h"
 #include "core/http/query.h"
+#include "core/nsq/names.h"
+
+namespace {
+
+// What the routes for peek, dead letters and policies accept is within their limits.
+void check_arguments(std::string_view query) {
+  using namespace rq::broker;
+  for (const Route route : {Route::peek, Route::dead_letters})
+    if (const auto peek = parse_peek(route, query))
+      RQ_CHECK(rq::nsq::valid_name(peek->topic) && peek->limit >= 1 && peek->limit <= kPeekMessagesMax);
+  for (const Route route : {Route::letters_redrive, Route::letters_purge, Route::letters_move})
+    if (const auto transfer = parse_transfer(route, query))
+      RQ_CHECK(rq::nsq::valid_name(transfer->channel) && transfer->limit >= 1 && transfer->limit <= kRedriveMessagesMax);
+  if (const auto policy = parse_policy(query)) RQ_CHECK(policy->policy.valid());
+}
+
+}  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view text(reinterpret_cast<const char*>(data), size);
@@ -12,6 +30,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     RQ_CHECK(target->path == "*" || target->path.starts_with('/'));
     (void)rq::http::Query::parse(target->query);
   }
+  check_arguments(text);
   const std::size_t cut = text.find('\n');
   if (cut == std::string_view::npos) return 0;
   const rq::broker::PublishLimits limits{64, 4'096, 1'000};

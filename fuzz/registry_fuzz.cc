@@ -1,9 +1,11 @@
-// Registry documents and lists of producers: whatever is read of them keeps its rules, and the catalog made from it stays whole.
+// Registry documents, lists of owners and of producers: whatever is read of them keeps its rules, and the catalog made from it
+// stays whole.
 #include <algorithm>
 #include <cstdint>
 
 #include "core/base/check.h"
 #include "core/discovery/catalog.h"
+#include "core/discovery/owners.h"
 #include "core/nsq/names.h"
 #include "core/wire/producers.h"
 #include "core/wire/registry.h"
@@ -30,6 +32,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const auto& list = producers->list;
     RQ_CHECK(std::is_sorted(list.begin(), list.end(), [](const auto& a, const auto& b) { return a.node_id < b.node_id; }));
   }
+  if (const auto owners = wire::read_owners(text); owners && owners->topics) {
+    check_order(
+        *owners->topics, [](const wire::RegistryTopic& topic) -> const auto& { return topic.name; });
+    for (const wire::RegistryTopic& topic : *owners->topics) RQ_CHECK(topic.ttl_seconds.value_or(0) <= wire::kTtlSecondsMax);
+  }
   const auto registry = wire::read_registry(text);
   if (!registry) return 0;
   check_order(
@@ -47,6 +54,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   catalog.observe("b:1", fewer, {});
   catalog.observe("a:1", fewer, {});
   catalog.check_invariants();
+  // What discovery writes for the Brokers, they can read.
+  discovery::Owners answer;
+  answer.refresh(catalog, {2, 2, true}, {});
+  RQ_CHECK(wire::read_owners(bytes_of(answer.json({}, {}))).has_value());
   catalog.retain({});
   RQ_CHECK(catalog.topics() == 0);
   return 0;

@@ -31,6 +31,7 @@ struct Gates {
   bool draining = false;       // publishes refused
   bool frozen = false;         // deliveries stopped
   bool stopping = false;       // both
+  bool handed_over = false;    // it drains for good and has given up its Channels: SUB is refused
   bool disk_pressure = false;  // publishes throttled
   bool accepting() const { return !draining && !stopping; }
   bool delivering() const { return !frozen && !stopping; }

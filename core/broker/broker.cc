@@ -29,6 +29,8 @@ void Broker::Impl::count_storage_errors(const queue::Events& events) {
   for (const auto& done : events.managed) count(done.outcome);
   for (const auto& done : events.stats) count(done.outcome);
   for (const auto& done : events.scrubbed) count(done.outcome);
+  for (const auto& done : events.peeked) count(done.outcome);
+  for (const auto& done : events.transferred) count(done.outcome);
 }
 
 void Broker::Impl::accept_connections(Now at) {
@@ -63,12 +65,15 @@ void Broker::Impl::route(Now at) {
   answer(routing.managed);
   for (queue::StatsDone& done : routing.stats) {
     if (waiter_kind(done.waiter) == WaiterKind::lookup) {
+      drop_provisional(done.topics);
       lookups.on_stats(done, at);
     } else {
       api.on_done(done);
     }
   }
   answer(routing.scrubbed);
+  answer(routing.peeked);
+  answer(routing.transferred);
   routing.clear();
 }
 
@@ -92,6 +97,7 @@ void Broker::Impl::run_machines(Now at) {
     sessions.flush(at);
     feeds.flush(at);
     lookups.settle(at, engine);
+    owners.settle(at);
     engine.advance(at);
     auth.settle(at);
   } while (!dirty.empty() || feeds.has_work() || !engine.events().empty() || auth.has_answers());
@@ -120,8 +126,10 @@ void Broker::set_drain(bool enabled, bool freeze) {
     impl_->host.log.log(io::Level::info, "drain", fmt::format("enabled={} freeze_deliveries={}", enabled, enabled && freeze));
   impl_->gates.draining = enabled;
   impl_->gates.frozen = enabled && freeze;
+  if (!enabled) impl_->gates.handed_over = false;
   impl_->gates_changed();
 }
+void Broker::hand_over() { impl_->gates.handed_over = true; }
 bool Broker::draining() const { return impl_->gates.draining; }
 bool Broker::frozen() const { return impl_->gates.frozen; }
 
@@ -150,6 +158,7 @@ void Broker::expire(Now now) {
   m.api.expire(now);
   m.auth.expire(now);
   m.lookups.expire(now);
+  m.owners.expire(now);
   m.engine.expire(now);
 }
 
@@ -176,6 +185,7 @@ Instant Broker::next_deadline() const {
   earliest = std::min(earliest, m.engine.next_deadline(m.now));
   earliest = std::min(earliest, m.auth.next_deadline());
   earliest = std::min(earliest, m.lookups.next_deadline());
+  earliest = std::min(earliest, m.owners.next_deadline());
   earliest = std::min(earliest, m.feeds.next_deadline());
   earliest = std::min(earliest, m.guard.next_deadline());
   earliest = std::min(earliest, m.tokens.next_deadline());

@@ -37,6 +37,7 @@ class Broker final : public io::Program, public ServerView {
 
   // Refuses publishes, and with `freeze` stops deliveries. Memory only.
   void set_drain(bool enabled, bool freeze) override;
+  void hand_over() override;
   bool starting() const override;
   bool draining() const;
   bool frozen() const;

@@ -13,6 +13,7 @@
 #include "core/broker/http_api.h"
 #include "core/broker/live_feeds.h"
 #include "core/broker/lookup_registration.h"
+#include "core/broker/owner_follower.h"
 #include "core/broker/session_table.h"
 #include "core/io/listener.h"
 
@@ -31,6 +32,7 @@ struct Broker::Impl {
         listener(host),
         auth(host, config, pool),
         lookups(host, config, pool),
+        owners(host, config, pool, engine),
         env{host, turn, config, engine, pool, node_budget, counters, gates, auth, dirty, identify_limits(config)},
         sessions(env),
         feeds(host, config, engine, pool, counters, gates, auth),
@@ -68,6 +70,7 @@ struct Broker::Impl {
   io::Listener listener;
   AuthService auth;
   LookupRegistration lookups;
+  OwnerFollower owners;
   std::vector<std::uint32_t> dirty;
   SessionEnv env;
   SessionTable sessions;

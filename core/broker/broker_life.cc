@@ -21,6 +21,7 @@ void Broker::Impl::end(int status, std::string why) {
   guard.end();
   tokens.end();
   lookups.end();
+  owners.end();
   listener.close();
   std::string fields = fmt::format("released={}", released);
   if (!ended->reason.empty()) fields += " reason=" + quoted(ended->reason);
@@ -45,6 +46,7 @@ void Broker::Impl::begin_stop(Now at) {
   gates.stopping = true;
   listener.close();
   lookups.end();
+  owners.end();
   http_server.stop_accepting();
   engine.end_scrub();
   gates_changed();
@@ -115,6 +117,7 @@ bool Broker::Impl::step(Now at) {
         phase = Phase::serving;
         listener.enable();
         lookups.begin(config.network.advertised_tcp_port, config.network.advertised_http_port);
+        owners.begin();
         if (config.queue.max_ack_gap == kAckGapUnset)
           host.log.log(io::Level::info, "ack_window_unset", R"(reason="queue.max_ack_gap = 65536 counts as unset")");
         host.log.log(io::Level::info, "serving",
@@ -130,7 +133,7 @@ bool Broker::Impl::step(Now at) {
       step_stop(at);
       break;
     case Phase::flushing:
-      if (engine.state() == queue::EngineState::stopped) end(0, "");
+      if (engine.state() == queue::EngineState::stopped && !owners.reading()) end(0, "");
       break;
     case Phase::idle:
     case Phase::ended:
@@ -149,6 +152,7 @@ void Broker::Impl::tell_dead_letters() {
 
 void Broker::Impl::look_at_volume(Now at) {
   tell_dead_letters();
+  engine.set_disk_short(guard.pressure() || used_percent(guard.usage()) >= config.storage.disk_low_watermark_percent);
   if (!guard.failed()) engine.hold_reserve(at, guard.usage().available, guard.room_for_reserve(queue::kReserveBytes));
   if (guard.eviction_due(at)) engine.evict_oldest(at);
 }

@@ -8,6 +8,7 @@
 #include "core/broker/auth_query.h"
 #include "core/broker/config_keys.h"
 #include "core/broker/lookup_registration.h"
+#include "core/broker/owner_follower.h"
 
 namespace rq::broker {
 namespace {
@@ -83,6 +84,10 @@ Failure check_list(const ConfigKey& key, const std::vector<std::string>& items) 
   if (key.name == "security.auth_http_addresses") {
     for (const std::string& item : items)
       if (!parse_auth_server(item)) return "must be host:port or an http:// or https:// URL, found \"" + item + "\"";
+  }
+  if (key.name == "node.discovery_urls") {
+    for (const std::string& item : items)
+      if (!parse_discovery_url(item)) return "must be host:port or an http:// or https:// URL, found \"" + item + "\"";
   }
   if (key.name != "network.nsqlookupd_tcp_addresses") return std::nullopt;
   if (items.size() > LookupRegistration::kServersMax)

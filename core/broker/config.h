@@ -40,6 +40,7 @@ struct Config {
   struct Node {
     std::uint64_t id = 1;
     std::string broadcast_address = "127.0.0.1";
+    std::vector<std::string> discovery_urls;  // where it learns what the other owners of its Topics have
   } node;
 
   struct Network {

@@ -26,6 +26,7 @@ constexpr ConfigKey kTable[] = {
 
     RQ_INT(node.id, kU64, "RUSTQUEUE_NODE_ID"),
     RQ_VAL(node.broadcast_address, "RUSTQUEUE_BROADCAST_ADDRESS"),
+    RQ_VAL(node.discovery_urls, "RUSTQUEUE_BROKER_DISCOVERY_URLS"),
 
     RQ_ADDR(network.tcp_address, "RUSTQUEUE_TCP_ADDRESS"),
     RQ_ADDR(network.http_address, "RUSTQUEUE_HTTP_ADDRESS"),

@@ -37,6 +37,7 @@ queue::EngineOptions engine_options(const Config& config, const Process& process
   o.ephemeral_queue_messages = config.queue.ephemeral_queue_messages;
   o.node_ephemeral_bytes = config.limits.node_ephemeral_bytes;
   o.console_management = config.security.console_management_enabled;
+  o.follows_owners = !config.node.discovery_urls.empty();
   o.ack_mode = config.queue.publish_ack_mode;
   o.relaxed_sync_messages = config.queue.relaxed_sync_messages;
   o.relaxed_sync_bytes = config.queue.relaxed_sync_bytes;

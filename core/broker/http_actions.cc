@@ -57,6 +57,15 @@ void HttpApi::act(Exchange& exchange) {
       return act_fences(exchange);
     case Route::live_feed:
       return act_live_feed(exchange);
+    case Route::peek:
+    case Route::dead_letters:
+      return act_peek(exchange);
+    case Route::letters_redrive:
+    case Route::letters_purge:
+    case Route::letters_move:
+      return act_transfer(exchange);
+    case Route::topic_policy:
+      return act_policy(exchange);
     case Route::storage_scrub:  // no time limit: a large volume takes its time
       return env_.engine.scrub(wait(exchange));
     default:
@@ -137,6 +146,13 @@ void HttpApi::act_admin(Exchange& exchange) {
   if (refuse_after_fault(exchange)) return;
   AdminParse parsed = parse_admin(exchange.routed->route, exchange.routed->target.query, env_.engine);
   if (parsed.refusal) return respond(exchange, std::move(*parsed.refusal));
+  if (parsed.tail) return env_.engine.empty(parsed.topic, parsed.channel, *parsed.tail, wait(exchange), now_);
+  if (parsed.if_tail) {
+    if (!env_.gates.draining || env_.node_budget.used_by_publishes() > 0 || env_.engine.tail() != *parsed.if_tail)
+      return respond(exchange,
+                     http::error_response(409, "E_CHANNEL_NOT_IDLE", "the Broker is not draining, or has newer messages"));
+    env_.broker.hand_over();
+  }
   Waiter waiter;
   if (parsed.action == queue::Admin::delete_topic || parsed.action == queue::Admin::delete_channel)
     waiter.removes = std::make_unique<RemovedName>(RemovedName{parsed.topic, parsed.channel});
@@ -148,6 +164,7 @@ void HttpApi::on_done(const queue::AdminDone& done) {
   note_removal(waiter, done.outcome);
   Exchange* exchange = find_alive(waiter.exchange);
   if (exchange == nullptr) return;
+  if (exchange->routed->route == Route::topic_policy) return answer_policy(*exchange, done);
   if (exchange->routed->route == Route::fences_sync)
     return respond(*exchange, done.outcome.ok() ? http::json_response(R"({"status":"ok"})") : native_outcome(done.outcome));
   respond(*exchange, done.outcome.ok() ? http::empty_response() : outcome_response(done.outcome));

@@ -1,5 +1,6 @@
 #include "core/broker/http_admin.h"
 
+#include "core/base/hex.h"
 #include "core/base/host_port.h"
 #include "core/base/json_reader.h"
 #include "core/base/json_writer.h"
@@ -85,6 +86,14 @@ AdminParse parse_admin(Route route, std::string_view text, const queue::Engine& 
   if (!query) return admin_refused(400, "INVALID_REQUEST");
   AdminParse out;
   out.action = admin_action(route).value();
+  const bool empties = out.action == queue::Admin::empty_topic || out.action == queue::Admin::empty_channel;
+  const std::string key = empties ? "tail" : "if_tail";
+  if (const std::string* text_of_tail = query->find(key);
+      text_of_tail && (empties || out.action == queue::Admin::delete_channel)) {
+    std::optional<storage::MessageId>& tail = empties ? out.tail : out.if_tail;
+    tail = parse_hex16(*text_of_tail);
+    if (!tail) return {http::error_response(400, "E_BAD_ARGUMENT", key + " must be 16 lowercase hexadecimal digits"), {}, {}, {}};
+  }
   return on_channel(out.action) ? parse_channel(std::move(out), *query, engine) : parse_topic(std::move(out), *query, engine);
 }
 

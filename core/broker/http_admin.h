@@ -15,6 +15,8 @@ struct AdminParse {
   std::optional<http::Response> refusal;
   queue::Admin action = queue::Admin::create_topic;
   std::string topic, channel;
+  std::optional<storage::MessageId> tail = {};     // of an empty
+  std::optional<storage::MessageId> if_tail = {};  // of the deletion of a Channel in a hand-over
 };
 AdminParse parse_admin(Route route, std::string_view query, const queue::Engine& engine);
 

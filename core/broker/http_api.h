@@ -73,6 +73,8 @@ class HttpApi {
   void on_done(const queue::ManagedDone& done);
   void on_done(const queue::ScrubDone& done);
   void on_done(queue::StatsDone& done);
+  void on_done(queue::PeekDone& done);
+  void on_done(const queue::TransferDone& done);
 
  private:
   // One request, from its head to its answer; by slot of its connection.
@@ -81,7 +83,7 @@ class HttpApi {
     std::optional<Routed> routed;                  // nothing: `refusal` is the answer
     std::optional<http::Response> refusal;         // once the unwanted body is gone
     std::uint64_t charge = 0;                      // of the node's budget, for its body
-    std::string operation;                         // "Topic" or "Topic/Channel" of the management operation under way
+    std::string operation;                         // for the log: what the management operation under way concerns
   };
   // What a request deletes; without a Channel it is the Topic.
   struct RemovedName {
@@ -92,7 +94,8 @@ class HttpApi {
     http::ExchangeId exchange = http::ExchangeId::none;
     std::uint64_t charge = 0;  // of the node's budget
     std::uint64_t messages = 0, bytes = 0;
-    std::unique_ptr<RemovedName> removes;  // the lookups hear of it once it is done
+    std::unique_ptr<RemovedName> removes;    // the lookups hear of it once it is done
+    bool bodies = false, whole_log = false;  // of a peek
   };
 
   // http_api.cc: from the head to the whole request, and back
@@ -130,6 +133,12 @@ class HttpApi {
   queue::WaiterId wait(Exchange& exchange, Waiter waiter);
   Waiter take_waiter(queue::WaiterId id);
   void note_removal(const Waiter& waiter, const queue::Outcome& outcome);
+
+  // http_backlog.cc: peek, dead letters and policies
+  void act_peek(Exchange& exchange);
+  void act_transfer(Exchange& exchange);
+  void act_policy(Exchange& exchange);
+  void answer_policy(Exchange& exchange, const queue::AdminDone& done);
 
   // http_documents.cc: what the Broker says about itself
   void act_stats(Exchange& exchange);

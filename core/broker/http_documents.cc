@@ -82,11 +82,14 @@ void HttpApi::on_done(queue::StatsDone& done) {
   if (exchange == nullptr) return;
   if (!done.outcome.ok()) return respond(*exchange, outcome_response(done.outcome));
   const Route route = exchange->routed->route;
+  if (is_lookup(route) || (route == Route::registry && !io::planted(env_.host, "register_provisional_channels")))
+    drop_provisional(done.topics);
   const std::uint64_t bytes = memory_of(done.topics);
   if (token_class(route) != TokenClass::none) return answer_native(*exchange, std::move(done.topics), bytes);
   if (server_.output_bytes() > kOutputBytesMax) return respond(*exchange, too_many_unread());  // many may have asked at once
   if (route == Route::native_stats)
-    return respond(*exchange, native_stats_json(env_.config.node.id, now_.wall, std::move(done.topics)), http::kJson, bytes);
+    return respond(*exchange, native_stats_json(env_.config.node.id, env_.engine.tail(), now_.wall, std::move(done.topics)),
+                   http::kJson, bytes);
   if (route == Route::metrics) return respond(*exchange, metrics(std::move(done.topics)), "text/plain; version=0.0.4", bytes);
   if (is_lookup(route)) {
     const auto& network = env_.config.network;
@@ -156,6 +159,7 @@ std::unique_ptr<http::Rendering> HttpApi::metrics(std::vector<queue::TopicStats>
   input.certificate_expiry = env_.host.net.certificate_expiry();
   input.detailed = env_.config.metrics.detailed_queue_metrics;
   input.max_detailed_series = env_.config.metrics.max_detailed_series;
+  input.extension_ended = env_.engine.extension_ended();
   input.counters = env_.counters;
   input.engine = env_.engine.metrics();
   input.topics = std::move(topics);

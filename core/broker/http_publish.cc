@@ -118,11 +118,12 @@ http::Response outcome_response(const queue::Outcome& outcome) {
     case Code::topic_not_found:
       return http::error_response(404, "TOPIC_NOT_FOUND");
     case Code::channel_not_found:
-      return http::error_response(404, "CHANNEL_NOT_FOUND");
+      return http::error_response(404, "CHANNEL_NOT_FOUND", outcome.detail);
     case Code::topic_limit:
     case Code::channel_limit:
     case Code::worker_limit:
     case Code::consumer_limit:
+    case Code::busy:
       return http::error_response(429, "E_THROTTLED", outcome.detail);
     case Code::topic_retiring:
       return http::error_response(409, "E_TOPIC_RETIRING", outcome.detail);
@@ -150,6 +151,18 @@ http::Response outcome_response(const queue::Outcome& outcome) {
       return http::error_response(409, "E_OPERATION_CONFLICT", outcome.detail);
     case Code::invalid_tombstone:
       return http::error_response(400, "E_BAD_TOMBSTONE", outcome.detail);
+    case Code::bad_tail:
+      return http::error_response(409, "E_BAD_TAIL", outcome.detail);
+    case Code::via_required:
+      return http::error_response(409, "E_VIA_REQUIRED", outcome.detail);
+    case Code::ambiguous_name:
+      return http::error_response(409, "E_AMBIGUOUS_NAME", outcome.detail);
+    case Code::ttl_topic:
+      return http::error_response(409, "E_TTL_TOPIC", outcome.detail);
+    case Code::no_dead_letters:
+      return http::error_response(409, "E_NO_DEAD_LETTERS", outcome.detail);
+    case Code::message_not_found:
+      return http::error_response(404, "E_MESSAGE_NOT_FOUND", outcome.detail);
     case Code::storage:
       return http::error_response(503, "E_STORAGE", outcome.detail);
     case Code::ok:

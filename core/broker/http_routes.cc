@@ -47,6 +47,12 @@ constexpr Entry kRoutes[] = {
     {"/v1/drain", "GET", Route::drain_get},
     {"/v1/drain", "POST", Route::drain_post},
     {"/v1/manage/fences/sync", "POST", Route::fences_sync},
+    {"/v1/peek", "GET", Route::peek},
+    {"/v1/dead-letters", "GET", Route::dead_letters},
+    {"/v1/dead-letters/redrive", "POST", Route::letters_redrive},
+    {"/v1/dead-letters/purge", "POST", Route::letters_purge},
+    {"/v1/dead-letters/move", "POST", Route::letters_move},
+    {"/v1/topics/policy", "POST", Route::topic_policy},
 };
 constexpr std::string_view kConfigPrefix = "/config/";
 constexpr std::string_view kTopicsPrefix = "/v1/manage/topics/";
@@ -231,6 +237,13 @@ TokenClass token_class(Route route) {
   if (admin_action(route) || route == Route::drain_post || route == Route::storage_scrub || route == Route::config_put)
     return TokenClass::admin;
   switch (route) {
+    case Route::peek:
+    case Route::dead_letters:
+    case Route::letters_redrive:
+    case Route::letters_purge:
+    case Route::letters_move:
+    case Route::topic_policy:
+      return TokenClass::admin;
     case Route::observe:
     case Route::observe_head:
       return TokenClass::console;

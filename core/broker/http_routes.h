@@ -52,6 +52,12 @@ enum class Route : std::uint8_t {
   manage_channel,  // argument: the action
   fences_sync,
   live_feed,  // argument: the Topic
+  peek,
+  dead_letters,
+  letters_redrive,
+  letters_purge,
+  letters_move,
+  topic_policy,
 };
 
 struct Routed {

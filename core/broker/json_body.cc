@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "core/base/hex.h"
 #include "core/base/json_reader.h"
 #include "core/base/text.h"
 
@@ -214,18 +215,23 @@ JsonBody<queue::ManagedRequest> parse_managed(bool on_channel, std::string_view 
   Signed deadline(request.tombstone_until_ms);
   Text mode(policy.mode), mode_alias(policy.mode_alias);
   JsonOptionalUnsigned ttl(policy.ttl), ttl_alias(policy.ttl_alias);
+  std::optional<std::string> tail;
+  Text tail_target(tail);
   JsonObject document;
   document.add("operation_id", id);
   document.add("topic", topic);
   if (on_channel) document.add("channel", channel);
   document.add("expected_revision", revision);
   document.add("tombstone_until_ms", deadline, Need::optional);
+  document.add("tail", tail_target, Need::optional);
   document.add("delivery_mode", mode, Need::optional);
   document.add("deliveryMode", mode_alias, Need::optional);
   document.add("message_ttl_seconds", ttl, Need::optional);
   document.add("messageTtlSeconds", ttl_alias, Need::optional);
   out.refusal = read_body(content_type, body, document);
   if (!out.refusal && !take_policy(policy, request.policy)) out.refusal = bad_body(422, "delivery_mode: RELIABLE or TTL_DISCARD");
+  if (tail) request.tail = parse_hex16(*tail);
+  if (!out.refusal && tail && !request.tail) out.refusal = bad_body(422, "tail: 16 lowercase hexadecimal digits");
   return out;
 }
 

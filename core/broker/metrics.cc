@@ -69,6 +69,7 @@ void put_runtime(MetricsText& out, const MetricsInput& input) {
   out.counter("rustqueue_dead_letter_messages_total", "Messages moved to dead letters.", engine.dead_letter_messages);
   out.counter("rustqueue_dead_letter_refusals_total", "Moves to dead letters that were refused, retries included.",
               engine.dead_letter_refusals);
+  out.counter("rustqueue_redriven_messages_total", "Dead letters moved back to their Channel.", engine.redriven_messages);
   out.counter("rustqueue_retention_expired_messages_total", "Messages moved for their age.", engine.retention_expired_messages);
   out.counter("rustqueue_protocol_errors_total", "Fatal protocol errors of clients.", n.protocol_errors);
   out.counter("rustqueue_auth_failures_total", "AUTH refused, on NSQ connections and live feeds.", n.auth_failures);
@@ -102,6 +103,9 @@ void put_aggregates(MetricsText& out, const MetricsInput& input) {
   out.counter("rustqueue_channel_commit_workers_rejected_total", "Always 0.", 0);
   out.gauge("rustqueue_topics", "Topics.", sums.topics);
   out.gauge("rustqueue_channels", "Channels.", sums.channels);
+  out.gauge("rustqueue_provisional_channels", "Channels that only other Brokers have durably.", sums.provisional_channels);
+  out.gauge("rustqueue_bootstrap_extension_ended", "1 while messages are not kept for Channels that discovery cannot report.",
+            input.extension_ended ? 1 : 0);
   out.gauge("rustqueue_topic_messages_total", "Stored messages.", sums.messages);
   out.counter("rustqueue_ttl_discarded_messages_total", "Messages discarded at their TTL.", engine.ttl_discarded_messages);
   out.gauge("rustqueue_publish_unsynced_messages", "Messages a power loss could take.", sums.unsynced_messages);

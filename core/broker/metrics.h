@@ -21,6 +21,7 @@ struct MetricsInput {
   std::uint64_t tcp_connections = 0, http_connections = 0, websocket_connections = 0;
   std::uint64_t publish_bytes_in_flight = 0;
   bool disk_pressure = false;
+  bool extension_ended = false;
   io::DiskUsage disk;                          // of the latest good reading
   std::optional<WallTime> certificate_expiry;  // its family is left out without one: 0 would have run out long ago
   bool detailed = false;

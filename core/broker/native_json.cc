@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/hex.h"
 #include "core/broker/http_publish.h"
 #include "core/broker/queue_totals.h"
 #include "core/broker/stats_walk.h"
@@ -30,7 +31,7 @@ void put_head(JsonWriter& json, const NodeView& node, bool consume_ready) {
 class Registry final : public StatsWalk {
  public:
   Registry(const NodeView& node, std::vector<queue::TopicStats> topics)
-      : StatsWalk(topics_only(std::move(topics))), node_(node) {}
+      : StatsWalk(topics_only(std::move(topics))), node_(node), tail_(node.engine.tail()) {}
 
  private:
   void begin() override {
@@ -40,14 +41,20 @@ class Registry final : public StatsWalk {
     put_head(json_, node_, head_consume_ready(node_) && (node_.gates.accepting() || sums.any()));
     json_.key("broadcast_address").value(config.node.broadcast_address).key("tcp_port").value(config.network.advertised_tcp_port);
     json_.key("http_port").value(config.network.advertised_http_port).key("stored_messages").value(sums.messages);
-    json_.key("depth").value(sums.depth).key("in_flight").value(sums.in_flight).key("topics").begin_array();
+    json_.key("depth").value(sums.depth).key("in_flight").value(sums.in_flight).key("tail").value(hex16(tail_));
+    json_.key("topics").begin_array();
   }
   void begin_topic(const queue::TopicStats& topic) override {
     json_.begin_object().key("name").value(topic.name).key("paused").value(topic.paused).key("channels").begin_array();
   }
   void begin_channel(const queue::TopicStats&, const queue::ChannelStats& channel) override { json_.value(channel.name); }
   void end_topic(const queue::TopicStats& topic) override {
-    json_.end_array().key("stored_messages").value(topic.message_count).end_object();
+    json_.end_array().key("stored_messages").value(topic.message_count);
+    json_.key("delivery_mode").value(topic.ttl_discard ? "TTL_DISCARD" : "RELIABLE");
+    if (topic.message_ttl_seconds) json_.key("message_ttl_seconds").value(*topic.message_ttl_seconds);
+    if (topic.policy_pending) json_.key("policy_pending").value(true);
+    if (topic.pause_pending) json_.key("pause_pending").value(true);
+    json_.end_object();
   }
   void end() override {
     json_.end_array().key("compatibility");
@@ -56,6 +63,7 @@ class Registry final : public StatsWalk {
   }
 
   const NodeView node_;
+  const storage::MessageId tail_;
   JsonWriter json_{text_};
 };
 

@@ -1,5 +1,6 @@
 #include "core/broker/observe_json.h"
 
+#include "core/base/hex.h"
 #include "core/base/json_writer.h"
 #include "core/broker/disk_guard.h"
 #include "core/broker/native_json.h"
@@ -107,6 +108,8 @@ void put_limits(JsonWriter& json, const Config& config) {
 void put_head(JsonWriter& json, const NodeView& node, WallTime now) {
   json.key("schema_version").value(1).key("registry_revision").value(node.engine.registry_revision());
   json.key("collected_at_ms").value(now.ms());
+  json.key("tail").value(hex16(node.engine.tail()));
+  if (node.engine.extension_ended()) json.key("bootstrap_extension_ended").value(true);
   put_node(json, node);
   put_readiness(json, node);
   put_disk(json, node);

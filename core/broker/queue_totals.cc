@@ -16,6 +16,7 @@ QueueTotals totals_of(const std::vector<queue::TopicStats>& topics) {
     sums.sync_lag_ms = std::max(sums.sync_lag_ms, topic.sync_lag_ms);
     for (const queue::ChannelStats& channel : topic.channels) {
       ++sums.channels;
+      if (channel.provisional) ++sums.provisional_channels;
       sums.depth += channel.depth;
       sums.in_flight += channel.in_flight_count;
       sums.deferred += channel.deferred_count;

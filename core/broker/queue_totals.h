@@ -13,6 +13,7 @@ struct QueueTotals {
   std::uint64_t unsynced_messages = 0, unsynced_bytes = 0;
   std::uint64_t sync_lag_ms = 0;  // the largest
   std::uint64_t channels = 0, depth = 0, in_flight = 0, deferred = 0, ack_gap = 0;
+  std::uint64_t provisional_channels = 0;
   bool any() const { return messages > 0 || depth > 0 || in_flight > 0; }
 };
 

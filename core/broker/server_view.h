@@ -7,6 +7,7 @@ class ServerView {
  public:
   virtual bool starting() const = 0;  // the directory is not open yet, or the volume and the token files not yet looked at
   virtual void set_drain(bool enabled, bool freeze) = 0;
+  virtual void hand_over() = 0;  // until the drain ends
 
  protected:
   ~ServerView() = default;

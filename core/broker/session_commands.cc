@@ -105,7 +105,7 @@ void Session::run_subscribe(Now now) {
     return fail(fmt::format("E_BAD_CHANNEL SUB channel name {} is not valid", nsq::quote(channel)), now);
   }
   if (!authorized(AuthGrants::Permission::subscribe, topic, channel, now)) return;
-  if (env_.gates.stopping) return fail("E_SUB_FAILED SUB failed exiting", now);
+  if (env_.gates.stopping || env_.gates.handed_over) return fail("E_SUB_FAILED SUB failed exiting", now);
   proxied_ = false;
   topic_ = topic;
   channel_ = channel;

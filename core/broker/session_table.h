@@ -12,6 +12,7 @@ class SessionTable {
 
   void add(io::StreamId stream, Now now);
   std::size_t size() const { return table_.size(); }
+  const Session* of_consumer(queue::ConsumerId consumer) const { return consumers_.find(consumer); }
   Session* at(std::uint32_t slot) { return table_.at(slot); }
 
   // Routes one batch of engine events. Answers for sessions that are gone are impossible (I1); deliveries for them are dropped.

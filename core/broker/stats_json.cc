@@ -66,6 +66,7 @@ class StatsJson final : public StatsWalk {
   void end_channel(const queue::ChannelStats& channel) override {
     json_.end_array();
     json_.key("paused").value(channel.paused);
+    if (channel.provisional) json_.key("provisional").value(true);
     put_latency(json_);
     json_.key("name").value(channel.name).key("memory_depth").value(0);
     json_.key("blocked_by_ack_window").value(channel.blocked_by_ack_window);

@@ -17,6 +17,11 @@ std::uint64_t routed_count(const queue::TopicStats& topic, const queue::ChannelS
   return channel.message_count - std::min(channel.message_count, held_back);
 }
 
+void drop_provisional(std::vector<queue::TopicStats>& topics) {
+  for (queue::TopicStats& topic : topics)
+    std::erase_if(topic.channels, [](const queue::ChannelStats& channel) { return channel.provisional; });
+}
+
 std::uint64_t memory_of(const std::vector<queue::TopicStats>& topics) {
   std::uint64_t bytes = 0;
   for (const queue::TopicStats& topic : topics) {

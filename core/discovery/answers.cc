@@ -85,9 +85,10 @@ http::Response health(const View& view) {
   return response;
 }
 
-std::string producers_json(const Catalog& catalog, Who who) {
+std::string producers_json(const Catalog& catalog, Who who, std::optional<std::size_t> expected = {}) {
   std::string out = R"({"revision":)" + std::to_string(catalog.revision()) + R"(,"producers":)";
   catalog.put_producers(out, who);
+  if (expected) out += R"(,"expected":)" + std::to_string(*expected);
   return out + "}";
 }
 
@@ -106,7 +107,20 @@ std::string lookup_json(const Catalog& catalog, std::string_view topic, bool pro
   return out + "}";
 }
 
-enum class Path : std::uint8_t { ping, info, lookup, topics, channels, nodes, head, publishers, brokers, health, metrics };
+enum class Path : std::uint8_t {
+  ping,
+  info,
+  lookup,
+  topics,
+  channels,
+  nodes,
+  head,
+  publishers,
+  brokers,
+  owners,
+  health,
+  metrics
+};
 constexpr std::pair<std::string_view, Path> kPaths[] = {
     {"/ping", Path::ping},
     {"/info", Path::info},
@@ -117,6 +131,7 @@ constexpr std::pair<std::string_view, Path> kPaths[] = {
     {"/v1/publishers/head", Path::head},
     {"/v1/publishers", Path::publishers},
     {"/v1/brokers", Path::brokers},
+    {"/v1/owners", Path::owners},
     {"/v1/health", Path::health},
     {"/metrics", Path::metrics},
 };
@@ -150,10 +165,20 @@ Answer answer_of(Path path, const std::string* topic, const View& view) {
     case Path::publishers:
       return {http::json_response(producers_json(catalog, Who::publishers)), nullptr};
     case Path::brokers:
-      return {http::json_response(producers_json(catalog, Who::all)), nullptr};
+      return {
+          http::json_response(producers_json(catalog, Who::all, view.owners != nullptr ? view.owners->expected() : std::nullopt)),
+          nullptr};
     default:
       return {http::json_response(lookup_json(catalog, *topic, path == Path::lookup)), nullptr};
   }
+}
+
+http::Response owners_answer(std::string_view query_text, const View& view) {
+  const std::optional<http::Query> query = http::Query::parse(query_text);
+  if (!query) return http::error_response(400, "INVALID_REQUEST");
+  if (view.owners == nullptr) return with_status(404);
+  const std::string* revision = query->find("revision");
+  return http::json_response(view.owners->json(revision != nullptr ? *revision : "", view.now));
 }
 
 Answer route(const http::Request& request, const View& view) {
@@ -181,6 +206,7 @@ Answer route(const http::Request& request, const View& view) {
     if (topic == nullptr || topic->empty()) return {http::error_response(400, "MISSING_ARG_TOPIC"), nullptr};
   }
   if (!view.source_ready) return {http::error_response(503, "discovery source is not ready"), nullptr};
+  if (path == Path::owners) return {owners_answer(target->query, view), nullptr};
   return answer_of(path, topic, view);
 }
 

@@ -9,6 +9,7 @@
 
 #include "core/base/histogram.h"
 #include "core/discovery/catalog.h"
+#include "core/discovery/owners.h"
 #include "core/http/rendering.h"
 #include "core/http/request_parser.h"
 #include "core/http/response.h"
@@ -30,6 +31,8 @@ struct View {
   const Histogram& polls;
   const Histogram& cycles;
   std::uint64_t source_timeouts, failed_polls;
+  const Owners* owners = nullptr;
+  Instant now{};
 };
 
 // All that producers of the Kodo profile count on is there: each of the three Gateways has a Broker behind it.

@@ -14,12 +14,14 @@ struct Catalog::Broker {
   struct Held {
     Topics::value_type* topic;
     std::uint32_t channels_end;
+    OwnerSetting setting;
   };
   std::string endpoint;
   wire::RegistryHead head;
   wire::Producer producer;
   std::string json;  // of `producer`, without the closing brace
   Instant seen_at;
+  Instant polled_at;
   std::vector<Held> topics;                     // by name
   std::vector<Channels::value_type*> channels;  // by Topic, then name
 
@@ -80,6 +82,16 @@ void Catalog::keep(std::string_view endpoint, Instant now) {
   if (Broker* broker = find(endpoint)) broker->seen_at = now;
 }
 
+void Catalog::note_poll(std::string_view endpoint, Instant began) {
+  if (Broker* broker = find(endpoint)) broker->polled_at = began;
+}
+
+Instant Catalog::oldest_poll() const {
+  Instant oldest = Instant::never();
+  for (const Broker* broker : by_node_) oldest = std::min(oldest, broker->polled_at);
+  return oldest;
+}
+
 void Catalog::retain(const Endpoints& endpoints) {
   for (auto at = brokers_.begin(); at != brokers_.end();) {
     Broker& broker = *(at++)->second;
@@ -137,6 +149,7 @@ void Catalog::leave(Broker& broker, Topics::value_type& topic) {
 // left: what is in both never goes away in between.
 void Catalog::set_topics(Broker& broker, const std::vector<wire::RegistryTopic>& topics) {
   const std::uint32_t live = broker.head.consumes() ? 1 : 0;
+  ++changes_;
   std::vector<Broker::Held> held;
   std::vector<Channels::value_type*> channels;
   held.reserve(topics.size());
@@ -154,7 +167,8 @@ void Catalog::set_topics(Broker& broker, const std::vector<wire::RegistryTopic>&
       channel.second.live += live;
       channels.push_back(&channel);
     }
-    held.push_back({&entry, static_cast<std::uint32_t>(channels.size())});
+    held.push_back({&entry, static_cast<std::uint32_t>(channels.size()), OwnerSetting::of(topic)});
+    entry.second.settings.add(held.back().setting);
   }
   std::swap(held, broker.topics);
   std::swap(channels, broker.channels);
@@ -162,6 +176,7 @@ void Catalog::set_topics(Broker& broker, const std::vector<wire::RegistryTopic>&
   auto now = broker.topics.begin();
   std::size_t at = 0;
   for (const Broker::Held& was : held) {
+    was.topic->second.settings.remove(was.setting);
     for (; at < was.channels_end; ++at) {
       Presence& presence = channels[at]->second;
       presence.live -= live;

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "core/base/time.h"
+#include "core/discovery/owner_settings.h"
 #include "core/wire/registry.h"
 
 namespace rq::discovery {
@@ -33,9 +34,10 @@ class Catalog {
   bool observe(std::string_view endpoint, const wire::RegistryHead& head, Instant now);
   // Of another data format: ignored, and false.
   bool observe(std::string_view endpoint, const wire::Registry& registry, Instant now);
-  void keep(std::string_view endpoint, Instant now);  // if it is known: it answers, and says more a moment later
-  void retain(const Endpoints& endpoints);            // the others are gone
-  void expire(Instant oldest);                        // those last seen before are gone
+  void keep(std::string_view endpoint, Instant now);         // if it is known: it answers, and says more a moment later
+  void note_poll(std::string_view endpoint, Instant began);  // what is known of it is no older than that
+  void retain(const Endpoints& endpoints);                   // the others are gone
+  void expire(Instant oldest);                               // those last seen before are gone
 
   // --- answers
   enum class Who : std::uint8_t { all, publishers, consumers };
@@ -55,6 +57,14 @@ class Catalog {
   };
   bool put_next_node(std::string& json, NodeCursor& after) const;  // a publisher with its Topics
 
+  // f(name, channels, settings) for every Topic that any Broker has, by name. The keys of `channels` are their names.
+  template <class F>
+  void for_each_topic(F&& f) const {
+    for (const auto& [name, topic] : topics_) f(name, topic.channels, topic.settings);
+  }
+  std::uint64_t changes() const { return changes_; }  // rises whenever for_each_topic() may give something else
+  Instant oldest_poll() const;                        // never() without a Broker
+  std::size_t endpoints() const { return brokers_.size(); }
   std::size_t topics() const { return topics_.size(); }  // known
   void check_invariants() const;
 
@@ -68,6 +78,7 @@ class Catalog {
     std::vector<const Broker*> owners;  // that know it, in the order of by_node_
     std::uint32_t live = 0;
     Channels channels;
+    OwnerSettings settings;
   };
   using Topics = std::map<std::string, Topic, std::less<>>;
 
@@ -85,6 +96,7 @@ class Catalog {
   std::map<std::string, std::unique_ptr<Broker>, std::less<>> brokers_;  // by endpoint
   std::vector<Broker*> by_node_;                                         // by node id, then endpoint
   Topics topics_;
+  std::uint64_t changes_ = 0;
   mutable std::uint64_t revision_ = 0;  // 0: to be worked out again
 };
 

@@ -107,6 +107,7 @@ void Discovery::end_cycle(Now now) {
   if (!last_success_) next_cycle_ = std::min(next_cycle_, now.mono + kStartNs);
   poller_.keep(now);
   if (!io::planted(host_, "keep_the_dead")) catalog_.expire({now.mono.ns - kStaleNs});
+  owners_.refresh(catalog_, {source_.endpoints().size(), source_.expected(), !options_.service}, now.mono);
   cycles_.add_us(static_cast<std::uint64_t>((now.mono - cycle_began_) / kMicrosecond));
 }
 
@@ -129,10 +130,13 @@ View Discovery::view() const {
           cycles_,  source_.timeouts(), poller_.failures()};
 }
 
-void Discovery::serve(Now) {
+void Discovery::serve(Now now) {
   while (const auto arrived = server_.next()) {
     if (arrived->what != http::Arrived::What::request) continue;
-    Answer made = answer(server_.request(arrived->id), view());
+    View known = view();
+    known.owners = &owners_;
+    known.now = now.mono;
+    Answer made = answer(server_.request(arrived->id), known);
     if (made.text != nullptr) {
       server_.answer(arrived->id, std::move(made.response), std::move(made.text), 0);
     } else {

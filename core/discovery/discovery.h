@@ -13,6 +13,7 @@
 
 #include "core/discovery/answers.h"
 #include "core/discovery/catalog.h"
+#include "core/discovery/owners.h"
 #include "core/discovery/poller.h"
 #include "core/discovery/source.h"
 #include "core/http/server.h"
@@ -49,6 +50,7 @@ class Discovery final : public io::Program {
 
   const Catalog& catalog() const { return catalog_; }
   const Source& source() const { return source_; }
+  const Owners& owners() const { return owners_; }
   const Poller& poller() const { return poller_; }
   bool ready() const { return source_ready_; }
   std::uint16_t port() const { return server_.port(); }
@@ -71,6 +73,7 @@ class Discovery final : public io::Program {
   http::Server server_;
   Source source_;
   Poller poller_;
+  Owners owners_;
   std::optional<io::TokenFile> token_;
   io::Op token_step_;
   bool token_lost_ = false;  // at the last reading

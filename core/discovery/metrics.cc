@@ -19,6 +19,10 @@ std::string metrics_text(const View& view) {
   text.gauge("rustqueue_discovery_lookup_ready", "1 while every answer is complete.", lookup_ready(view) ? 1 : 0);
   text.gauge("rustqueue_discovery_brokers", "Brokers that deliver.", view.catalog.count(Catalog::Who::consumers));
   text.gauge("rustqueue_discovery_publishers", "Brokers that take publishes.", view.catalog.count(Catalog::Who::publishers));
+  text.gauge("rustqueue_discovery_topics_owners_differ", "Topics whose owners have different delivery policies or pauses.",
+             view.owners != nullptr ? view.owners->topics_that_differ() : 0);
+  text.gauge("rustqueue_discovery_owners_complete", "1 while the answer for Brokers covers the expected number of them.",
+             view.owners != nullptr && view.owners->complete() ? 1 : 0);
   return out;
 }
 

@@ -185,6 +185,7 @@ void Poller::over(const std::string& endpoint, Instant began, Now now) {
 void Poller::end(const std::string& endpoint, Instant began, Now now) {
   ++answered_;
   asked_.insert(endpoint);
+  catalog_.note_poll(endpoint, began);
   if (troubles_.erase(endpoint) > 0) host_.log.log(io::Level::info, "broker_answers", fmt::format("broker={}", endpoint));
   over(endpoint, began, now);
 }

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/base/host_port.h"
+#include "core/base/text.h"
 
 namespace rq::discovery {
 namespace {
@@ -46,6 +47,14 @@ Endpoints endpoints_of(const std::vector<kube::Json>& slices, std::uint16_t fall
   }
   for (auto& [pod, place] : pods) found.insert(std::move(place));
   return found;
+}
+
+std::optional<std::size_t> expected_brokers_of(const std::vector<kube::Json>& slices) {
+  std::optional<std::size_t> expected;
+  for (const kube::Json& slice : slices)
+    if (const auto count = parse_decimal(kube::text_at(slice, {"metadata", "labels", kExpectedBrokersLabel})))
+      expected = std::max<std::size_t>(expected.value_or(0), *count);
+  return expected;
 }
 
 }  // namespace rq::discovery

@@ -59,6 +59,7 @@ void Source::serve(Now now) {
       continue;
     }
     endpoints_ = endpoints_of(event->items, service_->http_port);
+    expected_ = expected_brokers_of(event->items);
     tell(endpoints_.empty()
              ? fmt::format("Service {} in namespace {} has no endpoints", service_->name, service_->config.name_space)
              : "");

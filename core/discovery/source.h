@@ -30,6 +30,8 @@ class Source {
   bool asking() const { return asking_; }
   bool found() const { return found_; }  // the latest time
   const Endpoints& endpoints() const { return endpoints_; }
+  // How many Brokers there should be, if the list or the Service says so.
+  std::optional<std::size_t> expected() const { return service_ ? expected_ : endpoints_.size(); }
   std::uint64_t timeouts() const { return timeouts_; }  // of Kubernetes; a refusal is none
 
   // --- the turn
@@ -48,6 +50,7 @@ class Source {
   std::optional<kube::Client> client_;
   Names names_;
   Endpoints endpoints_;
+  std::optional<std::size_t> expected_;
   bool asking_ = false;
   kube::RequestId asked_ = kube::RequestId::none;  // the latest; it may have been answered
   Instant give_up_at_{};                           // for it

@@ -36,6 +36,12 @@ bool BatchLeases::contains(Position position) const {
   return batch.holds(position - first.position);
 }
 
+Channel::Standing BatchLeases::standing(Position position) const {
+  if (!contains(position)) return {};
+  const Batch& batch = std::prev(batches_.upper_bound(First{position, 0}))->second;
+  return {.attempts = 1, .holder = batch.owner, .lease_end = batch.deadline()};
+}
+
 std::optional<Position> BatchLeases::lowest() const {
   if (batches_.empty()) return std::nullopt;
   const auto& [first, batch] = *batches_.begin();

@@ -158,6 +158,17 @@ class Channel {
   bool is_finished(Position position) const;  // or dropped
   // True if `position` is neither finished nor in flight nor in the redelivery set.
   bool is_fresh(Position position) const;
+  // The delivery state of an unfinished position. Looking changes nothing.
+  struct Standing {
+    std::uint16_t attempts = 0;
+    ConsumerId holder = ConsumerId::none;      // in flight
+    Instant lease_end = Instant::never();      // in flight at a consumer
+    std::optional<MessageView::Due> due = {};  // requeued with a delay
+  };
+  Standing standing(Position position) const;
+  Position untouched_from() const;  // no position from here on has been delivered
+  // As depth_to(), but exact when messages above `last` are finished. Costs as much as there are finished ranges.
+  std::uint64_t unfinished_through(const MessageView& view, Position last) const;
   std::uint64_t message_count(const MessageView& view) const;
   std::uint64_t requeue_count() const;
   std::uint64_t timeout_count() const;

@@ -56,6 +56,30 @@ Position Channel::next_unfinished(Position from) const {
   return position;
 }
 
+Channel::Standing Channel::standing(Position position) const {
+  State& s = *state_;
+  const Outstanding::Entry* entry = s.outstanding.contains(position) ? s.outstanding.at(position) : nullptr;
+  if (entry == nullptr) return s.batches.standing(position);
+  Standing standing{.attempts = entry->attempts};
+  if (entry->state == Outstanding::State::waiting) standing.due = entry->due;
+  if (entry->state != Outstanding::State::in_flight) return standing;
+  standing.holder = entry->owner->id;
+  if (standing.holder != ConsumerId::broker) standing.lease_end = entry->deadline();
+  return standing;
+}
+
+Position Channel::untouched_from() const { return std::max(state_->cursor, state_->outstanding.highest() + 1); }
+
+std::uint64_t Channel::unfinished_through(const MessageView& view, Position last) const {
+  const State& s = *state_;
+  if (last <= s.floor) return 0;
+  std::uint64_t gone = std::max(view.absent_count(s.floor + 1, last), s.gaps.positions_below(last + 1));
+  s.acks.for_each_range([&](const storage::Range& range) {
+    if (range.first <= last) gone += std::min(range.last, last) - range.first + 1;
+  });
+  return last - s.floor - std::min(last - s.floor, gone);
+}
+
 std::uint64_t Channel::message_count(const MessageView& view) const {
   const Position last = view.deliverable();
   return last > state_->origin ? last - state_->origin : 0;

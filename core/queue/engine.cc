@@ -21,6 +21,8 @@ void Events::clear() {
   stats.clear();
   managed.clear();
   scrubbed.clear();
+  peeked.clear();
+  transferred.clear();
 }
 
 Engine::Engine(io::Host& host, EngineOptions options) : impl_(std::make_unique<Impl>(host, std::move(options))) {}
@@ -81,7 +83,7 @@ bool Engine::has_channel(std::string_view topic, std::string_view channel) const
   Topic* found = impl_->live(topic);
   if (found == nullptr) return false;
   ChannelLane* lane = found->lane(channel);
-  return lane != nullptr && !lane->removing;
+  return lane != nullptr ? !lane->removing : found->provisional.contains(channel);
 }
 
 Outcome Engine::publish(std::string_view topic, std::vector<Slice> bodies, std::int64_t defer_ms, WaiterId waiter, Now now) {

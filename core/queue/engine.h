@@ -62,6 +62,7 @@ struct EngineOptions {
   std::uint64_t ephemeral_queue_messages = 10'000;   // per ephemeral Channel, and per ephemeral Topic without one
   std::uint64_t node_ephemeral_bytes = 64ull << 20;  // of all ephemeral Topics
   bool console_management = false;                   // no Topic may be touched before the first sync_fences()
+  bool follows_owners = false;                       // follow_owners() is called with the answers of discovery
   AckMode ack_mode = AckMode::durable;
   std::uint64_t relaxed_sync_messages = 2'500;
   std::uint64_t relaxed_sync_bytes = 8ull << 20;
@@ -94,6 +95,13 @@ enum class Code : std::uint8_t {
   revision_conflict,
   operation_conflict,
   invalid_tombstone,
+  bad_tail,      // it was not read from this Broker
+  via_required,  // the dead-letter Topic has durable Channels, and the request names none
+  ambiguous_name,
+  ttl_topic,
+  no_dead_letters,
+  message_not_found,
+  busy,     // retryable
   storage,  // fault; `detail` has the reason
 };
 
@@ -180,6 +188,7 @@ struct ManagedRequest {
   std::uint64_t expected_revision = 0;
   std::optional<std::int64_t> tombstone_until_ms;  // Unix ms
   std::optional<DeliveryPolicy> policy;            // create (absent: RELIABLE) and configure of a Topic, nothing else
+  std::optional<MessageId> tail = {};              // empty: newer messages stay
   bool sets_fence() const { return action == ManagedAction::remove || action == ManagedAction::tombstone; }
 };
 struct ManagedDone {
@@ -205,6 +214,79 @@ struct ScrubDone {
   std::uint64_t records = 0;  // checked
 };
 
+enum class MessageState : std::uint8_t { waiting, in_flight, deferred };
+struct PeekRequest {
+  enum class Scope : std::uint8_t {
+    backlog,       // the unfinished messages of the Channel; without a Channel, those that no Channel holds
+    log,           // every stored message of the Topic
+    dead_letters,  // the letters of the Channel
+  };
+  Scope scope = Scope::backlog;
+  std::string topic = {}, channel = {};
+  std::string via = {};  // as in TransferRequest
+  std::optional<MessageState> state = {};
+  std::optional<MessageId> id = {};
+  Position from = 1;
+  std::uint32_t limit = 20;      // messages
+  std::uint32_t body_bytes = 0;  // the most of each body
+};
+struct PeekedMessage {
+  MessageId id = 0;
+  Position position = 0;
+  std::int64_t timestamp_ns = 0;
+  MessageState state = MessageState::waiting;
+  std::uint16_t attempts = 0;
+  ConsumerId holder = ConsumerId::none;
+  std::optional<std::int64_t> due_at_ms;  // when it is delivered, or in flight, when it times out; Unix ms
+  std::uint32_t size = 0;                 // of the whole body
+  Slice body;
+};
+struct PeekDone {
+  WaiterId waiter = WaiterId::none;
+  Outcome outcome = {};
+  std::string topic = {}, channel = {};  // that were read
+  std::uint64_t depth = 0;               // of the whole backlog
+  Position end = 1;                      // behind the last deliverable message
+  std::optional<Position> next = {};     // where the next page begins
+  std::vector<PeekedMessage> messages = {};
+};
+
+// `topic` and `channel` name the Channel whose dead letters are meant, never the dead-letter Topic.
+struct TransferRequest {
+  enum class Kind : std::uint8_t { redrive, purge, move };
+  Kind kind = Kind::redrive;
+  std::string topic = {}, channel = {};
+  std::string via = {};                // the Channel of the dead-letter Topic that holds the letters, if it has any
+  std::optional<MessageId> tail = {};  // newer letters stay; the default is Engine::tail()
+  std::uint64_t limit = 10'000;        // letters that a redrive moves; at least 1
+  MessageId id = 0;                    // of the message to move
+};
+struct TransferDone {
+  WaiterId waiter = WaiterId::none;
+  Outcome outcome = {};
+  std::string dead_letter_topic = {};
+  MessageId tail = 0;
+  std::uint64_t count = 0;      // moved or purged
+  std::uint64_t remaining = 0;  // letters up to the tail
+};
+
+// What discovery says about the Topics of all Brokers. A setting is present only if every owner that counts has the same.
+struct AgreedSettings {
+  std::optional<DeliveryPolicy> policy;
+  std::optional<bool> paused;
+  bool operator==(const AgreedSettings&) const = default;
+};
+struct ListedTopic {
+  std::string name;
+  std::vector<std::string> channels;  // durable ones, by name
+  AgreedSettings settings;
+};
+struct OwnersAnswer {
+  bool complete = false;            // it covers every Broker
+  Instant dated{};                  // no Broker was polled earlier
+  std::vector<ListedTopic> topics;  // by name
+};
+
 struct ChannelStats {
   std::string name;
   std::uint64_t depth = 0;  // all outstanding, in-flight and deferred included
@@ -217,6 +299,7 @@ struct ChannelStats {
   std::uint64_t timeouts_since_finish = 0;  // since a consumer last finished a message; not stored
   bool paused = false;
   bool ephemeral = false;
+  bool provisional = false;
   bool blocked_by_ack_window = false;
   Position ack_cursor = 0;
   std::uint64_t ack_gap = 0;
@@ -229,6 +312,7 @@ struct ChannelStats {
 struct TopicStats {
   std::string name;
   bool paused = false;
+  bool policy_pending = false, pause_pending = false;  // it may still inherit them
   bool ttl_discard = false;
   std::optional<std::uint64_t> message_ttl_seconds;
   std::uint64_t ttl_discarded_messages = 0;
@@ -265,9 +349,12 @@ struct Events {
   std::vector<StatsDone> stats;
   std::vector<ManagedDone> managed;
   std::vector<ScrubDone> scrubbed;
+  std::vector<PeekDone> peeked;
+  std::vector<TransferDone> transferred;
   bool empty() const {
     return published.empty() && subscribed.empty() && deliveries.empty() && commands.empty() && timed_out.empty() &&
-           closed.empty() && policy_changes.empty() && admin.empty() && stats.empty() && managed.empty() && scrubbed.empty();
+           closed.empty() && policy_changes.empty() && admin.empty() && stats.empty() && managed.empty() && scrubbed.empty() &&
+           peeked.empty() && transferred.empty();
   }
   void clear();
 };
@@ -278,6 +365,7 @@ struct EngineMetrics {
   std::uint64_t published_messages = 0, published_bytes = 0;
   std::uint64_t dead_letter_messages = 0, retention_expired_messages = 0;  // moves; those for their age
   std::uint64_t dead_letter_refusals = 0;                                  // retries included
+  std::uint64_t redriven_messages = 0;
   std::uint64_t finished_messages = 0, requeued_messages = 0, timed_out_messages = 0;
   std::uint64_t barriers = 0, appends = 0, appended_bytes = 0;
   std::uint64_t ttl_discarded_messages = 0;
@@ -361,6 +449,14 @@ class Engine {
   // --- administration; AdminDone follows always.
   void admin(Admin action, std::string_view topic, std::string_view channel, WaiterId waiter, Now now);
 
+  // The newest message id that was given out. Ids are never reused, so it divides old from new messages in every Topic, also
+  // after a restart and in a Topic that is created again.
+  MessageId tail() const;
+  // As Admin::empty_channel, or Admin::empty_topic without a Channel, but messages newer than `tail` stay.
+  void empty(std::string_view topic, std::string_view channel, MessageId tail, WaiterId waiter, Now now);
+  void peek(PeekRequest request, WaiterId waiter);          // PeekDone follows always
+  void transfer(TransferRequest request, WaiterId waiter);  // TransferDone follows always
+
   // Sets the Topic's policy; AdminDone follows always, when the policy is durable and what is due under it has been discarded.
   // With `create_missing` a missing Topic is created (managed create), otherwise it is topic_not_found.
   void configure(std::string_view topic, const DeliveryPolicy& policy, bool create_missing, WaiterId waiter, Now now);
@@ -377,6 +473,11 @@ class Engine {
   void hold_reserve(Now now, std::uint64_t free_bytes, bool room);
   std::uint64_t reserve_held() const;
   std::uint64_t reserve_missing() const;  // bytes that were used for draining, and are not taken again
+
+  // --- the other owners of this Broker's Topics (other_owners.h, bootstrap_window.h)
+  void follow_owners(const OwnersAnswer& answer, Now now);
+  void set_disk_short(bool is_short);
+  bool extension_ended() const;
 
   // --- management; ManagedDone follows always. One operation at a time, in order.
   void manage(ManagedRequest request, WaiterId waiter);

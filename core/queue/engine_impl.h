@@ -12,9 +12,12 @@
 #include "core/queue/dead_letters.h"
 #include "core/queue/deferred_count.h"
 #include "core/queue/management.h"
+#include "core/queue/other_owners.h"
+#include "core/queue/peeks.h"
 #include "core/queue/scrub.h"
 #include "core/queue/shared.h"
 #include "core/queue/topic.h"
+#include "core/queue/transfers.h"
 #include "core/storage/opener.h"
 
 namespace rq::queue {
@@ -27,6 +30,7 @@ struct Engine::Impl final : TopicBook {
         scrub(shared),
         dead_letters(shared, *this, options.dead_letters) {
     shared.dead_letters = &dead_letters;
+    shared.transfers = &transfers;
   }
 
   io::Host& host;
@@ -38,7 +42,10 @@ struct Engine::Impl final : TopicBook {
   Shared shared;
   Scrub scrub;
   DeadLetters dead_letters;
-  std::map<std::string, std::unique_ptr<Topic>, std::less<>> topics;
+  TopicMap topics;
+  Peeks peeks{shared, topics};
+  Transfers transfers{shared, topics, *this};
+  OtherOwners other_owners{shared, topics};
   std::map<std::uint64_t, Topic*> by_owner;
   std::unique_ptr<Management> management;
   std::vector<Topic*> held_back;  // Topics that hold work back
@@ -102,6 +109,8 @@ struct Engine::Impl final : TopicBook {
   // Hands an operation to the Topic, creating it when `create_missing`. Answers errors itself.
   void operate(std::string_view topic, Topic::Operation operation, bool create_missing, Now now);
   void refuse(const Topic::Operation& operation, Code code, std::string detail = {});
+  // Why a call is refused whatever its Topic holds; ok if it is not.
+  Outcome check_call(std::string_view topic, std::optional<MessageId> tail) const;
   bool take_committer(Topic* topic, Now now);
   bool retire_committer(Now now);
   void fault_now();

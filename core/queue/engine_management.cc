@@ -11,6 +11,8 @@ void Engine::manage(ManagedRequest request, WaiterId waiter) {
   const auto refuse = [&](Outcome outcome) { impl.shared.events.managed.push_back({waiter, std::move(outcome), 0, false}); };
   if (impl.shared.fault) return refuse({Code::storage, impl.shared.fault->message()});
   if (impl.state != EngineState::open) return refuse({Code::exiting, "exiting"});
+  if (request.tail)
+    if (Outcome refused = impl.check_call(request.topic, request.tail); !refused.ok()) return refuse(std::move(refused));
   impl.management->request(std::move(request), waiter);
 }
 

@@ -46,9 +46,11 @@ bool Engine::Impl::advance_job(StatsQueue& queue, Now now) {
     if (queue.counts_deferred && !job.deferred.advance(topic, now, queue.looks, kStatsLooksPerTurn)) return false;
     queue.looks += 1 + topic.lanes().size();
     job.done.push_back(topic_stats(topic, job, now));
-    if (!queue.counts_deferred) continue;
-    count_deferred(job.done.back(), topic, job.deferred, now);
-    topic.measure_backlog(job.done.back(), now);
+    if (queue.counts_deferred) {
+      count_deferred(job.done.back(), topic, job.deferred, now);
+      topic.measure_backlog(job.done.back(), now);
+    }
+    other_owners.add_stats(topic, job.channel, job.done.back(), now);
   }
   return true;
 }
@@ -69,6 +71,8 @@ TopicStats Engine::Impl::topic_stats(Topic& topic, const StatsJob& job, Now now)
   TopicStats stats;
   stats.name = topic.name();
   stats.paused = topic.paused();
+  stats.policy_pending = topic.inheritance.policy_pending;
+  stats.pause_pending = topic.inheritance.pause_pending;
   stats.ttl_discard = topic.manifest().ttl_discard;
   stats.message_ttl_seconds = topic.manifest().message_ttl_seconds;
   stats.ttl_discarded_messages = topic.manifest().ttl_discarded_messages;

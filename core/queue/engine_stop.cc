@@ -34,7 +34,7 @@ void Engine::stop() {
 }
 
 void Engine::Impl::advance_stop() {
-  if (shared.fault || farewell || !dead_letters.quiet()) return;
+  if (shared.fault || farewell || !dead_letters.quiet() || !peeks.idle() || !transfers.idle()) return;
   std::erase_if(flushes, [](const auto& script) { return !script->running(); });
   for (std::size_t i = 0; i < to_flush.size() && flushes.size() < kFlushesAtOnce;) {
     Topic& topic = *to_flush[i];

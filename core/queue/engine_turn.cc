@@ -69,6 +69,7 @@ void Engine::advance(Now now) {
     return;
   }
   impl.take_advances(now);
+  impl.transfers.finish_in_other_channels(now);
   if (impl.shared.meta->moved()) {
     std::vector<Topic*> waiting;
     waiting.swap(impl.shared.waiting_for_ids);
@@ -82,6 +83,8 @@ void Engine::advance(Now now) {
   impl.run_topics(now);
   if (impl.state == EngineState::opening) impl.settle_opening(now);
   impl.serve_waiting(now);
+  impl.peeks.advance(now);
+  impl.transfers.advance(now, impl.state == EngineState::stopping);
   impl.scrub.advance(now, impl.topics);
   impl.advance_stats(now);
   impl.manage(now);
@@ -153,6 +156,7 @@ void Engine::Impl::settle_opening(Now now) {
   const auto delay = static_cast<std::int64_t>(std::min<std::uint64_t>(options.maintenance_startup_delay_seconds, 1ull << 33));
   collect_at = now.mono + delay * kSecond;
   scrub.schedule(collect_at);
+  other_owners.open(now);
   state = EngineState::open;
   shared.reserve.set_patient(true);
 }
@@ -271,6 +275,8 @@ void Engine::Impl::fault_now() {
   for (StatsQueue* queue : {&summaries, &statistics})
     for (const StatsJob& job : std::exchange(queue->jobs, {})) shared.events.stats.push_back({job.waiter, outcome, {}});
   take_managed();
+  peeks.fail_all(outcome);
+  transfers.fail_all(outcome);
   scrub.end(outcome);
   if (state != EngineState::faulted) host.log.log(io::Level::error, "storage_fault", "reason=" + quoted(shared.fault->message()));
   state = EngineState::faulted;
@@ -296,6 +302,7 @@ void Engine::submit(Now now) {
   impl.stats_go_on = impl.statistics.end_turn() || summaries_go_on;
   if (impl.shared.meta == nullptr || impl.shared.fault) return;
   impl.shared.allowance.end_turn();
+  impl.peeks.end_turn();
   impl.shared.meta->settle();
   impl.shared.committer.settle(now);
   impl.shared.pages.end_turn(impl.shared.metadata.left_for_pages());
@@ -309,7 +316,7 @@ void Engine::submit(Now now) {
 Instant Engine::next_deadline(Now now) const {
   const Impl& impl = *impl_;
   if (impl.shared.fault || impl.shared.meta == nullptr) return Instant::never();
-  if (!impl.shared.dirty.empty() || !impl.shared.events.empty() || impl.stats_go_on) return now.mono;
+  if (!impl.shared.dirty.empty() || !impl.shared.events.empty() || impl.stats_go_on || impl.peeks.ready()) return now.mono;
   if (impl.state != EngineState::stopped && !impl.shared.allowance_turns.empty()) return now.mono;
   Instant next = std::min(impl.shared.committer.next_deadline(), impl.scrub.next_deadline(now));
   if (!impl.shared.retries.empty() || impl.shared.reads.starved()) next = std::min(next, std::max(impl.retry_at, now.mono + 1));
@@ -337,6 +344,7 @@ bool Engine::quiet() const {
   if (!impl.shared.allowance_turns.empty() && !impl.shared.fault) return false;
   if (impl.shared.meta && !impl.shared.meta->idle()) return false;
   if (impl.management && !impl.management->idle()) return false;
+  if (!impl.peeks.idle() || !impl.transfers.idle()) return false;
   if (!impl.dead_letters.quiet() && !impl.shared.fault) return false;
   return std::all_of(impl.topics.begin(), impl.topics.end(), [](const auto& entry) { return entry.second->quiet(); });
 }

@@ -104,7 +104,8 @@ bool Management::exists(const ManagedRequest& request) const {
   if (topic == topics_.end() || topic->second->phase() != Topic::Phase::live) return false;
   if (!request.on_channel) return true;
   const ChannelLane* lane = topic->second->lane(request.channel);
-  return lane != nullptr && !lane->removing;
+  if (lane == nullptr) return request.action != ManagedAction::create && topic->second->provisional.contains(request.channel);
+  return !lane->removing;
 }
 
 std::optional<Outcome> Management::precondition(const ManagedRequest& request, Now now) const {

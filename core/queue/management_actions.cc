@@ -104,6 +104,8 @@ void Management::want(Admin action, const std::string& channel_name, bool create
   operation.waiter = kManagedWaiter;
   operation.create_missing = create_missing;
   if (action == Admin::configure_topic) operation.policy = running_->request.policy.value_or(DeliveryPolicy{});
+  if (action == Admin::empty_topic || action == Admin::empty_channel)
+    if (const std::optional<MessageId> tail = running_->request.tail) operation.tail.emplace(*tail);
   wanted.push_back({topic(), std::move(operation), create_missing});
   ++running_->outstanding;
 }
@@ -129,8 +131,10 @@ void Management::act_on_topic() {
       return want(Admin::unpause_topic, {}, false);
     case ManagedAction::empty: {  // every Channel, and what no Channel holds
       const auto found = topics_.find(topic());
-      if (found != topics_.end())
+      if (found != topics_.end()) {
         for (const auto& [name, lane] : found->second->lanes()) want(Admin::empty_channel, name, false);
+        for (const auto& [name, entry] : found->second->provisional.entries()) want(Admin::empty_channel, name, false);
+      }
       return want(Admin::empty_topic, {}, false);
     }
     case ManagedAction::remove:

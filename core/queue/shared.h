@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/queue/access.h"
+#include "core/queue/bootstrap_window.h"
 #include "core/queue/byte_holds.h"
 #include "core/queue/engine.h"
 #include "core/queue/lane_turns.h"
@@ -30,9 +31,12 @@ namespace rq::queue {
 class Topic;
 class ChannelLane;
 class DeadLetters;
+class Transfers;
 
 // The answer goes to the managed operation under way (management.h), not to a caller.
 inline constexpr WaiterId kManagedWaiter{UINT64_MAX};
+// The answer goes to the transfer under way (transfers.h).
+inline constexpr WaiterId kTransferWaiter{UINT64_MAX - 1};
 
 // A subscribed connection, as the queue sees it.
 struct Consumer {
@@ -96,6 +100,8 @@ struct Shared {
   Access access;
   Events events;
   DeadLetters* dead_letters = nullptr;  // the Engine's
+  Transfers* transfers = nullptr;       // likewise
+  BootstrapWindow window{options.bootstrap_retention_seconds, options.follows_owners};
   EngineMetrics metrics;
   Token tokens = 0;                // last delivery token given out
   std::uint64_t slots_in_use = 0;  // messages that consumers hold
@@ -120,7 +126,13 @@ struct Shared {
   std::map<std::uint64_t, ChannelLane*> lanes;  // by serial
   // TTL_DISCARD Topics by the wall time (nanoseconds) of their next expiry: (time, owner).
   std::set<std::pair<std::int64_t, std::uint64_t>> expiries;
+  // The lowest position that each BodyReader needs: (owner, position).
+  std::multiset<std::pair<std::uint64_t, Position>> read_holds;
 
+  std::optional<Position> lowest_read(std::uint64_t owner) const {
+    const auto hold = read_holds.lower_bound({owner, 0});
+    return hold != read_holds.end() && hold->first == owner ? std::optional(hold->second) : std::nullopt;
+  }
   void set_fault(const storage::Fault& why) {
     if (!fault) fault = why;
   }

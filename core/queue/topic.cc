@@ -40,6 +40,7 @@ Topic::Topic(Shared& shared, std::string name)
   if (nsq::ephemeral_name(name_)) {
     start_in_memory();
   } else {
+    inheritance.policy_pending = inheritance.pause_pending = shared_.options.follows_owners;
     start_creation();
   }
 }
@@ -242,7 +243,7 @@ void Topic::fail_all(const Outcome& outcome) {
 }
 
 bool Topic::idle_on_disk() const {
-  if (script_ || exclusive() || !fetches_.empty()) return false;
+  if (script_ || exclusive() || !fetches_.empty() || shared_.lowest_read(owner_)) return false;
   if (disk_ != nullptr && (disk_->pages_loading() || !shared_.committer.idle(disk_->active_log()))) return false;
   return std::all_of(lanes_.begin(), lanes_.end(), [](const auto& entry) { return entry.second->idle(); });
 }
@@ -264,6 +265,7 @@ void Topic::digest(Hasher& hasher) const {
     hasher.add(log_->stored_messages());
   }
   hasher.add(opening_held_.size());
+  for (const auto& [name, entry] : provisional.entries()) hasher.add(entry.start);
   for (const auto& [name, lane] : lanes_) lane->channel().digest(hasher);
 }
 
@@ -274,6 +276,7 @@ void Topic::check_invariants() const {
     RQ_CHECK(manifest_.unrouted_from.has_value() == (durable_lanes() == 0));  // I3
   RQ_CHECK(opening_ || opening_held_.empty());                                // I6
   RQ_CHECK(!opening_ || !manifest_.unrouted_from || *manifest_.unrouted_from == 1);
+  for (const auto& [name, entry] : provisional.entries()) RQ_CHECK(!lanes_.contains(name) && entry.start <= log_->written());
   for (const auto& [name, lane] : lanes_) lane->channel().check_invariants(*log_);
 }
 

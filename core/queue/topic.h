@@ -25,7 +25,10 @@
 
 #include "core/queue/channel_lane.h"
 #include "core/queue/deferred_tally.h"
+#include "core/queue/id_search.h"
+#include "core/queue/inheritance.h"
 #include "core/queue/metadata_budget.h"
+#include "core/queue/provisional_channels.h"
 #include "core/queue/shared.h"
 #include "core/storage/audit_file.h"
 #include "core/storage/image.h"
@@ -90,11 +93,13 @@ class Topic {
     bool subscribe = false;  // create the Channel when missing, then attach
     std::string channel;
     WaiterId waiter = WaiterId::none;
-    SubscribeOptions options;
+    SubscribeOptions options{};
     DeliveryPolicy policy{};  // configure_topic
     bool create_missing = false;
-    bool created = false;    // this operation made the Topic
-    bool if_unused = false;  // delete_topic: only if there is no Channel by then
+    bool created = false;               // this operation made the Topic
+    bool if_unused = false;             // delete_topic: only if there is no Channel by then
+    bool if_provisional = false;        // create_channel: only if it is still provisional by then
+    std::optional<IdSearch> tail = {};  // empty_topic, empty_channel: newer messages stay
   };
   void operate(Operation operation);
   // Operations that came after the deletion: they go to a new Topic of the same name.
@@ -118,6 +123,13 @@ class Topic {
   // --- Channels that others know (Engine::keep_for_known_channels)
   bool opening() const { return opening_; }
   void open();  // once the operations that wait are done
+
+  // --- what the other owners have (other_owners.h)
+  ProvisionalChannels provisional;
+  Inheritance inheritance;
+  void make_ordinary(const std::string& channel);  // if it is provisional
+  // The position behind which a Channel starts that is created now.
+  storage::Position channel_start(bool ephemeral, Now now) const;
 
   // --- consumers
   void detach(Consumer& consumer);  // disconnect: holds back nothing
@@ -166,6 +178,7 @@ class Topic {
   static void on_collected(void* self, storage::Script& script);
   storage::Position retain_from(Now now) const;
   storage::Position bootstrap_start(Now now) const;
+  std::optional<storage::Position> emptied_through(Operation& operation);
   static void on_page(void* self);
   void start_creation();
   void start_in_memory();
@@ -230,7 +243,6 @@ class Topic {
   void answer(Operation& operation, Code code, std::string detail = {});
   void answer_early(Operation& operation);  // planted bugs alone
   void begin_script(void (*done)(void*, storage::Script&));
-  storage::Position channel_start(bool ephemeral, Now now) const;
   void remove_lane(std::string_view channel, std::string_view reason);
   void close_consumers(ChannelLane& lane, std::string_view frame);
   std::size_t durable_lanes() const;

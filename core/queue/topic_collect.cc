@@ -8,11 +8,8 @@
 
 namespace rq::queue {
 
-// The first position that a Channel created now would get.
-storage::Position Topic::bootstrap_start(Now now) const {
-  const std::uint64_t window = std::min<std::uint64_t>(shared_.options.bootstrap_retention_seconds, 1ull << 33);
-  return disk_->first_not_older(WallTime{now.wall.ns - static_cast<std::int64_t>(window) * kSecond});
-}
+// The first position that the bootstrap window keeps.
+storage::Position Topic::bootstrap_start(Now now) const { return disk_->first_not_older(shared_.window.for_collection(now)); }
 
 storage::Position Topic::retain_from(Now now) const {
   storage::Position retain = std::max(bootstrap_start(now), manifest_.expired_through + 1);
@@ -23,7 +20,9 @@ storage::Position Topic::retain_from(Now now) const {
     if (const std::optional<Position> held = lane->channel().lowest_in_flight()) retain = std::min(retain, *held);
   }
   retain = std::min(retain, shared_.dead_letters->lowest_intent(owner_));
+  if (!io::planted(shared_.host, "collect_past_a_provisional_channel")) retain = std::min(retain, provisional.lowest_start() + 1);
   // Readers finish first: bodies on their way, metadata pages on their way.
+  retain = std::min(retain, shared_.lowest_read(owner_).value_or(retain));
   for (const auto& fetch : fetches_)
     for (const Fetch::Item& item : fetch->items) retain = std::min(retain, item.reservation.message.position);
   return std::min(retain, disk_->lowest_loading());

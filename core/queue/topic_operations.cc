@@ -1,5 +1,6 @@
 // Structural operations on a Topic, one after the other: create, delete, empty, pause, and the Channel side of SUB.
 #include <algorithm>
+#include <utility>
 
 #include "core/base/probe.h"
 #include "core/nsq/names.h"
@@ -10,8 +11,19 @@
 namespace rq::queue {
 
 void Topic::operate(Operation operation) {
+  const Admin action = operation.action;
+  const bool sets_policy = action == Admin::configure_topic && std::exchange(inheritance.policy_pending, false);
+  const bool sets_pause =
+      (action == Admin::pause_topic || action == Admin::unpause_topic) && std::exchange(inheritance.pause_pending, false);
+  if (sets_policy || sets_pause) shared_.meta->bump_revision();  // the registry says what is pending
+  // These must survive a restart, so the Channel needs its files.
+  if (action == Admin::empty_channel || action == Admin::pause_channel) make_ordinary(operation.channel);
   operations_.push_back(std::move(operation));
   mark();
+}
+
+void Topic::make_ordinary(const std::string& channel) {
+  if (provisional.contains(channel)) operate({.action = Admin::create_channel, .channel = channel, .if_provisional = true});
 }
 
 void Topic::pump_operations(Now now) {
@@ -82,7 +94,7 @@ storage::Position Topic::channel_start(bool ephemeral, Now now) const {
     if (manifest_.unrouted_from) {
       start = *manifest_.unrouted_from - 1;
     } else if (!io::planted(shared_.host, "late_channel_starts_empty")) {
-      start = bootstrap_start(now) - 1;
+      start = disk_->first_not_older(shared_.window.for_new_channel(now)) - 1;
     }
   }
   return std::max(start, manifest_.expired_through);
@@ -106,6 +118,7 @@ bool Topic::create_channel(Operation& operation, Now now) {
     }
     return true;
   }
+  if (operation.if_provisional && !provisional.contains(operation.channel)) return true;
   if (lanes_.size() >= storage::kChannelsMax) {
     answer(operation, Code::channel_limit, "the Topic has 1024 Channels");
     return true;
@@ -114,7 +127,13 @@ bool Topic::create_channel(Operation& operation, Now now) {
   const bool in_memory = ephemeral || memory_ != nullptr;
   storage::ChannelImage image;
   image.name = operation.channel;
-  image.barrier = image.ack_floor = image.message_count_origin = channel_start(ephemeral, now);
+  image.barrier = channel_start(ephemeral, now);
+  if (const std::optional<Position> held = provisional.start_of(operation.channel)) {
+    // What expired or was evicted meanwhile is gone for it as well.
+    image.barrier = std::min(image.barrier, std::max({*held, manifest_.expired_through, disk_->earliest_position() - 1}));
+    provisional.remove(operation.channel);
+  }
+  image.ack_floor = image.message_count_origin = image.barrier;
   if (!in_memory) {
     // WAL first, empty and durable; only the checkpoint makes the Channel exist.
     begin_script(&Topic::on_operated);
@@ -156,9 +175,11 @@ void Topic::attach(Operation& operation, ChannelLane& lane_ref) {
 }
 
 bool Topic::delete_channel(Operation& operation, Now now) {
+  if (shared_.options.follows_owners && !nsq::ephemeral_name(operation.channel))
+    provisional.note_deleted(operation.channel, now.mono);
   ChannelLane* found = lane(operation.channel);
   if (found == nullptr) {
-    answer(operation, Code::channel_not_found);
+    answer(operation, provisional.remove(operation.channel) ? Code::ok : Code::channel_not_found);
     return true;
   }
   if (operation_running_) {  // its files are gone
@@ -258,6 +279,7 @@ bool Topic::set_topic_paused(Operation& operation, bool paused) {
   if (operation_running_) {
     operation_running_ = false;
     if (!paused) mark_all_lanes();
+    if (operation.waiter != kManagedWaiter) shared_.meta->bump_revision();  // a managed operation has its own
     answer(operation, Code::ok);
     return true;
   }
@@ -275,16 +297,26 @@ bool Topic::set_topic_paused(Operation& operation, bool paused) {
   return false;
 }
 
+// Empty while a metadata page is being read; its arrival marks the Topic.
+std::optional<storage::Position> Topic::emptied_through(Operation& operation) {
+  if (!operation.tail || io::planted(shared_.host, "empty_ignores_its_tail")) return log_->written();
+  return operation.tail->advance(*log_);
+}
+
 bool Topic::empty_topic(Operation& operation) {
   if (operation_running_ || !manifest_.unrouted_from) {  // with a durable Channel nothing changes
     operation_running_ = false;
     answer(operation, Code::ok);
     return true;
   }
-  manifest_.unrouted_from = log_->next_position();
+  const std::optional<Position> through = emptied_through(operation);
+  if (!through) return false;
+  const Position before = *manifest_.unrouted_from;
+  manifest_.unrouted_from = std::max(before, *through + 1);
+  provisional.follow_boundary(before, *manifest_.unrouted_from);
   if (memory_ != nullptr) {
     end_opening();
-    memory_->clear();
+    memory_->drop_unheld(*through);
   }
   begin_script(&Topic::on_operated);
   store_manifest(manifest_with(false));
@@ -300,10 +332,12 @@ bool Topic::empty_channel(Operation& operation, Now now) {
     answer(operation, Code::channel_not_found);
     return true;
   }
+  const std::optional<Position> through = emptied_through(operation);
+  if (!through) return false;
   std::vector<Channel::Released> released;
-  if (memory_ != nullptr) let_go(*found, log_->written());
+  if (memory_ != nullptr) let_go(*found, *through);
   const std::optional<storage::WalCommand> command =
-      found->channel().empty_through(log_->written() + (io::planted(shared_.host, "empty_takes_the_next") ? 1 : 0), released);
+      found->channel().empty_through(*through + (io::planted(shared_.host, "empty_takes_the_next") ? 1 : 0), released);
   for (const Channel::Released& entry : released) {
     Consumer* consumer = shared_.consumers.find(entry.owner);
     if (consumer == nullptr) continue;
@@ -319,7 +353,7 @@ bool Topic::empty_channel(Operation& operation, Now now) {
 bool Topic::pause_channel(Operation& operation, bool paused, Now now) {
   ChannelLane* found = lane(operation.channel);
   if (found == nullptr) {
-    answer(operation, Code::channel_not_found);
+    answer(operation, !paused && provisional.contains(operation.channel) ? Code::ok : Code::channel_not_found);
     return true;
   }
   const std::optional<storage::WalCommand> command = found->channel().set_paused(paused);

@@ -5,6 +5,7 @@
 #include "core/base/probe.h"
 #include "core/queue/dead_letters.h"
 #include "core/queue/topic.h"
+#include "core/queue/transfers.h"
 
 namespace rq::queue {
 
@@ -81,6 +82,7 @@ storage::TopicLog::Appended Topic::append(const Publish& request, MessageId firs
   RQ_CHECK(manifest_.unrouted_from || durable_lanes() > 0);  // R36
   look_for_readers(request, now);
   const storage::TopicLog::Appended appended = disk_->append(request.bodies, first_id, request.delay_ms, now);
+  if (request.waiter == kTransferWaiter) shared_.transfers->on_appended(*this, {appended.first, appended.last}, first_id);
   if (request.delay_ms > 0) tally_deferred({appended.first, appended.last}, now);
   note_tail();
   shared_.metadata.after_append(*this);
@@ -109,7 +111,8 @@ void Topic::account(Publish& request, const storage::TopicLog::Appended& appende
   committer.note_publishers(1);
   ++shared_.metrics.publish_requests;
   shared_.metrics.publish_wait_us.add_us(static_cast<std::uint64_t>(std::max<std::int64_t>(0, now.mono - request.since)) / 1'000);
-  if (io::planted(shared_.host, shared_.durable_mode() ? "acknowledge_before_barrier" : "answer_before_write")) {
+  if (request.waiter != kTransferWaiter &&
+      io::planted(shared_.host, shared_.durable_mode() ? "acknowledge_before_barrier" : "answer_before_write")) {
     shared_.events.published.push_back({request.waiter, {}});
     request.waiter = WaiterId::none;
   }
@@ -177,7 +180,7 @@ void Topic::on_advance(Now now) {
     shared_.metrics.published_bytes += entry.bytes;
     shared_.metrics.publish_ack_us.add_us(static_cast<std::uint64_t>(std::max<std::int64_t>(0, now.mono - entry.since)) / 1'000);
     if (entry.waiter != WaiterId::none) shared_.events.published.push_back({entry.waiter, {}});
-    if (shared_.durable_mode()) ++answered;  // a barrier may be held for them
+    if (shared_.durable_mode() && entry.waiter != kTransferWaiter) ++answered;  // a barrier may be held for them
     unanswered_.pop_front();
   }
   if (disk_->on_advance()) {

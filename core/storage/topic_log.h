@@ -107,6 +107,7 @@ class TopicLog final : public MessageLog {
   Position durable_position() const override { return durable_; }
   Position next_position() const override { return next_position_; }
   Position earliest_position() const;  // first stored one, or next_position()
+  std::int64_t last_timestamp_ns() const { return last_timestamp_ns_; }
   std::uint64_t active_messages() const { return active_.message_count; }
   std::uint64_t stored_messages() const override;
   std::uint64_t segment_count() const override { return sealed_.size() + 1; }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/hex.h"
 #include "core/base/json_reader.h"
 #include "core/nsq/names.h"
 
@@ -64,8 +65,12 @@ class Names final : public JsonTarget {
 class Topics final : public JsonTarget {
  public:
   explicit Topics(std::vector<RegistryTopic>& out) : element_(out) {}
-  const char* on_array_begin() override { return nullptr; }
+  const char* on_array_begin() override {
+    seen = true;
+    return nullptr;
+  }
   JsonTarget* element() override { return &element_; }
+  bool seen = false;
 
  private:
   class Element final : public JsonTarget {
@@ -73,6 +78,8 @@ class Topics final : public JsonTarget {
     explicit Element(std::vector<RegistryTopic>& out) : out_(out) {}
     const char* on_object_begin() override {
       current_ = {};
+      mode_.clear();
+      ttl_seconds_.reset();
       channels_.into(current_.channels);
       return nullptr;
     }
@@ -81,10 +88,20 @@ class Topics final : public JsonTarget {
       if (key == "paused") target = &paused_;
       if (key == "channels") target = &channels_;
       if (key == "stored_messages") target = &stored_messages_;
+      if (key == "delivery_mode") target = &mode_target_;
+      if (key == "message_ttl_seconds") target = &ttl_target_;
+      if (key == "policy_pending") target = &policy_pending_;
+      if (key == "pause_pending") target = &pause_pending_;
       return nullptr;
     }
     const char* on_object_end() override {
       if (current_.name.empty()) return "a Topic without a name";
+      // A mode that this version does not know counts as not reported.
+      if (mode_ == "RELIABLE") current_.ttl_seconds = 0;
+      if (mode_ == "TTL_DISCARD") {
+        if (ttl_seconds_.value_or(0) == 0 || *ttl_seconds_ > kTtlSecondsMax) return "TTL_DISCARD without a valid TTL";
+        current_.ttl_seconds = ttl_seconds_;
+      }
       out_.push_back(std::move(current_));
       return nullptr;
     }
@@ -96,6 +113,11 @@ class Topics final : public JsonTarget {
     JsonBool paused_{current_.paused};
     Names channels_;
     JsonUnsigned stored_messages_{current_.stored_messages};
+    std::string mode_;
+    std::optional<std::uint64_t> ttl_seconds_;
+    JsonText mode_target_{mode_};
+    JsonOptionalUnsigned ttl_target_{ttl_seconds_};
+    JsonBool policy_pending_{current_.policy_pending}, pause_pending_{current_.pause_pending};
   };
   Element element_;
 };
@@ -157,6 +179,14 @@ void put_in_order(List& list, NameOf name) {
   list.erase(std::unique(list.begin(), list.end(), equal), list.end());
 }
 
+void sort_topics(std::vector<RegistryTopic>& topics) {
+  for (RegistryTopic& topic : topics)
+    put_in_order(
+        topic.channels, [](const std::string& name) -> const auto& { return name; });
+  put_in_order(
+      topics, [](const RegistryTopic& topic) -> const auto& { return topic.name; });
+}
+
 }  // namespace
 
 tl::expected<RegistryHead, std::string> read_registry_head(ConstBuf json) {
@@ -176,6 +206,8 @@ tl::expected<Registry, std::string> read_registry(ConstBuf json) {
   JsonText address(registry.broadcast_address);
   Port tcp_port(registry.tcp_port), http_port(registry.http_port);
   JsonUnsigned stored(registry.stored_messages), depth(registry.depth), in_flight(registry.in_flight);
+  std::string tail;
+  JsonText tail_target(tail);
   Topics topics(registry.topics);
   CompatibilityTarget compatibility(registry.compatibility, registry.has_compatibility);
   JsonObject document;
@@ -186,15 +218,32 @@ tl::expected<Registry, std::string> read_registry(ConstBuf json) {
   document.add("stored_messages", stored, Need::optional);
   document.add("depth", depth, Need::optional);
   document.add("in_flight", in_flight, Need::optional);
+  document.add("tail", tail_target, Need::optional);
   document.add("topics", topics);
   document.add("compatibility", compatibility, Need::optional);
   if (const JsonDefect defect = read_json(json, document)) return tl::unexpected(*defect);
-  for (RegistryTopic& topic : registry.topics)
-    put_in_order(
-        topic.channels, [](const std::string& name) -> const auto& { return name; });
-  put_in_order(
-      registry.topics, [](const RegistryTopic& topic) -> const auto& { return topic.name; });
+  if (parse_hex16(tail)) registry.tail = std::move(tail);
+  sort_topics(registry.topics);
   return registry;
+}
+
+tl::expected<Owners, std::string> read_owners(ConstBuf json) {
+  constexpr std::uint64_t kAgeMsMax = 86'400'000;
+  if (json.size() > kRegistryBytesMax) return tl::unexpected<std::string>("longer than 16 MiB");
+  Owners owners;
+  std::vector<RegistryTopic> list;
+  JsonUnsigned revision(owners.revision), age(owners.age_ms, kAgeMsMax);
+  JsonBool complete(owners.complete);
+  Topics topics(list);
+  JsonObject document;
+  document.add("revision", revision);
+  document.add("complete", complete);
+  document.add("age_ms", age);
+  document.add("topics", topics, Need::optional);
+  if (const JsonDefect defect = read_json(json, document)) return tl::unexpected(*defect);
+  sort_topics(list);
+  if (topics.seen) owners.topics = std::move(list);
+  return owners;
 }
 
 }  // namespace rq::wire

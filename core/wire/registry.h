@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <tl/expected.hpp>
 #include <vector>
@@ -16,6 +17,7 @@ namespace rq::wire {
 inline constexpr std::uint64_t kFormat = 7;  // of the stored data, which decides what the rest of a document means
 inline constexpr std::size_t kRegistryHeadBytesMax = 64 * 1024;
 inline constexpr std::size_t kRegistryBytesMax = 16 * 1024 * 1024;
+inline constexpr std::uint64_t kTtlSecondsMax = 9'223'372'036;
 
 struct RegistryHead {
   std::uint64_t format = 0;
@@ -32,6 +34,8 @@ struct RegistryTopic {
   bool paused = false;
   std::vector<std::string> channels;
   std::uint64_t stored_messages = 0;
+  std::optional<std::uint64_t> ttl_seconds = {};       // 0 for RELIABLE; empty if the policy is not reported
+  bool policy_pending = false, pause_pending = false;  // the Broker may still inherit them from the other owners
 };
 
 // What the binary can read and write, and what its data asks for.
@@ -48,13 +52,23 @@ struct Registry {
   std::string broadcast_address;
   std::uint16_t tcp_port = 0, http_port = 0;
   std::uint64_t stored_messages = 0, depth = 0, in_flight = 0;
+  std::optional<std::string> tail = {};  // its newest message id, 16 hexadecimal digits; a released Broker sends none
   std::vector<RegistryTopic> topics;
   bool has_compatibility = false;
   Compatibility compatibility;
 };
 
+// Discovery's GET /v1/owners: the registries of all Brokers as one. A Topic has a policy, or is paused, only if its owners agree.
+struct Owners {
+  std::uint64_t revision = 0;
+  bool complete = false;
+  std::uint64_t age_ms = 0;                          // of its oldest poll
+  std::optional<std::vector<RegistryTopic>> topics;  // absent if the request named this revision
+};
+
 // The failure says what is wrong with the document.
 tl::expected<RegistryHead, std::string> read_registry_head(ConstBuf json);
 tl::expected<Registry, std::string> read_registry(ConstBuf json);
+tl::expected<Owners, std::string> read_owners(ConstBuf json);
 
 }  // namespace rq::wire

@@ -108,6 +108,7 @@ constexpr Row kRows[] = {
     {"metrics.max_detailed_series", "1000", "RUSTQUEUE_MAX_DETAILED_METRIC_SERIES"},
     {"shutdown.grace_seconds", "30", ""},
     // unknown to older readers of the file
+    {"node.discovery_urls", "[]", "RUSTQUEUE_BROKER_DISCOVERY_URLS"},
     {"network.nsqlookupd_tcp_addresses", "[]", "RUSTQUEUE_NSQLOOKUPD_TCP_ADDRESSES"},
     {"network.io_threads", "0", "RUSTQUEUE_IO_THREADS"},
     {"storage.barrier", "auto", ""},
@@ -199,7 +200,7 @@ TEST(ConfigExample, KeysOfThisBrokerAloneAndSecurityStandInComments) {
   const std::set<std::string> ours = {
       "network.nsqlookupd_tcp_addresses", "network.io_threads",          "storage.barrier",
       "queue.ephemeral_queue_messages",   "limits.max_http_connections", "limits.max_channel_consumers",
-      "limits.node_ephemeral_bytes",      "limits.node_gap_bytes"};
+      "limits.node_ephemeral_bytes",      "limits.node_gap_bytes",       "node.discovery_urls"};
   for (const auto& [key, example] : read_example()) {
     if (ours.contains(key) || key.starts_with("security.") || key.find("kodo") != std::string::npos) {
       EXPECT_FALSE(example.active) << key;

@@ -193,7 +193,7 @@ TEST(HttpManage, TheRegistryListsTopicsAndSaysWhatTheBrokerIsReadyFor) {
   EXPECT_TRUE(registry.at("publish_ready").as_bool());
   EXPECT_TRUE(registry.at("ready").as_bool());
   EXPECT_EQ(boost::json::serialize(registry.at("topics")),
-            R"([{"name":"t","paused":false,"channels":["c"],"stored_messages":1}])");
+            R"([{"name":"t","paused":false,"channels":["c"],"stored_messages":1,"delivery_mode":"RELIABLE"}])");
   EXPECT_EQ(registry.at("compatibility").at("binary").at("data_format").to_number<int>(), 7);
   const boost::json::value capabilities = json_of(h.http("GET", "/v1/capabilities"));
   EXPECT_EQ(capabilities.at("storage").at("active_writer_feature_level").to_number<int>(), 1);

@@ -94,8 +94,8 @@ def http_reference(tree):
     variables = {name.upper() + "_TOKEN": token for name, token in TOKENS.items()}
     page = "docs/reference/http-api.md"
     with sandbox.terminal("$PROGRAMS/rustqueued --config api.toml", tree, "serving"):
-        *others, ttl_topic = sandbox.blocks(page)  # the last block synchronises the fences, which the others need
-        for block in (ttl_topic, *others):
+        *others, managed = sandbox.blocks(page)  # the last block synchronises the fences, which the others need
+        for block in (managed, *others):
             sandbox.paste(block, tree, **variables)
         prices = json.loads(request(4151, "GET", "/v1/stats?topic=prices")[1])["topics"][0]
         need((prices["delivery_mode"], prices["message_ttl_seconds"], len(prices["channels"])) == ("TTL_DISCARD", 30, 1), prices)

@@ -65,6 +65,8 @@ TROUBLES = [
     Trouble("no Broker gives metrics", {s: None for s in cluster() if BROKERS in s}, (("RustQueueBrokerMetricsMissing", {"namespace": chart.NAMESPACE, "service": BROKERS}),)),
     Trouble("a full disk", broker("rustqueue_disk_pressure", "1"), (("RustQueueBrokerDiskPressure", ONE),)),
     Trouble("a Channel that holds the disk", broker(RETAINED, "251", MAIL), (("RustQueueChannelHoldsDisk", MAIL_OF_ONE),)),
+    Trouble("owners that differ", {series("rustqueue_discovery_topics_owners_differ", DISCOVERY, "d-0"): "2"}, (("RustQueueOwnersDiffer", {}),)),
+    Trouble("the extension has ended", broker("rustqueue_bootstrap_extension_ended", "1"), (("RustQueueBootstrapExtensionEnded", ONE),)),
     Trouble("a blocked Channel", broker("rustqueue_channel_blocked", "1", MAIL), (("RustQueueChannelBlocked", MAIL_OF_ONE),)),
     Trouble("a storage failure", broker("rustqueue_storage_errors_total", "0+1"), (("RustQueueStorageErrors", ONE),)),
     Trouble("messages dropped for space", broker("rustqueue_protective_evicted_messages_total", "0+1"), (("RustQueueProtectiveEviction", ONE),)),

@@ -31,6 +31,8 @@ struct EngineShard final : io::Shard {
       for (auto& e : events.managed) managed[static_cast<std::uint64_t>(e.waiter)] = e;
       for (auto& e : events.stats) stats[static_cast<std::uint64_t>(e.waiter)] = e;
       for (auto& e : events.scrubbed) scrubbed[static_cast<std::uint64_t>(e.waiter)] = e;
+      for (auto& e : events.peeked) peeked.push_back(e);
+      for (auto& e : events.transferred) transferred.push_back(e);
       for (auto& e : events.deliveries) deliveries.push_back(e);
       for (auto& e : events.commands) commands.push_back(e);
       for (auto& e : events.timed_out) timed_out.push_back(e);
@@ -54,6 +56,8 @@ struct EngineShard final : io::Shard {
   std::map<std::uint64_t, StatsDone> stats;
   std::map<std::uint64_t, ManagedDone> managed;
   std::map<std::uint64_t, ScrubDone> scrubbed;
+  std::vector<PeekDone> peeked;
+  std::vector<TransferDone> transferred;
   std::vector<Delivery> deliveries;
   std::vector<CommandDone> commands;
   std::vector<TimedOut> timed_out;

@@ -1,0 +1,140 @@
+#include "core/broker/http_arguments.h"
+
+#include <fmt/core.h>
+
+#include <initializer_list>
+#include <utility>
+
+#include "core/base/hex.h"
+#include "core/base/text.h"
+#include "core/nsq/names.h"
+
+namespace rq::broker {
+namespace {
+
+// Reads the arguments of one query and keeps the first refusal.
+class Arguments {
+ public:
+  explicit Arguments(std::string_view text) {
+    if (auto parsed = http::Query::parse(text)) {
+      query_ = std::move(*parsed);
+    } else {
+      refuse("INVALID_REQUEST");
+    }
+  }
+
+  std::string topic() { return name("topic", "MISSING_ARG_TOPIC", "INVALID_TOPIC"); }
+  std::string channel() { return name("channel", "MISSING_ARG_CHANNEL", "INVALID_ARG_CHANNEL"); }
+  std::string optional_channel(std::string_view key) { return name(key, {}, "INVALID_ARG_CHANNEL"); }
+
+  std::uint64_t number(std::string_view key, std::uint64_t least, std::uint64_t most, std::uint64_t otherwise) {
+    const std::string* text = query_.find(key);
+    if (text == nullptr) return otherwise;
+    const std::optional<std::uint64_t> value = parse_decimal(*text);
+    if (value && *value >= least && *value <= most) return *value;
+    refuse("E_BAD_ARGUMENT", fmt::format("{} must be a number from {} to {}", key, least, most));
+    return otherwise;
+  }
+
+  std::optional<storage::MessageId> id(std::string_view key) {
+    const std::string* text = query_.find(key);
+    if (text == nullptr) return std::nullopt;
+    const std::optional<std::uint64_t> value = parse_hex16(*text);
+    if (!value) refuse("E_BAD_ARGUMENT", fmt::format("{} must be 16 lowercase hexadecimal digits", key));
+    return value;
+  }
+
+  template <class Value>
+  std::optional<Value> choice(std::string_view key, std::initializer_list<std::pair<std::string_view, Value>> choices) {
+    const std::string* text = query_.find(key);
+    if (text == nullptr) return std::nullopt;
+    std::string names;
+    for (const auto& [word, value] : choices) {
+      if (word == *text) return value;
+      names.append(names.empty() ? "" : ", ").append(word);
+    }
+    refuse("E_BAD_ARGUMENT", fmt::format("{} must be one of {}", key, names));
+    return std::nullopt;
+  }
+
+  void refuse(std::string_view code, std::string_view detail = {}) {
+    if (!refusal_) refusal_ = http::error_response(400, code, detail);
+  }
+  template <class Request>
+  tl::expected<Request, http::Response> result(Request request) {
+    if (refusal_) return tl::unexpected(std::move(*refusal_));
+    return request;
+  }
+
+ private:
+  std::string name(std::string_view key, std::string_view missing, std::string_view invalid) {
+    const std::string* text = query_.find(key);
+    if (text == nullptr && !missing.empty()) refuse(missing);
+    if (text != nullptr && !nsq::valid_name(*text)) refuse(invalid);
+    return text == nullptr ? std::string() : *text;
+  }
+
+  http::Query query_;
+  std::optional<http::Response> refusal_;
+};
+
+}  // namespace
+
+tl::expected<queue::PeekRequest, http::Response> parse_peek(Route route, std::string_view query) {
+  using Scope = queue::PeekRequest::Scope;
+  using State = queue::MessageState;
+  Arguments arguments(query);
+  queue::PeekRequest request;
+  request.topic = arguments.topic();
+  if (route == Route::dead_letters) {
+    request.scope = Scope::dead_letters;
+    request.channel = arguments.channel();
+    request.via = arguments.optional_channel("via");
+  } else {
+    request.scope = arguments.choice<Scope>("scope", {{"backlog", Scope::backlog}, {"log", Scope::log}}).value_or(Scope::backlog);
+    request.channel = arguments.optional_channel("channel");
+  }
+  request.state = arguments.choice<State>(
+      "state", {{"waiting", State::waiting}, {"in_flight", State::in_flight}, {"deferred", State::deferred}});
+  if (request.scope == Scope::log && (request.state || !request.channel.empty()))
+    arguments.refuse("E_BAD_ARGUMENT", "scope=log takes neither channel nor state");
+  request.id = arguments.id("id");
+  request.from = arguments.number("from", 0, INT64_MAX, 1);
+  request.limit = static_cast<std::uint32_t>(arguments.number("limit", 1, kPeekMessagesMax, request.limit));
+  request.body_bytes = static_cast<std::uint32_t>(arguments.number("body_bytes", 0, kMessageBytesCeiling, kPeekBodyBytesDefault));
+  return arguments.result(std::move(request));
+}
+
+tl::expected<queue::TransferRequest, http::Response> parse_transfer(Route route, std::string_view query) {
+  using Kind = queue::TransferRequest::Kind;
+  Arguments arguments(query);
+  queue::TransferRequest request;
+  request.kind = route == Route::letters_redrive ? Kind::redrive : route == Route::letters_purge ? Kind::purge : Kind::move;
+  request.topic = arguments.topic();
+  request.channel = arguments.channel();
+  if (request.kind == Kind::move) {
+    request.id = arguments.id("id").value_or(0);
+    if (request.id == 0) arguments.refuse("E_BAD_ARGUMENT", "id must name the message to move");
+  } else {
+    request.via = arguments.optional_channel("via");
+    request.tail = arguments.id("tail");
+  }
+  if (request.kind == Kind::redrive) request.limit = arguments.number("limit", 1, kRedriveMessagesMax, request.limit);
+  return arguments.result(std::move(request));
+}
+
+tl::expected<PolicyRequest, http::Response> parse_policy(std::string_view query) {
+  Arguments arguments(query);
+  PolicyRequest request;
+  request.topic = arguments.topic();
+  const std::optional<bool> discards = arguments.choice<bool>("delivery_mode", {{"RELIABLE", false}, {"TTL_DISCARD", true}});
+  if (!discards) arguments.refuse("E_BAD_TOPIC_POLICY", "delivery_mode must be RELIABLE or TTL_DISCARD");
+  request.policy = {discards.value_or(false), arguments.number("message_ttl_seconds", 0, UINT64_MAX, 0)};
+  if (!request.policy.valid())
+    arguments.refuse("E_BAD_TOPIC_POLICY",
+                     "message_ttl_seconds must be 1 to 9223372036 for TTL_DISCARD, and absent for RELIABLE");
+  request.create = arguments.choice<bool>("create", {{"true", true}, {"false", false}}).value_or(false);
+  return arguments.result(std::move(request));
+}
+
+}  // namespace rq::broker

@@ -1,0 +1,26 @@
+// The queries of the routes for peek, dead letters and a Topic's policy, checked before the engine is asked.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <tl/expected.hpp>
+
+#include "core/broker/http_routes.h"
+
+namespace rq::broker {
+
+inline constexpr std::uint32_t kPeekMessagesMax = 1'000, kPeekBodyBytesDefault = 4'096;
+inline constexpr std::uint64_t kRedriveMessagesMax = 100'000;
+
+struct PolicyRequest {
+  std::string topic;
+  queue::DeliveryPolicy policy;
+  bool create = false;
+};
+
+// The error is the refusal.
+tl::expected<queue::PeekRequest, http::Response> parse_peek(Route route, std::string_view query);
+tl::expected<queue::TransferRequest, http::Response> parse_transfer(Route route, std::string_view query);
+tl::expected<PolicyRequest, http::Response> parse_policy(std::string_view query);
+
+}  // namespace rq::broker

@@ -1,0 +1,89 @@
+// The routes for the engineer on call: peek, dead letters and a Topic's policy.
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/hex.h"
+#include "core/base/json_writer.h"
+#include "core/broker/http_api.h"
+#include "core/broker/http_arguments.h"
+#include "core/broker/http_publish.h"
+#include "core/broker/peek_json.h"
+
+namespace rq::broker {
+namespace {
+
+http::Response peeks_unread() { return http::error_response(429, "E_THROTTLED", "too many unread answers"); }
+
+}  // namespace
+
+void HttpApi::act_peek(Exchange& exchange) {
+  auto request = parse_peek(exchange.routed->route, exchange.routed->target.query);
+  if (!request) return respond(exchange, std::move(request.error()));
+  if (server_.output_bytes() > kOutputBytesMax) return respond(exchange, peeks_unread());
+  // Without an admin token these routes are open to everybody who reaches the port.
+  if (!env_.config.security.admin_token_file) request->body_bytes = 0;
+  Waiter waiter;
+  waiter.bodies = request->body_bytes > 0;
+  waiter.whole_log = request->scope == queue::PeekRequest::Scope::log;
+  env_.engine.peek(std::move(*request), wait(exchange, std::move(waiter)));
+}
+
+void HttpApi::on_done(queue::PeekDone& done) {
+  const Waiter waiter = take_waiter(done.waiter);
+  Exchange* exchange = find_alive(waiter.exchange);
+  if (exchange == nullptr) return;
+  if (!done.outcome.ok()) return respond(*exchange, outcome_response(done.outcome));
+  if (server_.output_bytes() > kOutputBytesMax) return respond(*exchange, peeks_unread());  // many may have asked at once
+  std::uint64_t bytes = 0;
+  std::vector<queue::ConsumerId> holders;
+  for (const queue::PeekedMessage& message : done.messages) {
+    bytes += sizeof(message) + message.body.size();
+    if (message.holder != queue::ConsumerId::none) holders.push_back(message.holder);
+  }
+  std::sort(holders.begin(), holders.end());
+  holders.erase(std::unique(holders.begin(), holders.end()), holders.end());
+  PeekView view{std::move(done), env_.config.node.id, env_.engine.tail(), waiter.bodies, waiter.whole_log, {}};
+  for (const queue::ConsumerId holder : holders)
+    if (const Session* session = env_.sessions.of_consumer(holder)) view.holders.push_back(session->row());
+  respond(*exchange, peek_json(std::move(view)), http::kJson, bytes);
+}
+
+void HttpApi::act_transfer(Exchange& exchange) {
+  const Route route = exchange.routed->route;
+  auto request = parse_transfer(route, exchange.routed->target.query);
+  if (!request) return respond(exchange, std::move(request.error()));
+  // A draining Broker takes no new messages, but its own letters must have a way out: they would keep it from becoming empty.
+  if (route != Route::letters_purge && env_.gates.disk_pressure)
+    return respond(exchange, http::error_response(429, "E_THROTTLED", "disk pressure"));
+  env_.engine.transfer(std::move(*request), wait(exchange));
+}
+
+void HttpApi::on_done(const queue::TransferDone& done) {
+  Exchange* exchange = find_alive(take_waiter(done.waiter).exchange);
+  if (exchange == nullptr) return;
+  if (!done.outcome.ok()) return respond(*exchange, outcome_response(done.outcome));
+  std::string body;
+  JsonWriter json(body);
+  json.begin_object().key("dead_letter_topic").value(done.dead_letter_topic).key("tail").value(hex16(done.tail));
+  json.key(exchange->routed->route == Route::letters_purge ? "purged" : "moved").value(done.count);
+  json.key("remaining").value(done.remaining).end_object();
+  respond(*exchange, http::json_response(std::move(body)));
+}
+
+void HttpApi::act_policy(Exchange& exchange) {
+  auto request = parse_policy(exchange.routed->target.query);
+  if (!request) return respond(exchange, std::move(request.error()));
+  exchange.operation = fmt::format("topic={} delivery_mode={} message_ttl_seconds={}", request->topic,
+                                   request->policy.ttl_discard ? "TTL_DISCARD" : "RELIABLE", request->policy.ttl_seconds);
+  env_.engine.configure(request->topic, request->policy, request->create, wait(exchange), now_);
+}
+
+void HttpApi::answer_policy(Exchange& exchange, const queue::AdminDone& done) {
+  if (!done.outcome.ok()) return respond(exchange, outcome_response(done.outcome));
+  if (done.changed) env_.host.log.log(io::Level::info, "policy_set", exchange.operation);
+  respond(exchange, http::json_response(done.changed ? R"({"changed":true})" : R"({"changed":false})"));
+}
+
+}  // namespace rq::broker

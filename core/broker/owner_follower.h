@@ -1,0 +1,67 @@
+// Asks discovery every kPeriodNs what the other owners of this Broker's Topics have (GET /v1/owners), and gives each answer to
+// the engine. Nothing waits for it.
+//
+//  I1 The request names the revision of the list that it has, so the answer is a few bytes while nothing changes.
+//  I2 An answer is dated from when it was asked for, which is never later than discovery meant.
+//  I3 After a failure or an incomplete answer, the next request goes to the next address.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/broker/config.h"
+#include "core/http/fetch.h"
+#include "core/http/url.h"
+#include "core/queue/engine.h"
+
+namespace rq::broker {
+
+// "host:port", or an http:// or https:// URL without a query.
+std::optional<http::Url> parse_discovery_url(std::string_view text);
+
+class OwnerFollower final : private http::Fetch {
+ public:
+  static constexpr std::int64_t kPeriodNs = 2 * kSecond, kConnectNs = kSecond, kLimitNs = 4 * kSecond;
+
+  OwnerFollower(io::Host& host, const Config& config, ChunkPool& pool, queue::Engine& engine);
+
+  void begin();
+  void end();
+  bool reading() const { return read_op_.in_flight; }  // a worker uses this object
+  using Fetch::expire;
+  void settle(Now now);
+  Instant next_deadline() const;
+
+ private:
+  // An answer on its way through a worker: a long list takes milliseconds to parse.
+  struct Reading {
+    std::string text, defect;
+    std::uint64_t revision = 0, age_ms = 0;
+    bool complete = false;
+    std::optional<std::vector<queue::ListedTopic>> topics;
+  };
+  static void read(void* reading) noexcept;
+
+  void ask(Now now);
+  void on_answer(int status, const std::string& body) override;
+  void on_failure(std::string_view why) override;
+  void take(Reading reading, Now now);
+  void report(std::string trouble);
+
+  queue::Engine& engine_;
+  std::vector<http::Url> urls_;
+  std::size_t url_ = 0;
+  bool active_ = false;
+  Instant asked_at_{}, next_at_{};
+  std::optional<Reading> reading_;
+  io::Op read_op_;
+  queue::OwnersAnswer answer_;
+  std::uint64_t revision_ = 0;  // of answer_.topics
+  std::string trouble_;         // that was logged
+  bool extension_ended_ = false;
+};
+
+}  // namespace rq::broker

@@ -1,0 +1,55 @@
+#include "core/discovery/owner_settings.h"
+
+#include <algorithm>
+
+#include "core/base/check.h"
+
+namespace rq::discovery {
+
+OwnerSetting OwnerSetting::of(const wire::RegistryTopic& topic) {
+  constexpr std::uint64_t kTtlMask = (std::uint64_t{1} << 40) - 1;
+  static_assert(wire::kTtlSecondsMax <= kTtlMask);
+  return {topic.ttl_seconds.value_or(0) & kTtlMask, topic.ttl_seconds.has_value(), topic.paused, topic.policy_pending,
+          topic.pause_pending};
+}
+
+void OwnerSettings::add(OwnerSetting setting) {
+  for (auto& [known, count] : counts_) {
+    if (known != setting) continue;
+    ++count;
+    return;
+  }
+  counts_.emplace_back(setting, 1);
+}
+
+void OwnerSettings::remove(OwnerSetting setting) {
+  const auto found =
+      std::find_if(counts_.begin(), counts_.end(), [setting](const auto& entry) { return entry.first == setting; });
+  RQ_CHECK(found != counts_.end());
+  if (--found->second == 0) counts_.erase(found);
+}
+
+OwnerSettings::Summary OwnerSettings::summary() const {
+  Summary summary;
+  bool unknown = false, policies_differ = false, pauses_differ = false;
+  for (const auto& [setting, count] : counts_) {
+    unknown = unknown || setting.policy_known == 0;
+    if (setting.policy_known == 0) continue;
+    const std::uint64_t ttl_seconds = setting.ttl_seconds;
+    const bool paused = setting.paused != 0;
+    if (setting.policy_pending == 0) {
+      policies_differ = policies_differ || summary.ttl_seconds.value_or(ttl_seconds) != ttl_seconds;
+      summary.ttl_seconds = ttl_seconds;
+    }
+    if (setting.pause_pending == 0) {
+      pauses_differ = pauses_differ || summary.paused.value_or(paused) != paused;
+      summary.paused = paused;
+    }
+  }
+  if (unknown || policies_differ) summary.ttl_seconds.reset();
+  if (unknown || pauses_differ) summary.paused.reset();
+  summary.differ = policies_differ || pauses_differ;
+  return summary;
+}
+
+}  // namespace rq::discovery

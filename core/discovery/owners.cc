@@ -1,0 +1,49 @@
+#include "core/discovery/owners.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/json_writer.h"
+#include "core/discovery/revision.h"
+#include "core/nsq/names.h"
+
+namespace rq::discovery {
+
+void Owners::refresh(const Catalog& catalog, const Coverage& coverage, Instant now) {
+  expected_ = coverage.expected;
+  complete_ = expected_ && catalog.endpoints() == coverage.endpoints &&
+              (coverage.listed || catalog.count(Catalog::Who::all) >= *expected_);
+  dated_ = std::min(catalog.oldest_poll(), now);
+  if (std::exchange(catalog_changes_, catalog.changes()) == catalog.changes()) return;
+  topics_.clear();
+  differ_ = 0;
+  JsonWriter json(topics_);
+  json.begin_array();
+  catalog.for_each_topic([&](const std::string& name, const auto& channels, const OwnerSettings& settings) {
+    if (nsq::ephemeral_name(name)) return;
+    const OwnerSettings::Summary agreed = settings.summary();
+    if (agreed.differ) ++differ_;
+    json.begin_object().key("name").value(name).key("channels").begin_array();
+    for (const auto& [channel, presence] : channels)
+      if (!nsq::ephemeral_name(channel)) json.value(channel);
+    json.end_array();
+    if (agreed.ttl_seconds) json.key("delivery_mode").value(*agreed.ttl_seconds > 0 ? "TTL_DISCARD" : "RELIABLE");
+    if (agreed.ttl_seconds.value_or(0) > 0) json.key("message_ttl_seconds").value(*agreed.ttl_seconds);
+    if (agreed.paused) json.key("paused").value(*agreed.paused);
+    if (agreed.differ) json.key("owners_differ").value(true);
+    json.end_object();
+  });
+  json.end_array();
+  revision_ = revision_of(topics_);
+}
+
+std::string Owners::json(std::string_view known_revision, Instant now) const {
+  const std::int64_t age_ms = (now - dated_ + kMillisecond - 1) / kMillisecond;
+  std::string text = fmt::format(R"({{"revision":{},"complete":{},"age_ms":{})", revision_, complete_, age_ms);
+  if (known_revision != std::to_string(revision_)) text.append(R"(,"topics":)").append(topics_);
+  return text + '}';
+}
+
+}  // namespace rq::discovery

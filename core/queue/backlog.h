@@ -1,0 +1,44 @@
+// The unfinished messages of one Channel, or the messages of a Topic that no Channel holds. This is a view for one step of a
+// turn: whoever waits looks it up again, because the Topic or the Channel may be gone by then.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <tl/expected.hpp>
+
+#include "core/queue/topic.h"
+
+namespace rq::queue {
+
+using TopicMap = std::map<std::string, std::unique_ptr<Topic>, std::less<>>;
+
+class Backlog {
+ public:
+  // Without a Channel it is the unrouted backlog. Fails for a name that is missing or fenced.
+  static tl::expected<Backlog, Outcome> find(const Shared& shared, const TopicMap& topics, std::string_view topic,
+                                             std::string_view channel, Now now);
+  // The letters in a dead-letter Topic. As find(), but it refuses to ignore the durable Channels that hold them.
+  static tl::expected<Backlog, Outcome> find_letters(const Shared& shared, const TopicMap& topics, std::string_view topic,
+                                                     std::string_view via, Now now);
+  // Every stored message, finished or not.
+  static Backlog whole_log(Topic& topic) { return {topic, nullptr, topic.manifest().expired_through}; }
+
+  Topic& topic() const { return *topic_; }
+  storage::MessageLog& log() const { return *topic_->log(); }
+  ChannelLane* lane() const { return lane_; }  // null unless it belongs to an ordinary Channel
+
+  // The lowest position from `from` on that belongs to it; above log().deliverable() if there is none.
+  Position next(Position from) const;
+  std::uint64_t count_through(Position last) const;
+
+ private:
+  Backlog(Topic& topic, ChannelLane* lane, Position floor) : topic_(&topic), lane_(lane), floor_(floor) {}
+
+  Topic* topic_;
+  ChannelLane* lane_;
+  Position floor_;  // it begins behind this position
+};
+
+}  // namespace rq::queue

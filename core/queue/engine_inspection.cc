@@ -1,0 +1,56 @@
+// The Engine's calls for peek, transfers and the answers of discovery.
+#include <utility>
+
+#include "core/base/hex.h"
+#include "core/nsq/names.h"
+#include "core/queue/engine_impl.h"
+
+namespace rq::queue {
+
+MessageId Engine::tail() const { return impl_->shared.meta ? impl_->shared.meta->newest_id() : 0; }
+
+Outcome Engine::Impl::check_call(std::string_view topic, std::optional<MessageId> tail) const {
+  if (shared.fault) return {Code::storage, shared.fault->message()};
+  if (state != EngineState::open) return {Code::exiting, "exiting"};
+  if (!nsq::valid_name(topic)) return {Code::bad_topic_name, {}};
+  const MessageId newest = shared.meta->newest_id();
+  if (tail && (*tail > newest || *tail / storage::kSequenceEnd != newest / storage::kSequenceEnd))
+    return {Code::bad_tail, "the tail " + hex16(*tail) + " was not read from this Broker, whose tail is " + hex16(newest)};
+  return {};
+}
+
+void Engine::empty(std::string_view topic, std::string_view channel, MessageId tail, WaiterId waiter, Now now) {
+  Topic::Operation operation;
+  operation.action = channel.empty() ? Admin::empty_topic : Admin::empty_channel;
+  operation.channel = channel;
+  operation.waiter = waiter;
+  operation.tail.emplace(tail);
+  if (Outcome refused = impl_->check_call(topic, tail); !refused.ok())
+    return impl_->refuse(operation, refused.code, std::move(refused.detail));
+  impl_->operate(topic, std::move(operation), false, now);
+}
+
+void Engine::peek(PeekRequest request, WaiterId waiter) {
+  if (Outcome refused = impl_->check_call(request.topic, std::nullopt); !refused.ok())
+    return impl_->shared.events.peeked.push_back({.waiter = waiter, .outcome = std::move(refused)});
+  impl_->peeks.request(std::move(request), waiter);
+}
+
+void Engine::transfer(TransferRequest request, WaiterId waiter) {
+  Outcome refused = impl_->check_call(request.topic, request.tail);
+  if (refused.ok() && !nsq::valid_name(request.channel)) refused = {Code::bad_channel_name, {}};
+  if (!refused.ok()) return impl_->shared.events.transferred.push_back({.waiter = waiter, .outcome = std::move(refused)});
+  impl_->transfers.request(std::move(request), waiter);
+}
+
+void Engine::follow_owners(const OwnersAnswer& answer, Now now) {
+  RQ_CHECK(impl_->options.follows_owners);
+  if (impl_->state == EngineState::open && !impl_->shared.fault) impl_->other_owners.apply(answer, now);
+}
+
+void Engine::set_disk_short(bool is_short) { impl_->shared.window.set_disk_short(is_short); }
+bool Engine::extension_ended() const {
+  return impl_->shared.window.extension_ended({impl_->host.clock.now(), impl_->host.clock.wall()});
+}
+
+}  // namespace rq::queue

@@ -1,0 +1,33 @@
+// Applies discovery's answers about the other owners of this Broker's Topics: provisional Channels, inherited settings and the
+// bootstrap window.
+//
+//  I1 The window moves only after every Topic has the provisional Channels of that answer. A listed Channel therefore starts no
+//     later than the first message that was published after discovery knew it.
+//  I2 An answer that is older than the last complete one changes nothing, whichever replica of discovery gave it.
+#pragma once
+
+#include <optional>
+
+#include "core/queue/backlog.h"
+
+namespace rq::queue {
+
+class OtherOwners {
+ public:
+  OtherOwners(Shared& shared, const TopicMap& topics) : shared_(shared), topics_(topics) {}
+
+  void open(Now now);  // once the Topics are recovered
+  void apply(const OwnersAnswer& answer, Now now);
+  // Adds a row for each provisional Channel of the Topic, or only for `channel` if that is not empty.
+  void add_stats(Topic& topic, std::string_view channel, TopicStats& stats, Now now) const;
+
+ private:
+  void keep_channels(Topic& topic, const ListedTopic& listed, const OwnersAnswer& answer, Now now);
+  void inherit(Topic& topic, const AgreedSettings& settings);
+
+  Shared& shared_;
+  const TopicMap& topics_;
+  std::optional<Instant> complete_;  // the date of the last complete answer
+};
+
+}  // namespace rq::queue

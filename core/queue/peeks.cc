@@ -1,0 +1,149 @@
+#include "core/queue/peeks.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace rq::queue {
+namespace {
+
+std::int64_t wall_ms_of(Instant instant, Now now) { return now.wall.ms() + (instant - now.mono) / kMillisecond; }
+
+PeekedMessage describe_message(const Backlog& backlog, const MessageMeta& message, Now now) {
+  PeekedMessage row;
+  row.id = message.id;
+  row.position = message.position;
+  row.timestamp_ns = message.timestamp_ns;
+  row.size = message.body_bytes;
+  const Channel::Standing standing =
+      backlog.lane() != nullptr ? backlog.lane()->channel().standing(message.position) : Channel::Standing{};
+  row.attempts = standing.attempts;
+  if (standing.holder != ConsumerId::none) {
+    row.state = MessageState::in_flight;
+    row.holder = standing.holder;
+    if (standing.lease_end != Instant::never()) row.due_at_ms = wall_ms_of(standing.lease_end, now);
+  } else if (const MessageView::Due due = standing.due.value_or(backlog.log().due(message)); !due.reached(now)) {
+    row.state = MessageState::deferred;
+    row.due_at_ms = due.mono == Instant::never() ? due.wall.ms() : std::min(due.wall.ms(), wall_ms_of(due.mono, now));
+  }
+  return row;
+}
+
+}  // namespace
+
+void Peeks::request(PeekRequest request, WaiterId waiter) {
+  if (queue_.size() < kQueuedMax) return queue_.push_back({std::move(request), waiter});
+  shared_.events.peeked.push_back({.waiter = waiter, .outcome = {Code::busy, "too many peeks wait"}});
+}
+
+void Peeks::advance(Now now) {
+  if (ready() && !std::exchange(began_in_turn_, true)) {
+    begin(std::move(queue_.front()));
+    queue_.pop_front();
+  }
+  if (!job_ || shared_.fault || !step(now)) return;
+  shared_.events.peeked.push_back(std::move(job_->done));
+  job_.reset();
+}
+
+void Peeks::begin(Queued queued) {
+  Job& job = job_.emplace(Job{});
+  job.request = std::move(queued.request);
+  const PeekRequest& request = job.request;
+  job.position = request.from;
+  if (request.id) job.search.emplace(*request.id);
+  job.done.waiter = queued.waiter;
+  job.done.topic = request.topic;
+  job.done.channel = request.channel;
+  if (request.scope != PeekRequest::Scope::dead_letters) return;
+  job.done.topic = dead_letter_target(request.topic, request.channel, shared_.options.dead_letters.suffix);
+  job.done.channel = request.via;
+}
+
+tl::expected<Backlog, Outcome> Peeks::backlog(Now now) {
+  Job& job = *job_;
+  const auto find = job.request.scope == PeekRequest::Scope::dead_letters ? &Backlog::find_letters : &Backlog::find;
+  tl::expected<Backlog, Outcome> found = find(shared_, topics_, job.done.topic, job.done.channel, now);
+  if (!found) return found;
+  if (job.topic != 0 && job.topic != found->topic().owner()) return tl::unexpected(Outcome{Code::topic_not_found, {}});
+  job.topic = found->topic().owner();
+  return job.request.scope == PeekRequest::Scope::log ? Backlog::whole_log(found->topic()) : *found;
+}
+
+bool Peeks::step(Now now) {
+  Job& job = *job_;
+  if (!job.reading) {
+    const tl::expected<Backlog, Outcome> found = backlog(now);
+    if (!found) {
+      const bool no_letters =
+          job.request.scope == PeekRequest::Scope::dead_letters && found.error().code == Code::topic_not_found;
+      if (!no_letters) job.done.outcome = found.error();
+      job.done.messages.clear();
+      return true;
+    }
+    if (!select(*found, now)) return false;
+    job.done.end = found->log().deliverable() + 1;
+    job.done.depth = found->count_through(job.done.end);
+    // The oldest ones may have been collected while the selection waited for a page.
+    while (!job.selected.empty() && found->log().next_present(job.selected.front().position) != job.selected.front().position) {
+      job.selected.erase(job.selected.begin());
+      job.done.messages.erase(job.done.messages.begin());
+    }
+    reader_.start(found->topic(), std::move(job.selected), job.request.body_bytes);
+    job.reading = true;
+  }
+  if (!reader_.advance()) return false;
+  std::vector<Slice> bodies = reader_.take_bodies();
+  for (std::size_t i = 0; i < bodies.size(); ++i) job.done.messages[i].body = std::move(bodies[i]);
+  return true;
+}
+
+// A message that its Channel has never met is not in flight, and is deferred only within `delayed`.
+Position Peeks::next_candidate(const Backlog& backlog, const std::vector<storage::Range>& delayed) const {
+  const Position position = backlog.next(job_->position);
+  const std::optional<MessageState> wanted = job_->request.state;
+  if (!wanted || wanted == MessageState::waiting) return position;
+  if (backlog.lane() != nullptr && position < backlog.lane()->channel().untouched_from()) return position;
+  const auto range = std::partition_point(delayed.begin(), delayed.end(),
+                                          [position](const storage::Range& each) { return each.last < position; });
+  return backlog.next(range == delayed.end() ? backlog.log().next_position() : std::max(position, range->first));
+}
+
+bool Peeks::select(const Backlog& backlog, Now now) {
+  Job& job = *job_;
+  const PeekRequest& request = job.request;
+  storage::MessageLog& log = backlog.log();
+  if (job.search) {
+    const std::optional<Position> found = job.search->advance(log);
+    if (!found) return false;
+    job.position = job.last = *found;
+    job.search.reset();
+  }
+  const std::vector<storage::Range> delayed =
+      request.state == MessageState::deferred ? log.maybe_delayed(now.wall.ms()) : std::vector<storage::Range>{};
+  for (;; ++job.position, ++job.looks) {
+    job.position = next_candidate(backlog, delayed);
+    if (job.position > std::min(job.last, log.deliverable())) return true;
+    if (job.selected.size() == request.limit || job.looks == kLooksMax) break;
+    MessageMeta message;
+    const Lookup lookup = log.find(job.position, message);
+    if (lookup == Lookup::loading) return false;
+    if (lookup == Lookup::absent || backlog.topic().expired(message.timestamp_ns, now)) continue;
+    PeekedMessage row = describe_message(backlog, message, now);
+    if (request.id.value_or(row.id) != row.id || request.state.value_or(row.state) != row.state) continue;
+    job.bytes += std::min(message.body_bytes, request.body_bytes);
+    if (job.bytes > kPageBytesMax && !job.selected.empty()) break;
+    job.selected.push_back(message);
+    job.done.messages.push_back(std::move(row));
+  }
+  job.done.next = job.position;
+  return true;
+}
+
+void Peeks::fail_all(const Outcome& outcome) {
+  if (job_) shared_.events.peeked.push_back({.waiter = job_->done.waiter, .outcome = outcome});
+  for (const Queued& queued : queue_) shared_.events.peeked.push_back({.waiter = queued.waiter, .outcome = outcome});
+  job_.reset();
+  queue_.clear();
+}
+
+}  // namespace rq::queue

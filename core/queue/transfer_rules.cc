@@ -1,0 +1,53 @@
+// Where a transfer takes its messages from, and what refuses it. Both are asked again for every batch.
+#include "core/nsq/names.h"
+#include "core/queue/transfers.h"
+
+namespace rq::queue {
+
+tl::expected<Backlog, Outcome> Transfers::source(Now now) {
+  Job& job = *job_;
+  const TransferRequest& request = job.request;
+  tl::expected<Backlog, Outcome> found =
+      is(TransferRequest::Kind::move) ? Backlog::find(shared_, topics_, request.topic, request.channel, now)
+                                      : Backlog::find_letters(shared_, topics_, job.done.dead_letter_topic, request.via, now);
+  if (!found) return found;
+  // Positions mean nothing in a Topic that was deleted and created again.
+  if (job.source != 0 && job.source != found->topic().owner()) return tl::unexpected(Outcome{Code::topic_not_found, {}});
+  job.source = found->topic().owner();
+  return found;
+}
+
+Outcome Transfers::refusal(Now now) const {
+  const TransferRequest& request = job_->request;
+  if (is(TransferRequest::Kind::purge)) return ambiguity();
+  const tl::expected<Backlog, Outcome> channel = Backlog::find(shared_, topics_, request.topic, request.channel, now);
+  if (!channel) return channel.error();
+  if (channel->lane() == nullptr) return {Code::channel_not_found, "the Channel is provisional on this Broker; create it first"};
+  if (channel->topic().expiring()) return {Code::ttl_topic, "a TTL_DISCARD Topic has no dead letters"};
+  if (is(TransferRequest::Kind::move)) {
+    if (!request.topic.ends_with(shared_.options.dead_letters.suffix)) return {};
+    return {Code::no_dead_letters, "a dead-letter Topic has no dead letters of its own"};
+  }
+  if (channel->lane()->in_memory()) return {Code::channel_not_found, "an ephemeral Topic or Channel could drop the letters"};
+  return ambiguity();
+}
+
+// "a.b" with "c" and "a" with "b.c" share one dead-letter Topic, and a letter does not say where it came from.
+Outcome Transfers::ambiguity() const {
+  const TransferRequest& request = job_->request;
+  const std::string& target = job_->done.dead_letter_topic;
+  const std::string& suffix = shared_.options.dead_letters.suffix;
+  for (std::size_t dot = target.find('.'); dot != std::string::npos; dot = target.find('.', dot + 1)) {
+    if (dot + suffix.size() + 1 >= target.size()) break;
+    const std::string channel = target.substr(dot + 1, target.size() - suffix.size() - dot - 1);
+    for (const std::string& topic : {target.substr(0, dot), target.substr(0, dot).append(nsq::kEphemeralSuffix)}) {
+      const auto found = topics_.find(topic);
+      if (found == topics_.end() || found->second->lane(channel) == nullptr) continue;
+      if (topic != request.topic || channel != request.channel)
+        return {Code::ambiguous_name, target + " also holds the letters of Topic " + topic + ", Channel " + channel};
+    }
+  }
+  return {};
+}
+
+}  // namespace rq::queue

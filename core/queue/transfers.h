@@ -1,0 +1,99 @@
+// Transfers that an administrator asks for: dead letters back into their Channel (redrive), one message of a Channel to its dead
+// letters (move), and the removal of dead letters (purge). Requests are served one at a time, in batches:
+//
+//   searching (the tail) -> selecting -> reading -> copying -> syncing -> removing -> selecting ...
+//
+//  I1 A message leaves its source only after its copy is durable, in every ack mode. A crash duplicates at most one batch and
+//     loses nothing, so a transfer needs no file of its own.
+//  I2 Only messages up to the request's tail are touched. Letters that arrive meanwhile stay.
+//  I3 The copies of a redrive are finished in the Topic's other Channels in the turn in which they become deliverable, before any
+//     delivery. No WAL therefore names a position earlier than a consumer's FIN could.
+//  I4 Memory holds one batch: kBatchMessagesMax messages and kBatchBytesMax of bodies, or one message.
+#pragma once
+
+#include <deque>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "core/queue/backlog.h"
+#include "core/queue/body_reader.h"
+#include "core/queue/dead_letters.h"
+#include "core/queue/id_search.h"
+
+namespace rq::queue {
+
+class Transfers {
+ public:
+  static constexpr std::size_t kQueuedMax = 64;
+  static constexpr std::size_t kBatchMessagesMax = ChannelLane::kGroupMax;
+  static constexpr std::uint64_t kBatchBytesMax = 1ull << 20;
+
+  Transfers(Shared& shared, const TopicMap& topics, TopicBook& book)
+      : shared_(shared), topics_(topics), book_(book), reader_(shared) {}
+
+  void request(TransferRequest request, WaiterId waiter);
+  // The batch was appended to `topic`, with ids from `first_id` on.
+  void on_appended(const Topic& topic, storage::Range positions, MessageId first_id);
+  // Call after watermarks have moved and before any delivery (I3).
+  void finish_in_other_channels(Now now);
+  // `stopping`: no further batch begins.
+  void advance(Now now, bool stopping);
+  bool idle() const { return !job_ && queue_.empty(); }
+  void fail_all(const Outcome& outcome);
+
+ private:
+  enum class Step : std::uint8_t { selecting, reading, copying, syncing, removing };
+  struct Copies {
+    std::uint64_t topic = 0;  // owner number
+    storage::Range positions;
+    MessageId first_id = 0;
+    bool addressed = false;  // the other Channels have finished them
+  };
+  struct Job {
+    TransferRequest request;
+    TransferDone done;
+    Step step = Step::selecting;
+    std::uint64_t source = 0;  // the source Topic's owner number, once it was found
+    std::optional<IdSearch> search;
+    Position position = 1, last = 0;  // what is left to select
+    std::vector<MessageMeta> batch;
+    std::uint64_t batch_bytes = 0;
+    std::uint64_t removing = 0;  // messages that the running removal takes
+    std::optional<Copies> copies;
+    std::uint32_t awaited = 0;  // answers to kTransferWaiter
+  };
+  struct Queued {
+    TransferRequest request;
+    WaiterId waiter;
+  };
+  bool is(TransferRequest::Kind kind) const { return job_->request.kind == kind; }
+
+  void take_answers();
+  void begin(Queued queued);
+  // Each returns false when it has to wait.
+  bool step(Now now, bool stopping);
+  bool select(Now now);
+  bool fill_batch(const Backlog& from);
+  bool purge(const Backlog& from);
+  bool copy(Now now);
+  bool sync(Now now);
+  bool end(Outcome outcome);
+  void remove_from(const Backlog& from, Now now);
+  void finish_in(ChannelLane& lane, std::span<const MessageMeta> messages, Now now);
+
+  // transfer_rules.cc
+  tl::expected<Backlog, Outcome> source(Now now);
+  Outcome refusal(Now now) const;
+  Outcome ambiguity() const;
+
+  Shared& shared_;
+  const TopicMap& topics_;
+  TopicBook& book_;
+  BodyReader reader_;
+  std::deque<Queued> queue_;
+  std::optional<Job> job_;
+};
+
+}  // namespace rq::queue

@@ -1,0 +1,232 @@
+// Real Brokers that follow a real discovery: provisional Channels, the extended bootstrap window and inherited settings.
+#include "core/discovery/discovery.h"
+#include "core/discovery/slices.h"
+#include "tests/broker/http_test_support.h"
+
+namespace rq::sim {
+namespace {
+
+class OtherOwners : public testing::Test {
+ protected:
+  static constexpr int kBrokers = 3;
+  static std::string address_of(int broker) { return "127.0.0.1:" + std::to_string(5001 + 10 * broker); }
+
+  OtherOwners() {
+    h.world().net().fragment = false;
+    discovery::Options options;
+    options.address = "127.0.0.1:4161";
+    for (int i = 0; i < kBrokers; ++i) {
+      broker::Config config = harness_config();
+      config.node.id = 1 + static_cast<std::uint64_t>(i);
+      config.node.discovery_urls = {"127.0.0.1:4169", "http://127.0.0.1:4161/"};  // nobody listens at the first
+      config.network.tcp_address = "127.0.0.1:" + std::to_string(5000 + 10 * i);
+      config.network.http_address = address_of(i);
+      config.queue.bootstrap_retention_seconds = 5;
+      config.storage.maintenance_startup_delay_seconds = 0;
+      const std::string name = "broker-" + std::to_string(i);
+      brokers.push_back(std::make_unique<BrokerProcess>(h.world(), name, h.world().make_disk(name), config));
+      brokers.back()->boot();
+      options.brokers.insert(address_of(i));
+    }
+    lookup = std::make_unique<ProgramProcess>(
+        h.world(), "discovery", h.world().make_disk("discovery"),
+        [options](io::Host& host, io::Turn&) { return std::make_unique<discovery::Discovery>(host, options); });
+    lookup->boot();
+    run(5);
+  }
+  void run(std::int64_t seconds) { h.run_for(seconds * 1'000); }
+  HttpReply ask(const std::string& address, std::string_view method, const std::string& target, std::string_view body = "") {
+    Client& client = h.client();
+    if (!client.connect(address, "")) return {};
+    client.send(http_request(method, target, body, {}));
+    std::optional<HttpReply> reply;
+    h.run_until([&] { return (reply = parse_reply(client.raw(), client.closed())).has_value(); });
+    client.close();
+    return reply.value_or(HttpReply{});
+  }
+  void post(int broker, const std::string& target, std::string_view body = "") {
+    EXPECT_EQ(result_of(ask(address_of(broker), "POST", target, body)), "200") << target;
+  }
+  std::string get(int broker, const std::string& target) { return ask(address_of(broker), "GET", target).body; }
+  std::string of_discovery(const std::string& target) { return ask("127.0.0.1:4161", "GET", target).body; }
+  void create(int broker, const std::string& channel) {
+    post(broker, "/topic/create?topic=t");
+    post(broker, "/channel/create?topic=t&channel=" + channel);
+  }
+  // Leaves a message that only the bootstrap window and provisional Channels keep.
+  void publish_and_finish(int broker) {
+    post(broker, "/pub?topic=t", "m");
+    create(broker, "live");
+    post(broker, "/channel/empty?topic=t&channel=live");
+  }
+  boost::json::object topic(int broker) { return first_topic(boost::json::parse(get(broker, "/v1/stats?topic=t"))); }
+  // "name=depth" for each Channel, with "?" behind a provisional one.
+  std::string channels(int broker) {
+    std::string text;
+    const boost::json::object row = topic(broker);
+    for (const boost::json::value& channel : row.at("channels").as_array())
+      text += (text.empty() ? "" : " ") + std::string(channel.at("name").as_string()) +
+              (channel.as_object().contains("provisional") ? "?=" : "=") + boost::json::serialize(channel.at("depth"));
+    return text;
+  }
+  bool registers(int broker, const std::string& channel) { return has(get(broker, "/v1/registry"), '"' + channel + '"'); }
+  static bool has(const std::string& text, const std::string& part) { return text.find(part) != std::string::npos; }
+
+  BrokerHarness h{7};  // its own Broker is not started
+  std::vector<std::unique_ptr<BrokerProcess>> brokers;
+  std::unique_ptr<ProgramProcess> lookup;
+};
+
+TEST_F(OtherOwners, AnAbsentChannelIsProvisionalWithinFiveSecondsAndOrdinaryAfterFiveMinutes) {
+  create(0, "nightly");
+  publish_and_finish(1);
+  run(5);
+  EXPECT_EQ(channels(1), "live=0 nightly?=1");
+  EXPECT_FALSE(registers(1, "nightly"));
+  EXPECT_FALSE(has(get(1, "/channels?topic=t"), "nightly"));
+  EXPECT_TRUE(has(get(1, "/metrics"), "\nrustqueue_provisional_channels 1\n"));
+  run(280);
+  EXPECT_EQ(channels(1), "live=0 nightly?=1");
+  run(30);
+  EXPECT_EQ(channels(1), "live=0 nightly=1");
+  EXPECT_TRUE(registers(1, "nightly"));
+}
+
+TEST_F(OtherOwners, ARestartAndALongDowntimeLoseNothing) {
+  create(0, "nightly");
+  publish_and_finish(1);
+  run(60);
+  for (const auto& broker : brokers) broker->kill();
+  lookup->kill();
+  run(2 * 3'600);
+  for (const auto& broker : brokers) broker->boot();
+  run(60);  // collection runs, and discovery is still away
+  lookup->boot();
+  run(10);
+  create(1, "nightly");
+  EXPECT_EQ(channels(1), "live=0 nightly=1");
+}
+
+TEST_F(OtherOwners, WhileAnOwnerIsDownTheWindowIsExtendedForAnHourAndThenReported) {
+  create(0, "nightly");
+  brokers[0]->kill();
+  run(10);
+  EXPECT_TRUE(has(of_discovery("/v1/owners"), R"("complete":false)"));
+  EXPECT_TRUE(has(of_discovery("/v1/brokers"), R"("expected":3)"));
+  brokers[2]->kill();
+  publish_and_finish(1);
+  run(3'500);
+  EXPECT_EQ(topic(1).at("message_count"), 1);
+  EXPECT_TRUE(has(get(1, "/metrics"), "\nrustqueue_bootstrap_extension_ended 0\n"));
+  run(200);
+  EXPECT_EQ(topic(1).at("message_count"), 0);
+  EXPECT_TRUE(has(get(1, "/metrics"), "\nrustqueue_bootstrap_extension_ended 1\n"));
+}
+
+TEST_F(OtherOwners, AFrozenOwnersChannelsAreListedAndAnUnchangedListIsNotSentAgain) {
+  create(0, "nightly");
+  brokers[0]->broker().set_drain(true, true);
+  run(5);
+  EXPECT_FALSE(has(of_discovery("/channels?topic=t"), "nightly"));
+  const boost::json::value answer = boost::json::parse(of_discovery("/v1/owners"));
+  EXPECT_EQ(answer.at("topics").at(0).at("channels").at(0), "nightly");
+  EXPECT_EQ(answer.at("complete"), true);
+  EXPECT_LT(of_discovery("/v1/owners?revision=" + boost::json::serialize(answer.at("revision"))).size(), 80u);
+}
+
+TEST_F(OtherOwners, ADeletedChannelDoesNotReturnAndLeavesTheUnroutedBacklogWhole) {
+  post(1, "/pub?topic=t", "unrouted");
+  run(30);
+  create(0, "gone");
+  run(5);
+  EXPECT_EQ(channels(1), "gone?=1");
+  post(0, "/channel/delete?topic=t&channel=gone");
+  run(2);
+  EXPECT_EQ(channels(0), "");
+  run(400);
+  EXPECT_EQ(channels(0) + channels(1), "");
+  create(1, "first");
+  EXPECT_EQ(channels(1), "first=1");
+}
+
+TEST_F(OtherOwners, AProvisionalChannelKeepsItsMessagesWhenTheLastOrdinaryOneIsDeleted) {
+  create(0, "nightly");
+  publish_and_finish(1);
+  run(5);
+  post(1, "/channel/delete?topic=t&channel=live");
+  run(60);
+  post(1, "/channel/pause?topic=t&channel=nightly");
+  EXPECT_EQ(channels(1), "nightly=1");
+}
+
+TEST_F(OtherOwners, ANewOwnerInheritsPolicyAndPauseOnceAndNeverOverALocalSetting) {
+  post(0, "/v1/topics/policy?topic=t&create=true&delivery_mode=TTL_DISCARD&message_ttl_seconds=3");
+  post(0, "/topic/pause?topic=t");
+  post(1, "/pub?topic=t", "expires");
+  post(2, "/pub?topic=t", "expires");
+  run(8);
+  EXPECT_EQ(topic(1).at("delivery_mode"), "RELIABLE");
+  EXPECT_TRUE(has(of_discovery("/metrics"), "\nrustqueue_discovery_topics_owners_differ 0\n"));
+  run(12);
+  for (const int broker : {1, 2}) {
+    EXPECT_EQ(topic(broker).at("message_ttl_seconds"), 3);
+    EXPECT_EQ(topic(broker).at("ttl_discarded_messages"), 1);
+    EXPECT_EQ(topic(broker).at("paused"), true);
+  }
+  post(2, "/topic/delete?topic=t");
+  post(2, "/v1/topics/policy?topic=t&create=true&delivery_mode=RELIABLE");
+  run(30);
+  EXPECT_EQ(topic(2).at("delivery_mode"), "RELIABLE");
+  EXPECT_EQ(topic(2).at("paused"), true);
+  EXPECT_EQ(topic(1).at("delivery_mode"), "TTL_DISCARD");
+  EXPECT_TRUE(has(of_discovery("/metrics"), "\nrustqueue_discovery_topics_owners_differ 1\n"));
+}
+
+TEST_F(OtherOwners, NothingIsInheritedFromOwnersThatDifferOrFromAnIncompleteAnswer) {
+  post(0, "/v1/topics/policy?topic=t&create=true&delivery_mode=TTL_DISCARD&message_ttl_seconds=3");
+  post(1, "/v1/topics/policy?topic=t&create=true&delivery_mode=RELIABLE");
+  brokers[1]->kill();
+  run(10);
+  post(2, "/pub?topic=t", "stays");
+  run(30);
+  brokers[1]->boot();
+  run(30);
+  EXPECT_EQ(topic(2).at("delivery_mode"), "RELIABLE");
+  EXPECT_FALSE(topic(2).contains("policy_pending"));
+}
+
+TEST(OwnerSettings, AnOwnerThatCannotReportItsPolicyPreventsAgreement) {
+  discovery::OwnerSettings settings;
+  wire::RegistryTopic topic;
+  const discovery::OwnerSetting released = discovery::OwnerSetting::of(topic);
+  topic.ttl_seconds = 5;
+  settings.add(discovery::OwnerSetting::of(topic));
+  settings.add(released);
+  EXPECT_FALSE(settings.summary().ttl_seconds || settings.summary().differ);
+  settings.remove(released);
+  EXPECT_EQ(settings.summary().ttl_seconds, 5u);
+}
+
+TEST(Owners, WithoutTheExpectedNumberOfBrokersAnAnswerIsIncomplete) {
+  const auto slices = [](const char* labels) {
+    return std::vector<kube::Json>{boost::json::parse(std::string(R"({"metadata":{"labels":{)") + labels + "}}}")};
+  };
+  EXPECT_EQ(discovery::expected_brokers_of(slices(R"("rustqueue.io/expected-brokers":"3")")), 3u);
+  EXPECT_EQ(discovery::expected_brokers_of(slices(R"("rustqueue.io/expected-brokers":"x")")), std::nullopt);
+  discovery::Catalog catalog;
+  wire::Registry registry;
+  registry.head.format = wire::kFormat;
+  catalog.observe("a:1", registry, {});
+  const auto complete = [&](discovery::Owners::Coverage coverage) {
+    discovery::Owners owners;
+    owners.refresh(catalog, coverage, {});
+    return owners.complete();
+  };
+  EXPECT_TRUE(complete({1, 1, false}));
+  EXPECT_FALSE(complete({1, 2, false}));
+  EXPECT_FALSE(complete({2, 1, false}));
+  EXPECT_FALSE(complete({1, std::nullopt, false}));
+}
+
+}  // namespace
+}  // namespace rq::sim
