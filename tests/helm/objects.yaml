@@ -464,6 +464,23 @@ spec:
         summary: Channel {{ $labels.topic }}/{{ $labels.channel }} holds more than a quarter of the disk of {{ $labels.pod }}
         description: Everything from its oldest unfinished message on stays on disk. If rustqueue_channel_delayed_retained_bytes is about as large, shorten its delays.
           Otherwise add consumers, or delete the Channel if nobody reads it.
+    - alert: RustQueueOwnersDiffer
+      expr: max(rustqueue_discovery_topics_owners_differ{namespace="prod",service="rustqueue-discovery"}) > 0
+      for: 5m
+      labels:
+        severity: warning
+      annotations:
+        summary: The owners of a Topic of rustqueue have different settings
+        description: Its TTL or its pause holds on only some Brokers. rustqueuectl doctor names the Topic and the command that fixes it.
+    - alert: RustQueueBootstrapExtensionEnded
+      expr: rustqueue_bootstrap_extension_ended{namespace="prod",service="rustqueue-brokers"} == 1
+      for: 1m
+      labels:
+        severity: critical
+      annotations:
+        summary: '{{ $labels.pod }} no longer keeps messages for Channels that it cannot learn of'
+        description: Discovery has not covered every Broker for an hour, or the disk is too full to wait. A Channel whose consumers are away can miss messages. Bring
+          back the missing Broker or discovery.
     - alert: RustQueueChannelBlocked
       expr: rustqueue_channel_blocked{namespace="prod",service="rustqueue-brokers"} == 1
       for: 5m
