@@ -11,6 +11,14 @@ x-development-disk-limits: &development-disk-limits
   RUSTQUEUE_DISK_LOW_WATERMARK_PERCENT: "99"
   RUSTQUEUE_MIN_FREE_BYTES: "67108864"
 
+x-broker: &broker
+  image: rustqueue:dev
+  pull_policy: never
+  profiles: [cluster]
+  command: ["--config", "/etc/rustqueue/rustqueue.toml"]
+  restart: unless-stopped
+  stop_grace_period: 45s
+
 services:
   rustqueue:
     image: rustqueue:dev
@@ -38,15 +46,13 @@ services:
     ulimits:
       nofile: 65536
 
-  broker-1: &broker
-    image: rustqueue:dev
+  # Only broker-1 builds the image, because services that build one tag at the same time can fail with "already exists".
+  broker-1:
+    <<: *broker
     build: .
-    profiles: [cluster]
-    command: ["--config", "/etc/rustqueue/rustqueue.toml"]
+    pull_policy: missing
     environment: {<<: *development-disk-limits, RUSTQUEUE_NODE_ID: "1", RUSTQUEUE_BROADCAST_ADDRESS: broker-1}
     volumes: ["broker-1:/data"]
-    restart: unless-stopped
-    stop_grace_period: 45s
   broker-2:
     <<: *broker
     environment: {<<: *development-disk-limits, RUSTQUEUE_NODE_ID: "2", RUSTQUEUE_BROADCAST_ADDRESS: broker-2}
@@ -57,23 +63,27 @@ services:
     volumes: ["broker-3:/data"]
   discovery: &discovery
     image: rustqueue:dev
+    pull_policy: never
     profiles: [cluster]
     depends_on: [broker-1, broker-2, broker-3]
     entrypoint: ["/usr/local/bin/rustqueue-discovery"]
     command: ["--brokers", "broker-1:4151,broker-2:4151,broker-3:4151"]
     ports: ["4161:4161"]
     restart: unless-stopped
+    stop_grace_period: 15s
   discovery-2:
     <<: *discovery
     ports: ["4163:4161"]
   proxy:
     image: rustqueue:dev
+    pull_policy: never
     profiles: [cluster]
     depends_on: [discovery, discovery-2]
     entrypoint: ["/usr/local/bin/rustqueue-proxy"]
     command: ["--discovery-urls", "http://discovery:4161,http://discovery-2:4161"]
     ports: ["4150:4150", "4151:4151"]
     restart: unless-stopped
+    stop_grace_period: 45s
 
 volumes:
   broker-1:
