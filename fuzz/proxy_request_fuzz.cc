@@ -47,19 +47,22 @@ class Broker final : public sim::ScriptedServer {
 
 struct Front final : io::Shard {
   explicit Front(io::Host& host)
-      : forwarder(host, {.connections_max = 4, .body_bytes_max = 2'000, .inflight_bytes_max = 4'000}),
-        brokers{{"10.0.0.2", 4150, 4151, 1}} {
+      : forwarder(host, inventory,
+                  {.connections_max = 4, .body_bytes_max = 2'000, .inflight_bytes_max = 4'000, .message_bytes_max = 100}) {
+    const std::vector<wire::Producer> brokers{{"10.0.0.2", 4150, 4151, 1}};
+    inventory.learn(0, 1, brokers, brokers, {});
+    inventory.end_round({});
     forwarder.listen("10.0.0.3:80");
   }
   void expire(Now now) override { forwarder.expire(now); }
   void settle(Now now) override {
-    for (http::ExchangeId own; (own = forwarder.next_own(brokers, now)) != http::ExchangeId::none;)
+    for (http::ExchangeId own; (own = forwarder.next_own(now)) != http::ExchangeId::none;)
       forwarder.answer(own, http::text_response("own"));
     forwarder.settle(now);
   }
   Instant next_deadline() const override { return forwarder.next_deadline(); }
+  proxy::Inventory inventory{1};
   proxy::Forwarder forwarder;
-  std::vector<wire::Producer> brokers;
 };
 
 struct Client final : io::Shard {

@@ -5,6 +5,7 @@
 
 #include "core/base/check.h"
 #include "core/discovery/catalog.h"
+#include "core/discovery/identities.h"
 #include "core/discovery/owners.h"
 #include "core/nsq/names.h"
 #include "core/wire/producers.h"
@@ -30,13 +31,14 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   static_cast<void>(wire::read_producers_head(text));
   if (const auto producers = wire::read_producers(text)) {
     const auto& list = producers->list;
-    RQ_CHECK(std::is_sorted(list.begin(), list.end(), [](const auto& a, const auto& b) { return a.node_id < b.node_id; }));
+    RQ_CHECK(std::is_sorted(list.begin(), list.end(), wire::precedes));
   }
   if (const auto owners = wire::read_owners(text); owners && owners->topics) {
     check_order(
         *owners->topics, [](const wire::RegistryTopic& topic) -> const auto& { return topic.name; });
     for (const wire::RegistryTopic& topic : *owners->topics) RQ_CHECK(topic.ttl_seconds.value_or(0) <= wire::kTtlSecondsMax);
   }
+  static_cast<void>(discovery::Identities("brokers.default.svc").objection(text));
   const auto registry = wire::read_registry(text);
   if (!registry) return 0;
   check_order(

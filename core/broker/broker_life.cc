@@ -47,6 +47,7 @@ void Broker::Impl::begin_stop(Now at) {
   listener.close();
   lookups.end();
   owners.end();
+  http_server.set_farewell(http::error_response(503, "E_DRAINING", "closing"));
   http_server.stop_accepting();
   engine.end_scrub();
   gates_changed();

@@ -120,6 +120,8 @@ void HttpApi::on_head(http::ExchangeId id) {
   RQ_CHECK(exchange.id == http::ExchangeId::none);
   ++env_.counters.http_requests_total;
   exchange.id = id;
+  // The proxy keeps connections, and must not take a publish that crosses their end for a crash.
+  if (server_.request(id).header("Via").find("rustqueue-proxy") != std::string_view::npos) server_.promise_farewell(id);
   RouteResult result = find_route(server_.request(id));
   exchange.routed = std::move(result.routed);
   if (server_.reserved(id) && (!exchange.routed || !is_probe(exchange.routed->route) || server_.request(id).has_body()))
@@ -155,7 +157,7 @@ std::optional<http::Response> HttpApi::refusal(const Exchange& exchange) const {
     case TokenClasses::Verdict::ok:
       return std::nullopt;
     case TokenClasses::Verdict::unauthorized:
-      return http::error_response(401, "E_UNAUTHORIZED");
+      return http::error_response(401, "E_UNAUTHORIZED", is_publish(route) ? "publish authorization required" : "");
     case TokenClasses::Verdict::unavailable:
       break;
   }

@@ -22,6 +22,7 @@ void TokenClasses::settle(Now now) {
   if (!begun_ || reading_ || now.mono < next_at_) return;
   next_at_ = now.mono + kPeriodNs;
   if (rounds_ > 0 && io::planted(host_, "keep_the_old_token")) return;
+  round_began_ = now.mono;
   at_ = 0;
   reading_ = true;
   go_on();
@@ -42,6 +43,7 @@ void TokenClasses::go_on() {
 void TokenClasses::on_step(io::Op&) {
   if (!sources_[at_].file->poll({host_.disk, op_})) return;
   tell(sources_[at_]);
+  if (at_ == kRegistry) previous_registry_.observe(*sources_[at_].file, round_began_);
   ++at_;
   go_on();
 }
@@ -86,6 +88,9 @@ TokenClasses::Verdict TokenClasses::check(TokenClass wanted, std::string_view au
     if (verdict == Verdict::unavailable) return verdict;
     matched = matched || verdict == Verdict::ok;
   }
+  const std::string_view previous = previous_registry_.token();
+  if (!previous.empty() && !io::planted(host_, "refuse_the_previous_token"))
+    matched = matched || io::same_token(previous, presented);
   return !configured || matched ? Verdict::ok : Verdict::unauthorized;
 }
 

@@ -1,6 +1,8 @@
 // Which token opens which HTTP routes: a class of routes has one file, read at start and once a second (core/io/token_file.h).
 //
 //  I1 A class without a file is open. A class whose latest reading failed is closed to everybody, never open.
+//  I2 The previous registry token stays valid for a while, so that rotating it does not hide the Broker from discovery. Every
+//     other token ends as soon as its file changes.
 #pragma once
 
 #include <array>
@@ -48,6 +50,8 @@ class TokenClasses {
   io::Host& host_;
   io::Op op_;
   std::array<Source, kSources> sources_;
+  io::PreviousToken previous_registry_;
+  Instant round_began_{};
   std::size_t at_ = 0;
   bool begun_ = false, reading_ = false;
   std::uint64_t rounds_ = 0;

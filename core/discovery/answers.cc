@@ -77,11 +77,11 @@ std::string info_json(const View& view) {
 http::Response health(const View& view) {
   std::string out;
   JsonWriter json(out);
-  json.begin_object().key("status").value(view.source_ready ? "ready" : "source-unavailable");
+  json.begin_object().key("status").value(view.stopping ? "stopping" : view.source_ready ? "ready" : "source-unavailable");
   json.key("broker_count").value(std::uint64_t{view.catalog.count(Who::consumers)});
   json.key("lookup_ready").value(lookup_ready(view)).end_object();
   http::Response response = http::json_response(std::move(out));
-  if (!view.source_ready) response.status = 503;
+  if (!view.source_ready || view.stopping) response.status = 503;
   return response;
 }
 
@@ -215,7 +215,7 @@ Answer route(const http::Request& request, const View& view) {
 bool lookup_ready(const View& view) {
   if (!view.source_ready || !view.gateways.enabled) return view.source_ready;
   const std::vector<std::uint64_t> ids = view.catalog.node_ids(Who::consumers);
-  if (ids.size() != 3 || ids.front() == 0) return false;
+  if (view.source_stale || ids.size() != 3 || ids.front() == 0) return false;
   bool shards[3] = {};
   for (const std::uint64_t id : ids) shards[(id - 1) % 3] = true;
   return shards[0] && shards[1] && shards[2];
@@ -225,6 +225,7 @@ Answer answer(const http::Request& request, const View& view) {
   Answer made = route(request, view);
   const std::string_view target = request.target;
   if (target.substr(0, target.find('?')) == "/lookup") http::allow_origin(made.response, request, view.allowed_origins);
+  if (view.stopping) made.response.close = true;  // the client's next connection goes to another replica
   return made;
 }
 

@@ -31,11 +31,14 @@ struct View {
   const Histogram& polls;
   const Histogram& cycles;
   std::uint64_t source_timeouts, failed_polls;
+  bool source_stale = false;  // the Brokers are found without the API server
+  bool stopping = false;      // after SIGTERM: unready, but still serving
   const Owners* owners = nullptr;
   Instant now{};
 };
 
-// All that producers of the Kodo profile count on is there: each of the three Gateways has a Broker behind it.
+// All that producers of the Kodo profile count on is there: each of the three Gateways has a Broker behind it, and the
+// API server confirms that there are no others.
 bool lookup_ready(const View& view);
 
 struct Answer {

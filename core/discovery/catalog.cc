@@ -25,6 +25,10 @@ struct Catalog::Broker {
   std::vector<Held> topics;                     // by name
   std::vector<Channels::value_type*> channels;  // by Topic, then name
 
+  // The node id decides almost always, and is cheaper to compare than the address.
+  bool repeats(const Broker* other) const {
+    return other != nullptr && other->producer.node_id == producer.node_id && other->producer == producer;
+  }
   bool is(Who who) const {
     if (who == Who::publishers) return head.publish_ready;
     return who == Who::all || head.consumes();
@@ -35,7 +39,7 @@ Catalog::Catalog() = default;
 Catalog::~Catalog() = default;
 
 bool Catalog::before(const Broker* a, const Broker* b) {
-  return a->head.node_id != b->head.node_id ? a->head.node_id < b->head.node_id : a->endpoint < b->endpoint;
+  return a->producer != b->producer ? wire::precedes(a->producer, b->producer) : a->endpoint < b->endpoint;
 }
 
 Catalog::Broker* Catalog::find(std::string_view endpoint) const {
@@ -60,18 +64,14 @@ bool Catalog::observe(std::string_view endpoint, const wire::RegistryHead& head,
 bool Catalog::observe(std::string_view endpoint, const wire::Registry& registry, Instant now) {
   if (registry.head.format != wire::kFormat) return false;
   Broker* broker = find(endpoint);
-  if (broker != nullptr && broker->head.node_id != registry.head.node_id) {
-    remove(*broker);  // another Broker has this address now
+  wire::Producer producer{registry.broadcast_address, registry.tcp_port, registry.http_port, registry.head.node_id};
+  if (broker != nullptr && broker->producer != producer) {
+    remove(*broker);  // another Broker has this endpoint now
     broker = nullptr;
   }
-  if (broker == nullptr) broker = &add(endpoint, registry.head.node_id);
+  if (broker == nullptr) broker = &add(endpoint, std::move(producer));
   broker->seen_at = now;
-  wire::Producer producer{registry.broadcast_address, registry.tcp_port, registry.http_port, registry.head.node_id};
-  if (registry.head.publish_ready != broker->head.publish_ready || producer != broker->producer) revision_ = 0;
-  if (producer != broker->producer || broker->json.empty()) {
-    broker->producer = std::move(producer);
-    broker->json = wire::open_producer_json(broker->producer);
-  }
+  if (registry.head.publish_ready != broker->head.publish_ready) revision_ = 0;
   set_delivering(*broker, registry.head.consumes());
   broker->head = registry.head;
   set_topics(*broker, registry.topics);
@@ -106,10 +106,11 @@ void Catalog::expire(Instant oldest) {
   }
 }
 
-Catalog::Broker& Catalog::add(std::string_view endpoint, std::uint64_t node_id) {
+Catalog::Broker& Catalog::add(std::string_view endpoint, wire::Producer producer) {
   auto made = std::make_unique<Broker>();
   made->endpoint = endpoint;
-  made->head.node_id = node_id;
+  made->json = wire::open_producer_json(producer);
+  made->producer = std::move(producer);
   Broker& broker = *made;
   by_node_.insert(std::lower_bound(by_node_.begin(), by_node_.end(), &broker, &Catalog::before), &broker);
   brokers_.emplace(broker.endpoint, std::move(made));
@@ -196,7 +197,7 @@ template <class Do>
 void Catalog::each(Who who, Do&& act) const {
   const Broker* last = nullptr;
   for (const Broker* broker : by_node_) {
-    if (!broker->is(who) || (last != nullptr && last->head.node_id == broker->head.node_id)) continue;
+    if (!broker->is(who) || broker->repeats(last)) continue;
     act(*broker);
     last = broker;
   }
@@ -212,6 +213,19 @@ std::vector<std::uint64_t> Catalog::node_ids(Who who) const {
   std::vector<std::uint64_t> ids;
   each(who, [&](const Broker& broker) { ids.push_back(broker.head.node_id); });
   return ids;
+}
+
+const wire::Producer& Catalog::producer_at(std::string_view endpoint) const {
+  const Broker* broker = find(endpoint);
+  RQ_CHECK(broker != nullptr);
+  return broker->producer;
+}
+
+std::map<std::uint64_t, std::vector<std::string>> Catalog::duplicate_node_ids() const {
+  std::map<std::uint64_t, std::vector<std::string>> endpoints;
+  each(Who::all, [&](const Broker& broker) { endpoints[broker.head.node_id].push_back(broker.endpoint); });
+  std::erase_if(endpoints, [](const auto& entry) { return entry.second.size() < 2; });
+  return endpoints;
 }
 
 std::uint64_t Catalog::revision() const {
@@ -237,7 +251,7 @@ void Catalog::put_owners(std::string& json, std::string_view topic) const {
   if (at != topics_.end()) {
     const Broker* last = nullptr;
     for (const Broker* broker : at->second.owners) {
-      if (!broker->head.consumes() || (last != nullptr && last->head.node_id == broker->head.node_id)) continue;
+      if (!broker->head.consumes() || broker->repeats(last)) continue;
       if (last != nullptr) json.push_back(',');
       json.append(broker->json).push_back('}');
       last = broker;
@@ -274,9 +288,9 @@ bool Catalog::put_next_topics(std::string& json, std::string& after, std::size_t
 bool Catalog::put_next_node(std::string& json, NodeCursor& after) const {
   for (const Broker* broker : by_node_) {
     if (!broker->is(Who::publishers)) continue;
-    if (after.begun && broker->head.node_id <= after.node_id) continue;
+    if (after.begun && !wire::precedes(after.producer, broker->producer)) continue;
     if (after.begun) json.push_back(',');
-    after = {broker->head.node_id, true};
+    after = {broker->producer, true};
     json.append(broker->json).append(",\"tombstones\":[");
     for (std::size_t i = 0; i < broker->topics.size(); ++i) json.append(i == 0 ? "false" : ",false");
     json.append("],\"topics\":[");

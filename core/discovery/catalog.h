@@ -3,7 +3,8 @@
 //
 //  I1 Topics and Channels are listed while a Broker that delivers has them; they are remembered while any Broker has them, so
 //     that a change of its readiness needs no new registry.
-//  I2 Brokers with one node id, as in the middle of a change of address, count as one: that with the lowest endpoint.
+//  I2 Endpoints that report the same node id and advertised address count as one Broker, as when a Pod has just moved. Brokers
+//     that share only the node id are all listed, because each holds messages.
 //  I3 Replicas that know the same have the same revision() and give the same answers, in whatever order they learned it.
 #pragma once
 
@@ -17,6 +18,7 @@
 
 #include "core/base/time.h"
 #include "core/discovery/owner_settings.h"
+#include "core/wire/producers.h"
 #include "core/wire/registry.h"
 
 namespace rq::discovery {
@@ -41,18 +43,22 @@ class Catalog {
 
   // --- answers
   enum class Who : std::uint8_t { all, publishers, consumers };
-  std::size_t count(Who who) const;                                    // by node id
+  std::size_t count(Who who) const;
   std::vector<std::uint64_t> node_ids(Who who) const;                  // ascending
   std::uint64_t revision() const;                                      // of what producers need; never 0
   void put_producers(std::string& json, Who who) const;                // an array
   void put_owners(std::string& json, std::string_view topic) const;    // that deliver it, as an array
   void put_channels(std::string& json, std::string_view topic) const;  // names, as an array
 
+  const wire::Producer& producer_at(std::string_view endpoint) const;  // which is known
+  // For each node id that Brokers with different advertised addresses share, the endpoints of those Brokers.
+  std::map<std::uint64_t, std::vector<std::string>> duplicate_node_ids() const;
+
   // For long lists, which are made over several turns while this changes. Each gives the next element behind `after` (empty: the
   // first), writes it behind a comma when there was one before, and moves `after`; false: there is none.
   bool put_next_topics(std::string& json, std::string& after, std::size_t names_max) const;
   struct NodeCursor {
-    std::uint64_t node_id = 0;
+    wire::Producer producer;
     bool begun = false;
   };
   bool put_next_node(std::string& json, NodeCursor& after) const;  // a publisher with its Topics
@@ -84,7 +90,7 @@ class Catalog {
 
   static bool before(const Broker* a, const Broker* b);
   Broker* find(std::string_view endpoint) const;
-  Broker& add(std::string_view endpoint, std::uint64_t node_id);
+  Broker& add(std::string_view endpoint, wire::Producer producer);
   void remove(Broker& broker);
   void set_delivering(Broker& broker, bool delivering);
   void set_topics(Broker& broker, const std::vector<wire::RegistryTopic>& topics);
@@ -94,7 +100,7 @@ class Catalog {
   void each(Who who, Do&& act) const;
 
   std::map<std::string, std::unique_ptr<Broker>, std::less<>> brokers_;  // by endpoint
-  std::vector<Broker*> by_node_;                                         // by node id, then endpoint
+  std::vector<Broker*> by_node_;                                         // by producer, then endpoint
   Topics topics_;
   std::uint64_t changes_ = 0;
   mutable std::uint64_t revision_ = 0;  // 0: to be worked out again

@@ -1,6 +1,6 @@
 #include "core/discovery/discovery.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>
@@ -15,7 +15,7 @@ Discovery::Discovery(io::Host& host, Options options)
       options_(std::move(options)),
       server_(host, {.connections_max = 8'192}),
       source_(host, options_.brokers, options_.service),
-      poller_(host, catalog_) {
+      poller_(host, catalog_, options_.service ? options_.service->domain() : "") {
   if (options_.registry_token_file) token_.emplace(*options_.registry_token_file);
   io::bind<&Discovery::on_token_step>(token_step_, this);
 }
@@ -38,7 +38,8 @@ void Discovery::settle(Now now) {
   if (!stop_by_ && step_ == Step::waiting && now.mono >= next_cycle_) begin_cycle(now);
   source_.settle(now);
   if (!stop_by_ && step_ == Step::looking && !source_.asking()) {
-    if (source_.found()) {
+    log_stale_source();
+    if (source_.found() && (source_.fresh() || !io::planted(host_, "stop_without_the_api_server"))) {
       read_token(now);
     } else {
       end_cycle(now);  // who the Brokers are is not known, so nobody is asked
@@ -56,6 +57,7 @@ void Discovery::settle(Now now) {
 Instant Discovery::next_deadline() const {
   Instant next = std::min({server_.next_deadline(), source_.next_deadline(), poller_.next_deadline()});
   if (stop_by_) return std::min(next, *stop_by_);
+  if (serve_until_) next = std::min(next, *serve_until_);
   if (step_ == Step::waiting) next = std::min(next, next_cycle_);
   if (step_ == Step::polling && !poller_.asking()) next = std::min(next, polls_began_ + kPatienceNs);
   if (source_ready_ && last_success_) next = std::min(next, *last_success_ + kStaleNs + 1);
@@ -87,7 +89,8 @@ void Discovery::on_token_step(io::Op&) {
 // Without its token no Broker is asked: each would refuse, and count that.
 void Discovery::begin_polls() {
   step_ = Step::polling;
-  if (!token_) return poller_.begin(source_.endpoints(), {});
+  if (!token_) return poller_.begin(source_.endpoints(), {.fresh = source_.fresh()});
+  previous_token_.observe(*token_, polls_began_);
   const bool lost = !token_->token();
   if (lost != token_lost_) {
     token_lost_ = lost;
@@ -97,7 +100,7 @@ void Discovery::begin_polls() {
       host_.log.log(io::Level::info, "token_read", fmt::format("file=\"{}\"", token_->path()));
     }
   }
-  if (!lost) poller_.begin(source_.endpoints(), *token_->token());
+  if (!lost) poller_.begin(source_.endpoints(), {*token_->token(), std::string(previous_token_.token()), source_.fresh()});
 }
 
 void Discovery::end_cycle(Now now) {
@@ -108,7 +111,26 @@ void Discovery::end_cycle(Now now) {
   poller_.keep(now);
   if (!io::planted(host_, "keep_the_dead")) catalog_.expire({now.mono.ns - kStaleNs});
   owners_.refresh(catalog_, {source_.endpoints().size(), source_.expected(), !options_.service}, now.mono);
+  log_duplicates();
   cycles_.add_us(static_cast<std::uint64_t>((now.mono - cycle_began_) / kMicrosecond));
+}
+
+void Discovery::log_stale_source() {
+  if (std::exchange(told_stale_, source_.stale()) || !source_.stale()) return;
+  host_.log.log(io::Level::warn, "source_stale",
+                fmt::format(R"(brokers={} reason="no EndpointSlice list; using DNS and the last known addresses")",
+                            source_.endpoints().size()));
+}
+
+void Discovery::log_duplicates() {
+  auto duplicates = catalog_.duplicate_node_ids();
+  for (const auto& [node_id, endpoints] : duplicates) {
+    if (told_duplicates_[node_id] == endpoints) continue;
+    host_.log.log(
+        io::Level::warn, "duplicate_node_id",
+        fmt::format(R"(node_id={} brokers={} hint="give each Broker its own node.id")", node_id, fmt::join(endpoints, ",")));
+  }
+  told_duplicates_ = std::move(duplicates);
 }
 
 void Discovery::set_ready(bool ready) {
@@ -126,8 +148,8 @@ void Discovery::set_ready(bool ready) {
 // --- answers
 
 View Discovery::view() const {
-  return {catalog_, options_.gateways,  options_.allowed_origins, server_.port(), source_ready_, poller_.durations(),
-          cycles_,  source_.timeouts(), poller_.failures()};
+  return {catalog_, options_.gateways,  options_.allowed_origins, server_.port(),  source_ready_, poller_.durations(),
+          cycles_,  source_.timeouts(), poller_.failures(),       source_.stale(), stop_asked_};
 }
 
 void Discovery::serve(Now now) {
@@ -157,7 +179,8 @@ void Discovery::look_after_end(Now now) {
     told_ = true;
     host_.log.log(io::Level::info, "serving", fmt::format("port={}", server_.port()));
   }
-  if (stop_asked_ && !stop_by_) {
+  if (stop_asked_ && !serve_until_) serve_until_ = now.mono + options_.shutdown_delay_ns;
+  if (serve_until_ && now.mono >= *serve_until_ && !stop_by_) {
     stop_by_ = now.mono + kGraceNs;
     source_.stop();
     poller_.stop();

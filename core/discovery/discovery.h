@@ -4,9 +4,11 @@
 //     for longer than kPatienceNs.
 //  I2 What was learned of a Broker counts for kStaleNs after its last answer and no longer: an answer is right, or a 503. There
 //     is none before every Broker was asked to the end.
+//  I3 After SIGTERM it reports unready and serves on for the shutdown delay, because Kubernetes removes its endpoint only then.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -29,6 +31,7 @@ struct Options {
   std::optional<std::string> registry_token_file;
   std::vector<std::string> allowed_origins;
   Gateways gateways;
+  std::int64_t shutdown_delay_ns = 0;
 };
 
 class Discovery final : public io::Program {
@@ -61,6 +64,8 @@ class Discovery final : public io::Program {
   void read_token(Now now);
   void on_token_step(io::Op&);
   void begin_polls();
+  void log_stale_source();
+  void log_duplicates();
   void end_cycle(Now now);
   void serve(Now now);
   void set_ready(bool ready);
@@ -75,6 +80,7 @@ class Discovery final : public io::Program {
   Poller poller_;
   Owners owners_;
   std::optional<io::TokenFile> token_;
+  io::PreviousToken previous_token_;
   io::Op token_step_;
   bool token_lost_ = false;  // at the last reading
   Step step_ = Step::waiting;
@@ -84,7 +90,10 @@ class Discovery final : public io::Program {
   std::optional<Instant> last_success_;
   bool source_ready_ = false;
   bool told_ = false;  // that it listens
+  bool told_stale_ = false;
+  std::map<std::uint64_t, std::vector<std::string>> told_duplicates_;
   bool stop_asked_ = false;
+  std::optional<Instant> serve_until_;  // the end of the shutdown delay
   std::optional<Instant> stop_by_;
   std::optional<io::End> ended_;
   Histogram cycles_;

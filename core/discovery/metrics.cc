@@ -15,7 +15,11 @@ std::string metrics_text(const View& view) {
                view.failed_polls);
   text.counter("rustqueue_discovery_endpoint_slice_timeouts_total", "Requests for EndpointSlices that took too long.",
                view.source_timeouts);
-  text.gauge("rustqueue_discovery_source_ready", "1 while the list of Brokers is fresh.", view.source_ready ? 1 : 0);
+  text.gauge("rustqueue_discovery_source_ready", "1 while a Broker has responded in the last 5 s, or there are none.",
+             view.source_ready ? 1 : 0);
+  text.gauge("rustqueue_discovery_source_stale", "1 while no EndpointSlice list has arrived for 5 s.", view.source_stale ? 1 : 0);
+  text.gauge("rustqueue_discovery_duplicate_node_ids", "Node ids that several Brokers share.",
+             view.catalog.duplicate_node_ids().size());
   text.gauge("rustqueue_discovery_lookup_ready", "1 while every answer is complete.", lookup_ready(view) ? 1 : 0);
   text.gauge("rustqueue_discovery_brokers", "Brokers that deliver.", view.catalog.count(Catalog::Who::consumers));
   text.gauge("rustqueue_discovery_publishers", "Brokers that take publishes.", view.catalog.count(Catalog::Who::publishers));

@@ -40,12 +40,20 @@ void Names::on_found(io::Op& op) {
 }
 
 Endpoints Names::endpoints() const {
-  Endpoints all = addresses_;
-  for (const auto& name : names_) {
+  Endpoints all = resolved();
+  for (const auto& name : names_)
     if (name->addresses.empty()) all.insert(name->text);
-    all.insert(name->addresses.begin(), name->addresses.end());
-  }
   return all;
+}
+
+Endpoints Names::resolved() const {
+  Endpoints all = addresses_;
+  for (const auto& name : names_) all.insert(name->addresses.begin(), name->addresses.end());
+  return all;
+}
+
+void Names::forget() {
+  for (const auto& name : names_) name->addresses.clear();
 }
 
 }  // namespace rq::discovery

@@ -23,6 +23,8 @@ class Names {
   void ask(Now now);  // for all names at once
   bool asking() const;
   Endpoints endpoints() const;
+  Endpoints resolved() const;  // without the names that have no address
+  void forget();               // the addresses found so far
 
  private:
   struct Name {

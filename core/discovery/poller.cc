@@ -8,6 +8,7 @@
 
 #include "core/base/check.h"
 #include "core/base/json_writer.h"
+#include "core/base/probe.h"
 
 namespace rq::discovery {
 namespace {
@@ -30,15 +31,19 @@ struct Poller::Registry {
   bool left = false;  // the Broker is no longer among the endpoints
 };
 
-Poller::Poller(io::Host& host, Catalog& catalog)
-    : host_(host), catalog_(catalog), client_(host, {.connections_max = 1'024, .connections_by_origin_max = 1}) {}
+Poller::Poller(io::Host& host, Catalog& catalog, std::string domain)
+    : host_(host),
+      catalog_(catalog),
+      client_(host, {.connections_max = 1'024, .connections_by_origin_max = 1}),
+      identities_(std::move(domain)) {}
 
 Poller::~Poller() = default;
 
-void Poller::begin(const Endpoints& endpoints, std::string_view token) {
+void Poller::begin(const Endpoints& endpoints, Round round) {
   RQ_CHECK(!asking());
   answered_ = 0;
-  authorization_ = token.empty() ? std::string() : std::string("Bearer ").append(token);
+  round_ = std::move(round);
+  identities_.retain(endpoints);
   endpoints_ = endpoints.size();
   for (Endpoints* told : {&asked_, &failed_})
     std::erase_if(*told, [&](const std::string& endpoint) { return !endpoints.contains(endpoint); });
@@ -57,12 +62,13 @@ void Poller::expire(Now now) {
 void Poller::settle(Now now) {
   serve(now);
   read_registries(now);
-  for (; !waiting_.empty() && heads_ < kHeadsMax; ++heads_) {
-    ask({std::move(waiting_.back()), now.mono}, now);
+  while (!waiting_.empty() && heads_ < kHeadsMax) {
+    const bool trusted = round_.fresh || io::planted(host_, "trust_old_addresses");
+    ask({std::move(waiting_.back()), now.mono, trusted ? Document::head : Document::info}, now);
     waiting_.pop_back();
   }
   while (!wanted_.empty() && registries_.size() - wanted_.size() < kRegistriesMax) {
-    ask({wanted_.front()->endpoint, wanted_.front()->began, wanted_.front()}, now);
+    ask({wanted_.front()->endpoint, wanted_.front()->began, Document::registry, wanted_.front()}, now);
     wanted_.pop_front();
   }
   client_.settle(now);
@@ -91,15 +97,13 @@ void Poller::serve(Now now) {
     if (at == polls_.end()) continue;
     using What = http::CallEvent::What;
     RQ_CHECK(event->what == What::end || event->what == What::failed);  // the body is gathered
-    const Poll poll = std::move(at->second);
+    Poll poll = std::move(at->second);
     polls_.erase(at);
     if (poll.registry == nullptr) --heads_;
     if (event->what == What::failed) {
       fail(poll.endpoint, poll.began, std::string(event->failure.reason), now);
-    } else if (poll.registry == nullptr) {
-      on_head(poll, client_.head(event->id).status, client_.body(event->id), now);
     } else {
-      on_registry(poll, client_.head(event->id).status, client_.body(event->id), now);
+      on_response(std::move(poll), client_.head(event->id).status, client_.body(event->id), now);
     }
   }
 }
@@ -108,14 +112,35 @@ void Poller::ask(Poll poll, Now now) {
   const bool whole = poll.registry != nullptr;
   http::Call call;
   call.origin.address = poll.endpoint;
-  call.target = whole ? "/v1/registry" : "/v1/registry/head";
-  if (!authorization_.empty()) call.headers.add("Authorization", authorization_);
+  call.target = whole ? "/v1/registry" : poll.document == Document::head ? "/v1/registry/head" : "/info";
+  const std::string& token = poll.with_previous_token ? round_.previous_token : round_.token;
+  if (poll.document != Document::info && !token.empty()) call.headers.add("Authorization", "Bearer " + token);
   call.gather_bytes_max = whole ? wire::kRegistryBytesMax : wire::kRegistryHeadBytesMax;
   call.repeatable = true;
   call.limits.connect_ns = kConnectNs;
   if (whole) call.limits.head_ns = call.limits.silence_ns = kRequestNs;
   call.limits.all_ns = whole ? kRegistryNs : kRequestNs;
+  if (!whole) ++heads_;
   polls_.emplace(client_.start(std::move(call), now), std::move(poll));
+}
+
+void Poller::on_response(Poll poll, int status, Slice body, Now now) {
+  if (poll.document == Document::info) return on_info(std::move(poll), status, body, now);
+  if (status == 401 && !poll.with_previous_token && !round_.previous_token.empty() &&
+      !io::planted(host_, "forget_the_previous_token")) {
+    RQ_SOMETIMES(true, "discovery.previous_token");
+    poll.with_previous_token = true;
+    return ask(std::move(poll), now);
+  }
+  if (poll.document == Document::head) return on_head(poll, status, body, now);
+  on_registry(poll, status, std::move(body), now);
+}
+
+void Poller::on_info(Poll poll, int status, const Slice& body, Now now) {
+  std::string objection = status == 200 ? identities_.objection(body.bytes()) : fmt::format("its /info returned HTTP {}", status);
+  if (!objection.empty()) return fail(poll.endpoint, poll.began, std::move(objection), now);
+  poll.document = Document::head;
+  ask(std::move(poll), now);
 }
 
 void Poller::on_head(const Poll& poll, int status, const Slice& body, Now now) {
@@ -186,6 +211,7 @@ void Poller::end(const std::string& endpoint, Instant began, Now now) {
   ++answered_;
   asked_.insert(endpoint);
   catalog_.note_poll(endpoint, began);
+  if (round_.fresh) identities_.confirm(endpoint, catalog_.producer_at(endpoint), now.wall);
   if (troubles_.erase(endpoint) > 0) host_.log.log(io::Level::info, "broker_answers", fmt::format("broker={}", endpoint));
   over(endpoint, began, now);
 }

@@ -6,6 +6,8 @@
 //     kept between rounds. At most kReadingsMax registries become values at a time, on workers: lookups are answered meanwhile.
 //  I3 A Broker that does not answer, or not with a registry, changes nothing in the catalog. That is logged when its reason is
 //     new, and so is the end of it: a Broker that is down for a day costs two lines.
+//  I4 Unless the endpoints are fresh, a token is sent only after GET /info has named an expected Broker in the same round.
+//  I5 A request whose token is rejected is repeated once with the previous token, if there is one.
 #pragma once
 
 #include <cstdint>
@@ -18,6 +20,7 @@
 
 #include "core/base/histogram.h"
 #include "core/discovery/catalog.h"
+#include "core/discovery/identities.h"
 #include "core/http/client.h"
 
 namespace rq::discovery {
@@ -29,11 +32,15 @@ class Poller {
   static constexpr std::int64_t kRequestNs = 750 * kMillisecond;  // for a head; for silence before and within a registry
   static constexpr std::int64_t kRegistryNs = 4 * kSecond;        // for all of a registry
 
-  Poller(io::Host& host, Catalog& catalog);
+  // `domain` is the DNS name of the Brokers' Service, if they have one.
+  Poller(io::Host& host, Catalog& catalog, std::string domain = {});
   ~Poller();  // at_rest()
 
-  // `token`: for the Authorization header; empty: none is sent.
-  void begin(const Endpoints& endpoints, std::string_view token);
+  struct Round {
+    std::string token{}, previous_token{};  // empty: there is none
+    bool fresh = true;                      // the endpoints are known to belong to this queue
+  };
+  void begin(const Endpoints& endpoints, Round round);
   bool asking() const { return !waiting_.empty() || heads_ > 0; }
   bool reading() const { return !registries_.empty(); }
   std::size_t answered() const { return answered_; }  // since begin()
@@ -55,15 +62,20 @@ class Poller {
 
  private:
   struct Registry;  // on its way
+  enum class Document : std::uint8_t { info, head, registry };
   struct Poll {
     std::string endpoint;
     Instant began;
-    Registry* registry = nullptr;  // null: the head is asked for
+    Document document = Document::head;
+    Registry* registry = nullptr;  // for Document::registry
+    bool with_previous_token = false;
   };
   using Registries = std::map<std::string, std::unique_ptr<Registry>, std::less<>>;  // by endpoint
 
   void serve(Now now);
   void ask(Poll poll, Now now);
+  void on_response(Poll poll, int status, Slice body, Now now);
+  void on_info(Poll poll, int status, const Slice& body, Now now);
   void on_head(const Poll& poll, int status, const Slice& body, Now now);
   void on_registry(const Poll& poll, int status, Slice body, Now now);
   void read_registries(Now now);
@@ -75,10 +87,11 @@ class Poller {
   io::Host& host_;
   Catalog& catalog_;
   http::Client client_;
-  std::string authorization_;
+  Identities identities_;
+  Round round_;
   std::vector<std::string> waiting_;  // for their heads; the last is next
   std::map<http::CallId, Poll> polls_;
-  std::size_t heads_ = 0;  // of them
+  std::size_t heads_ = 0;  // those of them that do not fetch a registry
   Registries registries_;
   std::deque<Registry*> wanted_;                              // not asked for yet
   std::deque<Registry*> readings_;                            // here, as text

@@ -232,6 +232,13 @@ void Server::stop_accepting() {
   slots_.for_each([](Connection& connection) { connection.stop(); });
 }
 
+void Server::promise_farewell(ExchangeId id) { open(id).promise_farewell(); }
+
+void Server::set_farewell(Response response) {
+  response.close = true;
+  shared_->farewell = std::move(response);
+}
+
 void Server::close_all() {
   stop_accepting();
   slots_.for_each([](Connection& connection) { connection.close(); });

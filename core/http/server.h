@@ -133,6 +133,10 @@ class Server {
 
   // --- all of them
   void stop_accepting();  // and closes idle connections; the others end behind their answer
+  // If this connection is idle when the server stops, it gets the farewell before it is closed. A request that crosses the close
+  // then has that as its response, and its client knows that the request was not read.
+  void promise_farewell(ExchangeId id);
+  void set_farewell(Response response);
   void close_all();
   std::size_t connections() const;
   std::uint64_t output_bytes() const;    // of answers not yet written, and of what those are made from that wait to be rendered

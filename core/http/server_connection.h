@@ -49,8 +49,9 @@ struct Server::Shared {
   std::uint64_t accepted = 0;   // connections so far
   std::uint32_t exchanges = 0;  // so far; their numbers begin again after 2^32
   bool closing = false;         // answers end their connections
-  Now now;                      // of this turn, from expire() on
-  std::string date;             // of now
+  Response farewell;
+  Now now;           // of this turn, from expire() on
+  std::string date;  // of now
   std::int64_t date_second = -1;
 };
 
@@ -80,6 +81,7 @@ class Server::Connection final : public DeadlineNode {
 
   bool render();  // goes on with the text of its answer, as far as this turn allows. False: there is more to make
   void stop();    // closes at once when idle, else behind the answer
+  void promise_farewell() { owes_farewell_ = true; }
   void close();
   std::uint32_t slot() const { return slot_; }
   io::StreamId stream() const { return stream_; }
@@ -170,6 +172,7 @@ class Server::Connection final : public DeadlineNode {
   bool dirty_ = false;
   bool served_ = false;  // at least one request was answered here
   bool close_after_ = false;
+  bool owes_farewell_ = false;
   bool peer_done_ = false;  // no more input comes
   bool lost_ = false;       // reading or writing failed
   bool write_done_ = false;

@@ -205,6 +205,10 @@ void Server::Connection::written() {
   drop_rest();
   const bool rest = !complete() || !input_.empty();
   const bool stopping = shared_.closing && input_.empty();  // since the answer was made
+  if (!close_after_ && stopping && owes_farewell_) {
+    parser_.reset();
+    return respond(shared_.farewell);
+  }
   if (!close_after_ && !stopping) {
     parser_.reset();
     served_ = true;

@@ -28,4 +28,12 @@ bool TokenFile::poll(DiskCall call) {
   return true;
 }
 
+void PreviousToken::observe(const TokenFile& file, Instant now) {
+  if (file.token() && *file.token() != current_) {
+    previous_ = std::exchange(current_, *file.token());
+    until_ = now + kOverlapNs;
+  }
+  if (now >= until_) previous_.clear();
+}
+
 }  // namespace rq::io

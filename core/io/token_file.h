@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/base/time.h"
 #include "core/io/file_read.h"
 
 namespace rq::io {
@@ -35,6 +36,20 @@ class TokenFile {
   FileRead file_;
   std::optional<std::string> token_;
   Change change_ = Change::none;
+};
+
+// The token that a file held before its current one. Pods receive a changed Secret at different times, so both sides of the
+// registry token keep using the previous one for kOverlapNs.
+class PreviousToken {
+ public:
+  static constexpr std::int64_t kOverlapNs = 300 * kSecond;
+
+  void observe(const TokenFile& file, Instant now);     // after each reading
+  std::string_view token() const { return previous_; }  // empty: there is none
+
+ private:
+  std::string current_, previous_;
+  Instant until_{};
 };
 
 }  // namespace rq::io

@@ -1,63 +1,35 @@
+// The client side of the forwarder: admission, the byte budget and responses.
 #include "core/proxy/forwarder.h"
+
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <utility>
 
 #include "core/base/check.h"
 #include "core/base/host_port.h"
-#include "core/base/probe.h"
 #include "core/base/text.h"
 
 namespace rq::proxy {
 namespace {
 
-constexpr std::string_view kNoBroker = "E_NO_BROKER no publish-ready broker";
-constexpr std::string_view kAmbiguous = "E_AMBIGUOUS backend may have committed the request; automatic retry is unsafe";
-
-// Of one connection, or said anew on the next one.
-constexpr std::string_view kOneHop[] = {"Connection",        "Keep-Alive", "TE",   "Trailer",
-                                        "Transfer-Encoding", "Upgrade",    "Host", "Content-Length"};
-
-bool is_one_hop(const http::Headers& headers, std::string_view name) {
-  const auto same = [&](std::string_view other) { return equal_ignoring_case(name, other); };
-  return std::any_of(std::begin(kOneHop), std::end(kOneHop), same) || equal_ignoring_case(name.substr(0, 6), "Proxy-") ||
-         headers.lists("Connection", name);
-}
-
-http::Headers passed_on(const http::Headers& headers) {
-  http::Headers out;
-  for (const http::Header& header : headers) {
-    if (!is_one_hop(headers, header.name)) out.add(header.name, header.value);
-  }
-  return out;
-}
-
-std::string_view path_of(const http::Request& request) {
-  const std::string_view target = request.target;
-  return target.substr(0, target.find('?'));
-}
-
-// The proxy answers these itself.
-bool is_own(std::string_view path) { return path == "/ping" || path == "/v1/health" || path == "/metrics"; }
-
-// Null: any.
-const char* only_method(std::string_view path) {
-  if (path == "/channel/delete") return "POST";
-  return path == "/stats" || is_own(path) ? "GET" : nullptr;
-}
-
-bool changes_nothing(std::string_view method) { return method == "GET" || method == "HEAD" || method == "OPTIONS"; }
+constexpr std::string_view kBadRequest = "E_BAD_REQUEST invalid proxy request";
+constexpr std::string_view kBodyTooLong = "E_BAD_BODY body exceeds proxy limit";
+constexpr std::uint64_t kFanOutCallsMax = 4'096;  // in addition to one call for each client connection
 
 }  // namespace
 
-Forwarder::Forwarder(io::Host& host, const ForwardLimits& limits)
+Forwarder::Forwarder(io::Host& host, const Inventory& inventory, const ForwardLimits& limits)
     : host_(host),
+      inventory_(inventory),
       limits_(limits),
       server_(host, {.connections_max = limits.connections_max, .body_ns = limits.body_ns}),
-      client_(host,
-              {.connections_max = limits.connections_max, .connections_by_origin_max = 256, .calls_max = limits.connections_max}),
-      budget_(limits.inflight_bytes_max),
-      choice_(host.random.split("proxy.broker")) {}
+      client_(host, {.connections_max = limits.connections_max + kFanOutCallsMax,
+                     .connections_by_origin_max = std::size_t{2} * kAttemptsPerBrokerMax,
+                     .calls_max = limits.connections_max + kFanOutCallsMax}),
+      backoff_(host, "http"),
+      choice_(host.random.split("proxy.broker")),
+      via_(fmt::format("1.1 rustqueue-proxy-{:x}", choice_.below(UINT64_MAX))) {}
 
 // --- the turn
 
@@ -69,14 +41,20 @@ void Forwarder::expire(Now now) {
 
 void Forwarder::settle(Now now) {
   serve_calls(now);
+  dispatch_waiting(now);
   client_.settle(now);
   server_.settle(now);
 }
 
-Instant Forwarder::next_deadline() const { return std::min(server_.next_deadline(), client_.next_deadline()); }
+Instant Forwarder::next_deadline() const {
+  const Instant queue = waiting_.empty() ? Instant::never() : waiting_.begin()->first + kQueueNs;
+  const Instant pause = paused_.empty() ? Instant::never() : paused_.begin()->first;
+  return std::min({server_.next_deadline(), client_.next_deadline(), queue, pause});
+}
 
-http::ExchangeId Forwarder::next_own(const std::vector<wire::Producer>& publishers, Now now) {
+http::ExchangeId Forwarder::next_own(Now now) {
   using What = http::Arrived::What;
+  if (std::exchange(has_publishers_, !inventory_.publishers().empty())) patient_until_ = now.mono + kPatienceNs;
   while (const auto arrived = server_.next()) {
     if (arrived->what == What::head) {
       begin(arrived->id);
@@ -84,26 +62,23 @@ http::ExchangeId Forwarder::next_own(const std::vector<wire::Producer>& publishe
     }
     if (arrived->what == What::bad_head) {
       if (arrived->status != 400) continue;  // the server says which limit it was
-      http::Response response = http::text_response("E_BAD_REQUEST invalid proxy request");
-      response.status = 400;
+      http::Response response = proxy_error(400, kBadRequest);
       response.close = true;
       server_.answer(arrived->id, std::move(response));
       continue;
     }
     Exchange* exchange = find(arrived->id);
-    if (exchange == nullptr) continue;  // it was refused at its head
-    if (arrived->what == What::bad_body) {
+    if (exchange == nullptr) continue;  // it has its response already
+    if (arrived->what == What::room) {
+      if (charge_body(*exchange, server_.needed(arrived->id))) server_.allow(arrived->id, exchange->charge);
+    } else if (arrived->what == What::bad_body) {
       on_bad_body(*exchange, arrived->status);
     } else if (arrived->what == What::gone) {
-      if (exchange->call != http::CallId::none) {
-        calls_.erase(exchange->call);
-        client_.cancel(exchange->call);
-      }
       end(*exchange);
     } else {
       RQ_CHECK(arrived->what == What::request);
-      if (is_own(path_of(server_.request(arrived->id)))) return arrived->id;
-      forward(*exchange, publishers, now);
+      if (exchange->route == HttpRoute::own) return arrived->id;
+      forward(*exchange, now);
     }
   }
   return http::ExchangeId::none;
@@ -123,117 +98,113 @@ void Forwarder::begin(http::ExchangeId id) {
   RQ_CHECK(exchange.id == http::ExchangeId::none);
   exchange.id = id;
   const http::Request& request = server_.request(id);
-  if (!request.target.starts_with('/')) return refuse(exchange, 400, "E_BAD_REQUEST invalid proxy request", true);
-  const std::string_view path = path_of(request);
-  const char* method = only_method(path);
-  if (method != nullptr && request.method != method) return refuse(exchange, 405, "E_METHOD_NOT_ALLOWED");
-  if (is_own(path)) return;
-  const std::uint64_t length = request.content_length.value_or(limits_.body_bytes_max);
-  if (length > limits_.body_bytes_max) return refuse(exchange, 413, "E_BAD_BODY body exceeds proxy limit", true);
-  const std::uint64_t charge = std::max<std::uint64_t>(1, length);
-  if (!budget_.take(charge)) {
-    return refuse(exchange, 429, "E_THROTTLED proxy publish byte budget is exhausted", request.has_body());
+  auto target = http::parse_target(request.target);
+  if (!target || !target->path.starts_with('/')) return refuse(exchange, 400, kBadRequest, true);
+  exchange.target = std::move(*target);
+  const std::string& path = exchange.target.path;
+  if (const std::string_view method = only_method(path); !method.empty() && request.method != method) {
+    http::Response response = proxy_error(405, "E_METHOD_NOT_ALLOWED");
+    response.headers.add("Allow", method);
+    return respond(exchange, std::move(response));
   }
-  exchange.charge = charge;
-  if (request.has_body()) server_.take_body(id, limits_.body_bytes_max);
+  exchange.route = route_of(request.method, path);
+  exchange.safe = is_safe(request.method);
+  if (exchange.route == HttpRoute::own) return;
+  if (request.headers.lists("Via", via_))
+    return refuse(exchange, 508, "E_PROXY_LOOP a broker advertises the address of this proxy");
+  if (limits_.refuses_channel_delete && path == "/channel/delete")
+    return refuse(exchange, 404, "E_NOT_FOUND Kodo cleanup compatibility is disabled");
+  if (!request.has_body()) return;
+  const bool one_message = limits_.message_bytes_max > 0 && path == "/pub";
+  const std::uint64_t bytes_max =
+      one_message ? std::min(limits_.message_bytes_max, limits_.body_bytes_max) : limits_.body_bytes_max;
+  const std::uint64_t length = request.content_length.value_or(0);
+  if (length > bytes_max) return refuse(exchange, 413, kBodyTooLong, true);
+  if (charge_body(exchange, length)) server_.take_body(id, bytes_max, 0);
+}
+
+// Raises the charge of the body to `bytes`. False: the request was refused.
+bool Forwarder::charge_body(Exchange& exchange, std::uint64_t bytes) {
+  if (bytes <= exchange.charge) return true;
+  if (budget_used() + (bytes - exchange.charge) > limits_.inflight_bytes_max) {
+    refuse(exchange, 429, "E_THROTTLED proxy publish byte budget is exhausted", true);
+    return false;
+  }
+  request_bytes_ += bytes - exchange.charge;
+  exchange.charge = bytes;
+  return true;
+}
+
+// Raises the charge of a response to `bytes`. One large response always fits, so that a small budget does not rule out /stats.
+bool Forwarder::charge_response(Attempt& attempt, std::uint64_t bytes) {
+  if (bytes <= attempt.charge) return true;
+  const std::uint64_t others = response_bytes() - attempt.charge;
+  const bool fits =
+      others + bytes <= limits_.inflight_bytes_max / 2 && request_bytes_ + others + bytes <= limits_.inflight_bytes_max;
+  if (!fits && bytes > kSmallAnswerBytes && others > kSmallAnswerBytes) return false;
+  gathered_bytes_ += bytes - attempt.charge;
+  attempt.charge = bytes;
+  return true;
 }
 
 void Forwarder::on_bad_body(Exchange& exchange, int status) {
   if (status == 408) return refuse(exchange, 408, "E_BODY_TIMEOUT proxy request body read timed out", true);
-  if (status == 413) return refuse(exchange, 413, "E_BAD_BODY body exceeds proxy limit", true);
-  refuse(exchange, 400, "E_BAD_REQUEST invalid proxy request", true);
+  if (status == 413) return refuse(exchange, 413, kBodyTooLong, true);
+  refuse(exchange, 400, kBadRequest, true);
 }
 
-// --- its way to a Broker
-
-void Forwarder::forward(Exchange& exchange, const std::vector<wire::Producer>& publishers, Now now) {
-  if (publishers.empty()) return refuse(exchange, 503, kNoBroker);
-  const http::Request& request = server_.request(exchange.id);
-  http::Call call;
-  call.method = request.method;
-  call.target = request.target;
-  call.headers = passed_on(request.headers);
-  call.body = request.has_body() ? server_.body(exchange.id) : Slice();
-  call.gather_bytes_max = kAnswerBytesMax;
-  call.repeatable = exchange.harmless = changes_nothing(request.method);
-  call.limits.connect_ns = kConnectNs;
-  call.limits.all_ns = kRequestNs;
-  const std::size_t first = choice_.below(publishers.size());
-  const auto address = [&](std::size_t i) { return join_host_port(publishers[i].address, publishers[i].http_port); };
-  if (publishers.size() > 1) {
-    const std::size_t second = (first + 1 + choice_.below(publishers.size() - 1)) % publishers.size();
-    exchange.again = call;
-    exchange.again->origin.address = address(second);
+void Forwarder::forward(Exchange& exchange, Now now) {
+  exchange.began = now.mono;
+  if (server_.request(exchange.id).has_body()) exchange.body = server_.body(exchange.id);
+  const Inventory::Brokers& all = inventory_.all();
+  if (exchange.route == HttpRoute::publish && limits_.message_bytes_max > 0 &&
+      has_long_message(exchange.target, exchange.body.bytes(), limits_.message_bytes_max))
+    return refuse(exchange, 413, "E_BAD_MESSAGE message exceeds proxy limit");
+  if (exchange.route == HttpRoute::only_broker && all.size() > 1) {
+    return refuse(
+        exchange, 409,
+        fmt::format("E_BROKER_REQUIRED this request concerns one of {} brokers; send it to that broker directly, for example {}",
+                    all.size(), join_host_port(all.front().address, all.front().http_port)));
   }
-  call.origin.address = address(first);
-  attempt(exchange, std::move(call), now);
-}
-
-void Forwarder::attempt(Exchange& exchange, http::Call call, Now now) {
-  exchange.attempt_began = now.mono;
-  exchange.call = client_.start(std::move(call), now);
-  calls_.emplace(exchange.call, exchange.id);
-}
-
-void Forwarder::serve_calls(Now now) {
-  while (const auto event = client_.next()) {
-    const auto at = calls_.find(event->id);
-    if (at == calls_.end()) continue;
-    Exchange& exchange = *find(at->second);
-    calls_.erase(at);
-    exchange.call = http::CallId::none;
-    attempts_.add_us(static_cast<std::uint64_t>((now.mono - exchange.attempt_began) / kMicrosecond));
-    if (event->what == http::CallEvent::What::failed) {
-      on_failure(exchange, event->failure, now);
-      continue;
-    }
-    RQ_CHECK(event->what == http::CallEvent::What::end);  // the body is gathered
-    const http::ResponseHead& head = client_.head(event->id);
-    http::Response response;
-    response.status = head.status;
-    response.headers = passed_on(head.headers);
-    response.nsq_header = false;
-    response.dated = response.headers.find("Date") == nullptr;
-    response.body = text_of(client_.body(event->id).bytes());
-    respond(exchange, std::move(response));
+  if (exchange.route != HttpRoute::every_broker || all.empty()) return dispatch_or_wait(exchange, now);
+  for (const wire::Producer& broker : all) {
+    exchange.results.push_back({join_host_port(broker.address, broker.http_port)});
+    start_attempt(exchange, broker, true, now);
   }
 }
 
-void Forwarder::on_failure(Exchange& exchange, const http::CallFailure& failure, Now now) {
-  const bool in_doubt = failure.may_have_arrived() && !exchange.harmless;
-  if (in_doubt && io::planted(host_, "refuse_in_doubt")) return refuse(exchange, 503, kNoBroker);
-  if (in_doubt && !io::planted(host_, "send_again_in_doubt")) {
-    RQ_SOMETIMES(true, "proxy.ambiguous");
-    ++ambiguous_;
-    return refuse(exchange, 502, kAmbiguous);
-  }
-  if (!exchange.again) return refuse(exchange, 503, kNoBroker);
-  RQ_SOMETIMES(true, "proxy.second_broker");
-  ++retries_;
-  http::Call call = *std::exchange(exchange.again, std::nullopt);
-  attempt(exchange, std::move(call), now);
-}
-
-// --- its answer
+// --- its response
 
 void Forwarder::refuse(Exchange& exchange, int status, std::string_view text, bool close) {
-  http::Response response = http::text_response(text);
-  response.status = status;
-  response.nsq_header = false;
+  http::Response response = proxy_error(status, text);
   response.close = close;
-  if (status == 429 || status == 503) response.headers.add("Retry-After", "1");
   respond(exchange, std::move(response));
 }
 
 void Forwarder::answer(http::ExchangeId id, http::Response response) { respond(*find(id), std::move(response)); }
 
 void Forwarder::respond(Exchange& exchange, http::Response response) {
-  server_.answer(exchange.id, std::move(response));
+  if (!keeps_alive_) response.close = true;
+  // Only a relayed response to HEAD has this header: it announces the length of a body that is not here.
+  if (const std::string* announced = response.headers.find("Content-Length")) {
+    const std::optional<std::uint64_t> length = parse_decimal(*announced);
+    response.headers.remove("Content-Length");
+    server_.begin_answer(exchange.id, response, length);
+  } else {
+    server_.answer(exchange.id, std::move(response));
+  }
   end(exchange);
 }
 
 void Forwarder::end(Exchange& exchange) {
-  if (exchange.charge > 0) budget_.give(exchange.charge);
+  while (!exchange.calls.empty()) {
+    const http::CallId call = exchange.calls.back();
+    end_attempt(exchange, call);
+    client_.cancel(call);
+  }
+  waiting_.erase({exchange.began, exchange.id});
+  paused_.erase({exchange.paused_until, exchange.id});
+  request_bytes_ -= exchange.charge;
   exchange = {};
 }
 

@@ -1,24 +1,31 @@
-// The HTTP port: every request that is not for the proxy itself goes to a Broker that takes publishes, and its answer comes back
-// as it is.
+// The proxy's HTTP port. It forwards each request to the Brokers that its route asks for (http_rules.h) and relays the response.
+// forwarder.cc faces the clients, and forwarder_attempts.cc the Brokers.
 //
-//  I1 What a Broker may have taken is never sent again, unless its method changes nothing (GET, HEAD, OPTIONS). The client is
-//     told which it was: 503 means that nothing happened, 502 that nobody knows.
-//  I2 A body is charged to the budget before it is read, and until its answer is there. One without a length is charged as the
-//     longest, and so is a request without a body: its answer takes memory, too.
-//  I3 A Broker's answer is passed on, whatever its status. Its choice to throttle is the client's to obey.
+//  I1 A request that a Broker may have acted on is never sent again, unless its method is safe. The client can tell the cases
+//     apart: after the proxy's 503 nothing has happened, and after its 502 the outcome is unknown.
+//  I2 A publish goes to another Broker after a failed connect, an incomplete send or a rejection. Each Broker is tried once, and
+//     then the last rejection is relayed. If all of them are draining or unreachable, the rounds go on for kPatienceNs, because
+//     discovery takes a few seconds to report a Broker that has just come back.
+//  I3 A declared body length is charged before the body is read, and a chunked body as it arrives. A response is charged from its
+//     first byte until it is written. Large responses get half of the budget, so that slow readers cannot stop publishing.
+//  I4 At most kAttemptsPerBrokerMax requests are in flight to one Broker. Further ones wait, the oldest first, for any Broker.
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
+#include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
-#include "core/base/byte_budget.h"
 #include "core/base/histogram.h"
 #include "core/http/client.h"
 #include "core/http/server.h"
-#include "core/wire/producers.h"
+#include "core/proxy/backoff.h"
+#include "core/proxy/http_rules.h"
+#include "core/proxy/inventory.h"
 
 namespace rq::proxy {
 
@@ -27,67 +34,122 @@ struct ForwardLimits {
   std::uint64_t body_bytes_max = 64 * 1024 * 1024;
   std::uint64_t inflight_bytes_max = 512 * 1024 * 1024;
   std::int64_t body_ns = 30 * kSecond;
+  std::uint64_t message_bytes_max = 0;  // 0: only the Brokers limit a message
+  bool refuses_channel_delete = false;  // under the Kodo profile
 };
 
 class Forwarder {
  public:
   static constexpr std::int64_t kConnectNs = 500 * kMillisecond;
+  static constexpr std::int64_t kLastConnectNs = 3 * kSecond;  // when no other Broker can take the request
   static constexpr std::int64_t kRequestNs = 30 * kSecond;
+  static constexpr std::int64_t kQueueNs = 30 * kSecond;  // the longest wait for a connection to a Broker
+  static constexpr std::int64_t kPatienceNs = 8 * kSecond, kPauseNs = 500 * kMillisecond;
+  static constexpr std::uint32_t kAttemptsPerBrokerMax = 256;
   static constexpr std::uint32_t kAnswerBytesMax = 16 * 1024 * 1024;
+  // Responses up to this size are relayed even when the budget is full, because the OK of a stored publish must not be lost.
+  static constexpr std::uint32_t kSmallAnswerBytes = 4 * 1024;
 
-  Forwarder(io::Host& host, const ForwardLimits& limits);
+  Forwarder(io::Host& host, const Inventory& inventory, const ForwardLimits& limits);
 
   void listen(std::string_view address) { server_.listen(address); }
   const http::Server& server() const { return server_; }
 
   // --- the turn
   void expire(Now now);
-  // `publishers`: where requests may go. Gives one that is for the proxy itself and wants an answer(); call it until it gives
-  // none, then settle().
-  http::ExchangeId next_own(const std::vector<wire::Producer>& publishers, Now now);
+  // Returns a request for the proxy itself, which needs an answer(). Call it until it returns none, then settle().
+  http::ExchangeId next_own(Now now);
+  std::string_view path_of(http::ExchangeId own) const { return exchanges_.at(http::slot_of(own)).target.path; }
   void answer(http::ExchangeId id, http::Response response);
   void settle(Now now);
   Instant next_deadline() const;
 
+  void stop_keep_alive() { keeps_alive_ = false; }  // from now on, each response ends its connection
   void stop_accepting() { server_.stop_accepting(); }
   void close_all() { server_.close_all(), client_.close_all(); }
   bool at_rest() const { return server_.connections() == 0 && client_.at_rest(); }
 
-  std::uint64_t budget_used() const { return budget_.used(); }
-  std::uint64_t ambiguous() const { return ambiguous_; }  // answers that say: nobody knows
-  std::uint64_t retries() const { return retries_; }      // requests that went to a second Broker
-  const Histogram& attempts() const { return attempts_; }
+  std::uint64_t budget_used() const { return request_bytes_ + response_bytes(); }
+  std::uint64_t ambiguous() const { return ambiguous_; }  // requests with an unknown outcome
+  std::uint64_t retries() const { return retries_; }      // requests that went to a further Broker
+  const Backoff& backoff() const { return backoff_; }
+  const Histogram& attempts() const { return durations_; }
 
  private:
   struct Exchange {
     http::ExchangeId id = http::ExchangeId::none;
-    std::uint64_t charge = 0;
-    http::CallId call = http::CallId::none;
-    std::optional<http::Call> again;  // for another Broker, whose address it has, while there is one left to ask
-    bool harmless = false;            // the Broker may get it twice
-    Instant attempt_began{};
+    HttpRoute route = HttpRoute::own;
+    http::Target target;
+    bool safe = false;
+    Slice body;
+    std::uint64_t charge = 0;  // for the body
+    Instant began{};           // when the request was complete
+    Instant paused_until{};
+    bool worth_waiting = true;  // no Broker has refused it for a lasting reason
+    std::vector<http::CallId> calls;
+    std::vector<wire::Producer> tried;
+    std::uint32_t unanswered = 0;             // Brokers that received a safe request and did not respond
+    std::optional<http::Response> last_word;  // the response if no further Broker can be tried
+    std::vector<BrokerResult> results;        // of HttpRoute::every_broker, in the order of `tried`
   };
+  struct Attempt {
+    http::ExchangeId exchange = http::ExchangeId::none;
+    std::size_t number = 0;  // its Broker in Exchange::tried
+    Instant began{};
+    std::string body;          // of the response, so far
+    std::uint64_t charge = 0;  // for it
+  };
+  struct BrokerOrder {
+    bool operator()(const wire::Producer& a, const wire::Producer& b) const { return wire::precedes(a, b); }
+  };
+
+  // forwarder.cc
   Exchange* find(http::ExchangeId id);
   void begin(http::ExchangeId id);
+  bool charge_body(Exchange& exchange, std::uint64_t bytes);
+  bool charge_response(Attempt& attempt, std::uint64_t bytes);
+  std::uint64_t response_bytes() const { return gathered_bytes_ + server_.output_bytes(); }
   void on_bad_body(Exchange& exchange, int status);
-  void forward(Exchange& exchange, const std::vector<wire::Producer>& publishers, Now now);
-  void attempt(Exchange& exchange, http::Call call, Now now);
-  void serve_calls(Now now);
-  void on_failure(Exchange& exchange, const http::CallFailure& failure, Now now);
+  void forward(Exchange& exchange, Now now);
   void refuse(Exchange& exchange, int status, std::string_view text, bool close = false);
   void respond(Exchange& exchange, http::Response response);
   void end(Exchange& exchange);
 
+  // forwarder_attempts.cc
+  const Inventory::Brokers& pool_of(const Exchange& exchange) const;
+  std::uint32_t load_of(const wire::Producer& broker) const;
+  bool dispatch(Exchange& exchange, Now now);
+  void pause_or_give_up(Exchange& exchange, Now now);
+  void dispatch_or_wait(Exchange& exchange, Now now);
+  void dispatch_waiting(Now now);
+  void start_attempt(Exchange& exchange, const wire::Producer& broker, bool last, Now now);
+  Attempt end_attempt(Exchange& exchange, http::CallId call);
+  void serve_calls(Now now);
+  std::string_view take_part(const http::CallEvent& event, Attempt& attempt);
+  http::Response response_of(const Exchange& exchange, http::CallId call, Attempt&& attempt) const;
+  void on_response(Exchange& exchange, std::size_t number, http::Response response, Now now);
+  void on_failure(Exchange& exchange, std::size_t number, const http::CallFailure& failure, Now now);
+  void conclude_fan_out(Exchange& exchange);
+
   io::Host& host_;
+  const Inventory& inventory_;
   const ForwardLimits limits_;
   http::Server server_;
   http::Client client_;
-  ByteBudget budget_;
+  Backoff backoff_;
   Random choice_;
+  const std::string via_;            // this process in a Via header, by which it recognises its own requests
   std::vector<Exchange> exchanges_;  // by slot
-  std::map<http::CallId, http::ExchangeId> calls_;
+  std::map<http::CallId, Attempt> attempts_;
+  std::map<wire::Producer, std::uint32_t, BrokerOrder> loads_;  // attempts in flight; no entry is 0
+  std::set<std::pair<Instant, http::ExchangeId>> waiting_;      // for a Broker with room, by Exchange::began
+  std::set<std::pair<Instant, http::ExchangeId>> paused_;       // between two rounds, by Exchange::paused_until
+  bool has_publishers_ = false;
+  Instant patient_until_{};  // kPatienceNs after the last publisher has left
+  std::uint64_t request_bytes_ = 0, gathered_bytes_ = 0;
+  bool keeps_alive_ = true;
   std::uint64_t ambiguous_ = 0, retries_ = 0;
-  Histogram attempts_;
+  Histogram durations_;
 };
 
 }  // namespace rq::proxy

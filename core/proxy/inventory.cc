@@ -7,13 +7,16 @@
 namespace rq::proxy {
 namespace {
 
-bool by_node(const wire::Producer& a, const wire::Producer& b) { return a.node_id < b.node_id; }
+Inventory::Brokers union_of(const Inventory::Brokers& a, const Inventory::Brokers& b) {
+  Inventory::Brokers out;
+  std::set_union(a.begin(), a.end(), b.begin(), b.end(), std::back_inserter(out), wire::precedes);
+  return out;
+}
 
-// Of two with one node id the one in `more` stays.
-void join(Inventory::Brokers& into, const Inventory::Brokers& more) {
-  Inventory::Brokers sum;
-  std::set_union(more.begin(), more.end(), into.begin(), into.end(), std::back_inserter(sum), by_node);
-  into = std::move(sum);
+Inventory::Brokers intersection_of(const Inventory::Brokers& a, const Inventory::Brokers& b) {
+  Inventory::Brokers out;
+  std::set_intersection(a.begin(), a.end(), b.begin(), b.end(), std::back_inserter(out), wire::precedes);
+  return out;
 }
 
 }  // namespace
@@ -31,36 +34,23 @@ void Inventory::learn(std::size_t source, std::uint64_t revision, Brokers publis
 
 std::vector<wire::Producer> Inventory::end_round(Instant now) {
   const Source* first = nullptr;
-  bool agree = true;
-  Instant oldest = now;
+  Brokers named, common;
+  all_.clear();
+  agree_ = true;
   for (auto& source : sources_) {
     if (source && now - source->seen_at > kStaleNs) source.reset();
     if (!source) continue;
+    common = first == nullptr ? source->publishers : intersection_of(common, source->publishers);
+    named = union_of(named, source->publishers);
+    all_ = union_of(all_, source->all);
     if (first == nullptr) first = &*source;
-    agree = agree && source->revision == first->revision;
-    oldest = std::min(oldest, source->seen_at);
+    agree_ = agree_ && source->revision == first->revision;
   }
-  if (first == nullptr || !agree) {
-    if (coherent_at_ && now - *coherent_at_ <= kStaleNs) return {};
-    coherent_at_.reset();
-    publishers_.clear();
-    all_.clear();
-    return {};
-  }
-  coherent_at_ = oldest;
-  publishers_.clear();
-  all_.clear();
-  for (const auto& source : sources_) {
-    if (!source) continue;
-    join(publishers_, source->publishers);
-    join(all_, source->all);
-  }
+  publishers_ = common.empty() ? named : std::move(common);
+  if (first == nullptr) return {};
   Brokers left;
-  for (const wire::Producer& old : seen_) {
-    const auto at = std::lower_bound(publishers_.begin(), publishers_.end(), old, by_node);
-    if (at == publishers_.end() || *at != old) left.push_back(old);
-  }
-  seen_ = publishers_;
+  std::set_difference(named_.begin(), named_.end(), named.begin(), named.end(), std::back_inserter(left), wire::precedes);
+  named_ = std::move(named);
   return left;
 }
 

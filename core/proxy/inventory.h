@@ -1,9 +1,10 @@
-// Which Brokers the proxy may use, from what several discoveries say of them.
+// Which Brokers the proxy may use, combined from the lists of several discovery instances.
 //
-//  I1 Discoveries count together only while all of them say the same. While they do not, or none answers, the last view that they
-//     shared goes on for kStaleNs; then there is none, because nobody knows which Brokers are meant to take publishes.
-//  I2 A Broker has left when discoveries say so, not when they fall silent: connections to it may go on without them.
-//  I3 Both lists are in the order of node ids, none twice.
+//  I1 An instance counts for kStaleNs after its last response. Without any, both lists are empty.
+//  I2 When instances disagree, publishes go to the Brokers that all of them name, or to those that any names if there are none.
+//     all() is always the union, so that administration and statistics miss no Broker.
+//  I3 A Broker has left when no instance names it any more. Silence does not count, so its connections outlive discovery.
+//  I4 Both lists are in the order of wire::precedes(), without repetitions.
 #pragma once
 
 #include <cstdint>
@@ -27,12 +28,12 @@ class Inventory {
   bool confirm(std::size_t source, std::uint64_t revision, Instant now);
   void learn(std::size_t source, std::uint64_t revision, Brokers publishers, Brokers all, Instant now);
 
-  // Behind a round over all sources. Gives the Brokers that have left: publishers in the view before, and not in this one, or
-  // there with another address.
+  // Ends a round over all sources, and returns the publishers that have left. One that changed its address has left, too.
   std::vector<wire::Producer> end_round(Instant now);
 
   const Brokers& publishers() const { return publishers_; }
   const Brokers& all() const { return all_; }
+  bool sources_agree() const { return agree_; }
 
  private:
   struct Source {
@@ -42,8 +43,8 @@ class Inventory {
   };
   std::vector<std::optional<Source>> sources_;
   Brokers publishers_, all_;
-  Brokers seen_;                        // publishers of the latest view, also when it is too old for new connections
-  std::optional<Instant> coherent_at_;  // the oldest word in the view that stands
+  Brokers named_;  // the publishers of any source, in the latest round that had a source
+  bool agree_ = true;
 };
 
 }  // namespace rq::proxy

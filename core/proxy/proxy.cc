@@ -16,7 +16,7 @@ Proxy::Proxy(io::Host& host, Options options)
       sources_(host, inventory_, options_.discoveries),
       retry_budget_(options_.tcp.retry_bytes_max),
       tcp_(host, options_.tcp, retry_budget_),
-      forwarder_(host, options_.forwards) {}
+      forwarder_(host, inventory_, options_.forwards) {}
 
 void Proxy::start(Now) {
   tcp_.listen(options_.tcp_address);
@@ -36,7 +36,7 @@ void Proxy::settle(Now now) {
   if (sources_.take_round()) look_at_round(now);
   tcp_.settle(now);
   for (;;) {
-    const http::ExchangeId own = forwarder_.next_own(inventory_.publishers(), now);
+    const http::ExchangeId own = forwarder_.next_own(now);
     if (own == http::ExchangeId::none) break;
     answer_own(own);
   }
@@ -46,7 +46,7 @@ void Proxy::settle(Now now) {
 
 Instant Proxy::next_deadline() const {
   const Instant next = std::min({sources_.next_deadline(), tcp_.next_deadline(), finish_at_, forwarder_.next_deadline()});
-  return stop_by_ ? std::min(next, *stop_by_) : next;
+  return std::min(next, stop_by_.value_or(linger_until_.value_or(Instant::never())));
 }
 
 void Proxy::look_at_round(Now now) {
@@ -62,14 +62,16 @@ void Proxy::look_at_round(Now now) {
 // --- what it says of itself
 
 void Proxy::answer_own(http::ExchangeId id) {
-  const http::Request& request = forwarder_.server().request(id);
-  const std::string_view path = std::string_view(request.target).substr(0, request.target.find('?'));
+  const std::string_view path = forwarder_.path_of(id);
   if (path == "/ping") return forwarder_.answer(id, http::text_response("OK"));
   if (path == "/metrics") return forwarder_.answer(id, http::text_response(metrics_text()));
   const std::size_t brokers = inventory_.publishers().size();
-  http::Response response =
-      http::json_response(fmt::format(R"({{"status":"{}","brokers":{}}})", brokers > 0 ? "ready" : "not_ready", brokers));
-  if (brokers == 0) response.status = 503;
+  http::Response response = http::json_response(fmt::format(R"({{"status":"{}","brokers":{}}})",
+                                                            stop_asked_   ? "stopping"
+                                                            : brokers > 0 ? "ready"
+                                                                          : "not_ready",
+                                                            brokers));
+  if (brokers == 0 || stop_asked_) response.status = 503;
   forwarder_.answer(id, std::move(response));
 }
 
@@ -112,8 +114,13 @@ void Proxy::look_after_end(Now now) {
     serving_ = true;
     host_.log.log(io::Level::info, "serving", fmt::format("tcp_port={} http_port={}", tcp_.listener().port(), http.port()));
   }
-  if (stop_asked_ && !stop_by_) {
-    stop_by_ = now.mono + options_.grace_ns;
+  const std::int64_t linger_ns = std::min(options_.linger_ns, options_.grace_ns / 2);
+  if (stop_asked_ && !linger_until_) {
+    linger_until_ = now.mono + linger_ns;
+    forwarder_.stop_keep_alive();
+  }
+  if (linger_until_ && now.mono >= *linger_until_ && !stop_by_) {
+    stop_by_ = *linger_until_ + (options_.grace_ns - linger_ns);
     finish_at_ = *stop_by_ + -std::min(5 * kSecond, options_.grace_ns / 6);
     tcp_.stop_accepting();
     forwarder_.stop_accepting();

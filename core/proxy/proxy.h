@@ -1,6 +1,7 @@
 // The program rustqueue-proxy: producers that know one address reach whichever Broker takes publishes.
 //
-//  I1 At shutdown, existing connections may continue for the grace period. Shortly before its end, TCP sessions stop taking
+//  I1 After SIGTERM it reports unready, but accepts connections until Kubernetes has had time to remove its endpoint.
+//  I2 Existing connections may continue for the grace period. Shortly before its end, TCP sessions stop taking
 //     commands, so that every publish they forwarded is answered before they close.
 #pragma once
 
@@ -25,6 +26,7 @@ struct Options {
   TcpLimits tcp;
   ForwardLimits forwards;
   std::int64_t grace_ns = 30 * kSecond;
+  std::int64_t linger_ns = 0;  // the first part of the grace, in which it is unready but still accepts connections
 };
 
 class Proxy final : public io::Program {
@@ -58,7 +60,7 @@ class Proxy final : public io::Program {
   Forwarder forwarder_;
   std::size_t told_publishers_ = 0;
   bool serving_ = false, stop_asked_ = false;
-  std::optional<Instant> stop_by_;
+  std::optional<Instant> linger_until_, stop_by_;
   Instant finish_at_ = Instant::never();  // of the TCP sessions
   std::optional<io::End> ended_;
 };

@@ -22,18 +22,31 @@ void Sources::expire(Now now) {
 
 void Sources::settle(Now now) {
   if (!stopped_ && !asking_ && now.mono >= next_round_) {
+    log_disagreement(now);
     round_began_ = now.mono;
     next_round_ = std::max(next_round_ + kPeriodNs, now.mono);  // a late one leaves out what it missed
     asking_ = true;
     for (std::size_t i = 0; i < sources_.size(); ++i) ask(i, Question::head, now);
   }
   serve(now);
+  if (asking_ && asked_.empty()) end_round(now);
   client_.settle(now);
-  if (!asking_ || !asked_.empty()) return;
+}
+
+void Sources::end_round(Now now) {
   asking_ = false;
   round_ended_ = true;
-  if (!learned_) next_round_ = std::min(next_round_, now.mono + kStartNs);
+  if (!std::exchange(useful_, false)) next_round_ = std::min(next_round_, now.mono + (learned_ ? kRetryNs : kStartNs));
+  if (std::exchange(reconnect_, false)) client_.close_all();
   rounds_.add_us(static_cast<std::uint64_t>((now.mono - round_began_) / kMicrosecond));
+}
+
+void Sources::log_disagreement(Now now) {
+  if (inventory_.sources_agree()) agreed_at_ = now.mono;
+  const bool lasting = now.mono - agreed_at_ > kDisagreementNs;
+  if (std::exchange(told_disagreement_, lasting) == lasting) return;
+  host_.log.log(lasting ? io::Level::warn : io::Level::info, lasting ? "discoveries_disagree" : "discoveries_agree",
+                fmt::format("publishers={} all={}", inventory_.publishers().size(), inventory_.all().size()));
 }
 
 Instant Sources::next_deadline() const {
@@ -86,7 +99,10 @@ void Sources::on_answer(Asked asked, int status, const Slice& body, Now now) {
     return ask(asked.source, Question::publishers, now);
   }
   if (status == 404 && asked.question == Question::brokers) return on_brokers(asked.source, source.publishers);
-  if (status != 200) return fail(asked.source, fmt::format("HTTP {}", status));
+  if (status != 200) {
+    reconnect_ = true;
+    return fail(asked.source, fmt::format("HTTP {}", status));
+  }
   if (asked.question == Question::head) {
     const auto revision = wire::read_producers_head(body.bytes());
     if (!revision) return fail(asked.source, "its response is not a list of producers: " + revision.error());
@@ -104,15 +120,17 @@ void Sources::on_answer(Asked asked, int status, const Slice& body, Now now) {
 // Something changed between two answers when their revisions differ; the next round asks again.
 void Sources::on_brokers(std::size_t number, wire::Producers brokers) {
   Source& source = sources_[number];
-  succeed(number);
   const std::uint64_t revision = source.publishers.revision;
   if (brokers.revision != revision || source.head.value_or(revision) != revision) return;
   learned_ = true;
+  source.has_publishers = !source.publishers.list.empty();
+  succeed(number);
   inventory_.learn(number, revision, std::move(source.publishers.list), std::move(brokers.list), source.head_at);
 }
 
 void Sources::succeed(std::size_t number) {
   Source& source = sources_[number];
+  (source.has_publishers ? useful_ : reconnect_) = true;
   if (source.trouble.empty()) return;
   source.trouble.clear();
   host_.log.log(io::Level::info, "discovery_answers", fmt::format("url={}", source.url.text()));

@@ -3,6 +3,8 @@
 //
 //  I1 Lists of one source count only when they were made from the same state: head and both lists say one revision.
 //  I2 A source that is in trouble is logged when the reason is new, and when that ends.
+//  I3 After an error response or an empty list, the next round uses new connections, so that a Service can choose another
+//  replica.
 #pragma once
 
 #include <cstdint>
@@ -23,6 +25,8 @@ class Sources {
  public:
   static constexpr std::int64_t kPeriodNs = 2 * kSecond;
   static constexpr std::int64_t kStartNs = 200 * kMillisecond;  // instead, until the first list was learned
+  static constexpr std::int64_t kRetryNs = 400 * kMillisecond;  // instead, after a round that brought no publisher
+  static constexpr std::int64_t kDisagreementNs = 5 * kSecond;  // a shorter one is normal, and is not logged
   static constexpr std::int64_t kConnectNs = 500 * kMillisecond;
   static constexpr std::int64_t kRequestNs = 1'500 * kMillisecond;
 
@@ -46,12 +50,15 @@ class Sources {
     std::optional<std::uint64_t> head;  // revision that it told in this round; none: it has no such route
     Instant head_at;                    // what comes behind it is no newer
     wire::Producers publishers;
-    std::string trouble;  // that was logged
+    bool has_publishers = false;  // in its latest list
+    std::string trouble;          // that was logged
   };
   struct Asked {
     std::size_t source;
     Question question;
   };
+  void end_round(Now now);
+  void log_disagreement(Now now);
   void serve(Now now);
   void ask(std::size_t source, Question question, Now now);
   void on_answer(Asked asked, int status, const Slice& body, Now now);
@@ -66,6 +73,9 @@ class Sources {
   std::map<http::CallId, Asked> asked_;
   Instant next_round_{}, round_began_{};
   bool asking_ = false, round_ended_ = false, stopped_ = false, learned_ = false;
+  bool useful_ = false, reconnect_ = false;  // in this round
+  Instant agreed_at_{};
+  bool told_disagreement_ = false;
   Histogram rounds_;
 };
 

@@ -1,6 +1,7 @@
 #include "core/wire/producers.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "core/base/host_port.h"
@@ -34,8 +35,7 @@ class ProducerList final : public JsonTarget {
       return nullptr;
     }
     const char* on_object_end() override {
-      if (tcp_port_ == 0 || http_port_ == 0 || !is_host_port(join_host_port(current_.address, 1)))
-        return "a producer without an address that can be connected to";
+      if (tcp_port_ == 0 || http_port_ == 0 || !is_host_port(join_host_port(current_.address, 1))) return nullptr;
       current_.tcp_port = static_cast<std::uint16_t>(tcp_port_);
       current_.http_port = static_cast<std::uint16_t>(http_port_);
       out_.push_back(std::move(current_));
@@ -53,6 +53,10 @@ class ProducerList final : public JsonTarget {
 };
 
 }  // namespace
+
+bool precedes(const Producer& a, const Producer& b) {
+  return std::tie(a.node_id, a.address, a.tcp_port, a.http_port) < std::tie(b.node_id, b.address, b.tcp_port, b.http_port);
+}
 
 std::string open_producer_json(const Producer& producer) {
   std::string out;
@@ -83,12 +87,9 @@ tl::expected<Producers, std::string> read_producers(ConstBuf json) {
   document.add("revision", revision);
   document.add("producers", list);
   if (const JsonDefect defect = read_json(json, document)) return tl::unexpected(*defect);
-  // Of two with one node id the last counts.
   auto& all = producers.list;
-  std::reverse(all.begin(), all.end());
-  std::stable_sort(all.begin(), all.end(), [](const Producer& a, const Producer& b) { return a.node_id < b.node_id; });
-  all.erase(std::unique(all.begin(), all.end(), [](const Producer& a, const Producer& b) { return a.node_id == b.node_id; }),
-            all.end());
+  std::sort(all.begin(), all.end(), precedes);
+  all.erase(std::unique(all.begin(), all.end()), all.end());
   return producers;
 }
 

@@ -20,16 +20,20 @@ struct Producer {
   bool operator==(const Producer&) const = default;
 };
 
+// The order of every list of Brokers: by node id, then by address and ports. Misconfigured Brokers can share a node id.
+bool precedes(const Producer& a, const Producer& b);
+
 // A JSON object without its closing brace, so that more can be said.
 std::string open_producer_json(const Producer& producer);
 
 struct Producers {
   std::uint64_t revision = 0;  // of all that discovery says about Brokers: equal on replicas that know the same
-  std::vector<Producer> list;  // by node id, none twice
+  std::vector<Producer> list;  // in the order of precedes(), none twice
 };
 
 // GET /v1/publishers/head says the revision alone. The failure says what is wrong with the document.
 tl::expected<std::uint64_t, std::string> read_producers_head(ConstBuf json);
-tl::expected<Producers, std::string> read_producers(ConstBuf json);  // of GET /v1/publishers or /v1/brokers
+// GET /v1/publishers or /v1/brokers. A Broker with an unusable address is left out, so that it does not hide the others.
+tl::expected<Producers, std::string> read_producers(ConstBuf json);
 
 }  // namespace rq::wire

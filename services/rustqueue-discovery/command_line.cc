@@ -2,6 +2,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "io/real/process.h"
 #include "services/program/command_line.h"
 
 namespace rq::service {
@@ -49,6 +50,11 @@ std::variant<DiscoveryLine, int> parse_discovery_line(int argc, char** argv) {
       ->envname("RUSTQUEUE_KODO_GATEWAY_ADDRESS")
       ->type_name("HOST");
   app.add_flag("--kodo-cleanup-enabled", line.kodo_cleanup)->envname("RUSTQUEUE_KODO_CLEANUP_ENABLED")->group("");
+  if (!real::environment_value("KUBERNETES_SERVICE_HOST").empty()) line.shutdown_delay_seconds = 5;
+  app.add_option("--shutdown-delay-seconds", line.shutdown_delay_seconds,
+                 "How long to keep serving after SIGTERM, while reporting unready (default: 5 in a Pod, otherwise 0)")
+      ->envname("RUSTQUEUE_DISCOVERY_SHUTDOWN_DELAY_SECONDS")
+      ->check(CLI::Range(0, 3600));
   app.add_option("--log-format", line.log_format, "Format of the log on stdout; RUST_LOG sets the level")
       ->envname("RUSTQUEUE_LOG_FORMAT")
       ->check(CLI::IsMember({"text", "json"}))

@@ -22,6 +22,7 @@ struct DiscoveryLine {
   std::string allowed_origins;
   bool kodo = false, kodo_cleanup = false;
   std::string kodo_gateway;
+  std::uint32_t shutdown_delay_seconds = 0;
 };
 
 // The options, or the exit status of a process that has said all it was asked to.

@@ -33,6 +33,7 @@ tl::expected<discovery::KubeService, std::string> service_of(const DiscoveryLine
 tl::expected<discovery::Options, std::string> discovery_options(const DiscoveryLine& line) {
   discovery::Options options;
   options.address = line.address;
+  options.shutdown_delay_ns = line.shutdown_delay_seconds * kSecond;
   for (const std::string& item : items_of(line.brokers)) {
     std::string broker = split_host_port(item) ? item : join_host_port(item, line.broker_http_port);
     if (!is_host_port(broker)) return tl::unexpected(fmt::format("--brokers: \"{}\" is not a valid HOST:PORT", item));

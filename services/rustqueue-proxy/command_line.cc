@@ -2,6 +2,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "io/real/process.h"
 #include "services/program/command_line.h"
 
 namespace rq::service {
@@ -44,6 +45,14 @@ std::variant<ProxyLine, int> parse_proxy_line(int argc, char** argv) {
       "Maximum size of one message; by default only the Broker's limit applies");
   add(app, "--tcp-command-timeout-ms", "RUSTQUEUE_PROXY_TCP_COMMAND_TIMEOUT_MS", line.tcp_command_timeout_ms,
       "Timeout for receiving a whole TCP command; by default only the Broker's timeout applies");
+  if (!real::environment_value("KUBERNETES_SERVICE_HOST").empty()) line.shutdown_delay_seconds = 5;
+  app.add_option("--shutdown-delay-seconds", line.shutdown_delay_seconds,
+                 "How long to keep accepting connections after SIGTERM, while reporting unready; at most half of the grace "
+                 "(default: 5 in a Pod, otherwise 0)")
+      ->envname("RUSTQUEUE_PROXY_SHUTDOWN_DELAY_SECONDS");
+  app.add_flag("--refuse-channel-delete", line.refuse_channel_delete,
+               "Respond to /channel/delete with 404, as the Kodo profile requires")
+      ->envname("RUSTQUEUE_PROXY_REFUSE_CHANNEL_DELETE");
   // Known, so that whoever asks for a Gateway hears that there is none.
   app.add_flag("--kodo-compatibility-enabled", line.kodo)->envname("RUSTQUEUE_KODO_COMPATIBILITY_ENABLED");
   app.add_flag("--kodo-cleanup-enabled", line.kodo_cleanup)->envname("RUSTQUEUE_KODO_CLEANUP_ENABLED");

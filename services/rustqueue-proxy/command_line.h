@@ -22,6 +22,8 @@ struct ProxyLine {
   std::uint64_t tcp_retry_buffer_bytes = 67'108'864;
   bool tcp_opaque = false;
   std::uint64_t tcp_max_connection_age_seconds = 300, shutdown_grace_seconds = 30;
+  std::uint32_t shutdown_delay_seconds = 0;
+  bool refuse_channel_delete = false;
   bool kodo = false, kodo_cleanup = false;
   std::string kodo_ordinal;
 };

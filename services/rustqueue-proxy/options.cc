@@ -68,6 +68,9 @@ tl::expected<proxy::Options, std::string> proxy_options(const ProxyLine& line) {
   options.tcp.opaque = line.tcp_opaque;
   options.forwards = {line.max_connections, line.max_body_bytes, line.max_inflight_bytes,
                       static_cast<std::int64_t>(line.http_body_timeout_ms) * kMillisecond};
+  options.forwards.message_bytes_max = options.tcp.message_bytes_max;
+  options.forwards.refuses_channel_delete = line.refuse_channel_delete;
+  options.linger_ns = line.shutdown_delay_seconds * kSecond;
   options.grace_ns = static_cast<std::int64_t>(line.shutdown_grace_seconds) * kSecond;
   return options;
 }

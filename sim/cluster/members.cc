@@ -7,10 +7,13 @@
 namespace rq::sim::cluster {
 namespace {
 
+constexpr const char* kServiceDomain = "rustqueue-brokers.default.svc";
+
 broker::Config broker_config(std::uint64_t number) {
   broker::Config config;
   config.node.id = number + 1;
   config.node.broadcast_address = broker_name(number);
+  config.security.registry_token_file = Members::token_file(broker_name(number));
   config.storage.data_path = "data";
   config.storage.min_free_bytes = 0;
   config.queue.bootstrap_retention_seconds = 3'600;  // a consumer may find a Broker late
@@ -29,6 +32,7 @@ Members::Members(Stage& stage)
     api_ = std::make_unique<ApiServer>(stage.world, programs_disk_, "api", "0.0.0.0:80");
     const auto rate = static_cast<std::uint32_t>(stage.plan.api_trouble);
     api_->faults = {.lose_request = rate, .lose_answer = rate, .cut_answer = rate, .late = rate, .throttle = rate, .fail = rate};
+    add_stranger();
     found.service.emplace().name = "rustqueue-brokers";
     found.service->config.server = {.host = api_->process().ip(), .authority = api_->process().ip(), .target = "/"};
   } else {
@@ -37,6 +41,8 @@ Members::Members(Stage& stage)
   proxy::Options options;
   for (std::uint64_t i = 0; i < count(stage.plan.discoveries); ++i) {
     const std::string name = discovery_name(i);
+    found.registry_token_file = token_file(name);
+    programs_disk_.put(token_file(name), "token-0");
     discoveries_.push_back(
         {name, std::make_unique<ProgramProcess>(stage.world, name, programs_disk_, [found](io::Host& host, io::Turn&) {
            return std::make_unique<discovery::Discovery>(host, found);
@@ -60,6 +66,7 @@ void Members::add_broker(std::uint64_t number) {
   const std::string name = broker_name(number);
   SimDisk& disk = stage_.world.make_disk(name);
   disk.faults.latency_ns_max = std::max(disk.faults.latency_ns_min, stage_.plan.disk_us * kMicrosecond);
+  disk.put(token_file(name), "token-0");
   brokers_.push_back({name, disk, std::make_unique<BrokerProcess>(stage_.world, name, disk, broker_config(number))});
   brokers_.back().process->on_end = [this, number](const io::End& end) { on_end(brokers_[number], end); };
   settle_in(brokers_.back());
@@ -68,7 +75,13 @@ void Members::add_broker(std::uint64_t number) {
 // Others find it where it is.
 void Members::settle_in(Broker& broker) {
   Process& process = broker.process->process();
-  if (stage_.plan.moves == 2) broker.process->config.node.broadcast_address = process.ip();
+  std::string& advertised = broker.process->config.node.broadcast_address;
+  if (stage_.plan.moves == 2) {
+    advertised = process.ip();
+  } else if (stage_.plan.kube > 0) {
+    advertised = broker.name + "." + kServiceDomain;
+    stage_.world.name(advertised, {process.name()});
+  }
   stage_.world.name(broker.name, {process.name()});
 }
 
@@ -147,16 +160,29 @@ bool Members::all_serve() const {
 
 // --- the API server
 
+// A Broker of another queue that has a reused Pod IP, to which a cached DNS record of the Service still leads.
+void Members::add_stranger() {
+  stranger_ = std::make_unique<WebServer>(stage_.world, programs_disk_, "stranger", "0.0.0.0:4151");
+  stranger_->answer = [this](const std::string& head) {
+    if (head.find("Authorization") != std::string::npos) stage_.fail("the registry token was sent to a Broker of another queue");
+    return WebServer::document(R"({"broadcast_address":"broker-0.rustqueue-brokers.other.svc","node_id":1,"start_time":1})");
+  };
+  stranger_->start();
+}
+
 // A Pod whose program died keeps its endpoint until it is known whether its container starts again there. One that was drained
 // and stopped was deleted, and its successor has an endpoint when it is there.
 void Members::write_slices() {
   if (api_ == nullptr) return;
   const Place place{find_kind("discovery.k8s.io", "v1", "endpointslices"), "default", "rustqueue-brokers-1"};
   boost::json::array endpoints;
+  std::vector<std::string> in_dns = {"stranger"};
   for (const Broker& broker : brokers_) {
-    if (!broker.leaving || broker.process->running())
-      endpoints.push_back({{"addresses", {broker.process->process().ip()}}, {"conditions", {{"ready", broker.steady()}}}});
+    if (broker.leaving && !broker.process->running()) continue;
+    endpoints.push_back({{"addresses", {broker.process->process().ip()}}, {"conditions", {{"ready", broker.steady()}}}});
+    in_dns.push_back(broker.process->process().name());
   }
+  stage_.world.name(kServiceDomain, in_dns);
   const boost::json::value slice = {
       {"apiVersion", "discovery.k8s.io/v1"},
       {"kind", "EndpointSlice"},
@@ -175,14 +201,13 @@ void Members::tell_slices() {
   stage_.world.at(lag * kMillisecond, [this] { write_slices(); });
 }
 
+// The outage disturbs nobody, unless Brokers advertise IP addresses: discovery cannot recognise those after a restart.
 void Members::kill_api() {
   if (api_ == nullptr || !api_->process().running()) return;
   api_->process().kill();
-  cut_at_ = stage_.world.now();
-  stage_.world.at(static_cast<std::int64_t>(draws_.below(9'000)) * kMillisecond, [this] {
-    cut_at_ = stage_.world.now();
-    api_->start();
-  });
+  const auto outage_ns = static_cast<std::int64_t>(draws_.below(40'000)) * kMillisecond;
+  if (stage_.plan.moves == 2) api_needed_until_ = stage_.world.now() + outage_ns;
+  stage_.world.at(outage_ns, [this] { api_->start(); });
 }
 
 // --- discoveries and proxies

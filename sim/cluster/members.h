@@ -2,6 +2,7 @@
 // They die, stop and come back here, and it is known since when each has been undisturbed.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -12,6 +13,7 @@
 #include "sim/broker/broker_process.h"
 #include "sim/cluster/stage.h"
 #include "sim/kit/program_process.h"
+#include "sim/kit/web_server.h"
 #include "sim/kube/api_server.h"
 
 namespace rq::sim::cluster {
@@ -38,6 +40,8 @@ class Members {
     Instant since{};
   };
 
+  static std::string token_file(const std::string& program) { return program + ".token"; }
+
   void boot();
   void kill(Broker& broker, bool power);  // and a start later
   void drain(Broker& broker);             // as for maintenance: drained, stopped, started again
@@ -53,11 +57,12 @@ class Members {
   std::vector<Program>& proxies() { return proxies_; }
   const discovery::Discovery* discovery(std::size_t number) const;  // null while it does not run
   const proxy::Proxy* proxy(std::size_t number) const;
-  Instant cut_at() const { return cut_at_; }  // the latest time at which a way was cut or opened
+  Instant cut_at() const { return std::max(cut_at_, api_needed_until_); }  // the latest time at which a way was cut or opened
 
  private:
   void add_broker(std::uint64_t number);
   bool may_disturb(const Broker& broker);
+  void add_stranger();
   void on_end(Broker& broker, const io::End& end);
   void start_later(Broker& broker);
   void settle_in(Broker& broker);
@@ -68,10 +73,11 @@ class Members {
   Stage& stage_;
   SimDisk& programs_disk_;
   std::unique_ptr<ApiServer> api_;  // null without Kubernetes
+  std::unique_ptr<WebServer> stranger_;
   Random draws_;
   std::vector<Broker> brokers_;
   std::vector<Program> discoveries_, proxies_;
-  Instant cut_at_{}, disturbed_at_{};
+  Instant cut_at_{}, disturbed_at_{}, api_needed_until_{};
 };
 
 }  // namespace rq::sim::cluster

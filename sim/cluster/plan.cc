@@ -36,6 +36,7 @@ constexpr Plan::Key kPlanKeys[] = {
     {"slice_lag_ms", &Plan::slice_lag_ms},
     {"api_trouble", &Plan::api_trouble},
     {"api_ms", &Plan::api_ms},
+    {"token_ms", &Plan::token_ms},
     {"reset", &Plan::reset},
     {"net_us", &Plan::net_us},
     {"disk_us", &Plan::disk_us},
@@ -72,6 +73,7 @@ Plan Plan::draw(const Random& random) {
   plan.slice_lag_ms = draws.one_of("slice_lag_ms", {10, 1'000, 3'000});
   plan.api_trouble = draws.maybe("api_trouble", 4, 5, 200);
   plan.api_ms = draws.maybe("api_ms", 3, 5'000, 20'000);
+  plan.token_ms = draws.maybe("token_ms", 4, 2'000, 20'000);
   plan.reset = draws.maybe("reset", 2, 1, 4);
   plan.net_us = draws.one_of("net_us", {20, 200, 5'000, 20'000});
   plan.disk_us = draws.one_of("disk_us", {50, 300, 5'000});

@@ -22,7 +22,7 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t gap_ms = 100;     // mean pause between them
   std::int64_t lookup_ms = 2'000;
   std::int64_t age_s = 0;  // of the proxies' Broker connections; 0: for ever
-  // 1: Brokers are drained or killed one at a time, nothing else goes wrong, and errors of producers are findings.
+  // 1: Brokers are drained or killed one at a time, only the API server may fail too, and errors of producers are findings.
   std::int64_t orderly = 0;
   std::int64_t notice_ms = 0, drained_ms = 12'000;  // least and further time between a drain and the stop that follows it
   // 1: half of the Brokers that come back are somewhere else, and their names lead there; 2: and they tell addresses, not names.
@@ -36,6 +36,7 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t slice_lag_ms = 1'000;  // until a change of a Pod is in them, at most
   std::int64_t api_trouble = 0;       // per 1024 requests to the API server: late, refused, lost or cut off, each
   std::int64_t api_ms = 0;            // it dies and comes back
+  std::int64_t token_ms = 0;          // the registry token is rotated
   std::int64_t reset = 0;             // per 1024 calls
   std::int64_t net_us = 200, disk_us = 300;
 

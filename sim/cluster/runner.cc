@@ -6,6 +6,7 @@
 
 #include "core/base/check.h"
 #include "sim/cluster/clients.h"
+#include "sim/cluster/token_rotation.h"
 #include "sim/cluster/watch.h"
 #include "sim/kit/chaos.h"
 #include "sim/kit/timetable.h"
@@ -26,6 +27,7 @@ class ClusterRun {
         timetable_(world_, stage_.calm) {
     world_.set_chaos(&chaos_);
     members_ = std::make_unique<Members>(stage_);
+    tokens_ = std::make_unique<TokenRotation>(stage_, *members_);
     watch_ = std::make_unique<Watch>(stage_, *members_);
   }
 
@@ -51,7 +53,8 @@ class ClusterRun {
     std::string error;
     RQ_CHECK(plan.apply(options.overrides, error));
     if (plan.orderly > 0) {
-      plan.cut_ms = plan.discovery_ms = plan.proxy_ms = plan.api_ms = plan.api_trouble = plan.reset = 0;
+      plan.cut_ms = plan.discovery_ms = plan.proxy_ms = plan.reset = 0;
+      if (plan.moves == 2) plan.api_ms = plan.api_trouble = 0;  // only the API server vouches for an advertised IP address
       plan.slice_lag_ms = std::min<std::int64_t>(plan.slice_lag_ms, 1'000);
       if (plan.drain_ms == 0) plan.drain_ms = 4'000;
     }
@@ -85,6 +88,7 @@ class ClusterRun {
     timetable_.every("discovery", plan_.discovery_ms,
                      [this](Random& draws) { members_->kill(one_of(members_->discoveries(), draws)); });
     timetable_.every("api", plan_.api_ms, [this](Random&) { members_->kill_api(); });
+    timetable_.every("token", plan_.token_ms, [this](Random& draws) { tokens_->begin(draws); });
     timetable_.every("proxy", plan_.proxy_ms, [this](Random& draws) { members_->kill(one_of(members_->proxies(), draws)); });
     const Instant end = world_.now() + plan_.safety_ms * kMillisecond;
     while (world_.now() < end && !failed()) world_.run_for(std::min<std::int64_t>(kSecond, end - world_.now()));
@@ -120,6 +124,7 @@ class ClusterRun {
   Clients clients_;
   Timetable timetable_;
   std::unique_ptr<Members> members_;
+  std::unique_ptr<TokenRotation> tokens_;
   std::unique_ptr<Watch> watch_;
 };
 

@@ -1,6 +1,7 @@
 // Looks into discoveries and proxies while the cluster runs, and holds them to what the world knows:
 //
 //  W1 A discovery names every Broker that delivers and has the Topic, once both have been undisturbed for kBoundNs.
+//     Neither an outage of the API server nor a rotation of the registry token counts as a disturbance.
 //  W2 It names none that has been gone for as long, and no address that one left by then.
 //  W3 It says that it is not ready, instead of an empty list, when no Broker has been there for kSilenceNs.
 //  W4 A proxy moves no connection without a reason: its age, or that the Broker leaves.

@@ -70,6 +70,23 @@ TEST(HttpToken, B_55_AWrongBearerCountsAloneAndTheHeaderWorksWithoutOne) {
   EXPECT_EQ(g.h.http("POST", "/pub?topic=t", "x", {{"X-RustQueue-Token", "publish"}}).status, 200);
 }
 
+TEST(HttpToken, OnlyThePreviousRegistryTokenOutlivesARotation) {
+  Guarded g;
+  for (const std::string name : {"publish", "admin", "registry", "console"}) g.h.disk().put("tokens/" + name, "new-" + name);
+  g.h.world().run_for(3 * kSecond);
+  const auto status = [&](const char* method, const char* target, const char* token) {
+    return g.h.http(method, target, "", bearer(token)).status;
+  };
+  EXPECT_EQ(status("GET", "/v1/registry", "new-registry"), 200);
+  EXPECT_EQ(status("GET", "/v1/registry", "registry"), 200);
+  EXPECT_EQ(status("GET", "/v1/registry", "console"), 401);
+  EXPECT_EQ(status("POST", "/topic/create?topic=t", "admin"), 401);
+  EXPECT_EQ(status("POST", "/pub?topic=t", "publish"), 401);
+  g.h.world().run_for(io::PreviousToken::kOverlapNs);
+  EXPECT_EQ(status("GET", "/v1/registry", "registry"), 401);
+  EXPECT_EQ(status("GET", "/v1/registry", ""), 401);
+}
+
 TEST(HttpToken, TheSchemeOfATokenHasNoCase) {
   Guarded g;
   for (const char* scheme : {"Bearer ", "bearer ", "BEARER "}) {

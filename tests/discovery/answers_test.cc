@@ -22,7 +22,7 @@ class Answers : public testing::Test {
     broker.topics.push_back({"t", false, {"c"}, 0});
     catalog.observe("b:" + std::to_string(node_id), broker, {});
   }
-  View view() const { return {catalog, gateways, origins, 4161, ready, none, none, 0, 0}; }
+  View view() const { return {catalog, gateways, origins, 4161, ready, none, none, 0, 0, stale, stopping}; }
   Asked ask(std::string target, std::string method = "GET", std::string origin = "") const {
     http::Request request;
     request.method = std::move(method);
@@ -38,8 +38,26 @@ class Answers : public testing::Test {
   Gateways gateways;
   std::vector<std::string> origins;
   Histogram none;
-  bool ready = true;
+  bool ready = true, stale = false, stopping = false;
 };
+
+TEST_F(Answers, AStaleSourceFailsOnlyTheKodoInventory) {
+  for (const std::uint64_t node_id : {1u, 2u, 3u}) add(node_id);
+  stale = true;
+  EXPECT_TRUE(lookup_ready(view()));
+  gateways = {true, "gateways"};
+  EXPECT_FALSE(lookup_ready(view()));
+  for (const char* path : {"/v1/health", "/lookup?topic=t", "/nodes"}) EXPECT_EQ(ask(path).status, 200) << path;
+  EXPECT_NE(ask("/metrics").body.find("\nrustqueue_discovery_source_stale 1\n"), std::string::npos);
+  stale = false;
+  EXPECT_TRUE(lookup_ready(view()));
+}
+
+TEST_F(Answers, WhileItStopsOnlyTheHealthCheckFails) {
+  stopping = true;
+  EXPECT_EQ(ask("/v1/health").status, 503);
+  EXPECT_EQ(ask("/lookup?topic=t").status, 200);
+}
 
 // DS-01
 TEST_F(Answers, WithoutBrokersOnlyTheProgramItselfAnswers) {

@@ -107,20 +107,32 @@ TEST(Catalog, OneBrokerAtTwoAddressesIsOneProducer) {
   for (const bool lowest_first : {true, false}) {
     Catalog catalog;
     for (const std::string host : {lowest_first ? "a" : "b", lowest_first ? "b" : "a"}) {
-      wire::Registry one = registry(7, {topic("t")});
-      one.broadcast_address = "at-" + host;
-      catalog.observe(host + ":1", one, {});
+      catalog.observe(host + ":1", registry(7, {topic("t")}), {});
     }
     EXPECT_EQ(catalog.count(Who::consumers), 1u);
     EXPECT_EQ(ids_in(owners(catalog, "t")).size(), 1u);
-    EXPECT_NE(owners(catalog, "t").find("\"at-a\""), std::string::npos);  // that with the lowest endpoint
-    std::string publishers;
-    catalog.put_producers(publishers, Who::publishers);
-    EXPECT_EQ(publishers, owners(catalog, "t"));
+    EXPECT_TRUE(catalog.duplicate_node_ids().empty());
     catalog.retain({"b:1"});
     EXPECT_EQ(ids_in(owners(catalog, "t")).size(), 1u);
-    EXPECT_NE(owners(catalog, "t").find("\"at-b\""), std::string::npos);
   }
+}
+
+TEST(Catalog, BrokersThatShareOnlyTheNodeIdAreAllListed) {
+  Catalog catalog;
+  for (const std::string host : {"c", "a", "b"}) {
+    wire::Registry one = registry(1, {topic("t")});
+    one.broadcast_address = "at-" + host;
+    catalog.observe(host + ":1", one, {});
+  }
+  catalog.check_invariants();
+  EXPECT_EQ(ids_in(owners(catalog, "t")).size(), 3u);
+  std::string publishers, nodes;
+  catalog.put_producers(publishers, Who::publishers);
+  EXPECT_EQ(publishers, owners(catalog, "t"));
+  for (Catalog::NodeCursor cursor; catalog.put_next_node(nodes, cursor);) {
+  }
+  EXPECT_EQ(ids_in(nodes).size(), 3u);
+  EXPECT_EQ(catalog.duplicate_node_ids().at(1), (std::vector<std::string>{"a:1", "b:1", "c:1"}));
 }
 
 // DS-14

@@ -29,6 +29,7 @@ class Polls : public testing::Test {
  protected:
   void begin(std::size_t count, std::optional<std::string> token_file = {}) {
     Options options;
+    options.shutdown_delay_ns = shutdown_delay_ns;
     options.registry_token_file = std::move(token_file);
     for (std::size_t i = 0; i < count; ++i) {
       const std::string name = "broker-" + std::to_string(i);
@@ -74,7 +75,7 @@ class Polls : public testing::Test {
   sim::World world{21, {}};
   sim::SimDisk& disk = world.make_disk("discovery");
   std::map<std::size_t, Told> told;
-  std::int64_t late_ns = 0;
+  std::int64_t late_ns = 0, shutdown_delay_ns = 0;
   std::vector<std::unique_ptr<sim::WebServer>> servers;
   std::unique_ptr<sim::ProgramProcess> process;
 };
@@ -141,6 +142,22 @@ TEST_F(Polls, ANewTokenCountsFromTheNextCycleAndNoneAsksNobody) {
   world.run_for(6 * kSecond);
   EXPECT_EQ(servers[0]->heads.size(), asked);
   EXPECT_FALSE(discovery().ready());
+  EXPECT_EQ(owners(), 0u);
+}
+
+TEST_F(Polls, ThePreviousTokenIsTriedForFiveMinutes) {
+  disk.put("token", "first\n");
+  begin(1, "token");
+  servers[0]->answer = [this](const std::string& head) {
+    return head.find("Bearer first\r\n") == std::string::npos ? sim::WebServer::status(401) : answer(told[0], head);
+  };
+  disk.put("token", "second\n");
+  told[0].topics.emplace_back("u");
+  ++told[0].revision;
+  world.run_for(io::PreviousToken::kOverlapNs);
+  EXPECT_EQ(discovery().poller().failures(), 0u);
+  EXPECT_EQ(owners("u"), 1u);
+  world.run_for(10 * kSecond);
   EXPECT_EQ(owners(), 0u);
 }
 
@@ -242,6 +259,19 @@ TEST_F(Polls, EachAddressBehindANameIsABroker) {
   world.name("broker-0", {});  // while a name server has lost it, the Brokers are what they were
   world.run_for(20 * kSecond);
   EXPECT_EQ(owners(), 3u);
+}
+
+TEST_F(Polls, ItKeepsPollingDuringTheShutdownDelay) {
+  shutdown_delay_ns = 5 * kSecond;
+  begin(1);
+  process->request_stop();
+  told[0].topics.emplace_back("u");
+  ++told[0].revision;
+  world.run_for(4'900 * kMillisecond);
+  ASSERT_FALSE(process->ended.has_value());
+  EXPECT_EQ(owners("u"), 1u);
+  world.run_for(200 * kMillisecond);
+  EXPECT_TRUE(process->ended.has_value());
 }
 
 TEST_F(Polls, ItEndsWhenItIsAskedTo) {

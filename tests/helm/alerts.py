@@ -74,6 +74,7 @@ TROUBLES = [
     Trouble("a slow disk", {**broker(FSYNC, "0", ',le="0.1"'), **broker(FSYNC, "0", ',le="1"')}, (("RustQueueFsyncP99High", ONE),)),
     Trouble("an answer lost", {series("rustqueue_proxy_producer_ambiguous_failures_total", PROXY, "p-0"): "0+1"}, (("RustQueueAmbiguousPublish", of_pod(PROXY, "p-0")),)),
     Trouble("a discovery without Brokers", {series("rustqueue_discovery_source_ready", DISCOVERY, "d-1"): "0"}, (("RustQueueDiscoverySourceUnavailable", {}),)),
+    Trouble("a discovery without the API server", {series("rustqueue_discovery_source_stale", DISCOVERY, "d-1"): "1"}, (("RustQueueDiscoverySourceStale", {}),)),
     Trouble("no discovery", {s: None for s in cluster() if DISCOVERY in s}, (("RustQueueDiscoverySourceUnavailable", {}),)),
     Trouble("lookups that leave out a Broker", {series("rustqueue_discovery_lookup_ready", DISCOVERY, "d-1"): "0"}, (("RustQueueDiscoveryLookupIncomplete", {}),)),
     Trouble("a proxy without Brokers", {series("rustqueue_proxy_publish_backends", PROXY, "p-0"): "0"}, (("RustQueueProxyHasNoPublishBackend", {}),)),

@@ -525,7 +525,15 @@ spec:
         severity: critical
       annotations:
         summary: Discovery of rustqueue does not know its Brokers
-        description: It gets no list of them from Kubernetes. Consumers that are connected go on, new ones find nothing.
+        description: It reaches none of them. Consumers that are connected go on, new ones find nothing.
+    - alert: RustQueueDiscoverySourceStale
+      expr: max(rustqueue_discovery_source_stale{namespace="prod",service="rustqueue-discovery"}) == 1
+      for: 5m
+      labels:
+        severity: warning
+      annotations:
+        summary: Discovery of rustqueue gets no EndpointSlices from the API server
+        description: It serves the Brokers that it finds in DNS or already knows, and may miss a new or moved one.
     - alert: RustQueueDiscoveryLookupIncomplete
       expr: min(rustqueue_discovery_source_ready{namespace="prod",service="rustqueue-discovery"}) == 1 and (min(rustqueue_discovery_lookup_ready{namespace="prod",service="rustqueue-discovery"})
         or vector(0)) == 0

@@ -1,71 +1,17 @@
 // Requests through the HTTP port to Brokers that answer, refuse, fall silent or die.
 #include "core/proxy/forwarder.h"
 
-#include "tests/proxy/front.h"
+#include "tests/proxy/http_front.h"
 
 namespace rq::proxy {
 namespace {
 
 using test::Caller;
-
-constexpr ForwardLimits kLimits{
-    .connections_max = 100, .body_bytes_max = 1'000, .inflight_bytes_max = 1'500, .body_ns = 30 * kSecond};
-
-struct HttpFront final : io::Shard {
-  HttpFront(io::Host& host, std::vector<wire::Producer> list) : forwarder(host, kLimits), brokers(std::move(list)) {
-    forwarder.listen("0.0.0.0:80");
-  }
-  void expire(Now now) override { forwarder.expire(now); }
-  void settle(Now now) override {
-    for (http::ExchangeId own; (own = forwarder.next_own(brokers, now)) != http::ExchangeId::none;)
-      forwarder.answer(own, http::text_response("own"));
-    forwarder.settle(now);
-  }
-  Instant next_deadline() const override { return forwarder.next_deadline(); }
-  Forwarder forwarder;
-  std::vector<wire::Producer> brokers;
-};
-
-class Forwarding : public testing::Test {
- protected:
-  // `answer`: what each Broker says to a request; "" keeps the client waiting.
-  void begin(std::size_t brokers, std::function<std::string(std::size_t broker)> answer) {
-    std::vector<wire::Producer> list;
-    for (std::size_t i = 0; i < brokers; ++i) {
-      const std::string name = "broker-" + std::to_string(i);
-      servers.push_back(std::make_unique<sim::WebServer>(world, world.make_disk(name), name, "0.0.0.0:4151"));
-      servers.back()->answer = [answer, i](const std::string&) { return answer(i); };
-      servers.back()->start();
-      world.name(name, {name});
-      list.push_back({name, 4150, 4151, i + 1});
-    }
-    process = &world.make_process("front", world.make_disk("front"), test::making<HttpFront>(list));
-    process->start();
-    process->poke();
-    world.run_for(kSecond);
-  }
-  sim::HttpReply ask(const std::string& request) { return begin_request(request).reply(); }
-  Caller& begin_request(const std::string& request) {
-    callers.push_back(std::make_unique<Caller>(world, "caller-" + std::to_string(callers.size())));
-    callers.back()->open(process->ip() + ":80");
-    callers.back()->send(request);
-    return *callers.back();
-  }
-  std::size_t asked() const {
-    std::size_t count = 0;
-    for (const auto& server : servers) count += server->heads.size();
-    return count;
-  }
-  Forwarder& forwarder() { return static_cast<HttpFront*>(process->shard())->forwarder; }
-
-  sim::World world{11, {}};
-  std::vector<std::unique_ptr<sim::WebServer>> servers;
-  sim::Process* process = nullptr;
-  std::vector<std::unique_ptr<Caller>> callers;
-};
+using test::Forwarding;
 
 const std::string kPublish = "POST /pub?topic=t HTTP/1.1\r\nHost: p\r\nContent-Length: 5\r\n\r\nhello";
 const std::string kStats = "GET /stats HTTP/1.1\r\nHost: p\r\n\r\n";
+std::string accepting(std::size_t) { return "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 2\r\n\r\nOK"; }
 std::string dead(std::size_t) { return "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\ncut"; }
 
 TEST_F(Forwarding, ARequestAndItsAnswerPassUnchanged) {
@@ -79,6 +25,7 @@ TEST_F(Forwarding, ARequestAndItsAnswerPassUnchanged) {
   EXPECT_EQ(reply.body, "OK");
   EXPECT_EQ(reply.header("x-own"), "a b");
   EXPECT_EQ(reply.header("x-hop"), "");
+  EXPECT_EQ(reply.header("x-rustqueue-broker"), "broker-0:4151");
   const std::string& head = servers[0]->heads.at(0);
   EXPECT_TRUE(head.starts_with("POST /pub?topic=%41 HTTP/1.1\r\n")) << head;
   EXPECT_NE(head.find("X-Mine: 1\r\n"), std::string::npos);
@@ -97,14 +44,14 @@ TEST_F(Forwarding, APublishWithoutAnAnswerIsNotSentAgain) {
 }
 
 TEST_F(Forwarding, APublishThatNobodyGotGoesToAnotherBroker) {
-  begin(2, [](std::size_t) { return sim::WebServer::status(200, "OK"); });
+  begin(2, accepting);
   servers[0]->stop();
   for (int i = 0; i < 8; ++i) EXPECT_EQ(ask(kPublish).status, 200);
   EXPECT_EQ(asked(), 8u);
   servers[1]->stop();
   const auto reply = ask(kPublish);
   EXPECT_EQ(reply.status, 503);
-  EXPECT_EQ(reply.body, "E_NO_BROKER no publish-ready broker");
+  EXPECT_TRUE(reply.body.starts_with("E_NO_BROKER no broker is reachable; broker-")) << reply.body;
   EXPECT_EQ(reply.header("retry-after"), "1");
   EXPECT_EQ(forwarder().ambiguous(), 0u);
 }
@@ -122,18 +69,20 @@ TEST_F(Forwarding, AQuestionThatOneBrokerLeavesOpenIsAnsweredByAnother) {
 
 TEST_F(Forwarding, AQuestionIsAskedOfTwoBrokersAtMost) {
   begin(5, dead);
-  EXPECT_EQ(ask(kStats).status, 503);
+  const auto reply = ask(kStats);
+  EXPECT_EQ(reply.status, 503);
+  EXPECT_TRUE(reply.body.starts_with("E_BROKER_FAILED ")) << reply.body;
   EXPECT_EQ(asked(), 2u);
   EXPECT_EQ(forwarder().ambiguous(), 0u);
 }
 
 // P-17
-TEST_F(Forwarding, AThrottledPublishIsTheClientsMatter) {
+TEST_F(Forwarding, EachBrokerIsTriedOnceAndTheLastRejectionIsRelayed) {
   begin(3, [](std::size_t) { return "HTTP/1.1 429 Too Many Requests\r\nRetry-After: 7\r\nContent-Length: 0\r\n\r\n"; });
   const auto reply = ask(kPublish);
   EXPECT_EQ(reply.status, 429);
   EXPECT_EQ(reply.header("retry-after"), "7");
-  EXPECT_EQ(asked(), 1u);
+  for (const auto& server : servers) EXPECT_EQ(server->heads.size(), 1u);
 }
 
 // P-18
@@ -145,14 +94,16 @@ TEST_F(Forwarding, AnAnswerThatIsTooLongIsNone) {
   EXPECT_EQ(ask(kStats).status, 503);
 }
 
-// P-19, P-20, P-22
+// P-19, P-20
 TEST_F(Forwarding, WhatCannotBePassedOnIsRefusedAtOnce) {
-  begin(1, [](std::size_t) { return sim::WebServer::status(200, "OK"); });
+  begin(1, accepting);
   EXPECT_EQ(ask("POST /pub?topic=t HTTP/1.1\r\nHost: p\r\nContent-Length: 1001\r\n\r\n").status, 413);
   const std::string chunk = "300\r\n" + std::string(0x300, 'x') + "\r\n";
   EXPECT_EQ(ask("POST /pub?topic=t HTTP/1.1\r\nHost: p\r\nTransfer-Encoding: chunked\r\n\r\n" + chunk + chunk).status, 413);
-  EXPECT_EQ(ask("GET http://broker-0:4151/stats HTTP/1.1\r\nHost: p\r\n\r\n").status, 400);
-  EXPECT_EQ(ask("GET /channel/delete HTTP/1.1\r\nHost: p\r\n\r\n").status, 405);
+  EXPECT_EQ(ask("GET /%zz HTTP/1.1\r\nHost: p\r\n\r\n").status, 400);
+  const auto wrong_method = ask("GET /channel/delete HTTP/1.1\r\nHost: p\r\n\r\n");
+  EXPECT_EQ(wrong_method.status, 405);
+  EXPECT_EQ(wrong_method.header("allow"), "POST");
   const Instant before = world.now();
   EXPECT_EQ(ask("POST /pub?topic=t HTTP/1.1\r\nHost: p\r\nContent-Length: 5\r\n\r\nhe").status, 408);
   EXPECT_GE(world.now() - before, 30 * kSecond);
@@ -160,20 +111,122 @@ TEST_F(Forwarding, WhatCannotBePassedOnIsRefusedAtOnce) {
   EXPECT_EQ(forwarder().budget_used(), 0u);
 }
 
+// P-22: the authority of an absolute target chooses nothing.
+TEST_F(Forwarding, AnAbsoluteTargetGoesToABrokerInOriginForm) {
+  begin(1, accepting);
+  EXPECT_EQ(ask("GET http://elsewhere:1/stats?topic=t HTTP/1.1\r\nHost: p\r\n\r\n").status, 200);
+  EXPECT_TRUE(servers[0]->heads.at(0).starts_with("GET /stats?topic=t HTTP/1.1\r\nHost: broker-0:4151\r\n"));
+}
+
+TEST_F(Forwarding, AResponseToHeadKeepsItsLength) {
+  begin(1, [](std::size_t) { return "HTTP/1.1 200 OK\r\nContent-Length: 77\r\n\r\n"; });
+  Caller& caller = begin_request("HEAD /info HTTP/1.1\r\nHost: p\r\n\r\nHEAD /info HTTP/1.1\r\nHost: p\r\n\r\n");
+  world.run_for(kSecond);
+  EXPECT_EQ(sim::parse_reply(caller.link().inbox, false, true).value().header("content-length"), "77");
+  EXPECT_EQ(asked(), 2u);
+}
+
 // P-21
-TEST_F(Forwarding, BytesOnTheirWayHaveALimit) {
+TEST_F(Forwarding, ADeclaredLengthIsReservedAtOnceAndARequestWithoutABodyIsFree) {
   begin(1, [](std::size_t) { return ""; });
-  begin_request(kStats);  // charged as the longest body
+  for (int i = 0; i < 20; ++i) begin_request(kStats);
+  const std::string large = "POST /pub?topic=t HTTP/1.1\r\nHost: p\r\nContent-Length: 1000\r\n\r\n";
+  begin_request(large);
   world.run_for(kSecond);
   EXPECT_EQ(forwarder().budget_used(), 1'000u);
-  const auto reply = ask(kStats);
+  const auto reply = ask(large);
   EXPECT_EQ(reply.status, 429);
   EXPECT_EQ(reply.header("retry-after"), "1");
-  Caller& small = begin_request(kPublish);
+  EXPECT_EQ(ask(kPublish).status, 502);  // the Broker never answers
   world.run_for(kSecond);
-  EXPECT_EQ(forwarder().budget_used(), 1'005u);
-  EXPECT_EQ(small.reply().status, 502);  // the Broker never answers
   EXPECT_EQ(forwarder().budget_used(), 0u);
+}
+
+TEST_F(Forwarding, AChunkedBodyIsChargedAsItArrives) {
+  limits = {.body_bytes_max = 200'000, .inflight_bytes_max = 200'000};
+  begin(1, accepting);
+  const std::string head = "POST /pub?topic=t HTTP/1.1\r\nHost: p\r\nTransfer-Encoding: chunked\r\n\r\n";
+  for (int i = 0; i < 30; ++i) begin_request(head + "5\r\nhello\r\n");
+  world.run_for(kSecond);
+  EXPECT_EQ(ask(head + "20000\r\n" + std::string(0x20000, 'x')).status, 429);
+  for (std::size_t i = 0; i < 30; ++i) {
+    callers[i]->send("0\r\n\r\n");
+    EXPECT_EQ(callers[i]->reply().status, 200);
+  }
+  world.run_for(kSecond);
+  EXPECT_EQ(forwarder().budget_used(), 0u);
+}
+
+TEST_F(Forwarding, UnreadResponsesAreChargedAndLeaveRoomForPublishes) {
+  constexpr std::size_t kMiB = 1024 * 1024;
+  limits = {.body_bytes_max = kMiB, .inflight_bytes_max = 9 * kMiB};
+  begin(1, [](std::size_t) { return ""; });
+  servers[0]->answer = [](const std::string& head) {
+    return sim::WebServer::status(200, head.starts_with("GET") ? std::string(2 * kMiB, 'x') : "OK");
+  };
+  for (int i = 0; i < 2; ++i) {
+    begin_request(kStats).link().reading = false;
+    world.run_for(2 * kSecond);
+  }
+  EXPECT_GT(forwarder().budget_used(), 4 * kMiB);
+  EXPECT_EQ(ask(kStats).body, "E_THROTTLED proxy response byte budget is exhausted");
+  EXPECT_EQ(ask(kPublish).status, 200);
+  world.run_for(70 * kSecond);  // the server gives up on the readers
+  EXPECT_EQ(forwarder().budget_used(), 0u);
+  EXPECT_EQ(ask(kStats).status, 200);
+}
+
+TEST_F(Forwarding, TheMessageLimitAppliesToEachMessage) {
+  limits.message_bytes_max = 4;
+  begin(1, accepting);
+  using namespace std::string_literals;
+  EXPECT_EQ(post("/pub?topic=t", "four").status, 200);
+  EXPECT_EQ(post("/pub?topic=t", "fives").status, 413);
+  EXPECT_EQ(post("/mpub?topic=t", "four\nfour\n").status, 200);
+  EXPECT_EQ(post("/mpub?topic=t", "four\nfives").status, 413);
+  EXPECT_EQ(post("/mpub?topic=t&binary=true", "\0\0\0\2\0\0\0\4four\0\0\0\4four"s).status, 200);
+  EXPECT_EQ(post("/mpub?topic=t&binary=true", "\0\0\0\2\0\0\0\4four\0\0\0\5fives"s).status, 413);
+  EXPECT_EQ(asked(), 3u);
+}
+
+TEST_F(Forwarding, ABurstWaitsForAConnectionToTheBroker) {
+  limits = {};
+  begin(1, accepting);
+  servers[0]->late_ns = [] { return 700 * kMillisecond; };
+  for (std::uint32_t i = 0; i < Forwarder::kAttemptsPerBrokerMax + 20; ++i) begin_request(kPublish);
+  world.run_for(600 * kMillisecond);
+  EXPECT_EQ(asked(), Forwarder::kAttemptsPerBrokerMax);
+  for (const auto& caller : callers) ASSERT_EQ(caller->reply().status, 200);
+}
+
+TEST_F(Forwarding, AFrozenBrokerHoldsOnlyThePublishThatReachedIt) {
+  begin(3, accepting);
+  servers[0]->process().stand_still(60 * kSecond);
+  int stuck = 0;
+  for (int i = 0; i < 40; ++i) stuck += begin_request(kPublish).reply(100 * kMillisecond).status == 200 ? 0 : 1;
+  EXPECT_EQ(stuck, 1);
+}
+
+TEST_F(Forwarding, AWronglyAdvertisedBrokerCostsNoPublish) {
+  begin(2, [](std::size_t broker) { return sim::WebServer::status(broker == 0 ? 200 : 404, "OK"); });
+  Inventory::Brokers list = brokers;
+  list.push_back({"no-such-name", 4150, 4151, 3});
+  list.push_back({process->ip(), 4150, 80, 4});  // the proxy itself
+  front().set(list, list);
+  for (int i = 0; i < 30; ++i) EXPECT_EQ(ask(kPublish).status, 200);
+  EXPECT_EQ(servers[0]->heads.size(), 30u);
+  EXPECT_EQ(forwarder().backoff().failures(), 3u);
+}
+
+TEST_F(Forwarding, AStorageErrorIsNoRejection) {
+  begin(3, [](std::size_t) { return sim::WebServer::status(503, R"({"message":"E_STORAGE"})"); });
+  EXPECT_EQ(ask(kPublish).status, 503);
+  EXPECT_EQ(asked(), 1u);
+}
+
+TEST_F(Forwarding, WithoutAnyBrokerAPublishIsRefusedAtOnce) {
+  begin(0, {});
+  EXPECT_EQ(begin_request(kPublish).reply(100 * kMillisecond).body, "E_NO_BROKER no publish-ready broker");
 }
 
 TEST_F(Forwarding, BytesOfAClientThatLeftAreHeldAsLongAsItsBrokerMayTake) {

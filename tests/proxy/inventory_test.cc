@@ -34,22 +34,35 @@ TEST(Inventory, ListsAreFetchedAgainAfterThreeSeconds) {
 }
 
 // P-09
-TEST(Inventory, DiscoveriesThatDisagreeAreWaitedForFiveSeconds) {
+TEST(Inventory, PublishesGoToTheBrokersThatAllDiscoveriesName) {
+  Inventory inventory(2);
+  for (std::int64_t ms = 0; ms <= 60'000; ms += 2'000) {
+    inventory.learn(0, 5, brokers({1, 2}), brokers({1, 2}), at(ms));
+    inventory.learn(1, 6, brokers({2, 3}), brokers({2, 3}), at(ms));
+    EXPECT_TRUE(inventory.end_round(at(ms)).empty());
+    EXPECT_EQ(inventory.publishers(), brokers({2}));
+    EXPECT_EQ(inventory.all(), brokers({1, 2, 3}));
+    EXPECT_FALSE(inventory.sources_agree());
+  }
+}
+
+TEST(Inventory, WithoutACommonBrokerAnyWillDo) {
   Inventory inventory(2);
   inventory.learn(0, 5, brokers({1}), brokers({1}), at(0));
-  inventory.learn(1, 5, brokers({1}), brokers({1}), at(0));
+  inventory.learn(1, 6, brokers({2}), brokers({2}), at(0));
   inventory.end_round(at(0));
+  EXPECT_EQ(inventory.publishers(), brokers({1, 2}));
   inventory.learn(0, 6, brokers({2}), brokers({2}), at(2'000));
-  inventory.learn(1, 5, brokers({1}), brokers({1}), at(2'000));
-  EXPECT_TRUE(inventory.end_round(at(4'000)).empty());
-  EXPECT_EQ(inventory.publishers(), brokers({1}));
-  inventory.learn(0, 6, brokers({2}), brokers({2}), at(5'100));
-  inventory.learn(1, 5, brokers({1}), brokers({1}), at(5'100));
-  EXPECT_TRUE(inventory.end_round(at(5'100)).empty());
-  EXPECT_TRUE(inventory.publishers().empty());
-  inventory.learn(1, 6, brokers({2}), brokers({2}), at(6'000));
-  EXPECT_EQ(inventory.end_round(at(6'000)), brokers({1}));
-  EXPECT_EQ(inventory.publishers(), brokers({2}));
+  EXPECT_EQ(inventory.end_round(at(2'000)), brokers({1}));
+  EXPECT_TRUE(inventory.sources_agree());
+}
+
+TEST(Inventory, BrokersThatShareANodeIdAreAllUsed) {
+  Inventory inventory(1);
+  const Brokers twins = {{"a", 4150, 4151, 1}, {"b", 4150, 4151, 1}};
+  inventory.learn(0, 5, twins, twins, at(0));
+  inventory.end_round(at(0));
+  EXPECT_EQ(inventory.publishers(), twins);
 }
 
 // P-10

@@ -15,6 +15,7 @@ class WholeProxy : public testing::Test {
           Options options;
           options.discoveries = {*http::parse_url("http://" + source.process().ip() + ":4161/base/")};
           options.grace_ns = 5 * kSecond;
+          options.linger_ns = linger_ns;
           return std::make_unique<Proxy>(host, options);
         }) {
     source.answer = [this](const std::string& head) {
@@ -35,6 +36,7 @@ class WholeProxy : public testing::Test {
   sim::ProgramProcess process;
   bool has_head = true, has_brokers = true;
   std::uint64_t brokers_revision = 5;
+  std::int64_t linger_ns = 0;
 };
 
 // P-14
@@ -78,6 +80,29 @@ TEST_F(WholeProxy, ConnectionsMayGoOnForTheGrace) {
   EXPECT_TRUE(caller.link().ended());
   ASSERT_TRUE(process.ended.has_value());
   EXPECT_EQ(process.ended->status, 0);
+}
+
+TEST_F(WholeProxy, AfterSigtermItIsUnreadyButStillServes) {
+  sim::WebServer broker(world, world.make_disk("b"), "b", "0.0.0.0:1");
+  broker.answer = [](const std::string&) { return sim::WebServer::status(200, "OK"); };
+  broker.start();
+  world.name("b", {"b"});
+  linger_ns = 2 * kSecond;
+  process.boot();
+  world.run_for(kSecond);
+  process.request_stop();
+  world.run_for(kSecond);
+  test::Caller probe(world, "probe"), producer(world, "producer");
+  probe.open(process.process().ip() + ":4151");
+  probe.send("GET /v1/health HTTP/1.1\r\nHost: p\r\n\r\n");
+  EXPECT_EQ(probe.reply().status, 503);
+  producer.open(process.process().ip() + ":4151");
+  producer.send("POST /pub?topic=t HTTP/1.1\r\nHost: p\r\nContent-Length: 1\r\n\r\nx");
+  const auto reply = producer.reply();
+  EXPECT_EQ(reply.status, 200);
+  EXPECT_EQ(reply.header("connection"), "close");
+  world.run_for(1'100 * kMillisecond);
+  EXPECT_TRUE(process.ended.has_value());
 }
 
 TEST_F(WholeProxy, ItSaysWhetherItKnowsABroker) {

@@ -21,15 +21,16 @@ TEST(Producers, WhatIsWrittenIsRead) {
   EXPECT_NE(list(written).find(R"("remote_address":"[fd00::2]:1")"), std::string::npos);
 }
 
-TEST(Producers, ComeByNodeIdAndTheLastOfOneCounts) {
-  const auto read = read_producers(bytes_of(list({{"b", 1, 1, 2}, {"old", 1, 1, 1}, {"new", 1, 1, 1}})));
+TEST(Producers, BrokersThatShareANodeIdAreAllKept) {
+  const auto read = read_producers(bytes_of(list({{"b", 1, 1, 2}, {"y", 1, 1, 1}, {"x", 1, 1, 1}, {"y", 1, 1, 1}})));
   ASSERT_TRUE(read) << read.error();
-  EXPECT_EQ(read->list, (std::vector<Producer>{{"new", 1, 1, 1}, {"b", 1, 1, 2}}));
+  EXPECT_EQ(read->list, (std::vector<Producer>{{"x", 1, 1, 1}, {"y", 1, 1, 1}, {"b", 1, 1, 2}}));
 }
 
-TEST(Producers, NobodyIsSentToAnAddressThatIsNone) {
+TEST(Producers, AnUnusableAddressCostsOnlyItsOwnBroker) {
+  const Producer good{"b", 1, 1, 2};
   for (const Producer& bad : {Producer{"", 1, 1, 1}, Producer{"a/b", 1, 1, 1}, Producer{"a", 0, 1, 1}, Producer{"a", 1, 0, 1}})
-    EXPECT_FALSE(read_producers(bytes_of(list({bad})))) << bad.address;
+    EXPECT_EQ(read_producers(bytes_of(list({bad, good}))).value().list, std::vector{good}) << bad.address;
   EXPECT_FALSE(read_producers(bytes_of(R"({"revision":1})")));
   EXPECT_FALSE(read_producers(bytes_of(std::string(kProducersBytesMax + 1, ' '))));
 }

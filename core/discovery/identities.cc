@@ -1,0 +1,50 @@
+#include "core/discovery/identities.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "core/base/host_port.h"
+#include "core/base/json_reader.h"
+
+namespace rq::discovery {
+
+void Identities::confirm(const std::string& endpoint, const wire::Producer& broker, WallTime now) {
+  confirmed_[endpoint] = {broker, now};
+}
+
+void Identities::retain(const Endpoints& endpoints) {
+  std::erase_if(confirmed_, [&](const auto& entry) { return !endpoints.contains(entry.first); });
+}
+
+// POD.SERVICE.NAMESPACE.svc, with or without the cluster's domain after it.
+bool Identities::in_domain(std::string_view name) const {
+  const std::size_t dot = name.find('.');
+  if (dot == std::string_view::npos) return false;
+  const std::string_view parent = name.substr(dot + 1);
+  return parent.starts_with(domain_) && (parent.size() == domain_.size() || parent[domain_.size()] == '.');
+}
+
+std::string Identities::objection(ConstBuf info) const {
+  std::string name;
+  std::uint64_t node_id = 0, start_seconds = 0;
+  JsonText name_target(name);
+  JsonUnsigned node_target(node_id), start_target(start_seconds, INT64_MAX);
+  JsonObject document;
+  document.add("broadcast_address", name_target);
+  document.add("node_id", node_target);
+  document.add("start_time", start_target);
+  if (const JsonDefect defect = read_json(info, document)) return "its /info is not a Broker's: " + *defect;
+  if (in_domain(name)) return {};
+
+  const bool named = !is_ipv4(name) && !is_ipv6(name);
+  const bool known = std::any_of(confirmed_.begin(), confirmed_.end(), [&](const auto& entry) {
+    const Confirmed& seen = entry.second;
+    return seen.broker.address == name && seen.broker.node_id == node_id &&
+           (named || static_cast<std::int64_t>(start_seconds) <= seen.at.ns / kSecond);
+  });
+  if (known) return {};
+  return fmt::format("it is node {} at {:.253}, which is not a known Broker of {}", node_id, name, domain_);
+}
+
+}  // namespace rq::discovery

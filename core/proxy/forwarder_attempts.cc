@@ -1,0 +1,234 @@
+// The Broker side of the forwarder: choosing a Broker, one attempt there, and what follows from its outcome.
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/check.h"
+#include "core/base/host_port.h"
+#include "core/base/probe.h"
+#include "core/base/text.h"
+#include "core/proxy/forwarder.h"
+
+namespace rq::proxy {
+namespace {
+
+constexpr std::string_view kResponseTooLong = "the response exceeds 16 MiB";
+constexpr std::string_view kResponseOverBudget = "proxy response byte budget is exhausted";
+
+}  // namespace
+
+// --- choosing a Broker
+
+// A Broker that drains still answers questions, and can be told to stop draining.
+const Inventory::Brokers& Forwarder::pool_of(const Exchange& exchange) const {
+  const bool any = exchange.route != HttpRoute::publish && inventory_.publishers().empty();
+  return any ? inventory_.all() : inventory_.publishers();
+}
+
+std::uint32_t Forwarder::load_of(const wire::Producer& broker) const {
+  const auto at = loads_.find(broker);
+  return at == loads_.end() ? 0 : at->second;
+}
+
+// Starts the next attempt at the least loaded Broker, or responds if there is none left. Requests pile up at a frozen Broker, so
+// it gets no further ones. False: every candidate is at its limit.
+bool Forwarder::dispatch(Exchange& exchange, Now now) {
+  if (!server_.alive(exchange.id)) {
+    end(exchange);
+    return true;
+  }
+  const Inventory::Brokers& pool = pool_of(exchange);
+  const std::vector<wire::Producer> candidates = backoff_.candidates(pool, exchange.tried, now.mono);
+  const bool too_late = exchange.tried.size() > 1 && now.mono - exchange.began >= kRequestNs;
+  if (candidates.empty() || too_late) {
+    pause_or_give_up(exchange, now);
+    return true;
+  }
+  const std::size_t first = choice_.below(candidates.size());
+  const wire::Producer* best = nullptr;
+  std::uint32_t least = kAttemptsPerBrokerMax;
+  for (std::size_t i = 0; i < candidates.size() && least > 0; ++i) {
+    const wire::Producer& broker = candidates[(first + i) % candidates.size()];
+    const std::uint32_t load = load_of(broker);
+    if (load >= least) continue;
+    best = &broker;
+    least = load;
+  }
+  if (best == nullptr) return false;
+  if (exchange.last_word) {
+    RQ_SOMETIMES(true, "proxy.second_broker");
+    ++retries_;
+  }
+  waiting_.erase({exchange.began, exchange.id});
+  start_attempt(exchange, *best, candidates.size() == 1, now);
+  return true;
+}
+
+void Forwarder::pause_or_give_up(Exchange& exchange, Now now) {
+  const Instant give_up_at = std::min(exchange.began + kPatienceNs, has_publishers_ ? Instant::never() : patient_until_);
+  if (exchange.route != HttpRoute::publish || !exchange.worth_waiting || now.mono >= give_up_at ||
+      io::planted(host_, "no_http_patience"))
+    return respond(exchange, exchange.last_word.value_or(proxy_error(503, "E_NO_BROKER no publish-ready broker")));
+  waiting_.erase({exchange.began, exchange.id});
+  exchange.tried.clear();
+  exchange.paused_until = now.mono + kPauseNs;
+  paused_.emplace(exchange.paused_until, exchange.id);
+}
+
+void Forwarder::dispatch_or_wait(Exchange& exchange, Now now) {
+  if (!waiting_.empty() || !dispatch(exchange, now)) waiting_.emplace(exchange.began, exchange.id);
+}
+
+void Forwarder::dispatch_waiting(Now now) {
+  for (; !paused_.empty() && paused_.begin()->first <= now.mono; paused_.erase(paused_.begin())) {
+    const Exchange& exchange = *find(paused_.begin()->second);
+    waiting_.emplace(exchange.began, exchange.id);
+  }
+  for (auto at = waiting_.begin(); at != waiting_.end();) {
+    Exchange& exchange = *find((at++)->second);
+    if (dispatch(exchange, now)) continue;
+    if (now.mono >= exchange.began + kQueueNs) {
+      refuse(exchange, 429, "E_THROTTLED all connections to the brokers are busy");
+    } else if (exchange.tried.empty()) {
+      return;  // no Broker has room, so none has for the requests behind this one
+    }
+  }
+}
+
+// --- one attempt
+
+void Forwarder::start_attempt(Exchange& exchange, const wire::Producer& broker, bool last, Now now) {
+  const http::Request& request = server_.request(exchange.id);
+  http::Call call;
+  call.origin.address = join_host_port(broker.address, broker.http_port);
+  call.method = request.method;
+  call.target = origin_form(request.target);
+  call.headers = end_to_end(request.headers);
+  call.headers.add("Via", via_);
+  call.body = exchange.body;
+  call.repeatable = exchange.safe;
+  call.limits.connect_ns = last ? kLastConnectNs : kConnectNs;
+  call.limits.all_ns = kRequestNs;
+  const http::CallId id = client_.start(std::move(call), now);
+  attempts_.emplace(id, Attempt{exchange.id, exchange.tried.size(), now.mono, {}, 0});
+  exchange.calls.push_back(id);
+  exchange.tried.push_back(broker);
+  ++loads_[broker];
+}
+
+Forwarder::Attempt Forwarder::end_attempt(Exchange& exchange, http::CallId call) {
+  Attempt attempt = std::move(attempts_.extract(call).mapped());
+  std::erase(exchange.calls, call);
+  gathered_bytes_ -= attempt.charge;
+  const auto load = loads_.find(exchange.tried[attempt.number]);
+  if (--load->second == 0) loads_.erase(load);
+  return attempt;
+}
+
+void Forwarder::serve_calls(Now now) {
+  using What = http::CallEvent::What;
+  while (auto event = client_.next()) {
+    const auto at = attempts_.find(event->id);
+    if (at == attempts_.end()) continue;
+    if (event->what == What::head || event->what == What::part) {
+      const std::string_view refusal = take_part(*event, at->second);
+      if (refusal.empty()) continue;
+      client_.cancel(event->id);
+      event->failure = {http::CallFailure::Stage::body, refusal, UINT64_MAX};
+    }
+    Exchange& exchange = *find(at->second.exchange);
+    Attempt attempt = end_attempt(exchange, event->id);
+    const std::size_t number = attempt.number;
+    durations_.add_us(static_cast<std::uint64_t>((now.mono - attempt.began) / kMicrosecond));
+    if (event->what == What::end) {
+      on_response(exchange, number, response_of(exchange, event->id, std::move(attempt)), now);
+    } else {
+      on_failure(exchange, number, event->failure, now);
+    }
+  }
+}
+
+// Gathers the response within its limits. Returns why it cannot be taken, or nothing.
+std::string_view Forwarder::take_part(const http::CallEvent& event, Attempt& attempt) {
+  const bool is_head = event.what == http::CallEvent::What::head;
+  const Slice part = is_head ? Slice() : client_.take_part(event.id);
+  const std::uint64_t bytes = is_head ? client_.head(event.id).body_bytes.value_or(0) : attempt.body.size() + part.size();
+  if (bytes > kAnswerBytesMax) return kResponseTooLong;
+  if (!charge_response(attempt, bytes)) return kResponseOverBudget;
+  if (is_head) attempt.body.reserve(bytes);
+  attempt.body += text_of(part.bytes());
+  return {};
+}
+
+http::Response Forwarder::response_of(const Exchange& exchange, http::CallId call, Attempt&& attempt) const {
+  const http::ResponseHead& head = client_.head(call);
+  const wire::Producer& broker = exchange.tried[attempt.number];
+  http::Response response;
+  response.status = head.status;
+  response.headers = end_to_end(head.headers);
+  response.headers.set(kBrokerHeader, join_host_port(broker.address, broker.http_port));
+  const std::string* length = head.headers.find("Content-Length");
+  if (length != nullptr && server_.alive(exchange.id) && server_.request(exchange.id).method == "HEAD")
+    response.headers.add("Content-Length", *length);
+  response.nsq_header = false;
+  response.dated = response.headers.find("Date") == nullptr;
+  response.body = std::move(attempt.body);
+  return response;
+}
+
+// --- its outcome
+
+void Forwarder::on_response(Exchange& exchange, std::size_t number, http::Response response, Now now) {
+  const wire::Producer& broker = exchange.tried[number];
+  if (!exchange.results.empty()) {
+    response.body.resize(std::min<std::size_t>(response.body.size(), kSmallAnswerBytes));
+    response.body.shrink_to_fit();
+    exchange.results[number].response = std::move(response);
+    return conclude_fan_out(exchange);
+  }
+  if (exchange.route != HttpRoute::publish) return respond(exchange, std::move(response));
+  const std::string_view rejection = rejection_of(response);
+  if (rejection.empty() || response.body.size() > kSmallAnswerBytes || io::planted(host_, "relay_http_rejections")) {
+    if (response.status == 200) backoff_.succeed(broker);
+    return respond(exchange, std::move(response));
+  }
+  backoff_.fail(broker, rejection, now.mono);
+  if (response.status != 503) exchange.worth_waiting = false;
+  exchange.last_word = std::move(response);
+  dispatch_or_wait(exchange, now);
+}
+
+void Forwarder::on_failure(Exchange& exchange, std::size_t number, const http::CallFailure& failure, Now now) {
+  const wire::Producer& broker = exchange.tried[number];
+  // request_bytes includes the head, so up to the body's size it proves that the Broker has an incomplete request.
+  const bool arrived = failure.request_bytes > exchange.body.size();
+  const bool own_limit = failure.reason == kResponseOverBudget || failure.reason == kResponseTooLong;
+  if (!own_limit) backoff_.fail(broker, failure.reason, now.mono);
+  if (!exchange.results.empty()) {
+    exchange.results[number].failure = failure.reason;
+    exchange.results[number].in_doubt = arrived;
+    return conclude_fan_out(exchange);
+  }
+  if (arrived && !exchange.safe && !io::planted(host_, "send_again_in_doubt")) {
+    if (io::planted(host_, "refuse_in_doubt")) return refuse(exchange, 503, "E_NO_BROKER no publish-ready broker");
+    RQ_SOMETIMES(true, "proxy.ambiguous");
+    ++ambiguous_;
+    return refuse(exchange, 502, "E_AMBIGUOUS backend may have committed the request; automatic retry is unsafe");
+  }
+  if (failure.reason == kResponseOverBudget) return refuse(exchange, 429, fmt::format("E_THROTTLED {}", failure.reason));
+  const std::string cause = fmt::format("{}: {}", join_host_port(broker.address, broker.http_port), failure.reason);
+  if (arrived) {
+    exchange.last_word = proxy_error(503, "E_BROKER_FAILED no usable response from " + cause);
+    if (++exchange.unanswered == 2) return respond(exchange, std::move(*exchange.last_word));
+  } else if (!exchange.last_word) {
+    exchange.last_word = proxy_error(503, "E_NO_BROKER no broker is reachable; " + cause);
+  }
+  dispatch_or_wait(exchange, now);
+}
+
+void Forwarder::conclude_fan_out(Exchange& exchange) {
+  if (exchange.calls.empty()) respond(exchange, merge_results(exchange.results));
+}
+
+}  // namespace rq::proxy

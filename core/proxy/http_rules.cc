@@ -1,0 +1,140 @@
+#include "core/proxy/http_rules.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <vector>
+
+#include "core/base/check.h"
+#include "core/base/text.h"
+
+namespace rq::proxy {
+namespace {
+
+constexpr std::string_view kHopByHop[] = {"Connection",        "Keep-Alive", "TE",   "Trailer",
+                                          "Transfer-Encoding", "Upgrade",    "Host", "Content-Length"};
+
+bool is_hop_by_hop(const http::Headers& headers, std::string_view name) {
+  const auto same = [&](std::string_view other) { return equal_ignoring_case(name, other); };
+  return std::ranges::any_of(kHopByHop, same) || equal_ignoring_case(name.substr(0, 6), "Proxy-") ||
+         headers.lists("Connection", name);
+}
+
+bool is_own_path(std::string_view path) { return path == "/ping" || path == "/v1/health" || path == "/metrics"; }
+
+bool has_long_line(std::string_view text, std::uint64_t bytes_max) {
+  for (std::size_t at = 0; at < text.size();) {
+    const std::size_t end = std::min(text.find('\n', at), text.size());
+    if (end - at > bytes_max) return true;
+    at = end + 1;
+  }
+  return false;
+}
+
+// A count, then the size and the bytes of each message.
+bool has_long_entry(ConstBuf body, std::uint64_t bytes_max) {
+  if (body.size() < 4) return false;
+  std::uint64_t at = 4;
+  for (std::uint32_t left = load32(body.data()); left > 0 && at + 4 <= body.size(); --left) {
+    const std::uint64_t size = load32(body.data() + at);
+    if (size > bytes_max) return true;
+    at += 4 + size;
+  }
+  return false;
+}
+
+std::string failure_text(const BrokerResult& result) {
+  if (result.response) return fmt::format("{} (HTTP {} {:.200})", result.broker, result.response->status, result.response->body);
+  return fmt::format("{} ({}{})", result.broker, result.failure, result.in_doubt ? ", outcome unknown" : "");
+}
+
+}  // namespace
+
+HttpRoute route_of(std::string_view method, std::string_view path) {
+  if (is_own_path(path)) return HttpRoute::own;
+  if (path == "/v1/peek" || path.starts_with("/v1/dead-letters") || path == "/v1/topics/policy") return HttpRoute::only_broker;
+  if (method != "POST") return HttpRoute::any_broker;
+  if (path == "/pub" || path == "/mpub") return HttpRoute::publish;
+  if (path.starts_with("/topic/") || path.starts_with("/channel/")) return HttpRoute::every_broker;
+  if (path == "/v1/drain" || path.starts_with("/v1/manage/")) return HttpRoute::only_broker;
+  return HttpRoute::any_broker;
+}
+
+std::string_view only_method(std::string_view path) {
+  if (path == "/channel/delete") return "POST";
+  return path == "/stats" || is_own_path(path) ? "GET" : "";
+}
+
+bool is_safe(std::string_view method) { return method == "GET" || method == "HEAD" || method == "OPTIONS"; }
+
+std::string origin_form(std::string_view target) {
+  const std::size_t scheme_end = target.starts_with('/') ? std::string_view::npos : target.find("://");
+  if (scheme_end == std::string_view::npos) return std::string(target);
+  const std::string_view rest = target.substr(std::min(target.find_first_of("/?", scheme_end + 3), target.size()));
+  return rest.starts_with('/') ? std::string(rest) : "/" + std::string(rest);
+}
+
+http::Headers end_to_end(const http::Headers& headers) {
+  http::Headers out;
+  for (const http::Header& header : headers) {
+    if (!is_hop_by_hop(headers, header.name)) out.add(header.name, header.value);
+  }
+  return out;
+}
+
+bool has_long_message(const http::Target& target, ConstBuf body, std::uint64_t bytes_max) {
+  if (body.size() <= bytes_max) return false;
+  if (target.path == "/pub") return true;
+  const auto query = http::Query::parse(target.query);
+  const std::string* binary = query ? query->find("binary") : nullptr;
+  const bool lines = binary == nullptr || *binary == "0" || *binary == "false";
+  return lines ? has_long_line(text_of(body), bytes_max) : has_long_entry(body, bytes_max);
+}
+
+std::string_view rejection_of(const http::Response& response) {
+  if (response.status == 404 || response.status == 405 || response.status == 501) return "the server there is not a Broker";
+  if (response.status == 508) return "its advertised address leads back to this proxy";
+  if (response.status == 429) return "E_THROTTLED";
+  if (response.status != 503) return {};
+  // Other 503s, such as a plain E_STORAGE, can follow a write.
+  for (const std::string_view text : {"E_DRAINING", "E_THROTTLED", "E_MANAGEMENT_UNAVAILABLE", "E_CONNECTION_LIMIT",
+                                      "E_NO_BROKER", "the data directory is being opened"}) {
+    if (response.body.find(text) != std::string::npos) return text;
+  }
+  return {};
+}
+
+http::Response proxy_error(int status, std::string_view text) {
+  http::Response response = http::text_response(text);
+  response.status = status;
+  response.nsq_header = false;
+  if (status == 429 || status == 503) response.headers.add("Retry-After", "1");
+  return response;
+}
+
+http::Response merge_results(std::span<const BrokerResult> results) {
+  RQ_CHECK(!results.empty());
+  std::vector<const BrokerResult*> applied, failed;
+  for (const BrokerResult& result : results) {
+    const int status = result.response ? result.response->status : 0;
+    if (status != 404) (status / 100 == 2 ? applied : failed).push_back(&result);
+  }
+  if (failed.empty()) return *(applied.empty() ? results.front() : *applied.front()).response;
+
+  const auto as_first = [&](const BrokerResult* other) {
+    return other->response && other->response->status == failed.front()->response->status;
+  };
+  if (applied.empty() && failed.front()->response && std::ranges::all_of(failed, as_first)) return *failed.front()->response;
+
+  std::vector<std::string> applied_on, failed_on;
+  for (const BrokerResult* result : applied) applied_on.push_back(result->broker);
+  for (const BrokerResult* result : failed) failed_on.push_back(failure_text(*result));
+  const std::string failures = fmt::format("failed on {}", fmt::join(failed_on, ", "));
+  if (!applied.empty())
+    return proxy_error(502, fmt::format("E_PARTIAL applied on {}; {}", fmt::join(applied_on, ", "), failures));
+  if (std::ranges::any_of(failed, &BrokerResult::in_doubt)) return proxy_error(502, "E_AMBIGUOUS " + failures);
+  const bool any_response = std::ranges::any_of(results, [](const BrokerResult& result) { return result.response.has_value(); });
+  return proxy_error(503, (any_response ? "E_BROKER_FAILED " : "E_NO_BROKER ") + failures);
+}
+
+}  // namespace rq::proxy

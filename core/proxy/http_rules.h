@@ -1,0 +1,55 @@
+// The stateless rules of the proxy's HTTP port: where a request goes, which headers it keeps, and what a response proves.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "core/base/bytes.h"
+#include "core/http/query.h"
+#include "core/http/response.h"
+
+namespace rq::proxy {
+
+inline constexpr std::string_view kBrokerHeader = "X-RustQueue-Broker";  // names the Broker that a relayed response came from
+
+enum class HttpRoute : std::uint8_t {
+  own,           // the proxy responds itself
+  publish,       // to one Broker, or to another after a rejection
+  any_broker,    // to one Broker
+  every_broker,  // Topic and Channel administration
+  only_broker,   // concerns one particular Broker, so it is forwarded only if there is no other
+};
+
+// `path` is decoded, as the Broker will see it.
+HttpRoute route_of(std::string_view method, std::string_view path);
+std::string_view only_method(std::string_view path);  // empty: the Broker decides
+bool is_safe(std::string_view method);                // a Broker may receive such a request twice
+
+// An absolute target without its scheme and authority. Any other target is returned unchanged.
+std::string origin_form(std::string_view target);
+http::Headers end_to_end(const http::Headers& headers);  // without those that apply to one connection only
+
+// Whether the body of POST /pub or /mpub holds a message longer than `bytes_max`. The Broker judges malformed bodies.
+bool has_long_message(const http::Target& target, ConstBuf body, std::uint64_t bytes_max);
+
+// Non-empty if this response to a publish proves that nothing was stored and that another Broker may accept it. The text is the
+// cause for the log.
+std::string_view rejection_of(const http::Response& response);
+
+http::Response proxy_error(int status, std::string_view text);  // plain text, with Retry-After where waiting helps
+
+// What became of an administrative request at one Broker.
+struct BrokerResult {
+  std::string broker;                        // "host:port"
+  std::optional<http::Response> response{};  // absent: the request failed
+  std::string_view failure{};                // a literal
+  bool in_doubt = false;                     // it failed after the Broker may have received it
+};
+// The response to a request that went to every Broker. A 404 is a failure only if all Brokers return it, because a Topic need not
+// exist on each of them.
+http::Response merge_results(std::span<const BrokerResult> results);
+
+}  // namespace rq::proxy
