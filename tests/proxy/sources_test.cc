@@ -22,8 +22,8 @@ class Replica final : public sim::ScriptedServer {
   }
 };
 
-struct Following final : io::Shard {
-  explicit Following(io::Host& host) : sources(host, inventory, {*http::parse_url("http://discovery:4161")}) {}
+struct SourcesShard final : io::Shard {
+  explicit SourcesShard(io::Host& host) : sources(host, inventory, {*http::parse_url("http://discovery:4161")}) {}
   void expire(Now now) override { sources.expire(now); }
   void settle(Now now) override {
     sources.settle(now);
@@ -38,11 +38,11 @@ TEST(Sources, AfterA503TheServiceMayChooseAnotherReplica) {
   sim::World world(7, {});
   Replica first(world, "first"), second(world, "second");
   world.name("discovery", {"first"});
-  sim::Process& process = world.make_process("proxy", world.make_disk("proxy"), test::making<Following>());
+  sim::Process& process = world.make_process("proxy", world.make_disk("proxy"), test::making<SourcesShard>());
   process.start();
   process.poke();
   world.run_for(kSecond);
-  const Inventory& inventory = static_cast<Following*>(process.shard())->inventory;
+  const Inventory& inventory = static_cast<SourcesShard*>(process.shard())->inventory;
   first.response = sim::WebServer::status(503);
   world.name("discovery", {"second"});
   EXPECT_FALSE(world.run_until([&] { return inventory.publishers().empty(); }, 20 * kSecond));
