@@ -39,6 +39,7 @@ void Publisher::settle(Now now) {
     greeted_ = true;
     if (!outstanding_ && !body_.empty() && now.mono >= next_at_) {
       outstanding_ = true;
+      sent_at_ = now.mono;
       give_up_at_ = now.mono + kAnswerNs;
       stage_.account.sent(topic_, body_);
       send(topic_, body_);
@@ -95,10 +96,11 @@ void HttpPublisher::send(const std::string& topic, const std::string& body) {
   link_->send(http_request("POST", "/pub?topic=" + topic, body, {}));
 }
 
-Publisher::Fate HttpPublisher::judge(bool closed, Now) {
+Publisher::Fate HttpPublisher::judge(bool closed, Now now) {
   const auto reply = parse_reply(link_->inbox, closed);
   if (!reply) return closed ? Fate::in_doubt : Fate::unknown;
   if (reply->status == 200) return Fate::stored;
+  stage_.errors.on_http_error(reply->body, sent_at_, now.mono);
   // The proxy's 503 says that no Broker had it; a Broker's own says that it was stored or not.
   const bool certain =
       reply->status == 429 || reply->body.starts_with("E_NO_BROKER") || reply->body.find("E_DRAINING") != std::string::npos;

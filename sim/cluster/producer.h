@@ -38,12 +38,13 @@ class Publisher : public Workload {
 
   std::unique_ptr<Link> link_;
   Random random_;
+  Stage& stage_;
+  Instant sent_at_{};  // of the outstanding publish
 
  private:
   bool more() const;
   void settle_fate(Fate fate, Now now);
 
-  Stage& stage_;
   io::Host& host_;
   const std::uint32_t number_;
   const std::uint16_t port_;
