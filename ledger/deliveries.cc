@@ -127,8 +127,8 @@ void Ledger::check_copy(ConsumerRef ref, MessageRef message, std::uint16_t attem
   Channel& channel = channels_[consumer.channel];
   Copy& copy = channel.copies[message];
   const Publish& publish = publishes_[messages_[message].publish];
-  if (channel.emptied && publish.answer == Answer::ok && publish.ended.mono < channel.emptied_sent && !consumer.cut &&
-      now.mono > channel.emptied->mono + settings_.transit_ns)
+  if (channel.emptied && publish.answer == Answer::ok && publish.ended.mono < channel.emptied_sent &&
+      now.mono > std::max(channel.emptied->mono, consumer.cut_until) + settings_.transit_ns)
     find("L9", describe(channel, message) + " was acknowledged before Empty and is delivered after it", now);
   if (copy.run != run_ && consumer.run == run_) {
     copy.run_start_floor = last_stop_ == Stop::clean && run_ > 0 && copy.run + 1 == run_ ? copy.highest : copy.requeued;

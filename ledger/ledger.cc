@@ -144,7 +144,10 @@ void Ledger::heard(ConsumerRef ref, Now now) {
   consumer.suspects = std::move(rest);
 }
 
-void Ledger::doubtful(ConsumerRef ref) { consumers_[ref].doubtful = consumers_[ref].cut = true; }
+void Ledger::doubtful(ConsumerRef ref, Instant until) {
+  consumers_[ref].doubtful = true;
+  consumers_[ref].cut_until = std::max(consumers_[ref].cut_until, until);
+}
 
 void Ledger::closed(ConsumerRef ref, Now now) {
   Consumer& consumer = consumers_[ref];

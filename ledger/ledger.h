@@ -106,7 +106,8 @@ class Ledger {
   void command_failed(ConsumerRef consumer, std::string_view id);          // for another reason: it may have an effect or not
   void touch_refused(ConsumerRef consumer, std::string_view id, Now now);  // its FIN of that message, if any, went before it
   void heard(ConsumerRef consumer, Now now);                               // any frame arrived
-  void doubtful(ConsumerRef consumer);                                     // its network was cut: no statement about time
+  // Its frames are held up, at most until `until`. No rule about time applies to it any more, except L9 from then on.
+  void doubtful(ConsumerRef consumer, Instant until = Instant::never());
   void closed(ConsumerRef consumer, Now now);
 
   // --- administration
@@ -231,7 +232,7 @@ class Ledger {
     std::uint32_t run = 0;
     std::uint32_t rdy_bound = 0;
     bool open = true, doubtful = false;
-    bool cut = false;                  // doubtful for its network, not for a removal: its frames may take any time
+    Instant cut_until{};               // its network, not a removal, made it doubtful: frames may be late until then
     std::map<std::string, Held> held;  // by id
     std::vector<Suspect> suspects;
   };

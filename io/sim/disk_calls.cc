@@ -183,6 +183,7 @@ DiskPort::Outcome DiskPort::do_append(Call& call, std::uint64_t bytes_max) {
     left -= take;
   }
   disk_.recharge(node);
+  if (disk_.on_append) disk_.on_append(node.data.content(), node.data.size() - budget);
   if (!error) return {{}, budget};
   if (budget > 0) ++kernel_.counts.torn_appends;
   handle.fault = error;

@@ -88,6 +88,8 @@ class SimDisk {
   virtual std::vector<std::string> rotten() const = 0;
   // Called in the event in which a rename, unlink, truncation, creation, or sync took effect, before its completion is delivered.
   std::function<void()> on_step;
+  // Called when an append took effect, whole or in part: `file` is the content now, and the new bytes begin at `from`.
+  std::function<void(std::string_view file, std::size_t from)> on_append;
   virtual std::uint64_t used() const = 0;  // bytes, reserved blocks included
   // A neighbour on the same volume takes every byte that is free now; gives back all that he took.
   virtual void fill_up() = 0;

@@ -28,6 +28,7 @@ struct ConsoleLine {
 
 // The options, or the exit status of a process that has said all it was asked to.
 std::variant<ConsoleLine, int> parse_console_line(int argc, char** argv);
-tl::expected<console::Options, std::string> console_options(const ConsoleLine& line);
+// `api` replaces the search for a kubeconfig or a service account.
+tl::expected<console::Options, std::string> console_options(const ConsoleLine& line, const kube::Config* api = nullptr);
 
 }  // namespace rq::service

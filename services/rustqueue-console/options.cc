@@ -31,13 +31,13 @@ tl::expected<std::int64_t, std::string> read(const Number& number) {
       fmt::format("{}: \"{}\" is not an integer from {} to {}", number.variable, number.text, number.min, number.max));
 }
 
-tl::expected<console::KubeQueue, std::string> queue_of(const ConsoleLine& line, std::uint16_t port) {
+tl::expected<console::KubeQueue, std::string> queue_of(const ConsoleLine& line, std::uint16_t port, const kube::Config* api) {
   if (!trimmed(line.brokers, kBlanks).empty())
     return tl::unexpected<std::string>("RUSTQUEUE_CONSOLE_BROKERS contains no Broker address");
   KubeSources sources = KubeSources::from_environment();
   sources.file = line.kubeconfig;
   sources.context = line.context;
-  auto config = find_kube_config(sources);
+  auto config = api != nullptr ? *api : find_kube_config(sources);
   if (!config) return tl::unexpected(config.error() + " (set RUSTQUEUE_CONSOLE_BROKERS=HOST:PORT to run without Kubernetes)");
   if (!line.name_space.empty()) config->name_space = line.name_space;
   config->user_agent = "rustqueue-console/" RQ_VERSION;
@@ -81,7 +81,7 @@ tl::expected<console::ManagementOptions, std::string> management_of(const Consol
 
 }  // namespace
 
-tl::expected<console::Options, std::string> console_options(const ConsoleLine& line) {
+tl::expected<console::Options, std::string> console_options(const ConsoleLine& line, const kube::Config* api) {
   const auto port = read({"RUSTQUEUE_BROKER_HTTP_PORT", line.broker_http_port, 1, 65'535});
   if (!port) return tl::unexpected(port.error());
   const auto period = read({"RUSTQUEUE_CONSOLE_POLL_SECONDS", line.poll_seconds, 1, 5});
@@ -131,7 +131,7 @@ tl::expected<console::Options, std::string> console_options(const ConsoleLine& l
   }
   if (!line.token_file.empty()) options.token_file = line.token_file;
   if (options.brokers.empty()) {
-    auto queue = queue_of(line, broker_port);
+    auto queue = queue_of(line, broker_port, api);
     if (!queue) return tl::unexpected(queue.error());
     options.queue = std::move(*queue);
     if (!options.token_file) options.token_file = "/run/secrets/rustqueue/console-token";

@@ -28,6 +28,7 @@ struct DiscoveryLine {
 // The options, or the exit status of a process that has said all it was asked to.
 std::variant<DiscoveryLine, int> parse_discovery_line(int argc, char** argv);
 // The failure names the flag and what is wrong with it.
-tl::expected<discovery::Options, std::string> discovery_options(const DiscoveryLine& line);
+// `api` replaces the search for a kubeconfig or a service account.
+tl::expected<discovery::Options, std::string> discovery_options(const DiscoveryLine& line, const kube::Config* api = nullptr);
 
 }  // namespace rq::service

@@ -14,13 +14,13 @@
 namespace rq::service {
 namespace {
 
-tl::expected<discovery::KubeService, std::string> service_of(const DiscoveryLine& line) {
+tl::expected<discovery::KubeService, std::string> service_of(const DiscoveryLine& line, const kube::Config* api) {
   if (!trimmed(line.brokers, " \t\r\n").empty()) return tl::unexpected<std::string>("--brokers contains no Broker address");
   if (line.slice_timeout_ms == 0) return tl::unexpected<std::string>("--endpoint-slice-timeout-ms must be greater than 0");
   KubeSources sources = KubeSources::from_environment();
   sources.file = line.kubeconfig;
   sources.context = line.context;
-  auto config = find_kube_config(sources);
+  auto config = api != nullptr ? *api : find_kube_config(sources);
   if (!config) return tl::unexpected(config.error() + " (use --brokers to run without Kubernetes)");
   if (!line.name_space.empty()) config->name_space = line.name_space;
   config->user_agent = "rustqueue-discovery/" RQ_VERSION;
@@ -30,7 +30,7 @@ tl::expected<discovery::KubeService, std::string> service_of(const DiscoveryLine
 
 }  // namespace
 
-tl::expected<discovery::Options, std::string> discovery_options(const DiscoveryLine& line) {
+tl::expected<discovery::Options, std::string> discovery_options(const DiscoveryLine& line, const kube::Config* api) {
   discovery::Options options;
   options.address = line.address;
   options.shutdown_delay_ns = line.shutdown_delay_seconds * kSecond;
@@ -46,7 +46,7 @@ tl::expected<discovery::Options, std::string> discovery_options(const DiscoveryL
           fmt::format("--websocket-allowed-origins: \"{}\" is not an origin such as https://console.example", item));
   }
   if (options.brokers.empty()) {
-    auto service = service_of(line);
+    auto service = service_of(line, api);
     if (!service) return tl::unexpected(service.error());
     options.service = std::move(*service);
   }

@@ -4,6 +4,8 @@
 #include <string>
 #include <variant>
 
+#include "core/operator/operator.h"
+
 namespace rq::service {
 
 struct OperatorLine {
@@ -19,5 +21,7 @@ struct OperatorLine {
 
 // The commands, or the exit status of a process that has said all it was asked to.
 std::variant<OperatorLine, int> parse_operator_line(int argc, char** argv);
+// The caller adds the token seed, and an identity if the command line names none.
+op::Options operator_options(const OperatorLine& line, kube::Config api);
 
 }  // namespace rq::service

@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "core/base/hex.h"
-#include "core/base/text.h"
 #include "core/kube/yaml.h"
 #include "core/operator/definition_apply.h"
 #include "core/operator/operator.h"
@@ -20,12 +19,6 @@
 #include "services/rustqueue-operator/command_line.h"
 
 namespace {
-
-std::string identity_of(const rq::service::OperatorLine& line) {
-  if (!line.identity.empty()) return line.identity;
-  const std::string host = rq::real::environment_value("HOSTNAME");
-  return host.empty() ? fmt::format("operator-{}", rq::real::process_id()) : host;
-}
 
 int write_definitions(const std::string& folder) {
   using namespace rq;
@@ -70,14 +63,11 @@ int run(int argc, char** argv) {
   sources.context = line.context;
   auto config = service::find_kube_config(sources);
   if (!config) return service::fail(config.error());
-  if (const auto given = trimmed(line.name_space, " \t\r\n"); !given.empty()) config->name_space = given;
   config->user_agent = "rustqueue-operator/" RQ_VERSION;
-  if (line.apply) return apply_definitions(*config);
-  op::Options options{.address = line.address,
-                      .kube = std::move(*config),
-                      .identity = identity_of(line),
-                      .token_seed = {},
-                      .whole_cluster = line.cluster_read};
+  op::Options options = service::operator_options(line, std::move(*config));
+  if (line.apply) return apply_definitions(options.kube);
+  if (options.identity.empty()) options.identity = real::environment_value("HOSTNAME");
+  if (options.identity.empty()) options.identity = fmt::format("operator-{}", real::process_id());
   for (int i = 0; i < 4; ++i) options.token_seed += hex16(real::entropy());
   return service::serve({"rustqueue-operator", line.log_format}, [&](io::Host& host) { return new op::Operator(host, options); });
 }

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <cstdio>
 
 #include "core/base/check.h"
 #include "sim/broker/liveness_plan.h"
@@ -65,6 +66,13 @@ const Mode kModes[] = {
 };
 const Mode& mode_of(Scene scene) { return kModes[static_cast<std::size_t>(scene)]; }
 
+std::string text_of_figures(const sim::cluster::Figures& figures) {
+  std::string out;
+  for (const auto& [name, value] : figures.counts) out += fmt::format("{}{} {}", out.empty() ? "" : ", ", name, value);
+  for (const auto& [name, value] : figures.peaks) out += fmt::format("{}longest {} {}", out.empty() ? "" : ", ", name, value);
+  return out;
+}
+
 void on_cluster_check(const char* file, int line, const char* expression) {
   fmt::print(stderr, "seed {}: {}:{}: check failed: {}\nreplay: {}\n", g_cluster_seed, file, line, expression,
              replay(g_cluster_seed));
@@ -94,8 +102,9 @@ int run_cluster(ClusterSeeds seeds) {
     g_cluster_options += " --plant " + seeds.plant;
   }
   set_check_handler(&on_cluster_check);
-  std::uint64_t count = 0, sends = 0, acknowledged = 0, deliveries = 0, kills = 0;
+  std::uint64_t count = 0, sends = 0, acknowledged = 0, deliveries = 0, kills = 0, failures = 0;
   std::int64_t virtual_ns = 0;
+  sim::cluster::Figures figures;
   for (std::uint64_t seed = seeds.first;
        seeds.seconds > 0 ? cpu_seconds() < static_cast<double>(seeds.seconds) : seed <= seeds.last; ++seed) {
     g_cluster_seed = seed;
@@ -103,8 +112,14 @@ int run_cluster(ClusterSeeds seeds) {
     if (seeds.hashes) fmt::print("seed {} hash {:016x} events {}\n", seed, run.trace_hash, run.events);
     if (!run.failure.empty()) {
       fmt::print("seed {}: FAILED: {}\nplan: {}\nreplay: {}\n", seed, run.failure, run.plan, replay(seed));
-      return 1;
+      std::fflush(stdout);
+      if (!seeds.keep_going) return 1;
+      ++failures;
     }
+    if (const std::string own = text_of_figures(run.figures); seeds.figures && !own.empty())
+      fmt::print("seed {}: {}\n", seed, own);
+    for (const auto& [name, value] : run.figures.counts) figures.counts[name] += value;
+    for (const auto& [name, value] : run.figures.peaks) figures.peaks[name] = std::max(figures.peaks[name], value);
     ++count;
     sends += run.sends;
     acknowledged += run.acknowledgements;
@@ -112,10 +127,11 @@ int run_cluster(ClusterSeeds seeds) {
     kills += run.kills;
     virtual_ns += run.virtual_ns;
   }
+  if (const std::string all = text_of_figures(figures); !all.empty()) fmt::print("{}\n", all);
   fmt::print("{} seeds in {:.1f} s, {:.1f} simulated hours: {}, {} kills\n", count, cpu_seconds(),
              static_cast<double>(virtual_ns) / 3.6e12, fmt::format(fmt::runtime(mode.counts), sends, acknowledged, deliveries),
              kills);
-  return 0;
+  return failures == 0 ? 0 : 1;
 }
 
 }  // namespace rq::service

@@ -26,6 +26,7 @@ struct ClusterSeeds {
   bool hashes = false;
   Scene scene = Scene::cluster;
   sim::cluster::Options options;
+  bool figures = false, keep_going = false;
 };
 
 // The exit status: 0 no finding, 1 a finding, 2 wrong use. Each seed that finds something says how to replay it.

@@ -139,7 +139,7 @@ int main(int argc, char** argv) {
   std::int64_t seconds = 0;
   std::string range, plant, set, plan;
   bool cluster = false, with_operator = false, with_console = false, liveness = false, list_plants = false, trace = false,
-       hashes = false, probes = false, minimise = false;
+       hashes = false, probes = false, minimise = false, figures = false, keep_going = false;
   app.add_option("--seed", seed, "Seed to run, or the first seed with --seconds");
   app.add_option("--seconds", seconds, "Run consecutive seeds for this many seconds of CPU time");
   app.add_option("--seeds", range, "Inclusive range of seeds, A..B");
@@ -147,12 +147,14 @@ int main(int argc, char** argv) {
   app.add_option("--set", set, "Override parts of the plan: \"key=value ...\"");
   app.add_option("--plan", plan, "Use this plan on top of the defaults instead of a random one: \"key=value ...\"");
   app.add_flag("--cluster", cluster, "Simulate several Brokers with discovery, the proxy and their clients");
-  app.add_flag("--operator", with_operator, "Simulate Kubernetes with a RustQueue object, operators and clients");
+  app.add_flag("--operator", with_operator, "Simulate the whole product on Kubernetes, with its users and clients");
   app.add_flag("--console", with_console, "Simulate users who manage Topics and Channels through the Console");
   app.add_flag("--liveness", liveness, "Simulate clients that hinder each other; due messages must reach ready consumers");
   app.add_flag("--list-plants", list_plants, "List the planted bugs");
   app.add_flag("--trace", trace, "Print every event");
   app.add_flag("--hashes", hashes, "Print each seed's trace hash");
+  app.add_flag("--figures", figures, "Print what each --operator seed measured, such as publish errors and the delivery gap");
+  app.add_flag("--keep-going", keep_going, "With a mode flag such as --operator, run the remaining seeds after one has failed");
   app.add_flag("--probes", probes, "Print how often each probe was hit");
   app.add_flag("--minimise", minimise, "After a failure, search for a smaller plan that reproduces it");
   app.add_option("--export", g_export, "Export each seed's final data directory under this directory");
@@ -183,7 +185,8 @@ int main(int argc, char** argv) {
     }
   }
 
-  if (several) return rq::service::run_cluster({seed, last, seconds, plant, hashes, scene, {{}, set, trace}});
+  if (several)
+    return rq::service::run_cluster({seed, last, seconds, plant, hashes, scene, {{}, set, trace}, figures, keep_going});
 
   RunOptions options;
   options.trace = trace;

@@ -8,9 +8,6 @@
 
 namespace rq::service {
 
-// The file as a flat list of dotted keys; the error names the file, and line and column where it cannot be parsed.
-tl::expected<broker::ConfigFile, std::string> read_config_file(const std::string& path);
-
 // Defaults, then the file (none when the path is empty), then the environment.
 tl::expected<broker::Config, std::string> load(const std::string& path, const broker::Environment& environment);
 

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 
@@ -17,6 +18,11 @@ struct Options {
   bool trace = false;
 };
 
+// What a seed measured, by name. Over several seeds, counts add up and peaks keep their maximum.
+struct Figures {
+  std::map<std::string, std::int64_t> counts, peaks;
+};
+
 struct Result {
   std::string failure;  // empty: no finding
   std::string plan;
@@ -24,6 +30,7 @@ struct Result {
   std::int64_t virtual_ns = 0;
   std::uint64_t sends = 0, acknowledgements = 0, deliveries = 0;
   std::uint64_t kills = 0, power_losses = 0;
+  Figures figures{};
 };
 
 Result run_seed(std::uint64_t seed, const Options& options = {});

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "sim/console/caller.h"
 #include "sim/console/stock.h"
+#include "sim/kit/caller.h"
 
 namespace rq::sim::desk {
 

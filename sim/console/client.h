@@ -4,9 +4,9 @@
 
 #include <string>
 
-#include "sim/console/caller.h"
 #include "sim/console/names.h"
 #include "sim/console/stock.h"
+#include "sim/kit/caller.h"
 
 namespace rq::sim::desk {
 

@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "sim/console/caller.h"
 #include "sim/console/site.h"
+#include "sim/kit/caller.h"
 
 namespace rq::sim::desk {
 

@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
-#include "sim/console/caller.h"
 #include "sim/console/journal.h"
+#include "sim/kit/caller.h"
 
 namespace rq::sim::desk {
 

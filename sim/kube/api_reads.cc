@@ -98,9 +98,10 @@ WatchStream::WatchStream(http::ExchangeId exchange, ApiRequest request, const St
 
 // With another resourceVersion unless `version` is 0.
 std::string WatchStream::line(std::string_view type, const Json& object, std::uint64_t version) const {
-  json::object event{{"type", json::string_view(type.data(), type.size())}, {"object", object}};
-  if (version > 0) event["object"].get_object()["metadata"].get_object()["resourceVersion"] = std::to_string(version);
-  return json::serialize(event) + "\n";
+  if (version == 0) return fmt::format("{{\"type\":\"{}\",\"object\":{}}}\n", type, json::serialize(object));
+  Json later = object;
+  later.get_object()["metadata"].get_object()["resourceVersion"] = std::to_string(version);
+  return line(type, later, 0);
 }
 
 bool WatchStream::notices(const Store& store) { return store.version() > version_ && !std::exchange(behind_, true); }
@@ -115,7 +116,7 @@ std::optional<std::string> WatchStream::next(const Store& store, Now now) {
   }
   if (over_ || now.mono < not_before_) return std::nullopt;
   const auto& changes = store.changes();
-  auto change = std::ranges::upper_bound(changes, version_, {}, &Change::version);
+  auto change = version_ >= store.version() ? changes.end() : std::ranges::upper_bound(changes, version_, {}, &Change::version);
   for (; change != changes.end(); ++change) {
     version_ = change->version;
     if (change->place.kind != request_.place.kind) continue;

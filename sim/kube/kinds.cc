@@ -77,7 +77,9 @@ const Kind* find_kind(std::string_view group, std::string_view version, std::str
 }
 
 const Kind& kind_named(std::string_view name) {
-  const auto found = std::ranges::find(kKinds, name, &Kind::name);
+  const auto found = std::ranges::find_if(kKinds, [name](const Kind& kind) {
+    return kind.name.size() == name.size() && kind.name[0] == name[0] && kind.name == name;
+  });
   RQ_CHECK(found != std::end(kKinds));
   return *found;
 }

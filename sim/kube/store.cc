@@ -28,12 +28,14 @@ void copy_member(json::object& to, const Json& from, std::string_view name) {
 
 // Whether anything differs but metadata and status.
 bool same_wish(const Json& a, const Json& b) {
-  json::object left = a.get_object(), right = b.get_object();
-  for (json::object* side : {&left, &right}) {
-    side->erase("metadata");
-    side->erase("status");
-  }
-  return left == right;
+  const auto within = [](const json::object& one, const json::object& other) {
+    return std::ranges::all_of(one, [&](const json::key_value_pair& member) {
+      if (member.key() == "metadata" || member.key() == "status") return true;
+      const Json* there = other.if_contains(member.key());
+      return there != nullptr && *there == member.value();
+    });
+  };
+  return within(a.get_object(), b.get_object()) && within(b.get_object(), a.get_object());
 }
 
 bool is_name(std::string_view text) {
@@ -222,8 +224,9 @@ Outcome Store::update(const Place& place, Stored& stored, Json wanted, const Wri
   if (differs(kube::version_of(wanted), kube::version_of(live)))
     return conflict("the object has been modified; please apply your changes to the latest version and try again");
   if (differs(kube::uid_of(wanted), kube::uid_of(live))) return conflict("Precondition failed: UID in precondition");
-  Json next = live;
+  Json next;
   if (write.subresource == "status") {
+    next = live;
     copy_member(next.get_object(), wanted, "status");
     complete(*place.kind, next);
     if (place.kind->is_custom())
@@ -295,8 +298,8 @@ void Store::forget(std::uint64_t before) {
 
 std::map<Place, Object> Store::state_at(std::uint64_t version, const Kind& kind) const {
   std::map<Place, Object> out;
-  for (const auto& [place, stored] : objects_)
-    if (place.kind == &kind) out.emplace(place, stored.object);
+  for (auto at = objects_.lower_bound({&kind, "", ""}); at != objects_.end() && at->first.kind == &kind; ++at)
+    out.emplace(at->first, at->second.object);
   for (auto change = changes_.rbegin(); change != changes_.rend() && change->version > version; ++change) {
     if (change->place.kind != &kind) continue;
     if (change->before == nullptr) {

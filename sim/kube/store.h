@@ -26,7 +26,7 @@ namespace rq::sim {
 struct Place {
   const Kind* kind = nullptr;
   std::string name_space, name;
-  auto key() const { return std::tie(kind->name, name_space, name); }
+  auto key() const { return std::tie(kind, name_space, name); }  // kinds are rows of one table, so their addresses have its order
   bool operator<(const Place& other) const { return key() < other.key(); }
   bool operator==(const Place& other) const { return key() == other.key(); }
 };

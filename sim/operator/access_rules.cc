@@ -27,7 +27,7 @@ bool has_three_tokens(const Json& secret) {
   return tokens.size() == 3 && !tokens.contains("");
 }
 
-// The users' Secrets never change, so no watch can be behind about them.
+// A user's Secret is valid or invalid for good, so no watch can be behind about that.
 bool names_bad_secret(Site& site, const Json& queue) {
   const std::string_view name = kube::text_at(queue, {"spec", "registrySecretName"});
   if (name.empty()) return false;
@@ -60,7 +60,8 @@ std::string defect_of_access(Site& site, const Deed& deed, const Json& queue) {
 std::string defect_of_call(Site& site, const Tap::Request& call, const Json& queue) {
   const std::string_view key = call.method == "POST" && call.target == "/v1/drain" ? "admin-token" : "registry-token";
   const auto has_it = [&](const Object& secret) { return token_in(*secret, key) == call.token; };
-  if (call.token.empty() || std::ranges::none_of(site.k8s().store().all(kind_named("Secret")), has_it))
+  const bool retired = site.retired_tokens.contains(fmt::format("{} {}", key, call.token));
+  if (call.token.empty() || (!retired && std::ranges::none_of(site.k8s().store().all(kind_named("Secret")), has_it)))
     return fmt::format("{} {} shows no {}", call.method, call.target, key);
   if (call.body.find(R"("enabled":true)") != call.body.npos && names_bad_secret(site, queue))
     return "it drains a Broker without three tokens";

@@ -6,7 +6,9 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/operator/cache.h"
 #include "core/operator/names.h"
+#include "sim/operator/events.h"
 
 namespace rq::sim::ops {
 
@@ -14,11 +16,9 @@ namespace {
 
 namespace json = boost::json;
 
-Store::Write as_user(Site& site) { return {.manager = "user", .now = site.k8s().now().wall}; }
-
 void add_secret(Site& site, const char* name, json::object tokens) {
   const json::object secret{{"metadata", json::object{{"name", name}}}, {"stringData", std::move(tokens)}};
-  const Outcome made = site.k8s().store().create({&kind_named("Secret"), "default", ""}, secret, as_user(site));
+  const Outcome made = site.k8s().store().create({&kind_named("Secret"), "default", ""}, secret, site.as_user());
   RQ_CHECK(made.status == 201);
 }
 
@@ -34,13 +34,13 @@ bool supplant_probe(Site& site, Random& draws) {
   const Place place{&kind_named("Pod"), "default", std::string(kube::name_of(probe))};
   json::object metadata{{"name", place.name}};
   if (draws.chance(768)) metadata["labels"] = probe.at("metadata").at("labels");
-  store.remove(place, json::object{{"gracePeriodSeconds", 0}}, as_user(site));
+  store.remove(place, json::object{{"gracePeriodSeconds", 0}}, site.as_user());
   const Outcome made = store.create({place.kind, "default", ""},
-                                    json::object{{"metadata", std::move(metadata)}, {"spec", probe.at("spec")}}, as_user(site));
+                                    json::object{{"metadata", std::move(metadata)}, {"spec", probe.at("spec")}}, site.as_user());
   RQ_CHECK(made.status == 201);
   site.world().at(static_cast<std::int64_t>(1 + draws.below(30)) * kSecond,
                   [&site, place, uid = std::string(kube::uid_of(made.body))] {
-                    site.k8s().store().remove(place, kube::deletion({.uid = uid}), as_user(site));
+                    site.k8s().store().remove(place, kube::deletion({.uid = uid}), site.as_user());
                   });
   return true;
 }
@@ -52,7 +52,7 @@ bool unlabel_child(Site& site, Random& draws) {
   const std::uint64_t before = store.version();
   const json::object labels{{std::string(op::kManagedByLabel), nullptr}};
   store.merge({find_kind(resource.group, resource.version, resource.plural), "default", name},
-              json::object{{"metadata", json::object{{"labels", labels}}}}, as_user(site));
+              json::object{{"metadata", json::object{{"labels", labels}}}}, site.as_user());
   return store.version() != before;
 }
 
@@ -80,7 +80,7 @@ bool blunder(Site& site, Random& draws) {
     case 4:
       return site.patch(draws.chance(512) ? R"({"image":"rq:level1"})" : R"({"image":"rq:format6"})");
     case 5:
-      return draws.chance(256) ? site.patch(R"({"storageSize":"10Gi"})") : site.ask_for_size();
+      return draws.chance(256) ? site.patch(R"({"storageSize":"10Gi"})") : ask_for_size(site);
     case 6:
       return site.patch(fmt::format(R"({{"maxMessageBytes":{}}})", (1 + draws.below(2)) << 20));
     case 7:

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,6 +19,8 @@ struct SeenPass {
   // The RustQueue as the server gave it since. More than one when a question of an earlier pass arrived late.
   std::vector<Object> queues{};
   std::map<std::string, std::uint64_t> down{};  // versions of Broker Pods that ran no process then, and how many they had started
+  std::vector<Object> brokers{};                // their Pods, then
+  std::set<std::string> draining{};             // Brokers that refused publishes then
   bool misses_config = false;                   // its watch showed none at some time
   std::string broker_change{};                  // the last object of the Brokers that it changed
 };

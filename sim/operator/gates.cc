@@ -8,6 +8,7 @@
 #include "core/base/text.h"
 #include "core/operator/names.h"
 #include "sim/kube/quantity.h"
+#include "sim/operator/pod_facts.h"
 
 namespace rq::sim::ops {
 
@@ -19,10 +20,6 @@ std::string purpose_of(std::string_view image, const Json& queue) {
   return fmt::format("{} {} {}", image, kube::text_at(queue, {"spec", "rollout", "retryNonce"}),
                      kube::number_at(queue, {"spec", "maxMessageBytes"}).value_or(0));
 }
-
-// Of a Pod or its template.
-std::string_view image_in(const Json& pod) { return kube::text_at(kube::list_at(pod, {"spec", "containers"}).at(0), {"image"}); }
-std::string_view revision_in(const Json& pod) { return kube::text_at(pod, {"metadata", "annotations", op::kRevisionAnnotation}); }
 
 }  // namespace
 
@@ -90,8 +87,7 @@ std::string Gates::defect_of_brokers(const Deed& deed) const {
     const ProgramProcess* process = site_.k8s().process(name);
     const auto down = deed.pass.down.find(std::string(kube::version_of(*pod)));
     if (down == deed.pass.down.end() || process == nullptr || process->boots != down->second) continue;
-    const op::Pod seen = op::pod_of(*pod);
-    if (!(seen.stuck || seen.creating_since) || revision_in(*pod) == revision_in(*wanted))
+    if (!fails_to_start(*pod) || revision_in(*pod) == revision_in(*wanted))
       return fmt::format("{} while {} is down", deed.text(), name);
   }
   return {};

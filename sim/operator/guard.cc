@@ -5,7 +5,8 @@
 #include <algorithm>
 
 #include "core/operator/names.h"
-#include "core/operator/quantity.h"
+#include "sim/kube/quantity.h"
+#include "sim/operator/pod_facts.h"
 
 namespace rq::sim::ops {
 
@@ -43,7 +44,7 @@ void Guard::look() {
     if (!out || seen.drained != Instant{}) continue;
     seen.drained = world.now();
     for (const auto& [other, state] : brokers_)
-      if (other != pod && state.drained != Instant{} && world.now() - state.drained > kGraceNs && !site_.stage().calm)
+      if (other != pod && state.drained != Instant{} && world.now() - state.drained > kGraceNs && !site_.calm)
         site_.fail(fmt::format("{} and {} are out of service at once", other, pod));
   }
 }
@@ -75,7 +76,7 @@ void Guard::judge_deletion(const Deed& deed) {
     site_.fail(fmt::format("it deletes {}, the only Broker", pod));
   broker::Broker* broker = known_to(deed.pass, pod);
   // One that is not ready, has ended again and again and misses a question cannot be told from one that hangs.
-  const bool serves = broker != nullptr && !op::pod_of(*site_.k8s().find("Pod", pod)).stuck;
+  const bool serves = broker != nullptr && !fails_to_start(*site_.k8s().find("Pod", pod));
   for (const auto& [other, state] : brokers_)
     if (serves && other != pod && !state.ready && state.changed < deed.pass.began)
       site_.fail(fmt::format("it deletes {} while {} is not ready", pod, other));
@@ -94,15 +95,17 @@ void Guard::judge_size(const Deed& deed) {
   if (*wanted < now - 1) site_.fail(fmt::format("it goes from {} to {} Brokers at once", now, *wanted));
   const std::string last = op::broker_name(kQueueName, static_cast<std::uint32_t>(now - 1));
   broker::Broker* broker = known_to(deed.pass, last);
-  if (*wanted < now && broker != nullptr && held_by(*broker) > 0)
-    site_.fail(fmt::format("{} goes, and consumers have {} of its messages", last, held_by(*broker)));
+  if (*wanted >= now || broker == nullptr) return;
+  if (held_by(*broker) > 0) site_.fail(fmt::format("{} goes, and consumers have {} of its messages", last, held_by(*broker)));
+  if (const std::string left = site_.ledger().stranded(last); !left.empty())
+    site_.fail(fmt::format("{} goes, but {}", last, left));
 }
 
 void Guard::judge_claim(const ApiRequest& asked, const Json& body) {
   const Object claim = site_.k8s().find("PersistentVolumeClaim", asked.place.name);
   if (claim == nullptr) return;
   const kube::Path path{"spec", "resources", "requests", "storage"};
-  if (op::storage_bytes(kube::text_at(body, path)).value_or(0) < op::storage_bytes(kube::text_at(*claim, path)).value_or(0))
+  if (sim::bytes_of(kube::text_at(body, path)) < sim::bytes_of(kube::text_at(*claim, path)))
     site_.fail("it wants less for claim " + asked.place.name);
 }
 

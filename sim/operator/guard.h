@@ -3,7 +3,7 @@
 //  G1 Only the operator that holds the Lease changes anything.
 //  G2 It deletes a Broker only while every other one serves, and after that Broker has let go of its messages; the only one
 //     never, unless it may.
-//  G3 It takes one Broker away at a time, never more.
+//  G3 It takes one Broker away at a time, never more, and only one whose acknowledged messages are all finished.
 //  G4 It never deletes a claim, and never asks for less than there is.
 //  G5 The level of the data format in the configuration never goes down.
 //  G6 It takes no Broker out of service while another one is.

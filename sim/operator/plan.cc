@@ -5,16 +5,60 @@
 namespace rq::sim::ops {
 namespace {
 
+#define RQ_KEY(name) \
+  Plan::Key { #name, &Plan::name }
+// clang-format off
 constexpr Plan::Key kOperatorKeys[] = {
-    {"nodes", &Plan::nodes},         {"operators", &Plan::operators},     {"min_brokers", &Plan::min_brokers},
-    {"producers", &Plan::producers}, {"topics", &Plan::topics},           {"safety_ms", &Plan::safety_ms},
-    {"publishes", &Plan::publishes}, {"timeout_s", &Plan::timeout_s},     {"spec_ms", &Plan::spec_ms},
-    {"node_ms", &Plan::node_ms},     {"pod_ms", &Plan::pod_ms},           {"child_ms", &Plan::child_ms},
-    {"disk_ms", &Plan::disk_ms},     {"hold_ms", &Plan::hold_ms},         {"operator_ms", &Plan::operator_ms},
-    {"api_ms", &Plan::api_ms},       {"api_trouble", &Plan::api_trouble}, {"api_lag_ms", &Plan::api_lag_ms},
-    {"skew_s", &Plan::skew_s},       {"blunder_ms", &Plan::blunder_ms},   {"overtaken", &Plan::overtaken},
-    {"walk", &Plan::walk},
+    RQ_KEY(nodes),
+    RQ_KEY(operators),
+    RQ_KEY(min_brokers),
+    RQ_KEY(safety_ms),
+    RQ_KEY(timeout_s),
+    RQ_KEY(walk),
+    RQ_KEY(bootstrap_s),
+    RQ_KEY(age_s),
+    RQ_KEY(console),
+    RQ_KEY(lost),
+    RQ_KEY(producers),
+    RQ_KEY(http_producers),
+    RQ_KEY(topics),
+    RQ_KEY(channels),
+    RQ_KEY(consumers),
+    RQ_KEY(bare),
+    RQ_KEY(publishes),
+    RQ_KEY(defer_ms),
+    RQ_KEY(hold_ms),
+    RQ_KEY(fickle),
+    RQ_KEY(lease_ms),
+    RQ_KEY(lookup_ms),
+    RQ_KEY(disk_us),
+    RQ_KEY(dns_lag_ms),
+    RQ_KEY(endpoint_lag_ms),
+    RQ_KEY(secret_lag_s),
+    RQ_KEY(fragment),
+    RQ_KEY(absent_ms),
+    RQ_KEY(hang_ms),
+    RQ_KEY(scale_ms),
+    RQ_KEY(halt_ms),
+    RQ_KEY(rotate_ms),
+    RQ_KEY(crash_ms),
+    RQ_KEY(sync_ms),
+    RQ_KEY(blackout_ms),
+    RQ_KEY(spec_ms),
+    RQ_KEY(blunder_ms),
+    RQ_KEY(node_ms),
+    RQ_KEY(pod_ms),
+    RQ_KEY(child_ms),
+    RQ_KEY(disk_ms),
+    RQ_KEY(operator_ms),
+    RQ_KEY(api_ms),
+    RQ_KEY(api_trouble),
+    RQ_KEY(overtaken),
+    RQ_KEY(api_lag_ms),
+    RQ_KEY(skew_s),
 };
+// clang-format on
+#undef RQ_KEY
 
 }  // namespace
 
@@ -26,10 +70,10 @@ Plan Plan::draw(const Random& random) {
   plan.nodes = draws.one_of("nodes", {1, 2, 3, 3, 4});
   plan.operators = draws.one_of("operators", {1, 2, 2});
   plan.min_brokers = draws.one_of("min_brokers", {1, 1, 2});
-  plan.producers = draws.one_of("producers", {0, 1, 1, 2});
+  plan.producers = draws.one_of("producers", {1, 1, 2});
   plan.topics = draws.one_of("topics", {1, 2});
-  plan.safety_ms = draws.one_of("safety_ms", {120'000, 240'000, 480'000});
-  plan.publishes = draws.one_of("publishes", {50, 200});
+  plan.safety_ms = draws.one_of("safety_ms", {60'000, 90'000, 120'000, 180'000});
+  plan.publishes = draws.one_of("publishes", {100, 150, 200});
   plan.timeout_s = draws.one_of("timeout_s", {60, 120, 600});
   plan.spec_ms = draws.maybe("spec_ms", 7, 5'000, 60'000);
   plan.node_ms = draws.maybe("node_ms", 4, 10'000, 100'000);
@@ -44,6 +88,31 @@ Plan Plan::draw(const Random& random) {
   plan.skew_s = draws.maybe("skew_s", 4, 1, 3'600);
   plan.blunder_ms = draws.maybe("blunder_ms", 4, 5'000, 60'000);
   plan.overtaken = draws.maybe("overtaken", 3, 10, 300);
+  plan.bootstrap_s = draws.one_of("bootstrap_s", {5, 10, 30, 90});
+  plan.age_s = draws.one_of("age_s", {0, 10, 300});
+  plan.console = draws.one_of("console", {0, 1, 2, 2});
+  plan.lost = draws.maybe("lost", 1, 1, 3);
+  plan.http_producers = draws.one_of("http_producers", {0, 1, 1});
+  plan.channels = draws.one_of("channels", {1, 2, 2});
+  plan.consumers = draws.one_of("consumers", {1, 1, 2});
+  plan.bare = draws.maybe("bare", 2, 1, 1);
+  plan.defer_ms = draws.one_of("defer_ms", {0, 2'000, 10'000, 40'000});
+  plan.fickle = draws.maybe("fickle", 5, 8, 128);
+  plan.lease_ms = draws.one_of("lease_ms", {6'000, 15'000});
+  plan.lookup_ms = draws.one_of("lookup_ms", {3'000, 5'000, 10'000});
+  plan.disk_us = draws.one_of("disk_us", {300, 2'000, 8'000});
+  plan.dns_lag_ms = draws.maybe("dns_lag_ms", 4, 500, 30'000);
+  plan.endpoint_lag_ms = draws.maybe("endpoint_lag_ms", 4, 200, 5'000);
+  plan.secret_lag_s = draws.one_of("secret_lag_s", {5, 20, 60});
+  plan.fragment = draws.maybe("fragment", 1, 1, 1);
+  plan.absent_ms = draws.maybe("absent_ms", 3, 10'000, 60'000);
+  plan.hang_ms = draws.maybe("hang_ms", 3, 10'000, 60'000);
+  plan.scale_ms = draws.maybe("scale_ms", 3, 15'000, 60'000);
+  plan.halt_ms = draws.maybe("halt_ms", 1, 20'000, 60'000);
+  plan.rotate_ms = draws.maybe("rotate_ms", 2, 30'000, 100'000);
+  plan.crash_ms = draws.maybe("crash_ms", 3, 10'000, 60'000);
+  plan.sync_ms = draws.maybe("sync_ms", 2, 20'000, 100'000);
+  plan.blackout_ms = draws.maybe("blackout_ms", 2, 20'000, 100'000);
   return plan;
 }
 

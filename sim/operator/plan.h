@@ -14,19 +14,46 @@ namespace rq::sim::ops {
 
 struct Plan : WrittenPlan<Plan> {
   std::int64_t nodes = 3, operators = 2, min_brokers = 1;
-  std::int64_t producers = 1, topics = 1;
-  std::int64_t safety_ms = 300'000;
-  std::int64_t publishes = 200;  // of each producer
-  std::int64_t timeout_s = 120;  // of a rollout
-  std::int64_t walk = 0;         // so many events in storms (walk.h), instead of safety_ms and the pauses below
+  std::int64_t safety_ms = 120'000;
+  std::int64_t timeout_s = 120;   // of a rollout
+  std::int64_t walk = 0;          // so many events in storms (walk.h), instead of safety_ms and the pauses below
+  std::int64_t bootstrap_s = 90;  // spec.bootstrapRetentionSeconds
+  std::int64_t age_s = 300;       // spec.proxyTcpMaxConnectionAgeSeconds
+  std::int64_t console = 0;       // 1: the Console runs; 2: with management
+  std::int64_t lost = 0;          // broken for good in mid-run: 1 a Broker's volume, 2 a Broker's Node, 3 a discovery Pod
+
+  // Traffic.
+  std::int64_t producers = 1, http_producers = 1;
+  std::int64_t topics = 1, channels = 1, consumers = 1;  // Channels of each Topic, consumers of each Channel
+  std::int64_t bare = 0;                                 // 1: one more Topic has no Channel until the faults end
+  std::int64_t publishes = 150;                          // of each producer in bursts, within safety_ms
+  std::int64_t defer_ms = 0;                             // of a DPUB, at most
+  std::int64_t hold_ms = 0;                              // how long a slow consumer has a message, at most
+  std::int64_t fickle = 0;                               // per 1024 deliveries: REQ, TOUCH; a quarter of it: no answer
+  std::int64_t lease_ms = 15'000, lookup_ms = 5'000;
+
+  // Delays, at most.
+  std::int64_t disk_us = 300;        // of one disk call
+  std::int64_t dns_lag_ms = 0;       // until a Broker's name leads to its new Pod
+  std::int64_t endpoint_lag_ms = 0;  // until a Service stops or starts routing to a Pod
+  std::int64_t secret_lag_s = 60;    // until a running Pod has the new content of a Secret
+  std::int64_t fragment = 0;         // 1: reads get random pieces
+
   // Mean pauses; 0: never.
+  std::int64_t absent_ms = 0;     // a consumer goes away for a while
+  std::int64_t hang_ms = 0;       // a consumer stands still with its connections open
+  std::int64_t scale_ms = 0;      // somebody scales down, or up again
+  std::int64_t halt_ms = 0;       // somebody pauses reconciliation for a while
+  std::int64_t rotate_ms = 0;     // somebody replaces the tokens in the Secret
+  std::int64_t crash_ms = 0;      // the container of a Broker, discovery, a proxy or the Console is killed
+  std::int64_t sync_ms = 0;       // a Broker's fsyncs fail for a moment
+  std::int64_t blackout_ms = 0;   // a Node loses power while its Broker writes
   std::int64_t spec_ms = 30'000;  // somebody changes the object
   std::int64_t blunder_ms = 0;    // somebody gets something wrong (blunders.h)
   std::int64_t node_ms = 0;       // a Node dies, freezes, comes back, gets or loses its label
   std::int64_t pod_ms = 0;        // a Pod is deleted or evicted by hand
   std::int64_t child_ms = 0;      // an object of the operator is deleted or edited by hand
   std::int64_t disk_ms = 0;       // a Broker's volume has no room for a while, so that it is not ready and answers
-  std::int64_t hold_ms = 0;       // how long a consumer has a message, at most
   std::int64_t operator_ms = 0;   // an operator dies, stands still or is cut off
   std::int64_t api_ms = 0;        // the API server dies and comes back
   std::int64_t api_trouble = 0;   // per 1024 requests: late, refused, lost or cut off, each

@@ -1,143 +1,146 @@
 #include "sim/operator/runner.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
-#include <functional>
 #include <memory>
 #include <utility>
 
 #include "core/base/check.h"
-#include "sim/cluster/clients.h"
 #include "sim/kit/chaos.h"
-#include "sim/kit/timetable.h"
 #include "sim/operator/blunders.h"
-#include "sim/operator/volume_moves.h"
+#include "sim/operator/runbook.h"
 #include "sim/operator/walk.h"
 #include "sim/operator/witness.h"
 
 namespace rq::sim::ops {
 namespace {
 
-constexpr std::int64_t kSettleNs = 3'600 * kSecond, kDrainNs = 600 * kSecond, kQuietNs = 60 * kSecond;
-// The last accidents end by themselves, and may show only when the cluster has looked well: a full volume, a watch that waits.
+constexpr std::int64_t kSettleNs = 1'800 * kSecond;
+constexpr std::int64_t kStallNs = 180 * kSecond;  // without progress; longer than any delay, timeout or lookup interval
+constexpr std::int64_t kQuietNs = 12 * kSecond;   // more than two reconcile passes
+// The last accidents end by themselves, and may show only when the cluster has looked well, such as a watch that waits.
 constexpr std::int64_t kAftermathNs = 120 * kSecond;
-constexpr std::int64_t kWalkEventMs = 500;  // about what an event of a walk takes: publishes are spread over all of it
+
+Plan plan_of(const World& world, const cluster::Options& options) {
+  Plan plan = Plan::draw(world.random("operator"));
+  std::string error;
+  RQ_CHECK(plan.apply(options.overrides, error));
+  if (plan.walk > 0) plan.lost = plan.bare = 0;  // either would block scale-downs for the rest of the walk
+  if (plan.lost != 0) plan.blunder_ms = plan.rotate_ms = 0;
+  if (plan.lost == 2) plan.console = std::min<std::int64_t>(plan.console, 1);
+  return plan;
+}
 
 class OperatorRun {
  public:
   OperatorRun(std::uint64_t seed, const cluster::Options& options)
       : world_(seed, WorldOptions{.trace = options.trace}),
-        plan_(draw(world_, options)),
-        traffic_(traffic_of(plan_)),
-        stage_(world_, traffic_),
+        plan_(plan_of(world_, options)),
         chaos_(options.plants, world_.random("chaos"), 0),
-        clients_(stage_),
-        timetable_(world_, stage_.calm) {
+        site_(world_, plan_),
+        traffic_(site_),
+        parts_(make_parts(site_, traffic_)),
+        witness_(site_, traffic_, parts_),
+        runbook_(site_) {
     world_.set_chaos(&chaos_);
-    site_ = std::make_unique<Site>(world_, plan_, stage_);
-    witness_ = std::make_unique<Witness>(*site_);
   }
 
   cluster::Result go() {
-    safety();
-    if (!failed()) liveness();
-    failed();
-    return {stage_.failure,
-            plan_.text(),
-            world_.trace_hash(),
-            world_.events(),
-            world_.now().ns,
-            stage_.account.sends(),
-            stage_.account.acknowledgements(),
-            stage_.account.deliveries(),
-            world_.counts().kills,
-            world_.counts().power_losses};
+    for (const auto phase : {&OperatorRun::safety, &OperatorRun::settle, &OperatorRun::drain, &OperatorRun::rest})
+      if (!site_.failed()) (this->*phase)();
+    site_.failed();
+    const ClusterLedger& ledger = site_.ledger();
+    return {site_.failure(),   plan_.text(),          world_.trace_hash(), world_.events(),       world_.now().ns,
+            ledger.messages(), ledger.acknowledged(), ledger.deliveries(), world_.counts().kills, world_.counts().power_losses,
+            site_.figures};
   }
 
  private:
-  static Plan draw(const World& world, const cluster::Options& options) {
-    Plan plan = Plan::draw(world.random("operator"));
-    std::string error;
-    RQ_CHECK(plan.apply(options.overrides, error));
-    return plan;
-  }
-  static cluster::Plan traffic_of(const Plan& plan) {
-    cluster::Plan out;
-    out.nsq_producers = plan.producers;
-    out.http_producers = 0;
-    out.topics = plan.topics;
-    out.publishes = plan.publishes;
-    out.gap_ms = (plan.walk > 0 ? plan.walk * kWalkEventMs : plan.safety_ms) / plan.publishes;
-    return out;
-  }
-
-  bool failed() {
-    if (!stage_.account.finding().empty()) stage_.fail(stage_.account.finding());
-    return !stage_.failure.empty();
-  }
-
   void safety() {
-    stage_.hold_ns = plan_.hold_ms * kMillisecond;
-    prepare_blunders(*site_);
-    site_->boot();
-    witness_->begin();
-    clients_.begin();
-    if (plan_.walk > 0) return walk(*site_, plan_);
-    schedule_events(*site_, plan_, timetable_);
-    const Instant end = world_.now() + plan_.safety_ms * kMillisecond;
-    while (world_.now() < end && !failed()) world_.run_for(std::min<std::int64_t>(kSecond, end - world_.now()));
+    prepare_blunders(site_);
+    site_.boot();
+    witness_.begin();
+    site_.count("publish errors", 0);
+    for (const auto& part : parts_) part->begin();
+    traffic_.begin();
+    if (plan_.walk > 0) return walk(site_, traffic_);
+    schedule_events(site_, traffic_);
+    site_.wait([] { return false; }, plan_.safety_ms * kMillisecond);
   }
 
-  bool wait(const std::function<bool()>& condition, std::int64_t limit_ns) {
-    const Instant end = world_.now() + limit_ns;
-    while (!condition()) {
-      if (failed() || world_.now() >= end) return false;
-      part_volumes(site_->k8s());
+  void settle() {
+    site_.calm = true;
+    healed_ = world_.now();
+    runbook_.begin();
+    traffic_.heal();
+    for (const auto& part : parts_) part->heal();
+    await_spec();
+    traffic_.stop_producers();
+    for (const auto& part : parts_)
+      if (!site_.failed()) part->probe();
+  }
+
+  void await_spec() {
+    const auto settled = [this] {
+      runbook_.follow();
+      return runbook_.unsettled().empty();
+    };
+    if (!site_.wait(settled, kSettleNs)) site_.fail("liveness: the cluster does not settle: " + runbook_.unsettled());
+  }
+
+  // Consumers get as much time as they need while they make progress.
+  void drain() {
+    if (!site_.wait([this] { return traffic_.idle(); }, kStallNs)) return site_.fail("liveness: a publish gets no answer");
+    const auto pods = site_.broker_pods();
+    const std::set<std::string> running(pods.begin(), pods.end());
+    for (std::uint64_t owed = site_.ledger().owed(running); owed > 0; owed = site_.ledger().owed(running))
+      if (!site_.wait([&] { return site_.ledger().owed(running) < owed; }, kStallNs)) break;
+    site_.ledger().audit(running, site_.k8s().now());
+    if (plan_.lost == 0 && site_.replicas() < plan_.nodes) site_.count("seeds that end smaller");
+    if (!site_.ledger().missed().empty()) site_.count("seeds in which an absent Channel missed messages");
+  }
+
+  void rest() {
+    if (!site_.wait([this] { return witness_.illusion().empty(); }, kStallNs))
+      return site_.fail("liveness: " + witness_.illusion());
+    await_spec();
+    world_.run_for(kSecond);  // for the last FINs
+    traffic_.leave();
+    await_quiet(std::max(healed_ + kAftermathNs, world_.now() + 10 * kSecond));
+    for (const auto& part : parts_)
+      if (!site_.failed()) part->audit();
+  }
+
+  // A period without a write begins no later than `limit`. A Broker that keeps crashing keeps the status changing.
+  void await_quiet(Instant limit) {
+    std::uint64_t writes = witness_.writes();
+    for (Instant end = world_.now() + kQuietNs; world_.now() < end || (world_.now() < limit && !runbook_.unsettled().empty());) {
       world_.run_for(kSecond);
-    }
-    return true;
-  }
-
-  void liveness() {
-    stage_.calm = true;
-    site_->heal(kSettleNs / kSecond + plan_.skew_s);  // by either clock
-    const Instant healed = world_.now();
-    if (!wait([this] { return site_->settled(); }, kSettleNs)) return site_->fail("liveness: the cluster is not as it should be");
-    stage_.publish = false;
-    if (!wait([this] { return clients_.idle(); }, kDrainNs)) return site_->fail("liveness: a producer cannot publish");
-    if (!wait([this] { return stage_.account.missing().empty(); }, kDrainNs))
-      return site_->fail("liveness: " + stage_.account.missing());
-    if (!wait([this] { return witness_->illusion().empty(); }, kDrainNs)) return site_->fail("liveness: " + witness_->illusion());
-    rest(std::max(healed + kAftermathNs, world_.now() + 10 * kSecond));
-  }
-
-  // A minute without a write begins no later than `limit`.
-  void rest(Instant limit) {
-    std::uint64_t writes = witness_->writes();
-    for (Instant end = world_.now() + kQuietNs; world_.now() < end || (world_.now() < limit && !site_->settled());) {
-      world_.run_for(kSecond);
-      if (std::exchange(writes, witness_->writes()) == witness_->writes()) continue;
-      if (world_.now() > limit) return site_->fail("liveness: a needless write, " + witness_->last_write());
+      runbook_.follow();
+      if (std::exchange(writes, witness_.writes()) == witness_.writes() || !site_.lost_broker.empty()) continue;
+      if (world_.now() > limit) return site_.fail("liveness: a needless write, " + witness_.last_write());
       end = world_.now() + kQuietNs;
     }
-    if (!site_->settled()) site_->fail("liveness: the cluster does not stay as it should be");
+    if (const std::string how = runbook_.unsettled(); !how.empty())
+      site_.fail("liveness: the cluster does not stay settled: " + how);
   }
 
   World world_;
   const Plan plan_;
-  const cluster::Plan traffic_;
-  cluster::Stage stage_;
   SimChaos chaos_;
-  cluster::Clients clients_;
-  Timetable timetable_;
-  std::unique_ptr<Site> site_;
-  std::unique_ptr<Witness> witness_;
+  Site site_;
+  Traffic traffic_;
+  const Parts parts_;
+  Witness witness_;
+  Runbook runbook_;
+  Instant healed_{};
 };
 
 }  // namespace
 
 cluster::Result run_seed(std::uint64_t seed, const cluster::Options& options) {
-  auto run = std::make_unique<OperatorRun>(seed, options);
-  return run->go();
+  return std::make_unique<OperatorRun>(seed, options)->go();
 }
 
 }  // namespace rq::sim::ops

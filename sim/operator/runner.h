@@ -1,8 +1,10 @@
-// One seed of a RustQueue on Kubernetes: operators, Brokers, discovery, proxies and clients in one simulated cluster.
+// One seed of the joint simulation: operators, Brokers, discovery, proxies and the Console as Pods of one simulated Kubernetes,
+// with producers, consumers and users.
 //
-//  safety    users and accidents as the plan has them, and Witness looks at every request
-//  liveness  everything heals, and the object can be fulfilled: within bounded virtual time the cluster is as it says, every
-//            acknowledged message has reached its Channel, operators see what is there, and nothing is written any more
+//  safety  users and faults act as the plan says, while the ledger, the Witness and the parts (part.h) judge
+//  settle  the faults end, a person follows the manual (runbook.h), and the cluster comes to match its spec
+//  drain   every acknowledged message is delivered
+//  rest    the clients leave, the operators' caches are current, and nothing is written any more
 #pragma once
 
 #include <cstdint>

@@ -4,259 +4,195 @@
 
 #include <algorithm>
 #include <boost/json/parse.hpp>
+#include <optional>
 
 #include "core/base/check.h"
-#include "core/operator/names.h"
+#include "sim/kube/json_edit.h"
+#include "sim/operator/pod_facts.h"
 
 namespace rq::sim::ops {
-namespace {
 
-using kube::Json;
-
-constexpr std::string_view kEligible = "rustqueue.io/eligible";
-
-Json parsed(std::string_view text) { return boost::json::parse({text.data(), text.size()}); }
-
-}  // namespace
-
-Site::Site(World& world, const Plan& plan, cluster::Stage& stage) : world_(world), plan_(plan), stage_(stage), k8s_(world) {
-  for (const char* good : {"rq:1", "rq:2", "rq:3"}) k8s_.images().add(good);
+Site::Site(World& world, const Plan& plan)
+    : world_(world),
+      plan_(plan),
+      ledger_({.bootstrap_ns = plan.bootstrap_s * kSecond}),
+      timetable_(world, calm),
+      k8s_(world),
+      caller_(world, world.make_disk("inspector"), "inspector") {
+  for (const char* good : {"rq:1", "rq:2", "rq:3", "rq-operator:1"}) k8s_.images().add(good);
   k8s_.images().add("rq:crashes", {.fault = Image::Fault::crashes});
   k8s_.images().add("rq:useless", {.fault = Image::Fault::no_use});
   k8s_.images().add("rq:hangs", {.fault = Image::Fault::hangs});
   k8s_.add_class("local-path");
   for (std::int64_t i = 0; i < plan.nodes; ++i) {
     nodes_.push_back(fmt::format("node-{}", i));
-    k8s_.add_node(nodes_.back(), {{std::string(kEligible), "true"}});
+    k8s_.add_node(nodes_.back(), {{std::string(kEligibleLabel), "true"}});
   }
-  stage_.proxy = "q-proxy";
-  stage_.discovery = "q-discovery";
+  world.net().fragment = plan.fragment != 0;
+  Machines& machines = k8s_.machines();
+  machines.dns_lag_ns = plan.dns_lag_ms * kMillisecond;
+  machines.endpoint_lag_ns = plan.endpoint_lag_ms * kMillisecond;
+  machines.secret_lag_ns = plan.secret_lag_s * kSecond;
+  machines.on_start = [this](std::string_view name, ProgramProcess& process) {
+    const std::string pod(name);
+    if (label_of(*k8s_.find("Pod", pod), "app.kubernetes.io/component") == "broker") follow_broker(pod, process);
+    for (const auto& observer : on_start) observer(pod, process);
+  };
+  k8s_.store().on_change = [this, controllers = k8s_.store().on_change](const Change& change) {
+    controllers(change);
+    for (const auto& observer : on_change) observer(change);
+  };
 }
 
+// Killing a process may complete its last write, which nobody is left to observe.
+Site::~Site() {
+  for (const auto& process : k8s_.machines().processes) process->process().disk().on_append = nullptr;
+}
+
+void Site::follow_broker(const std::string& pod, ProgramProcess& process) {
+  ledger_.on_start(pod, process, k8s_.now());
+  SimDisk& volume = process.process().disk();
+  volume.faults.latency_ns_max = std::max(volume.faults.latency_ns_min, plan_.disk_us * kMicrosecond);
+  volume.on_append = [this, pod](std::string_view file, std::size_t from) {
+    ledger_.on_append(pod, file, from);
+    for (const auto& observer : on_append) observer(pod);
+  };
+}
+
+// The operators have every permission, and each names itself in its User-Agent.
+void Site::start_operators() {
+  k8s_.add_node(kControlNode);
+  merge("Node", kControlNode, R"({"spec":{"taints":[{"key":"control-plane","effect":"NoSchedule"}]}})");
+  k8s_.programs().add("rustqueue-operator", [this, make = k8s_.programs().maker("rustqueue-operator")](
+                                                Container container, io::Host& host, io::Turn& turn) {
+    const std::string name(container.variable("POD_NAME"));
+    container.api = k8s_.config();
+    container.api.user_agent = name;
+    auto& tap = taps_[name] = std::make_unique<Tap>(host, [this, name](const Tap::Request& request) {
+      if (on_request) on_request(name, request);
+    });
+    return make(container, tap->host(), turn);
+  });
+  on_start.emplace_back([this](const std::string& pod, ProgramProcess& process) {
+    if (!pod.starts_with("operator-")) return;
+    process.process().wall_offset_ns = (pod.back() - '0') * plan_.skew_s * kSecond;
+    operators_[pod] = &process;
+  });
+  for (std::int64_t i = 0; i < plan_.operators; ++i)
+    create("Pod", fmt::format(R"({{"metadata":{{"name":"operator-{}"}},"spec":{{"nodeName":"{}","containers":[{{"name":"operator",
+        "image":"rq-operator:1","command":["rustqueue-operator"],
+        "env":[{{"name":"POD_NAME","valueFrom":{{"fieldRef":{{"fieldPath":"metadata.name"}}}}}}]}}]}}}})",
+                              i, kControlNode));
+  const bool started = world_.run_until([&] { return std::ssize(operators_) == plan_.operators; }, 60 * kSecond);
+  RQ_CHECK(started);
+}
+
+// No message becomes a dead letter, however often its consumers fail.
 void Site::boot() {
-  for (std::int64_t i = 0; i < plan_.operators; ++i) {
-    const std::string name = fmt::format("operator-{}", i);
-    operators_.push_back(
-        std::make_unique<ProgramProcess>(world_, name, world_.make_disk(name), [this, name](io::Host& host, io::Turn&) {
-          kube::Config config = k8s_.config();
-          config.user_agent = name;
-          auto& tap = taps_[name];
-          tap = std::make_unique<Tap>(host, [this, name](const Tap::Request& request) { on_request(name, request); });
-          return std::make_unique<op::Operator>(
-              tap->host(), op::Options{.address = ":8080", .kube = std::move(config), .identity = name, .token_seed = name});
-        }));
-    operators_.back()->process().wall_offset_ns = i * plan_.skew_s * kSecond;
-    operators_.back()->boot();
-  }
-  Json object = parsed(R"({"apiVersion":"rustqueue.io/v1alpha1","kind":"RustQueue","metadata":{"name":"q"},"spec":{"image":"rq:1",
-                           "storageSize":"20Gi","minFreeBytes":1048576,"brokerResources":{"memoryRequest":"64Mi"}}})");
-  object.at("spec").as_object()["minBrokers"] = std::min(plan_.min_brokers, plan_.nodes);
-  object.at("spec").as_object()["rollout"] = boost::json::object{{"timeoutSeconds", plan_.timeout_s}};
-  const Outcome made = k8s_.store().create({&kind_named("RustQueue"), "default", ""}, std::move(object),
-                                           {.manager = "user", .now = k8s_.now().wall});
+  start_operators();
+  create("RustQueue", fmt::format(R"({{"apiVersion":"rustqueue.io/v1alpha1","kind":"RustQueue","metadata":{{"name":"q"}},"spec":{{
+      "image":"rq:1","storageSize":"20Gi","minFreeBytes":1048576,"brokerResources":{{"memoryRequest":"64Mi"}},"minBrokers":{},
+      "rollout":{{"timeoutSeconds":{}}},"bootstrapRetentionSeconds":{},"proxyTcpMaxConnectionAgeSeconds":{},
+      "maintenanceStartupDelaySeconds":5,"consoleManagementEnabled":{},
+      "podTemplate":{{"broker":{{"env":[{{"name":"RUSTQUEUE_MAX_DELIVERY_ATTEMPTS","value":"60000"}}]}}}}}}}})",
+                                  std::min(plan_.min_brokers, plan_.nodes), plan_.timeout_s, plan_.bootstrap_s, plan_.age_s,
+                                  plan_.console == 2));
+}
+
+// ---- kubectl
+
+void Site::create(std::string_view kind, std::string_view object) {
+  const Outcome made = k8s_.store().create({&kind_named(kind), "default", ""}, boost::json::parse(view(object)), as_user());
   RQ_CHECK(made.status == 201);
 }
 
-// ---- what users do
-
-bool Site::patch(std::string_view spec) {
+bool Site::merge(std::string_view kind, std::string_view name, std::string_view patch) {
   const std::uint64_t before = k8s_.store().version();
-  const Json body = boost::json::object{{"spec", parsed(spec)}};
-  const Outcome made =
-      k8s_.store().merge({&kind_named("RustQueue"), "default", "q"}, body, {.manager = "user", .now = k8s_.now().wall});
+  const Kind& known = kind_named(kind);
+  const Outcome made = k8s_.store().merge({&known, known.in_namespace ? "default" : "", std::string(name)},
+                                          boost::json::parse(view(patch)), as_user());
   RQ_CHECK(made.status == 200);
   return k8s_.store().version() != before;
 }
 
-bool Site::ask_for_size() { return patch(fmt::format(R"({{"storageSize":"{}Gi"}})", gigabytes_)); }
+bool Site::patch(std::string_view spec) { return merge("RustQueue", kQueueName, fmt::format(R"({{"spec":{}}})", spec)); }
 
-bool Site::change_spec(Random& draws) {
-  const std::int64_t number = ++changes_;
-  const Object queue = k8s_.find("RustQueue", "q");
-  switch (draws.below(14)) {
-    case 0:
-    case 1:
-    case 2:
-      return patch(fmt::format(R"({{"image":"rq:{}"}})", 1 + draws.below(3)));
-    case 3: {
-      constexpr std::string_view kBad[] = {"crashes", "hangs", "nowhere", "useless", "useless"};
-      return patch(fmt::format(R"({{"image":"rq:{}"}})", kBad[draws.below(5)]));
-    }
-    case 4:
-      return patch(draws.chance(512) ? R"({"rollout":{"rollbackToImage":"rq:1"}})" : R"({"rollout":{"rollbackToImage":null}})");
-    case 5:
-      return patch(fmt::format(R"({{"rollout":{{"retryNonce":"{}"}}}})", number));
-    case 6:
-      return patch(fmt::format(R"({{"rollout":{{"restartNonce":"{}"}}}})", number));
-    case 7:
-      return patch(fmt::format(R"({{"rollout":{{"paused":{}}}}})", draws.chance(512)));
-    case 8:
-      return patch(fmt::format(R"({{"rollout":{{"requireCanaryApproval":{},"approvedRevision":"{}"}}}})", draws.chance(512),
-                               kube::text_at(*queue, {"status", "currentOperation", "revision"})));
-    case 9:
-      return patch(fmt::format(R"({{"maintenance":{{"broker":"q-{}","enabled":{}}}}})", draws.below(4), draws.chance(768)));
-    case 10:
-      return patch(R"({"maintenance":null})");
-    case 11:
-      return patch(fmt::format(R"({{"maxTopics":{}}})", 1'000 + draws.below(5)));
-    case 12:
-      gigabytes_ += static_cast<std::int64_t>(draws.below(3));
-      return ask_for_size();
-    default:
-      return patch(fmt::format(R"({{"rollout":{{"allowLoneBrokerRestart":{}}},"storageFeatureLevel":{}}})", draws.chance(512),
-                               1 + draws.below(2)));
-  }
+bool Site::label_node(const std::string& node, bool on) {
+  return merge("Node", node,
+               fmt::format(R"({{"metadata":{{"labels":{{"{}":{}}}}}}})", kEligibleLabel, on ? R"("true")" : "null"));
+}
+
+// ---- what there is
+
+std::string_view Site::target_image() const {
+  const std::string_view rollback = kube::text_at(*queue(), {"spec", "rollout", "rollbackToImage"});
+  return rollback.empty() ? kube::text_at(*queue(), {"spec", "image"}) : rollback;
+}
+
+std::string Site::secret_name() const {
+  const std::string_view own = kube::text_at(*queue(), {"spec", "registrySecretName"});
+  return own.empty() ? "q-auth" : std::string(own);
+}
+
+std::int64_t Site::replicas() const {
+  const Object set = k8s_.find("StatefulSet", kQueueName);
+  return set == nullptr ? 0 : kube::number_at(*set, {"spec", "replicas"}).value_or(0);
+}
+
+bool Site::eligible(const std::string& node) const { return label_of(*k8s_.find("Node", node), kEligibleLabel) == "true"; }
+
+std::vector<Object> Site::pods(std::string_view component) {
+  std::vector<Object> out = k8s_.store().all(kind_named("Pod"));
+  std::erase_if(out, [&](const Object& pod) { return label_of(*pod, "app.kubernetes.io/component") != component; });
+  return out;
 }
 
 std::vector<std::string> Site::broker_pods() {
   std::vector<std::string> out;
-  for (const Object& pod : k8s_.store().all(kind_named("Pod")))
-    if (kube::text_at(*pod, {"metadata", "labels", op::kComponentLabel}) == op::kBroker) out.emplace_back(kube::name_of(*pod));
+  for (const Object& pod : pods("broker")) out.emplace_back(kube::name_of(*pod));
   return out;
 }
 
-bool Site::touch_pod(Random& draws) {
-  const auto pods = broker_pods();
-  if (pods.empty()) return false;
-  const Place place{&kind_named("Pod"), "default", pods[draws.below(pods.size())]};
-  const Store::Write write{.manager = "user", .now = k8s_.now().wall};
-  const std::uint64_t before = k8s_.store().version();
-  if (draws.chance(512)) {
-    k8s_.store().remove(place, {}, write);
-  } else {
-    k8s_.store().evict(place, {}, write);
-  }
-  return k8s_.store().version() != before;
-}
-
-bool Site::touch_child(Random& draws) {
-  const auto children = op::children_of(kQueueName);
-  const auto& [resource, name] = children[1 + draws.below(children.size() - 1)];  // not the StatefulSet
-  const Kind* kind = find_kind(resource.group, resource.version, resource.plural);
-  const Place place{kind, "default", name};
-  const Store::Write write{.manager = "user", .now = k8s_.now().wall};
-  if (k8s_.store().find(place) == nullptr) return false;
-  const std::uint64_t before = k8s_.store().version();
-  if (draws.chance(512)) {
-    k8s_.store().remove(place, {}, write);
-  } else {
-    k8s_.store().merge(place, parsed(R"({"metadata":{"labels":{"app.kubernetes.io/component":"none","mine":"yes"}}})"), write);
-  }
-  return k8s_.store().version() != before;
-}
-
-// ---- accidents
-
-bool Site::label_node(const std::string& node, bool eligible) {
-  const std::uint64_t before = k8s_.store().version();
-  boost::json::object labels;
-  labels[boost::json::string_view(kEligible.data(), kEligible.size())] = eligible ? Json("true") : Json(nullptr);
-  k8s_.store().merge({&kind_named("Node"), "", node},
-                     boost::json::object{{"metadata", boost::json::object{{"labels", std::move(labels)}}}},
-                     {.manager = "user", .now = k8s_.now().wall});
-  return k8s_.store().version() != before;
-}
-
-bool Site::hurt_node(Random& draws) {
-  const std::string& node = nodes_[draws.below(nodes_.size())];
-  const bool label = draws.chance(256), eligible = draws.chance(512), power = draws.chance(512);
-  const auto back = static_cast<std::int64_t>(1 + draws.below(120)) * kSecond;
-  if (label) return label_node(node, eligible);
-  if (k8s_.lost(node)) return false;
-  k8s_.lose_node(node, power ? Kubelet::Loss::power : Kubelet::Loss::frozen);
-  world_.at(back, [this, node] {
-    if (k8s_.lost(node)) k8s_.return_node(node);
-  });
-  return true;
-}
-
-bool Site::fill_disk(Random& draws) {
-  SimDisk* disk = k8s_.disk(fmt::format("data-q-{}", draws.below(nodes_.size())));
-  const auto ns = static_cast<std::int64_t>(10 + draws.below(60)) * kSecond;
-  if (disk == nullptr || disk->claims_full) return false;
-  disk->claims_full = true;
-  world_.at(ns, [disk] { disk->claims_full = false; });
-  return true;
-}
-
-bool Site::hurt_operator(Random& draws) {
-  ProgramProcess& one = *operators_[draws.below(operators_.size())];
-  const auto ns = static_cast<std::int64_t>(1 + draws.below(40)) * kSecond;
-  const std::uint64_t how = draws.below(3);
-  if (!one.running()) return false;
-  switch (how) {
-    case 0:
-      one.kill();
-      world_.at(ns, [&one] { one.boot(); });
-      return true;
-    case 1:
-      one.process().stand_still(ns);
-      return true;
-    default: {
-      const std::string name = one.process().name(), api = k8s_.server().process().name();
-      world_.partition(name, api);
-      world_.partition(api, name);
-      world_.at(ns, [this] { world_.heal(); });
-    }
-  }
-  return true;
-}
-
-bool Site::kill_api(Random&) {
-  if (!k8s_.server().process().running()) return false;
-  k8s_.server().process().kill();
-  world_.at(5 * kSecond, [this] { k8s_.server().start(); });
-  return true;
-}
-
-// ---- the end
-
-void Site::heal(std::int64_t timeout_s) {
-  world_.heal();
-  k8s_.server().start();
-  k8s_.server().faults = {};
-  for (auto& one : operators_) one->boot();
-  for (const std::string& node : nodes_) {
-    if (k8s_.lost(node)) k8s_.return_node(node);
-    label_node(node, true);
-  }
-  patch(R"({"image":"rq:2","maintenance":null,"rollout":{"rollbackToImage":null,"paused":false,"requireCanaryApproval":false,
-            "allowLoneBrokerRestart":true}})");
-  patch(fmt::format(R"({{"registrySecretName":null,"storageSize":"{}Gi","rollout":{{"retryNonce":"{}","timeoutSeconds":{}}}}})",
-                    gigabytes_, ++changes_, timeout_s));
-}
-
-bool Site::settled() {
-  const Object queue = k8s_.find("RustQueue", "q");
-  if (kube::text_at(*queue, {"status", "phase"}) != "Ready") return false;
-  if (kube::number_at(*queue, {"status", "observedGeneration"}) != kube::number_at(*queue, {"metadata", "generation"}))
-    return false;
-  const auto pods = broker_pods();
-  return static_cast<std::int64_t>(pods.size()) == plan_.nodes && std::ranges::all_of(pods, [&](const std::string& pod) {
-           return k8s_.ready(pod) && kube::text_at(k8s_.find("Pod", pod)->at("spec").at("containers").at(0), {"image"}) == "rq:2";
-         });
-}
-
 std::string Site::holder() {
-  const Object lease = k8s_.find("Lease", op::Operator::kLease);
+  const Object lease = k8s_.find("Lease", "rustqueue-operator-leader");
   return lease == nullptr ? std::string() : std::string(kube::text_at(*lease, {"spec", "holderIdentity"}));
 }
 
-ProgramProcess& Site::operator_named(std::string_view name) const {
-  const auto at = std::ranges::find_if(operators_, [&](const auto& one) { return one->process().name() == name; });
-  RQ_CHECK(at != operators_.end());
-  return **at;
+// ---- running the world
+
+bool Site::wait(const std::function<bool()>& condition, std::int64_t limit_ns) {
+  for (const Instant end = world_.now() + limit_ns; !failed(); world_.run_for(kSecond)) {
+    if (condition()) return true;
+    if (world_.now() >= end) break;
+  }
+  return false;
+}
+
+HttpReply Site::get(const std::string& address, const std::string& target) {
+  std::optional<HttpReply> answer;
+  caller_.ask(address, http_request("GET", target, "", {{"Host", address}}), 5 * kSecond,
+              [&](const HttpReply& reply) { answer = reply; });
+  world_.run_until([&] { return answer.has_value(); }, 60 * kSecond);
+  return answer.value();
+}
+
+// ---- the verdict
+
+bool Site::failed() {
+  if (const std::string finding = ledger_.finding(); !finding.empty()) fail(finding);
+  return !failure_.empty();
 }
 
 void Site::fail(std::string_view what) {
-  const Object queue = k8s_.find("RustQueue", "q");
-  std::string out =
-      fmt::format("{}: {}", kube::text_at(*queue, {"status", "phase"}), kube::text_at(*queue, {"status", "message"}));
-  for (const std::string& pod : broker_pods()) {
-    const op::Pod seen = op::pod_of(*k8s_.find("Pod", pod));
-    out += fmt::format("; {} {} on {}{}{}", pod, seen.image, seen.node, seen.ready ? "" : ": ", seen.trouble);
-  }
-  stage_.fail(fmt::format("{} (after {} ms; {})", what, world_.now().ns / kMillisecond, out));
+  if (!failure_.empty()) return;
+  std::string state =
+      fmt::format("{}: {}", kube::text_at(*queue(), {"status", "phase"}), kube::text_at(*queue(), {"status", "message"}));
+  for (const Object& pod : pods("broker"))
+    state += fmt::format("; {} {} on {}{}", kube::name_of(*pod), image_in(*pod), node_of(*pod),
+                         is_ready(*pod)         ? ""
+                         : fails_to_start(*pod) ? " fails to start"
+                                                : " is not ready");
+  failure_ = fmt::format("{} (after {} ms; {})", what, world_.now().ns / kMillisecond, state);
 }
 
 }  // namespace rq::sim::ops

@@ -1,69 +1,107 @@
-// One RustQueue in one simulated Kubernetes: who is there, and what its users and accidents do to it.
+// One RustQueue in one simulated Kubernetes, and what all parts of a seed share: the plan, the ledger, the figures and the
+// verdict.
 #pragma once
 
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "core/broker/broker.h"
-#include "core/operator/operator.h"
-#include "sim/cluster/stage.h"
-#include "sim/kit/program_process.h"
+#include "sim/cluster/runner.h"
+#include "sim/kit/caller.h"
+#include "sim/kit/timetable.h"
 #include "sim/kube/nodes/kubernetes.h"
+#include "sim/operator/cluster_ledger.h"
 #include "sim/operator/plan.h"
 #include "sim/operator/tap.h"
 
 namespace rq::sim::ops {
 
 inline constexpr std::string_view kQueueName = "q";
+inline constexpr std::string_view kEligibleLabel = "rustqueue.io/eligible";
+inline constexpr std::string_view kControlNode = "control";  // tainted; only the operators run there
 
 class Site {
  public:
-  Site(World& world, const Plan& plan, cluster::Stage& stage);
+  Site(World& world, const Plan& plan);
+  ~Site();
   Site(const Site&) = delete;
 
-  void boot();
-  // --- what users do. False, here and below: there was nothing to do it to, or it changed nothing
-  bool patch(std::string_view spec);
-  bool ask_for_size();  // of volumes: the largest so far
-  bool change_spec(Random& draws);
-  bool touch_pod(Random& draws);
-  bool touch_child(Random& draws);
-  // --- accidents
-  bool hurt_node(Random& draws);
-  bool fill_disk(Random& draws);
-  bool hurt_operator(Random& draws);
-  bool kill_api(Random&);
+  void boot();  // the operators run, and the RustQueue exists
 
-  void heal(std::int64_t timeout_s);  // every Node, operator and way, and an object that can be fulfilled
-  bool settled();                     // the cluster is as the object says
-  void fail(std::string_view what);   // a finding; phase, message and Pods are added
+  // --- what a user does with kubectl. False: it changed nothing
+  void create(std::string_view kind, std::string_view object);
+  bool merge(std::string_view kind, std::string_view name, std::string_view patch);
+  bool patch(std::string_view spec);  // of the RustQueue
+  bool label_node(const std::string& node, bool eligible);
+  Store::Write as_user() { return {.manager = "user", .now = k8s_.now().wall}; }
+  std::int64_t next_nonce() { return ++nonces_; }
+
+  // --- what there is
+  Object queue() const { return k8s_.find("RustQueue", kQueueName); }
+  std::string_view target_image() const;
+  std::string secret_name() const;
+  std::int64_t replicas() const;  // of the StatefulSet
+  bool eligible(const std::string& node) const;
+  const std::vector<std::string>& nodes() const { return nodes_; }  // those that may run Brokers
+  std::vector<Object> pods(std::string_view component);
+  std::vector<std::string> broker_pods();  // by ordinal, those that there are
+  broker::Broker* broker(std::string_view pod) { return k8s_.program<broker::Broker>(pod); }
+  std::string holder();                                                                   // of the operators' Lease
+  const std::map<std::string, ProgramProcess*>& operators() const { return operators_; }  // by Pod name
+  ProgramProcess& operator_named(std::string_view name) const { return *operators_.at(std::string(name)); }
+
+  // --- running the world. False: the time ran out, or the seed has failed
+  bool wait(const std::function<bool()>& condition, std::int64_t limit_ns);  // looks once a second
+  HttpReply get(const std::string& address, const std::string& target);      // status 0: no answer
+
+  // --- the verdict and the figures
+  void fail(std::string_view what);  // the first call counts; phase, message and Pods are added
+  bool failed();
+  const std::string& failure() const { return failure_; }
+  void count(const std::string& figure, std::int64_t by = 1) { figures.counts[figure] += by; }
+  void peak(const std::string& figure, std::int64_t value) { figures.peaks[figure] = std::max(figures.peaks[figure], value); }
+  cluster::Figures figures;
+
+  // A fault that healing cannot end lasts this much longer. The cluster does not count as settled before then.
+  void disturb(std::int64_t ns) { disturbed_until = std::max(disturbed_until, world_.now() + ns); }
+  Instant disturbed_until{};
+  bool calm = false;                     // the faults have ended
+  std::string lost_broker, lost_node;    // these never come back; empty: none
+  std::int64_t gigabytes = 20;           // the largest volume size that was asked for
+  std::set<std::string> retired_tokens;  // "KEY TOKEN", of Secrets that were rotated
+
+  // --- observers
+  std::vector<std::function<void(const Change&)>> on_change;                              // of the API server
+  std::vector<std::function<void(const std::string& pod, ProgramProcess&)>> on_start;     // before a container starts
+  std::vector<std::function<void(const std::string& broker)>> on_append;                  // to a Broker's volume
+  std::function<void(const std::string& agent, const Tap::Request& request)> on_request;  // of an operator, as it leaves
 
   World& world() { return world_; }
   Kubernetes& k8s() { return k8s_; }
-  cluster::Stage& stage() { return stage_; }
-  std::vector<std::string> broker_pods();  // by ordinal, those that there are
-  broker::Broker* broker(std::string_view pod) { return k8s_.program<broker::Broker>(pod); }
-  std::string holder();  // of the operators' Lease
-  const std::vector<std::unique_ptr<ProgramProcess>>& operators() const { return operators_; }
-  ProgramProcess& operator_named(std::string_view name) const;
-
-  std::function<void(const std::string& agent, const Tap::Request& request)> on_request;  // of an operator, as it leaves
+  const Plan& plan() const { return plan_; }
+  ClusterLedger& ledger() { return ledger_; }
+  Timetable& timetable() { return timetable_; }
 
  private:
-  bool label_node(const std::string& node, bool eligible);
+  void start_operators();
+  void follow_broker(const std::string& pod, ProgramProcess& process);
 
   World& world_;
   const Plan& plan_;
-  cluster::Stage& stage_;
-  Kubernetes k8s_;
-  std::vector<std::string> nodes_;
+  ClusterLedger ledger_;
+  Timetable timetable_;
   std::map<std::string, std::unique_ptr<Tap>> taps_;
-  std::vector<std::unique_ptr<ProgramProcess>> operators_;
-  std::int64_t gigabytes_ = 20, changes_ = 0;
+  Kubernetes k8s_;
+  Caller caller_;
+  std::vector<std::string> nodes_;
+  std::map<std::string, ProgramProcess*> operators_;
+  std::int64_t nonces_ = 0;
+  std::string failure_;
 };
 
 }  // namespace rq::sim::ops

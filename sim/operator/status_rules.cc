@@ -50,7 +50,9 @@ std::string defect_of_conditions(const Json& queue, const Json& status) {
 std::string defect_of_status(const Json& queue, const Json& status, WallTime began) {
   const std::int64_t read = kube::number_at(queue, {"metadata", "generation"}).value_or(0);
   const std::int64_t said = kube::number_at(status, {"observedGeneration"}).value_or(0);
-  if (said != read) return fmt::format("it reports on generation {} and has read {}", said, read);
+  const bool halted = kube::text_at(queue, {"metadata", "annotations", "rustqueue.io/pause-reconciliation"}) == "true";
+  if (said != (halted ? kube::number_at(queue, {"status", "observedGeneration"}).value_or(said) : read))
+    return fmt::format("it reports on generation {} and has read {}", said, read);
   if (std::string defect = defect_of_operation(queue, status, began); !defect.empty()) return defect;
   if (std::string defect = defect_of_history(kube::list_at(status, {"operationHistory"})); !defect.empty()) return defect;
   return defect_of_conditions(queue, status);

@@ -4,7 +4,7 @@
 //  S2 One that is paused, blocked or waits for approval does not fail, and its time counts anew when it goes on.
 //  S3 The history has at most 20 operations, and none twice in a row.
 //  S4 A condition keeps its lastTransitionTime while it keeps its status and reason.
-//  S5 observedGeneration is the generation that the pass read.
+//  S5 observedGeneration is the generation that the pass read. It stays as it is while reconciliation is paused.
 #pragma once
 
 #include <string>

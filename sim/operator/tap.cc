@@ -27,7 +27,8 @@ void Tap::write_some(io::Op& op, io::StreamId stream, std::span<const ConstBuf> 
     RQ_CHECK(end != text.npos);
     const std::string_view head = text.substr(0, end).substr(method.size() + 1), body = text.substr(end + 4);
     RQ_CHECK(body.size() == parse_decimal(rest_of_line(head, "\nContent-Length: ")).value_or(0));
-    on_request_({method, head.substr(0, head.find(' ')), rest_of_line(head, "\nAuthorization: Bearer "), body});
+    on_request_({method, head.substr(0, head.find(' ')), rest_of_line(head, "\nAuthorization: Bearer "), body,
+                 rest_of_line(head, "\nHost: ")});
   }
   net_.write_some(op, stream, pieces);
 }

@@ -16,7 +16,7 @@ namespace rq::sim::ops {
 class Tap final : public io::Net {
  public:
   struct Request {
-    std::string_view method, target, token, body;
+    std::string_view method, target, token, body, host;
   };
 
   Tap(const io::Host& host, std::function<void(const Request&)> on_request)

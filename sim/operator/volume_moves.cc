@@ -6,6 +6,7 @@
 
 #include "core/base/check.h"
 #include "sim/kube/controllers/objects.h"
+#include "sim/operator/site.h"
 
 namespace rq::sim::ops {
 namespace {
@@ -25,10 +26,12 @@ void move_volume(Kubernetes& k8s, kube::Json claim, kube::Json volume, const std
 
 }  // namespace
 
-void part_volumes(Kubernetes& k8s) {
+int part_volumes(Kubernetes& k8s) {
+  int moves = 0;
   const auto claims = k8s.store().all(kind_named("PersistentVolumeClaim"));
   std::map<std::string, int> counts;  // by Node
-  for (const Object& node : k8s.store().all(kind_named("Node"))) counts.emplace(kube::name_of(*node), 0);
+  for (const Object& node : k8s.store().all(kind_named("Node")))
+    if (kube::name_of(*node) != kControlNode) counts.emplace(kube::name_of(*node), 0);
   for (const Object& claim : claims) ++counts[home_of(*claim)];
   for (const Object& claim : claims) {
     const Object volume = k8s.find("PersistentVolume", kube::text_at(*claim, {"spec", "volumeName"}));
@@ -40,7 +43,9 @@ void part_volumes(Kubernetes& k8s) {
     move_volume(k8s, *claim, *volume, empty->first);
     --counts[home_of(*claim)];
     ++empty->second;
+    ++moves;
   }
+  return moves;
 }
 
 }  // namespace rq::sim::ops

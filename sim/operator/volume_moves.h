@@ -6,6 +6,6 @@
 
 namespace rq::sim::ops {
 
-void part_volumes(Kubernetes& k8s);  // with their data, to Nodes that have none
+int part_volumes(Kubernetes& k8s);  // moves them, with their data, to Nodes that have none; returns how many
 
 }  // namespace rq::sim::ops

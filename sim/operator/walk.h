@@ -6,13 +6,12 @@
 
 #include <cstdint>
 
-#include "sim/kit/timetable.h"
-#include "sim/operator/site.h"
+#include "sim/operator/traffic.h"
 
 namespace rq::sim::ops {
 
-void schedule_events(Site& site, const Plan& plan, Timetable& timetable);
+void schedule_events(Site& site, Traffic& traffic);
 // Runs the world until plan.walk events have changed something, or until a finding.
-void walk(Site& site, const Plan& plan);
+void walk(Site& site, Traffic& traffic);
 
 }  // namespace rq::sim::ops

@@ -8,6 +8,7 @@
 
 #include "core/base/check.h"
 #include "core/operator/names.h"
+#include "core/operator/operator.h"
 #include "sim/operator/access_rules.h"
 #include "sim/operator/status_rules.h"
 
@@ -33,12 +34,9 @@ void Witness::begin() {
   k8s.server().on_ask = [this](std::string_view agent, std::string_view method, const ApiRequest& asked, const Json&) {
     if (begins_pass(method, asked)) passes_[std::string(agent)].queues.push_back(site_.k8s().store().find(asked.place));
   };
-  k8s.store().on_change = [this, controllers = k8s.store().on_change](const Change& change) {
-    controllers(change);
-    gates_.on_change(change);
-  };
-  for (const auto& one : site_.operators())
-    one->after_turn = [&process = *one, &pass = passes_[one->process().name()], name = op::config_name(kQueueName)](Now) {
+  site_.on_change.emplace_back([this](const Change& change) { gates_.on_change(change); });
+  for (const auto& [agent, one] : site_.operators())
+    one->after_turn = [&process = *one, &pass = passes_[agent], name = op::config_name(kQueueName)](Now) {
       pass.misses_config |= cache_of(process).child(kube::kConfigMaps, name) == nullptr;
     };
   guard_.begin();
@@ -58,12 +56,18 @@ void Witness::hold(const SeenPass& pass, const Rule& rule) {
 
 void Witness::on_request(const std::string& agent, const Tap::Request& request) {
   SeenPass& pass = passes_[agent];
-  if (request.target.starts_with("/v1/"))
-    return hold(pass, [&](const Json& queue) { return defect_of_call(site_, request, queue); });
+  if (!request.target.starts_with("/api")) {
+    if (request.method == "POST") traffic_.stir();
+    return hold(pass, [&](const Json& queue) { return defect_of(request, pass, queue); });
+  }
   const auto asked = read_api_request(request.target);
   RQ_CHECK(asked.has_value());
   if (begins_pass(request.method, *asked)) {
     pass = {.began = site_.world().now(), .wall = site_.operator_named(agent).process().host()->clock.wall()};
+    pass.brokers = site_.pods(op::kBroker);
+    for (const Object& pod : pass.brokers)
+      if (const broker::Broker* broker = site_.broker(kube::name_of(*pod)); broker != nullptr && broker->draining())
+        pass.draining.emplace(kube::name_of(*pod));
     gates_.begin(pass);
   }
   if (request.method == "GET" || (asked->place.kind->name == "Lease" && asked->place.name_space == "default")) return;
@@ -71,11 +75,20 @@ void Witness::on_request(const std::string& agent, const Tap::Request& request) 
   const Deed deed{agent, request.method, *asked, body, pass};
   ++writes_;
   last_write_ = deed.text();
+  if (deed.method == "DELETE" || deed.kind() == "DaemonSet") traffic_.stir();
   guard_.judge(deed);
   hold(pass, [&](const Json& queue) { return defect_of(deed, queue); });
 }
 
+std::string Witness::defect_of(const Tap::Request& call, const SeenPass& pass, const Json& queue) {
+  for (const auto& part : parts_)
+    if (std::string defect = part->defect_of_call(call, pass, queue); !defect.empty()) return defect;
+  return defect_of_call(site_, call, queue);
+}
+
 std::string Witness::defect_of(const Deed& deed, const Json& queue) {
+  for (const auto& part : parts_)
+    if (std::string defect = part->defect_of(deed, queue); !defect.empty()) return defect;
   if (std::string defect = defect_of_access(site_, deed, queue); !defect.empty()) return defect;
   if (std::string defect = gates_.defect_of(deed, queue); !defect.empty()) return defect;
   return deed.kind() == "RustQueue" ? defect_of_status(queue, deed.body.at("status"), deed.pass.wall) : std::string();
@@ -92,7 +105,7 @@ std::string Witness::illusion() {
     if (const Object child = k8s.store().find({find_kind(resource.group, resource.version, resource.plural), "default", name}))
       there.insert(identity_of(*child));
   const Object queue = k8s.find("RustQueue", kQueueName);
-  for (const auto& one : site_.operators()) {
+  for (const auto& [agent, one] : site_.operators()) {
     const op::Observation look = cache_of(*one).look_at(*queue);
     std::set<std::string> seen;
     for (const op::Pod& pod : look.brokers) seen.insert(fmt::format("{} {}", pod.name, pod.uid));
@@ -100,9 +113,9 @@ std::string Witness::illusion() {
     for (const auto& [key, child] : look.objects)
       if (key.first != op::kSecrets.plural) seen.insert(identity_of(*child));
     for (const std::string& each : seen)
-      if (!there.contains(each)) return fmt::format("{} sees {}, which is gone", one->process().name(), each);
+      if (!there.contains(each)) return fmt::format("{} sees {}, which is gone", agent, each);
     for (const std::string& each : there)
-      if (!seen.contains(each)) return fmt::format("{} does not see {}", one->process().name(), each);
+      if (!seen.contains(each)) return fmt::format("{} does not see {}", agent, each);
   }
   return {};
 }

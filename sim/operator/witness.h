@@ -1,5 +1,6 @@
-// Follows the operators pass by pass, and holds each request to the rules as it leaves: guard.h, gates.h, status_rules.h and
-// access_rules.h. An operator answers for what its pass can have known, however long that pass or the network takes.
+// Follows the operators pass by pass, and holds each request to the rules as it leaves: guard.h, gates.h, status_rules.h,
+// access_rules.h and those of the parts. An operator answers for what its pass can have known, however long that pass or the
+// network takes.
 #pragma once
 
 #include <cstdint>
@@ -8,12 +9,14 @@
 
 #include "sim/operator/gates.h"
 #include "sim/operator/guard.h"
+#include "sim/operator/part.h"
 
 namespace rq::sim::ops {
 
 class Witness {
  public:
-  explicit Witness(Site& site) : site_(site), guard_(site), gates_(site) {}
+  Witness(Site& site, Traffic& traffic, const Parts& parts)
+      : site_(site), traffic_(traffic), parts_(parts), guard_(site), gates_(site) {}
   void begin();
 
   std::uint64_t writes() const { return writes_; }  // of operators, those of their Lease apart
@@ -24,10 +27,13 @@ class Witness {
  private:
   void on_request(const std::string& agent, const Tap::Request& request);
   std::string defect_of(const Deed& deed, const kube::Json& queue);
+  std::string defect_of(const Tap::Request& call, const SeenPass& pass, const kube::Json& queue);
   template <class Rule>
   void hold(const SeenPass& pass, const Rule& rule);
 
   Site& site_;
+  Traffic& traffic_;
+  const Parts& parts_;
   Guard guard_;
   Gates gates_;
   std::map<std::string, SeenPass> passes_;  // the latest of each operator

@@ -108,6 +108,14 @@ void Kubernetes::return_node(std::string_view name) {
   arrange();
 }
 
+bool Kubernetes::crash(std::string_view pod) {
+  ProgramProcess* victim = process(pod);
+  if (victim == nullptr || !victim->running()) return false;
+  victim->kill();
+  if (victim->on_end) victim->on_end({137, ""});
+  return true;
+}
+
 void Kubernetes::pause_controllers(bool paused) {
   controllers_.paused = paused;
   arrange();

@@ -41,6 +41,8 @@ class Kubernetes {
   void return_node(std::string_view name);
   bool lost(std::string_view name) const { return kubelet(name).lost(); }
 
+  bool crash(std::string_view pod);  // SIGKILL for its container, which the kubelet restarts. False: it was not running
+
   // The control plane is down but for its API server: what runs goes on, and nothing new begins.
   void pause_controllers(bool paused);
 

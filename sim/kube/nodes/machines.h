@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -28,6 +29,11 @@ struct Machines {
 
   std::int64_t secret_lag_ns = 60 * kSecond;  // at most, until a running Pod has the new text of a Secret or ConfigMap
   std::int64_t pull_ns = 5 * kSecond;         // at most, for an image that a node has not
+  std::int64_t dns_lag_ns = 0;                // at most, until the names of a headless Service follow its EndpointSlices
+  std::int64_t endpoint_lag_ns = 0;           // at most, until a ClusterIP Service routes to the Pods that they list
+
+  // Called before each start of a container. `process` still says how its previous run ended.
+  std::function<void(std::string_view pod, ProgramProcess& process)> on_start;
 };
 
 }  // namespace rq::sim

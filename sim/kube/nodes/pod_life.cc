@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
+#include <utility>
 
 #include "sim/kube/quantity.h"
 #include "sim/kube/rights.h"
@@ -117,6 +119,9 @@ void PodLife::refresh(const Objects& objects, const Json& pod, Now now) {
     if (claim != nullptr)
       disk_->capacity = std::max<std::uint64_t>(1, bytes_of(kube::text_at(*claim, {"status", "capacity", "storage"})));
   }
+  std::vector<Object> sources = objects.all("Secret");
+  std::ranges::move(objects.all("ConfigMap"), std::back_inserter(sources));
+  if (std::exchange(sources_, sources) == sources && !refresh_at_) return;
   std::string missing;
   auto files = mounted_files(objects, pod, missing);
   if (!missing.empty() || files == files_) return refresh_at_.reset();
@@ -195,6 +200,7 @@ void PodLife::start(const Objects& objects, const Json& pod, Now now) {
     retry_at_ = later(now, kSecond);
     return;
   }
+  if (node_.machines.on_start) node_.machines.on_start(kube::name_of(pod), *process_);
   process_->boot();
   begin_probes(pod);
 }

@@ -12,6 +12,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "core/base/random.h"
 #include "sim/kube/controllers/pods.h"
@@ -65,7 +66,7 @@ class PodLife {
   void quit();
 
   // pod_status.cc
-  void tell(Objects& objects, const kube::Json& pod, Now now) const;
+  void tell(Objects& objects, const kube::Json& pod, Now now);
   kube::Json container_status(const kube::Json& container) const;
   bool ready() const;
 
@@ -84,6 +85,8 @@ class PodLife {
   std::string volume_;                        // that it has attached
   std::map<std::string, std::string> files_;  // of Secrets and ConfigMaps, as they are now
   std::optional<Instant> refresh_at_;
+  std::vector<Object> sources_;  // all Secrets and ConfigMaps when the files were last compared with them
+  std::string told_;             // summarises the Pod's version and state when its status was last found to be current
 
   Container container_;
   ProgramProcess* process_ = nullptr;

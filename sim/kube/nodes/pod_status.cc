@@ -45,7 +45,12 @@ Json PodLife::container_status(const Json& container) const {
   return out;
 }
 
-void PodLife::tell(Objects& objects, const Json& pod, Now now) const {
+void PodLife::tell(Objects& objects, const Json& pod, Now now) {
+  std::string state = fmt::format("{} {} {} {} {} {} {} {} {}", kube::version_of(pod), static_cast<int>(stage_), ready(),
+                                  restarts_, started_.ns, last_ ? last_->at.ns : 0, node_.images.size(), reason_, message_);
+  if (process_ != nullptr) state += process_->process().name();
+  if (state == told_) return;
+  told_ = std::move(state);
   const Json* before = kube::find(pod, {"status"});
   Json status = before == nullptr ? Json(json::object()) : *before;
   json::object& all = status.get_object();

@@ -1,18 +1,24 @@
 #include "sim/kube/nodes/programs.h"
 
+#include <unistd.h>
+
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include <utility>
 #include <vector>
 
-#include "core/base/text.h"
 #include "core/broker/broker.h"
 #include "core/broker/native_json.h"
 #include "core/discovery/discovery.h"
 #include "core/operator/operator.h"
 #include "core/proxy/proxy.h"
+#include "services/rustqueue-console/command_line.h"
+#include "services/rustqueue-discovery/command_line.h"
+#include "services/rustqueue-operator/command_line.h"
+#include "services/rustqueue-proxy/command_line.h"
+#include "services/rustqueued/command_line.h"
+#include "services/rustqueued/options.h"
 #include "sim/kube/fields.h"
-#include "sim/kube/nodes/config_text.h"
 
 namespace rq::sim {
 namespace {
@@ -57,15 +63,34 @@ class ScriptedProgram final : public io::Program {
   std::optional<io::End> end_;
 };
 
-std::vector<std::string> items(std::string_view list) {
-  std::vector<std::string> out;
-  for (std::size_t at = 0; at < list.size();) {
-    const std::size_t end = std::min(list.find(',', at), list.size());
-    if (const std::string_view item = trimmed(list.substr(at, end - at), " "); !item.empty()) out.emplace_back(item);
-    at = end + 1;
+// While it exists, the process has the container's environment, which is where the option parsers look for variables.
+class Invocation {
+ public:
+  explicit Invocation(const Container& container) : words_{container.command} {
+    words_.insert(words_.end(), container.arguments.begin(), container.arguments.end());
+    for (const auto& [name, value] : container.environment) variables_.push_back(name + "=" + value);
+    variables_.push_back("KUBERNETES_SERVICE_HOST=" + container.api.server.host);
+    for (std::string& word : words_) argv_.push_back(word.data());
+    for (std::string& variable : variables_) envp_.push_back(variable.data());
+    argv_.push_back(nullptr);
+    envp_.push_back(nullptr);
+    outer_ = std::exchange(environ, envp_.data());
   }
-  return out;
-}
+  ~Invocation() { environ = outer_; }
+  Invocation(const Invocation&) = delete;
+
+  template <class Parser>
+  auto parse(Parser parser) {
+    return parser(static_cast<int>(words_.size()), argv_.data());
+  }
+
+ private:
+  std::vector<std::string> words_, variables_;
+  std::vector<char*> argv_, envp_;
+  char** outer_ = nullptr;
+};
+
+std::unique_ptr<io::Program> wrong_use() { return std::make_unique<IdleProgram>(io::End{2, "invalid command line"}); }
 
 struct SimPaths final : broker::PathProbe {
   explicit SimPaths(const SimDisk& from) : disk(from) {}
@@ -75,18 +100,14 @@ struct SimPaths final : broker::PathProbe {
 };
 
 std::unique_ptr<io::Program> make_broker(const Container& container, io::Host& host, io::Turn& turn) {
-  const std::string path(container.argument("--config"));
-  broker::ConfigFile file;
-  if (!path.empty()) {
-    if (!container.disk->exists(path)) return failing_program("cannot read configuration " + path);
-    auto read = read_config_text(container.disk->content(path));
-    if (!read) return failing_program(path + ": " + read.error());
-    file = std::move(*read);
-  }
+  const service::CommandLine line = Invocation(container).parse(service::parse_command_line);
+  if (line.exit_status) return wrong_use();
+  const std::string& path = line.config_path;
+  if (!path.empty() && !container.disk->exists(path)) return failing_program("cannot read configuration " + path);
   broker::Environment variables;
   for (const auto& [name, value] : container.environment)
     if (name.starts_with("RUSTQUEUE_") || name == "POD_NAME") variables[name] = value;
-  auto config = broker::load_config(file, variables);
+  auto config = service::load_text(path, path.empty() ? "" : container.disk->content(path), variables);
   if (!config) return failing_program(config.error());
   const SimPaths paths(*container.disk);
   if (const auto wrong = broker::validate(*config, &paths)) return failing_program("invalid configuration: " + *wrong);
@@ -94,40 +115,38 @@ std::unique_ptr<io::Program> make_broker(const Container& container, io::Host& h
 }
 
 std::unique_ptr<io::Program> make_discovery(const Container& container, io::Host& host, io::Turn&) {
-  discovery::Options options;
-  for (const std::string& item : items(container.variable("RUSTQUEUE_BROKERS"))) options.brokers.insert(item);
-  if (options.brokers.empty()) {
-    options.service.emplace().config = container.api;
-    options.service->name = container.variable("RUSTQUEUE_BROKER_SERVICE");
-  }
-  if (const std::string_view file = container.variable("RUSTQUEUE_REGISTRY_TOKEN_FILE"); !file.empty())
-    options.registry_token_file = file;
-  options.allowed_origins = items(container.variable("RUSTQUEUE_WEBSOCKET_ALLOWED_ORIGINS"));
-  options.gateways = {container.variable("RUSTQUEUE_KODO_COMPATIBILITY_ENABLED") == "true",
-                      std::string(container.variable("RUSTQUEUE_KODO_GATEWAY_ADDRESS"))};
-  return std::make_unique<discovery::Discovery>(host, std::move(options));
+  Invocation invocation(container);
+  const auto line = invocation.parse(service::parse_discovery_line);
+  if (line.index() != 0) return wrong_use();
+  auto options = service::discovery_options(std::get<0>(line), &container.api);
+  if (!options) return failing_program(options.error());
+  return std::make_unique<discovery::Discovery>(host, std::move(*options));
 }
 
 std::unique_ptr<io::Program> make_proxy(const Container& container, io::Host& host, io::Turn&) {
-  proxy::Options options;
-  for (const std::string& item : items(container.variable("RUSTQUEUE_DISCOVERY_URLS"))) {
-    const auto url = http::parse_url(item);
-    if (!url) return failing_program(url.error());
-    options.discoveries.push_back(*url);
-  }
-  if (options.discoveries.empty()) return failing_program("RUSTQUEUE_DISCOVERY_URLS names no discovery");
-  const auto number = [&](const char* name) { return parse_decimal(container.variable(name)); };
-  options.tcp.age_seconds = number("RUSTQUEUE_PROXY_TCP_MAX_CONNECTION_AGE_SECONDS").value_or(options.tcp.age_seconds);
-  if (const auto grace = number("RUSTQUEUE_PROXY_SHUTDOWN_GRACE_SECONDS"))
-    options.grace_ns = static_cast<std::int64_t>(*grace) * kSecond;
-  return std::make_unique<proxy::Proxy>(host, std::move(options));
+  Invocation invocation(container);
+  const auto line = invocation.parse(service::parse_proxy_line);
+  if (line.index() != 0) return wrong_use();
+  auto options = service::proxy_options(std::get<0>(line));
+  if (!options) return failing_program(options.error());
+  return std::make_unique<proxy::Proxy>(host, std::move(*options));
+}
+
+std::unique_ptr<io::Program> make_console(const Container& container, io::Host& host, io::Turn&) {
+  Invocation invocation(container);
+  const auto line = invocation.parse(service::parse_console_line);
+  if (line.index() != 0) return wrong_use();
+  auto options = service::console_options(std::get<0>(line), &container.api);
+  if (!options) return failing_program(options.error());
+  container.disk->put(options->folder + "/index.html", "<title>Console</title>");  // the image's web UI
+  if (options->management) options->management->seed = std::to_string(host.random.split("sessions").next());
+  return std::make_unique<console::Console>(host, std::move(*options));
 }
 
 std::unique_ptr<io::Program> make_operator(const Container& container, io::Host& host, io::Turn&) {
-  op::Options options;
-  options.kube = container.api;
-  if (const std::string_view home = container.variable("WATCH_NAMESPACE"); !home.empty()) options.kube.name_space = home;
-  options.identity = container.variable("POD_NAME");
+  const auto line = Invocation(container).parse(service::parse_operator_line);
+  if (line.index() != 0) return wrong_use();
+  op::Options options = service::operator_options(std::get<0>(line), container.api);
   options.token_seed = std::to_string(host.random.split("tokens").next());
   return std::make_unique<op::Operator>(host, std::move(options));
 }
@@ -142,6 +161,7 @@ Programs::Programs() {
   add("rustqueued", make_broker);
   add("rustqueue-discovery", make_discovery);
   add("rustqueue-proxy", make_proxy);
+  add("rustqueue-console", make_console);
   add("rustqueue-operator", make_operator);
 }
 

@@ -1,5 +1,5 @@
-// The programs that containers run, by command: the objects of rustqueued, rustqueue-discovery, rustqueue-proxy and
-// rustqueue-operator, configured as main() does it, and whatever a test adds.
+// The programs that containers run, by command: the Broker, discovery, the proxy, the Console, the operator, and whatever a test
+// adds. Each is configured by its own option parser from the container's arguments, environment and files.
 #pragma once
 
 #include <functional>
@@ -19,6 +19,7 @@ class Programs {
  public:
   Programs();
   void add(std::string command, MakeProgram make) { makers_.insert_or_assign(std::move(command), std::move(make)); }
+  const MakeProgram& maker(const std::string& command) const { return makers_.at(command); }
   // A command that nobody added runs and does nothing.
   std::unique_ptr<io::Program> make(const Container& container, io::Host& host, io::Turn& turn) const;
 

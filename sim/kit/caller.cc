@@ -1,4 +1,4 @@
-#include "sim/console/caller.h"
+#include "sim/kit/caller.h"
 
 #include <memory>
 #include <optional>
@@ -7,7 +7,7 @@
 #include "core/base/check.h"
 #include "sim/kit/link.h"
 
-namespace rq::sim::desk {
+namespace rq::sim {
 
 class Caller::Shard final : public io::Shard {
  public:
@@ -71,4 +71,4 @@ void Caller::ask(std::string address, std::string request, std::int64_t limit_ns
   process_.poke();
 }
 
-}  // namespace rq::sim::desk
+}  // namespace rq::sim

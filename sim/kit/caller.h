@@ -9,7 +9,7 @@
 #include "io/sim/world.h"
 #include "sim/kit/http_text.h"
 
-namespace rq::sim::desk {
+namespace rq::sim {
 
 class Caller {
  public:
@@ -25,4 +25,4 @@ class Caller {
   Process& process_;
 };
 
-}  // namespace rq::sim::desk
+}  // namespace rq::sim

@@ -1,0 +1,18 @@
+// What a command line of rustqueue-operator means.
+#include <utility>
+
+#include "core/base/text.h"
+#include "services/rustqueue-operator/command_line.h"
+
+namespace rq::service {
+
+op::Options operator_options(const OperatorLine& line, kube::Config api) {
+  if (const auto given = trimmed(line.name_space, " \t\r\n"); !given.empty()) api.name_space = given;
+  return {.address = line.address,
+          .kube = std::move(api),
+          .identity = line.identity,
+          .token_seed = {},
+          .whole_cluster = line.cluster_read};
+}
+
+}  // namespace rq::service

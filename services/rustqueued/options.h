@@ -1,0 +1,16 @@
+// From the text of a TOML file and the environment to a Config. It reads no file, so the simulator's Pods use it too.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <tl/expected.hpp>
+
+#include "core/broker/config.h"
+
+namespace rq::service {
+
+// Applies the defaults, the text and the environment, in that order. An error in the text names `path`, the line and the column.
+tl::expected<broker::Config, std::string> load_text(const std::string& path, std::string_view text,
+                                                    const broker::Environment& environment);
+
+}  // namespace rq::service

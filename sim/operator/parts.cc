@@ -1,0 +1,26 @@
+// The list of parts. Each factory is defined in the file of its name.
+#include "sim/operator/part.h"
+
+namespace rq::sim::ops {
+
+using MakePart = std::unique_ptr<Part>(Site&, Traffic&);
+MakePart console_pod;
+MakePart controls;
+MakePart data_faults;
+MakePart load_spread;
+MakePart rest_state;
+
+Parts make_parts(Site& site, Traffic& traffic) {
+  Parts parts;
+  for (MakePart* make : {
+           console_pod,
+           controls,
+           data_faults,
+           load_spread,
+           rest_state,
+       })
+    parts.push_back(make(site, traffic));
+  return parts;
+}
+
+}  // namespace rq::sim::ops
