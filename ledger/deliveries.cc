@@ -20,6 +20,7 @@ bool Ledger::lease_certain(const Consumer& consumer, const Held& held, Instant n
 // A delivery just arrived and is in `held`: if the connection now holds more than RDY allows, its oldest commands must have been
 // credited, which happens only after their barrier.
 void Ledger::take_credit(Consumer& consumer, Now now) {
+  if (consumer.held.size() <= consumer.rdy_bound) return;
   std::vector<std::pair<const std::string, Held>*> certain;
   for (auto& entry : consumer.held)
     if (lease_certain(consumer, entry.second, now.mono)) certain.push_back(&entry);

@@ -114,6 +114,15 @@ void HttpApi::answer_native(Exchange& exchange, std::vector<queue::TopicStats> t
     case Route::observe_head:
       return respond(exchange, native_head(route));
     default:
+      if (io::planted(env_.host, "remove_without_channels"))
+        std::erase_if(topics, [](const queue::TopicStats& topic) { return topic.channels.empty(); });
+      if (io::planted(env_.host, "remove_with_deferred"))
+        std::erase_if(topics, [](const queue::TopicStats& topic) {
+          const auto only_deferred = [](const queue::ChannelStats& one) {
+            return one.depth > 0 && one.depth == one.deferred_count;
+          };
+          return !topic.channels.empty() && std::ranges::all_of(topic.channels, only_deferred);
+        });
       return respond(exchange, http::json_response(drain_json(node(), topics)));
   }
 }

@@ -38,6 +38,7 @@ void* operator new(std::size_t bytes) {
     if (g_free[steps] == nullptr) add_page(steps);
     if (FreeBlock* block = g_free[steps]) {
       g_free[steps] = block->next;
+      __builtin_prefetch(block->next);
       return block;
     }
   }

@@ -3,6 +3,7 @@
 //  I1 A path leads to a value that is replaced as a whole, or to an element of a keyed list or set, which is there or not.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <set>
 #include <string>
@@ -41,6 +42,11 @@ class FieldOwners {
   void changed(const Manager& by, const Fields& before, const Fields& after);
   // An apply takes what it names, and gives back what it named before: those fields that nobody else has.
   FieldSet applied(const Manager& by, const Fields& live, const Fields& wanted);
+  // Who owns the fields of a subresource matters only once somebody applies to it.
+  bool has_applier(std::string_view subresource) const {
+    return std::ranges::any_of(owned_,
+                               [&](const auto& one) { return one.first.applies && one.first.subresource == subresource; });
+  }
 
  private:
   std::map<Manager, FieldSet> owned_;

@@ -253,7 +253,7 @@ Outcome Store::update(const Place& place, Stored& stored, Json wanted, const Wri
       if (auto refused = refuse_change(place, live, next, find_class)) return *refused;
   }
   if (next == live) return {200, live};
-  if (!applies)
+  if (!applies && (write.subresource != "status" || stored.owners.has_applier("status")))
     stored.owners.changed({write.manager, false, write.subresource}, fields_of(*place.kind, unlike(live, next)),
                           fields_of(*place.kind, unlike(next, live)));
   if (place.kind->counts_changes && !same_wish(live, next))

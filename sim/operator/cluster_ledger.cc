@@ -157,6 +157,10 @@ void ClusterLedger::closed(const Subscription& subscription, Now now) {
   broker.ledger.closed(subscription.ref, now);
 }
 
+bool ClusterLedger::has_had(const std::string& broker, const std::string& topic, Instant since) {
+  return std::ranges::any_of(broker_named(broker).channels[topic], [&](const auto& channel) { return channel.second <= since; });
+}
+
 // ---- verdicts
 
 std::uint64_t ClusterLedger::unfinished(const Broker* only, bool anywhere, std::string* first) const {

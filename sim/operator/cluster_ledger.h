@@ -66,6 +66,7 @@ class ClusterLedger {
   void audit(const std::set<std::string>& running, Now now);       // nothing more will be delivered
 
   std::uint64_t acknowledged_by(const std::string& broker) { return broker_named(broker).acknowledged; }  // publishes
+  bool has_had(const std::string& broker, const std::string& topic, Instant since);                       // with a Channel
   std::uint64_t messages() const { return messages_.size(); }
   std::uint64_t acknowledged() const { return acknowledged_; }
   std::uint64_t deliveries() const { return deliveries_; }

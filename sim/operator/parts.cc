@@ -5,6 +5,7 @@ namespace rq::sim::ops {
 
 using MakePart = std::unique_ptr<Part>(Site&, Traffic&);
 MakePart console_pod;
+MakePart console_users;
 MakePart controls;
 MakePart data_faults;
 MakePart load_spread;
@@ -14,6 +15,7 @@ Parts make_parts(Site& site, Traffic& traffic) {
   Parts parts;
   for (MakePart* make : {
            console_pod,
+           console_users,
            controls,
            data_faults,
            load_spread,

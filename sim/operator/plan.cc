@@ -19,6 +19,8 @@ constexpr Plan::Key kOperatorKeys[] = {
     RQ_KEY(age_s),
     RQ_KEY(console),
     RQ_KEY(lost),
+    RQ_KEY(every_channel),
+    RQ_KEY(every_owner),
     RQ_KEY(producers),
     RQ_KEY(http_producers),
     RQ_KEY(topics),

@@ -22,6 +22,10 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t console = 0;       // 1: the Console runs; 2: with management
   std::int64_t lost = 0;          // broken for good in mid-run: 1 a Broker's volume, 2 a Broker's Node, 3 a discovery Pod
 
+  // 1 turns a figure or a known refusal into a rule.
+  std::int64_t every_channel = 0;  // a Channel misses nothing on a Broker on which it was not subscribed yet
+  std::int64_t every_owner = 0;    // the Console manages a Topic on all of its owners
+
   // Traffic.
   std::int64_t producers = 1, http_producers = 1;
   std::int64_t topics = 1, channels = 1, consumers = 1;  // Channels of each Topic, consumers of each Channel

@@ -35,6 +35,12 @@ const std::vector<Plant>& plants() {
       {"mend_any_secret", "a user's Secret gets the token that it lacks", "blunder_ms=3000", 200},
       {"read_as_admin", "Brokers are asked with the admin token", "", 200},
       {"write_next_door", "Events go to another namespace", "", 200},
+      // These are caught without a plan of their own.
+      {"remove_with_deferred", "a Broker counts as empty while it has deferred messages", "", 200},
+      {"remove_without_channels", "a Broker counts as empty while a Topic without Channels has messages", "", 200},
+      {"skip_canary_approval", "a rollout goes on although its canary is not approved", "", 200},
+      {"pick_the_first_broker", "the proxy always picks the first Broker", "", 200},
+      {"acknowledge_before_barrier", "a Broker acknowledges a publish before its fsync", "", 200},
   };
   return all;
 }

@@ -62,8 +62,8 @@ class OperatorRun {
     site_.boot();
     witness_.begin();
     site_.count("publish errors", 0);
-    for (const auto& part : parts_) part->begin();
     traffic_.begin();
+    for (const auto& part : parts_) part->begin();
     if (plan_.walk > 0) return walk(site_, traffic_);
     schedule_events(site_, traffic_);
     site_.wait([] { return false; }, plan_.safety_ms * kMillisecond);
@@ -98,7 +98,9 @@ class OperatorRun {
       if (!site_.wait([&] { return site_.ledger().owed(running) < owed; }, kStallNs)) break;
     site_.ledger().audit(running, site_.k8s().now());
     if (plan_.lost == 0 && site_.replicas() < plan_.nodes) site_.count("seeds that end smaller");
-    if (!site_.ledger().missed().empty()) site_.count("seeds in which an absent Channel missed messages");
+    const std::string missed = site_.ledger().missed();
+    if (missed.empty()) return;
+    plan_.every_channel != 0 ? site_.fail(missed) : site_.count("seeds in which an absent Channel missed messages");
   }
 
   void rest() {
