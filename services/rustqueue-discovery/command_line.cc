@@ -1,8 +1,8 @@
 #include "services/rustqueue-discovery/command_line.h"
 
 #include <CLI/CLI.hpp>
+#include <cstdlib>
 
-#include "io/real/process.h"
 #include "services/program/command_line.h"
 
 namespace rq::service {
@@ -50,7 +50,7 @@ std::variant<DiscoveryLine, int> parse_discovery_line(int argc, char** argv) {
       ->envname("RUSTQUEUE_KODO_GATEWAY_ADDRESS")
       ->type_name("HOST");
   app.add_flag("--kodo-cleanup-enabled", line.kodo_cleanup)->envname("RUSTQUEUE_KODO_CLEANUP_ENABLED")->group("");
-  if (!real::environment_value("KUBERNETES_SERVICE_HOST").empty()) line.shutdown_delay_seconds = 5;
+  if (const char* api = std::getenv("KUBERNETES_SERVICE_HOST"); api != nullptr && *api != 0) line.shutdown_delay_seconds = 5;
   app.add_option("--shutdown-delay-seconds", line.shutdown_delay_seconds,
                  "How long to keep serving after SIGTERM, while reporting unready (default: 5 in a Pod, otherwise 0)")
       ->envname("RUSTQUEUE_DISCOVERY_SHUTDOWN_DELAY_SECONDS")

@@ -1,8 +1,8 @@
 #include "services/rustqueue-proxy/command_line.h"
 
 #include <CLI/CLI.hpp>
+#include <cstdlib>
 
-#include "io/real/process.h"
 #include "services/program/command_line.h"
 
 namespace rq::service {
@@ -45,7 +45,7 @@ std::variant<ProxyLine, int> parse_proxy_line(int argc, char** argv) {
       "Maximum size of one message; by default only the Broker's limit applies");
   add(app, "--tcp-command-timeout-ms", "RUSTQUEUE_PROXY_TCP_COMMAND_TIMEOUT_MS", line.tcp_command_timeout_ms,
       "Timeout for receiving a whole TCP command; by default only the Broker's timeout applies");
-  if (!real::environment_value("KUBERNETES_SERVICE_HOST").empty()) line.shutdown_delay_seconds = 5;
+  if (const char* api = std::getenv("KUBERNETES_SERVICE_HOST"); api != nullptr && *api != 0) line.shutdown_delay_seconds = 5;
   app.add_option("--shutdown-delay-seconds", line.shutdown_delay_seconds,
                  "How long to keep accepting connections after SIGTERM, while reporting unready; at most half of the grace "
                  "(default: 5 in a Pod, otherwise 0)")
