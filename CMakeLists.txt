@@ -147,7 +147,7 @@ macro(rq_options name)
 endmacro()
 rq_options(rustqueued broker)
 rq_options(rustqueue-discovery discovery kubeconfig)
-rq_options(rustqueue-proxy proxy)
+rq_options(rustqueue-proxy gateway)
 rq_options(rustqueue-console console kubeconfig)
 rq_options(rustqueue-operator operator kubeconfig)
 

@@ -24,7 +24,8 @@ struct Front final : io::Program {
   Front(io::Host& host, const proxy::TcpLimits& limits, std::uint64_t bytes) : budget(bytes), port(host, limits, budget) {}
   void start(Now now) override {
     port.listen("0.0.0.0:4150");
-    port.set_brokers({{"broker-0", 4150, 4151, 1}, {"broker-1", 4150, 4151, 2}}, now);
+    const std::vector<wire::Producer> brokers = {{"broker-0", 4150, 4151, 1}, {"broker-1", 4150, 4151, 2}};
+    port.set_brokers(brokers, brokers, now);
   }
   const io::End* ended() const override { return nullptr; }
   void expire(Now now) override { port.expire(now); }

@@ -19,6 +19,7 @@ void put_binary(JsonWriter& json) {
   json.key("maximum_reader_feature_level").value(storage::kFeatureLevelMax);
   json.key("maximum_writer_feature_level").value(kWriterLevelMax).key("maximum_message_bytes").value(kMessageBytesCeiling);
   json.key("maximum_batch_bytes").value(kBatchBytesCeiling).key("websocket_ttl_live_v1").value(true);
+  json.key("kodo_gateway_v1").value(true);
   json.end_object();
 }
 

@@ -4,15 +4,16 @@
 
 namespace rq::proxy {
 
-bool BrokerPool::update(const std::vector<wire::Producer>& publishers) {
-  if (publishers == brokers_) return false;
+bool BrokerPool::update(const std::vector<wire::Producer>& publishers, const std::vector<wire::Producer>& named) {
+  if (publishers == brokers_ && named == named_) return false;
+  named_ = named;
   brokers_ = publishers;
   return true;
 }
 
 bool BrokerPool::has_left(const wire::Producer& broker) const {
   if (io::planted(host_, "stay_with_a_broker_that_left")) return false;
-  return !brokers_.empty() && std::find(brokers_.begin(), brokers_.end(), broker) == brokers_.end();
+  return !brokers_.empty() && std::find(named_.begin(), named_.end(), broker) == named_.end();
 }
 
 std::optional<wire::Producer> BrokerPool::lease(std::span<const wire::Producer> excluded, Pick pick, Instant now) {

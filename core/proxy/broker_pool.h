@@ -1,6 +1,7 @@
 // The Brokers that TCP sessions may publish to: the current list, each Broker's connections, and its recent failures.
 //
-//  I1 A Broker has left only when the list names others and not it. An empty list gives a session nowhere to go, so it stays.
+//  I1 A Broker has left only when no discovery instance names it and another Broker is listed. With an empty list a session has
+//     nowhere to go, so it stays.
 #pragma once
 
 #include <optional>
@@ -18,7 +19,8 @@ class BrokerPool {
 
   explicit BrokerPool(io::Host& host) : host_(host), backoff_(host, "tcp") {}
 
-  bool update(const std::vector<wire::Producer>& publishers);  // true: the list changed
+  // `named` also has the Brokers on which the discovery instances disagree. True: one of the lists changed.
+  bool update(const std::vector<wire::Producer>& publishers, const std::vector<wire::Producer>& named);
   bool empty() const { return brokers_.empty(); }
   bool has_left(const wire::Producer& broker) const;
 
@@ -33,7 +35,7 @@ class BrokerPool {
 
  private:
   io::Host& host_;
-  std::vector<wire::Producer> brokers_;
+  std::vector<wire::Producer> brokers_, named_;
   Leases leases_;
   Backoff backoff_;
 };

@@ -33,6 +33,7 @@ class Inventory {
 
   const Brokers& publishers() const { return publishers_; }
   const Brokers& all() const { return all_; }
+  const Brokers& named() const { return named_; }  // the publishers that have not left
   bool sources_agree() const { return agree_; }
 
  private:

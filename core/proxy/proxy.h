@@ -15,6 +15,7 @@
 #include "core/proxy/forwarder.h"
 #include "core/proxy/inventory.h"
 #include "core/proxy/session.h"
+#include "core/proxy/shutdown.h"
 #include "core/proxy/sources.h"
 #include "core/proxy/tcp_port.h"
 
@@ -34,7 +35,7 @@ class Proxy final : public io::Program {
   Proxy(io::Host& host, Options options);
 
   void start(Now now) override;
-  void request_stop() override { stop_asked_ = true; }
+  void request_stop() override { shutdown_.request(); }
   const io::End* ended() const override { return ended_ ? &*ended_ : nullptr; }
   void expire(Now now) override;
   void settle(Now now) override;
@@ -46,10 +47,9 @@ class Proxy final : public io::Program {
   const Forwarder& forwarder() const { return forwarder_; }
 
  private:
-  void look_at_round(Now now);
-  void answer_own(http::ExchangeId id);
   std::string metrics_text() const;
-  void look_after_end(Now now);
+  void take_step(Shutdown::Step step);
+  void look_after_end();
 
   io::Host& host_;
   const Options options_;
@@ -58,10 +58,8 @@ class Proxy final : public io::Program {
   ByteBudget retry_budget_;
   TcpPort<Session> tcp_;
   Forwarder forwarder_;
-  std::size_t told_publishers_ = 0;
-  bool serving_ = false, stop_asked_ = false;
-  std::optional<Instant> linger_until_, stop_by_;
-  Instant finish_at_ = Instant::never();  // of the TCP sessions
+  Shutdown shutdown_;
+  bool serving_ = false;
   std::optional<io::End> ended_;
 };
 

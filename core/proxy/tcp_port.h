@@ -31,8 +31,8 @@ class TcpPort {
   const io::Listener& listener() const { return listener_; }
 
   // --- the turn
-  void set_brokers(const std::vector<wire::Producer>& publishers, Now now) {
-    if (context_.brokers.update(publishers)) tell_all([&](SessionType& session) { session.on_brokers_changed(now.mono); });
+  void set_brokers(const std::vector<wire::Producer>& publishers, const std::vector<wire::Producer>& named, Now now) {
+    if (context_.brokers.update(publishers, named)) tell_all([&](SessionType& session) { session.on_brokers_changed(now.mono); });
   }
   void expire(Now now) {
     while (deadlines_.earliest() <= now.mono) entries_.at(deadlines_.pop())->wakeup.set();
@@ -48,10 +48,10 @@ class TcpPort {
   // --- the end
   void stop_accepting() { listener_.close(); }
   void finish_all() {
-    if (!std::exchange(finishing_, true)) tell_all([](SessionType& session) { session.finish(); });
+    tell_all([](SessionType& session) { session.finish(); });
   }
   void cut_all() {
-    if (!std::exchange(cut_, true)) tell_all([](SessionType& session) { session.cut(); });
+    tell_all([](SessionType& session) { session.cut(); });
   }
 
   std::size_t size() const { return entries_.size(); }
@@ -98,7 +98,6 @@ class TcpPort {
   Slots<Entry> entries_;
   DeadlineHeap deadlines_;
   bool at_limit_ = false;  // and that was logged
-  bool finishing_ = false, cut_ = false;
 };
 
 }  // namespace rq::proxy

@@ -53,12 +53,14 @@ std::variant<ProxyLine, int> parse_proxy_line(int argc, char** argv) {
   app.add_flag("--refuse-channel-delete", line.refuse_channel_delete,
                "Respond to /channel/delete with 404, as the Kodo profile requires")
       ->envname("RUSTQUEUE_PROXY_REFUSE_CHANNEL_DELETE");
-  // Known, so that whoever asks for a Gateway hears that there is none.
-  app.add_flag("--kodo-compatibility-enabled", line.kodo)->envname("RUSTQUEUE_KODO_COMPATIBILITY_ENABLED");
-  app.add_flag("--kodo-cleanup-enabled", line.kodo_cleanup)->envname("RUSTQUEUE_KODO_CLEANUP_ENABLED");
-  add(app, "--kodo-gateway-ordinal", "RUSTQUEUE_KODO_GATEWAY_ORDINAL", line.kodo_ordinal, "");
-  for (const char* flag : {"--kodo-compatibility-enabled", "--kodo-cleanup-enabled", "--kodo-gateway-ordinal"})
-    app.get_option(flag)->group("");
+  app.add_flag("--kodo-compatibility-enabled", line.kodo, "Run as a Kodo Gateway")
+      ->envname("RUSTQUEUE_KODO_COMPATIBILITY_ENABLED");
+  add(app, "--kodo-gateway-ordinal", "RUSTQUEUE_KODO_GATEWAY_ORDINAL", line.kodo_ordinal,
+      "Number of this Kodo Gateway, 0 to 2; by default the end of POD_NAME");
+  if (const char* name = std::getenv("POD_NAME")) line.pod_name = name;
+  // Kodo's cleanup is not supported. Its flags are known, so that an attempt to enable it gets a clear error.
+  app.add_flag("--kodo-cleanup-enabled", line.kodo_cleanup)->envname("RUSTQUEUE_KODO_CLEANUP_ENABLED")->group("");
+  for (const char* flag : {"--kodo-cleanup-token-file", "--registry-token-file"}) app.add_option(flag)->group("");
   app.add_option("--log-format", line.log_format, "Format of the log on stdout; RUST_LOG sets the level")
       ->envname("RUSTQUEUE_LOG_FORMAT")
       ->check(CLI::IsMember({"text", "json"}))

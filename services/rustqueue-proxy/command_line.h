@@ -25,7 +25,7 @@ struct ProxyLine {
   std::uint32_t shutdown_delay_seconds = 0;
   bool refuse_channel_delete = false;
   bool kodo = false, kodo_cleanup = false;
-  std::string kodo_ordinal;
+  std::string kodo_ordinal, pod_name;
 };
 
 // What was asked for, or the exit status of a process that has said all it was to say.

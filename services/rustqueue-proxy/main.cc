@@ -1,4 +1,5 @@
-// rustqueue-proxy: reads its flags and runs Proxy on the real ports.
+// rustqueue-proxy: reads its flags and runs Proxy or Gateway on the real ports.
+#include "core/gateway/gateway.h"
 #include "services/program/run.h"
 #include "services/program/server.h"
 #include "services/rustqueue-proxy/command_line.h"
@@ -12,7 +13,10 @@ int run(int argc, char** argv) {
   const auto& given = std::get<service::ProxyLine>(line);
   const auto options = service::proxy_options(given);
   if (!options) return service::fail(options.error());
-  return service::serve({"rustqueue-proxy", given.log_format}, [&](io::Host& host) { return new proxy::Proxy(host, *options); });
+  return service::serve({"rustqueue-proxy", given.log_format}, [&](io::Host& host) -> io::Program* {
+    if (given.kodo) return new gateway::Gateway(host, *options);
+    return new proxy::Proxy(host, *options);
+  });
 }
 
 }  // namespace

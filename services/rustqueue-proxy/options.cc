@@ -4,20 +4,31 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/gateway/gateway.h"
 #include "services/program/lists.h"
 #include "services/rustqueue-proxy/command_line.h"
 
 namespace rq::service {
 namespace {
 
-constexpr std::uint64_t kMessageBytesMax = 100ull * 1024 * 1024, kBodyBytesMax = 128ull * 1024 * 1024;
 constexpr std::uint64_t kTimerSecondsMax = 10ull * 365 * 24 * 3600;
 
-// The flag that asks for a Kodo Gateway, or for a part of one; null: none does.
-const char* gateway_flag(const ProxyLine& line) {
-  if (line.kodo) return "--kodo-compatibility-enabled";
-  if (line.kodo_cleanup) return "--kodo-cleanup-enabled";
-  return line.kodo_ordinal.empty() ? nullptr : "--kodo-gateway-ordinal";
+// What is wrong with the choice of the mode, or with a Gateway's settings; empty: nothing.
+std::string gateway_complaint(const ProxyLine& line) {
+  if (line.kodo_cleanup) return "--kodo-cleanup-enabled: Kodo's automatic Channel cleanup is not supported; remove the flag";
+  if (!line.kodo) return line.kodo_ordinal.empty() ? "" : "--kodo-gateway-ordinal: it requires --kodo-compatibility-enabled";
+  if (line.max_message_bytes != gateway::kMessageBytesMax)
+    return fmt::format("--max-message-bytes must be {} for a Kodo Gateway", gateway::kMessageBytesMax);
+  if (line.max_body_bytes != gateway::kBodyBytesMax)
+    return fmt::format("--max-body-bytes must be {} for a Kodo Gateway", gateway::kBodyBytesMax);
+  if (line.max_inflight_bytes < gateway::kBudgetBytesMin)
+    return fmt::format("--max-inflight-bytes must be at least {} for a Kodo Gateway", gateway::kBudgetBytesMin);
+  if (!line.http_address.ends_with(":4151")) return "--http-address must have port 4151 for a Kodo Gateway";
+  if (line.tcp_opaque) return "--tcp-opaque: a Kodo Gateway has no tunnels; remove the flag";
+  const std::string ordinal = line.kodo_ordinal.empty() ? line.pod_name.substr(line.pod_name.rfind('-') + 1) : line.kodo_ordinal;
+  if (ordinal != "0" && ordinal != "1" && ordinal != "2")
+    return "--kodo-gateway-ordinal must be 0, 1 or 2; without the flag, POD_NAME must end in such a number";
+  return {};
 }
 
 // What is wrong with the numbers; empty: nothing.
@@ -35,8 +46,8 @@ std::string complaint(const ProxyLine& line) {
     if (value == 0) return fmt::format("{} must be greater than 0", flag);
   }
   if (line.max_message_bytes > line.max_body_bytes) return "--max-message-bytes must not exceed --max-body-bytes";
-  if (line.max_message_bytes > kMessageBytesMax) return "--max-message-bytes must not exceed 100 MiB";
-  if (line.max_body_bytes > kBodyBytesMax) return "--max-body-bytes must not exceed 128 MiB";
+  if (line.max_message_bytes > gateway::kMessageBytesMax) return "--max-message-bytes must not exceed 100 MiB";
+  if (line.max_body_bytes > gateway::kBodyBytesMax) return "--max-body-bytes must not exceed 128 MiB";
   if (line.max_inflight_bytes < line.max_body_bytes) return "--max-inflight-bytes must be at least --max-body-bytes";
   if (line.max_inflight_bytes > UINT32_MAX) return "--max-inflight-bytes must not exceed 4294967295";
   const std::uint64_t longest = std::max({line.http_body_timeout_ms / 1'000, line.tcp_command_timeout_ms.value_or(0) / 1'000,
@@ -48,10 +59,9 @@ std::string complaint(const ProxyLine& line) {
 }  // namespace
 
 tl::expected<proxy::Options, std::string> proxy_options(const ProxyLine& line) {
-  if (const char* flag = gateway_flag(line))
-    return tl::unexpected(fmt::format("{}: this version has no Kodo Gateway, only the producer proxy; remove the flag", flag));
+  if (std::string wrong = gateway_complaint(line); !wrong.empty()) return tl::unexpected(std::move(wrong));
   if (std::string wrong = complaint(line); !wrong.empty()) return tl::unexpected(std::move(wrong));
-  proxy::Options options;
+  proxy::Options options = line.kodo ? gateway::default_options() : proxy::Options{};
   for (const std::string& item : items_of(line.discovery_urls)) {
     auto url = http::parse_url(item);
     if (!url) return tl::unexpected(fmt::format("--discovery-urls: \"{}\": {}", item, url.error()));
@@ -64,7 +74,8 @@ tl::expected<proxy::Options, std::string> proxy_options(const ProxyLine& line) {
   options.tcp.age_seconds = line.tcp_max_connection_age_seconds;
   options.tcp.retry_bytes_max = line.tcp_retry_buffer_bytes;
   options.tcp.message_bytes_max = line.max_message_bytes.value_or(0);
-  options.tcp.command_ns = static_cast<std::int64_t>(line.tcp_command_timeout_ms.value_or(0)) * kMillisecond;
+  if (line.tcp_command_timeout_ms)
+    options.tcp.command_ns = static_cast<std::int64_t>(*line.tcp_command_timeout_ms) * kMillisecond;
   options.tcp.opaque = line.tcp_opaque;
   options.forwards = {line.max_connections, line.max_body_bytes, line.max_inflight_bytes,
                       static_cast<std::int64_t>(line.http_body_timeout_ms) * kMillisecond};

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "sim/cluster/steady_producer.h"
+#include "sim/cluster/kodo_actors.h"
 
 namespace rq::sim::cluster {
 
@@ -25,8 +25,14 @@ void Clients::begin() {
     publishers_.push_back(add<NsqPublisher>("producer-" + std::to_string(number), number));
   for (std::uint64_t i = 0; i < count(plan.http_producers); ++i, ++number)
     publishers_.push_back(add<HttpPublisher>("producer-" + std::to_string(number), number));
-  for (std::uint64_t i = 0; i < count(plan.steady_producers); ++i, ++number)
-    publishers_.push_back(add<SteadyProducer>("producer-" + std::to_string(number), number));
+  const std::string lookupd = discovery_name(0) + ":4161";
+  for (std::uint64_t i = 0; i < count(plan.steady_producers); ++i, ++number) {
+    const std::string name = "producer-" + std::to_string(number);
+    const KodoClient::Settings kodo{.client_id = "kodo" + std::to_string(number), .lookupd = lookupd, .map_ports = true};
+    publishers_.push_back(plan.kodo > 0 ? static_cast<Workload*>(add<KodoPublisher>(name, kodo))
+                                        : add<SteadyProducer>(name, number));
+  }
+  if (plan.kodo > 0) add<KodoMonitor>("kodo-monitor", lookupd);
   for (std::uint64_t t = 0; t < count(plan.topics); ++t) {
     for (std::uint64_t c = 0; c < count(plan.channels); ++c) {
       stage_.account.add_channel(topic_name(t), channel_name(c));

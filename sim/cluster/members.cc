@@ -4,6 +4,8 @@
 #include <boost/json/value.hpp>
 #include <utility>
 
+#include "core/gateway/gateway.h"
+
 namespace rq::sim::cluster {
 namespace {
 
@@ -38,7 +40,9 @@ Members::Members(Stage& stage)
   } else {
     for (const Broker& broker : brokers_) found.brokers.insert(broker.name + ":4151");
   }
-  proxy::Options options;
+  const bool kodo = stage.plan.kodo > 0;
+  if (kodo) found.gateways = {true, gateways_name()};
+  proxy::Options options = kodo ? gateway::default_options() : proxy::Options{};
   for (std::uint64_t i = 0; i < count(stage.plan.discoveries); ++i) {
     const std::string name = discovery_name(i);
     found.registry_token_file = token_file(name);
@@ -52,14 +56,17 @@ Members::Members(Stage& stage)
   }
   options.tcp.age_seconds = count(stage.plan.age_s);
   options.grace_ns = 2 * kSecond;
+  const auto make = [options, kodo](io::Host& host, io::Turn&) -> std::unique_ptr<io::Program> {
+    if (kodo) return std::make_unique<gateway::Gateway>(host, options);
+    return std::make_unique<proxy::Proxy>(host, options);
+  };
+  std::vector<std::string> names;
   for (std::uint64_t i = 0; i < count(stage.plan.proxies); ++i) {
-    const std::string name = proxy_name(i);
-    proxies_.push_back(
-        {name, std::make_unique<ProgramProcess>(stage.world, name, programs_disk_, [options](io::Host& host, io::Turn&) {
-           return std::make_unique<proxy::Proxy>(host, options);
-         })});
+    const std::string& name = names.emplace_back(proxy_name(i));
+    proxies_.push_back({name, std::make_unique<ProgramProcess>(stage.world, name, programs_disk_, make)});
     stage.world.name(name, {name});
   }
+  stage.world.name(gateways_name(), names);
 }
 
 void Members::add_broker(std::uint64_t number) {
@@ -121,8 +128,9 @@ void Members::start_later(Broker& broker) {
 // In an orderly run another Broker is always ready. It may have returned just now, so that no proxy knows of it yet.
 bool Members::may_disturb(const Broker& broker) {
   if (stage_.plan.orderly == 0) return true;
-  const bool another = std::ranges::any_of(brokers_, [&](const Broker& other) { return &other != &broker && other.steady(); });
-  if (!another || stage_.world.now() - disturbed_at_ < kSettleNs) return false;
+  // A Gateway does not wait for a Broker to appear, so it needs one that has been ready for longer.
+  const auto others = std::ranges::count_if(brokers_, [&](const Broker& other) { return &other != &broker && other.steady(); });
+  if (others <= stage_.plan.kodo || stage_.world.now() - disturbed_at_ < kSettleNs) return false;
   disturbed_at_ = stage_.world.now();
   return true;
 }
@@ -231,13 +239,17 @@ const discovery::Discovery* Members::discovery(std::size_t number) const {
 
 const proxy::Proxy* Members::proxy(std::size_t number) const {
   ProgramProcess& process = *proxies_[number].process;
-  return process.running() ? static_cast<const proxy::Proxy*>(&process.program()) : nullptr;
+  return process.running() && stage_.plan.kodo == 0 ? static_cast<const proxy::Proxy*>(&process.program()) : nullptr;
 }
 
 bool Members::budgets_are_free() const {
   for (std::size_t i = 0; i < proxies_.size(); ++i) {
     const proxy::Proxy* one = proxy(i);
     if (one != nullptr && one->retry_budget_used() + one->forwarder().budget_used() > 0) return false;
+    if (stage_.plan.kodo == 0 || !proxies_[i].process->running()) continue;
+    // Each connection that is still open holds the charge of its IDENTIFY: 4 KiB and three times its body.
+    const auto& gateway = static_cast<const gateway::Gateway&>(proxies_[i].process->program());
+    if (gateway.budget_used() > gateway.tcp().size() * 5'200) return false;
   }
   return true;
 }

@@ -55,8 +55,8 @@ class Members {
   std::vector<Broker>& brokers() { return brokers_; }
   std::vector<Program>& discoveries() { return discoveries_; }
   std::vector<Program>& proxies() { return proxies_; }
-  const discovery::Discovery* discovery(std::size_t number) const;  // null while it does not run
-  const proxy::Proxy* proxy(std::size_t number) const;
+  const discovery::Discovery* discovery(std::size_t number) const;         // null while it does not run
+  const proxy::Proxy* proxy(std::size_t number) const;                     // null for a Gateway, too
   Instant cut_at() const { return std::max(cut_at_, api_needed_until_); }  // the latest time at which a way was cut or opened
 
  private:

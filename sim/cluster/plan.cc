@@ -14,6 +14,7 @@ constexpr Plan::Key kPlanKeys[] = {
     {"steady_producers", &Plan::steady_producers},
     {"burst", &Plan::burst},
     {"heartbeat_ms", &Plan::heartbeat_ms},
+    {"kodo", &Plan::kodo},
     {"topics", &Plan::topics},
     {"channels", &Plan::channels},
     {"consumers", &Plan::consumers},
@@ -80,6 +81,7 @@ Plan Plan::draw(const Random& random) {
   plan.steady_producers = draws.one_of("steady_producers", {1, 1, 2});
   plan.burst = draws.one_of("burst", {1, 4, 16});
   plan.heartbeat_ms = draws.one_of("heartbeat_ms", {1'000, 6'000, 30'000});
+  plan.kodo = draws.one_of("kodo", {0, 0, 0, 0, 1});
   plan.orderly = draws.one_of("orderly", {0, 0, 1});
   plan.notice_ms = draws.one_of("notice_ms", {0, 5'000});
   plan.drained_ms = draws.one_of("drained_ms", {0, 12'000});

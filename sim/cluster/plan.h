@@ -13,9 +13,10 @@ namespace rq::sim::cluster {
 
 struct Plan : WrittenPlan<Plan> {
   std::int64_t brokers = 3, discoveries = 2, proxies = 1;
-  std::int64_t nsq_producers = 2, http_producers = 1;    // each knows every proxy
-  std::int64_t steady_producers = 0;                     // never retry, and keep one connection
-  std::int64_t burst = 4, heartbeat_ms = 30'000;         // theirs: most publishes sent at once, and the heartbeat interval
+  std::int64_t nsq_producers = 2, http_producers = 1;  // each knows every proxy
+  std::int64_t steady_producers = 0;                   // never retry, and keep one connection
+  std::int64_t burst = 4, heartbeat_ms = 30'000;       // theirs: most publishes sent at once, and the heartbeat interval
+  std::int64_t kodo = 0;  // 1: three Brokers, the proxies are Gateways, and the steady producers are Kodo's
   std::int64_t topics = 2, channels = 1, consumers = 1;  // Channels a Topic, consumers a Channel; each knows every discovery
   std::int64_t safety_ms = 40'000;
   std::int64_t publishes = 150;  // of each producer

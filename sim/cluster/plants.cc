@@ -35,6 +35,8 @@ const std::vector<Plant>& plants() {
        "orderly=1 brokers=3 kill_ms=1000", 60},
       {"stop_without_notice", "a stopping Broker closes a proxy's connection without a frame",
        "orderly=1 brokers=3 notice_ms=0 drained_ms=0 net_us=20000 publishes=600 gap_ms=30", 60},
+      {"hide_ambiguous_publish", "the Gateway closes without a frame although the publish may be stored",
+       "kodo=1 orderly=1 kill_ms=1000 publishes=600 gap_ms=30 disk_us=20000 nsq_producers=0", 60},
       {"leak_retry_budget", "the proxy does not return the budget of a publish that it retried", "orderly=1 brokers=3", 60},
   };
   return all;

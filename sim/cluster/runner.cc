@@ -52,6 +52,10 @@ class ClusterRun {
     Plan plan = Plan::draw(world.random("cluster"));
     std::string error;
     RQ_CHECK(plan.apply(options.overrides, error));
+    if (plan.kodo > 0) {
+      plan.brokers = 3;
+      plan.http_producers = 0;
+    }
     if (plan.orderly > 0) {
       plan.cut_ms = plan.discovery_ms = plan.proxy_ms = plan.reset = 0;
       if (plan.moves == 2) plan.api_ms = plan.api_trouble = 0;  // only the API server vouches for an advertised IP address

@@ -66,7 +66,7 @@ class TcpStage {
     }
     void expire(Now now) override { port.expire(now); }
     void settle(Now now) override {
-      port.set_brokers(brokers, now);
+      port.set_brokers(brokers, brokers, now);
       port.settle(now);
     }
     Instant next_deadline() const override { return port.next_deadline(); }

@@ -55,16 +55,40 @@ TEST(DiscoveryLine, GatewaysHaveAnAddressOrAreOff) {
   EXPECT_NE(refusal(line), "");
 }
 
-TEST(ProxyLine, WhoAsksForAGatewayGetsNoProxyInstead) {
+// G-01
+TEST(ProxyLine, AGatewayStartsOnlyWithTheLimitsOfTheProfile) {
+  const auto with = [](auto change) {
+    ProxyLine line;
+    line.kodo = true;
+    line.pod_name = "queue-kodo-gateway-2";
+    line.max_message_bytes = 104'857'600;
+    line.max_body_bytes = 134'217'728;
+    line.max_inflight_bytes = 142'606'336;
+    change(line);
+    const std::string text = refusal(line);
+    return text.substr(0, text.find_first_of(" :"));
+  };
+  EXPECT_EQ(with([](ProxyLine&) {}), "");
+  EXPECT_EQ(with([](ProxyLine& line) { --line.max_inflight_bytes; }), "--max-inflight-bytes");
+  EXPECT_EQ(with([](ProxyLine& line) { line.max_message_bytes = 104'857'599; }), "--max-message-bytes");
+  EXPECT_EQ(with([](ProxyLine& line) { --line.max_body_bytes; }), "--max-body-bytes");
+  EXPECT_EQ(with([](ProxyLine& line) { line.http_address = "0.0.0.0:4150"; }), "--http-address");
+  EXPECT_EQ(with([](ProxyLine& line) { line.pod_name = "queue-kodo-gateway-3"; }), "--kodo-gateway-ordinal");
+  EXPECT_EQ(with([](ProxyLine& line) { line.pod_name = ""; }), "--kodo-gateway-ordinal");
+  EXPECT_EQ(with([](ProxyLine& line) { line.kodo_cleanup = true; }), "--kodo-cleanup-enabled");
+  EXPECT_EQ(with([](ProxyLine& line) { line.kodo = false, line.kodo_ordinal = "0"; }), "--kodo-gateway-ordinal");
+}
+
+TEST(ProxyLine, TheMessageLimitAndTheCommandTimeoutApplyOnlyWhenSet) {
   ProxyLine line;
-  line.kodo = true;
-  EXPECT_TRUE(refusal(line).starts_with("--kodo-compatibility-enabled: ")) << refusal(line);
-  line.kodo = false;
-  line.kodo_cleanup = true;
-  EXPECT_TRUE(refusal(line).starts_with("--kodo-cleanup-enabled: ")) << refusal(line);
-  line.kodo_cleanup = false;
-  line.kodo_ordinal = "0";
-  EXPECT_TRUE(refusal(line).starts_with("--kodo-gateway-ordinal: ")) << refusal(line);
+  line.max_body_bytes = 1'048'576;
+  EXPECT_EQ(proxy_options(line).value().tcp.message_bytes_max, 0u);
+  EXPECT_EQ(proxy_options(line).value().tcp.command_ns, 0);
+  line.max_message_bytes = 1'000;
+  line.tcp_command_timeout_ms = 200;
+  EXPECT_EQ(proxy_options(line).value().tcp.message_bytes_max, 1'000u);
+  EXPECT_EQ(proxy_options(line).value().forwards.message_bytes_max, 1'000u);
+  EXPECT_EQ(proxy_options(line).value().tcp.command_ns, 200 * kMillisecond);
 }
 
 // P-24

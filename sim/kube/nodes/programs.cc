@@ -10,6 +10,7 @@
 #include "core/broker/broker.h"
 #include "core/broker/native_json.h"
 #include "core/discovery/discovery.h"
+#include "core/gateway/gateway.h"
 #include "core/operator/operator.h"
 #include "core/proxy/proxy.h"
 #include "services/rustqueue-console/command_line.h"
@@ -129,6 +130,7 @@ std::unique_ptr<io::Program> make_proxy(const Container& container, io::Host& ho
   if (line.index() != 0) return wrong_use();
   auto options = service::proxy_options(std::get<0>(line));
   if (!options) return failing_program(options.error());
+  if (std::get<0>(line).kodo) return std::make_unique<gateway::Gateway>(host, std::move(*options));
   return std::make_unique<proxy::Proxy>(host, std::move(*options));
 }
 

@@ -4,6 +4,7 @@
 //	consume   prints each body, or "sha256:HEX" for a long one, and requeues every 50th message once
 //	watch     polls the Channel's counters and prints "DECREASED ..." if one goes down
 //	large     publishes one message of Kodo's maximum size and prints a JSON object; ADDRESS... replace discovery's nodes
+//	session   publishes to ADDRESS... as each line of standard input says, and prints a JSON object for each
 //	cleanup   tries to delete the Channel and prints the outcome
 //	reach     prints "ADDRESS open" or "ADDRESS closed" for each ADDRESS
 //
@@ -167,9 +168,9 @@ func reach() {
 }
 
 func main() {
-	commands := map[string]func(){"publish": publish, "consume": consume, "watch": watch, "large": large, "cleanup": cleanup, "reach": reach}
+	commands := map[string]func(){"publish": publish, "consume": consume, "watch": watch, "large": large, "session": session, "cleanup": cleanup, "reach": reach}
 	if len(os.Args) < 2 || commands[os.Args[1]] == nil {
-		log.Fatal("usage: kodo-standin publish|consume|watch|large|cleanup|reach [FLAGS] [ADDRESS...]")
+		log.Fatal("usage: kodo-standin publish|consume|watch|large|session|cleanup|reach [FLAGS] [ADDRESS...]")
 	}
 	check(flag.CommandLine.Parse(os.Args[2:]))
 	config.C.NSQ.Lookupd = "http://" + *lookup
