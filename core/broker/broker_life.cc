@@ -153,7 +153,8 @@ void Broker::Impl::tell_dead_letters() {
 
 void Broker::Impl::look_at_volume(Now at) {
   tell_dead_letters();
-  engine.set_disk_short(guard.pressure() || used_percent(guard.usage()) >= config.storage.disk_low_watermark_percent);
+  const bool disk_short = guard.pressure() || used_percent(guard.usage()) >= config.storage.disk_low_watermark_percent;
+  owners.on_volume(disk_short, gates.draining && !gates.frozen, at);
   if (!guard.failed()) engine.hold_reserve(at, guard.usage().available, guard.room_for_reserve(queue::kReserveBytes));
   if (guard.eviction_due(at)) engine.evict_oldest(at);
 }

@@ -31,6 +31,11 @@ void OwnerFollower::end() {
   stop();
 }
 
+void OwnerFollower::on_volume(bool disk_short, bool emptying, Now now) {
+  emptying_since_ = emptying ? std::min(emptying_since_, now.mono) : Instant::never();
+  engine_.set_disk_short(disk_short || (emptying && now.mono - emptying_since_ >= kDrainPatienceNs));
+}
+
 void OwnerFollower::settle(Now now) {
   if (!active_) return;
   if (reading_ && !read_op_.in_flight) take(*std::exchange(reading_, std::nullopt), now);

@@ -25,12 +25,17 @@ std::optional<http::Url> parse_discovery_url(std::string_view text);
 class OwnerFollower final : private http::Fetch {
  public:
   static constexpr std::int64_t kPeriodNs = 2 * kSecond, kConnectNs = kSecond, kLimitNs = 4 * kSecond;
+  // The missing Broker may be waiting for this one's Node, as in a surge upgrade. A drain therefore waits for a complete answer
+  // only as long as a restart may take, and then needs the space like a full disk.
+  static constexpr std::int64_t kDrainPatienceNs = 300 * kSecond;
 
   OwnerFollower(io::Host& host, const Config& config, ChunkPool& pool, queue::Engine& engine);
 
   void begin();
   void end();
   bool reading() const { return read_op_.in_flight; }  // a worker uses this object
+  // Once a second. `emptying`: the Broker drains and delivers.
+  void on_volume(bool disk_short, bool emptying, Now now);
   using Fetch::expire;
   void settle(Now now);
   Instant next_deadline() const;
@@ -56,6 +61,7 @@ class OwnerFollower final : private http::Fetch {
   std::size_t url_ = 0;
   bool active_ = false;
   Instant asked_at_{}, next_at_{};
+  Instant emptying_since_ = Instant::never();
   std::optional<Reading> reading_;
   io::Op read_op_;
   queue::OwnersAnswer answer_;

@@ -123,6 +123,17 @@ TEST_F(OtherOwners, WhileAnOwnerIsDownTheWindowIsExtendedForAnHourAndThenReporte
   EXPECT_TRUE(has(get(1, "/metrics"), "\nrustqueue_bootstrap_extension_ended 1\n"));
 }
 
+TEST_F(OtherOwners, ADrainWaitsFiveMinutesForACompleteAnswer) {
+  brokers[0]->kill();
+  publish_and_finish(1);
+  brokers[1]->broker().set_drain(true, false);
+  run(290);
+  EXPECT_TRUE(has(get(1, "/v1/drain"), R"("empty":false)"));
+  run(30);
+  EXPECT_TRUE(has(get(1, "/v1/drain"), R"("empty":true)"));
+  EXPECT_TRUE(has(get(1, "/metrics"), "\nrustqueue_bootstrap_extension_ended 1\n"));
+}
+
 TEST_F(OtherOwners, AFrozenOwnersChannelsAreListedAndAnUnchangedListIsNotSentAgain) {
   create(0, "nightly");
   brokers[0]->broker().set_drain(true, true);
