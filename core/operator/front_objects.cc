@@ -1,11 +1,14 @@
 // What stands in front of the Brokers: discovery and proxy, and their account.
 #include <algorithm>
+#include <boost/json/serialize.hpp>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "core/base/fingerprint.h"
 #include "core/operator/blueprint.h"
 #include "core/operator/kodo_objects.h"
+#include "core/operator/validation.h"
 
 namespace rq::op {
 namespace {
@@ -35,6 +38,24 @@ Object discovery_container(const Blueprint& from) {
           {"resources", small_resources()}};
 }
 
+// The proxy must accept every request that the Brokers do. A user who has set one of its byte limits keeps control of both.
+void raise_body_limit(const Spec& spec, Array& env) {
+  constexpr std::int64_t kDefaultBodyBytes = 64 * 1024 * 1024;
+  const bool set_by_user = std::ranges::any_of(spec.proxy.env, [](const kube::Json& item) {
+    const std::string_view name = kube::text_at(item, {"name"});
+    return name == "RUSTQUEUE_PROXY_MAX_BODY_BYTES" || name == "RUSTQUEUE_PROXY_MAX_INFLIGHT_BYTES";
+  });
+  if (set_by_user || batch_bytes_of(spec) <= kDefaultBodyBytes) return;
+  env.push_back(variable("RUSTQUEUE_PROXY_MAX_BODY_BYTES", fmt::format("{}", batch_bytes_of(spec))));
+}
+
+// Replacing a proxy closes its producers' connections, so the Brokers' revision must not reach these Pods.
+Object with_own_revision(Object pod) {
+  pod["metadata"].at("annotations").as_object()[to_json(kRevisionAnnotation)] =
+      to_json(fingerprint(boost::json::serialize(pod["spec"])));
+  return pod;
+}
+
 Object proxy_container(const Blueprint& from) {
   Object out{
       {"name", "proxy"},
@@ -48,6 +69,7 @@ Object proxy_container(const Blueprint& from) {
       {"readinessProbe", probe_of("/v1/health", "http", 2, 3)},
       {"livenessProbe", probe_of("/ping", "http", 10, 3)},
       {"resources", small_resources()}};
+  raise_body_limit(from.spec, out["env"].as_array());
   if (from.topology.profile) out["env"].as_array().push_back(variable("RUSTQUEUE_PROXY_REFUSE_CHANNEL_DELETE", "true"));
   return out;
 }
@@ -65,8 +87,8 @@ Object discovery_deployment(const Blueprint& from) {
       {"minReadySeconds", 30},
       {"strategy", Object{{"type", "RollingUpdate"}, {"rollingUpdate", Object{{"maxUnavailable", 0}, {"maxSurge", "100%"}}}}},
       {"selector", Object{{"matchLabels", labels_of(from.queue, kDiscovery)}}},
-      {"template", pod_template(from, kDiscovery, discovery_labels(from.queue, from.topology.mode), from.spec.discovery,
-                                discovery_container(from), std::move(pod))},
+      {"template", with_own_revision(pod_template(from, kDiscovery, discovery_labels(from.queue, from.topology.mode),
+                                                  from.spec.discovery, discovery_container(from), std::move(pod)))},
   };
   if (from.topology.profile) keep_previous_discovery(from, out["spec"].as_object());
   return out;
@@ -79,8 +101,8 @@ Object proxy_set(const Blueprint& from) {
   out["spec"] = Object{
       {"updateStrategy", Object{{"type", "RollingUpdate"}, {"rollingUpdate", Object{{"maxUnavailable", 0}, {"maxSurge", 1}}}}},
       {"selector", Object{{"matchLabels", labels_of(from.queue, kProxy)}}},
-      {"template",
-       pod_template(from, kProxy, labels_of(from.queue, kProxy), from.spec.proxy, proxy_container(from), std::move(pod))},
+      {"template", with_own_revision(pod_template(from, kProxy, labels_of(from.queue, kProxy), from.spec.proxy,
+                                                  proxy_container(from), std::move(pod)))},
   };
   return out;
 }

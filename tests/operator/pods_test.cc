@@ -28,6 +28,37 @@ TEST(Pods, every_one_may_pull_from_a_private_registry) {
     EXPECT_EQ(pod.at("spec").at("imagePullSecrets"), parsed_json(R"([{"name":"registry"}])")) << component;
 }
 
+TEST(Pods, a_change_for_the_Brokers_replaces_neither_proxy_nor_discovery) {
+  Scene scene;
+  scene.settle();
+  const auto before = pods_of(scene);
+  scene.set("rollout", Object{{"restartNonce", "1"}});
+  scene.set("maxTopics", 5'000);
+  scene.settle();
+  const auto after = pods_of(scene);
+  EXPECT_NE(after.at(kBroker), before.at(kBroker));
+  EXPECT_EQ(after.at(kProxy), before.at(kProxy));
+  EXPECT_EQ(after.at(kDiscovery), before.at(kDiscovery));
+}
+
+TEST(Pods, the_proxy_accepts_the_largest_message_unless_a_user_has_limited_it) {
+  const auto limit = [](std::string_view spec) {
+    Scene scene(spec);
+    scene.settle();
+    const Json pod = pods_of(scene).at(kProxy);
+    for (const Json& item : kube::list_at(pod.at("spec").at("containers").at(0), {"env"}))
+      if (kube::text_at(item, {"name"}) == "RUSTQUEUE_PROXY_MAX_BODY_BYTES") return std::string(kube::text_at(item, {"value"}));
+    return std::string("default");
+  };
+  const std::string large =
+      R"({"storageFeatureLevel":2,"maxMessageBytes":104857600,"connectionDeliveryInflightBytes":134217728,"nodeDeliveryInflightBytes":536870912)";
+  EXPECT_EQ(limit("{}"), "default");
+  EXPECT_EQ(limit(large + "}"), "104857600");
+  EXPECT_EQ(
+      limit(large + R"(,"podTemplate":{"proxy":{"env":[{"name":"RUSTQUEUE_PROXY_MAX_INFLIGHT_BYTES","value":"70000000"}]}}})"),
+      "default");
+}
+
 TEST(Pods, labels_of_users_stand_beside_those_that_select) {
   constexpr const char* kOwn = R"({"labels":{"team":"COMPONENT","app.kubernetes.io/instance":"other"}})";
   Object settings;
