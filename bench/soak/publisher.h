@@ -20,6 +20,7 @@ struct Publish {
   std::uint32_t tried = 0;  // addresses before this one
   Instant since{};          // at this one
   Instant first{};          // at the first one
+  bool failed = false;      // its first attempt was refused or not answered
 };
 
 class Publisher {

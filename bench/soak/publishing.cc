@@ -46,6 +46,7 @@ void Publishing::receive(Now now) {
   for (Publish each : std::exchange(refused_, {})) {
     --waiting_;
     ++each.tried;
+    if (!std::exchange(each.failed, true)) ++first_attempt_errors_;
     place(each, now);
   }
   place_again(now);

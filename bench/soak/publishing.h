@@ -44,6 +44,7 @@ class Publishing {
 
   std::uint64_t number() const { return number_; }  // the latest that was used
   std::size_t waiting() const { return waiting_; }
+  std::uint64_t first_attempt_errors() const { return first_attempt_errors_; }
   std::size_t addresses() const { return publishers_.size(); }
 
  private:
@@ -62,6 +63,7 @@ class Publishing {
   std::vector<Publish> again_;                   // found nobody who takes them; counted in waiting_
   std::uint64_t number_ = 0, last_allowed_ = UINT64_MAX;
   std::size_t waiting_ = 0;
+  std::uint64_t first_attempt_errors_ = 0;
   Instant ticks_since_{}, looked_{};
   std::uint64_t ticks_ = 0;  // since then
 };

@@ -16,6 +16,7 @@ std::string Report::json() const {
   // The same by the names that the ledgers of the compatibility client use.
   json.key("expected").value(acknowledged).key("received_unique").value(unique).key("duplicates").value(duplicates);
   json.key("connections").value(connections).key("max_connections").value(connections_max);
+  json.key("first_attempt_errors").value(first_attempt_errors);
   json.key("longest_silence_ms").value(longest_silence_ns / kMillisecond);
   if (!missing_ranges.empty()) {
     json.key("missing_ranges").begin_array();

@@ -206,6 +206,7 @@ void Soak::judge(Now now) {
              .missing = account.missing(),
              .unconfirmed = account.unconfirmed(),
              .publish_errors = totals.publish_errors + publishing_.waiting(),
+             .first_attempt_errors = publishing_.first_attempt_errors(),
              .unexpected = totals.unexpected,
              .connections = consuming(),
              .connections_max = totals.connections_max,

@@ -1,5 +1,5 @@
 """The cluster that k8s/cluster starts on this machine: its nodes, their disks and their images."""
-import os, pathlib, subprocess
+import os, pathlib, subprocess, time
 
 from kube import Kube, need, until
 
@@ -60,10 +60,12 @@ class Machine:
     def drop_disks(self, name):
         Kube().run("delete", "pv", "-l", "disk=" + name, "--wait=false")
 
-    def kill_api_server(self):
+    def kill_api_server(self, seconds=0):
+        """Starts it again after `seconds`."""
         process = int((self.folder / "run" / "pid" / "kube-apiserver").read_text())
         os.kill(process, 9)
         until("the API server is gone", lambda: not pathlib.Path("/proc/%d" % process).exists() or "Z" in state_of(process), 30)
+        time.sleep(seconds)
         tool("up")
 
 

@@ -1,11 +1,11 @@
 """Three Brokers, and a ledger beside everything that happens to them."""
 import base64, json, pathlib, subprocess, time
 
+import producers
 from base import SMALL, backlog, consume, healthy
 from images import NEWER, OLDER
 from kube import Failed, at, need, ready, until
 from manager import Manager, forgetful, kill, reached, record, topics_of
-from pods import Ledger
 from rows import row
 
 DISK_MEGABYTES = 400      # of each Broker's volume, so that it can be full
@@ -215,18 +215,21 @@ def history(test):
             need(test.kube.metric("pods/" + target, name) is not None, "%s has no %s" % (target, name))
 
 
-@row("M17", "three Brokers are replaced under a thousand messages a second")
+@row("M17", "three Brokers are replaced under a thousand messages a second, and no producer notices")
 def rollout_under_load(test):
-    beside = Ledger(test.kube, "rollout-ledger")
-    beside.start(node_of(test, BROKERS[2]))
-    began = time.monotonic()
-    test.queue.ctl("rollout", "restart", "--wait=5m")
-    took = time.monotonic() - began
-    test.queue.settled(3)
-    report = beside.finish()
-    need(report["publish_errors"] == 0, "%d publishes failed" % report["publish_errors"])
-    test.note("%.0f s; %d acknowledged, %d missing, %d publish errors, %d ms without a delivery" % (
-        took, report["acknowledged"], report["missing"], report["publish_errors"], report["longest_silence_ms"]))
+    with producers.unnoticed(test):
+        test.queue.ctl("rollout", "restart", "--wait=5m")
+        test.queue.settled(3)
+
+
+@row("M17b", "the registry token is rotated, and no producer notices")
+def registry_token(test):
+    producers.registry_token_rotation(test)
+
+
+@row("M17c", "discovery and proxy Pods are replaced: TCP clients reconnect, and every forwarded publish is answered first")
+def replaced_proxy(test):
+    producers.replaced_proxy(test)
 
 
 @row("M18", "a Broker is emptied and removed with its node's label, and comes back with its claim")
@@ -240,7 +243,7 @@ def shrinks(test):
     need(test.kube.get("pvc", "data-" + BROKERS[2])["metadata"]["uid"] == claim, "it is another claim")
 
 
-@row("M19", "Brokers offer TLS, and all use a new certificate soon after it is there")
+@row("M19", "Brokers offer TLS, all use a new certificate soon after it is there, and no producer notices")
 def certificate(test):
     def make(days):
         files = {name: str(test.folder / name) for name in ("tls.crt", "tls.key")}
@@ -253,9 +256,10 @@ def certificate(test):
     expiry = "rustqueue_tls_certificate_expiry_timestamp_seconds"
     before = {broker: test.kube.metric("pods/%s:4151" % broker, expiry) for broker in BROKERS}
     need(all(before.values()), str(before))
-    test.kube.patch("secret", "queue-tls", {"data": make(90)})
-    until("every Broker has the new certificate", lambda: all((test.kube.metric("pods/%s:4151" % broker, expiry) or 0) > before[broker] + 86400 for broker in BROKERS), 300, 2)
-    test.queue.settled(3)
+    with producers.unnoticed(test):
+        test.kube.patch("secret", "queue-tls", {"data": make(90)})
+        until("every Broker has the new certificate", lambda: all((test.kube.metric("pods/%s:4151" % broker, expiry) or 0) > before[broker] + 86400 for broker in BROKERS), 300, 2)
+        test.queue.settled(3)
 
 
 def lost(test, name, break_it, mend_it, seconds=120):
@@ -282,11 +286,10 @@ def cable(test):
     lost(test, BROKERS[0], lambda node: test.machine.node("cut", node), lambda node: test.machine.node("join", node))
 
 
-@row("M22", "the API server is killed and comes back", machine=True)
+@row("M22", "the API server is down for three minutes, and no producer notices", machine=True)
 def api_server(test):
     before = test.queue.uids()
-    test.machine.kill_api_server()
-    test.queue.settled(3)
+    producers.api_server_outage(test)
     need(test.queue.uids() == before, "Brokers were replaced")
 
 
@@ -317,7 +320,7 @@ def upgrade_and_back(test):
 @row("M25", "nothing that was acknowledged is missing")
 def nothing_missing(test):
     report = test.ledger.finish()
-    test.note(json.dumps({name: report[name] for name in ("acknowledged", "consumed_unique", "duplicate", "missing", "unconfirmed_consumed", "publish_errors", "longest_silence_ms")}))
+    test.note(json.dumps({name: report[name] for name in ("acknowledged", "consumed_unique", "duplicate", "missing", "unconfirmed_consumed", "publish_errors", "first_attempt_errors", "longest_silence_ms")}))
 
 
 @row("M26", "an uninstalled chart leaves its volumes, and another installation finds their messages")

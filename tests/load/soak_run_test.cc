@@ -67,7 +67,7 @@ TEST_F(SoakRun, ACleanRunProvesItself) {
   EXPECT_TRUE(report.proves()) << report.json();
   EXPECT_NEAR(static_cast<double>(report.acknowledged), 1'000, 5);
   EXPECT_EQ(report.unique, report.acknowledged);
-  EXPECT_EQ(report.duplicates + report.unconfirmed + report.publish_errors, 0u);
+  EXPECT_EQ(report.duplicates + report.unconfirmed + report.publish_errors + report.first_attempt_errors, 0u);
   EXPECT_LE(process->idle_turns_max, 2u);
 }
 
@@ -95,6 +95,7 @@ TEST_F(SoakRun, WhatAFrontRefusesIsPublishedAgain) {
     drain(false);
   }
   ASSERT_TRUE(wait());
+  EXPECT_GE(report.first_attempt_errors, 3u);
   EXPECT_TRUE(report.proves()) << report.json();
   EXPECT_LE(process->idle_turns_max, 2u);
 }
