@@ -6,6 +6,7 @@
 //  maxBrokers. U4 While reconciliation is paused, the operator only reports, and returns Brokers to service. U5 In the end every
 //  Broker has restarted since the last restartNonce and the last rotation of its tokens, and runs with the
 //     limits, the storage feature level and the volume size of the spec.
+//  U6 No drain begins while another Broker is down, whatever it is for.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -60,6 +61,8 @@ class Controls final : public Part {
     if (pod == pass.brokers.end()) return {};
     const std::string name(kube::name_of(**pod));
     if (is_halted(queue)) return fmt::format("U4: it drains {} while reconciliation is paused", name);
+    if (const std::string other = unready_beside(name, pass); !other.empty())
+      return fmt::format("U6: it drains {} while {} is not ready", name, other);
     const bool rolls = call.body.find(R"("freeze_deliveries":true)") != call.body.npos;
     if (kube::flag_at(queue, {"spec", "maintenance", "enabled"})) {
       const bool named = name == kube::text_at(queue, {"spec", "maintenance", "broker"});
@@ -124,6 +127,17 @@ class Controls final : public Part {
     before_rotation_[name] = broker_uids();
     site_.disturb(site_.plan().secret_lag_s * kSecond);
     traffic_.stir();
+  }
+
+  // Another Broker that has a Node and has been unready throughout the pass. It counts only when this drain is a new one.
+  std::string unready_beside(const std::string& name, const SeenPass& pass) {
+    if (pass.draining.contains(name) || site_.broker(name) == nullptr || site_.broker(name)->draining()) return {};
+    for (const Object& pod : pass.brokers) {
+      const std::string other(kube::name_of(*pod));
+      const bool unready = !is_ready(*pod) && !node_of(*pod).empty() && site_.k8s().find("Pod", other) == pod;
+      if (other != name && unready && !pass.draining.contains(other)) return other;
+    }
+    return {};
   }
 
   // A Broker that is already drained is still replaced.

@@ -1,11 +1,11 @@
-// Once the cluster has settled, one proxy must spread new connections and HTTP publishes over all Brokers that serve, without an
-// error. It gets a few rounds, because it may still avoid a Broker that has just failed.
+// Once the cluster has settled, one proxy must spread HTTP publishes over all Brokers that serve, and give each new connection to
+// the Broker with the fewest, without an error. It gets a few rounds, because it may still avoid a Broker that has just failed.
 #include <fmt/format.h>
 
 #include <algorithm>
 
 #include "sim/operator/part.h"
-#include "sim/operator/pod_facts.h"
+#include "sim/operator/views.h"
 
 namespace rq::sim::ops {
 namespace {
@@ -26,30 +26,46 @@ class LoadSpread final : public Part {
   }
 
  private:
+  static constexpr std::int64_t kCloseNs = 100 * kMillisecond;  // until the proxy has seen a close
   static constexpr int kRoundsMax = 30;
   static constexpr std::size_t kShare = 2;  // publishes for each Broker
 
-  std::string round(bool http) {
-    std::vector<Object> proxies = site_.pods("proxy");
-    std::erase_if(proxies, [](const Object& pod) { return !is_ready(*pod) || is_going(*pod); });
-    if (proxies.empty()) return "no proxy is ready";
+  // Publishes once on a new connection, which stays open. Returns the Broker that took the publish; empty: it failed.
+  std::string publish(const Producer::Role& role) {
     std::map<std::string, std::uint64_t> before;
-    for (const std::string& broker : site_.broker_pods())
-      if (broker != site_.lost_broker) before[broker] = site_.ledger().acknowledged_by(broker);
-    const Producer::Role role{std::string(kube::text_at(*proxies.back(), {"status", "podIP"})), {traffic_.topics()[0]}, http};
-    std::vector<Actor<Producer>> producers;
-    for (std::size_t i = 0; i < kShare * before.size(); ++i) {
-      const Actor<Producer> one = producers.emplace_back(traffic_.add_producer(role));
-      one->burst(1);
-      site_.world().run_until([&] { return one.get().idle(); }, 60 * kSecond);
-    }
-    for (const auto& one : producers) one->disconnect();
-    if (std::ranges::any_of(producers, [](const auto& one) { return one.get().errors() > 0; })) return "a publish fails";
+    for (const std::string& broker : site_.broker_pods()) before[broker] = site_.ledger().acknowledged_by(broker);
+    const Actor<Producer> one = traffic_.add_producer(role);
+    one->burst(1);
+    site_.world().run_until([&] { return one.get().idle(); }, 60 * kSecond);
     for (const auto& [broker, count] : before)
-      if (site_.ledger().acknowledged_by(broker) == count)
-        return fmt::format("{} gets none of {} publishes", broker, producers.size());
+      if (site_.ledger().acknowledged_by(broker) > count) return open_.emplace(broker, one)->first;
     return {};
   }
+
+  std::string round(bool http) {
+    site_.wait([this] { return traffic_.idle(); }, 60 * kSecond);
+    traffic_.disconnect_producers();
+    open_.clear();
+    site_.world().run_for(kCloseNs);
+    const auto proxies = ready_addresses(site_, "proxy", 0);
+    if (proxies.empty()) return "no proxy is ready";
+    const Producer::Role role{proxies.back().substr(0, proxies.back().find(':')), {traffic_.topics()[0]}, http};
+    std::vector<std::string> brokers = site_.broker_pods();
+    std::erase(brokers, site_.lost_broker);
+    for (std::size_t i = 0; i < kShare * brokers.size(); ++i)
+      if (publish(role).empty()) return "a publish fails";
+    for (const std::string& broker : brokers)
+      if (!open_.contains(broker)) return fmt::format("{} gets none of {} publishes", broker, open_.size());
+    if (http) return {};
+    for (const auto& [broker, one] : open_)
+      if (broker == brokers[0]) one->disconnect();
+    site_.world().run_for(kCloseNs);
+    for (std::size_t i = 0; i < kShare; ++i)
+      if (publish(role) != brokers[0]) return fmt::format("{} has the fewest connections and does not get the next", brokers[0]);
+    return {};
+  }
+
+  std::multimap<std::string, Actor<Producer>> open_;  // the producers of this round, by Broker
 };
 
 }  // namespace

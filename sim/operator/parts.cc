@@ -8,7 +8,9 @@ MakePart console_pod;
 MakePart console_users;
 MakePart controls;
 MakePart data_faults;
+MakePart lease_rules;
 MakePart load_spread;
+MakePart maintenance_drill;
 MakePart rest_state;
 
 Parts make_parts(Site& site, Traffic& traffic) {
@@ -18,7 +20,9 @@ Parts make_parts(Site& site, Traffic& traffic) {
            console_users,
            controls,
            data_faults,
+           lease_rules,
            load_spread,
+           maintenance_drill,
            rest_state,
        })
     parts.push_back(make(site, traffic));

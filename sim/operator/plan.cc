@@ -18,6 +18,7 @@ constexpr Plan::Key kOperatorKeys[] = {
     RQ_KEY(bootstrap_s),
     RQ_KEY(age_s),
     RQ_KEY(console),
+    RQ_KEY(drill),
     RQ_KEY(lost),
     RQ_KEY(every_channel),
     RQ_KEY(every_owner),
@@ -93,6 +94,7 @@ Plan Plan::draw(const Random& random) {
   plan.bootstrap_s = draws.one_of("bootstrap_s", {5, 10, 30, 90});
   plan.age_s = draws.one_of("age_s", {0, 10, 300});
   plan.console = draws.one_of("console", {0, 1, 2, 2});
+  plan.drill = draws.maybe("drill", 2, 1, 1);
   plan.lost = draws.maybe("lost", 1, 1, 3);
   plan.http_producers = draws.one_of("http_producers", {0, 1, 1});
   plan.channels = draws.one_of("channels", {1, 2, 2});

@@ -26,7 +26,9 @@ const std::vector<Plant>& plants() {
       {"forget_a_failure", "a preflight takes the place of a rollout's failure",
        "timeout_s=60 disk_ms=10000 pod_ms=60000 spec_ms=0", 200},
       {"time_out_a_pause", "a paused rollout runs out of time",
-       "nodes=3 timeout_s=60 spec_ms=20000 node_ms=0 pod_ms=0 disk_ms=0 blunder_ms=0", 200},
+       "nodes=3 timeout_s=60 spec_ms=20000 node_ms=0 pod_ms=0 disk_ms=0 blunder_ms=0 "
+       "console=0 lost=0 publishes=50 safety_ms=400000 scale_ms=0 halt_ms=0 rotate_ms=0",
+       200},
       {"repeat_history", "an operation enters the history twice", "spec_ms=10000", 200},
       {"stamp_every_condition", "conditions get a new time in every pass", "", 200},
       {"claim_the_newest", "the status names a generation that the pass has not read", "spec_ms=3000 overtaken=500", 200},

@@ -6,11 +6,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/json/parse.hpp>
 
-#include "core/base/text.h"
 #include "sim/operator/part.h"
-#include "sim/operator/pod_facts.h"
+#include "sim/operator/views.h"
 
 namespace rq::sim::ops {
 namespace {
@@ -33,13 +31,6 @@ class RestState final : public Part {
     return out;
   }
 
-  std::vector<std::string> addresses_of(std::string_view component, int port) {
-    std::vector<std::string> out;
-    for (const Object& pod : site_.pods(component))
-      if (is_ready(*pod) && !is_going(*pod)) out.push_back(fmt::format("{}:{}", kube::text_at(*pod, {"status", "podIP"}), port));
-    return out;
-  }
-
   std::string brokers() {
     for (const std::string& pod : serving()) {
       broker::Broker* broker = site_.broker(pod);
@@ -58,36 +49,15 @@ class RestState final : public Part {
   }
 
   std::string proxies() {
-    for (const std::string& address : addresses_of("proxy", 4'151)) {
-      const std::string metrics = site_.get(address, "/metrics").body;
-      const std::pair<const char*, std::size_t> gauges[] = {{"tcp_connections", 0}, {"publish_backends", serving().size()}};
-      for (const auto& [name, value] : gauges)
-        if (metrics.find(fmt::format("\nrustqueue_proxy_{} {}\n", name, value)) == metrics.npos)
-          return fmt::format("the proxy at {} does not report {} {}", address, name, value);
-    }
-    return {};
-  }
-
-  std::set<std::string> listed(const std::string& address, const std::string& target) {
-    boost::system::error_code none;
-    const kube::Json answer = boost::json::parse(site_.get(address, target).body, none);
-    std::set<std::string> out;
-    for (const kube::Json& one : kube::list_at(answer, {"producers"})) {
-      const std::string_view host = kube::text_at(one, {"broadcast_address"});
-      out.emplace(host.substr(0, host.find('.')));
-    }
-    return out;
+    const std::string how = proxy_differs(site_, "tcp_connections", 0);
+    return how.empty() ? proxy_differs(site_, "publish_backends", serving().size()) : how;
   }
 
   // The test of the load has published to the first Topic on every Broker.
   std::string discovery() {
-    for (const std::string& address : addresses_of("discovery", 4'161)) {
-      for (const std::string& target : {std::string("/nodes"), "/lookup?topic=" + traffic_.topics()[0]})
-        if (const auto names = listed(address, target); names != serving())
-          return fmt::format("the discovery at {} answers {} with [{}]", address, target, fmt::join(names, ", "));
-      if (!listed(address, "/lookup?topic=unknown").empty()) return "discovery lists owners of a Topic that nobody has";
-    }
-    return {};
+    std::string how = discovery_differs(site_, "/nodes", serving());
+    if (how.empty()) how = discovery_differs(site_, "/lookup?topic=" + traffic_.topics()[0], serving());
+    return how.empty() ? discovery_differs(site_, "/lookup?topic=unknown", {}) : how;
   }
 
   std::string status() {

@@ -98,8 +98,12 @@ void Traffic::stop_producers() {
   for (const auto& one : producers_) one->stop();
 }
 
-void Traffic::leave() {
+void Traffic::disconnect_producers() {
   for (const auto& one : producers_) one->disconnect();
+}
+
+void Traffic::leave() {
+  disconnect_producers();
   for (const auto& one : consumers_) one->attend(false);
 }
 

@@ -29,6 +29,7 @@ class Traffic {
   void stir();  // a fault is about to happen
   void heal();  // every Channel has its consumers from now on
   void stop_producers();
+  void disconnect_producers();
   void leave();  // all clients disconnect
   bool idle() const;
 

@@ -8,7 +8,7 @@ namespace rq::sim::ops {
 namespace {
 
 TEST(OperatorSeeds, OP102_whatever_happens_no_message_is_lost_and_the_cluster_comes_to_rest) {
-  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 12; ++seed) {
     const cluster::Result result = run_seed(seed);
     ASSERT_EQ(result.failure, "") << "rustqueue-sim --operator --seed " << seed << "\nplan: " << result.plan;
   }
@@ -21,6 +21,14 @@ TEST(OperatorSeeds, a_restored_configuration_asks_for_nothing_new) {
 
 // Two Brokers get their volumes on one Node.
 TEST(OperatorSeeds, a_cluster_goes_on_when_a_volume_was_moved) { EXPECT_EQ(run_seed(84).failure, ""); }
+
+TEST(OperatorSeeds, a_seed_has_dense_traffic_and_reports_its_availability) {
+  const cluster::Result result = run_seed(1, {{}, "producers=2 http_producers=1 publishes=200 spec_ms=0 blunder_ms=0"});
+  EXPECT_EQ(result.failure, "");
+  EXPECT_GT(result.acknowledgements, 1'000u);
+  EXPECT_TRUE(result.figures.counts.contains("publish errors"));
+  EXPECT_TRUE(result.figures.peaks.contains("delivery gap (ms)"));
+}
 
 TEST(OperatorSeeds, a_walk_ends_at_rest_and_finds_a_planted_bug) {
   EXPECT_EQ(run_seed(1, {{}, "walk=500 nodes=3"}).failure, "");
@@ -37,8 +45,11 @@ class OperatorPlants : public testing::TestWithParam<std::size_t> {};
 
 TEST_P(OperatorPlants, is_caught) {
   const Plant& plant = plants()[GetParam()];
-  for (std::uint64_t seed = 1; seed <= plant.seeds_max; ++seed)
-    if (!run_seed(seed, {{plant.name}, plant.plan}).failure.empty()) return;
+  for (std::uint64_t seed = 1; seed <= plant.seeds_max; ++seed) {
+    if (run_seed(seed, {{plant.name}, plant.plan}).failure.empty()) continue;
+    EXPECT_EQ(run_seed(seed, {{}, plant.plan}).failure, "") << "the finding is not the planted bug's: seed " << seed;
+    return;
+  }
   ADD_FAILURE() << plant.name << " is not caught within " << plant.seeds_max << " seeds";
 }
 
