@@ -190,7 +190,8 @@ if(RQ_FAULT_INJECTION)
   set_source_files_properties(services/rustqueue-sim/allocator.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 endif()
 # Run once at the start, and CLI11 is the costliest header here.
-file(GLOB command_lines CONFIGURE_DEPENDS services/*/command_line.cc services/rustqueuectl/usage.cc services/rustqueuectl/completion.cc)
+file(GLOB command_lines CONFIGURE_DEPENDS services/*/command_line.cc services/rustqueuectl/usage.cc services/rustqueuectl/queue_usage.cc
+     services/rustqueuectl/completion.cc)
 set_source_files_properties(${command_lines} PROPERTIES COMPILE_OPTIONS -O0 SKIP_PRECOMPILE_HEADERS ON)
 
 # rustqueued-crash: the worker of tests/kill, which kills itself at a crash point. Every other program is without them.
@@ -258,7 +259,8 @@ if(GTest_FOUND AND RQ_FAULT_INJECTION AND NOT RQ_FUZZ)
   rq_test(console simconsole rustqueue-console_options)
   rq_test(services rustqueue-discovery_options rustqueue-proxy_options)
   rq_test(ctl simulator simpods ctl operator)
-  target_sources(test_ctl PRIVATE services/rustqueuectl/command_line.cc services/rustqueuectl/usage.cc services/rustqueuectl/completion.cc)
+  target_sources(test_ctl PRIVATE services/rustqueuectl/command_line.cc services/rustqueuectl/usage.cc services/rustqueuectl/completion.cc
+                 services/rustqueuectl/queue_usage.cc services/rustqueuectl/queue_options.cc)
   rq_test(storage storage simio)
   rq_test(queue queue simio)
   rq_test(broker simulator)

@@ -22,6 +22,19 @@ OBSERVE_PACKAGES="chromium-headless-shell prometheus"  # scripts/observe only
 say() { printf '== %s\n' "$*" >&2; }
 die() { printf 'Error: %s\n' "$*" >&2; exit 1; }
 
+# with_admin_token <CONFIG >CONFIG: adds an admin token to a Broker's configuration, and creates the token where rustqueuectl finds it.
+with_admin_token() {
+  local token=${XDG_STATE_HOME:-$HOME/.local/state}/rustqueue/admin.token
+  if [ ! -s "$token" ]; then
+    mkdir -p "${token%/*}"
+    (umask 077 && od -An -N32 -tx1 /dev/urandom | tr -d ' \n' >"$token")
+  fi
+  TOKEN_KEY="admin_token_file = '''$token'''" awk '
+    { print }
+    /^[ \t]*\[security\]/ { print ENVIRON["TOKEN_KEY"]; added = 1 }
+    END { if (!added) print "[security]\n" ENVIRON["TOKEN_KEY"] }'
+}
+
 # A seed that the commit decides: each one is tried with draws of its own, and what passed once passes again.
 commit_seed() {
   local commit

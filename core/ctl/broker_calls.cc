@@ -2,151 +2,50 @@
 
 #include <fmt/format.h>
 
-#include <boost/json/parse.hpp>
-#include <utility>
+#include <algorithm>
 
 #include "core/base/host_port.h"
-#include "core/base/text.h"
-#include "core/ctl/table.h"
+#include "core/ctl/responses.h"
 
 namespace rq::ctl {
 namespace {
 
-constexpr std::uint32_t kAnswerBytesMax = 256 << 20;  // some 500,000 Channels
-constexpr std::size_t kReasonBytesMax = 200;
-
-// {"message":"E_STORAGE","detail":"..."} as a Broker writes it, or whatever else it is.
-std::string reason_in(std::string_view body) {
-  boost::json::error_code ec;
-  const kube::Json document = boost::json::parse({body.data(), body.size()}, ec);
-  const std::string_view code = ec ? std::string_view() : kube::text_at(document, {"message"});
-  if (code.empty()) return printable(trimmed(body.substr(0, kReasonBytesMax), " \t\r\n"));
-  const std::string_view detail = kube::text_at(document, {"detail"});
-  return printable(std::string(code) + (detail.empty() ? "" : ": ") + std::string(detail));
-}
-
-std::string refusal(int status, std::string_view body) {
-  if (status / 100 == 3) return fmt::format("{}: unexpected redirect; Brokers never redirect", status);
-  const std::string why = reason_in(body);
-  return fmt::format("{}{}{}", status, why.empty() ? "" : " ", why);
-}
+constexpr std::uint32_t kAnswerBytesMax = 256 << 20;  // some 500,000 Channels, or the largest message as base64
 
 }  // namespace
 
-BrokerCalls::BrokerCalls(io::Host& host, kube::Client& api, std::string name_space, Route route)
-    : api_(api),
-      name_space_(std::move(name_space)),
-      route_(route),
-      http_(host, {.connections_max = kAtOnceMax, .connections_by_origin_max = 1}) {}
-
-void BrokerCalls::start(Question question, std::vector<Broker> brokers) {
-  RQ_CHECK(open() == 0);
-  question_ = std::move(question);
-  for (Broker& broker : brokers) waiting_.push_back({std::move(broker)});
-}
-
-std::vector<std::string> BrokerCalls::asked() const {
-  std::vector<std::string> out;
-  for (const auto& [id, asked] : direct_) out.push_back(asked.broker.name);
-  for (const auto& [id, asked] : proxied_) out.push_back(asked.broker.name);
+// Values are checked names, numbers and ids, of which only the # of #ephemeral needs an escape.
+std::string target_of(std::string_view path, Parameters parameters) {
+  std::string out(path);
+  for (const auto& [name, value] : parameters) {
+    if (value.empty()) continue;
+    out.append(out.size() == path.size() ? "?" : "&").append(name).append("=");
+    for (const char c : value) out += c == '#' ? std::string("%23") : std::string(1, c);
+  }
   return out;
 }
 
-void BrokerCalls::settle(Now now) {
-  hear();
-  while (!waiting_.empty() && direct_.size() + proxied_.size() < kAtOnceMax) {
-    Asked next = std::move(waiting_.front());
-    waiting_.pop_front();
-    ask(std::move(next), now);
-  }
-  http_.settle(now);
-}
+BrokerCalls::BrokerCalls(io::Host& host, kube::Client& api, const Command& command)
+    : api_(api), command_(command), direct_(host, {.in_flight_max = kAtOnceMax}) {}
 
-Instant BrokerCalls::next_deadline() const {
-  const bool more = !waiting_.empty() && direct_.size() + proxied_.size() < kAtOnceMax;
-  return more || !answers_.empty() ? Instant{} : http_.next_deadline();
-}
-
-void BrokerCalls::ask(Asked asked, Now now) {
-  const Broker& broker = asked.broker;
-  if (broker.ip.empty()) return tell(broker, "has no address yet: " + (broker.state.empty() ? "its Pod is new" : broker.state));
-  if (route_ == Route::proxied || !asked.before.empty() || (route_ == Route::either && out_of_reach_)) {
-    kube::Request request{.verb = question_.method == "GET" ? kube::Verb::get : kube::Verb::create,
-                          .resource = kPods,
-                          .name_space = name_space_,
-                          .name = fmt::format("{}:{}", broker.name, kPort),
-                          .subresource = "proxy",
-                          .path = question_.target,
-                          .limit_ns = question_.limit_ns};
-    if (!question_.token.empty()) request.headers.add("X-RustQueue-Token", question_.token);
-    const kube::RequestId id = api_.start(std::move(request), now);
-    proxied_.emplace(id, std::move(asked));
-    return;
-  }
-  http::Call call{.origin = {.address = join_host_port(broker.ip, kPort)},
-                  .method = question_.method,
-                  .target = question_.target,
-                  .gather_bytes_max = kAnswerBytesMax,
-                  .repeatable = question_.method == "GET",
-                  .limits = {.connect_ns = kConnectNs, .all_ns = question_.limit_ns}};
-  // The API server keeps Authorization to itself, so Brokers take this one as well.
-  if (!question_.token.empty()) call.headers.add("X-RustQueue-Token", question_.token);
-  const http::CallId id = http_.start(std::move(call), now);
-  direct_.emplace(id, std::move(asked));
-}
-
-void BrokerCalls::hear() {
-  while (const auto event = http_.next()) {
-    const auto found = direct_.find(event->id);
-    if (found == direct_.end()) continue;
-    Asked asked = std::move(found->second);
-    direct_.erase(found);
-    if (event->what == http::CallEvent::What::failed) {
-      const http::CallFailure& why = event->failure;
-      const bool nobody = why.stage == http::CallFailure::Stage::connecting;
-      const std::string reason = fmt::format("{}: {}", join_host_port(asked.broker.ip, kPort), why.reason);
-      out_of_reach_ = out_of_reach_ || nobody;
-      if (nobody && route_ == Route::either) {
-        asked.before = reason;
-        waiting_.push_front(std::move(asked));
-      } else {
-        tell(asked.broker, reason + (nobody ? " (omit --direct to connect through the API server)" : ""));
-      }
-      continue;
-    }
-    out_of_reach_ = false;
-    const int status = http_.head(event->id).status;
-    const Slice body = http_.body(event->id);
-    const std::string_view text = text_of(body.bytes());
-    if (status != 200) {
-      tell(asked.broker, refusal(status, text));
-      continue;
-    }
-    boost::json::error_code ec;
-    kube::Json document = boost::json::parse({text.data(), text.size()}, ec);
-    if (ec || !document.is_object()) {
-      tell(asked.broker, "the response is not a JSON object");
-    } else {
-      answers_.push_back({asked.broker.name, std::move(document)});
-    }
+void BrokerCalls::set_brokers(std::span<const Broker> brokers) {
+  const bool direct_first =
+      !on_kubernetes(command_) || command_.route == Route::direct || (command_.route == Route::either && command_.in_pod);
+  for (const Broker& broker : brokers) {
+    Link& link = links_.try_emplace(broker.name, Link{broker, direct_first ? Way::direct : Way::proxied}).first->second;
+    if (link.broker.address != broker.address) link.identified = false;
+    link.broker = broker;
   }
 }
 
-bool BrokerCalls::take(kube::Event& event) {
-  const auto found = proxied_.find(event.id);
-  if (found == proxied_.end()) return false;
-  const Asked asked = std::move(found->second);
-  proxied_.erase(found);
-  if (event.what == kube::Event::What::done) {
-    answers_.push_back({asked.broker.name, std::move(event.object)});
-    return true;
-  }
-  const kube::Failure& why = event.failure;
-  std::string reason = "through the API server: ";
-  // What a Broker refuses comes as the API server got it.
-  reason += why.status != 0 && why.reason.empty() ? refusal(why.status, why.message) : why.text();
-  tell(asked.broker, asked.before.empty() ? reason : asked.before + "; " + reason);
-  return true;
+void BrokerCalls::ask(const std::string& broker, Question question, Now now) {
+  Link& link = links_.at(broker);
+  RQ_CHECK(link.step == Step::idle);
+  link.question = std::move(question);
+  link.step = Step::due;
+  link.due_at = now.mono;
+  link.uncertain = false;
+  link.last_failure.clear();
 }
 
 std::optional<Answer> BrokerCalls::next() {
@@ -154,6 +53,148 @@ std::optional<Answer> BrokerCalls::next() {
   Answer out = std::move(answers_.front());
   answers_.pop_front();
   return out;
+}
+
+std::string BrokerCalls::awaited() const {
+  std::string out;
+  for (const auto& [name, link] : links_)
+    if (link.step != Step::idle)
+      out +=
+          fmt::format("{}{}{}", out.empty() ? "" : ", ", name, link.last_failure.empty() ? "" : " (" + link.last_failure + ")");
+  return out;
+}
+
+const std::string& BrokerCalls::nsq_address(const std::string& broker) const { return links_.at(broker).nsq_address; }
+
+// ---- the turn
+
+std::size_t BrokerCalls::in_flight() const {
+  return static_cast<std::size_t>(std::ranges::count_if(links_, [](const auto& entry) { return entry.second.step > Step::due; }));
+}
+
+void BrokerCalls::settle(Now now) {
+  while (const auto reply = direct_.next()) take_direct(*reply, now);
+  std::size_t busy = in_flight();
+  for (auto& [name, link] : links_) {
+    if (link.step != Step::due || link.due_at > now.mono || busy >= kAtOnceMax) continue;
+    send(link, now);
+    if (link.step > Step::due) ++busy;
+  }
+  direct_.settle(now);
+}
+
+Instant BrokerCalls::next_deadline() const {
+  Instant next = answers_.empty() ? direct_.next_deadline() : Instant{};
+  if (in_flight() >= kAtOnceMax) return next;
+  for (const auto& [name, link] : links_)
+    if (link.step == Step::due) next = std::min(next, link.due_at);
+  return next;
+}
+
+// ---- one attempt
+
+void BrokerCalls::send(Link& link, Now now) {
+  const Broker& broker = link.broker;
+  const Question& question = link.question;
+  if (broker.address.empty()) return conclude(link, {.broker = broker.name, .failure = broker.absence, .temporary = true}, now);
+  if (link.way == Way::direct) {
+    const bool harmless = question.target == "/v1/health" && question.token.empty() && !on_kubernetes(command_);
+    // The proxy passes /info on to some Broker, but answers /v1/health itself. Only a user can mistake it for a Broker.
+    return send_direct(link, link.identified || harmless ? Step::asking
+                             : command_.brokers.empty()  ? Step::identity
+                                                         : Step::health);
+  }
+  kube::Request request{.verb = question.method == "GET" ? kube::Verb::get : kube::Verb::create,
+                        .resource = kPods,
+                        .name_space = command_.name_space,
+                        .name = fmt::format("{}:{}", broker.name, kBrokerHttpPort),
+                        .subresource = "proxy",
+                        .path = question.target,
+                        .limit_ns = question.limit_ns,
+                        .raw = question.body};
+  // The API server keeps Authorization to itself, so Brokers accept this header as well.
+  if (!question.token.empty()) request.headers.add("X-RustQueue-Token", question.token);
+  link.step = Step::asking;
+  link.request = api_.start(std::move(request), now);
+}
+
+void BrokerCalls::send_direct(Link& link, Step step) {
+  link.step = step;
+  admin::Request request{
+      .target = step == Step::health ? "/v1/health" : "/info", .connect_ns = kConnectNs, .timeout_ns = kIdentityNs};
+  if (step == Step::asking) {
+    const Question& question = link.question;
+    request = {.method = question.method,
+               .target = question.target,
+               .body = question.body.empty() ? Slice() : Slice::copy_of(bytes_of(question.body)),
+               .content_type = question.json ? "application/json" : "application/octet-stream",
+               .token = question.token,
+               .idempotent = question.repeatable,
+               .response_bytes_max = kAnswerBytesMax,
+               .connect_ns = kConnectNs,
+               .timeout_ns = question.limit_ns};
+  }
+  direct_.start(std::move(request), admin::Broker{link.broker.name, link.broker.address});
+}
+
+void BrokerCalls::take_direct(const admin::Reply& reply, Now now) {
+  Link& link = links_.at(reply.broker);
+  Answer answer = answer_of(link.broker, command_, reply);
+  if (!reply.responded()) link.identified = false;  // another host may have the address by the next attempt
+  if (link.step == Step::asking) return conclude(link, std::move(answer), now);
+  check_identity(link, std::move(answer), now);
+}
+
+void BrokerCalls::check_identity(Link& link, Answer answer, Now now) {
+  answer.may_have_happened = false;
+  const bool not_serving = link.step == Step::identity && answer.status == 503;
+  if (answer.status == 0 || not_serving) return conclude(link, std::move(answer), now);
+  const bool is_proxy = kube::find(answer.document, {"brokers"}) != nullptr;
+  if (link.step == Step::health && !is_proxy) return send_direct(link, Step::identity);
+  const std::string mismatch = is_proxy ? "this is the proxy or discovery, not a Broker; give discovery's address to --lookup"
+                                        : identity_mismatch(link.broker, command_, answer.document);
+  if (!mismatch.empty()) {
+    const std::string place = link.broker.address == link.broker.name ? "" : link.broker.address + ": ";
+    return conclude(link, {.broker = link.broker.name, .failure = place + mismatch}, now);
+  }
+  link.identified = true;
+  const auto port = static_cast<std::uint16_t>(kube::number_at(answer.document, {"tcp_port"}).value_or(0));
+  link.nsq_address = join_host_port(host_of(link.broker.address), port);
+  send_direct(link, Step::asking);
+}
+
+void BrokerCalls::take(const kube::Event& event, Now now) {
+  for (auto& [name, link] : links_) {
+    if (link.request != event.id) continue;
+    link.request = kube::RequestId::none;
+    return conclude(link, answer_of(link.broker, command_, event), now);
+  }
+}
+
+// An attempt has ended. It is followed by one on the other way, by one after a pause, or by the answer.
+void BrokerCalls::conclude(Link& link, Answer answer, Now now) {
+  link.uncertain = link.uncertain || (answer.may_have_happened && link.question.method != "GET");
+  const bool may_repeat = link.question.repeatable || !link.uncertain;
+  const bool two_ways = on_kubernetes(command_) && command_.route == Route::either && !link.broker.address.empty();
+  const std::string other_failure = std::exchange(link.other_failure, {});
+  link.step = Step::due;
+  link.due_at = now.mono;
+  if (answer.status == 0 && two_ways && may_repeat) {
+    link.way = link.way == Way::direct ? Way::proxied : Way::direct;  // back to the first one if both have failed
+    if (other_failure.empty()) {
+      link.other_failure = std::move(answer.failure);
+      return;
+    }
+    answer.failure = other_failure + "; " + answer.failure;
+  }
+  if (!answer.failure.empty() && answer.temporary && may_repeat && now.mono < link.question.retry_until) {
+    link.last_failure = std::move(answer.failure);
+    link.due_at = now.mono + kPauseNs;
+    return;
+  }
+  link.step = Step::idle;
+  answer.may_have_happened = link.uncertain && !answer.failure.empty();
+  answers_.push_back(std::move(answer));
 }
 
 }  // namespace rq::ctl

@@ -1,74 +1,101 @@
-// One question to the HTTP port of each Broker Pod, a few at a time.
+// Requests to the HTTP ports of the Brokers, directly or through the Pod proxy of the API server. Each Broker has at most one.
 //
-//  I1 A Pod is asked at its own address or through the API server. With Route::either the second way is taken when no connection
-//     stood, so nothing is asked twice; the Pods behind it in the list go that way at once until one has answered directly.
-//  I2 Each Pod has one answer, be it why there is none.
+//  I1 Nothing but a request for its identity goes to an address directly until it has identified itself as the expected Broker.
+//     A Pod IP may belong to an unrelated host of the local network, which must not see a token.
+//  I2 With Route::either, the other way is tried when the first one does not reach the Broker. The way that worked is kept.
+//  I3 A request that may have had its effect is sent again only if it is repeatable.
+//  I4 Every question gets exactly one answer, which may say why there is no response.
 #pragma once
 
 #include <cstdint>
 #include <deque>
+#include <initializer_list>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
-#include <vector>
+#include <utility>
 
+#include "core/admin/broker_client.h"
 #include "core/ctl/brokers.h"
-#include "core/http/client.h"
 #include "core/kube/client.h"
 
 namespace rq::ctl {
 
 struct Question {
-  std::string method = "GET", target = "/v1/stats";
-  std::string token{};                   // empty: none is shown
-  std::int64_t limit_ns = 30 * kSecond;  // CallLimits::kNone: as long as it takes
+  std::string method = "GET", target = "/";
+  std::string body{};
+  bool json = false;                     // the body is JSON
+  std::string token{};                   // empty: none is sent
+  std::int64_t limit_ns = 30 * kSecond;  // of each attempt; CallLimits::kNone: as long as it takes
+  bool repeatable = true;
+  Instant retry_until{};  // a temporary failure before this time is followed by another attempt
 };
 
 struct Answer {
   std::string broker;
-  kube::Json document{};
-  std::string failure{};  // empty: there is a document
+  kube::Json document{};  // of the response, or of the Broker's refusal
+  std::string failure{};  // empty: the Broker has done it
+  int status = 0;         // 0 unless the Broker responded
+  std::string code{};     // of a refusal, such as "E_THROTTLED"
+  bool temporary = false, may_have_happened = false;
+
+  bool target_missing() const { return code == "TOPIC_NOT_FOUND" || code == "CHANNEL_NOT_FOUND"; }
 };
+
+// A path with its query. Parameters without a value are left out.
+using Parameters = std::initializer_list<std::pair<std::string_view, std::string_view>>;
+std::string target_of(std::string_view path, Parameters parameters);
 
 class BrokerCalls {
  public:
   static constexpr std::size_t kAtOnceMax = 16;
-  static constexpr std::uint16_t kPort = 4151;
-  static constexpr std::int64_t kConnectNs = 2 * kSecond;
+  static constexpr std::int64_t kConnectNs = 2 * kSecond, kIdentityNs = 5 * kSecond, kPauseNs = 500 * kMillisecond;
 
-  BrokerCalls(io::Host& host, kube::Client& api, std::string name_space, Route route);
+  BrokerCalls(io::Host& host, kube::Client& api, const Command& command);
 
-  void start(Question question, std::vector<Broker> brokers);  // when none is asked
-  std::size_t open() const { return waiting_.size() + direct_.size() + proxied_.size(); }
-  std::vector<std::string> asked() const;  // who has not answered yet, and was asked
+  void set_brokers(std::span<const Broker> brokers);  // adds new ones, and takes the new addresses of known ones
+  void ask(const std::string& broker, Question question, Now now);
+  std::optional<Answer> next();
+  std::string awaited() const;                                      // the Brokers that owe an answer, each with its last failure
+  const std::string& nsq_address(const std::string& broker) const;  // of one that has answered directly
 
   // --- the turn
-  void expire(Now now) { http_.expire(now); }
+  void expire(Now now) { direct_.expire(now); }
+  void take(const kube::Event& event, Now now);  // of the API server; ignores those of other requests
   void settle(Now now);
   Instant next_deadline() const;
-  bool take(kube::Event& event);  // of the API server; false: it is of somebody else's request
-  std::optional<Answer> next();
 
  private:
-  struct Asked {
+  enum class Way : std::uint8_t { direct, proxied };
+  enum class Step : std::uint8_t { idle, due, health, identity, asking };
+  struct Link {
     Broker broker;
-    std::string before{};  // why the direct way failed
+    Way way;
+    Step step = Step::idle;
+    Instant due_at{};
+    Question question{};
+    kube::RequestId request = kube::RequestId::none;
+    bool identified = false;  // at its direct address
+    bool uncertain = false;   // an attempt at this question may have had its effect
+    std::string nsq_address{};
+    std::string other_failure{};  // of the way that this attempt took first
+    std::string last_failure{};
   };
-  void hear();
-  void ask(Asked asked, Now now);
-  void tell(const Broker& broker, std::string failure) { answers_.push_back({broker.name, {}, std::move(failure)}); }
+
+  std::size_t in_flight() const;
+  void send(Link& link, Now now);
+  void send_direct(Link& link, Step step);
+  void take_direct(const admin::Reply& reply, Now now);
+  void check_identity(Link& link, Answer answer, Now now);
+  void conclude(Link& link, Answer answer, Now now);
 
   kube::Client& api_;
-  const std::string name_space_;
-  const Route route_;
-  http::Client http_;
-  Question question_;
-  std::deque<Asked> waiting_;
-  std::map<http::CallId, Asked> direct_;
-  std::map<kube::RequestId, Asked> proxied_;
+  const Command& command_;
+  admin::BrokerClient direct_;
+  std::map<std::string, Link> links_;
   std::deque<Answer> answers_;
-  bool out_of_reach_ = false;  // the latest direct attempt found nobody
 };
 
 }  // namespace rq::ctl

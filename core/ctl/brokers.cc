@@ -5,6 +5,7 @@
 #include <tuple>
 
 #include "core/api/names.h"
+#include "core/base/host_port.h"
 #include "core/ctl/json_text.h"
 #include "core/ctl/table.h"
 
@@ -46,6 +47,8 @@ std::vector<Broker> read_brokers(std::span<const kube::Json> pods) {
     broker.revision = kube::text_at(pod, {"metadata", "annotations", api::kRevisionAnnotation});
     broker.state = state_of(pod);
     broker.ready = is_ready(pod);
+    if (!broker.ip.empty()) broker.address = join_host_port(broker.ip, kBrokerHttpPort);
+    broker.absence = "has no address yet: " + (broker.state.empty() ? "its Pod is new" : broker.state);
     out.push_back(std::move(broker));
   }
   std::ranges::sort(out, {}, [](const Broker& broker) { return std::tuple(broker.name.size(), broker.name); });

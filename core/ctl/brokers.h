@@ -1,4 +1,4 @@
-// The Broker Pods of one RustQueue object.
+// The Brokers of a cluster: the Pods of a RustQueue object, or addresses.
 #pragma once
 
 #include <span>
@@ -14,10 +14,15 @@ namespace rq::ctl {
 
 using api::kPods;
 
+inline constexpr std::uint16_t kBrokerHttpPort = 4151;
+
 struct Broker {
-  std::string name, node, ip, revision;  // empty: it has none yet
-  std::string state;                     // "Running", or what keeps it from that: "ImagePullBackOff"
+  std::string name{}, node{}, ip{}, revision{};  // empty: it has none yet
+  std::string state{};                           // "Running", or what keeps it from that: "ImagePullBackOff"
   bool ready = false;
+  std::string address{};      // "host:port" of its HTTP port
+  std::string absence{};      // why it has no address
+  std::uint64_t node_id = 0;  // that discovery lists; 0 if it is unknown
 };
 
 std::string labels_of_brokers(std::string_view queue);  // a selector

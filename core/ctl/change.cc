@@ -5,6 +5,7 @@
 #include <boost/json/value.hpp>
 #include <utility>
 
+#include "core/base/text.h"
 #include "core/ctl/size.h"
 
 namespace rq::ctl {
@@ -43,7 +44,7 @@ tl::expected<Change, std::string> approval(const Json& queue) {
 Change growth(const std::string& size, const Json& queue) {
   Change out{in_spec("storageSize", Json(size)), fmt::format("requested a volume size of {} for each Broker", size)};
   const std::string_view before = kube::text_at(queue, {"spec", "storageSize"});
-  const auto old_bytes = bytes_of(before), new_bytes = bytes_of(size);
+  const auto old_bytes = size_in_bytes(before), new_bytes = size_in_bytes(size);
   if (old_bytes && new_bytes && *new_bytes < *old_bytes)
     out.notes.push_back(fmt::format(
         "warning: {} is less than {}, and volumes cannot shrink: if a volume is larger, the operator is blocked until the "
@@ -65,13 +66,23 @@ Change restart(const Json& queue, WallTime now) {
   return out;
 }
 
-Change maintenance(const Command& command, const Json& queue, bool begin) {
+tl::expected<Change, std::string> maintenance(const Command& command, const Json& queue, bool begin) {
+  std::string_view held = kube::text_at(queue, {"spec", "maintenance", "broker"});
+  if (!kube::flag_at(queue, {"spec", "maintenance", "enabled"}, true)) held = {};
+  if (!begin && !held.empty() && held != command.argument)
+    return tl::unexpected(fmt::format("{} is not in maintenance, but {} is", command.argument, held));
+  const auto brokers = static_cast<std::uint64_t>(kube::number_at(queue, {"status", "desiredBrokers"}).value_or(0));
+  const auto ordinal = command.argument.starts_with(command.name + "-")
+                           ? parse_decimal(command.argument.substr(command.name.size() + 1))
+                           : std::nullopt;
+  if (brokers > 0 && (begin || held != command.argument) && ordinal.value_or(brokers) >= brokers)
+    return tl::unexpected(
+        fmt::format("there is no Broker {0}; the Brokers are {1}-0 to {1}-{2}", command.argument, command.name, brokers - 1));
   Change out{in_spec("maintenance", {{"broker", command.argument}, {"enabled", begin}}),
              begin ? fmt::format("requested maintenance of {}: it will refuse publishes and deliver its remaining messages",
                                  command.argument)
                    : fmt::format("ending maintenance of {}: it will accept publishes again", command.argument)};
-  const std::string_view held = kube::text_at(queue, {"spec", "maintenance", "broker"});
-  if (!held.empty() && held != command.argument && kube::flag_at(queue, {"spec", "maintenance", "enabled"}, true))
+  if (!held.empty() && held != command.argument)
     out.notes.push_back(fmt::format("this ends maintenance of {}: only one Broker can be in maintenance at a time", held));
   return out;
 }

@@ -5,9 +5,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/hex.h"
+#include "core/base/host_port.h"
 #include "core/base/text.h"
+#include "core/ctl/brokers.h"
 #include "core/ctl/size.h"
 #include "core/ctl/table.h"
+#include "core/nsq/names.h"
 
 namespace rq::ctl {
 namespace {
@@ -22,7 +26,66 @@ bool is_topic_name(std::string_view text) {
   return std::ranges::all_of(text, [](char c) { return is_inner(lower(c)) || c == '_' || c == '#'; });
 }
 
+// "2" and "pod/q-2" mean q-2.
+void complete_pod_name(std::string& name, const std::string& queue) {
+  if (name.starts_with("pod/")) name.erase(0, 4);
+  if (!name.empty() && std::ranges::all_of(name, is_digit)) name.insert(0, queue + "-");
+}
+
+std::string check_name(std::string_view kind, std::string& name) {
+  name = trimmed(name, kBlanks);
+  if (nsq::valid_name(name)) return {};
+  return fmt::format("\"{}\" is not a valid {} name: names have 1 to 64 characters from A-Z a-z 0-9 . _ -", printable(name),
+                     kind);
+}
+
+std::string check_target(Command& command) {
+  std::string wrong = check_name("Topic", command.argument);
+  if (wrong.empty() && !command.channel.empty()) wrong = check_name("Channel", command.channel);
+  if (wrong.empty() && !command.via.empty()) wrong = check_name("Channel", command.via);
+  if (!wrong.empty() || command.id.empty()) return wrong;
+  command.id = lower(trimmed(command.id, kBlanks));
+  return parse_hex16(command.id) ? "" : fmt::format("\"{}\" is not a message id of 16 hexadecimal digits", printable(command.id));
+}
+
+std::string check_place(Command& command) {
+  const bool drains = command.action == Action::drain_begin || command.action == Action::drain_end;
+  if (on_kubernetes(command)) {
+    complete_pod_name(command.broker, command.name);
+    return drains ? "on Kubernetes the operator drains Brokers; use `maintenance`, or name Brokers with --brokers or --lookup"
+                  : "";
+  }
+  command.broker = read_broker_address(command.broker).value_or(command.broker);
+  return asks_brokers(command.action) ? "" : "this command needs Kubernetes, so it cannot be combined with --brokers or --lookup";
+}
+
 }  // namespace
+
+std::optional<std::string> read_broker_address(std::string_view text) {
+  text = trimmed(text, kBlanks);
+  const auto url = http::parse_url(text.find("://") == text.npos ? "http://" + std::string(text) : std::string(text));
+  if (!url || url->https || url->target != "/") return std::nullopt;
+  return split_host_port(url->authority) ? url->address() : join_host_port(url->host, kBrokerHttpPort);
+}
+
+std::optional<std::string> read_token(std::string_view text) {
+  text = trimmed(text, kBlanks);
+  const bool sendable = std::ranges::all_of(text, [](char c) { return static_cast<unsigned char>(c) >= ' ' && c != '\x7f'; });
+  return sendable && !text.empty() ? std::optional(std::string(text)) : std::nullopt;
+}
+
+std::string shell_word(std::string_view text) {
+  const auto is_plain = [](char c) { return is_inner(lower(c)) || std::string_view("_/:=,@").find(c) != std::string_view::npos; };
+  if (!text.empty() && std::ranges::all_of(text, is_plain)) return std::string(text);
+  std::string out = "'";
+  for (const char c : text) out += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  return out + "'";
+}
+
+std::string no_brokers_text(const Command& command) {
+  return on_kubernetes(command) ? fmt::format("RustQueue \"{}\" has no Broker Pods", command.name)
+                                : "the lookup server lists no Brokers";
+}
 
 bool is_kube_name(std::string_view text) {
   constexpr std::string_view kNoEnd = "-.";
@@ -36,6 +99,8 @@ std::string check(Command& command) {
     if (!is_kube_name(*name))
       return fmt::format("{} \"{}\": Kubernetes names may contain only lower-case letters, digits and -", what, printable(*name));
   }
+  if (std::string wrong = check_place(command); !wrong.empty()) return wrong;
+  if (names_topic(command.action)) return check_target(command);
   std::string& argument = command.argument;
   argument = trimmed(argument, kBlanks);
   switch (command.action) {
@@ -52,8 +117,7 @@ std::string check(Command& command) {
     }
     case Action::maintenance_begin:
     case Action::maintenance_end:
-      if (argument.starts_with("pod/")) argument.erase(0, 4);
-      if (!argument.empty() && std::ranges::all_of(argument, is_digit)) argument.insert(0, command.name + "-");
+      complete_pod_name(argument, command.name);
       if (argument.empty()) return "the Broker's name is blank";
       if (!is_kube_name(argument))
         return fmt::format("\"{}\" is not a Broker name such as {}-0", printable(argument), command.name);

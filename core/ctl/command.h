@@ -2,18 +2,43 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
+
+#include "core/base/time.h"
+#include "core/http/url.h"
 
 namespace rq::ctl {
 
 enum class Action : std::uint8_t {
   status,
+  // These ask Brokers.
   brokers,
   topics,  // `argument`: one Topic, in detail
   stats,
   scrub,
+  doctor,
+  drain_begin,  // `broker`
+  drain_end,
+  // ... and name a Topic in `argument`, and perhaps a Channel.
+  publish,
+  tail,
+  peek,
+  letters_list,
+  // ... and change it.
+  create,
+  configure,
+  pause,
+  unpause,
+  empty,
+  remove,
+  letters_redrive,
+  letters_purge,
+  letters_move,
+  // These concern the RustQueue object.
   maintenance_begin,  // `argument`: the Broker
   maintenance_end,    // ...
   rollout_status,
@@ -38,6 +63,13 @@ enum class Route : std::uint8_t { either, direct, proxied };
 
 enum class SortBy : std::uint8_t { waiting, in_flight, deferred, stored, age, name };
 
+inline constexpr std::uint64_t kMessageBytesMax = 100 << 20;  // that any Broker accepts
+
+struct Tokens {
+  std::string admin{}, publish{}, registry{}, console{};
+  std::string local_admin{};  // of scripts/run and scripts/cluster; used only if all Brokers are on this machine
+};
+
 struct Command {
   Action action = Action::status;
   std::string name_space = "default", name = "rustqueue";  // of the RustQueue object
@@ -49,17 +81,53 @@ struct Command {
   std::optional<std::int64_t> wait_ns{};  // for the end of what was begun, at most so long
   std::int64_t every_ns = 0;              // after which topics are told again; 0: they are told once
   bool screen = false;                    // ... each time in the place of the last one
+
+  // Where the Brokers are. Without `brokers` and `lookups`, they are the Pods of the RustQueue object.
+  std::vector<std::string> brokers{};  // "host:port" of their HTTP ports
+  std::vector<http::Url> lookups{};
+  std::string broker{};  // only this one is asked
+  bool in_pod = false;   // the program runs in the cluster
+  Tokens tokens{};
+  std::string cluster_flags{};  // the flags that name this cluster, for commands that are suggested
+  std::string invocation{};     // the whole command line without --up-to, for the command that resumes it
+
+  // Of changes.
+  std::string channel{};                       // empty: the command is about the Topic
+  std::optional<std::uint64_t> ttl_seconds{};  // 0: reliable delivery
+  std::map<std::string, std::string> up_to{};  // each Broker's tail, as an interrupted run has read it
+  std::string via{};                           // the Channel of the dead-letter Topic that holds the letters
+  bool yes = false, can_ask = false;           // confirmed in advance; somebody is at a terminal
+  bool freeze = false;                         // of drain
+
+  // Of messages.
+  std::string id{}, state{};  // as the Broker names them
+  std::uint64_t limit = UINT64_MAX, body_bytes = kMessageBytesMax;
+  bool raw = false;                      // print only the bodies, unescaped
+  std::optional<std::string> message{};  // to publish; nothing: standard input has them
+  bool whole = false;                    // standard input is one message
+  std::int64_t defer_ms = 0;
+
+  // Of doctor.
+  std::int64_t interval_ns = 5 * kSecond;
+  std::uint64_t grace_seconds = 60;
 };
 
 constexpr bool changes(Action action) { return action >= Action::maintenance_begin && action != Action::rollout_status; }
-constexpr bool asks_brokers(Action action) {
-  return action == Action::topics || action == Action::stats || action == Action::scrub;
-}
+constexpr bool asks_brokers(Action action) { return action >= Action::brokers && action <= Action::letters_move; }
+constexpr bool is_survey(Action action) { return action >= Action::brokers && action <= Action::scrub; }
+constexpr bool names_topic(Action action) { return action >= Action::publish && action <= Action::letters_move; }
+constexpr bool is_operation(Action action) { return action >= Action::create && action <= Action::letters_move; }
+inline bool on_kubernetes(const Command& command) { return command.brokers.empty() && command.lookups.empty(); }
 
 // What can be said before anything is asked; empty: nothing is wrong. It puts right what has one meaning only: "500gi",
 // "pod/q-2".
 std::string check(Command& command);
 
 bool is_kube_name(std::string_view text);  // of a namespace, an object, a Pod
+// "host:port" of "host", "host:port" or "http://host:port/"; nothing for anything else.
+std::optional<std::string> read_broker_address(std::string_view text);
+std::optional<std::string> read_token(std::string_view text);  // nothing if it is blank or cannot stand in a header
+std::string shell_word(std::string_view text);                 // quoted where a shell needs that
+std::string no_brokers_text(const Command& command);
 
 }  // namespace rq::ctl

@@ -1,6 +1,10 @@
 #include "core/ctl/json_text.h"
 
+#include <fmt/format.h>
+
 #include <boost/json/serialize.hpp>
+
+#include "core/ctl/utf8.h"
 
 namespace rq::ctl {
 namespace {
@@ -35,15 +39,30 @@ void put(std::string& out, const kube::Json& value, std::size_t level) {
   }
 }
 
+// JSON requires escapes only for the C0 controls. Terminals obey others too, which can stand only inside strings.
+std::string without_controls(std::string_view json) {
+  std::string out;
+  out.reserve(json.size());
+  while (!json.empty()) {
+    const Character next = first_character(json);
+    if (next.code >= ' ' && is_control(next.code)) {
+      out += fmt::format("\\u{:04x}", next.code);
+    } else {
+      out += json.substr(0, next.bytes);
+    }
+    json.remove_prefix(next.bytes);
+  }
+  return out;
+}
+
 }  // namespace
 
 std::string pretty(const kube::Json& value) {
   std::string out;
   put(out, value, 0);
-  out += '\n';
-  return out;
+  return without_controls(out) + '\n';
 }
 
-std::string compact(const kube::Json& value) { return boost::json::serialize(value); }
+std::string compact(const kube::Json& value) { return without_controls(boost::json::serialize(value)); }
 
 }  // namespace rq::ctl

@@ -14,7 +14,7 @@ std::size_t end_of_number(std::string_view text) { return std::min(text.find_fir
 
 }  // namespace
 
-std::optional<double> bytes_of(std::string_view size) {
+std::optional<double> size_in_bytes(std::string_view size) {
   const std::string_view number = size.substr(0, end_of_number(size)), unit = size.substr(number.size());
   if (number.empty() || number.front() == '.' || number.back() == '.') return std::nullopt;
   double value = 0, parts = 1;
@@ -46,7 +46,7 @@ std::optional<std::string> read_size(std::string_view text) {
   if (unit.size() > 1 && unit.ends_with('b')) unit.pop_back();
   if (!unit.empty() && unit[0] >= 'a' && unit[0] <= 'z') unit[0] = static_cast<char>(unit[0] - 'a' + 'A');
   std::string size = std::string(number) + unit;
-  const auto bytes = bytes_of(size);
+  const auto bytes = size_in_bytes(size);
   return bytes && *bytes >= 1 ? std::optional(std::move(size)) : std::nullopt;
 }
 

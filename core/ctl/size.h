@@ -11,6 +11,6 @@ namespace rq::ctl {
 std::optional<std::string> read_size(std::string_view text);
 
 // Nothing: it is none that read_size() gives.
-std::optional<double> bytes_of(std::string_view size);
+std::optional<double> size_in_bytes(std::string_view size);
 
 }  // namespace rq::ctl

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/ctl/utf8.h"
 
 namespace rq::ctl {
 namespace {
@@ -23,9 +24,12 @@ std::string grouped(std::uint64_t value) {
 }
 
 std::string printable(std::string_view text) {
-  std::string out(text);
-  std::ranges::replace_if(
-      out, [](char c) { return static_cast<unsigned char>(c) < ' ' || c == '\x7f'; }, ' ');
+  std::string out;
+  while (!text.empty()) {
+    const Character next = first_character(text);
+    out += next.valid && !is_control(next.code) ? text.substr(0, next.bytes) : " ";
+    text.remove_prefix(next.bytes);
+  }
   return out;
 }
 

@@ -1,5 +1,8 @@
 #include "services/program/kube_file.h"
 
+#include <algorithm>
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
 #include <cerrno>
 #include <cstring>
 #include <fstream>
@@ -40,6 +43,15 @@ void refuse_odd_blanks(const fs::path& file, std::string_view text) {
       refuse("{}: line {} has a no-break space; YAML allows only plain spaces", file.string(), line);
     text.remove_prefix(std::min(one.size() + 1, text.size()));
   }
+}
+
+// yaml-cpp rejects two forms that kubectl reads: JSON with surrogate pairs, and lines that end in CR alone.
+std::string for_yaml_parser(std::string text) {
+  boost::json::error_code ec;
+  if (const kube::Json document = boost::json::parse(text, ec); !ec && text.find("\\u") != text.npos)
+    return boost::json::serialize(document);
+  if (text.find('\n') == text.npos) std::ranges::replace(text, '\r', '\n');
+  return text;
 }
 
 }  // namespace
@@ -148,7 +160,7 @@ io::Pem Entry::pem(const char* name) const {
 }
 
 void add_file(KubeFiles& out, const fs::path& file) {
-  const std::string text = read_file(file);
+  const std::string text = for_yaml_parser(read_file(file));
   out.names += (out.names.empty() ? "" : ", ") + file.string();
   YAML::Node root;
   try {

@@ -12,6 +12,7 @@
 #include "core/base/time.h"
 #include "core/ctl/table.h"
 #include "services/rustqueuectl/completion.h"
+#include "services/rustqueuectl/queue_options.h"
 #include "services/rustqueuectl/usage.h"
 
 namespace rq::service {
@@ -133,7 +134,11 @@ std::string take(const CtlWords& words, bool terminal, CtlLine& out) {
     if (std::string wrong = duration("--watch", words.every, command.every_ns); !wrong.empty()) return wrong;
     command.screen = terminal && command.format == Format::table;
   }
-  return {};
+  out.token_file = words.token_file;
+  out.publish_token_file = words.publish_token_file;
+  out.console_token_file = words.console_token_file;
+  const std::string wrong = take_cluster_options(words, command);
+  return wrong.empty() ? take_queue_options(words, terminal, command) : wrong;
 }
 
 int refuse(std::string_view why, int status) {
@@ -162,7 +167,7 @@ std::optional<std::int64_t> read_duration(std::string_view text) {
 }
 
 std::variant<CtlLine, int> parse_ctl_line(std::string_view program, std::vector<std::string> arguments, bool terminal) {
-  CLI::App app{"Inspect and manage a RustQueue cluster on Kubernetes."};
+  CLI::App app{"Inspect and manage a RustQueue cluster, on Kubernetes or by the addresses of its Brokers."};
   app.name(called(program));
   CtlWords words;
   describe_usage(app, words);
@@ -170,6 +175,7 @@ std::variant<CtlLine, int> parse_ctl_line(std::string_view program, std::vector<
     std::cerr << app.help();
     return 2;
   }
+  words.command.invocation = invocation_of(app.get_name(), arguments);
   arguments = as_meant(std::move(arguments));
   std::ranges::reverse(arguments);  // as CLI11 takes them
   try {

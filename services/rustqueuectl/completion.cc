@@ -44,6 +44,7 @@ using Choices = std::vector<std::pair<const char*, std::vector<const char*>>>;
 const Choices& choices() {
   static const Choices all{{"--output", {"table", "plain", "json"}},
                            {"--sort", {"waiting", "in-flight", "deferred", "stored", "age", "name"}},
+                           {"--state", {"waiting", "in-flight", "deferred"}},
                            {"enable|disable", {"enable", "disable"}},
                            {"SHELL", {"bash", "zsh", "fish"}}};
   return all;

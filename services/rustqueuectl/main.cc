@@ -1,17 +1,22 @@
 // rustqueuectl: reads its command line, finds the cluster and runs one command on the real ports.
 #include <unistd.h>
 
+#include <cerrno>
 #include <cstdio>
+#include <cstring>
+#include <fstream>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "core/ctl/ctl.h"
+#include "io/real/process.h"
 #include "services/program/kube_config.h"
 #include "services/program/run.h"
 #include "services/rustqueuectl/command_line.h"
 #include "services/rustqueuectl/completion.h"
+#include "services/rustqueuectl/real_terminal.h"
 
 namespace {
 
@@ -33,27 +38,54 @@ tl::expected<kube::Config, std::string> find_cluster(const service::CtlLine& lin
   return service::find_kube_config(sources);
 }
 
+// The token in a file that the user has named.
+tl::expected<std::string, std::string> token_in(const std::string& path) {
+  if (path.empty()) return "";
+  std::ifstream file(path, std::ios::binary);
+  if (!file) return tl::unexpected(path + ": " + std::strerror(errno));
+  std::string text(64 << 10, '\0');
+  text.resize(static_cast<std::size_t>(file.read(text.data(), static_cast<std::streamsize>(text.size())).gcount()));
+  const auto token = ctl::read_token(text);
+  if (!token) return tl::unexpected(path + ": the file does not hold a token on one line");
+  return *token;
+}
+
+// Where `scripts/run --admin-token` and `scripts/cluster --admin-token` put theirs.
+std::string local_token_path() {
+  const std::string state = real::environment_value("XDG_STATE_HOME");
+  return (state.empty() ? real::environment_value("HOME") + "/.local/state" : state) + "/rustqueue/admin.token";
+}
+
 // The command, or why there is none.
 tl::expected<ctl::Ctl*, std::string> make(const service::CtlLine& line) {
-  auto config = find_cluster(line);
-  if (!config) return tl::unexpected(config.error());
   ctl::Command command = line.command;
-  if (!line.name_space_given) command.name_space = config->name_space;
-  config->user_agent = "rustqueuectl/" RQ_VERSION;
+  const auto admin = token_in(line.token_file), publish = token_in(line.publish_token_file),
+             console = token_in(line.console_token_file);
+  for (const auto* token : {&admin, &publish, &console})
+    if (!*token) return tl::unexpected(token->error());
+  command.tokens = {.admin = *admin, .publish = *publish, .console = *console};
+  command.can_ask = service::can_ask();
+  kube::Config config;
+  if (ctl::on_kubernetes(command)) {
+    auto found = find_cluster(line);
+    if (!found)
+      return tl::unexpected(
+          found.error() + (found.error().starts_with("no Kubernetes") ? "; without Kubernetes, use --brokers or --lookup" : ""));
+    config = std::move(*found);
+    if (!line.name_space_given) command.name_space = config.name_space;
+    if (const std::string wrong = ctl::check(command); !wrong.empty()) return tl::unexpected("the kubeconfig's " + wrong);
+    command.in_pod = config.token_file.starts_with(service::KubeSources{}.pod_account);
+  } else {
+    command.tokens.local_admin = token_in(local_token_path()).value_or("");
+  }
+  config.user_agent = "rustqueuectl/" RQ_VERSION;
   g_ports = &service::real_ports({.log = {.program = "rustqueuectl", .fd = STDERR_FILENO}});
-  return new ctl::Ctl(g_ports->host(), std::move(*config), std::move(command));
+  return new ctl::Ctl(g_ports->host(), std::move(config), std::move(command));
 }
 
 int run(const service::CtlLine& line) {
   const auto program = make(line);
-  if (!program) return service::fail(program.error());
-  const auto show = [&] {
-    print(stdout, (*program)->take_output());
-    print(stderr, (*program)->take_errors());
-  };
-  const io::End& end = service::run(*g_ports, **program, {.server = false, .each_second = show});
-  show();
-  return end.reason.empty() ? end.status : service::fail(end.reason, end.status);
+  return program ? service::run_on_terminal(*g_ports, **program) : service::fail(program.error());
 }
 
 // The first column of what a command prints, without its heading; nothing of one that takes too long for somebody who types.
@@ -69,7 +101,7 @@ std::string names_from(const std::vector<std::string>& arguments) {
                                        print(stdout, ":4\n");
                                        service::leave(0);
                                      }});
-  const std::string text = (*program)->take_output();
+  const std::string text = (*program)->terminal().take_output();
   std::string out;
   for (std::size_t at = text.find('\n') + 1; at != 0 && at < text.size(); at = text.find('\n', at) + 1)
     out.append(text, at, text.find_first_of("\t\n", at) - at).append("\n");

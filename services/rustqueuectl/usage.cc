@@ -1,50 +1,13 @@
 #include "services/rustqueuectl/usage.h"
 
-#include <CLI/CLI.hpp>
+#include "services/rustqueuectl/usage_builder.h"
 
 namespace rq::service {
 namespace {
 
 using ctl::Action;
 
-class Usage {
- public:
-  Usage(CLI::App& app, CtlWords& words) : app_(app), words_(words) {}
-
-  // `examples` are lines of "arguments  # what for".
-  CLI::App* command(CLI::App* parent, const char* name, Action action, const char* what, const std::string& examples) {
-    CLI::App* out = parent->add_subcommand(name, what);
-    out->group("Commands");
-    out->callback([&words = words_, action] { words.command.action = action; });
-    add_examples(out, examples);
-    return out;
-  }
-  void add_examples(CLI::App* to, const std::string& examples) const {
-    std::string text = "Examples:";
-    for (std::size_t at = 0; at < examples.size();) {
-      const std::size_t end = std::min(examples.find('\n', at), examples.size());
-      text += "\n  " + app_.get_name() + " " + examples.substr(at, end - at);
-      at = end + 1;
-    }
-    if (to != &app_) text += "\n\nGlobal flags: " + app_.get_name() + " --help";
-    to->footer(text);
-  }
-  void add_wait(CLI::App* to) {
-    to->add_flag("--wait{10m}", words_.wait, "Wait for completion, up to 10m or --wait=TIME; exit with 1 on failure or timeout");
-  }
-  void add_route(CLI::App* to) {
-    CLI::Option* direct = to->add_flag("--direct", words_.direct, "Connect to Brokers only at their Pod IPs");
-    to->add_flag("--proxied", words_.proxied,
-                 "Connect to Brokers only through the API server (needs RBAC permission for pods/proxy)")
-        ->excludes(direct);
-  }
-
- private:
-  CLI::App& app_;
-  CtlWords& words_;
-};
-
-void add_rollout(Usage& usage, CLI::App& app, CtlWords& words) {
+void add_rollout(UsageBuilder& usage, CLI::App& app, CtlWords& words) {
   CLI::App* rollout = app.add_subcommand("rollout", "Manage rolling updates of the Brokers");
   rollout->group("Commands")->require_subcommand(1);
   usage.add_examples(rollout, "rollout status\nrollout restart --wait\nrollout rollback registry.example/rustqueue:0.10.0");
@@ -90,6 +53,12 @@ void add_global(CLI::App& app, CtlWords& words) {
        "Kubeconfig file (default: KUBECONFIG, then ~/.kube/config, then the Pod's service account)", "PATH");
   text("-s,--server", words.server,
        "API server URL to use without a kubeconfig, such as http://127.0.0.1:8001 for `kubectl proxy`", "URL");
+  text("--brokers", words.brokers, "HTTP addresses of the Brokers, separated by commas, instead of Kubernetes", "LIST")
+      ->check(not_blank());
+  text("--lookup", words.lookup, "HTTP addresses of discovery or nsqlookupd, separated by commas, instead of Kubernetes", "LIST")
+      ->check(not_blank());
+  text("--token-file", words.token_file,
+       "File with the admin token (default: the Secret, or the token of scripts/run and scripts/cluster)", "PATH");
   text("-o,--output", words.output, "Output format (default: table on a terminal, otherwise plain)", "FORMAT")
       ->check(CLI::IsMember({"table", "plain", "json"}, CLI::ignore_case));
 }
@@ -97,7 +66,7 @@ void add_global(CLI::App& app, CtlWords& words) {
 }  // namespace
 
 void describe_usage(CLI::App& app, CtlWords& words) {
-  Usage usage(app, words);
+  UsageBuilder usage(app, words);
   app.set_help_flag("-h,--help", "Print this help and exit");
   app.set_version_flag("-V,--version", "rustqueuectl " RQ_VERSION, "Print the version and exit");
   app.fallthrough();
@@ -106,10 +75,10 @@ void describe_usage(CLI::App& app, CtlWords& words) {
   app.get_formatter()->label("SUBCOMMAND", "COMMAND");
   add_global(app, words);
 
-  usage.add_examples(&app, "status\ntopics --backlog -n prod\nrollout status");
+  usage.add_examples(&app, "doctor -n prod\ntopics --backlog --lookup 127.0.0.1:4161\npeek orders billing\nrollout status");
   usage.command(&app, "status", Action::status, "Show the cluster's phase, current operation and conditions",
                 "status\nstatus -n prod --name orders\nstatus -o json   # the whole RustQueue object");
-  usage.command(&app, "brokers", Action::brokers, "List the Broker Pods", "brokers");
+  usage.command(&app, "brokers", Action::brokers, "List the Brokers", "brokers");
   CLI::App* topics = usage.command(&app, "topics", Action::topics, "List Topics and their backlogs",
                                    "topics                 # all Topics, largest backlog first\n"
                                    "topics --backlog -w    # watch the Topics that have a backlog\n"
@@ -126,6 +95,7 @@ void describe_usage(CLI::App& app, CtlWords& words) {
                                 "stats\nstats -o json | jq '.[].stats.topics'"));
   usage.add_route(
       usage.command(&app, "scrub", Action::scrub, "Verify the checksums of each Broker's sealed segments (no timeout)", "scrub"));
+  add_queue_commands(usage, app, words);
 
   CLI::App* maintenance =
       usage.command(&app, "maintenance", Action::maintenance_begin, "Drain a Broker for maintenance, or return it to service",

@@ -20,6 +20,10 @@ struct CtlWords {
   std::string shell{};          // of `completion`
   bool direct = false, proxied = false;
   bool follow = true;  // of `rollout status`
+  std::string brokers{}, lookup{}, token_file{}, publish_token_file{}, console_token_file{};
+  std::string ttl{}, defer{}, grace{}, interval{};  // durations
+  std::string limit{}, body_bytes{}, up_to{}, message{};
+  bool reliable = false, all = false;
 };
 
 // `app` has the name that the program was called by. It writes into `words`, which outlives it.

@@ -98,22 +98,80 @@ TEST_F(Fleet, AnIpv6AddressHasBrackets) {
   EXPECT_TRUE(asked.err.starts_with("rustqueue-0: [fd00::7]:4151: ")) << asked.err;
 }
 
-// From outside of the cluster its Pod IPs lead nowhere.
-TEST_F(Fleet, BrokersOutOfReachAreAskedThroughTheApiServer) {
-  for (const char* name : {"rustqueue-0", "rustqueue-1"}) add_broker(name);
-  sim::WebServer& pod = add_web_pod("rustqueue-2", kStats);
-  EXPECT_EQ(run("stats --direct").status, 0);
-  out_of_reach = {"rustqueue-0", "rustqueue-1", "rustqueue-2"};
+TEST_F(Fleet, OutsideAPodTheApiServerComesFirst) {
+  sim::WebServer& pod = add_web_pod("rustqueue-0", kStats);
+  out_of_reach = {"rustqueue-0"};
+  const Instant before = world.now();
   const Result found = run("stats");
   EXPECT_EQ(found.status, 0) << found.err;
-  EXPECT_EQ(lines_of(found.out), 3u);
-  EXPECT_NE(pod.heads.back().find("X-RustQueue-Token: the registry\r\n"), std::string::npos);
-  EXPECT_EQ(pod.heads.back().find("Authorization"), std::string::npos);
+  EXPECT_LT(world.now() - before, kSecond);
+  ASSERT_EQ(pod.heads.size(), 1u);
+  EXPECT_TRUE(has(pod.heads[0], "X-RustQueue-Token: the registry\r\n") && !has(pod.heads[0], "Authorization"));
+}
+
+TEST_F(Fleet, EitherWayStandsInForTheOther) {
+  for (const char* name : {"rustqueue-0", "rustqueue-1"}) add_broker(name);
+  in_pod = true;
+  const std::uint64_t before = api.requests();
+  EXPECT_EQ(run("stats").status, 0);
+  EXPECT_EQ(api.requests(), before + 3);  // the object, its Secret and its Pods
+  out_of_reach = {"rustqueue-0", "rustqueue-1"};
+  EXPECT_EQ(run("scrub").status, 0);
   const Result refused = run("stats --direct");
   EXPECT_EQ(refused.status, 1);
-  EXPECT_EQ(lines_of(refused.err), 3u);
-  const Result proxied = run("scrub --proxied");
-  EXPECT_EQ(proxied.status, 0) << proxied.err;
+  EXPECT_EQ(lines_of(refused.err), 2u);
+
+  in_pod = false;
+  out_of_reach.clear();
+  world.partition("api", "rustqueue-1");  // as a NetworkPolicy does
+  EXPECT_EQ(run("stats").status, 0);
+  const Result dropped = run("stats --proxied");
+  EXPECT_EQ(dropped.status, 1);
+  EXPECT_TRUE(has(dropped.err, "spec.networkPolicy.extraFrom")) << dropped.err;
+}
+
+// A Pod IP may lead to any host of the network that the program runs in.
+TEST_F(Fleet, AStrangerAtAPodsAddressGetsNoToken) {
+  sim::WebServer& printer = add_web_pod("rustqueue-0", sim::WebServer::document("{}"));
+  sim::WebServer& staging =
+      add_web_pod("rustqueue-1",
+                  sim::WebServer::document(R"({"node_id":2,"broadcast_address":"rustqueue-1.rustqueue-brokers.staging.svc"})"));
+  const Result refused = run("scrub --direct");
+  EXPECT_EQ(refused.status, 1);
+  EXPECT_TRUE(has(refused.err, ":4151: this is not a RustQueue Broker\n")) << refused.err;
+  EXPECT_TRUE(has(refused.err, ":4151: the Broker there is \"rustqueue-1.rustqueue-brokers.staging.svc\"\n")) << refused.err;
+  for (const sim::WebServer* stranger : {&printer, &staging}) {
+    ASSERT_EQ(stranger->heads.size(), 1u);
+    EXPECT_TRUE(stranger->heads[0].starts_with("GET /info ") && !has(stranger->heads[0], "the admin")) << stranger->heads[0];
+  }
+}
+
+TEST_F(Fleet, TheProxyIsNotTakenForABroker) {
+  sim::WebServer& proxy = add_web_pod("proxy", sim::WebServer::document(R"({"status":"ready","brokers":3})"));
+  const Result refused = run("channel pause orders billing --brokers " + proxy.process().ip());
+  EXPECT_EQ(refused.status, 1);
+  EXPECT_TRUE(has(refused.err, "this is the proxy or discovery, not a Broker")) << refused.err;
+  EXPECT_EQ(proxy.heads.size(), 1u);
+}
+
+TEST_F(Fleet, ABrokerThatDiscoveryHasLostIsReported) {
+  const std::string ip = add_broker("rustqueue-0").process().ip();
+  sim::WebServer& discovery =
+      add_web_pod("discovery", sim::WebServer::document(R"({"expected":2,"producers":[{"broadcast_address":")" + ip +
+                                                        R"(","http_port":4151,"node_id":1}]})"));
+  tokens.admin = "the admin";
+  const Result partly = run("topic create orders --lookup " + ip + ":1," + discovery.process().ip() + ":4151");
+  EXPECT_EQ(partly.status, 1);
+  EXPECT_EQ(partly.out, "created Topic orders on 1 of 2 Brokers\n");
+  EXPECT_TRUE(has(partly.err, "unlisted-1: discovery expects 2 Brokers, but reaches only 1\n")) << partly.err;
+}
+
+TEST_F(Fleet, TheTokenOfTheLocalScriptsStaysOnThisMachine) {
+  const std::string ip = add_broker("rustqueue-0").process().ip();
+  tokens.local_admin = "the admin";
+  const Result refused = run("topic create orders --brokers " + ip);
+  EXPECT_EQ(refused.status, 1);
+  EXPECT_TRUE(has(refused.err, "401 E_UNAUTHORIZED") && has(refused.err, "--token-file")) << refused.err;
 }
 
 TEST_F(Fleet, TopicsSayWhatWaitsAndWhere) {

@@ -5,6 +5,7 @@
 
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
+#include <functional>
 #include <map>
 #include <memory>
 #include <sstream>
@@ -37,7 +38,8 @@ class Cluster : public testing::Test {
     put("rustqueues", "rustqueue",
         R"({"spec":{"image":"rustqueue:1","storageSize":"100Gi","minBrokers":3,"rollout":{"timeoutSeconds":900}}})");
     first_spec = *kube::find(queue(), {"spec"});
-    put_secret("rustqueue-auth", {{"admin-token", "the admin"}, {"registry-token", "the registry"}});
+    put_secret("rustqueue-auth",
+               {{"admin-token", "the admin"}, {"registry-token", "the registry"}, {"console-token", "the console"}});
   }
 
   // ---- objects
@@ -112,10 +114,12 @@ class Cluster : public testing::Test {
             node + R"("},"status":{"phase":"Running","podIP":")" + ip + R"(","conditions":[{"type":"Ready","status":"True"}]}})");
   }
   // A real one, which serves from now on.
-  sim::BrokerProcess& add_broker(const std::string& name) {
+  sim::BrokerProcess& add_broker(const std::string& name, bool with_token = true) {
     broker::Config config;
+    config.node.id = static_cast<decltype(config.node.id)>(brokers.size() + 1);
+    config.node.broadcast_address = name + ".rustqueue-brokers.default.svc";
     config.storage.min_free_bytes = 0;
-    config.security.admin_token_file = "tokens/admin";
+    if (with_token) config.security.admin_token_file = "tokens/admin";
     sim::SimDisk& disk = world.make_disk(name);
     disk.put("tokens/admin", "the admin\n");
     brokers.push_back(std::make_unique<sim::BrokerProcess>(world, name, disk, config));
@@ -132,10 +136,10 @@ class Cluster : public testing::Test {
     put_pod(name, webs.back()->process().ip());
     return *webs.back();
   }
-  void publish(sim::BrokerProcess& broker, std::string_view topic, int count) {
+  void publish(sim::BrokerProcess& broker, std::string_view topic, int count, std::string_view body = "x") {
     sim::Client client(world, world.make_disk("producer"), "producer-" + std::to_string(++processes));
     ASSERT_TRUE(client.connect(broker.process().ip() + ":4150"));
-    for (int i = 0; i < count; ++i) client.pub(topic, "x");
+    for (int i = 0; i < count; ++i) client.pub(topic, body);
     ASSERT_TRUE(client.wait_frames(static_cast<std::size_t>(count)));
   }
   void subscribe(sim::BrokerProcess& broker, std::string_view topic, std::string_view channel) {
@@ -156,17 +160,26 @@ class Cluster : public testing::Test {
       return result;
     }
     const std::string name = "ctl-" + std::to_string(++processes);
-    sim::ProgramProcess process(world, name, world.make_disk(name), [&](io::Host& host, io::Turn&) {
-      return std::make_unique<Ctl>(host, kube, std::get<service::CtlLine>(line).command);
-    });
+    Command command = std::get<service::CtlLine>(line).command;
+    command.in_pod = in_pod;
+    command.can_ask = !typed.empty();
+    command.tokens = tokens;
+    sim::ProgramProcess process(world, name, world.make_disk(name),
+                                [&](io::Host& host, io::Turn&) { return std::make_unique<Ctl>(host, kube, command); });
     process.after_turn = [&](Now) {
-      Ctl& ctl = static_cast<Ctl&>(process.program());
-      result.out += ctl.take_output();
-      result.err += ctl.take_errors();
+      Terminal& streams = static_cast<Ctl&>(process.program()).terminal();
+      result.out += streams.take_output();
+      result.err += streams.take_errors();
+      if (streams.wanted() == Terminal::Input::none) return;
+      std::string& source = streams.wanted() == Terminal::Input::answer ? typed : input;
+      streams.give(source.substr(0, read_bytes));
+      source.erase(0, read_bytes);
+      world.at(0, [&process = process.process()] { process.running() ? process.poke() : void(); });
     };
     for (const std::string& broker : out_of_reach) world.partition(name, broker);
     process.boot();
-    world.run_until([&] { return process.ended.has_value(); }, limit_ns);
+    if (meanwhile) std::exchange(meanwhile, {})(process, result);
+    world.run_until([&] { return !process.running(); }, limit_ns);
     if (process.ended) {
       result.status = process.ended->status;
       if (!process.ended->reason.empty()) result.err += "Error: " + process.ended->reason + "\n";
@@ -190,8 +203,46 @@ class Cluster : public testing::Test {
   std::vector<std::unique_ptr<sim::BrokerProcess>> brokers;
   std::vector<std::unique_ptr<sim::WebServer>> webs;
   std::vector<std::string> out_of_reach;  // Brokers whose addresses lead nowhere from where the program runs
+  bool in_pod = false;
+  Tokens tokens;
+  std::string typed, input;  // at the terminal, and on standard input; the program takes from the front
+  std::size_t read_bytes = 1'000;
+  std::function<void(sim::ProgramProcess&, const Result&)> meanwhile;  // runs the world once the next command has started
   int processes = 0;
 };
+
+// Three Brokers, each with the Channels billing and shipping of the Topic orders.
+class ThreeBrokers : public Cluster {
+ protected:
+  ThreeBrokers() {
+    for (const char* name : {"rustqueue-0", "rustqueue-1", "rustqueue-2"}) add_broker(name);
+    create("orders");
+  }
+  void create(const std::string& topic) {
+    for (const std::string& line :
+         {"topic create " + topic, "channel create " + topic + " billing", "channel create " + topic + " shipping"})
+      must(line);
+  }
+  std::string must(const std::string& line) {
+    const Result result = run(line);
+    EXPECT_EQ(result.status, 0) << line << ": " << result.err;
+    return result.out;
+  }
+  void publish_everywhere(std::string_view topic, int count, std::string_view body = "x") {
+    for (const auto& broker : brokers) publish(*broker, topic, count, body);
+  }
+  std::int64_t depth(const std::string& target) {
+    return kube::number_at(boost::json::parse(must("peek " + target + " -o json")), {"depth"}).value_or(-1);
+  }
+  std::string address(std::size_t broker) { return brokers[broker]->process().ip() + ":4151"; }
+  std::string by_address() { return " --brokers " + address(0) + "," + address(1) + "," + address(2); }
+  void restart(sim::BrokerProcess& broker) {
+    broker.boot();
+    ASSERT_TRUE(world.run_until([&] { return broker.serving(); }, 10 * kSecond));
+  }
+};
+
+inline bool has(std::string_view text, std::string_view part) { return text.find(part) != text.npos; }
 
 inline std::size_t lines_of(const std::string& text) {
   return static_cast<std::size_t>(std::count(text.begin(), text.end(), '\n'));

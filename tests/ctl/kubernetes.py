@@ -33,7 +33,7 @@ class World:
             need(said == ["%s.rustqueue.io %s" % (plural, done) for plural in ("rustqueues", "rustqueuetopics", "rustqueuechannels")], said)
         self.api.create(CORE, SPACE)
         until("the API server knows the kind", lambda: self.create_queue() is None)
-        self.api.create("%s/%s/secrets" % (CORE, SPACE), NAME + "-auth", stringData={"admin-token": "admin\n", "registry-token": "registry"})
+        self.api.create("%s/%s/secrets" % (CORE, SPACE), NAME + "-auth", stringData={"admin-token": "admin\n", "registry-token": "registry", "console-token": "console"})
         with open(os.path.join(self.directory, "admin-token"), "w") as f:
             f.write("admin\n")
         for number in BROKERS:
@@ -56,7 +56,7 @@ class World:
 
     def start_broker(self, number):
         name, at = "broker-%d" % number, address(number)
-        config = {"node": {"id": number}, "storage": {"data_path": os.path.join(self.directory, name)}, "security": {"admin_token_file": "admin-token"},
+        config = {"node": {"id": number, "broadcast_address": "%s-%d.%s-brokers.%s.svc" % (NAME, number, NAME, SPACE)}, "storage": {"data_path": os.path.join(self.directory, name)}, "security": {"admin_token_file": "admin-token"},
                   "network": {"tcp_address": at + ":4150", "http_address": at + ":4151"}}
         with open(os.path.join(self.directory, name + ".toml"), "w") as f:
             f.write(check.toml(check.merge(check.BASE_CONFIG, config)))
@@ -109,6 +109,25 @@ def brokers_answer_directly_and_through_the_api_server(w):
         need(json.loads(w.ctl("topics", way, "-o", "json"))["topics"][0]["waiting"] == 3, way)
 
 
+def messages_and_refusals_pass_through_the_api_server(w):
+    def ctl(*arguments, **options):
+        return w.ctl(*arguments, "--proxied", **options)
+    ctl("topic", "create", "jobs")
+    ctl("channel", "create", "jobs", "work#ephemeral")
+    ctl("channel", "create", "jobs", "work")
+    ctl("pub", "jobs", '{"id": 7}')
+    message, = json.loads(ctl("peek", "jobs", "work", "-o", "json"))["messages"]
+    need(message["body"] == '{"id": 7}', message)
+    ctl("dead-letters", "move", "jobs", "work", message["id"])
+    need("found 1 problem" in ctl("doctor", "--interval", "1s", "--grace", "1h", status=1), "doctor")
+    need("redrove 1 dead letter" in ctl("dead-letters", "redrive", "jobs", "work"), "redrive")
+    ctl("topic", "configure", "jobs", "--ttl", "1h", "--yes")
+    need("409 E_TTL_TOPIC" in ctl("dead-letters", "move", "jobs", "work", json.loads(ctl("peek", "jobs", "work", "-o", "json"))["messages"][0]["id"], status=1), "a refusal")
+    ctl("topic", "empty", "jobs", "--yes")
+    ctl("topic", "delete", "jobs", "--yes")
+    need("no Broker has the Topic jobs" in ctl("peek", "jobs", status=1), "delete")
+
+
 def the_definition_takes_every_change(w):
     for change in (["maintenance", "1", "enable"], ["maintenance", "1", "disable"], ["rollout", "pause"], ["rollout", "resume"], ["rollout", "retry"],
                    ["rollout", "restart"], ["rollout", "rollback", "rustqueue:0"], ["rollout", "forward"], ["storage", "200Gi"]):
@@ -123,8 +142,8 @@ def an_unreachable_broker_is_named(w):
     need(w.ctl("stats", status=1).startswith("orders-2: "), "stats")
 
 
-CASES = [the_object_is_read_in_the_namespace_of_the_context, brokers_answer_directly_and_through_the_api_server, the_definition_takes_every_change,
-         an_unreachable_broker_is_named]
+CASES = [the_object_is_read_in_the_namespace_of_the_context, brokers_answer_directly_and_through_the_api_server,
+         messages_and_refusals_pass_through_the_api_server, the_definition_takes_every_change, an_unreachable_broker_is_named]
 
 
 def main():

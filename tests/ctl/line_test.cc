@@ -37,7 +37,8 @@ TEST(CtlLine, HelpAndVersionNeedNoCluster) {
     EXPECT_NE(asked.out, "");
     EXPECT_EQ(asked.err, "");
   }
-  for (const char* command : {"status", "brokers", "topics", "stats", "scrub", "maintenance", "rollout", "storage", "completion"})
+  for (const char* command : {"status", "brokers", "topics", "stats", "scrub", "maintenance", "rollout", "storage", "completion",
+                              "doctor", "pub", "tail", "peek", "topic", "channel", "dead-letters", "drain"})
     EXPECT_NE(parse({command, "--help"}).out.find("\nExamples:\n  rustqueuectl " + std::string(command)), std::string::npos)
         << command;
   EXPECT_NE(parse({"topics", "--help"}).out.find("Sort by waiting, in-flight, deferred, stored, age or name"), std::string::npos);
@@ -115,6 +116,37 @@ TEST(CtlLine, TimesAreWrittenInSeveralWays) {
   EXPECT_EQ(parse({"storage", "--wait", "5Gi"}).command().wait_ns, 600 * kSecond);
   EXPECT_EQ(parse({"storage", "5Gi", "--wait", "5m"}).command().wait_ns, 300 * kSecond);
   EXPECT_EQ(parse({"topics", "-w"}).command().every_ns, 2 * kSecond);
+}
+
+TEST(CtlLine, AnUnsetShellVariableDoesNotChangeTheCommand) {
+  for (const std::vector<std::string>& arguments :
+       std::vector<std::vector<std::string>>{{"channel", "delete", "orders", ""},
+                                             {"channel", "empty", "orders", " "},
+                                             {"channel", "delete", "orders"},
+                                             {"topic", "delete", "orders", "--brokers", ""},
+                                             {"topic", "delete", "orders", "--lookup", ","},
+                                             {"topic", "empty", "orders", "--broker", ""},
+                                             {"topic", "empty", "orders", "billing"},
+                                             {"pub", "orders", ""}})
+    EXPECT_EQ(parse(arguments).status(), 2) << arguments[0] << " " << arguments.back();
+}
+
+TEST(CtlLine, AMessageIsTakenAsItIs) {
+  for (const char* body : {"[1,2]", "{}", "status", " two words ", "a,b"})
+    EXPECT_EQ(parse({"pub", "orders", body}).command().message, body);
+  EXPECT_EQ(parse({"pub", "orders", "--", "-n"}).command().message, "-n");
+  EXPECT_FALSE(parse({"pub", "orders"}).command().message);
+}
+
+TEST(CtlLine, BrokersAreNamedAsPeopleWriteThem) {
+  EXPECT_EQ(parse({"topics", "--brokers", "a, http://b:80/,[::1]:5,a:4151,"}).command().brokers,
+            (std::vector<std::string>{"a:4151", "b:80", "[::1]:5"}));
+  EXPECT_EQ(parse({"topics", "--lookup", "discovery"}).command().lookups.at(0).address(), "discovery:4161");
+  EXPECT_EQ(parse({"topics", "--brokers", "a", "--context", "prod"}).status(), 2);
+  EXPECT_EQ(parse({"rollout", "status", "--brokers", "a"}).status(), 1);
+  EXPECT_EQ(parse({"topic", "empty", "it's", "--up-to", "a=0001000000000001"}).status(), 1);
+  EXPECT_EQ(parse({"topic", "empty", "a#ephemeral", "--up-to", "q-0=0001000000000001", "-y"}).command().invocation,
+            "rustqueuectl topic empty 'a#ephemeral' -y");
 }
 
 TEST(Completion, OffersWhatMayComeNext) {

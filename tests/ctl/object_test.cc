@@ -79,6 +79,15 @@ TEST_F(Objects, MaintenanceIsOneRequestInTheSpec) {
   EXPECT_EQ(boost::json::serialize(*kube::find(queue(), {"spec", "maintenance"})), R"({"broker":"rustqueue-2","enabled":false})");
 }
 
+TEST_F(Objects, MaintenanceOfTheWrongBrokerIsRefused) {
+  set_status("rustqueues", "rustqueue", R"({"desiredBrokers":3})");
+  EXPECT_EQ(run("maintenance 9 enable").err,
+            "Error: there is no Broker rustqueue-9; the Brokers are rustqueue-0 to rustqueue-2\n");
+  EXPECT_EQ(run("maintenance 0 enable").status, 0);
+  EXPECT_EQ(run("maintenance 1 disable").err, "Error: rustqueue-1 is not in maintenance, but rustqueue-0 is\n");
+  EXPECT_EQ(changes(), R"({"maintenance":{"broker":"rustqueue-0","enabled":true}})");
+}
+
 // CTL-08
 TEST_F(Objects, StorageTakesTheSizeAndSaysWhereElseItStands) {
   const Result grown = run("storage 500Gi");

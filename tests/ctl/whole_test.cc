@@ -42,8 +42,8 @@ class WholeCluster : public testing::Test {
     sim::ProgramProcess& process = *programs.back();
     said.clear();
     process.after_turn = [&](Now) {
-      said += static_cast<Ctl&>(process.program()).take_output();
-      said += static_cast<Ctl&>(process.program()).take_errors();
+      said += static_cast<Ctl&>(process.program()).terminal().take_output();
+      said += static_cast<Ctl&>(process.program()).terminal().take_errors();
     };
     process.boot();
     world.run_until([&] { return process.ended.has_value(); }, 3'600 * kSecond);

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -136,6 +137,16 @@ TEST_F(KubeConfig, EmptyMembersAndMergeKeysAreReadAsKubectlReadsThem) {
   EXPECT_EQ(config.proxy, http::ForwardProxy{});
   const kube::Config extra = read(one("server: 'https://a'", "as: root, as-user-extra: {acme.com/project: [x, y]}"));
   EXPECT_EQ(extra.headers.joined("Impersonate-Extra-acme.com%2Fproject"), "x, y");
+}
+
+TEST_F(KubeConfig, JsonEscapesAndOldLineEndsAreRead) {
+  EXPECT_EQ(read(R"({"current-context":"\ud83d\ude80","contexts":[{"name":"\ud83d\ude80","context":{"cluster":"k"}}],)"
+                 R"("clusters":[{"name":"k","cluster":{"server":"https://a"}}]})")
+                .server.host,
+            "a");
+  std::string text = one("server: 'https://a'", "token: t");
+  std::ranges::replace(text, '\n', '\r');
+  EXPECT_EQ(read(text).token, "t");
 }
 
 TEST_F(KubeConfig, CredentialsDoNotCrossANetworkInClearText) {

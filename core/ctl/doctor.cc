@@ -1,0 +1,89 @@
+#include "core/ctl/doctor.h"
+
+#include <fmt/format.h>
+
+#include <boost/json/value.hpp>
+
+#include "core/base/utc.h"
+#include "core/ctl/json_text.h"
+#include "core/ctl/table.h"
+
+namespace rq::ctl {
+namespace {
+
+std::string findings_json(const std::vector<diagnosis::Finding>& findings, std::size_t brokers) {
+  const auto or_null = [](const std::string& text) { return text.empty() ? kube::Json() : kube::Json(text); };
+  boost::json::array rows;
+  for (const diagnosis::Finding& each : findings) {
+    rows.push_back({{"severity", std::string(each.severity)},
+                    {"code", std::string(each.code)},
+                    {"subject", each.subject},
+                    {"topic", or_null(each.topic)},
+                    {"channel", or_null(each.channel)},
+                    {"messages", each.count},
+                    {"detail", each.detail},
+                    {"fix", or_null(each.fix)}});
+  }
+  return pretty(boost::json::object{{"healthy", findings.empty()}, {"brokers", brokers}, {"findings", std::move(rows)}});
+}
+
+}  // namespace
+
+void Doctor::start(Now now) { read(now); }
+
+void Doctor::read(Now now) {
+  ++readings_;
+  unanswered_ = session_.brokers.size();
+  for (const Broker& broker : session_.brokers)
+    session_.calls.ask(broker.name, {.target = "/v1/observe", .token = session_.tokens.console, .limit_ns = kReadNs}, now);
+}
+
+void Doctor::on_answer(Answer answer, Now now) {
+  // A wrong token says nothing about the cluster.
+  if (answer.status == 401) return session_.end(1, answer.broker + ": " + answer.failure);
+  if (answer.failure.empty()) {
+    examination_.add(answer.broker, bytes_of(compact(answer.document)));
+  } else {
+    examination_.add_failure(answer.broker, answer.failure);
+  }
+  if (--unanswered_ > 0) return;
+  if (readings_ == 2) return finish();
+  second_reading_at_ = now.mono + command_.interval_ns;
+}
+
+void Doctor::settle(Now now) {
+  if (now.mono < second_reading_at_) return;
+  second_reading_at_ = Instant::never();
+  read(now);
+}
+
+std::string Doctor::progress(Now) const {
+  if (unanswered_ > 0) return "waiting for " + session_.calls.awaited();
+  return command_.format == Format::table ? "measuring rates for " + duration_text(command_.interval_ns) : "";
+}
+
+std::string Doctor::text(const std::vector<diagnosis::Finding>& findings) const {
+  if (command_.format == Format::json) return findings_json(findings, session_.brokers.size());
+  if (command_.format == Format::plain) {
+    Table table(Format::plain, {{"SEVERITY"}, {"CODE"}, {"SUBJECT"}, {"DETAIL"}, {"FIX"}});
+    for (const diagnosis::Finding& each : findings)
+      table.add({std::string(each.severity), std::string(each.code), each.subject, each.detail, each.fix});
+    return table.text();
+  }
+  if (findings.empty()) return fmt::format("No problems found on {}.\n", count_of(session_.brokers.size(), "Broker"));
+  std::string out;
+  for (const diagnosis::Finding& each : findings) {
+    out += fmt::format("{}: {} ({})\n  {}\n", each.severity, printable(each.subject), each.code, printable(each.detail));
+    out += each.fix.empty() ? "\n" : fmt::format("  $ {}\n\n", printable(each.fix));
+  }
+  return out;
+}
+
+void Doctor::finish() {
+  const std::vector<diagnosis::Finding> findings = examination_.findings(
+      {.grace_seconds = command_.grace_seconds, .kubernetes = on_kubernetes(command_), .flags = command_.cluster_flags});
+  session_.terminal.print(text(findings));
+  session_.end(findings.empty() ? 0 : 1, findings.empty() ? "" : "found " + count_of(findings.size(), "problem"));
+}
+
+}  // namespace rq::ctl

@@ -1,0 +1,48 @@
+#include "core/ctl/holding.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "core/ctl/json_text.h"
+#include "core/wire/topic_stats.h"
+
+namespace rq::ctl {
+
+std::uint64_t count_at(const kube::Json& from, std::string_view member) {
+  const auto value = kube::number_at(from, {member});
+  return value && *value > 0 ? static_cast<std::uint64_t>(*value) : 0;
+}
+
+Holding holding_of(const Command& command, std::string broker, const kube::Json& stats) {
+  Holding out{.broker = std::move(broker), .tail = std::string(kube::text_at(stats, {"tail"}))};
+  const auto topics = wire::read_topic_stats(bytes_of(compact(stats)));
+  if (!topics) return {.broker = out.broker, .failure = "invalid statistics: " + topics.error()};
+  const auto topic = std::ranges::find(*topics, command.argument, &wire::TopicCounts::name);
+  if (topic == topics->end()) return out;
+  out.has_topic = true;
+  out.topic_paused = topic->paused;
+  for (const kube::Json& row : kube::list_at(stats, {"topics"}))
+    if (kube::text_at(row, {"name"}) == command.argument) out.inheriting = kube::flag_at(row, {"policy_pending"});
+  out.ttl_seconds = topic->message_ttl_seconds.value_or(0);
+  if (command.channel.empty()) out.messages = topic->unrouted();
+  for (const wire::ChannelCounts& channel : topic->channels) {
+    if (!command.channel.empty() && channel.name != command.channel) continue;
+    out.channels.push_back(channel.name);
+    out.messages += channel.depth;
+    out.consumers += channel.clients.value_or(0);
+  }
+  out.has_target = command.channel.empty() || !out.channels.empty();
+  return out;
+}
+
+std::string target_text(const Command& command) {
+  return command.channel.empty() ? "Topic " + command.argument : fmt::format("Channel {}/{}", command.argument, command.channel);
+}
+
+std::string missing_target_text(const Command& command, bool all_answered) {
+  return fmt::format("no Broker{} has the {}", all_answered ? "" : " that answered", target_text(command));
+}
+
+}  // namespace rq::ctl

@@ -1,0 +1,38 @@
+// What one Broker holds of the Topic and Channel that a command names, read from its GET /v1/stats.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "core/ctl/command.h"
+#include "core/kube/json.h"
+
+namespace rq::ctl {
+
+struct Holding {
+  std::string broker{};
+  std::string failure{};  // why nothing else is known
+  std::string tail{};     // the Broker's newest message id; empty if its version does not report one
+  bool has_topic = false;
+  bool has_target = false;  // the Channel if the command names one, and otherwise the Topic
+  bool topic_paused = false;
+  bool inheriting = false;              // the Topic is new here, and may still get the settings of its other owners
+  std::uint64_t ttl_seconds = 0;        // 0: the Topic is reliable
+  std::vector<std::string> channels{};  // of the target
+  // The target's unfinished messages, counted once per Channel. For the dead-letter commands, the messages that they would
+  // affect.
+  std::uint64_t messages = 0;
+  std::uint64_t consumers = 0;
+};
+
+Holding holding_of(const Command& command, std::string broker, const kube::Json& stats);
+
+std::uint64_t count_at(const kube::Json& from, std::string_view member);  // 0 unless it is a positive number
+
+// "Topic orders" or "Channel orders/billing".
+std::string target_text(const Command& command);
+// "no Broker has the Topic ...", which `all_answered` qualifies.
+std::string missing_target_text(const Command& command, bool all_answered);
+
+}  // namespace rq::ctl

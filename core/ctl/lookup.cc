@@ -1,0 +1,83 @@
+#include "core/ctl/lookup.h"
+
+#include <fmt/format.h>
+
+#include <boost/json/parse.hpp>
+#include <utility>
+
+#include "core/base/host_port.h"
+#include "core/ctl/holding.h"
+#include "core/ctl/table.h"
+#include "core/wire/producers.h"
+
+namespace rq::ctl {
+
+void Lookup::start(Now now) {
+  asked_ = 0;
+  best_.reset();
+  failures_.clear();
+  ask(false, now);
+}
+
+void Lookup::ask(bool nodes, Now now) {
+  nodes_ = nodes;
+  const http::Url& server = servers_[asked_];
+  const std::string prefix = server.target.substr(0, server.target.find_last_not_of('/') + 1);
+  http_.start({.origin = {.address = server.address(), .tls = server.https},
+               .target = prefix + (nodes ? "/nodes" : "/v1/brokers"),
+               .gather_bytes_max = 16 * wire::kProducersBytesMax,  // /nodes lists the Topics too
+               .repeatable = true,
+               .limits = {.connect_ns = 2 * kSecond, .all_ns = 10 * kSecond}},
+              now);
+}
+
+std::optional<Lookup::Result> Lookup::settle(Now now) {
+  std::optional<Result> out;
+  while (const auto event = http_.next()) {
+    if (!nodes_ && event->what == http::CallEvent::What::end && http_.head(event->id).status == 404) {
+      ask(true, now);
+      continue;
+    }
+    Result result = read(*event);
+    if (!result) failures_ += fmt::format("{}{}: {}", failures_.empty() ? "" : "; ", servers_[asked_].authority, result.error());
+    if (result && (!best_ || result->missing < best_->missing)) best_ = std::move(*result);
+    if ((!best_ || best_->missing > 0) && ++asked_ < servers_.size()) {
+      ask(false, now);
+    } else {
+      out = best_ ? Result(*best_) : tl::unexpected("--lookup " + failures_);
+    }
+  }
+  http_.settle(now);
+  return out;
+}
+
+Lookup::Result Lookup::read(const http::CallEvent& event) {
+  if (event.what != http::CallEvent::What::end) return tl::unexpected(std::string(event.failure.reason));
+  const Slice body = http_.body(event.id);
+  const std::string_view text = text_of(body.bytes());
+  if (const int status = http_.head(event.id).status; status != 200)
+    return tl::unexpected(fmt::format("{} {}", status, printable(text.substr(0, std::min<std::size_t>(text.find('\n'), 200)))));
+  boost::json::error_code ec;
+  const kube::Json document = boost::json::parse({text.data(), text.size()}, ec);
+  if (kube::find(document, {"producers"}) == nullptr) return tl::unexpected<std::string>("the response is not a list of Brokers");
+  Found found;
+  for (const kube::Json& producer : kube::list_at(document, {"producers"})) {
+    const std::string address = join_host_port(kube::text_at(producer, {"broadcast_address"}),
+                                               static_cast<std::uint16_t>(count_at(producer, "http_port")));
+    if (!is_host_port(address)) return tl::unexpected<std::string>("it lists a Broker without a valid address");
+    // Commands change and count per Broker, so two of them must not hide behind one address.
+    if (std::ranges::count(found.brokers, address, &Broker::name) > 0)
+      return tl::unexpected(
+          fmt::format("two Brokers announce {}; give each its own node.broadcast_address, or use --brokers", address));
+    found.brokers.push_back({.name = address, .address = address, .node_id = count_at(producer, "node_id")});
+  }
+  const std::size_t listed = found.brokers.size(), expected = std::min<std::uint64_t>(count_at(document, "expected"), 65'535);
+  found.counted = expected > 0;
+  while (found.brokers.size() < expected)
+    found.brokers.push_back(
+        {.name = fmt::format("unlisted-{}", ++found.missing),
+         .absence = fmt::format("discovery expects {}, but reaches only {}", count_of(expected, "Broker"), listed)});
+  return found;
+}
+
+}  // namespace rq::ctl

@@ -1,0 +1,31 @@
+// A message as peek and tail print it.
+//
+//  I1 No function here returns a control character of a body or of a client's name, except raw bodies that the user asked for.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/kube/json.h"
+
+namespace rq::ctl {
+
+struct Message {
+  std::string broker{}, id{};
+  std::uint64_t position = 0, attempts = 0, size = 0;
+  std::int64_t timestamp_ns = 0;
+  std::string state{};
+  std::optional<std::int64_t> due_at_ms{};
+  kube::Json holder{};                // null unless a client has it in flight
+  std::optional<std::string> body{};  // may be only the start of it; nothing if the Broker withholds bodies
+};
+
+Message message_of(std::string_view broker, const kube::Json& row);  // of a peek response
+std::string message_json(const Message& message);                    // one line
+
+// UTF-8 text stays as it is. Control characters, direction overrides and bytes that are not UTF-8 become \n, \t, \r or \xNN.
+std::string escaped(std::string_view bytes);
+
+}  // namespace rq::ctl

@@ -1,0 +1,214 @@
+#include "core/ctl/plan.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "core/base/utc.h"
+#include "core/ctl/table.h"
+
+namespace rq::ctl {
+namespace {
+
+constexpr std::int64_t kChangeNs = 60 * kSecond;
+constexpr const char* kRedriveBatch = "10000";
+
+Question post(std::string_view path, Parameters parameters) {
+  return {.method = "POST", .target = target_of(path, parameters), .limit_ns = kChangeNs};
+}
+
+// NSQ's route of that name for the command's Topic or Channel.
+Question post_to_target(const Command& command, std::string_view verb) {
+  return post(fmt::format("/{}/{}", command.channel.empty() ? "topic" : "channel", verb),
+              {{"topic", command.argument}, {"channel", command.channel}});
+}
+
+Question set_policy(const Command& command, std::uint64_t ttl_seconds) {
+  return post("/v1/topics/policy", {{"topic", command.argument},
+                                    {"delivery_mode", ttl_seconds > 0 ? "TTL_DISCARD" : "RELIABLE"},
+                                    {"message_ttl_seconds", ttl_seconds > 0 ? std::to_string(ttl_seconds) : ""},
+                                    {"create", "true"}});
+}
+
+// Sums over the Brokers that have the Topic.
+struct Owners {
+  std::size_t of_topic = 0, of_target = 0, silent = 0, with_messages = 0;
+  std::uint64_t messages = 0, consumers = 0;
+  std::uint64_t expiring = 0;    // messages on Brokers whose TTL the command shortens
+  std::set<std::uint64_t> ttls;  // of the owners whose settings are final, like `all_paused`
+  std::set<std::string> channels;
+  bool all_paused = true;
+
+  Owners(const Command& command, std::span<const Holding> holdings) {
+    const std::uint64_t ttl = command.ttl_seconds.value_or(0);
+    for (const Holding& each : holdings) {
+      if (!each.failure.empty()) ++silent;
+      if (each.messages > 0) ++with_messages;
+      messages += each.messages;
+      if (!each.has_topic) continue;
+      ++of_topic;
+      if (each.has_target) ++of_target;
+      if (ttl > 0 && (each.ttl_seconds == 0 || ttl < each.ttl_seconds)) expiring += each.messages;
+      consumers += each.consumers;
+      channels.insert(each.channels.begin(), each.channels.end());
+      if (each.inheriting) continue;
+      ttls.insert(each.ttl_seconds);
+      all_paused = all_paused && each.topic_paused;
+    }
+  }
+};
+
+std::vector<Question> creation(const Command& command, const Holding& holding, const Owners& owners) {
+  std::vector<Question> out;
+  if (command.ttl_seconds) {
+    out.push_back(set_policy(command, *command.ttl_seconds));
+  } else if (!holding.has_topic) {
+    const std::uint64_t inherited = owners.ttls.empty() ? 0 : *owners.ttls.begin();
+    out.push_back(inherited > 0 ? set_policy(command, inherited) : post("/topic/create", {{"topic", command.argument}}));
+  }
+  if (!holding.has_topic && !owners.ttls.empty() && owners.all_paused)
+    out.push_back(post("/topic/pause", {{"topic", command.argument}}));
+  if (out.empty() || !command.channel.empty()) out.push_back(post_to_target(command, "create"));
+  return out;
+}
+
+std::vector<Question> emptying(const Command& command, const Holding& holding) {
+  std::vector<Question> out;
+  if (command.channel.empty()) out.push_back(post("/topic/empty", {{"topic", command.argument}, {"tail", holding.tail}}));
+  for (const std::string& channel : holding.channels)
+    out.push_back(post("/channel/empty", {{"topic", command.argument}, {"channel", channel}, {"tail", holding.tail}}));
+  return out;
+}
+
+// A repeat could hit what a client has created since, or report a success as a failure.
+Question only_once(Question request) {
+  request.repeatable = false;
+  return request;
+}
+
+std::vector<Question> requests_for(const Command& command, const Holding& holding, const Owners& owners) {
+  const std::string &topic = command.argument, &channel = command.channel;
+  const auto when = [](bool wanted, Question request) {
+    return wanted ? std::vector{std::move(request)} : std::vector<Question>{};
+  };
+  switch (command.action) {
+    case Action::create:
+      return creation(command, holding, owners);
+    case Action::configure:  // a publish would create a TTL Topic as a reliable one on a Broker that lacks it
+      return holding.has_topic || *command.ttl_seconds > 0 ? creation(command, holding, owners) : std::vector<Question>{};
+    case Action::pause:
+      return when(holding.has_target, post_to_target(command, "pause"));
+    case Action::unpause:
+      return when(holding.has_target, post_to_target(command, "unpause"));
+    case Action::empty:
+      return holding.has_target ? emptying(command, holding) : std::vector<Question>{};
+    case Action::remove:
+      return when(holding.has_target, only_once(post_to_target(command, "delete")));
+    case Action::letters_redrive:
+      return when(
+          holding.messages > 0,
+          post("/v1/dead-letters/redrive",
+               {{"topic", topic}, {"channel", channel}, {"via", command.via}, {"tail", holding.tail}, {"limit", kRedriveBatch}}));
+    case Action::letters_purge:
+      return when(
+          holding.messages > 0,
+          post("/v1/dead-letters/purge", {{"topic", topic}, {"channel", channel}, {"via", command.via}, {"tail", holding.tail}}));
+    case Action::letters_move:
+      return when(holding.messages > 0,
+                  only_once(post("/v1/dead-letters/move", {{"topic", topic}, {"channel", channel}, {"id", command.id}})));
+    default:
+      return {};
+  }
+}
+
+// Empty if the command makes sense for what the Brokers hold.
+std::string objection(const Command& command, const Owners& owners) {
+  const bool all_answered = owners.silent == 0;
+  switch (command.action) {
+    case Action::create:
+      if (owners.of_topic == 0 && !command.channel.empty())
+        return fmt::format("no Broker{} has the Topic {}; run `topic create {}` first", all_answered ? "" : " that answered",
+                           command.argument, command.argument);
+      if (owners.ttls.size() > 1 && !command.ttl_seconds)
+        return fmt::format(
+            "the owners of Topic {0} have different delivery policies; run `topic configure {0}` with --ttl or --reliable first",
+            command.argument);
+      return {};
+    case Action::remove:  // a repeated delete has nothing left to do
+      return {};
+    case Action::letters_move:
+      if (owners.with_messages > 1)
+        return fmt::format("several Brokers have a message {}, because they share a node id; choose one with --broker",
+                           command.id);
+      if (owners.with_messages == 0 && owners.of_target > 0)
+        return fmt::format("no Broker{} has an unfinished message {} in the {}", all_answered ? "" : " that answered", command.id,
+                           target_text(command));
+      break;
+    default:
+      break;
+  }
+  return owners.of_target == 0 && owners.messages == 0 ? missing_target_text(command, all_answered) : std::string();
+}
+
+std::string impact_of(const Command& command, const Owners& owners) {
+  const std::string target = target_text(command), brokers = count_of(owners.of_target, "Broker");
+  const std::string up_to = command.up_to.empty() ? "" : "up to ";
+  const std::string messages = count_of(owners.messages, "unfinished message");
+  const std::string channels =
+      command.channel.empty() && !owners.channels.empty()
+          ? fmt::format(" in {} ({})", count_of(owners.channels.size(), "Channel"), fmt::join(owners.channels, ", "))
+          : "";
+  switch (command.action) {
+    case Action::empty:
+      return fmt::format("This discards {}{}{} of the {} on {}.", up_to, messages, channels, target, brokers);
+    case Action::remove:
+      if (owners.of_target == 0) return {};
+      return fmt::format("This deletes the {} with {}{} on {}, and disconnects {}.", target, messages, channels, brokers,
+                         count_of(owners.consumers, "consumer"));
+    case Action::letters_purge:
+      if (owners.messages == 0) return {};
+      return fmt::format("This discards {}{} of the {} on {}.", up_to, count_of(owners.messages, "dead letter"), target,
+                         count_of(owners.with_messages, "Broker"));
+    default:
+      if (owners.expiring == 0) return {};
+      return fmt::format("The {} has {}. Those older than {} are discarded at once.", target,
+                         count_of(owners.expiring, "unfinished message"),
+                         duration_text(static_cast<std::int64_t>(*command.ttl_seconds) * kSecond));
+  }
+}
+
+}  // namespace
+
+std::optional<Question> count_request(const Command& command) {
+  const bool one = command.action == Action::letters_move;
+  if (!one && command.action != Action::letters_redrive && command.action != Action::letters_purge) return std::nullopt;
+  return Question{.target = target_of(one ? "/v1/peek" : "/v1/dead-letters", {{"topic", command.argument},
+                                                                              {"channel", command.channel},
+                                                                              {"via", command.via},
+                                                                              {"id", command.id},
+                                                                              {"limit", "1"},
+                                                                              {"body_bytes", "0"}})};
+}
+
+tl::expected<Plan, std::string> plan_of(const Command& command, std::span<const Holding> holdings) {
+  const Owners owners(command, holdings);
+  if (owners.silent == holdings.size()) return tl::unexpected<std::string>("no Broker could be asked, so nothing was changed");
+  if (std::string why = objection(command, owners); !why.empty()) return tl::unexpected(std::move(why));
+  Plan plan{.parts = {}, .impact = impact_of(command, owners)};
+  for (const Holding& each : holdings) {
+    Plan::Part& part = plan.parts.emplace_back(Plan::Part{each});
+    Holding& holding = part.holding;
+    const bool reports_tail = !holding.tail.empty();
+    if (const auto earlier = command.up_to.find(holding.broker); earlier != command.up_to.end()) holding.tail = earlier->second;
+    if (holding.failure.empty()) part.requests = requests_for(command, holding, owners);
+    if (needs_tail(command.action) && !part.requests.empty() && !reports_tail) {
+      holding.failure = "this Broker's version would discard newer messages too; upgrade it, or use its HTTP API";
+      part.requests.clear();
+    }
+  }
+  return plan;
+}
+
+}  // namespace rq::ctl

@@ -1,0 +1,40 @@
+// The requests that carry out a change to a Topic, a Channel or its dead letters, given what each Broker holds. Pure.
+//
+//  I1 Every request that discards or moves a range of messages carries the tail that was read from its Broker before the change
+//     began, or the one that an interrupted run printed. However late or often it arrives, it affects nothing newer.
+//  I2 A plan that can lose messages states its impact.
+//  I3 A Topic that a plan creates on a further Broker gets the policy and the pause of its present owners.
+#pragma once
+
+#include <optional>
+#include <span>
+#include <string>
+#include <tl/expected.hpp>
+#include <vector>
+
+#include "core/ctl/broker_calls.h"
+#include "core/ctl/command.h"
+#include "core/ctl/holding.h"
+
+namespace rq::ctl {
+
+struct Plan {
+  struct Part {
+    Holding holding;
+    std::vector<Question> requests{};  // in order; none if there is nothing to do on this Broker
+  };
+  std::vector<Part> parts;  // one for each Broker
+  std::string impact{};     // a sentence that the user has to confirm; empty if nothing can be lost
+};
+
+// The request that counts the messages which a dead-letter command would affect; nothing for other commands.
+std::optional<Question> count_request(const Command& command);
+
+// The failure says why the command cannot be carried out at all.
+tl::expected<Plan, std::string> plan_of(const Command& command, std::span<const Holding> holdings);
+
+constexpr bool needs_tail(Action action) {
+  return action == Action::empty || action == Action::letters_redrive || action == Action::letters_purge;
+}
+
+}  // namespace rq::ctl

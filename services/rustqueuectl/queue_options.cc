@@ -1,0 +1,132 @@
+#include "services/rustqueuectl/queue_options.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "core/base/hex.h"
+#include "core/base/host_port.h"
+#include "core/base/text.h"
+#include "core/ctl/table.h"
+#include "services/rustqueuectl/command_line.h"
+
+namespace rq::service {
+namespace {
+
+std::vector<std::string_view> items_of(std::string_view list) {
+  std::vector<std::string_view> out;
+  while (!list.empty()) {
+    const std::size_t end = std::min(list.find_first_of(", \t\r\n"), list.size());
+    if (end > 0) out.push_back(list.substr(0, end));
+    list.remove_prefix(std::min(end + 1, list.size()));
+  }
+  return out;
+}
+
+std::string flags_of(const CtlWords& words) {
+  std::string out;
+  const auto add = [&](std::string_view flag, const std::string& value) {
+    if (!value.empty()) out += fmt::format(" {} {}", flag, ctl::shell_word(value));
+  };
+  add("--brokers", words.brokers);
+  add("--lookup", words.lookup);
+  add("--token-file", words.token_file);
+  if (words.brokers.empty() && words.lookup.empty()) {
+    add("-n", words.name_space);
+    add("--name", words.name == "rustqueue" ? "" : words.name);
+    add("--context", words.context);
+    add("--kubeconfig", words.kubeconfig);
+    add("--server", words.server);
+  }
+  return out.empty() ? out : out.substr(1);
+}
+
+// Collects the first complaint about a value.
+struct Values {
+  std::string wrong{};
+
+  std::optional<std::int64_t> duration_ns(std::string_view flag, const std::string& text, std::int64_t least_ns = kSecond) {
+    if (text.empty()) return std::nullopt;
+    const auto read = read_duration(text);
+    if (read && *read >= least_ns) return read;
+    if (wrong.empty())
+      wrong = fmt::format("{}: \"{}\" is not a duration such as 30s or 1h30m, of at most a year", flag, ctl::printable(text));
+    return std::nullopt;
+  }
+  std::optional<std::uint64_t> number(std::string_view flag, const std::string& text, std::uint64_t least) {
+    if (text.empty()) return std::nullopt;
+    const auto read = parse_decimal(trimmed(text, " \t\r\n"));
+    if (read && *read >= least) return read;
+    if (wrong.empty()) wrong = fmt::format("{}: \"{}\" is not a number of at least {}", flag, ctl::printable(text), least);
+    return std::nullopt;
+  }
+};
+
+}  // namespace
+
+std::string take_cluster_options(const CtlWords& words, ctl::Command& command) {
+  command.cluster_flags = flags_of(words);
+  if (words.brokers.empty() && words.lookup.empty()) return {};
+  if (!words.brokers.empty() && !words.lookup.empty()) return "--brokers cannot be combined with --lookup";
+  if (!words.kubeconfig.empty() || !words.context.empty() || !words.server.empty() || words.proxied)
+    return "--brokers and --lookup cannot be combined with --kubeconfig, --context, --server or --proxied";
+  for (const std::string_view item : items_of(words.brokers)) {
+    const auto address = ctl::read_broker_address(item);
+    if (!address) return fmt::format("--brokers: \"{}\" is not an HTTP address such as 10.0.0.7:4151", ctl::printable(item));
+    if (std::ranges::count(command.brokers, *address) == 0) command.brokers.push_back(*address);
+  }
+  for (const std::string_view item : items_of(words.lookup)) {
+    const bool bare = item.find("://") == item.npos;
+    auto url = http::parse_url(fmt::format("{}{}", bare ? "http://" : "", item));
+    if (!url) return fmt::format("--lookup: \"{}\": {}", ctl::printable(item), url.error());
+    if (bare && !split_host_port(url->authority)) url->port = 4161;
+    command.lookups.push_back(std::move(*url));
+  }
+  return ctl::on_kubernetes(command) ? "--brokers and --lookup need at least one address" : "";
+}
+
+std::string take_queue_options(const CtlWords& words, bool terminal, ctl::Command& command) {
+  using ctl::Action;
+  if (command.action == Action::drain_begin && lower(words.switched) == "disable") command.action = Action::drain_end;
+  if (command.action == Action::drain_end && command.freeze) return "--freeze applies only to enable";
+  if (command.action == Action::configure && words.ttl.empty() && !words.reliable) return "--ttl or --reliable is required";
+  if (command.raw && terminal) return "--raw would write control characters to the terminal; redirect the output";
+  if (command.raw && command.format == ctl::Format::json) return "--raw cannot be combined with -o json";
+  command.state = lower(command.state) == "in-flight" ? "in_flight" : lower(command.state);
+  if (!words.message.empty()) command.message = words.message;
+
+  Values values;
+  if (words.reliable) command.ttl_seconds = 0;
+  if (const auto ttl = values.duration_ns("--ttl", words.ttl)) command.ttl_seconds = static_cast<std::uint64_t>(*ttl / kSecond);
+  if (const auto grace = values.duration_ns("--grace", words.grace, 0))
+    command.grace_seconds = static_cast<std::uint64_t>(*grace / kSecond);
+  command.interval_ns = values.duration_ns("--interval", words.interval).value_or(command.interval_ns);
+  command.defer_ms = values.duration_ns("--defer", words.defer, 0).value_or(0) / kMillisecond;
+  const bool tails = command.action == Action::tail;
+  command.limit = values.number(tails ? "--count" : "--limit", words.limit, 1).value_or(tails || words.all ? UINT64_MAX : 20);
+  const bool brief = command.format == ctl::Format::table && !command.raw && command.id.empty();
+  command.body_bytes =
+      std::min(values.number("--body-bytes", words.body_bytes, 0).value_or(brief ? 200 : UINT64_MAX), ctl::kMessageBytesMax);
+
+  for (const std::string_view item : items_of(words.up_to)) {
+    const std::size_t equals = item.rfind('=');
+    if (equals == item.npos || !parse_hex16(item.substr(equals + 1)))
+      return fmt::format("--up-to: \"{}\" is not BROKER=ID", ctl::printable(item));
+    command.up_to.emplace(item.substr(0, equals), item.substr(equals + 1));
+  }
+  return values.wrong;
+}
+
+std::string invocation_of(const std::string& program, const std::vector<std::string>& arguments) {
+  std::string out = program;
+  for (std::size_t i = 0; i < arguments.size(); ++i) {
+    if (arguments[i] == "--up-to") {
+      ++i;
+    } else if (!arguments[i].starts_with("--up-to=")) {
+      out += " " + ctl::shell_word(arguments[i]);
+    }
+  }
+  return out;
+}
+
+}  // namespace rq::service

@@ -1,0 +1,173 @@
+// The commands for Topics, Channels and messages, as CLI11 knows them.
+#include "services/rustqueuectl/usage_builder.h"
+
+namespace rq::service {
+namespace {
+
+using ctl::Action;
+
+class QueueUsage {
+ public:
+  QueueUsage(UsageBuilder& usage, CLI::App& app, CtlWords& words)
+      : usage_(usage), app_(app), words_(words), command_(words.command) {}
+
+  void add_doctor() {
+    CLI::App* doctor = usage_.command(&app_, "doctor", Action::doctor,
+                                      "Diagnose the cluster and suggest fixes; exit with 1 if something is wrong",
+                                      "doctor\ndoctor --grace 10m -o json");
+    value(doctor, "--grace", words_.grace, "A backlog younger than this is normal (default: 1m)", "TIME");
+    value(doctor, "--interval", words_.interval, "Time over which rates are measured (default: 5s)", "TIME");
+    value(doctor, "--console-token-file", words_.console_token_file,
+          "File with the Console token, if the Brokers have one (default: the Secret)", "PATH");
+    usage_.add_route(doctor);
+  }
+
+  void add_messages() {
+    CLI::App* pub = on_topic(&app_, "pub", Action::publish, "Publish a message, or each line of standard input",
+                             "pub orders '{\"id\": 7}'\npub orders < lines.txt\npub images --whole < photo.jpg");
+    CLI::Option* message =
+        pub->add_option("MESSAGE", words_.message, "Body of the message (default: read standard input)")->type_name("");
+    message->check([](const std::string& body) { return std::string(body.empty() ? "a message cannot be empty" : ""); });
+    pub->add_flag("--whole", command_.whole, "Publish all of standard input as one message")->excludes(message);
+    value(pub, "--defer", words_.defer, "Deliver only after this time, such as 30s", "TIME");
+    value(pub, "--publish-token-file", words_.publish_token_file, "File with the publish token, if the Brokers have one", "PATH");
+
+    CLI::App* tail = on_topic(&app_, "tail", Action::tail, "Print a Topic's new messages without taking them from its Channels",
+                              "tail orders\ntail orders --count 10 -o json");
+    value(tail, "-c,--count", words_.limit, "Exit after this many messages", "N");
+    add_raw(tail);
+
+    CLI::App* peek = on_topic(&app_, "peek", Action::peek, "Show unfinished messages, oldest first, without consuming them",
+                              "peek orders billing\npeek orders billing --state in-flight   # who holds what\n"
+                              "peek orders                             # messages that wait for a first Channel");
+    value(peek, "CHANNEL", command_.channel, "Name of the Channel", "");
+    value(peek, "--state", command_.state, "Show only messages in this state", "STATE")
+        ->check(CLI::IsMember({"waiting", "in-flight", "deferred"}, CLI::ignore_case));
+    add_listing(peek);
+  }
+
+  void add_topic() {
+    CLI::App* topic = group("topic", "Create, configure, pause, empty or delete a Topic on all Brokers",
+                            "topic create prices --ttl 30s\ntopic pause orders\ntopic delete trial --yes");
+    add_policy(change(topic, "create", Action::create, "Create a Topic on every Broker",
+                      "topic create orders\ntopic create prices --ttl 30s"));
+    add_policy(change(topic, "configure", Action::configure, "Set a Topic's delivery policy",
+                      "topic configure prices --ttl 5m\ntopic configure prices --reliable"));
+    change(topic, "pause", Action::pause, "Stop delivery on all Channels of a Topic; publishing continues", "topic pause orders");
+    change(topic, "unpause", Action::unpause, "Resume delivery of a Topic", "topic unpause orders");
+    add_up_to(change(topic, "empty", Action::empty, "Discard the unfinished messages of a Topic and all its Channels",
+                     "topic empty orders"));
+    change(topic, "delete", Action::remove, "Delete a Topic with its Channels and messages", "topic delete trial");
+  }
+
+  void add_channel() {
+    CLI::App* channel = group("channel", "Create, pause, empty or delete a Channel on all Brokers",
+                              "channel create orders billing\nchannel pause orders billing\nchannel empty orders billing --yes");
+    const auto add = [&](const char* name, Action action, const char* what) {
+      return with_channel(change(channel, name, action, what, std::string("channel ") + name + " orders billing"));
+    };
+    add("create", Action::create, "Create a Channel of an existing Topic on every Broker");
+    add("pause", Action::pause, "Stop delivery on a Channel; it keeps collecting messages");
+    add("unpause", Action::unpause, "Resume delivery on a Channel");
+    add_up_to(add("empty", Action::empty, "Discard a Channel's unfinished messages"));
+    add("delete", Action::remove, "Delete a Channel with its messages, and disconnect its consumers");
+  }
+
+  void add_dead_letters() {
+    CLI::App* letters = group("dead-letters", "List, redrive or purge a Channel's dead letters",
+                              "dead-letters list orders billing\ndead-letters redrive orders billing");
+    CLI::App* list =
+        with_channel(on_topic(letters, "list", Action::letters_list, "Show dead letters, oldest first, without consuming them",
+                              "dead-letters list orders billing\ndead-letters list orders billing --all -o json > letters.json"));
+    CLI::App* redrive =
+        with_channel(change(letters, "redrive", Action::letters_redrive,
+                            "Move the present dead letters back, to this Channel only", "dead-letters redrive orders billing"));
+    CLI::App* purge = with_channel(
+        change(letters, "purge", Action::letters_purge, "Discard the present dead letters", "dead-letters purge orders billing"));
+    add_listing(list);
+    add_up_to(redrive);
+    add_up_to(purge);
+    for (CLI::App* each : {list, redrive, purge})
+      value(each, "--via", command_.via, "Channel of the dead-letter Topic that holds the letters, if it has Channels", "NAME");
+    CLI::App* move = with_channel(change(letters, "move", Action::letters_move, "Move one unfinished message to the dead letters",
+                                         "dead-letters move orders billing 0001000000000038"));
+    value(move, "ID", command_.id, "Id of the message, as peek shows it", "")->required();
+  }
+
+  void add_drain() {
+    CLI::App* drain = usage_.command(
+        &app_, "drain", Action::drain_begin, "Start or end the drain of a Broker outside Kubernetes",
+        "drain 10.0.0.7:4151 enable --freeze --lookup discovery\ndrain 10.0.0.7:4151 disable --brokers 10.0.0.7:4151");
+    value(drain, "BROKER", command_.broker, "HTTP address of the Broker", "")->required();
+    value(drain, "enable|disable", words_.switched, "enable makes it refuse publishes, disable returns it to service", "")
+        ->required()
+        ->check(CLI::IsMember({"enable", "disable"}, CLI::ignore_case));
+    drain->add_flag("--freeze", command_.freeze, "Also stop new deliveries, as for a backup");
+  }
+
+ private:
+  static CLI::Option* value(CLI::App* to, const char* name, std::string& into, const char* what, const char* type) {
+    return to->add_option(name, into, what)->type_name(type)->check(not_blank());
+  }
+  CLI::App* group(const char* name, const char* what, const char* examples) {
+    CLI::App* out = app_.add_subcommand(name, what);
+    out->group("Commands")->require_subcommand(1);
+    usage_.add_examples(out, examples);
+    return out;
+  }
+  CLI::App* on_topic(CLI::App* parent, const char* name, Action action, const char* what, const std::string& examples) {
+    CLI::App* out = usage_.command(parent, name, action, what, examples);
+    value(out, "TOPIC", command_.argument, "Name of the Topic", "")->required();
+    value(out, "--broker", command_.broker, "Use only this Broker", "NAME");
+    usage_.add_route(out);
+    return out;
+  }
+  CLI::App* with_channel(CLI::App* to) {
+    value(to, "CHANNEL", command_.channel, "Name of the Channel", "")->required();
+    return to;
+  }
+  CLI::App* change(CLI::App* parent, const char* name, Action action, const char* what, const std::string& examples) {
+    CLI::App* out = on_topic(parent, name, action, what, examples);
+    out->add_flag("-y,--yes", command_.yes, "Do not ask before messages are discarded");
+    out->add_flag("--wait{10m}", words_.wait, "Wait for unreachable Brokers, up to 10m or --wait=TIME");
+    return out;
+  }
+  void add_policy(CLI::App* to) {
+    CLI::Option* ttl = value(to, "--ttl", words_.ttl, "Discard messages at this age, such as 30s", "TIME");
+    to->add_flag("--reliable", words_.reliable, "Keep messages until they are finished")->excludes(ttl);
+  }
+  void add_up_to(CLI::App* to) {
+    value(to, "--up-to", words_.up_to, "Resume an interrupted run, which prints this value; newer messages are left alone",
+          "TAILS");
+  }
+  void add_raw(CLI::App* to) {
+    to->add_flag("--raw", command_.raw, "Print only the bodies, unescaped, each with a line end; not to a terminal");
+  }
+  void add_listing(CLI::App* to) {
+    value(to, "--id", command_.id, "Show only the message with this id", "ID");
+    CLI::Option* limit = value(to, "--limit", words_.limit, "Show at most this many messages (default: 20)", "N");
+    to->add_flag("--all", words_.all, "Show all messages")->excludes(limit);
+    value(to, "--body-bytes", words_.body_bytes, "Show at most this much of each body (default: 200 in a table, otherwise all)",
+          "N");
+    add_raw(to);
+  }
+
+  UsageBuilder& usage_;
+  CLI::App& app_;
+  CtlWords& words_;
+  ctl::Command& command_;
+};
+
+}  // namespace
+
+void add_queue_commands(UsageBuilder& usage, CLI::App& app, CtlWords& words) {
+  QueueUsage queue(usage, app, words);
+  queue.add_doctor();
+  queue.add_messages();
+  queue.add_topic();
+  queue.add_channel();
+  queue.add_dead_letters();
+  queue.add_drain();
+}
+
+}  // namespace rq::service

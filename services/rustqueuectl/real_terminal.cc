@@ -1,0 +1,94 @@
+#include "services/rustqueuectl/real_terminal.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <csignal>
+#include <cstring>
+#include <string>
+
+#include "services/program/run.h"
+
+namespace rq::service {
+namespace {
+
+constexpr int kLookMs = 100;  // the longest time for which a signal goes unnoticed
+
+volatile std::sig_atomic_t g_stop_signal = 0;
+
+// The handler serves once, so a second signal ends a process that is stuck. A signal that the parent ignores stays ignored.
+void catch_stop_signal(int number) {
+  struct sigaction action {};
+  if (::sigaction(number, nullptr, &action) != 0 || action.sa_handler == SIG_IGN) return;
+  action.sa_handler = [](int received) { g_stop_signal = received; };
+  action.sa_flags = static_cast<int>(SA_RESETHAND);
+  ::sigaction(number, &action, nullptr);
+}
+
+bool is_ready(int descriptor, short events) {
+  pollfd wanted{descriptor, events, 0};
+  return ::poll(&wanted, 1, kLookMs) > 0;
+}
+
+// Returns 0 or an errno.
+int write_all(int descriptor, std::string_view text) {
+  while (!text.empty()) {
+    const ssize_t written = ::write(descriptor, text.data(), text.size());
+    if (written < 0 && errno != EINTR && errno != EAGAIN) return errno;
+    if (written > 0) text.remove_prefix(static_cast<std::size_t>(written));
+    if (!text.empty() && g_stop_signal != 0) return 0;
+    if (written < 0) is_ready(descriptor, POLLOUT);
+  }
+  return 0;
+}
+
+int controlling_terminal() {
+  static const int descriptor = ::open("/dev/tty", O_RDONLY | O_CLOEXEC);
+  return descriptor;
+}
+
+// Waits briefly for input, and gives it to the command. Returns 0 or an errno.
+int read_input(ctl::Terminal& terminal) {
+  const int descriptor = terminal.wanted() == ctl::Terminal::Input::answer ? controlling_terminal() : STDIN_FILENO;
+  if (!is_ready(descriptor, POLLIN)) return 0;
+  static std::string buffer(256 << 10, '\0');
+  const ssize_t got = ::read(descriptor, buffer.data(), buffer.size());
+  if (got < 0) return errno == EINTR || errno == EAGAIN ? 0 : errno;
+  terminal.give({buffer.data(), static_cast<std::size_t>(got)});
+  return 0;
+}
+
+}  // namespace
+
+bool can_ask() { return ::isatty(STDERR_FILENO) == 1 && controlling_terminal() >= 0; }
+
+int run_on_terminal(real::Runtime& ports, ctl::Ctl& program) {
+  catch_stop_signal(SIGINT);
+  catch_stop_signal(SIGTERM);
+  io::ProgramShard shard(program);
+  ctl::Terminal& terminal = program.terminal();
+  std::string failure;
+  while (program.ended() == nullptr) {
+    const bool reads = terminal.wanted() != ctl::Terminal::Input::none;
+    if (reads) {
+      if (const int error = read_input(terminal)) failure = std::string("cannot read the input: ") + std::strerror(error);
+      ports.loop().poke();
+    }
+    if (g_stop_signal != 0 || !failure.empty()) {
+      program.request_stop();
+    } else {
+      ports.loop().step(shard, ports.loop().now() + (reads ? 0 : kLookMs * kMillisecond));
+    }
+    if (const int error = write_all(STDOUT_FILENO, terminal.take_output()))
+      failure = std::string("cannot write the output: ") + std::strerror(error);
+    write_all(STDERR_FILENO, terminal.take_errors());
+  }
+  if (g_stop_signal != 0) std::raise(g_stop_signal);
+  if (!failure.empty()) return fail(failure);
+  const io::End& end = *program.ended();
+  return end.reason.empty() ? end.status : fail(end.reason, end.status);
+}
+
+}  // namespace rq::service

@@ -1,0 +1,121 @@
+// Commands that are killed, interrupted, cut off and resumed at random moments, while messages keep arriving.
+#include <algorithm>
+
+#include "tests/ctl/cluster.h"
+
+namespace rq::ctl::test {
+namespace {
+
+class Faults : public ThreeBrokers, public io::Chaos {
+ protected:
+  static constexpr int kRounds = 40;
+
+  Faults() {
+    tokens.admin = "the admin";
+    world.set_chaos(this);
+  }
+  bool fire(const char*, std::uint32_t) override { return false; }
+  bool planted(const char* bug) override { return plant == bug; }
+
+  // Runs a command with one fault at a random moment, and then repairs the cluster.
+  Result run_disturbed(const std::string& line) {
+    meanwhile = [this](sim::ProgramProcess& ctl, const Result&) {
+      world.run_for(static_cast<std::int64_t>(random.below(4'000)) * 1'000);
+      const std::uint64_t fault = random.below(6);
+      sim::BrokerProcess& victim = *brokers[random.below(3)];
+      if (fault == 0) ctl.kill();
+      if (fault == 1) ctl.request_stop();
+      if (fault == 2) victim.kill();
+      if (fault == 3) world.partition(victim.process().name(), ctl.process().name());  // requests arrive, responses do not
+      if (fault == 4) world.partition(ctl.process().name(), victim.process().name());  // requests arrive after the repair
+      if (fault == 5) world.net().reset = 50;
+    };
+    const Result result = run(line);
+    world.net().reset = 0;
+    for (const auto& broker : brokers) restart(*broker);
+    return result;
+  }
+
+  // The last command that resumes which was printed, without the program's name.
+  static std::string resume_of(const Result& result) {
+    const std::size_t at = result.err.rfind(": rustqueuectl ");
+    return at == std::string::npos ? "" : result.err.substr(at + 15, result.err.find('\n', at) - at - 15);
+  }
+  std::size_t count(const std::string& listing, std::size_t broker, char body) {
+    const std::string bodies = must(listing + " --all --raw --brokers " + address(broker));
+    return static_cast<std::size_t>(std::ranges::count(bodies, body));
+  }
+
+  // `verb` takes the old messages ('o') out of `listing`. Returns the first violation.
+  std::string resume_rounds(const std::string& verb, const std::string& listing, const std::string& suffix) {
+    for (int round = 0; round < kRounds; ++round) {
+      const std::string topic = "t" + std::to_string(round), target = " " + topic + " billing";
+      create(topic);
+      publish_everywhere(topic + suffix, 3, "o");
+      const Result first = run_disturbed(verb + target + " --yes" + by_address());
+      const std::string resume = resume_of(first);
+      publish_everywhere(topic + suffix, 2, "n");
+      world.heal();
+      if (first.status != 0 && !resume.empty()) must(resume);
+      for (std::size_t broker = 0; broker < 3; ++broker) {
+        const std::size_t old = count(listing + target, broker, 'o');
+        if (resume.empty() && old != 3) return "changed something without printing how to resume";
+        if (!resume.empty() && old != 0) return "left old messages";
+        const bool warned = has(first.err, address(broker) + ": ") && !has(resume, address(broker) + "=");
+        if (!warned && count(listing + target, broker, 'n') != 2) return "took newer messages";
+        if (!suffix.empty() && !resume.empty() && count("peek" + target, broker, 'o') < 3) return "lost dead letters";
+      }
+    }
+    return {};
+  }
+
+  std::string publish_rounds() {
+    for (int round = 0; round < kRounds; ++round) {
+      const std::string topic = "t" + std::to_string(round);
+      create(topic);
+      input = "a\nb\nc\nd\ne\nf\ng\nh\n";
+      read_bytes = 4;
+      const Result result = run_disturbed("pub " + topic + " -o json" + by_address());
+      world.heal();
+      world.run_for(kSecond);
+      const std::string stored = must("peek " + topic + " billing --raw");
+      if (!std::string_view("a\nb\nc\nd\ne\nf\ng\nh\n").starts_with(stored)) return "duplicated or skipped a message";
+      if (result.out.empty()) continue;
+      const kube::Json report = boost::json::parse(result.out);
+      const auto published = static_cast<std::size_t>(*kube::number_at(report, {"published"}));
+      const auto in_doubt = static_cast<std::size_t>(*kube::number_at(report, {"in_doubt"}));
+      if (lines_of(stored) < published || lines_of(stored) > published + in_doubt) return "miscounted";
+      if (result.status == 0 && published != 8) return "succeeded too early";
+    }
+    return {};
+  }
+
+  Random random = world.random("faults");
+  std::string plant;
+};
+
+TEST_F(Faults, AResumedEmptyRemovesEverythingOlderAndNothingNewer) { EXPECT_EQ(resume_rounds("channel empty", "peek", ""), ""); }
+
+TEST_F(Faults, AResumedRedriveLosesNothingAndLeavesNewerLetters) {
+  EXPECT_EQ(resume_rounds("dead-letters redrive", "dead-letters list", ".billing.DLQ"), "");
+}
+
+TEST_F(Faults, PublishNeverDuplicatesAndCountsTruly) { EXPECT_EQ(publish_rounds(), ""); }
+
+TEST_F(Faults, AResumeWithoutTailsIsCaught) {
+  plant = "ctl_resume_forgets_tails";
+  EXPECT_EQ(resume_rounds("channel empty", "peek", ""), "took newer messages");
+}
+
+TEST_F(Faults, ASilentlySkippedOwnerIsCaught) {
+  plant = "ctl_skips_silent_owner";
+  EXPECT_EQ(resume_rounds("channel empty", "peek", ""), "left old messages");
+}
+
+TEST_F(Faults, ARepeatedAmbiguousPublishIsCaught) {
+  plant = "ctl_repeats_ambiguous_publish";
+  EXPECT_NE(publish_rounds(), "");
+}
+
+}  // namespace
+}  // namespace rq::ctl::test

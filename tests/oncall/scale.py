@@ -1,0 +1,87 @@
+#!/usr/bin/env python3
+"""Time and memory of peek into a large backlog and of a large redrive, through rustqueuectl on one Broker, while another Topic flows.
+
+    scale.py --programs build/release/bin [--backlog 10000000] [--letters 100000]
+
+It prints a table. It fails if a result is wrong, if memory grows beyond a bound, or if the other Topic loses a message.
+"""
+import argparse, json, pathlib, re, subprocess, sys, threading, time
+
+from stage import Stage, finish, need, until
+
+BODY, BATCH = "x" * 100, 10_000
+COMMAND_MIB_MAX, BROKER_GROWTH_MIB_MAX = 64, 128
+
+
+def memory_mib(pid, field):
+    found = re.search(field + r":\s+(\d+) kB", pathlib.Path("/proc/%d/status" % pid).read_text())
+    return int(found[1]) / 1024 if found else 0
+
+
+class Bystander(threading.Thread):
+    """Publishes to another Topic, one message at a time, and records how long each took."""
+
+    def __init__(self, stage):
+        super().__init__(daemon=True)
+        stage.create("other", "billing")
+        self.broker, self.consumer = stage.brokers[0], stage.consume("other", "billing", finish)[0]
+        self.seconds, self.done = [], threading.Event()
+        self.start()
+
+    def run(self):
+        while not self.done.wait(0.002):
+            begun = time.monotonic()
+            self.broker.publish("other", ["x"])
+            self.seconds.append(time.monotonic() - begun)
+
+
+def fill(broker, topic, count):
+    for at in range(0, count, BATCH):
+        broker.publish(topic, [BODY] * min(BATCH, count - at))
+
+
+def measure(stage, bystander, label, *arguments):
+    broker, first, output = stage.brokers[0].program.process.pid, len(bystander.seconds), stage.directory / "output"
+    before, begun, command_peak, broker_peak = memory_mib(broker, "VmRSS"), time.monotonic(), 0, 0
+    with open(output, "wb") as out, subprocess.Popen(stage.command_line(*arguments, "-o", "json"), stdout=out, stderr=subprocess.DEVNULL, env=stage.environment) as process:
+        while process.poll() is None:
+            command_peak, broker_peak = max(command_peak, memory_mib(process.pid, "VmHWM")), max(broker_peak, memory_mib(broker, "VmRSS"))
+            time.sleep(0.002)
+    seconds, others = time.monotonic() - begun, bystander.seconds[first:]
+    need(process.returncode == 0, "%s: exit status %d" % (label, process.returncode))
+    need(command_peak < COMMAND_MIB_MAX and broker_peak - before < BROKER_GROWTH_MIB_MAX, "%s: %d and %d MiB" % (label, command_peak, broker_peak))
+    print("| %s | %.2f | %.0f | %.0f to %.0f | %d, slowest %.0f ms |" % (label, seconds, command_peak, before, broker_peak, len(others), 1000 * max(others, default=0)), flush=True)
+    return json.loads(output.read_text())
+
+
+def main():
+    parser = argparse.ArgumentParser()
+    parser.add_argument("--programs", required=True)
+    parser.add_argument("--backlog", type=int, default=10_000_000)
+    parser.add_argument("--letters", type=int, default=100_000)
+    args = parser.parse_args()
+    with Stage(args.programs, {"queue": {"max_ack_gap": 65536}}, brokers=1) as stage:
+        broker = stage.brokers[0]
+        stage.create("deep", "billing")
+        stage.create("orders", "billing", "shipping")
+        fill(broker, "deep", args.backlog - 1)
+        broker.post("/pub?topic=deep&defer=3600000", b"last")
+        last = json.loads(stage.ctl("peek", "deep", "billing", "--state", "deferred", "-o", "json").stdout)["messages"][0]["id"]
+        fill(broker, "orders.billing.DLQ", args.letters)
+        bystander = Bystander(stage)
+        print("| Command | Time (s) | Peak RSS of the command (MiB) | RSS of the Broker (MiB) | Publishes to another Topic |\n" + "| --- " * 5 + "|")
+        page = measure(stage, bystander, "`peek`", "peek", "deep", "billing")
+        need((len(page["messages"]), page["depth"]) == (20, args.backlog), "peek")
+        for label, flags in (("`peek --id` of the newest message", ("--id", last)), ("`peek --state deferred`, which is only the newest", ("--state", "deferred"))):
+            need([row["body"] for row in measure(stage, bystander, label, "peek", "deep", "billing", *flags)["messages"]] == ["last"], label)
+        need(len(measure(stage, bystander, "`dead-letters list --all`", "dead-letters", "list", "orders", "billing", "--all")["messages"]) == args.letters, "list")
+        need(measure(stage, bystander, "`dead-letters redrive`", "dead-letters", "redrive", "orders", "billing")["messages"] == args.letters, "redrive")
+        need((stage.depths("orders", "billing"), stage.depths("orders", "shipping")) == ([args.letters], [0]), "the letters did not reach only their Channel")
+        bystander.done.set()
+        bystander.join()
+        until("the other Topic has delivered everything", lambda: len(bystander.consumer.bodies) == len(bystander.seconds))
+    print("1 passed, 0 failed")
+
+
+if __name__ == "__main__":
+    sys.exit(main())
