@@ -74,6 +74,9 @@ void HttpApi::act_registry(Exchange& exchange) {
   const bool head = route == Route::registry_head || route == Route::observe_head;
   if (head && env_.engine.fault() != nullptr) return respond(exchange, native_head(route));
   if (refuse_after_fault(exchange)) return;
+  // Diagnoses need the deferred counts and the waiting times, which a summary lacks. The revision of this document may therefore
+  // trail its Topics for a moment, which costs its reader one more poll.
+  if (route == Route::observe) return env_.engine.stats({}, {}, wait(exchange), now_);
   env_.engine.registry(!head, wait(exchange));
 }
 

@@ -176,6 +176,9 @@ def a_healthy_busy_cluster_gets_no_diagnosis(stage):
 
 
 def each_incident_gets_its_diagnosis(stage):
+    stage.create("delayed", "shipping")
+    stage.consume("delayed", "shipping", finish)
+    stage.ctl("pub", "delayed", "later", "--defer", "1h")
     expected = {incident(stage) for incident in incidents.CHANNEL_INCIDENTS}
     found = {}
 
@@ -187,6 +190,8 @@ def each_incident_gets_its_diagnosis(stage):
     except check.Mismatch:
         need(False, "missing %s among %s" % (expected - set(found), sorted(found)))
     need(not [key for key in found if key[1].endswith("/shipping")], "a healthy Channel was diagnosed: %s" % sorted(found))
+    observed = [topic for broker in stage.brokers for topic in request(broker.name, "GET", "/v1/observe")[1]["queue"]["topics"]]
+    need(sum(topic["channels"][0]["deferred_count"] for topic in observed if topic["name"] == "delayed") == 1, "/v1/observe counts no deferred messages")
     need(b"worker-host" in apply_fix(stage, found["consumers_hung", "hung-backlog/billing"]).stdout, "the fix does not name the consumer")
     need(b"poison" in apply_fix(stage, found["channel_blocked", "blocked/billing"]).stdout.splitlines()[1], "the fix does not show the message")
     fixable = [("dead_letters", "failing/billing"), ("owners_differ", "half-paused/billing"), ("owners_differ", "half-ttl")]
