@@ -11,6 +11,7 @@ MakePart data_faults;
 MakePart lease_rules;
 MakePart load_spread;
 MakePart maintenance_drill;
+MakePart planned_changes;
 MakePart rest_state;
 
 Parts make_parts(Site& site, Traffic& traffic) {
@@ -23,6 +24,7 @@ Parts make_parts(Site& site, Traffic& traffic) {
            lease_rules,
            load_spread,
            maintenance_drill,
+           planned_changes,
            rest_state,
        })
     parts.push_back(make(site, traffic));

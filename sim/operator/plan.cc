@@ -20,6 +20,7 @@ constexpr Plan::Key kOperatorKeys[] = {
     RQ_KEY(console),
     RQ_KEY(drill),
     RQ_KEY(lost),
+    RQ_KEY(planned),
     RQ_KEY(every_channel),
     RQ_KEY(every_owner),
     RQ_KEY(producers),
@@ -96,6 +97,7 @@ Plan Plan::draw(const Random& random) {
   plan.console = draws.one_of("console", {0, 1, 2, 2});
   plan.drill = draws.maybe("drill", 2, 1, 1);
   plan.lost = draws.maybe("lost", 1, 1, 3);
+  plan.planned = draws.maybe("planned", 1, 1, 2);
   plan.http_producers = draws.one_of("http_producers", {0, 1, 1});
   plan.channels = draws.one_of("channels", {1, 2, 2});
   plan.consumers = draws.one_of("consumers", {1, 1, 2});

@@ -22,6 +22,7 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t console = 0;       // 1: the Console runs; 2: with management
   std::int64_t drill = 0;         // 1: a maintenance in the settled cluster shows how fast discovery and the proxies follow
   std::int64_t lost = 0;          // broken for good in mid-run: 1 a Broker's volume, 2 a Broker's Node, 3 a discovery Pod
+  std::int64_t planned = 0;       // 1: Brokers change only as planned, and producers see no error; 2: Brokers also crash
 
   // 1 turns a figure or a known refusal into a rule.
   std::int64_t every_channel = 0;  // a Channel misses nothing on a Broker on which it was not subscribed yet

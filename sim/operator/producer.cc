@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/host_port.h"
 #include "sim/kit/http_text.h"
 
 namespace rq::sim::ops {
@@ -32,7 +33,9 @@ void Producer::burst(std::int64_t publishes) {
 }
 
 void Producer::disconnect() {
-  if (link_ != nullptr) link_->close();
+  if (link_ == nullptr) return;
+  hung_up_ = true;
+  link_->close();
 }
 
 bool Producer::has_room() const {
@@ -40,12 +43,15 @@ bool Producer::has_room() const {
 }
 
 void Producer::expire(Now now) {
-  if (now.mono >= give_up_at_) disconnect();
+  if (now.mono < give_up_at_) return;
+  report("no response", now);
+  disconnect();
 }
 
 void Producer::settle(Now now) {
   if (link_ != nullptr) role_.http ? read_reply(now) : read_frames(now);
   if (link_ != nullptr && link_->ended()) {
+    if (!std::exchange(hung_up_, true)) report(PublishError::kConnectionEnded, now);
     while (!outstanding_.empty()) answered(ledger::Answer::ambiguous, now);
     if (!link_->idle()) return;
     if (!link_->connected()) {
@@ -56,6 +62,7 @@ void Producer::settle(Now now) {
   }
   if (link_ == nullptr && active() && now.mono >= next_at_) {
     link_ = std::make_unique<Link>(host_);
+    hung_up_ = false;
     link_->open(role_.host + (role_.http ? ":4151" : ":4150"), now.mono + kDialNs);
     if (!role_.http) link_->send("  V2");
   }
@@ -71,6 +78,8 @@ void Producer::send(Now now) {
   const auto count = static_cast<std::uint32_t>(batch ? draws_.between(2, 24) : 1);
   const auto defer_ms = static_cast<std::int64_t>(deferred ? draws_.between(1, static_cast<std::uint64_t>(role_.defer_ms)) : 0);
   outstanding_.push_back(site_.ledger().sent(topic, count, defer_ms * kMillisecond, now));
+  sent_at_.push_back(now.mono);
+  if (address_.empty()) address_ = host_of(host_.net.local_address(link_->stream()));
   const std::vector<std::string> bodies = site_.ledger().bodies(outstanding_.back());
   if (role_.http) {
     const std::string target =
@@ -96,6 +105,7 @@ void Producer::pause(Now now) {
 void Producer::read_frames(Now now) {
   bool broken = false;
   while (const auto frame = take_frame(link_->inbox, now.mono, broken)) {
+    if (frame->type == 1) report(frame->payload, now);
     if (frame->type == 0 && frame->payload == "_heartbeat_") {
       link_->send("NOP\n");
     } else if (frame->type != 1) {
@@ -116,6 +126,7 @@ void Producer::read_reply(Now now) {
   const auto reply = outstanding_.empty() ? std::nullopt : parse_reply(link_->inbox, link_->ended());
   if (!reply) return;
   if (reply->status == 400) site_.fail("a valid publish got 400 " + reply->body);
+  if (reply->status != 200) report(reply->body, now);
   const bool refused = reply->status == 429 || is_refusal(reply->body);
   answered(reply->status == 200 ? ledger::Answer::ok : refused ? ledger::Answer::refused : ledger::Answer::ambiguous, now);
   disconnect();
@@ -124,6 +135,7 @@ void Producer::read_reply(Now now) {
 void Producer::answered(ledger::Answer answer, Now now) {
   site_.ledger().answered(outstanding_.front(), answer, now);
   outstanding_.pop_front();
+  sent_at_.pop_front();
   give_up_at_ = outstanding_.empty() ? Instant::never() : now.mono + kResponseNs;
   if (answer != ledger::Answer::ok) return failed(now);
   has_published_ = true;
@@ -136,6 +148,11 @@ void Producer::failed(Now now) {
   if (!has_published_) return;
   site_.count("publish errors");
   if (!failing_since_) failing_since_ = now.mono;
+}
+
+void Producer::report(std::string_view error, Now now) {
+  if (has_published_ && site_.on_publish_error)
+    site_.on_publish_error({address_, role_.http, error, sent_at_.empty() ? now.mono : sent_at_.front()});
 }
 
 Instant Producer::next_deadline() const {

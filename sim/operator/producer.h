@@ -46,6 +46,7 @@ class Producer final : public io::Shard {
   void read_reply(Now now);
   void answered(ledger::Answer answer, Now now);
   void failed(Now now);
+  void report(std::string_view error, Now now);
 
   io::Host& host_;
   Site& site_;
@@ -53,6 +54,9 @@ class Producer final : public io::Shard {
   Random draws_;
   std::unique_ptr<Link> link_;
   std::deque<ClusterLedger::PublishId> outstanding_;
+  std::deque<Instant> sent_at_;  // of each of them
+  std::string address_;          // its own IP address
+  bool hung_up_ = false;         // it closed the connection itself
   std::int64_t burst_ = 0;
   std::uint64_t errors_ = 0;
   bool has_published_ = false;  // errors count from the first acknowledgement on: before it, the cluster is being installed

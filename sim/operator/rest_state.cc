@@ -49,7 +49,8 @@ class RestState final : public Part {
   }
 
   std::string proxies() {
-    const std::string how = proxy_differs(site_, "tcp_connections", 0);
+    std::string how = proxy_differs(site_, "tcp_connections", 0);
+    if (how.empty()) how = proxy_differs(site_, "tcp_retry_buffer_bytes", 0);
     return how.empty() ? proxy_differs(site_, "publish_backends", serving().size()) : how;
   }
 

@@ -24,8 +24,17 @@ constexpr std::int64_t kAftermathNs = 120 * kSecond;
 
 Plan plan_of(const World& world, const cluster::Options& options) {
   Plan plan = Plan::draw(world.random("operator"));
+  if (!options.overrides.empty()) plan.planned = 0;  // it would switch off the faults that they ask for
   std::string error;
   RQ_CHECK(plan.apply(options.overrides, error));
+  if (plan.walk > 0) plan.planned = 0;
+  if (plan.planned > 0) {
+    plan.nodes = std::max<std::int64_t>(plan.nodes, 3);
+    plan.min_brokers = 2;
+    plan.safety_ms = std::max<std::int64_t>(plan.safety_ms, 180'000);
+    plan.spec_ms = plan.scale_ms = plan.blunder_ms = plan.node_ms = plan.pod_ms = plan.child_ms = plan.disk_ms = 0;
+    plan.crash_ms = plan.sync_ms = plan.blackout_ms = plan.lost = 0;
+  }
   if (plan.walk > 0) plan.lost = plan.bare = 0;  // either would block scale-downs for the rest of the walk
   if (plan.lost != 0) plan.blunder_ms = plan.rotate_ms = 0;
   if (plan.lost == 2) plan.console = std::min<std::int64_t>(plan.console, 1);

@@ -25,6 +25,15 @@ inline constexpr std::string_view kQueueName = "q";
 inline constexpr std::string_view kEligibleLabel = "rustqueue.io/eligible";
 inline constexpr std::string_view kControlNode = "control";  // tainted; only the operators run there
 
+// What an application without retries would see.
+struct PublishError {
+  static constexpr std::string_view kConnectionEnded = "the connection failed or ended";
+  std::string client;  // its IP address
+  bool http = false;
+  std::string_view text;
+  Instant sent_at;
+};
+
 class Site {
  public:
   Site(World& world, const Plan& plan);
@@ -80,6 +89,7 @@ class Site {
   std::vector<std::function<void(const std::string& pod, ProgramProcess&)>> on_start;     // before a container starts
   std::vector<std::function<void(const std::string& broker)>> on_append;                  // to a Broker's volume
   std::function<void(const std::string& agent, const Tap::Request& request)> on_request;  // of an operator, as it leaves
+  std::function<void(const PublishError&)> on_publish_error;
 
   World& world() { return world_; }
   Kubernetes& k8s() { return k8s_; }

@@ -107,6 +107,12 @@ void Traffic::leave() {
   for (const auto& one : consumers_) one->attend(false);
 }
 
+std::vector<std::string> Traffic::producer_addresses() const {
+  std::vector<std::string> addresses;
+  for (const auto& one : producers_) addresses.push_back(one.process.ip());
+  return addresses;
+}
+
 bool Traffic::idle() const {
   return std::ranges::all_of(producers_, [](const auto& one) { return one.get().idle(); });
 }

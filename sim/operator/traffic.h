@@ -35,6 +35,7 @@ class Traffic {
 
   Actor<Producer> add_producer(Producer::Role role);
   Actor<Consumer> add_consumer(Consumer::Role role);
+  std::vector<std::string> producer_addresses() const;
   const std::vector<std::string>& topics() const { return topics_; }
   const std::vector<std::string>& channels() const { return channels_; }  // of each Topic
 
