@@ -4,7 +4,7 @@
 //  I1 Lists of one source count only when they were made from the same state: head and both lists say one revision.
 //  I2 A source that is in trouble is logged when the reason is new, and when that ends.
 //  I3 After an error response or an empty list, the next round uses new connections, so that a Service can choose another
-//  replica.
+//     replica.
 #pragma once
 
 #include <cstdint>
