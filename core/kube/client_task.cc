@@ -131,9 +131,11 @@ void ClientTask::on_page(Json page) {
     return fail(unusable("not a list", false));
   version_ = version;
   page_token_ = next;
-  list_bytes_ += input_->bytes();
   // A server may write null for an empty list.
-  if (items != nullptr && items->is_array())
+  const bool has_items = items != nullptr && items->is_array(), trims = has_items && request_.trim != nullptr;
+  if (trims) std::ranges::for_each(items->get_array(), request_.trim);
+  list_bytes_ += trims ? std::min(input_->bytes(), boost::json::serialize(*items).size()) : input_->bytes();
+  if (has_items)
     for (Json& item : items->get_array()) items_.push_back(std::move(item));
   if (!page_token_.empty()) {
     if (++pages_ >= kPagesMax) return fail(unusable("the list has no end", false));

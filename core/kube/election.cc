@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/json_writer.h"
 #include "core/base/utc.h"
 
 namespace rq::kube {
@@ -49,6 +50,8 @@ bool Election::take(const Event& event, Now now) {
   if (event.id != request_ || request_ == RequestId::none) return false;
   request_ = RequestId::none;
   const bool done = event.what == Event::What::done;
+  if (!done) note_failure(event.failure);
+  if (done && writing_) trouble_.clear();
   if (writing_) {
     end_attempt(done, now);
   } else if (done) {
@@ -59,6 +62,16 @@ bool Election::take(const Event& event, Now now) {
     end_attempt(false, now);
   }
   return true;
+}
+
+// A lease that is absent, or that another process wrote first, is part of every election.
+void Election::note_failure(const Failure& failure) {
+  if (failure.kind == Failure::Kind::not_found || failure.kind == Failure::Kind::conflict ||
+      failure.kind == Failure::Kind::exists)
+    return;
+  if (trouble_ == failure.text()) return;
+  trouble_ = failure.text();
+  client_.host().log.log(io::Level::warn, "lease_failed", fmt::format("lease={} reason={}", options_.lease, quoted(trouble_)));
 }
 
 void Election::take_lease(const Json& lease, Now now) {

@@ -38,6 +38,7 @@ class Election {
   Instant next_deadline() const;  // of the next attempt, or of the end of leading
 
  private:
+  void note_failure(const Failure& failure);
   void take_lease(const Json& lease, Now now);
   void write(Verb verb, Json lease, Now now);
   bool is_free(const Json& lease, Now now);
@@ -51,6 +52,7 @@ class Election {
   // What was seen of somebody else's lease, and since when.
   std::string seen_;
   Instant seen_since_{};
+  std::string trouble_;  // that was logged last
 };
 
 }  // namespace rq::kube

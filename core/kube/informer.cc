@@ -19,6 +19,7 @@ bool is_older(const Json& a, const Json& b) { return is_before(version_of(a), ve
 
 Informer::Informer(Client& client, Request watched, Trim trim) : client_(client), watched_(std::move(watched)), trim_(trim) {
   watched_.verb = Verb::watch;
+  watched_.trim = trim;
 }
 
 void Informer::start(Now now) { request_ = client_.start(watched_, now); }
@@ -57,6 +58,7 @@ bool Informer::take(Event& event) {
       break;
     }
     case Event::What::troubled:
+      denied_ |= event.failure.kind == Failure::Kind::denied;
       trouble_ = event.failure.text();
       break;
     case Event::What::resumed:

@@ -22,7 +22,7 @@ namespace rq::kube {
 
 class Informer {
  public:
-  using Trim = void (*)(Json& object);  // takes away what nobody reads. managedFields are always gone
+  using Trim = void (*)(Json& object);  // removes what nobody reads, and may be applied twice; managedFields always go
 
   Informer(Client& client, Request watched, Trim trim);
 
@@ -37,6 +37,7 @@ class Informer {
   const Json* find(const std::string& name) const;
   std::uint64_t changes() const { return changes_; }       // so far
   const std::string& trouble() const { return trouble_; }  // why nothing new comes; empty: it does
+  bool denied() const { return denied_; }                  // The server has refused the watch for want of permission.
 
  private:
   void renew(Json object);
@@ -46,7 +47,7 @@ class Informer {
   Request watched_;
   const Trim trim_;
   RequestId request_ = RequestId::none;
-  bool known_ = false;
+  bool known_ = false, denied_ = false;
   std::map<std::string, Json> objects_;
   std::string told_;  // the version that the watch has come to
   std::uint64_t changes_ = 0;

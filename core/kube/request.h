@@ -49,6 +49,7 @@ struct Request {
   std::string manager{};     // of the fields that are written; the server takes the user agent when it is empty
   bool may_be_old = false;   // a get or list from the server's memory: cheap for it, and perhaps behind what was read before
   std::uint32_t page = 500;  // objects in one answer of a list; 0: as many as the server gives
+  void (*trim)(Json& item) = nullptr;    // is applied to each page of a list, whose size limit then counts only what is kept
   std::int64_t limit_ns = 10 * kSecond;  // for all of it. A watch has none
   // The body of a request that the Pod proxy passes on. Neither it nor a successful response has to be JSON, and a
   // refusal is not retried.

@@ -100,6 +100,17 @@ TEST_F(KubeClient, AListHasABoundOverAllPages) {
   EXPECT_TRUE(small.stop());
 }
 
+TEST_F(KubeClient, TheBoundOfAListCountsOnlyWhatIsKeptOfEachPage) {
+  SimAsker small(world, config(), {.list_bytes_max = 10'000}, "small");
+  const std::string item = fmt::format(R"({{"metadata":{{"name":"a"}},"x":"{}"}})", std::string(3'000, 'x'));
+  server.answers.assign(9, page(item, "more"));
+  server.answers.push_back(page(item, ""));
+  Request request = slices();
+  request.trim = [](Json& object) { object.as_object().erase("x"); };
+  EXPECT_EQ(small.ask(std::move(request)).items.size(), 10u);
+  EXPECT_TRUE(small.stop());
+}
+
 // ---- failures
 
 TEST_F(KubeClient, AFailureSaysWhatItMeans) {

@@ -9,7 +9,7 @@ import dockerfile
 PAGE = "docs/operations/broker.md"
 # What belongs to the other programs. Everything else may be logged by the Broker, and by them as well.
 OTHERS = {"docs/discovery.md": ("core/discovery/", "core/proxy/", "core/gateway/", "services/rustqueue-discovery/", "services/rustqueue-proxy/"),
-          "docs/operations/kubernetes.md": ("core/operator/", "services/rustqueue-operator/"),
+          "docs/operations/kubernetes.md": ("core/operator/", "core/kube/election", "services/rustqueue-operator/"),
           "docs/operations/console.md": ("core/console/", "core/manage/", "services/rustqueue-console/")}
 
 
