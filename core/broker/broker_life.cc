@@ -124,6 +124,9 @@ bool Broker::Impl::step(Now at) {
         host.log.log(io::Level::info, "serving",
                      fmt::format("node_id={} tcp={} http={} format=7 topics={}", config.node.id, listener.port(),
                                  http_server.port(), engine.recovered_topics()));
+        if (!engine.fences_ready())
+          host.log.log(io::Level::info, "waiting_for_console",
+                       R"(reason="management is enabled, so the Broker is not ready until the Console has sent its fences")");
       }
       break;
     case Phase::serving:

@@ -4,6 +4,7 @@
 
 #include "core/base/check.h"
 #include "core/base/json_writer.h"
+#include "core/broker/drain_json.h"
 #include "core/broker/http_api.h"
 #include "core/broker/http_lookup.h"
 #include "core/broker/http_publish.h"
@@ -116,7 +117,7 @@ void HttpApi::answer_native(Exchange& exchange, std::vector<queue::TopicStats> t
     case Route::registry_head:
     case Route::observe_head:
       return respond(exchange, native_head(route));
-    default:
+    default: {
       if (io::planted(env_.host, "remove_without_channels"))
         std::erase_if(topics, [](const queue::TopicStats& topic) { return topic.channels.empty(); });
       if (io::planted(env_.host, "remove_with_deferred"))
@@ -126,7 +127,10 @@ void HttpApi::answer_native(Exchange& exchange, std::vector<queue::TopicStats> t
           };
           return !topic.channels.empty() && std::ranges::all_of(topic.channels, only_deferred);
         });
-      return respond(exchange, http::json_response(drain_json(node(), topics)));
+      std::vector<ClientRow> clients;
+      if (!env_.gates.delivering()) env_.sessions.for_each([&](const Session& session) { clients.push_back(session.row()); });
+      return respond(exchange, http::json_response(drain_json(node(), topics, clients)));
+    }
   }
 }
 

@@ -114,58 +114,6 @@ std::unique_ptr<http::Rendering> registry_json(const NodeView& node, std::vector
   return std::make_unique<Registry>(node, std::move(topics));
 }
 
-namespace {
-
-struct Holding {
-  std::string_view topic, channel;  // without a Channel: messages that none has
-  std::uint64_t messages;
-};
-
-// What keeps a drained Broker from being empty, the most first.
-std::vector<Holding> holding_of(const std::vector<queue::TopicStats>& topics) {
-  constexpr std::size_t kNamedMax = 5;
-  std::vector<Holding> out;
-  for (const queue::TopicStats& topic : topics) {
-    const std::size_t before = out.size();
-    for (const queue::ChannelStats& channel : topic.channels)
-      if (channel.depth > 0) out.push_back({topic.name, channel.name, channel.depth});
-    if (out.size() == before && topic.message_count > 0) out.push_back({topic.name, {}, topic.message_count});
-  }
-  const auto end = out.begin() + static_cast<std::ptrdiff_t>(std::min(out.size(), kNamedMax));
-  std::partial_sort(out.begin(), end, out.end(), [](const Holding& a, const Holding& b) { return a.messages > b.messages; });
-  out.erase(end, out.end());
-  return out;
-}
-
-}  // namespace
-
-// Quiesced also waits for every FIN and REQ to be durable: until then a message has its slot.
-std::string drain_json(const NodeView& node, const std::vector<queue::TopicStats>& topics) {
-  const QueueTotals sums = totals_of(topics);
-  const std::uint64_t publish_bytes = node.publish_bytes_in_flight, delivery_bytes = node.engine.metrics().delivery_bytes;
-  const bool no_bytes = publish_bytes == 0 && delivery_bytes == 0;
-  const bool settled = sums.in_flight == 0 && node.engine.metrics().in_flight_messages == 0;
-  const bool empty = !sums.any() && no_bytes;
-  std::string out;
-  JsonWriter json(out);
-  json.begin_object().key("draining").value(!node.gates.accepting()).key("delivery_frozen").value(!node.gates.delivering());
-  json.key("quiesced").value(!node.gates.accepting() && !node.gates.delivering() && settled && no_bytes);
-  json.key("empty").value(empty).key("drained").value(empty);
-  json.key("stored_messages").value(sums.messages).key("depth").value(sums.depth).key("in_flight").value(sums.in_flight);
-  json.key("publish_inflight_bytes").value(publish_bytes).key("delivery_inflight_bytes").value(delivery_bytes);
-  if (!node.gates.accepting()) {
-    json.key("holding").begin_array();
-    for (const Holding& item : holding_of(topics)) {
-      json.begin_object().key("topic").value(item.topic);
-      if (!item.channel.empty()) json.key("channel").value(item.channel);
-      json.key("messages").value(item.messages).end_object();
-    }
-    json.end_array();
-  }
-  json.end_object();
-  return out;
-}
-
 std::string managed_json(const queue::ManagedDone& done) {
   std::string out;
   JsonWriter json(out);

@@ -1,4 +1,4 @@
-// The documents of the native API: registry, capabilities, drain.
+// The documents of the native API: registry and capabilities.
 #pragma once
 
 #include <memory>
@@ -23,7 +23,6 @@ bool head_consume_ready(const NodeView& node);
 
 std::string registry_head_json(const NodeView& node);
 std::unique_ptr<http::Rendering> registry_json(const NodeView& node, std::vector<queue::TopicStats> topics);
-std::string drain_json(const NodeView& node, const std::vector<queue::TopicStats>& topics);
 std::string managed_json(const queue::ManagedDone& done);
 
 // The answer to a failed engine call on a native route.

@@ -11,7 +11,7 @@ namespace {
 
 using Value = boost::json::value;
 
-constexpr std::size_t kHoldingMax = 5;  // Topics and Channels in Drain::holding, however many a Broker names
+constexpr std::size_t kHoldingMax = 5;  // entries in Drain::holding and Drain::holders, however many a Broker names
 
 Value parsed(std::string_view json) {
   boost::system::error_code error;
@@ -53,6 +53,35 @@ std::optional<Capabilities> capabilities_in(const Value& from) {
                       .kodo_gateway = flag_in(from, "kodo_gateway_v1").value_or(false)};
 }
 
+std::string channel_in(const Value& item) {
+  const std::string channel = text_in(item, "channel");
+  return text_in(item, "topic") + (channel.empty() ? "" : "/" + channel);
+}
+
+// The first entries of a list in a drain's state, as `describe` words them.
+std::string entries_in(const Value& document, const char* name, const auto& describe) {
+  std::string out;
+  const boost::json::array* list = member(document, name).if_array();
+  for (std::size_t i = 0; list != nullptr && i < list->size() && i < kHoldingMax; ++i)
+    out += (i == 0 ? "" : ", ") + describe((*list)[i]);
+  return out;
+}
+
+struct Backlog {
+  std::string_view remark;
+  bool unattended;
+};
+
+Backlog backlog_in(const Value& item) {
+  const std::int64_t channels = number_in(item, "channels", -1), consumers = number_in(item, "consumers", -1);
+  if (channels > 0) return {" (consumed, and kept until the bootstrap window ends)", false};
+  if (channels == 0) return {" (no Channel)", true};
+  if (consumers < 0) return {"", true};  // An older Broker does not say who consumes.
+  if (flag_in(item, "paused").value_or(false)) return {" (paused)", true};
+  if (consumers == 0) return {" (no consumer)", true};
+  return {number_in(item, "deferred", 0) == number_in(item, "messages", 0) ? " (deferred)" : "", false};
+}
+
 }  // namespace
 
 std::optional<Capabilities> read_capabilities(std::string_view json) { return capabilities_in(parsed(json)); }
@@ -72,14 +101,33 @@ std::optional<Drain> read_drain(std::string_view json) {
   if (!draining || !drained) return std::nullopt;
   Drain out{*draining, *drained, flag_in(document, "quiesced"), flag_in(document, "delivery_frozen"), flag_in(document, "empty"),
             {}};
-  const boost::json::array* holding = member(document, "holding").if_array();
-  for (std::size_t i = 0; holding != nullptr && i < holding->size() && i < kHoldingMax; ++i) {
-    const Value& item = (*holding)[i];
-    const std::string channel = text_in(item, "channel");
-    out.holding += fmt::format("{}{}{}{}: {}", i == 0 ? "" : ", ", text_in(item, "topic"), channel.empty() ? "" : "/", channel,
-                               number_in(item, "messages", 0));
-  }
+  out.holding = entries_in(document, "holding", [&](const Value& item) {
+    const Backlog backlog = backlog_in(item);
+    out.unattended |= backlog.unattended;
+    return fmt::format("{}: {}{}", channel_in(item), number_in(item, "messages", 0), backlog.remark);
+  });
+  out.holders = entries_in(document, "in_flight_at", [](const Value& item) {
+    const std::string id = text_in(item, "client_id");
+    return fmt::format("{} of {} at client {}{}{}", number_in(item, "messages", 0), channel_in(item), id, id.empty() ? "" : " ",
+                       text_in(item, "remote_address"));
+  });
+  out.in_flight = number_in(document, "in_flight", 0);
   return out;
+}
+
+Readiness read_readiness(std::string_view json) {
+  const Value document = parsed(json);
+  const std::string reason = text_in(document, "reason");
+  if (reason == "disk_pressure")
+    return {"disk pressure: its volume is above spec.diskHighWatermarkPercent, or has less than spec.minFreeBytes free", true};
+  if (reason == "management_fences_stale")
+    return {"it is waiting for the Console to send the management fences: start the Console, or turn management off", true};
+  if (reason == "recovering")
+    return {fmt::format("it has recovered {} of {} Topics", number_in(document, "recovered_topics", 0),
+                        number_in(document, "recoverable_topics", 0))};
+  if (reason == "draining") return {"it is drained"};
+  if (reason == "storage_fault") return {"its storage failed; its log has the error"};
+  return {reason.substr(0, 100)};
 }
 
 std::string drain_body(bool enabled, bool freeze_deliveries) {

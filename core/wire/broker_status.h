@@ -31,9 +31,19 @@ struct Drain {
   bool draining = false, drained = false;
   std::optional<bool> quiesced, frozen, empty;  // An old Broker does not report them.
   std::string holding;                          // for people: Topics and Channels that still have messages
+  std::string holders{};                        // for people: clients that have messages in flight
+  std::int64_t in_flight = 0;
+  bool unattended = false;  // Some of the messages stay until a person acts, because nobody consumes them.
 };
 std::optional<Drain> read_drain(std::string_view json);
 std::string drain_body(bool enabled, bool freeze_deliveries);  // of POST /v1/drain
+
+// The response to GET /v1/health, whatever its status.
+struct Readiness {
+  std::string reason{};  // why the Broker is not ready, for people who run it on Kubernetes; empty: it is ready
+  bool lasts = false;    // The cause stays until the configuration or something outside the Broker changes.
+};
+Readiness read_readiness(std::string_view json);
 
 // The part of GET /v1/observe/head that tells whether the Broker serves.
 struct Health {

@@ -232,7 +232,12 @@ TEST(HttpDrain, B_60_QuiescedComesWithTheLastFinishAndEmptyNotWhileAnythingIsSto
   ASSERT_TRUE(message);
   EXPECT_FALSE(json_of(h.http("POST", "/v1/drain", R"({"freeze_deliveries":true})", kJson)).at("quiesced").as_bool());
   EXPECT_EQ(boost::json::serialize(json_of(h.http("GET", "/v1/drain")).at("holding")),
-            R"([{"topic":"t","channel":"c","messages":1}])");
+            R"([{"topic":"t","channel":"c","messages":1,"deferred":0,"consumers":1,"paused":false}])");
+  const boost::json::array holders = json_of(h.http("GET", "/v1/drain")).at("in_flight_at").as_array();
+  ASSERT_EQ(holders.size(), 1U);
+  EXPECT_EQ(holders[0].at("channel"), "c");
+  EXPECT_EQ(holders[0].at("messages"), 1);
+  EXPECT_NE(holders[0].at("remote_address"), "");
   consumer.fin(message->id);
   h.run_for(100);
   const boost::json::value drain = json_of(h.http("GET", "/v1/drain"));
