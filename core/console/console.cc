@@ -126,7 +126,7 @@ void Console::begin_polls(Now now) {
   const manage::Fences* fences = nullptr;
   if (management_) {
     management_->manager().begin_round();
-    fences = management_->manager().fences();
+    if (!source_.has_predecessor()) fences = management_->manager().fences();
   }
   fences_ = fences == nullptr ? 0 : fences->serial;
   poller_.begin(source_.site().places, token_ ? *token_->token() : std::string(), fences, now);
@@ -167,7 +167,7 @@ void Console::end_round(Now now) {
   } else {
     last_success_ = now.mono;
   }
-  if (auto seen = pages_.take_seen(); seen && management_) {
+  if (auto seen = pages_.take_seen(); seen && management_ && !source_.has_predecessor()) {
     manage::Manager& manager = management_->manager();
     manager.take(std::move(*seen), source_.site().uid, token_ ? *token_->token() : std::string(), now);
   }

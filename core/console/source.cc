@@ -6,6 +6,7 @@
 
 #include "core/api/names.h"
 #include "core/api/resources.h"
+#include "core/console/predecessor.h"
 
 namespace rq::console {
 
@@ -13,6 +14,7 @@ Source::Source(io::Host& host, std::string name, std::vector<std::string> listed
     : name_(std::move(name)), queue_(std::move(queue)) {
   if (queue_) {
     client_.emplace(host, queue_->config, kube::ClientLimits{});
+    has_predecessor_ = !queue_->own_pod.empty();
   } else {
     site_ = listed_site(name_, listed);
   }
@@ -33,6 +35,9 @@ void Source::ask(Now now) {
   start(Part::claims, {.verb = kube::Verb::list, .resource = api::kClaims, .labels = brokers, .may_be_old = true});
   if (rounds_++ % kEventsEvery == 0)
     start(Part::events, {.verb = kube::Verb::list, .resource = api::kEvents, .may_be_old = true});
+  if (!has_predecessor_) return;
+  asked_at_ = now.wall;
+  start(Part::consoles, {.verb = kube::Verb::list, .resource = api::kPods, .labels = api::selector_of(name_, "console")});
 }
 
 void Source::expire(Now now) {
@@ -64,7 +69,8 @@ void Source::serve() {
 }
 
 void Source::take(Part part, kube::Event event) {
-  static constexpr std::string_view kNames[] = {"the RustQueue object", "the Brokers' Pods", "their volume claims", "Events"};
+  static constexpr std::string_view kNames[] = {"the RustQueue object", "the Brokers' Pods", "their volume claims", "Events",
+                                                "the Console's Pods"};
   if (event.what != kube::Event::What::done) {
     if (failure_.empty())
       failure_ = fmt::format("Kubernetes: {} cannot be read: {}", kNames[static_cast<std::size_t>(part)], event.failure.text());
@@ -79,6 +85,9 @@ void Source::take(Part part, kube::Event event) {
       return;
     case Part::claims:
       objects_.claims = std::move(event.items);
+      return;
+    case Part::consoles:
+      has_predecessor_ = !predecessor_of(queue_->own_pod, event.items, asked_at_).empty();
       return;
     case Part::events:
       objects_.events = std::move(event.items);

@@ -16,6 +16,7 @@ namespace rq::console {
 struct KubeQueue {
   kube::Config config;  // its namespace is that of the object
   std::uint16_t broker_port = 4151;
+  std::string own_pod{};  // set for a Console that has to wait for its predecessor before it manages (predecessor.h)
 };
 
 class Source {
@@ -30,6 +31,7 @@ class Source {
   bool asking() const { return !requests_.empty(); }
   const std::string& failure() const { return failure_; }  // of the latest time; empty: site() is fresh
   const Site& site() const { return site_; }
+  bool has_predecessor() const { return has_predecessor_; }  // or may have one; once false, it stays so
 
   // --- the turn
   void expire(Now now);
@@ -39,7 +41,7 @@ class Source {
   bool at_rest() const { return !client_ || client_->at_rest(); }
 
  private:
-  enum class Part : std::uint8_t { queue, pods, claims, events };
+  enum class Part : std::uint8_t { queue, pods, claims, events, consoles };
   void serve();
   void take(Part part, kube::Event event);
 
@@ -51,6 +53,8 @@ class Source {
   std::uint64_t rounds_ = 0;
   std::string failure_;
   Site site_;
+  bool has_predecessor_ = false;
+  WallTime asked_at_{};
 };
 
 }  // namespace rq::console

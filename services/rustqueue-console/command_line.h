@@ -14,7 +14,7 @@ struct ConsoleLine {
   std::string log_format = "json";
   std::string address = "0.0.0.0:4180";
   std::string brokers;
-  std::string name_space, name = "rustqueue";
+  std::string name_space, name = "rustqueue", pod;
   std::string kubeconfig, context;
   std::string token_file;
   std::string folder = "/usr/share/rustqueue-console";

@@ -41,7 +41,7 @@ tl::expected<console::KubeQueue, std::string> queue_of(const ConsoleLine& line, 
   if (!config) return tl::unexpected(config.error() + " (set RUSTQUEUE_CONSOLE_BROKERS=HOST:PORT to run without Kubernetes)");
   if (!line.name_space.empty()) config->name_space = line.name_space;
   config->user_agent = "rustqueue-console/" RQ_VERSION;
-  return console::KubeQueue{std::move(*config), port};
+  return console::KubeQueue{std::move(*config), port, trimmed(line.management, kBlanks) == "true" ? line.pod : ""};
 }
 
 // "" or "/a/b": with a "/" in front and none at the end.
