@@ -103,7 +103,7 @@ metadata:
   name: rustqueue-operator
 rules:
   - apiGroups: [""]
-    resources: [nodes]
+    resources: [nodes, persistentvolumes]
     verbs: [get, list, watch]
   - apiGroups: [storage.k8s.io]
     resources: [storageclasses]

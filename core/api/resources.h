@@ -22,6 +22,7 @@ inline constexpr kube::Resource kRoles{"rbac.authorization.k8s.io", "v1", "roles
     kRoleBindings{"rbac.authorization.k8s.io", "v1", "rolebindings"};
 inline constexpr kube::Resource kBudgets{"policy", "v1", "poddisruptionbudgets"};
 inline constexpr kube::Resource kPolicies{"networking.k8s.io", "v1", "networkpolicies"};
+inline constexpr kube::Resource kVolumes{"", "v1", "persistentvolumes"};
 inline constexpr kube::Resource kStorageClasses{"storage.k8s.io", "v1", "storageclasses"};
 
 }  // namespace rq::api

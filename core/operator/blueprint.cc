@@ -115,6 +115,9 @@ Object service_of(const Blueprint& from, std::string_view name, std::string_view
   for (const Port& port : ports)
     list.push_back(
         Object{{"name", to_json(port.name)}, {"port", port.number}, {"targetPort", to_json(port.name)}, {"protocol", "TCP"}});
+  // The operator and discovery call Pods by IP address. A mesh that routes HTTP by its Host header would refuse that.
+  if (headless)
+    for (auto& port : list) port.get_object()["appProtocol"] = "tcp";
   Object spec{{"selector", labels_of(from.queue, component)}, {"ports", std::move(list)}};
   if (headless) {
     spec["clusterIP"] = "None";

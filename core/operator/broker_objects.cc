@@ -89,7 +89,8 @@ Object config_map(const Blueprint& from) {
 Object broker_set(const Blueprint& from) {
   Object out = head_of(from, "apps/v1", "StatefulSet", from.queue, kBroker);
   out["metadata"].as_object()["annotations"] =
-      Object{{to_json(kLevelAnnotation), to_json(fmt::format("{}", from.spec.feature_level))}};
+      Object{{to_json(kLevelAnnotation), to_json(fmt::format("{}", from.spec.feature_level))},
+             {to_json(kImageAnnotation), to_json(from.image)}};
   out["spec"] = Object{
       {"serviceName", to_json(brokers_name(from.queue))},
       {"replicas", from.brokers},

@@ -18,17 +18,24 @@ kube::Request watch_of(const kube::Resource& resource, const std::string& name_s
   return out;
 }
 
-// Of a Node only labels and readiness are read; the list of its images alone may have 50 KiB.
-void trim_node(Json& node) {
-  bool ready = false;
-  for (const Json& condition : kube::list_at(node, {"status", "conditions"}))
-    if (kube::text_at(condition, {"type"}) == "Ready") ready = kube::text_at(condition, {"status"}) == "True";
-  Object metadata{{"name", to_json(kube::name_of(node))},
-                  {"uid", to_json(kube::uid_of(node))},
-                  {"resourceVersion", to_json(kube::version_of(node))}};
-  if (const Json* labels = kube::find(node, {"metadata", "labels"})) metadata["labels"] = *labels;
-  node = Object{{"metadata", std::move(metadata)}, {"ready", ready}};
+// Keeps the name, the labels and these members of the spec. `status` replaces the status.
+void trim_to(Json& object, std::initializer_list<const char*> spec_members, Object status) {
+  Object metadata, spec;
+  for (const char* member : {"name", "uid", "resourceVersion", "labels"})
+    if (const Json* value = kube::find(object, {"metadata", member})) metadata[member] = *value;
+  for (const char* member : spec_members)
+    if (const Json* value = kube::find(object, {"spec", member})) spec[member] = *value;
+  object = Object{{"metadata", std::move(metadata)}, {"spec", std::move(spec)}, {"status", std::move(status)}};
 }
+
+// The list of a Node's images alone may have 50 KiB.
+void trim_node(Json& node) {
+  Array conditions;
+  if (is_node_ready(node)) conditions.push_back(Object{{"type", "Ready"}, {"status", "True"}});
+  trim_to(node, {"unschedulable", "taints"}, Object{{"conditions", std::move(conditions)}});
+}
+
+void trim_volume(Json& volume) { trim_to(volume, {"nodeAffinity"}, {}); }
 
 template <std::size_t... I>
 std::array<kube::Informer, sizeof...(I)> informers(kube::Client& client, const std::string& name_space,
@@ -45,12 +52,13 @@ Cache::Cache(kube::Client& client, const std::string& name_space, bool whole_clu
       definitions_(definitions),
       queues_(client, watch_of(kRustQueues, name_space, false), nullptr),
       pods_(client, watch_of(kPods, name_space, true), nullptr),
-      claims_(client, watch_of(kClaims, name_space, true), nullptr),
+      claims_(client, watch_of(kClaims, name_space, false), nullptr),
       nodes_(client, watch_of(kNodes, {}, false), trim_node),
       classes_(client, watch_of(kStorageClasses, {}, false), nullptr),
+      volumes_(client, watch_of(api::kVolumes, {}, false), trim_volume),
       children_(informers(client, name_space, std::make_index_sequence<kChildren.size()>())),
       watched_{&queues_, &pods_, &claims_} {
-  if (whole_cluster) watched_.insert(watched_.end(), {&nodes_, &classes_});
+  if (whole_cluster) watched_.insert(watched_.end(), {&nodes_, &classes_, &volumes_});
   for (kube::Informer& informer : children_) watched_.push_back(&informer);
 }
 
@@ -69,10 +77,19 @@ bool Cache::take(kube::Event& event) {
   return std::ranges::any_of(secrets_, [&](auto& item) { return item.second->take(event); });
 }
 
-bool Cache::known() const { return std::ranges::all_of(watched_, &kube::Informer::known); }
+// The ClusterRole of an earlier release does not allow reading PersistentVolumes. The operator is then more cautious.
+bool Cache::does_without(const kube::Informer* informer) const {
+  return informer == &volumes_ && !volumes_.known() && volumes_.denied();
+}
+
+bool Cache::known() const {
+  return std::ranges::all_of(watched_,
+                             [&](const kube::Informer* informer) { return informer->known() || does_without(informer); });
+}
 
 std::string Cache::trouble() const {
-  const auto at = std::ranges::find_if(watched_, [](const kube::Informer* informer) { return !informer->trouble().empty(); });
+  const auto at = std::ranges::find_if(
+      watched_, [&](const kube::Informer* informer) { return !informer->trouble().empty() && !does_without(informer); });
   return at == watched_.end() ? std::string() : (*at)->trouble();
 }
 
@@ -169,8 +186,7 @@ Observation Cache::look_at(const Json& queue) const {
     if (is_own(object, kGateway)) out.gateways.push_back(&object);
   }
   std::ranges::sort(out.brokers, {}, &Pod::ordinal);
-  for (const auto& [claim, object] : claims_.objects())
-    if (is_own(object, kBroker)) out.claims.push_back(claim_of(object));
+  for (const auto& [claim, object] : claims_.objects()) add_claim(out, object);
   for (const auto& [storage_class, object] : classes_.objects()) out.classes.push_back(&object);
   look_at_nodes(out);
   return out;
@@ -183,10 +199,14 @@ void Cache::look_at_nodes(Observation& out) const {
         kube::text_at(node, {"metadata", "labels", label->first}) == label->second)
       ++out.eligible;
   if (!whole_cluster_) return;
-  for (const Pod& pod : out.brokers) {
-    const Json* node = pod.node.empty() ? nullptr : nodes_.find(pod.node);
-    if (!pod.node.empty() && (node == nullptr || !kube::flag_at(*node, {"ready"}))) out.lost_nodes.insert(pod.node);
-  }
+  out.nodes = &nodes_.objects();
+  if (volumes_.known()) out.volumes = &volumes_.objects();
+  const auto note_if_lost = [&](const std::string& name) {
+    const Json* node = nodes_.find(name);
+    if (!name.empty() && (node == nullptr || !is_node_ready(*node))) out.lost_nodes.insert(name);
+  };
+  for (const Pod& pod : out.brokers) note_if_lost(pod.node);
+  for (const Json* probe : out.probes) note_if_lost(std::string(kube::text_at(*probe, {"spec", "nodeName"})));
 }
 
 }  // namespace rq::op

@@ -43,13 +43,14 @@ class Cache {
 
  private:
   kube::Informer* find(const kube::Resource& resource, const std::string& name);
+  bool does_without(const kube::Informer* informer) const;
   void look_at_nodes(Observation& out) const;
 
   kube::Client& client_;
   const std::string name_space_;
   const bool whole_cluster_;
   const Definitions& definitions_;  // read by somebody else
-  kube::Informer queues_, pods_, claims_, nodes_, classes_;
+  kube::Informer queues_, pods_, claims_, nodes_, classes_, volumes_;
   std::array<kube::Informer, 10> children_;
   std::vector<kube::Informer*> watched_;  // of these, all that are
   std::map<std::string, std::unique_ptr<kube::Informer>> secrets_;

@@ -30,6 +30,7 @@ Instant Controller::next_deadline() const {
 void Controller::stop() {
   if (request_ != kube::RequestId::none) client_.cancel(std::exchange(request_, kube::RequestId::none));
   interview_.stop();
+  history_.clear();
   stage_ = Stage::resting;
   next_at_ = Instant::never();
   woken_ = fresh_ = ready_ = false;
@@ -47,6 +48,7 @@ void Controller::settle(Now now, bool leads) {
   }
   if (stage_ == Stage::asking && !interview_.busy()) {
     answers_ = interview_.take_answers();
+    history_.recall(asked_pods_, answers_, now.mono);
     plan(now);
   }
   if (stage_ == Stage::stepping && request_ == kube::RequestId::none && !interview_.busy()) step(now);
@@ -59,6 +61,8 @@ void Controller::begin(Now now) {
   woken_ = failing_ = false;
   set_.reset();
   pods_.reset();
+  claims_.reset();
+  looked_up_.clear();
   absent_brokers_.refusal.reset();
   absent_proxies_.refusal.reset();
   answers_.clear();
@@ -97,6 +101,12 @@ void Controller::on_answer(kube::Event& event, Now now) {
       for (const Json& pod : event.items) pods_->push_back(pod_of(pod));
       std::ranges::sort(*pods_, {}, &Pod::ordinal);
       return read_more(now);
+    case Asked::claims:
+      if (!done) return give_up(now);
+      claims_ = std::move(event.items);
+      return read_more(now);
+    case Asked::unseen:
+      return on_unseen(event, now);
     case Asked::broker_refusals:
       absent_brokers_.refusal = refusal_of(event.items);  // empty where the operator may not read Events
       return ask(now);
@@ -140,6 +150,7 @@ void Controller::read_more(Now now) {
     return start(Asked::stateful_set, {.verb = kube::Verb::get, .resource = kStatefulSets, .name = queue_}, now);
   if (fresh_ && !pods_)
     return start(Asked::pods, {.verb = kube::Verb::list, .resource = kPods, .labels = selector_of(queue_, kBroker)}, now);
+  if (fresh_ && !claims_) return start(Asked::claims, {.verb = kube::Verb::list, .resource = kClaims}, now);
   ask(now);
 }
 
@@ -194,6 +205,7 @@ void Controller::ask(Now now) {
   if (seen.planted("read_as_admin"))
     for (auto& [pod, tokens] : tokens_) tokens.registry = tokens.admin;
   stage_ = Stage::asking;
+  asked_pods_ = seen.brokers;
   interview_.ask(seen.brokers, tokens_);
 }
 
@@ -207,6 +219,17 @@ Observation Controller::look(Now now) {
   out.fresh = fresh_;
   out.refusal = absent_brokers_.refusal.value_or("");
   out.proxy_refusal = absent_proxies_.refusal.value_or("");
+  out.admitted = &admitted_;
+  for (const auto& [key, object] : looked_up_) {
+    out.looked_up.insert(key);
+    if (!object.is_null()) out.objects.emplace(key, &object);
+  }
+  if (claims_) {
+    out.claims.clear();
+    out.unlabelled_claims.clear();
+    for (const Json& claim : *claims_) add_claim(out, claim);
+  }
+  if (set_) out.looked_up.insert({kStatefulSets.plural, queue_});
   if (set_) out.objects.erase({kStatefulSets.plural, queue_});
   if (set_ && !set_->is_null()) out.objects[{kStatefulSets.plural, queue_}] = &*set_;
   if (pods_) out.brokers = *pods_;

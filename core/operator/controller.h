@@ -1,6 +1,6 @@
 // Keeps one cluster as its RustQueue says, pass after pass:
 //
-//   resting -> reading (the RustQueue; Pods and StatefulSet, too, before anything disruptive) -> asking the Brokers
+//   resting -> reading (the RustQueue; Pods, PVCs and StatefulSet, too, before anything disruptive) -> asking the Brokers
 //           -> doing the steps of the plan, one after another -> telling the status and Events -> resting
 //
 //  I1 Without leading it does nothing; leading that ends in the middle of a pass ends the pass before its next step.
@@ -17,6 +17,7 @@
 
 #include "core/base/token_source.h"
 #include "core/kube/client.h"
+#include "core/operator/broker_history.h"
 #include "core/operator/cache.h"
 #include "core/operator/interview.h"
 
@@ -50,7 +51,18 @@ class Controller {
   enum class Stage : std::uint8_t { resting, reading, asking, stepping, telling };
 
   // What the request in flight asks the API server for. Its response is handled by this alone.
-  enum class Asked : std::uint8_t { queue, stateful_set, pods, broker_refusals, proxy_refusals, step, status, event };
+  enum class Asked : std::uint8_t {
+    queue,
+    stateful_set,
+    pods,
+    claims,
+    unseen,
+    broker_refusals,
+    proxy_refusals,
+    step,
+    status,
+    event
+  };
 
   void begin(Now now);
   void read_more(Now now);
@@ -64,6 +76,8 @@ class Controller {
   bool find_tokens(const Observation& seen, Now now);
   void ask(Now now);
   void plan(Now now);
+  void look_up_unseen(Now now);
+  void on_unseen(kube::Event& event, Now now);
   void adopt(Plan plan);
   void step(Now now);
   void step_ended(const std::string& trouble, Now now);
@@ -93,7 +107,12 @@ class Controller {
   Json object_;              // the RustQueue of this pass
   std::optional<Json> set_;  // fresh ones
   std::optional<std::vector<Pod>> pods_;
+  std::optional<std::vector<Json>> claims_;
+  std::map<ObjectKey, Json> looked_up_;  // objects that the watches do not show; null: there is none
+  std::map<ObjectKey, Json> admitted_;   // the content of each object as the last write left it; kept between passes
+  BrokerHistory history_;
   Absence absent_brokers_, absent_proxies_;
+  std::vector<Pod> asked_pods_;
   std::map<std::string, Answer> answers_;
   std::map<std::string, Tokens> tokens_;  // by Pod
   std::vector<std::string> new_tokens_;

@@ -8,6 +8,7 @@
 #include "core/base/json_writer.h"
 #include "core/kube/object_event.h"
 #include "core/operator/controller.h"
+#include "core/operator/live.h"
 
 namespace rq::op {
 namespace {
@@ -27,7 +28,6 @@ std::string text_of_step(const Step& step) {
 }  // namespace
 
 void Controller::plan(Now now) {
-  ++passes_;
   Plan plan = reconcile(look(now));
   if (plan.look_first) {
     RQ_CHECK(!fresh_);
@@ -36,7 +36,25 @@ void Controller::plan(Now now) {
     return begin(now);
   }
   adopt(std::move(plan));
+  if (!plan_.unseen.empty()) return look_up_unseen(now);
+  ++passes_;
   step(now);
+}
+
+void Controller::look_up_unseen(Now now) {
+  if (plan_.unseen.empty()) return plan(now);
+  stage_ = Stage::reading;
+  start(Asked::unseen, {.verb = kube::Verb::get, .resource = plan_.unseen.back().first, .name = plan_.unseen.back().second}, now);
+}
+
+void Controller::on_unseen(kube::Event& event, Now now) {
+  const bool done = event.what == kube::Event::What::done;
+  const auto [resource, name] = plan_.unseen.back();
+  if (!done && event.failure.kind != kube::Failure::Kind::not_found)
+    return fail(fmt::format("reading {}/{}: {}", resource.plural, name, event.failure.text()), now);
+  looked_up_[{resource.plural, name}] = done ? std::move(event.object) : Json();
+  plan_.unseen.pop_back();
+  look_up_unseen(now);
 }
 
 void Controller::adopt(Plan plan) {
@@ -63,7 +81,10 @@ void Controller::step(Now now) {
     if (pod != seen.brokers.end() && !pod->ip.empty()) return interview_.tell(step.command, pod->ip, tokens_[pod->name]);
     return step_ended("the Pod has no address", now);
   }
-  step_ended(interview_.take_refusal(), now);
+  const std::string refusal = interview_.take_refusal();
+  const auto pod = std::ranges::find(asked_pods_, step.command.pod, &Pod::name);
+  if (refusal.empty() && pod != asked_pods_.end()) history_.note(*pod, step.command, now.mono);
+  step_ended(refusal, now);
 }
 
 void Controller::on_step(kube::Event& event, Now now) {
@@ -75,6 +96,7 @@ void Controller::on_step(kube::Event& event, Now now) {
   if (request.verb == kube::Verb::remove && !going && (done || absent)) {
     cache_.forget(request.resource, request.name, kube::text_at(request.body, {"preconditions", "uid"}));
   } else if (done) {
+    if (request.verb == kube::Verb::apply) admitted_[{request.resource.plural, request.name}] = content_of(event.object);
     cache_.learn(request.resource, std::move(event.object));
   }
   step_ended(done || (absent && request.verb == kube::Verb::remove) ? std::string() : event.failure.text(), now);

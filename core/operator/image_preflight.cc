@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "core/base/fingerprint.h"
-#include "core/operator/live.h"
 #include "core/operator/preflight.h"
 #include "core/operator/rollout.h"
 #include "core/operator/validation.h"
@@ -56,12 +55,12 @@ Object probe_pod(const Blueprint& from, std::string_view contract) {
   return pod;
 }
 
-Step remove_pod(const Blueprint& from, const Json& pod) {
+Step remove_pod(const Blueprint& from, const Json& pod, std::optional<std::int64_t> grace_seconds = {}) {
   return {.request = {.verb = kube::Verb::remove,
                       .resource = kPods,
                       .name_space = from.name_space,
                       .name = std::string(kube::name_of(pod)),
-                      .body = kube::deletion({.uid = kube::uid_of(pod)})}};
+                      .body = kube::deletion({.uid = kube::uid_of(pod), .grace_seconds = grace_seconds})}};
 }
 
 std::string owner_uid_of(const Json& object) {
@@ -86,11 +85,24 @@ std::string missing_ability(const wire::Capabilities& has, const Spec& spec) {
   return {};
 }
 
-Verdict judge_report(const Blueprint& from, const Json& pod) {
-  const auto& containers = kube::list_at(pod, {"status", "containerStatuses"});
-  if (containers.empty() || kube::text_at(containers.front(), {"imageID"}).empty())
+// A kubelet sorts the statuses by name, and admission may have added containers. Null: there is none yet.
+const Json* probe_status(const Json& pod) {
+  for (const Json& container : kube::list_at(pod, {"status", "containerStatuses"}))
+    if (kube::text_at(container, {"name"}) == "probe") return &container;
+  return nullptr;
+}
+
+// A Node that was drained, shut down or restarted says nothing about the image.
+bool was_interrupted(const Json& pod, const Json* status) {
+  const std::string_view end = status == nullptr ? std::string_view() : kube::text_at(*status, {"state", "terminated", "reason"});
+  const bool evicted = kube::text_at(pod, {"status", "phase"}) == "Failed" && !kube::text_at(pod, {"status", "reason"}).empty();
+  return evicted || end == "Unknown" || end == "ContainerStatusUnknown";
+}
+
+Verdict judge_report(const Blueprint& from, const Json* status) {
+  if (status == nullptr || kube::text_at(*status, {"imageID"}).empty())
     return {Gate::blocked, fmt::format("image {} was not run: its Pod has no image id", from.image)};
-  const std::string_view report = kube::text_at(containers.front(), {"state", "terminated", "message"});
+  const std::string_view report = kube::text_at(*status, {"state", "terminated", "message"});
   const auto ability = wire::read_capabilities(report);
   if (!ability)
     return {Gate::error, fmt::format("image {} did not report its capabilities: is it a RustQueue image?", from.image)};
@@ -107,15 +119,16 @@ Verdict judge_report(const Blueprint& from, const Json& pod) {
 Verdict judge_waiting(const Blueprint& from, const Json& object) {
   constexpr std::string_view kHopeless[] = {"ImagePullBackOff", "ErrImagePull", "InvalidImageName", "ErrImageNeverPull",
                                             "CreateContainerConfigError"};
-  for (const Json& container : kube::list_at(object, {"status", "containerStatuses"})) {
-    const std::string_view reason = kube::text_at(container, {"state", "waiting", "reason"});
-    if (std::ranges::find(kHopeless, reason) == std::end(kHopeless)) continue;
-    return {Gate::blocked, fmt::format("image {} cannot be started: {} {}", from.image, reason,
-                                       kube::text_at(container, {"state", "waiting", "message"}).substr(0, 200))};
+  if (const Json* status = probe_status(object)) {
+    const std::string_view reason = kube::text_at(*status, {"state", "waiting", "reason"});
+    if (std::ranges::find(kHopeless, reason) != std::end(kHopeless))
+      return {Gate::blocked, fmt::format("image {} cannot be started: {} {}", from.image, reason,
+                                         kube::text_at(*status, {"state", "waiting", "message"}).substr(0, 200))};
   }
   const Pod pod = pod_of(object);
-  return {Gate::pending, fmt::format("checking the capabilities of image {}{}{}", from.image, pod.stuck ? ": " : "",
-                                     pod.stuck ? pod.trouble : std::string())};
+  const bool explains = pod.stuck || pod.creating_since;
+  return {Gate::pending, fmt::format("checking the capabilities of image {}{}{}", from.image, explains ? ": " : "",
+                                     explains ? pod.trouble : std::string())};
 }
 
 }  // namespace
@@ -136,17 +149,24 @@ Verdict judge_image(const Blueprint& blueprint, const Observation& seen) {
   const Json& pod = **at;
   if (owner_uid_of(pod) != blueprint.uid)
     return {Gate::blocked, fmt::format("Pod {} is not owned by this RustQueue: delete or rename it", name)};
-  if (kube::find(pod, {"metadata", "deletionTimestamp"}) != nullptr) return {Gate::pending, pending};
-  // A Node that was drained or shut down says nothing about the image.
+  // The Pod's phase is not enough: with a sidecar, the Pod runs on after the probe has ended.
+  const Json* status = probe_status(pod);
+  const Json* end = status == nullptr ? nullptr : kube::find(*status, {"state", "terminated"});
+  if (seen.planted("wait_for_the_sidecar")) end = nullptr;
+  const bool going = kube::find(pod, {"metadata", "deletionTimestamp"}) != nullptr;
+  // No kubelet will ever finish or remove it. It has no state, so it can go at once.
+  if ((going || end == nullptr) && seen.lost_nodes.contains(std::string(kube::text_at(pod, {"spec", "nodeName"}))))
+    return {Gate::pending, pending, {remove_pod(blueprint, pod, 0)}};
+  if (going) return {Gate::pending, pending};
+  // Admission may change the image's registry, the pull policy and the resources, as it will for the Brokers. So the Pod is known
+  // by its owner and its contract, not by its spec.
+  const std::string_view signed_contract = kube::text_at(pod, {"metadata", "annotations", kContractAnnotation});
+  if (was_interrupted(pod, status) || (!signed_contract.empty() && signed_contract != contract))
+    return {Gate::pending, pending, {remove_pod(blueprint, pod)}};
   const std::string_view phase = kube::text_at(pod, {"status", "phase"});
-  const bool evicted = phase == "Failed" && !kube::text_at(pod, {"status", "reason"}).empty();
-  const Json* container = &wanted.at("spec").at("containers").at(0);
-  const auto& live = kube::list_at(pod, {"spec", "containers"});
-  const bool same = !live.empty() && covers(live.front(), *container) &&
-                    kube::text_at(pod, {"metadata", "annotations", kContractAnnotation}) == contract;
-  if (evicted || !same) return {Gate::pending, pending, {remove_pod(blueprint, pod)}};
-  if (phase == "Succeeded") return judge_report(blueprint, pod);
-  if (phase == "Failed")
+  const bool failed = end != nullptr ? kube::number_at(*end, {"exitCode"}).value_or(0) != 0 : phase == "Failed";
+  if (!failed && (end != nullptr || phase == "Succeeded")) return judge_report(blueprint, status);
+  if (failed)
     return {Gate::blocked,
             fmt::format("image {} failed the capability check; change spec.rollout.retryNonce to retry", blueprint.image)};
   return judge_waiting(blueprint, pod);
@@ -180,9 +200,10 @@ BrokersVerdict judge_brokers(const Blueprint& blueprint, const Observation& seen
     const Answer* answer = seen.answer(pod);
     if (answer == nullptr || !answer->trouble.empty()) {
       out.unreachable.push_back(&pod);
-      const std::string why = pod.ip.empty() || is_stuck(seen, pod) ? pod.trouble
-                              : answer == nullptr                   ? "it has not been queried"
-                                                                    : answer->trouble;
+      const bool explains = answer != nullptr && answer->health && !answer->health->reason.empty();
+      const std::string why = explains || pod.ip.empty() || is_stuck(seen, pod) ? trouble_of(seen, pod)
+                              : answer == nullptr                               ? "it has not been queried"
+                                                                                : answer->trouble;
       end(Gate::pending, fmt::format("{} is not responding: {}", pod.name, why));
       continue;
     }

@@ -23,6 +23,7 @@ void Interview::ask(const std::vector<Pod>& brokers, const std::map<std::string,
     const admin::Broker broker{pod.name, address_of(pod.ip)};
     client_.start({.tag = kCapabilities, .target = "/v1/capabilities", .token = own->second.registry}, broker);
     client_.start({.tag = kDrain, .target = "/v1/drain", .token = own->second.registry}, broker);
+    if (!pod.ready) client_.start({.tag = kHealth, .target = "/v1/health"}, broker);
   }
 }
 
@@ -65,7 +66,9 @@ void Interview::take(const admin::Reply& reply) {
   }
   Answer& answer = answers_[reply.broker];
   const std::string_view body = text_of(reply.body.bytes());
-  if (!reply.done()) {
+  if (reply.tag == kHealth) {
+    if (reply.responded()) answer.health = wire::read_readiness(body);
+  } else if (!reply.done()) {
     answer.trouble = failure_of(reply);
   } else if (reply.tag == kDrain) {
     answer.drain = wire::read_drain(body);

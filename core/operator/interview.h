@@ -1,4 +1,4 @@
-// Asks the Brokers of a cluster for their capabilities and drain state, and starts or ends a drain.
+// Asks the Brokers of a cluster for their capabilities, their drain state and why they are unready, and starts or ends a drain.
 //
 //  I1 The admin token is sent only with a command.
 #pragma once
@@ -39,7 +39,7 @@ class Interview {
   bool at_rest() const { return client_.at_rest(); }
 
  private:
-  enum About : std::uint64_t { kCapabilities, kDrain, kCommand };  // the tag of a request
+  enum About : std::uint64_t { kCapabilities, kDrain, kHealth, kCommand };  // the tag of a request
   void serve();
   void take(const admin::Reply& reply);
 

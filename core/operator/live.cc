@@ -43,8 +43,10 @@ bool covers(const Json& live, const Json& wanted) {
     }
     return true;
   }
-  return live == wanted ||
-         (live.is_string() && wanted.is_string() && same_amount(kube::text_at(live, {}), kube::text_at(wanted, {})));
+  if (live == wanted || !live.is_string()) return live == wanted;
+  // A quantity comes back as text in its canonical form, even if it was written as a number.
+  if (wanted.is_int64()) return same_amount(kube::text_at(live, {}), std::to_string(wanted.get_int64()));
+  return same_amount(kube::text_at(live, {}), kube::text_at(wanted, {}));
 }
 
 void sign(Object& wanted) {
@@ -62,6 +64,29 @@ bool needs_apply(const Json* live, const Object& wanted) {
     const Json* there = kube::find(*live, {from_json(member.key())});
     return there == nullptr ? is_nothing(member.value()) : covers(*there, member.value());
   });
+}
+
+Json content_of(const Json& object) {
+  Object out = object.is_object() ? object.get_object() : Object(), metadata;
+  for (const char* member : {"apiVersion", "kind", "status"}) out.erase(member);
+  for (const char* member : {"labels", "annotations", "ownerReferences"})
+    if (const Json* value = kube::find(object, {"metadata", member})) metadata[member] = *value;
+  out["metadata"] = std::move(metadata);
+  return out;
+}
+
+bool is_as_admitted(const Json& live, const Object& wanted, const Json& admitted) {
+  const kube::Path mark{"annotations", kAppliedAnnotation};
+  return kube::text_at(admitted.at("metadata"), mark) == kube::text_at(wanted.at("metadata"), mark) &&
+         content_of(live) == admitted;
+}
+
+bool is_own(const Json& live, std::string_view queue) {
+  for (const Json& owner : kube::list_at(live, {"metadata", "ownerReferences"}))
+    if (kube::flag_at(owner, {"controller"}))
+      return kube::text_at(owner, {"kind"}) == "RustQueue" && kube::text_at(owner, {"name"}) == queue;
+  return kube::text_at(live, {"metadata", "labels", kManagedByLabel}) == kManager &&
+         kube::text_at(live, {"metadata", "labels", kInstanceLabel}) == queue;
 }
 
 }  // namespace rq::op

@@ -25,6 +25,7 @@ using api::kPauseAnnotation, api::kRevisionAnnotation;
 
 inline constexpr std::string_view kInputsAnnotation = "rustqueue.io/revision-inputs";  // on Pod templates, and so on Pods
 inline constexpr std::string_view kAppliedAnnotation = "rustqueue.io/applied";      // what the operator last wanted of an object
+inline constexpr std::string_view kImageAnnotation = "rustqueue.io/image";          // of the Brokers, before admission changed it
 inline constexpr std::string_view kLevelAnnotation = "rustqueue.io/storage-level";  // that the Brokers were last told to write
 inline constexpr std::string_view kContractAnnotation = "rustqueue.io/preflight-contract";
 inline constexpr std::string_view kRestartedAnnotation = "kubectl.kubernetes.io/restartedAt";  // kubectl rollout restart

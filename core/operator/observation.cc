@@ -30,33 +30,53 @@ std::string reason_of(const Json& from) {
   return fmt::format("{}: {}", reason, message.substr(0, 200));
 }
 
-void find_trouble(Pod& pod, const Json& object) {
-  for (const Json& container : kube::list_at(object, {"status", "containerStatuses"})) {
-    const Json* waiting = kube::find(container, {"state", "waiting"});
-    const std::string_view reason = waiting == nullptr ? std::string_view() : kube::text_at(*waiting, {"reason"});
-    if (!reason.empty() && reason != "ContainerCreating" && reason != "PodInitializing") {
-      pod.trouble = reason_of(*waiting);
-      pod.stuck = true;
-      return;
-    }
-    if (!reason.empty()) {
-      pod.trouble = fmt::format("{}; kubectl describe pod {} shows what it is waiting for", reason, pod.name);
-      if (const auto since = parse_rfc3339(kube::text_at(object, {"status", "startTime"})))
-        pod.creating_since = WallTime{*since * kSecond};
-      return;
-    }
-    const std::int64_t restarts = kube::number_at(container, {"restartCount"}).value_or(0);
-    if (restarts >= kRestartsMax && kube::find(container, {"lastState", "terminated"}) != nullptr) {
-      pod.trouble = fmt::format("its container has exited {} times", restarts);
-      pod.stuck = true;
-      return;
-    }
+std::optional<WallTime> wall_time_at(const Json& from, kube::Path path) {
+  const auto seconds = parse_rfc3339(kube::text_at(from, path));
+  return seconds ? std::optional(WallTime{*seconds * kSecond}) : std::nullopt;
+}
+
+// Admission may add containers in any position, so the operator's own are known by their names.
+bool is_own_container(const Json& container) {
+  const std::string_view name = kube::text_at(container, {"name"});
+  return name == "broker" || name == "probe" || name.empty();
+}
+
+// True if this container explains why its Pod is not ready.
+bool find_container_trouble(Pod& pod, const Json& object, const Json& container) {
+  const Json* waiting = kube::find(container, {"state", "waiting"});
+  const std::string_view reason = waiting == nullptr ? std::string_view() : kube::text_at(*waiting, {"reason"});
+  const std::int64_t restarts = kube::number_at(container, {"restartCount"}).value_or(0);
+  if (reason == "ContainerCreating" || reason == "PodInitializing") {
+    pod.trouble = fmt::format("{}; kubectl describe pod {} shows what it is waiting for", reason, pod.name);
+    pod.creating_since = wall_time_at(object, {"status", "startTime"});
+    return true;
   }
+  if (!reason.empty()) {
+    pod.trouble = reason_of(*waiting);
+  } else if (restarts >= kRestartsMax && kube::find(container, {"lastState", "terminated"}) != nullptr) {
+    pod.trouble = fmt::format("its container has exited {} times", restarts);
+  } else {
+    return false;
+  }
+  pod.stuck = true;
+  pod.sidecar_stuck = !is_own_container(container);
+  if (pod.sidecar_stuck) pod.trouble = fmt::format("sidecar {}: {}", kube::text_at(container, {"name"}), pod.trouble);
+  return true;
+}
+
+void find_trouble(Pod& pod, const Json& object) {
+  const auto& containers = kube::list_at(object, {"status", "containerStatuses"});
+  for (const Json& container : containers)
+    if (is_own_container(container) && find_container_trouble(pod, object, container)) return;
+  for (const Json& container : containers)
+    if (!is_own_container(container) && !kube::flag_at(container, {"ready"}) && find_container_trouble(pod, object, container))
+      return;
   for (const Json& condition : kube::list_at(object, {"status", "conditions"})) {
     if (kube::text_at(condition, {"status"}) == "True") continue;
     const bool unplaced = kube::text_at(condition, {"type"}) == "PodScheduled";
     if (pod.trouble.empty() || unplaced) pod.trouble = reason_of(condition);
     pod.stuck |= unplaced;
+    pod.unschedulable |= unplaced && pod.node.empty();
   }
   if (pod.trouble.empty()) pod.trouble = "not ready";
 }
@@ -83,9 +103,14 @@ Pod pod_of(const Json& object) {
   for (const Json& owner : kube::list_at(object, {"metadata", "ownerReferences"}))
     if (kube::flag_at(owner, {"controller"})) out.owner_uid = string_at(owner, {"uid"});
   for (const Json& container : kube::list_at(object, {"spec", "containers"}))
-    if (out.image.empty()) out.image = string_at(container, {"image"});
-  for (const Json& condition : kube::list_at(object, {"status", "conditions"}))
-    if (kube::text_at(condition, {"type"}) == "Ready") out.ready = kube::text_at(condition, {"status"}) == "True";
+    if (is_own_container(container) || out.image.empty()) out.image = string_at(container, {"image"});
+  out.tolerations = kube::list_at(object, {"spec", "tolerations"});
+  out.unready_since = wall_time_at(object, {"metadata", "creationTimestamp"});
+  for (const Json& condition : kube::list_at(object, {"status", "conditions"})) {
+    if (kube::text_at(condition, {"type"}) != "Ready") continue;
+    out.ready = kube::text_at(condition, {"status"}) == "True";
+    out.unready_since = out.ready ? std::nullopt : wall_time_at(condition, {"lastTransitionTime"});
+  }
   if (out.terminating) {
     out.ready = false;
     out.trouble = "terminating";
@@ -113,13 +138,45 @@ Claim claim_of(const Json& object) {
   out.storage_class = string_at(object, {"spec", "storageClassName"});
   out.requested = storage_bytes(kube::text_at(object, {"spec", "resources", "requests", "storage"})).value_or(0);
   out.capacity = storage_bytes(kube::text_at(object, {"status", "capacity", "storage"})).value_or(0);
+  out.volume = string_at(object, {"spec", "volumeName"});
+  out.terminating = kube::find(object, {"metadata", "deletionTimestamp"}) != nullptr;
   for (const Json& condition : kube::list_at(object, {"status", "conditions"})) {
-    if (kube::text_at(condition, {"type"}) != "FileSystemResizePending" || kube::text_at(condition, {"status"}) != "True")
-      continue;
-    if (const auto since = parse_rfc3339(kube::text_at(condition, {"lastTransitionTime"})))
-      out.waits_since = WallTime{*since * kSecond};
+    if (kube::text_at(condition, {"status"}) != "True") continue;
+    const std::string_view type = kube::text_at(condition, {"type"});
+    if (type == "FileSystemResizePending") out.waits_since = wall_time_at(condition, {"lastTransitionTime"});
+    if (type.ends_with("ResizeError")) out.resize_error = reason_of(condition);
   }
+  // The verdict is about the size that the driver last tried, which a lowered request has not reached yet.
+  const std::string_view verdict = kube::text_at(object, {"status", "allocatedResourceStatuses", "storage"});
+  const auto tried = storage_bytes(kube::text_at(object, {"status", "allocatedResources", "storage"}));
+  out.resize_failed =
+      (verdict.ends_with("Infeasible") || verdict.ends_with("Failed")) && tried.value_or(out.requested) == out.requested;
+  if (out.resize_failed && out.resize_error.empty()) out.resize_error = verdict;
   return out;
+}
+
+std::string trouble_of(const Observation& seen, const Pod& pod) {
+  const Answer* answer = seen.answer(pod);
+  const bool explains = !pod.terminating && answer != nullptr && answer->health && !answer->health->reason.empty();
+  return explains ? answer->health->reason : pod.trouble;
+}
+
+void add_claim(Observation& seen, const Json& object) {
+  const std::string_view queue = kube::name_of(seen.queue), name = kube::name_of(object);
+  const auto label = [&](std::string_view key) { return kube::text_at(object, {"metadata", "labels", key}); };
+  if (label(kManagedByLabel) == kManager && label(kInstanceLabel) == queue && label(kComponentLabel) == kBroker) {
+    seen.claims.push_back(claim_of(object));
+  } else if (const auto ordinal = ordinal_of(name); ordinal && name == claim_name(queue, *ordinal)) {
+    seen.unlabelled_claims.push_back(claim_of(object));
+    const std::string_view application = label(kNameLabel).empty() ? label("app") : label(kNameLabel);
+    seen.unlabelled_claims.back().foreign = !application.empty() && application != "rustqueue";
+  }
+}
+
+bool is_node_ready(const Json& node) {
+  return std::ranges::any_of(kube::list_at(node, {"status", "conditions"}), [](const Json& condition) {
+    return kube::text_at(condition, {"type"}) == "Ready" && kube::text_at(condition, {"status"}) == "True";
+  });
 }
 
 }  // namespace rq::op

@@ -27,6 +27,10 @@ struct Pod {
   std::string trouble;  // why it is not ready, as Kubernetes says it: "CrashLoopBackOff", "Unschedulable: ..."
   bool stuck = false;   // and that will not pass by itself
   std::optional<WallTime> creating_since{};  // its container: an image is pulled, or what it mounts is not there
+  std::optional<WallTime> unready_since{};
+  bool unschedulable = false;        // The scheduler has found no Node for it.
+  bool sidecar_stuck = false;        // `trouble` is that of a container which admission added.
+  boost::json::array tolerations{};  // with those that admission added
 };
 Pod pod_of(const Json& object);
 std::string secret_of_pod(const Json& object);
@@ -39,6 +43,12 @@ struct Claim {
   std::optional<std::uint32_t> ordinal;
   std::uint64_t requested = 0, capacity = 0;
   std::optional<WallTime> waits_since;  // for its Pod to start again, so that the file system grows
+  std::string volume{};                 // the name of its PersistentVolume
+  std::string resize_error{};           // as the storage driver reports it
+  bool resize_failed = false;           // The driver has given up on the requested size.
+  bool terminating = false;             // Somebody deleted it. It goes, with its data, when its Pod ends.
+  bool foreign = false;                 // Its labels name another application.
+  bool has_volume() const { return capacity > 0 || !volume.empty(); }
 };
 Claim claim_of(const Json& object);
 
@@ -50,6 +60,10 @@ struct Answer {
   wire::Capabilities binary;
   std::int64_t format = 0, level = 0, least_reader = 0;  // of its data
   std::optional<Drain> drain;
+  std::optional<wire::Readiness> health{};  // asked only while its Pod is not ready
+  // These two come from earlier passes (broker_history.h).
+  std::int64_t draining_ns = 0;  // It has been in its present drain for at least this long.
+  bool ailing = false;           // It runs, but is unready for a lasting cause other than a drain.
 };
 
 // Whether the definitions of the custom resources have all that this operator knows: a server drops fields that they lack.
@@ -58,18 +72,26 @@ struct Definitions {
   std::string message{};
 };
 
+using ObjectKey = std::pair<std::string_view, std::string>;  // resource and name
+using ObjectsByName = std::map<std::string, Json>;
+
 struct Observation {
   const Json& queue;  // the RustQueue
   WallTime wall{};
-  bool fresh = false;  // Pods and StatefulSet were read a moment ago, not remembered from a watch
-  std::map<std::pair<std::string_view, std::string>, const Json*> objects{};  // by resource and name
-  std::vector<Pod> brokers{};                                                 // by ordinal
-  std::vector<const Json*> probes{};                                          // Pods that ask an image what it can do
-  std::vector<const Json*> discoveries{}, gateways{};                         // their Pods
+  bool fresh = false;  // Pods, PVCs and StatefulSet were read a moment ago, not remembered from a watch
+  std::map<ObjectKey, const Json*> objects{};
+  std::vector<Pod> brokers{};                          // by ordinal
+  std::vector<const Json*> probes{};                   // Pods that ask an image what it can do
+  std::vector<const Json*> discoveries{}, gateways{};  // their Pods
   std::vector<Claim> claims{};
-  bool whole_cluster = true;                // Nodes and storage classes are known
-  std::int64_t eligible = 0;                // Nodes with the label
-  std::set<std::string> lost_nodes{};       // that are gone or not ready, of those that Brokers are on
+  std::vector<Claim> unlabelled_claims{};  // They have the name of a Broker's PVC, but somebody else created them.
+  // The watches show only objects with the operator's label. These were read by name, so `objects` has them if they exist.
+  std::set<ObjectKey> looked_up{};
+  const std::map<ObjectKey, Json>* admitted = nullptr;       // what the server made of the operator's last writes (live.h)
+  const ObjectsByName *nodes = nullptr, *volumes = nullptr;  // of the whole cluster; null: they cannot be read
+  bool whole_cluster = true;                                 // Nodes and storage classes are known
+  std::int64_t eligible = 0;                                 // Nodes with the label
+  std::set<std::string> lost_nodes{};       // that are gone or not ready, of those that Brokers and probes are on
   std::vector<const Json*> classes{};       // storage classes
   std::map<std::string, Answer> answers{};  // by Pod
   std::vector<std::string> new_tokens{};    // secrets that nobody knows yet, for a Secret that has to be made
@@ -88,5 +110,11 @@ struct Observation {
   }
   bool planted(const char* bug) const { return host != nullptr && io::planted(*host, bug); }
 };
+
+// Why this Pod is not ready, in the Broker's own words where it gives a reason.
+std::string trouble_of(const Observation& seen, const Pod& pod);
+// Adds a PVC of the namespace to the observation, if it has the labels or the name of one of this queue's.
+void add_claim(Observation& seen, const Json& object);
+bool is_node_ready(const Json& node);
 
 }  // namespace rq::op

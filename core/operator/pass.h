@@ -20,34 +20,47 @@ class Pass {
  public:
   explicit Pass(const Observation& seen);
   Plan run();
-  Plan fail(const std::string& why);
+  Plan fail(const std::string& why, std::string_view stall = {});  // `stall`: why only a person can end this
 
  private:
   std::int64_t known_level() const;
   void set_level(std::int64_t level, const std::string& secrets);
   bool may_repair(const BrokersVerdict& brokers) const;
-  void grow_despite_loss(const BrokersVerdict& brokers);
+  std::string defect_of_queue() const;
 
   static Plan look_first();
   Plan pause();
   bool is_own_drain_unknown() const;
   Plan stop(Phase phase, std::string message);  // and keeps discovery and proxy as they should be
   Plan stop_at_preflight(const Verdict& verdict);
+  Plan stop_at_brokers(const BrokersVerdict& brokers);
   Plan stop_at_volumes();
 
   void choose_operation();
   void want_nodes();
-  void maintain();
-  void scale_up();
-  void scale_down();
   void roll_out();
   void take(Choice choice);
   void replace(const Pod& pod);
 
+  // ---- pass_scaling.cc
+  void scale_up();
+  void grow_despite_loss(const BrokersVerdict& brokers);
+  void refuse_foreign_claims();
+  bool may_scale_down() const;
+  void scale_down();
+  std::string maintained_broker() const;
+  void maintain();
+
+  // ---- pass_stalls.cc
+  void note_stalls();
+  void note_hazard();
+  std::optional<Stall> lasting_wait() const;
+
   // ---- pass_steps.cc
   Plan finish();    // all objects, and what was chosen
   Plan conclude();  // the status
-  void put_back_all_but(std::string_view pod);
+  void add_choice();
+  void put_back_all_but(std::string_view pod);  // and the Broker in maintenance
   void note_level();
   void apply_brokers();
   void apply_front(const Blueprint& from);
@@ -78,6 +91,8 @@ class Pass {
   Condition availability() const;
   Operation rollout_operation() const;
   Operation preflight_operation() const;
+  bool is_outdated() const;  // some Broker is
+  bool is_about_to_complete() const;
   bool has_timed_out(const std::string& operation) const;
   bool has_failed(const std::string& operation) const;
   std::string last_message() const;  // of the current operation
@@ -90,6 +105,10 @@ class Pass {
   Blueprint blueprint_;
   std::int64_t floor_ = 1, current_ = 0, desired_ = 0;
   std::int64_t eligible_ = 0;  // Nodes; where they cannot be counted, as many as have to be there
+  std::optional<Placement> placement_;
+  Growth growth_;
+  std::vector<std::string> foreign_;  // objects that it would write, and that belong to somebody else
+  bool needs_fresh_ = false;          // The plan must not be made from the cache.
   VolumesVerdict volumes_;
   std::optional<CutoverWait> cutover_;  // set when this pass has advanced the Kodo cutover
   bool held_ = false;                   // the cutover lets no Broker be disrupted

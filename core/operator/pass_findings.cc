@@ -28,13 +28,13 @@ Condition Pass::availability() const {
   std::vector<std::string> unready;
   for (const Pod& pod : seen_.brokers) {
     if (pod.ready) continue;
-    if (seen_.lost_nodes.contains(pod.node)) {
+    if (placement_->is_lost(pod)) {
       unready.push_back(
-          fmt::format("{}: its Node {} is gone or not ready: bring it back, or delete PVC data-{} and the Pod, which loses "
+          fmt::format("{}: its Node {}{}is gone or not ready: bring it back, or delete PVC data-{} and the Pod, which loses "
                       "the messages on it",
-                      pod.name, pod.node, pod.name));
+                      pod.name, pod.node, pod.node.empty() ? "" : " ", pod.name));
     } else {
-      unready.push_back(fmt::format("{}: {}", pod.name, pod.trouble));
+      unready.push_back(fmt::format("{}: {}", pod.name, trouble_of(seen_, pod)));
     }
   }
   if (static_cast<std::int64_t>(seen_.brokers.size()) < current_)
@@ -76,6 +76,19 @@ Operation Pass::preflight_operation() const {
   return out;
 }
 
+bool Pass::is_outdated() const {
+  return !volumes_.to_restart.empty() ||
+         std::ranges::any_of(seen_.brokers, [&](const Pod& pod) { return pod.revision != blueprint_.revision; });
+}
+
+// Every Broker is on the revision and says that it is ready. Only a kubelet has yet to notice.
+bool Pass::is_about_to_complete() const {
+  return !is_outdated() && is_exact_set(seen_.brokers, current_) && std::ranges::all_of(seen_.brokers, [&](const Pod& pod) {
+    const Answer* answer = seen_.answer(pod);
+    return pod.ready || (!pod.sidecar_stuck && answer != nullptr && answer->health && answer->health->reason.empty());
+  });
+}
+
 bool Pass::has_timed_out(const std::string& operation) const {
   if (was_ == nullptr) return false;
   const std::string_view phase = kube::text_at(*was_, {"currentOperation", "phase"});
@@ -95,6 +108,9 @@ std::string Pass::last_message() const {
 }
 
 std::string Pass::failure_text(const std::string& last) const {
+  if (!is_outdated())
+    return fmt::format("not done within {} s: {}. This ends by itself when every Broker is ready",
+                       blueprint_.spec.rollout.timeout_seconds, last);
   return fmt::format(
       "not done within {} s; last: {}. Change spec.rollout.retryNonce to try again, or set spec.rollout.rollbackToImage",
       blueprint_.spec.rollout.timeout_seconds, last);
@@ -152,7 +168,7 @@ void Pass::tell_phase(const Json& was) {
   if (same && (!degraded || kube::text_at(was, {"message"}) == report_.message)) return;
   std::string message = report_.message;
   // The status keeps the bare sentence: programs compare it.
-  if (report_.phase == Phase::rollout_blocked)
+  if (report_.message == kLoneBrokerMessage)
     message += fmt::format("; delete Pod {} when an outage is acceptable, or set spec.rollout.allowLoneBrokerRestart to true",
                            broker_name(blueprint_.queue, 0));
   plan_.events.push_back({phase, std::move(message), degraded});

@@ -18,6 +18,14 @@ void Pass::apply(const kube::Resource& resource, Object wanted) {
   sign(wanted);
   const std::string_view name = from_json(wanted.at("metadata").at("name").get_string());
   const Json* live = seen_.object(resource, name);
+  const ObjectKey key{resource.plural, std::string(name)};
+  if (!seen_.planted("adopt_a_stranger")) {
+    if (live == nullptr && !seen_.looked_up.contains(key)) plan_.unseen.emplace_back(resource, key.second);
+    if (live != nullptr && !is_own(*live, blueprint_.queue)) foreign_.push_back(fmt::format("{}/{}", key.first, name));
+  }
+  if (live != nullptr && seen_.admitted != nullptr && !seen_.planted("fight_the_webhook"))
+    if (const auto last = seen_.admitted->find(key); last != seen_.admitted->end() && is_as_admitted(*live, wanted, last->second))
+      return;
   if (needs_apply(live, wanted)) plan_.steps.push_back(apply_step(resource, std::move(wanted)));
 }
 
@@ -26,7 +34,7 @@ void Pass::apply_if(bool wanted, const kube::Resource& resource, Object object) 
   if (wanted) return apply(resource, std::move(object));
   const std::string name(from_json(object.at("metadata").at("name").get_string()));
   const Json* live = seen_.object(resource, name);
-  if (live == nullptr) return;
+  if (live == nullptr || !is_own(*live, blueprint_.queue)) return;
   plan_.steps.push_back({.request = {.verb = kube::Verb::remove,
                                      .resource = resource,
                                      .name_space = blueprint_.name_space,
@@ -36,11 +44,12 @@ void Pass::apply_if(bool wanted, const kube::Resource& resource, Object object) 
 
 void Pass::put_back_all_but(std::string_view name) {
   if (seen_.planted("forget_a_drain")) return;
+  const std::string maintained = maintained_broker();
   std::vector<Step> steps;
   for (const Pod& pod : seen_.brokers) {
     const Answer* answer = seen_.answer(pod);
     const bool out = answer != nullptr && answer->drain && (answer->drain->draining || answer->drain->frozen.value_or(false));
-    if (out && pod.name != name)
+    if (out && pod.name != name && pod.name != maintained)
       steps.push_back({.what = Step::What::command, .command = {.pod = pod.name}, .best_effort = true});
   }
   plan_.steps.insert(plan_.steps.begin(), std::make_move_iterator(steps.begin()), std::make_move_iterator(steps.end()));
@@ -66,6 +75,7 @@ void Pass::apply_brokers() {
     const std::string keys = changed_keys(kube::text_at(*config, {"data", "rustqueue.toml"}), blueprint_.config);
     if (!keys.empty()) plan_.events.push_back({"ConfigurationChanged", "changed for all Brokers: " + keys});
   }
+  refuse_foreign_claims();
   note_level();
   apply(kube::kConfigMaps, config_map(blueprint_));
   apply_if(blueprint_.spec.has_policies, kPolicies, broker_policy(blueprint_));
@@ -95,6 +105,7 @@ bool Pass::repair_front() {
   live.image.clear();
   for (const Json& container : kube::list_at(*set_, {"spec", "template", "spec", "containers"}))
     if (kube::text_at(container, {"name"}) == "broker") live.image = kube::text_at(container, {"image"});
+  if (const auto asked = kube::text_at(*set_, {"metadata", "annotations", kImageAnnotation}); !asked.empty()) live.image = asked;
   live.revision = kube::text_at(*set_, {"spec", "template", "metadata", "annotations", kRevisionAnnotation});
   live.brokers = current_;
   if (live.image.empty()) return false;
@@ -121,33 +132,41 @@ Step Pass::scale_to(std::int64_t brokers) const {
           .disrupts = brokers < current_};
 }
 
-Plan Pass::finish() {
-  if (!error_.empty()) return fail(error_);
-  if (choice_.drain)
+// Returns every Broker to service that has no reason to be out, and ends the plan with the step that was chosen.
+void Pass::add_choice() {
+  // A Broker in maintenance that has restarted is drained again, whatever else this pass is about.
+  const bool may_drain = cutover_ || !blueprint_.topology.profile;  // The Kodo gates are known only where a pass reaches them.
+  if (const std::string maintained = maintained_broker(); !maintained.empty() && choice_.target == nullptr && may_drain)
+    choice_ = choose_maintenance(seen_, current_, maintained, true);
+  put_back_all_but(choice_.target == nullptr ? std::string_view() : std::string_view(choice_.target->name));
+  if (choice_.wait_ns > 0) plan_.again_ns = std::min(plan_.again_ns, choice_.wait_ns);
+  if (choice_.drain) {
     disruption_ = Step{.what = Step::What::command,
                        .command = {.pod = choice_.target->name, .drain = true, .freeze = report_.phase == Phase::rolling},
                        .disrupts = true};
-  if (disruption_ && !seen_.fresh) return look_first();
-  put_back_all_but(choice_.target == nullptr ? std::string_view() : std::string_view(choice_.target->name));
+    plan_.again_ns = kSecond;  // What follows a command is seen at once.
+  }
+  if (!disruption_) return;
+  needs_fresh_ = true;
+  plan_.steps.push_back(std::move(*disruption_));
+  if (choice_.act && seen_.planted("replace_two"))
+    for (const Pod& pod : seen_.brokers)
+      if (pod.name != choice_.target->name && plan_.steps.back().request.name == choice_.target->name) {
+        plan_.steps.push_back(plan_.steps.back());
+        plan_.steps.back().request.name = pod.name;
+        plan_.steps.back().request.body = kube::deletion({.uid = pod.uid});
+      }
+}
+
+Plan Pass::finish() {
+  if (!error_.empty()) return fail(error_, "InvalidSpec");
   apply_brokers();
   // What Brokers start with is written from a fresh look only: another operator may have told them more than this one knows.
-  const bool tells = std::ranges::any_of(plan_.steps, [](const Step& step) {
+  needs_fresh_ |= std::ranges::any_of(plan_.steps, [](const Step& step) {
     return step.request.resource == kube::kConfigMaps || step.request.resource == kStatefulSets;
   });
-  if (tells && !seen_.fresh) return look_first();
   apply_front(blueprint_);
-  if (disruption_) {
-    // What follows a command is seen at once.
-    if (disruption_->what == Step::What::command) plan_.again_ns = kSecond;
-    plan_.steps.push_back(std::move(*disruption_));
-    if (choice_.act && seen_.planted("replace_two"))
-      for (const Pod& pod : seen_.brokers)
-        if (pod.name != choice_.target->name && plan_.steps.back().request.name == choice_.target->name) {
-          plan_.steps.push_back(plan_.steps.back());
-          plan_.steps.back().request.name = pod.name;
-          plan_.steps.back().request.body = kube::deletion({.uid = pod.uid});
-        }
-  }
+  add_choice();
   wait_for_cutover();
   report_.desired = desired_;
   report_.ready = count_ready();
@@ -164,9 +183,18 @@ Plan Pass::finish() {
 }
 
 Plan Pass::conclude() {
+  if (needs_fresh_ && !seen_.fresh) return look_first();
+  if (!plan_.unseen.empty()) return {.steps = {}, .status = {}, .events = {}, .unseen = std::move(plan_.unseen)};
+  if (!foreign_.empty())
+    return fail(
+        fmt::format("these objects have names that this RustQueue needs, but belong to something else: {}. Remove them, or "
+                    "give the RustQueue another name",
+                    fmt::join(foreign_, ", ")),
+        "NameConflict");
   const std::int64_t generation = kube::number_at(seen_.queue, {"metadata", "generation"}).value_or(0);
   note_definitions();
   note_refusals();
+  note_stalls();
   warn_of_memory();
   const Json none;
   const Json& was = was_ == nullptr ? none : *was_;

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/base/time.h"
@@ -39,8 +40,10 @@ struct Plan {
   Object status;  // a merge patch of it; empty: it stays as it is
   std::vector<Event> events;
   std::int64_t again_ns = 5 * kSecond;
-  // Something disruptive is due: nothing of this is done, and the next pass reads Pods and StatefulSet from the server first.
+  // Something disruptive is due: nothing of this is done, and the next pass first reads Pods, PVCs and StatefulSet anew.
   bool look_first = false;
+  // Objects that it would write and that the watches do not show. Nothing of this is done; they are read, and it plans again.
+  std::vector<std::pair<kube::Resource, std::string>> unseen{};
 };
 
 Step apply_step(const kube::Resource& resource, Object wanted);

@@ -43,6 +43,8 @@ Pass::Pass(const Observation& seen)
   const std::int64_t least = blueprint_.spec.min_brokers, most = std::max(least, blueprint_.spec.max_brokers);
   eligible_ = seen.whole_cluster ? seen.eligible : least;
   desired_ = std::clamp(eligible_, least, most);
+  placement_.emplace(seen, blueprint_.spec, current_, desired_);
+  growth_ = placement_->growth();
 }
 
 // What Brokers write, and what they were told to: one that started between two looks may have obeyed.
@@ -60,12 +62,11 @@ std::int64_t Pass::known_level() const {
 Plan Pass::run() {
   if (kube::find(seen_.queue, {"metadata", "deletionTimestamp"}) != nullptr) return {};
   if (kube::text_at(seen_.queue, {"metadata", "annotations", kPauseAnnotation}) == "true") return pause();
-  if (const std::string defect = defect_of(blueprint_.spec, floor_); !defect.empty()) return fail(defect);
-  if (!seen_.whole_cluster && blueprint_.spec.min_brokers != blueprint_.spec.max_brokers)
-    return fail(
-        fmt::format("spec.minBrokers is {} and spec.maxBrokers {}: they must be equal, since this operator cannot count Nodes: "
-                    "it runs with --cluster-read=false",
-                    blueprint_.spec.min_brokers, blueprint_.spec.max_brokers));
+  if (const std::string defect = defect_of_queue(); !defect.empty()) return fail(defect, "InvalidSpec");
+  if (set_ != nullptr && !is_own(*set_, blueprint_.queue)) {
+    foreign_.push_back("statefulsets/" + blueprint_.queue);
+    return conclude();
+  }
   const auto secrets = look_at_secrets(seen_, blueprint_.spec);
   if (!secrets) return fail(secrets.error());
   if (secrets->step) return {.steps = {*secrets->step}, .status = {}, .events = {}, .again_ns = 0};
@@ -82,7 +83,7 @@ Plan Pass::run() {
       grow_despite_loss(brokers);
       // A silent Broker holds back the Brokers' configuration, but not the Gateways and discovery.
       if (blueprint_.spec.kodo.enabled && brokers.gate == Verdict::Gate::pending) advance_cutover();
-      return stop_at_preflight(brokers);
+      return stop_at_brokers(brokers);
     }
     // Who does not answer does not say which level its data has: what it was told counts, as it is now.
     if (brokers.gate != Verdict::Gate::ready && !seen_.fresh) return look_first();
@@ -102,6 +103,18 @@ Plan Pass::run() {
   return finish();
 }
 
+std::string Pass::defect_of_queue() const {
+  const Spec& spec = blueprint_.spec;
+  if (std::string defect = defect_of_name(blueprint_.queue); !defect.empty()) return defect;
+  if (std::string defect = defect_of(spec, floor_); !defect.empty()) return defect;
+  if (!seen_.whole_cluster && spec.min_brokers != spec.max_brokers)
+    return fmt::format(
+        "spec.minBrokers is {} and spec.maxBrokers {}: they must be equal, since this operator cannot count Nodes: "
+        "it runs with --cluster-read=false",
+        spec.min_brokers, spec.max_brokers);
+  return seen_.claims.empty() && seen_.unlabelled_claims.empty() ? defect_of_reserve(spec) : std::string();
+}
+
 // Everything that depends on the level of the data format, which running Brokers may have raised.
 void Pass::set_level(std::int64_t level, const std::string& secrets) {
   floor_ = level;
@@ -109,7 +122,7 @@ void Pass::set_level(std::int64_t level, const std::string& secrets) {
   adjust(spec, floor_);
   blueprint_.secret = secret_name(seen_.queue);
   blueprint_.config = config_text(spec, blueprint_.secret);
-  blueprint_.brokers = current_ == 0 || desired_ > current_ ? desired_ : current_;
+  blueprint_.brokers = growth_.brokers;
   blueprint_.claim_size = spec.storage_size;
   blueprint_.claim_class = spec.storage_class;
   std::string restarted;
@@ -137,21 +150,16 @@ bool Pass::may_repair(const BrokersVerdict& brokers) const {
                              [&](const Pod* pod) { return is_broken(seen_, *pod) && pod->revision != blueprint_.revision; });
 }
 
-// A Broker whose Node is gone is no reason to keep new Nodes without one.
-void Pass::grow_despite_loss(const BrokersVerdict& brokers) {
-  const bool all_lost = !brokers.unreachable.empty() && std::ranges::all_of(brokers.unreachable, [&](const Pod* pod) {
-    return seen_.lost_nodes.contains(pod->node);
-  });
-  if (brokers.gate == Verdict::Gate::pending && all_lost && desired_ > current_) add({scale_to(desired_)});
-}
-
 // ---- the ways to stop early
 
 Plan Pass::look_first() { return {.steps = {}, .status = {}, .events = {}, .again_ns = 0, .look_first = true}; }
 
-Plan Pass::fail(const std::string& why) {
+Plan Pass::fail(const std::string& why, std::string_view stall) {
   plan_ = {};
   report_ = {};
+  foreign_.clear();
+  needs_fresh_ = false;
+  if (!stall.empty()) report_.stall = Stall{std::string(stall), why};
   put_back_all_but({});
   report_.phase = Phase::reconcile_error;
   report_.message = why;
@@ -180,13 +188,13 @@ Plan Pass::pause() {
 bool Pass::is_own_drain_unknown() const {
   const std::string_view name = kube::text_at(seen_.queue, {"status", "currentOperation", "currentBroker"});
   const auto pod = std::ranges::find(seen_.brokers, name, &Pod::name);
+  if (name == maintained_broker()) return false;
   if (pod == seen_.brokers.end() || is_stuck(seen_, *pod) || seen_.lost_nodes.contains(pod->node)) return false;
   const Answer* answer = seen_.answer(*pod);
   return answer == nullptr || !answer->drain;
 }
 
 Plan Pass::stop(Phase phase, std::string message) {
-  put_back_all_but({});
   report_.phase = phase;
   report_.message = std::move(message);
   report_.desired = desired_;
@@ -194,7 +202,24 @@ Plan Pass::stop(Phase phase, std::string message) {
   const bool lost = seen_.object(kube::kConfigMaps, config_name(blueprint_.queue)) == nullptr;
   if (current_ > 0 && lost && !seen_.fresh) return look_first();
   if (current_ > 0 && !repair_front()) return fail(fmt::format("StatefulSet {} has no container named broker", blueprint_.queue));
+  add_choice();
   return conclude();
+}
+
+// Two operations expect a Broker to be away, and go on without it.
+Plan Pass::stop_at_brokers(const BrokersVerdict& brokers) {
+  const std::string maintained = maintained_broker();
+  const auto all_away = [&](const auto& is) {
+    return brokers.gate == Verdict::Gate::pending && !brokers.unreachable.empty() && std::ranges::all_of(brokers.unreachable, is);
+  };
+  if (all_away([&](const Pod* pod) { return pod->name == maintained; })) {
+    maintain();
+  } else if (may_scale_down() && all_away([](const Pod* pod) { return pod->unschedulable; })) {
+    scale_down();
+  }
+  if (!report_.phase) return stop_at_preflight(brokers);
+  report_.conditions.push_back(availability());
+  return stop(*report_.phase, report_.message);
 }
 
 Plan Pass::stop_at_preflight(const Verdict& verdict) {
@@ -206,7 +231,7 @@ Plan Pass::stop_at_preflight(const Verdict& verdict) {
   report_.conditions.push_back(availability());
   std::string message = verdict.message;
   if (const std::string claim = claim_without_class(seen_); !claim.empty()) message += "; " + claim;
-  if (current_ > 0) {
+  if (current_ > 0 && maintained_broker().empty()) {
     Operation operation = preflight_operation();
     operation.phase = blocked ? "Blocked" : "Preflight";
     operation.message = message;
@@ -218,7 +243,7 @@ Plan Pass::stop_at_preflight(const Verdict& verdict) {
     // Only another operation ends a failure. Its time would not bring it back: a block resets it, and clocks differ.
     if (fails || (failed && !seen_.planted("forget_a_failure"))) {
       operation.phase = "Failed";
-      operation.message = failed ? last_message() : failure_text(message);
+      operation.message = failed && (is_outdated() || !fails) ? last_message() : failure_text(message);
     }
     if (fails) {
       phase = Phase::rollout_failed;
@@ -244,8 +269,9 @@ void Pass::choose_operation() {
   const Spec& spec = blueprint_.spec;
   if (eligible_ < desired_) return want_nodes();
   if (spec.maintenance && spec.maintenance->enabled) return held_ ? hold() : maintain();
-  if (current_ > desired_) return held_ ? hold() : scale_down();
-  if (current_ < desired_) return scale_up();
+  // A scale-down would wait for ever for a Broker that only its new revision can cure.
+  if (may_scale_down() && !needs_repair(seen_, blueprint_.revision, current_)) return scale_down();
+  if (current_ < growth_.brokers) return scale_up();
   if (held_) return hold();
   roll_out();
 }
@@ -257,70 +283,31 @@ void Pass::want_nodes() {
                                 eligible_, label.first, label.second, desired_, label.first, label.second);
 }
 
-void Pass::maintain() {
-  const std::string& name = blueprint_.spec.maintenance->broker;
-  const auto pod = std::ranges::find(seen_.brokers, name, &Pod::name);
-  if (pod == seen_.brokers.end() || !pod->ordinal || broker_name(blueprint_.queue, *pod->ordinal) != name) {
-    error_ = fmt::format("spec.maintenance.broker is \"{}\": there is no such Broker; Brokers are named {}-0, {}-1 and so on",
-                         name, blueprint_.queue, blueprint_.queue);
-    return;
-  }
-  take(choose_maintenance(seen_, current_, *pod));
-  report_.phase = choice_.outcome == Outcome::blocked ? Phase::maintenance_blocked : Phase::maintenance;
-  report_.operation = Operation{.id = operation_id("maintenance", name, "enabled"),
-                                .kind = "Maintenance",
-                                .phase = phase_of(choice_.outcome),
-                                .target = name,
-                                .revision = blueprint_.revision,
-                                .message = choice_.message,
-                                .broker = name};
-}
-
-void Pass::scale_up() {
-  report_.phase = Phase::scaling;
-  report_.message = fmt::format("from {} to {} Brokers", current_, desired_);
-  const std::string target = fmt::format("{}", desired_);
-  report_.operation = Operation{.id = operation_id("scale-up", target, blueprint_.revision),
-                                .kind = "ScaleUp",
-                                .phase = "WaitingForReady",
-                                .target = target,
-                                .revision = blueprint_.revision,
-                                .message = report_.message};
-}
-
-void Pass::scale_down() {
-  take(choose_removal(seen_, current_));
-  if (choice_.act) disruption_ = scale_to(current_ - 1);
-  report_.phase = Phase::draining;
-  const std::string target = broker_name(blueprint_.queue, static_cast<std::uint32_t>(current_ - 1));
-  report_.operation = Operation{.id = operation_id("scale-down", target, fmt::format("{}", desired_)),
-                                .kind = "ScaleDown",
-                                .phase = phase_of(choice_.outcome),
-                                .target = target,
-                                .revision = blueprint_.revision,
-                                .message = choice_.message,
-                                .broker = choice_.target == nullptr ? std::string() : target};
-}
-
 void Pass::roll_out() {
   const Spec::Rollout& rollout = blueprint_.spec.rollout;
   Operation operation = rollout_operation();
+  Choice choice = choose_replacement(seen_, *placement_,
+                                     {.revision = blueprint_.revision,
+                                      .inputs = blueprint_.inputs,
+                                      .brokers = current_,
+                                      .to_restart = volumes_.to_restart,
+                                      .paused = rollout.paused,
+                                      .needs_approval = rollout.needs_approval,
+                                      .approved = rollout.approved == blueprint_.revision,
+                                      .restarts_lone = rollout.restarts_lone,
+                                      .quiesce_ns = rollout.quiesce_seconds * kSecond});
+  // A failure stops further disruptions. Once every Broker is ready on the revision, there is nothing left to stop or to retry.
+  const bool done = choice.outcome == Outcome::completed && !seen_.planted("fail_after_an_outage");
   const bool failed = has_failed(operation.id);
-  if (failed || has_timed_out(operation.id)) {
+  if (!done && (failed || (has_timed_out(operation.id) && !is_about_to_complete()))) {
     operation.phase = "Failed";
-    operation.message = failed ? last_message() : failure_text(last_message());
+    operation.message = !is_outdated() ? failure_text(choice.message) : failed ? last_message() : failure_text(last_message());
     report_.phase = Phase::rollout_failed;
     report_.message = operation.message;
     report_.operation = std::move(operation);
     return;
   }
-  take(choose_replacement(seen_, {.revision = blueprint_.revision,
-                                  .brokers = current_,
-                                  .to_restart = volumes_.to_restart,
-                                  .paused = rollout.paused,
-                                  .needs_approval = rollout.needs_approval,
-                                  .approved = rollout.approved == blueprint_.revision,
-                                  .restarts_lone = rollout.restarts_lone}));
+  take(std::move(choice));
   if (choice_.act) replace(*choice_.target);
   operation.phase = phase_of(choice_.outcome);
   operation.message = choice_.message;
@@ -328,7 +315,8 @@ void Pass::roll_out() {
   report_.operation = std::move(operation);
   switch (choice_.outcome) {
     case Outcome::completed:
-      report_.phase = Phase::ready;
+      report_.phase = current_ < desired_ ? Phase::scaling : Phase::ready;
+      if (current_ < desired_) report_.message = fmt::format("{} of {} Brokers exist: {}", current_, desired_, growth_.hold);
       break;
     case Outcome::blocked:
       report_.phase = Phase::rollout_blocked;
@@ -362,6 +350,11 @@ void Pass::replace(const Pod& pod) {
   std::string causes = causes_of(pod.inputs, blueprint_.inputs);
   if (volumes_.to_restart.contains(pod.name)) causes += causes.empty() ? "its volume grew" : ", its volume grew";
   plan_.events.push_back({"BrokerReplaced", fmt::format("{}{}{}", choice_.message, causes.empty() ? "" : "; changed: ", causes)});
+  if (!choice_.interrupts.empty() && !pod.terminating)
+    plan_.events.push_back({"InFlightInterrupted",
+                            fmt::format("{} is replaced after waiting {} s for in-flight messages, which will be redelivered: {}",
+                                        pod.name, blueprint_.spec.rollout.quiesce_seconds, choice_.interrupts),
+                            true});
 }
 
 }  // namespace rq::op

@@ -3,8 +3,9 @@
 //
 //  I1 It reads nothing and remembers nothing: the same observation gives the same plan, and after its steps an empty one.
 //  I2 At most one Broker is out of service on the operator's account, and it is gone only after it said that it is done.
-//  I3 Whatever stops the pass early puts every Broker back into service and keeps discovery and proxy in order; configuration and
-//     Brokers are written only when the image, the Brokers and their volumes allow it.
+//  I3 Whatever stops the pass early puts every Broker back into service, except one in maintenance, and keeps discovery and
+//     proxy in order. Configuration and Brokers are written only when the image, the Brokers and their volumes allow it.
+//  I4 It writes and deletes no object that belongs to somebody else.
 #pragma once
 
 #include <string>

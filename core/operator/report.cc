@@ -46,7 +46,9 @@ Array conditions_of(const Json& was, const Report& report, std::int64_t generati
     now.push_back({"Ready", all, name, report.message});
     now.push_back({"Progressing", progressing || (ready && !all), name, report.message});
     now.push_back({"Degraded", api::is_degraded(*report.phase), name, report.message});
-    now.push_back({"Stalled", stalled, stalled ? name : "None", stalled ? report.message : "no manual action is needed"});
+    const Stall stall =
+        stalled ? Stall{name, report.message} : report.stall.value_or(Stall{"None", "no manual action is needed"});
+    now.push_back({"Stalled", stalled || report.stall, stall.reason, stall.message});
     now.push_back({"ReconciliationPaused", false, "NotRequested", ""});
   }
   std::map<std::string, Json> by_type;

@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "core/operator/fingerprint.h"
+
 namespace rq::op {
 namespace {
 
@@ -22,7 +24,33 @@ bool is_draining(const Observation& seen, const Pod& pod) {
   return drain != nullptr && drain->draining;
 }
 
-std::string why_not(const Pod& pod) { return fmt::format("{} is not ready: {}", pod.name, pod.trouble); }
+bool is_ailing(const Observation& seen, const Pod& pod) {
+  const Answer* answer = seen.answer(pod);
+  return !pod.ready && answer != nullptr && answer->ailing && !seen.planted("wait_for_the_ailing");
+}
+
+std::string why_not(const Observation& seen, const Pod& pod) {
+  return fmt::format("{} is not ready: {}", pod.name, trouble_of(seen, pod));
+}
+
+const Pod* unready_besides(const Observation& seen, std::string_view name) {
+  const auto at = std::ranges::find_if(seen.brokers, [&](const Pod& pod) { return !pod.ready && pod.name != name; });
+  return at == seen.brokers.end() ? nullptr : &*at;
+}
+
+std::int64_t notice_left_ns(const Observation& seen, const Pod& pod) {
+  return seen.planted("delete_without_notice") ? 0 : std::max<std::int64_t>(kDrainNoticeNs - seen.answer(pod)->draining_ns, 0);
+}
+
+// The step that empties a Broker. Frozen, it would keep its messages for ever.
+Choice drain_backlog(const Observation& seen, const Pod& pod) {
+  const Drain* drain = drain_of(seen, pod);
+  const bool told = drain != nullptr && drain->draining && !drain->frozen.value_or(false);
+  std::string message = fmt::format("{} is draining its backlog", pod.name);
+  if (told && !drain->holding.empty()) message += fmt::format("; messages remain in: {}", drain->holding);
+  if (told && drain->unattended) message += ". Consume, empty or delete those that nobody reads";
+  return {.outcome = Outcome::draining, .message = std::move(message), .target = &pod, .drain = !told};
+}
 
 // Nothing is with consumers and nothing comes in; a Broker that cannot freeze has to be empty.
 bool is_quiet(const Drain& drain) {
@@ -30,15 +58,68 @@ bool is_quiet(const Drain& drain) {
   return drain.frozen.value_or(true) && drain.drained;
 }
 
-Choice replace(const Observation& seen, const Pod& pod) {
+Choice replace(const Observation& seen, const Pod& pod, const RolloutRules& rules) {
+  Choice out{.outcome = Outcome::draining,
+             .message = fmt::format("{} is waiting for its in-flight messages to finish", pod.name),
+             .target = &pod};
   const Drain* drain = drain_of(seen, pod);
-  if (drain != nullptr && drain->draining && (is_quiet(*drain) || seen.planted("replace_without_drain")))
-    return {.outcome = Outcome::replacing, .message = fmt::format("replacing {}", pod.name), .target = &pod, .act = true};
-  const bool told = drain != nullptr && drain->draining && drain->frozen.value_or(true);
-  return {.outcome = Outcome::draining,
-          .message = fmt::format("{} is waiting for its in-flight messages to finish", pod.name),
-          .target = &pod,
-          .drain = !told};
+  out.drain = drain == nullptr || !drain->draining || !drain->frozen.value_or(true);
+  if (out.drain) return out;
+  if (!drain->holders.empty()) out.message += ": " + drain->holders;
+  out.wait_ns = notice_left_ns(seen, pod);
+  if (out.wait_ns > 0) return out;
+  if (!is_quiet(*drain) && !seen.planted("replace_without_drain")) {
+    if (rules.quiesce_ns == 0 || !drain->frozen) return out;
+    out.wait_ns = std::max<std::int64_t>(rules.quiesce_ns - seen.answer(pod)->draining_ns, 0);
+    if (out.wait_ns > 0) return out;
+    // An older Broker does not name its clients.
+    out.interrupts = !drain->holders.empty() ? drain->holders : fmt::format("{} of {}", drain->in_flight, drain->holding);
+  }
+  out.outcome = Outcome::replacing;
+  out.message = fmt::format("replacing {}", pod.name);
+  out.act = true;
+  return out;
+}
+
+// The Brokers of a rollout, by what keeps them from serving. Lists begin with the highest ordinal.
+struct Survey {
+  std::vector<const Pod*> old;
+  std::vector<const Pod*> drained, ailing, broken;  // of the old ones
+  const Pod* unready = nullptr;                     // for another cause than a drain or an ailment of an old one
+};
+
+Survey survey_of(const Observation& seen, const RolloutRules& rules) {
+  const auto is_old = [&](const Pod& pod) { return pod.revision != rules.revision || rules.to_restart.contains(pod.name); };
+  Survey out;
+  for (auto pod = seen.brokers.rbegin(); pod != seen.brokers.rend(); ++pod) {
+    const bool old = is_old(*pod);
+    if (old) out.old.push_back(&*pod);
+    if (old && is_broken(seen, *pod)) out.broken.push_back(&*pod);
+    if (pod->ready) continue;
+    if (old && is_draining(seen, *pod)) {
+      out.drained.push_back(&*pod);
+    } else if (old && is_ailing(seen, *pod) && !pod->terminating) {
+      out.ailing.push_back(&*pod);
+    } else if (out.unready == nullptr || !old || is_old(*out.unready)) {
+      out.unready = &*pod;  // One on the new revision is the better reason to wait.
+    }
+  }
+  return out;
+}
+
+// The only Broker is restarted unasked only where it takes no publishes anyway, and the change may be meant to cure that.
+bool may_restart_alone(const Observation& seen, const Pod& pod, const RolloutRules& rules) {
+  const std::string causes = causes_of(pod.inputs, rules.inputs);
+  const bool reconfigured = causes.find("configuration") != causes.npos || causes.find("podTemplate") != causes.npos;
+  return rules.restarts_lone || (is_ailing(seen, pod) && reconfigured);
+}
+
+// The first of `candidates` that would come back.
+Choice replace_one_of(const Observation& seen, const Placement& placement, const std::vector<const Pod*>& candidates,
+                      const RolloutRules& rules) {
+  for (const Pod* pod : candidates)
+    if (pod->terminating || placement.restart_obstacle(*pod).empty()) return replace(seen, *pod, rules);
+  return {.outcome = Outcome::blocked, .message = placement.restart_obstacle(*candidates.front())};
 }
 
 }  // namespace
@@ -66,96 +147,97 @@ bool others_ready(const std::vector<Pod>& brokers, const Pod& target, std::int64
   return std::ranges::all_of(brokers, [&](const Pod& pod) { return pod.ready || pod.name == target.name; });
 }
 
-Choice choose_replacement(const Observation& seen, const RolloutRules& rules) {
+bool needs_repair(const Observation& seen, std::string_view revision, std::int64_t below) {
+  return std::ranges::any_of(seen.brokers, [&](const Pod& pod) {
+    return pod.ordinal < below && pod.revision != revision && (is_broken(seen, pod) || is_ailing(seen, pod));
+  });
+}
+
+Choice choose_replacement(const Observation& seen, const Placement& placement, const RolloutRules& rules) {
   if (!is_exact_set(seen.brokers, rules.brokers))
     return {.message = fmt::format("{} of {} Broker Pods exist", seen.brokers.size(), rules.brokers)};
-  const auto is_old = [&](const Pod& pod) { return pod.revision != rules.revision || rules.to_restart.contains(pod.name); };
-  const Pod *last_old = nullptr, *unready = nullptr, *drained = nullptr, *broken = nullptr;
-  std::size_t old = 0, drains = 0;
-  for (const Pod& pod : seen.brokers) {
-    const bool own_drain = is_old(pod) && !pod.ready && is_draining(seen, pod);
-    if (is_old(pod)) {
-      ++old;
-      if (last_old == nullptr || *pod.ordinal > *last_old->ordinal) last_old = &pod;
-    }
-    if (is_old(pod) && is_broken(seen, pod)) broken = &pod;
-    drains += own_drain ? 1 : 0;
-    if (own_drain) drained = &pod;
-    // One on the new revision is the better reason to wait.
-    if (!pod.ready && !own_drain && (unready == nullptr || (is_old(*unready) && !is_old(pod)))) unready = &pod;
-  }
-  if (old == 0) {
-    if (unready != nullptr) return {.message = why_not(*unready)};
+  const Survey survey = survey_of(seen, rules);
+  if (survey.old.empty()) {
+    if (survey.unready != nullptr) return {.message = why_not(seen, *survey.unready)};
     return {.outcome = Outcome::completed, .message = "all Brokers are on the desired revision"};
   }
-  const bool lone = rules.brokers < 2;
   // Only its new template can help it, and nobody has less of it when it goes.
-  if (broken != nullptr && (!lone || rules.restarts_lone))
-    return {.outcome = Outcome::replacing,
-            .message = fmt::format("replacing {}, which cannot start: {}", broken->name, broken->trouble),
-            .target = broken,
-            .act = true};
-  if (unready != nullptr && !seen.planted("ignore_the_unready")) {
-    std::string message = why_not(*unready);
-    if (broken != nullptr)
-      message += "; delete the Pod to start it on the new revision, or set spec.rollout.allowLoneBrokerRestart";
-    return {.message = std::move(message)};
+  for (const Pod* pod : survey.broken)
+    if (!placement.claim_hazard(*pod))
+      return {.outcome = Outcome::replacing,
+              .message = fmt::format("replacing {}, which cannot start: {}", pod->name, pod->trouble),
+              .target = pod,
+              .act = true};
+  if (survey.unready != nullptr && !seen.planted("ignore_the_unready")) return {.message = why_not(seen, *survey.unready)};
+  if (rules.brokers < 2 && !may_restart_alone(seen, *survey.old.front(), rules)) {
+    if (!survey.ailing.empty()) return {.message = why_not(seen, *survey.ailing.front())};
+    return {.outcome = Outcome::blocked, .message = std::string(kLoneBrokerMessage)};
   }
-  if (lone && !rules.restarts_lone)
-    return {.outcome = Outcome::blocked, .message = "rolling replacement needs at least two brokers"};
-  if (drains > 1) return {.message = "several Brokers are out of service: returning them to service first"};
-  if (drained != nullptr) return replace(seen, *drained);
+  if (survey.drained.size() > 1) return {.message = "several Brokers are out of service: returning them to service first"};
+  if (!survey.drained.empty()) {
+    // A Broker that could serve goes back into service while another one cannot.
+    if (!survey.ailing.empty() && !is_ailing(seen, *survey.drained.front()))
+      return {.message = why_not(seen, *survey.ailing.front())};
+    return replace_one_of(seen, placement, survey.drained, rules);
+  }
   if (rules.paused)
     return {.outcome = Outcome::paused,
-            .message = fmt::format("paused; {} of {} Brokers have the old revision", old, rules.brokers)};
-  if (rules.needs_approval && old < seen.brokers.size() && !rules.approved && !seen.planted("skip_canary_approval"))
-    return {
-        .outcome = Outcome::awaits_approval,
-        .message = fmt::format("{} Brokers have revision {}: approve it to continue", seen.brokers.size() - old, rules.revision)};
-  return replace(seen, *last_old);
+            .message = fmt::format("paused; {} of {} Brokers have the old revision", survey.old.size(), rules.brokers)};
+  if (const std::size_t done = seen.brokers.size() - survey.old.size();
+      rules.needs_approval && done > 0 && !rules.approved && !seen.planted("skip_canary_approval"))
+    return {.outcome = Outcome::awaits_approval,
+            .message = fmt::format("{} Brokers have revision {}: approve it to continue", done, rules.revision)};
+  return replace_one_of(seen, placement, survey.ailing.empty() ? survey.old : survey.ailing, rules);
 }
 
-Choice choose_removal(const Observation& seen, std::int64_t brokers) {
-  const auto last =
-      std::ranges::find_if(seen.brokers, [&](const Pod& pod) { return pod.ordinal && *pod.ordinal == brokers - 1; });
+Choice choose_removal(const Observation& seen, const Placement& placement, std::int64_t brokers, bool may_stop_all) {
+  const auto last = std::ranges::find_if(seen.brokers, [&](const Pod& pod) { return pod.ordinal == brokers - 1; });
   if (last == seen.brokers.end()) return {.message = "the Broker with the highest ordinal does not exist yet"};
-  if (!others_ready(seen.brokers, *last, brokers)) {
-    const auto unready = std::ranges::find_if(seen.brokers, [&](const Pod& pod) { return !pod.ready && pod.name != last->name; });
-    return {.message = unready == seen.brokers.end() ? "some Broker Pods are missing" : why_not(*unready)};
-  }
-  const Drain* drain = drain_of(seen, *last);
-  const bool draining = drain != nullptr && drain->draining;
-  if (draining && (drain->empty.value_or(drain->drained) || seen.planted("remove_with_messages")))
+  if (last->unschedulable && !placement.has_volume(brokers - 1))
     return {.outcome = Outcome::completed,
-            .message = fmt::format("{} is empty and is being removed", last->name),
+            .message = fmt::format("{} never had a volume and is being removed", last->name),
             .target = &*last,
             .act = true};
-  // Frozen, it would keep its messages for ever.
-  const bool told = draining && !drain->frozen.value_or(false);
-  std::string message = fmt::format("{} is draining its backlog", last->name);
-  if (told && !drain->holding.empty())
-    message += fmt::format("; messages remain in: {}. Consume, empty or delete them", drain->holding);
-  return {.outcome = Outcome::draining, .message = std::move(message), .target = &*last, .drain = !told};
+  if (!is_exact_set(seen.brokers, brokers)) return {.message = "some Broker Pods are missing"};
+  // A Broker that only lacks a Node is the reason to go on: it gets the Node that becomes free.
+  bool another_serves = false;
+  for (const Pod& pod : seen.brokers) {
+    if (&pod == &*last) continue;
+    another_serves |= pod.ready;
+    if (!pod.ready && (!placement.gains_node_by_scale_down(pod) || seen.planted("keep_the_surge_broker")))
+      return {.message = why_not(seen, pod)};
+  }
+  if (!another_serves && !may_stop_all)
+    return {.message = fmt::format("{} has the only Node that the others could use, and draining it stops all publishing: "
+                                   "label another Node, or set spec.rollout.allowLoneBrokerRestart",
+                                   last->name)};
+  const Drain* drain = drain_of(seen, *last);
+  if (drain == nullptr) return {.message = why_not(seen, *last) + "; it needs a labelled Node until its messages are consumed"};
+  Choice out = drain_backlog(seen, *last);
+  if (!drain->draining || !(drain->empty.value_or(drain->drained) || seen.planted("remove_with_messages"))) return out;
+  out.wait_ns = notice_left_ns(seen, *last);
+  if (out.wait_ns > 0) return out;
+  return {.outcome = Outcome::completed,
+          .message = fmt::format("{} is empty and is being removed", last->name),
+          .target = &*last,
+          .act = true};
 }
 
-Choice choose_maintenance(const Observation& seen, std::int64_t brokers, const Pod& target) {
-  if (!others_ready(seen.brokers, target, brokers)) {
-    const auto unready =
-        std::ranges::find_if(seen.brokers, [&](const Pod& pod) { return !pod.ready && pod.name != target.name; });
-    return {.outcome = Outcome::blocked,
-            .message = unready == seen.brokers.end() ? "some Broker Pods are missing"
-                                                     : "another Broker is missing: " + why_not(*unready)};
-  }
-  const Drain* drain = drain_of(seen, target);
-  const bool told = drain != nullptr && drain->draining && !drain->frozen.value_or(false);
-  if (told && drain->drained)
-    return {.outcome = Outcome::completed,
-            .message = fmt::format("{} is drained and out of service", target.name),
-            .target = &target};
-  return {.outcome = Outcome::draining,
-          .message = fmt::format("{} is draining its backlog", target.name),
-          .target = &target,
-          .drain = !told};
+Choice choose_maintenance(const Observation& seen, std::int64_t brokers, const std::string& name, bool has_begun) {
+  const auto target = std::ranges::find(seen.brokers, name, &Pod::name);
+  const Pod* unready = unready_besides(seen, name);
+  const bool alone = target != seen.brokers.end() && others_ready(seen.brokers, *target, brokers);
+  if (!alone && !has_begun)
+    return {
+        .outcome = Outcome::blocked,
+        .message = unready == nullptr ? "some Broker Pods are missing" : "another Broker is missing: " + why_not(seen, *unready)};
+  const Drain* drain = target == seen.brokers.end() ? nullptr : drain_of(seen, *target);
+  Choice out{.outcome = Outcome::draining, .message = fmt::format("{} is not running; it is drained when it is back", name)};
+  if (drain != nullptr) out = drain_backlog(seen, *target);
+  if (drain != nullptr && !out.drain && drain->drained)
+    out = {.outcome = Outcome::completed, .message = fmt::format("{} is drained and out of service", name), .target = &*target};
+  if (unready != nullptr) out.message += "; " + why_not(seen, *unready);
+  return out;
 }
 
 }  // namespace rq::op

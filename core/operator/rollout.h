@@ -1,6 +1,7 @@
 // Which Broker is next to be replaced, scaled away or maintained, and whether it may be touched.
 //
-//  I1 A Broker is taken out of service only while every other one of the set is ready.
+//  I1 A Broker that serves is taken out of service only while every other one of the set is ready, or to give its Node to one
+//     that has none.
 //  I2 At most one is out of service on purpose. choose_*() names it; whoever else is gets back into service.
 #pragma once
 
@@ -10,8 +11,14 @@
 #include <vector>
 
 #include "core/operator/observation.h"
+#include "core/operator/placement.h"
 
 namespace rq::op {
+
+// Proxies learn of a drain by polling. A Broker goes no sooner than this after its drain began, so that they have moved on.
+inline constexpr std::int64_t kDrainNoticeNs = 5 * kSecond;
+// Programs compare status.message with this sentence.
+inline constexpr std::string_view kLoneBrokerMessage = "rolling replacement needs at least two brokers";
 
 enum class Outcome : std::uint8_t { waiting, draining, replacing, blocked, paused, awaits_approval, completed };
 
@@ -21,13 +28,16 @@ struct Choice {
   const Pod* target = nullptr;  // the one that is, or is to be, out of service
   bool drain = false;           // tell it to be
   bool act = false;             // it is ready for what follows: its deletion, or one Broker less
+  std::int64_t wait_ns = 0;     // until time alone changes this choice; 0: it does not
+  std::string interrupts{};     // in-flight messages that are redelivered because the wait for them is over
 };
 
 struct RolloutRules {
-  std::string revision;
+  std::string revision, inputs;
   std::int64_t brokers = 0;            // that the StatefulSet has
   std::set<std::string> to_restart{};  // Pods that have to start anew although their revision is right
   bool paused = false, needs_approval = false, approved = false, restarts_lone = false;
+  std::int64_t quiesce_ns = 0;  // the longest wait for in-flight messages; 0: no limit
 };
 
 // Exactly the ordinals 0 to n - 1.
@@ -38,8 +48,13 @@ bool is_stuck(const Observation& seen, const Pod& pod);
 bool is_broken(const Observation& seen, const Pod& pod);
 bool others_ready(const std::vector<Pod>& brokers, const Pod& target, std::int64_t n);
 
-Choice choose_replacement(const Observation& seen, const RolloutRules& rules);
-Choice choose_removal(const Observation& seen, std::int64_t brokers);  // of the highest ordinal, once it is empty
-Choice choose_maintenance(const Observation& seen, std::int64_t brokers, const Pod& target);
+// An outdated Broker below this ordinal does not serve, and its new revision may be the cure.
+bool needs_repair(const Observation& seen, std::string_view revision, std::int64_t below);
+
+Choice choose_replacement(const Observation& seen, const Placement& placement, const RolloutRules& rules);
+// Of the highest ordinal, once it is empty. `may_stop_all`: it may be drained although no other Broker is ready.
+Choice choose_removal(const Observation& seen, const Placement& placement, std::int64_t brokers, bool may_stop_all);
+// `has_begun`: the Broker stays out of service, whatever happens to the others.
+Choice choose_maintenance(const Observation& seen, std::int64_t brokers, const std::string& name, bool has_begun);
 
 }  // namespace rq::op

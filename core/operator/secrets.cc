@@ -8,6 +8,7 @@
 #include "core/base/check.h"
 #include "core/base/fingerprint.h"
 #include "core/base/text.h"
+#include "core/operator/live.h"
 #include "core/operator/names.h"
 #include "core/operator/reconcile.h"
 
@@ -95,6 +96,11 @@ tl::expected<Secrets, std::string> look_at_secrets(const Observation& seen, cons
     if (!generated) return tl::unexpected(fmt::format("Secret {} of spec.registrySecretName does not exist", name));
     return Secrets{{}, make_secret(seen, name)};
   }
+  // One that was restored or created by hand has the tokens. Another application's is never written.
+  if (generated && !is_own(*secret, kube::name_of(seen.queue)) && token_of(*secret, kTokens[1]).empty())
+    return tl::unexpected(fmt::format(
+        "Secret {} has no {} and was not created for this RustQueue: rename it, or name another in spec.registrySecretName", name,
+        kTokens[1]));
   const bool missing = kube::find(*secret, {"data", "console-token"}) == nullptr;
   if ((generated || seen.planted("mend_any_secret")) && (missing || kube::find(*secret, {"data", "observer-token"}) != nullptr))
     return Secrets{{}, renew_console_token(seen, name, missing)};

@@ -99,6 +99,7 @@ void read_rollout(Spec::Rollout& out, const Members& from) {
   out.restart = from["restartNonce"].text();
   out.back_to = from["rollbackToImage"].maybe_text();
   out.timeout_seconds = from["timeoutSeconds"].number();
+  out.quiesce_seconds = from["quiesceTimeoutSeconds"].number();
 }
 
 void read_pods(Spec& out, const Members& from) {

@@ -78,7 +78,7 @@ struct Spec {
     bool paused = false, needs_approval = false, restarts_lone = false, by_content = false;
     std::string approved, retry, restart;
     std::optional<std::string> back_to;
-    std::int64_t timeout_seconds = 0;
+    std::int64_t timeout_seconds = 0, quiesce_seconds = 0;
   } rollout;
 
   std::string topology_key, priority_class;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <string_view>
+#include <utility>
 
 #include "core/base/text.h"
 #include "core/operator/quantity.h"
@@ -212,6 +213,24 @@ std::string defect_of(const Spec& spec, std::int64_t floor) {
       defect_of_resources(spec),
       defect_of_kodo(spec),
   });
+}
+
+std::string defect_of_name(std::string_view queue) {
+  constexpr std::size_t kBytesMax = 52;  // The label controller-revision-hash appends 11 bytes to it, and may have 63.
+  if (queue.size() <= kBytesMax && queue.find('.') == queue.npos && !queue.empty() && queue[0] >= 'a') return {};
+  return fmt::format(
+      "metadata.name is \"{}\": Services and Pods are named after it, so it must begin with a letter, have no dot and "
+      "at most {} characters",
+      queue, kBytesMax);
+}
+
+std::string defect_of_reserve(const Spec& spec) {
+  const std::uint64_t size = storage_bytes(spec.storage_size).value_or(0);
+  if (std::cmp_less(spec.min_free_bytes, size)) return {};
+  return fmt::format(
+      "spec.minFreeBytes is {} and spec.storageSize {}: a Broker would never have that much free, and would refuse "
+      "every publish; set spec.minFreeBytes to {}, for example",
+      spec.min_free_bytes, spec.storage_size, size / 10);
 }
 
 void adjust(Spec& spec, std::int64_t floor) {

@@ -28,4 +28,11 @@ std::string defect_of_kodo(const Spec& spec);  // the part of it that the Kodo p
 // Raises what the level and the size of messages need: the level to the floor, the memory for deliveries to one message at least.
 void adjust(Spec& spec, std::int64_t floor);
 
+// Why Services or Pods cannot be named after this RustQueue; empty: they can.
+std::string defect_of_name(std::string_view queue);
+
+// Why a new volume of this size could never take a message; empty: it can. Some provisioners give more than is requested, so
+// this is asked only before the first PVC exists.
+std::string defect_of_reserve(const Spec& spec);
+
 }  // namespace rq::op

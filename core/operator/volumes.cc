@@ -42,6 +42,22 @@ Step grow(const Blueprint& from, const Claim& claim) {
                       .manager = std::string(kManager)}};
 }
 
+// A request that the volume has not reached is no size yet: a failed expansion can be taken back.
+std::uint64_t settled_size(const Claim& claim) {
+  return claim.capacity == 0 ? claim.requested : std::min(claim.requested, claim.capacity);
+}
+
+// A size below that of every volume. Some may stay larger than the size that is wanted: those that an expansion reached before it
+// failed on the others and was corrected.
+std::string defect_of_size(const Spec& spec, const std::vector<const Claim*>& claims, std::uint64_t wanted) {
+  const auto smallest = std::ranges::min_element(claims, {}, [](const Claim* claim) { return settled_size(*claim); });
+  if (smallest == claims.end() || wanted >= settled_size(**smallest)) return {};
+  const std::uint64_t size = settled_size(**smallest);
+  return fmt::format(
+      "PVC {} has {} bytes, but spec.storageSize is {}: a volume cannot shrink; set spec.storageSize to {}Gi or more",
+      (*smallest)->name, size, spec.storage_size, (size + (1ULL << 30) - 1) >> 30);
+}
+
 // Why this claim cannot be as it should; empty: it can.
 std::string defect_of(const Blueprint& from, const Observation& seen, const Claim& claim, std::uint64_t wanted) {
   const Spec& spec = from.spec;
@@ -49,16 +65,21 @@ std::string defect_of(const Blueprint& from, const Observation& seen, const Clai
     return fmt::format(
         "PVC {} has storage class {}, but spec.storageClassName is {}: a volume cannot change its class; set it back", claim.name,
         claim.storage_class, spec.storage_class);
-  if (wanted < claim.requested)
-    return fmt::format(
-        "PVC {} has {} bytes, but spec.storageSize is {}: a volume cannot shrink; set spec.storageSize to {}Gi or more",
-        claim.name, claim.requested, spec.storage_size, (claim.requested + (1ULL << 30) - 1) >> 30);
+  if (claim.resize_failed && wanted == claim.requested && wanted > claim.capacity)
+    return fmt::format("PVC {} cannot grow to spec.storageSize {}: {}. Set a size that it can have; it has {} bytes", claim.name,
+                       spec.storage_size, claim.resize_error, claim.capacity);
   // Where classes cannot be read, the server says whether a volume may grow.
-  if (wanted == claim.requested || !seen.whole_cluster) return {};
+  if (wanted <= claim.requested || !seen.whole_cluster) return {};
   const Json* storage_class = find_class(seen, claim.storage_class);
   if (storage_class != nullptr && kube::flag_at(*storage_class, {"allowVolumeExpansion"})) return {};
   return fmt::format("PVC {} cannot grow to spec.storageSize {}: storage class {} does not allow it", claim.name,
                      spec.storage_size, claim.storage_class);
+}
+
+// A server lets a request be lowered only after a failure, and only to more than the volume has.
+bool needs_new_request(const Observation& seen, const Claim& claim, std::uint64_t wanted) {
+  const bool corrects = !claim.resize_error.empty() && wanted > claim.capacity && !seen.planted("keep_a_failed_request");
+  return claim.requested < wanted || (claim.requested > wanted && corrects);
 }
 
 }  // namespace
@@ -87,35 +108,41 @@ VolumesVerdict judge_volumes(const Blueprint& blueprint, const Observation& seen
     return out;
   }
   const std::uint64_t wanted = storage_bytes(spec.storage_size).value_or(0);
+  std::vector<const Claim*> in_use;
   for (const Claim& claim : seen.claims) {
-    if (claim.ordinal && *claim.ordinal >= desired) {
-      out.orphans.push_back(claim.name);
-      if (seen.planted("delete_orphans"))
-        out.steps.push_back(
-            {.request = {
-                 .verb = kube::Verb::remove, .resource = kClaims, .name_space = blueprint.name_space, .name = claim.name}});
-      continue;  // nothing mounts it, so nothing would make it grow
-    }
-    if (std::string defect = defect_of(blueprint, seen, claim, wanted); !defect.empty()) {
-      out.gate = Gate::blocked;
-      out.message = std::move(defect);
-      out.steps.clear();  // of all claims, or of none
-      return out;
-    }
-    if (claim.capacity == 0) continue;  // no volume yet: its first Pod brings it, and until then a server lets nobody change it
-    if (claim.requested < wanted) {
-      out.steps.push_back(grow(blueprint, claim));
-    } else if (claim.capacity >= wanted) {
+    if (!claim.ordinal || *claim.ordinal < desired) {
+      in_use.push_back(&claim);
       continue;
     }
-    if (claim.waits_since && seen.wall.ns - claim.waits_since->ns >= kResizeNs && claim.ordinal) {
-      out.to_restart.insert(broker_name(blueprint.queue, *claim.ordinal));
+    out.orphans.push_back(claim.name);  // Nothing mounts it, so nothing would make it grow.
+    if (seen.planted("delete_orphans"))
+      out.steps.push_back(
+          {.request = {.verb = kube::Verb::remove, .resource = kClaims, .name_space = blueprint.name_space, .name = claim.name}});
+  }
+  std::ranges::sort(out.orphans);
+  // Either all claims are changed or none.
+  out.message = defect_of_size(spec, in_use, wanted);
+  for (const Claim* claim : in_use)
+    if (out.message.empty()) out.message = defect_of(blueprint, seen, *claim, wanted);
+  if (!out.message.empty()) {
+    out.gate = Gate::blocked;
+    return out;
+  }
+  for (const Claim* claim : in_use) {
+    if (claim->capacity == 0) continue;  // Its first Pod brings the volume, and until then a server lets nobody change it.
+    if (needs_new_request(seen, *claim, wanted)) {
+      out.steps.push_back(grow(blueprint, *claim));
+    } else if (claim->capacity >= wanted) {
+      continue;
+    }
+    if (claim->waits_since && seen.wall.ns - claim->waits_since->ns >= kResizeNs && claim->ordinal) {
+      out.to_restart.insert(broker_name(blueprint.queue, *claim->ordinal));
       continue;
     }
     out.gate = Gate::pending;
-    out.message = fmt::format("PVC {} is being resized to {}", claim.name, spec.storage_size);
+    out.message = fmt::format("PVC {} is being resized to {}{}{}", claim->name, spec.storage_size,
+                              claim->resize_error.empty() ? "" : "; last error: ", claim->resize_error);
   }
-  std::ranges::sort(out.orphans);
   return out;
 }
 

@@ -1,5 +1,6 @@
 # helm install ... -f values-production.yaml: for three Nodes or more.
 queue:
+  # Where a node pool or an autoscaler sets the Brokers' label, set maxBrokers to the same number. Otherwise every spare Node gets a Broker.
   minBrokers: 3
   brokerResources:
     cpuRequest: "1"

@@ -89,8 +89,8 @@ queue:
   storageSize: 100Gi
   # Level of the data format that Brokers write. Once raised it stays.
   storageFeatureLevel: 1
-  # With so little space left on its volume a Broker refuses publishes.
-  minFreeBytes: 10737418240
+  # With so little space left on its volume a Broker refuses publishes. Empty means a tenth of storageSize, at most 10 GiB.
+  minFreeBytes: ""
   # At this use of its volume, too.
   diskHighWatermarkPercent: 85
   # Below this use it takes them again.
@@ -211,6 +211,8 @@ queue:
     approvedRevision: ""
     # For a whole rollout over all Brokers.
     timeoutSeconds: 600
+    # How long a Broker waits for in-flight messages before it is replaced and they are redelivered; 0 means no limit.
+    quiesceTimeoutSeconds: 60
     # Is used instead of image while it is set.
     rollbackToImage: ""
     # Change it to try a failed rollout again.
@@ -261,6 +263,12 @@ console:
     requests: {cpu: 50m, memory: 96Mi}
     # What it may use at most.
     limits: {cpu: 500m, memory: 256Mi}
+  # Labels of the Nodes that it may run on.
+  nodeSelector: {}
+  # Taints that it tolerates.
+  tolerations: []
+  # Priority class of its Pod.
+  priorityClassName: ""
 
 # For the Prometheus operator and Grafana.
 monitoring:

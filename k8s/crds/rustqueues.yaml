@@ -557,6 +557,13 @@ spec:
                       minimum: 1
                       maximum: 86400
                       default: 600
+                    quiesceTimeoutSeconds:
+                      type: integer
+                      format: int64
+                      description: "How long a Broker waits for in-flight messages before it is replaced and they are redelivered; 0 means no limit."
+                      minimum: 0
+                      maximum: 86400
+                      default: 0
                     rollbackToImage:
                       type: string
                       description: Is used instead of spec.image while it is set.

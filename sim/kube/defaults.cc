@@ -50,6 +50,12 @@ void container_defaults(json::object& container) {
   set_default(container, "terminationMessagePath", "/dev/termination-log");
   set_default(container, "terminationMessagePolicy", "File");
   set_default(container, "resources", json::object());
+  // A quantity that was written as a number comes back as text.
+  if (json::object* resources = container["resources"].if_object())
+    for (auto& amounts : *resources)
+      if (json::object* by_name = amounts.value().if_object())
+        for (auto& amount : *by_name)
+          if (amount.value().is_int64()) amount.value() = std::to_string(amount.value().get_int64());
   set_default(container, "imagePullPolicy", moves(kube::text_at(container, {"image"})) ? "Always" : "IfNotPresent");
   for_each(container, "ports", [](json::object& port) { set_default(port, "protocol", "TCP"); });
   for_each(container, "env", [](json::object& variable) {

@@ -54,7 +54,7 @@ std::optional<Outcome> refuse_claim(const Place& place, const Json& live, const 
   const bool same = binds ? same_but(live, next, {"resources", "volumeName"}) : same_but(live, next, {"resources"});
   if (!same || (was != is && !bound))
     return invalid(place, "spec: Forbidden: spec is immutable after creation except resources.requests of bound claims");
-  if (is < was && is < bytes_of(kube::text_at(live, {"status", "capacity", "storage"})))
+  if (is < was && is <= bytes_of(kube::text_at(live, {"status", "capacity", "storage"})))
     return invalid(place, "spec.resources.requests.storage: Forbidden: field can not be less than status.capacity");
   if (is <= was) return std::nullopt;
   const Object storage = find(kube::text_at(live, {"spec", "storageClassName"}));

@@ -153,6 +153,7 @@ Outcome Store::create(const Place& at, Json object, const Write& write) {
   all["apiVersion"] = place.kind->api_version();
   all["kind"] = view(place.kind->name);
   if (place.kind->has_status && !place.kind->made_with_status) all.erase("status");
+  admission.mutate(place.kind->name, object, true);
   complete(*place.kind, object);
   if (auto refused = refuse_new(place, object)) return *refused;
   if (auto refused = refuse_pod(place, object)) return *refused;
@@ -245,6 +246,7 @@ Outcome Store::update(const Place& place, Stored& stored, Json wanted, const Wri
     for (const std::string_view own : {"name", "namespace", "uid", "resourceVersion", "creationTimestamp", "generation",
                                        "deletionTimestamp", "deletionGracePeriodSeconds"})
       copy_member(metadata, *kube::find(live, {"metadata"}), own);
+    admission.mutate(place.kind->name, next, false);
     complete(*place.kind, next);
     const FindClass find_class = [this](std::string_view name) {
       return find({&kind_named("StorageClass"), "", std::string(name)});

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "core/base/time.h"
+#include "sim/kube/admission.h"
 #include "sim/kube/fields.h"
 #include "sim/kube/kinds.h"
 
@@ -72,7 +73,8 @@ class Store {
   std::function<void(const Change&)> on_change;                                       // after it is made
   std::vector<std::string> unknown_members;  // of a RustQueue's spec: its definition is older than them, and drops them
   std::string refuses_pods;                  // no Pod is made while it says why, such as "exceeded quota: small"
-  bool accounts_needed = false;              // a Pod is refused whose ServiceAccount is not there
+  Admission admission;
+  bool accounts_needed = false;  // a Pod is refused whose ServiceAccount is not there
 
   std::uint64_t version() const { return version_; }
   std::uint64_t oldest() const { return oldest_; }

@@ -6,7 +6,7 @@
 //  maxBrokers. U4 While reconciliation is paused, the operator only reports, and returns Brokers to service. U5 In the end every
 //  Broker has restarted since the last restartNonce and the last rotation of its tokens, and runs with the
 //     limits, the storage feature level and the volume size of the spec.
-//  U6 No drain begins while another Broker is down, whatever it is for.
+//  U6 No drain begins while another Broker is down, except that of a Broker which is unready itself or already in maintenance.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -61,7 +61,7 @@ class Controls final : public Part {
     if (pod == pass.brokers.end()) return {};
     const std::string name(kube::name_of(**pod));
     if (is_halted(queue)) return fmt::format("U4: it drains {} while reconciliation is paused", name);
-    if (const std::string other = unready_beside(name, pass); !other.empty())
+    if (const std::string other = unready_beside(name, pass); !other.empty() && !may_go_anyway(**pod, queue))
       return fmt::format("U6: it drains {} while {} is not ready", name, other);
     const bool rolls = call.body.find(R"("freeze_deliveries":true)") != call.body.npos;
     if (kube::flag_at(queue, {"spec", "maintenance", "enabled"})) {
@@ -127,6 +127,13 @@ class Controls final : public Part {
     before_rotation_[name] = broker_uids();
     site_.disturb(site_.plan().secret_lag_s * kSecond);
     traffic_.stir();
+  }
+
+  bool may_go_anyway(const kube::Json& pod, const kube::Json& queue) {
+    const Object now = site_.k8s().find("Pod", kube::name_of(pod));
+    const auto operation = [&](std::string_view member) { return kube::text_at(queue, {"status", "currentOperation", member}); };
+    const bool maintained = operation("kind") == "Maintenance" && operation("target") == kube::name_of(pod);
+    return !is_ready(pod) || now == nullptr || *now != pod || (maintained && operation("phase") != "Blocked");
   }
 
   // Another Broker that has a Node and has been unready throughout the pass. It counts only when this drain is a new one.

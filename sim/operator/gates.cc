@@ -26,9 +26,9 @@ std::string purpose_of(std::string_view image, const Json& queue) {
 void Gates::on_change(const Change& change) {
   if (change.place.kind->name != "Pod" || change.after == nullptr) return;
   const Json& pod = *change.after;
-  if (kube::text_at(pod, {"status", "phase"}) != "Succeeded" || kube::list_at(pod, {"metadata", "ownerReferences"}).empty())
-    return;
+  if (kube::list_at(pod, {"metadata", "ownerReferences"}).empty()) return;
   for (const Json& container : kube::list_at(pod, {"status", "containerStatuses"})) {
+    if (kube::number_at(container, {"state", "terminated", "exitCode"}) != 0) continue;
     boost::system::error_code bad;
     const Json report = boost::json::parse(std::string(kube::text_at(container, {"state", "terminated", "message"})), bad);
     if (kube::number_at(report, {"data_format"}) == 7)

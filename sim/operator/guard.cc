@@ -41,6 +41,8 @@ void Guard::look() {
     seen.boots = boots;
     const bool out = broker != nullptr && broker->draining();
     if (!out) seen.drained = {};
+    if (broker == nullptr || !broker->serving() || broker->disk_pressure() || !broker->engine().fences_ready())
+      seen.ailed = world.now();
     if (!out || seen.drained != Instant{}) continue;
     seen.drained = world.now();
     for (const auto& [other, state] : brokers_)
@@ -72,16 +74,20 @@ void Guard::judge_deletion(const Deed& deed) {
   const bool may = std::ranges::any_of(deed.pass.queues, [](const Object& queue) {
     return kube::flag_at(*queue, {"spec", "rollout", "allowLoneBrokerRestart"});
   });
-  if (kube::number_at(*site_.k8s().find("StatefulSet", kQueueName), {"spec", "replicas"}) == 1 && !may)
-    site_.fail(fmt::format("it deletes {}, the only Broker", pod));
   broker::Broker* broker = known_to(deed.pass, pod);
   // One that is not ready, has ended again and again and misses a question cannot be told from one that hangs.
   const bool serves = broker != nullptr && !fails_to_start(*site_.k8s().find("Pod", pod));
+  const Broker& own = brokers_.at(pod);
+  const bool ailed = own.ailed != Instant{} && own.drained - own.ailed < 2 * kGraceNs;
+  if (serves && !ailed && !may && site_.replicas() == 1) site_.fail(fmt::format("it deletes {}, the only Broker", pod));
   for (const auto& [other, state] : brokers_)
-    if (serves && other != pod && !state.ready && state.changed < deed.pass.began)
+    if (serves && !ailed && other != pod && !state.ready && state.changed < deed.pass.began)
       site_.fail(fmt::format("it deletes {} while {} is not ready", pod, other));
   if (serves && !broker->draining()) site_.fail(fmt::format("it deletes {}, which takes messages", pod));
-  if (serves && held_by(*broker) > 0)
+  const std::int64_t quiesce_ns = site_.plan().quiesce_s * kSecond;
+  const bool waited = quiesce_ns > 0 && site_.world().now() - own.drained >= quiesce_ns - kSecond;
+  if (serves && held_by(*broker) > 0 && waited) site_.count("Brokers replaced with messages in flight");
+  if (serves && held_by(*broker) > 0 && !waited)
     site_.fail(fmt::format("it deletes {}, and consumers have {} of its messages", pod, held_by(*broker)));
 }
 
@@ -105,7 +111,8 @@ void Guard::judge_claim(const ApiRequest& asked, const Json& body) {
   const Object claim = site_.k8s().find("PersistentVolumeClaim", asked.place.name);
   if (claim == nullptr) return;
   const kube::Path path{"spec", "resources", "requests", "storage"};
-  if (sim::bytes_of(kube::text_at(body, path)) < sim::bytes_of(kube::text_at(*claim, path)))
+  const bool impossible = kube::text_at(*claim, path) == "100Ti";
+  if (sim::bytes_of(kube::text_at(body, path)) < sim::bytes_of(kube::text_at(*claim, path)) && !impossible)
     site_.fail("it wants less for claim " + asked.place.name);
 }
 

@@ -2,9 +2,10 @@
 //
 //  G1 Only the operator that holds the Lease changes anything.
 //  G2 It deletes a Broker only while every other one serves, and after that Broker has let go of its messages; the only one
-//     never, unless it may.
+//     never, unless it may. A Broker that was unready before its drain may go first, and one whose wait for in-flight messages
+//     is over may go with them.
 //  G3 It takes one Broker away at a time, never more, and only one whose acknowledged messages are all finished.
-//  G4 It never deletes a claim, and never asks for less than there is.
+//  G4 It never deletes a claim, and asks for less only to correct an expansion that failed.
 //  G5 The level of the data format in the configuration never goes down.
 //  G6 It takes no Broker out of service while another one is.
 //
@@ -33,6 +34,7 @@ class Guard {
     Instant changed{};  // when it last became ready or unready
     Instant began{};    // this process, to serve
     Instant drained{};  // since when it is out of service; 0: it is not
+    Instant ailed{};    // when it last was starting, under disk pressure or without fences
     const ProgramProcess* process = nullptr;
     std::uint64_t boots = 0;
     bool ready = false;

@@ -8,11 +8,15 @@ MakePart console_pod;
 MakePart console_users;
 MakePart controls;
 MakePart data_faults;
+MakePart foresight;
 MakePart lease_rules;
 MakePart load_spread;
 MakePart maintenance_drill;
+MakePart neighbours;
+MakePart node_pool;
 MakePart planned_changes;
 MakePart rest_state;
+MakePart slips;
 
 Parts make_parts(Site& site, Traffic& traffic) {
   Parts parts;
@@ -21,11 +25,15 @@ Parts make_parts(Site& site, Traffic& traffic) {
            console_users,
            controls,
            data_faults,
+           foresight,
            lease_rules,
            load_spread,
            maintenance_drill,
+           neighbours,
+           node_pool,
            planned_changes,
            rest_state,
+           slips,
        })
     parts.push_back(make(site, traffic));
   return parts;

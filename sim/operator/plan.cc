@@ -21,6 +21,12 @@ constexpr Plan::Key kOperatorKeys[] = {
     RQ_KEY(drill),
     RQ_KEY(lost),
     RQ_KEY(planned),
+    RQ_KEY(quiesce_s),
+    RQ_KEY(network),
+    RQ_KEY(webhook),
+    RQ_KEY(collide_ms),
+    RQ_KEY(slip_ms),
+    RQ_KEY(surge_ms),
     RQ_KEY(every_channel),
     RQ_KEY(every_owner),
     RQ_KEY(producers),
@@ -98,6 +104,12 @@ Plan Plan::draw(const Random& random) {
   plan.drill = draws.maybe("drill", 2, 1, 1);
   plan.lost = draws.maybe("lost", 1, 1, 3);
   plan.planned = draws.maybe("planned", 1, 1, 2);
+  plan.quiesce_s = draws.one_of("quiesce_s", {0, 1, 8, 60});
+  plan.network = draws.maybe("network", 3, 1, 1);
+  plan.webhook = draws.maybe("webhook", 3, 1, 31);
+  plan.collide_ms = draws.maybe("collide_ms", 1, 5'000, 20'000);
+  plan.slip_ms = draws.maybe("slip_ms", 2, 20'000, 60'000);
+  plan.surge_ms = draws.maybe("surge_ms", 5, 20'000, 60'000);
   plan.http_producers = draws.one_of("http_producers", {0, 1, 1});
   plan.channels = draws.one_of("channels", {1, 2, 2});
   plan.consumers = draws.one_of("consumers", {1, 1, 2});

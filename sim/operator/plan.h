@@ -27,6 +27,10 @@ struct Plan : WrittenPlan<Plan> {
   // 1 turns a figure or a known refusal into a rule.
   std::int64_t every_channel = 0;  // a Channel misses nothing on a Broker on which it was not subscribed yet
   std::int64_t every_owner = 0;    // the Console manages a Topic on all of its owners
+  std::int64_t quiesce_s = 0;      // spec.rollout.quiesceTimeoutSeconds
+  std::int64_t network = 0;        // 1: every Node can mount every volume
+  std::int64_t webhook = 0;        // bits: 1 mirror, 2 pull policy and requests, 4 sidecar, 8 in workloads too, 16 sidecar last
+  std::int64_t collide_ms = 0;     // For so long, other objects have two of the queue's names.
 
   // Traffic.
   std::int64_t producers = 1, http_producers = 1;
@@ -56,6 +60,8 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t blackout_ms = 0;   // a Node loses power while its Broker writes
   std::int64_t spec_ms = 30'000;  // somebody changes the object
   std::int64_t blunder_ms = 0;    // somebody gets something wrong (blunders.h)
+  std::int64_t slip_ms = 0;       // somebody deletes a PVC, or asks for an impossible size or reserve
+  std::int64_t surge_ms = 0;      // a node pool replaces a Node; only with `network`
   std::int64_t node_ms = 0;       // a Node dies, freezes, comes back, gets or loses its label
   std::int64_t pod_ms = 0;        // a Pod is deleted or evicted by hand
   std::int64_t child_ms = 0;      // an object of the operator is deleted or edited by hand

@@ -7,9 +7,12 @@
 
 namespace rq::sim::ops {
 
+inline constexpr std::string_view kMirror = "mirror.example/";  // Admission may put it in front of images.
+
 // Of a Pod or its template.
 inline std::string_view image_in(const kube::Json& pod) {
-  return kube::text_at(kube::list_at(pod, {"spec", "containers"}).at(0), {"image"});
+  const std::string_view image = kube::text_at(main_container(pod), {"image"});
+  return image.substr(image.starts_with(kMirror) ? kMirror.size() : 0);
 }
 inline std::string_view revision_in(const kube::Json& pod) {
   return kube::text_at(pod, {"metadata", "annotations", "rustqueue.io/revision"});

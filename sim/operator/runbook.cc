@@ -37,7 +37,7 @@ void reset(Site& site) {
       "rollbackToImage":null,"requireCanaryApproval":false,"allowLoneBrokerRestart":true,"retryNonce":"{}"}}}})",
                   site.next_nonce()));
   ask_for_size(site);
-  site.count("manual: move a volume", part_volumes(site.k8s()));
+  if (site.plan().network == 0) site.count("manual: move a volume", part_volumes(site.k8s()));
 }
 
 void Runbook::act(const char* name, std::string_view spec) {
@@ -54,11 +54,20 @@ void Runbook::begin() {
 
 // A Broker with a local volume can run only on the Node of that volume.
 void Runbook::mend_nodes() {
-  if (const int moves = part_volumes(site_.k8s()); moves > 0) site_.count("manual: move a volume", moves);
+  const bool local = site_.plan().network == 0;
+  site_.count("manual: move a volume", local ? part_volumes(site_.k8s()) : 0);
+  // The status names the Node to label, or the retained PVC whose Node is meant.
+  const std::string message(kube::text_at(*site_.queue(), {"status", "message"}));
+  for (const Object& claim : site_.k8s().store().all(kind_named("PersistentVolumeClaim"))) {
+    const std::string node(kube::text_at(*claim, {"metadata", "annotations", kSelectedNode}));
+    const bool named = message.find(fmt::format("kubectl label node {} ", node)) != message.npos ||
+                       message.find(fmt::format("retained PVC {}:", kube::name_of(*claim))) != message.npos;
+    if (local && named && site_.label_node(node, true)) site_.count("manual: label a Node");
+  }
   for (const Object& pod : site_.pods("broker")) {
     const Object claim = site_.k8s().find("PersistentVolumeClaim", fmt::format("data-{}", kube::name_of(*pod)));
     if (!node_of(*pod).empty() || claim == nullptr || kube::find(*pod, {"status", "conditions"}) == nullptr) continue;
-    std::string node(kube::text_at(*claim, {"metadata", "annotations", kSelectedNode}));
+    std::string node(local ? kube::text_at(*claim, {"metadata", "annotations", kSelectedNode}) : "");
     for (const std::string& spare : site_.nodes())
       if (node.empty() && !site_.eligible(spare)) node = spare;
     if (!node.empty() && site_.label_node(node, true)) site_.count("manual: label a Node");
@@ -70,16 +79,23 @@ void Runbook::follow() {
   const Object queue = site_.queue();
   if (kube::number_at(*queue, {"status", "observedGeneration"}) != kube::number_at(*queue, {"metadata", "generation"})) return;
   const std::string_view phase = kube::text_at(*queue, {"status", "phase"});
-  if (kube::text_at(*queue, {"status", "message"}).find("allowLoneBrokerRestart") != std::string_view::npos ||
-      phase == "RolloutBlocked")
+  const std::string_view message = kube::text_at(*queue, {"status", "message"});
+  if (message.find("allowLoneBrokerRestart") != message.npos || message.starts_with("rolling replacement needs at least two"))
     act("allow a lone restart", R"({"rollout":{"allowLoneBrokerRestart":true}})");
   if (phase == "RolloutPaused") act("resume the rollout", R"({"rollout":{"paused":false}})");
   if (phase == "RolloutAwaitingApproval")
     act("approve the canary", fmt::format(R"({{"rollout":{{"approvedRevision":"{}"}}}})",
                                           kube::text_at(*queue, {"status", "currentOperation", "revision"})));
-  if (phase == "RolloutFailed" && site_.lost_broker.empty()) {
+  const Object set = site_.k8s().find("StatefulSet", kQueueName);
+  const auto is_outdated = [&](const Object& pod) { return revision_in(*pod) != revision_in(set->at("spec").at("template")); };
+  if (phase == "RolloutFailed" && site_.lost_broker.empty() && std::ranges::any_of(site_.pods("broker"), is_outdated)) {
     act("retry the rollout", fmt::format(R"({{"rollout":{{"retryNonce":"{}"}}}})", site_.next_nonce()));
     if (++retries_ == 2) act("raise the timeout", R"({"rollout":{"timeoutSeconds":1200}})");
+  }
+  // The Broker that a scale-down has to empty was evicted, and the pool has deleted its Node.
+  if (message.find("it needs a labelled Node") != message.npos && std::ssize(site_.nodes()) < site_.replicas()) {
+    site_.add_node(fmt::format("added-{}", site_.next_nonce()));
+    site_.count("manual: add a Node");
   }
   if (phase != "InsufficientNodes") return;
   const auto labelled = std::ranges::count_if(site_.nodes(), [&](const std::string& node) { return site_.eligible(node); });

@@ -36,7 +36,8 @@ Plan plan_of(const World& world, const cluster::Options& options) {
     plan.crash_ms = plan.sync_ms = plan.blackout_ms = plan.lost = 0;
   }
   if (plan.walk > 0) plan.lost = plan.bare = 0;  // either would block scale-downs for the rest of the walk
-  if (plan.lost != 0) plan.blunder_ms = plan.rotate_ms = 0;
+  if (plan.walk > 0) plan.slip_ms = plan.surge_ms = 0;
+  if (plan.lost != 0) plan.network = plan.slip_ms = plan.blunder_ms = plan.rotate_ms = 0;
   if (plan.lost == 2) plan.console = std::min<std::int64_t>(plan.console, 1);
   return plan;
 }

@@ -23,11 +23,8 @@ Site::Site(World& world, const Plan& plan)
   k8s_.images().add("rq:crashes", {.fault = Image::Fault::crashes});
   k8s_.images().add("rq:useless", {.fault = Image::Fault::no_use});
   k8s_.images().add("rq:hangs", {.fault = Image::Fault::hangs});
-  k8s_.add_class("local-path");
-  for (std::int64_t i = 0; i < plan.nodes; ++i) {
-    nodes_.push_back(fmt::format("node-{}", i));
-    k8s_.add_node(nodes_.back(), {{std::string(kEligibleLabel), "true"}});
-  }
+  k8s_.add_class("local-path", true, "online", plan.network != 0 ? "csi.example" : "rancher.io/local-path");
+  for (std::int64_t i = 0; i < plan.nodes; ++i) add_node(fmt::format("node-{}", i));
   world.net().fragment = plan.fragment != 0;
   Machines& machines = k8s_.machines();
   machines.dns_lag_ns = plan.dns_lag_ms * kMillisecond;
@@ -97,6 +94,7 @@ void Site::boot() {
       "podTemplate":{{"broker":{{"env":[{{"name":"RUSTQUEUE_MAX_DELIVERY_ATTEMPTS","value":"60000"}}]}}}}}}}})",
                                   std::min(plan_.min_brokers, plan_.nodes), plan_.timeout_s, plan_.bootstrap_s, plan_.age_s,
                                   plan_.console == 2));
+  patch(fmt::format(R"({{"rollout":{{"quiesceTimeoutSeconds":{}}}}})", plan_.quiesce_s));
 }
 
 // ---- kubectl
@@ -116,6 +114,16 @@ bool Site::merge(std::string_view kind, std::string_view name, std::string_view 
 }
 
 bool Site::patch(std::string_view spec) { return merge("RustQueue", kQueueName, fmt::format(R"({{"spec":{}}})", spec)); }
+
+void Site::add_node(const std::string& node) {
+  nodes_.push_back(node);
+  k8s_.add_node(node, {{std::string(kEligibleLabel), "true"}});
+}
+
+void Site::remove_node(const std::string& node) {
+  std::erase(nodes_, node);
+  k8s_.remove_node(node);
+}
 
 bool Site::label_node(const std::string& node, bool on) {
   return merge("Node", node,

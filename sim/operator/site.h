@@ -45,7 +45,9 @@ class Site {
   // --- what a user does with kubectl. False: it changed nothing
   void create(std::string_view kind, std::string_view object);
   bool merge(std::string_view kind, std::string_view name, std::string_view patch);
-  bool patch(std::string_view spec);  // of the RustQueue
+  bool patch(std::string_view spec);       // of the RustQueue
+  void add_node(const std::string& node);  // with the label
+  void remove_node(const std::string& node);
   bool label_node(const std::string& node, bool eligible);
   Store::Write as_user() { return {.manager = "user", .now = k8s_.now().wall}; }
   std::int64_t next_nonce() { return ++nonces_; }

@@ -19,7 +19,9 @@ std::string defect_of_operation(const Json& queue, const Json& status, WallTime 
   if (id != kube::text_at(queue, {"status", "currentOperation", "id"})) return {};
   const std::string_view was = kube::text_at(queue, {"status", "currentOperation", "phase"});
   const std::string_view is = kube::text_at(status, {"currentOperation", "phase"});
-  if (was == "Failed" && is != was) return fmt::format("operation {} had failed and is {}", id, is);
+  const bool all_ready = kube::text_at(status, {"currentOperation", "message"}) == "all Brokers are on the desired revision";
+  if (was == "Failed" && is != was && !(is == "Completed" && all_ready))
+    return fmt::format("operation {} had failed and is {}", id, is);
   if (!waits_for_people(was) || waits_for_people(is) || is == "Completed") return {};
   if (is == "Failed") return fmt::format("operation {} fails while it is {}", id, was);
   if (parse_rfc3339(kube::text_at(status, {"currentOperation", "startedAt"})).value_or(0) < began.ns / kSecond)

@@ -47,6 +47,7 @@ rules:
   - ''
   resources:
   - nodes
+  - persistentvolumes
   verbs:
   - get
   - list
@@ -136,7 +137,10 @@ metadata:
 spec:
   replicas: 1
   strategy:
-    type: Recreate
+    type: RollingUpdate
+    rollingUpdate:
+      maxSurge: 1
+      maxUnavailable: 0
   selector:
     matchLabels:
       app.kubernetes.io/name: rustqueue
@@ -168,6 +172,10 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.namespace
+        - name: POD_NAME
+          valueFrom:
+            fieldRef:
+              fieldPath: metadata.name
         - name: RUSTQUEUE_NAME
           value: rustqueue
         - name: RUSTQUEUE_CONSOLE_TOKEN_FILE
@@ -828,7 +836,8 @@ spec:
   relaxedSyncBytes: 8388608
   relaxedSyncIntervalMs: 10
   relaxedSyncMessages: 2500
-  rollout: {}
+  rollout:
+    quiesceTimeoutSeconds: 60
   storageClassName: ''
   storageFeatureLevel: 1
   storageSize: 100Gi

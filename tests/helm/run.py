@@ -3,7 +3,7 @@
 
 --fix writes what is generated anew: values.schema.json, the copies of the definitions, and objects.yaml. Look at what changed there before you commit it.
 """
-import pathlib, subprocess, sys, tempfile
+import hashlib, json, pathlib, subprocess, sys, tempfile
 from typing import Iterator
 
 import yaml
@@ -19,9 +19,11 @@ Case = tuple[str, str | None]
 
 
 def objects(manifests: str) -> dict[str, chart.Object]:
-    """As in objects.yaml, which does not repeat the dashboard."""
+    """As in objects.yaml, which does not repeat the dashboard. That has a uid and a title of its release."""
     out = chart.objects(manifests)
-    if DASHBOARD in out and out[DASHBOARD]["data"] == {"try-rustqueue.json": (chart.CHART / "dashboards" / "rustqueue.json").read_text()}:
+    own = {"uid": "rustqueue-" + hashlib.sha256(b"prod/try").hexdigest()[:12], "title": "RustQueue (prod/try)"}
+    dashboard = {**json.loads((chart.CHART / "dashboards" / "rustqueue.json").read_text()), **own}
+    if DASHBOARD in out and {name: json.loads(text) for name, text in out[DASHBOARD]["data"].items()} == {"try-rustqueue.json": dashboard}:
         out[DASHBOARD]["data"] = DATA
     return out
 

@@ -20,7 +20,8 @@ def console_env(**values: str) -> list[Object]:
     named = {"RUSTQUEUE_NAME": "rustqueue", "RUSTQUEUE_CONSOLE_TOKEN_FILE": "/run/secrets/rustqueue/console-token", "RUSTQUEUE_CONSOLE_POLL_SECONDS": "2",
              "RUSTQUEUE_CONSOLE_CATALOG_REFRESH_SECONDS": "30", "RUSTQUEUE_CONSOLE_HISTORY_MINUTES": "15",
              "RUSTQUEUE_CONSOLE_MANAGEMENT_ENABLED": "false", "RUSTQUEUE_CONSOLE_MANAGEMENT_UNLOCK_SECONDS": "1800", "RUSTQUEUE_CONSOLE_TOMBSTONE_SECONDS": "600", **values}
-    return [{"name": "POD_NAMESPACE", "valueFrom": {"fieldRef": {"fieldPath": "metadata.namespace"}}}, *({"name": name, "value": value} for name, value in named.items())]
+    own = [{"name": name, "valueFrom": {"fieldRef": {"fieldPath": "metadata." + path}}} for name, path in (("POD_NAMESPACE", "namespace"), ("POD_NAME", "name"))]
+    return [*own, *({"name": name, "value": value} for name, value in named.items())]
 
 
 @dataclass(frozen=True)
@@ -91,7 +92,7 @@ SWITCHES = [
            {DASHBOARD + ".metadata.namespace": "grafana", DASHBOARD + ".metadata.labels.folder": "queues"}, more=(DASHBOARD,)),
     Switch("no Console, and nobody who changes anything", {"console": {"enabled": False, "management": {"enabled": True}}}, dict.fromkeys(CONSOLE, GONE)),
     Switch("OP-100: the Console changes Topics and Channels", {"console": {"management": {"enabled": True}}},
-           {**MANAGED, CONSOLE_CONTAINER + ".env[6].value": "true"}),
+           {**MANAGED, CONSOLE_CONTAINER + ".env[7].value": "true"}),
     Switch("who may do so, and for how long", {"console": {"management": {"unlockSeconds": 60, "tombstoneSeconds": 86400, "userHeader": "X-Forwarded-User", "users": ["operations", "on call"]}}},
            {CONSOLE_CONTAINER + ".env": console_env(RUSTQUEUE_CONSOLE_MANAGEMENT_UNLOCK_SECONDS="60", RUSTQUEUE_CONSOLE_TOMBSTONE_SECONDS="86400",
                                                     RUSTQUEUE_CONSOLE_USER_HEADER="X-Forwarded-User", RUSTQUEUE_CONSOLE_MANAGEMENT_USERS="operations,on call")}),
@@ -105,6 +106,8 @@ SWITCHES = [
            {CONSOLE_CONTAINER + ".image": "registry.example/console:2", CONSOLE_CONTAINER + ".imagePullPolicy": "Always",
             CONSOLE_CONTAINER + ".env": console_env(RUSTQUEUE_CONSOLE_POLL_SECONDS="5", RUSTQUEUE_CONSOLE_HISTORY_MINUTES="60", RUSTQUEUE_CONSOLE_BASE_PATH="/queue"),
             CONSOLE_CONTAINER + ".resources.requests.cpu": "1"}),
+    Switch("where the Console runs", {"console": {"nodeSelector": {"pool": "system"}, "tolerations": [TOLERATION], "priorityClassName": "high"}},
+           {CONSOLE_POD + ".nodeSelector": {"pool": "system"}, CONSOLE_POD + ".tolerations": [TOLERATION], CONSOLE_POD + ".priorityClassName": "high"}),
     Switch("another chart depends on this one", {"global": {"imageRegistry": "x"}, "enabled": True}),
 
     Switch("values-production.yaml", yaml.safe_load((CHART / "values-production.yaml").read_text()),
@@ -112,6 +115,11 @@ SWITCHES = [
             SPEC + ".brokerResources.cpuRequest": "1", SPEC + ".brokerResources.memoryRequest": "2Gi", SPEC + ".brokerResources.memoryLimit": "2Gi"}),
     queue("image and size", {"image": "registry.example/rustqueue@sha256:" + 64 * "a", "storageSize": "200Gi", "storageClassName": "fast", "minBrokers": 3},
           image="registry.example/rustqueue@sha256:" + 64 * "a", storageSize="200Gi", storageClassName="fast", minBrokers=3),
+    queue("a small volume keeps a tenth free", {"storageSize": "8Gi"}, storageSize="8Gi", minFreeBytes=858993459),
+    queue("in any unit", {"storageSize": "1.5G", "minFreeBytes": None}, storageSize="1.5G", minFreeBytes=150000000),
+    queue("unless another reserve is given", {"storageSize": "8Gi", "minFreeBytes": 0}, storageSize="8Gi", minFreeBytes=0),
+    queue("a large volume keeps 10 GiB free", {"storageSize": "2Ti"}, storageSize="2Ti"),
+    queue("no limit for in-flight messages", {"rollout": {"quiesceTimeoutSeconds": 0}}, rollout__quiesceTimeoutSeconds=GONE),
     # OP-99: large numbers have no exponent, however they were written
     queue("integers stay integers", {"nodeDeliveryInflightBytes": 4294967295, "minFreeBytes": 100000000000, "maxMessageBytes": 1e8},
           nodeDeliveryInflightBytes=4294967295, minFreeBytes=100000000000, maxMessageBytes=100000000),
@@ -119,7 +127,8 @@ SWITCHES = [
           brokerResources__cpuRequest="2", brokerResources__cpuLimit="2.5", brokerResources__memoryLimit="2147483648", rollout__retryNonce="1000000", rollout__restartNonce="a"),
     queue("what is as the definition has it is left to the command line",
           {"rollout": {"paused": False, "timeoutSeconds": 600, "retryNonce": "", "rollbackToImage": ""}, "brokerDisruptionBudget": "Auto", "auth": {"addresses": []}, "podTemplate": {"broker": {}}}),
-    queue("values that are there without a value", {"storageClassName": None, "rollout": None, "websocket": {"allowedOrigins": None}, "registrySecretName": None}, websocket__allowedOrigins=GONE),
+    queue("values that are there without a value", {"storageClassName": None, "rollout": None, "websocket": {"allowedOrigins": None}, "registrySecretName": None}, websocket__allowedOrigins=GONE,
+          rollout__quiesceTimeoutSeconds=GONE),
     queue("a rollout", {"rollout": {"paused": True, "timeoutSeconds": 601, "approvedRevision": "f00", "rollbackToImage": "rustqueue:0"}},
           rollout__paused=True, rollout__timeoutSeconds=601, rollout__approvedRevision="f00", rollout__rollbackToImage="rustqueue:0"),
     queue("Secrets", {"registrySecretName": "tokens", "clientTlsSecretName": "tls", "clientTls": {"clientAuth": "require-verify"}, "auth": {"addresses": ["http://auth:8080"], "timeoutMs": 100}},

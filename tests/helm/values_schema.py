@@ -68,6 +68,7 @@ def queue() -> Schema:
     spec = {n: of_field(n, d) for n, d in chart.definition("rustqueues")["spec"]["properties"].items() if n not in ELSEWHERE}
     spec["image"].pop("minLength")
     spec["imagePullPolicy"] = PULL
+    spec["minFreeBytes"].update(type=["integer", "string", "null"], maxLength=0)
     spec["kodoCompatibility"]["properties"].update(brokerMemoryRequest={"type": ["string", "number"]}, brokerCpuRequest={"type": ["string", "number"]})
     # The names of its Services and Pods begin with it.
     name = {"type": "string", "pattern": "^[a-z]([-a-z0-9]*[a-z0-9])?$", "maxLength": 52}
@@ -83,6 +84,7 @@ def console() -> Schema:
     return fields("enabled pollIntervalSeconds catalogRefreshIntervalSeconds historyMinutes", enabled=FLAG, image=text(), imagePullPolicy=text("", "Always", "IfNotPresent", "Never"),
                   resources=RESOURCES, pollIntervalSeconds={**number(1), "maximum": 5}, catalogRefreshIntervalSeconds={**number(1), "maximum": 300},
                   historyMinutes={**number(1), "maximum": 60}, basePath=text(), management=management,
+                  nodeSelector=LABELS, tolerations=TOLERATIONS, priorityClassName=text(),
                   allowedFrom=of_field("", chart.definition("rustqueues")["spec"]["properties"]["networkPolicy"]["properties"]["extraFrom"]))
 
 

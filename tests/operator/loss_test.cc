@@ -29,7 +29,6 @@ class Loss : public Whole {
     ASSERT_TRUE(world.run_until([&] { return k8s.ready("q-1"); }, 120 * kSecond)) << story();
     EXPECT_EQ(pod_of(*k8s.find("Pod", "q-1")).node, "n4");
     EXPECT_NE(uid("PersistentVolumeClaim", "data-q-1"), claim);
-    change(R"({"rollout":{"retryNonce":"1"}})");
     ASSERT_TRUE(settles()) << story();
     expect_others();
   }
@@ -53,7 +52,16 @@ TEST_F(Loss, a_Broker_starts_empty_on_a_Node_that_takes_the_place) {
   expect_new_Broker();
 }
 
-TEST_F(Loss, without_a_free_Node_the_others_serve_on) {
+TEST_F(Loss, without_a_free_Node_the_cluster_shrinks) {
+  const std::string freed = pod_of(*k8s.find("Pod", "q-2")).node;
+  label(dead, "null");
+  give_up_volume();
+  ASSERT_TRUE(settles()) << story();
+  EXPECT_EQ(pod_of(*k8s.find("Pod", "q-1")).node, freed);
+}
+
+TEST_F(Loss, at_the_minimum_the_others_serve_on) {
+  change(R"({"minBrokers":3})");
   label(dead, "null");
   give_up_volume();
   world.run_for(1'200 * kSecond);

@@ -298,6 +298,9 @@ TEST(Reconcile, OP29_OP30_a_Broker_that_goes_after_the_end_has_its_own_time) {
   scene.wall.ns += 600 * kSecond;
   scene.pass();
   EXPECT_EQ(scene.operation("phase"), "Failed");
+  scene.brokers.at(1).ready = true;
+  scene.pass();
+  EXPECT_EQ(scene.phase(), "Ready");
 }
 
 TEST(Reconcile, OP31_goes_back_to_an_image_and_forward_again) {

@@ -8,6 +8,8 @@
 #include <vector>
 
 #include "core/base/base64.h"
+#include "core/operator/broker_history.h"
+#include "core/operator/cache.h"
 #include "core/operator/reconcile.h"
 
 namespace rq::op {
@@ -67,10 +69,11 @@ class Scene {
     for (auto& [key, pod] : objects) {
       if (key.first != "pods" || kube::text_at(pod, {"status", "phase"}) == "Succeeded") continue;
       if (kube::text_at(pod, {"metadata", "labels", kComponentLabel}) != kProbe || !probes_end) continue;
-      pod.as_object()["status"] = Object{
-          {"phase", "Succeeded"},
-          {"containerStatuses",
-           Array{Object{{"imageID", "sha256:1"}, {"state", Object{{"terminated", Object{{"message", to_json(ability)}}}}}}}}};
+      pod.as_object()["status"] =
+          Object{{"phase", "Succeeded"},
+                 {"containerStatuses", Array{Object{{"name", "probe"},
+                                                    {"imageID", "sha256:1"},
+                                                    {"state", Object{{"terminated", Object{{"message", to_json(ability)}}}}}}}}};
       moved = true;
     }
     const auto set = objects.find({"statefulsets", "q"});
@@ -148,6 +151,8 @@ class Scene {
     if (whole_cluster)
       for (const Json& item : classes) out.classes.push_back(&item);
     out.answers = answers;
+    history.recall(out.brokers, out.answers, Instant{wall.ns});
+    for (const auto& [resource, name] : children_of("q")) out.looked_up.insert({resource.plural, name});
     out.new_tokens = {"token-a", "token-b", "token-c"};
     out.definitions = &definitions;
     for (const Json& pod : discoveries) out.discoveries.push_back(&pod);
@@ -168,6 +173,7 @@ class Scene {
   std::int64_t nodes = 3, level = 1;
   std::string refusal, proxy_refusal;
   Definitions definitions;
+  BrokerHistory history;
   bool probes_end = true, whole_cluster = true;
   std::string ability =
       R"({"binary_version":"0.10.1","data_format":7,"minimum_reader_feature_level":1,"maximum_reader_feature_level":2,
@@ -200,7 +206,9 @@ class Scene {
       drain.draining = step.command.drain;
       drain.frozen = step.command.drain && step.command.freeze;
       const auto pod = std::ranges::find_if(brokers, [&](const auto& item) { return item.second.name == step.command.pod; });
-      if (pod != brokers.end()) pod->second.ready = !drain.draining;
+      if (pod == brokers.end()) return;
+      pod->second.ready = !drain.draining;
+      history.note(pod->second, step.command, Instant{wall.ns});
       return;
     }
     const kube::Request& request = step.request;

@@ -101,9 +101,9 @@ TEST_F(Stuck, no_Node_that_fits) {
   ASSERT_TRUE(settles());
   for (const char* node : {"n1", "n2", "n3"}) merge("Node", node, R"({"metadata":{"labels":{"zone":"a"}}})");
   change(R"({"brokerScheduling":{"topologyKey":"zone"}})");
-  ASSERT_TRUE(world.run_until([&] { return status("message").find("Unschedulable") != std::string::npos; }, 600 * kSecond))
-      << story();
-  expect_patience("q-2");
+  ASSERT_TRUE(reaches("RolloutBlocked", 60)) << story();
+  EXPECT_NE(status("message").find("shares its zone with the Node of"), std::string::npos) << story();
+  expect_patience("");
   change(R"({"brokerScheduling":{"topologyKey":"kubernetes.io/hostname"}})");
   ASSERT_TRUE(settles()) << story();
 }

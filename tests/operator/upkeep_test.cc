@@ -54,6 +54,11 @@ TEST(Reconcile, OP54_OP55_OP57_holds_one_Broker_for_maintenance) {
   Scene scene;
   scene.settle();
   scene.set("maintenance", Object{{"broker", "q-1"}});
+  scene.make_unready(0, "unwell");
+  scene.pass();
+  EXPECT_EQ(scene.phase(), "MaintenanceBlocked");
+  EXPECT_TRUE(scene.done.empty());
+  scene.brokers.at(0).ready = true;
   scene.pass();
   EXPECT_EQ(scene.phase(), "Maintenance");
   EXPECT_EQ(scene.done, Texts{"drain q-1"});
@@ -64,8 +69,8 @@ TEST(Reconcile, OP54_OP55_OP57_holds_one_Broker_for_maintenance) {
   EXPECT_EQ(scene.brokers.at(0).image, "rq:1");
   scene.make_unready(0, "unwell");
   scene.pass();
-  EXPECT_EQ(scene.phase(), "MaintenanceBlocked");
-  EXPECT_EQ(scene.done, Texts{"resume q-1"});
+  EXPECT_EQ(scene.phase(), "Maintenance");
+  EXPECT_TRUE(scene.done.empty());
   scene.brokers.at(0).ready = true;
   scene.set("maintenance", Object{{"broker", "q-1"}, {"enabled", false}});
   scene.settle();
@@ -185,11 +190,11 @@ TEST(Reconcile, OP58_OP60_grows_every_volume_or_none) {
   scene.classes = {boost::json::parse(R"({"metadata":{"name":"local-path"},"allowVolumeExpansion":true})")};
   scene.settle();
   scene.set("storageSize", "200Gi");
-  scene.claims[1].requested = 300ULL << 30;
+  scene.claims[1].storage_class = "other";
   scene.pass();
   EXPECT_EQ(scene.phase(), "StorageBlocked");
   EXPECT_TRUE(scene.done.empty());
-  scene.claims[1].requested = 100ULL << 30;
+  scene.claims[1].storage_class = "local-path";
   scene.pass();
   EXPECT_EQ(scene.done, (Texts{"patch persistentvolumeclaims/data-q-0", "patch persistentvolumeclaims/data-q-1",
                                "patch persistentvolumeclaims/data-q-2"}));

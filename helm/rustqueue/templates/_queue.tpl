@@ -37,6 +37,19 @@ Numbers pass through JSON, which writes those that are valid here without an exp
 {{- end -}}
 {{- end -}}
 
+{{- /* A tenth of a volume of this size in bytes, at most 10 GiB. A size that is not understood is left for the operator to refuse. */ -}}
+{{- define "rustqueue.minFreeBytes" -}}
+{{- $units := dict "" 1 "k" 1e3 "K" 1e3 "M" 1e6 "G" 1e9 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 -}}
+{{- $size := trim (toString .) -}}
+{{- $number := regexFind "^[0-9]+([.][0-9]+)?" $size -}}
+{{- $unit := trimPrefix $number $size -}}
+{{- if and $number (hasKey $units $unit) -}}
+  {{- minf 10737418240 (divf (mulf $number (get $units $unit)) 10) | int64 -}}
+{{- else -}}
+  10737418240
+{{- end -}}
+{{- end -}}
+
 {{- /* The values of the object: those below queue, what holds for every Pod, what the Console needs, and what the Kodo profile fixes. No storage class is the default one,
 which is not what the definition does without that field. */ -}}
 {{- define "rustqueue.values" -}}
@@ -60,6 +73,9 @@ which is not what the definition does without that field. */ -}}
 {{- $all := merge $own (deepCopy $queue) -}}
 {{- if not $kodo.allowedPodSelector -}}
   {{- $_ := set $all "kodoCompatibility" (omit $kodo "allowedPodSelector") -}}
+{{- end -}}
+{{- if or (kindIs "invalid" $queue.minFreeBytes) (kindIs "string" $queue.minFreeBytes) -}}
+  {{- $_ := set $all "minFreeBytes" (include "rustqueue.minFreeBytes" $queue.storageSize | int64) -}}
 {{- end -}}
 {{- toJson $all -}}
 {{- end -}}

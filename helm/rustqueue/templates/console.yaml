@@ -56,8 +56,11 @@ metadata:
   labels: {{- include "rustqueue.consoleLabels" . | nindent 4 }}
 spec:
   replicas: 1
-  # Its history is in memory: a second one would show another.
-  strategy: {type: Recreate}
+  # The old Pod stays until the new one is ready, so an image that does not start replaces nothing. The new Console manages
+  # Topics and Channels only after the old Pod has ended.
+  strategy:
+    type: RollingUpdate
+    rollingUpdate: {maxSurge: 1, maxUnavailable: 0}
   selector:
     matchLabels: {{- include "rustqueue.consoleSelector" . | nindent 6 }}
   template:
@@ -68,6 +71,15 @@ spec:
       {{- with .Values.imagePullSecrets }}
       imagePullSecrets: {{- toYaml . | nindent 8 }}
       {{- end }}
+      {{- with .Values.console.nodeSelector }}
+      nodeSelector: {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- with .Values.console.tolerations }}
+      tolerations: {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- with .Values.console.priorityClassName }}
+      priorityClassName: {{ quote . }}
+      {{- end }}
       securityContext: {{- include "rustqueue.podSecurity" . | nindent 8 }}
       containers:
         - name: console
@@ -77,6 +89,8 @@ spec:
           env:
             - name: POD_NAMESPACE
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+            - name: POD_NAME
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: RUSTQUEUE_NAME
               value: {{ $queue | quote }}
             - name: RUSTQUEUE_CONSOLE_TOKEN_FILE

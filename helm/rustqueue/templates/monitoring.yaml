@@ -50,6 +50,10 @@ metadata:
   namespace: {{ default $.Release.Namespace .namespace }}
   labels: {{- merge (include "rustqueue.labels" $ | fromYaml) .labels | toYaml | nindent 4 }}
 data:
-  {{ $fullname }}.json: {{ $.Files.Get "dashboards/rustqueue.json" | toJson }}
+  {{- /* Grafana stops saving all dashboards of a provider when two of them share a uid, or a title within a folder. */}}
+  {{- $release := printf "%s/%s" $.Release.Namespace $.Release.Name }}
+  {{- $uid := printf `"uid": "rustqueue-%s"` (sha256sum $release | trunc 12) }}
+  {{- $title := printf `"title": "RustQueue (%s)"` $release }}
+  {{ $fullname }}.json: {{ $.Files.Get "dashboards/rustqueue.json" | replace `"uid": "rustqueue"` $uid | replace `"title": "RustQueue"` $title | toJson }}
 {{- end }}
 {{- end }}

@@ -63,7 +63,7 @@ metadata:
   labels: {{- include "rustqueue.labels" . | nindent 4 }}
 rules:
   - apiGroups: [""]
-    resources: [nodes]
+    resources: [nodes, persistentvolumes]
     verbs: [get, list, watch]
   - apiGroups: [storage.k8s.io]
     resources: [storageclasses]

@@ -1,7 +1,8 @@
 // Claims get their volumes, grow, and go when nobody uses them.
 //
 // A class whose provisioner ends with "/local" or "/local-path" makes volumes of one node. How volumes of a class grow says its
-// parameter "resize": "online" by default; "mounted": only under a running Pod; "stuck": never.
+// parameter "resize": "online" by default; "mounted": only under a running Pod; "stuck": never. Its parameter "largest" is
+// the size above which an expansion fails, until the request is lowered.
 // Not modelled: snapshots, volumes that somebody made beforehand, quotas.
 #include <fmt/format.h>
 
@@ -101,6 +102,13 @@ class Claims final : public Controller {
     const std::string_view how = kube::text_at(storage, {"parameters", "resize"});
     Json status = *kube::find(claim, {"status"});
     const bool pending = condition_of(claim, "FileSystemResizePending") != nullptr;
+    const std::string_view largest = kube::text_at(storage, {"parameters", "largest"});
+    if (!largest.empty() && bytes_of(requested(claim)) > bytes_of(largest)) return refuse_growth(claim, largest, now);
+    if (kube::find(status, {"allocatedResourceStatuses"}) != nullptr) {
+      for (const char* failure : {"allocatedResourceStatuses", "allocatedResources", "conditions"})
+        status.get_object().erase(failure);
+      return objects_.set_status(claim, std::move(status));
+    }
     if (!pending) {
       if (condition_of(claim, "Resizing") == nullptr) {
         set_condition(status, "Resizing", "True", "", "", now.wall);
@@ -121,6 +129,14 @@ class Claims final : public Controller {
     status.get_object().erase("conditions");
     members(status, {"capacity"})["storage"] = view(requested(claim));
     objects_.set_status(claim, std::move(status));
+  }
+
+  void refuse_growth(const Json& claim, std::string_view largest, Now now) {
+    Json status = *kube::find(claim, {"status"});
+    member(status, {"allocatedResources", "storage"}) = view(requested(claim));
+    member(status, {"allocatedResourceStatuses", "storage"}) = "ControllerResizeInfeasible";
+    set_condition(status, "ControllerResizeError", "True", "", fmt::format("the largest volume is {}", largest), now.wall);
+    if (status != *kube::find(claim, {"status"})) objects_.set_status(claim, std::move(status));
   }
 
   std::vector<Object> users_of(const Json& claim) const {

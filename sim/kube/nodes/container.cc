@@ -88,7 +88,7 @@ Container read_container(const Objects& objects, const Json& pod, std::string& m
   Container out;
   const json::array& containers = kube::list_at(pod, {"spec", "containers"});
   if (containers.empty()) return out;
-  const Json& said = containers.front();
+  const Json& said = main_container(pod);
   for (const Json& variable : kube::list_at(said, {"env"})) {
     const Json* source = kube::find(variable, {"valueFrom"});
     out.environment[std::string(kube::text_at(variable, {"name"}))] =
@@ -111,7 +111,7 @@ std::map<std::string, std::string> mounted_files(const Objects& objects, const J
   if (containers.empty()) return out;
   for (const Json& volume : kube::list_at(pod, {"spec", "volumes"})) {
     std::string folder;
-    for (const Json& mount : kube::list_at(containers.front(), {"volumeMounts"}))
+    for (const Json& mount : kube::list_at(main_container(pod), {"volumeMounts"}))
       if (*kube::find(mount, {"name"}) == *kube::find(volume, {"name"})) folder = kube::text_at(mount, {"mountPath"});
     for (const bool secret : {true, false}) {
       const Json* source = kube::find(volume, {secret ? "secret" : "configMap"});

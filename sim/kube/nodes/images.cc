@@ -13,6 +13,7 @@ void Images::remove(std::string_view name) {
 }
 
 const Image* Images::find(std::string_view name) const {
+  if (name.starts_with(mirror)) name.remove_prefix(mirror.size());
   const auto found = images_.find(name);
   return found == images_.end() ? nullptr : &found->second;
 }

@@ -36,6 +36,8 @@ class Images {
   void remove(std::string_view name);  // nobody can pull it any more; nodes that have it keep it
   const Image* find(std::string_view name) const;
 
+  std::string mirror;  // With this in front, every name leads to the same image.
+
   static bool is_name(std::string_view name);
   // With the digest that nodes report.
   static std::string id_of(std::string_view name);

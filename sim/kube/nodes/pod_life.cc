@@ -17,7 +17,7 @@ using kube::Json;
 
 constexpr std::int64_t kBackoffMin = 10 * kSecond, kBackoffMax = 300 * kSecond;
 
-const Json& container_of(const Json& pod) { return kube::list_at(pod, {"spec", "containers"}).front(); }
+const Json& container_of(const Json& pod) { return main_container(pod); }
 
 // Where the container sees the claim; what lies elsewhere on its disk is not the claim's.
 std::string folder_of(const Json& pod, std::string_view volume) {

@@ -55,7 +55,7 @@ void PodLife::tell(Objects& objects, const Json& pod, Now now) {
   Json status = before == nullptr ? Json(json::object()) : *before;
   json::object& all = status.get_object();
   const bool began = stage_ == Stage::running || last_;
-  const bool over = stage_ == Stage::ended && !is_going(pod) && last_;
+  const bool over = stage_ == Stage::ended && !is_going(pod) && last_ && !has_sidecar(pod);
   all["phase"] = over ? (last_->code == 0 ? "Succeeded" : "Failed") : began ? "Running" : "Pending";
   set_default(all, "startTime", Json(time_text(now.wall)));
   all["hostIP"] = node_.prober.process().ip();
@@ -63,7 +63,7 @@ void PodLife::tell(Objects& objects, const Json& pod, Now now) {
     all["podIP"] = process_->process().ip();
     all["podIPs"] = json::array{json::object{{"ip", process_->process().ip()}}};
   }
-  const Json& container = kube::list_at(pod, {"spec", "containers"}).front();
+  const Json& container = main_container(pod);
   const std::string_view reason = ready() ? "" : over && last_->code == 0 ? "PodCompleted" : "ContainersNotReady";
   const std::string message =
       ready() || over ? "" : fmt::format("containers with unready status: [{}]", kube::text_at(container, {"name"}));
@@ -71,7 +71,10 @@ void PodLife::tell(Objects& objects, const Json& pod, Now now) {
   set_condition(status, "Initialized", "True", "", "", now.wall);
   set_condition(status, "ContainersReady", ready() ? "True" : "False", reason, message, now.wall);
   set_condition(status, "Ready", ready() ? "True" : "False", reason, message, now.wall);
-  all["containerStatuses"] = json::array{container_status(container)};
+  json::array& statuses = all["containerStatuses"].emplace_array();
+  if (has_sidecar(pod))
+    statuses.push_back({{"name", view(Admission::kSidecar)}, {"ready", true}, {"state", {{"running", json::object()}}}});
+  statuses.push_back(container_status(container));
   if (before == nullptr || status != *before) objects.set_status(pod, std::move(status));
 }
 

@@ -1,0 +1,96 @@
+// The operations of a pass that change which Brokers are in service: scaling and maintenance.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "core/operator/pass.h"
+
+namespace rq::op {
+
+// ---- scaling
+
+void Pass::scale_up() {
+  report_.phase = Phase::scaling;
+  report_.message = fmt::format("from {} to {} Brokers", current_, desired_);
+  const std::string target = fmt::format("{}", desired_);
+  report_.operation = Operation{.id = operation_id("scale-up", target, blueprint_.revision),
+                                .kind = "ScaleUp",
+                                .phase = "WaitingForReady",
+                                .target = target,
+                                .revision = blueprint_.revision,
+                                .message = report_.message};
+}
+
+// A Broker whose Node is gone is no reason to keep new Nodes without one.
+void Pass::grow_despite_loss(const BrokersVerdict& brokers) {
+  const bool all_lost = !brokers.unreachable.empty() &&
+                        std::ranges::all_of(brokers.unreachable, [&](const Pod* pod) { return placement_->is_lost(*pod); });
+  if (brokers.gate != Verdict::Gate::pending || !all_lost || growth_.brokers <= current_) return;
+  needs_fresh_ = true;
+  refuse_foreign_claims();
+  add({scale_to(growth_.brokers)});
+}
+
+// The StatefulSet controller gives a new Pod whichever PVC has the right name.
+void Pass::refuse_foreign_claims() {
+  for (const Claim& claim : seen_.unlabelled_claims)
+    if (claim.foreign && claim.ordinal >= current_ && claim.ordinal < growth_.brokers)
+      foreign_.push_back(fmt::format("{}/{}", kClaims.plural, claim.name));
+}
+
+bool Pass::may_scale_down() const {
+  const auto& maintenance = blueprint_.spec.maintenance;
+  return current_ > desired_ && eligible_ >= desired_ && !(maintenance && maintenance->enabled) && !held_;
+}
+
+void Pass::scale_down() {
+  take(choose_removal(seen_, *placement_, current_, blueprint_.spec.rollout.restarts_lone));
+  if (choice_.act) disruption_ = scale_to(current_ - 1);
+  report_.phase = Phase::draining;
+  const std::string target = broker_name(blueprint_.queue, static_cast<std::uint32_t>(current_ - 1));
+  report_.operation = Operation{.id = operation_id("scale-down", target, fmt::format("{}", desired_)),
+                                .kind = "ScaleDown",
+                                .phase = phase_of(choice_.outcome),
+                                .target = target,
+                                .revision = blueprint_.revision,
+                                .message = choice_.message,
+                                .broker = choice_.target == nullptr ? std::string() : target};
+}
+
+// ---- maintenance
+
+// The Broker whose maintenance has begun and is still requested; empty: there is none. Its drain shows that it has begun even
+// if the status was never written, and the status shows it across a restart of the Broker.
+std::string Pass::maintained_broker() const {
+  const auto& maintenance = blueprint_.spec.maintenance;
+  if (!maintenance || !maintenance->enabled || held_ || seen_.planted("lift_a_maintenance")) return {};
+  const auto answer = seen_.answers.find(maintenance->broker);
+  const bool drained = answer != seen_.answers.end() && answer->second.drain && answer->second.drain->draining &&
+                       !answer->second.drain->frozen.value_or(false);
+  const bool recorded = kube::text_at(seen_.queue, {"status", "currentOperation", "id"}) ==
+                            operation_id("maintenance", maintenance->broker, "enabled") &&
+                        kube::text_at(seen_.queue, {"status", "currentOperation", "phase"}) != "Blocked";
+  return drained || recorded ? maintenance->broker : std::string();
+}
+
+void Pass::maintain() {
+  const std::string& name = blueprint_.spec.maintenance->broker;
+  bool exists = false;
+  for (std::uint32_t ordinal = 0; ordinal < current_; ++ordinal) exists |= broker_name(blueprint_.queue, ordinal) == name;
+  if (!exists) {
+    error_ = fmt::format("spec.maintenance.broker is \"{}\": there is no such Broker; Brokers are named {}-0, {}-1 and so on",
+                         name, blueprint_.queue, blueprint_.queue);
+    return;
+  }
+  take(choose_maintenance(seen_, current_, name, !maintained_broker().empty()));
+  report_.phase = choice_.outcome == Outcome::blocked ? Phase::maintenance_blocked : Phase::maintenance;
+  report_.operation = Operation{.id = operation_id("maintenance", name, "enabled"),
+                                .kind = "Maintenance",
+                                .phase = phase_of(choice_.outcome),
+                                .target = name,
+                                .revision = blueprint_.revision,
+                                .message = choice_.message,
+                                .broker = name};
+}
+
+}  // namespace rq::op
