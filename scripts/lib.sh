@@ -137,18 +137,21 @@ build() (
   fi
 )
 
-# build_released COMMIT: the optimised Broker, discovery and proxy of a released commit of this repository, in build/released/COMMIT.
+# build_released COMMIT [PROGRAM...]: optimised programs of a released commit of this repository, in build/released/COMMIT. Without names: Broker, discovery and proxy.
 build_released() (
-  local folder=build/released/$1
+  local commit=$1 folder=build/released/$1 program missing=()
+  shift
+  [ $# -gt 0 ] || set -- rustqueued rustqueue-discovery rustqueue-proxy
   mkdir -p "$folder"
   exec 7>"$folder/lock"  # stages that run side by side take turns
   flock 7
-  [ ! -x "$folder/rustqueue-proxy" ] || return 0
-  git cat-file -e "$1^{commit}" 2>/dev/null || die "the released commit $1 is not in this clone; a shallow one needs git fetch --unshallow"
+  for program; do [ -x "$folder/$program" ] || missing+=("$program"); done
+  [ ${#missing[@]} -gt 0 ] || return 0
+  git cat-file -e "$commit^{commit}" 2>/dev/null || die "the released commit $commit is not in this clone; a shallow one needs git fetch --unshallow"
   mkdir -p "$folder/source"
-  git archive "$1" | tar -x -C "$folder/source"
-  bash -c '. "$1/scripts/lib.sh"; build release rustqueued rustqueue-discovery rustqueue-proxy' - "$folder/source"
-  cp "$folder"/source/build/release/bin/{rustqueued,rustqueue-discovery,rustqueue-proxy} "$folder/"
+  git archive "$commit" | tar -x -C "$folder/source"
+  bash -c '. "$1/scripts/lib.sh"; shift; build release "$@"' - "$folder/source" "${missing[@]}"
+  for program in "${missing[@]}"; do cp "$folder/source/build/release/bin/$program" "$folder/"; done
 )
 
 fuzz_targets() { basename -s .cc fuzz/*_fuzz.cc; }

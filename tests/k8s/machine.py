@@ -57,6 +57,20 @@ class Machine:
                                  "local": {"path": path}, "nodeAffinity": {"required": {"nodeSelectorTerms": [{"matchExpressions": [
                                      {"key": "kubernetes.io/hostname", "operator": "In", "values": [node]}]}]}}}})
 
+    def network_disks(self, name, count):
+        """Volumes that every node can mount, as those of a cloud: directories of this machine, which all nodes see."""
+        for number in range(count):
+            path = self.folder / "run" / "disks" / ("%s-%d" % (name, number))
+            path.mkdir(parents=True)
+            Kube().apply({"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": path.name, "labels": {"disk": name}},
+                          "spec": {"capacity": {"storage": "1Gi"}, "accessModes": ["ReadWriteOnce"], "persistentVolumeReclaimPolicy": "Retain", "storageClassName": STORAGE,
+                                   "local": {"path": str(path)}, "nodeAffinity": {"required": {"nodeSelectorTerms": [{"matchExpressions": [
+                                       {"key": "kubernetes.io/hostname", "operator": "Exists"}]}]}}}})
+
+    def in_control_plane(self, *command):
+        """The command line that runs a command in the network of the API server."""
+        return ["nsenter", "--net=/run/netns/k8s-control", *map(str, command)]
+
     def drop_disks(self, name):
         Kube().run("delete", "pv", "-l", "disk=" + name, "--wait=false")
 

@@ -235,10 +235,11 @@ def replaced_proxy(test):
 @row("M18", "a Broker is emptied and removed with its node's label, and comes back with its claim")
 def shrinks(test):
     claim = test.kube.get("pvc", "data-" + BROKERS[2])["metadata"]["uid"]
-    test.label(test.nodes[0], ELIGIBLE + "-")
+    node = node_of(test, BROKERS[2])
+    test.label(node, ELIGIBLE + "-")
     test.queue.settled(2)
     need(test.queue.status()["orphanedPvcs"] == ["data-" + BROKERS[2]], str(test.queue.status()["orphanedPvcs"]))
-    test.label(test.nodes[0], ELIGIBLE + "=true")
+    test.label(node, ELIGIBLE + "=true")
     test.queue.settled(3)
     need(test.kube.get("pvc", "data-" + BROKERS[2])["metadata"]["uid"] == claim, "it is another claim")
 

@@ -19,7 +19,8 @@ class Runner:
     def __init__(self, test, folder):
         self.test, self.folder, self.results = test, folder, []
 
-    def run(self, module, only):
+    def run(self, module, only, independent=False):
+        """Unless the rows are independent, the first one installs what the others need."""
         for name, sentence, function, machine in ROWS[module]:
             if only and name not in only:
                 continue
@@ -34,7 +35,7 @@ class Runner:
                 result, more = "FAIL", str(e) if isinstance(e, Failed) else traceback.format_exc()
                 self.keep(name)
             self.tell(name, result, time.monotonic() - begun, sentence + (": " + more if more else ""))
-            if result == "FAIL" and name == ROWS[module][0][0]:
+            if result == "FAIL" and name == ROWS[module][0][0] and not independent:
                 break       # nothing was installed
 
     def tell(self, name, result, seconds, text):

@@ -5,12 +5,13 @@
     run.py base|multi --context NAME                                             on one that is there, which has the images of images.py and a default storage class
 
 base has one Broker and multi three; kodo, which runs like them, takes the Kodo profile through its life on six Nodes that enforce NetworkPolicies.
+The rows N1 to N8 of multi (incidents.py) can each run alone.
 One line a row; logs and objects of what failed are kept; a last line `N passed, N failed`.
 """
 import argparse, os, pathlib, shutil, subprocess, sys, time
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "compat"))
-import base, build, kodo, multi     # noqa: F401  some hold the rows
+import base, build, incidents, kodo, multi     # noqa: F401  some hold the rows
 from cluster_under_test import Queue
 from images import ROOT, Images
 from kube import Kube, until
@@ -81,18 +82,23 @@ def main():
         if machine:
             machine.up(line.keep)
             clients = build.go_client() + (build.kodo_standin() if line.which == "kodo" else [])
-            archives = Images(machine.folder / "images" / "test", line.programs, clients).make()
+            images = Images(machine.folder / "images" / "test", line.programs, clients)
+            archives = images.make()
             for node in nodes:
                 machine.load(node, *archives)
             machine.disks(name, megabytes=multi.DISK_MEGABYTES if line.which == "multi" else None)
         kube.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name, "labels": {"pod-security.kubernetes.io/enforce": "restricted"}}})
         until("the namespace can have Pods", lambda: kube.get("serviceaccount", "default"), 30)
         test = Test(kube, machine, folder, line.programs)
+        test.images = images if machine else None
         for node in test.nodes:
             kube.run("label", "node", node, "rustqueue.io/eligible-", check=False)
         test.clients.start()
         runner = Runner(test, folder)
-        runner.run(line.which, set(filter(None, line.only.split(","))))
+        only = set(filter(None, line.only.split(",")))
+        runner.run(line.which, only)
+        if line.which == "multi":
+            runner.run("incidents", only, independent=True)
         good = runner.end()
     finally:
         if machine and not line.keep:
