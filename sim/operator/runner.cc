@@ -33,7 +33,7 @@ Plan plan_of(const World& world, const cluster::Options& options) {
     plan.min_brokers = 2;
     plan.safety_ms = std::max<std::int64_t>(plan.safety_ms, 180'000);
     plan.spec_ms = plan.scale_ms = plan.blunder_ms = plan.node_ms = plan.pod_ms = plan.child_ms = plan.disk_ms = 0;
-    plan.crash_ms = plan.sync_ms = plan.blackout_ms = plan.lost = 0;
+    plan.crash_ms = plan.sync_ms = plan.blackout_ms = plan.lost = plan.slip_ms = plan.surge_ms = plan.collide_ms = 0;
   }
   if (plan.walk > 0) plan.lost = plan.bare = 0;  // either would block scale-downs for the rest of the walk
   if (plan.walk > 0) plan.slip_ms = plan.surge_ms = 0;
