@@ -31,14 +31,18 @@ Object broker_container(const Blueprint& from) {
   Array mounts{mount("data", "/data", false), mount("config", "/etc/rustqueue", true),
                mount("auth", "/run/secrets/rustqueue", true)};
   if (!from.spec.tls_secret.empty()) mounts.push_back(mount("client-tls", "/run/tls/rustqueue", true));
+  Array env{field_variable("POD_NAME", "metadata.name"), field_variable("POD_NAMESPACE", "metadata.namespace"),
+            variable("RUSTQUEUE_BROADCAST_ADDRESS", address), variable("RUSTQUEUE_DATA_PATH", "/data"),
+            variable("RUSTQUEUE_MESSAGE_INDEX_CACHE_BYTES", fmt::format("{}", from.spec.index_cache_bytes))};
+  // A variable and not a key of the configuration, which released Brokers would refuse.
+  if (from.spec.follows_owners)
+    env.push_back(variable("RUSTQUEUE_BROKER_DISCOVERY_URLS", fmt::format("http://{}:4161", discovery_name(from.queue))));
   return {{"name", "broker"},
           {"image", to_json(from.image)},
           {"command", Array{"rustqueued"}},
           {"args", Array{"--config", "/etc/rustqueue/rustqueue.toml"}},
           {"ports", Array{port("tcp", 4150), port("http", 4151), port("kodo-http", 4152)}},
-          {"env", Array{field_variable("POD_NAME", "metadata.name"), field_variable("POD_NAMESPACE", "metadata.namespace"),
-                        variable("RUSTQUEUE_BROADCAST_ADDRESS", address), variable("RUSTQUEUE_DATA_PATH", "/data"),
-                        variable("RUSTQUEUE_MESSAGE_INDEX_CACHE_BYTES", fmt::format("{}", from.spec.index_cache_bytes))}},
+          {"env", std::move(env)},
           {"volumeMounts", std::move(mounts)},
           {"readinessProbe", probe_of("/v1/health", "http", 2, 2)},
           {"livenessProbe", probe_of("/ping", "http", 10, 3)},

@@ -206,7 +206,9 @@ void Controller::ask(Now now) {
     for (auto& [pod, tokens] : tokens_) tokens.registry = tokens.admin;
   stage_ = Stage::asking;
   asked_pods_ = seen.brokers;
-  interview_.ask(seen.brokers, tokens_);
+  const bool hands_over = kube::flag_at(object_, {"spec", "followOwners"}) &&
+                          kube::text_at(object_, {"status", "currentOperation", "kind"}) == "ScaleDown";
+  interview_.ask(seen.brokers, tokens_, hands_over);
 }
 
 Observation Controller::look(Now now) {

@@ -15,6 +15,7 @@ namespace {
 
 // "apply statefulsets/q"
 std::string text_of_step(const Step& step) {
+  if (!step.command.target.empty()) return fmt::format("POST {} on {}", step.command.target, step.command.pod);
   if (step.what == Step::What::command)
     return fmt::format("{} {}", step.command.drain ? "taking out of service" : "putting back into service", step.command.pod);
   const kube::Request& request = step.request;

@@ -15,8 +15,9 @@ std::string failure_of(const admin::Reply& reply) {
 
 std::string Interview::address_of(const std::string& ip) { return join_host_port(ip, api::kBrokerHttpPort); }
 
-void Interview::ask(const std::vector<Pod>& brokers, const std::map<std::string, Tokens>& tokens) {
+void Interview::ask(const std::vector<Pod>& brokers, const std::map<std::string, Tokens>& tokens, bool hands_over) {
   answers_.clear();
+  registry_requests_.clear();
   for (const Pod& pod : brokers) {
     const auto own = tokens.find(pod.name);
     if (pod.ip.empty() || own == tokens.end()) continue;
@@ -24,15 +25,22 @@ void Interview::ask(const std::vector<Pod>& brokers, const std::map<std::string,
     client_.start({.tag = kCapabilities, .target = "/v1/capabilities", .token = own->second.registry}, broker);
     client_.start({.tag = kDrain, .target = "/v1/drain", .token = own->second.registry}, broker);
     if (!pod.ready) client_.start({.tag = kHealth, .target = "/v1/health"}, broker);
+    if (hands_over)
+      registry_requests_.push_back({{.tag = kRegistry,
+                                     .target = "/v1/registry",
+                                     .token = own->second.registry,
+                                     .response_bytes_max = wire::kRegistryBytesMax},
+                                    broker});
   }
 }
 
 void Interview::tell(const Command& command, const std::string& ip, const Tokens& tokens) {
   refusal_.clear();
+  const bool drains = command.target.empty();
   client_.start({.tag = kCommand,
                  .method = "POST",
-                 .target = "/v1/drain",
-                 .body = Slice::copy_of(bytes_of(wire::drain_body(command.drain, command.freeze))),
+                 .target = drains ? "/v1/drain" : command.target,
+                 .body = drains ? Slice::copy_of(bytes_of(wire::drain_body(command.drain, command.freeze))) : Slice(),
                  .token = tokens.admin,
                  .idempotent = true},
                 admin::Broker{command.pod, address_of(ip)});
@@ -68,11 +76,15 @@ void Interview::take(const admin::Reply& reply) {
   const std::string_view body = text_of(reply.body.bytes());
   if (reply.tag == kHealth) {
     if (reply.responded()) answer.health = wire::read_readiness(body);
+  } else if (reply.tag == kRegistry) {
+    if (auto registry = wire::read_registry(reply.body.bytes()); registry && reply.done()) answer.registry = std::move(*registry);
   } else if (!reply.done()) {
     answer.trouble = failure_of(reply);
   } else if (reply.tag == kDrain) {
     answer.drain = wire::read_drain(body);
     if (!answer.drain) answer.trouble = "its drain status response is invalid";
+    if (answer.drain && answer.drain->draining && answer.drain->empty.value_or(answer.drain->drained))
+      for (auto& [request, broker] : std::exchange(registry_requests_, {})) client_.start(std::move(request), std::move(broker));
   } else if (const auto capabilities = wire::read_broker_capabilities(body)) {
     answer.binary = capabilities->binary;
     answer.format = capabilities->format;

@@ -23,7 +23,8 @@ class Interview {
   static std::string address_of(const std::string& ip);  // of a Broker's HTTP port
 
   // Asks every Broker that has an address and tokens. `tokens` is keyed by Pod.
-  void ask(const std::vector<Pod>& brokers, const std::map<std::string, Tokens>& tokens);
+  // With `hands_over`, it also reads their registries if one of them is drained and empty.
+  void ask(const std::vector<Pod>& brokers, const std::map<std::string, Tokens>& tokens, bool hands_over);
   void tell(const Command& command, const std::string& ip, const Tokens& tokens);
   bool busy() const { return client_.open() > 0; }
 
@@ -39,12 +40,13 @@ class Interview {
   bool at_rest() const { return client_.at_rest(); }
 
  private:
-  enum About : std::uint64_t { kCapabilities, kDrain, kHealth, kCommand };  // the tag of a request
+  enum About : std::uint64_t { kCapabilities, kDrain, kHealth, kRegistry, kCommand };  // the tag of a request
   void serve();
   void take(const admin::Reply& reply);
 
   admin::BrokerClient client_;
   std::map<std::string, Answer> answers_;
+  std::vector<std::pair<admin::Request, admin::Broker>> registry_requests_;  // not sent yet
   std::string refusal_;
   bool commanded_ = false;
 };

@@ -12,7 +12,11 @@ Object discovery_labels(std::string_view queue, DiscoveryMode mode) {
 }
 
 Object brokers_service(const Blueprint& from) {
-  return service_of(from, brokers_name(from.queue), kBroker, {{"tcp", 4150}, {"http", 4151}}, true);
+  Object out = service_of(from, brokers_name(from.queue), kBroker, {{"tcp", 4150}, {"http", 4151}}, true);
+  // Discovery reads it from the EndpointSlices, which cannot show a Broker that has no Pod or no address.
+  if (from.spec.follows_owners)
+    out["metadata"].as_object()["labels"].as_object()["rustqueue.io/expected-brokers"] = to_json(fmt::format("{}", from.brokers));
+  return out;
 }
 
 Object discovery_service(const Blueprint& from) {

@@ -14,6 +14,7 @@
 #include "core/io/ports.h"
 #include "core/kube/request.h"
 #include "core/wire/broker_status.h"
+#include "core/wire/registry.h"
 
 namespace rq::op {
 
@@ -60,7 +61,8 @@ struct Answer {
   wire::Capabilities binary;
   std::int64_t format = 0, level = 0, least_reader = 0;  // of its data
   std::optional<Drain> drain;
-  std::optional<wire::Readiness> health{};  // asked only while its Pod is not ready
+  std::optional<wire::Registry> registry{};  // only for a hand-over
+  std::optional<wire::Readiness> health{};   // asked only while its Pod is not ready
   // These two come from earlier passes (broker_history.h).
   std::int64_t draining_ns = 0;  // It has been in its present drain for at least this long.
   bool ailing = false;           // It runs, but is unready for a lasting cause other than a drain.

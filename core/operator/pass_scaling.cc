@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/operator/hand_over.h"
 #include "core/operator/pass.h"
 
 namespace rq::op {
@@ -45,6 +46,12 @@ bool Pass::may_scale_down() const {
 
 void Pass::scale_down() {
   take(choose_removal(seen_, *placement_, current_, blueprint_.spec.rollout.restarts_lone));
+  if (choice_.act && blueprint_.spec.follows_owners && !choice_.target->unschedulable) {
+    HandOver rest = hand_over(seen_, *choice_.target);
+    if (!rest.steps.empty()) plan_.again_ns = std::min(plan_.again_ns, 2 * kSecond);
+    add(std::move(rest.steps));
+    if (!rest.waiting.empty()) take({.outcome = Outcome::draining, .message = std::move(rest.waiting), .target = choice_.target});
+  }
   if (choice_.act) disruption_ = scale_to(current_ - 1);
   report_.phase = Phase::draining;
   const std::string target = broker_name(blueprint_.queue, static_cast<std::uint32_t>(current_ - 1));

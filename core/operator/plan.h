@@ -12,10 +12,11 @@
 
 namespace rq::op {
 
-// Takes a Broker out of service, or back into it.
+// Takes a Broker out of service or back into it, or is a step of a hand-over.
 struct Command {
   std::string pod;
   bool drain = false, freeze = false;  // freeze: it also delivers nothing more
+  std::string target{};                // instead of a drain: an admin route to POST to, with its query
   bool operator==(const Command&) const = default;
 };
 

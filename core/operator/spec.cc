@@ -75,6 +75,7 @@ void read_access(Spec& out, const Members& from) {
   out.secret = from["registrySecretName"].text();
   out.tls_secret = from["clientTlsSecretName"].text();
   out.tls_client_auth = from["clientTls"]["clientAuth"].text();
+  out.follows_owners = from["followOwners"].flag() && !from["kodoCompatibility"]["enabled"].flag();
   out.management = from["consoleManagementEnabled"].flag();
   out.auth_addresses = from["auth"]["addresses"].texts();
   out.auth_timeout_ms = from["auth"]["timeoutMs"].number();

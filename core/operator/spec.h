@@ -37,6 +37,7 @@ struct Spec {
   std::int64_t metric_series = 0;
   std::string secret, tls_secret, tls_client_auth;  // names; empty: none
   bool management = false;
+  bool follows_owners = false;  // never under the Kodo profile
   std::vector<std::string> auth_addresses;
   std::int64_t auth_timeout_ms = 0;
   boost::json::object proxy_nodes;

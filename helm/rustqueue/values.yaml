@@ -114,6 +114,9 @@ queue:
   maxMessageBytes: 20971520
   # How far back a new Channel begins.
   bootstrapRetentionSeconds: 90
+  # A Channel whose consumers are away misses nothing on a new Broker, and a Topic's TTL and pause follow it there (docs/owners.md).
+  # Changing it restarts the Brokers. The Kodo profile ignores it.
+  followOwners: true
   # Topics of one Broker.
   maxTopics: 10000
   # How many of them may store at the same time.

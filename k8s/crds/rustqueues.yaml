@@ -164,6 +164,10 @@ spec:
                   description: How far back a new Channel begins.
                   minimum: 1
                   default: 90
+                followOwners:
+                  type: boolean
+                  description: Brokers learn from discovery which Channels and settings the other owners of their Topics have.
+                  default: false
                 maxMessageBytes:
                   type: integer
                   format: int64

@@ -59,7 +59,7 @@ std::string defect_of_access(Site& site, const Deed& deed, const Json& queue) {
 
 std::string defect_of_call(Site& site, const Tap::Request& call, const Json& queue) {
   if (call.target == "/v1/health") return call.token.empty() ? "" : "GET /v1/health shows a token";
-  const std::string_view key = call.method == "POST" && call.target == "/v1/drain" ? "admin-token" : "registry-token";
+  const std::string_view key = call.method == "POST" ? "admin-token" : "registry-token";
   const auto has_it = [&](const Object& secret) { return token_in(*secret, key) == call.token; };
   const bool retired = site.retired_tokens.contains(fmt::format("{} {}", key, call.token));
   if (call.token.empty() || (!retired && std::ranges::none_of(site.k8s().store().all(kind_named("Secret")), has_it)))

@@ -14,6 +14,7 @@ MakePart load_spread;
 MakePart maintenance_drill;
 MakePart neighbours;
 MakePart node_pool;
+MakePart owner_rules;
 MakePart planned_changes;
 MakePart rest_state;
 MakePart slips;
@@ -31,6 +32,7 @@ Parts make_parts(Site& site, Traffic& traffic) {
            maintenance_drill,
            neighbours,
            node_pool,
+           owner_rules,
            planned_changes,
            rest_state,
            slips,

@@ -31,6 +31,7 @@ Plan plan_of(const World& world, const cluster::Options& options) {
   if (plan.planned > 0) {
     plan.nodes = std::max<std::int64_t>(plan.nodes, 3);
     plan.min_brokers = 2;
+    plan.follow = 0;  // its administrator would delay the planned changes
     plan.safety_ms = std::max<std::int64_t>(plan.safety_ms, 180'000);
     plan.spec_ms = plan.scale_ms = plan.blunder_ms = plan.node_ms = plan.pod_ms = plan.child_ms = plan.disk_ms = 0;
     plan.crash_ms = plan.sync_ms = plan.blackout_ms = plan.lost = plan.slip_ms = plan.surge_ms = plan.collide_ms = 0;

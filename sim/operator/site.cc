@@ -90,10 +90,10 @@ void Site::boot() {
   create("RustQueue", fmt::format(R"({{"apiVersion":"rustqueue.io/v1alpha1","kind":"RustQueue","metadata":{{"name":"q"}},"spec":{{
       "image":"rq:1","storageSize":"20Gi","minFreeBytes":1048576,"brokerResources":{{"memoryRequest":"64Mi"}},"minBrokers":{},
       "rollout":{{"timeoutSeconds":{}}},"bootstrapRetentionSeconds":{},"proxyTcpMaxConnectionAgeSeconds":{},
-      "maintenanceStartupDelaySeconds":5,"consoleManagementEnabled":{},
+      "maintenanceStartupDelaySeconds":5,"consoleManagementEnabled":{},"followOwners":{},
       "podTemplate":{{"broker":{{"env":[{{"name":"RUSTQUEUE_MAX_DELIVERY_ATTEMPTS","value":"60000"}}]}}}}}}}})",
                                   std::min(plan_.min_brokers, plan_.nodes), plan_.timeout_s, plan_.bootstrap_s, plan_.age_s,
-                                  plan_.console == 2));
+                                  plan_.console == 2, plan_.follow != 0));
   patch(fmt::format(R"({{"rollout":{{"quiesceTimeoutSeconds":{}}}}})", plan_.quiesce_s));
 }
 

@@ -816,6 +816,7 @@ spec:
   diskLowWatermarkPercent: 75
   diskPressureGraceSeconds: 60
   eligibleNodeSelector: rustqueue.io/eligible=true
+  followOwners: true
   image: rustqueue:0.10.1
   imagePullPolicy: IfNotPresent
   maintenanceStartupDelaySeconds: 30

@@ -137,6 +137,7 @@ SWITCHES = [
           brokerScheduling__priorityClassName="high", brokerScheduling__tolerations=[TOLERATION], proxyNodeSelector__pool="apps"),
     queue("a template for Pods", {"podTemplate": {"probe": {"tolerations": [TOLERATION]}, "proxy": {"labels": {"a": "b"}, "resources": {"requests": {"cpu": 0.5, "memory": "1Gi"}}}}},
           podTemplate={"probe": {"tolerations": [TOLERATION]}, "proxy": {"labels": {"a": "b"}, "resources": {"requests": {"cpu": "0.5", "memory": "1Gi"}}}}),
+    queue("Brokers that do not follow other owners", {"followOwners": False}, followOwners=GONE),
     queue("both IP families", {"ipFamilyPolicy": "PreferDualStack", "ipFamilies": ["IPv6", "IPv4"]}, ipFamilyPolicy="PreferDualStack", ipFamilies=["IPv6", "IPv4"]),
     queue("producers outside the cluster", {"proxyService": {"type": "LoadBalancer", "annotations": {"a": "b"}, "sourceRanges": ["203.0.113.0/24"]}},
           proxyService={"type": "LoadBalancer", "annotations": {"a": "b"}, "sourceRanges": ["203.0.113.0/24"]}),

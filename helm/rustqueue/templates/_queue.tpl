@@ -85,7 +85,7 @@ which is not what the definition does without that field. */ -}}
 {{- $fields := (index $definition.spec.versions 0).schema.openAPIV3Schema.properties.spec.properties -}}
 {{- $values := include "rustqueue.values" . | fromJson -}}
 {{- /* What the command line sets as well, or an older definition does not know, is written only where it says something. */ -}}
-{{- $sparse := list "auth" "brokerDisruptionBudget" "clientTls" "consoleManagementEnabled" "imagePullSecrets" "ipFamilies" "ipFamilyPolicy" "kodoCompatibility" "networkPolicy" "podSecurity" "podTemplate" "proxyService" "rollout" -}}
+{{- $sparse := list "auth" "brokerDisruptionBudget" "clientTls" "consoleManagementEnabled" "followOwners" "imagePullSecrets" "ipFamilies" "ipFamilyPolicy" "kodoCompatibility" "networkPolicy" "podSecurity" "podTemplate" "proxyService" "rollout" -}}
 {{- /* Were rollout to go when its last value does, Helm would take with it what the command line has set there. */ -}}
 {{- $spec := dict "rollout" dict -}}
 {{- range $name, $schema := omit $fields "maintenance" -}}

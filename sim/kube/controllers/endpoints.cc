@@ -82,12 +82,21 @@ class Endpoints final : public Controller {
 
   void write(const Json& service, const std::string& name, const json::array& ports, json::array list) {
     const std::string_view home = kube::text_at(service, {"metadata", "namespace"});
+    json::object labels;  // A slice has the labels of its Service.
+    if (const Json* own = kube::find(service, {"metadata", "labels"})) labels = own->get_object();
+    labels[view(kService)] = view(kube::name_of(service));
+    labels[view(kMaker)] = "endpointslice-controller.k8s.io";
     if (const Object live = objects_.find("EndpointSlice", home, name)) {
+      if (const json::object& had = live->at("metadata").at("labels").get_object(); had != labels) {
+        for (const auto& label : had) labels.emplace(label.key(), nullptr);
+        objects_.merge(
+            *live, {{"metadata", json::object{{"labels", std::move(labels)}}}, {"endpoints", std::move(list)}, {"ports", ports}});
+        return;
+      }
       if (live->get_object().at("endpoints") != Json(list) || live->get_object().at("ports") != Json(ports))
         objects_.merge(*live, {{"endpoints", std::move(list)}, {"ports", ports}});
       return;
     }
-    json::object labels{{view(kService), view(kube::name_of(service))}, {view(kMaker), "endpointslice-controller.k8s.io"}};
     json::object metadata{
         {"name", name}, {"labels", std::move(labels)}, {"ownerReferences", json::array{owner_reference(service)}}};
     objects_.create(

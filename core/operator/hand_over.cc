@@ -1,0 +1,89 @@
+#include "core/operator/hand_over.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "core/nsq/names.h"
+
+namespace rq::op {
+namespace {
+
+struct Heir {
+  const Pod* pod;
+  const wire::Registry* registry;
+
+  const wire::RegistryTopic* find(const std::string& name) const {
+    const auto at = std::ranges::lower_bound(registry->topics, name, {}, &wire::RegistryTopic::name);
+    return at != registry->topics.end() && at->name == name ? &*at : nullptr;
+  }
+  bool lists(const std::string& topic, const std::string& channel) const {
+    const wire::RegistryTopic* found = find(topic);
+    return found != nullptr && std::ranges::binary_search(found->channels, channel);
+  }
+};
+
+const wire::Registry* registry_of(const Observation& seen, const Pod& pod) {
+  const Answer* answer = seen.answer(pod);
+  return answer != nullptr && answer->registry ? &*answer->registry : nullptr;
+}
+
+// A failure only delays the hand-over: the next pass sees what is still missing. Durable names need no escaping in a query.
+Step admin_call(const Pod& pod, std::string target) {
+  return {.what = Step::What::command, .command = {.pod = pod.name, .target = std::move(target)}, .best_effort = true};
+}
+
+void add_creations(const wire::RegistryTopic& topic, const std::vector<Heir>& heirs, std::vector<Step>& steps) {
+  const auto owner = std::ranges::find_if(heirs, [&](const Heir& heir) { return heir.find(topic.name) != nullptr; });
+  const Heir& heir = owner != heirs.end() ? *owner : heirs.front();
+  if (owner == heirs.end()) {
+    // A Broker that sends no tail is a released one, which has no route for a policy.
+    const bool ttl = topic.ttl_seconds.value_or(0) > 0 && heir.registry->tail;
+    steps.push_back(admin_call(
+        *heir.pod, ttl ? fmt::format("/v1/topics/policy?topic={}&create=true&delivery_mode=TTL_DISCARD&message_ttl_seconds={}",
+                                     topic.name, *topic.ttl_seconds)
+                       : "/topic/create?topic=" + topic.name));
+    if (topic.paused) steps.push_back(admin_call(*heir.pod, "/topic/pause?topic=" + topic.name));
+  }
+  for (const std::string& channel : topic.channels) {
+    const bool listed = std::ranges::any_of(heirs, [&](const Heir& other) { return other.lists(topic.name, channel); });
+    if (!listed && !nsq::ephemeral_name(channel))
+      steps.push_back(admin_call(*heir.pod, fmt::format("/channel/create?topic={}&channel={}", topic.name, channel)));
+  }
+}
+
+}  // namespace
+
+HandOver hand_over(const Observation& seen, const Pod& leaving) {
+  const wire::Registry* registry = registry_of(seen, leaving);
+  if (registry == nullptr || registry->head.publish_ready || registry->stored_messages > 0)
+    return {{}, fmt::format("reading the Topics and Channels of {}", leaving.name)};
+  std::vector<Heir> heirs;
+  for (const Pod& pod : seen.brokers)
+    if (const wire::Registry* own = registry_of(seen, pod); own != nullptr && pod.ordinal < leaving.ordinal && !pod.terminating)
+      heirs.push_back({&pod, own});
+
+  HandOver out;
+  for (const wire::RegistryTopic& topic : registry->topics) {
+    if (nsq::ephemeral_name(topic.name) || out.steps.size() >= kHandOverStepsMax) continue;
+    if (heirs.empty()) return {{}, fmt::format("no remaining Broker responds to take over the Topics of {}", leaving.name)};
+    if (!seen.planted("skip_the_hand_over")) add_creations(topic, heirs, out.steps);
+    if (!out.steps.empty() && out.waiting.empty())
+      out.waiting =
+          fmt::format("handing Topic {} and its Channels over from {} to the remaining Brokers", topic.name, leaving.name);
+  }
+  if (!out.steps.empty() || !registry->tail || seen.planted("retain_the_channels")) return out;
+
+  for (const wire::RegistryTopic& topic : registry->topics)
+    for (const std::string& channel : topic.channels) {
+      if (nsq::ephemeral_name(topic.name) || nsq::ephemeral_name(channel) || out.steps.size() >= kHandOverStepsMax) continue;
+      out.steps.push_back(admin_call(
+          leaving, fmt::format("/channel/delete?topic={}&channel={}&if_tail={}", topic.name, channel, *registry->tail)));
+    }
+  if (!out.steps.empty())
+    out.waiting = fmt::format("deleting the Channels of {}, which the remaining Brokers have", leaving.name);
+  return out;
+}
+
+}  // namespace rq::op
