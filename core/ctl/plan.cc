@@ -195,6 +195,10 @@ std::optional<Question> count_request(const Command& command) {
 tl::expected<Plan, std::string> plan_of(const Command& command, std::span<const Holding> holdings) {
   const Owners owners(command, holdings);
   if (owners.silent == holdings.size()) return tl::unexpected<std::string>("no Broker could be asked, so nothing was changed");
+  // Tails under other names would bound nothing, and the command would reach newer messages.
+  const auto has_tail = [&](const Holding& each) { return command.up_to.contains(each.broker); };
+  if (!command.up_to.empty() && std::ranges::none_of(holdings, has_tail))
+    return tl::unexpected<std::string>("--up-to names none of these Brokers; resume with the flags of the interrupted command");
   if (std::string why = objection(command, owners); !why.empty()) return tl::unexpected(std::move(why));
   Plan plan{.parts = {}, .impact = impact_of(command, owners)};
   for (const Holding& each : holdings) {

@@ -40,6 +40,7 @@ TEST_F(Operations, ADestructiveCommandStatesItsImpactAndAsks) {
 TEST_F(Operations, ATopicIsEmptiedWithOrWithoutChannelsAndDeleted) {
   publish_everywhere("orders", 2);
   publish(*brokers[1], "ordres", 4);
+  EXPECT_TRUE(has(run("topic empty orders --yes --up-to other=0001000000000001").err, "--up-to names none of these Brokers"));
   must("topic empty orders --yes");
   EXPECT_EQ(depth("orders billing") + depth("orders shipping"), 0);
   EXPECT_EQ(must("topic empty ordres --yes"), "emptied Topic ordres on 1 of 3 Brokers, where it had 4 messages\n");

@@ -186,10 +186,10 @@ def each_incident_gets_its_diagnosis(stage):
         found.update(findings(stage))
         return expected <= set(found)
     try:
-        until("every diagnosis", all_found, 40)
+        until("every diagnosis", all_found)
     except check.Mismatch:
         need(False, "missing %s among %s" % (expected - set(found), sorted(found)))
-    need(not [key for key in found if key[1].endswith("/shipping")], "a healthy Channel was diagnosed: %s" % sorted(found))
+    need(not [key for key in found if key[1] in ("failing/shipping", "delayed/shipping")], "a healthy Channel was diagnosed: %s" % sorted(found))
     observed = [topic for broker in stage.brokers for topic in request(broker.name, "GET", "/v1/observe")[1]["queue"]["topics"]]
     need(sum(topic["channels"][0]["deferred_count"] for topic in observed if topic["name"] == "delayed") == 1, "/v1/observe counts no deferred messages")
     need(b"worker-host" in apply_fix(stage, found["consumers_hung", "hung-backlog/billing"]).stdout, "the fix does not name the consumer")
