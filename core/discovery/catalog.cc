@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/host_port.h"
 #include "core/base/json_writer.h"
+#include "core/discovery/names.h"
 #include "core/discovery/revision.h"
 
 namespace rq::discovery {
@@ -19,7 +21,8 @@ struct Catalog::Broker {
   std::string endpoint;
   wire::RegistryHead head;
   wire::Producer producer;
-  std::string json;  // of `producer`, without the closing brace
+  std::string json;    // of `producer`, without the closing brace
+  std::string pod_ip;  // what its advertised name will resolve to once DNS caches have expired; empty if that is unknown
   Instant seen_at;
   Instant polled_at;
   std::vector<Held> topics;                     // by name
@@ -35,7 +38,7 @@ struct Catalog::Broker {
   }
 };
 
-Catalog::Catalog() = default;
+Catalog::Catalog(std::string service_domain) : service_domain_(std::move(service_domain)) {}
 Catalog::~Catalog() = default;
 
 bool Catalog::before(const Broker* a, const Broker* b) {
@@ -110,6 +113,7 @@ Catalog::Broker& Catalog::add(std::string_view endpoint, wire::Producer producer
   auto made = std::make_unique<Broker>();
   made->endpoint = endpoint;
   made->json = wire::open_producer_json(producer);
+  if (is_pod_name(producer.address, service_domain_)) made->pod_ip = host_of(endpoint);
   made->producer = std::move(producer);
   Broker& broker = *made;
   by_node_.insert(std::lower_bound(by_node_.begin(), by_node_.end(), &broker, &Catalog::before), &broker);
@@ -231,8 +235,12 @@ std::map<std::uint64_t, std::vector<std::string>> Catalog::duplicate_node_ids() 
 std::uint64_t Catalog::revision() const {
   if (revision_ != 0) return revision_;
   std::string bytes;
-  each(Who::publishers, [&](const Broker& broker) { put_identity(bytes, 'P', broker.producer); });
-  each(Who::all, [&](const Broker& broker) { put_identity(bytes, 'B', broker.producer); });
+  for (const Who who : {Who::publishers, Who::all}) {
+    each(who, [&](const Broker& broker) {
+      put_identity(bytes, who == Who::all ? 'B' : 'P', broker.producer);
+      bytes += broker.pod_ip;
+    });
+  }
   return revision_ = revision_of(bytes);
 }
 
@@ -240,7 +248,9 @@ void Catalog::put_producers(std::string& json, Who who) const {
   json.push_back('[');
   each(who, [&](const Broker& broker) {
     if (json.back() != '[') json.push_back(',');
-    json.append(broker.json).push_back('}');
+    json.append(broker.json);
+    if (!broker.pod_ip.empty()) put_json_string(json.append(R"(,"pod_ip":)"), broker.pod_ip);
+    json.push_back('}');
   });
   json.push_back(']');
 }

@@ -27,7 +27,8 @@ using Endpoints = std::set<std::string, std::less<>>;  // "host:port" of a Broke
 
 class Catalog {
  public:
-  Catalog();
+  // Brokers that advertise a Pod name in `service_domain` are listed for proxies with their IP address as well.
+  explicit Catalog(std::string service_domain = {});
   ~Catalog();
   Catalog(const Catalog&) = delete;
 
@@ -102,6 +103,7 @@ class Catalog {
   std::map<std::string, std::unique_ptr<Broker>, std::less<>> brokers_;  // by endpoint
   std::vector<Broker*> by_node_;                                         // by producer, then endpoint
   Topics topics_;
+  std::string service_domain_;
   std::uint64_t changes_ = 0;
   mutable std::uint64_t revision_ = 0;  // 0: to be worked out again
 };

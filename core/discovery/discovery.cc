@@ -13,6 +13,7 @@ namespace rq::discovery {
 Discovery::Discovery(io::Host& host, Options options)
     : host_(host),
       options_(std::move(options)),
+      catalog_(options_.service ? options_.service->domain() : ""),
       server_(host, {.connections_max = 8'192}),
       source_(host, options_.brokers, options_.service),
       poller_(host, catalog_, options_.service ? options_.service->domain() : "") {

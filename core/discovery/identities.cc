@@ -6,6 +6,7 @@
 
 #include "core/base/host_port.h"
 #include "core/base/json_reader.h"
+#include "core/discovery/names.h"
 
 namespace rq::discovery {
 
@@ -15,14 +16,6 @@ void Identities::confirm(const std::string& endpoint, const wire::Producer& brok
 
 void Identities::retain(const Endpoints& endpoints) {
   std::erase_if(confirmed_, [&](const auto& entry) { return !endpoints.contains(entry.first); });
-}
-
-// POD.SERVICE.NAMESPACE.svc, with or without the cluster's domain after it.
-bool Identities::in_domain(std::string_view name) const {
-  const std::size_t dot = name.find('.');
-  if (dot == std::string_view::npos) return false;
-  const std::string_view parent = name.substr(dot + 1);
-  return parent.starts_with(domain_) && (parent.size() == domain_.size() || parent[domain_.size()] == '.');
 }
 
 std::string Identities::objection(ConstBuf info) const {
@@ -35,7 +28,7 @@ std::string Identities::objection(ConstBuf info) const {
   document.add("node_id", node_target);
   document.add("start_time", start_target);
   if (const JsonDefect defect = read_json(info, document)) return "its /info is not a Broker's: " + *defect;
-  if (in_domain(name)) return {};
+  if (is_pod_name(name, domain_)) return {};
 
   const bool named = !is_ipv4(name) && !is_ipv6(name);
   const bool known = std::any_of(confirmed_.begin(), confirmed_.end(), [&](const auto& entry) {

@@ -9,7 +9,6 @@
 #include <cstdint>
 #include <map>
 #include <string>
-#include <string_view>
 #include <utility>
 
 #include "core/base/bytes.h"
@@ -34,7 +33,6 @@ class Identities {
     wire::Producer broker;
     WallTime at;
   };
-  bool in_domain(std::string_view name) const;
 
   std::string domain_;
   std::map<std::string, Confirmed, std::less<>> confirmed_;  // by endpoint

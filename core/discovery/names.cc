@@ -7,6 +7,13 @@
 
 namespace rq::discovery {
 
+bool is_pod_name(std::string_view name, std::string_view service_domain) {
+  const std::size_t dot = name.find('.');
+  if (dot == std::string_view::npos || service_domain.empty()) return false;
+  const std::string_view parent = name.substr(dot + 1);
+  return parent.starts_with(service_domain) && (parent.size() == service_domain.size() || parent[service_domain.size()] == '.');
+}
+
 Names::Names(io::Host& host, const Endpoints& listed) : host_(host) {
   for (const std::string& text : listed) {
     const std::string_view listed_host = host_of(text);

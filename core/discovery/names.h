@@ -7,12 +7,16 @@
 
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/discovery/catalog.h"
 #include "core/io/ports.h"
 
 namespace rq::discovery {
+
+// Whether `name` is POD.DOMAIN, with or without the cluster's domain after it. Such a name resolves to that Pod's IP address.
+bool is_pod_name(std::string_view name, std::string_view service_domain);
 
 class Names {
  public:

@@ -24,17 +24,21 @@ class ProducerList final : public JsonTarget {
     explicit Element(std::vector<Producer>& out) : out_(out) {}
     const char* on_object_begin() override {
       current_ = {};
+      pod_ip_.clear();
       tcp_port_ = http_port_ = 0;
       return nullptr;
     }
     const char* on_key(std::string_view key, JsonTarget*& target) override {
       if (key == "broadcast_address") target = &address_target_;
+      if (key == "pod_ip") target = &pod_ip_target_;
       if (key == "tcp_port") target = &tcp_target_;
       if (key == "http_port") target = &http_target_;
       if (key == "node_id") target = &node_target_;
       return nullptr;
     }
     const char* on_object_end() override {
+      // DNS may return a restarted Pod's old address for another 30 s, which is longer than a step of a rollout.
+      if (is_ipv4(pod_ip_) || is_ipv6(pod_ip_)) current_.address = pod_ip_;
       if (tcp_port_ == 0 || http_port_ == 0 || !is_host_port(join_host_port(current_.address, 1))) return nullptr;
       current_.tcp_port = static_cast<std::uint16_t>(tcp_port_);
       current_.http_port = static_cast<std::uint16_t>(http_port_);
@@ -46,7 +50,8 @@ class ProducerList final : public JsonTarget {
     std::vector<Producer>& out_;
     Producer current_;
     std::uint64_t tcp_port_ = 0, http_port_ = 0;
-    JsonText address_target_{current_.address};
+    std::string pod_ip_;
+    JsonText address_target_{current_.address}, pod_ip_target_{pod_ip_};
     JsonUnsigned tcp_target_{tcp_port_, UINT16_MAX}, http_target_{http_port_, UINT16_MAX}, node_target_{current_.node_id};
   };
   Element element_;

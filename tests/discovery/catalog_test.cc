@@ -135,6 +135,25 @@ TEST(Catalog, BrokersThatShareOnlyTheNodeIdAreAllListed) {
   EXPECT_EQ(catalog.duplicate_node_ids().at(1), (std::vector<std::string>{"a:1", "b:1", "c:1"}));
 }
 
+TEST(Catalog, ProxiesDialThePodOfABrokerAndNotItsName) {
+  Catalog catalog("brokers.prod.svc");
+  wire::Registry pod = registry(1, {topic("t")}), outside = registry(2, {topic("t")});
+  pod.broadcast_address = "q-0.brokers.prod.svc";
+  outside.broadcast_address = "balancer.example";
+  catalog.observe("10.0.0.1:4151", pod, {});
+  catalog.observe("10.0.0.2:4151", outside, {});
+  const std::uint64_t revision = catalog.revision();
+  catalog.retain({"10.0.0.2:4151"});
+  catalog.observe("[fd00::1]:4151", pod, {});
+  EXPECT_NE(catalog.revision(), revision);
+  std::string json = R"({"revision":1,"producers":)";
+  catalog.put_producers(json, Who::publishers);
+  const std::vector<wire::Producer> read = wire::read_producers(bytes_of(json += '}')).value().list;
+  EXPECT_EQ(read.at(0).address, "fd00::1");
+  EXPECT_EQ(read.at(1).address, "balancer.example");
+  EXPECT_EQ(owners(catalog, "t").find("fd00"), std::string::npos);
+}
+
 // DS-14
 TEST(Catalog, DataOfAnotherFormatIsNotTaken) {
   Catalog catalog;
