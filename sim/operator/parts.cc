@@ -16,6 +16,7 @@ MakePart neighbours;
 MakePart node_pool;
 MakePart owner_rules;
 MakePart planned_changes;
+MakePart api_outage;
 MakePart rest_state;
 MakePart slips;
 
@@ -34,6 +35,7 @@ Parts make_parts(Site& site, Traffic& traffic) {
            node_pool,
            owner_rules,
            planned_changes,
+           api_outage,
            rest_state,
            slips,
        })

@@ -52,6 +52,7 @@ constexpr Plan::Key kOperatorKeys[] = {
     RQ_KEY(scale_ms),
     RQ_KEY(halt_ms),
     RQ_KEY(rotate_ms),
+    RQ_KEY(outage_s),
     RQ_KEY(crash_ms),
     RQ_KEY(sync_ms),
     RQ_KEY(blackout_ms),
@@ -129,6 +130,7 @@ Plan Plan::draw(const Random& random) {
   plan.hang_ms = draws.maybe("hang_ms", 3, 10'000, 60'000);
   plan.scale_ms = draws.maybe("scale_ms", 3, 15'000, 60'000);
   plan.halt_ms = draws.maybe("halt_ms", 1, 20'000, 60'000);
+  plan.outage_s = draws.maybe("outage_s", 1, 15, 90);
   plan.rotate_ms = draws.maybe("rotate_ms", 2, 30'000, 100'000);
   plan.crash_ms = draws.maybe("crash_ms", 3, 10'000, 60'000);
   plan.sync_ms = draws.maybe("sync_ms", 2, 20'000, 100'000);

@@ -55,6 +55,7 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t hang_ms = 0;       // a consumer stands still with its connections open
   std::int64_t scale_ms = 0;      // somebody scales down, or up again
   std::int64_t halt_ms = 0;       // somebody pauses reconciliation for a while
+  std::int64_t outage_s = 0;      // the API server is down for this long once the cluster has settled
   std::int64_t rotate_ms = 0;     // somebody replaces the tokens in the Secret
   std::int64_t crash_ms = 0;      // the container of a Broker, discovery, a proxy or the Console is killed
   std::int64_t sync_ms = 0;       // a Broker's fsyncs fail for a moment

@@ -74,6 +74,7 @@ const std::vector<Plant>& plants() {
       {"remove_with_deferred", "a Broker counts as empty while it has deferred messages", "", 200},
       {"remove_without_channels", "a Broker counts as empty while a Topic without Channels has messages", "", 200},
       {"skip_canary_approval", "a rollout goes on although its canary is not approved", "", 200},
+      {"stop_without_the_api_server", "discovery polls nobody without a fresh EndpointSlice list", "outage_s=20", 10},
       {"pick_the_first_broker", "the proxy always picks the first Broker", "", 200},
       {"acknowledge_before_barrier", "a Broker acknowledges a publish before its fsync", "", 200},
       {"ignore_listed_channels", "a Broker keeps nothing for a Channel that only others have",
