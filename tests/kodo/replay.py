@@ -87,7 +87,7 @@ def start_cluster(programs, folder, stack):
     brokers = []
     for number in (1, 2, 3):
         (folder / str(number)).mkdir()
-        broker = check.Server("%s --config {config}" % (programs / "rustqueued"), str(folder / str(number) / "data"), number, 2,
+        broker = check.Server("%s --config {config}" % (programs / "rustqueued"), str(folder / str(number) / "data"), number, 1,
                               {"node": {"broadcast_address": "127.0.0.1"}})
         stack.callback(broker.kill)
         brokers.append(broker.wait_ready())
