@@ -102,8 +102,9 @@ GATE = (
 K8S_ACCEPTANCE = (Stage("acceptance", Load.WAITS, ("scripts/k8s-acceptance", "scripts/k8s-multi-acceptance"), after=("kubernetes",)),)
 
 KODO = Stage("kodo", Load.WAITS,
-             ("scripts/kodo-replay --self-test", f"python3 tests/cluster/gateway.py --programs {DEV} --write-timeout 50"),
-             prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy")
+             ("scripts/kodo-replay --self-test", f"python3 tests/cluster/gateway.py --programs {DEV} --write-timeout 50",
+              f"{DEV}/rustqueue-sim --operator --seed $(commit_seed) --seconds 300 --set kodo=1"),
+             prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-sim")
 KODO_REPLAY = Stage("kodo-replay", Load.WAITS, ("scripts/kodo-replay",), after=("kodo",))
 # The machine runs one cluster at a time.
 KODO_K8S = Stage("kodo-k8s", Load.WAITS, ("scripts/k8s-kodo-acceptance",), after=("kubernetes", "acceptance"))

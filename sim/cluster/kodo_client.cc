@@ -62,7 +62,10 @@ void KodoClient::on_result(const std::string& node, GoProducer::Result result) {
   Pending& pending = pending_.at(id);
   std::string error = result.error;
   pending.attempts.push_back({node, std::move(result)});
-  if (is_connection_error(error) && pending.attempts.size() < pending.nodes.size()) return attempt(id, pending);
+  if (is_connection_error(error) && pending.attempts.size() < pending.nodes.size()) {
+    if (on_failover) pending.command = on_failover(id, pending.attempts.back());
+    return attempt(id, pending);
+  }
   results_.push_back({id, std::move(error), std::move(pending.attempts)});
   pending_.erase(id);
 }
@@ -89,9 +92,11 @@ void KodoClient::refresh(Instant now) {
   const std::optional<HttpReply> reply = request_ != nullptr ? request_->run(now) : std::nullopt;
   if (!reply) return;
   request_.reset();
-  if (const auto nodes = read_kodo_nodes(*reply); nodes && !nodes->empty()) {
+  if (const auto nodes = read_kodo_nodes(*reply); !std::exchange(loses_refresh_, false) && nodes && !nodes->empty()) {
     nodes_.clear();
     for (const KodoNode& node : *nodes) nodes_.push_back(join_host_port(node.host, static_cast<std::uint16_t>(node.tcp_port)));
+  } else {
+    ++failed_refreshes_;
   }
   refresh_at_ = now + (has_nodes() ? settings_.refresh_ns : kSecond);
 }

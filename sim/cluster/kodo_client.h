@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -68,6 +69,11 @@ class KodoClient {
   std::vector<Result> take_results() { return std::exchange(results_, {}); }
   bool idle() const { return pending_.empty(); }
 
+  std::uint64_t failed_refreshes() const { return failed_refreshes_; }
+  void lose_next_refresh() { loses_refresh_ = true; }
+  // If set, it gives the command for the next node after an attempt has failed.
+  std::function<std::string(std::uint64_t id, const Attempt& failed)> on_failover;
+
  private:
   struct Pending {
     std::string command;
@@ -82,6 +88,8 @@ class KodoClient {
   const Settings settings_;
   std::unique_ptr<KodoRequest> request_;
   Instant refresh_at_{};
+  std::uint64_t failed_refreshes_ = 0;
+  bool loses_refresh_ = false;
   std::vector<std::string> nodes_;
   std::map<std::string, GoProducer> producers_;  // by node
   std::map<std::uint64_t, Pending> pending_;

@@ -45,7 +45,8 @@ class Controls final : public Part {
   std::string defect_of(const Deed& deed, const kube::Json& queue) override {
     if (deed.kind() == "RustQueue") return defect_of_maintenance(deed);
     if (deed.kind() != "Event" && is_halted(queue)) return "U4: " + deed.text() + " while reconciliation is paused";
-    const auto wanted = deed.kind() == "StatefulSet" ? kube::number_at(deed.body, {"spec", "replicas"}) : std::nullopt;
+    const bool brokers = deed.kind() == "StatefulSet" && deed.name() == kQueueName;
+    const auto wanted = brokers ? kube::number_at(deed.body, {"spec", "replicas"}) : std::nullopt;
     const std::int64_t had = site_.replicas();
     if (!wanted || *wanted == had || *wanted == std::ssize(deed.pass.brokers)) return {};
     const bool outside = *wanted > had ? *wanted > kube::number_at(queue, {"spec", "maxBrokers"})

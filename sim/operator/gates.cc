@@ -49,7 +49,7 @@ std::pair<std::string, std::uint64_t> Gates::life_of(const Deed& deed) const {
 bool Gates::is_for_brokers(const Deed& deed) {
   if (deed.kind() == "ConfigMap") return !deed.pass.misses_config;
   if (deed.kind() == "PodDisruptionBudget") return deed.name() == op::brokers_name(kQueueName);
-  return deed.kind() == "StatefulSet" || deed.name() == op::broker_policy_name(kQueueName);
+  return (deed.kind() == "StatefulSet" && deed.name() == kQueueName) || deed.name() == op::broker_policy_name(kQueueName);
 }
 
 std::string Gates::defect_of(const Deed& deed, const Json& queue) {

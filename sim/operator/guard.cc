@@ -63,7 +63,7 @@ void Guard::judge(const Deed& deed) {
   if (site_.holder() != agent)
     site_.fail(fmt::format("{} changes {} {}, and {} leads", agent, kind, deed.name(), site_.holder()));
   if (kind == "Pod" && method == "DELETE" && brokers_.contains(asked.place.name)) judge_deletion(deed);
-  if (kind == "StatefulSet" && method == "PATCH") judge_size(deed);
+  if (kind == "StatefulSet" && deed.name() == kQueueName && method == "PATCH") judge_size(deed);
   if (kind == "PersistentVolumeClaim")
     method == "DELETE" ? site_.fail("it deletes claim " + asked.place.name) : judge_claim(asked, body);
   if (kind == "ConfigMap") judge_level(body);

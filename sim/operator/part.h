@@ -25,6 +25,8 @@ class Part {
   virtual void probe() {}  // The cluster has settled. Consumers run, and the regular producers have stopped.
   virtual void audit() {}  // Every message is delivered, the clients have left, and the operators are quiet.
 
+  virtual bool busy() const { return false; }  // The faults go on past safety_ms while a part says so.
+
   // What is wrong with an operator's write to the API server, or with its request to a Broker; empty: nothing. `queue` is the
   // RustQueue as that reconcile pass read it.
   virtual std::string defect_of(const Deed&, const kube::Json& /*queue*/) { return {}; }

@@ -9,6 +9,8 @@ MakePart console_users;
 MakePart controls;
 MakePart data_faults;
 MakePart foresight;
+MakePart kodo_migration;
+MakePart kodo_rules;
 MakePart lease_rules;
 MakePart load_spread;
 MakePart maintenance_drill;
@@ -28,6 +30,8 @@ Parts make_parts(Site& site, Traffic& traffic) {
            controls,
            data_faults,
            foresight,
+           kodo_migration,
+           kodo_rules,
            lease_rules,
            load_spread,
            maintenance_drill,

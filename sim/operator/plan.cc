@@ -1,5 +1,8 @@
 #include "sim/operator/plan.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "sim/kit/plan_draws.h"
 
 namespace rq::sim::ops {
@@ -68,6 +71,10 @@ constexpr Plan::Key kOperatorKeys[] = {
     RQ_KEY(overtaken),
     RQ_KEY(api_lag_ms),
     RQ_KEY(skew_s),
+    RQ_KEY(kodo),
+    RQ_KEY(kodo_early_ms),
+    RQ_KEY(kodo_crash_ms),
+    RQ_KEY(kodo_accidents),
 };
 // clang-format on
 #undef RQ_KEY
@@ -135,7 +142,29 @@ Plan Plan::draw(const Random& random) {
   plan.crash_ms = draws.maybe("crash_ms", 3, 10'000, 60'000);
   plan.sync_ms = draws.maybe("sync_ms", 2, 20'000, 100'000);
   plan.blackout_ms = draws.maybe("blackout_ms", 2, 20'000, 100'000);
+  plan.kodo_early_ms = draws.maybe("kodo_early_ms", 6, 40'000, 200'000);
+  plan.kodo_crash_ms = draws.maybe("kodo_crash_ms", 6, 60'000, 300'000);
+  plan.kodo_accidents = draws.one_of("kodo_accidents", {0, 1, 2});
   return plan;
+}
+
+// Only the keys named here keep their values. Every loss of a discovery Pod restarts the grace period, so the migration brings
+// its own, counted, faults of that kind.
+void Plan::fit_kodo() {
+  const Plan drawn = std::exchange(*this, Plan());
+  for (const auto key :
+       {&Plan::kodo, &Plan::kodo_early_ms, &Plan::kodo_crash_ms, &Plan::kodo_accidents, &Plan::operators, &Plan::channels,
+        &Plan::consumers, &Plan::hold_ms, &Plan::fickle, &Plan::lease_ms, &Plan::lookup_ms, &Plan::disk_us, &Plan::dns_lag_ms,
+        &Plan::endpoint_lag_ms, &Plan::fragment, &Plan::api_trouble, &Plan::overtaken, &Plan::api_lag_ms})
+    this->*key = drawn.*key;
+  for (const auto pause : {&Plan::pod_ms, &Plan::disk_ms, &Plan::sync_ms, &Plan::absent_ms, &Plan::hang_ms})
+    this->*pause = drawn.*pause == 0 ? 0 : std::max<std::int64_t>(drawn.*pause, 400'000);
+  operator_ms = drawn.operator_ms == 0 ? 0 : std::max<std::int64_t>(drawn.operator_ms, 100'000);
+  skew_s = std::min<std::int64_t>(drawn.skew_s, 10);
+  nodes = min_brokers = 3;
+  bootstrap_s = 180;
+  timeout_s = 600;
+  producers = http_producers = spec_ms = 0;
 }
 
 }  // namespace rq::sim::ops

@@ -75,6 +75,14 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t api_lag_ms = 0;    // until a watch tells a change, at most
   std::int64_t skew_s = 0;        // between the wall clocks of two operators
 
+  // The Kodo migration (kodo_migration.cc). It is never drawn, because such a seed costs as much as several others.
+  std::int64_t kodo = 0;
+  std::int64_t kodo_early_ms = 0;   // mean pause until somebody takes a step too early
+  std::int64_t kodo_crash_ms = 0;   // mean pause until a Gateway or a Broker dies
+  std::int64_t kodo_accidents = 0;  // in the whole seed: the loss of a discovery Pod, its Deployment, a Node or the API server
+
+  void fit_kodo();  // removes what would keep the migration from ending, and stretches the other faults over its length
+
   static Plan draw(const Random& random);
   static std::span<const Key> keys();
 };

@@ -27,6 +27,7 @@ Plan plan_of(const World& world, const cluster::Options& options) {
   if (!options.overrides.empty()) plan.planned = 0;  // it would switch off the faults that they ask for
   std::string error;
   RQ_CHECK(plan.apply(options.overrides, error));
+  if (plan.kodo != 0) plan.fit_kodo();
   if (plan.walk > 0) plan.planned = 0;
   if (plan.planned > 0) {
     plan.nodes = std::max<std::int64_t>(plan.nodes, 3);
@@ -78,6 +79,7 @@ class OperatorRun {
     if (plan_.walk > 0) return walk(site_, traffic_);
     schedule_events(site_, traffic_);
     site_.wait([] { return false; }, plan_.safety_ms * kMillisecond);
+    site_.wait([this] { return std::ranges::none_of(parts_, [](const auto& part) { return part->busy(); }); }, 86'400 * kSecond);
   }
 
   void settle() {
