@@ -66,9 +66,10 @@ void Topic::start_creation() {
   script_->make_dir(shared_.paths.topic(name_));
   script_->make_dir(segments);
   script_->make_dir(shared_.paths.channels(name_));
-  // A directory without manifest holds remains of a deletion at most: nothing of it may come back.
-  script_->remove_files(segments);
-  script_->remove_files(shared_.paths.channels(name_));
+  // Files without a manifest must not come back, since they may be the remains of a deletion. They are kept, since the manifest
+  // may have been lost instead.
+  script_->set_aside_files(segments);
+  script_->set_aside_files(shared_.paths.channels(name_));
   script_->sync_dir(shared_.paths.channels(name_));
   script_->sync_dir(shared_.paths.topic(name_));
   script_->write_new(shared_.paths.segment(name_, 1), {});

@@ -14,6 +14,7 @@ Result<BrokerImage>& Opener::result() { return impl_->result_; }
 const std::vector<Fault>& Opener::faults() const { return impl_->faults_; }
 const BrokerImage& Opener::image() const { return impl_->result_ ? *impl_->result_ : impl_->partial_; }
 const std::vector<std::string>& Opener::repairs() const { return impl_->repairs_; }
+const std::vector<std::string>& Opener::damage() const { return impl_->damage_; }
 io::FileId Opener::lock_file() const { return impl_->lock_; }
 bool Opener::in_use() const { return impl_->in_use_; }
 bool Opener::was_clean() const { return impl_->clean_; }

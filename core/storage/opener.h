@@ -3,7 +3,7 @@
 //
 //  I1 A start refused for what it read has changed nothing but the lock file; its Fault names the file and any known offset.
 //  I2 When it succeeded, everything in the image is durable, and every leftover of a crash is gone. Only Topic directories
-//     without a manifest stay as they are: whoever creates the Topic empties them first.
+//     without a manifest stay as they are: whoever creates the Topic sets their files aside first.
 #pragma once
 
 #include <memory>
@@ -40,6 +40,7 @@ class Opener {
   const BrokerImage& image() const;
   // What opening changes, or in read-only mode would change: one line each, file first.
   const std::vector<std::string>& repairs() const;
+  const std::vector<std::string>& damage() const;  // signs of lost data that do not stop a start (damage.h), in the same form
   io::FileId lock_file() const;  // held until the process ends; none in read-only mode, which lets go of it at its end
   bool in_use() const;           // refused since another process holds the lock: nothing was looked at
   bool was_clean() const;        // the last stop left the clean marker

@@ -37,7 +37,7 @@ class Opener::Impl {
   bool clean_ = false;
   io::FileId lock_ = io::FileId::none;
   std::vector<Fault> faults_;
-  std::vector<std::string> repairs_;
+  std::vector<std::string> repairs_, damage_;
   Result<BrokerImage> result_ = BrokerImage();
   BrokerImage partial_;  // read-only, beside faults
   std::uint64_t topics_done_ = 0;
@@ -119,6 +119,7 @@ class Opener::Impl {
   void retire(Lane& lane);
   void check_topic_count();
   void check_ids();
+  void note_damage();
   void next_removal();
   void make_tails();
   static void on_repair(void* self);

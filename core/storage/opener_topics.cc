@@ -138,11 +138,22 @@ void Opener::Impl::check_topic_count() {
     add_fault({paths_.topics(), std::nullopt,
                std::to_string(topics) + " Topics, configured are at most " + std::to_string(options_.max_topics)});
   check_ids();
+  if (!io::planted(host_, "keep_quiet_about_damage")) note_damage();
   if (options_.read_only || !faults_.empty()) return go_on(Phase::done);
   RQ_SOMETIMES(clean_, "opener: the last stop was clean");
   RQ_SOMETIMES(!clean_ && topics > 0, "opener: the last stop was not clean");
   for (const std::string& line : repairs_) host_.log.log(io::Level::info, "storage_repair", line);
+  for (const std::string& line : damage_) host_.log.log(io::Level::error, "storage_damage", line);
   enter(Phase::root_files);
+}
+
+void Opener::Impl::note_damage() {
+  const auto opens = [](const TopicPlan& plan) { return plan.kind == TopicPlan::Kind::open; };
+  if (meta_missing_ && std::any_of(plans_.begin(), plans_.end(), opens))
+    damage_.push_back(paths_.relative(paths_.broker_meta()) +
+                      ": missing, so ids of messages that are no longer stored may be used again");
+  for (const TopicPlan& plan : plans_)
+    for (const std::string& line : plan.damage) damage_.push_back(paths_.relative(plan.dir) + "/" + line);
 }
 
 // Ids rise within a Topic: behind those of a higher node, which a lost broker.meta or a copied Topic leaves, no id of this one

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/probe.h"
+#include "core/storage/damage.h"
 #include "core/storage/paths.h"
 #include "core/storage/replay.h"
 
@@ -185,6 +186,7 @@ std::optional<Fault> settle_topic(TopicPlan& plan) {
   TopicImage& topic = plan.image;
   if (std::optional<Fault> fault = raise_next_position(plan)) return fault;
   topic.absent = absent_ranges(topic);
+  for (const std::string& line : missing_messages(topic)) plan.damage.push_back("segments: " + line);
   for (ChannelImage& channel : topic.channels) settle_channel(channel, topic.absent);
   if (std::optional<Fault> fault = seal_before_gap(plan)) return fault;
   evict_expired(plan);

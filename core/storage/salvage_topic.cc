@@ -5,6 +5,7 @@
 #include "core/base/hex.h"
 #include "core/nsq/names.h"
 #include "core/storage/checkpoint.h"
+#include "core/storage/damage.h"
 #include "core/storage/paths.h"
 
 namespace rq::storage {
@@ -31,7 +32,7 @@ bool TopicSalvage::poll(io::DiskCall call) {
       note_taken(dir_);
       bool manifest = false;
       for (const io::DirEntry& entry : entries_) manifest = manifest || entry.name == "manifest";
-      if (!manifest) return true;  // remains of a deletion or of an unfinished creation
+      if (!manifest) return list(call, State::segments_without_manifest, dir_ + "/segments");
       state_ = State::manifest;
       file_.begin(dir_ + "/manifest", kJsonBytesMax);
       [[fallthrough]];
@@ -58,9 +59,25 @@ bool TopicSalvage::poll(io::DiskCall call) {
     case State::scan:
     case State::sidecar:
       return next_segment(call);
+    case State::segments_without_manifest:
+    case State::channels_without_manifest:
+      return look_for_data(call);
     case State::end:
       return true;
   }
+  return true;
+}
+
+// Without data, a directory that has no manifest is the remains of a deletion or of an unfinished creation.
+bool TopicSalvage::look_for_data(io::DiskCall call) {
+  const std::optional<std::string> name = from_hex(last_part(dir_));
+  if (!name || !nsq::valid_name(*name)) return true;
+  if (!holds_topic_data(entries_))
+    return state_ == State::channels_without_manifest || list(call, State::channels_without_manifest, dir_ + "/channels");
+  manifest_ = Manifest{};
+  manifest_->name = *name;
+  replace_manifest_ = true;
+  lines_.emplace_back("manifest: missing, written again; lost: pause, delivery policy and the unrouted boundary");
   return true;
 }
 
@@ -99,6 +116,18 @@ void TopicSalvage::take_channels() {
   for (const io::DirEntry& entry : entries_)
     if (entry.name.ends_with(kCheckpointSuffix))
       stems_.push_back(entry.name.substr(0, entry.name.size() - kCheckpointSuffix.size()));
+  for (const std::string& stem : wals_without_checkpoint(entries_)) restore_channel(stem, "missing, written again");
+}
+
+void TopicSalvage::restore_channel(const std::string& stem, const std::string& why) {
+  ChannelImage fresh;
+  fresh.name = from_hex(stem).value_or("");
+  const std::string name = "channels/" + stem + std::string(kCheckpointSuffix);
+  new_checkpoints_[dir_ + "/" + name] = encode_checkpoint(fresh);
+  lines_.push_back(
+      fmt::format("{}: {}; Channel {} gets every stored message again but for what its WAL says; lost: pause, "
+                  "requeue targets, attempts, counters",
+                  name, why, fresh.name));
 }
 
 void TopicSalvage::take_channel() {
@@ -124,14 +153,8 @@ void TopicSalvage::take_channel() {
     lines_.push_back(name + ": set aside: " + fault->what + "; its name is no Channel's");
     return;
   }
-  ChannelImage fresh;
-  fresh.name = *channel;
-  new_checkpoints_[fault->file] = encode_checkpoint(fresh);
   copies_.push_back({fault->file, 0, salvage_name(fault->file, taken_)});
-  lines_.push_back(
-      fmt::format("{}: replaced, the old one is in {}: {}; Channel {} gets every stored message again but for what its "
-                  "WAL says; lost: pause, requeue targets, attempts, counters",
-                  name, last_part(copies_.back().to), fault->what, *channel));
+  restore_channel(stems_[channel_], fmt::format("replaced, the old one is in {}: {}", last_part(copies_.back().to), fault->what));
 }
 
 void TopicSalvage::take_segments() {

@@ -34,10 +34,24 @@ class TopicSalvage final : private SegmentVisitor {
   const std::vector<std::string>& complaints() const { return complaints_; }  // what is wrong and stays so
 
  private:
-  enum class State : std::uint8_t { start, list_topic, manifest, list_channels, channel, list_segments, scan, sidecar, end };
+  enum class State : std::uint8_t {
+    start,
+    list_topic,
+    segments_without_manifest,
+    channels_without_manifest,
+    manifest,
+    list_channels,
+    channel,
+    list_segments,
+    scan,
+    sidecar,
+    end
+  };
   bool list(io::DiskCall call, State state, const std::string& dir);
   void note_taken(const std::string& dir);
+  bool look_for_data(io::DiskCall call);
   bool take_manifest();
+  void restore_channel(const std::string& stem, const std::string& why);
   void take_channels();
   void take_channel();
   void take_segments();

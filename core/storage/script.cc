@@ -4,6 +4,7 @@
 
 #include "core/base/probe.h"
 #include "core/storage/paths.h"
+#include "core/storage/salvage_log.h"
 
 namespace rq::storage {
 
@@ -41,6 +42,8 @@ void Script::sync_dir(std::string path) { add(Kind::sync_dir, std::move(path)); 
 void Script::unlink(std::string path) { add(Kind::unlink, std::move(path)); }
 void Script::remove_dir(std::string path) { add(Kind::remove_dir, std::move(path)); }
 void Script::remove_files(std::string dir) { add(Kind::list, std::move(dir)); }
+
+void Script::set_aside_files(std::string dir) { add(Kind::list_to_set_aside, std::move(dir)); }
 
 void Script::write_new(std::string path, std::string content) {
   add(Kind::open_create, path);
@@ -179,6 +182,7 @@ void Script::run(io::Op& op, const Step& step) {
     case Kind::remove_dir:
       return host_.disk.remove_dir(op, step.path);
     case Kind::list:
+    case Kind::list_to_set_aside:
       entries_.clear();
       return host_.disk.list(op, step.path, entries_);
     case Kind::open_create:
@@ -310,16 +314,31 @@ void Script::on_success(const io::Op& op, std::size_t at) {
     case Kind::append:
       if (op.value != step.other.size()) fail(at, {io::Errc::io, 0, "append (short)"});
       return;
-    case Kind::list: {
-      std::vector<Step> unlinks;
-      for (const io::DirEntry& entry : entries_)
-        if (entry.kind != io::FileKind::directory) unlinks.push_back({Kind::unlink, step.path + "/" + entry.name, {}, 0});
-      steps_.insert(steps_.begin() + static_cast<std::ptrdiff_t>(at) + 1, unlinks.begin(), unlinks.end());
+    case Kind::list:
+    case Kind::list_to_set_aside: {
+      const std::vector<Step> clearing = steps_that_clear(step);
+      steps_.insert(steps_.begin() + static_cast<std::ptrdiff_t>(at) + 1, clearing.begin(), clearing.end());
       return;
     }
     default:
       return;
   }
+}
+
+std::vector<Script::Step> Script::steps_that_clear(const Step& listing) const {
+  std::set<std::string> taken;
+  for (const io::DirEntry& entry : entries_) taken.insert(listing.path + "/" + entry.name);
+  std::vector<Step> steps;
+  for (const io::DirEntry& entry : entries_) {
+    if (entry.kind == io::FileKind::directory) continue;
+    const std::string path = listing.path + "/" + entry.name;
+    if (listing.kind == Kind::list || entry.bytes == 0) {
+      steps.push_back({Kind::unlink, path, {}, 0});
+    } else if (entry.name.find(".salvage") == std::string::npos) {
+      steps.push_back({Kind::rename, path, salvage_name(path, taken), 0});
+    }
+  }
+  return steps;
 }
 
 // The first step that failed counts.

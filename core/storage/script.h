@@ -69,6 +69,7 @@ class Script {
   void unlink(std::string path);                             // a missing file is fine
   void remove_dir(std::string path);                         // missing is fine; with a stranger's directory in it, it stays
   void remove_files(std::string dir);                        // every file in it; a missing directory is fine
+  void set_aside_files(std::string dir);                     // likewise, but files with content get a name that readers ignore
   void replace_file(std::string path, std::string content);  // temporary, barrier, rename, directory sync
   void replace_file(std::string path, std::unique_ptr<ScriptContent> content);
   void write_new(std::string path, std::string content);  // created or truncated, barrier; no directory sync
@@ -106,6 +107,7 @@ class Script {
     unlink,
     remove_dir,
     list,
+    list_to_set_aside,
     open_create,
     open_new,
     open_rewrite,
@@ -135,6 +137,7 @@ class Script {
   void on_success(const io::Op& op, std::size_t at);
   void fail(std::size_t at, const io::Error& error);
   void end();
+  std::vector<Step> steps_that_clear(const Step& listing) const;
   bool may_repeat() const;
   void ask_for_space();
   void on_space(bool given);

@@ -15,8 +15,7 @@ struct TopicPlan {
   enum class Kind : std::uint8_t {
     open,
     remove,  // marked deleted
-    ignore,  // without manifest: a stranger, or remains of a deletion or creation, which are emptied before the name is used
-             // again
+    ignore,  // without manifest: a stranger, or files that are set aside before the name is used again
   };
   Kind kind = Kind::open;
   std::string dir;  // the directory's path
@@ -44,6 +43,7 @@ struct TopicPlan {
 
   std::vector<std::string> leftovers;  // temporaries and orphan sidecars to unlink
   std::vector<std::string> missing_dirs;
+  std::vector<std::string> damage;  // see damage.h; each line starts with a path below `dir`
 
   bool manifest_changes() const { return !(stored == wanted); }
 };

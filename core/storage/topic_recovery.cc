@@ -4,6 +4,7 @@
 
 #include "core/base/hex.h"
 #include "core/base/probe.h"
+#include "core/storage/damage.h"
 #include "core/storage/paths.h"
 #include "core/storage/recovery.h"
 #include "core/storage/script.h"
@@ -33,7 +34,8 @@ bool TopicRecovery::poll(io::DiskCall call) {
       return list(call, State::list_topic, plan_.dir);
     case State::list_topic:
       if (call.op.error) return fail(plan_.dir, std::nullopt, describe(call.op.error));
-      if (take_topic_list()) return true;
+      if (take_topic_list())
+        return !from_hex(last_part(plan_.dir)) || list(call, State::segments_without_manifest, segments_dir_);
       state_ = State::manifest;
       file_.begin(plan_.dir + "/manifest", kJsonBytesMax);
       [[fallthrough]];
@@ -62,6 +64,9 @@ bool TopicRecovery::poll(io::DiskCall call) {
         load_.begin(channels_dir_, stems_[channel_]);
       }
       return false;
+    case State::segments_without_manifest:
+    case State::channels_without_manifest:
+      return look_for_data(call);
     case State::sidecar:
     case State::scan:
       return next_segment(call);
@@ -83,6 +88,16 @@ bool TopicRecovery::take_topic_list() {
   if (!channels) plan_.missing_dirs.push_back(channels_dir_);
   if (!manifest) plan_.kind = TopicPlan::Kind::ignore;
   return !manifest;
+}
+
+bool TopicRecovery::look_for_data(io::DiskCall call) {
+  if (call.op.error && call.op.error.code != io::Errc::not_found) return fail(plan_.dir, std::nullopt, describe(call.op.error));
+  if (holds_topic_data(entries_)) {
+    plan_.damage.emplace_back(
+        "manifest: missing, so the Topic does not exist. Run --salvage to restore it, unless it was being deleted");
+    return true;
+  }
+  return state_ == State::channels_without_manifest || list(call, State::channels_without_manifest, channels_dir_);
 }
 
 bool TopicRecovery::take_manifest() {
@@ -142,6 +157,10 @@ bool TopicRecovery::take_channel_list() {
     else if (entry.name.ends_with(".checkpoint.tmp"))
       plan_.leftovers.push_back(channels_dir_ + "/" + entry.name);
   }
+  for (const std::string& stem : wals_without_checkpoint(entries_))
+    plan_.damage.push_back("channels/" + stem + ".checkpoint: missing beside its WAL, so Channel " +
+                           from_hex(stem).value_or(stem) +
+                           " does not exist. Run --salvage to restore it, unless it was being created or deleted");
   return false;
 }
 

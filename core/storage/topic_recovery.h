@@ -27,6 +27,8 @@ class TopicRecovery final : private SegmentVisitor {
   enum class State : std::uint8_t {
     start,
     list_topic,
+    segments_without_manifest,
+    channels_without_manifest,
     manifest,
     list_segments,
     list_channels,
@@ -52,6 +54,7 @@ class TopicRecovery final : private SegmentVisitor {
   bool fail(std::string path, std::optional<std::uint64_t> offset, std::string what);
   bool list(io::DiskCall call, State state, const std::string& dir);
   bool take_topic_list();
+  bool look_for_data(io::DiskCall call);
   bool take_manifest();
   bool take_segment_list();
   bool take_channel_list();

@@ -50,6 +50,7 @@ VerifyReport verify_report(const Opener& opener) {
                  image.next_sequence, image.registry_revision, image.active_writer_level);
   for (const TopicImage& topic : image.topics) add_topic(out, topic);
   for (const std::string& repair : opener.repairs()) out += "repair " + repair + "\n";
+  for (const std::string& damage : opener.damage()) out += "damage " + damage + "\n";
   for (const Fault& fault : opener.faults()) out += "fault " + fault.message() + "\n";
   report.ok = opener.faults().empty();
   fmt::format_to(std::back_inserter(out), "{}: {} topics, {} repairs when opened, {} faults\n", report.ok ? "ok" : "FAILED",

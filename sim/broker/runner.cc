@@ -8,6 +8,7 @@
 
 #include "sim/broker/broker_life.h"
 #include "sim/broker/cast.h"
+#include "sim/broker/damage_trials.h"
 #include "sim/broker/lookups.h"
 #include "sim/broker/manager.h"
 #include "sim/broker/policies.h"
@@ -46,6 +47,7 @@ class Run {
         chaos_(options.plants, world_.random("chaos"), static_cast<std::uint32_t>(swarm_.buggify)),
         disk_(world_.make_disk("broker")),
         client_disk_(world_.make_disk("clients")),
+        plants_(options.plants),
         keep_directories_(options.keep_directories) {
     world_.set_chaos(&chaos_);
     life_ = std::make_unique<BrokerLife>(stage_, disk_);
@@ -62,6 +64,7 @@ class Run {
     keep_directory("safety");
     if (stage_.failure.empty()) liveness();
     if (stage_.failure.empty()) audit();
+    if (stage_.failure.empty() && swarm_.damages > 0) damage();
     return result();
   }
 
@@ -200,6 +203,7 @@ class Run {
 
   void liveness() {
     trouble_->heal(*life_);
+    if (swarm_.damages > 0) crashed_ = data_files(disk_);
     lookups_->heal();
     stage_.calm = true;
     stage_.publish = false;
@@ -264,6 +268,12 @@ class Run {
     failed();
   }
 
+  void damage() {
+    const DamageSetting setting{world_.seed(), static_cast<std::uint64_t>(swarm_.feature_level), plants_};
+    const std::string finding = run_damage_trials(crashed_, setting, world_.random("damage"), swarm_.damages);
+    if (!finding.empty()) stage_.fail("damage: " + finding);
+  }
+
   void keep_directory(const char* moment) {
     if (!keep_directories_) return;
     for (const std::string& path : disk_.files()) directories_[moment][path] = disk_.content(path);
@@ -312,6 +322,8 @@ class Run {
   std::unique_ptr<Lookups> lookups_;
   std::unique_ptr<Trouble> trouble_;
   std::uint64_t channels_learned_ = 0;
+  const std::set<std::string> plants_;
+  DataFiles crashed_;  // for the damage trials
   const bool keep_directories_;
   std::map<std::string, std::map<std::string, std::string>> directories_;  // by moment
 };

@@ -4,6 +4,8 @@
 //  liveness  everything heals; within bounded virtual time every acknowledged message must have been finished, and the lookup
 //            servers know the Broker's names
 //  audit     clean stop, opened twice without a difference, power loss, everything left is consumed, the ledger is judged
+//
+// Some plans then damage copies of the directory that the safety phase left (sim/broker/damage_trials.h).
 #pragma once
 
 #include <cstdint>

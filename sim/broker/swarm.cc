@@ -78,6 +78,7 @@ constexpr Swarm::Key kKeys[] = {
     {"pressure_ms", &Swarm::pressure_ms},
     {"crowded", &Swarm::crowded},
     {"rot_ms", &Swarm::rot_ms},
+    {"damages", &Swarm::damages},
     {"crash_step", &Swarm::crash_step},
     {"ambush", &Swarm::ambush},
     {"disk_us", &Swarm::disk_us},
@@ -176,6 +177,7 @@ Swarm Swarm::draw(const Random& random) {
   s.stall = draws.maybe("stall", 1, 1, 6);
   s.pressure_ms = draws.maybe("pressure_ms", 2, 500, 6'000);
   s.crowded = draws.maybe("crowded", 3, 1, 1);
+  s.damages = draws.maybe("damages", 2, 2, 4);
   s.rot_ms = draws.maybe("rot_ms", 1, 500, 4'000);
   s.crash_step = draws.maybe("crash_step", 2, 1, 60);
   s.ambush = draws.maybe("ambush", 3, 300, 1'024);

@@ -71,6 +71,7 @@ struct Swarm {
   std::int64_t pressure_ms = 0;  // mean pause between spells in which the volume looks full, or a neighbour fills it
   std::int64_t crowded = 0;      // 1: from the end of the other faults on the volume has no free byte
   std::int64_t rot_ms = 0;       // mean pause between flipped bits in sealed data
+  std::int64_t damages = 0;      // trials on a copy of the data directory, in each of which one file is damaged
   std::int64_t crash_step = 0;   // per 1024 disk steps (rename, unlink, truncation, sync): the Broker dies right after it
   std::int64_t ambush = 0;       // per 1024 batches and pauses of a Topic: the Broker dies or stops at that moment
   std::int64_t disk_us = 300;    // slowest normal call

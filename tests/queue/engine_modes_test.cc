@@ -40,6 +40,8 @@ TEST(EngineModes, S_43_ATopicThatIsCreatedOverRemainsOfADeletionStartsEmptyAndRe
   EXPECT_TRUE(w.stats().empty());
   ASSERT_EQ(w.publish_and_wait("t", {"new"}), Code::ok);
   EXPECT_TRUE(w.stats().at(0).channels.empty());
+  EXPECT_TRUE(w.disk.exists("data/topics/74/segments/segment-00000000000000000001.rqlog.salvage"))
+      << "a lost manifest looks the same";
   w.restart(true);
   ASSERT_EQ(w.engine().state(), EngineState::open);
   w.subscribe("t", "c", 5);

@@ -23,7 +23,7 @@ inline const DataPaths kPaths("/data");
 struct Opened {
   std::optional<BrokerImage> image;
   std::vector<Fault> faults;
-  std::vector<std::string> repairs;
+  std::vector<std::string> repairs, damage;
   bool clean = false;
   std::string report;  // read-only mode
   bool ok() const { return image.has_value(); }
@@ -59,6 +59,7 @@ class Machine {
     if (opener.result()) out.image = *opener.result();
     out.faults = opener.faults();
     out.repairs = opener.repairs();
+    out.damage = opener.damage();
     out.clean = opener.was_clean();
     if (options.read_only) out.report = verify_report(opener).text;
     if (!keep_running) process.kill();

@@ -103,7 +103,7 @@ TEST(Recovery, S_42_ADeletedTopicGoesAway) {
   EXPECT_FALSE(machine.disk.exists(kManifest));
 }
 
-TEST(Recovery, DirectoriesWithoutManifestAreLeftAlone) {
+TEST(Recovery, ATopicWithoutManifestIsReportedAndLeftAlone) {
   Machine machine;
   put_g1(machine);
   machine.disk.remove(kManifest);
@@ -113,6 +113,9 @@ TEST(Recovery, DirectoriesWithoutManifestAreLeftAlone) {
   EXPECT_TRUE(opened.image->topics.empty());
   EXPECT_TRUE(opened.repairs.empty());
   EXPECT_EQ(machine.content(kSegment1), kEx1 + kEx2);
+  EXPECT_EQ(machine.content(kPaths.in_root("topics/not a name/file")), "x");
+  ASSERT_EQ(opened.damage.size(), 1u);
+  EXPECT_TRUE(opened.damage[0].starts_with("topics/6576656e7473/manifest: missing")) << opened.damage[0];
 }
 
 TEST(Recovery, S_44_AnInterruptedDeletionIsFinishedOrIgnoredFromAnyPoint) {

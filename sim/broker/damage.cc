@@ -1,0 +1,105 @@
+#include "sim/broker/damage.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <array>
+#include <iterator>
+#include <vector>
+
+namespace rq::sim {
+namespace {
+
+constexpr std::string_view kDataRoot = "/data/";
+
+std::string_view file_type(std::string_view path) {
+  const std::string_view name = path.substr(path.rfind('/') + 1);
+  const std::size_t dot = name.rfind('.');
+  return dot == std::string_view::npos ? name : name.substr(dot);
+}
+
+// Segments and WALs have no recorded length while they grow, so a cut between two entries looks like a shorter history.
+bool cuts_between_entries(const Damage& damage, const DataFiles& files) {
+  const std::string_view magic = damage.hits_segment() ? "RQV7" : "RCW7";
+  return damage.kind == Damage::Kind::truncated && std::string_view(files.at(damage.path)).substr(damage.at).starts_with(magic);
+}
+
+bool ends_its_log(const std::string& segment, const DataFiles& files) {
+  const std::string directory = segment.substr(0, segment.rfind('/') + 1);
+  return std::none_of(files.upper_bound(segment), files.end(), [&](const auto& file) {
+    return file.first.starts_with(directory) && file.first.ends_with(".rqlog") && !file.second.empty();
+  });
+}
+
+}  // namespace
+
+DataFiles data_files(const SimDisk& disk) {
+  DataFiles files;
+  for (const std::string& path : disk.files())
+    if (path.starts_with(kDataRoot) && !path.ends_with(".reserve")) files[path.substr(kDataRoot.size())] = disk.content(path);
+  return files;
+}
+
+void put_data_files(SimDisk& disk, const DataFiles& files) {
+  for (const auto& [path, content] : files) disk.put(std::string(kDataRoot) + path, content);
+}
+
+Damage Damage::draw(const DataFiles& files, Random& draws) {
+  std::map<std::string_view, std::vector<const std::string*>> by_type;
+  for (const auto& [path, content] : files) by_type[file_type(path)].push_back(&path);
+  const auto& paths = std::next(by_type.begin(), static_cast<std::ptrdiff_t>(draws.below(by_type.size())))->second;
+  Damage damage;
+  damage.path = *paths[draws.below(paths.size())];
+  const std::string& content = files.at(damage.path);
+  if (content.empty()) return damage;
+  damage.kind = static_cast<Kind>(draws.below(5));
+  damage.at = draws.below(4) == 0 ? 0 : draws.below(content.size());
+  if (damage.kind == Kind::truncated && draws.below(2) == 0) {
+    const std::size_t entry = content.rfind(damage.hits_segment() ? "RQV7" : "RCW7", damage.at);
+    if (entry != std::string::npos) damage.at = entry;
+  }
+  const std::size_t rest = content.size() - damage.at;
+  damage.bytes = draws.below(2) == 0 ? rest : 1 + draws.below(std::min<std::size_t>(rest, 64));
+  return damage;
+}
+
+DataFiles Damage::applied_to(DataFiles files) const {
+  std::string& content = files.at(path);
+  switch (kind) {
+    case Kind::deleted:
+      files.erase(path);
+      break;
+    case Kind::truncated:
+      content.resize(at);
+      break;
+    case Kind::zeroed:
+    case Kind::overwritten:
+      content.replace(at, bytes, bytes, kind == Kind::zeroed ? '\0' : '\xff');
+      break;
+    case Kind::bit_flipped:
+      content[at] = static_cast<char>(content[at] ^ 1);
+      break;
+  }
+  return files;
+}
+
+std::string Damage::text() const {
+  static constexpr std::array kWords = {"deleted", "truncated", "zeroed", "overwritten", "bit flipped"};
+  return fmt::format("{} {} (offset {}, {} bytes)", path, kWords.at(static_cast<std::size_t>(kind)), at, bytes);
+}
+
+bool Damage::changes_plain_json() const {
+  return kind == Kind::bit_flipped && (path.ends_with("/manifest") || path.find('/') == std::string::npos);
+}
+
+bool Damage::may_lose_silently(const DataFiles& files) const {
+  return hits_segment() && ends_its_log(path, files) && (kind == Kind::deleted || cuts_between_entries(*this, files));
+}
+
+bool Damage::may_redeliver_silently(const DataFiles& files) const {
+  if (path.ends_with(".wal")) return cuts_between_entries(*this, files);
+  const bool optional_file = path.ends_with(".outbox") || path.starts_with("management-");
+  return changes_plain_json() || (optional_file && kind == Kind::deleted);
+}
+
+}  // namespace rq::sim

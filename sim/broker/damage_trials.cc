@@ -1,0 +1,116 @@
+#include "sim/broker/damage_trials.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "core/base/hex.h"
+#include "sim/broker/damage_site.h"
+
+namespace rq::sim {
+namespace {
+
+bool has_text(std::string_view text, std::string_view part) { return text.find(part) != std::string_view::npos; }
+
+class DamageTrial {
+ public:
+  DamageTrial(const DataFiles& files, const Damage& damage, const DamageSetting& setting)
+      : files_(files), damage_(damage), site_(damage.applied_to(files), setting) {}
+
+  std::string run(const DamageSite::Drained& expected) {
+    const DamageSite::Report verified = site_.verify();
+    const std::string ended = site_.start();
+    // A valid file with another node id or feature level is for a person to correct.
+    const bool identity = damage_.path == "broker.meta" || damage_.path == "COMPATIBILITY";
+    if (identity && damage_.changes_plain_json() && has_text(ended, damage_.path)) return "";
+    if (std::string finding = follow_the_manual(verified, ended); !finding.empty()) return finding;
+    std::set<DamageSite::Channel> channels = site_.channels();
+    std::erase_if(channels, [](const DamageSite::Channel& channel) { return channel.second == DamageSite::kFirstChannel; });
+    for (const auto& [channel, bodies] : expected) channels.insert(channel);
+    DamageSite::Drained drained = site_.drain(channels);
+    // Salvage may restore a Channel whose deletion was interrupted, and the first Channel of a Topic takes its backlog.
+    for (const auto& [channel, bodies] : drained) {
+      const auto first = drained.find({channel.first, std::string(DamageSite::kFirstChannel)});
+      if (first != drained.end() && !expected.contains(channel)) first->second.insert(bodies.begin(), bodies.end());
+    }
+    for (const auto& [channel, bodies] : expected)
+      if (const std::string finding = compare(channel.first, bodies, drained.at(channel)); !finding.empty())
+        return fmt::format("{}/{}: {}", channel.first, channel.second, finding);
+    return "";
+  }
+
+ private:
+  std::string follow_the_manual(const DamageSite::Report& verified, const std::string& ended) {
+    const std::string directory = damage_.path.substr(0, damage_.path.rfind('/'));
+    if (!ended.empty() && verified.ok && !site_.logged("serving", "")) return "D1 --verify passes, and the Broker ends: " + ended;
+    if (!ended.empty() && !has_text(ended, directory)) return "D1 the Broker ends and does not name the file: " + ended;
+    const bool needs_salvage = !ended.empty() || site_.logged("storage_damage", directory);
+    reported_ = needs_salvage || site_.logged("storage_repair", damage_.path);
+    if (!needs_salvage) return "";
+    site_.kill();
+    if (const DamageSite::Report first = site_.salvage(); !first.ok) return "D2 salvage fails: " + first.text;
+    if (const DamageSite::Report again = site_.salvage(); !again.text.starts_with("ok: 0 repairs"))
+      return "D2 a second salvage finds more: " + again.text;
+    if (const std::string again = site_.start(); !again.empty()) return "D2 the Broker ends after a salvage: " + again;
+    return "";
+  }
+
+  // Dead letters that were on their way are in the outbox or in their source Topic.
+  bool was_stored(const std::string& topic, const std::string& body) const {
+    const std::string directory = topic.ends_with(".DLQ") ? "" : "topics/" + to_hex(topic) + "/";
+    return std::ranges::any_of(
+        files_, [&](const auto& file) { return file.first.starts_with(directory) && has_text(file.second, body); });
+  }
+
+  // Without its intent a dead letter stays in its Channel, from which it is moved again.
+  bool was_moving(const std::string& topic, const std::string& body) const {
+    const auto holds = [&](const auto& file) { return file.first.ends_with(".outbox") && has_text(file.second, body); };
+    return topic.ends_with(".DLQ") && std::ranges::any_of(files_, holds);
+  }
+
+  std::string compare(const std::string& topic, const std::set<std::string>& expected, const std::set<std::string>& got) const {
+    for (const std::string& body : got) {
+      if (expected.contains(body) || body == DamageSite::kFreshBody) continue;
+      if (!was_stored(topic, body)) return "D3 a body was delivered that was never stored";
+      if (!reported_ && !damage_.may_redeliver_silently(files_))
+        return "D5 a finished message came again, and nothing was reported";
+    }
+    if (damage_.changes_plain_json()) return "";
+    for (const std::string& body : expected) {
+      if (got.contains(body) || was_moving(topic, body)) continue;
+      if (body == DamageSite::kFreshBody) return "D6 a message that was published afterwards is not delivered";
+      if (!damage_.hits_segment() || !has_text(files_.at(damage_.path), body)) return "D4 a message outside the damage is lost";
+      if (!reported_ && !damage_.may_lose_silently(files_)) return "D5 a message is lost, and nothing was reported";
+    }
+    return "";
+  }
+
+  const DataFiles& files_;
+  const Damage& damage_;
+  DamageSite site_;
+  bool reported_ = false;
+};
+
+}  // namespace
+
+std::string run_damage_trials(const DataFiles& files, const DamageSetting& setting, Random draws, std::int64_t trials) {
+  // A Broker that crashed in its first start may have left no complete directory.
+  if (!files.contains("broker.meta")) return "";
+  DataFiles original = files;
+  if (draws.below(2) == 0) {
+    DamageSite site(files, setting);
+    if (!site.start().empty() || !site.stop()) return "the undamaged copy does not start and stop";
+    original = site.files();
+  }
+  DamageSite reference(original, setting);
+  if (const std::string ended = reference.start(); !ended.empty()) return "the undamaged copy does not start: " + ended;
+  const DamageSite::Drained expected = reference.drain(reference.channels());
+  for (std::int64_t i = 0; i < trials; ++i) {
+    const Damage damage = Damage::draw(original, draws);
+    const std::string finding = DamageTrial(original, damage, setting).run(expected);
+    if (!finding.empty()) return damage.text() + ": " + finding;
+  }
+  return "";
+}
+
+}  // namespace rq::sim

@@ -1,0 +1,29 @@
+// Trials in which one file of a data directory is damaged and a person follows the manual: start, scrub, and salvage when the
+// Broker reports damage. Consumers then drain every Channel, and the result is compared with that of an undamaged copy.
+//
+//  D1 `--verify` does not pass a directory that the Broker refuses, and a refusal names the damaged file or its directory.
+//  D2 After one salvage the Broker starts and passes a scrub, and a second salvage finds nothing.
+//  D3 Every delivered body was stored in that Topic.
+//  D4 Only damage to a segment loses messages, and only those in that segment.
+//  D5 A loss or a redelivery is reported, except in the cases that docs/storage.md lists as undetectable.
+//  D6 A message that is published afterwards reaches every Channel.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+
+#include "sim/broker/damage.h"
+
+namespace rq::sim {
+
+struct DamageSetting {
+  std::uint64_t seed = 0;
+  std::uint64_t feature_level = 1;
+  std::set<std::string> plants;
+};
+
+// Returns the first finding, or an empty string.
+std::string run_damage_trials(const DataFiles& files, const DamageSetting& setting, Random draws, std::int64_t trials);
+
+}  // namespace rq::sim
