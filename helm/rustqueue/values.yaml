@@ -11,8 +11,8 @@ operator:
   # One leads; another takes over within 30 s.
   replicas: 2
   image:
-    # With the name of your registry before it, if it has one.
-    repository: rustqueue-operator
+    # Empty means rustqueue-operator, in the registry of queue.image if that is named REGISTRY/rustqueue.
+    repository: ""
     # Empty means the version of the chart.
     tag: ""
     # Always, IfNotPresent or Never.

@@ -3,11 +3,11 @@
 
 Exit status 2 is wrong use. 1: the version is not the same everywhere, the tree has changes that are not committed, or something to be packed is missing or for another processor or version.
 """
-import argparse, gzip, hashlib, pathlib, platform, re, subprocess, sys, tarfile
+import argparse, gzip, hashlib, pathlib, platform, re, subprocess, sys, tarfile, tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "k8s" / "images"))
-import archive
+import archive, debian, libraries
 import version as versions
 
 PROGRAMS = ("rustqueued", "rustqueue-discovery", "rustqueue-proxy", "rustqueue-bench", "rustqueuectl", "rustqueue-console", "rustqueue-operator", "rustqueue-ledger")
@@ -59,16 +59,37 @@ def program(path: pathlib.Path, version: str, processor: str) -> bytes:
     return content
 
 
+def page(ui: pathlib.Path) -> dict[str, bytes]:
+    return {path.relative_to(ui).as_posix(): path.read_bytes() for path in sorted(ui.rglob("*")) if path.is_file()}
+
+
 def binaries(version: str, processor: str, programs: pathlib.Path, ui: pathlib.Path) -> bytes:
     layer, top = archive.Layer(), "rustqueue-%s/" % version
     for name in PROGRAMS:
         layer.add(top + "bin/" + name, tarfile.REGTYPE, 0o755, program(programs / name, version, processor))
-    for path in sorted(ui.rglob("*")):
-        if path.is_file():
-            layer.add(top + "console-ui/" + path.relative_to(ui).as_posix(), tarfile.REGTYPE, 0o644, path.read_bytes())
+    if libraries.root_for(processor).is_dir():
+        for name, content in libraries.bundle([programs / name for name in PROGRAMS], processor).items():
+            layer.add(top + name, tarfile.REGTYPE, 0o644, content)
+    else:
+        print("warning: this archive has no libraries, since %s does not exist" % libraries.root_for(processor), file=sys.stderr)
+    for name, content in page(ui).items():
+        layer.add(top + "console-ui/" + name, tarfile.REGTYPE, 0o644, content)
     for source, name in (("README.md", "README.md"), ("rustqueued.example.toml", "rustqueue.example.toml")):
         layer.add(top + name, tarfile.REGTYPE, 0o644, (ROOT / source).read_bytes())
     return layer.finish()
+
+
+def deb(version: str, processor: str, programs: pathlib.Path, ui: pathlib.Path) -> bytes:
+    contents = {name: program(programs / name, version, processor) for name in PROGRAMS}
+    return debian.package(version, PROCESSORS[processor], contents, page(ui), git("log", "-1", "--format=%ct").decode().strip())
+
+
+def images(version: str, processor: str, programs: pathlib.Path) -> dict[str, bytes]:
+    for name in PROGRAMS:
+        program(programs / name, version, processor)
+    with tempfile.TemporaryDirectory() as folder:
+        built(folder, "k8s/images/build", "--programs", str(programs.resolve()), "--into", folder)
+        return {"%s-%s-image-%s.tar" % (path.stem, version, processor): path.read_bytes() for path in sorted(pathlib.Path(folder).iterdir())}
 
 
 def chart() -> bytes:
@@ -82,15 +103,17 @@ def chart() -> bytes:
 def sums(out: pathlib.Path, version: str) -> None:
     wanted = ["rustqueue-%s%s" % (version, end) for end in ("-linux-x86_64.tar.gz", "-linux-aarch64.tar.gz", "-source.tar.gz", ".tgz")]
     there = [name for name in wanted if (out / name).is_file()]
-    write(out, "SHA256SUMS-" + version, "".join("%s  %s\n" % (hashlib.sha256((out / name).read_bytes()).hexdigest(), name) for name in there).encode())
+    further = sorted(path.name for pattern in ("rustqueue_%s_*.deb", "rustqueue*-%s-image-*.tar") for path in out.glob(pattern % version))
+    write(out, "SHA256SUMS-" + version, "".join("%s  %s\n" % (hashlib.sha256((out / name).read_bytes()).hexdigest(), name) for name in there + further).encode())
     if there != wanted:
         print("still missing: " + ", ".join(name for name in wanted if name not in there), file=sys.stderr)
 
 
 def command_line() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(prog="scripts/package", usage="scripts/package binaries V [OUT] x86_64|aarch64 [--programs FOLDER] [--ui FOLDER]\n"
+    parser = argparse.ArgumentParser(prog="scripts/package", usage="scripts/package binaries|deb V [OUT] x86_64|aarch64 [--programs FOLDER] [--ui FOLDER]\n"
+                                                                   "       scripts/package images V [OUT] [--programs FOLDER]\n"
                                                                    "       scripts/package common V [OUT]")
-    parser.add_argument("mode", choices=("binaries", "common"))
+    parser.add_argument("mode", choices=("binaries", "deb", "images", "common"))
     parser.add_argument("version", metavar="V")
     parser.add_argument("rest", nargs="*")
     parser.add_argument("--programs", type=pathlib.Path)
@@ -98,8 +121,10 @@ def command_line() -> argparse.Namespace:
     line = parser.parse_intermixed_args()
     if not re.fullmatch(versions.NUMBER, line.version):
         parser.error("\"%s\" is no version: major.minor.patch" % line.version)
-    line.processor = None
-    if line.mode == "binaries":
+    line.processor = platform.machine()
+    if line.mode == "images" and line.ui:
+        parser.error("the images take the page from build/ui, not from --ui")
+    if line.mode in ("binaries", "deb"):
         line.processor = line.rest.pop() if line.rest else "none"
         if line.processor not in PROCESSORS:
             parser.error("the last word is the architecture, %s, not \"%s\"" % (" or ".join(PROCESSORS), line.processor))
@@ -107,6 +132,25 @@ def command_line() -> argparse.Namespace:
         parser.error("one folder for the assets, not %s" % " ".join(line.rest))
     line.out = pathlib.Path(line.rest[0]) if line.rest else ROOT / "build" / "assets"
     return line
+
+
+def assets(line: argparse.Namespace) -> dict[str, bytes]:
+    if line.mode == "common":
+        source = git("-c", "tar.umask=0022", "archive", "--format=tar", "--prefix=rustqueue-%s/" % line.version, "HEAD")
+        return {"rustqueue-%s-source.tar.gz" % line.version: packed(source), "rustqueue-%s.tgz" % line.version: packed(chart())}
+    cross = platform.machine() != line.processor
+    if line.programs is None and cross and line.processor != "aarch64":
+        fail("programs for %s are built on such a machine, not on %s; --programs takes them from a folder" % (line.processor, platform.machine()))
+    ui = line.ui or built("build/ui", "scripts/ui", "build")
+    if not (ui / "index.html").is_file():
+        fail("no page of the Console in %s: index.html is missing" % ui)
+    programs = line.programs or built("build/package-aarch64/bin" if cross else "build/package/bin", "scripts/release/programs",
+                                      *(["--aarch64"] if cross else []), *PROGRAMS)
+    if line.mode == "images":
+        return images(line.version, line.processor, programs)
+    if line.mode == "deb":
+        return {"rustqueue_%s_%s.deb" % (line.version, PROCESSORS[line.processor]): deb(line.version, line.processor, programs, ui)}
+    return {"rustqueue-%s-linux-%s.tar.gz" % (line.version, line.processor): packed(binaries(line.version, line.processor, programs, ui))}
 
 
 def main() -> None:
@@ -117,22 +161,10 @@ def main() -> None:
     changed = git("diff", "--name-only", "HEAD").decode().split()
     if changed:
         fail("a release is made of a commit, and these files differ from it: " + ", ".join(changed))
-    if line.mode == "common":
-        source = git("-c", "tar.umask=0022", "archive", "--format=tar", "--prefix=rustqueue-%s/" % line.version, "HEAD")
-        made = {"rustqueue-%s-source.tar.gz" % line.version: source, "rustqueue-%s.tgz" % line.version: chart()}
-    else:
-        if line.programs is None and platform.machine() != line.processor:
-            fail("programs for %s are built on such a machine, not on %s; --programs takes them from a folder" % (line.processor, platform.machine()))
-        if line.ui is None:
-            line.ui = built("build/ui", "scripts/ui", "build")
-        if not (line.ui / "index.html").is_file():
-            fail("no page of the Console in %s: index.html is missing" % line.ui)
-        if line.programs is None:
-            line.programs = built("build/package/bin", "scripts/release/programs", *PROGRAMS)
-        made = {"rustqueue-%s-linux-%s.tar.gz" % (line.version, line.processor): binaries(line.version, line.processor, line.programs, line.ui)}
+    made = assets(line)
     line.out.mkdir(parents=True, exist_ok=True)
-    for name, tar in made.items():
-        write(line.out, name, packed(tar))
+    for name, content in made.items():
+        write(line.out, name, content)
     sums(line.out, line.version)
 
 

@@ -12,6 +12,7 @@ FIELDS = (
     ("helm/rustqueue/Chart.yaml", "appVersion", r"^appVersion: *(\S+)"),
     ("k8s/operator.yaml", "image of the operator", r"image: *\S*rustqueue-operator:(\S+)"),
     ("docs/operations/kubernetes.md", "images", r"rustqueue(?:-operator)?:(%s)" % NUMBER),
+    ("docs/install.md", "version in the commands", r"^V=(\S+)"),
     ("README.md", "current release", r"^- \*\*Release\*\*: \[([^]]+)\]"),
 )
 # Empty in the chart's values means the version of the chart.

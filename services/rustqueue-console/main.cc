@@ -1,4 +1,6 @@
 // rustqueue-console: reads its flags and runs the Console on the real ports.
+#include <filesystem>
+
 #include "core/base/hex.h"
 #include "io/real/process.h"
 #include "services/program/run.h"
@@ -7,6 +9,16 @@
 
 namespace {
 
+// An archive or `cmake --install` puts the page beside the program's directory. That page belongs to this program, so it goes
+// before the one in the default directory.
+std::string installed_page(const std::string& otherwise) {
+  std::error_code ignored;
+  const std::filesystem::path prefix = std::filesystem::read_symlink("/proc/self/exe", ignored).parent_path().parent_path();
+  for (const char* folder : {"console-ui", "share/rustqueue-console"})
+    if (!prefix.empty() && std::filesystem::exists(prefix / folder / "index.html", ignored)) return prefix / folder;
+  return otherwise;
+}
+
 int run(int argc, char** argv) {
   using namespace rq;
   const auto line = service::parse_console_line(argc, argv);
@@ -14,6 +26,7 @@ int run(int argc, char** argv) {
   const auto& given = std::get<service::ConsoleLine>(line);
   auto options = service::console_options(given);
   if (!options) return service::fail(options.error());
+  if (given.folder == service::ConsoleLine().folder) options->folder = installed_page(given.folder);
   if (options->management)
     for (int i = 0; i < 4; ++i) options->management->seed += hex16(real::entropy());
   return service::serve({"rustqueue-console", given.log_format},

@@ -10,7 +10,8 @@ import argparse, json, os, pathlib, platform, re, shutil, struct, subprocess, sy
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 UI = "services/rustqueue-console/ui"
-READ = ("CMakeLists.txt", "README.md", "rustqueued.example.toml", "helm", "k8s/operator.yaml", "k8s/images/archive.py", "docs/operations/kubernetes.md", "docs/releases", "scripts",
+READ = ("CMakeLists.txt", "README.md", "rustqueued.example.toml", "helm", "k8s/operator.yaml", "k8s/images/archive.py", "docs/operations/kubernetes.md", "docs/releases", "scripts", "packaging",
+        "docs/operations/rustqueued.service", "docs/install.md",
         UI + "/package.json", UI + "/package-lock.json")
 VERSION = re.search(r"project\(rustqueue VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[1]
 SEVEN = ("rustqueued", "rustqueue-discovery", "rustqueue-proxy", "rustqueue-bench", "rustqueuectl", "rustqueue-console", "rustqueue-operator")
@@ -89,7 +90,7 @@ def l24_the_assets(bench):
             need(all(entry.name.startswith(top) for entry in files.values()), "one folder at the top")
             need(sorted(name for name in files if name.startswith("bin/")) == sorted("bin/" + name for name in PROGRAMS), "programs: %s" % sorted(files))
             need({entry.mode for name, entry in files.items() if name.startswith("bin/")} == {0o755}, "programs are executable")
-            rest = {name for name in files if not name.startswith(("bin/", "console-ui/"))}
+            rest = {name for name in files if not name.startswith(("bin/", "lib/rustqueue/", "console-ui/"))}
             need(rest == {"README.md", "rustqueue.example.toml"} and "console-ui/index.html" in files, "beside the programs: %s" % sorted(rest))
             need({files[name].mode for name in (*rest, "console-ui/index.html")} == {0o644}, "other files are not")
             heads = {struct.unpack("<H", tar.extractfile(files["bin/" + name]).read(20)[18:])[0] for name in PROGRAMS}
@@ -99,6 +100,9 @@ def l24_the_assets(bench):
     unpacked = bench.folder / "unpacked" / top
     for name in PROGRAMS:
         need(good([unpacked / "bin" / name, "--version"], unpacked).split() == [name, VERSION], "%s --version" % name)
+    loaded = good(["ldd", unpacked / "bin" / "rustqueuectl", unpacked / "bin" / "rustqueued"], unpacked)
+    from_host = {name for name, path in re.findall(r"(\S+) => (\S+)", loaded) if not path.startswith(str(unpacked))}
+    need(from_host <= {"libc.so.6", "libm.so.6"}, "the archive lacks %s" % from_host)
     need("is valid" in good([unpacked / "bin" / "rustqueued", "--check-config", "--config", "rustqueue.example.toml"], unpacked), "the example configuration")
     with tarfile.open(out / names[3]) as tar:
         need(top + "CMakeLists.txt" in tar.getnames(), "sources: %s" % tar.getnames()[:5])
@@ -168,7 +172,8 @@ def refusals(bench):
             (("binaries", VERSION, none, platform.machine(), *ui, "--programs", bench.programs[OTHER]), 1, "not for " + platform.machine()),
             (("binaries", VERSION, none, OTHER, *ui, "--programs", of_another), 1, "rustqueued is not of version"),
             (("binaries", VERSION, none, OTHER, *ui, "--programs", planted), 1, "rustqueue-operator contains planted bugs"),
-            (("binaries", VERSION, none, OTHER, *ui), 1, "are built on such a machine")):
+            (("deb", VERSION, none, OTHER, *ui, "--programs", planted), 1, "rustqueue-operator contains planted bugs"),
+            (("images", VERSION, none, *ui), 2, "build/ui")):
         status, said = bench.package(*arguments)
         need(status == wanted and why in said, "%s: %d, %s" % (" ".join(map(str, arguments)), status, said))
     with open(bench.tree / "README.md", "a") as file:

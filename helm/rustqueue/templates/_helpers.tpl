@@ -17,7 +17,8 @@
 {{- end -}}
 
 {{- define "rustqueue.operatorImage" -}}
-{{- printf "%s:%s" .Values.operator.image.repository (default .Chart.AppVersion .Values.operator.image.tag) -}}
+{{- $beside := regexFind "^.*/rustqueue[:@]" (printf "%s:" .Values.queue.image) | trimSuffix ":" | trimSuffix "@" | default "rustqueue" -}}
+{{- printf "%s:%s" (default (printf "%s-operator" $beside) .Values.operator.image.repository) (default .Chart.AppVersion .Values.operator.image.tag) -}}
 {{- end -}}
 
 {{- define "rustqueue.labels" -}}

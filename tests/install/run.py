@@ -1,0 +1,134 @@
+#!/usr/bin/env python3
+"""Installs a release in bare chroots by pasting the blocks of docs/install.md, and uses what was installed.
+
+    run.py [--assets build/assets] [--only NAME...]
+
+It needs root, debootstrap and qemu-user, and the assets of scripts/package: both archives and the Debian package.
+"""
+import argparse, contextlib, hashlib, os, pathlib, platform, re, subprocess, sys, tarfile, tempfile, time, urllib.request
+
+import chroot
+from chroot import ROOT, need
+
+sys.path.insert(0, str(ROOT / "tests" / "fixtures"))
+import check
+
+VERSION = re.search(r"project\(rustqueue VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[1]
+BLOCKS = dict(re.findall(r"^## (.*?)\n.*?^```sh\n(.*?)^```$", (ROOT / "docs/install.md").read_text(), re.M | re.S))
+INSIDE = "RUSTQUEUE_INSTALL_TEST"
+
+
+def survives_sigkill(broker, folder):
+    bodies = [b"message %d" % i for i in range(1000)]
+    start = lambda: check.Server(broker + " --config {config}", folder / "data", 1, 1).wait_ready()
+    server = start()
+    try:
+        with check.Nsq(server.tcp) as producer:
+            for at in range(0, len(bodies), 10):
+                producer.mpub("t", bodies[at:at + 10])
+        server.kill()
+        server = start()
+        got = [message[3] for message in check.consume(server.tcp, "t", "c", len(bodies))]
+        missing = {hashlib.sha256(body).hexdigest() for body in bodies}.difference(got)
+        need(not missing, "%d of %d messages are missing" % (len(missing), len(bodies)))
+    finally:
+        server.kill()
+
+
+def finds_its_page(console):
+    port = check.free_port(None)
+    process = subprocess.Popen([*console.split(), "--brokers", "127.0.0.1:%d" % check.free_port(None), "--address", "127.0.0.1:%d" % port],
+                               stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    try:
+        deadline, page = time.monotonic() + 60, ""
+        while "<script" not in page:
+            need(process.poll() is None and time.monotonic() < deadline, "the Console serves no page: " + page[:200])
+            with contextlib.suppress(OSError):
+                page = urllib.request.build_opener(urllib.request.ProxyHandler({})).open("http://127.0.0.1:%d/" % port, timeout=10).read().decode()
+            time.sleep(0.05)
+    finally:
+        process.kill()
+        process.wait()
+
+
+def use(system, programs, folder, user="root"):
+    (folder / "work").mkdir(mode=0o777)
+    (folder / "work").chmod(0o777)
+    system.share(folder / "work")
+    inside = "chroot --userspec=%s %s %s/" % (user, system.root, programs)
+    survives_sigkill(inside + "rustqueued", folder / "work")
+    finds_its_page(inside + "rustqueue-console")
+    printed = system.paste(BLOCKS["First run"], offline=True)
+    need("hello" in printed.splitlines(), "the first run prints no message: " + printed[-1000:])
+
+
+def archive(suite):
+    def install(assets, folder):
+        with contextlib.closing(chroot.Chroot(suite, folder)) as system:
+            system.share(assets)
+            system.paste(BLOCKS["Archive"], assets, offline=True)
+            use(system, "/opt/rustqueue/bin", folder)
+    return install
+
+
+def debian_package(assets, folder):
+    with contextlib.closing(chroot.Chroot("bookworm", folder)) as system:
+        system.share(assets)
+        system.paste(BLOCKS["Debian package"], assets)
+        unit = (system.root / "lib/systemd/system/rustqueued.service").read_text()
+        need("ExecStart=/usr/bin/rustqueued --config /etc/rustqueue/rustqueue.toml" in unit and "User=rustqueue" in unit, unit)
+        need(system.paste("stat -c '%U %a' /var/lib/rustqueue").split() == ["rustqueue", "700"], "the data directory is not the Broker's alone")
+        use(system, "/usr/bin", folder, "rustqueue")
+        system.paste("touch /var/lib/rustqueue/FORMAT; dpkg --purge rustqueue; test -e /var/lib/rustqueue/FORMAT; test ! -e /usr/bin/rustqueued")
+
+
+def source(_, folder):
+    """The compiler's cache of this machine saves the compiling where the same sources were compiled before."""
+    with contextlib.closing(chroot.Chroot("bookworm", folder)) as system:
+        chroot.run(["git", "clone", "--quiet", ROOT.as_uri(), system.root / "src"])
+        cache = pathlib.Path(os.environ.get("CCACHE_DIR", folder / "ccache"))
+        cache.mkdir(exist_ok=True)
+        system.share(cache)
+        ccache = {name: value for name, value in os.environ.items() if name.startswith("CCACHE_")} | {"CCACHE_BASEDIR": "/src"}
+        system.paste(BLOCKS["From source"], "/src", CMAKE_BUILD_PARALLEL_LEVEL=str(os.cpu_count()), **ccache)
+        system.paste("rm -r /src")
+        use(system, "/usr/local/bin", folder)
+
+
+def aarch64(assets, folder):
+    """The cross compiler's folder has the C library, and no other library that the programs need but the compiler's own."""
+    with tarfile.open(assets / ("rustqueue-%s-linux-aarch64.tar.gz" % VERSION)) as tar:
+        tar.extractall(folder)
+    emulator = "" if platform.machine() == "aarch64" else "qemu-aarch64 -L /usr/aarch64-linux-gnu "
+    programs = folder / ("rustqueue-" + VERSION) / "bin"
+    for program in programs.iterdir():
+        need(chroot.run([*emulator.split(), program, "--version"]).split() == [program.name, VERSION], program.name)
+    survives_sigkill("%s%s/rustqueued" % (emulator, programs), folder)
+    finds_its_page("%s%s/rustqueue-console" % (emulator, programs))
+
+
+CHECKS = {"archive-debian-12": archive("bookworm"), "archive-debian-13": archive("trixie"), "debian-package": debian_package, "source": source, "aarch64": aarch64}
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--assets", type=pathlib.Path, default=ROOT / "build" / "assets")
+    parser.add_argument("--only", nargs="+", choices=CHECKS, default=list(CHECKS))
+    args = parser.parse_args()
+    if INSIDE not in os.environ:
+        os.execvpe("unshare", ["unshare", "--mount", sys.executable, *sys.argv], {**os.environ, INSIDE: "1"})
+    failed = 0
+    for name in args.only:
+        with tempfile.TemporaryDirectory(prefix="rustqueue-install-") as folder:
+            try:
+                CHECKS[name](args.assets.resolve(), pathlib.Path(folder))
+                print("ok   " + name, flush=True)
+            except (AssertionError, check.Mismatch, OSError) as error:
+                failed += 1
+                print("FAIL %s: %s" % (name, error), flush=True)
+    print("%d passed, %d failed" % (len(args.only) - failed, failed))
+    return 1 if failed else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

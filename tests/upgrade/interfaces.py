@@ -1,0 +1,120 @@
+"""Every flag, variable, configuration key, route, JSON key, metric, chart value and CRD field of a release still exists."""
+import contextlib, json, re, subprocess, time, urllib.error, urllib.request
+
+import yaml
+
+import check
+from stored_data import start
+from versions import ROOT, need, nothing_lost, output
+
+PROGRAMS = ("rustqueued", "rustqueue-discovery", "rustqueue-proxy", "rustqueue-console", "rustqueue-operator", "rustqueuectl")
+NSQ_ROUTES = ("/ping", "/info", "/lookup?topic=t", "/topics", "/channels?topic=t", "/nodes", "/metrics", "/v1/health")
+BROKER_ROUTES = (*NSQ_ROUTES, "/stats?format=json", "/v1/stats", "/v1/drain", "/v1/registry", "/v1/registry/head", "/v1/capabilities", "/v1/observe",
+                 "/v1/observe/head", "/config/nsqlookupd_tcp_addresses")
+
+
+def help_words(program, *command):
+    """The flags, variables and subcommands that --help shows, down through the subcommands."""
+    text = output(program, *command, "--help")
+    names = [name for option in re.findall(r"^  (-[\w,-]+)", text, re.M) for name in option.split(",")]
+    words = {(*command, word) for word in names + re.findall(r"Env:(\w+)", text)}
+    listed = re.findall(r"^  ([a-z][a-z-]*) ", "".join(re.findall(r"^[A-Z].*ommands.*:\n((?:  .*\n)*)", text, re.M)), re.M)
+    return words.union(*(help_words(program, *command, name) for name in listed if len(command) < 2))
+
+
+def flags(versions, _):
+    for program in filter(versions.had, PROGRAMS):
+        nothing_lost(help_words(versions.old / program), help_words(versions.new / program), "flags of " + program)
+
+
+def configuration(versions, folder):
+    example = versions.old_file("rustqueued.example.toml")
+    (folder / "old.toml").write_text(example)
+    output(versions.new / "rustqueued", "--check-config", "--config", folder / "old.toml")
+    keys = lambda text: re.findall(r"^#? ?(\w+) = ", text, re.M)
+    nothing_lost(keys(example), keys((ROOT / "rustqueued.example.toml").read_text()), "configuration keys")
+
+
+def shape(value, path=""):
+    if isinstance(value, dict):
+        return {path + " object"}.union(*(shape(item, path + "." + key) for key, item in value.items()))
+    if isinstance(value, list):
+        return {path + " array"}.union(*(shape(item, path + "[]") for item in value))
+    return {path + " " + ("number" if type(value) in (int, float) else type(value).__name__)}
+
+
+def facts(port, route):
+    try:
+        response = urllib.request.build_opener(urllib.request.ProxyHandler({})).open("http://127.0.0.1:%d%s" % (port, route), timeout=30)
+    except urllib.error.HTTPError as error:
+        response = error
+    text, found = response.read().decode(), {"status %d" % response.status}
+    if route == "/metrics":
+        found |= set(re.findall(r"^# TYPE (.*)", text, re.M))
+        found |= {name + " " + label for name, labels in re.findall(r"^(\w+)\{(.*)\}", text, re.M) for label in re.findall(r'(\w+)="', labels)}
+    elif text.startswith(("{", "[")):
+        found |= shape(json.loads(text))
+    return {route + " " + fact for fact in found}
+
+
+@contextlib.contextmanager
+def serving(port, ready, *argv):
+    process = subprocess.Popen(argv, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    try:
+        deadline = time.monotonic() + 60
+        while True:
+            with contextlib.suppress(OSError):
+                if ready[0] + ready[1] in facts(port, ready[0]):
+                    break
+            need(process.poll() is None and time.monotonic() < deadline, "%s does not get ready" % argv[0])
+            time.sleep(0.05)
+        yield
+    finally:
+        process.kill()
+        process.wait()
+
+
+def answers_of(programs, folder, cluster):
+    folder.mkdir()
+    found = set()
+    add = lambda name, port, routes: found.update(name + " " + fact for route in routes for fact in facts(port, route))
+    with contextlib.ExitStack() as running:
+        broker = start(programs / "rustqueued", folder / "data", config={"node": {"broadcast_address": "127.0.0.1"}})
+        running.callback(broker.kill)
+        consumer = running.enter_context(check.Nsq(broker.tcp))
+        consumer.subscribe("t", "c", 1)
+        broker.post("/mpub?topic=t", b"one\ntwo")
+        consumer.message()
+        add("Broker", broker.http, BROKER_ROUTES)
+        if cluster:
+            discovery, tcp, http = (check.free_port(None) for _ in range(3))
+            running.enter_context(serving(discovery, ("/lookup?topic=t", " .producers[] object"), programs / "rustqueue-discovery",
+                                          "--address", "127.0.0.1:%d" % discovery, "--brokers", "127.0.0.1:%d" % broker.http))
+            add("discovery", discovery, (*NSQ_ROUTES, "/v1/brokers", "/v1/publishers", "/v1/publishers/head"))
+            running.enter_context(serving(http, ("/v1/health", " status 200"), programs / "rustqueue-proxy", "--tcp-address", "127.0.0.1:%d" % tcp,
+                                          "--http-address", "127.0.0.1:%d" % http, "--discovery-urls", "http://127.0.0.1:%d" % discovery))
+            add("proxy", http, ("/ping", "/v1/health", "/metrics", "/info", "/stats?format=json"))
+    return found
+
+
+def routes_and_metrics(versions, folder):
+    cluster = versions.had("rustqueue-proxy")
+    nothing_lost(answers_of(versions.old, folder / "old", cluster), answers_of(versions.new, folder / "new", cluster), "answers")
+
+
+def fields(schema, path=""):
+    """Each field of a JSON schema with its type, and each value that an enumeration allows."""
+    found = {"%s %s" % (path, schema.get("type")), *("%s = %s" % (path, value) for value in schema.get("enum", ()))}
+    children = {**schema.get("properties", {}), **({"[]": schema["items"]} if "items" in schema else {})}
+    return found.union(*(fields(child, path + "." + name) for name, child in children.items()))
+
+
+def chart(versions, folder):
+    names = output("git", "-C", ROOT, "ls-tree", "-r", "--name-only", versions.commit, "k8s/crds").split()
+    for name in names:
+        schema = lambda text: yaml.safe_load(text)["spec"]["versions"][0]["schema"]["openAPIV3Schema"]
+        nothing_lost(fields(schema(versions.old_file(name))), fields(schema((ROOT / name).read_text())), "fields of " + name)
+    name = "helm/rustqueue/values.schema.json"
+    nothing_lost(fields(json.loads(versions.old_file(name))), fields(json.loads((ROOT / name).read_text())), "chart values")
+    (folder / "values.yaml").write_text(versions.old_file("helm/rustqueue/values.yaml"))
+    output("helm", "template", "rustqueue", ROOT / "helm/rustqueue", "--values", folder / "values.yaml")

@@ -1,0 +1,91 @@
+"""What one version stored opens whole in the other, and in the first again afterwards."""
+import hashlib, pathlib, subprocess, time
+
+import check
+from versions import need, output
+
+
+def start(program, data, level=1, config=None):
+    config = check.merge({"limits": {"connection_delivery_inflight_bytes": 100 << 20}}, config)  # Feature level 2 needs this.
+    server = check.Server("%s --config {config}" % program, data, 1, level, config).wait_ready()
+    deadline = time.monotonic() + 120
+    while server.get("/v1/health")[0] != 200:
+        need(time.monotonic() < deadline, "%s does not open the directory: %s" % (program, server.tail()))
+        time.sleep(0.02)
+    return server
+
+
+def work(server, name):
+    """Publishes 300 messages. Channel `some` finishes every second message that it gets. Returns what was published and finished."""
+    bodies = [b"%s %d " % (name, i) + b"x" * 200 for i in range(300)]
+    with check.Nsq(server.tcp) as producer:
+        producer.mpub("t", bodies[:200])
+        for body in bodies[200:]:
+            producer.pub("t", body)
+        producer.pub("t", b"deferred by " + name, 3_600_000)
+        producer.pub("unrouted", name)
+    finished = set()
+    with check.Nsq(server.tcp) as consumer:
+        consumer.subscribe("t", "some", 1000)
+        for i in range(200):
+            id_, _, _, body = consumer.message()
+            if i % 2:
+                consumer.fin(id_)
+                finished.add(body)
+        consumer.body("PUB t", b"marker of " + name)  # Its answer shows that the Broker has read the FINs.
+        while (frame := consumer.frame()) != (0, b"OK"):
+            need(frame and frame[0] == 2, "PUB: %r" % (frame,))
+    # The Broker confirms a pause only after the Channel's earlier commands are durable.
+    server.post("/channel/pause?topic=t&channel=some")
+    server.post("/channel/unpause?topic=t&channel=some")
+    return {*bodies, b"marker of " + name}, finished
+
+
+def carried(first, second, folder, level, clean):
+    published, finished, data = set(), set(), folder / "data"
+    small = {"storage": {"max_segment_bytes": 66_000}, "queue": {"max_message_bytes": 65_000}, "limits": {"max_body_bytes": 65_000}}
+    for turn, program in enumerate((first, second)):
+        server = start(program, data, level, small)
+        try:
+            for channel in ("all", "some") if turn == 0 else ():
+                server.post("/topic/create?topic=t")
+                server.post("/channel/create?topic=t&channel=" + channel)
+            more, done = work(server, b"turn %d" % turn)
+            published, finished = published | more, finished | done
+            need(not clean or server.terminate() == 0, "no clean stop: " + server.tail())
+        finally:
+            server.kill()
+    server = start(first, data, level, small)
+    try:
+        for topic, channel, wanted in (("t", "all", published), ("t", "some", published - finished), ("unrouted", "c", {b"turn 0", b"turn 1"})):
+            wanted = {hashlib.sha256(body).hexdigest() for body in wanted}
+            got = {message[3] for message in check.consume(server.tcp, topic, channel, len(wanted))}
+            need(got == wanted, "%s/%s: %d missing, %d too many" % (topic, channel, len(wanted - got), len(got - wanted)))
+        need(server.stats()["t"]["channels"]["all"]["deferred_count"] == 2, "deferred messages are missing")
+    finally:
+        server.kill()
+
+
+def data_directories(versions, folder):
+    old, new = versions.old / "rustqueued", versions.new / "rustqueued"
+    for number, (order, level, clean) in enumerate((order, level, clean) for order in ((old, new), (new, old)) for level in (1, 2) for clean in (True, False)):
+        (folder / str(number)).mkdir()
+        carried(*order, folder / str(number), level, clean)
+
+
+def contents(program, data):
+    return [line for line in output(program, "--verify", data).splitlines() if line.startswith(("topic ", "channel "))]
+
+
+def directories_of_seeds(versions, folder):
+    """Both versions read the same Topics and Channels from what a crash in the simulator left, also after each has repaired it."""
+    old, new = versions.old / "rustqueued", versions.new / "rustqueued"
+    plan = "rot_ms=0 damages=0 policy_gap_ms=0 feature_level=2"
+    subprocess.run([versions.simulator, "--seeds", "1..20", "--set", plan, "--export", folder], stdout=subprocess.DEVNULL, check=True)
+    directories = sorted(pathlib.Path(folder).glob("*/data"))
+    need(len(directories) == 40, "the simulator exported %d directories" % len(directories))
+    for number, data in enumerate(directories):
+        for program in (old, new) if number % 4 < 2 else (new, old):
+            need(contents(old, data) == contents(new, data), "%s: the versions read different contents" % data.parent.name)
+            start(program, data, 2).kill()
+        need(contents(old, data) == contents(new, data), "%s: the versions read different contents in the end" % data.parent.name)

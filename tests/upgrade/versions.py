@@ -1,0 +1,34 @@
+"""The two versions under test."""
+import dataclasses, pathlib, subprocess
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+
+
+@dataclasses.dataclass(frozen=True)
+class Versions:
+    commit: str
+    old: pathlib.Path  # the folder with the programs of that commit
+    new: pathlib.Path
+    simulator: pathlib.Path
+
+    def old_file(self, name):
+        return output("git", "-C", ROOT, "show", "%s:%s" % (self.commit, name))
+
+    def had(self, program):
+        return (self.old / program).exists()
+
+
+def need(condition, what):
+    if not condition:
+        raise AssertionError(what)
+
+
+def output(*argv):
+    done = subprocess.run(list(map(str, argv)), stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=120)
+    need(done.returncode == 0, "%s: %s" % (" ".join(map(str, argv)), (done.stdout + done.stderr)[-600:]))
+    return done.stdout
+
+
+def nothing_lost(old, new, what):
+    need(old, "the released version shows no " + what)
+    need(set(old) <= set(new), "%s that are gone: %s" % (what, sorted(set(old) - set(new))))

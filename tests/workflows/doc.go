@@ -1,0 +1,2 @@
+// Package workflows pins the version of actionlint that checks .github/workflows.
+package workflows
