@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <tuple>
 #include <utility>
 
 #include "core/base/json_writer.h"
@@ -42,7 +43,7 @@ class Clients final : public wire::Rows<Client> {
 
 struct Holding {
   std::string name;
-  std::uint64_t depth = 0, in_flight = 0, deferred = 0;
+  std::uint64_t depth = 0, in_flight = 0, deferred = 0, timeouts_since_finish = 0;
   bool paused = false, blocked = false;
   std::vector<Client> clients;
 };
@@ -54,6 +55,7 @@ class Holdings final : public wire::Rows<Holding> {
     add("depth", numbers_[0]);
     add("in_flight_count", numbers_[1]);
     add("deferred_count", numbers_[2]);
+    add("timeouts_since_finish", numbers_[3]);
     add("paused", flags_[0]);
     add("blocked_by_ack_window", flags_[1]);
     add("clients", clients_);
@@ -63,7 +65,8 @@ class Holdings final : public wire::Rows<Holding> {
  private:
   void begin() override { clients_.into(current_.clients); }
   JsonText name_{current_.name};
-  JsonUnsigned numbers_[3] = {JsonUnsigned(current_.depth), JsonUnsigned(current_.in_flight), JsonUnsigned(current_.deferred)};
+  JsonUnsigned numbers_[4] = {JsonUnsigned(current_.depth), JsonUnsigned(current_.in_flight), JsonUnsigned(current_.deferred),
+                              JsonUnsigned(current_.timeouts_since_finish)};
   JsonBool flags_[2] = {JsonBool(current_.paused), JsonBool(current_.blocked)};
   Clients clients_;
 };
@@ -103,6 +106,7 @@ struct Owner {
 
 // Why messages wait on this Broker. Its clients are those of this Channel.
 std::string_view reason_of(const Stored& topic, const Holding& channel, std::uint64_t waiting) {
+  if (channel.in_flight > 0 && channel.timeouts_since_finish > 0) return "timing_out";
   if (waiting == 0) return channel.in_flight > 0 ? "flowing" : channel.deferred > 0 ? "only_deferred" : "empty";
   if (topic.paused) return "topic_paused";
   if (channel.paused) return "channel_paused";
@@ -148,6 +152,19 @@ std::optional<Owner> read_owner(const StatsAnswer& answer, std::string_view topi
   return std::nullopt;
 }
 
+std::uint64_t paused_of(const std::vector<Owner>& owners) {
+  return static_cast<std::uint64_t>(std::ranges::count_if(owners, &Owner::paused));
+}
+
+// A silent Broker may hold any backlog. Otherwise timeouts decide, and then the owner with the most unfinished messages.
+std::string_view reason_of_all(const std::vector<Owner>& owners) {
+  if (owners.empty() || !std::ranges::all_of(owners, &std::string::empty, &Owner::error)) return "unknown";
+  if (std::ranges::count(owners, std::string_view("timing_out"), &Owner::why) > 0) return "timing_out";
+  if (const std::uint64_t paused = paused_of(owners); paused > 0 && paused < owners.size()) return "partly_paused";
+  const auto backlog_of = [](const Owner& owner) { return std::tuple(owner.waiting, owner.in_flight, owner.deferred); };
+  return std::ranges::max_element(owners, {}, backlog_of)->why;
+}
+
 void keep_busiest(std::vector<Client>& clients) {
   std::stable_sort(clients.begin(), clients.end(), [](const Client& a, const Client& b) { return a.in_flight > b.in_flight; });
   if (clients.size() > kRowsMax) clients.erase(clients.begin() + kRowsMax, clients.end());
@@ -186,14 +203,11 @@ ClientsText clients_json(std::string_view topic, std::string_view channel, std::
     keep_busiest(clients);
     if (owner) owners.push_back(std::move(*owner));
   }
-  // The Broker with most waiting says why.
-  const Owner* worst = nullptr;
   for (const Owner& owner : owners) {
     all.waiting += owner.waiting;
     all.in_flight += owner.in_flight;
     all.deferred += owner.deferred;
     all.clients += owner.clients;
-    if (owner.error.empty() && (worst == nullptr || owner.waiting > worst->waiting)) worst = &owner;
   }
   ClientsText out;
   out.found = !owners.empty();
@@ -203,7 +217,13 @@ ClientsText clients_json(std::string_view topic, std::string_view channel, std::
   json.key("complete").value(complete).key("errors").begin_array();
   for (const Owner& owner : owners)
     if (!owner.error.empty()) json.value(std::string(owner.broker) + ": " + owner.error);
-  json.end_array().key("why").value(worst == nullptr ? "unknown" : worst->why).key("waiting").value(all.waiting);
+  json.end_array()
+      .key("why")
+      .value(reason_of_all(owners))
+      .key("paused_owners")
+      .value(paused_of(owners))
+      .key("waiting")
+      .value(all.waiting);
   json.key("in_flight").value(all.in_flight).key("deferred").value(all.deferred).key("client_count").value(all.clients);
   json.key("owners").begin_array();
   for (const Owner& owner : owners) put_owner(json, owner);

@@ -24,7 +24,7 @@ Console::Console(io::Host& host, Options options)
       sender_(server_),
       source_(host, options_.name, options_.brokers, options_.queue),
       poller_(host, options_.refresh_ns),
-      pages_(host, samples_of(options_), fmt::format("{:x}", host.random.next())),
+      pages_(host, samples_of(options_), fmt::format("{:x}", host.random.next()), options_.grace_seconds),
       files_(host, options_.folder),
       inquiries_(host) {
   if (options_.token_file) token_.emplace(*options_.token_file);
@@ -77,14 +77,13 @@ Instant Console::next_deadline() const {
       std::min({server_.next_deadline(), source_.next_deadline(), poller_.next_deadline(), inquiries_.next_deadline()});
   if (management_) next = std::min(next, management_->manager().next_deadline());
   if (stop_by_) return std::min(next, *stop_by_);
-  return step_ == Step::waiting ? std::min(next, next_round_) : next;
+  return step_ == Step::waiting ? std::min(next, round_due()) : next;
 }
 
 // --- the round
 
 void Console::go_on(Now now) {
-  if (step_ == Step::waiting && management_ && management_->manager().hurries())
-    next_round_ = std::min(next_round_, round_began_ + kHurryNs);
+  if (step_ == Step::waiting) next_round_ = round_due();
   if (step_ == Step::waiting && now.mono >= next_round_) begin_round(now);
   if (step_ == Step::looking && !source_.asking()) {
     if (source_.failure().empty()) {
@@ -96,6 +95,11 @@ void Console::go_on(Now now) {
   if (step_ == Step::token_read) begin_polls(now);
   if (step_ == Step::polling && !polling()) draw(now, {});
   if (step_ == Step::drawing && !pages_.taking()) end_round(now);
+}
+
+Instant Console::round_due() const {
+  const bool hurries = management_ && management_->manager().hurries();
+  return hurries ? std::min(next_round_, round_began_ + kHurryNs) : next_round_;
 }
 
 bool Console::polling() const { return poller_.asking() || (management_ && management_->manager().probing()); }
@@ -129,6 +133,7 @@ void Console::begin_polls(Now now) {
     if (!source_.has_predecessor()) fences = management_->manager().fences();
   }
   fences_ = fences == nullptr ? 0 : fences->serial;
+  if (management_ && management_->manager().needs_fresh_round()) poller_.expire_catalogs();
   poller_.begin(source_.site().places, token_ ? *token_->token() : std::string(), fences, now);
 }
 

@@ -37,6 +37,7 @@ struct Options {
   bool management_wanted = false;                       // it is told where there is none
   std::optional<ManagementOptions> management;          // beside `queue`
   std::int64_t period_ns = 2 * kSecond, refresh_ns = 30 * kSecond, history_ns = 900 * kSecond;
+  std::uint64_t grace_seconds = diagnosis::Options{}.grace_seconds;  // before a backlog is an anomaly
 };
 
 class Console final : public io::Program {
@@ -73,6 +74,7 @@ class Console final : public io::Program {
   void on_token_step(io::Op&);
   void begin_polls(Now now);
   bool polling() const;
+  Instant round_due() const;
   void draw(Now now, std::string failure);
   void end_round(Now now);
   void go_on(Now now);

@@ -77,6 +77,7 @@ manage::SeenTopics seen_topics(std::span<const Topic> topics) {
     to.owners = copies_of(topic.owners);
     to.paused = topic.paused;
     if (topic.delivery_mode == "TTL_DISCARD") to.ttl = topic.message_ttl_seconds;
+    to.policies_differ = topic.policies_differ;
     to.stored = topic.stored;
     to.depth = topic.depth;
     to.in_flight = topic.in_flight;

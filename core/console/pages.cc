@@ -11,8 +11,8 @@ constexpr int kPagesLevel = 3;  // half the time of the default for a tenth more
 
 }  // namespace
 
-Pages::Pages(io::Host& host, std::size_t samples_max, std::string serial)
-    : host_(host), snapshot_(samples_max, std::move(serial)), stamp_(snapshot_.stamp()) {
+Pages::Pages(io::Host& host, std::size_t samples_max, std::string serial, std::uint64_t grace_seconds)
+    : host_(host), snapshot_(samples_max, std::move(serial), grace_seconds), stamp_(snapshot_.stamp()) {
   op_.done = [](io::Op&) noexcept {};  // settle() comes next and looks
   if (io::planted(host, "count_the_silent")) snapshot_.plant();
 }

@@ -23,7 +23,7 @@ struct Text {
 
 class Pages {
  public:
-  Pages(io::Host& host, std::size_t samples_max, std::string serial);
+  Pages(io::Host& host, std::size_t samples_max, std::string serial, std::uint64_t grace_seconds);
 
   void take(Round round);                                                                 // not while taking()
   std::optional<manage::Seen> take_seen() { return std::exchange(seen_, std::nullopt); }  // of the latest round

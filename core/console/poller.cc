@@ -50,6 +50,10 @@ void Poller::begin(const std::vector<Place>& places, std::string_view token, con
   settle(now);
 }
 
+void Poller::expire_catalogs() {
+  for (auto& [name, known] : known_) known.at.reset();
+}
+
 std::vector<Heard> Poller::take() {
   RQ_CHECK(!asking());
   return std::exchange(heard_, {});
@@ -132,7 +136,7 @@ bool Poller::is_current(const Place& place, const Head& head) const {
   const Known& known = at->second;
   if (io::planted(host_, "trust_old_catalogs")) return true;
   return known.identity == place.identity && known.address == place.address && known.version == head.version &&
-         known.revision == head.revision && began_ - known.at + kSlackNs < refresh_ns_;
+         known.revision == head.revision && known.at && began_ - *known.at + kSlackNs < refresh_ns_;
 }
 
 void Poller::on_head(std::size_t place, int status, const Slice& body) {
@@ -186,7 +190,8 @@ void Poller::read_next() {
     }
     ++catalogs_;
     const Place& from = places_[place];
-    known_[from.name] = {from.identity, from.address, heard_[place].head->version, value->revision,
+    // The revision is that of the head: a change during the count may be missing from the catalog, but not from its revision.
+    known_[from.name] = {from.identity, from.address, heard_[place].head->version, heard_[place].head->revision,
                          began_,        fences_,      heard_[place].unmanaged};
     heard_[place].catalog = std::move(*value);
     end(place);

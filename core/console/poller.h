@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -31,6 +32,7 @@ class Poller {
 
   // `fences`: names that nobody may use; null: this Console does not manage them.
   void begin(const std::vector<Place>& places, std::string_view token, const manage::Fences* fences, Now now);
+  void expire_catalogs();  // The next round reads every catalog again.
   bool asking() const { return left_ > 0; }
   std::vector<Heard> take();  // once, behind a round; one for each place, in their order
 
@@ -49,9 +51,9 @@ class Poller {
   struct Known {
     std::string identity, address, version;
     std::uint64_t revision = 0;
-    Instant at;                // when its round began
-    std::uint64_t fences = 0;  // that it was given; 0: none
-    bool unmanaged = false;    // and did not want
+    std::optional<Instant> at;  // when its round began; nothing: it has expired
+    std::uint64_t fences = 0;   // that it was given; 0: none
+    bool unmanaged = false;     // and did not want
   };
   struct Question {
     enum class What : std::uint8_t { head, fences, catalog } what;

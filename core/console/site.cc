@@ -168,6 +168,13 @@ Site listed_site(std::string_view name, std::span<const std::string> addresses) 
   return site;
 }
 
+std::string ctl_flags(const Site& site) {
+  if (!site.listed) return "-n " + site.name_space + " --name " + site.name;
+  std::string out;
+  for (const Place& place : site.places) out.append(out.empty() ? "--brokers " : ",").append(place.address);
+  return out;
+}
+
 Site site_of(const KubeObjects& objects, std::uint16_t broker_port) {
   Site site;
   site.listed = false;

@@ -34,6 +34,9 @@ struct Site {
 
 Site listed_site(std::string_view name, std::span<const std::string> addresses);
 
+// The flags with which rustqueuectl reaches the same Brokers.
+std::string ctl_flags(const Site& site);
+
 struct KubeObjects {
   kube::Json queue;  // the RustQueue object
   std::vector<kube::Json> pods, claims, events;

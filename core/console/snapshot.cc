@@ -6,6 +6,7 @@
 #include <bit>
 #include <set>
 
+#include "core/api/phase.h"
 #include "core/base/check.h"
 #include "core/console/pick.h"
 #include "core/io/ports.h"
@@ -27,12 +28,17 @@ std::string trouble_of(const Snapshot::Broker& broker) {
   return {};
 }
 
+std::uint64_t redeliveries_of(const kube::Json& head) {
+  return count_at(head, {"runtime", "requeued_messages"}) + count_at(head, {"runtime", "timed_out_messages"});
+}
+
 manage::SeenBroker seen_broker(const std::string& name, const Snapshot::Broker& broker) {
   manage::SeenBroker out{.name = name, .address = broker.place.address};
   out.trouble = trouble_of(broker);
   if (!broker.head) return out;
   const kube::Json& head = broker.head->members;
   out.revision = broker.head->revision;
+  out.tail = broker.head->health.tail;
   out.available_bytes = count_at(head, {"disk", "available_bytes"});
   out.has_room = !kube::flag_at(head, {"disk", "pressure"}) && out.available_bytes > count_at(head, {"disk", "min_free_bytes"});
   out.topics = broker.catalog ? broker.catalog->topics.size() : 0;
@@ -48,8 +54,8 @@ std::uint64_t Snapshot::Sums::disk_used() const {
                                     static_cast<double>(disk_total));
 }
 
-Snapshot::Snapshot(std::size_t samples_max, std::string serial)
-    : serial_(std::move(serial)), stamp_(serial_ + "-0"), trend_(samples_max) {}
+Snapshot::Snapshot(std::size_t samples_max, std::string serial, std::uint64_t grace_seconds)
+    : serial_(std::move(serial)), grace_seconds_(grace_seconds), stamp_(serial_ + "-0"), trend_(samples_max) {}
 
 void Snapshot::take(Round round) {
   if (!round.failure.empty()) {
@@ -90,7 +96,7 @@ void Snapshot::take_broker(const Place& place, Heard heard, std::int64_t at_ms) 
   broker.seen_at_ms = at_ms;
   if (!heard.catalog) return;
   const std::uint64_t finished = count_at(broker.head->members, {"runtime", "finished_messages"});
-  if (broker.catalog && heard.catalog->collected_at_ms > broker.catalog->collected_at_ms)
+  if (broker.catalog && heard.catalog->collected_at_ms >= broker.catalog->collected_at_ms + kRateIntervalMsMin)
     wire::set_rates(heard.catalog->topics, broker.catalog->topics,
                     heard.catalog->collected_at_ms - broker.catalog->collected_at_ms,
                     finished - std::min(finished, broker.finished));
@@ -113,7 +119,7 @@ void Snapshot::add_up() {
     }
     const kube::Json& head = broker.head->members;
     sums_.connections += count_at(head, {"runtime", "tcp_connections"});
-    sums_.retries += count_at(head, {"runtime", "requeued_messages"});
+    sums_.retries += redeliveries_of(head);
     sums_.dead_letters += count_at(head, {"runtime", "dead_letter_messages"});
     sums_.throttled += count_at(head, {"runtime", "publish_throttled_requests"});
     sums_.disk_total += count_at(head, {"disk", "total_bytes"});
@@ -161,46 +167,23 @@ void Snapshot::look_at_management(Managed managed, bool counted) {
 
 void Snapshot::judge() {
   anomalies_.clear();
-  if (!site_.listed && kube::text_at(site_.cluster, {"phase"}) != "Ready") {
+  if (!site_.listed && api::parse_phase(kube::text_at(site_.cluster, {"phase"})) != api::Phase::ready) {
     const std::string_view phase = kube::text_at(site_.cluster, {"phase"}), message = kube::text_at(site_.cluster, {"message"});
-    anomalies_.push_back({"warning", "cluster_not_ready", site_.name,
-                          phase.empty() ? "the operator has not reported on it yet" : fmt::format("{}: {}", phase, message)});
+    anomalies_.push_back({"warning",
+                          "cluster_not_ready",
+                          site_.name,
+                          phase.empty() ? "the operator has not reported on it yet" : fmt::format("{}: {}", phase, message),
+                          {},
+                          {},
+                          "rustqueuectl status " + ctl_flags(site_)});
   }
-  for (const auto& [name, broker] : brokers_) {
-    if (!broker.answers) {
-      anomalies_.push_back({"critical", "broker_unreachable", name, broker.error});
-    } else if (kube::flag_at(broker.head->members, {"disk", "pressure"})) {
-      anomalies_.push_back({"critical", "disk_pressure", name, "it takes no publishes until there is room"});
-    } else if (!kube::flag_at(broker.head->members, {"readiness", "storage_healthy"})) {
-      anomalies_.push_back({"critical", "storage_unhealthy", name, "its storage has failed; its log says how"});
-    }
-  }
-  if (!errors_.empty() && anomalies_.empty()) anomalies_.push_back({"warning", "partial_snapshot", site_.name, errors_.front()});
-  judge_channels();
-}
-
-void Snapshot::judge_channels() {
-  decltype(idle_) idle;
-  std::vector<std::pair<const Topic*, const Channel*>> told;
-  for (const Topic& topic : topics_) {
-    for (const Channel& channel : topic.channels) {
-      if (channel.waiting == 0 || channel.clients.value_or(1) > 0 || channel.paused || topic.paused) continue;
-      std::pair key{std::string(topic.name), std::string(channel.name)};
-      const auto before = idle_.find(key);
-      const std::int64_t since = before == idle_.end() ? at_ms_ : before->second;
-      idle.emplace(std::move(key), since);
-      if (at_ms_ - since >= kNoConsumerMs) told.emplace_back(&topic, &channel);
-    }
-  }
-  idle_ = std::move(idle);
-  std::stable_sort(told.begin(), told.end(), [](const auto& a, const auto& b) { return a.second->waiting > b.second->waiting; });
-  if (told.size() > kIdleChannelsMax) told.resize(kIdleChannelsMax);
-  for (const auto& [topic, channel] : told) {
-    anomalies_.push_back({"warning", "no_consumer", fmt::format("{}/{}", topic->name, channel->name),
-                          fmt::format("nobody has consumed it for 10 min or more; {} messages wait, and its Topic holds {} bytes",
-                                      channel->waiting, topic->segment_bytes),
-                          std::string(topic->name), std::string(channel->name)});
-  }
+  std::vector<diagnosis::BrokerReport> reports;
+  for (const auto& [name, broker] : brokers_)
+    reports.push_back({name, broker.answers ? &broker.head->health : nullptr, broker.error,
+                       broker.catalog ? broker.catalog->collected_at_ms : 0});
+  const diagnosis::Options options{.grace_seconds = grace_seconds_, .kubernetes = !site_.listed, .flags = ctl_flags(site_)};
+  for (Anomaly& anomaly : diagnosis::diagnose(reports, topics_, options)) anomalies_.push_back(std::move(anomaly));
+  std::ranges::stable_partition(anomalies_, [](const Anomaly& anomaly) { return anomaly.severity == "critical"; });
 }
 
 void Snapshot::add_sample() {
@@ -214,7 +197,7 @@ void Snapshot::add_sample() {
     counters.delivered_messages += count_at(head, {"runtime", "delivered_messages"});
     counters.finished_messages += count_at(head, {"runtime", "finished_messages"});
     counters.publish_bytes += count_at(head, {"runtime", "publish_bytes"});
-    counters.requeued_messages += count_at(head, {"runtime", "requeued_messages"});
+    counters.requeued_messages += redeliveries_of(head);
     counters.dead_letter_messages += count_at(head, {"runtime", "dead_letter_messages"});
   }
   trend_.add(at_ms_, members, counters, {sums_.depth, sums_.waiting, sums_.in_flight, sums_.deferred, sums_.disk_used()},

@@ -18,6 +18,7 @@
 #include "core/console/observation.h"
 #include "core/console/site.h"
 #include "core/console/trend.h"
+#include "core/diagnosis/diagnosis.h"
 
 namespace rq::console {
 
@@ -38,11 +39,7 @@ struct Round {
   std::optional<Managed> managed{};  // where Topics can be changed
 };
 
-struct Anomaly {
-  std::string_view severity, code;
-  std::string subject, detail;
-  std::string topic{}, channel{};
-};
+using Anomaly = diagnosis::Finding;
 
 enum class Form : std::uint8_t {
   whole,          // everything, the Topics once more in what each Broker said
@@ -53,11 +50,10 @@ inline constexpr std::size_t kForms = 3;
 
 class Snapshot {
  public:
-  static constexpr std::int64_t kNoConsumerMs = 600'000;
-  static constexpr std::size_t kIdleChannelsMax = 20;  // that are told, those with most waiting first
+  static constexpr std::uint64_t kRateIntervalMsMin = 900;  // Two counts that are closer together give no meaningful rate.
 
   // `serial`: of this process, so that what a page keeps from an earlier one never looks current.
-  Snapshot(std::size_t samples_max, std::string serial);
+  Snapshot(std::size_t samples_max, std::string serial, std::uint64_t grace_seconds = diagnosis::Options{}.grace_seconds);
 
   void take(Round round);
   void plant() { planted_ = true; }  // counts Brokers that do not answer, to test the oracle
@@ -103,10 +99,10 @@ class Snapshot {
   void add_up();
   void look_at_management(Managed managed, bool counted);
   void judge();
-  void judge_channels();
   void add_sample();
 
   const std::string serial_;
+  const std::uint64_t grace_seconds_;
   bool known_ = false, complete_ = false, planted_ = false;
   std::int64_t at_ms_ = 0;
   Site site_;
@@ -121,8 +117,7 @@ class Snapshot {
   std::optional<Managed> managed_;
   manage::Listed rows_;  // that topics_ point to
   std::optional<manage::Seen> seen_;
-  bool topics_told_ = false;                                          // by the latest seen_
-  std::map<std::pair<std::string, std::string>, std::int64_t> idle_;  // Channels with a backlog and without a client, since when
+  bool topics_told_ = false;  // by the latest seen_
 };
 
 std::string snapshot_json(const Snapshot::View& view, Form form);

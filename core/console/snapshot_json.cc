@@ -64,7 +64,7 @@ void put_members(JsonWriter& json, const kube::Json& object) {
 
 void put_cluster(JsonWriter& json, const View& view) {
   json.key("cluster").begin_object().key("name").value(view.site.name).key("namespace").value(view.site.name_space);
-  json.key("source").value(view.site.listed ? "list" : "kubernetes");
+  json.key("source").value(view.site.listed ? "list" : "kubernetes").key("ctl_flags").value(ctl_flags(view.site));
   if (!view.site.listed) {
     put_members(json, view.site.cluster);
     json.end_object();
@@ -170,7 +170,8 @@ void put_anomalies(JsonWriter& json, const View& view) {
     json.key("subject").value(anomaly.subject).key("detail").value(anomaly.detail);
     put_text_or_null(json.key("topic"), anomaly.topic);
     put_text_or_null(json.key("channel"), anomaly.channel);
-    json.end_object();
+    put_text_or_null(json.key("fix"), anomaly.fix);
+    json.key("count").value(anomaly.count).end_object();
   }
   json.end_array();
 }

@@ -129,6 +129,7 @@ void put_topic(JsonWriter& json, std::string& out, const Topic& topic, const man
   put_managed(json, find_object(objects, topic.name));
   json.key("depth").value(topic.depth).key("waiting").value(topic.waiting).key("in_flight").value(topic.in_flight);
   json.key("deferred").value(topic.deferred).key("published_count").value(topic.published);
+  json.key("unrouted").value(topic.unrouted).key("policies_differ").value(topic.policies_differ);
   put_rate(json.key("published_per_second"), out, topic.publish_rate);
   put_or_null(json.key("oldest_unfinished_at_ms"), topic.oldest_ms);
   put_missing(json, topic.missing);

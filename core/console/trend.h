@@ -13,7 +13,7 @@ namespace rq::console {
 
 struct Counters {
   std::uint64_t publish_messages = 0, delivered_messages = 0, finished_messages = 0, publish_bytes = 0;
-  std::uint64_t requeued_messages = 0, dead_letter_messages = 0;
+  std::uint64_t requeued_messages = 0, dead_letter_messages = 0;  // A timeout requeues its message too.
 };
 
 struct Levels {

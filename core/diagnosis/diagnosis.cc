@@ -118,7 +118,8 @@ void Diagnoser::judge_dead_letters(const Topic& letters) {
 void Diagnoser::judge_topic(const Topic& topic) {
   if (topic.policies_differ) judge_policies(topic);
   const auto paused = static_cast<std::size_t>(std::ranges::count_if(topic.shares, &wire::TopicCounts::paused));
-  if (paused > 0 && paused < topic.shares.size())
+  const auto runs = [](const wire::TopicCounts* share) { return !share->paused && !share->pause_pending; };
+  if (paused > 0 && std::ranges::any_of(topic.shares, runs))
     report("owners_differ", topic.name, {}, topic.waiting,
            fmt::format("it is paused on {} of {} owners", paused, topic.shares.size()),
            fmt::format("topic unpause {}", topic.name));
@@ -137,14 +138,16 @@ void Diagnoser::judge_topic(const Topic& topic) {
 }
 
 void Diagnoser::judge_policies(const Topic& topic) {
-  const wire::TopicCounts& first = *topic.shares.front();
-  std::size_t other = 1;
-  while (topic.shares[other]->message_ttl_seconds == first.message_ttl_seconds) ++other;
+  std::size_t one = 0;
+  while (topic.shares[one]->policy_pending) ++one;
+  const wire::TopicCounts& first = *topic.shares[one];
+  std::size_t other = one + 1;
+  while (topic.shares[other]->policy_pending || topic.shares[other]->message_ttl_seconds == first.message_ttl_seconds) ++other;
   std::uint64_t longest = 0;  // The longest TTL discards the least.
   for (const wire::TopicCounts* share : topic.shares) longest = std::max(longest, share->message_ttl_seconds.value_or(0));
   report("owners_differ", topic.name, {}, topic.stored,
          fmt::format("it has {} on {} but {} on {}; set the TTL everywhere, or remove it with --reliable", policy_text(first),
-                     topic.owners.front(), policy_text(*topic.shares[other]), topic.owners[other]),
+                     topic.owners[one], policy_text(*topic.shares[other]), topic.owners[other]),
          fmt::format("topic configure {} --ttl {}s", topic.name, longest));
 }
 

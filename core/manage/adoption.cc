@@ -23,12 +23,12 @@ class Adopter {
       Resource is{.target = {topic.name, {}}, .owners = topic.owners};
       is.paused = topic.paused;
       is.ttl = topic.ttl;
-      if (!take(std::move(is))) continue;
+      if (!take(std::move(is), topic.policies_differ)) continue;
       for (const SeenChannel& channel : topic.channels) {
         Resource one{.target = {topic.name, channel.name}, .owners = channel.owners};
         one.paused = channel.paused;
         one.ephemeral = channel.ephemeral;
-        take(std::move(one));
+        take(std::move(one), false);
       }
     }
     for (const auto& [target, row] : records_.rows()) {
@@ -48,7 +48,7 @@ class Adopter {
   }
 
   // False: its object says what is wanted, so nothing is taken over from its Channels either.
-  bool take(Resource is) {
+  bool take(Resource is, bool policies_differ) {
     if (is_late(is.target)) return false;
     const Records::Row row = records_.find(is.target);
     if (!row) {
@@ -57,8 +57,8 @@ class Adopter {
       return true;
     }
     if (!follows(*row, now_)) return false;
-    // Brokers may differ in it: then nobody knows which one is meant.
-    const Ttl& ttl = is.owners.size() == 1 ? is.ttl : row->ttl;
+    // Where the owners differ, the object keeps the policy that was intended.
+    const Ttl& ttl = policies_differ ? row->ttl : is.ttl;
     const bool same = row->phase == Phase::active && !row->tombstone_ms && row->owners == is.owners && row->paused == is.paused &&
                       row->ephemeral == is.ephemeral && row->ttl == ttl;
     if (same || full()) return true;

@@ -42,6 +42,7 @@ void Manager::take(Seen seen, std::string_view queue_uid, std::string_view token
   seen_ = std::move(seen);
   revisions_.clear();
   hurries_ = false;
+  check_due_ = in_doubt_.has_value();
   to_adopt_ = seen_->trouble.empty() && records_.known();
   std::erase_if(settled_, [&](const auto& entry) { return entry.second < seen_->began; });
   todo_.clear();
@@ -59,9 +60,20 @@ std::optional<Refusal> Manager::trouble(Now now) const {
   if (!seen_->trouble.empty()) return refuse("not everything is known about the Brokers: " + seen_->trouble);
   if (!records_.known()) return refuse("the objects of Topics and Channels were not read yet");
   if (!records_.trouble().empty()) return refuse("the objects of Topics and Channels cannot be read: " + records_.trouble());
+  if (in_doubt_)
+    return refuse(fmt::format("it is not known yet whether Kubernetes recorded the change of {}", in_doubt_->text()));
   if (!adoption_trouble_.empty()) return refuse(adoption_trouble_);
   if (!registry_trouble_.empty()) return refuse("discovery: " + registry_trouble_);
   return std::nullopt;
+}
+
+bool Manager::awaits_round(const Waiting& order) const {
+  if (io::planted(host_, "take_tails_from_an_old_round")) return false;
+  return order.round_after && seen_ && seen_->began <= *order.round_after;
+}
+
+bool Manager::needs_fresh_round() const {
+  return std::ranges::any_of(waiting_, [this](const Waiting& order) { return awaits_round(order); });
 }
 
 // --- people
@@ -86,7 +98,8 @@ void Manager::apply(std::uint64_t id, const Session& session, Order order, Now n
     return answer(id, {400, "E_CONFIRMATION_MISMATCH", "the text that was typed is not the name"});
   if (waiting_.size() >= kWaitingMax) return answer(id, {503, "E_MANAGEMENT_UNAVAILABLE", "too many changes wait"});
   std::string operation = "op-" + fingerprint(order.token);
-  waiting_.push_back({id, std::move(taken->offer), taken->ends, std::move(operation), std::move(order.person)});
+  waiting_.push_back({id, std::move(taken->offer), taken->ends, std::move(operation), std::move(order.person),
+                      empties(order.request, records_) ? std::optional(now.mono) : std::nullopt});
 }
 
 std::optional<Manager::Answer> Manager::next() {

@@ -6,6 +6,8 @@
 //  I1 One thing at a time is written or asked, so what a decision was made from holds until it is made.
 //  I2 Whatever this program does may be its last: an operation goes on from its object, under the same name at each Broker.
 //  I3 Nothing is decided on a round that is old or not complete.
+//  I4 Nothing is decided while it is unknown whether Kubernetes recorded a person's change: the watch may lag behind it.
+//  I5 An empty takes its tails from a round that began after it was ordered, so it removes all that was published before.
 #pragma once
 
 #include <algorithm>
@@ -58,7 +60,8 @@ class Manager {
   }                                     // objects say what there is
   std::optional<Listed> take_listed();  // what the page shows, when it changed
   void take(Seen seen, std::string_view queue_uid, std::string_view token, Now now);
-  bool hurries() const { return hurries_; }  // something went on: the next round is worth making now
+  bool needs_fresh_round() const;                                   // An empty waits for a round that reads all Topics anew.
+  bool hurries() const { return hurries_ || needs_fresh_round(); }  // something went on: the next round is worth making now
 
   // --- people
   Sessions& sessions() { return sessions_; }
@@ -97,9 +100,10 @@ class Manager {
     Instant ends;  // of its token
     std::string operation;
     Person person;
+    std::optional<Instant> round_after;  // of an empty: when it was ordered
   };
   // What is on its way. Whoever waits for it goes on in on_written() or on_answer().
-  enum class Work : std::uint8_t { none, applying, adopting, asking, recording, ending };
+  enum class Work : std::uint8_t { none, applying, checking, adopting, asking, recording, ending };
 
   enum Tag : std::uint64_t { kProbe, kOperation };  // of a request
 
@@ -111,6 +115,9 @@ class Manager {
 
   void refresh(Now now);
   void work(Now now);
+  bool awaits_round(const Waiting& order) const;
+  void begin_check(Now now);
+  void end_check(const kube::Event& event);
   void begin_apply(Now now);
   void end_apply(const kube::Failure* failure, Now now);
   void begin_adoption(Now now);
@@ -146,6 +153,8 @@ class Manager {
   std::deque<Target> todo_;                         // pending ones of this round
   std::deque<Waiting> waiting_;
   std::deque<Answer> answers_;
+  std::optional<Target> in_doubt_;  // The write of an order failed, but may have happened.
+  bool check_due_ = false;          // Its object is read once in each round, until that succeeds.
   Settled settled_;
   bool to_adopt_ = false, hurries_ = false, stopped_ = false;
   bool moves_ = false;    // an operation does, once what is being written is written

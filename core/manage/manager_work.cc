@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/json_writer.h"
+#include "core/base/probe.h"
 #include "core/kube/object_event.h"
 #include "core/manage/manager.h"
 
@@ -23,7 +24,9 @@ bool is_outrun(const kube::Failure& failure) {
 void Manager::work(Now now) {
   while (work_ == Work::none && !stopped_) {
     refresh(now);
-    if (!waiting_.empty()) {
+    if (std::exchange(check_due_, false)) {
+      begin_check(now);
+    } else if (!waiting_.empty() && (!awaits_round(waiting_.front()) || trouble(now))) {
       begin_apply(now);
     } else if (!todo_.empty()) {
       const Target target = std::move(todo_.front());
@@ -54,6 +57,7 @@ void Manager::on_written(kube::Event& event, Now now) {
   writes_.erase(at);
   const bool done = event.what == kube::Event::What::done;
   if (work_ == Work::adopting) return end_adopted(event, target);
+  if (work_ == Work::checking) return end_check(event);
   if (done) records_.learn(event.object);
   const Work work = std::exchange(work_, Work::none);
   if (work == Work::applying) return end_apply(done ? nullptr : &event.failure, now);
@@ -91,7 +95,7 @@ void Manager::begin_apply(Now now) {
     return;
   }
   const std::int64_t now_ms = now.wall.ms();
-  write(begin(order.offer, records_.find(order.offer.request.target),
+  write(begin(order.offer, records_.find(order.offer.request.target), *seen_,
               {order.operation, now_ms, now_ms + options_.tombstone_ns / kMillisecond}),
         Work::applying, now);
 }
@@ -113,11 +117,33 @@ void Manager::end_apply(const kube::Failure* failure, Now now) {
     todo_.push_back(request.target);
     return tell("ConsoleManagementAccepted", *at_work_, by, now);
   }
+  if (!io::planted(host_, "trust_the_cache_after_a_lost_write")) {
+    in_doubt_ = request.target;
+    check_due_ = true;
+  }
   tell("ConsoleManagementFailed", *at_work_, failure->text(), now);
   if (is_outrun(*failure)) return answer(order.id, {409, "E_RESOURCE_CHANGED", "somebody else changed it since the preview"});
   answer(order.id, {503, "E_MANAGEMENT_UNAVAILABLE",
                     fmt::format("Kubernetes did not take the change{}: {}",
                                 failure->may_have_happened ? ", or took it and did not say so" : "", failure->text())});
+}
+
+void Manager::begin_check(Now now) {
+  work_ = Work::checking;
+  kube::Request request{.verb = kube::Verb::get,
+                        .resource = in_doubt_->is_channel() ? api::kRustQueueChannels : api::kRustQueueTopics,
+                        .name_space = queue_.name_space,
+                        .name = object_name(queue_.name, *in_doubt_)};
+  writes_.emplace(kube_.start(std::move(request), now), *in_doubt_);
+}
+
+void Manager::end_check(const kube::Event& event) {
+  work_ = Work::none;
+  const bool found = event.what == kube::Event::What::done;
+  if (found) records_.learn(event.object);
+  if (!found && event.failure.kind != Kind::not_found) return;
+  in_doubt_.reset();
+  check_due_ = false;
 }
 
 // --- operations
@@ -128,6 +154,13 @@ void Manager::go_on_with(const Target& target, Now now) {
   if (target.is_channel()) {
     const Records::Row parent = records_.find({target.topic, {}});
     if (!parent || parent->phase != Phase::active) return;
+  }
+  if (const auto late = late_owners(*row, *seen_); !late.empty() && !io::planted(host_, "ignore_late_owners")) {
+    RQ_SOMETIMES(true, "management: an owner appears during an operation");
+    Resource wider = *row;
+    wider.owners.insert(wider.owners.end(), late.begin(), late.end());
+    moves_ = true;
+    return write(wider, Work::recording, now);
   }
   const std::uint64_t fences = io::planted(host_, "delete_before_fences") ? seen_->fences : fences_.serial;
   Step step = next_step(*row, *seen_, fences);
@@ -149,6 +182,7 @@ void Manager::ask(const Resource& resource, const SeenBroker& broker, Now now) {
   const auto moved = revisions_.find(broker.name);
   const std::uint64_t revision = moved == revisions_.end() ? broker.revision : moved->second;
   Resource named = resource;
+  if (io::planted(host_, "empty_without_a_tail")) named.operation->tails.clear();
   if (io::planted(host_, "another_name_each_time")) named.operation->id += fmt::format("-{}", now.mono.ns);
   host_.log.log(io::Level::debug, "management_asked",
                 fmt::format("target={} broker={} operation={}", resource.target.text(), broker.name, resource.operation->id));
@@ -157,7 +191,7 @@ void Manager::ask(const Resource& resource, const SeenBroker& broker, Now now) {
   brokers_.start({.tag = kOperation,
                   .method = "POST",
                   .target = manage_path(resource),
-                  .body = Slice::copy_of(bytes_of(manage_body(named, revision))),
+                  .body = Slice::copy_of(bytes_of(manage_body(named, broker.name, revision))),
                   .token = token_,
                   .idempotent = true,
                   .connect_ns = kConnectNs,

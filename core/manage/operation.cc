@@ -14,24 +14,44 @@ namespace {
 
 Step wait_for(std::string why) { return {.what = Step::What::wait, .text = std::move(why)}; }
 
+bool contains(const std::vector<std::string>& names, const std::string& name) { return std::ranges::count(names, name) > 0; }
+
+// The Brokers on which the operation belongs, according to the latest round.
+std::vector<std::string> current_owners(const Resource& resource, const Seen& seen) {
+  const Target& target = resource.target;
+  const bool creates = resource.operation->act == Act::create;
+  if (creates && resource.ttl) return seen.broker_names();
+  if (target.is_channel() && !creates) {
+    const SeenChannel* channel = seen.channel(target);
+    return channel == nullptr ? std::vector<std::string>() : channel->owners;
+  }
+  const SeenTopic* topic = seen.topic(target.topic);
+  return topic == nullptr ? std::vector<std::string>() : topic->owners;
+}
+
 }  // namespace
+
+std::vector<std::string> late_owners(const Resource& resource, const Seen& seen) {
+  const Operation& operation = *resource.operation;
+  std::vector<std::string> late = current_owners(resource, seen);
+  std::erase_if(late, [&](const std::string& name) {
+    // A Broker without a tail joined the cluster after the empty was ordered, so all its messages are newer.
+    return contains(resource.owners, name) || (operation.act == Act::empty && !operation.tails.contains(name));
+  });
+  return late;
+}
 
 Step next_step(const Resource& resource, const Seen& seen, std::uint64_t fences) {
   const Operation& operation = *resource.operation;
-  const auto is_done = [&](const std::string& owner) {
-    return std::find(operation.done.begin(), operation.done.end(), owner) != operation.done.end();
-  };
-  const auto next = std::find_if_not(resource.owners.begin(), resource.owners.end(), is_done);
+  const auto is_done = [&](const std::string& owner) { return contains(operation.done, owner); };
+  const auto next = std::ranges::find_if_not(resource.owners, is_done);
   if (next == resource.owners.end()) return {.what = Step::What::finish};
-  const bool alone = operation.act == Act::create || operation.act == Act::configure;
-  if (alone && !resource.target.is_channel()) {
-    const SeenTopic* topic = seen.topic(resource.target.topic);
-    if (resource.owners.size() != 1 || (topic != nullptr && topic->owners != resource.owners))
-      return {.what = Step::What::fail, .text = "E_MIGRATION_IN_PROGRESS: another Broker has the Topic by now"};
-  }
   for (const std::string& owner : resource.owners) {
+    if (is_done(owner)) continue;
     const SeenBroker* broker = seen.broker(owner);
-    if (broker == nullptr) return wait_for(fmt::format("waits for the Broker {}, which is not there", owner));
+    if (broker == nullptr)
+      return {.what = Step::What::fail,
+              .text = fmt::format("E_OWNER_LEFT: the Broker {} has left the cluster; try again to go on without it", owner)};
     if (!broker->trouble.empty()) return wait_for(fmt::format("waits: the Broker {} {}", owner, broker->trouble));
   }
   if ((operation.act == Act::create || operation.act == Act::remove) && seen.fences != fences) return wait_for({});
@@ -43,13 +63,15 @@ std::string manage_path(const Resource& resource) {
                      small_act_name(resource.operation->act));
 }
 
-std::string manage_body(const Resource& resource, std::uint64_t registry_revision) {
+std::string manage_body(const Resource& resource, const std::string& broker, std::uint64_t registry_revision) {
   const Operation& operation = *resource.operation;
   std::string out;
   JsonWriter json(out);
   json.begin_object().key("operation_id").value(operation.id).key("topic").value(resource.target.topic);
   if (resource.target.is_channel()) json.key("channel").value(resource.target.channel);
   json.key("expected_revision").value(registry_revision);
+  if (const auto tail = operation.tails.find(broker); tail != operation.tails.end() && !tail->second.empty())
+    json.key("tail").value(tail->second);
   if (operation.act == Act::remove) json.key("tombstone_until_ms").value(resource.tombstone_ms.value_or(0));
   if (!resource.target.is_channel() && (operation.act == Act::create || operation.act == Act::configure)) {
     json.key("delivery_mode").value(mode_name(resource.ttl));

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/admin/broker_client.h"
 #include "core/manage/resource.h"
@@ -26,11 +27,14 @@ struct Step {
   const SeenBroker* broker = nullptr;
 };
 
+// The Brokers that became owners after the pending operation began. It has to reach them as well.
+std::vector<std::string> late_owners(const Resource& resource, const Seen& seen);
+
 // `resource` is pending. `fences`: what stands in objects right now.
 Step next_step(const Resource& resource, const Seen& seen, std::uint64_t fences);
 
 std::string manage_path(const Resource& resource);
-std::string manage_body(const Resource& resource, std::uint64_t registry_revision);
+std::string manage_body(const Resource& resource, const std::string& broker, std::uint64_t registry_revision);
 
 struct Verdict {
   enum class What : std::uint8_t { done, later, refused } what = What::later;

@@ -66,6 +66,9 @@ std::optional<Operation> read_operation(const Json& spec) {
   out.created_ms = kube::number_at(*from, {"createdAtMs"}).value_or(0);
   out.updated_ms = kube::number_at(*from, {"updatedAtMs"}).value_or(0);
   out.attempt = kube::number_at(*from, {"attempt"}).value_or(0);
+  for (const std::string& entry : texts_at(*from, {"tails"}))
+    if (const std::size_t equals = entry.find('='); equals != std::string::npos)
+      out.tails[entry.substr(0, equals)] = entry.substr(equals + 1);
   return out;
 }
 
@@ -91,6 +94,9 @@ object spec_of(const Resource& resource, std::string_view queue) {
     spec["operation"] = object{
         {"id", text(operation->id)},     {"action", text(act_name(operation->act))}, {"completedOwners", texts(operation->done)},
         {"attempt", operation->attempt}, {"createdAtMs", operation->created_ms},     {"updatedAtMs", operation->updated_ms}};
+    std::vector<std::string> tails;
+    for (const auto& [broker, tail] : operation->tails) tails.push_back(fmt::format("{}={}", broker, tail));
+    if (!tails.empty()) spec["operation"].get_object()["tails"] = texts(tails);
   }
   return spec;
 }

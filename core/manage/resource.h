@@ -4,6 +4,7 @@
 
 #include <compare>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -38,6 +39,8 @@ struct Operation {
   std::vector<std::string> done;  // Brokers that have done it
   std::int64_t created_ms = 0, updated_ms = 0;
   std::int64_t attempt = 0;
+  // Of an empty: each Broker's newest message id when it was ordered. Nothing newer is removed.
+  std::map<std::string, std::string> tails{};
   bool operator==(const Operation&) const = default;
 };
 

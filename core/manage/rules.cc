@@ -36,17 +36,20 @@ Resolved place_new_topic(const Seen& seen, const Owners& promised) {
   return Owners{best->name};
 }
 
-Resolved resolve_new(const Target& target, const Row& row, const Owners* visible, const Seen& seen, const Owners& promised) {
+// A TTL Topic is created on every Broker, since the proxy would create it on the others without its TTL.
+Resolved resolve_new(const ChangeRequest& request, const Row& row, const Owners* visible, const Seen& seen,
+                     const Owners& promised) {
   if ((row || visible != nullptr) && !(row && row->phase == Phase::tombstoned))
-    return conflict("E_ALREADY_EXISTS", fmt::format("{} exists already", target.text()));
-  const Owners& before = visible != nullptr ? *visible : row ? row->owners : Owners();
-  if (before.size() > 1) return conflict("E_MIGRATION_IN_PROGRESS", "several Brokers still have what was deleted");
-  if (before.size() == 1 && seen.broker(before[0]) != nullptr) return before;
+    return conflict("E_ALREADY_EXISTS", fmt::format("{} exists already", request.target.text()));
+  if (request.ttl) return seen.broker_names();
+  if (visible != nullptr) return *visible;
+  if (row && row->owners.size() == 1 && seen.broker(row->owners[0]) != nullptr) return row->owners;
   return place_new_topic(seen, promised);
 }
 
 // Of what exists, or failed.
-Resolved resolve_known(const ChangeRequest& request, const Row& row, const Owners* visible) {
+Resolved resolve_known(const ChangeRequest& request, const Row& row, const Owners* visible, const Seen& seen,
+                       const Owners& promised = {}) {
   const std::string name = request.target.text();
   if (!row && visible == nullptr) return conflict("E_NOT_FOUND", fmt::format("there is no {}", name));
   if (request.again) {
@@ -61,12 +64,12 @@ Resolved resolve_known(const ChangeRequest& request, const Row& row, const Owner
   } else if (row->phase != Phase::active) {
     return conflict("E_OPERATION_IN_PROGRESS", fmt::format("{} is being changed", name));
   }
-  const Owners& owners = visible != nullptr ? *visible : row->owners;
-  if ((request.destroys() || (!request.again && request.act == Act::configure)) && owners.size() > 1)
-    return conflict("E_MIGRATION_IN_PROGRESS", fmt::format("{} Brokers have {}: only what one has can be {}", owners.size(), name,
-                                                           request.act == Act::configure ? "configured"
-                                                           : request.act == Act::empty   ? "emptied"
-                                                                                         : "deleted"));
+  if (visible != nullptr) return *visible;
+  Owners owners = row->owners;
+  // Brokers that have left the cluster do not count.
+  std::erase_if(owners, [&](const std::string& owner) { return seen.broker(owner) == nullptr; });
+  if (owners.empty() && request.again && row->operation->act == Act::create && !request.target.is_channel())
+    return place_new_topic(seen, promised);
   return owners;
 }
 
@@ -82,12 +85,12 @@ Resolved resolve_topic(const ChangeRequest& request, const Row& row, const Recor
                        const Owners& promised) {
   const SeenTopic* topic = seen.topic(request.target.topic);
   const Owners* visible = topic == nullptr ? nullptr : &topic->owners;
-  if (request.makes()) return resolve_new(request.target, row, visible, seen, promised);
+  if (request.makes()) return resolve_new(request, row, visible, seen, promised);
   // A Channel that is being changed waits for a Topic that failed, so what failed waits for no Channel.
   const Resource* busy = request.again ? nullptr : busy_channel(request.target.topic, records);
   if (busy != nullptr && (row || topic != nullptr))
     return conflict("E_CHANNEL_OPERATION_IN_PROGRESS", fmt::format("{} is being changed", busy->target.text()));
-  return resolve_known(request, row, visible);
+  return resolve_known(request, row, visible, seen, promised);
 }
 
 Resolved resolve_channel(const ChangeRequest& request, const Row& row, const Records& records, const Seen& seen) {
@@ -101,7 +104,7 @@ Resolved resolve_channel(const ChangeRequest& request, const Row& row, const Rec
                                 : parent && parent->phase == Phase::failed   ? "in a change that failed"
                                                                              : "being changed"));
   const SeenChannel* channel = seen.channel(request.target);
-  if (!request.makes()) return resolve_known(request, row, channel == nullptr ? nullptr : &channel->owners);
+  if (!request.makes()) return resolve_known(request, row, channel == nullptr ? nullptr : &channel->owners, seen);
   if ((row || channel != nullptr) && !(row && row->phase == Phase::tombstoned))
     return conflict("E_ALREADY_EXISTS", fmt::format("{} exists already", request.target.text()));
   return topic != nullptr ? topic->owners : parent->owners;
@@ -111,6 +114,7 @@ Resolved resolve_channel(const ChangeRequest& request, const Row& row, const Rec
 bool may_discard(const ChangeRequest& request, const Row& row, const SeenTopic* topic) {
   if (request.target.is_channel() || request.again || !request.with_policy || !request.ttl) return false;
   if (request.act == Act::create) return topic != nullptr && topic->stored > 0;
+  if (topic != nullptr && topic->policies_differ) return true;
   const Ttl& before = row ? row->ttl : topic->ttl;
   return !before || *request.ttl < *before;
 }
@@ -141,7 +145,9 @@ tl::expected<Preview, Refusal> look_ahead(const ChangeRequest& request, const Re
   auto owners = request.target.is_channel() ? resolve_channel(request, row, records, seen)
                                             : resolve_topic(request, row, records, seen, promised);
   if (!owners) return tl::unexpected(std::move(owners.error()));
-  if (owners->empty()) return unavailable(fmt::format("no Broker has {} at the moment", request.target.text()));
+  // Without any owner, a retry or a delete only has its object to bring to an end.
+  if (owners->empty() && !request.again && request.act != Act::remove)
+    return unavailable(fmt::format("no Broker has {} at the moment", request.target.text()));
   for (const std::string& name : *owners) {
     const SeenBroker* broker = seen.broker(name);
     if (broker == nullptr) return unavailable(fmt::format("the Broker {} is not there", name));
@@ -173,7 +179,7 @@ tl::expected<void, Refusal> look_again(const Offer& offer, const Records& record
   auto now = look_ahead(offer.request, records, seen, offer.owners);
   if (!now) {
     Refusal& why = now.error();
-    for (const std::string_view code : {"E_ALREADY_EXISTS", "E_NOT_FOUND", "E_MIGRATION_IN_PROGRESS"})
+    for (const std::string_view code : {"E_ALREADY_EXISTS", "E_NOT_FOUND"})
       if (why.code == code) return changed(std::move(why.detail));
     return tl::unexpected(std::move(why));
   }
@@ -182,7 +188,13 @@ tl::expected<void, Refusal> look_again(const Offer& offer, const Records& record
   return {};
 }
 
-Resource begin(const Offer& offer, const Row& row, Beginning with) {
+bool empties(const ChangeRequest& request, const Records& records) {
+  if (!request.again) return request.act == Act::empty;
+  const Row row = records.find(request.target);
+  return row && row->operation && row->operation->act == Act::empty;
+}
+
+Resource begin(const Offer& offer, const Row& row, const Seen& seen, Beginning with) {
   const ChangeRequest& request = offer.request;
   Resource out = row ? *row : Resource();
   out.target = request.target;
@@ -197,6 +209,10 @@ Resource begin(const Offer& offer, const Row& row, Beginning with) {
   }
   const Act act = out.operation->act;
   out.phase = act == Act::create ? Phase::preparing : Phase::applying;
+  if (act == Act::empty) {
+    out.operation->tails.clear();
+    for (const SeenBroker& broker : seen.brokers) out.operation->tails[broker.name] = broker.tail;
+  }
   if (act == Act::remove) out.tombstone_ms = with.tombstone_ms;
   if (act == Act::create) {
     out.tombstone_ms.reset();

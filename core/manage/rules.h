@@ -38,11 +38,14 @@ tl::expected<Preview, Refusal> look_ahead(const ChangeRequest& request, const Re
 // Right before the change: everything is still as the preview said.
 tl::expected<void, Refusal> look_again(const Offer& offer, const Records& records, const Seen& seen);
 
+// Whether the request is an empty, or the retry of one.
+bool empties(const ChangeRequest& request, const Records& records);
+
 // The object with the operation begun, as it is to be written. `offer` was made of the same records.
 struct Beginning {
   std::string id;
   std::int64_t now_ms = 0, tombstone_ms = 0;
 };
-Resource begin(const Offer& offer, const Records::Row& row, Beginning with);
+Resource begin(const Offer& offer, const Records::Row& row, const Seen& seen, Beginning with);
 
 }  // namespace rq::manage

@@ -24,6 +24,7 @@ struct SeenTopic {
   std::vector<std::string> owners;
   bool paused = false;
   Ttl ttl{};
+  bool policies_differ = false;  // among its owners
   std::uint64_t stored = 0, depth = 0, in_flight = 0, deferred = 0;
   std::vector<SeenChannel> channels;  // in the order of their names
 };
@@ -32,6 +33,7 @@ using SeenTopics = std::vector<SeenTopic>;  // in the order of their names
 struct SeenBroker {
   std::string name, address;
   std::uint64_t revision = 0;  // of its registry
+  std::string tail{};          // its newest message id; empty from a Broker that predates tails
   std::string trouble{};       // why nothing can be changed there; empty: it can
   bool has_room = false;       // for a new Topic
   std::uint64_t available_bytes = 0, topics = 0, connections = 0;
@@ -47,6 +49,11 @@ struct Seen {
   bool same_topics = false;  // as in the round before: they are left out
 
   const SeenBroker* broker(std::string_view name) const { return find(brokers, name); }
+  std::vector<std::string> broker_names() const {
+    std::vector<std::string> names;
+    for (const SeenBroker& one : brokers) names.push_back(one.name);
+    return names;
+  }
   const SeenTopic* topic(std::string_view name) const { return find(topics, name); }
   const SeenChannel* channel(const Target& target) const {
     const SeenTopic* in = topic(target.topic);

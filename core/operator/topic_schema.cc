@@ -28,10 +28,13 @@ constexpr Field kCompletedOwners{
     .name = "completedOwners", .type = Type::list, .about = "Brokers that have done it.", .preset = "[]"};
 constexpr Field kAttempt{
     .name = "attempt", .type = Type::int32, .about = "How often it was tried again.", .preset = "0", .limits = {.least = 0}};
+constexpr Field kTails{
+    .name = "tails", .type = Type::list, .about = "For EMPTY, BROKER=ID: the newest message that it removes on each Broker."};
 
-constexpr Field kTopicOperation[] = {operation_id(), action(kTopicActions), kCreatedAt, kUpdatedAt, kCompletedOwners, kAttempt};
-constexpr Field kChannelOperation[] = {operation_id(), action(kChannelActions), kCreatedAt,
-                                       kUpdatedAt,     kCompletedOwners,        kAttempt};
+constexpr Field kTopicOperation[] = {operation_id(), action(kTopicActions), kCreatedAt, kUpdatedAt, kCompletedOwners, kAttempt,
+                                     kTails};
+constexpr Field kChannelOperation[] = {
+    operation_id(), action(kChannelActions), kCreatedAt, kUpdatedAt, kCompletedOwners, kAttempt, kTails};
 
 constexpr Field kQueue{
     .name = "queue", .type = Type::text, .about = "The RustQueue that it is in.", .limits = {.least = 1, .required = true}};

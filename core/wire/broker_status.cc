@@ -141,7 +141,7 @@ std::optional<Health> read_health(ConstBuf json) {
   JsonBool process(out.process_ready), storage(out.storage_healthy), pressure(out.disk_pressure), publish(out.publish_ready),
       consume(out.consume_ready), draining(out.draining), frozen(out.frozen), fences(out.fences_ready),
       extension(out.bootstrap_extension_ended);
-  JsonText suffix(out.dead_letter_suffix);
+  JsonText suffix(out.dead_letter_suffix), tail(out.tail);
   JsonObject document, readiness, disk, runtime, limits;
   readiness.add("process_ready", process);
   readiness.add("storage_healthy", storage);
@@ -159,6 +159,7 @@ std::optional<Health> read_health(ConstBuf json) {
   document.add("runtime", runtime);
   document.add("limits", limits);
   document.add("bootstrap_extension_ended", extension, kOptional);
+  document.add("tail", tail, kOptional);
   if (read_json(json, document)) return std::nullopt;
   return out;
 }

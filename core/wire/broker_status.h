@@ -53,6 +53,7 @@ struct Health {
   bool draining = false, frozen = false, fences_ready = true;
   bool bootstrap_extension_ended = false;
   std::string dead_letter_suffix = ".DLQ";
+  std::string tail{};  // its newest message id, up to which an empty removes; empty from a Broker that predates it
 };
 std::optional<Health> read_health(ConstBuf json);
 

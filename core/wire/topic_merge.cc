@@ -81,7 +81,8 @@ void add_topic(MergedTopic& to, const TopicCounts& from, const Part& part) {
   to.owners.push_back(part.broker);
   to.shares.push_back(&from);
   to.paused = to.paused || from.paused;
-  to.policies_differ = to.policies_differ || from.message_ttl_seconds != to.shares.front()->message_ttl_seconds;
+  const TopicCounts* settled = *std::ranges::min_element(to.shares, {}, &TopicCounts::policy_pending);
+  if (!from.policy_pending && from.message_ttl_seconds != settled->message_ttl_seconds) to.policies_differ = true;
   if (!to.message_ttl_seconds) {
     to.delivery_mode = from.delivery_mode;
     to.message_ttl_seconds = from.message_ttl_seconds;

@@ -41,6 +41,7 @@ struct ChannelCounts {
 struct TopicCounts {
   std::string name;
   bool paused = false;
+  bool policy_pending = false, pause_pending = false;  // A new owner may still inherit them from the other owners.
   std::string delivery_mode = "RELIABLE";
   std::optional<std::uint64_t> message_ttl_seconds{};
   std::uint64_t ttl_discarded = 0, published = 0, stored = 0, segments = 0, segment_bytes = 0, last_durable_position = 0;

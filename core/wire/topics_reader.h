@@ -50,6 +50,8 @@ class TopicsReader final : public Rows<TopicCounts> {
     out_ = &list;
     need("name", name_);
     need("paused", paused_);
+    add("policy_pending", policy_pending_);
+    add("pause_pending", pause_pending_);
     add("delivery_mode", mode_);
     add("message_ttl_seconds", ttl_);
     add("ttl_discarded_messages", numbers_[0]);
@@ -69,7 +71,7 @@ class TopicsReader final : public Rows<TopicCounts> {
  private:
   void begin() override { channels_.into(current_.channels); }
   JsonText name_{current_.name}, mode_{current_.delivery_mode};
-  JsonBool paused_{current_.paused};
+  JsonBool paused_{current_.paused}, policy_pending_{current_.policy_pending}, pause_pending_{current_.pause_pending};
   JsonOptionalUnsigned ttl_{current_.message_ttl_seconds}, unrouted_{current_.unrouted_depth},
       oldest_unrouted_{current_.oldest_unrouted_ms};
   JsonUnsigned numbers_[9] = {JsonUnsigned(current_.ttl_discarded),

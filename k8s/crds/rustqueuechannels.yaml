@@ -140,6 +140,11 @@ spec:
                       description: How often it was tried again.
                       minimum: 0
                       default: 0
+                    tails:
+                      type: array
+                      description: "For EMPTY, BROKER=ID: the newest message that it removes on each Broker."
+                      items:
+                        type: string
                   required:
                     - id
                     - action

@@ -34,6 +34,8 @@ std::variant<ConsoleLine, int> parse_console_line(int argc, char** argv) {
   add("--catalog-refresh-seconds", "RUSTQUEUE_CONSOLE_CATALOG_REFRESH_SECONDS", line.refresh_seconds,
       "Interval between full refreshes of the Topic statistics, up to 300", "N");
   add("--history-minutes", "RUSTQUEUE_CONSOLE_HISTORY_MINUTES", line.history_minutes, "Time range of the charts, 1 to 60", "N");
+  add("--grace-seconds", "RUSTQUEUE_CONSOLE_GRACE_SECONDS", line.grace_seconds,
+      "Age from which a backlog can be an anomaly, 1 to 86400", "N");
   add("--broker-http-port", "RUSTQUEUE_BROKER_HTTP_PORT", line.broker_http_port, "HTTP port for Broker addresses that have none",
       "PORT");
   add("--management-enabled", "RUSTQUEUE_CONSOLE_MANAGEMENT_ENABLED", line.management,

@@ -19,7 +19,7 @@ struct ConsoleLine {
   std::string token_file;
   std::string folder = "/usr/share/rustqueue-console";
   std::string base_path;
-  std::string poll_seconds = "2", refresh_seconds = "30", history_minutes = "15";
+  std::string poll_seconds = "2", refresh_seconds = "30", history_minutes = "15", grace_seconds = "60";
   std::string broker_http_port = "4151";
   std::string management = "false", unlock_seconds = "1800", tombstone_seconds = "600";
   std::string discovery;

@@ -91,6 +91,7 @@ tl::expected<console::Options, std::string> console_options(const ConsoleLine& l
       {"RUSTQUEUE_CONSOLE_HISTORY_MINUTES", line.history_minutes, 1, 60},
       {"RUSTQUEUE_CONSOLE_MANAGEMENT_UNLOCK_SECONDS", line.unlock_seconds, 60, 1'800},
       {"RUSTQUEUE_CONSOLE_TOMBSTONE_SECONDS", line.tombstone_seconds, 60, 86'400},
+      {"RUSTQUEUE_CONSOLE_GRACE_SECONDS", line.grace_seconds, 1, 86'400},
   };
   std::int64_t values[std::size(numbers)];
   for (std::size_t i = 0; i < std::size(numbers); ++i) {
@@ -106,6 +107,7 @@ tl::expected<console::Options, std::string> console_options(const ConsoleLine& l
   options.period_ns = *period * kSecond;
   options.refresh_ns = values[0] * kSecond;
   options.history_ns = values[1] * 60 * kSecond;
+  options.grace_seconds = static_cast<std::uint64_t>(values[4]);
   options.name = line.name;
   options.management_wanted = management == "true";
   if (options.management_wanted) {

@@ -14,7 +14,7 @@ constexpr std::int64_t kAuditNs = 10 * kSecond;
 
 }  // namespace
 
-Auditor::Auditor(Site& site, Stock& stock, SimDisk& disk) : site_(site), stock_(stock) {
+Auditor::Auditor(Site& site, Stock& stock, Effects& effects, SimDisk& disk) : site_(site), stock_(stock), effects_(effects) {
   for (const Site::Broker& broker : site.brokers())
     looks_.push_back({broker.name, std::make_unique<Caller>(site.world(), disk, "audits-" + broker.name)});
 }
@@ -45,10 +45,11 @@ void Auditor::take(Look& at, const HttpReply& reply) {
     for (const kube::Json& channel : kube::list_at(topic, {"channels"})) {
       const manage::Target target{name, std::string(kube::text_at(channel, {"name"}))};
       at.all[target].paused = kube::flag_at(channel, {"paused"});
-      depths[target] = static_cast<std::uint64_t>(kube::number_at(channel, {"depth"}).value_or(0));
+      at.all[target].depth = depths[target] = static_cast<std::uint64_t>(kube::number_at(channel, {"depth"}).value_or(0));
     }
   }
   stock_.end_look(at.broker, depths);
+  effects_.on_look(at.broker, at.began, at.all);
 }
 
 std::string Auditor::difference(Instant since) {
@@ -57,6 +58,7 @@ std::string Auditor::difference(Instant since) {
     if (at.answered_from < since) return at.broker + " has not answered yet";
     for (const auto& [target, has] : at.all) {
       Merged& merged = all[target];
+      merged.policies_differ = merged.policies_differ || (!merged.owners.empty() && merged.has.ttl != has.ttl);
       merged.owners.push_back(at.broker);
       merged.has = {merged.has.paused || has.paused, has.ttl};
     }
@@ -80,7 +82,7 @@ std::string Auditor::compare(const manage::Target& target, const Merged& is) {
   if (object->owners != is.owners)
     return fmt::format("its object names {} of {} owners", object->owners.size(), is.owners.size());
   if (object->paused != is.has.paused) return is.has.paused ? "it is paused" : "it is not paused";
-  return is.owners.size() > 1 || object->ttl == is.has.ttl ? "" : "its policy is another one";
+  return is.policies_differ || object->ttl == is.has.ttl ? "" : "its policy is another one";
 }
 
 }  // namespace rq::sim::desk

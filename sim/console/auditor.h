@@ -1,4 +1,5 @@
-// Asks each Broker about once a second what it has: for Stock, and in the end to hold objects and Brokers against each other.
+// Asks each Broker about once a second what it has: for Stock and Effects, and in the end to hold objects and Brokers against
+// each other.
 #pragma once
 
 #include <map>
@@ -6,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/console/effects.h"
 #include "sim/console/stock.h"
 #include "sim/kit/caller.h"
 
@@ -13,17 +15,14 @@ namespace rq::sim::desk {
 
 class Auditor {
  public:
-  Auditor(Site& site, Stock& stock, SimDisk& disk);
+  Auditor(Site& site, Stock& stock, Effects& effects, SimDisk& disk);
   void begin();
 
   // Between what stands in objects and what all Brokers said since then, in owners, pause and policy; empty: none.
   std::string difference(Instant since);
 
  private:
-  struct Has {
-    bool paused = false;
-    manage::Ttl ttl{};
-  };
+  using Has = Effects::Has;
   struct Look {
     std::string broker;
     std::unique_ptr<Caller> caller;
@@ -33,6 +32,7 @@ class Auditor {
   struct Merged {
     std::vector<std::string> owners;
     Has has{};
+    bool policies_differ = false;
   };
   void look(Look& at);
   void take(Look& at, const HttpReply& reply);
@@ -40,6 +40,7 @@ class Auditor {
 
   Site& site_;
   Stock& stock_;
+  Effects& effects_;
   std::vector<Look> looks_;
 };
 

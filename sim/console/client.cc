@@ -12,11 +12,12 @@ constexpr std::int64_t kClientNs = 30 * kSecond;
 
 }  // namespace
 
-Client::Client(Site& site, const Plan& plan, Names& names, Stock& stock, SimDisk& disk, std::string name)
+Client::Client(Site& site, const Plan& plan, Names& names, Stock& stock, Effects& effects, SimDisk& disk, std::string name)
     : site_(site),
       plan_(plan),
       names_(names),
       stock_(stock),
+      effects_(effects),
       draws_(site.world().random(name)),
       caller_(site.world(), disk, name) {}
 
@@ -50,10 +51,12 @@ void Client::act() {
 
 void Client::ask(const std::string& broker, const manage::Target& target, const std::string& path, bool publishes) {
   const std::string query = "?topic=" + target.topic + (target.is_channel() ? "&channel=" + target.channel : std::string());
+  if (publishes) effects_.on_publishing(broker, target.topic);
   caller_.ask(broker + ":4151", http_request("POST", path + query, publishes ? "message" : "", {}), kClientNs,
               [this, broker, target, publishes, sent = site_.world().now()](const HttpReply& reply) {
                 names_.judge(broker, target, sent, reply);
                 if (publishes && reply.status == 200) stock_.on_published(broker, target.topic, sent);
+                if (publishes && reply.status != 0) effects_.on_answered(broker, target.topic);
                 rest();
               });
 }

@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "sim/console/effects.h"
 #include "sim/console/names.h"
 #include "sim/console/stock.h"
 #include "sim/kit/caller.h"
@@ -12,7 +13,7 @@ namespace rq::sim::desk {
 
 class Client {
  public:
-  Client(Site& site, const Plan& plan, Names& names, Stock& stock, SimDisk& disk, std::string name);
+  Client(Site& site, const Plan& plan, Names& names, Stock& stock, Effects& effects, SimDisk& disk, std::string name);
   void begin() { rest(); }
 
  private:
@@ -25,6 +26,7 @@ class Client {
   const Plan& plan_;
   Names& names_;
   Stock& stock_;
+  Effects& effects_;
   Random draws_;
   Caller caller_;
 };

@@ -41,6 +41,7 @@ void Journal::on_change(const Change& change) {
       end(*was, *is);
     }
   } else if (is->operation) {
+    check_alone(*is);
     begin(*is);
   }
   if (is->phase == Phase::tombstoned && (!was || was->phase != Phase::tombstoned || was->tombstone_ms != is->tombstone_ms))
@@ -50,10 +51,18 @@ void Journal::on_change(const Change& change) {
 void Journal::begin(const Resource& resource) {
   const std::string& id = resource.operation->id;
   begun_.insert(id);
+  effects_.on_begun(resource);
   if (refused_.contains(id)) fail(resource, "it was refused, and takes place");
   if (takes_messages(resource)) stock_.on_begun(resource.target, resource.operation->act == Act::empty);
   if (resource.operation->act == Act::create) names_.on_making(resource.target);
   if (resource.operation->act == Act::remove) names_.on_deleting(resource.target);
+}
+
+void Journal::check_alone(const Resource& resource) {
+  for (const Resource& other : site_.resources())
+    if (other.pending() && other.target.topic == resource.target.topic &&
+        other.target.is_channel() != resource.target.is_channel())
+      fail(resource, "it began while an operation was pending on " + other.target.text());
 }
 
 void Journal::go_on(const Resource& was, const Resource& is) {
@@ -76,7 +85,7 @@ void Journal::end(const Resource& was, const Resource& is) {
   if (takes_messages(was)) stock_.on_ended(was.target);
   if (was.target.is_channel() && is.phase == Phase::tombstoned) {
     const Resource* topic = site_.find({was.target.topic, {}});
-    if (topic != nullptr && topic->operation && topic->operation->act == Act::remove) return;
+    if (topic != nullptr && topic->operation && topic->operation->act == Act::remove) return effects_.on_ended(was, false);
   }
   const Act act = was.operation->act;
   const bool everywhere =
@@ -84,14 +93,12 @@ void Journal::end(const Resource& was, const Resource& is) {
   if (!was.pending() || !everywhere) return fail(was, "it is forgotten");
   if (is.phase != (act == Act::remove ? Phase::tombstoned : Phase::active)) fail(was, "it ended as something else");
   if (act == Act::create) names_.on_made(was.target);
+  effects_.on_ended(was, true);
   ++ended_;
 }
 
-void Journal::on_log(std::string_view process, std::string_view event, std::string_view fields) {
+void Journal::on_log(std::string_view event, std::string_view fields) {
   const std::string name(field_of(fields, "target="));
-  const std::size_t slash = std::min(name.find('/'), name.size());
-  const manage::Target target{name.substr(0, slash), slash == name.size() ? std::string() : name.substr(slash + 1)};
-  if (event == "management_applied") stock_.on_applied(std::string(process), target);
   if (event != "management_asked") return;
   const std::string broker(field_of(fields, "broker=")), id(field_of(fields, "operation="));
   const auto recorded = recorded_.find({id, broker});

@@ -96,6 +96,7 @@ void Person::on_preview(const HttpReply& reply) {
     order["confirmation"] = std::string(typed);
   // What is tried again keeps its name.
   const bool again = request_.at("action") == "retry";
+  if (!again) journal_.on_order("op-" + fingerprint(token), std::string(kube::text_at(request_, {"topic"})));
   post("apply", order, [this, again, name = "op-" + fingerprint(token)](const HttpReply& answer) {
     is_locked(answer);
     if (answer.status == 202)

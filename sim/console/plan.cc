@@ -36,7 +36,7 @@ std::span<const Plan::Key> Plan::keys() { return kDeskKeys; }
 Plan Plan::draw(const Random& random) {
   Plan plan;
   const PlanDraws draws(random);
-  plan.brokers = draws.one_of("brokers", {1, 2, 2, 3});
+  plan.brokers = draws.one_of("brokers", {1, 2, 3, 3, 3});
   plan.people = draws.one_of("people", {1, 2, 3});
   plan.clients = draws.one_of("clients", {1, 2, 3});
   plan.topics = draws.one_of("topics", {1, 2, 4});
@@ -46,7 +46,7 @@ Plan Plan::draw(const Random& random) {
   plan.change_ms = draws.one_of("change_ms", {500, 2'000, 5'000});
   plan.publish_ms = draws.one_of("publish_ms", {100, 300, 1'000});
   plan.client_changes = draws.maybe("client_changes", 6, 10, 200);
-  plan.spread = draws.one_of("spread", {0, 0, 3, 200});
+  plan.spread = draws.one_of("spread", {1'024, 1'024, 1'024, 200, 30});
   plan.console_ms = draws.maybe("console_ms", 3, 5'000, 40'000);
   plan.broker_ms = draws.maybe("broker_ms", 3, 10'000, 60'000);
   plan.power_ms = draws.maybe("power_ms", 2, 10'000, 60'000);

@@ -31,13 +31,15 @@ class DeskRun {
     site_ = std::make_unique<Site>(world_, plan_);
     names_ = std::make_unique<Names>(*site_, disk_);
     stock_ = std::make_unique<Stock>(*site_);
-    journal_ = std::make_unique<Journal>(*site_, *names_, *stock_);
-    auditor_ = std::make_unique<Auditor>(*site_, *stock_, disk_);
+    effects_ = std::make_unique<Effects>(*site_);
+    journal_ = std::make_unique<Journal>(*site_, *names_, *stock_, *effects_);
+    auditor_ = std::make_unique<Auditor>(*site_, *stock_, *effects_, disk_);
     timetable_ = std::make_unique<Timetable>(world_, site_->calm);
     for (std::int64_t i = 0; i < plan_.people; ++i)
       people_.push_back(std::make_unique<Person>(*site_, plan_, *journal_, disk_, fmt::format("person-{}", i)));
     for (std::int64_t i = 0; i < plan_.clients; ++i)
-      clients_.push_back(std::make_unique<Client>(*site_, plan_, *names_, *stock_, disk_, fmt::format("client-{}", i)));
+      clients_.push_back(
+          std::make_unique<Client>(*site_, plan_, *names_, *stock_, *effects_, disk_, fmt::format("client-{}", i)));
   }
 
   cluster::Result go() {
@@ -83,8 +85,8 @@ class DeskRun {
 
   void safety() {
     site_->api().store().on_change = [this](const Change& change) { on_change(change); };
-    world_.set_log([this](std::string_view process, io::Level, std::string_view event, std::string_view fields) {
-      journal_->on_log(process, event, fields);
+    world_.set_log([this](std::string_view, io::Level, std::string_view event, std::string_view fields) {
+      journal_->on_log(event, fields);
     });
     site_->boot();
     trouble_api();
@@ -131,6 +133,7 @@ class DeskRun {
   std::unique_ptr<Site> site_;
   std::unique_ptr<Names> names_;
   std::unique_ptr<Stock> stock_;
+  std::unique_ptr<Effects> effects_;
   std::unique_ptr<Journal> journal_;
   std::unique_ptr<Auditor> auditor_;
   std::unique_ptr<Timetable> timetable_;

@@ -7,18 +7,14 @@
 namespace rq::sim::desk {
 
 void Stock::on_begun(const manage::Target& target, bool stays) {
-  taking_[target].clear();
-  for (auto& [broker, shelves] : shelves_)
-    for (auto& [channel, shelf] : shelves)
-      if (covers(target, channel)) shelf = {.there = shelf.there && stays, .turn = ++turns_};
-}
-
-// Only the first time counts: who asks again gets the same answer, and nothing more is taken.
-void Stock::on_applied(const std::string& broker, const manage::Target& target) {
-  const auto at = taking_.find(target);
-  if (at == taking_.end() || !at->second.insert(broker).second) return;
-  for (auto& [channel, shelf] : shelves_[broker])
-    if (covers(target, channel) && shelf.there) shelf = {true, true, site_.world().now(), 0, ++turns_};
+  taking_.insert(target);
+  for (auto& [broker, shelves] : shelves_) {
+    for (auto& [channel, shelf] : shelves) {
+      if (!covers(target, channel)) continue;
+      const bool there = shelf.there && stays;
+      shelf = {there, there, site_.world().now(), 0, ++turns_};
+    }
+  }
 }
 
 void Stock::on_ended(const manage::Target& target) {
@@ -32,7 +28,7 @@ void Stock::on_published(const std::string& broker, const std::string& topic, In
 }
 
 bool Stock::is_disturbed(const manage::Target& channel, Instant since) const {
-  return std::ranges::any_of(taking_, [&](const auto& entry) { return covers(entry.first, channel); }) ||
+  return std::ranges::any_of(taking_, [&](const manage::Target& target) { return covers(target, channel); }) ||
          std::ranges::any_of(taken_, [&](const auto& entry) { return covers(entry.first, channel) && entry.second >= since; });
 }
 

@@ -1,6 +1,6 @@
 // What each Channel of each Broker has at least, since nobody consumes: messages go only when somebody empties or deletes it.
 //
-//  S1 What was published after an operation took place at a Broker is not taken by it: it takes place once.
+//  S1 An empty removes nothing that was published after it was recorded, however late or often a Broker is asked.
 //  S2 A Channel that nobody deletes stays.
 #pragma once
 
@@ -22,7 +22,6 @@ class Stock {
 
   // --- operations that take messages
   void on_begun(const manage::Target& target, bool stays);  // false: the Channels go as well
-  void on_applied(const std::string& broker, const manage::Target& target);
   void on_ended(const manage::Target& target);
   // --- clients
   void on_published(const std::string& broker, const std::string& topic, Instant sent);  // and stored
@@ -49,7 +48,7 @@ class Stock {
 
   Site& site_;
   std::map<std::string, std::map<manage::Target, Shelf>> shelves_;  // by Broker
-  std::map<manage::Target, std::set<std::string>> taking_;          // operations, with the Brokers where they took place
+  std::set<manage::Target> taking_;                                 // the targets of operations under way
   std::map<manage::Target, Instant> taken_;                         // when the latest one ended
   std::map<std::string, Look> looks_;
   std::uint64_t published_ = 0, turns_ = 0;

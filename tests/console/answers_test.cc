@@ -98,6 +98,7 @@ TEST(ConsoleLine, AValueOutOfRangeIsRefusedByTheNameOfItsVariable) {
   } rows[] = {
       {&service::ConsoleLine::poll_seconds, "RUSTQUEUE_CONSOLE_POLL_SECONDS", {"0", "6", "two", "", "2.5", "-1"}},
       {&service::ConsoleLine::refresh_seconds, "RUSTQUEUE_CONSOLE_CATALOG_REFRESH_SECONDS", {"1", "301"}},
+      {&service::ConsoleLine::grace_seconds, "RUSTQUEUE_CONSOLE_GRACE_SECONDS", {"0", "86401"}},
       {&service::ConsoleLine::history_minutes, "RUSTQUEUE_CONSOLE_HISTORY_MINUTES", {"0", "61"}},
       {&service::ConsoleLine::unlock_seconds, "RUSTQUEUE_CONSOLE_MANAGEMENT_UNLOCK_SECONDS", {"59", "1801"}},
       {&service::ConsoleLine::tombstone_seconds, "RUSTQUEUE_CONSOLE_TOMBSTONE_SECONDS", {"59", "86401"}},

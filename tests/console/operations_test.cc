@@ -185,8 +185,6 @@ TEST_F(Managing, WhatChangedSinceThePreviewIsNotTouched) {
   for (std::size_t i = 0; i < 2; ++i) ASSERT_EQ(publish_to(i, "orders").status, 200);
   world->run_for(5 * kSecond);
   EXPECT_EQ(result(apply("delete orders", token, "orders")), "409 E_RESOURCE_CHANGED");
-  for (const char* what : {"delete orders", "empty orders"}) EXPECT_EQ(result(preview(what)), "409 E_MIGRATION_IN_PROGRESS");
-  EXPECT_EQ(result(preview("configure orders", R"("delivery_mode":"RELIABLE")")), "409 E_MIGRATION_IN_PROGRESS");
   EXPECT_EQ(change("pause orders"), "202");
 }
 

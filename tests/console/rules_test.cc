@@ -169,12 +169,13 @@ TEST_F(Decisions, WhereBrokersDifferThePolicyThatIsMeantStays) {
   meant.ttl = 60;
   has(meant);
   SeenTopic other = seen_topic("orders", {"a", "b"});
+  other.policies_differ = true;
   sees({other});
   Adoption found = adopt(seen, *records, {}, {}, 64);
   ASSERT_EQ(found.writes.size(), 1u);
   EXPECT_EQ(found.writes[0].ttl, meant.ttl);
   EXPECT_EQ(found.writes[0].owners, other.owners);
-  other.owners = {"a"};
+  other.policies_differ = false;
   sees({other});
   found = adopt(seen, *records, {}, {}, 64);
   ASSERT_EQ(found.writes.size(), 1u);
@@ -191,15 +192,32 @@ Resource configured(std::vector<std::string> done) {
 }
 
 // M-34
-TEST_F(Decisions, AConfigurationOfATopicThatGotASecondOwnerFails) {
-  seen.brokers = {broker("a", 1, 1), broker("b", 1, 1)};
-  sees({seen_topic("orders", {"a", "b"})});
-  EXPECT_EQ(next_step(configured({}), seen, 0).what, Step::What::fail);
-  EXPECT_EQ(next_step(configured({"a"}), seen, 0).what, Step::What::finish);
-  sees({seen_topic("orders", {"a"})});
-  const Step step = next_step(configured({}), seen, 0);
-  ASSERT_EQ(step.what, Step::What::ask);
-  EXPECT_EQ(step.broker->name, "a");
+TEST_F(Decisions, AnOperationReachesAnOwnerThatAppearsWhileItRuns) {
+  using Names = std::vector<std::string>;
+  seen.brokers = {broker("a", 1, 1), broker("b", 1, 1), broker("c", 1, 1)};
+  sees({seen_topic("orders", {"a", "b", "c"})});
+  Resource resource = configured({"a"});
+  EXPECT_EQ(late_owners(resource, seen), (Names{"b", "c"}));
+  resource.operation->act = Act::empty;
+  resource.operation->tails = {{"a", "01"}, {"b", "02"}};
+  EXPECT_EQ(late_owners(resource, seen), Names{"b"}) << "c joined the cluster after the order";
+  EXPECT_NE(manage_body(resource, "b", 1).find(R"("tail":"02")"), std::string::npos);
+}
+
+TEST_F(Decisions, AnOwnerThatLeftTheClusterIsReportedAndARetryGoesOnWithoutIt) {
+  seen.brokers = {broker("a", 1, 1)};
+  Resource resource = configured({"a"});
+  resource.owners = {"a", "b"};
+  const Step step = next_step(resource, seen, 0);
+  ASSERT_EQ(step.what, Step::What::fail);
+  EXPECT_TRUE(step.text.starts_with("E_OWNER_LEFT: the Broker b"));
+  has(with_failure(resource, step.text, 2));
+  EXPECT_EQ(look_ahead({.target = resource.target, .again = true}, *records, seen)->offer.owners, std::vector<std::string>{"a"});
+  seen.brokers = {broker("c", 1, 1)};  // All owners have left.
+  EXPECT_EQ(next_step(resource, seen, 0).what, Step::What::fail);
+  const auto retry = look_ahead({.target = resource.target, .again = true}, *records, seen);
+  ASSERT_TRUE(retry) << retry.error().detail;
+  EXPECT_EQ(next_step(begin(retry->offer, records->find(resource.target), seen, {}), seen, 0).what, Step::What::finish);
 }
 
 Verdict judged(int status, std::string_view body) {

@@ -167,10 +167,12 @@ TEST_F(Snapshots, AChannelSaysHowFastItShrinksAndWhenItIsEmpty) {
 
 TEST_F(Snapshots, AChannelThatNobodyConsumesIsToldAfterTenMinutes) {
   Told told;
-  told.topics = {{.stored = 5, .channels = {{.depth = 5, .more = R"(,"client_count":0)"}}}};
+  told.topics = {{.stored = 5, .channels = {{.depth = 5, .more = R"(,"client_count":0,"oldest_unfinished_at_ms":1000000)"}}}};
   take({&told});
+  told.at_ms += 599'000;
   take({&told}, 599'000);
   EXPECT_TRUE(kube::list_at(seen(), {"anomalies"}).empty());
+  told.at_ms += 1'000;
   take({&told}, 1'000);
   const kube::Json now = seen();
   ASSERT_EQ(kube::list_at(now, {"anomalies"}).size(), 1u);
