@@ -1,5 +1,5 @@
 """The alerts under promtool: a healthy cluster raises none, and each trouble exactly its own."""
-import json, pathlib, subprocess, tempfile
+import json, pathlib, re, subprocess, tempfile
 from dataclasses import dataclass, field
 from typing import Iterator
 
@@ -11,6 +11,7 @@ OPERATOR, BROKERS, DISCOVERY, PROXY, GATEWAYS = "try-rustqueue-operator", "rustq
 LATER = "x60"   # that many more samples, one every 30 s
 WHEN = "20m"
 FSYNC = "rustqueue_storage_fsync_duration_seconds_bucket"
+READY, PHASE = "rustqueue_operator_queue_ready", "rustqueue_operator_queue_phase"
 RETAINED = "rustqueue_channel_retained_bytes"
 
 
@@ -56,6 +57,10 @@ def of_pod(service: str, pod: str) -> dict[str, str]:
     return {"namespace": chart.NAMESPACE, "service": service, "pod": pod}
 
 
+def in_phase(phase: str, queue: str = "rustqueue") -> dict[str, str | None]:
+    return {series(READY, OPERATOR, "op-0", ',queue="%s"' % queue): "0", series(PHASE, OPERATOR, "op-0", ',queue="%s",phase="%s"' % (queue, phase)): "1"}
+
+
 ONE = of_pod(BROKERS, "rustqueue-1")
 MAIL, MAIL_OF_ONE = ',topic="orders",channel="mail"', {**ONE, "topic": "orders", "channel": "mail"}
 TROUBLES = [
@@ -63,6 +68,14 @@ TROUBLES = [
     Trouble("nobody leads", {series("rustqueue_operator_leader", OPERATOR, "op-0"): "0"}, (("RustQueueOperatorHasNoLeader", {}),)),
     Trouble("no operator", {series("rustqueue_operator_leader", OPERATOR, "op-0"): None, series("rustqueue_operator_leader", OPERATOR, "op-1"): None}, (("RustQueueOperatorHasNoLeader", {}),)),
     Trouble("no Broker gives metrics", {s: None for s in cluster() if BROKERS in s}, (("RustQueueBrokerMetricsMissing", {"namespace": chart.NAMESPACE, "service": BROKERS}),)),
+    Trouble("one Broker is down", broker("up", "0"), (("RustQueueBrokerDown", ONE),)),
+    Trouble("a Broker restarts", broker("rustqueue_start_time_seconds", "1000+30"), (("RustQueueBrokerRestarted", ONE),)),
+    Trouble("a failed rollout", in_phase("RolloutFailed"), (("RustQueueRolloutFailed", {"queue": "rustqueue"}),)),
+    Trouble("a Broker that is pending", in_phase("Preflight"), (("RustQueueNotReady", {"queue": "rustqueue"}),)),
+    Trouble("a long rollout, and another queue's failed one", {**in_phase("Rolling"), **in_phase("RolloutFailed", "other")}),
+    Trouble("an old backlog", broker("rustqueue_oldest_waiting_age_seconds", "1801"), (("RustQueueBacklogAge", ONE),)),
+    Trouble("timeouts", broker("rustqueue_timed_out_messages_total", "0+1"), (("RustQueueMessagesTimeOut", ONE),)),
+    Trouble("dead letters", broker("rustqueue_dead_letter_messages_total", "0+1"), (("RustQueueDeadLetters", ONE),)),
     Trouble("a full disk", broker("rustqueue_disk_pressure", "1"), (("RustQueueBrokerDiskPressure", ONE),)),
     Trouble("a Channel that holds the disk", broker(RETAINED, "251", MAIL), (("RustQueueChannelHoldsDisk", MAIL_OF_ONE),)),
     Trouble("owners that differ", {series("rustqueue_discovery_topics_owners_differ", DISCOVERY, "d-0"): "2"}, (("RustQueueOwnersDiffer", {}),)),
@@ -137,6 +150,9 @@ def cases() -> Iterator[tuple[str, str | None]]:
         alerts = rules["groups"][0]["rules"]
         raised = {name for trouble in TROUBLES for name, _ in trouble.raises}
         yield "every alert has a trouble that raises it", ", ".join(sorted(raised ^ {rule["alert"] for rule in alerts})) or None
+        phases = {phase for rule in alerts for names in re.findall(r'phase=~?"([^"]+)"', rule["expr"]) for phase in names.split("|")}
+        known = set(re.findall(r'"(\w+)"', (chart.ROOT / "core" / "api" / "phase.cc").read_text()))
+        yield "every phase in an alert is one that the operator reports", ", ".join(sorted(phases - known)) or None
         for trouble in TROUBLES:
             whole = {"rule_files": ["rules.yaml"], "evaluation_interval": "30s", "tests": [test_of(trouble, alerts)]}
             (folder / "test.yaml").write_text(yaml.safe_dump(whole))

@@ -454,6 +454,60 @@ spec:
       annotations:
         summary: No Broker of rustqueue gives metrics
         description: Either no Broker runs, or Prometheus cannot reach them. Other alerts about Brokers are silent meanwhile.
+    - alert: RustQueueBrokerDown
+      expr: up{namespace="prod",service="rustqueue-brokers"} == 0
+      for: 2m
+      labels:
+        severity: critical
+      annotations:
+        summary: '{{ $labels.pod }} is down'
+        description: Its messages are not delivered until it is back. The other Brokers continue. Check its Pod, its Node and its log.
+    - alert: RustQueueBrokerRestarted
+      expr: changes(rustqueue_start_time_seconds{namespace="prod",service="rustqueue-brokers"}[15m]) > 0
+      labels:
+        severity: warning
+      annotations:
+        summary: '{{ $labels.pod }} restarted in its Pod'
+        description: It crashed, was killed or exited after a storage fault. Read its previous log with kubectl logs --previous.
+    - alert: RustQueueRolloutFailed
+      expr: max by (queue) (rustqueue_operator_queue_phase{namespace="prod",service="try-rustqueue-operator",queue="rustqueue",phase="RolloutFailed"}) == 1
+      for: 1m
+      labels:
+        severity: critical
+      annotations:
+        summary: The rollout of rustqueue has failed
+        description: No further Broker is replaced. rustqueuectl rollout status gives the cause. Then retry or roll back.
+    - alert: RustQueueNotReady
+      expr: max by (queue) (rustqueue_operator_queue_ready{namespace="prod",service="try-rustqueue-operator",queue="rustqueue"}) == 0 unless on (queue) rustqueue_operator_queue_phase{namespace="prod",service="try-rustqueue-operator",queue="rustqueue",phase=~"Rolling|RolloutPaused|RolloutAwaitingApproval|RolloutFailed|Maintenance|Draining"}
+      for: 15m
+      labels:
+        severity: warning
+      annotations:
+        summary: rustqueue has not matched its spec for 15 minutes
+        description: A Broker may be pending, or the operator may be blocked. rustqueuectl status gives the cause.
+    - alert: RustQueueBacklogAge
+      expr: rustqueue_oldest_waiting_age_seconds{namespace="prod",service="rustqueue-brokers"} > 1800
+      for: 5m
+      labels:
+        severity: warning
+      annotations:
+        summary: A message has waited on {{ $labels.pod }} for more than 30 minutes
+        description: Consumers are absent, paused or too slow. rustqueuectl doctor names the Channel and the cause.
+    - alert: RustQueueMessagesTimeOut
+      expr: increase(rustqueue_timed_out_messages_total{namespace="prod",service="rustqueue-brokers"}[5m]) > 0
+      for: 10m
+      labels:
+        severity: warning
+      annotations:
+        summary: Messages on {{ $labels.pod }} keep timing out
+        description: A consumer hangs or needs a longer timeout, and its messages may become dead letters. rustqueuectl doctor names the Channel.
+    - alert: RustQueueDeadLetters
+      expr: increase(rustqueue_dead_letter_messages_total{namespace="prod",service="rustqueue-brokers"}[15m]) > 0
+      labels:
+        severity: warning
+      annotations:
+        summary: Messages on {{ $labels.pod }} became dead letters
+        description: rustqueuectl doctor names the Channel. Fix its consumer, then run rustqueuectl dead-letters redrive.
     - alert: RustQueueBrokerDiskPressure
       expr: rustqueue_disk_pressure{namespace="prod",service="rustqueue-brokers"} == 1
       for: 1m

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The real process watched from outside (scripts/observe).
 
-    run.py --server build/dev/bin/rustqueued [--only python,browser,prometheus]
+    run.py --server build/dev/bin/rustqueued [--only python,browser,prometheus,alerts]
 
 One line per case, a last line `N passed, N failed`. A missing program is a failure, never a silent skip.
 """
@@ -10,7 +10,7 @@ import argparse, json, os, pathlib, shutil, subprocess, sys, tempfile, urllib.re
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 sys.path[:0] = [str(ROOT / "tests" / "fixtures"), str(ROOT / "tests" / "support"), str(HERE)]
-import browser, check, modules, prometheus
+import alerts, browser, check, modules, prometheus
 
 OUT = ROOT / "build" / "observe"
 TOKEN = "console-token-of-the-test"
@@ -68,14 +68,17 @@ def python_part(results, server, origin):
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--server", required=True)
-    parser.add_argument("--only", default="python,browser,prometheus")
+    parser.add_argument("--only", default="python,browser,prometheus,alerts")
     args = parser.parse_args()
     parts, results = args.only.split(","), Results()
     OUT.mkdir(parents=True, exist_ok=True)
-    for part, program in (("browser", browser.BROWSER), ("prometheus", "prometheus"), ("prometheus", "promtool")):
+    for part, program in (("browser", browser.BROWSER), ("prometheus", "prometheus"), ("prometheus", "promtool"), ("alerts", "promtool")):
         if part in parts and shutil.which(program) is None:
             results.case(part, program, "is not installed")
             parts.remove(part)
+    if "alerts" in parts:
+        for name, why in alerts.cases(os.path.dirname(args.server)):
+            results.case("alerts", name, why)
     directory = tempfile.mkdtemp(prefix="rustqueue-observe-")
     site = browser.Site("live")
     origin = "http://127.0.0.1:%d" % site.port

@@ -232,8 +232,8 @@ def the_time_runs_out(browser, w, _):
 def names_and_lines_are_copied(browser, w, _):
     """a name can be copied, and the lines that show dead letters and send them back"""
     with as_person(browser, w, "#topics?topic=mails&channel=sender", BOB, permissions=["clipboard-read", "clipboard-write"]) as page:
-        for button, text in (("Copy sender", "sender"), ("Copy nsq_tail", "nsq_tail -topic mails.sender.DLQ -n 10"), ("Copy nsq_to_nsq", "nsq_to_nsq -topic mails.sender.DLQ")):
-            page.get_by_role("button", name=button).click()
+        for button, text in (("Copy sender", "sender"), *(("Copy " + line, line + " -n ") for line in ("rustqueuectl dead-letters list mails sender", "rustqueuectl dead-letters redrive mails sender"))):
+            page.get_by_role("button", name=button, exact=True).click()
             page.wait_for_function("async text => (await navigator.clipboard.readText()).startsWith(text)", arg=text)
 
 

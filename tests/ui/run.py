@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The Console's page in Debian's Chromium, over a real Console with real Brokers (scripts/ui).
 
-    run.py --programs build/dev/bin [--only looks,use] [--pictures FOLDER]        one line a check, a last line `N passed, N failed`
+    run.py --programs build/dev/bin [--only looks,use,incidents] [--pictures FOLDER]        one line a check, a last line `N passed, N failed`
     run.py --programs build/dev/bin --only manage                                 changes by people, which need k8s/cluster/build kubernetes; skipped without
 """
 import argparse, pathlib, shutil, sys
@@ -9,17 +9,17 @@ import argparse, pathlib, shutil, sys
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE))
 from playwright.sync_api import Error, sync_playwright
-import looks, manage, managed, use
+import incidents, looks, manage, managed, use
 from world import World, check
 
 BROWSER = "chromium-headless-shell"
-PARTS = {"looks": (World, looks.CASES), "use": (World, use.CASES), "manage": (managed.World, manage.CASES)}
+PARTS = {"looks": (World, looks.CASES), "use": (World, use.CASES), "incidents": (incidents.World, incidents.CASES), "manage": (managed.World, manage.CASES)}
 
 
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--programs", required=True)
-    parser.add_argument("--only", default="looks,use")
+    parser.add_argument("--only", default="looks,use,incidents")
     parser.add_argument("--pictures", help="where each page that was looked at is kept as a picture")
     args = parser.parse_args()
     wanted = [(make, case) for part in args.only.split(",") for make, cases in [PARTS[part]] for case in cases]

@@ -3,6 +3,7 @@
 {{- $in := printf `namespace="%s",service` .Release.Namespace -}}
 {{- $queue := .Values.queue.name -}}
 {{- $operator := printf `{%s="%s"}` $in (include "rustqueue.operator" .) -}}
+{{- $ofQueue := printf `%s="%s",queue="%s"` $in (include "rustqueue.operator" .) $queue -}}
 {{- $brokers := printf `{%s="%s-brokers"}` $in $queue -}}
 {{- $discovery := printf `{%s="%s-discovery"}` $in $queue -}}
 {{- $proxy := printf `{%s="%s-proxy"}` $in $queue -}}
@@ -24,6 +25,53 @@
   annotations:
     summary: No Broker of {{ $queue }} gives metrics
     description: Either no Broker runs, or Prometheus cannot reach them. Other alerts about Brokers are silent meanwhile.
+- alert: RustQueueBrokerDown
+  expr: up{{ $brokers }} == 0
+  for: 2m
+  labels: {severity: critical}
+  annotations:
+    summary: "{{ $pod }} is down"
+    description: Its messages are not delivered until it is back. The other Brokers continue. Check its Pod, its Node and its log.
+- alert: RustQueueBrokerRestarted
+  expr: changes(rustqueue_start_time_seconds{{ $brokers }}[15m]) > 0
+  labels: {severity: warning}
+  annotations:
+    summary: "{{ $pod }} restarted in its Pod"
+    description: It crashed, was killed or exited after a storage fault. Read its previous log with kubectl logs --previous.
+- alert: RustQueueRolloutFailed
+  expr: max by (queue) (rustqueue_operator_queue_phase{ {{- $ofQueue }},phase="RolloutFailed"}) == 1
+  for: 1m
+  labels: {severity: critical}
+  annotations:
+    summary: The rollout of {{ $queue }} has failed
+    description: No further Broker is replaced. rustqueuectl rollout status gives the cause. Then retry or roll back.
+- alert: RustQueueNotReady
+  expr: max by (queue) (rustqueue_operator_queue_ready{ {{- $ofQueue -}} }) == 0 unless on (queue) rustqueue_operator_queue_phase{ {{- $ofQueue }},phase=~"Rolling|RolloutPaused|RolloutAwaitingApproval|RolloutFailed|Maintenance|Draining"}
+  for: 15m
+  labels: {severity: warning}
+  annotations:
+    summary: "{{ $queue }} has not matched its spec for 15 minutes"
+    description: A Broker may be pending, or the operator may be blocked. rustqueuectl status gives the cause.
+- alert: RustQueueBacklogAge
+  expr: rustqueue_oldest_waiting_age_seconds{{ $brokers }} > 1800
+  for: 5m
+  labels: {severity: warning}
+  annotations:
+    summary: "A message has waited on {{ $pod }} for more than 30 minutes"
+    description: Consumers are absent, paused or too slow. rustqueuectl doctor names the Channel and the cause.
+- alert: RustQueueMessagesTimeOut
+  expr: increase(rustqueue_timed_out_messages_total{{ $brokers }}[5m]) > 0
+  for: 10m
+  labels: {severity: warning}
+  annotations:
+    summary: "Messages on {{ $pod }} keep timing out"
+    description: A consumer hangs or needs a longer timeout, and its messages may become dead letters. rustqueuectl doctor names the Channel.
+- alert: RustQueueDeadLetters
+  expr: increase(rustqueue_dead_letter_messages_total{{ $brokers }}[15m]) > 0
+  labels: {severity: warning}
+  annotations:
+    summary: "Messages on {{ $pod }} became dead letters"
+    description: rustqueuectl doctor names the Channel. Fix its consumer, then run rustqueuectl dead-letters redrive.
 - alert: RustQueueBrokerDiskPressure
   expr: rustqueue_disk_pressure{{ $brokers }} == 1
   for: 1m

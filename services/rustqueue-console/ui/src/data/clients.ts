@@ -28,6 +28,7 @@ export interface Clients {
   complete: boolean;
   errors: string[];
   why: string;
+  paused_owners: number;
   waiting: number;
   in_flight: number;
   deferred: number;

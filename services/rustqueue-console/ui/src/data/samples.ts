@@ -10,6 +10,6 @@ export function channel(name: string, change: Partial<Channel> = {}): Channel {
 }
 
 export function topic(name: string, channels: Channel[], change: Partial<Topic> = {}): Topic {
-  const kept = { delivery_mode: "RELIABLE" as const, message_ttl_seconds: null, ttl_discarded_messages: 0, segment_count: 1, segment_bytes: 1, published_count: 1, published_per_second: null };
+  const kept = { delivery_mode: "RELIABLE" as const, message_ttl_seconds: null, policies_differ: false, unrouted: 0, ttl_discarded_messages: 0, segment_count: 1, segment_bytes: 1, published_count: 1, published_per_second: null };
   return { ...counts, ...managed, ...kept, name, stored_messages: 5, channels, ...change };
 }

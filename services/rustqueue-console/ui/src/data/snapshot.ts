@@ -58,6 +58,9 @@ export interface Topic extends Counts, Managed {
   paused: boolean;
   delivery_mode: "RELIABLE" | "TTL_DISCARD";
   message_ttl_seconds: number | null;
+  policies_differ: boolean;
+  /** The messages that wait for the first durable Channel. */
+  unrouted: number;
   ttl_discarded_messages: number;
   stored_messages: number;
   segment_count: number;
@@ -131,6 +134,8 @@ export interface KubeEvent {
 }
 
 export interface Anomaly {
+  /** The rustqueuectl command that fixes it. */
+  fix?: string | null;
   severity: "critical" | "warning";
   code: string;
   subject: string;
@@ -184,6 +189,7 @@ export interface Snapshot {
     name: string;
     namespace: string;
     source: "kubernetes" | "list";
+    ctl_flags: string;
     phase: string;
     message: string;
     desired_brokers: number;

@@ -1,7 +1,8 @@
 import { useSnapshot } from "../data/cluster";
-import type { Anomaly, Channel, Topic } from "../data/snapshot";
+import type { Channel, Topic } from "../data/snapshot";
 import { format } from "../lib/address";
 import { useFormat } from "../lib/useFormat";
+import { Anomalies } from "../parts/Anomalies";
 import { Count } from "../parts/Count";
 import { Outlook } from "../parts/Outlook";
 import { Panel } from "../parts/Panel";
@@ -10,14 +11,16 @@ import { Tile, Tiles } from "../parts/Tile";
 import { Time } from "../parts/Time";
 import { Title } from "../parts/Title";
 import { Trend } from "../parts/Trend";
-import { known, useSay } from "../text/text";
+import { useSay } from "../text/text";
 import { Current } from "./Operations";
 import { ChannelLink } from "./topics/links";
 
 export function Overview() {
   const say = useSay();
   const { count, short, rate, bytes, percent, duration } = useFormat();
-  const { summary, storage, cluster, history, anomalies, current_operation: current, complete } = useSnapshot();
+  const { summary, storage, cluster, history, anomalies, current_operation: current, complete, topics, missing_topics } = useSnapshot();
+  // As in the list of backlogs, what silent Brokers last reported still counts.
+  const waiting = [...topics, ...missing_topics].reduce((total, topic) => total + (topic.missing?.waiting ?? 0), summary.waiting);
   const sum = (value: number) => (complete ? short(value) : say("atLeast", { value: short(value) }));
   const window = duration(summary.window_seconds);
   return (
@@ -26,7 +29,7 @@ export function Overview() {
         <State word={cluster.phase} />
       </Title>
       <Tiles>
-        <Tile label={say("waiting")} value={sum(summary.waiting)} exact={count(summary.waiting)} sub={say("storedSub", { count: count(summary.stored_messages) })} />
+        <Tile label={say("waiting")} value={sum(waiting)} exact={count(waiting)} sub={say("storedSub", { count: count(summary.stored_messages) })} />
         <Tile label={say("inFlight")} value={sum(summary.in_flight)} exact={count(summary.in_flight)} sub={say("deferredSub", { count: count(summary.deferred) })} />
         <Tile label={say("published")} value={rate(summary.publish_per_second)} sub={`${bytes(summary.publish_bytes_per_second)}/s`} />
         <Tile label={say("finished")} value={rate(summary.finish_per_second)} sub={say("deliveredSub", { rate: rate(summary.deliver_per_second) })} />
@@ -40,7 +43,7 @@ export function Overview() {
           <Deepest />
         </Panel>
         <Panel title={say("anomalies")}>
-          {anomalies.length === 0 ? <p className="empty">{say("noAnomaly")}</p> : <ul className="anomalies">{anomalies.map((a) => <Found key={`${a.code} ${a.subject}`} anomaly={a} />)}</ul>}
+          {anomalies.length === 0 ? <p className="empty">{say("noAnomaly")}</p> : <Anomalies of={anomalies} />}
         </Panel>
         <Trend title={say("backlog")} history={history} series={[[say("waiting"), "waiting"]]} write={short} />
         <Trend
@@ -62,50 +65,45 @@ export function Overview() {
   );
 }
 
+interface Backlog {
+  topic: Topic;
+  channel: Channel | null;
+  of: Topic | Channel;
+}
+
 function Deepest() {
   const say = useSay();
   const { topics, missing_topics } = useSnapshot();
-  const waits = (c: Channel) => c.waiting + (c.missing?.waiting ?? 0);
-  const five = [...topics, ...missing_topics]
-    .flatMap((topic: Topic) => topic.channels.map((channel) => ({ topic, channel })))
-    .filter(({ channel }) => waits(channel) > 0)
-    .sort((a, b) => waits(b.channel) - waits(a.channel))
+  // The messages that wait for a Topic's first Channel are a backlog too.
+  const backlogs = [...topics, ...missing_topics].flatMap((topic): Backlog[] =>
+    topic.channels.length === 0 ? [{ topic, channel: null, of: topic }] : topic.channels.map((channel) => ({ topic, channel, of: channel })),
+  );
+  const waits = ({ of }: Backlog) => of.waiting + (of.missing?.waiting ?? 0);
+  const five = backlogs
+    .filter((backlog) => waits(backlog) > 0)
+    .sort((a, b) => waits(b) - waits(a))
     .slice(0, 5);
   if (five.length === 0) return <p className="empty">{say("noBacklog")}</p>;
   return (
     <ol className="deepest">
-      {five.map(({ topic, channel }) => (
-        <li key={`${topic.name} ${channel.name}`}>
-          <ChannelLink topic={topic.name} channel={channel.name} full />
+      {five.map(({ topic, channel, of }) => (
+        <li key={`${topic.name} ${channel?.name ?? ""}`}>
+          {channel === null ? <a href={format("topics", { topic: topic.name })}>{topic.name}</a> : <ChannelLink topic={topic.name} channel={channel.name} full />}
           <strong>
-            <Count value={channel.waiting} missing={channel.missing} of="waiting" />
+            <Count value={of.waiting} missing={of.missing} of="waiting" />
           </strong>
           <small>
-            <Outlook of={channel} />
-            {channel.oldest_unfinished_at_ms !== null && (
+            {(topic.paused || of.paused) && `${say("paused")} · `}
+            {channel === null ? say("noChannel") : <Outlook of={channel} />}
+            {of.oldest_unfinished_at_ms !== null && (
               <>
                 {` · ${say("oldest")} `}
-                <Time at={channel.oldest_unfinished_at_ms} />
+                <Time at={of.oldest_unfinished_at_ms} />
               </>
             )}
           </small>
         </li>
       ))}
     </ol>
-  );
-}
-
-function Found({ anomaly }: { anomaly: Anomaly }) {
-  const say = useSay();
-  const { topic, channel, code, subject } = anomaly;
-  const key = `anomaly_${code}`;
-  const next = `next_${code}`;
-  const about = topic != null ? format("topics", { topic, channel: channel ?? "" }) : code === "cluster_not_ready" || code === "partial_snapshot" ? null : format("brokers", { broker: subject });
-  return (
-    <li className={`anomaly anomaly--${anomaly.severity}`}>
-      <strong>{known(key) ? say(key) : code}</strong> {about === null ? subject : <a href={about}>{subject}</a>}
-      <p>{anomaly.detail}</p>
-      {known(next) && <p>{say(next)}</p>}
-    </li>
   );
 }

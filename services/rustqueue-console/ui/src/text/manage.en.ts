@@ -78,7 +78,6 @@ export const manage = {
   error_E_CONFIRMATION_MISMATCH: "What you typed is not the name.",
   error_E_MANAGEMENT_LOCKED: "Changes are locked.",
   error_E_MANAGEMENT_UNAVAILABLE: "Nothing can be changed at the moment.",
-  error_E_MIGRATION_IN_PROGRESS: "More than one Broker has it, so this cannot be done in one step.",
   error_E_NOT_ALLOWED: "You may look at everything and change nothing.",
   error_E_NOT_FOUND: "It is not there any more.",
   error_E_OPERATION_IN_PROGRESS: "It is being changed already. Wait until that is over.",

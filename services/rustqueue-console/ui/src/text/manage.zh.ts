@@ -79,7 +79,6 @@ export const manage: Record<keyof typeof en, string> = {
   error_E_CONFIRMATION_MISMATCH: "您输入的不是该名称。",
   error_E_MANAGEMENT_LOCKED: "更改已锁定。",
   error_E_MANAGEMENT_UNAVAILABLE: "目前无法进行任何更改。",
-  error_E_MIGRATION_IN_PROGRESS: "它位于多个 Broker 上，无法一步完成此操作。",
   error_E_NOT_ALLOWED: "您可以查看所有内容，但不能更改。",
   error_E_NOT_FOUND: "它已不存在。",
   error_E_OPERATION_IN_PROGRESS: "它正在更改，请等待其结束。",

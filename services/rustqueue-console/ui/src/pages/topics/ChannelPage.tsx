@@ -1,11 +1,14 @@
 import { InlineNotification, Tag } from "@carbon/react";
 import type { Client, Clients, Owner } from "../../data/clients";
+import { useSnapshot } from "../../data/cluster";
 import type { Channel, Topic } from "../../data/snapshot";
 import { usePoller } from "../../data/usePoller";
+import { lettersLeft, lettersOf } from "../../lib/letters";
 import { useFormat } from "../../lib/useFormat";
 import { Actions } from "../../manage/Actions";
 import { PhaseNote, PhaseTag } from "../../manage/Phase";
 import { Strip } from "../../manage/Strip";
+import { Anomalies } from "../../parts/Anomalies";
 import { Unseen } from "../../parts/Count";
 import { Outlook } from "../../parts/Outlook";
 import { Table, type Column } from "../../parts/Table";
@@ -27,7 +30,9 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
     (answer) => answer as Clients,
   );
   const { waiting, in_flight, deferred } = live ?? channel;
-  const why = `why_${live?.why ?? "unknown"}`;
+  const sum = (value: number) => (live?.complete === false ? say("atLeast", { value: short(value) }) : short(value));
+  const ofOwner = (owner: Owner, value: number) => (owner.error === null ? count(value) : say("state_unknown"));
+  const anomalies = useSnapshot().anomalies.filter((a) => a.topic === topic.name && (a.channel ?? channel.name) === channel.name && a.code !== "dead_letters");
   const clients: Column<Client>[] = [
     { key: "client", title: "client", by: (c) => c.client_id, cell: (c) => c.client_id || c.hostname || c.remote_address },
     { key: "inFlight", title: "inFlight", tip: "inFlightTip", number: true, by: (c) => c.in_flight, cell: (c) => count(c.in_flight) },
@@ -41,10 +46,10 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
   ];
   const owners: Column<Owner>[] = [
     { key: "broker", title: "broker", by: (o) => o.broker, cell: (o) => <Whose owner={o} /> },
-    { key: "waiting", title: "waiting", number: true, by: (o) => o.waiting, cell: (o) => count(o.waiting) },
-    { key: "inFlight", title: "inFlight", number: true, from: "medium", by: (o) => o.in_flight, cell: (o) => count(o.in_flight) },
-    { key: "deferred", title: "deferred", number: true, from: "medium", by: (o) => o.deferred, cell: (o) => count(o.deferred) },
-    { key: "clients", title: "clients", number: true, by: (o) => o.client_count, cell: (o) => count(o.client_count) },
+    { key: "waiting", title: "waiting", number: true, by: (o) => o.waiting, cell: (o) => ofOwner(o, o.waiting) },
+    { key: "inFlight", title: "inFlight", number: true, from: "medium", by: (o) => o.in_flight, cell: (o) => ofOwner(o, o.in_flight) },
+    { key: "deferred", title: "deferred", number: true, from: "medium", by: (o) => o.deferred, cell: (o) => ofOwner(o, o.deferred) },
+    { key: "clients", title: "clients", number: true, by: (o) => o.client_count, cell: (o) => ofOwner(o, o.client_count) },
   ];
   const held = live === null || live.client_count === live.clients.length ? "" : ` ${say("ofClients", { count: count(live.client_count) })}`;
   return (
@@ -65,11 +70,12 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
       <Strip />
       <Unseen missing={channel.missing} />
       {error !== null && <InlineNotification kind="warning" lowContrast hideCloseButton title={say("noClients")} subtitle={error} />}
-      {live !== null && <p className="why">{say(known(why) ? why : "why_unknown")}</p>}
+      {live !== null && <Why live={live} letters={lettersOf(topic.name, channel.name, topics)} />}
+      {anomalies.length > 0 && <Anomalies of={anomalies} />}
       <Tiles>
-        <Tile label={say("waiting")} value={short(waiting)} exact={count(waiting)} sub={<Outlook of={channel} />} />
-        <Tile label={say("inFlight")} value={short(in_flight)} exact={count(in_flight)} sub={say("deferredSub", { count: count(deferred) })} />
-        <Tile label={say("oldest")} value={age(channel.oldest_unfinished_at_ms, live?.collected_at_ms, duration)} />
+        <Tile label={say("waiting")} value={sum(waiting)} exact={count(waiting)} sub={<Outlook of={channel} />} />
+        <Tile label={say("inFlight")} value={sum(in_flight)} exact={count(in_flight)} sub={say("deferredSub", { count: count(deferred) })} />
+        <Tile label={say("oldest")} value={age(channel.oldest_unfinished_at_ms, live?.collected_at_ms, duration)} sub={say("redeliveredSub", { timeouts: count(channel.timeout_count), requeues: count(channel.requeue_count) })} />
         <Tile label={say("clients")} value={live === null ? "–" : short(live.client_count)} sub={<LettersLink topic={topic.name} channel={channel.name} topics={topics} />} />
       </Tiles>
       {live !== null && (
@@ -81,6 +87,14 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
       <Letters topic={topic.name} channel={channel.name} topics={topics} />
     </>
   );
+}
+
+function Why({ live, letters }: { live: Clients; letters: Topic | undefined }) {
+  const say = useSay();
+  const { count } = useFormat();
+  const left = letters === undefined ? 0 : lettersLeft(letters);
+  const why = live.why === "empty" && left > 0 ? "why_dead_letters" : `why_${live.why}`;
+  return <p className="why">{say(known(why) ? why : "why_unknown", { count: count(left), paused: count(live.paused_owners), owners: count(live.owners.length) })}</p>;
 }
 
 const age = (since: number | null, now: number | undefined, duration: (seconds: number) => string) =>

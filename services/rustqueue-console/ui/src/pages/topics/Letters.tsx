@@ -1,8 +1,8 @@
 import { useSnapshot } from "../../data/cluster";
 import type { Topic } from "../../data/snapshot";
-import { lettersOf, sending, watching } from "../../lib/letters";
+import { lettersCommand, lettersLeft, lettersOf } from "../../lib/letters";
 import { useFormat } from "../../lib/useFormat";
-import { Copy } from "../../parts/Copy";
+import { Command } from "../../parts/Command";
 import { Panel } from "../../parts/Panel";
 import { Time } from "../../parts/Time";
 import { useSay } from "../../text/text";
@@ -23,7 +23,7 @@ export function LettersLink({ topic, channel, topics }: Props) {
   if (letters === undefined) return null;
   return (
     <small>
-      <a href={links.topic(letters.name)}>{say("deadLettersOf", { count: count(letters.stored_messages) })}</a>
+      <a href={links.topic(letters.name)}>{say("deadLettersOf", { count: count(lettersLeft(letters)) })}</a>
     </small>
   );
 }
@@ -44,17 +44,8 @@ export function Letters({ topic, channel, topics }: Props) {
           </small>
         )}
       </p>
-      <Line about={say("lettersWatch")} line={watching(cluster, letters)} />
-      <Line about={say("lettersSend", { name: topic })} line={sending(cluster, letters, topic)} />
-      {cluster.source === "list" && <small>{say("lettersBroker")}</small>}
+      <Command about={say("lettersWatch")} line={lettersCommand("list", topic, channel, letters, cluster.ctl_flags)} />
+      <Command about={say("lettersSend", { name: channel })} line={lettersCommand("redrive", topic, channel, letters, cluster.ctl_flags)} />
     </Panel>
   );
 }
-
-const Line = ({ about, line }: { about: string; line: string }) => (
-  <div className="line">
-    <p>{about}</p>
-    <code>{line}</code>
-    <Copy text={line} name={line.slice(0, line.indexOf(" "))} />
-  </div>
-);

@@ -77,6 +77,7 @@ function Name({ topic }: { topic: Topic }) {
   const links = useLinks();
   const { starred } = usePreferences();
   const on = starred.includes(topic.name);
+  const paused = topic.channels.filter((c) => c.paused).map((c) => c.name);
   const label = say(on ? "unstar" : "star", { name: topic.name });
   return (
     <div className="table__name">
@@ -92,6 +93,7 @@ function Name({ topic }: { topic: Topic }) {
       </button>
       <div>
         <a href={links.topic(topic.name)}>{topic.name}</a> {topic.paused && <Tag size="sm">{say("paused")}</Tag>} <PhaseTag of={topic} />
+        {paused.length > 0 && <small className="unseen">{say("channelsPaused", { names: paused.join(", ") })}</small>}
         <PhaseNote of={topic} />
         <Unseen missing={topic.missing} />
       </div>

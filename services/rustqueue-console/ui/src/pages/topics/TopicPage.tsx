@@ -1,10 +1,12 @@
 import { Tag } from "@carbon/react";
+import { useSnapshot } from "../../data/cluster";
 import type { Channel, Topic } from "../../data/snapshot";
 import { useFormat } from "../../lib/useFormat";
 import { Actions } from "../../manage/Actions";
 import { acts, useDesk } from "../../manage/desk";
 import { PhaseNote, PhaseTag } from "../../manage/Phase";
 import { Strip } from "../../manage/Strip";
+import { Anomalies } from "../../parts/Anomalies";
 import { Count, Unseen } from "../../parts/Count";
 import { Outlook } from "../../parts/Outlook";
 import { Facts, Panel } from "../../parts/Panel";
@@ -22,6 +24,7 @@ export function TopicPage({ topic, topics }: { topic: Topic; topics: Topic[] }) 
   const { count, short, rate, bytes, duration } = useFormat();
   const ttl = topic.message_ttl_seconds;
   const desk = useDesk();
+  const anomalies = useSnapshot().anomalies.filter((a) => a.topic === topic.name && a.channel == null);
   const actions: Column<Channel> = { key: "actions", title: "actions", number: true, cell: (c) => <Actions topic={topic} channel={c} /> };
   const columns: Column<Channel>[] = [
     { key: "name", title: "channel", by: (c) => c.name, cell: (c) => <Name topic={topic} channel={c} topics={topics} /> },
@@ -44,6 +47,7 @@ export function TopicPage({ topic, topics }: { topic: Topic; topics: Topic[] }) 
       <PhaseNote of={topic} />
       <Strip create={topic.managed_phase === "ACTIVE" ? { action: "create", topic: topic.name, channel: "", ttl: null } : null} />
       <Unseen missing={topic.missing} />
+      {anomalies.length > 0 && <Anomalies of={anomalies} />}
       <Tiles>
         <Tile label={say("waiting")} value={short(topic.waiting)} exact={count(topic.waiting)} />
         <Tile label={say("inFlight")} value={short(topic.in_flight)} exact={count(topic.in_flight)} sub={say("deferredSub", { count: count(topic.deferred) })} />
@@ -54,7 +58,7 @@ export function TopicPage({ topic, topics }: { topic: Topic; topics: Topic[] }) 
       <Panel title={say("about", { name: topic.name })}>
         <Facts
           of={[
-            [say("delivery"), ttl === null ? say("reliable") : say("ttl", { time: duration(ttl) })],
+            [say("delivery"), topic.policies_differ ? say("policiesDiffer") : ttl === null ? say("reliable") : say("ttl", { time: duration(ttl) })],
             [say("discarded"), ttl === null ? null : count(topic.ttl_discarded_messages)],
             [say("brokers"), topic.owners.join(", ")],
             [say("segments"), `${count(topic.segment_count)} (${bytes(topic.segment_bytes)})`],

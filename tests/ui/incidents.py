@@ -1,0 +1,84 @@
+"""What the page says during real incidents. The cases run in order on one cluster, and each incident stays while the later ones happen."""
+import re, sys
+
+from page import ROOT, findings, opened
+from world import PAGE
+
+sys.path.insert(0, str(ROOT / "tests" / "oncall"))
+import stage as oncall
+from programs import request, until
+
+TITLES = {"consumers_hung": "Consumers hang", "dead_letters": "Dead letters", "channel_blocked": "The Channel is blocked", "no_channel": "The Topic has no Channel",
+          "owners_differ": "Owners differ", "backlog_growing": "The backlog is growing", "no_consumer": "The Channel has no consumer",
+          "broker_frozen": "A Broker is frozen", "broker_unreachable": "A Broker does not answer", "broker_fences_stale": "A Broker waits for the Console"}
+
+
+class World:
+    def __init__(self, programs):
+        self.stage = oncall.Stage(programs).__enter__()
+        try:
+            self.url = self.stage.start_console("--static-dir", str(PAGE), "--poll-seconds", "1", "--catalog-refresh-seconds", "2", "--grace-seconds", "3") + "/"
+        except BaseException:
+            self.stage.__exit__(True)
+            raise
+
+    def snapshot(self):
+        return request(self.url.split("/")[2], "GET", "/api/v1/snapshot")[1]
+
+    def end(self):
+        self.stage.__exit__(None)
+
+
+def anomaly(page, code, subject):
+    """The anomaly, once the Overview lists it."""
+    row = page.locator(".anomaly", has=page.get_by_text(TITLES[code], exact=True)).filter(has=page.get_by_role("link", name=subject, exact=True))
+    row.wait_for()
+    return row
+
+
+def why(browser, world, topic, text):
+    with opened(browser, world.url, "#topics?topic=%s&channel=billing" % topic) as page:
+        page.locator(".why", has_text=text).wait_for()
+
+
+def healthy(browser, world, _):
+    """a healthy busy cluster has no anomaly"""
+    oncall.healthy_traffic(world.stage)
+    until("the Console has rates", lambda: any(channel["finished_per_second"] for topic in world.snapshot().get("topics", []) for channel in topic["channels"]))
+    with opened(browser, world.url, "#overview") as page:
+        page.get_by_text("No anomalies.").wait_for()
+
+
+def of_channels(browser, world, _):
+    """each incident of a Topic or Channel gets its diagnosis and a command, and the healthy Topic gets none"""
+    with opened(browser, world.url, "#overview") as page:
+        for code, subject in reversed([incident(world.stage) for incident in oncall.CHANNEL_INCIDENTS]):
+            assert anomaly(page, code, subject).locator("code").text_content().startswith("rustqueuectl ")
+        page.wait_for_function("() => ![...document.querySelectorAll('.anomaly a')].some(a => a.textContent.startsWith('healthy'))")
+        assert findings(page) == []
+
+
+def channel_pages(browser, world, _):
+    """a Channel's page blames timeouts and not RDY, counts the paused owners, and shows the dead letters that are left"""
+    why(browser, world, "half-paused", "paused on 1 of 3 Brokers")
+    why(browser, world, "blocked", "New messages are not delivered")
+    with opened(browser, world.url, "#topics?topic=failing&channel=billing") as page:
+        page.locator(".why", has_text="but 30 messages are dead letters").wait_for()
+        page.get_by_text("rustqueuectl dead-letters redrive failing billing --brokers " + world.stage.broker_list).wait_for()
+    for topic, ready in (("hung-again", 200), ("hung-with-backlog", 5)):
+        oncall.hung_consumer(world.stage, topic, ready)
+        why(browser, world, topic, "Messages time out")
+
+
+def of_brokers(browser, world, _):
+    """a frozen, a killed and an unready Broker are anomalies, and a Channel of the killed one is unknown"""
+    with opened(browser, world.url, "#overview") as page:
+        for incident in oncall.BROKER_INCIDENTS:
+            anomaly(page, *incident(world.stage))
+    with opened(browser, world.url, "#topics?topic=stranded&channel=billing") as page:
+        page.locator(".why", has_text=re.compile("^Unknown")).wait_for()
+        row = page.locator("tbody tr", has_text=world.stage.brokers[2].name)
+        assert row.locator("td").first.text_content() == "unknown"
+
+
+CASES = [healthy, of_channels, channel_pages, of_brokers]
