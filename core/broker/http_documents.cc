@@ -172,6 +172,7 @@ std::unique_ptr<http::Rendering> HttpApi::metrics(std::vector<queue::TopicStats>
   input.publish_bytes_in_flight = figures.publish_bytes_in_flight;
   input.disk_pressure = env_.gates.disk_pressure;
   input.disk = figures.disk;
+  input.start_time_unix = env_.start_time_unix;
   input.certificate_expiry = env_.host.net.certificate_expiry();
   input.detailed = env_.config.metrics.detailed_queue_metrics;
   input.max_detailed_series = env_.config.metrics.max_detailed_series;

@@ -39,6 +39,8 @@ void put_histograms(MetricsText& out, const queue::EngineMetrics& engine) {
 void put_runtime(MetricsText& out, const MetricsInput& input) {
   const BrokerCounters& n = input.counters;
   const queue::EngineMetrics& engine = input.engine;
+  out.gauge("rustqueue_start_time_seconds", "When this process started, in Unix time.",
+            static_cast<std::uint64_t>(std::max<std::int64_t>(0, input.start_time_unix)));
   out.gauge("rustqueue_tcp_connections", "Open NSQ sessions.", input.tcp_connections);
   out.gauge("rustqueue_http_connections", "Open HTTP connections.", input.http_connections);
   out.counter("rustqueue_http_requests_total", "HTTP requests.", n.http_requests_total);

@@ -70,6 +70,7 @@ class StatsJson final : public StatsWalk {
     put_latency(json_);
     json_.key("name").value(channel.name).key("memory_depth").value(0);
     json_.key("blocked_by_ack_window").value(channel.blocked_by_ack_window);
+    json_.key("timeouts_since_finish").value(channel.timeouts_since_finish);
     json_.end_object();
   }
   void end_topic(const queue::TopicStats& topic) override {

@@ -70,6 +70,7 @@ const Names kCounters = {
     "delivery_budget_waits_total",
 };
 const Names kGauges = {
+    "start_time_seconds",
     "tcp_connections",
     "websocket_connections",
     "publish_inflight_bytes",

@@ -76,7 +76,7 @@ TEST(ObserveJson, ReadinessSaysWhichOfItsReasonsHolds) {
     std::vector<std::string> changed;
   };
   const Flag flags[] = {{&Gates::draining, true, {"publish_ready", "draining"}},
-                        {&Gates::frozen, true, {"consume_ready"}},
+                        {&Gates::frozen, true, {"consume_ready", "delivery_frozen"}},
                         {&Gates::disk_pressure, true, {"disk_ready", "publish_ready"}}};
   FakeNode fake;
   const boost::json::value ready = parsed(observe_head_json(fake.node(), WallTime{})).at("readiness");
