@@ -64,7 +64,7 @@ def channel_pages(browser, world, _):
     why(browser, world, "blocked", "New messages are not delivered")
     with opened(browser, world.url, "#topics?topic=failing&channel=billing") as page:
         page.locator(".why", has_text="but 30 messages are dead letters").wait_for()
-        page.get_by_text("rustqueuectl dead-letters redrive failing billing --brokers " + world.stage.broker_list).wait_for()
+        page.get_by_text("rustqueuectl dead-letters redrive failing billing --brokers " + ",".join(sorted(broker.name for broker in world.stage.brokers))).wait_for()
     for topic, ready in (("hung-again", 200), ("hung-with-backlog", 5)):
         oncall.hung_consumer(world.stage, topic, ready)
         why(browser, world, topic, "Messages time out")
