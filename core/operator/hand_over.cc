@@ -73,7 +73,7 @@ HandOver hand_over(const Observation& seen, const Pod& leaving) {
       out.waiting =
           fmt::format("handing Topic {} and its Channels over from {} to the remaining Brokers", topic.name, leaving.name);
   }
-  if (!out.steps.empty() || !registry->tail || seen.planted("retain_the_channels")) return out;
+  if (!out.steps.empty() || !registry->tail) return out;
 
   for (const wire::RegistryTopic& topic : registry->topics)
     for (const std::string& channel : topic.channels) {

@@ -30,7 +30,7 @@ void OtherOwners::apply(const OwnersAnswer& answer, Now now) {
     const bool stable = topic->inheritance.stable(listed.settings, answer.dated, now.mono);
     if (stable && shared_.access.check(name, now.wall) == Code::ok) inherit(*topic, listed.settings);
   }
-  if (!answer.complete && !io::planted(shared_.host, "trust_incomplete_answers")) return;
+  if (!answer.complete) return;
   complete_ = answer.dated;
   shared_.window.on_complete_answer(answer.dated);
 }
@@ -47,8 +47,7 @@ void OtherOwners::keep_channels(Topic& topic, const ListedTopic& listed, const O
       shared_.host.log.log(io::Level::info, "provisional_channel", "topic=" + topic.name() + " channel=" + name);
   }
   if (provisional.entries().empty()) return;
-  const bool complete = answer.complete || io::planted(shared_.host, "trust_incomplete_answers");
-  ProvisionalChannels::Review review = provisional.review(listed.channels, complete, answer.dated, now.mono);
+  ProvisionalChannels::Review review = provisional.review(listed.channels, answer.complete, answer.dated, now.mono);
   for (const std::string& name : review.removed)
     shared_.host.log.log(io::Level::info, "provisional_channel_removed", "topic=" + topic.name() + " channel=" + name);
   if (!review.removed.empty() && io::planted(shared_.host, "provisional_takes_the_backlog")) {

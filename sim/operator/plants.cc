@@ -88,10 +88,6 @@ const std::vector<Plant>& plants() {
        "follow=1 console=0 lost=0 child_ms=0 blunder_ms=0 node_ms=0 spec_ms=0 api_ms=0 operator_ms=0 nodes=3 "
        "bootstrap_s=5 channels=2 consumers=1 absent_ms=2000 safety_ms=120000",
        40},
-      {"collect_past_a_provisional_channel", "garbage collection ignores provisional Channels",
-       "follow=1 console=0 lost=0 child_ms=0 blunder_ms=0 node_ms=0 spec_ms=0 api_ms=0 operator_ms=0 nodes=3 "
-       "bootstrap_s=5 channels=2 consumers=1 absent_ms=2000 safety_ms=120000",
-       40},
       {"register_provisional_channels", "a provisional Channel is in the registry",
        "follow=1 console=0 lost=0 child_ms=0 blunder_ms=0 node_ms=0 spec_ms=0 api_ms=0 operator_ms=0 nodes=3 "
        "safety_ms=180000 scale_ms=0",
@@ -115,10 +111,6 @@ const std::vector<Plant>& plants() {
       {"skip_the_hand_over", "a leaving Broker's Channels are not created elsewhere",
        "follow=1 console=0 lost=0 child_ms=0 blunder_ms=0 node_ms=0 spec_ms=0 api_ms=0 operator_ms=0 nodes=3 "
        "min_brokers=1 bootstrap_s=5 bare=0 scale_ms=15000",
-       40},
-      {"retain_the_channels", "a removed Broker keeps its Channels on its volume",
-       "follow=1 console=0 lost=0 child_ms=0 blunder_ms=0 node_ms=0 spec_ms=0 api_ms=0 operator_ms=0 nodes=3 "
-       "min_brokers=1 bootstrap_s=5 bare=0 scale_ms=20000 safety_ms=400000",
        40},
   };
   return all;
