@@ -108,6 +108,7 @@ ConsumerRef Ledger::subscribed(std::string_view topic, std::string_view name, st
   consumer.lease_ns = lease_ns;
   consumer.opened = now;
   consumer.run = run_;
+  consumer.doubtful = channel.trust_from == Instant::never();  // a removal under way may take what it gets
   consumers_.push_back(std::move(consumer));
   channel.open.push_back(static_cast<ConsumerRef>(consumers_.size() - 1));
   return channel.open.back();

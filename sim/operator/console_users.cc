@@ -51,7 +51,7 @@ class ConsoleUsers final : public Part {
   // An operation waits for an owner that is lost, so nobody pauses in such a seed: the Topic could not be resumed.
   void act() {
     for (const auto& [target, operation] : under_way_)
-      if (operation.failed) return change(target.is_channel(), "retry");
+      if (operation.failed && draws_.chance(512)) return change(target.is_channel(), "retry");
     if (site_.calm) return resume_if_paused();
     const std::uint64_t what = site_.plan().lost != 0 ? 0 : draws_.below(4);
     change(what < 2, what < 2 ? "empty" : what == 2 ? "pause" : "unpause");
@@ -60,11 +60,26 @@ class ConsoleUsers final : public Part {
   void resume_if_paused() {
     const auto pods = site_.pods("broker");
     if (!has_paused_ || pods.empty()) return rest();
-    const std::string address = fmt::format("{}:4151", kube::text_at(*pods[draws_.below(pods.size())], {"status", "podIP"}));
+    const Object pod = pods[draws_.below(pods.size())];
+    const std::string name(kube::name_of(*pod)), address = fmt::format("{}:4151", kube::text_at(*pod, {"status", "podIP"}));
     caller_.ask(address, http_request("GET", fmt::format("/stats?format=json&topic={}", kManagedTopic), "", {}), 5 * kSecond,
-                [this](const HttpReply& reply) {
-                  reply.body.find(R"("paused":true)") == reply.body.npos ? rest() : change(false, "unpause");
+                [=, this](const HttpReply& reply) {
+                  if (reply.body.find(R"("paused":true)") == reply.body.npos) return rest();
+                  const broker::Broker* broker = site_.broker(name);
+                  broker != nullptr && broker->draining() ? resume_directly(name, address) : change(false, "unpause");
                 });
+  }
+
+  // The Console changes nothing on a Broker that is being drained, and a paused Topic keeps that drain from ending. The person
+  // therefore uses the admin token, as rustqueuectl does.
+  void resume_directly(const std::string& broker, const std::string& address) {
+    site_.count("manual: resume a Topic on a draining Broker");
+    resumed_directly_.insert(broker);
+    site_.ledger().of(broker).pause_sent(kManagedTopic);
+    const std::string token = site_.k8s().process(broker)->process().disk().content("/run/secrets/rustqueue/admin-token");
+    const std::string target = fmt::format("/topic/unpause?topic={}", kManagedTopic);
+    caller_.ask(address, http_request("POST", target, "", {{"Authorization", "Bearer " + token}}), 5 * kSecond,
+                [this](const HttpReply&) { rest(); });
   }
 
   void post(std::string_view step, const boost::json::object& body,
@@ -153,7 +168,8 @@ class ConsoleUsers final : public Part {
       site_.ledger().of(broker).removal_ended(removal, is_owner(broker), now);
     if (operation.act == manage::Act::empty) site_.ledger().exempt(kManagedTopic, now.mono);
     if (operation.act == manage::Act::pause)
-      for (const std::string& broker : owners) site_.ledger().of(broker).pause_ended(kManagedTopic, true, true, now);
+      for (const std::string& broker : owners)
+        if (!resumed_directly_.contains(broker)) site_.ledger().of(broker).pause_ended(kManagedTopic, true, true, now);
     for (const std::string& broker : operation.old_owners)
       if (site_.plan().every_owner != 0 && !is_owner(broker) && broker.back() - '0' < site_.replicas())
         site_.fail(fmt::format("Y2: the Console has skipped {} in its {}", broker, manage::small_act_name(operation.act)));
@@ -164,6 +180,7 @@ class ConsoleUsers final : public Part {
   std::string cookie_, csrf_;
   std::vector<Now> previews_;  // when each change that was applied had begun
   std::map<manage::Target, Operation> under_way_;
+  std::set<std::string> resumed_directly_;  // Brokers on which a pause of the Console may have been undone
   bool has_paused_ = false;
 };
 
