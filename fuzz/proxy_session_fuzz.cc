@@ -56,8 +56,8 @@ void run(std::uint8_t seed, std::uint8_t cut, std::uint8_t mode, std::string_vie
   auto& front = static_cast<Front<Session>&>(process.program());
 
   sim::Client client(world, world.make_disk("client"), "client");
-  client.answer_heartbeats(false);
   RQ_CHECK(client.connect(process.process().ip() + ":4150", ""));
+  client.answer_heartbeats(false);
   const std::size_t half = stream.size() / 2;
   client.send_split(stream.substr(0, half), 1 + cut);
   world.run_for(seed * 10 * kMillisecond);
