@@ -77,8 +77,11 @@ const std::vector<Plant>& plants() {
       {"adopt_a_stranger", "somebody's Service is taken over", "nodes=1 collide_ms=20000", 200},
       {"fight_the_webhook", "every pass undoes what admission changed", "nodes=1 webhook=11 lost=0", 200},
       {"wait_for_the_sidecar", "the image's check waits for a sidecar to end", "nodes=1 webhook=4 lost=0", 200},
-      // These are caught without a plan of their own.
-      {"remove_with_deferred", "a Broker counts as empty while it has deferred messages", "", 200},
+      {"remove_with_deferred", "a Broker counts as empty while it has deferred messages",
+       "nodes=3 min_brokers=1 scale_ms=30000 defer_ms=90000 topics=1 channels=1 http_producers=1 bare=0 console=0 follow=0 "
+       "lost=0 "
+       "spec_ms=0 node_ms=0 blunder_ms=0 slip_ms=0 surge_ms=0 collide_ms=0 disk_ms=0",
+       200},
       {"remove_without_channels", "a Broker counts as empty while a Topic without Channels has messages", "", 200},
       {"skip_canary_approval", "a rollout goes on although its canary is not approved", "", 200},
       {"stop_without_the_api_server", "discovery polls nobody without a fresh EndpointSlice list", "outage_s=20", 10},

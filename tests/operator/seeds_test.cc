@@ -30,6 +30,10 @@ TEST(OperatorSeeds, a_seed_has_dense_traffic_and_reports_its_availability) {
   EXPECT_TRUE(result.figures.peaks.contains("delivery gap (ms)"));
 }
 
+TEST(OperatorSeeds, a_Topic_that_was_filled_through_the_proxy_is_managed_on_every_owner) {
+  for (const std::uint64_t seed : {6000, 6001}) EXPECT_EQ(run_seed(seed, {{}, "every_owner=1 console=2"}).failure, "") << seed;
+}
+
 TEST(OperatorSeeds, a_walk_ends_at_rest_and_finds_a_planted_bug) {
   EXPECT_EQ(run_seed(1, {{}, "walk=500 nodes=3"}).failure, "");
   EXPECT_NE(run_seed(1, {{"replace_two"}, "walk=10000 nodes=3"}).failure, "");
