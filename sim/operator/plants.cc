@@ -82,8 +82,14 @@ const std::vector<Plant>& plants() {
        "lost=0 "
        "spec_ms=0 node_ms=0 blunder_ms=0 slip_ms=0 surge_ms=0 collide_ms=0 disk_ms=0",
        200},
-      {"remove_without_channels", "a Broker counts as empty while a Topic without Channels has messages", "", 200},
-      {"skip_canary_approval", "a rollout goes on although its canary is not approved", "", 200},
+      {"remove_without_channels", "a Broker counts as empty while a Topic without Channels has messages",
+       "nodes=3 min_brokers=1 scale_ms=30000 defer_ms=0 bootstrap_s=5 topics=1 http_producers=1 bare=1 spec_ms=0 "
+       "console=0 follow=0 lost=0 node_ms=0 blunder_ms=0 slip_ms=0 surge_ms=0 collide_ms=0 disk_ms=0",
+       200},
+      {"skip_canary_approval", "a rollout goes on although its canary is not approved",
+       "nodes=3 spec_ms=15000 scale_ms=0 safety_ms=180000 publishes=50 "
+       "console=0 follow=0 lost=0 node_ms=0 blunder_ms=0 slip_ms=0 surge_ms=0 collide_ms=0 disk_ms=0",
+       200},
       {"stop_without_the_api_server", "discovery polls nobody without a fresh EndpointSlice list", "outage_s=20", 10},
       {"pick_the_first_broker", "the proxy always picks the first Broker", "", 200},
       {"acknowledge_before_barrier", "a Broker acknowledges a publish before its fsync", "", 200},
