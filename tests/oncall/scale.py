@@ -5,7 +5,7 @@
 
 It prints a table. It fails if a result is wrong, if memory grows beyond a bound, or if the other Topic loses a message.
 """
-import argparse, json, pathlib, re, subprocess, sys, threading, time
+import argparse, json, os, pathlib, re, subprocess, sys, threading, time
 
 from stage import Stage, finish, need, until
 
@@ -16,6 +16,12 @@ COMMAND_MIB_MAX, BROKER_GROWTH_MIB_MAX = 64, 128
 def memory_mib(pid, field):
     found = re.search(field + r":\s+(\d+) kB", pathlib.Path("/proc/%d/status" % pid).read_text())
     return int(found[1]) / 1024 if found else 0
+
+
+def cpu_seconds(broker):
+    """Of the commands that have ended, and of the Broker."""
+    fields, own = pathlib.Path("/proc/%d/stat" % broker).read_text().rsplit(")", 1)[1].split(), os.times()
+    return own.children_user + own.children_system, (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
 class Bystander(threading.Thread):
@@ -43,14 +49,16 @@ def fill(broker, topic, count):
 def measure(stage, bystander, label, *arguments):
     broker, first, output = stage.brokers[0].program.process.pid, len(bystander.seconds), stage.directory / "output"
     before, begun, command_peak, broker_peak = memory_mib(broker, "VmRSS"), time.monotonic(), 0, 0
+    cpu_before = cpu_seconds(broker)
     with open(output, "wb") as out, subprocess.Popen(stage.command_line(*arguments, "-o", "json"), stdout=out, stderr=subprocess.DEVNULL, env=stage.environment) as process:
         while process.poll() is None:
             command_peak, broker_peak = max(command_peak, memory_mib(process.pid, "VmHWM")), max(broker_peak, memory_mib(broker, "VmRSS"))
-            time.sleep(0.002)
+            time.sleep(0.01)
     seconds, others = time.monotonic() - begun, bystander.seconds[first:]
     need(process.returncode == 0, "%s: exit status %d" % (label, process.returncode))
     need(command_peak < COMMAND_MIB_MAX and broker_peak - before < BROKER_GROWTH_MIB_MAX, "%s: %d and %d MiB" % (label, command_peak, broker_peak))
-    print("| %s | %.2f | %.0f | %.0f to %.0f | %d, slowest %.0f ms |" % (label, seconds, command_peak, before, broker_peak, len(others), 1000 * max(others, default=0)), flush=True)
+    cpu = [after - earlier for after, earlier in zip(cpu_seconds(broker), cpu_before)]
+    print("| %s | %.2f | %.2f + %.2f | %.0f | %.0f to %.0f | %d, slowest %.0f ms |" % (label, seconds, *cpu, command_peak, before, broker_peak, len(others), 1000 * max(others, default=0)), flush=True)
     return json.loads(output.read_text())
 
 
@@ -69,7 +77,7 @@ def main():
         last = json.loads(stage.ctl("peek", "deep", "billing", "--state", "deferred", "-o", "json").stdout)["messages"][0]["id"]
         fill(broker, "orders.billing.DLQ", args.letters)
         bystander = Bystander(stage)
-        print("| Command | Time (s) | Peak RSS of the command (MiB) | RSS of the Broker (MiB) | Publishes to another Topic |\n" + "| --- " * 5 + "|")
+        print("| Command | Time (s) | CPU of command + Broker (s) | Peak RSS of the command (MiB) | RSS of the Broker (MiB) | Publishes to another Topic |\n" + "| --- " * 6 + "|")
         page = measure(stage, bystander, "`peek`", "peek", "deep", "billing")
         need((len(page["messages"]), page["depth"]) == (20, args.backlog), "peek")
         for label, flags in (("`peek --id` of the newest message", ("--id", last)), ("`peek --state deferred`, which is only the newest", ("--state", "deferred"))):
