@@ -163,8 +163,9 @@ class OwnerRules final : public Part {
     create(home, "ghosts", channel, [=, this](const HttpReply&) { sweep(channel, 8 * kSecond); });
   }
 
-  // Repeated until no Broker had the Channel and nothing has changed meanwhile.
-  void sweep(const std::string& channel, std::int64_t delay_ns) {
+  // Repeated until no Broker had the Channel and nothing has changed meanwhile, twice in a row. A Broker answers 404 as soon as
+  // an earlier request has begun the deletion, and a crash may still undo that.
+  void sweep(const std::string& channel, std::int64_t delay_ns, bool confirms = false) {
     const std::vector<std::string> pods = all_pods();
     sweep_found_ = false;
     for (const std::string& pod : pods) {
@@ -172,6 +173,7 @@ class OwnerRules final : public Part {
         sweep_found_ = sweep_found_ || reply.status != 404;
         if (pod != pods.back()) return;
         if (sweep_found_ || hand_overs != hand_overs_ || pods != all_pods()) return sweep(channel, kSecond);
+        if (!confirms) return sweep(channel, 2 * kSecond, true);
         deleted_.insert(channel);
       };
       post(pod, "/channel/delete?topic=ghosts&channel=" + channel, then, std::exchange(delay_ns, 0));
