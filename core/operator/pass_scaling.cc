@@ -46,7 +46,10 @@ bool Pass::may_scale_down() const {
 
 void Pass::scale_down() {
   take(choose_removal(seen_, *placement_, current_, blueprint_.spec.rollout.restarts_lone));
-  if (choice_.act && blueprint_.spec.follows_owners && !choice_.target->unschedulable) {
+  // Brokers that are all waiting for the leaving one's Node can take nothing over, and would wait for ever.
+  const bool has_heirs =
+      std::ranges::any_of(seen_.brokers, [&](const Pod& pod) { return &pod != choice_.target && !pod.unschedulable; });
+  if (choice_.act && blueprint_.spec.follows_owners && !choice_.target->unschedulable && has_heirs) {
     HandOver rest = hand_over(seen_, *choice_.target);
     if (!rest.steps.empty()) plan_.again_ns = std::min(plan_.again_ns, 2 * kSecond);
     add(std::move(rest.steps));

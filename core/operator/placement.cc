@@ -167,7 +167,6 @@ bool Placement::take_node(std::vector<const Json*>& free, std::int64_t ordinal) 
 
 Growth Placement::growth() const {
   if (desired_ <= current_) return {current_};
-  if (seen_.planted("grow_at_once")) return {desired_};
   if (current_ == 0) {
     // Brokers with retained volumes start first.
     std::int64_t retained = desired_;

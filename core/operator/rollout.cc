@@ -149,7 +149,9 @@ bool others_ready(const std::vector<Pod>& brokers, const Pod& target, std::int64
 
 bool needs_repair(const Observation& seen, std::string_view revision, std::int64_t below) {
   return std::ranges::any_of(seen.brokers, [&](const Pod& pod) {
-    return pod.ordinal < below && pod.revision != revision && (is_broken(seen, pod) || is_ailing(seen, pod));
+    // The highest Broker can be emptied while it is unready, so it holds up a scale-down only if it does not run.
+    const bool ails = pod.ordinal < below - 1 && is_ailing(seen, pod);
+    return pod.ordinal < below && pod.revision != revision && (is_broken(seen, pod) || ails);
   });
 }
 

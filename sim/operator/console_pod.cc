@@ -23,10 +23,10 @@ class ConsolePod final : public Part {
         "roleRef":{"apiGroup":"rbac.authorization.k8s.io","kind":"Role","name":"q-console"}})");
     site_.create("Service", R"({"metadata":{"name":"q-console"},"spec":{"selector":{"app.kubernetes.io/component":"console"},
         "ports":[{"name":"http","port":4180,"targetPort":"http"}]}})");
-    site_.create("Deployment",
-                 fmt::format(R"({{"metadata":{{"name":"q-console"}},"spec":{{"replicas":1,"strategy":{{"type":"Recreate"}},
+    site_.create("Deployment", fmt::format(R"({{"metadata":{{"name":"q-console"}},"spec":{{"replicas":1,
+        "strategy":{{"type":"RollingUpdate","rollingUpdate":{{"maxSurge":1,"maxUnavailable":0}}}},
         "selector":{{"matchLabels":{{"app.kubernetes.io/component":"console"}}}},"template":{}}}}})",
-                             pod_template()));
+                                           pod_template()));
     // Helm sets the Secret's name in the RustQueue and in the Deployment together.
     site_.on_change.emplace_back([this](const Change& change) {
       if (change.place.kind->name != "RustQueue" || site_.secret_name() == secret_) return;
@@ -39,10 +39,12 @@ class ConsolePod final : public Part {
   std::string pod_template() {
     secret_ = site_.secret_name();
     return fmt::format(
-        R"({{"metadata":{{"labels":{{"app.kubernetes.io/component":"console"}}}},"spec":{{"serviceAccountName":"q-console",
+        R"({{"metadata":{{"labels":{{"app.kubernetes.io/component":"console","app.kubernetes.io/instance":"q"}}}},
+        "spec":{{"serviceAccountName":"q-console",
         "volumes":[{{"name":"token","secret":{{"secretName":"{}","items":[{{"key":"console-token","path":"console-token"}}]}}}}],
         "containers":[{{"name":"console","image":"rq:1","command":["rustqueue-console"],"ports":[{{"name":"http","containerPort":4180}}],
           "env":[{{"name":"RUSTQUEUE_NAME","value":"q"}},{{"name":"RUSTQUEUE_CONSOLE_MANAGEMENT_ENABLED","value":"{}"}},
+                 {{"name":"POD_NAME","valueFrom":{{"fieldRef":{{"fieldPath":"metadata.name"}}}}}},
                  {{"name":"RUSTQUEUE_CONSOLE_POLL_SECONDS","value":"3"}},{{"name":"RUSTQUEUE_CONSOLE_TOMBSTONE_SECONDS","value":"60"}}],
           "readinessProbe":{{"httpGet":{{"path":"/readyz","port":"http"}},"periodSeconds":2,"failureThreshold":5}},
           "volumeMounts":[{{"name":"token","mountPath":"/run/secrets/rustqueue"}}]}}]}}}})",

@@ -55,22 +55,30 @@ const std::vector<Plant>& plants() {
       {"close_idle_client_of_a_lost_broker", "the proxy closes a client that had nothing outstanding when its Broker crashed",
        "planned=2 console=0 dns_lag_ms=0 api_ms=0 api_trouble=0 producers=2", 200},
       {"ignore_a_terminating_claim", "a Pod is replaced although its PVC is being deleted",
-       "nodes=2 slip_ms=8000 spec_ms=8000 node_ms=0 pod_ms=0 blunder_ms=0 lost=0 halt_ms=0 api_ms=0 operator_ms=0", 200},
+       "nodes=2 slip_ms=20000 spec_ms=0 pod_ms=0 "
+       "blunder_ms=0 lost=0 halt_ms=0 api_ms=0 operator_ms=0 api_trouble=0 console=0 outage_s=0 crash_ms=0 sync_ms=0 "
+       "blackout_ms=0 disk_ms=0 publishes=20 collide_ms=0 bare=0 surge_ms=0 node_ms=0 scale_ms=0",
+       200},
       {"keep_a_failed_request", "a PVC keeps a request that it cannot reach",
        "nodes=1 slip_ms=10000 spec_ms=0 node_ms=0 pod_ms=0 blunder_ms=0 lost=0 halt_ms=0 api_ms=0 operator_ms=0", 200},
       {"wait_for_the_ailing", "a corrected value never reaches an unready Broker",
        "nodes=2 slip_ms=10000 spec_ms=0 node_ms=0 pod_ms=0 blunder_ms=0 lost=0 halt_ms=0 api_ms=0 operator_ms=0", 200},
       {"ignore_the_nodes", "a Broker is replaced although its Node lost the label",
-       "nodes=3 network=0 node_ms=4000 spec_ms=8000 blunder_ms=0 lost=0", 200},
-      {"grow_at_once", "a new Broker may take the Node of a retained volume",
-       "nodes=4 network=0 node_ms=3000 scale_ms=5000 pod_ms=5000 bootstrap_s=5 bare=0 lost=0", 200},
+       "nodes=3 network=0 bootstrap_s=5 slip_ms=20000 spec_ms=0 pod_ms=0 "
+       "blunder_ms=0 lost=0 halt_ms=0 api_ms=0 operator_ms=0 api_trouble=0 console=0 outage_s=0 crash_ms=0 sync_ms=0 "
+       "blackout_ms=0 disk_ms=0 publishes=20 collide_ms=0 bare=0 surge_ms=0 node_ms=0 scale_ms=0",
+       200},
       {"keep_the_surge_broker", "an evicted Broker waits for ever for the Node that a spare one took",
        "nodes=2 network=1 surge_ms=30000 spec_ms=0 scale_ms=0 node_ms=0 pod_ms=0 blunder_ms=0 lost=0 halt_ms=0 api_ms=0 "
        "operator_ms=0",
        200},
       {"delete_without_notice", "a Broker is deleted as soon as it is quiet",
        "nodes=2 rotate_ms=30000 node_ms=0 pod_ms=0 blunder_ms=0 lost=0 halt_ms=0 api_ms=0 operator_ms=0", 200},
-      {"lift_a_maintenance", "a maintenance ends when another Broker restarts", "nodes=3 spec_ms=3000 pod_ms=8000 lost=0", 200},
+      {"lift_a_maintenance", "a maintenance ends when another Broker restarts",
+       "nodes=4 spec_ms=1500 pod_ms=4000 slip_ms=0 safety_ms=120000 "
+       "blunder_ms=0 lost=0 halt_ms=0 api_ms=0 operator_ms=0 api_trouble=0 console=0 outage_s=0 crash_ms=0 sync_ms=0 "
+       "blackout_ms=0 disk_ms=0 publishes=20 collide_ms=0 bare=0 surge_ms=0 node_ms=0 scale_ms=0",
+       200},
       {"fail_after_an_outage", "an outage without a rollout leaves the phase RolloutFailed",
        "nodes=2 timeout_s=10 disk_ms=30000 spec_ms=0 node_ms=0 pod_ms=0 blunder_ms=0 lost=0 halt_ms=0 api_ms=0 operator_ms=0",
        200},

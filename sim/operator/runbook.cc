@@ -97,6 +97,9 @@ void Runbook::follow() {
     site_.add_node(fmt::format("added-{}", site_.next_nonce()));
     site_.count("manual: add a Node");
   }
+  for (const std::string& node : site_.nodes())
+    if (message.find(fmt::format("its Node {} lacks the label", node)) != message.npos && site_.label_node(node, true))
+      site_.count("manual: label a Node");
   if (phase != "InsufficientNodes") return;
   const auto labelled = std::ranges::count_if(site_.nodes(), [&](const std::string& node) { return site_.eligible(node); });
   const auto spare = std::ranges::find_if(site_.nodes(), [&](const std::string& node) { return !site_.eligible(node); });

@@ -1,5 +1,5 @@
-// A person's slips with storage: a PVC is deleted, a volume is asked to grow beyond what its class can, or the reserve exceeds
-// the volume. The person takes each back as the manual says, and deletes a Pod only to rescue its volume.
+// A person's slips: a PVC is deleted, the wrong Node loses its label, a volume is asked to grow beyond what its class can, or the
+// reserve exceeds the volume. The person takes each back as the manual says.
 //
 //  S1 The operator never deletes a Pod that keeps a deleted PVC alive.
 #include <fmt/format.h>
@@ -22,9 +22,15 @@ class Slips final : public Part {
     });
     site_.timetable().every("slips", site_.plan().slip_ms, [this](Random& draws) {
       const auto noticed_ns = static_cast<std::int64_t>(draws.between(5, 60)) * kSecond;
-      const std::uint64_t kind = draws.below(3), ordinal = draws.below(site_.nodes().size());
+      const std::uint64_t kind = draws.below(4), ordinal = draws.below(site_.nodes().size());
       if (site_.replicas() == 0) return;  // The first volumes would simply be created with that size.
-      if (kind == 0) return delete_claim(fmt::format("q-{}", ordinal), noticed_ns);
+      if (kind == 0) delete_claim(fmt::format("q-{}", ordinal), noticed_ns);
+      if (kind == 3) unlabel_first_broker();
+      // These two cost nothing until the next rollout.
+      if (kind == 0 || kind == 3) {
+        site_.patch(fmt::format(R"({{"rollout":{{"restartNonce":"{}"}}}})", site_.next_nonce()));
+        return;
+      }
       site_.patch(kind == 1 ? R"({"storageSize":"100Ti"})" : R"({"minFreeBytes":1000000000000})");
       site_.gigabytes += kind == 1 ? static_cast<std::int64_t>(draws.below(2)) : 0;
     });
@@ -33,6 +39,7 @@ class Slips final : public Part {
   void heal() override {
     if (site_.patch(R"({"minFreeBytes":1048576})")) site_.count("manual: revert the reserve");
     for (const auto& [pod, since] : std::map(deleted_)) rescue(pod);
+    if (site_.plan().slip_ms != 0) restart_misconfigured();
   }
 
   std::string defect_of(const Deed& deed, const kube::Json&) override {
@@ -43,6 +50,12 @@ class Slips final : public Part {
   }
 
  private:
+  void unlabel_first_broker() {
+    if (!site_.k8s().ready("q-0")) return;
+    const std::string node(node_of(*site_.k8s().find("Pod", "q-0")));
+    if (site_.k8s().find("Node", node) != nullptr) site_.label_node(node, false);
+  }
+
   void delete_claim(const std::string& pod, std::int64_t noticed_ns) {
     const Object claim = site_.k8s().find("PersistentVolumeClaim", "data-" + pod);
     if (!site_.k8s().ready(pod) || is_going(*claim)) return;
@@ -51,6 +64,22 @@ class Slips final : public Part {
     deleted_[pod] = site_.world().now();
     site_.k8s().store().remove({&kind_named("PersistentVolumeClaim"), "default", "data-" + pod}, {}, site_.as_user());
     site_.world().at(noticed_ns, [this, pod] { rescue(pod); });
+  }
+
+  // All Brokers share one ConfigMap. A container that restarted while it had the wrong reserve keeps that value, although its
+  // Pod has the revision that the spec has returned to. The manual says to delete that Pod.
+  void restart_misconfigured() {
+    site_.world().at(30 * kSecond, [this] { restart_misconfigured(); });
+    const Object set = site_.k8s().find("StatefulSet", kQueueName);
+    if (!has_condition(*site_.queue(), "Stalled")) return;
+    for (const Object& pod : site_.pods("broker")) {
+      const std::string name(kube::name_of(*pod));
+      const broker::Broker* broker = site_.broker(name);
+      if (broker == nullptr || broker->config().storage.min_free_bytes == 1'048'576 || is_going(*pod)) continue;
+      if (revision_in(*pod) != revision_in(set->at("spec").at("template"))) continue;
+      site_.k8s().store().remove({&kind_named("Pod"), "default", name}, {}, site_.as_user());
+      site_.count("manual: restart a Broker that has read a reverted configuration");
+    }
   }
 
   void rescue(const std::string& pod) {
