@@ -13,7 +13,7 @@ const std::vector<Plant>& plants() {
        "ack_mode=1 kill_ms=3000 disk_us=30000 publish_gap_ms=2 requests=500 power_loss_ms=0", 100},
       {"truncate_wal_before_checkpoint", "a checkpoint empties the WAL before it is in place",
        "crash_step=30 buggify=1000 rdy=1 think_ms=0 net_us=20 stall=0 publish_gap_ms=10 requests=500 kill_ms=0 power_loss_ms=0",
-       60},
+       200},
       {"credit_before_barrier", "RDY room grows before the FIN is durable",
        "power_loss_ms=800 rdy=1 think_ms=0 disk_us=5000 lookups=0", 60},
       {"finish_through_a_gap", "FINs that come together are one frame although a message between them is not finished",
