@@ -88,7 +88,10 @@ void Runbook::follow() {
                                           kube::text_at(*queue, {"status", "currentOperation", "revision"})));
   const Object set = site_.k8s().find("StatefulSet", kQueueName);
   const auto is_outdated = [&](const Object& pod) { return revision_in(*pod) != revision_in(set->at("spec").at("template")); };
-  if (phase == "RolloutFailed" && site_.lost_broker.empty() && std::ranges::any_of(site_.pods("broker"), is_outdated)) {
+  // Each retry starts a new probe of the image, which needs time to finish before the next one.
+  const bool may_retry = retries_ == 0 || site_.world().now().ns / kSecond % 30 == 0;
+  if (phase == "RolloutFailed" && may_retry && site_.lost_broker.empty() &&
+      std::ranges::any_of(site_.pods("broker"), is_outdated)) {
     act("retry the rollout", fmt::format(R"({{"rollout":{{"retryNonce":"{}"}}}})", site_.next_nonce()));
     if (++retries_ == 2) act("raise the timeout", R"({"rollout":{"timeoutSeconds":1200}})");
   }
