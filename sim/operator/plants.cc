@@ -64,12 +64,13 @@ const std::vector<Plant>& plants() {
       {"wait_for_the_ailing", "a corrected value never reaches an unready Broker",
        "nodes=2 slip_ms=10000 spec_ms=0 node_ms=0 pod_ms=0 blunder_ms=0 lost=0 halt_ms=0 api_ms=0 operator_ms=0", 200},
       {"ignore_the_nodes", "a Broker is replaced although its Node lost the label",
-       "nodes=3 network=0 bootstrap_s=5 slip_ms=20000 spec_ms=0 pod_ms=0 "
+       "nodes=3 network=0 bootstrap_s=5 slip_ms=90000 spec_ms=0 pod_ms=0 safety_ms=200000 min_brokers=1 "
+       "hold_ms=0 absent_ms=0 hang_ms=0 defer_ms=0 fickle=0 "
        "blunder_ms=0 lost=0 halt_ms=0 api_ms=0 operator_ms=0 api_trouble=0 console=0 outage_s=0 crash_ms=0 sync_ms=0 "
        "blackout_ms=0 disk_ms=0 publishes=20 collide_ms=0 bare=0 surge_ms=0 node_ms=0 scale_ms=0",
        200},
       {"keep_the_surge_broker", "an evicted Broker waits for ever for the Node that a spare one took",
-       "nodes=2 network=1 surge_ms=30000 spec_ms=0 scale_ms=0 node_ms=0 pod_ms=0 blunder_ms=0 lost=0 halt_ms=0 api_ms=0 "
+       "follow=0 nodes=2 network=1 surge_ms=30000 spec_ms=0 scale_ms=0 node_ms=0 pod_ms=0 blunder_ms=0 lost=0 halt_ms=0 api_ms=0 "
        "operator_ms=0",
        200},
       {"delete_without_notice", "a Broker is deleted as soon as it is quiet",
