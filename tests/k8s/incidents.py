@@ -170,7 +170,8 @@ def surge(test):
     spare = test.nodes[2]
     test.machine.network_disks(clear(test, test.nodes[:2]), 3)
     apply_definitions(test, test.chart)
-    test.queue.helm("install", {**OWN, "queue": {**SMALL, **SHORT_WINDOW, "image": NEWER, "minBrokers": 2}}, "--skip-crds")
+    # With followOwners, the extra Broker keeps its consumed messages for up to an hour while the evicted one is missing.
+    test.queue.helm("install", {**OWN, "queue": {**SMALL, **SHORT_WINDOW, "image": NEWER, "minBrokers": 2, "followOwners": False}}, "--skip-crds")
     test.queue.settled(2)
     old, claim = node_of(test, BROKERS[0]), test.kube.get("pvc", "data-" + BROKERS[0])["metadata"]["uid"]
     test.clients.start(spare)
