@@ -183,7 +183,8 @@ void Snapshot::judge() {
                        broker.catalog ? broker.catalog->collected_at_ms : 0});
   const diagnosis::Options options{.grace_seconds = grace_seconds_, .kubernetes = !site_.listed, .flags = ctl_flags(site_)};
   for (Anomaly& anomaly : diagnosis::diagnose(reports, topics_, options)) anomalies_.push_back(std::move(anomaly));
-  std::ranges::stable_partition(anomalies_, [](const Anomaly& anomaly) { return anomaly.severity == "critical"; });
+  std::stable_partition(anomalies_.begin(), anomalies_.end(),
+                        [](const Anomaly& anomaly) { return anomaly.severity == "critical"; });
 }
 
 void Snapshot::add_sample() {

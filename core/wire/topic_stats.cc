@@ -33,7 +33,7 @@ const Row* follow(typename std::vector<Row>::const_iterator& at, const std::vect
 template <class Row>
 void sort_rows(std::vector<Row>& rows) {
   if (!std::ranges::is_sorted(rows, {}, &Row::name)) std::ranges::stable_sort(rows, {}, &Row::name);
-  rows.erase(std::ranges::unique(rows, {}, &Row::name).begin(), rows.end());
+  rows.erase(std::unique(rows.begin(), rows.end(), [](const Row& a, const Row& b) { return a.name == b.name; }), rows.end());
 }
 
 }  // namespace

@@ -8,7 +8,9 @@ const std::vector<Plant>& plants() {
        "nodes=3 spec_ms=10000 disk_ms=15000 min_brokers=1", 200},
       {"replace_without_drain", "a Broker is deleted before it let go of its messages",
        "nodes=3 spec_ms=15000 hold_ms=10000 producers=2", 200},
-      {"remove_with_messages", "a Broker goes for good while it has messages", "nodes=3 node_ms=15000 hold_ms=10000 producers=2",
+      {"remove_with_messages", "a Broker goes for good while it has messages",
+       "nodes=3 node_ms=15000 hold_ms=10000 producers=2 console=0 lost=0 absent_ms=10000 scale_ms=20000 min_brokers=1 "
+       "blunder_ms=0 spec_ms=0 bootstrap_s=5 follow=0 slip_ms=0 surge_ms=0 bare=0 api_ms=0 operator_ms=0",
        200},
       {"forget_a_drain", "a Broker stays out of service when its step is given up",
        "nodes=3 spec_ms=3000 hold_ms=10000 producers=2 blunder_ms=0 node_ms=0 pod_ms=0 safety_ms=120000", 200},

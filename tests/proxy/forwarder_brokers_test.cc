@@ -1,4 +1,6 @@
 // The HTTP port in front of real Brokers that drain, stop and are administered.
+#include <algorithm>
+
 #include "sim/broker/broker_process.h"
 #include "tests/proxy/http_front.h"
 
