@@ -68,7 +68,7 @@ SUITE = (
     Stage("runner", Load.WAITS, ("python3 tests/suite/run.py",)),
     Stage("chart", Load.WAITS, ("scripts/helm-lint",), after=("k8s-tools",)),
     Stage("release", Load.COMPUTES, (f"python3 tests/lint/fault_injection.py build/release/bin --control {DEV}",),
-          prepare="build dev rustqueue-sim rustqueued-crash && build release"),
+          prepare="build dev rustqueue-sim rustqueuectl rustqueued-crash && build release"),
     Stage("image", Load.WAITS,
           ("python3 tests/image/verify.py --program build/release/bin/rustqueued",
            "python3 tests/package/run.py --programs build/release/bin"),
@@ -99,7 +99,7 @@ GATE = (
     Stage("hashes", Load.COMPUTES, ("scripts/hashes",)),
     Stage("headers", Load.COMPUTES, ("python3 tests/lint/headers.py build/dev",)),
     Stage("package", Load.COMPUTES, (f"python3 tests/lint/fault_injection.py build/package/bin --control {DEV}",),
-          prepare="build dev rustqueue-sim rustqueued-crash && scripts/release/programs"),
+          prepare="build dev rustqueue-sim rustqueuectl rustqueued-crash && scripts/release/programs"),
 )
 
 K8S_ACCEPTANCE = (Stage("acceptance", Load.WAITS, ("scripts/k8s-acceptance", "scripts/k8s-multi-acceptance"), after=("kubernetes",)),)

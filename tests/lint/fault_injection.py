@@ -31,8 +31,9 @@ args = parser.parse_args()
 report = Report()
 
 simulated = injected("core") | {MARK}
-report.check("the simulator has all %d names of core/" % len(simulated),
-             sorted(simulated.difference(found_in(args.control / SIMULATOR, simulated))) if len(simulated) > 1 else ["no name was read"])
+present = (found_in(args.control / program, simulated) for program in (SIMULATOR, "rustqueuectl"))  # The simulator does not link core/ctl.
+report.check("the programs of the tests have all %d names of core/" % len(simulated),
+             sorted(simulated.difference(*present)) if len(simulated) > 1 else ["no name was read"])
 report.check("the worker of tests/kill has crash points", [] if found_in(args.control / WORKER, [CRASH_POINT]) else [WORKER])
 report.check("no other program of the tests has crash points",
              (str(p) for p in sorted(args.control.iterdir()) if p.name != WORKER and found_in(p, [CRASH_POINT])))
