@@ -161,13 +161,14 @@ def becomes(path, wanted):
     until("%s lists %s" % (path, wanted), lambda: listed(path) == wanted, 20)
 
 
-def stays_or_unknown(wanted, end):
-    """Until `end` holds for an answer of /lookup, each one is the right list or none: never a part of it, nor an empty one."""
+def stays_until_source(wanted, stale):
+    """Each answer of /lookup is the whole list, until discovery reports that its source is stale, or fresh again."""
     def look():
+        reported = "\nrustqueue_discovery_source_stale %d\n" % stale in request(DISCOVERY, "GET", "/metrics")[1].decode()
         found = listed("/lookup?topic=orders")
-        need(found in (wanted, None), "/lookup lists %s instead of %s" % (found, wanted))
-        return end(found)
-    until("/lookup changes", look, 60)
+        need(found == wanted, "/lookup lists %s instead of %s" % (found, wanted))
+        return reported
+    until("the source is " + ("stale" if stale else "fresh"), look, 60)
 
 
 # --- in this order
@@ -220,10 +221,10 @@ def brokers_that_left_the_slices_are_gone(w):
 
 def a_refused_token_empties_no_answer(w):
     w.set_token("nobody")
-    stays_or_unknown([2, 3], lambda found: found is None)
+    stays_until_source([2, 3], stale=True)
     until("the log names the cause", lambda: re.search(r"endpoints_missing.*Unauthorized", w.discovery.output()), 20)
     w.set_token(w.token)
-    stays_or_unknown([2, 3], lambda found: found is not None)
+    stays_until_source([2, 3], stale=False)
     until("the proxy is ready", lambda: request(PROXY, "GET", "/v1/health")[0] == 200, 20)
 
 
@@ -231,10 +232,10 @@ def an_api_server_that_is_gone_ends_no_connection(w):
     with check.Nsq(PROXY_TCP) as producer:
         producer.pub("orders", b"x")
         w.api.stop()
-        stays_or_unknown([2, 3], lambda found: found is None)
+        stays_until_source([2, 3], stale=True)
         producer.pub("orders", b"x")
         w.api.start()
-        stays_or_unknown([2, 3], lambda found: found is not None)
+        stays_until_source([2, 3], stale=False)
         producer.pub("orders", b"x")
         w.published += 3
     until("the proxy is ready", lambda: request(PROXY, "GET", "/v1/health")[0] == 200, 20)
