@@ -290,9 +290,11 @@ void Session::excuse_standstill(Now now) {
 void Session::heartbeat(Now now) {
   const std::int64_t interval = settings_.heartbeat_ms * kMillisecond;
   next_tick_ = next_tick_ + (1 + (now.mono - next_tick_) / interval) * interval;  // missed ticks are skipped
-  // IDENTIFY or AUTH may be on its way, and clients take the next frame as its answer. The first command
-  // has its own time limit; for AUTH they get one more interval.
-  if (!first_done_ || (env_.auth.enabled() && !auth_ && !std::exchange(auth_late_, true))) {
+  // IDENTIFY or AUTH may be on its way, and clients take the next frame as its answer. The first command has its own time limit.
+  // AUTH gets one more interval, and at least kAuthGraceNs, since a TLS handshake on a busy machine may come before it.
+  const bool awaits_auth =
+      first_done_ && env_.auth.enabled() && !auth_ && (!std::exchange(auth_late_, true) || now.mono - connected_ < kAuthGraceNs);
+  if (!first_done_ || awaits_auth) {
     last_done_ = now.mono;
     return;
   }

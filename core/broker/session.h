@@ -30,6 +30,7 @@ namespace rq::broker {
 
 class Session {
  public:
+  static constexpr std::int64_t kAuthGraceNs = 30 * kSecond;         // without heartbeats, for an AUTH that has not come
   static constexpr std::size_t kAnswersMax = 64;                     // owed at which the peer is not read
   static constexpr std::size_t kBackedUpBytes = 128 * 1024;          // output at which the engine stops delivering
   static constexpr std::size_t kAnswerBacklogBytes = 64 * 1024;      // unsent answers at which the peer is not read

@@ -22,8 +22,8 @@ func requeueWithDelay(e *env) {
 	after := got[1].at.Sub(got[0].at)
 	need(after >= 140*time.Millisecond, "redelivered after %v", after)
 	e.drained("c")
-	s, _ := e.stats("c")
-	need(s.RequeueCount == 1 && s.TimeoutCount == 0, "stats %+v", s)
+	// A REQ is counted after its fsync, which the second delivery and its FIN do not wait for.
+	e.settled("c", "one requeue counted", func(s channelStats, _ bool) bool { return s.RequeueCount == 1 && s.TimeoutCount == 0 })
 }
 
 func requeueAtOnce(e *env) {
@@ -77,8 +77,7 @@ func backoff(e *env) {
 	need(len(texts) == 40, "%d different bodies finished instead of 40", len(texts))
 	need(atomic.LoadInt32(&strategy.asked) > 0, "the consumer never backed off")
 	e.drained("c")
-	s, _ := e.stats("c")
-	need(s.RequeueCount == 5, "requeue_count %d instead of 5", s.RequeueCount)
+	e.settled("c", "five requeues counted", func(s channelStats, _ bool) bool { return s.RequeueCount == 5 })
 }
 
 func touch(e *env) {

@@ -269,7 +269,8 @@ public final class Cases {
         Seen first = got.get(0), second = got.get(1);
         need(second.attempts == 2 && second.id.equals(first.id), "second delivery: attempts " + second.attempts);
         need(second.at - first.at >= 145_000_000L, "after " + (second.at - first.at) + " ns");
-        need(c.drained("c").get("requeue_count").getAsInt() == 1, "requeue_count");
+        c.drained("c");
+        c.until("c", "one requeue counted", s -> s.get("requeue_count").getAsInt() == 1);
     }
 
     static void touch(Case c) throws Exception {

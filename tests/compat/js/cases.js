@@ -185,8 +185,8 @@ async function requeueWithDelay(c) {
   await c.publish(await c.writer(), 'again');
   const [first, second] = await c.messages('c', 2);
   need(second.attempts === 2 && second.id === first.id && second.at - first.at >= 145, `second delivery after ${second.at - first.at} ms`);
-  const s = await c.drained('c');
-  need(s.requeue_count === 1, `stats ${JSON.stringify(s)}`);
+  await c.drained('c');
+  await c.until('c', 'one requeue counted', (s) => s.requeue_count === 1);
 }
 
 // The Reader backs off when a message is requeued, and comes back.

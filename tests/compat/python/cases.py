@@ -186,8 +186,8 @@ async def requeue_with_delay(c):
     after = seen[1][3] - seen[0][3]
     need(seen[0][0] == seen[1][0] and seen[1][2] == 2, "second delivery %s" % (seen[1],))
     need(0.99 <= after, "redelivered after %.3f s" % after)
-    s = await c.drained("c")
-    need(s["requeue_count"] == 1 and s["timeout_count"] == 0, "stats %s" % s)
+    await c.drained("c")
+    await c.until("c", "one requeue counted", lambda s: s["requeue_count"] == 1 and s["timeout_count"] == 0)
 
 
 async def requeue_beyond_an_hour(c):
@@ -225,8 +225,7 @@ async def backoff(c):
                   s["deferred_count"] == 0)
     need({s[1] for s in seen} == set(bodies(20)), "not every message came")
     need(blocks, "the reader never backed off")
-    s = await c.stats("c")
-    need(s["requeue_count"] == 3, "requeue_count %d instead of 3" % s["requeue_count"])
+    await c.until("c", "three requeues counted", lambda s: s["requeue_count"] == 3)
 
 
 async def touch(c):
