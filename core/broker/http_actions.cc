@@ -46,7 +46,7 @@ void HttpApi::act(Exchange& exchange) {
     case Route::observe_head:
       return act_registry(exchange);
     case Route::capabilities:
-      return respond(exchange, http::json_response(capabilities_json(env_.engine.identity())));
+      return respond(exchange, http::json_response(capabilities_json(node(), env_.tokens.previous_in_use(now_.mono))));
     case Route::drain_get:
     case Route::drain_post:
       return act_drain(exchange);

@@ -86,6 +86,13 @@ bool Engine::has_channel(std::string_view topic, std::string_view channel) const
   return lane != nullptr ? !lane->removing : found->provisional.contains(channel);
 }
 
+bool Engine::is_changing(std::string_view topic, std::string_view channel) const {
+  Topic* found = impl_->find(topic);
+  if (found == nullptr) return false;
+  const ChannelLane* lane = found->lane(channel);
+  return found->phase() != Topic::Phase::live || (lane != nullptr && lane->removing);
+}
+
 Outcome Engine::publish(std::string_view topic, std::vector<Slice> bodies, std::int64_t defer_ms, WaiterId waiter, Now now) {
   Impl& impl = *impl_;
   if (impl.shared.fault) return {Code::storage, impl.shared.fault->message()};

@@ -30,6 +30,21 @@ TEST(HttpAdmin, TopicsAndChannelsAreMadePausedEmptiedAndDeleted) {
   EXPECT_EQ(result_of(h.http("POST", "/topic/delete?topic=t")), "404 TOPIC_NOT_FOUND");
 }
 
+TEST(HttpAdmin, ARepeatedDeletionIsAnsweredOnlyWhenTheFirstIsDurable) {
+  for (const std::string target : {"/channel/delete?topic=t&channel=c", "/topic/delete?topic=t"}) {
+    BrokerHarness h;
+    ASSERT_TRUE(h.start());
+    ASSERT_EQ(h.http("POST", "/topic/create?topic=t").status, 200);
+    ASSERT_EQ(h.http("POST", "/channel/create?topic=t&channel=c").status, 200);
+    h.disk().faults.latency_ns_min = h.disk().faults.latency_ns_max = 200 * kMillisecond;
+    ASSERT_EQ(h.http("POST", target, "", {}, 50).status, 0);
+    EXPECT_EQ(h.http("POST", target).status, 404);
+    h.power_loss();
+    ASSERT_TRUE(h.start());
+    EXPECT_FALSE(h.broker().engine().has_channel("t", "c")) << target;
+  }
+}
+
 TEST(HttpAdmin, C_90_TopicAndChannelRoutesNameTheirErrorsAsNsqdDoes) {
   BrokerHarness h;
   ASSERT_TRUE(h.start());

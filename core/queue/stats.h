@@ -1,0 +1,83 @@
+// What the Engine reports about its Topics and Channels, and its own counters.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/base/histogram.h"
+#include "core/queue/channel.h"
+
+namespace rq::queue {
+
+struct ChannelStats {
+  std::string name;
+  std::uint64_t depth = 0;  // all outstanding, in-flight and deferred included
+  std::uint64_t message_count = 0;
+  std::uint64_t in_flight_count = 0;
+  std::uint64_t deferred_count = 0;
+  std::uint64_t held_deferred = 0;  // of those, what a paused Topic holds back and counts as its own
+  std::uint64_t requeue_count = 0;
+  std::uint64_t timeout_count = 0;
+  std::uint64_t timeouts_since_finish = 0;  // since a consumer last finished a message; not stored
+  bool paused = false;
+  bool ephemeral = false;
+  bool provisional = false;
+  bool blocked_by_ack_window = false;
+  Position ack_cursor = 0;
+  std::uint64_t ack_gap = 0;
+  std::optional<std::int64_t> oldest_unfinished_ms;  // wall time since which there is an unfinished message, at least
+  std::uint64_t waiting_seconds = 0;  // since the oldest message that is neither in flight nor delayed was stored, at least
+  std::uint64_t retained_bytes = 0;   // of the sealed segments from the oldest unfinished message on
+  std::uint64_t delayed_retained_bytes = 0;  // of those of them that come before every message in flight or waiting
+  std::vector<ConsumerId> consumers;
+};
+struct TopicStats {
+  std::string name;
+  bool paused = false;
+  bool policy_pending = false, pause_pending = false;  // it may still inherit them
+  bool ttl_discard = false;
+  std::optional<std::uint64_t> message_ttl_seconds;
+  std::uint64_t ttl_discarded_messages = 0;
+  std::uint64_t published_count = 0;               // next position - 1, without what a crash could still take back
+  std::uint64_t published_bytes = 0;               // since start
+  std::uint64_t message_count = 0;                 // stored
+  std::uint64_t unrouted_depth = 0;                // what no Channel holds
+  std::optional<std::int64_t> oldest_unrouted_ms;  // wall time since which there is such a message, at least
+  std::uint64_t segment_count = 0;
+  std::uint64_t segment_bytes = 0;
+  std::uint64_t delayed_retained_bytes = 0;  // what collection could remove if no message were delayed
+  Position last_durable_position = 0;
+  std::uint64_t visible_unsynced = 0;  // deliverable and not durable yet (nsq_relaxed); unrouted_depth holds them, too
+  std::uint64_t unsynced_messages = 0;
+  std::uint64_t unsynced_bytes = 0;
+  std::uint64_t sync_lag_ms = 0;
+  std::vector<ChannelStats> channels;  // by name
+};
+struct EngineMetrics {
+  std::uint64_t publish_commits = 0, publish_requests = 0, publish_group_max = 0;
+  std::uint64_t channel_commits = 0, channel_requests = 0, channel_group_max = 0;
+  std::uint64_t published_messages = 0, published_bytes = 0;
+  std::uint64_t dead_letter_messages = 0, retention_expired_messages = 0;  // moves; those for their age
+  std::uint64_t dead_letter_refusals = 0;                                  // retries included
+  std::uint64_t redriven_messages = 0;
+  std::uint64_t finished_messages = 0, requeued_messages = 0, timed_out_messages = 0;
+  std::uint64_t barriers = 0, appends = 0, appended_bytes = 0;
+  std::uint64_t ttl_discarded_messages = 0;
+  std::uint64_t protective_evictions = 0, protective_evicted_messages = 0;
+  std::uint64_t payload_reads = 0, payload_cache_hits = 0, metadata_reads = 0;
+  std::uint64_t in_flight_messages = 0;                    // slots in use
+  std::uint64_t delivery_bytes = 0;                        // of node_delivery_inflight_bytes in use
+  std::uint64_t delivery_waiters = 0, delivery_waits = 0;  // batches that wait for it now, and ever did
+  // Looks for messages for a ready consumer; those that found none; the others with what they took.
+  std::uint64_t fetch_requests = 0, fetch_empty = 0, fetch_batches = 0, fetch_messages = 0, fetch_bytes = 0;
+  // Slots of publish committers: in use, given up when idle, refused.
+  std::uint64_t publish_workers = 0, publish_workers_retired = 0, publish_workers_rejected = 0;
+  // Barriers over segments and over WALs, waits of publishes and commands until they are appended, whole publishes and commands,
+  // reads of bodies, scrub passes, removals of segments.
+  Histogram barrier_us, publish_wait_us, publish_ack_us, channel_barrier_us, channel_wait_us, channel_ack_us, payload_read_us,
+      scrub_us, gc_us;
+};
+
+}  // namespace rq::queue
