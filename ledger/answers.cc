@@ -19,13 +19,21 @@ bool Ledger::held_elsewhere(ConsumerRef ref, const std::string& id, const Held& 
   });
 }
 
+Ledger::Copy* Ledger::copy_with_id(const Consumer& consumer, std::string_view id) {
+  const auto message = by_id_.find(std::string(id));
+  auto& copies = channels_[consumer.channel].copies;
+  const auto copy = message == by_id_.end() ? copies.end() : copies.find(message->second);
+  return copy == copies.end() ? nullptr : &copy->second;
+}
+
 void Ledger::fin_sent(ConsumerRef ref, std::string_view id, Now now) {
   Consumer& consumer = consumers_[ref];
   ++totals_.fins;
+  // Also for a message that the client no longer holds: its next delivery may be on the way, and then this FIN finishes that.
+  if (Copy* copy = copy_with_id(consumer, id)) ++copy->fins_open;
   const auto entry = consumer.held.find(std::string(id));
   if (entry == consumer.held.end()) return;
   Held& held = entry->second;
-  ++channels_[consumer.channel].copies[held.message].fins_open;
   ++held.commands;
   if (held.pending != Held::Pending::none) return;
   held.elsewhere = held_elsewhere(ref, entry->first, held, now);
@@ -51,12 +59,11 @@ void Ledger::req_sent(ConsumerRef ref, std::string_view id, std::int64_t delay_n
 void Ledger::command_refused(ConsumerRef ref, std::string_view id, bool fin, Now now) {
   Consumer& consumer = consumers_[ref];
   ++totals_.refusals;
+  if (Copy* copy = copy_with_id(consumer, id); copy != nullptr && fin && copy->fins_open > 0) --copy->fins_open;
   const auto entry = consumer.held.find(std::string(id));
   if (entry == consumer.held.end()) return;
   const Held& held = entry->second;
   const Channel& channel = channels_[consumer.channel];
-  Copy& copy = channels_[consumer.channel].copies[held.message];
-  if (fin && copy.fins_open > 0) --copy.fins_open;
   // The answer to a command for an earlier delivery of the same message says nothing about this one.
   const bool same = held.pending == (fin ? Held::Pending::fin : Held::Pending::req);
   if (!same) return;

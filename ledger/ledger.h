@@ -254,6 +254,7 @@ class Ledger {
   Instant expires(const Publish& publish, std::int64_t ttl_ns) const;
   bool may_have_expired(const Publish& publish, Instant now) const;
   void check_pause(const Consumer& consumer, MessageRef message, Now now);
+  Copy* copy_with_id(const Consumer& consumer, std::string_view id);  // null: its Channel never delivered that id
   bool held_elsewhere(ConsumerRef ref, const std::string& id, const Held& held, Now now) const;
   void check_deadline(const Consumer& consumer, MessageRef message, Now now);
   bool lease_certain(const Consumer& consumer, const Held& held, Instant now) const;

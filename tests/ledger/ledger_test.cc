@@ -164,6 +164,21 @@ TEST_F(Story, L4_ARefusedFinLeavesTheMessageUnfinished) {
   EXPECT_EQ(broken(), "L4");
 }
 
+TEST_F(Story, L4_AFinForAnEarlierDeliveryMayFinishTheOneThatIsOnItsWay) {
+  const ConsumerRef c = consumer(1);
+  published(10, "a");
+  delivered(c, 20, 1, "a");
+  delivered(c, 61'000, 1, "a", 2);
+  ledger.fin_sent(c, id(1), at(122'000));
+  ledger.command_refused(c, id(1), true, at(122'001));
+  ledger.fin_sent(c, id(1), at(122'002));  // the Broker takes it for the third delivery
+  delivered(c, 122'003, 1, "a", 3);
+  ledger.fin_sent(c, id(1), at(183'000));
+  ledger.command_refused(c, id(1), true, at(183'001));
+  ledger.audit(at(200'000));
+  EXPECT_EQ(broken(), "");
+}
+
 TEST_F(Story, L4_ALateRefusalOfAReqSaysNothingAboutTheFinOfTheNextDelivery) {
   const ConsumerRef c = consumer(1);
   published(10, "a");
