@@ -165,6 +165,8 @@ struct Config {
   struct Shutdown {
     std::uint64_t grace_seconds = 30;
   } shutdown;
+
+  std::optional<std::uint32_t> file_crc32c;  // of the text that these values were read from; no key sets it
 };
 
 // A value of the file. A table is std::monostate under its dotted name ("security.tls", "bogus"), given for every table, so that

@@ -17,12 +17,20 @@ bool any_name(queue::Admin action) {
   return action == queue::Admin::delete_topic || action == queue::Admin::pause_topic || action == queue::Admin::unpause_topic;
 }
 
+// A 404 tells a client that repeats a deletion that it is done. That is true only once the first one is durable, so the second
+// one queues behind it.
+bool waits_its_turn(const AdminParse& request, const queue::Engine& engine, std::string_view topic,
+                    std::string_view channel = {}) {
+  const bool deletes = request.action == queue::Admin::delete_topic || request.action == queue::Admin::delete_channel;
+  return deletes && engine.is_changing(topic, channel);
+}
+
 AdminParse parse_topic(AdminParse out, const http::Query& query, const queue::Engine& engine) {
   const std::string* topic = query.find("topic");
   if (topic == nullptr) return admin_refused(400, "MISSING_ARG_TOPIC");
   const bool valid = nsq::valid_name(*topic);
   if (!valid && !any_name(out.action)) return admin_refused(400, "INVALID_TOPIC");
-  if (out.action != queue::Admin::create_topic && (!valid || !engine.has_topic(*topic)))
+  if (!valid || (out.action != queue::Admin::create_topic && !engine.has_topic(*topic) && !waits_its_turn(out, engine, *topic)))
     return admin_refused(404, "TOPIC_NOT_FOUND");
   out.topic = *topic;
   return out;
@@ -35,9 +43,11 @@ AdminParse parse_channel(AdminParse out, const http::Query& query, const queue::
   const std::string* channel = query.find("channel");
   if (channel == nullptr) return admin_refused(400, "MISSING_ARG_CHANNEL");
   if (!nsq::valid_name(*channel)) return admin_refused(400, "INVALID_ARG_CHANNEL");
-  if (!engine.has_topic(*topic)) return admin_refused(404, "TOPIC_NOT_FOUND");
-  if (out.action != queue::Admin::create_channel && !engine.has_channel(*topic, *channel))
-    return admin_refused(404, "CHANNEL_NOT_FOUND");
+  if (!waits_its_turn(out, engine, *topic, *channel)) {
+    if (!engine.has_topic(*topic)) return admin_refused(404, "TOPIC_NOT_FOUND");
+    if (out.action != queue::Admin::create_channel && !engine.has_channel(*topic, *channel))
+      return admin_refused(404, "CHANNEL_NOT_FOUND");
+  }
   out.topic = *topic;
   out.channel = *channel;
   return out;

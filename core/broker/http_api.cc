@@ -153,7 +153,8 @@ std::optional<http::Response> HttpApi::refusal(const Exchange& exchange) const {
   if (is_management(route) && !env_.config.security.console_management_enabled) return http::error_response(404, "NOT_FOUND");
   if (route == Route::live_feed && !env_.config.websocket.enabled) return http::error_response(404, "NOT_FOUND");
   const http::Request& request = server_.request(exchange.id);
-  switch (env_.tokens.check(token_class(route), request.header("Authorization"), request.header("X-RustQueue-Token"))) {
+  switch (
+      env_.tokens.check(token_class(route), request.header("Authorization"), request.header("X-RustQueue-Token"), now_.mono)) {
     case TokenClasses::Verdict::ok:
       return std::nullopt;
     case TokenClasses::Verdict::unauthorized:

@@ -42,7 +42,7 @@ struct HttpApiEnv {
   BrokerCounters& counters;
   const Gates& gates;
   const DiskGuard& guard;
-  const TokenClasses& tokens;
+  TokenClasses& tokens;
   LookupRegistration& lookups;
   const SessionTable& sessions;
   LiveFeeds& feeds;

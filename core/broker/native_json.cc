@@ -23,6 +23,15 @@ void put_binary(JsonWriter& json) {
   json.end_object();
 }
 
+void put_binary_and_storage(JsonWriter& json, const storage::BrokerImage& identity) {
+  json.key("binary");
+  put_binary(json);
+  json.key("storage").begin_object().key("data_format").value(storage::kDataFormat);
+  json.key("active_writer_feature_level").value(identity.active_writer_level);
+  json.key("minimum_reader_feature_level").value(identity.minimum_reader_level);
+  json.key("generation").value(identity.generation).end_object();
+}
+
 void put_head(JsonWriter& json, const NodeView& node, bool consume_ready) {
   json.key("format").value(storage::kDataFormat).key("revision").value(node.engine.registry_revision());
   json.key("node_id").value(node.config.node.id).key("ready").value(consume_ready);
@@ -71,12 +80,9 @@ class Registry final : public StatsWalk {
 }  // namespace
 
 void put_capabilities(JsonWriter& json, const storage::BrokerImage& identity) {
-  json.begin_object().key("binary");
-  put_binary(json);
-  json.key("storage").begin_object().key("data_format").value(storage::kDataFormat);
-  json.key("active_writer_feature_level").value(identity.active_writer_level);
-  json.key("minimum_reader_feature_level").value(identity.minimum_reader_level);
-  json.key("generation").value(identity.generation).end_object().end_object();
+  json.begin_object();
+  put_binary_and_storage(json, identity);
+  json.end_object();
 }
 
 bool publish_ready(const NodeView& node) {
@@ -94,10 +100,14 @@ std::string binary_capabilities_json() {
   return out;
 }
 
-std::string capabilities_json(const storage::BrokerImage& identity) {
+std::string capabilities_json(const NodeView& node, bool previous_token_in_use) {
   std::string out;
   JsonWriter json(out);
-  put_capabilities(json, identity);
+  json.begin_object();
+  put_binary_and_storage(json, node.engine.identity());
+  json.key("process").begin_object().key("previous_registry_token_in_use").value(previous_token_in_use);
+  if (node.config.file_crc32c) json.key("config_crc32c").value(std::uint64_t{*node.config.file_crc32c});
+  json.end_object().end_object();
   return out;
 }
 

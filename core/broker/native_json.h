@@ -15,7 +15,7 @@ namespace rq::broker {
 
 std::string binary_capabilities_json();
 void put_capabilities(JsonWriter& json, const storage::BrokerImage& identity);
-std::string capabilities_json(const storage::BrokerImage& identity);
+std::string capabilities_json(const NodeView& node, bool previous_token_in_use);
 
 // What the flags of the registry heads mean.
 bool publish_ready(const NodeView& node);

@@ -60,7 +60,8 @@ void TokenClasses::tell(const Source& source) {
     host_.log.log(io::Level::warn, "token_unavailable", scope + " file=\"" + file.path() + '"');
 }
 
-TokenClasses::Verdict TokenClasses::check(TokenClass wanted, std::string_view authorization, std::string_view header) const {
+TokenClasses::Verdict TokenClasses::check(TokenClass wanted, std::string_view authorization, std::string_view header,
+                                          Instant now) {
   const std::string_view presented = http::bearer_token(authorization).value_or(header);
   const auto one = [&](std::size_t which) {
     const std::optional<io::TokenFile>& file = sources_[which].file;
@@ -89,8 +90,10 @@ TokenClasses::Verdict TokenClasses::check(TokenClass wanted, std::string_view au
     matched = matched || verdict == Verdict::ok;
   }
   const std::string_view previous = previous_registry_.token();
-  if (!previous.empty() && !io::planted(host_, "refuse_the_previous_token"))
-    matched = matched || io::same_token(previous, presented);
+  if (!matched && !previous.empty() && io::same_token(previous, presented) && !io::planted(host_, "refuse_the_previous_token")) {
+    matched = true;
+    previous_in_use_until_ = now + kInUseNs;
+  }
   return !configured || matched ? Verdict::ok : Verdict::unauthorized;
 }
 

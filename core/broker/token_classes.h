@@ -22,6 +22,7 @@ enum class TokenClass : std::uint8_t { none, publish, admin, registry_or_console
 class TokenClasses {
  public:
   static constexpr std::int64_t kPeriodNs = kSecond;
+  static constexpr std::int64_t kInUseNs = 6 * kSecond;  // three polls of discovery
 
   TokenClasses(io::Host& host, const Config::Security& security);
   TokenClasses(const TokenClasses&) = delete;
@@ -31,7 +32,9 @@ class TokenClasses {
   const std::string& failure() const { return failure_; }  // of the first round; empty when it succeeded
   enum class Verdict : std::uint8_t { ok, unauthorized, unavailable };
   // `authorization` says "Bearer <token>" and counts alone then; otherwise `header` is the token.
-  Verdict check(TokenClass wanted, std::string_view authorization, std::string_view header) const;
+  Verdict check(TokenClass wanted, std::string_view authorization, std::string_view header, Instant now);
+  // Somebody still depends on the previous registry token, which a restart would make this Broker forget.
+  bool previous_in_use(Instant now) const { return now < previous_in_use_until_; }
 
   void settle(Now now);  // starts a round when one is due
   void end() { begun_ = false; }
@@ -51,7 +54,7 @@ class TokenClasses {
   io::Op op_;
   std::array<Source, kSources> sources_;
   io::PreviousToken previous_registry_;
-  Instant round_began_{};
+  Instant round_began_{}, previous_in_use_until_{};
   std::size_t at_ = 0;
   bool begun_ = false, reading_ = false;
   std::uint64_t rounds_ = 0;

@@ -17,7 +17,10 @@ Discovery::Discovery(io::Host& host, Options options)
       server_(host, {.connections_max = 8'192}),
       source_(host, options_.brokers, options_.service),
       poller_(host, catalog_, options_.service ? options_.service->domain() : "") {
-  if (options_.registry_token_file) token_.emplace(*options_.registry_token_file);
+  if (options_.registry_token_file) {
+    tokens_.emplace_back(*options_.registry_token_file);
+    for (const std::string& path : options_.fallback_token_files) tokens_.emplace_back(path);
+  }
   io::bind<&Discovery::on_token_step>(token_step_, this);
 }
 
@@ -77,31 +80,44 @@ void Discovery::begin_cycle(Now now) {
 void Discovery::read_token(Now now) {
   polls_began_ = now.mono;
   catalog_.retain(source_.endpoints());
-  if (!token_) return begin_polls();
   step_ = Step::reading_token;
-  token_->begin();
-  RQ_CHECK(!token_->poll({host_.disk, token_step_}));
+  reading_ = 0;
+  read_next_token();
+}
+
+void Discovery::read_next_token() {
+  if (reading_ == tokens_.size()) return begin_polls();
+  tokens_[reading_].begin();
+  RQ_CHECK(!tokens_[reading_].poll({host_.disk, token_step_}));
 }
 
 void Discovery::on_token_step(io::Op&) {
-  if (token_->poll({host_.disk, token_step_}) && !stop_by_) begin_polls();
+  if (!tokens_[reading_].poll({host_.disk, token_step_}) || stop_by_) return;
+  ++reading_;
+  read_next_token();
 }
 
 // Without its token no Broker is asked: each would refuse, and count that.
 void Discovery::begin_polls() {
   step_ = Step::polling;
-  if (!token_) return poller_.begin(source_.endpoints(), {.fresh = source_.fresh()});
-  previous_token_.observe(*token_, polls_began_);
-  const bool lost = !token_->token();
+  Poller::Round round{.fresh = source_.fresh()};
+  if (tokens_.empty()) return poller_.begin(source_.endpoints(), std::move(round));
+  const io::TokenFile& current = tokens_.front();
+  previous_token_.observe(current, polls_began_);
+  const bool lost = !current.token();
   if (lost != token_lost_) {
     token_lost_ = lost;
     if (lost) {
-      host_.log.log(io::Level::warn, "token_unavailable", fmt::format("file=\"{}\"", token_->path()));
+      host_.log.log(io::Level::warn, "token_unavailable", fmt::format("file=\"{}\"", current.path()));
     } else {
-      host_.log.log(io::Level::info, "token_read", fmt::format("file=\"{}\"", token_->path()));
+      host_.log.log(io::Level::info, "token_read", fmt::format("file=\"{}\"", current.path()));
     }
   }
-  if (!lost) poller_.begin(source_.endpoints(), {*token_->token(), std::string(previous_token_.token()), source_.fresh()});
+  if (lost) return;
+  for (const io::TokenFile& file : tokens_)
+    if (file.token()) round.tokens.push_back(*file.token());
+  if (!previous_token_.token().empty()) round.tokens.emplace_back(previous_token_.token());
+  poller_.begin(source_.endpoints(), std::move(round));
 }
 
 void Discovery::end_cycle(Now now) {

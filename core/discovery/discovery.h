@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <string>
@@ -29,6 +30,7 @@ struct Options {
   Endpoints brokers;
   std::optional<KubeService> service;  // instead of `brokers`
   std::optional<std::string> registry_token_file;
+  std::vector<std::string> fallback_token_files;  // for Brokers that have another registry token; a missing one is skipped
   std::vector<std::string> allowed_origins;
   Gateways gateways;
   std::int64_t shutdown_delay_ns = 0;
@@ -62,6 +64,7 @@ class Discovery final : public io::Program {
   enum class Step : std::uint8_t { waiting, looking, reading_token, polling };
   void begin_cycle(Now now);
   void read_token(Now now);
+  void read_next_token();
   void on_token_step(io::Op&);
   void begin_polls();
   void log_stale_source();
@@ -79,7 +82,8 @@ class Discovery final : public io::Program {
   Source source_;
   Poller poller_;
   Owners owners_;
-  std::optional<io::TokenFile> token_;
+  std::deque<io::TokenFile> tokens_;  // the registry token, then the fallbacks
+  std::size_t reading_ = 0;           // which of them
   io::PreviousToken previous_token_;
   io::Op token_step_;
   bool token_lost_ = false;  // at the last reading

@@ -113,8 +113,8 @@ void Poller::ask(Poll poll, Now now) {
   http::Call call;
   call.origin.address = poll.endpoint;
   call.target = whole ? "/v1/registry" : poll.document == Document::head ? "/v1/registry/head" : "/info";
-  const std::string& token = poll.with_previous_token ? round_.previous_token : round_.token;
-  if (poll.document != Document::info && !token.empty()) call.headers.add("Authorization", "Bearer " + token);
+  if (poll.document != Document::info && poll.token < round_.tokens.size())
+    call.headers.add("Authorization", "Bearer " + round_.tokens[poll.token]);
   call.gather_bytes_max = whole ? wire::kRegistryBytesMax : wire::kRegistryHeadBytesMax;
   call.repeatable = true;
   call.limits.connect_ns = kConnectNs;
@@ -126,10 +126,9 @@ void Poller::ask(Poll poll, Now now) {
 
 void Poller::on_response(Poll poll, int status, Slice body, Now now) {
   if (poll.document == Document::info) return on_info(std::move(poll), status, body, now);
-  if (status == 401 && !poll.with_previous_token && !round_.previous_token.empty() &&
-      !io::planted(host_, "forget_the_previous_token")) {
+  if (status == 401 && poll.token + 1 < round_.tokens.size() && !io::planted(host_, "forget_the_previous_token")) {
     RQ_SOMETIMES(true, "discovery.previous_token");
-    poll.with_previous_token = true;
+    ++poll.token;
     return ask(std::move(poll), now);
   }
   if (poll.document == Document::head) return on_head(poll, status, body, now);

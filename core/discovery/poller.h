@@ -7,7 +7,7 @@
 //  I3 A Broker that does not answer, or not with a registry, changes nothing in the catalog. That is logged when its reason is
 //     new, and so is the end of it: a Broker that is down for a day costs two lines.
 //  I4 Unless the endpoints are fresh, a token is sent only after GET /info has named an expected Broker in the same round.
-//  I5 A request whose token is rejected is repeated once with the previous token, if there is one.
+//  I5 A request whose token is rejected is repeated with each of the fallback tokens in turn.
 #pragma once
 
 #include <cstdint>
@@ -37,8 +37,8 @@ class Poller {
   ~Poller();  // at_rest()
 
   struct Round {
-    std::string token{}, previous_token{};  // empty: there is none
-    bool fresh = true;                      // the endpoints are known to belong to this queue
+    std::vector<std::string> tokens{};  // the current one, then its fallbacks
+    bool fresh = true;                  // the endpoints are known to belong to this queue
   };
   void begin(const Endpoints& endpoints, Round round);
   bool asking() const { return !waiting_.empty() || heads_ > 0; }
@@ -68,7 +68,7 @@ class Poller {
     Instant began;
     Document document = Document::head;
     Registry* registry = nullptr;  // for Document::registry
-    bool with_previous_token = false;
+    std::size_t token = 0;         // its index in Round::tokens
   };
   using Registries = std::map<std::string, std::unique_ptr<Registry>, std::less<>>;  // by endpoint
 

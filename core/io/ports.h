@@ -207,7 +207,7 @@ struct Net {
   virtual void read_some(ReadOp&, StreamId, ChunkPool&) = 0;  // a chunk is taken only once bytes are there
   virtual void write_some(Op&, StreamId,
                           std::span<const ConstBuf>) = 0;  // value: bytes taken, at least 1; the span itself is copied
-  // Moves all that `from` receives to `to`, until `from` has ended and `to` has it all; value: how much it was. A failure of
+  // Moves all that `from` receives to `to`, until `from` has ended and `to` has it all; value: how much so far. A failure of
   // either ends it, and so does close() of either, with cancelled. Of both streams nobody else reads the one or writes the other
   // meanwhile, and neither has TLS. There is no buffer for it while nothing comes.
   virtual void relay(Op&, StreamId from, StreamId to) = 0;

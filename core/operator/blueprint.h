@@ -4,6 +4,7 @@
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <cstdint>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -20,9 +21,10 @@ using Array = boost::json::array;
 struct Blueprint {
   Spec spec;  // adjusted
   std::string queue, name_space, uid;
-  std::string image;   // that its Pods get
-  std::string secret;  // with the tokens
-  std::string config;  // of the Brokers
+  std::string image;                    // that its Pods get
+  std::string secret;                   // with the tokens
+  std::set<std::string> older_secrets;  // that Brokers mount until they are replaced
+  std::string config;                   // of the Brokers
   std::string revision, inputs;
   std::int64_t brokers = 0;             // replicas
   std::string claim_size, claim_class;  // of a new Broker's volume; no class: the default one

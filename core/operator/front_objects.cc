@@ -21,6 +21,26 @@ std::string joined(const std::vector<std::string>& items) {
   return out;
 }
 
+Object registry_token_volume(std::string_view name, std::string_view secret) {
+  return {{"name", to_json(name)},
+          {"secret", Object{{"secretName", to_json(secret)},
+                            {"items", Array{Object{{"key", "registry-token"}, {"path", "registry-token"}}}}}}};
+}
+
+// Until every Broker has the Secret that the spec names, discovery needs the tokens of the others too.
+void mount_older_secrets(const Blueprint& from, Object& container, Array& volumes) {
+  std::vector<std::string> files;
+  for (const std::string& secret : from.older_secrets) {
+    const std::string name = fmt::format("older-auth-{}", files.size()), folder = "/run/secrets/" + name;
+    Object volume = registry_token_volume(name, secret);
+    volume["secret"].as_object()["optional"] = true;  // Its owner may have deleted it already.
+    volumes.push_back(std::move(volume));
+    container["volumeMounts"].as_array().push_back(Object{{"name", name}, {"mountPath", folder}, {"readOnly", true}});
+    files.push_back(folder + "/registry-token");
+  }
+  if (!files.empty()) container["env"].as_array().push_back(variable("RUSTQUEUE_FALLBACK_TOKEN_FILES", joined(files)));
+}
+
 Object discovery_container(const Blueprint& from) {
   Array env{field_variable("POD_NAMESPACE", "metadata.namespace"), variable("RUSTQUEUE_BROKER_SERVICE", brokers_name(from.queue)),
             variable("RUSTQUEUE_REGISTRY_TOKEN_FILE", "/run/secrets/rustqueue/registry-token")};
@@ -77,10 +97,11 @@ Object proxy_container(const Blueprint& from) {
 }  // namespace
 
 Object discovery_deployment(const Blueprint& from) {
-  Object token{{"name", "auth"},
-               {"secret", Object{{"secretName", to_json(from.secret)},
-                                 {"items", Array{Object{{"key", "registry-token"}, {"path", "registry-token"}}}}}}};
-  Object pod{{"serviceAccountName", to_json(runtime_name(from.queue))}, {"volumes", Array{std::move(token)}}};
+  Object container = discovery_container(from);
+  Array volumes;
+  volumes.push_back(registry_token_volume("auth", from.secret));
+  mount_older_secrets(from, container, volumes);
+  Object pod{{"serviceAccountName", to_json(runtime_name(from.queue))}, {"volumes", std::move(volumes)}};
   Object out = head_of(from, "apps/v1", "Deployment", discovery_name(from.queue), kDiscovery);
   out["spec"] = Object{
       {"replicas", std::max<std::int64_t>(from.spec.discoveries, 2)},
@@ -88,7 +109,7 @@ Object discovery_deployment(const Blueprint& from) {
       {"strategy", Object{{"type", "RollingUpdate"}, {"rollingUpdate", Object{{"maxUnavailable", 0}, {"maxSurge", "100%"}}}}},
       {"selector", Object{{"matchLabels", labels_of(from.queue, kDiscovery)}}},
       {"template", with_own_revision(pod_template(from, kDiscovery, discovery_labels(from.queue, from.topology.mode),
-                                                  from.spec.discovery, discovery_container(from), std::move(pod)))},
+                                                  from.spec.discovery, std::move(container), std::move(pod)))},
   };
   if (from.topology.profile) keep_previous_discovery(from, out["spec"].as_object());
   return out;

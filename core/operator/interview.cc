@@ -90,6 +90,8 @@ void Interview::take(const admin::Reply& reply) {
     answer.format = capabilities->format;
     answer.level = capabilities->level;
     answer.least_reader = capabilities->least_reader;
+    answer.config_crc32c = capabilities->config_crc32c;
+    answer.previous_token_in_use = capabilities->previous_token_in_use;
   } else {
     answer.trouble = "its capabilities response is invalid";
   }

@@ -61,6 +61,8 @@ struct Answer {
   wire::Capabilities binary;
   std::int64_t format = 0, level = 0, least_reader = 0;  // of its data
   std::optional<Drain> drain;
+  std::optional<std::int64_t> config_crc32c{};
+  bool previous_token_in_use = false;
   std::optional<wire::Registry> registry{};  // only for a hand-over
   std::optional<wire::Readiness> health{};   // asked only while its Pod is not ready
   // These two come from earlier passes (broker_history.h).

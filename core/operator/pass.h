@@ -38,6 +38,7 @@ class Pass {
 
   void choose_operation();
   void want_nodes();
+  RolloutRules rollout_rules() const;
   void roll_out();
   void take(Choice choice);
   void replace(const Pod& pod);

@@ -77,8 +77,8 @@ Operation Pass::preflight_operation() const {
 }
 
 bool Pass::is_outdated() const {
-  return !volumes_.to_restart.empty() ||
-         std::ranges::any_of(seen_.brokers, [&](const Pod& pod) { return pod.revision != blueprint_.revision; });
+  const RolloutRules rules = rollout_rules();
+  return std::ranges::any_of(seen_.brokers, [&](const Pod& pod) { return rules.is_outdated(pod); });
 }
 
 // Every Broker is on the revision and says that it is ready. Only a kubelet has yet to notice.

@@ -55,6 +55,13 @@ void Pass::scale_down() {
     add(std::move(rest.steps));
     if (!rest.waiting.empty()) take({.outcome = Outcome::draining, .message = std::move(rest.waiting), .target = choice_.target});
   }
+  if (choice_.act && blueprint_.spec.follows_owners && !choice_.target->unschedulable && !has_heirs)
+    plan_.events.push_back(
+        {"HandOverSkipped",
+         fmt::format(
+             "no other Broker runs to take over the Topics and Channels of {}; those that only it has stay on its retained PVC",
+             choice_.target->name),
+         true});
   if (choice_.act) disruption_ = scale_to(current_ - 1);
   report_.phase = Phase::draining;
   const std::string target = broker_name(blueprint_.queue, static_cast<std::uint32_t>(current_ - 1));

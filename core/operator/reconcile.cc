@@ -121,6 +121,7 @@ void Pass::set_level(std::int64_t level, const std::string& secrets) {
   Spec& spec = blueprint_.spec;
   adjust(spec, floor_);
   blueprint_.secret = secret_name(seen_.queue);
+  blueprint_.older_secrets = older_secrets(seen_, blueprint_.secret);
   blueprint_.config = config_text(spec, blueprint_.secret);
   blueprint_.brokers = growth_.brokers;
   blueprint_.claim_size = spec.storage_size;
@@ -270,7 +271,7 @@ void Pass::choose_operation() {
   if (eligible_ < desired_) return want_nodes();
   if (spec.maintenance && spec.maintenance->enabled) return held_ ? hold() : maintain();
   // A scale-down would wait for ever for a Broker that only its new revision can cure.
-  if (may_scale_down() && !needs_repair(seen_, blueprint_.revision, current_)) return scale_down();
+  if (may_scale_down() && !needs_repair(seen_, rollout_rules())) return scale_down();
   if (current_ < growth_.brokers) return scale_up();
   if (held_) return hold();
   roll_out();
@@ -283,25 +284,32 @@ void Pass::want_nodes() {
                                 eligible_, label.first, label.second, desired_, label.first, label.second);
 }
 
-void Pass::roll_out() {
+RolloutRules Pass::rollout_rules() const {
   const Spec::Rollout& rollout = blueprint_.spec.rollout;
+  return {.revision = blueprint_.revision,
+          .inputs = blueprint_.inputs,
+          .brokers = current_,
+          .resized = volumes_.to_restart,
+          .misconfigured = misconfigured_brokers(seen_, blueprint_),
+          .discovery_lacks_token = discovery_lacks_token(seen_, blueprint_),
+          .paused = rollout.paused,
+          .needs_approval = rollout.needs_approval,
+          .approved = rollout.approved == blueprint_.revision,
+          .restarts_lone = rollout.restarts_lone,
+          .quiesce_ns = rollout.quiesce_seconds * kSecond};
+}
+
+void Pass::roll_out() {
   Operation operation = rollout_operation();
-  Choice choice = choose_replacement(seen_, *placement_,
-                                     {.revision = blueprint_.revision,
-                                      .inputs = blueprint_.inputs,
-                                      .brokers = current_,
-                                      .to_restart = volumes_.to_restart,
-                                      .paused = rollout.paused,
-                                      .needs_approval = rollout.needs_approval,
-                                      .approved = rollout.approved == blueprint_.revision,
-                                      .restarts_lone = rollout.restarts_lone,
-                                      .quiesce_ns = rollout.quiesce_seconds * kSecond});
+  Choice choice = choose_replacement(seen_, *placement_, rollout_rules());
   // A failure stops further disruptions. Once every Broker is ready on the revision, there is nothing left to stop or to retry.
   const bool done = choice.outcome == Outcome::completed && !seen_.planted("fail_after_an_outage");
   const bool failed = has_failed(operation.id);
   if (!done && (failed || (has_timed_out(operation.id) && !is_about_to_complete()))) {
     operation.phase = "Failed";
-    operation.message = !is_outdated() ? failure_text(choice.message) : failed ? last_message() : failure_text(last_message());
+    const bool advises_retry = failed && last_message().find("retryNonce") != std::string::npos;
+    operation.message = is_outdated() && advises_retry ? last_message()
+                                                       : failure_text(is_outdated() && !failed ? last_message() : choice.message);
     report_.phase = Phase::rollout_failed;
     report_.message = operation.message;
     report_.operation = std::move(operation);
@@ -348,6 +356,7 @@ void Pass::replace(const Pod& pod) {
                                  .body = kube::deletion({.uid = pod.uid})},
                      .disrupts = true};
   std::string causes = causes_of(pod.inputs, blueprint_.inputs);
+  if (rollout_rules().misconfigured.contains(pod.name)) causes = "its process has read another configuration";
   if (volumes_.to_restart.contains(pod.name)) causes += causes.empty() ? "its volume grew" : ", its volume grew";
   plan_.events.push_back({"BrokerReplaced", fmt::format("{}{}{}", choice_.message, causes.empty() ? "" : "; changed: ", causes)});
   if (!choice_.interrupts.empty() && !pod.terminating)

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/crc32c.h"
 #include "core/operator/fingerprint.h"
 
 namespace rq::op {
@@ -27,6 +28,11 @@ bool is_draining(const Observation& seen, const Pod& pod) {
 bool is_ailing(const Observation& seen, const Pod& pod) {
   const Answer* answer = seen.answer(pod);
   return !pod.ready && answer != nullptr && answer->ailing && !seen.planted("wait_for_the_ailing");
+}
+
+bool cannot_deliver(const Observation& seen, const Pod& pod) {
+  const Answer* answer = seen.answer(pod);
+  return answer != nullptr && answer->health && !answer->health->delivers;
 }
 
 std::string why_not(const Observation& seen, const Pod& pod) {
@@ -89,10 +95,9 @@ struct Survey {
 };
 
 Survey survey_of(const Observation& seen, const RolloutRules& rules) {
-  const auto is_old = [&](const Pod& pod) { return pod.revision != rules.revision || rules.to_restart.contains(pod.name); };
   Survey out;
   for (auto pod = seen.brokers.rbegin(); pod != seen.brokers.rend(); ++pod) {
-    const bool old = is_old(*pod);
+    const bool old = rules.is_outdated(*pod);
     if (old) out.old.push_back(&*pod);
     if (old && is_broken(seen, *pod)) out.broken.push_back(&*pod);
     if (pod->ready) continue;
@@ -100,7 +105,7 @@ Survey survey_of(const Observation& seen, const RolloutRules& rules) {
       out.drained.push_back(&*pod);
     } else if (old && is_ailing(seen, *pod) && !pod->terminating) {
       out.ailing.push_back(&*pod);
-    } else if (out.unready == nullptr || !old || is_old(*out.unready)) {
+    } else if (out.unready == nullptr || !old || rules.is_outdated(*out.unready)) {
       out.unready = &*pod;  // One on the new revision is the better reason to wait.
     }
   }
@@ -110,7 +115,8 @@ Survey survey_of(const Observation& seen, const RolloutRules& rules) {
 // The only Broker is restarted unasked only where it takes no publishes anyway, and the change may be meant to cure that.
 bool may_restart_alone(const Observation& seen, const Pod& pod, const RolloutRules& rules) {
   const std::string causes = causes_of(pod.inputs, rules.inputs);
-  const bool reconfigured = causes.find("configuration") != causes.npos || causes.find("podTemplate") != causes.npos;
+  const bool reconfigured = causes.find("configuration") != causes.npos || causes.find("podTemplate") != causes.npos ||
+                            rules.misconfigured.contains(pod.name);
   return rules.restarts_lone || (is_ailing(seen, pod) && reconfigured);
 }
 
@@ -147,11 +153,23 @@ bool others_ready(const std::vector<Pod>& brokers, const Pod& target, std::int64
   return std::ranges::all_of(brokers, [&](const Pod& pod) { return pod.ready || pod.name == target.name; });
 }
 
-bool needs_repair(const Observation& seen, std::string_view revision, std::int64_t below) {
+std::set<std::string> misconfigured_brokers(const Observation& seen, const Blueprint& blueprint) {
+  std::set<std::string> out;
+  const Json* stored = seen.object(kube::kConfigMaps, config_name(blueprint.queue));
+  // A restart helps only if the ConfigMap has the desired text, which admission may prevent.
+  if (stored == nullptr || kube::text_at(*stored, {"data", "rustqueue.toml"}) != blueprint.config) return out;
+  const std::int64_t desired = crc32c(bytes_of(blueprint.config));
+  for (const Pod& pod : seen.brokers)
+    if (const Answer* answer = seen.answer(pod); answer != nullptr && answer->config_crc32c.value_or(desired) != desired)
+      if (pod.revision == blueprint.revision && !seen.planted("trust_the_revision")) out.insert(pod.name);
+  return out;
+}
+
+bool needs_repair(const Observation& seen, const RolloutRules& rules) {
   return std::ranges::any_of(seen.brokers, [&](const Pod& pod) {
-    // The highest Broker can be emptied while it is unready, so it holds up a scale-down only if it does not run.
-    const bool ails = pod.ordinal < below - 1 && is_ailing(seen, pod);
-    return pod.ordinal < below && pod.revision != revision && (is_broken(seen, pod) || ails);
+    // The highest Broker can be emptied while it is unready, so it holds up a scale-down only if it delivers nothing.
+    const bool ails = (pod.ordinal < rules.brokers - 1 || cannot_deliver(seen, pod)) && is_ailing(seen, pod);
+    return pod.ordinal < rules.brokers && rules.is_outdated(pod) && (is_broken(seen, pod) || ails);
   });
 }
 
@@ -175,6 +193,8 @@ Choice choose_replacement(const Observation& seen, const Placement& placement, c
     if (!survey.ailing.empty()) return {.message = why_not(seen, *survey.ailing.front())};
     return {.outcome = Outcome::blocked, .message = std::string(kLoneBrokerMessage)};
   }
+  // A restarted Broker knows only the current token, so a discovery Pod that lacks it would lose one Broker after the other.
+  if (rules.discovery_lacks_token) return {.message = "waiting for every discovery Pod to get the new registry token"};
   if (survey.drained.size() > 1) return {.message = "several Brokers are out of service: returning them to service first"};
   if (!survey.drained.empty()) {
     // A Broker that could serve goes back into service while another one cannot.
@@ -201,6 +221,10 @@ Choice choose_removal(const Observation& seen, const Placement& placement, std::
             .target = &*last,
             .act = true};
   if (!is_exact_set(seen.brokers, brokers)) return {.message = "some Broker Pods are missing"};
+  if (last->unschedulable)
+    return {.message = why_not(seen, *last) + "; it needs a labelled Node until its messages are consumed"};
+  // A drain would hide the cause.
+  if (cannot_deliver(seen, *last)) return {.message = why_not(seen, *last)};
   // A Broker that only lacks a Node is the reason to go on: it gets the Node that becomes free.
   bool another_serves = false;
   for (const Pod& pod : seen.brokers) {

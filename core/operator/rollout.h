@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "core/operator/blueprint.h"
 #include "core/operator/observation.h"
 #include "core/operator/placement.h"
 
@@ -34,10 +35,16 @@ struct Choice {
 
 struct RolloutRules {
   std::string revision, inputs;
-  std::int64_t brokers = 0;            // that the StatefulSet has
-  std::set<std::string> to_restart{};  // Pods that have to start anew although their revision is right
+  std::int64_t brokers = 0;  // that the StatefulSet has
+  // Pods that have to restart although their revision is right.
+  std::set<std::string> resized{}, misconfigured{};
+  bool discovery_lacks_token = false;
   bool paused = false, needs_approval = false, approved = false, restarts_lone = false;
   std::int64_t quiesce_ns = 0;  // the longest wait for in-flight messages; 0: no limit
+
+  bool is_outdated(const Pod& pod) const {
+    return pod.revision != revision || resized.contains(pod.name) || misconfigured.contains(pod.name);
+  }
 };
 
 // Exactly the ordinals 0 to n - 1.
@@ -48,8 +55,11 @@ bool is_stuck(const Observation& seen, const Pod& pod);
 bool is_broken(const Observation& seen, const Pod& pod);
 bool others_ready(const std::vector<Pod>& brokers, const Pod& target, std::int64_t n);
 
-// An outdated Broker below this ordinal does not serve, and its new revision may be the cure.
-bool needs_repair(const Observation& seen, std::string_view revision, std::int64_t below);
+// An outdated Broker does not serve, and its new revision may be the cure.
+bool needs_repair(const Observation& seen, const RolloutRules& rules);
+// All Brokers share one ConfigMap, so a container that restarts during a rollout reads the new configuration. If the spec is then
+// reverted, its Pod has the right revision and its process the wrong values. Returns such Pods.
+std::set<std::string> misconfigured_brokers(const Observation& seen, const Blueprint& blueprint);
 
 Choice choose_replacement(const Observation& seen, const Placement& placement, const RolloutRules& rules);
 // Of the highest ordinal, once it is empty. `may_stop_all`: it may be drained although no other Broker is ready.

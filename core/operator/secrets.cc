@@ -88,6 +88,28 @@ tl::expected<Tokens, std::string> read_tokens(const Json& secret) {
   return Tokens{token_of(secret, kTokens[0]), token_of(secret, kTokens[1])};
 }
 
+std::set<std::string> older_secrets(const Observation& seen, const std::string& current) {
+  std::set<std::string> out;
+  if (seen.planted("forget_the_older_secret")) return out;
+  for (const Pod& pod : seen.brokers) out.insert(pod.secret);
+  if (const Json* set = seen.object(kStatefulSets, kube::name_of(seen.queue)))
+    if (const Json* pod = kube::find(*set, {"spec", "template"})) out.insert(secret_of_pod(*pod));
+  out.erase(current);
+  out.erase("");
+  return out;
+}
+
+bool discovery_lacks_token(const Observation& seen, const Blueprint& blueprint) {
+  const auto lacks_secret = [&](const Json* pod) {
+    const auto mounts_it = [&](const Json& volume) {
+      return kube::text_at(volume, {"secret", "secretName"}) == blueprint.secret;
+    };
+    return pod_of(*pod).ready && std::ranges::none_of(kube::list_at(*pod, {"spec", "volumes"}), mounts_it);
+  };
+  return std::ranges::any_of(seen.answers, [](const auto& entry) { return entry.second.previous_token_in_use; }) ||
+         (!blueprint.older_secrets.empty() && std::ranges::any_of(seen.discoveries, lacks_secret));
+}
+
 tl::expected<Secrets, std::string> look_at_secrets(const Observation& seen, const Spec& spec) {
   const std::string name = secret_name(seen.queue);
   const Json* secret = seen.object(kSecrets, name);

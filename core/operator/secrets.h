@@ -2,9 +2,11 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <tl/expected.hpp>
 
+#include "core/operator/blueprint.h"
 #include "core/operator/observation.h"
 #include "core/operator/plan.h"
 #include "core/operator/spec.h"
@@ -17,5 +19,10 @@ struct Secrets {
 };
 // The failure says which Secret has what wrong.
 tl::expected<Secrets, std::string> look_at_secrets(const Observation& seen, const Spec& spec);
+
+// The Secrets other than `current` that Brokers mount, after a change of spec.registrySecretName.
+std::set<std::string> older_secrets(const Observation& seen, const std::string& current);
+// Some discovery Pod could not read the registry of a Broker that restarted now.
+bool discovery_lacks_token(const Observation& seen, const Blueprint& blueprint);
 
 }  // namespace rq::op

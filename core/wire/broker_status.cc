@@ -91,8 +91,12 @@ std::optional<BrokerCapabilities> read_broker_capabilities(std::string_view json
   const Value& storage = member(document, "storage");
   const auto binary = capabilities_in(member(document, "binary"));
   if (!binary || storage.is_null()) return std::nullopt;
-  return BrokerCapabilities{*binary, number_in(storage, "data_format", 0), number_in(storage, "active_writer_feature_level", 1),
-                            number_in(storage, "minimum_reader_feature_level", 1)};
+  BrokerCapabilities out{*binary, number_in(storage, "data_format", 0), number_in(storage, "active_writer_feature_level", 1),
+                         number_in(storage, "minimum_reader_feature_level", 1)};
+  const Value& process = member(document, "process");
+  if (const std::int64_t crc = number_in(process, "config_crc32c", -1); crc >= 0) out.config_crc32c = crc;
+  out.previous_token_in_use = flag_in(process, "previous_registry_token_in_use").value_or(false);
+  return out;
 }
 
 std::optional<Drain> read_drain(std::string_view json) {
@@ -121,7 +125,8 @@ Readiness read_readiness(std::string_view json) {
   if (reason == "disk_pressure")
     return {"disk pressure: its volume is above spec.diskHighWatermarkPercent, or has less than spec.minFreeBytes free", true};
   if (reason == "management_fences_stale")
-    return {"it is waiting for the Console to send the management fences: start the Console, or turn management off", true};
+    return {"it is waiting for the Console to send the management fences: start the Console, or turn management off", true,
+            false};
   if (reason == "recovering")
     return {fmt::format("it has recovered {} of {} Topics", number_in(document, "recovered_topics", 0),
                         number_in(document, "recoverable_topics", 0))};

@@ -23,6 +23,8 @@ std::optional<Capabilities> read_capabilities(std::string_view json);  // the ou
 struct BrokerCapabilities {
   Capabilities binary;
   std::int64_t format = 0, level = 0, least_reader = 0;
+  std::optional<std::int64_t> config_crc32c{};  // of the file that the process started with; an old Broker does not report it
+  bool previous_token_in_use = false;           // Discovery has not got the current registry token yet.
 };
 std::optional<BrokerCapabilities> read_broker_capabilities(std::string_view json);
 
@@ -42,6 +44,7 @@ std::string drain_body(bool enabled, bool freeze_deliveries);  // of POST /v1/dr
 struct Readiness {
   std::string reason{};  // why the Broker is not ready, for people who run it on Kubernetes; empty: it is ready
   bool lasts = false;    // The cause stays until the configuration or something outside the Broker changes.
+  bool delivers = true;  // It can be emptied meanwhile.
 };
 Readiness read_readiness(std::string_view json);
 

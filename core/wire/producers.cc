@@ -86,11 +86,12 @@ tl::expected<std::uint64_t, std::string> read_producers_head(ConstBuf json) {
 tl::expected<Producers, std::string> read_producers(ConstBuf json) {
   if (json.size() > kProducersBytesMax) return tl::unexpected<std::string>("longer than 4 MiB");
   Producers producers;
-  JsonUnsigned revision(producers.revision);
+  JsonUnsigned revision(producers.revision), expected(producers.expected);
   ProducerList list(producers.list);
   JsonObject document;
   document.add("revision", revision);
   document.add("producers", list);
+  document.add("expected", expected, JsonObject::Need::optional);
   if (const JsonDefect defect = read_json(json, document)) return tl::unexpected(*defect);
   auto& all = producers.list;
   std::sort(all.begin(), all.end(), precedes);

@@ -29,6 +29,7 @@ std::string open_producer_json(const Producer& producer);
 struct Producers {
   std::uint64_t revision = 0;  // of all that discovery says about Brokers: equal on replicas that know the same
   std::vector<Producer> list;  // in the order of precedes(), none twice
+  std::uint64_t expected = 0;  // how many Brokers there should be; 0: unknown
 };
 
 // GET /v1/publishers/head says the revision alone. The failure says what is wrong with the document.

@@ -40,6 +40,10 @@ std::variant<DiscoveryLine, int> parse_discovery_line(int argc, char** argv) {
   app.add_option("--registry-token-file", line.registry_token_file, "File with the Brokers' registry token")
       ->envname("RUSTQUEUE_REGISTRY_TOKEN_FILE")
       ->type_name("PATH");
+  app.add_option("--fallback-token-files", line.fallback_token_files,
+                 "Comma-separated files with the registry tokens of Brokers that reject the first one")
+      ->envname("RUSTQUEUE_FALLBACK_TOKEN_FILES")
+      ->type_name("LIST");
   app.add_option("--websocket-allowed-origins", line.allowed_origins,
                  "Comma-separated browser origins that may call /lookup (CORS)")
       ->envname("RUSTQUEUE_WEBSOCKET_ALLOWED_ORIGINS")

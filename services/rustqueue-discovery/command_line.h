@@ -18,7 +18,7 @@ struct DiscoveryLine {
   std::uint64_t slice_timeout_ms = 1'500;
   std::string kubeconfig, context;
   std::uint16_t broker_http_port = 4151;
-  std::string registry_token_file;
+  std::string registry_token_file, fallback_token_files;
   std::string allowed_origins;
   bool kodo = false, kodo_cleanup = false;
   std::string kodo_gateway;

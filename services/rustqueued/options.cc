@@ -5,6 +5,8 @@
 
 #include <optional>
 
+#include "core/base/crc32c.h"
+
 namespace rq::service {
 namespace {
 
@@ -58,7 +60,9 @@ tl::expected<broker::Config, std::string> load_text(const std::string& path, std
   }
   // By itself first, so that what is wrong with the file is reported as the file's.
   if (auto alone = broker::load_config(file, {}); !alone) return tl::unexpected(fmt::format("{}: {}", path, alone.error()));
-  return broker::load_config(file, environment);
+  auto config = broker::load_config(file, environment);
+  if (config) config->file_crc32c = crc32c(bytes_of(text));
+  return config;
 }
 
 }  // namespace rq::service

@@ -78,7 +78,16 @@ TEST(HttpToken, OnlyThePreviousRegistryTokenOutlivesARotation) {
     return g.h.http(method, target, "", bearer(token)).status;
   };
   EXPECT_EQ(status("GET", "/v1/registry", "new-registry"), 200);
+  const auto previous_in_use = [&] {
+    return json_of(g.h.http("GET", "/v1/capabilities", "", bearer("new-registry")))
+        .at("process")
+        .at("previous_registry_token_in_use");
+  };
+  EXPECT_EQ(previous_in_use(), false);
   EXPECT_EQ(status("GET", "/v1/registry", "registry"), 200);
+  EXPECT_EQ(previous_in_use(), true);
+  g.h.world().run_for(7 * kSecond);
+  EXPECT_EQ(previous_in_use(), false);
   EXPECT_EQ(status("GET", "/v1/registry", "console"), 401);
   EXPECT_EQ(status("POST", "/topic/create?topic=t", "admin"), 401);
   EXPECT_EQ(status("POST", "/pub?topic=t", "publish"), 401);

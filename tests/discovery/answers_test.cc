@@ -103,7 +103,7 @@ TEST_F(Answers, NothingIsDeletedHere) {
 }
 
 // DS-19, DS-20
-TEST_F(Answers, ThreeGatewaysStandForAllBrokers) {
+TEST_F(Answers, K_18_ThreeGatewaysStandForAllBrokers) {
   gateways = {true, "gateway.example"};
   EXPECT_NE(ask("/nodes").body.find(R"("tcp_port":4153,"http_port":4155)"), std::string::npos);
   EXPECT_EQ(ask("/lookup?topic=t").body, R"({"channels":[],"producers":[]})");
@@ -115,6 +115,14 @@ TEST_F(Answers, ThreeGatewaysStandForAllBrokers) {
   catalog.retain({"b:1", "b:2"});
   add(0);
   EXPECT_FALSE(lookup_ready(view()));
+  const auto listed = [&] {
+    return wire::read_producers(bytes_of(R"({"revision":0,)" + ask("/nodes").body.substr(1))).value().list;
+  };
+  EXPECT_EQ(listed().size(), 3u);
+  for (const wire::Producer& node : listed()) EXPECT_EQ(node.address, "gateway.example");
+  gateways = {};
+  EXPECT_FALSE(listed().empty());
+  for (const wire::Producer& node : listed()) EXPECT_NE(node.address, "gateway.example");
 }
 
 // DS-25

@@ -60,6 +60,39 @@ TEST(Tokens, OP66_a_bad_token_stops_the_pass_and_ends_its_drain) {
   }
 }
 
+TEST(Tokens, no_Broker_restarts_while_discovery_uses_the_previous_registry_token) {
+  Scene scene;
+  begin_rollout(scene);
+  scene.answers.at("q-0").previous_token_in_use = true;
+  scene.settle();
+  EXPECT_EQ(scene.message(), "waiting for every discovery Pod to get the new registry token");
+  EXPECT_EQ(scene.brokers.at(2).image, "rq:1");
+  EXPECT_FALSE(scene.answers.at("q-2").drain->draining);
+  scene.answers.at("q-0").previous_token_in_use = false;
+  scene.pass();
+  EXPECT_EQ(scene.done, Texts{"drain q-2"});
+}
+
+TEST(Tokens, discovery_has_both_Secrets_until_every_Broker_has_the_new_one) {
+  Scene scene;
+  scene.settle();
+  scene.objects[{"secrets", "mine"}] = scene.object(kSecrets, "q-auth");
+  const auto pod = [&] { return scene.object(kDeployments, "q-discovery").at_pointer("/spec/template"); };
+  Json old_pod = pod();
+  old_pod.as_object()["status"] = boost::json::parse(R"({"conditions":[{"type":"Ready","status":"True"}]})");
+  scene.discoveries.push_back(old_pod);
+  for (auto& [ordinal, broker] : scene.brokers) broker.secret = "q-auth";
+  scene.set("registrySecretName", "mine");
+  scene.settle();
+  EXPECT_EQ(scene.message(), "waiting for every discovery Pod to get the new registry token");
+  EXPECT_EQ(pod().at_pointer("/spec/volumes/0/secret/secretName"), "mine");
+  EXPECT_EQ(pod().at_pointer("/spec/volumes/1/secret/secretName"), "q-auth");
+  scene.discoveries.clear();
+  scene.settle();
+  EXPECT_EQ(scene.phase(), "Ready");
+  EXPECT_EQ(kube::list_at(pod(), {"spec", "volumes"}).size(), 1U);
+}
+
 TEST(Origins, OP45_are_refused_by_name_or_known_to_Brokers_and_discovery) {
   const auto feed = [](Array origins) { return Object{{"enabled", true}, {"allowedOrigins", std::move(origins)}}; };
   for (const char* bad : {"*", "https://a/b", "ftp://x", "https://a,b"}) {
