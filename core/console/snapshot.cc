@@ -14,17 +14,17 @@
 namespace rq::console {
 namespace {
 
-// What keeps a Broker from being changed, as the end of a sentence about it.
+// What keeps a Broker from being changed, as the end of a sentence about it. A drain or a full disk does not, since an empty or
+// an unpause may be what ends it.
 std::string trouble_of(const Snapshot::Broker& broker) {
   if (!broker.answers) return "does not answer";
   const kube::Json& head = broker.head->members;
   const auto ready = [&](std::string_view flag) { return kube::flag_at(head, {"readiness", flag}); };
-  if (ready("draining")) return "is being drained";
   if (!ready("storage_healthy")) return "has a fault of its storage";
-  if (!ready("disk_ready")) return "has no disk space left";
   if (!ready("management_fences_ready")) return "does not know yet which names are deleted";
-  if (!ready("process_ready") || broker.head->revision == 0 || !kube::flag_at(broker.place.about, {"ready"}))
-    return "is not ready";
+  if (broker.head->revision == 0) return "is not ready";
+  if (ready("draining") || !ready("disk_ready")) return {};
+  if (!ready("process_ready") || !kube::flag_at(broker.place.about, {"ready"})) return "is not ready";
   return {};
 }
 
@@ -40,7 +40,8 @@ manage::SeenBroker seen_broker(const std::string& name, const Snapshot::Broker& 
   out.revision = broker.head->revision;
   out.tail = broker.head->health.tail;
   out.available_bytes = count_at(head, {"disk", "available_bytes"});
-  out.has_room = !kube::flag_at(head, {"disk", "pressure"}) && out.available_bytes > count_at(head, {"disk", "min_free_bytes"});
+  out.has_room = !broker.head->health.draining && !broker.head->health.disk_pressure &&
+                 out.available_bytes > count_at(head, {"disk", "min_free_bytes"});
   out.topics = broker.catalog ? broker.catalog->topics.size() : 0;
   out.connections = count_at(head, {"runtime", "tcp_connections"});
   return out;

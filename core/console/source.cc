@@ -31,7 +31,8 @@ void Source::ask(Now now) {
   };
   const std::string brokers = api::selector_of(name_, api::kBroker);
   start(Part::queue, {.verb = kube::Verb::get, .resource = api::kRustQueues, .name = name_});
-  start(Part::pods, {.verb = kube::Verb::list, .resource = api::kPods, .labels = brokers, .may_be_old = true});
+  // The Pods are read consistently: an operation would skip an owner that a stale list lacks.
+  start(Part::pods, {.verb = kube::Verb::list, .resource = api::kPods, .labels = brokers});
   start(Part::claims, {.verb = kube::Verb::list, .resource = api::kClaims, .labels = brokers, .may_be_old = true});
   if (rounds_++ % kEventsEvery == 0)
     start(Part::events, {.verb = kube::Verb::list, .resource = api::kEvents, .may_be_old = true});

@@ -171,6 +171,11 @@ void Forwarder::forward(Exchange& exchange, Now now) {
     exchange.results.push_back({join_host_port(broker.address, broker.http_port)});
     start_attempt(exchange, broker, true, now);
   }
+  // A Broker that is down keeps what the request would remove or pause. What it lacks after a creation comes with its clients.
+  if (inventory_.missing() > 0 && !exchange.target.path.ends_with("/create"))
+    exchange.results.push_back(
+        {.broker = fmt::format("{} of {} brokers", inventory_.missing(), all.size() + inventory_.missing()),
+         .failure = "not listed by discovery"});
 }
 
 // --- its response

@@ -28,14 +28,16 @@ bool Inventory::confirm(std::size_t source, std::uint64_t revision, Instant now)
   return true;
 }
 
-void Inventory::learn(std::size_t source, std::uint64_t revision, Brokers publishers, Brokers all, Instant now) {
-  sources_.at(source) = Source{revision, std::move(publishers), std::move(all), now, now};
+void Inventory::learn(std::size_t source, std::uint64_t revision, Brokers publishers, Brokers all, Instant now,
+                      std::uint64_t expected) {
+  sources_.at(source) = Source{revision, std::move(publishers), std::move(all), now, now, expected};
 }
 
 std::vector<wire::Producer> Inventory::end_round(Instant now) {
   const Source* first = nullptr;
   Brokers named, common;
   all_.clear();
+  expected_ = 0;
   agree_ = true;
   for (auto& source : sources_) {
     if (source && now - source->seen_at > kStaleNs) source.reset();
@@ -43,6 +45,7 @@ std::vector<wire::Producer> Inventory::end_round(Instant now) {
     common = first == nullptr ? source->publishers : intersection_of(common, source->publishers);
     named = union_of(named, source->publishers);
     all_ = union_of(all_, source->all);
+    expected_ = std::max(expected_, source->expected);
     if (first == nullptr) first = &*source;
     agree_ = agree_ && source->revision == first->revision;
   }

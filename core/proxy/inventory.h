@@ -7,6 +7,7 @@
 //  I4 Both lists are in the order of wire::precedes(), without repetitions.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <vector>
@@ -26,7 +27,8 @@ class Inventory {
 
   // True: that source says nothing new, and counts as seen now. False: its lists are wanted.
   bool confirm(std::size_t source, std::uint64_t revision, Instant now);
-  void learn(std::size_t source, std::uint64_t revision, Brokers publishers, Brokers all, Instant now);
+  void learn(std::size_t source, std::uint64_t revision, Brokers publishers, Brokers all, Instant now,
+             std::uint64_t expected = 0);
 
   // Ends a round over all sources, and returns the publishers that have left. One that changed its address has left, too.
   std::vector<wire::Producer> end_round(Instant now);
@@ -34,6 +36,7 @@ class Inventory {
   const Brokers& publishers() const { return publishers_; }
   const Brokers& all() const { return all_; }
   const Brokers& named() const { return named_; }  // the publishers that have not left
+  std::uint64_t missing() const { return expected_ - std::min<std::uint64_t>(expected_, all_.size()); }  // from all()
   bool sources_agree() const { return agree_; }
 
  private:
@@ -41,10 +44,12 @@ class Inventory {
     std::uint64_t revision = 0;
     Brokers publishers, all;
     Instant seen_at, full_at;
+    std::uint64_t expected = 0;
   };
   std::vector<std::optional<Source>> sources_;
   Brokers publishers_, all_;
   Brokers named_;  // the publishers of any source, in the latest round that had a source
+  std::uint64_t expected_ = 0;
   bool agree_ = true;
 };
 

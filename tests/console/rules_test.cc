@@ -129,7 +129,7 @@ TEST_F(Decisions, ANewTopicGoesWhereFewestAreThenWhereMostRoomIs) {
   EXPECT_EQ(owners(), std::vector<std::string>{"c"});
   seen.brokers[2].has_room = false;
   EXPECT_EQ(owners(), std::vector<std::string>{"d"});
-  seen.brokers[3].trouble = "is being drained";
+  seen.brokers[3].trouble = "is not ready";
   EXPECT_EQ(owners(), std::vector<std::string>{"b"});
   EXPECT_EQ(look_ahead(request, *records, seen, {"a"})->offer.owners, std::vector<std::string>{"a"});  // as its preview said
   for (SeenBroker& one : seen.brokers) one.has_room = false;

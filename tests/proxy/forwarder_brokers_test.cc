@@ -113,6 +113,15 @@ TEST_F(ForwardingToBrokers, APartialResultNamesTheBrokers) {
   EXPECT_TRUE(administer("/topic/pause?topic=u").body.starts_with("E_BROKER_FAILED failed on broker-1:4151 ("));
 }
 
+TEST_F(ForwardingToBrokers, ABrokerThatDiscoveryMissesMakesAResultPartial) {
+  start_brokers(2);
+  front().set(brokers, brokers, 3);
+  EXPECT_EQ(administer("/topic/create?topic=t").status, 200);
+  const auto reply = administer("/topic/delete?topic=t");
+  EXPECT_EQ(reply.status, 502);
+  EXPECT_TRUE(reply.body.ends_with("failed on 1 of 3 brokers (not listed by discovery)")) << reply.body;
+}
+
 TEST_F(ForwardingToBrokers, ARequestForOneBrokerIsForwardedOnlyIfThereIsNoOther) {
   start_brokers(2);
   for (const char* target : {"/v1/drain", "/v1/%64rain", "/v1/manage/topics/delete"}) {

@@ -8,8 +8,8 @@ namespace rq::proxy::test {
 
 struct HttpFront final : io::Shard {
   HttpFront(io::Host& host, const ForwardLimits& limits) : forwarder(host, inventory, limits) { forwarder.listen("0.0.0.0:80"); }
-  void set(const Inventory::Brokers& publishers, const Inventory::Brokers& all) {
-    inventory.learn(0, 1, publishers, all, {});
+  void set(const Inventory::Brokers& publishers, const Inventory::Brokers& all, std::uint64_t expected = 0) {
+    inventory.learn(0, 1, publishers, all, {}, expected);
     inventory.end_round({});
   }
   void expire(Now now) override { forwarder.expire(now); }
