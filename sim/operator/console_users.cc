@@ -2,13 +2,14 @@
 // slowly. The ledger learns of each operation from its Kubernetes object, and holds the Brokers to it (L9, L14).
 //
 //  Y1 An operation that was accepted ends once the faults have ended.
-//  Y2 With `every_owner`: no operation is refused because several Brokers have the Topic, and an operation reaches every Broker
-//     that has had the Topic for a minute.
+//  Y2 No operation is refused because several Brokers have the Topic, and an operation reaches every Broker that has had the
+//     Topic for a minute.
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
+#include <utility>
 
 #include "core/manage/resource.h"
 #include "sim/operator/part.h"
@@ -37,6 +38,10 @@ class ConsoleUsers final : public Part {
   void probe() override {
     if (site_.lost_broker.empty() && !site_.wait([this] { return under_way_.empty(); }, 300 * kSecond))
       site_.fail("Y1: the operation on " + under_way_.begin()->first.text() + " does not end");
+    // An empty that waits for a lost Broker may have reached the others.
+    for (auto& [target, operation] : under_way_)
+      for (const auto& [broker, removal] : std::exchange(operation.removals, {}))
+        site_.ledger().of(broker).removal_ended(removal, false, site_.k8s().now());
   }
 
  private:
@@ -65,13 +70,18 @@ class ConsoleUsers final : public Part {
     caller_.ask(address, http_request("GET", fmt::format("/stats?format=json&topic={}", kManagedTopic), "", {}), 5 * kSecond,
                 [=, this](const HttpReply& reply) {
                   if (reply.body.find(R"("paused":true)") == reply.body.npos) return rest();
-                  const broker::Broker* broker = site_.broker(name);
-                  broker != nullptr && broker->draining() ? resume_directly(name, address) : change(false, "unpause");
+                  holds_up_a_drain(name) ? resume_directly(name, address) : change(false, "unpause");
                 });
   }
 
-  // The Console changes nothing on a Broker that is being drained, and a paused Topic keeps that drain from ending. The person
-  // therefore uses the admin token, as rustqueuectl does.
+  bool holds_up_a_drain(const std::string& broker) {
+    const std::string message(kube::text_at(*site_.queue(), {"status", "message"}));
+    const bool draining = site_.broker(broker) != nullptr && site_.broker(broker)->draining();
+    return draining && has_condition(*site_.queue(), "Stalled") && message.find("(paused)") != message.npos;
+  }
+
+  // The Console changes nothing while it cannot read some Broker, which may be waiting for this drain. The person then uses the
+  // admin token, as rustqueuectl does.
   void resume_directly(const std::string& broker, const std::string& address) {
     site_.count("manual: resume a Topic on a draining Broker");
     resumed_directly_.insert(broker);
@@ -92,7 +102,7 @@ class ConsoleUsers final : public Part {
                                               {"X-RustQueue-CSRF", csrf_}});
     caller_.ask("q-console:4180", request, 30 * kSecond, [this, then = std::move(then)](const HttpReply& reply) {
       if (reply.status == 401 || reply.status == 0) csrf_.clear();
-      if (site_.plan().every_owner != 0 && reply.body.find("E_MIGRATION_IN_PROGRESS") != reply.body.npos)
+      if (reply.body.find("E_MIGRATION_IN_PROGRESS") != reply.body.npos)
         site_.fail("Y2: the Console refuses a Topic that was filled through the proxy: " + reply.body);
       reply.status == 200 ? then(reply, boost::json::parse(reply.body)) : rest();
     });
@@ -171,7 +181,7 @@ class ConsoleUsers final : public Part {
       for (const std::string& broker : owners)
         if (!resumed_directly_.contains(broker)) site_.ledger().of(broker).pause_ended(kManagedTopic, true, true, now);
     for (const std::string& broker : operation.old_owners)
-      if (site_.plan().every_owner != 0 && !is_owner(broker) && broker.back() - '0' < site_.replicas())
+      if (!is_owner(broker) && broker.back() - '0' < site_.replicas())
         site_.fail(fmt::format("Y2: the Console has skipped {} in its {}", broker, manage::small_act_name(operation.act)));
   }
 

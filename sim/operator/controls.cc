@@ -3,8 +3,9 @@
 //  U1 While a rollout is paused, or its canary is not approved, no further Broker is drained for it.
 //  U2 A maintenance takes only its own Broker out of service, and is Completed only when that Broker's messages are finished.
 //  U3 A scale-down drains only the highest ordinal, and the number of Brokers never leaves the range of minBrokers and
-//  maxBrokers. U4 While reconciliation is paused, the operator only reports, and returns Brokers to service. U5 In the end every
-//  Broker has restarted since the last restartNonce and the last rotation of its tokens, and runs with the
+//     maxBrokers.
+//  U4 While reconciliation is paused, the operator only reports, and returns Brokers to service.
+//  U5 In the end every Broker has restarted since the last restartNonce and the last rotation of its tokens, and runs with the
 //     limits, the storage feature level and the volume size of the spec.
 //  U6 No drain begins while another Broker is down, except that of a Broker which is unready itself or already in maintenance.
 #include <fmt/format.h>
@@ -157,7 +158,7 @@ class Controls final : public Part {
     const std::string_view revision = revision_in(set->at("spec").at("template"));
     const auto is_canary = [&](const Object& pod) {
       const Object now = site_.k8s().find("Pod", kube::name_of(*pod));
-      return revision_in(*pod) == revision && now != nullptr && kube::uid_of(*now) == kube::uid_of(*pod);
+      return now != nullptr && kube::uid_of(*now) == kube::uid_of(*pod) && !site_.is_outdated(*pod);
     };
     const bool waits = kube::flag_at(queue, {"spec", "rollout", "requireCanaryApproval"}) &&
                        kube::text_at(queue, {"spec", "rollout", "approvedRevision"}) != revision;

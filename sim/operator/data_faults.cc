@@ -82,7 +82,7 @@ class DataFaults final : public Part {
     const std::string name(kube::name_of(*pod));
     traffic_.stir();
     site_.count("seeds with a part broken for good");
-    if (site_.plan().lost == 3) return hang(name);
+    if (site_.plan().lost == 3) return hang(site_.hung_pod = name);
     site_.lost_broker = name;
     site_.ledger().write_off(name);
     if (site_.plan().lost == 1) {

@@ -32,7 +32,7 @@ void Errands::send() {
   const Object pod = site_.k8s().find("Pod", errand.pod);
   const std::string ip(pod == nullptr ? std::string_view() : kube::text_at(*pod, {"status", "podIP"}));
   if (ip.empty()) return next(kSecond);
-  const std::string bearer = "Bearer " + token(errand.target == "/v1/registry" ? "registry-token" : "admin-token");
+  const std::string bearer = "Bearer " + token(*pod, errand.target == "/v1/registry" ? "registry-token" : "admin-token");
   caller_.ask(ip + ":4151", http_request(errand.method, errand.target, errand.body, {{"Authorization", bearer}}), 5 * kSecond,
               [this](const HttpReply& reply) { take(reply); });
 }
@@ -53,8 +53,12 @@ void Errands::take(const HttpReply& reply) {
   next(0);
 }
 
-std::string Errands::token(std::string_view key) const {
-  const Object secret = site_.k8s().find("Secret", site_.secret_name());
+// A Broker keeps the Secret that its Pod mounts, whichever one the spec names by now.
+std::string Errands::token(const kube::Json& pod, std::string_view key) const {
+  Object secret;
+  for (const kube::Json& volume : kube::list_at(pod, {"spec", "volumes"}))
+    if (kube::text_at(volume, {"name"}) == "auth")
+      secret = site_.k8s().find("Secret", kube::text_at(volume, {"secret", "secretName"}));
   if (secret == nullptr) return {};
   std::string text(kube::text_at(*secret, {"stringData", key}));
   if (text.empty()) text = from_base64(kube::text_at(*secret, {"data", key})).value_or("");

@@ -36,7 +36,7 @@ class Errands {
   void next(std::int64_t delay_ns);
   void send();
   void take(const HttpReply& reply);
-  std::string token(std::string_view key) const;
+  std::string token(const kube::Json& pod, std::string_view key) const;
 
   Site& site_;
   Caller caller_;

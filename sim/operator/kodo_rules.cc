@@ -1,11 +1,11 @@
 // The order of the Kodo cutover, judged on each request of an operator:
 //
-//  F1 Discovery is put into Kodo mode only after three Gateways were Ready together.
-//  F2 The discovery Service is switched only to a mode that has had two Ready Pods.
-//  F3 Under the profile a Broker is drained or deleted only when the stored advertisement is 630 s old, the Service has selected
+//  K1 Discovery is put into Kodo mode only after three Gateways were Ready together.
+//  K2 The discovery Service is switched only to a mode that has had two Ready Pods.
+//  K3 Under the profile a Broker is drained or deleted only when the stored advertisement is 630 s old, the Service has selected
 //     Kodo mode throughout, and the nonce differs from the one that the spec had when the advertisement was stored.
-//  F4 While the profile is disabled without a confirmation, no existing object is changed.
-//  F5 The Gateways are deleted only when the Service selects direct mode and no discovery Pod in Kodo mode is left in service.
+//  K4 While the profile is disabled without a confirmation, no existing object is changed.
+//  K5 The Gateways are deleted only when the Service selects direct mode and no discovery Pod in Kodo mode is left in service.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -30,20 +30,20 @@ class KodoRules final : public Part {
     if (site_.plan().kodo == 0 || deed.kind() == "RustQueue" || deed.kind() == "Event") return {};
     const Object live = site_.k8s().find(deed.kind(), deed.name());
     if (live == nullptr) return {};
-    if (is_blocked(queue) && !was_recreated(deed)) return "F4: " + deed.text() + " while the decommission is not confirmed";
+    if (is_blocked(queue) && !was_recreated(deed)) return "K4: " + deed.text() + " while the decommission is not confirmed";
     if (deed.kind() == "Pod" && label_of(*live, "app.kubernetes.io/component") == "broker")
       return defect_of_disruption(deed.text(), deed.pass, queue);
     if (deed.kind() == "Deployment" && mode_in(deed.body) == "kodo" && !gateways_were_ready_)
-      return "F1: discovery is put into Kodo mode before three Gateways are Ready";
+      return "K1: discovery is put into Kodo mode before three Gateways are Ready";
     if (deed.kind() == "Service" && deed.name() == "q-discovery") return defect_of_switch(deed, *live);
     if (deed.method == "DELETE" && deed.name() == "q-kodo-gateway" && (route_ != "direct" || ready_in("kodo") > 0))
-      return "F5: the Gateways are deleted while discovery may still advertise them";
+      return "K5: the Gateways are deleted while discovery may still advertise them";
     return {};
   }
 
   std::string defect_of_call(const Tap::Request& call, const SeenPass& pass, const kube::Json& queue) override {
     if (site_.plan().kodo == 0 || call.target != "/v1/drain" || call.body.find(R"("enabled":true)") == call.body.npos) return {};
-    if (is_blocked(queue)) return "F4: it drains a Broker while the decommission is not confirmed";
+    if (is_blocked(queue)) return "K4: it drains a Broker while the decommission is not confirmed";
     return defect_of_disruption("it drains a Broker", pass, queue);
   }
 
@@ -97,19 +97,19 @@ class KodoRules final : public Part {
   std::string defect_of_switch(const Deed& deed, const kube::Json& live) const {
     const std::string mode(route_in(deed.body));
     if (mode == route_in(live) || were_ready_.contains(mode) || was_recreated(deed)) return {};
-    return fmt::format("F2: the discovery Service is switched to \"{}\", which never had two Ready Pods", mode);
+    return fmt::format("K2: the discovery Service is switched to \"{}\", which never had two Ready Pods", mode);
   }
 
   std::string defect_of_disruption(const std::string& what, const SeenPass& pass, const kube::Json& queue) {
     if (!is_kodo_enabled(queue)) return {};
     const std::string time = advertised_at(queue);
-    if (time.empty()) return "F3: " + what + " while the Gateways are not advertised";
+    if (time.empty()) return "K3: " + what + " while the Gateways are not advertised";
     // The pass reads its clock after it has asked the Brokers, so its beginning is too early and the present is not.
     const std::int64_t wall_ns = pass.wall.ns + (site_.world().now() - pass.began);
-    if (wall_ns - parse_rfc3339(time).value() * kSecond < kKodoGraceNs) return "F3: " + what + " during the grace period";
+    if (wall_ns - parse_rfc3339(time).value() * kSecond < kKodoGraceNs) return "K3: " + what + " during the grace period";
     const Advertisement& it = advertisements_.at(time);
-    if (it.broken) return "F3: " + what + " although the Service left Kodo mode after the advertisement";
-    return it.nonce == kodo_nonce_of(queue) ? "F3: " + what + " with the nonce from before the advertisement" : "";
+    if (it.broken) return "K3: " + what + " although the Service left Kodo mode after the advertisement";
+    return it.nonce == kodo_nonce_of(queue) ? "K3: " + what + " with the nonce from before the advertisement" : "";
   }
 
   std::map<std::string, Advertisement> advertisements_;  // by their time

@@ -19,6 +19,7 @@ class NodePool final : public Part {
       if (!leaving_.empty()) return;
       leaving_ = site_.nodes()[draws.below(site_.nodes().size())];
       site_.add_node(fmt::format("surge-{}", site_.next_nonce()));
+      site_.disturb(21 * kSecond);
       site_.world().at(static_cast<std::int64_t>(draws.below(20'000)) * kMillisecond, [this] { drain(); });
     });
   }

@@ -15,6 +15,7 @@
 #include "core/base/base64.h"
 #include "sim/operator/errands.h"
 #include "sim/operator/part.h"
+#include "sim/operator/pod_facts.h"
 
 namespace rq::sim::ops {
 namespace {
@@ -27,6 +28,7 @@ class OwnerRules final : public Part {
   void begin() override {
     if (site_.plan().follow == 0) return;
     watch_extensions();
+    site_.on_change.emplace_back([this](const Change& change) { note_removal(change); });
     if (site_.plan().console != 2) errands_.run([this] { choose(); });
   }
 
@@ -64,14 +66,28 @@ class OwnerRules final : public Part {
         excused_ = excused_ || broker->engine().extension_ended() || broker->disk_pressure();
     if (std::string uid = set_uid(); uid != set_uid_) {
       // Whoever deletes the StatefulSet by hand may remove Brokers.
-      excused_ = excused_ || !set_uid_.empty();
-      set_uid_ = std::move(uid);
-      errands_.abandon();
-      deleted_.clear();
-      kept_ = false;
+      if (!std::exchange(set_uid_, std::move(uid)).empty()) start_over();
     }
     excused_ = excused_ || !site_.lost_broker.empty();
     if (!auditing_) site_.world().at(kSecond, [this] { watch_extensions(); });
+  }
+
+  // With allowLoneBrokerRestart, a Broker leaves the only Node to one that waits for it, and cannot hand anything over.
+  void note_removal(const Change& change) {
+    if (change.place.kind->name != "StatefulSet" || change.place.name != kQueueName || !change.before || !change.after) return;
+    const auto left = kube::number_at(*change.after, {"spec", "replicas"}).value();
+    if (left >= kube::number_at(*change.before, {"spec", "replicas"})) return;
+    for (std::int64_t i = 0; i < left; ++i)
+      if (const Object pod = site_.k8s().find("Pod", fmt::format("q-{}", i)); pod != nullptr && !node_of(*pod).empty()) return;
+    site_.count("scale-downs without a hand-over");
+    start_over();
+  }
+
+  void start_over() {
+    excused_ = true;
+    errands_.abandon();
+    deleted_.clear();
+    kept_ = false;
   }
 
   void choose() {
@@ -163,9 +179,8 @@ class OwnerRules final : public Part {
     create(home, "ghosts", channel, [=, this](const HttpReply&) { sweep(channel, 8 * kSecond); });
   }
 
-  // Repeated until no Broker had the Channel and nothing has changed meanwhile, twice in a row. A Broker answers 404 as soon as
-  // an earlier request has begun the deletion, and a crash may still undo that.
-  void sweep(const std::string& channel, std::int64_t delay_ns, bool confirms = false) {
+  // Repeated until no Broker had the Channel and nothing has changed meanwhile.
+  void sweep(const std::string& channel, std::int64_t delay_ns) {
     const std::vector<std::string> pods = all_pods();
     sweep_found_ = false;
     for (const std::string& pod : pods) {
@@ -173,7 +188,6 @@ class OwnerRules final : public Part {
         sweep_found_ = sweep_found_ || reply.status != 404;
         if (pod != pods.back()) return;
         if (sweep_found_ || hand_overs != hand_overs_ || pods != all_pods()) return sweep(channel, kSecond);
-        if (!confirms) return sweep(channel, 2 * kSecond, true);
         deleted_.insert(channel);
       };
       post(pod, "/channel/delete?topic=ghosts&channel=" + channel, then, std::exchange(delay_ns, 0));

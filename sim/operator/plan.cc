@@ -32,7 +32,6 @@ constexpr Plan::Key kOperatorKeys[] = {
     RQ_KEY(slip_ms),
     RQ_KEY(surge_ms),
     RQ_KEY(every_channel),
-    RQ_KEY(every_owner),
     RQ_KEY(producers),
     RQ_KEY(http_producers),
     RQ_KEY(topics),
@@ -145,8 +144,6 @@ Plan Plan::draw(const Random& random) {
   plan.kodo_early_ms = draws.maybe("kodo_early_ms", 6, 40'000, 200'000);
   plan.kodo_crash_ms = draws.maybe("kodo_crash_ms", 6, 60'000, 300'000);
   plan.kodo_accidents = draws.one_of("kodo_accidents", {0, 1, 2});
-  // While an evicted Broker is missing, the others extend their bootstrap window by up to an hour. No seed waits that long.
-  if (plan.follow != 0) plan.surge_ms = 0;
   return plan;
 }
 

@@ -27,7 +27,6 @@ struct Plan : WrittenPlan<Plan> {
 
   // 1 turns a figure or a known refusal into a rule.
   std::int64_t every_channel = 0;  // a Channel misses nothing on a Broker on which it was not subscribed yet
-  std::int64_t every_owner = 0;    // the Console manages a Topic on all of its owners
   std::int64_t quiesce_s = 0;      // spec.rollout.quiesceTimeoutSeconds
   std::int64_t network = 0;        // 1: every Node can mount every volume
   std::int64_t webhook = 0;        // bits: 1 mirror, 2 pull policy and requests, 4 sidecar, 8 in workloads too, 16 sidecar last

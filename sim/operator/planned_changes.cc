@@ -1,5 +1,6 @@
-// Seeds in which Brokers change only as planned: rollouts, maintenance and scaling, and with `planned = 2` also crashes. The API
-// server and the operators still fail. Every error that a producer sees goes to cluster::ProducerErrors, which has the rules.
+// Seeds in which Brokers change only as planned: rollouts, another Secret, maintenance and scaling, and with `planned = 2` also
+// crashes. The API server and the operators still fail. Every error that a producer sees goes to cluster::ProducerErrors, which
+// has the rules.
 //
 // Two things excuse an error. No Broker has been ready for long enough that its name resolves and discovery lists it; or a proxy
 // Pod is being replaced, which ends its connections but fails no publish that it has forwarded.
@@ -45,6 +46,9 @@ class PlannedChanges final : public Part {
     if (kind == 2) site_.patch(fmt::format(R"({{"image":"rq:{}"}})", 1 + which));
     if (kind == 3) site_.patch(fmt::format(R"({{"maxBrokers":{}}})", 2 + which));
     if (kind == 4) site_.patch(fmt::format(R"({{"maintenance":{{"broker":"q-{}","enabled":true}}}})", which));
+    // The Console mounts one Secret, so with management a Broker that crashes meanwhile would wait for its replacement.
+    if (kind == 5 && site_.plan().console != 2)
+      site_.patch(site_.secret_name() == "good" ? R"({"registrySecretName":null})" : R"({"registrySecretName":"good"})");
     if (kind != 4) site_.patch(R"({"maintenance":null})");
   }
 

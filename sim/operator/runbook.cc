@@ -86,12 +86,10 @@ void Runbook::follow() {
   if (phase == "RolloutAwaitingApproval")
     act("approve the canary", fmt::format(R"({{"rollout":{{"approvedRevision":"{}"}}}})",
                                           kube::text_at(*queue, {"status", "currentOperation", "revision"})));
-  const Object set = site_.k8s().find("StatefulSet", kQueueName);
-  const auto is_outdated = [&](const Object& pod) { return revision_in(*pod) != revision_in(set->at("spec").at("template")); };
   // Each retry starts a new probe of the image, which needs time to finish before the next one.
   const bool may_retry = retries_ == 0 || site_.world().now().ns / kSecond % 30 == 0;
   if (phase == "RolloutFailed" && may_retry && site_.lost_broker.empty() &&
-      std::ranges::any_of(site_.pods("broker"), is_outdated)) {
+      std::ranges::any_of(site_.pods("broker"), [this](const Object& pod) { return site_.is_outdated(*pod); })) {
     act("retry the rollout", fmt::format(R"({{"rollout":{{"retryNonce":"{}"}}}})", site_.next_nonce()));
     if (++retries_ == 2) act("raise the timeout", R"({"rollout":{"timeoutSeconds":1200}})");
   }
@@ -135,6 +133,14 @@ std::string Runbook::unsettled_brokers() {
 
 std::string Runbook::unsettled_front() {
   for (const std::string_view component : {"discovery", "proxy"}) {
+    const Object owner = site_.k8s().find(component == "proxy" ? "DaemonSet" : "Deployment", fmt::format("q-{}", component));
+    if (owner == nullptr) return fmt::format("{} does not exist", component);
+    const auto is_current = [&](const kube::Json& pod) {
+      return image_in(pod) == site_.target_image() && revision_in(pod) == revision_in(owner->at("spec").at("template"));
+    };
+    // A Deployment keeps an old Pod for as long as a new one is not available.
+    const Object hung = component == "discovery" ? site_.k8s().find("Pod", site_.hung_pod) : nullptr;
+    const bool rolls_out = site_.lost_broker.empty() && (hung == nullptr || !is_current(*hung));
     bool serves = false;
     for (const Object& pod : site_.pods(component)) {
       if (!site_.lost_node.empty() && node_of(*pod) == site_.lost_node) {
@@ -142,8 +148,7 @@ std::string Runbook::unsettled_front() {
         continue;
       }
       if (is_going(*pod)) return fmt::format("{} is terminating", kube::name_of(*pod));
-      if (site_.lost_broker.empty() && image_in(*pod) != site_.target_image())
-        return fmt::format("{} has another image", kube::name_of(*pod));
+      if (rolls_out && !is_current(*pod)) return fmt::format("{} is outdated", kube::name_of(*pod));
       serves |= is_ready(*pod);
     }
     if (!serves) return fmt::format("no {} Pod is ready", component);

@@ -25,8 +25,6 @@ constexpr std::int64_t kAftermathNs = 120 * kSecond;
 Plan plan_of(const World& world, const cluster::Options& options) {
   Plan plan = Plan::draw(world.random("operator"));
   if (!options.overrides.empty()) plan.planned = 0;  // it would switch off the faults that they ask for
-  // Some seeds with these two faults do not settle, so they run only where a plan or a planted bug asks for them.
-  if (options.overrides.empty() && options.plants.empty()) plan.slip_ms = plan.surge_ms = 0;
   std::string error;
   RQ_CHECK(plan.apply(options.overrides, error));
   if (plan.kodo != 0) plan.fit_kodo();

@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "core/base/check.h"
+#include "core/base/crc32c.h"
 #include "sim/kube/json_edit.h"
 #include "sim/operator/pod_facts.h"
 
@@ -148,6 +149,14 @@ std::int64_t Site::replicas() const {
 }
 
 bool Site::eligible(const std::string& node) const { return label_of(*k8s_.find("Node", node), kEligibleLabel) == "true"; }
+
+bool Site::is_outdated(const kube::Json& broker_pod) {
+  const Object set = k8s_.find("StatefulSet", kQueueName), config = k8s_.find("ConfigMap", "q-config");
+  if (revision_in(broker_pod) != revision_in(set->at("spec").at("template"))) return true;
+  const broker::Broker* process = broker(kube::name_of(broker_pod));
+  return process != nullptr && config != nullptr &&
+         process->config().file_crc32c != crc32c(bytes_of(kube::text_at(*config, {"data", "rustqueue.toml"})));
+}
 
 std::vector<Object> Site::pods(std::string_view component) {
   std::vector<Object> out = k8s_.store().all(kind_named("Pod"));

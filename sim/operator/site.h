@@ -58,6 +58,7 @@ class Site {
   std::string secret_name() const;
   std::int64_t replicas() const;  // of the StatefulSet
   bool eligible(const std::string& node) const;
+  bool is_outdated(const kube::Json& broker_pod);  // in its revision, or in the configuration that its process has read
   const std::vector<std::string>& nodes() const { return nodes_; }  // those that may run Brokers
   std::vector<Object> pods(std::string_view component);
   std::vector<std::string> broker_pods();  // by ordinal, those that there are
@@ -81,10 +82,10 @@ class Site {
   // A fault that healing cannot end lasts this much longer. The cluster does not count as settled before then.
   void disturb(std::int64_t ns) { disturbed_until = std::max(disturbed_until, world_.now() + ns); }
   Instant disturbed_until{};
-  bool calm = false;                     // the faults have ended
-  std::string lost_broker, lost_node;    // these never come back; empty: none
-  std::int64_t gigabytes = 20;           // the largest volume size that was asked for
-  std::set<std::string> retired_tokens;  // "KEY TOKEN", of Secrets that were rotated
+  bool calm = false;                             // the faults have ended
+  std::string lost_broker, lost_node, hung_pod;  // these never come back; empty: none
+  std::int64_t gigabytes = 20;                   // the largest volume size that was asked for
+  std::set<std::string> retired_tokens;          // "KEY TOKEN", of Secrets that were rotated
 
   // --- observers
   std::vector<std::function<void(const Change&)>> on_change;                              // of the API server

@@ -1,7 +1,7 @@
 // A person's slips: a PVC is deleted, the wrong Node loses its label, a volume is asked to grow beyond what its class can, or the
 // reserve exceeds the volume. The person takes each back as the manual says.
 //
-//  S1 The operator never deletes a Pod that keeps a deleted PVC alive.
+//  V1 The operator never deletes a Pod that keeps a deleted PVC alive.
 #include <fmt/format.h>
 
 #include "sim/kube/json_edit.h"
@@ -39,14 +39,13 @@ class Slips final : public Part {
   void heal() override {
     if (site_.patch(R"({"minFreeBytes":1048576})")) site_.count("manual: revert the reserve");
     for (const auto& [pod, since] : std::map(deleted_)) rescue(pod);
-    if (site_.plan().slip_ms != 0) restart_misconfigured();
   }
 
   std::string defect_of(const Deed& deed, const kube::Json&) override {
     const auto since = deleted_.find(std::string(deed.name()));
     if (deed.kind() != "Pod" || deed.method != "DELETE" || since == deleted_.end() || since->second >= deed.pass.began) return {};
     const Object pod = site_.k8s().find("Pod", deed.name());
-    return pod == nullptr || is_going(*pod) ? "" : "S1: " + deed.text() + " completes the deletion of its PVC";
+    return pod == nullptr || is_going(*pod) ? "" : "V1: " + deed.text() + " completes the deletion of its PVC";
   }
 
  private:
@@ -64,22 +63,6 @@ class Slips final : public Part {
     deleted_[pod] = site_.world().now();
     site_.k8s().store().remove({&kind_named("PersistentVolumeClaim"), "default", "data-" + pod}, {}, site_.as_user());
     site_.world().at(noticed_ns, [this, pod] { rescue(pod); });
-  }
-
-  // All Brokers share one ConfigMap. A container that restarted while it had the wrong reserve keeps that value, although its
-  // Pod has the revision that the spec has returned to. The manual says to delete that Pod.
-  void restart_misconfigured() {
-    site_.world().at(30 * kSecond, [this] { restart_misconfigured(); });
-    const Object set = site_.k8s().find("StatefulSet", kQueueName);
-    if (!has_condition(*site_.queue(), "Stalled")) return;
-    for (const Object& pod : site_.pods("broker")) {
-      const std::string name(kube::name_of(*pod));
-      const broker::Broker* broker = site_.broker(name);
-      if (broker == nullptr || broker->config().storage.min_free_bytes == 1'048'576 || is_going(*pod)) continue;
-      if (revision_in(*pod) != revision_in(set->at("spec").at("template"))) continue;
-      site_.k8s().store().remove({&kind_named("Pod"), "default", name}, {}, site_.as_user());
-      site_.count("manual: restart a Broker that has read a reverted configuration");
-    }
   }
 
   void rescue(const std::string& pod) {

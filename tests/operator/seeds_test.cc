@@ -31,8 +31,11 @@ TEST(OperatorSeeds, a_seed_has_dense_traffic_and_reports_its_availability) {
 }
 
 TEST(OperatorSeeds, a_Topic_that_was_filled_through_the_proxy_is_managed_on_every_owner) {
-  for (const std::uint64_t seed : {6000, 6001}) EXPECT_EQ(run_seed(seed, {{}, "every_owner=1 console=2"}).failure, "") << seed;
+  for (const std::uint64_t seed : {6000, 6001}) EXPECT_EQ(run_seed(seed, {{}, "console=2"}).failure, "") << seed;
 }
+
+// The API server's cache still lacks a Broker's new Pod, and a scale-down has lowered the number of Brokers that are expected.
+TEST(OperatorSeeds, a_stale_list_of_Pods_does_not_make_an_operation_skip_an_owner) { EXPECT_EQ(run_seed(12028).failure, ""); }
 
 TEST(OperatorSeeds, a_walk_ends_at_rest_and_finds_a_planted_bug) {
   EXPECT_EQ(run_seed(1, {{}, "walk=500 nodes=3"}).failure, "");
