@@ -81,9 +81,9 @@ class World:
         with open(os.path.join(self.directory, "kubeconfig"), "w") as f:
             json.dump({"clusters": [cluster], "users": [{"name": "person", "user": {"token": token}}], "contexts": contexts, "current-context": "none"}, f)
 
-    def ctl(self, *arguments, status=0):
+    def ctl(self, *arguments, status=0, program=None):
         """What it says on standard output, or on standard error when it is to fail."""
-        line = [os.path.join(self.programs, "rustqueuectl"), *arguments, "--name", NAME, "--kubeconfig", "kubeconfig", "--context=desk"]
+        line = [program or os.path.join(self.programs, "rustqueuectl"), *arguments, "--name", NAME, "--kubeconfig", "kubeconfig", "--context=desk"]
         done = subprocess.run(line, cwd=self.directory, capture_output=True, text=True, stdin=subprocess.DEVNULL, timeout=120)
         need(done.returncode == status, "%s: %d %s %s" % (" ".join(arguments), done.returncode, done.stdout, done.stderr))
         return done.stderr if status else done.stdout

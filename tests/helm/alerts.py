@@ -93,7 +93,7 @@ TROUBLES = [
     Trouble("a proxy without Brokers", {series("rustqueue_proxy_publish_backends", PROXY, "p-0"): "0"}, (("RustQueueProxyHasNoPublishBackend", {}),)),
     Trouble("a Gateway less", {series("rustqueue_proxy_kodo_gateway", GATEWAYS, "g-2"): None}, (("RustQueueKodoGatewayMetricsMissing", {}),)),
     Trouble("a Gateway with one Broker", {series("rustqueue_proxy_publish_backends", GATEWAYS, "g-2"): "1"}, (("RustQueueKodoGatewayBelowStartupQuorum", {}),)),
-    Trouble("a Gateway that sees two", {series("rustqueue_proxy_broker_backends", GATEWAYS, "g-2"): "2"}, (("RustQueueKodoStatsInventoryIncomplete", {}),)),
+    Trouble("K-32: a Gateway that sees two Brokers", {series("rustqueue_proxy_broker_backends", GATEWAYS, "g-2"): "2"}, (("RustQueueKodoStatsInventoryIncomplete", {}),)),
 ]
 
 

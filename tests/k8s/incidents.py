@@ -1,7 +1,7 @@
 """What happens to operators on the clusters that people really have. Each row installs what it needs, and has a ledger of its own."""
 import contextlib, io, subprocess, tarfile, time
 
-import webhook
+import alert_rules, webhook
 from base import SMALL, backlog, consume
 from images import MIRROR, NEWER, RELEASE, RELEASED, ROOT
 from kube import at, need, ready, until
@@ -135,6 +135,33 @@ def terminating_claim(test):
     test.installed = "three"
 
 
+def operator_series(test):
+    series = {}
+    for pod in test.kube.list("pods", "app.kubernetes.io/component=operator"):
+        name = pod["metadata"]["name"]
+        series |= alert_rules.series_in(test.kube.http("pods/%s:8080" % name, "/metrics"), "try-rustqueue-operator", name)
+    return series
+
+
+@row("N4b", "a reserve that exceeds the volume fails the rollout and fires its alert; the corrected value needs no deleted Pod", machine=True)
+def failed_rollout(test):
+    def fires(*expected):
+        wrong = alert_rules.judge(before, operator_series(test), expected, "45m", "RustQueue(OperatorHasNoLeader|RolloutFailed|NotReady)")
+        need(wrong is None, wrong)
+        return True
+    three_brokers(test)
+    before, spec = operator_series(test), test.queue.object()["spec"]
+    with ledger(test, "reserve"):
+        fires()
+        test.queue.set(minFreeBytes=1 << 40, rollout={"timeoutSeconds": 30})
+        need("disk pressure" in test.queue.wait("RolloutFailed")["message"], test.queue.status()["message"])
+        until("the alert fires", lambda: fires("RustQueueRolloutFailed"), 30)
+        test.queue.set(minFreeBytes=spec["minFreeBytes"], rollout={"timeoutSeconds": spec["rollout"]["timeoutSeconds"]})
+        test.queue.settled(3)
+        until("the alert ends", fires, 30)
+    test.installed = "three"
+
+
 @row("N5", "a mistyped image takes down neither the Console nor a Broker that restarts", machine=True)
 def mistyped_image(test):
     three_brokers(test)
@@ -170,8 +197,7 @@ def surge(test):
     spare = test.nodes[2]
     test.machine.network_disks(clear(test, test.nodes[:2]), 3)
     apply_definitions(test, test.chart)
-    # With followOwners, the extra Broker keeps its consumed messages for up to an hour while the evicted one is missing.
-    test.queue.helm("install", {**OWN, "queue": {**SMALL, **SHORT_WINDOW, "image": NEWER, "minBrokers": 2, "followOwners": False}}, "--skip-crds")
+    test.queue.helm("install", {**OWN, "queue": {**SMALL, **SHORT_WINDOW, "image": NEWER, "minBrokers": 2}}, "--skip-crds")
     test.queue.settled(2)
     old, claim = node_of(test, BROKERS[0]), test.kube.get("pvc", "data-" + BROKERS[0])["metadata"]["uid"]
     test.clients.start(spare)
@@ -183,7 +209,7 @@ def surge(test):
             test.kube.run("drain", old, "--ignore-daemonsets", "--delete-emptydir-data", "--force", "--timeout=180s")
             test.machine.node("stop", old)
             test.kube.run("delete", "node", old)
-            test.queue.settled(2)
+            test.queue.settled(2, 480)      # The extra Broker waits five minutes for the evicted one's Channels before it is empty.
             need(node_of(test, BROKERS[0]) == spare, "it runs on " + node_of(test, BROKERS[0]))
             need(test.kube.get("pvc", "data-" + BROKERS[0])["metadata"]["uid"] == claim, "it is another claim")
             consume(test, "moved", bodies)

@@ -209,6 +209,21 @@ def large(test):
     test.backlog.append(json.loads(test.kodo.run("large", "--write-timeout", WRITE_TIMEOUT, "--topic", "backlog"))["body"])
 
 
+@row("KD10b", "rustqueuectl publishes, peeks, empties and deletes under the profile, with the admin token")
+def native_flow(test):
+    def ctl(*arguments):
+        return test.queue.ctl(*arguments, "--proxied")
+    ctl("topic", "create", "by-hand")
+    ctl("channel", "create", "by-hand", "stuck")
+    ctl("pub", "by-hand", "hello")
+    need([message["body"] for message in json.loads(ctl("peek", "by-hand", "stuck", "-o", "json"))["messages"]] == ["hello"], "peek misses the message")
+    ctl("channel", "empty", "by-hand", "stuck", "--yes")
+    need(json.loads(ctl("peek", "by-hand", "stuck", "-o", "json"))["messages"] == [], "the Channel is not empty")
+    ctl("channel", "delete", "by-hand", "stuck", "--yes")
+    ctl("topic", "delete", "by-hand", "--yes")
+    need("by-hand" not in ctl("topics"), "the Topic is still there")
+
+
 @row("KD11", "Kodo's cleanup stops at discovery, and disabling the profile without a confirmation changes nothing")
 def too_early(test):
     said = test.kodo.run("cleanup")

@@ -18,6 +18,7 @@ SUCCESS = r"^(OK 200|steady#ephemeral\.[0-9]+)$"
 class Outcome:
     report: dict[str, Any] = dataclasses.field(default_factory=dict)            # of the ledger
     errors: dict[str, list[str]] = dataclasses.field(default_factory=dict)      # by client
+    interruptions: dict[str, int] = dataclasses.field(default_factory=dict)     # runs of consecutive errors, by client
 
 
 @contextlib.contextmanager
@@ -32,8 +33,10 @@ def watched(test: Any) -> Iterator[Outcome]:
         yield outcome
         published = {}
         for name in CLIENTS:    # The last line may be incomplete.
-            *lines, _ = kube.run("exec", "producers", "--", "sh", "-c", "grep -Ec '%s' %s; sed '$d' %s | grep -Ev '%s'; true" % (SUCCESS, name, name, SUCCESS)).split("\n")
-            published[name], outcome.errors[name] = int(lines[0]), lines[1:]
+            *lines, _ = kube.run("exec", "producers", "--", "sh", "-c", "grep -Ec '%s' %s; sed '$d' %s | grep -Env '%s'; true" % (SUCCESS, name, name, SUCCESS)).split("\n")
+            failed = dict(line.split(":", 1) for line in lines[1:])
+            published[name], outcome.errors[name] = int(lines[0]), list(failed.values())
+            outcome.interruptions[name] = sum(str(int(number) - 1) not in failed for number in failed)
         need(all(published.values()), "a client published nothing: %s %s" % (published, str(outcome.errors)[:600]))
         outcome.report = ledger.finish()
         test.note("%d acknowledged, %d first-attempt errors, %d ms without a delivery; %s" % (
@@ -100,4 +103,6 @@ def replaced_proxy(test: Any) -> None:
     report, errors = outcome.report, outcome.errors
     need(report["duplicate"] == report["unconfirmed_consumed"] == report["publish_errors"] == 0, "a forwarded publish was not answered: %s" % report)
     need(not errors["http-keep-alive"] and not errors["http-new-connections"], "HTTP publishes failed: %s" % str(errors)[:1500])
-    need(len(errors["go-nsq"]) <= replaced, "go-nsq had more than one error for each replaced Pod: %s" % errors["go-nsq"][:10])
+    # After a close, go-nsq refuses publishes for up to 100 ms without sending them. So one reconnect shows as a few errors in a row.
+    need(outcome.interruptions["go-nsq"] <= replaced and len(errors["go-nsq"]) <= 10 * replaced,
+         "go-nsq reconnected more than once for a replaced Pod: %d times, %s" % (outcome.interruptions["go-nsq"], errors["go-nsq"][:40]))

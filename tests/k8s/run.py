@@ -10,7 +10,7 @@ One line a row; logs and objects of what failed are kept; a last line `N passed,
 """
 import argparse, os, pathlib, shutil, subprocess, sys, time
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "compat"))
+sys.path += [str(pathlib.Path(__file__).resolve().parents[1] / folder) for folder in ("compat", "support")]
 import base, build, incidents, kodo, multi     # noqa: F401  some hold the rows
 from cluster_under_test import Queue
 from images import ROOT, Images

@@ -5,7 +5,7 @@ import yaml
 
 import check
 from stored_data import start
-from versions import ROOT, need, nothing_lost, output
+from versions import ROOT, need, nothing_lost, output, shape
 
 PROGRAMS = ("rustqueued", "rustqueue-discovery", "rustqueue-proxy", "rustqueue-console", "rustqueue-operator", "rustqueuectl")
 NSQ_ROUTES = ("/ping", "/info", "/lookup?topic=t", "/topics", "/channels?topic=t", "/nodes", "/metrics", "/v1/health")
@@ -33,14 +33,6 @@ def configuration(versions, folder):
     output(versions.new / "rustqueued", "--check-config", "--config", folder / "old.toml")
     keys = lambda text: re.findall(r"^#? ?(\w+) = ", text, re.M)
     nothing_lost(keys(example), keys((ROOT / "rustqueued.example.toml").read_text()), "configuration keys")
-
-
-def shape(value, path=""):
-    if isinstance(value, dict):
-        return {path + " object"}.union(*(shape(item, path + "." + key) for key, item in value.items()))
-    if isinstance(value, list):
-        return {path + " array"}.union(*(shape(item, path + "[]") for item in value))
-    return {path + " " + ("number" if type(value) in (int, float) else type(value).__name__)}
 
 
 def facts(port, route):

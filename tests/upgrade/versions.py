@@ -32,3 +32,11 @@ def output(*argv):
 def nothing_lost(old, new, what):
     need(old, "the released version shows no " + what)
     need(set(old) <= set(new), "%s that are gone: %s" % (what, sorted(set(old) - set(new))))
+
+
+def shape(value, path=""):
+    if isinstance(value, dict):
+        return {path + " object"}.union(*(shape(item, path + "." + key) for key, item in value.items()))
+    if isinstance(value, list):
+        return {path + " array"}.union(*(shape(item, path + "[]") for item in value))
+    return {path + " " + ("number" if type(value) in (int, float) else type(value).__name__)}
