@@ -32,12 +32,15 @@ std::unique_ptr<Task> make_task(Session& session) {
 }
 
 // Each command reads the least powerful token that will do.
-std::string_view secret_key_for(Action action) {
-  if (action == Action::brokers || action == Action::topics || action == Action::publish) return {};
+std::string_view secret_key_for(Action action, const kube::Json& queue) {
+  // Under the Kodo profile, the admin token is also the Brokers' publish token.
+  if (action == Action::publish) return kube::flag_at(queue, {"spec", "kodoCompatibility", "enabled"}) ? "admin-token" : "";
+  if (action == Action::brokers || action == Action::topics) return {};
   return action == Action::stats ? "registry-token" : action == Action::doctor ? "console-token" : "admin-token";
 }
 
-std::string& token_named(Tokens& tokens, std::string_view key) {
+std::string& token_for(Action action, Tokens& tokens, std::string_view key) {
+  if (action == Action::publish) return tokens.publish;
   return key == "admin-token" ? tokens.admin : key == "console-token" ? tokens.console : tokens.registry;
 }
 
@@ -49,16 +52,16 @@ bool is_on_this_machine(const Broker& broker) {
 }  // namespace
 
 void Ctl::find_token(Now now) {
-  const std::string_view key = secret_key_for(command_.action);
-  if (key.empty() || !token_named(session_.tokens, key).empty()) return find_brokers(now);
+  const std::string_view key = secret_key_for(command_.action, queue_);
+  if (key.empty() || !token_for(command_.action, session_.tokens, key).empty()) return find_brokers(now);
   ask(Step::secret, {.verb = kube::Verb::get, .resource = api::kSecrets, .name = api::secret_name(queue_)}, now);
 }
 
 void Ctl::on_secret(const kube::Json& secret, Now now) {
-  const std::string_view key = secret_key_for(command_.action);
+  const std::string_view key = secret_key_for(command_.action, queue_);
   const auto token = read_token(from_base64(kube::text_at(secret, {"data", key})).value_or(""));
   if (!token) return end(1, fmt::format("Secret \"{}\" has no usable {}", kube::name_of(secret), key));
-  token_named(session_.tokens, key) = *token;
+  token_for(command_.action, session_.tokens, key) = *token;
   find_brokers(now);
 }
 

@@ -52,6 +52,16 @@ TEST_F(Fleet, ScrubShowsTheAdminTokenAndStatsTheRegistryToken) {
   EXPECT_NE(pod.heads[1].find("X-RustQueue-Token: the admin\r\n"), std::string::npos);
 }
 
+TEST_F(Fleet, PubShowsTheAdminTokenOnlyUnderTheKodoProfile) {
+  sim::WebServer& pod = add_web_pod("rustqueue-0", sim::WebServer::document("OK"));
+  EXPECT_EQ(run("pub orders hello").status, 0);
+  ASSERT_FALSE(pod.heads.empty());
+  EXPECT_EQ(pod.heads.back().find("X-RustQueue-Token"), std::string::npos);
+  put("rustqueues", "rustqueue", R"({"spec":{"image":"i","kodoCompatibility":{"enabled":true}}})");
+  EXPECT_EQ(run("pub orders hello").status, 0);
+  EXPECT_NE(pod.heads.back().find("X-RustQueue-Token: the admin\r\n"), std::string::npos);
+}
+
 // CTL-14
 TEST_F(Fleet, AnotherSecretIsFoundByItsName) {
   sim::BrokerProcess& broker = add_broker("rustqueue-0");
