@@ -290,6 +290,7 @@ void Session::settle_publish(Answer& answer, const queue::Outcome& outcome, bool
     case Code::sequence_exhausted:
     case Code::management_unavailable:
       retriable = true;
+      answer.fatal = !proxied_;  // A close would leave a proxy in doubt about the publishes that it has sent since.
       break;
     case Code::storage:
       if (at_once) ++env_.counters.storage_errors;

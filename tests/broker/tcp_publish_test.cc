@@ -383,6 +383,19 @@ TEST(TcpPublish, B_29_TheTopicLimitRefusesAndCloses) {
   EXPECT_EQ(http.status, 429);
 }
 
+TEST(TcpPublish, AProxyGetsAnAnswerToEachPublishBehindARejectedOne) {
+  BrokerHarness h(1, [](Config& config) { config.queue.max_topics = 1; });
+  ASSERT_TRUE(h.start());
+  ASSERT_EQ(h.publish("t", "x"), "OK");
+  Client& proxy = h.connect();
+  proxy.send(identify(R"({"via_proxy":true})"));
+  ASSERT_EQ(proxy.answer().payload, "OK");
+  proxy.pub("u", "x");
+  proxy.pub("t", "y");
+  EXPECT_TRUE(proxy.answer().is_error("E_PUB_RETRY PUB not stored: "));
+  EXPECT_EQ(proxy.answer().payload, "OK");
+}
+
 TEST(TcpPublish, B_30_RetriableRefusalsMayCloseWithoutAFrame) {
   BrokerHarness h(1, [](Config& config) {
     config.queue.max_topics = 1;
