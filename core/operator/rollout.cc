@@ -226,12 +226,16 @@ Choice choose_removal(const Observation& seen, const Placement& placement, std::
   // A drain would hide the cause.
   if (cannot_deliver(seen, *last)) return {.message = why_not(seen, *last)};
   // A Broker that only lacks a Node is the reason to go on: it gets the Node that becomes free.
+  const auto gains_node = [&](const Pod& pod) {
+    return placement.gains_node_by_scale_down(pod) && !seen.planted("keep_the_surge_broker");
+  };
+  // No Broker is replaced until that one runs, so an ailing one cannot be cured first.
+  const bool one_lacks_node = std::ranges::any_of(seen.brokers, gains_node);
   bool another_serves = false;
   for (const Pod& pod : seen.brokers) {
     if (&pod == &*last) continue;
     another_serves |= pod.ready;
-    if (!pod.ready && (!placement.gains_node_by_scale_down(pod) || seen.planted("keep_the_surge_broker")))
-      return {.message = why_not(seen, pod)};
+    if (!pod.ready && !gains_node(pod) && !(one_lacks_node && is_ailing(seen, pod))) return {.message = why_not(seen, pod)};
   }
   if (!another_serves && !may_stop_all)
     return {.message = fmt::format("{} has the only Node that the others could use, and draining it stops all publishing: "

@@ -31,6 +31,8 @@ void Errands::send() {
   if (errand.delay_ns > 0) return next(std::exchange(errand.delay_ns, 0));
   const Object pod = site_.k8s().find("Pod", errand.pod);
   const std::string ip(pod == nullptr ? std::string_view() : kube::text_at(*pod, {"status", "podIP"}));
+  // A Pod without a Node may be waiting for a scale-down, which waits for the leftovers of this errand.
+  if (pod != nullptr && kube::text_at(*pod, {"spec", "nodeName"}).empty()) abandon();
   if (ip.empty()) return next(kSecond);
   const std::string bearer = "Bearer " + token(*pod, errand.target == "/v1/registry" ? "registry-token" : "admin-token");
   caller_.ask(ip + ":4151", http_request(errand.method, errand.target, errand.body, {{"Authorization", bearer}}), 5 * kSecond,

@@ -23,8 +23,8 @@ class Errands {
   explicit Errands(Site& site);
 
   void add(Errand errand) { script_.push_back(std::move(errand)); }
-  // A script is also abandoned when its Broker is removed or lost for good, when it refuses a publish because it drains, and when
-  // a publish or the creation of a Channel gets no response, since that could take effect at any later time.
+  // A script is also abandoned when its Broker is removed, lost or without a Node, when it refuses a publish because it drains,
+  // and when a publish or the creation of a Channel gets no response, since that could take effect at any later time.
   void abandon() { script_.clear(); }
   // Calls `when_idle` about once a second while there is no script.
   void run(std::function<void()> when_idle);

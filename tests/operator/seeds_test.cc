@@ -37,6 +37,12 @@ TEST(OperatorSeeds, a_Topic_that_was_filled_through_the_proxy_is_managed_on_ever
 // The API server's cache still lacks a Broker's new Pod, and a scale-down has lowered the number of Brokers that are expected.
 TEST(OperatorSeeds, a_stale_list_of_Pods_does_not_make_an_operation_skip_an_owner) { EXPECT_EQ(run_seed(12028).failure, ""); }
 
+// One Broker waits for the Node that a scale-down will free, and two others have disk pressure from a value that was corrected.
+TEST(OperatorSeeds, a_scale_down_does_not_wait_for_a_repair_that_waits_for_it) { EXPECT_EQ(run_seed(20137).failure, ""); }
+
+// A restarted Broker that awaits its fences rejects the first of two pipelined publishes.
+TEST(OperatorSeeds, a_rejection_leaves_no_later_publish_in_doubt) { EXPECT_EQ(run_seed(20158).failure, ""); }
+
 TEST(OperatorSeeds, a_walk_ends_at_rest_and_finds_a_planted_bug) {
   EXPECT_EQ(run_seed(1, {{}, "walk=500 nodes=3"}).failure, "");
   EXPECT_NE(run_seed(1, {{"replace_two"}, "walk=10000 nodes=3"}).failure, "");
