@@ -211,6 +211,8 @@ http::Response HttpApi::health() const {
     if (opening) {
       json.key("recovered_topics").value(engine.recovered_topics());
       json.key("recoverable_topics").value(engine.recoverable_topics());
+    } else if (!engine.fences_ready()) {
+      json.key("management_fences_ready").value(false);  // Another reason may hide that nothing is delivered.
     }
   }
   json.end_object();

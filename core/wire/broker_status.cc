@@ -122,11 +122,11 @@ std::optional<Drain> read_drain(std::string_view json) {
 Readiness read_readiness(std::string_view json) {
   const Value document = parsed(json);
   const std::string reason = text_in(document, "reason");
-  if (reason == "disk_pressure")
-    return {"disk pressure: its volume is above spec.diskHighWatermarkPercent, or has less than spec.minFreeBytes free", true};
-  if (reason == "management_fences_stale")
+  if (reason == "management_fences_stale" || !flag_in(document, "management_fences_ready").value_or(true))
     return {"it is waiting for the Console to send the management fences: start the Console, or turn management off", true,
             false};
+  if (reason == "disk_pressure")
+    return {"disk pressure: its volume is above spec.diskHighWatermarkPercent, or has less than spec.minFreeBytes free", true};
   if (reason == "recovering")
     return {fmt::format("it has recovered {} of {} Topics", number_in(document, "recovered_topics", 0),
                         number_in(document, "recoverable_topics", 0))};

@@ -8,6 +8,7 @@
 //  U5 In the end every Broker has restarted since the last restartNonce and the last rotation of its tokens, and runs with the
 //     limits, the storage feature level and the volume size of the spec.
 //  U6 No drain begins while another Broker is down, except that of a Broker which is unready itself or already in maintenance.
+//     A scale-down that frees a Node for a waiting Broker may also begin while others run but are unready.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -63,9 +64,12 @@ class Controls final : public Part {
     if (pod == pass.brokers.end()) return {};
     const std::string name(kube::name_of(**pod));
     if (is_halted(queue)) return fmt::format("U4: it drains {} while reconciliation is paused", name);
-    if (const std::string other = unready_beside(name, pass); !other.empty() && !may_go_anyway(**pod, queue))
-      return fmt::format("U6: it drains {} while {} is not ready", name, other);
     const bool rolls = call.body.find(R"("freeze_deliveries":true)") != call.body.npos;
+    const bool frees_node = !rolls && !kube::flag_at(queue, {"spec", "maintenance", "enabled"}) &&
+                            std::ranges::any_of(pass.brokers, [](const Object& one) { return node_of(*one).empty(); });
+    if (const std::string other = unready_beside(name, pass);
+        !other.empty() && !may_go_anyway(**pod, queue) && !(frees_node && site_.broker(other) != nullptr))
+      return fmt::format("U6: it drains {} while {} is not ready", name, other);
     if (kube::flag_at(queue, {"spec", "maintenance", "enabled"})) {
       const bool named = name == kube::text_at(queue, {"spec", "maintenance", "broker"});
       return named && !rolls ? "" : fmt::format("U2: it drains {} for something else than the maintenance", name);

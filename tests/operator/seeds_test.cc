@@ -40,6 +40,9 @@ TEST(OperatorSeeds, a_stale_list_of_Pods_does_not_make_an_operation_skip_an_owne
 // One Broker waits for the Node that a scale-down will free, and two others have disk pressure from a value that was corrected.
 TEST(OperatorSeeds, a_scale_down_does_not_wait_for_a_repair_that_waits_for_it) { EXPECT_EQ(run_seed(20137).failure, ""); }
 
+// The leaving Broker restarts with disk pressure, and the Console cannot send it the fences before it has been replaced.
+TEST(OperatorSeeds, disk_pressure_does_not_hide_that_a_Broker_delivers_nothing) { EXPECT_EQ(run_seed(20244).failure, ""); }
+
 // A restarted Broker that awaits its fences rejects the first of two pipelined publishes.
 TEST(OperatorSeeds, a_rejection_leaves_no_later_publish_in_doubt) { EXPECT_EQ(run_seed(20158).failure, ""); }
 
