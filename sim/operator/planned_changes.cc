@@ -70,8 +70,8 @@ class PlannedChanges final : public Part {
     const std::int64_t known_ns = plan.dns_lag_ms * kMillisecond + (plan.api_ms + plan.api_trouble > 0 ? 10 : 4) * kSecond;
     bool usable = false;
     for (std::int64_t ordinal = 0; ordinal < plan.nodes; ++ordinal) {
-      const broker::Broker* broker = site_.broker(fmt::format("q-{}", ordinal));
-      if (broker == nullptr || !broker->serving() || broker->draining()) {
+      broker::Broker* broker = site_.broker(fmt::format("q-{}", ordinal));
+      if (broker == nullptr || !broker->serving() || broker->draining() || !broker->engine().fences_ready()) {
         ready_since_.erase(ordinal);
       } else if (now() - ready_since_.try_emplace(ordinal, now()).first->second >= known_ns) {
         usable = true;
