@@ -356,7 +356,7 @@ void Pass::replace(const Pod& pod) {
                                  .body = kube::deletion({.uid = pod.uid})},
                      .disrupts = true};
   std::string causes = causes_of(pod.inputs, blueprint_.inputs);
-  if (rollout_rules().misconfigured.contains(pod.name)) causes = "its process has read another configuration";
+  if (causes.empty() && rollout_rules().misconfigured.contains(pod.name)) causes = "its process has read another configuration";
   if (volumes_.to_restart.contains(pod.name)) causes += causes.empty() ? "its volume grew" : ", its volume grew";
   plan_.events.push_back({"BrokerReplaced", fmt::format("{}{}{}", choice_.message, causes.empty() ? "" : "; changed: ", causes)});
   if (!choice_.interrupts.empty() && !pod.terminating)

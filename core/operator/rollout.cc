@@ -161,7 +161,7 @@ std::set<std::string> misconfigured_brokers(const Observation& seen, const Bluep
   const std::int64_t desired = crc32c(bytes_of(blueprint.config));
   for (const Pod& pod : seen.brokers)
     if (const Answer* answer = seen.answer(pod); answer != nullptr && answer->config_crc32c.value_or(desired) != desired)
-      if (pod.revision == blueprint.revision && !seen.planted("trust_the_revision")) out.insert(pod.name);
+      if (!seen.planted("trust_the_revision")) out.insert(pod.name);
   return out;
 }
 
