@@ -34,6 +34,9 @@ void Pass::apply_if(bool wanted, const kube::Resource& resource, Object object) 
   if (wanted) return apply(resource, std::move(object));
   const std::string name(from_json(object.at("metadata").at("name").get_string()));
   const Json* live = seen_.object(resource, name);
+  // No watch shows a budget that has lost its label, and beside the last Broker it would refuse every eviction.
+  if (live == nullptr && resource == kBudgets && current_ == 1 && !seen_.looked_up.contains({resource.plural, name}))
+    plan_.unseen.emplace_back(resource, name);
   if (live == nullptr || !is_own(*live, blueprint_.queue)) return;
   plan_.steps.push_back({.request = {.verb = kube::Verb::remove,
                                      .resource = resource,

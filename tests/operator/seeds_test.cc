@@ -43,6 +43,11 @@ TEST(OperatorSeeds, a_scale_down_does_not_wait_for_a_repair_that_waits_for_it) {
 // The leaving Broker restarts with disk pressure, and the Console cannot send it the fences before it has been replaced.
 TEST(OperatorSeeds, disk_pressure_does_not_hide_that_a_Broker_delivers_nothing) { EXPECT_EQ(run_seed(20244).failure, ""); }
 
+// The only Broker's container restarts while the ConfigMap has a reserve that exceeds the volume, and a token changes afterwards.
+TEST(OperatorSeeds, an_outdated_Broker_can_be_misconfigured_too) { EXPECT_EQ(run_seed(21061).failure, ""); }
+
+TEST(OperatorSeeds, a_scale_down_removes_a_budget_that_has_lost_its_label) { EXPECT_EQ(run_seed(21389).failure, ""); }
+
 // A restarted Broker that awaits its fences rejects the first of two pipelined publishes.
 TEST(OperatorSeeds, a_rejection_leaves_no_later_publish_in_doubt) { EXPECT_EQ(run_seed(20158).failure, ""); }
 
