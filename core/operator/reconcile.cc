@@ -147,8 +147,10 @@ bool Pass::may_repair(const BrokersVerdict& brokers) const {
   if (seen_.brokers.empty())
     return !seen_.refusal.empty() &&
            kube::text_at(*set_, {"spec", "template", "metadata", "annotations", kRevisionAnnotation}) != blueprint_.revision;
-  return std::ranges::all_of(brokers.unreachable,
-                             [&](const Pod* pod) { return is_broken(seen_, *pod) && pod->revision != blueprint_.revision; });
+  const auto is_curable = [&](const Pod* pod) { return is_broken(seen_, *pod) && pod->revision != blueprint_.revision; };
+  // A Pod that only lacks a Node says nothing against the new revision, and may get one only after the repair.
+  return std::ranges::any_of(brokers.unreachable, is_curable) &&
+         std::ranges::all_of(brokers.unreachable, [&](const Pod* pod) { return is_curable(pod) || pod->unschedulable; });
 }
 
 // ---- the ways to stop early

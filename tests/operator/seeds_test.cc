@@ -48,6 +48,9 @@ TEST(OperatorSeeds, an_outdated_Broker_can_be_misconfigured_too) { EXPECT_EQ(run
 
 TEST(OperatorSeeds, a_scale_down_removes_a_budget_that_has_lost_its_label) { EXPECT_EQ(run_seed(21389).failure, ""); }
 
+// Two Brokers cannot start with a bad image, and a third has the corrected one but no Node.
+TEST(OperatorSeeds, a_Broker_without_a_Node_does_not_hold_up_a_repair) { EXPECT_EQ(run_seed(21708).failure, ""); }
+
 // A restarted Broker that awaits its fences rejects the first of two pipelined publishes.
 TEST(OperatorSeeds, a_rejection_leaves_no_later_publish_in_doubt) { EXPECT_EQ(run_seed(20158).failure, ""); }
 
