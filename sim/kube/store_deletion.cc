@@ -88,6 +88,8 @@ Outcome Store::evict(const Place& place, const Json& eviction, const Write& writ
   const bool free = is_going(*pod) || phase == "Pending" || phase == "Succeeded" || phase == "Failed";
   for (const Object& budget : free ? std::vector<Object>() : all(kind_named("PodDisruptionBudget"), place.name_space)) {
     if (!selects(kube::find(*budget, {"spec", "selector"}), *pod)) continue;
+    if (!has_condition(*pod, "Ready") && kube::text_at(*budget, {"spec", "unhealthyPodEvictionPolicy"}) == "AlwaysAllow")
+      continue;
     const auto figure = [&](std::string_view name) { return kube::number_at(*budget, {"status", name}).value_or(0); };
     const bool useless = !has_condition(*pod, "Ready") && figure("currentHealthy") >= figure("desiredHealthy");
     if (useless && figure("desiredHealthy") > 0) continue;

@@ -162,6 +162,11 @@ class ConsoleUsers final : public Part {
         ledger.pause_sent(kManagedTopic);
       }
       const bool exists = site_.k8s().find("Pod", broker) != nullptr && static_cast<std::int64_t>(i) < site_.replicas();
+      // A hand-over deletes the Channel on a leaving Broker, which may then return to service.
+      broker::Broker* process = site_.broker(broker);
+      if (act == manage::Act::empty && process != nullptr && process->serving() &&
+          !process->engine().has_channel(kManagedTopic, kManagedChannel))
+        continue;
       if (exists && site_.ledger().has_had(broker, kManagedTopic, asked.mono + -60 * kSecond))
         operation.old_owners.insert(broker);
     }

@@ -155,7 +155,7 @@ bool Site::is_outdated(const kube::Json& broker_pod) {
   if (revision_in(broker_pod) != revision_in(set->at("spec").at("template"))) return true;
   const broker::Broker* process = broker(kube::name_of(broker_pod));
   return process != nullptr && config != nullptr &&
-         process->config().file_crc32c != crc32c(bytes_of(kube::text_at(*config, {"data", "rustqueue.toml"})));
+         process->config().file_crc32c != crc32c(rq::bytes_of(kube::text_at(*config, {"data", "rustqueue.toml"})));
 }
 
 std::vector<Object> Site::pods(std::string_view component) {
