@@ -151,7 +151,7 @@ void Ctl::on_queue(Now now) {
   if (command_.action == Action::rollout_status) return on_status(now);
   auto change = change_of(command_, queue_, now.wall);
   if (!change) return end(1, change.error());
-  told_ = std::move(change->done);
+  told_ = command_.format == Format::plain ? plain_confirmation(command_, queue_, *change) : change->done;
   for (const std::string& note : change->notes) terminal_.complain(note);
   ask(Step::patch,
       {.verb = Verb::merge,

@@ -119,6 +119,11 @@ TEST_F(Objects, RolloutsPauseGoOnAndGoForward) {
   EXPECT_EQ(changes(), "{}");  // null removes a member
 }
 
+TEST_F(Objects, ScriptsGetTheConfirmationsThatWereReleased) {
+  EXPECT_EQ(run("rollout resume").out, "the rollout goes on\n");
+  EXPECT_EQ(run("rollout resume -o table").out, "resuming the rollout\n");
+}
+
 // CTL-10
 TEST_F(Objects, EachRetryAndRestartHasItsOwnNonce) {
   const auto nonce = [&](const char* member) { return std::string(kube::text_at(queue(), {"spec", "rollout", member})); };

@@ -13,7 +13,8 @@ spec = importlib.util.spec_from_file_location("ctl", ROOT / "tests" / "ctl" / "k
 ctl = importlib.util.module_from_spec(spec)
 spec.loader.exec_module(ctl)
 
-COMMANDS = ("status", "brokers", "topics", "topics --backlog", "topics events", "stats", "scrub", "rollout pause", "rollout resume")
+COMMANDS = ("status", "brokers", "topics", "topics --backlog", "topics events", "stats", "scrub", "rollout pause", "rollout resume", "rollout retry", "rollout restart",
+            "rollout rollback rustqueue:older", "rollout forward", "maintenance rustqueue-0 enable", "maintenance rustqueue-0 disable", "storage 200Gi")
 
 
 def facts(text, output):
