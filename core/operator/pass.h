@@ -97,6 +97,8 @@ class Pass {
   bool has_timed_out(const std::string& operation) const;
   bool has_failed(const std::string& operation) const;
   std::string last_message() const;  // of the current operation
+  static constexpr std::string_view kRetryAdvice =
+      "Change spec.rollout.retryNonce to try again, or set spec.rollout.rollbackToImage";
   std::string failure_text(const std::string& last) const;
   static std::string phase_of(Outcome outcome);
 

@@ -111,9 +111,7 @@ std::string Pass::failure_text(const std::string& last) const {
   if (!is_outdated())
     return fmt::format("not done within {} s: {}. This ends by itself when every Broker is ready",
                        blueprint_.spec.rollout.timeout_seconds, last);
-  return fmt::format(
-      "not done within {} s; last: {}. Change spec.rollout.retryNonce to try again, or set spec.rollout.rollbackToImage",
-      blueprint_.spec.rollout.timeout_seconds, last);
+  return fmt::format("not done within {} s; last: {}. {}", blueprint_.spec.rollout.timeout_seconds, last, kRetryAdvice);
 }
 
 std::string Pass::phase_of(Outcome outcome) {

@@ -309,7 +309,7 @@ void Pass::roll_out() {
   const bool failed = has_failed(operation.id);
   if (!done && (failed || (has_timed_out(operation.id) && !is_about_to_complete()))) {
     operation.phase = "Failed";
-    const bool advises_retry = failed && last_message().find("retryNonce") != std::string::npos;
+    const bool advises_retry = failed && last_message().ends_with(kRetryAdvice);
     operation.message = is_outdated() && advises_retry ? last_message()
                                                        : failure_text(is_outdated() && !failed ? last_message() : choice.message);
     report_.phase = Phase::rollout_failed;

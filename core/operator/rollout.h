@@ -58,7 +58,8 @@ bool others_ready(const std::vector<Pod>& brokers, const Pod& target, std::int64
 // An outdated Broker does not serve, and its new revision may be the cure.
 bool needs_repair(const Observation& seen, const RolloutRules& rules);
 // All Brokers share one ConfigMap, so a container that restarts during a rollout reads the new configuration. If the spec is then
-// reverted, its Pod has the right revision and its process the wrong values. Returns such Pods.
+// reverted, its Pod has the right revision and its process the wrong values. Returns the Pods, of any revision, whose process
+// runs with another configuration than the desired one.
 std::set<std::string> misconfigured_brokers(const Observation& seen, const Blueprint& blueprint);
 
 Choice choose_replacement(const Observation& seen, const Placement& placement, const RolloutRules& rules);
