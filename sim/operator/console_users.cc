@@ -149,6 +149,13 @@ class ConsoleUsers final : public Part {
     }
   }
 
+  // A hand-over deletes the Channel on a leaving Broker, before or during an operation. The Broker may then return to service.
+  bool has_nothing_to_empty(const std::string& broker, manage::Act act) {
+    broker::Broker* process = site_.broker(broker);
+    return act == manage::Act::empty && process != nullptr && process->serving() &&
+           !process->engine().has_channel(kManagedTopic, kManagedChannel);
+  }
+
   // An empty must remove what was acknowledged before its preview. The person may have given up on it and begun the next one.
   Operation begun(manage::Act act) {
     Operation operation{act};
@@ -162,12 +169,8 @@ class ConsoleUsers final : public Part {
         ledger.pause_sent(kManagedTopic);
       }
       const bool exists = site_.k8s().find("Pod", broker) != nullptr && static_cast<std::int64_t>(i) < site_.replicas();
-      // A hand-over deletes the Channel on a leaving Broker, which may then return to service.
-      broker::Broker* process = site_.broker(broker);
-      if (act == manage::Act::empty && process != nullptr && process->serving() &&
-          !process->engine().has_channel(kManagedTopic, kManagedChannel))
-        continue;
-      if (exists && site_.ledger().has_had(broker, kManagedTopic, asked.mono + -60 * kSecond))
+      if (exists && !has_nothing_to_empty(broker, act) &&
+          site_.ledger().has_had(broker, kManagedTopic, asked.mono + -60 * kSecond))
         operation.old_owners.insert(broker);
     }
     if (act == manage::Act::empty) site_.ledger().exempt(kManagedTopic, Instant::never());
@@ -186,7 +189,7 @@ class ConsoleUsers final : public Part {
       for (const std::string& broker : owners)
         if (!resumed_directly_.contains(broker)) site_.ledger().of(broker).pause_ended(kManagedTopic, true, true, now);
     for (const std::string& broker : operation.old_owners)
-      if (!is_owner(broker) && broker.back() - '0' < site_.replicas())
+      if (!is_owner(broker) && broker.back() - '0' < site_.replicas() && !has_nothing_to_empty(broker, operation.act))
         site_.fail(fmt::format("Y2: the Console has skipped {} in its {}", broker, manage::small_act_name(operation.act)));
   }
 
