@@ -5,6 +5,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 BASES = ROOT / "build" / "install"
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 SECONDS = 3600
+TRUSTED = "/etc/host-certificates.crt"     # npm trusts what this machine trusts, such as the certificate of a mirror
 
 
 def need(condition, what):
@@ -41,6 +42,7 @@ class Chroot:
         shutil.copytree("/etc/apt/apt.conf.d", self.root / "etc/apt/apt.conf.d", dirs_exist_ok=True)
         for name in ("etc/resolv.conf", "etc/hosts"):
             shutil.copy("/" + name, self.root / name)
+        shutil.copy("/etc/ssl/certs/ca-certificates.crt", self.root / TRUSTED.lstrip("/"))
 
     def share(self, folder):
         inside = self.root / folder.relative_to("/")
@@ -53,6 +55,6 @@ class Chroot:
     def paste(self, block, folder="/", offline=False, **variables):
         """Runs a block of the manual whole. Offline, it has only a loopback interface of its own."""
         environment = {name: value for name, value in os.environ.items() if re.fullmatch(r"(?i).*_proxy|npm_config_.*", name) and not offline}
-        environment |= {"PATH": PATH, "HOME": "/root", "DEBIAN_FRONTEND": "noninteractive", **variables}
+        environment |= {"PATH": PATH, "HOME": "/root", "DEBIAN_FRONTEND": "noninteractive", "NODE_EXTRA_CA_CERTS": TRUSTED, **variables}
         apart = ["unshare", "--net", "--pid", "--fork", "--kill-child", "sh", "-c", 'ip link set lo up && exec timeout 120 "$@"', "-"] if offline else []
         return run([*apart, "chroot", self.root, "bash", "-e", "-o", "pipefail", "-c", "cd %s\n%s" % (folder, block)], env=environment)
