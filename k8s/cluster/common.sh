@@ -3,15 +3,17 @@
 # shellcheck disable=SC2034  # used by those that source it
 HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 export K8S_DIR=${K8S_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/k8s}
-BIN=$K8S_DIR/bin IMAGES=$K8S_DIR/images RUN=${RUN:-$K8S_DIR/run}
+# Clusters run side by side if each has its own K8S_CLUSTER: nothing for the first one, or a digit from 2 to 9.
+CLUSTER=${K8S_CLUSTER:-}
+BIN=$K8S_DIR/bin IMAGES=$K8S_DIR/images$CLUSTER RUN=${RUN:-$K8S_DIR/run$CLUSTER}
 export RUN
 
 # Up to nine nodes, each a set of namespaces on this machine.
 NODES=${NODES:-$(cat "$RUN/nodes.txt" 2>/dev/null || echo n1 n2)}
 export NODES
-CONTROL=k8s-control                  # the network namespace of the control plane
+CONTROL=k8s$CLUSTER-control          # the network namespace of the control plane
 NET=10.89.0 PODS=10.244 SERVICES=10.96   # addresses that exist only inside the namespaces
-API_PORT=${API_PORT:-6443}           # inside the namespace, and relayed to 127.0.0.1 of the machine
+API_PORT=${API_PORT:-$((6442 + ${CLUSTER:-1}))} # inside the namespace, and relayed to 127.0.0.1 of the machine
 NODE_GRACE=${NODE_GRACE:-20s}        # until a silent node counts as gone; Kubernetes' own default is 50s
 TOLERATE=${TOLERATE:-15}             # seconds that a Pod stays bound to such a node; its default is 300
 PAUSE_IMAGE=localhost/pause:3.10

@@ -6,6 +6,7 @@ from kube import Kube, need, until
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 TOOLS = ROOT / "k8s" / "cluster"
 STORAGE = "disks"
+CLUSTER = os.environ.get("K8S_CLUSTER", "")     # as in k8s/cluster/common.sh
 
 
 def tool(name, *arguments, check=True):
@@ -19,12 +20,13 @@ class Machine:
         """policies: the nodes enforce NetworkPolicies."""
         self.nodes, self.policies = nodes, policies
         os.environ["POLICIES"] = str(int(policies))
-        self.folder = pathlib.Path(os.environ.get("K8S_DIR") or pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "k8s")
-        os.environ.update(NODES=" ".join(nodes), KUBECONFIG=str(self.folder / "run" / "admin.kubeconfig"), PATH="%s:%s" % (self.folder / "bin", os.environ["PATH"]))
+        folder = pathlib.Path(os.environ.get("K8S_DIR") or pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "k8s")
+        self.state, self.images = folder / ("run" + CLUSTER), folder / ("images" + CLUSTER)
+        os.environ.update(NODES=" ".join(nodes), KUBECONFIG=str(self.state / "admin.kubeconfig"), PATH="%s:%s" % (folder / "bin", os.environ["PATH"]))
 
     def up(self, again):
         """again: what runs already is taken if it has these nodes."""
-        running = self.folder / "run" / "nodes.txt"
+        running = self.state / "nodes.txt"
         if not again or running.exists() and running.read_text().split() != self.nodes:
             tool("down")
         tool("build")
@@ -60,23 +62,24 @@ class Machine:
     def network_disks(self, name, count):
         """Volumes that every node can mount, as those of a cloud: directories of this machine, which all nodes see."""
         for number in range(count):
-            path = self.folder / "run" / "disks" / ("%s-%d" % (name, number))
+            path = self.state / "disks" / ("%s-%d" % (name, number))
             path.mkdir(parents=True)
             Kube().apply({"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": path.name, "labels": {"disk": name}},
                           "spec": {"capacity": {"storage": "1Gi"}, "accessModes": ["ReadWriteOnce"], "persistentVolumeReclaimPolicy": "Retain", "storageClassName": STORAGE,
                                    "local": {"path": str(path)}, "nodeAffinity": {"required": {"nodeSelectorTerms": [{"matchExpressions": [
                                        {"key": "kubernetes.io/hostname", "operator": "Exists"}]}]}}}})
 
-    def in_control_plane(self, *command):
+    @staticmethod
+    def in_control_plane(*command):
         """The command line that runs a command in the network of the API server."""
-        return ["nsenter", "--net=/run/netns/k8s-control", *map(str, command)]
+        return ["nsenter", "--net=/run/netns/k8s%s-control" % CLUSTER, *map(str, command)]
 
     def drop_disks(self, name):
         Kube().run("delete", "pv", "-l", "disk=" + name, "--wait=false")
 
     def kill_api_server(self, seconds=0):
         """Starts it again after `seconds`."""
-        process = int((self.folder / "run" / "pid" / "kube-apiserver").read_text())
+        process = int((self.state / "pid" / "kube-apiserver").read_text())
         os.kill(process, 9)
         until("the API server is gone", lambda: not pathlib.Path("/proc/%d" % process).exists() or "Z" in state_of(process), 30)
         time.sleep(seconds)

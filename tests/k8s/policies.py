@@ -3,6 +3,7 @@ import subprocess
 
 import build
 from kube import Kube, at, need, ready, until
+from machine import Machine
 from pods import pod
 
 KODO = {"app.kubernetes.io/name": "kodo"}
@@ -59,7 +60,7 @@ class Callers:
 
     def reach(self, caller, addresses):
         if caller == "host":
-            command = ["nsenter", "--net=/run/netns/k8s-control", *self.program, "reach", *addresses]
+            command = Machine.in_control_plane(*self.program, "reach", *addresses)
             said = subprocess.run(command, capture_output=True, text=True, check=True).stdout
         else:
             said = (self.far if caller.startswith("far") else self.kube).run("exec", caller, "--", "kodo-standin", "reach", *addresses)

@@ -5,7 +5,7 @@
     run.py base|multi --context NAME                                             on one that is there, which has the images of images.py and a default storage class
 
 base has one Broker and multi three; kodo, which runs like them, takes the Kodo profile through its life on six Nodes that enforce NetworkPolicies.
-The rows N1 to N8 of multi (incidents.py) can each run alone.
+The rows N1 to N8 of multi (incidents.py) can each run alone. `--part incidents` runs only those, and `--part main` only the others.
 One line a row; logs and objects of what failed are kept; a last line `N passed, N failed`.
 """
 import argparse, os, pathlib, shutil, subprocess, sys, time
@@ -63,13 +63,14 @@ def main():
     parser = argparse.ArgumentParser(usage=__doc__)
     parser.add_argument("which", choices=("base", "multi", "kodo"))
     parser.add_argument("--only", default="")
+    parser.add_argument("--part", choices=("main", "incidents"))
     parser.add_argument("--context")
     parser.add_argument("--programs", default=ROOT / "build" / "release" / "bin", type=pathlib.Path)
     parser.add_argument("--nodes", default="")
     parser.add_argument("--keep", action="store_true", help="leave the cluster running, for a look or the next run")
     line = parser.parse_args()
     nodes = (line.nodes or {"base": "n1 n2", "kodo": "n1 n2 n3 n4 n5 n6"}.get(line.which, "n1 n2 n3")).split()
-    folder = ROOT / "build" / "k8s" / line.which
+    folder = ROOT / "build" / "k8s" / ("incidents" if line.part == "incidents" else line.which)
     shutil.rmtree(folder, ignore_errors=True)
     folder.mkdir(parents=True)
     if not line.context and refused():
@@ -82,7 +83,7 @@ def main():
         if machine:
             machine.up(line.keep)
             clients = build.go_client() + (build.kodo_standin() if line.which == "kodo" else [])
-            images = Images(machine.folder / "images" / "test", line.programs, clients)
+            images = Images(machine.images / "test", line.programs, clients)
             archives = images.make()
             for node in nodes:
                 machine.load(node, *archives)
@@ -96,8 +97,9 @@ def main():
         test.clients.start()
         runner = Runner(test, folder)
         only = set(filter(None, line.only.split(",")))
-        runner.run(line.which, only)
-        if line.which == "multi":
+        if line.part != "incidents":
+            runner.run(line.which, only)
+        if line.which == "multi" and line.part != "main":
             runner.run("incidents", only, independent=True)
         good = runner.end()
     finally:
