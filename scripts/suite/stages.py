@@ -38,7 +38,7 @@ SUITE = (
     # A real API server, changes through the Console's page over one, and then a whole cluster with the chart installed.
     Stage("kubernetes", Load.WAITS,
           ("scripts/kube-conformance", "scripts/ui manage", f"python3 tests/k8s/run.py base --programs {DEV}"),
-          prepare="install_packages $(k8s_packages) && build dev", after=("k8s-tools", "ui")),
+          prepare="install_packages $(k8s_packages) && build dev", after=("k8s-tools",)),
     Stage("ui", Load.WAITS, ("scripts/ui",)),
     Stage("unit", Load.WAITS, ("scripts/suite/unit",), prepare="build dev"),
     Stage("compat", Load.WAITS, ("scripts/compat",)),
@@ -97,18 +97,24 @@ GATE = (
                                   "python3 tests/upgrade/ctl_output.py build/released/e37f51d/rustqueuectl"), after=("k8s-tools",)),
     Stage("install", Load.WAITS, ("scripts/release/rehearse",), after=("package", "ui")),
     Stage("workflows", Load.WAITS, ("cd tests/workflows && go run github.com/rhysd/actionlint/cmd/actionlint",)),
+    # scripts/sim counts its seeds up from the commit's seed times 65,536, so these are others.
+    Stage("sim-long", Load.COMPUTES, (f"{DEV}/rustqueue-sim --seed $(commit_seed) --seconds 240",), prepare="build dev rustqueue-sim"),
     Stage("hashes", Load.COMPUTES, ("scripts/hashes",)),
     Stage("headers", Load.COMPUTES, ("python3 tests/lint/headers.py build/dev",)),
     Stage("package", Load.COMPUTES, (f"python3 tests/lint/fault_injection.py build/package/bin --control {DEV}",),
           prepare="build dev rustqueue-sim rustqueuectl rustqueued-crash && scripts/release/programs"),
 )
 
-K8S_ACCEPTANCE = (Stage("acceptance", Load.WAITS, ("scripts/k8s-acceptance", "scripts/k8s-multi-acceptance"), after=("kubernetes",)),)
+# The acceptances mostly wait, so they run on two clusters side by side.
+K8S_ACCEPTANCE = (
+    Stage("k8s-multi", Load.WAITS, ("scripts/k8s-multi-acceptance --part main",), after=("kubernetes",)),
+    Stage("acceptance", Load.WAITS,
+          ("K8S_CLUSTER=2 scripts/k8s-multi-acceptance --part incidents", "K8S_CLUSTER=2 scripts/k8s-acceptance")),
+)
 
 KODO = Stage("kodo", Load.WAITS,
              ("scripts/kodo-replay --self-test", f"python3 tests/cluster/gateway.py --programs {DEV} --write-timeout 50",
               f"{DEV}/rustqueue-sim --operator --seed $(commit_seed) --seconds 300 --set kodo=1"),
              prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-sim")
 KODO_REPLAY = Stage("kodo-replay", Load.WAITS, ("scripts/kodo-replay",), after=("kodo",))
-# The machine runs one cluster at a time.
-KODO_K8S = Stage("kodo-k8s", Load.WAITS, ("scripts/k8s-kodo-acceptance",), after=("kubernetes", "acceptance"))
+KODO_K8S = Stage("kodo-k8s", Load.WAITS, ("K8S_CLUSTER=2 scripts/k8s-kodo-acceptance",), after=("acceptance",))

@@ -24,8 +24,8 @@ class ManagementPlants : public testing::TestWithParam<std::size_t> {};
 
 TEST_P(ManagementPlants, IsCaught) {
   const Plant& plant = plants()[GetParam()];
-  for (std::uint64_t seed = 1; seed <= plant.seeds_max; ++seed)
-    if (!run_seed(seed, {{plant.name}, plant.plan}).failure.empty()) return;
+  for (std::uint64_t attempt = 0; attempt < plant.seeds_max; ++attempt)
+    if (!run_seed(plant.seed_of_attempt(attempt), {{plant.name}, plant.plan}).failure.empty()) return;
   ADD_FAILURE() << plant.name << " is not caught within " << plant.seeds_max << " seeds";
 }
 

@@ -54,6 +54,9 @@ TEST(OperatorSeeds, a_Broker_without_a_Node_does_not_hold_up_a_repair) { EXPECT_
 // A restarted Broker that awaits its fences rejects the first of two pipelined publishes.
 TEST(OperatorSeeds, a_rejection_leaves_no_later_publish_in_doubt) { EXPECT_EQ(run_seed(20158).failure, ""); }
 
+// A hand-over deletes the Channel of the leaving Broker during an empty, which fails there and is retried.
+TEST(OperatorSeeds, an_empty_goes_on_without_a_Channel_that_was_handed_over) { EXPECT_EQ(run_seed(32661).failure, ""); }
+
 TEST(OperatorSeeds, a_walk_ends_at_rest_and_finds_a_planted_bug) {
   EXPECT_EQ(run_seed(1, {{}, "walk=500 nodes=3"}).failure, "");
   EXPECT_NE(run_seed(1, {{"replace_two"}, "walk=10000 nodes=3"}).failure, "");
@@ -69,7 +72,8 @@ class OperatorPlants : public testing::TestWithParam<std::size_t> {};
 
 TEST_P(OperatorPlants, is_caught) {
   const Plant& plant = plants()[GetParam()];
-  for (std::uint64_t seed = 1; seed <= plant.seeds_max; ++seed) {
+  for (std::uint64_t attempt = 0; attempt < plant.seeds_max; ++attempt) {
+    const std::uint64_t seed = plant.seed_of_attempt(attempt);
     if (run_seed(seed, {{plant.name}, plant.plan}).failure.empty()) continue;
     EXPECT_EQ(run_seed(seed, {{}, plant.plan}).failure, "") << "the finding is not the planted bug's: seed " << seed;
     return;

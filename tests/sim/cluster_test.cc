@@ -49,7 +49,8 @@ class ClusterPlants : public testing::TestWithParam<std::size_t> {};
 
 TEST_P(ClusterPlants, IsCaught) {
   const Plant& plant = plants()[GetParam()];
-  for (std::uint64_t seed = 1; seed <= plant.seeds_max; ++seed) {
+  for (std::uint64_t attempt = 0; attempt < plant.seeds_max; ++attempt) {
+    const std::uint64_t seed = plant.seed_of_attempt(attempt);
     if (!run_seed(seed, {{plant.name}, plant.plan}).failure.empty()) return;
   }
   ADD_FAILURE() << plant.name << " is not caught within " << plant.seeds_max << " seeds";

@@ -18,7 +18,10 @@ TEST_P(Plants, IsCaughtWithinItsSeeds) {
   options.overrides = plant.plan;
   std::string caught;
   std::uint64_t seed = 0;
-  while (caught.empty() && seed < plant.seeds_max) caught = run_seed(++seed, options).failure;
+  for (std::uint64_t attempt = 0; caught.empty() && attempt < plant.seeds_max; ++attempt) {
+    seed = plant.seed_of_attempt(attempt);
+    caught = run_seed(seed, options).failure;
+  }
   EXPECT_NE(caught, "") << plant.name << " is not caught within " << plant.seeds_max << " seeds";
   RecordProperty("caught_at_seed", std::to_string(seed));
   options.plants.clear();
