@@ -6,7 +6,7 @@ const std::vector<Plant>& plants() {
   static const std::vector<Plant> all = {
       {"lose_the_last_topic", "discovery does not see the last Topic of a Broker", "", 20},
       {"keep_the_dead", "discovery never forgets a Broker that does not answer", "kill_ms=8000", 60},
-      {"answer_while_unsure", "discovery answers although it knows of no Broker", "brokers=1 kill_ms=4000 cut_ms=0", 60},
+      {"answer_while_unsure", "discovery answers although it knows of no Broker", "brokers=1 kill_ms=4000 cut_ms=0", 60, 2},
       {"stop_without_the_api_server", "discovery polls nobody without a fresh EndpointSlice list",
        "kube=1 moves=0 api_ms=3000 cut_ms=0", 20},
       {"ignore_dns", "discovery uses only the last known addresses while the API server is down",

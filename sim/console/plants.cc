@@ -5,7 +5,7 @@ namespace rq::sim::desk {
 const std::vector<Plant>& plants() {
   static const std::vector<Plant> all = {
       {"write_without_looking", "an object is written whatever it says by now",
-       "api_trouble=100 api_lag_ms=5000 change_ms=500 client_changes=100", 200},
+       "api_trouble=100 api_lag_ms=5000 change_ms=500 client_changes=100", 200, 17},
       {"delete_before_fences", "a name is deleted before every Broker knows that", "brokers=3 change_ms=500 spread=0", 200},
       {"another_name_each_time", "a Broker that is asked again cannot know that", "ambush=300 change_ms=500", 200},
       {"forget_the_fences", "a Broker that starts gets an empty list of deleted names", "brokers=3 change_ms=500 spread=0", 200},
