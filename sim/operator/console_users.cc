@@ -160,7 +160,10 @@ class ConsoleUsers final : public Part {
   Operation begun(manage::Act act) {
     Operation operation{act};
     const Now asked = previews_[previews_.size() - std::min<std::size_t>(previews_.size(), 2)];
-    for (std::size_t i = 0; i < site_.nodes().size(); ++i) {
+    // A surge upgrade can leave fewer Nodes than Brokers.
+    const std::size_t brokers =
+        std::max({site_.nodes().size(), site_.pods("broker").size(), static_cast<std::size_t>(site_.replicas())});
+    for (std::size_t i = 0; i < brokers; ++i) {
       const std::string broker = fmt::format("q-{}", i);
       ledger::Ledger& ledger = site_.ledger().of(broker);
       if (act == manage::Act::empty) {

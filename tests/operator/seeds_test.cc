@@ -57,6 +57,9 @@ TEST(OperatorSeeds, a_rejection_leaves_no_later_publish_in_doubt) { EXPECT_EQ(ru
 // A hand-over deletes the Channel of the leaving Broker during an empty, which fails there and is retried.
 TEST(OperatorSeeds, an_empty_goes_on_without_a_Channel_that_was_handed_over) { EXPECT_EQ(run_seed(32661).failure, ""); }
 
+// A Topic is resumed while a surge upgrade has left four Brokers on three Nodes.
+TEST(OperatorSeeds, the_ledger_follows_more_Brokers_than_Nodes) { EXPECT_EQ(run_seed(40706).failure, ""); }
+
 TEST(OperatorSeeds, a_walk_ends_at_rest_and_finds_a_planted_bug) {
   EXPECT_EQ(run_seed(1, {{}, "walk=500 nodes=3"}).failure, "");
   EXPECT_NE(run_seed(1, {{"replace_two"}, "walk=10000 nodes=3"}).failure, "");
