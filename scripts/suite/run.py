@@ -161,7 +161,7 @@ def main() -> int:
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, run.interrupt)
     if phases[0] is stages.SUITE:
-        print("== On two cores scripts/test takes about 40 minutes the first time, and 20 after that.", flush=True)
+        print("== On two cores scripts/test takes about 50 minutes the first time, and 20 after that.", flush=True)
     for phase in phases:
         if not run.stopped:
             print("== stages: " + " ".join(stage.name for stage in phase), flush=True)

@@ -74,6 +74,7 @@ SUITE = (
            "python3 tests/package/run.py --programs build/release/bin"),
           prepare="install_packages skopeo && build release", after=("release", "ui")),
     Stage("built", Load.COMPUTES, ("scripts/check --built",)),
+    Stage("plants", Load.COMPUTES, ("scripts/suite/plants",), prepare="build dev test_operator"),
     Stage("sim", Load.COMPUTES, ("scripts/sim",)),
 )
 
