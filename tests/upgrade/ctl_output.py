@@ -5,7 +5,7 @@
 
 Both versions ask the same real API server and Brokers, in a network namespace of their own.
 """
-import argparse, importlib.util, json, pathlib, sys, tempfile
+import argparse, importlib.util, json, pathlib, re, sys, tempfile
 
 from versions import ROOT, need, nothing_lost, shape
 
@@ -25,7 +25,7 @@ def facts(text, output):
     found = set()
     for row, line in enumerate(text.splitlines()):
         for column, field in enumerate(line.split("\t")):
-            values = shape(json.loads(field)) if field.startswith("{") else [field]
+            values = shape(json.loads(field)) if field.startswith("{") else [re.sub(r"^\d+s$", "an age", field)]
             found |= {"line %d, field %d: %s" % (row, column, value) for value in values}
     return found
 
