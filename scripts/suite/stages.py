@@ -81,6 +81,7 @@ SUITE = (
 QUICK = ("check", "build", "unit", "fixtures", "verify")
 
 GATE = (
+    Stage("install", Load.WAITS, ("scripts/release/rehearse",), after=("ui",)),
     Stage("fuzz-build", Load.COMPUTES, ("build_fuzzers",)),
     # The fuzzers stop by the wall clock, so they must not be left with the CPU that nothing else wants.
     Stage("fuzz", Load.WAITS, ("scripts/fuzz-smoke",), after=("fuzz-build",)),
@@ -96,7 +97,6 @@ GATE = (
           prepare="build release rustqueued rustqueue-discovery rustqueue-proxy rustqueuectl"),
     Stage("upgrade", Load.WAITS, ("scripts/upgrade 87843ac", "scripts/upgrade e37f51d",
                                   "python3 tests/upgrade/ctl_output.py build/released/e37f51d/rustqueuectl"), after=("k8s-tools",)),
-    Stage("install", Load.WAITS, ("scripts/release/rehearse",), after=("package", "ui")),
     Stage("workflows", Load.WAITS, ("cd tests/workflows && go run github.com/rhysd/actionlint/cmd/actionlint",)),
     # scripts/sim counts its seeds up from the commit's seed times 65,536, so these are others.
     Stage("sim-long", Load.COMPUTES, (f"{DEV}/rustqueue-sim --seed $(commit_seed) --seconds 240",), prepare="build dev rustqueue-sim"),

@@ -32,9 +32,13 @@ def base(suite):
 
 class Chroot:
     def __init__(self, suite, folder):
+        # In memory, because unpacking and removing a compiler and Node.js takes minutes on a disk.
+        self.memory = folder = folder / "system"
+        folder.mkdir()
+        run(["mount", "-t", "tmpfs", "-o", "mode=755", "tmpfs", folder])
         self.root = folder / "root"
         for name in ("root", "changes", "overlay"):
-            (folder / name).mkdir(parents=True)
+            (folder / name).mkdir()
         run(["mount", "-t", "overlay", "-o", "lowerdir=%s,upperdir=%s,workdir=%s" % (base(suite), folder / "changes", folder / "overlay"), "overlay", self.root])
         for name in ("/proc", "/dev"):
             self.share(pathlib.Path(name))
@@ -50,7 +54,7 @@ class Chroot:
         run(["mount", "--bind", folder, inside])
 
     def close(self):
-        run(["umount", "--recursive", "--lazy", self.root])
+        run(["umount", "--recursive", "--lazy", self.memory])
 
     def paste(self, block, folder="/", offline=False, **variables):
         """Runs a block of the manual whole. Offline, it has only a loopback interface of its own."""
