@@ -95,8 +95,9 @@ def routes_and_metrics(versions, folder):
 
 
 def fields(schema, path=""):
-    """Each field of a JSON schema with its type, and each value that an enumeration allows."""
-    found = {"%s %s" % (path, schema.get("type")), *("%s = %s" % (path, value) for value in schema.get("enum", ()))}
+    """Each field of a JSON schema with each type that it accepts, and each value that an enumeration allows."""
+    types = schema["type"] if isinstance(schema.get("type"), list) else [schema.get("type")]
+    found = {*("%s %s" % (path, each) for each in types), *("%s = %s" % (path, value) for value in schema.get("enum", ()))}
     children = {**schema.get("properties", {}), **({"[]": schema["items"]} if "items" in schema else {})}
     return found.union(*(fields(child, path + "." + name) for name, child in children.items()))
 
