@@ -294,6 +294,7 @@ RolloutRules Pass::rollout_rules() const {
           .resized = volumes_.to_restart,
           .misconfigured = misconfigured_brokers(seen_, blueprint_),
           .discovery_lacks_token = discovery_lacks_token(seen_, blueprint_),
+          .discovery_lacks_secret = discovery_lacks_secret(seen_, blueprint_),
           .paused = rollout.paused,
           .needs_approval = rollout.needs_approval,
           .approved = rollout.approved == blueprint_.revision,

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/api/resources.h"
 #include "core/base/crc32c.h"
 #include "core/operator/fingerprint.h"
 
@@ -14,6 +15,7 @@ namespace {
 
 // An image may be large. Who is replaced too early loses nothing but its pull.
 constexpr std::int64_t kCreatingNs = 120 * kSecond;
+constexpr const char* kAwaitsDiscovery = "waiting for every discovery Pod to get the new registry token";
 
 const Drain* drain_of(const Observation& seen, const Pod& pod) {
   const Answer* answer = seen.answer(pod);
@@ -120,6 +122,13 @@ bool may_restart_alone(const Observation& seen, const Pod& pod, const RolloutRul
   return rules.restarts_lone || (is_ailing(seen, pod) && reconfigured);
 }
 
+// A container that keeps crashing may still come back, and the older discovery Pods would list it, but not its replacement.
+// If its Secret is gone, waiting would never end: the new discovery Pods become ready only through a replaced Broker.
+bool must_keep_its_secret(const Observation& seen, const Pod& pod, const RolloutRules& rules) {
+  return rules.discovery_lacks_secret && seen.object(api::kSecrets, pod.secret) != nullptr &&
+         !seen.planted("replace_before_discovery");
+}
+
 // The first of `candidates` that would come back.
 Choice replace_one_of(const Observation& seen, const Placement& placement, const std::vector<const Pod*>& candidates,
                       const RolloutRules& rules) {
@@ -182,19 +191,21 @@ Choice choose_replacement(const Observation& seen, const Placement& placement, c
     return {.outcome = Outcome::completed, .message = "all Brokers are on the desired revision"};
   }
   // Only its new template can help it, and nobody has less of it when it goes.
-  for (const Pod* pod : survey.broken)
-    if (!placement.claim_hazard(*pod))
-      return {.outcome = Outcome::replacing,
-              .message = fmt::format("replacing {}, which cannot start: {}", pod->name, pod->trouble),
-              .target = pod,
-              .act = true};
+  for (const Pod* pod : survey.broken) {
+    if (placement.claim_hazard(*pod)) continue;
+    if (must_keep_its_secret(seen, *pod, rules)) return {.message = kAwaitsDiscovery};
+    return {.outcome = Outcome::replacing,
+            .message = fmt::format("replacing {}, which cannot start: {}", pod->name, pod->trouble),
+            .target = pod,
+            .act = true};
+  }
   if (survey.unready != nullptr && !seen.planted("ignore_the_unready")) return {.message = why_not(seen, *survey.unready)};
   if (rules.brokers < 2 && !may_restart_alone(seen, *survey.old.front(), rules)) {
     if (!survey.ailing.empty()) return {.message = why_not(seen, *survey.ailing.front())};
     return {.outcome = Outcome::blocked, .message = std::string(kLoneBrokerMessage)};
   }
   // A restarted Broker knows only the current token, so a discovery Pod that lacks it would lose one Broker after the other.
-  if (rules.discovery_lacks_token) return {.message = "waiting for every discovery Pod to get the new registry token"};
+  if (rules.discovery_lacks_token) return {.message = kAwaitsDiscovery};
   if (survey.drained.size() > 1) return {.message = "several Brokers are out of service: returning them to service first"};
   if (!survey.drained.empty()) {
     // A Broker that could serve goes back into service while another one cannot.

@@ -38,7 +38,7 @@ struct RolloutRules {
   std::int64_t brokers = 0;  // that the StatefulSet has
   // Pods that have to restart although their revision is right.
   std::set<std::string> resized{}, misconfigured{};
-  bool discovery_lacks_token = false;
+  bool discovery_lacks_token = false, discovery_lacks_secret = false;
   bool paused = false, needs_approval = false, approved = false, restarts_lone = false;
   std::int64_t quiesce_ns = 0;  // the longest wait for in-flight messages; 0: no limit
 

@@ -99,15 +99,19 @@ std::set<std::string> older_secrets(const Observation& seen, const std::string& 
   return out;
 }
 
-bool discovery_lacks_token(const Observation& seen, const Blueprint& blueprint) {
+bool discovery_lacks_secret(const Observation& seen, const Blueprint& blueprint) {
   const auto lacks_secret = [&](const Json* pod) {
     const auto mounts_it = [&](const Json& volume) {
       return kube::text_at(volume, {"secret", "secretName"}) == blueprint.secret;
     };
     return pod_of(*pod).ready && std::ranges::none_of(kube::list_at(*pod, {"spec", "volumes"}), mounts_it);
   };
+  return !blueprint.older_secrets.empty() && std::ranges::any_of(seen.discoveries, lacks_secret);
+}
+
+bool discovery_lacks_token(const Observation& seen, const Blueprint& blueprint) {
   return std::ranges::any_of(seen.answers, [](const auto& entry) { return entry.second.previous_token_in_use; }) ||
-         (!blueprint.older_secrets.empty() && std::ranges::any_of(seen.discoveries, lacks_secret));
+         discovery_lacks_secret(seen, blueprint);
 }
 
 tl::expected<Secrets, std::string> look_at_secrets(const Observation& seen, const Spec& spec) {

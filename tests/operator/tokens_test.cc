@@ -93,6 +93,25 @@ TEST(Tokens, discovery_has_both_Secrets_until_every_Broker_has_the_new_one) {
   EXPECT_EQ(kube::list_at(pod(), {"spec", "volumes"}).size(), 1U);
 }
 
+TEST(Tokens, a_Broker_that_cannot_start_waits_for_discovery_unless_its_Secret_is_gone) {
+  Scene scene;
+  scene.settle();
+  scene.objects[{"secrets", "mine"}] = scene.object(kSecrets, "q-auth");
+  Json old_pod = scene.object(kDeployments, "q-discovery").at_pointer("/spec/template");
+  old_pod.as_object()["status"] = boost::json::parse(R"({"conditions":[{"type":"Ready","status":"True"}]})");
+  scene.discoveries.push_back(old_pod);
+  for (auto& [ordinal, broker] : scene.brokers) broker.secret = "q-auth";
+  scene.brokers.at(1).ready = false;
+  scene.brokers.at(1).stuck = true;
+  scene.answers.erase("q-1");
+  scene.set("registrySecretName", "mine");
+  scene.settle();
+  EXPECT_EQ(scene.message(), "waiting for every discovery Pod to get the new registry token");
+  scene.objects.erase({"secrets", "q-auth"});
+  scene.pass();
+  EXPECT_EQ(scene.done, Texts{"delete pods/q-1"});
+}
+
 TEST(Origins, OP45_are_refused_by_name_or_known_to_Brokers_and_discovery) {
   const auto feed = [](Array origins) { return Object{{"enabled", true}, {"allowedOrigins", std::move(origins)}}; };
   for (const char* bad : {"*", "https://a/b", "ftp://x", "https://a,b"}) {
