@@ -5,6 +5,10 @@ HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 export K8S_DIR=${K8S_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/k8s}
 # Clusters run side by side if each has its own K8S_CLUSTER: nothing for the first one, or a digit from 2 to 9.
 CLUSTER=${K8S_CLUSTER:-}
+if [[ $CLUSTER != ?([2-9]) ]]; then
+  echo "Error: K8S_CLUSTER must be empty or a digit from 2 to 9, not \"$CLUSTER\"" >&2
+  exit 1
+fi
 BIN=$K8S_DIR/bin IMAGES=$K8S_DIR/images$CLUSTER RUN=${RUN:-$K8S_DIR/run$CLUSTER}
 export RUN
 

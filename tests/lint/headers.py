@@ -12,6 +12,7 @@ out.mkdir(parents=True, exist_ok=True)
 ccache = [shutil.which("ccache")] if shutil.which("ccache") else []
 FLAGS = ["-std=c++20", "-O0", "-I" + str(ROOT), "-Wall", "-Wextra", "-Wpedantic", "-Wshadow", "-Werror", "-DASIO_STANDALONE", "-DASIO_NO_DEPRECATED",
          "-DRQ_EXPENSIVE_CHECKS", "-DRQ_FAULT_INJECTION", '-DRQ_VERSION="0"', '-DRQ_PROGRAM="."']
+NOT_IN_THE_FUZZ_BUILD = ("core/ctl/", "sim/console/", "sim/kube/nodes/", "sim/operator/")
 
 
 def fresh(obj, dep):
@@ -27,7 +28,7 @@ def fresh(obj, dep):
 
 
 def proven_by_the_fuzz_build(header):
-    if not header.startswith(("core/", "io/sim/", "sim/", "ledger/")):
+    if not header.startswith(("core/", "io/sim/", "sim/", "ledger/")) or header.startswith(NOT_IN_THE_FUZZ_BUILD):
         return False
     source = header[:-2] + ".cc"
     first = re.search(r'^\s*#\s*include\s*[<"]([^>"]+)', text(source), re.M) if (ROOT / source).exists() else None

@@ -17,5 +17,8 @@ for program in sys.argv[2:]:
                 print("FAIL %s.%s" % (suite["name"], test["name"]))
             elif test.get("status") == "RUN":
                 passed += 1
+if not passed and not failed:
+    print("FAIL no test ran")
+    failed = 1
 print("%d passed, %d failed" % (passed, failed))
 sys.exit(1 if failed else 0)
