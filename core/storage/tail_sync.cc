@@ -34,10 +34,7 @@ bool TailSync::poll(io::DiskCall call) {
       if (files_.empty()) batch_path_ = tail_->path;
       files_.push_back({call.op.file(), io::Durability::full});
       at_ = tail_->rewrite_from;
-      if (!tail_->cut) return go_on(call);
-      state_ = State::cut;
-      call.disk.truncate(call.op, files_.back().file, tail_->bytes);
-      return false;
+      return go_on(call);
     case State::read:
       if (error || call.op.value != piece_) {
         fail(error ? error : io::Error{io::Errc::eof, 0, "read"});
@@ -80,6 +77,12 @@ bool TailSync::go_on(io::DiskCall call) {
     buffer_.resize(std::max<std::size_t>(buffer_.size(), piece_));
     state_ = State::read;
     call.disk.read(call.op, files_.back().file, at_, MutBuf(buffer_).first(piece_));
+    return false;
+  }
+  // The truncation syncs what it keeps, which covers the pages of a failed fsync only after they have been rewritten.
+  if (tail_->cut && state_ != State::cut) {
+    state_ = State::cut;
+    call.disk.truncate(call.op, files_.back().file, tail_->bytes);
     return false;
   }
   tail_ = nullptr;

@@ -169,7 +169,13 @@ void execute_rewrite(FileHandle& file, FileCall& call) {
   if (call.value >= kStepBytes) start_write_back(file.fd, call.at, call.at + call.value);
 }
 
+// ext4 can commit the new length before the data below it, which then reads as zeros after a power loss. So the data goes first.
 void execute_truncate(FileHandle& file, FileCall& call) {
+  if (call.at > 0 && retried([&] { return ::fdatasync(file.fd); }) != 0) {
+    call.error = file.fault = error_from(errno, "fdatasync");
+    file.torn = false;
+    return;
+  }
   if (retried([&] { return ::ftruncate(file.fd, static_cast<off_t>(call.at)); }) != 0) {
     call.error = error_from(errno, "truncate");
     return;

@@ -220,6 +220,7 @@ DiskPort::Outcome DiskPort::do_truncate(Call& call) {
   if (handle.mode == io::OpenMode::read) return {{io::Errc::io, EINVAL, "truncate"}};
   if (fault(disk_.streams.write, disk_.faults.write_io_error)) return {io_error("truncate")};
   Inode& node = *handle.node;
+  if (call.at > 0) node.data.sync(call.sequence);  // as the real port does, so that the new length never covers lost data
   node.data.truncate(call.sequence, call.at);
   if (node.unreadable >= call.at) node.unreadable = ~0ull;
   node.reserved = 0;

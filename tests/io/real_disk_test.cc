@@ -412,6 +412,20 @@ TEST_F(RealDiskTest, AFailedSyncfsIsAFaultWhereAFileCannotBeSyncedEither) {
   });
 }
 
+TEST_F(RealDiskTest, AFileIsNotTruncatedBeforeWhatItKeepsIsSynced) {
+  with_refused({{__NR_fdatasync}}, [this] {
+    start(real::BarrierStrategy::fdatasync);
+    const io::FileId id = open(root_ + "/log", io::OpenMode::append);
+    EXPECT_EQ(append(id, "kepttorn"), Errc::ok);
+    WaitOp cut;
+    disk().truncate(cut, id, 4);
+    EXPECT_EQ(wait(cut), Errc::io);
+    EXPECT_STREQ(cut.error.op, "fdatasync");
+    EXPECT_EQ(std::filesystem::file_size(root_ + "/log"), 8u);
+    runtime_.reset();
+  });
+}
+
 // Its handle was closed behind the barrier, so nobody can tell whose failure it was.
 TEST_F(RealDiskTest, AFailedSyncfsIsAFaultOfAFileThatIsClosed) {
   with_refused({{__NR_syncfs}}, [this] {

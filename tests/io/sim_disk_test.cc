@@ -190,6 +190,20 @@ TEST(SimDisk, ATruncationIsDurableAtTheBarrierAndOrdersWhatFollows) {
   EXPECT_EQ(outcomes, (std::set<std::string>{"old!", "", "n"}));
 }
 
+TEST(SimDisk, ATruncationSyncsWhatItKeeps) {
+  std::set<std::string> outcomes;
+  for (int seed = 0; seed < kSeeds; ++seed) {
+    SimBench bench(seed);
+    const io::FileId file = durable_file(bench, "f");
+    bench.append(file, "kept");
+    bench.append(file, "torn");
+    bench.truncate(file, 4);
+    bench.power_loss();
+    outcomes.insert(bench.disk.content("f"));
+  }
+  EXPECT_EQ(outcomes, (std::set<std::string>{"kept", "kepttorn"}));
+}
+
 TEST(SimDisk, ANewNameIsDurableAtTheSyncOfItsDirectory) {
   bool lost = false, kept = false;
   for (int seed = 0; seed < kSeeds; ++seed) {
