@@ -56,7 +56,8 @@ def servers(directory):
         more = {"security.tls": tls} if tls else {}
         if auth:
             more["security"] = {"auth_http_addresses": [path % auth.address]}
-        return {"limits": {"heartbeat_interval_ms": 2000, "auth_timeout_ms": 60000}, **more}, auth
+        # All cases connect at once, and on a busy machine a client can need more than the default 5 s for its handshakes.
+        return {"limits": {"client_handshake_timeout_ms": 60000, "auth_timeout_ms": 60000}, **more}, auth
     return {
         "plain": configuration(),
         "auth": configuration(auth=in_clear),

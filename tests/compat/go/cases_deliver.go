@@ -193,13 +193,16 @@ func twoConsumersShare(e *env) {
 	need(len(a.all()) > 0 && len(b.all()) > 0, "one consumer got everything")
 }
 
-// heartbeats: connections that are silent for several intervals live on, and still work.
+// heartbeats: connections that are silent for more than two intervals live on, and still work. Only this case shortens the
+// interval, because the server closes a client that gets no CPU for two of them.
 func heartbeats(e *env) {
-	consumer, box := e.consumer("c", e.config(), finish)
-	p := e.producer(e.config())
+	c := e.config()
+	c.HeartbeatInterval = 3 * time.Second
+	consumer, box := e.consumer("c", c, finish)
+	p := e.producer(c)
 	needNoError(p.Publish(e.topic, []byte("message 00000")), "publish")
 	box.wait(1)
-	time.Sleep(6 * time.Second)
+	time.Sleep(7 * time.Second)
 	need(consumer.Stats().Connections == 1, "the consumer lost its connection")
 	needNoError(p.Publish(e.topic, []byte("message 00001")), "publish after silence")
 	needExactly(box.wait(2), 2)

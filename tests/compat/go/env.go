@@ -60,10 +60,9 @@ func needNoError(err error, what string) {
 // patience only ends what hangs: a machine may be busy, or stand still for seconds.
 const patience = 60 * time.Second
 
-// The settings of the compatibility matrix: short heartbeats, timeouts and buffers, but longer than a machine stands still.
+// The settings of the compatibility matrix: short timeouts and buffers, but longer than a machine stands still.
 func (e *env) config() *nsq.Config {
 	c := nsq.NewConfig()
-	c.HeartbeatInterval = 2 * time.Second
 	c.MsgTimeout = 20 * time.Second
 	c.OutputBufferSize = 4096
 	c.OutputBufferTimeout = 100 * time.Millisecond

@@ -104,7 +104,6 @@ public final class Cases {
 
         Config config() {
             Config config = new Config();
-            config.setHeartbeatInterval(2000);
             config.setMsgTimeout(20_000);
             config.setOutputBufferTimeout(100);
             config.setFeatureNegotiation(true);
@@ -330,11 +329,15 @@ public final class Cases {
         need(got.size() >= least && got.size() <= most && different == got.size(), got.size() + " of " + count + " messages at 50 %");
     }
 
+    /** Only this case shortens the interval, because the server closes a client that gets no CPU for two of them. */
     static void heartbeats(Case c) throws Exception {
-        Subscriber subscriber = c.subscribe("c", 100, c.config(), Message::finish);
+        Config config = c.config();
+        config.setHeartbeatInterval(3000);
+        Subscriber subscriber = c.subscribe("c", 100, config, Message::finish);
         Publisher p = c.publisher();
+        p.setConfig(config);
         p.publish(c.topic, bytes("message 00000"));
-        Thread.sleep(6000);
+        Thread.sleep(7000);
         need(subscriber.getConnectionCount() == 1, "a silent connection was lost");
         p.publish(c.topic, bytes("message 00001"));
         c.messages("c", 2);

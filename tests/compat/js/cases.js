@@ -30,7 +30,7 @@ function parse(argv) {
 
 // What every Reader and Writer of this run is given.
 function transport(flags) {
-  const options = { heartbeatInterval: 2 };
+  const options = {};
   if (flags.snappy) options.snappy = true;
   if (flags.deflate) options.deflate = true;
   if (flags['auth-secret']) options.authSecret = flags['auth-secret'];
@@ -81,6 +81,7 @@ class Case {
     const options = { maxInFlight: 100, messageTimeout: 20000, nsqdTCPAddresses: [this.flags.tcp], ...this.over, ...settings };
     const reader = new Reader(this.topic, channel, options);
     reader.on('error', (error) => this.errors.push(String(error)));
+    reader.on('nsqd_closed', () => this.errors.push('a connection of the reader was closed'));
     reader.on('message', (message) => {
       seen.push({ id: message.id, body: message.body.toString(), attempts: message.attempts, at: Date.now() });
       handler(message, seen);
@@ -118,7 +119,7 @@ class Case {
     for (const end = Date.now() + limit; ; await sleep(20)) {
       const s = await this.stats(channel);
       if (holds(s)) return s;
-      need(Date.now() < end, `${what}: not within ${limit} ms, stats ${JSON.stringify(s)}`);
+      need(Date.now() < end, `${what}: not within ${limit} ms, errors ${this.errors}, stats ${JSON.stringify(s)}`);
     }
   }
 
@@ -246,10 +247,11 @@ async function sampling(c) {
   need(got >= least && got <= most && new Set(c.seen.c.map((s) => s.body)).size === got, `${got} of ${count} messages at 50 %`);
 }
 
+// Only this case shortens the interval, because the server closes a client that gets no CPU for two of them.
 async function heartbeats(c) {
-  await c.reader('c', finish);
-  const w = await c.writer();
-  await sleep(6000);
+  await c.reader('c', finish, { heartbeatInterval: 3 });
+  const w = await c.writer({ heartbeatInterval: 3 });
+  await sleep(7000);
   need(c.errors.length === 0, `a silent connection was lost: ${c.errors}`);
   await c.publish(w, 'message 00000');
   await c.messages('c', 1);

@@ -35,7 +35,7 @@ class Case:
         self.readers, self.seen = [], {}
 
     async def writer(self, **settings):
-        w = nsq.Writer([self.tcp], heartbeat_interval=2, **{**self.over, **settings})
+        w = nsq.Writer([self.tcp], **{**self.over, **settings})
         end = time.monotonic() + PATIENCE
         while not w.conns:
             need(time.monotonic() < end, "the writer does not connect")
@@ -61,7 +61,7 @@ class Case:
             seen.append((message.id, message.body, message.attempts, time.monotonic()))
             return handler(message, seen)
 
-        options = dict(max_in_flight=100, heartbeat_interval=2, msg_timeout=20, output_buffer_size=4096,
+        options = dict(max_in_flight=100, msg_timeout=20, output_buffer_size=4096,
                        output_buffer_timeout=100, max_tries=0, max_backoff_duration=1)
         options.update(self.over)
         options.update(settings)
@@ -286,9 +286,10 @@ async def lookup_and_direct(c):
 
 
 async def heartbeats(c):
-    reader, _ = await c.reader("c", finish)
-    w = await c.writer()
-    await asyncio.sleep(6)
+    """Only this case shortens the interval, because the server closes a client that gets no CPU for two of them."""
+    reader, _ = await c.reader("c", finish, heartbeat_interval=3)
+    w = await c.writer(heartbeat_interval=3)
+    await asyncio.sleep(7)
     need(len(reader.conns) == 1 and len(w.conns) == 1, "a silent connection was lost")
     await c.ok(w.pub, c.topic, b"message 00000")
     need_exactly(await c.messages("c", 1), 1)
@@ -327,7 +328,7 @@ async def auth_refresh(c):
         await c.ok(w.pub, c.topic, b)
     need_exactly(await c.messages("c", 3), 3)
     if c.secret:
-        wrong = nsq.Writer([c.tcp], heartbeat_interval=2, **{**c.over, "auth_secret": "wrong"})
+        wrong = nsq.Writer([c.tcp], **{**c.over, "auth_secret": "wrong"})
         await asyncio.sleep(1)
         end = time.monotonic() + PATIENCE
         while wrong.conns:
