@@ -167,10 +167,10 @@ struct Waker {
 struct Disk {
   virtual void open(Op&, std::string_view path, OpenMode) = 0;  // value: FileId
   virtual void close(Op&, FileId) = 0;
-  virtual void read(Op&, FileId, std::uint64_t at, MutBuf) = 0;       // value: bytes read, short only at end of file
-  virtual void append(Op&, FileId, std::span<const ConstBuf>) = 0;    // value: bytes written; the span itself is copied
-  virtual void rewrite(Op&, FileId, std::uint64_t at, ConstBuf) = 0;  // value: bytes written
-  virtual void truncate(Op&, FileId, std::uint64_t bytes) = 0;
+  virtual void read(Op&, FileId, std::uint64_t at, MutBuf) = 0;              // value: bytes read, short only at end of file
+  virtual void append(Op&, FileId, std::span<const ConstBuf>) = 0;           // value: bytes written; the span itself is copied
+  virtual void rewrite(Op&, FileId, std::uint64_t at, ConstBuf) = 0;         // value: bytes written
+  virtual void truncate(Op&, FileId, std::uint64_t bytes) = 0;               // first fsyncs the bytes that it keeps
   virtual void barrier(Op&, std::span<const BarrierFile>) = 0;               // see I4; the span itself is copied
   virtual void rename(Op&, std::string_view from, std::string_view to) = 0;  // replaces `to`
   virtual void unlink(Op&, std::string_view path) = 0;
