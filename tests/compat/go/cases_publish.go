@@ -123,7 +123,7 @@ func refusedPublishes(e *env) {
 		need(is && strings.HasPrefix(protocol.Reason, code), "%v instead of %s", err, code)
 	}
 	refused(e.producer(e.config()).Publish("not!a!topic", []byte("x")), "E_BAD_TOPIC")
-	refused(e.producer(e.config()).Publish(e.topic, nil), "E_BAD_MESSAGE")
+	refused(e.producer(e.config()).Publish(e.topic, []byte{}), "E_BAD_MESSAGE") // for nil, go-nsq sends no size at all
 	refused(e.producer(e.config()).DeferredPublish(e.topic, 1000*time.Hour, []byte("x")), "E_INVALID")
 	needNoError(e.producer(e.config()).Publish(e.topic, []byte("fine")), "publish after refusals")
 }
