@@ -22,6 +22,7 @@ COUNT = re.compile(r"^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$", re.M)
 FAILURE = re.compile(r"^ *FAIL|\[  FAILED  \]|Failure$|error:|^Error:")
 SLOTS = {Load.ALONE: 1, Load.WAITS: 3, Load.UNBLOCKS: 1, Load.COMPUTES: 1}
 NICENESS = {Load.ALONE: 0, Load.WAITS: 0, Load.UNBLOCKS: 5, Load.COMPUTES: 19}
+URGENT_NICENESS = -5    # three times the CPU share of niceness 0
 
 
 @dataclasses.dataclass(frozen=True)
@@ -86,7 +87,8 @@ class Run:
     def command(self, stage: Stage, text: str) -> Count:
         if self.stopped:
             return Count(failed=1)
-        argv = [sys.executable, str(HERE / "supervise.py"), str(NICENESS[stage.load]), "bash", "-c", ". scripts/lib.sh; " + text]
+        niceness = URGENT_NICENESS if stage.urgent else NICENESS[stage.load]
+        argv = [sys.executable, str(HERE / "supervise.py"), str(niceness), "bash", "-c", ". scripts/lib.sh; " + text]
         # A stage that runs alone may show how far its build is.
         progress = os.dup(2)
         env = {**os.environ, "PROGRESS_FD": str(progress) if stage.load is Load.ALONE else "2"}

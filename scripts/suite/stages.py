@@ -23,6 +23,8 @@ class Stage:
     # Stages that must have ended first, if they are part of the run.
     after: tuple[str, ...] = ()
     essential: bool = False
+    # It has time limits that the tests cannot raise, so it gets more CPU than the stages beside it where the machine permits that.
+    urgent: bool = False
 
 
 DEV = "build/dev/bin"
@@ -41,7 +43,8 @@ SUITE = (
           prepare="install_packages $(k8s_packages) && build dev", after=("k8s-tools",)),
     Stage("ui", Load.WAITS, ("scripts/ui",)),
     Stage("unit", Load.WAITS, ("scripts/suite/unit",), prepare="build dev"),
-    Stage("compat", Load.WAITS, ("scripts/compat",)),
+    # Four clients start at once for each transport, and nsqjs gives up a handshake after 5 s.
+    Stage("compat", Load.WAITS, ("scripts/compat",), urgent=True),
     Stage("cluster", Load.WAITS, (f"python3 tests/cluster/run.py --programs {DEV}",),
           prepare=COMPAT_PACKAGES + " && build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-ledger"),
     Stage("oncall", Load.WAITS,

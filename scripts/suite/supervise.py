@@ -46,8 +46,10 @@ def kill_children() -> None:
         os.kill(pid, signal.SIGKILL)
 
 
-def lower_priority(niceness: int) -> None:
-    os.nice(niceness)
+def set_priority(niceness: int) -> None:
+    # Only a privileged process may raise its priority.
+    with contextlib.suppress(PermissionError):
+        os.nice(niceness)
     # Where the kernel shares the CPU among sessions, the niceness of a process counts only within its session.
     if niceness and os.getsid(0) == os.getpid():
         with contextlib.suppress(OSError):
@@ -57,7 +59,7 @@ def lower_priority(niceness: int) -> None:
 def main() -> int:
     if ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) != 0:
         sys.exit("Error: the kernel refuses to make this process a subreaper")
-    lower_priority(int(sys.argv[1]))
+    set_priority(int(sys.argv[1]))
     # The command inherits an ignored signal, but not a handler.
     signal.signal(signal.SIGINT, signal.default_int_handler)
     command = subprocess.Popen(sys.argv[2:], process_group=0, close_fds=False)

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """The runner behind scripts/test, on stages that are made up: what it counts, in which order it runs them, and what it leaves behind."""
-import contextlib, io, os, pathlib, sys, tempfile, threading, time, unittest
+import contextlib, io, os, pathlib, subprocess, sys, tempfile, threading, time, unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "scripts" / "suite"))
 import stages
@@ -37,6 +37,11 @@ class Runner(unittest.TestCase):
                               Stage("reader", Load.WAITS, ("timeout 600 cp $HERE/pipe $HERE/heard",)),
                               Stage("writer", Load.WAITS, ("echo hello | timeout 600 tee $HERE/pipe",)))
         self.assertEqual(total, Count(3))
+
+    def test_an_urgent_stage_runs_at_a_higher_priority_or_else_at_the_usual_one(self):
+        permitted = subprocess.run(["nice", "-n", "-5", "nice"], capture_output=True, text=True).stdout
+        self.assertEqual(self.total_of(Stage("a", Load.WAITS, ("nice >$HERE/niceness",), urgent=True)), Count(1))
+        self.assertEqual((self.folder / "niceness").read_text(), permitted)
 
     def test_a_detached_process_that_stays_fails_its_stage_and_is_killed(self):
         leak = "setsid sleep 600 & echo $! >$HERE/pid; until grep -q ^sleep /proc/$!/cmdline; do :; done; echo 4 passed, 0 failed"

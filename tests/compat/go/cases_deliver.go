@@ -82,10 +82,10 @@ func backoff(e *env) {
 
 func touch(e *env) {
 	c := e.config()
-	c.MsgTimeout = 4 * time.Second
+	c.MsgTimeout = 6 * time.Second
 	_, box := e.consumer("c", c, func(b *inbox, m *nsq.Message) error {
 		b.add(m)
-		for i := 0; i < 6; i++ {
+		for i := 0; i < 7; i++ {
 			time.Sleep(time.Second)
 			m.Touch()
 		}
@@ -108,9 +108,10 @@ func messageTimeout(e *env) {
 		}
 		return nil
 	})
+	began := time.Now() // the timeout may start well before a busy client sees the first delivery
 	needNoError(e.producer(e.config()).Publish(e.topic, []byte("forgotten")), "publish")
 	got := box.wait(2)
-	after := got[1].at.Sub(got[0].at)
+	after := got[1].at.Sub(began)
 	need(got[1].attempts == 2 && got[1].id == got[0].id, "second delivery %+v", got[1])
 	need(after > 3900*time.Millisecond, "redelivered after %v", after)
 	// A counter is shown once no crash can take it back, which may be a checkpoint later.

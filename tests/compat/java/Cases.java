@@ -274,9 +274,9 @@ public final class Cases {
 
     static void touch(Case c) throws Exception {
         Config config = c.config();
-        config.setMsgTimeout(4000);
+        config.setMsgTimeout(6000);
         c.subscribe("c", 100, config, m -> {
-            for (int i = 0; i < 6; i++) {
+            for (int i = 0; i < 7; i++) {
                 Thread.sleep(1000);
                 m.touch();
             }

@@ -200,12 +200,12 @@ async function backoff(c) {
 
 async function touch(c) {
   await c.reader('c', async (m) => {
-    for (let i = 0; i < 6; i++) {
+    for (let i = 0; i < 7; i++) {
       await sleep(1000);
       m.touch();
     }
     m.finish();
-  }, { messageTimeout: 4000 });
+  }, { messageTimeout: 6000 });
   await c.publish(await c.writer(), 'slow');
   await c.messages('c', 1);
   const s = await c.drained('c');

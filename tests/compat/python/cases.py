@@ -233,12 +233,12 @@ async def touch(c):
         message.enable_async()
 
         async def work():
-            for _ in range(6):
+            for _ in range(7):
                 await asyncio.sleep(1)
                 message.touch()
             message.finish()
         asyncio.ensure_future(work())
-    await c.reader("c", handle, msg_timeout=4)
+    await c.reader("c", handle, msg_timeout=6)
     w = await c.writer()
     await c.ok(w.pub, c.topic, b"slow")
     await c.messages("c", 1)
@@ -253,9 +253,10 @@ async def message_timeout(c):
         message.enable_async()      # never answered
     await c.reader("c", handle, msg_timeout=4)
     w = await c.writer()
+    began = time.monotonic()        # the timeout may start well before a busy client sees the first delivery
     await c.ok(w.pub, c.topic, b"forgotten")
     seen = await c.messages("c", 2)
-    after = seen[1][3] - seen[0][3]
+    after = seen[1][3] - began
     need(seen[1][2] == 2 and seen[0][0] == seen[1][0], "second delivery %s" % (seen[1],))
     need(3.9 < after, "redelivered after %.3f s" % after)
     # A counter is shown once no crash can take it back, which may be a checkpoint later.
