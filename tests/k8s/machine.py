@@ -78,10 +78,15 @@ class Machine:
         Kube().run("delete", "pv", "-l", "disk=" + name, "--wait=false")
 
     def kill_api_server(self, seconds=0):
-        """Starts it again after `seconds`."""
-        process = int((self.state / "pid" / "kube-apiserver").read_text())
-        os.kill(process, 9)
-        until("the API server is gone", lambda: not pathlib.Path("/proc/%d" % process).exists() or "Z" in state_of(process), 30)
+        """Starts it again after `seconds`.
+
+        The controller manager ends with it, as it does where it loses a leader election's Lease. Otherwise its watches could reconnect
+        later than NODE_GRACE allows, and it would evict the Pods of healthy Nodes.
+        """
+        for name in ("kube-controller-manager", "kube-apiserver"):
+            process = int((self.state / "pid" / name).read_text())
+            os.kill(process, 9)
+            until("%s is gone" % name, lambda process=process: "Z" in state_of(process), 30)
         time.sleep(seconds)
         tool("up")
 
