@@ -7,7 +7,7 @@
 --older names the rustqueued of a release that does not know finished ranges; without it the rollback is skipped. The checkpoint limit
 is reached only with --full. One line per check, and a last line `N passed, N failed, N skipped`.
 """
-import argparse, contextlib, os, shutil, sys, tempfile, time
+import argparse, concurrent.futures, contextlib, os, shutil, statistics, sys, tempfile, time
 from traffic import Broker, Consumer, Failed, check, need
 
 MIB = 1 << 20
@@ -27,7 +27,7 @@ class Checks:
 
     @contextlib.contextmanager
     def broker(self, program=None):
-        broker = Broker(os.path.join(self.folder, "broker"))
+        broker = Broker(os.path.join(self.folder, "broker-%d" % os.getpid()))
         try:
             yield broker.start(program or self.program)
         finally:
@@ -82,13 +82,20 @@ class Checks:
         return self.memory(self.gaps)
 
     def growth(self):
-        """Both sizes are far above the 65,536 finished positions up to which a checkpoint lists each one."""
+        """Both sizes are far above the 65,536 finished positions up to which a checkpoint lists each one.
+
+        The CPU time of the same work changes with the load on the machine. The small size therefore runs again and again beside
+        the large one, and its mean is the base of the ratio."""
         if not self.full:
             raise Skipped("it needs --full")
-        _, cpu, written = self.traffic(self.messages // 10, True, 1, self.gaps)
-        _, cpu_10, written_10 = self.traffic(self.messages, True, 1, self.gaps)
-        note = "ten times the messages at %d gaps: CPU %.1f to %.1f s, writes %d to %d MiB" % (
-            self.gaps, cpu, cpu_10, written // MIB, written_10 // MIB)
+        with concurrent.futures.ProcessPoolExecutor(1) as pool:
+            large, small = pool.submit(self.traffic, self.messages, True, 1, self.gaps), []
+            while not small or not large.done():
+                small.append(self.traffic(self.messages // 10, True, 1, self.gaps))
+        _, cpu, written = map(statistics.fmean, zip(*small))
+        _, cpu_10, written_10 = large.result()
+        note = "ten times the messages at %d gaps: CPU %.1f (mean of %d runs) to %.1f s, writes %d to %d MiB" % (
+            self.gaps, cpu, len(small), cpu_10, written // MIB, written_10 // MIB)
         need(cpu_10 <= 12 * cpu and written_10 <= 12 * written, note)
         return note
 
