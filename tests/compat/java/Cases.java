@@ -179,6 +179,13 @@ public final class Cases {
             need(consumers.equals(one) && producers.equals(one), "consumers " + consumers + " and producers " + producers + " instead of " + one);
         }
 
+        /** nsq-j reconnects within a second, so only a new source port shows that it lost a connection. */
+        List<String> consumerAddresses(String channel) throws Exception {
+            List<String> out = new ArrayList<>();
+            for (JsonElement row : rows(stats(channel), "clients")) out.add(row.getAsJsonObject().get("remote_address").getAsString());
+            return out;
+        }
+
         static List<Boolean> shown(JsonObject row) {
             List<Boolean> out = new ArrayList<>();
             for (String key : Arrays.asList("snappy", "deflate", "tls", "authed")) out.add(row.has(key) && row.get(key).getAsBoolean());
@@ -333,12 +340,14 @@ public final class Cases {
     static void heartbeats(Case c) throws Exception {
         Config config = c.config();
         config.setHeartbeatInterval(3000);
-        Subscriber subscriber = c.subscribe("c", 100, config, Message::finish);
+        c.subscribe("c", 100, config, Message::finish);
         Publisher p = c.publisher();
         p.setConfig(config);
         p.publish(c.topic, bytes("message 00000"));
+        c.messages("c", 1);
+        List<String> before = c.consumerAddresses("c");
         Thread.sleep(7000);
-        need(subscriber.getConnectionCount() == 1, "a silent connection was lost");
+        need(before.size() == 1 && c.consumerAddresses("c").equals(before), "a silent connection was lost");
         p.publish(c.topic, bytes("message 00001"));
         c.messages("c", 2);
         c.exactly("c", 2);
