@@ -61,6 +61,7 @@ SUITE = (
           prepare="build dev rustqueued"),
     Stage("verify", Load.WAITS, (f"{FIXTURES} --verify '{BROKER} --verify {{data}}'",), prepare="build dev rustqueued"),
     Stage("disks", Load.WAITS, (f"python3 tests/sim/directories.py --program {DEV}/rustqueue-sim",), prepare="build dev rustqueue-sim"),
+    Stage("search", Load.WAITS, (f"python3 tests/sim/search_test.py {DEV}/rustqueue-sim",), prepare="build dev rustqueue-sim"),
     Stage("volume", Load.WAITS, (f"python3 tests/volume/volume.py --server {BROKER}",), prepare="build dev rustqueued"),
     Stage("gaps", Load.WAITS, (f"python3 tests/gaps/run.py --server {BROKER} --only one_deferred many_requeued requeue_until_paused",),
           prepare="build dev rustqueued"),

@@ -215,7 +215,7 @@ int main(int argc, char** argv) {
     options.overrides += " " + pairs;
   }
   rq::set_check_handler(&on_check);
-  const bool many = seconds > 0 || last > seed;
+  const bool many = seconds > 0 || !range.empty();
   Sums sums;
   bool good = true;
   for (std::uint64_t each = seed; good; ++each) {

@@ -1,0 +1,42 @@
+# Fresh seeds of every simulation, each night. The cache carries the progress and the failures from one run to the next.
+name: search
+on:
+  schedule:
+    - cron: "23 1 * * *"
+  workflow_dispatch:
+    inputs:
+      minutes:
+        description: How long to search, at most 240 minutes
+        default: "180"
+permissions:
+  contents: read
+concurrency: search
+jobs:
+  search:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360
+    container: debian:12
+    steps:
+      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git
+      - uses: actions/checkout@v4
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/cache/restore@v4
+        with:
+          path: build/search
+          key: search-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: search-
+      - run: exec scripts/sim --search "$MINUTES"
+        timeout-minutes: 340  # Before the job's own limit, so that the state is still saved.
+        env:
+          MINUTES: ${{ inputs.minutes || '180' }}
+      - uses: actions/cache/save@v4
+        if: always()
+        with:
+          path: build/search
+          key: search-${{ github.run_id }}-${{ github.run_attempt }}
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: failures-${{ github.run_attempt }}
+          path: build/search/failures
+          if-no-files-found: ignore
