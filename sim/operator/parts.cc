@@ -7,6 +7,7 @@ using MakePart = std::unique_ptr<Part>(Site&, Traffic&);
 MakePart console_pod;
 MakePart console_users;
 MakePart controls;
+MakePart ctl_users;
 MakePart data_faults;
 MakePart foresight;
 MakePart kodo_migration;
@@ -28,6 +29,7 @@ Parts make_parts(Site& site, Traffic& traffic) {
            console_pod,
            console_users,
            controls,
+           ctl_users,
            data_faults,
            foresight,
            kodo_migration,
