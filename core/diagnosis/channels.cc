@@ -48,7 +48,7 @@ void Diagnoser::judge_delivery(const Topic& topic, const Channel& channel) {
     const std::uint64_t age = age_seconds(channel.owners[i], share.oldest_ms);
     const std::uint64_t waited = share.waiting() == 0 ? 0 : share.waiting_seconds.value_or(age);
     if (share.paused || topic.shares[owner]->paused) {
-      is.paused_seconds = std::max(is.paused_seconds, age);
+      is.paused_seconds = std::max(is.paused_seconds, waited);
       continue;
     }
     is.paused = false;

@@ -22,12 +22,16 @@ class Backlog {
   // The letters in a dead-letter Topic. As find(), but it refuses to ignore the durable Channels that hold them.
   static tl::expected<Backlog, Outcome> find_letters(const Shared& shared, const TopicMap& topics, std::string_view topic,
                                                      std::string_view via, Now now);
+  static Backlog of_provisional(Topic& topic, Position start);
   // Every stored message, finished or not.
   static Backlog whole_log(Topic& topic) { return {topic, nullptr, topic.manifest().expired_through}; }
 
   Topic& topic() const { return *topic_; }
   storage::MessageLog& log() const { return *topic_->log(); }
   ChannelLane* lane() const { return lane_; }  // null unless it belongs to an ordinary Channel
+
+  bool provisional() const { return provisional_; }
+  Position floor() const { return floor_; }
 
   // The lowest position from `from` on that belongs to it; above log().deliverable() if there is none.
   Position next(Position from) const;
@@ -39,6 +43,7 @@ class Backlog {
   Topic* topic_;
   ChannelLane* lane_;
   Position floor_;  // it begins behind this position
+  bool provisional_ = false;
 };
 
 }  // namespace rq::queue

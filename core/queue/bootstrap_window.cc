@@ -27,4 +27,8 @@ bool BootstrapWindow::extension_ended(Now now) const {
   return age_ns > kExtensionNs || (disk_short_ && age_ns > std::max(window_ns_, kAnswerAgeNs));
 }
 
+bool BootstrapWindow::awaits_answer(Now now) const {
+  return extends_ && !(complete_ && now.mono - *complete_ <= kAnswerAgeNs) && !extension_ended(now);
+}
+
 }  // namespace rq::queue

@@ -29,6 +29,8 @@ class BootstrapWindow {
   WallTime for_collection(Now now) const { return disk_short_ ? WallTime{now.wall.ns - window_ns_} : for_new_channel(now); }
   // Messages that an unknown Channel may need are no longer kept.
   bool extension_ended(Now now) const;
+  // There is no recent complete answer, and messages are still kept for the Channels that this Broker may therefore not know.
+  bool awaits_answer(Now now) const;
 
  private:
   std::int64_t extension_ns(Now now) const;

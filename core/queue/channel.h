@@ -19,6 +19,7 @@
 #include "core/queue/view.h"
 #include "core/storage/checkpoint.h"
 #include "core/storage/image.h"
+#include "core/storage/message_log.h"
 #include "core/storage/wal.h"  // storage::WalCommand
 
 namespace rq::queue {
@@ -55,6 +56,7 @@ enum class Held { ok, not_in_flight, not_owner };  // what FIN, REQ or TOUCH fou
 class Channel {
  public:
   static constexpr std::size_t kBatchMax = 64;
+  static constexpr std::size_t kWaitingRunsMax = 16;
 
   // A Channel found on disk, or a new one: then image.barrier is its start and the rest is empty. Ephemeral Channels
   // produce no WAL commands. `tokens` is the process-wide counter.
@@ -146,6 +148,9 @@ class Channel {
   // The lowest position that waits for a consumer, found without a walk: of released messages only the first in line counts, and
   // one at the cursor or in a ripe run counts even if it is delayed.
   std::optional<Position> lowest_waiting(const MessageView& view, Now now);
+  // A time from which on one of the messages that wait for a consumer is due. A delay does not count as waiting. It looks at the
+  // same messages as lowest_waiting(), at kWaitingRunsMax runs of fresh ones, and at the newest run.
+  WallTime waiting_since(const storage::MessageLog& log, Now now);
   std::uint64_t ack_gap() const;                                         // number of sparse acks
   std::uint64_t depth(const MessageView& view) const;                    // native: includes in-flight and deferred
   std::uint64_t depth_to(const MessageView& view, Position last) const;  // the same with all positions <= last

@@ -28,6 +28,27 @@ std::optional<Position> Channel::lowest_waiting(const MessageView& view, Now now
   return lowest <= view.deliverable() ? std::optional(lowest) : std::nullopt;
 }
 
+WallTime Channel::waiting_since(const storage::MessageLog& log, Now now) {
+  State& s = *state_;
+  s.outstanding.wake(now);
+  const Position last = log.deliverable();
+  WallTime since = log.first_due({std::max(untouched_from(), s.acks.highest() + 1), last});
+  for (const Outstanding::Entry* entry : {s.outstanding.lowest_ready(), s.outstanding.first_released()})
+    if (entry != nullptr)
+      since = std::min(since, std::max(entry->due.wall, log.first_due({entry->position(), entry->position()})));
+  if (const std::optional<Position> ripe = s.deferred.ripe(now); ripe && s.is_fresh(*ripe))
+    since = std::min(since, log.first_due({*ripe, *ripe}));
+  // After a restart, finished and returned messages lie ahead of the cursor.
+  Position first = next_unfinished(s.cursor);
+  for (std::size_t runs = 0; runs < kWaitingRunsMax && first < std::max(untouched_from(), s.acks.highest()); ++runs) {
+    const Position end =
+        std::min(s.acks.next_set(first).value_or(last + 1), s.outstanding.next_position(first).value_or(last + 1));
+    since = std::min(since, log.first_due({first, end - 1}));
+    first = next_unfinished(end + 1);
+  }
+  return since;
+}
+
 std::uint64_t Channel::ack_gap() const { return state_->acks.size(); }
 
 std::uint64_t Channel::depth(const MessageView& view) const { return depth_to(view, view.deliverable()); }

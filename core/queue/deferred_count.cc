@@ -49,9 +49,9 @@ void DeferredCount::begin(Topic& topic, Now now, std::size_t& looks) {
   if (tally.empty()) return;
   sums_.emplace_back();                    // 0, for what nobody holds back
   std::map<Position, std::size_t> shared;  // by the position after which they count
-  const auto sum_after = [&](const ChannelLane& lane, Position after) {
-    if (lane.in_memory()) {
-      sums_.push_back({lane.channel().name(), 0, {after + 1, topic.log()->written()}});
+  const auto sum_after = [&](const ChannelLane* lane, Position after) {
+    if (lane != nullptr && lane->in_memory()) {
+      sums_.push_back({lane->channel().name(), 0, {after + 1, topic.log()->written()}});
       return sums_.size() - 1;
     }
     const auto [at, is_new] = shared.emplace(after, sums_.size());
@@ -65,8 +65,14 @@ void DeferredCount::begin(Topic& topic, Now now, std::size_t& looks) {
   for (const auto& [name, lane] : topic.lanes()) {
     const Position floor = lane->channel().ack_floor();
     Row& row = rows_[name];
-    row.deferred = sum_after(*lane, floor);
-    if (topic.paused()) row.held = sum_after(*lane, std::max(floor, topic.routed_through()));
+    row.deferred = sum_after(lane.get(), floor);
+    if (topic.paused()) row.held = sum_after(lane.get(), std::max(floor, topic.routed_through()));
+  }
+  for (const auto& [name, entry] : topic.provisional.entries()) {
+    const Position floor = topic.provisional_floor(entry.start);
+    Row& row = rows_[name];
+    row.deferred = sum_after(nullptr, floor);
+    if (topic.paused() && !topic.manifest().unrouted_from) row.held = sum_after(nullptr, std::max(floor, topic.routed_through()));
   }
 }
 

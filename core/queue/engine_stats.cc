@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "core/queue/backlog_cost.h"
 #include "core/queue/engine_impl.h"
 
 namespace rq::queue {
@@ -44,24 +45,27 @@ bool Engine::Impl::advance_job(StatsQueue& queue, Now now) {
     }
     if (queue.looks >= kStatsLooksPerTurn) return false;
     if (queue.counts_deferred && !job.deferred.advance(topic, now, queue.looks, kStatsLooksPerTurn)) return false;
-    queue.looks += 1 + topic.lanes().size();
+    queue.looks += 1 + topic.lanes().size() + topic.provisional.entries().size();
     job.done.push_back(topic_stats(topic, job, now));
+    other_owners.add_stats(topic, job.channel, job.done.back());
     if (queue.counts_deferred) {
       count_deferred(job.done.back(), topic, job.deferred, now);
-      topic.measure_backlog(job.done.back(), now);
+      measure_backlog(topic, job.done.back(), now);
     }
-    other_owners.add_stats(topic, job.channel, job.done.back(), now);
   }
   return true;
 }
 
 void Engine::Impl::count_deferred(TopicStats& stats, Topic& topic, const DeferredCount& count, Now now) {
   for (ChannelStats& row : stats.channels) {
-    Channel& channel = topic.lane(row.name)->channel();
-    channel.wake_requeued(now);  // or each snapshot of a Channel without consumers would walk those that are due
+    std::uint64_t requeued = 0;
+    if (ChannelLane* lane = topic.lane(row.name)) {
+      lane->channel().wake_requeued(now);  // or each snapshot of a Channel without consumers would walk those that are due
+      requeued = lane->channel().requeued_future_count(now);
+    }
     const DeferredCount::Figures figures = count.of(row.name);
     const std::uint64_t not_in_flight = row.depth - std::min(row.depth, row.in_flight_count);
-    row.deferred_count = std::min(channel.requeued_future_count(now) + figures.deferred, not_in_flight);  // R33
+    row.deferred_count = std::min(requeued + figures.deferred, not_in_flight);  // R33
     row.held_deferred = std::min(figures.held, row.deferred_count);
   }
 }

@@ -121,6 +121,7 @@ void Engine::Impl::collect(Now now) {
   while (retire_committer(now)) continue;
   auto at = topics.upper_bound(collect_after);
   for (std::size_t i = 0; i < kCollectTopicsMax && at != topics.end(); ++i, ++at) {
+    other_owners.release_unclaimed(*at->second, now);
     at->second->collect(now);
     collect_after = at->first;
   }

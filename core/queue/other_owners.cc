@@ -33,6 +33,15 @@ void OtherOwners::apply(const OwnersAnswer& answer, Now now) {
   if (!answer.complete) return;
   complete_ = answer.dated;
   shared_.window.on_complete_answer(answer.dated);
+  for (const auto& [name, topic] : topics_) release_unclaimed(*topic, now);
+}
+
+// The empty spares every Channel that has turned up.
+void OtherOwners::release_unclaimed(Topic& topic, Now now) const {
+  std::optional<MessageId>& tail = topic.provisional.kept_for_unknown;
+  if (!tail || shared_.window.awaits_answer(now)) return;
+  topic.operate({.action = Admin::empty_topic, .channel = {}, .tail = IdSearch(*tail)});
+  tail.reset();
 }
 
 void OtherOwners::keep_channels(Topic& topic, const ListedTopic& listed, const OwnersAnswer& answer, Now now) {
@@ -81,7 +90,7 @@ void OtherOwners::inherit(Topic& topic, const AgreedSettings& settings) {
   shared_.meta->bump_revision();
 }
 
-void OtherOwners::add_stats(Topic& topic, std::string_view channel, TopicStats& stats, Now now) const {
+void OtherOwners::add_stats(Topic& topic, std::string_view channel, TopicStats& stats) const {
   if (topic.provisional.entries().empty()) return;
   if (topic.manifest().unrouted_from) {  // they hold that backlog, as the first ordinary Channel would
     stats.unrouted_depth = 0;
@@ -93,14 +102,11 @@ void OtherOwners::add_stats(Topic& topic, std::string_view channel, TopicStats& 
     ChannelStats row;
     row.name = name;
     row.provisional = true;
-    row.ack_cursor = std::max(entry.start, topic.manifest().expired_through);
-    row.depth = row.message_count =
-        messages.stored_after(row.ack_cursor) - messages.stored_after(std::max(row.ack_cursor, messages.deliverable()));
-    if (const std::int64_t since_ns = messages.stored_since(row.ack_cursor); row.depth > 0) {
-      row.oldest_unfinished_ms = since_ns / kMillisecond;
-      row.waiting_seconds = static_cast<std::uint64_t>(std::max<std::int64_t>(0, now.wall.ns - since_ns) / kSecond);
-    }
-    row.retained_bytes = topic.disk()->sealed_bytes_between(row.ack_cursor + 1, messages.next_position());
+    const Backlog backlog = Backlog::of_provisional(topic, entry.start);
+    row.ack_cursor = std::max(backlog.floor(), backlog.next(1) - 1);
+    row.depth = backlog.count_through(messages.deliverable());
+    row.message_count = messages.durable_position() - std::min(messages.durable_position(), backlog.floor());
+    if (row.depth > 0) row.oldest_unfinished_ms = messages.stored_since(row.ack_cursor) / kMillisecond;
     stats.channels.push_back(std::move(row));
   }
   std::sort(stats.channels.begin(), stats.channels.end(),

@@ -18,8 +18,10 @@ class OtherOwners {
 
   void open(Now now);  // once the Topics are recovered
   void apply(const OwnersAnswer& answer, Now now);
+  // Gives up what a deletion has kept for unknown Channels, once there is a complete answer or no hope for one.
+  void release_unclaimed(Topic& topic, Now now) const;
   // Adds a row for each provisional Channel of the Topic, or only for `channel` if that is not empty.
-  void add_stats(Topic& topic, std::string_view channel, TopicStats& stats, Now now) const;
+  void add_stats(Topic& topic, std::string_view channel, TopicStats& stats) const;
 
  private:
   void keep_channels(Topic& topic, const ListedTopic& listed, const OwnersAnswer& answer, Now now);

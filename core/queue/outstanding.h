@@ -49,7 +49,7 @@ class Outstanding {
     Token token = 0;                // in flight
     Owner* owner = nullptr;
     Instant delivered;       // when it was taken
-    MessageView::Due due;    // waiting
+    MessageView::Due due;    // the end of its latest wait
     std::uint64_t turn = 0;  // released: the Channel's count of first deliveries at which it has waited long enough
     // Explicit REQ target; stays until the next reservation, also when it has been reached.
     std::optional<std::int64_t> target_ms;

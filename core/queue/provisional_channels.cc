@@ -32,9 +32,8 @@ void ProvisionalChannels::note_deleted(const std::string& name, Instant now) {
   deleted_[name] = now;
 }
 
-void ProvisionalChannels::follow_boundary(Position before, Position after) {
-  for (auto& [name, entry] : entries_)
-    if (entry.start + 1 >= before) entry.start = std::max(entry.start, after - 1);
+void ProvisionalChannels::start_at(Position boundary) {
+  for (auto& [name, entry] : entries_) entry.start = boundary - 1;
 }
 
 ProvisionalChannels::Review ProvisionalChannels::review(std::span<const std::string> listed, bool complete, Instant dated,

@@ -28,9 +28,9 @@ struct ChannelStats {
   Position ack_cursor = 0;
   std::uint64_t ack_gap = 0;
   std::optional<std::int64_t> oldest_unfinished_ms;  // wall time since which there is an unfinished message, at least
-  std::uint64_t waiting_seconds = 0;  // since the oldest message that is neither in flight nor delayed was stored, at least
-  std::uint64_t retained_bytes = 0;   // of the sealed segments from the oldest unfinished message on
-  std::uint64_t delayed_retained_bytes = 0;  // of those of them that come before every message in flight or waiting
+  std::uint64_t waiting_seconds = 0;                 // for so long, at least, a message that is not in flight has been due
+  std::uint64_t retained_bytes = 0;                  // of the sealed segments from the oldest unfinished message on
+  std::uint64_t delayed_retained_bytes = 0;          // of those of them that come before every message in flight or waiting
   std::vector<ConsumerId> consumers;
 };
 struct TopicStats {

@@ -277,7 +277,10 @@ void Topic::check_invariants() const {
     RQ_CHECK(manifest_.unrouted_from.has_value() == (durable_lanes() == 0));  // I3
   RQ_CHECK(opening_ || opening_held_.empty());                                // I6
   RQ_CHECK(!opening_ || !manifest_.unrouted_from || *manifest_.unrouted_from == 1);
-  for (const auto& [name, entry] : provisional.entries()) RQ_CHECK(!lanes_.contains(name) && entry.start <= log_->written());
+  for (const auto& [name, entry] : provisional.entries()) {
+    RQ_CHECK(!lanes_.contains(name) && entry.start <= log_->written());
+    RQ_CHECK(entry.start < manifest_.unrouted_from.value_or(log_->next_position()));
+  }
   for (const auto& [name, lane] : lanes_) lane->channel().check_invariants(*log_);
 }
 

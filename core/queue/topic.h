@@ -29,6 +29,7 @@
 #include "core/queue/inheritance.h"
 #include "core/queue/metadata_budget.h"
 #include "core/queue/provisional_channels.h"
+#include "core/queue/redriven_copies.h"
 #include "core/queue/shared.h"
 #include "core/storage/audit_file.h"
 #include "core/storage/image.h"
@@ -99,6 +100,7 @@ class Topic {
     bool created = false;               // this operation made the Topic
     bool if_unused = false;             // delete_topic: only if there is no Channel by then
     bool if_provisional = false;        // create_channel: only if it is still provisional by then
+    bool takes_letters = false;         // empty_topic: for a redrive or a purge, which provisional Channels do not stop
     std::optional<IdSearch> tail = {};  // empty_topic, empty_channel: newer messages stay
   };
   void operate(Operation operation);
@@ -119,6 +121,7 @@ class Topic {
   bool waits_for_ids = false;          // is in Shared::waiting_for_ids
   MetadataBudget::Tail metadata;
   DeferredTally deferred;
+  RedrivenCopies redriven;
 
   // --- Channels that others know (Engine::keep_for_known_channels)
   bool opening() const { return opening_; }
@@ -130,6 +133,8 @@ class Topic {
   void make_ordinary(const std::string& channel);  // if it is provisional
   // The position behind which a Channel starts that is created now.
   storage::Position channel_start(bool ephemeral, Now now) const;
+  // The position behind which a provisional Channel holds messages: its start, unless that has expired or was evicted.
+  storage::Position provisional_floor(Position start) const;
 
   // --- consumers
   void detach(Consumer& consumer);  // disconnect: holds back nothing
@@ -157,8 +162,7 @@ class Topic {
 
   // --- collection. True if something was begun.
   bool collect(Now now);
-  // Adds the waiting times and the retained bytes to statistics that have their deferred counts.
-  void measure_backlog(TopicStats& stats, Now now);
+  storage::Position bootstrap_start(Now now) const;  // the first position that the bootstrap window keeps
 
   // --- life
   void on_sync_deadline(Now now);         // of Shared::syncs
@@ -177,7 +181,6 @@ class Topic {
   static void on_operated(void* self, storage::Script& script);
   static void on_collected(void* self, storage::Script& script);
   storage::Position retain_from(Now now) const;
-  storage::Position bootstrap_start(Now now) const;
   std::optional<storage::Position> emptied_through(Operation& operation);
   static void on_page(void* self);
   void start_creation();
@@ -215,6 +218,7 @@ class Topic {
   void cancel_fetch(Fetch& fetch, ChannelLane& lane, Consumer& consumer);
   bool create_channel(Operation& operation, Now now);
   bool delete_channel(Operation& operation, Now now);
+  void set_boundary(Now now);
   bool delete_topic(Operation& operation, Now now);
   bool set_topic_paused(Operation& operation, bool paused);
   bool empty_topic(Operation& operation);

@@ -8,7 +8,6 @@
 
 namespace rq::queue {
 
-// The first position that the bootstrap window keeps.
 storage::Position Topic::bootstrap_start(Now now) const { return disk_->first_not_older(shared_.window.for_collection(now)); }
 
 storage::Position Topic::retain_from(Now now) const {
@@ -20,7 +19,7 @@ storage::Position Topic::retain_from(Now now) const {
     if (const std::optional<Position> held = lane->channel().lowest_in_flight()) retain = std::min(retain, *held);
   }
   retain = std::min(retain, shared_.dead_letters->lowest_intent(owner_));
-  retain = std::min(retain, provisional.lowest_start() + 1);
+  retain = std::min(retain, provisional_floor(provisional.lowest_start()) + 1);
   // Readers finish first: bodies on their way, metadata pages on their way.
   retain = std::min(retain, shared_.lowest_read(owner_).value_or(retain));
   for (const auto& fetch : fetches_)
@@ -44,6 +43,7 @@ bool Topic::collect(Now now) {
   script_->replace_file(shared_.paths.manifest(name_), manifest_with(false));  // positions survive the purge (R41)
   stored_next_position_ = log_->next_position();
   disk_->collect(count, *script_);
+  redriven.forget_through(disk_->earliest_position() - 1);
   for (const auto& [name, lane] : lanes_) {
     lane->channel().drop_absent(*log_);
     mark_dispatch(*lane);

@@ -100,6 +100,10 @@ storage::Position Topic::channel_start(bool ephemeral, Now now) const {
   return std::max(start, manifest_.expired_through);
 }
 
+storage::Position Topic::provisional_floor(Position start) const {
+  return std::max({start, manifest_.expired_through, disk_->earliest_position() - 1});
+}
+
 bool Topic::create_channel(Operation& operation, Now now) {
   ChannelLane* existing = lane(operation.channel);
   if (existing != nullptr) {
@@ -118,8 +122,12 @@ bool Topic::create_channel(Operation& operation, Now now) {
     }
     return true;
   }
-  if (operation.if_provisional && !provisional.contains(operation.channel)) return true;
-  if (lanes_.size() >= storage::kChannelsMax) {
+  const std::optional<Position> held = provisional.start_of(operation.channel);
+  if (operation.if_provisional && !held) {
+    answer(operation, Code::channel_not_found);
+    return true;
+  }
+  if (!held && lanes_.size() + provisional.entries().size() >= storage::kChannelsMax) {
     answer(operation, Code::channel_limit, "the Topic has 1024 Channels");
     return true;
   }
@@ -128,12 +136,12 @@ bool Topic::create_channel(Operation& operation, Now now) {
   storage::ChannelImage image;
   image.name = operation.channel;
   image.barrier = channel_start(ephemeral, now);
-  if (const std::optional<Position> held = provisional.start_of(operation.channel)) {
-    // What expired or was evicted meanwhile is gone for it as well.
-    image.barrier = std::min(image.barrier, std::max({*held, manifest_.expired_through, disk_->earliest_position() - 1}));
+  if (held) {
+    image.barrier = std::min(image.barrier, provisional_floor(*held));
     provisional.remove(operation.channel);
   }
   image.ack_floor = image.message_count_origin = image.barrier;
+  if (!io::planted(shared_.host, "new_channel_gets_redriven_copies")) redriven.finish_in(image);
   if (!in_memory) {
     // WAL first, empty and durable; only the checkpoint makes the Channel exist.
     begin_script(&Topic::on_operated);
@@ -203,7 +211,7 @@ bool Topic::delete_channel(Operation& operation, Now now) {
   }
   begin_script(&Topic::on_operated);
   if (durable_lanes() == 1) {
-    manifest_.unrouted_from = log_->next_position();
+    set_boundary(now);
     store_manifest(manifest_with(false));
     stored_next_position_ = log_->next_position();
   }
@@ -216,6 +224,20 @@ bool Topic::delete_channel(Operation& operation, Now now) {
   operation_running_ = true;
   script_->start();
   return false;
+}
+
+// When the last ordinary Channel goes, only the unrouted boundary keeps the messages of the other Channels across a restart.
+void Topic::set_boundary(Now now) {
+  Position boundary = log_->next_position();
+  if (!provisional.empty() && !io::planted(shared_.host, "boundary_ignores_provisional_channels"))
+    boundary = redriven.positions().next_clear(provisional_floor(provisional.lowest_start()) + 1);
+  provisional.kept_for_unknown.reset();
+  if (shared_.window.awaits_answer(now) && !nsq::ephemeral_name(name_)) {
+    boundary = std::min(boundary, channel_start(false, now) + 1);
+    provisional.kept_for_unknown = shared_.meta->newest_id();
+  }
+  manifest_.unrouted_from = boundary;
+  provisional.start_at(boundary);
 }
 
 bool Topic::delete_topic(Operation& operation, Now now) {
@@ -304,16 +326,17 @@ std::optional<storage::Position> Topic::emptied_through(Operation& operation) {
 }
 
 bool Topic::empty_topic(Operation& operation) {
-  if (operation_running_ || !manifest_.unrouted_from) {  // with a durable Channel nothing changes
+  const bool spared =
+      !provisional.empty() && !operation.takes_letters && !io::planted(shared_.host, "topic_empty_takes_provisional_channels");
+  if (operation_running_ || !manifest_.unrouted_from || spared) {  // with a durable Channel nothing changes
     operation_running_ = false;
     answer(operation, Code::ok);
     return true;
   }
   const std::optional<Position> through = emptied_through(operation);
   if (!through) return false;
-  const Position before = *manifest_.unrouted_from;
-  manifest_.unrouted_from = std::max(before, *through + 1);
-  provisional.follow_boundary(before, *manifest_.unrouted_from);
+  manifest_.unrouted_from = std::max(*manifest_.unrouted_from, *through + 1);
+  if (!io::planted(shared_.host, "purge_spares_provisional_channels")) provisional.start_at(*manifest_.unrouted_from);
   if (memory_ != nullptr) {
     end_opening();
     memory_->drop_unheld(*through);

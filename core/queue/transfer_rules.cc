@@ -13,6 +13,7 @@ tl::expected<Backlog, Outcome> Transfers::source(Now now) {
   if (!found) return found;
   // Positions mean nothing in a Topic that was deleted and created again.
   if (job.source != 0 && job.source != found->topic().owner()) return tl::unexpected(Outcome{Code::topic_not_found, {}});
+  if (job.step != Step::selecting && found->provisional()) return tl::unexpected(Outcome{Code::channel_not_found, {}});
   job.source = found->topic().owner();
   return found;
 }
@@ -22,7 +23,7 @@ Outcome Transfers::refusal(Now now) const {
   if (is(TransferRequest::Kind::purge)) return ambiguity();
   const tl::expected<Backlog, Outcome> channel = Backlog::find(shared_, topics_, request.topic, request.channel, now);
   if (!channel) return channel.error();
-  if (channel->lane() == nullptr) return {Code::channel_not_found, "the Channel is provisional on this Broker; create it first"};
+  if (channel->provisional()) return {Code::channel_not_found, "the Channel was deleted meanwhile"};
   if (channel->topic().expiring()) return {Code::ttl_topic, "a TTL_DISCARD Topic has no dead letters"};
   if (is(TransferRequest::Kind::move)) {
     if (!request.topic.ends_with(shared_.options.dead_letters.suffix)) return {};
@@ -42,7 +43,8 @@ Outcome Transfers::ambiguity() const {
     const std::string channel = target.substr(dot + 1, target.size() - suffix.size() - dot - 1);
     for (const std::string& topic : {target.substr(0, dot), target.substr(0, dot).append(nsq::kEphemeralSuffix)}) {
       const auto found = topics_.find(topic);
-      if (found == topics_.end() || found->second->lane(channel) == nullptr) continue;
+      if (found == topics_.end()) continue;
+      if (found->second->lane(channel) == nullptr && !found->second->provisional.contains(channel)) continue;
       if (topic != request.topic || channel != request.channel)
         return {Code::ambiguous_name, target + " also holds the letters of Topic " + topic + ", Channel " + channel};
     }

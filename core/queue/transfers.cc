@@ -94,6 +94,10 @@ bool Transfers::select(Now now) {
     job.search.reset();
   }
   if (!move && from->next(1) > std::min(job.last, from->log().deliverable())) return end({});
+  if (from->provisional()) return make_ordinary(from->topic(), move ? job.request.channel : job.request.via);
+  if (Topic* target = book_.source_topic(job.request.topic);
+      is(TransferRequest::Kind::redrive) && target != nullptr && target->provisional.contains(job.request.channel))
+    return make_ordinary(*target, job.request.channel);
   if (Outcome refused = refusal(now); !refused.ok()) return end(std::move(refused));
   if (is(TransferRequest::Kind::purge)) return purge(*from);
   if (!fill_batch(*from)) return false;
@@ -107,6 +111,13 @@ bool Transfers::select(Now now) {
   reader_.start(from->topic(), std::exchange(job.batch, {}), UINT32_MAX);
   job.batch_bytes = 0;
   job.step = Step::reading;
+  return true;
+}
+
+// A Channel needs its files before a message can be finished in it, or be meant for it alone.
+bool Transfers::make_ordinary(Topic& topic, const std::string& channel) {
+  ++job_->awaited;
+  topic.operate({.action = Admin::create_channel, .channel = channel, .waiter = kTransferWaiter, .if_provisional = true});
   return true;
 }
 
@@ -134,6 +145,7 @@ bool Transfers::purge(const Backlog& from) {
   operation.action = from.lane() != nullptr ? Admin::empty_channel : Admin::empty_topic;
   if (from.lane() != nullptr) operation.channel = job.request.via;
   operation.waiter = kTransferWaiter;
+  operation.takes_letters = true;
   operation.tail.emplace(job.done.tail, job.last);
   job.removing = from.count_through(job.last);
   job.step = Step::removing;
@@ -174,12 +186,19 @@ void Transfers::finish_in_other_channels(Now now) {
   Copies& copies = *job_->copies;
   Topic* topic = book_.source_topic(job_->request.topic);
   if (topic == nullptr || topic->owner() != copies.topic || topic->log()->deliverable() < copies.positions.last) return;
+  topic->redriven.add(copies.positions);
   copies.addressed = true;
   std::vector<MessageMeta> messages;
   for (Position position = copies.positions.first; position <= copies.positions.last; ++position)
     messages.push_back({.position = position, .id = copies.first_id + (position - copies.positions.first)});
-  for (const auto& [name, lane] : topic->lanes())
-    if (name != job_->request.channel && !lane->removing) finish_in(*lane, messages, now);
+  for (const auto& [name, lane] : topic->lanes()) {
+    if (name == job_->request.channel || lane->channel().is_finished(copies.positions.last)) continue;
+    if (!lane->removing) {
+      finish_in(*lane, messages, now);
+    } else if (!io::planted(shared_.host, "redrive_skips_a_channel_in_creation")) {
+      copies.addressed = false;  // Its files are being written or removed, so it is visited again.
+    }
+  }
 }
 
 // In the relaxed ack modes a publish is answered before it is durable.
@@ -192,6 +211,9 @@ bool Transfers::sync(Now now) {
     shared_.committer.want_barrier(target->disk()->active_log());
     return false;
   }
+  finish_in_other_channels(now);
+  if (!job.copies->addressed) return false;
+  if (job.awaited > 0) return true;
   // If the Channel was deleted meanwhile, the letters stay.
   if (Outcome refused = refusal(now); !refused.ok()) return end(std::move(refused));
   const tl::expected<Backlog, Outcome> from = source(now);
@@ -209,6 +231,7 @@ void Transfers::remove_from(const Backlog& from, Now now) {
   Topic::Operation operation;
   operation.action = Admin::empty_topic;
   operation.waiter = kTransferWaiter;
+  operation.takes_letters = true;
   if (!io::planted(shared_.host, "redrive_empties_newer_letters"))
     operation.tail.emplace(reader_.messages().back().id, reader_.messages().back().position);
   ++job_->awaited;

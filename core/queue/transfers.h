@@ -7,7 +7,8 @@
 //     loses nothing, so a transfer needs no file of its own.
 //  I2 Only messages up to the request's tail are touched. Letters that arrive meanwhile stay.
 //  I3 The copies of a redrive are finished in the Topic's other Channels in the turn in which they become deliverable, before any
-//     delivery. No WAL therefore names a position earlier than a consumer's FIN could.
+//     delivery. No WAL therefore names a position earlier than a consumer's FIN could. Provisional and later Channels
+//     learn of them through redriven_copies.h.
 //  I4 Memory holds one batch: kBatchMessagesMax messages and kBatchBytesMax of bodies, or one message.
 #pragma once
 
@@ -75,6 +76,7 @@ class Transfers {
   // Each returns false when it has to wait.
   bool step(Now now, bool stopping);
   bool select(Now now);
+  bool make_ordinary(Topic& topic, const std::string& channel);
   bool fill_batch(const Backlog& from);
   bool purge(const Backlog& from);
   bool copy(Now now);

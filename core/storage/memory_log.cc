@@ -72,6 +72,17 @@ std::int64_t MemoryLog::oldest_timestamp_after(Position after) const {
 
 std::int64_t MemoryLog::stored_since(Position after) const { return oldest_timestamp_after(after); }
 
+WallTime MemoryLog::first_due(Range positions) const {
+  WallTime first{std::numeric_limits<std::int64_t>::max()};
+  auto at = entries_.lower_bound(positions.first);
+  for (std::size_t looks = 0; looks < kDueLooksMax && at != entries_.end() && at->first <= positions.last; ++looks, ++at) {
+    const MessageMeta& message = at->second.meta;
+    if (message.timestamp_ns >= first.ns) break;
+    first = std::min(first, std::max(WallTime{message.timestamp_ns}, due(message).wall));
+  }
+  return first;
+}
+
 std::uint64_t MemoryLog::stored_after(Position after) const {
   return static_cast<std::uint64_t>(std::distance(entries_.upper_bound(after), entries_.end()));
 }

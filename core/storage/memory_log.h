@@ -63,6 +63,7 @@ class MemoryLog final : public MessageLog {
   bool expired_prefix(Position after, std::int64_t cutoff_ns, std::uint64_t limit, Prefix& out) override;
   std::int64_t oldest_timestamp_after(Position after) const override;
   std::int64_t stored_since(Position after) const override;
+  WallTime first_due(Range positions) const override;
   std::uint64_t stored_after(Position after) const override;
   Slice cached_body(Position position) const override;
   std::vector<Range> maybe_delayed(std::int64_t now_ms) const override;

@@ -13,6 +13,8 @@ namespace rq::storage {
 
 class MessageLog : public MessageView {
  public:
+  static constexpr std::size_t kDueLooksMax = 1'024;  // records that first_due() looks at one by one
+
   virtual ~MessageLog() = default;
 
   // --- watermarks and numbers
@@ -40,6 +42,9 @@ class MessageLog : public MessageView {
   // When the first stored message behind `after` was there for certain: its own timestamp, or that of the last one in its sealed
   // segment; INT64_MAX if there is none. Nothing is read for it.
   virtual std::int64_t stored_since(Position after) const = 0;
+  // A time from which on one of the stored messages in `positions` is due for certain; the end of time if there is none. Nothing
+  // is read for it, so it is later than the first such time where the range begins or ends inside a sealed segment.
+  virtual WallTime first_due(Range positions) const = 0;
   virtual std::uint64_t stored_after(Position after) const = 0;
 
   // The body if it is in memory, or an empty slice.

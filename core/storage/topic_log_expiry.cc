@@ -72,6 +72,40 @@ std::int64_t TopicLog::stored_since(Position after) const {
   return meta.timestamp_ns;
 }
 
+// A message without a delay is available at the time of its publish. Timestamps rise, so nothing behind it is due earlier.
+WallTime TopicLog::first_due(Range positions) const {
+  std::int64_t first_ms = kNever / kMillisecond;
+  const auto note = [&](std::int64_t timestamp_ns, std::int64_t available_ms) {
+    first_ms = std::min(first_ms, std::max(timestamp_ns / kMillisecond, available_ms));
+  };
+  const auto look_at = [&](const SegmentInfo& segment) {
+    const bool whole = positions.first <= segment.first_position && segment.last_position <= positions.last;
+    whole ? note(segment.first_timestamp_ns, segment.min_available_at_ms)
+          : note(segment.last_timestamp_ns, segment.max_available_at_ms);
+  };
+  const auto matters = [&](const SegmentInfo& segment) {
+    return segment.message_count > 0 && segment.first_timestamp_ns / kMillisecond < first_ms &&
+           std::max(positions.first, segment.first_position) <= std::min(positions.last, segment.last_position);
+  };
+  for (std::size_t index = sealed_below(positions.first); index < sealed_.size() && matters(sealed_[index]); ++index)
+    look_at(sealed_[index]);
+  if (matters(active_)) {
+    look_at(active_);
+    const auto record_of = [&](Position position) {
+      const Position ordinal = std::clamp(position, active_.first_position, active_.last_position) - active_.first_position;
+      MessageMeta meta;
+      active_meta(ordinal, meta);
+      return static_cast<std::size_t>(meta.log_index - active_.first_index);
+    };
+    const std::size_t last = record_of(positions.last), first = record_of(positions.first);
+    note(records_[last].timestamp_ns, available_at_ms(last));
+    for (std::size_t at = first; at < std::min(last, first + kDueLooksMax) && records_[at].timestamp_ns / kMillisecond < first_ms;
+         ++at)
+      note(records_[at].timestamp_ns, available_at_ms(at));
+  }
+  return {first_ms * kMillisecond};
+}
+
 std::uint64_t TopicLog::stored_after(Position after) const {
   const auto behind = [after](const SegmentInfo& segment) -> std::uint64_t {
     if (segment.message_count == 0 || segment.last_position <= after) return 0;

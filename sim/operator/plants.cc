@@ -3,6 +3,9 @@
 namespace rq::sim::ops {
 
 const std::vector<Plant>& plants() {
+  constexpr const char* kCtlPlan =
+      "ctl=1 follow=1 console=0 lost=0 child_ms=0 blunder_ms=0 node_ms=0 spec_ms=0 api_ms=0 operator_ms=0 nodes=3 scale_ms=0 "
+      "disk_ms=0 api_trouble=0 crash_ms=100000 safety_ms=180000 publishes=0 http_producers=0 topics=1";
   static const std::vector<Plant> all = {
       {"ignore_the_unready", "a Broker is replaced while another one is not ready",
        "nodes=3 spec_ms=10000 disk_ms=15000 min_brokers=1", 200},
@@ -133,6 +136,12 @@ const std::vector<Plant>& plants() {
        "follow=1 console=0 lost=0 child_ms=0 blunder_ms=0 node_ms=0 spec_ms=0 api_ms=0 operator_ms=0 nodes=3 "
        "scale_ms=0",
        40},
+      {"boundary_ignores_provisional_channels", "deleting the last ordinary Channel discards what provisional ones hold",
+       kCtlPlan, 60},
+      {"topic_empty_takes_provisional_channels", "/topic/empty empties provisional Channels", kCtlPlan, 60},
+      {"new_channel_gets_redriven_copies", "a Channel that becomes ordinary gets the copies of another one's redrive", kCtlPlan,
+       60},
+      {"purge_spares_provisional_channels", "purged letters stay in a provisional Channel", kCtlPlan, 60},
       {"skip_the_hand_over", "a leaving Broker's Channels are not created elsewhere",
        "follow=1 console=0 lost=0 child_ms=0 blunder_ms=0 node_ms=0 spec_ms=0 api_ms=0 operator_ms=0 nodes=3 "
        "min_brokers=1 bootstrap_s=5 bare=0 scale_ms=15000",
