@@ -59,8 +59,11 @@ std::string kernel_release() {
   return ::uname(&system) == 0 ? system.release : "";
 }
 
-std::string syncfs_refusal(BarrierStrategy asked, const std::string& release) {
-  if (asked != BarrierStrategy::syncfs || kernel_reports_syncfs_errors(release.c_str())) return {};
+std::string syncfs_refusal(BarrierStrategy asked, const std::string& release, const FileSystem& volume) {
+  if (asked != BarrierStrategy::syncfs) return {};
+  if (!volume.honours_syncfs)
+    return "storage.barrier is syncfs, and file system type " + volume.name + " is not known to honour it";
+  if (kernel_reports_syncfs_errors(release.c_str())) return {};
   return "storage.barrier is syncfs, and kernel " + (release.empty() ? "(unknown)" : release) + " does not report its errors";
 }
 
@@ -79,11 +82,14 @@ void SyncfsGate::arm() {
   const int fd = ::open(data_path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (fd < 0) return;  // not made yet: asked again at the next open
   decided_ = true;
-  if (strategy_ == BarrierStrategy::automatic && !is_file_system_root(data_path_)) {
+  struct stat facts {};
+  if (::fstat(fd, &facts) != 0 || !file_system_at(data_path_).honours_syncfs ||
+      (strategy_ == BarrierStrategy::automatic && !is_file_system_root(data_path_))) {
     ::close(fd);
     return;
   }
   fd_ = fd;
+  device_ = facts.st_dev;
 }
 
 }  // namespace rq::real

@@ -16,6 +16,7 @@ struct RealDisk::PathJob final : Job {
   void finish() override {
     std::uint64_t value = 0;
     if (call.opened.fd >= 0) {
+      if (call.device && call.mode != io::OpenMode::read) disk.gate_.note_file(*call.device);
       value = static_cast<std::uint64_t>(disk.adopt(call.opened));
       call.opened.fd = -1;
     }

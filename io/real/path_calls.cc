@@ -64,6 +64,7 @@ void open_file(PathCall& call, int flags) {
   if (!call.error) {
     call.opened.fd = fd;
     call.opened.end = static_cast<std::uint64_t>(facts.st_size);
+    if (S_ISREG(facts.st_mode)) call.device = facts.st_dev;
     return;
   }
   if (fd >= 0) ::close(fd);

@@ -1,6 +1,7 @@
 // Calls that name a path: each is one job of its own.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,7 +24,8 @@ struct PathCall {
   std::vector<io::DirEntry>* entries = nullptr;
   io::DiskUsage* usage = nullptr;
   io::Error error{};
-  FileHandle opened{};  // open, lock
+  FileHandle opened{};                    // open, lock
+  std::optional<std::uint64_t> device{};  // of `opened`, if that is a regular file
 };
 
 void execute_path(PathCall& call) noexcept;

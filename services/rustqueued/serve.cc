@@ -73,7 +73,8 @@ void log_start(real::StdoutLog& log, const broker::Config& config, const broker:
             "reason=\"security.tls.required is false, so plaintext clients can connect without a certificate\"");
   }
   if (!names.empty()) log.log(io::Level::warn, "configuration_without_effect", "keys=" + names);
-  const std::string untold = real::syncfs_refusal(strategy_of(config.storage.barrier), real::kernel_release());
+  const std::string untold = real::syncfs_refusal(strategy_of(config.storage.barrier), real::kernel_release(),
+                                                  real::file_system_at(config.storage.data_path));
   if (!untold.empty()) log.log(io::Level::warn, "storage_barrier_fdatasync", fmt::format("reason=\"{}\"", untold));
   const std::string open = broker::open_token_classes(config.security);
   if (!open.empty()) log.log(io::Level::warn, "routes_without_token", "classes=" + open);

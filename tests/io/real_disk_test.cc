@@ -6,6 +6,7 @@
 #include <array>
 #include <csignal>
 #include <cstdlib>
+#include <cstring>
 #include <filesystem>
 
 #include "io/real/errors.h"
@@ -22,7 +23,10 @@ using io::Errc;
 class RealDiskTest : public testing::Test {
  protected:
   RealDiskTest() {
-    root_ = (std::filesystem::temp_directory_path() / "rq_disk_XXXXXX").string();
+    // A container's temporary directory is often on an overlay, where syncfs is never used.
+    const std::string usual = std::filesystem::temp_directory_path();
+    const bool about_syncfs = std::strstr(testing::UnitTest::GetInstance()->current_test_info()->name(), "Syncfs") != nullptr;
+    root_ = (about_syncfs && !real::file_system_at(usual).honours_syncfs ? "/dev/shm" : usual) + "/rq_disk_XXXXXX";
     RQ_CHECK(::mkdtemp(root_.data()) != nullptr);
     start(real::BarrierStrategy::automatic);
   }
@@ -354,12 +358,27 @@ TEST(Barrier, OldKernelsLoseErrorsOfSyncfs) {
 
 TEST(Barrier, OnlySyncfsThatWasAskedForInVainIsWorthAWord) {
   using real::BarrierStrategy;
-  EXPECT_NE(real::syncfs_refusal(BarrierStrategy::syncfs, "5.15.0-91-generic").find("5.15.0-91"), std::string::npos);
-  EXPECT_NE(real::syncfs_refusal(BarrierStrategy::syncfs, ""), "");
-  EXPECT_EQ(real::syncfs_refusal(BarrierStrategy::syncfs, "6.1.0-18-amd64"), "");
-  EXPECT_EQ(real::syncfs_refusal(BarrierStrategy::automatic, "4.19.0"), "");
-  EXPECT_EQ(real::syncfs_refusal(BarrierStrategy::fdatasync, "4.19.0"), "");
+  const real::FileSystem ext4 = real::file_system_of_type(0xef53), fuse = real::file_system_of_type(0x65735546);
+  EXPECT_NE(real::syncfs_refusal(BarrierStrategy::syncfs, "6.1.0", fuse).find("FUSE"), std::string::npos);
+  EXPECT_EQ(real::syncfs_refusal(BarrierStrategy::automatic, "6.1.0", fuse), "");
+  EXPECT_NE(real::syncfs_refusal(BarrierStrategy::syncfs, "5.15.0-91-generic", ext4).find("5.15.0-91"), std::string::npos);
+  EXPECT_NE(real::syncfs_refusal(BarrierStrategy::syncfs, "", ext4), "");
+  EXPECT_EQ(real::syncfs_refusal(BarrierStrategy::syncfs, "6.1.0-18-amd64", ext4), "");
+  EXPECT_EQ(real::syncfs_refusal(BarrierStrategy::automatic, "4.19.0", ext4), "");
+  EXPECT_EQ(real::syncfs_refusal(BarrierStrategy::fdatasync, "4.19.0", ext4), "");
   EXPECT_NE(real::kernel_release(), "");
+}
+
+TEST(Barrier, OnlyKnownFileSystemsAreTrustedWithSyncfs) {
+  constexpr std::uint32_t kExt4 = 0xef53, kXfs = 0x58465342, kBtrfs = 0x9123683e, kZfs = 0x2fc12fc1;
+  constexpr std::uint32_t kFuse = 0x65735546, kSmb = 0xfe534d42, kNfs = 0x6969, kOverlay = 0x794c7630;
+  for (const std::uint32_t type : {kExt4, kXfs, kBtrfs, kZfs, kFuse, kSmb, kNfs, kOverlay}) {
+    const real::FileSystem volume = real::file_system_of_type(type);
+    EXPECT_EQ(volume.honours_syncfs, type == kExt4 || type == kXfs || type == kBtrfs) << volume.name;
+    EXPECT_EQ(volume.copies_on_write, type == kBtrfs || type == kZfs) << volume.name;
+  }
+  EXPECT_EQ(real::file_system_at("/proc/not/made/yet/").name, "0x9fa0");
+  EXPECT_EQ(real::file_system_at("not-made-yet").name, real::file_system_at(".").name);
 }
 
 // 36 is a disk, 41 the volume of a container: a directory of the host's file system, mounted by itself.
