@@ -116,7 +116,6 @@ Failure storage_rules(const Config& c) {
   if (Failure failure = first_of({
           at_least("storage.entry_cache_bytes", s.entry_cache_bytes, 1),
           at_least("storage.message_index_cache_bytes", s.message_index_cache_bytes, kIndexCacheBytesMin),
-          at_least("queue.max_delivery_attempts", c.queue.max_delivery_attempts, 1),
           suffix_rule(c),
           at_least("storage.max_segment_bytes", s.max_segment_bytes, c.limits.max_body_bytes + 64),
           between("storage.feature_level", s.feature_level, 1, kWriterLevelMax),

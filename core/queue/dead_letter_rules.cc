@@ -7,7 +7,7 @@ namespace rq::queue {
 
 DeadLetterCause dead_letter_cause(const DeadLetterSettings& settings, std::string_view topic, std::uint16_t attempts,
                                   std::int64_t timestamp_ns, WallTime now) {
-  const bool many = attempts >= settings.max_delivery_attempts;
+  const bool many = settings.max_delivery_attempts > 0 && attempts >= settings.max_delivery_attempts;
   bool old = false;
   if (settings.message_retention_seconds > 0) {
     const std::int64_t age_ns = now.ns - timestamp_ns;

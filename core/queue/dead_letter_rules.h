@@ -11,7 +11,7 @@
 namespace rq::queue {
 
 struct DeadLetterSettings {
-  std::uint64_t max_delivery_attempts = 16;     // 1..65535; a client sees at most one less
+  std::uint64_t max_delivery_attempts = 16;     // a client sees at most one less; 0 = attempts are no reason
   std::uint64_t message_retention_seconds = 0;  // 0 = age is no reason
   std::string suffix = ".DLQ";                  // 1..16 bytes of a name, without '#'
 };
