@@ -7,10 +7,12 @@
 #include "core/base/json_writer.h"
 #include "core/broker/http_admin.h"
 #include "core/broker/http_api.h"
+#include "core/broker/http_arguments.h"
 #include "core/broker/http_publish.h"
 #include "core/broker/json_body.h"
 #include "core/broker/live_handshake.h"
 #include "core/broker/native_json.h"
+#include "core/wire/narrowing.h"
 #include "core/ws/handshake.h"
 
 namespace rq::broker {
@@ -219,6 +221,10 @@ void HttpApi::act_managed(Exchange& exchange) {
                     server_.request(exchange.id).header("Content-Type"), body.bytes());
   if (parsed.refusal) return respond(exchange, std::move(*parsed.refusal));
   const queue::ManagedRequest& request = parsed.value;
+  if (const auto query = http::Query::parse(exchange.routed->target.query); query && is_destructive(request)) {
+    if (const auto argument = narrowing_argument(*query, {}))
+      return respond(exchange, http::error_response(400, "E_BAD_ARGUMENT", wire::narrowing_refusal(*argument)));
+  }
   exchange.operation = request.on_channel ? request.topic + "/" + request.channel : request.topic;
   Waiter waiter;
   if (request.action == queue::ManagedAction::remove)

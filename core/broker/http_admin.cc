@@ -4,8 +4,10 @@
 #include "core/base/host_port.h"
 #include "core/base/json_reader.h"
 #include "core/base/json_writer.h"
+#include "core/broker/http_arguments.h"
 #include "core/broker/http_options.h"
 #include "core/nsq/names.h"
+#include "core/wire/narrowing.h"
 
 namespace rq::broker {
 namespace {
@@ -55,6 +57,22 @@ AdminParse parse_channel(AdminParse out, const http::Query& query, const queue::
 
 bool on_channel(queue::Admin action) { return action >= queue::Admin::create_channel; }
 
+// Other arguments are ignored, as nsqd ignores them.
+std::optional<std::string_view> unimplemented_argument(queue::Admin action, const http::Query& query) {
+  switch (action) {
+    case queue::Admin::delete_topic:
+      return narrowing_argument(query, {});
+    case queue::Admin::empty_topic:
+      return narrowing_argument(query, {"tail"});
+    case queue::Admin::delete_channel:
+      return narrowing_argument(query, {"channel", "if_tail"});
+    case queue::Admin::empty_channel:
+      return narrowing_argument(query, {"channel", "tail"});
+    default:
+      return std::nullopt;
+  }
+}
+
 // A list of "host:port".
 class Addresses final : public JsonTarget {
  public:
@@ -96,6 +114,8 @@ AdminParse parse_admin(Route route, std::string_view text, const queue::Engine& 
   if (!query) return admin_refused(400, "INVALID_REQUEST");
   AdminParse out;
   out.action = admin_action(route).value();
+  if (const auto argument = unimplemented_argument(out.action, *query))
+    return {http::error_response(400, "E_BAD_ARGUMENT", wire::narrowing_refusal(*argument)), {}, {}, {}};
   const bool empties = out.action == queue::Admin::empty_topic || out.action == queue::Admin::empty_channel;
   const std::string key = empties ? "tail" : "if_tail";
   if (const std::string* text_of_tail = query->find(key);

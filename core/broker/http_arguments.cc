@@ -2,12 +2,14 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <initializer_list>
 #include <utility>
 
 #include "core/base/hex.h"
 #include "core/base/text.h"
 #include "core/nsq/names.h"
+#include "core/wire/narrowing.h"
 
 namespace rq::broker {
 namespace {
@@ -57,6 +59,18 @@ class Arguments {
     return std::nullopt;
   }
 
+  // For a destructive route. Any other argument, or a second value of one, may be meant to spare some messages.
+  void take_only(std::initializer_list<std::string_view> keys) {
+    if (const auto narrowing = narrowing_argument(query_, keys)) refuse("E_BAD_ARGUMENT", wire::narrowing_refusal(*narrowing));
+    std::size_t known = 0;
+    std::string names;
+    for (const std::string_view key : keys) {
+      if (query_.find(key) != nullptr) ++known;
+      names.append(names.empty() ? "" : ", ").append(key);
+    }
+    if (known < query_.size()) refuse("E_BAD_ARGUMENT", fmt::format("this route takes only {}, each at most once", names));
+  }
+
   void refuse(std::string_view code, std::string_view detail = {}) {
     if (!refusal_) refusal_ = http::error_response(400, code, detail);
   }
@@ -79,6 +93,21 @@ class Arguments {
 };
 
 }  // namespace
+
+std::optional<std::string_view> narrowing_argument(const http::Query& query,
+                                                   std::initializer_list<std::string_view> implemented) {
+  for (const std::string_view key : wire::kNarrowingArguments) {
+    const std::string* value = query.find(key);
+    if (value != nullptr && !value->empty() && std::ranges::find(implemented, key) == implemented.end()) return key;
+  }
+  return std::nullopt;
+}
+
+std::optional<http::Response> refuse_arguments_in_body(std::string_view body) {
+  body = trimmed(body, " \t\r\n");
+  if (body.empty() || body == "{}" || body == "null") return std::nullopt;
+  return http::error_response(400, "E_BAD_ARGUMENT", "this route takes its arguments in the query, and no body");
+}
 
 tl::expected<queue::PeekRequest, http::Response> parse_peek(Route route, std::string_view query) {
   using Scope = queue::PeekRequest::Scope;
@@ -120,6 +149,9 @@ tl::expected<queue::TransferRequest, http::Response> parse_transfer(Route route,
     request.tail = arguments.id("tail");
   }
   if (request.kind == Kind::redrive) request.limit = arguments.number("limit", 1, kRedriveMessagesMax, request.limit);
+  if (request.kind == Kind::redrive) arguments.take_only({"topic", "channel", "via", "tail", "limit"});
+  if (request.kind == Kind::purge) arguments.take_only({"topic", "channel", "via", "tail"});
+  if (request.kind == Kind::move) arguments.take_only({"topic", "channel", "id"});
   return arguments.result(std::move(request));
 }
 
@@ -134,6 +166,7 @@ tl::expected<PolicyRequest, http::Response> parse_policy(std::string_view query)
     arguments.refuse("E_BAD_TOPIC_POLICY",
                      "message_ttl_seconds must be 1 to 9223372036 for TTL_DISCARD, and absent for RELIABLE");
   request.create = arguments.choice<bool>("create", {{"true", true}, {"false", false}}).value_or(false);
+  arguments.take_only({"topic", "delivery_mode", "message_ttl_seconds", "create"});
   return arguments.result(std::move(request));
 }
 

@@ -1,6 +1,8 @@
 // The queries of the routes for peek, dead letters and a Topic's policy, checked before the engine is asked.
 #pragma once
 
+#include <initializer_list>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <tl/expected.hpp>
@@ -17,6 +19,11 @@ struct PolicyRequest {
   queue::DeliveryPolicy policy;
   bool create = false;
 };
+
+// The first argument that would narrow a destructive route and is not among those that it implements. An empty one names nothing.
+std::optional<std::string_view> narrowing_argument(const http::Query& query, std::initializer_list<std::string_view> implemented);
+// For a redrive and a purge, which would ignore what `curl -d id=ID` sends.
+std::optional<http::Response> refuse_arguments_in_body(std::string_view body);
 
 // The error is the refusal.
 tl::expected<queue::PeekRequest, http::Response> parse_peek(Route route, std::string_view query);

@@ -54,6 +54,10 @@ void HttpApi::act_transfer(Exchange& exchange) {
   const Route route = exchange.routed->route;
   auto request = parse_transfer(route, exchange.routed->target.query);
   if (!request) return respond(exchange, std::move(request.error()));
+  if (takes_body(route)) {
+    const Slice body = server_.body(exchange.id);
+    if (auto refusal = refuse_arguments_in_body(text_of(body.bytes()))) return respond(exchange, std::move(*refusal));
+  }
   // A draining Broker takes no new messages, but its own letters must have a way out: they would keep it from becoming empty.
   if (route != Route::letters_purge && env_.gates.disk_pressure)
     return respond(exchange, http::error_response(429, "E_THROTTLED", "disk pressure"));

@@ -211,7 +211,9 @@ bool is_management(Route route) {
 bool is_lookup(Route route) {
   return route == Route::lookup || route == Route::topics || route == Route::channels || route == Route::nodes;
 }
-bool is_json(Route route) { return is_management(route) || route == Route::drain_post; }
+bool is_json(Route route) {
+  return is_management(route) || route == Route::drain_post || route == Route::letters_redrive || route == Route::letters_purge;
+}
 bool takes_body(Route route) { return is_publish(route) || is_json(route) || route == Route::config_put; }
 bool serves_while_opening(Route route) { return route == Route::ping || route == Route::health; }
 

@@ -81,7 +81,7 @@ bool serves_while_opening(Route route);
 bool is_probe(Route route);
 bool is_publish(Route route);
 bool is_lookup(Route route);      // /lookup and its kin
-bool is_json(Route route);        // takes a JSON body
+bool is_json(Route route);        // takes a JSON body, if only an empty one
 bool is_management(Route route);  // exists only with security.console_management_enabled
 TokenClass token_class(Route route);
 // The administration action of a /topic/... or /channel/... route.

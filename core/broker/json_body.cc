@@ -7,6 +7,7 @@
 #include "core/base/hex.h"
 #include "core/base/json_reader.h"
 #include "core/base/text.h"
+#include "core/wire/narrowing.h"
 
 namespace rq::broker {
 namespace {
@@ -184,7 +185,38 @@ class ChannelFences final : public JsonTarget {
   Element element_;
 };
 
+// Finds a member that would narrow a destructive action and that the action does not implement. Null and "" name nothing.
+class NarrowingMember final : public JsonTarget {
+ public:
+  explicit NarrowingMember(const queue::ManagedRequest& request) : request_(request) {}
+  const char* on_object_begin() override { return nullptr; }
+  const char* on_key(std::string_view key, JsonTarget*& target) override {
+    const bool implemented =
+        (key == "channel" && request_.on_channel) || (key == "tail" && request_.action == queue::ManagedAction::empty);
+    if (implemented || std::ranges::find(wire::kNarrowingArguments, key) == wire::kNarrowingArguments.end()) return nullptr;
+    last_ = key;
+    target = &nothing_;
+    return nullptr;
+  }
+  std::optional<std::string> in(ConstBuf body) { return read_json(body, *this) ? std::optional(last_) : std::nullopt; }
+
+ private:
+  struct Nothing final : JsonTarget {
+    const char* on_null() override { return nullptr; }
+    const char* on_text(std::string_view value) override { return value.empty() ? nullptr : kType; }
+  };
+  const queue::ManagedRequest& request_;
+  Nothing nothing_;
+  std::string last_;
+};
+
 }  // namespace
+
+bool is_destructive(const queue::ManagedRequest& request) {
+  using queue::ManagedAction;
+  return request.action == ManagedAction::empty || request.action == ManagedAction::remove ||
+         request.action == ManagedAction::tombstone || (request.policy && request.policy->ttl_discard);
+}
 
 http::Response json_body_too_long() { return bad_body(413, "at most 2 MiB"); }
 
@@ -232,6 +264,8 @@ JsonBody<queue::ManagedRequest> parse_managed(bool on_channel, std::string_view 
   if (!out.refusal && !take_policy(policy, request.policy)) out.refusal = bad_body(422, "delivery_mode: RELIABLE or TTL_DISCARD");
   if (tail) request.tail = parse_hex16(*tail);
   if (!out.refusal && tail && !request.tail) out.refusal = bad_body(422, "tail: 16 lowercase hexadecimal digits");
+  if (out.refusal || !is_destructive(request)) return out;
+  if (const auto member = NarrowingMember(request).in(body)) out.refusal = bad_body(422, wire::narrowing_refusal(*member));
   return out;
 }
 

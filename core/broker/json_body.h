@@ -33,4 +33,7 @@ JsonBody<queue::ManagedRequest> parse_managed(bool on_channel, std::string_view 
                                               ConstBuf body);
 JsonBody<queue::FenceSnapshot> parse_fences(std::string_view content_type, ConstBuf body);
 
+// It discards messages, now or later, or blocks a name.
+bool is_destructive(const queue::ManagedRequest& request);
+
 }  // namespace rq::broker

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "core/nsq/names.h"
+#include "core/wire/narrowing.h"
 
 namespace rq::manage {
 namespace {
@@ -103,6 +104,8 @@ tl::expected<ChangeRequest, Refusal> read_change_request(const Json& from) {
       return tl::unexpected(
           Refusal{409, "E_EPHEMERAL_UNMANAGED", "an ephemeral Channel comes and goes with its consumers: nobody manages it"});
   }
+  for (const std::string_view key : wire::kNarrowingArguments)
+    if (key != "channel" && member(from, {key}) != nullptr) return bad("E_BAD_ARGUMENT", wire::narrowing_refusal(key));
   if (auto read = read_policy(from, request); !read) return tl::unexpected(std::move(read.error()));
   return request;
 }

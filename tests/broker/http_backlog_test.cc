@@ -295,5 +295,44 @@ TEST(HttpDeadLetters, AMoveTakesOneMessageInAnyStateAndFreesItsConsumer) {
   EXPECT_EQ(s.column("/v1/peek?topic=t&channel=other").size(), 3u);
 }
 
+TEST(HttpBacklog, ADestructiveRouteRefusesAnArgumentThatWouldNarrowIt) {
+  OnCall s;
+  s.create("t", {"c"});
+  s.publish("t", {"a", "b"});
+  s.publish("t.c.DLQ", {"x", "y"});
+  const std::string id = "&id=" + s.column("/v1/dead-letters?topic=t&channel=c", "id").at(0);
+  const std::string tail = std::string(s.object("GET", "/v1/stats").at("tail").as_string());
+  const std::string purge = "/v1/dead-letters/purge?topic=t&channel=c", redrive = "/v1/dead-letters/redrive?topic=t&channel=c";
+  for (const std::string& target :
+       Texts{purge + id, purge + "&id=", purge + "&limit=1", purge + "&ID=1", purge + "&tail=" + tail + "&tail=0000000000000001",
+             redrive + id, redrive + "&from=2", "/v1/dead-letters/move?topic=t&channel=c&state=deferred" + id,
+             "/channel/empty?topic=t&channel=c" + id, "/channel/empty?topic=t&channel=c&state=deferred",
+             "/channel/empty?topic=t&channel=c&if_tail=" + tail, "/channel/delete?topic=t&channel=c&tail=" + tail,
+             "/topic/empty?topic=t.c.DLQ&limit=1", "/topic/empty?topic=t.c.DLQ&channel=c", "/topic/delete?topic=t&channel=c",
+             "/topic/delete?topic=t&if_tail=" + tail, "/topic/delete?topic=t&dry_run=true",
+             "/v1/topics/policy?topic=t&channel=c&delivery_mode=TTL_DISCARD&message_ttl_seconds=1"})
+    EXPECT_EQ(s.post(target), "400 E_BAD_ARGUMENT") << target;
+  for (const std::string& target : {purge, redrive})
+    EXPECT_EQ(result_of(s.h.http("POST", target, id.substr(1), {{"Authorization", "Bearer admin"}})), "400 E_BAD_ARGUMENT");
+  EXPECT_EQ(s.column("/v1/peek?topic=t&channel=c").size(), 2u);
+  EXPECT_EQ(s.column("/v1/dead-letters?topic=t&channel=c").size(), 2u);
+
+  EXPECT_EQ(s.h.http("POST", purge, "{}", {{"Authorization", "Bearer admin"}}).status, 200);
+  EXPECT_EQ(s.post("/topic/delete?topic=t&channel=&node=host:4151&x=y"), "200") << "as with nsqd";
+}
+
+TEST(HttpBacklog, WithoutALimitOnAttemptsNoMessageBecomesADeadLetter) {
+  BrokerHarness h(1, [](broker::Config& config) { config.queue.max_delivery_attempts = 0; });
+  ASSERT_TRUE(h.start());
+  Client& consumer = h.consumer("t", "c", 1);
+  EXPECT_EQ(h.publish("t", "m"), "OK");
+  for (int attempt = 1; attempt <= 20; ++attempt) {
+    const auto message = consumer.message(1'000);
+    ASSERT_TRUE(message) << attempt;
+    consumer.send("REQ " + message->id + " 0\n");
+  }
+  EXPECT_EQ(h.http("GET", "/topics").body.find("DLQ"), std::string::npos);
+}
+
 }  // namespace
 }  // namespace rq::sim

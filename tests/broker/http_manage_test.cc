@@ -312,5 +312,26 @@ TEST(HttpManage, OnlyADeletionTakesANameOffTheLookupServers) {
   EXPECT_TRUE(server.names().contains("t"));
 }
 
+TEST(HttpManage, ADestructiveActionRefusesAMemberThatWouldNarrowIt) {
+  Managed m(71);
+  ASSERT_EQ(m.manage("topics/create", 1, R"("topic":"t")").status, 200);
+  ASSERT_EQ(m.manage("channels/create", 2, R"("topic":"t","channel":"c")").status, 200);
+  EXPECT_EQ(m.h.publish("t", "kept"), "OK");
+  const std::string topic = R"("topic":"t","tombstone_until_ms":)" + m.deadline(kHourMs), channel = topic + R"(,"channel":"c")";
+  const std::pair<std::string, std::string> requests[] = {
+      {"topics/empty", channel},
+      {"topics/delete", channel},
+      {"topics/tombstone", channel},
+      {"topics/configure", channel + R"(,"delivery_mode":"TTL_DISCARD","message_ttl_seconds":1)"},
+      {"channels/empty", channel + R"(,"limit":1)"},
+      {"channels/empty", channel + R"(,"ids":["0001000000000001"])"},
+      {"channels/delete", channel + R"(,"tail":"0001000000000001")"},
+  };
+  for (const auto& [path, fields] : requests) EXPECT_EQ(result_of(m.manage(path, 3, fields)), "422 E_BAD_BODY") << path << fields;
+  EXPECT_EQ(result_of(m.manage("topics/empty?channel=c", 3, topic)), "400 E_BAD_ARGUMENT");
+  EXPECT_EQ(drain(m.h, "t", "c"), std::vector<std::string>{"kept"});
+  EXPECT_EQ(m.manage("topics/delete", 3, topic + R"(,"channel":null,"comment":"unknown")").status, 200);
+}
+
 }  // namespace
 }  // namespace rq::sim

@@ -52,6 +52,7 @@ TEST(ChangeRequests, APolicyIsWholeAndBelongsToATopicThatIsMadeOrConfigured) {
       {R"("kind":"channel","action":"delete","topic":"t","channel":null)", "E_BAD_CHANNEL"},
       {R"("kind":"channel","action":"delete","topic":"t","channel":"")", "E_BAD_CHANNEL"},
       {R"("kind":"channel","action":"delete","topic":"t","channel":"c#ephemeral")", "E_EPHEMERAL_UNMANAGED"},
+      {R"("kind":"channel","action":"empty","topic":"t","channel":"c","limit":1)", "E_BAD_ARGUMENT"},
       {R"("kind":"topic","action":"delete")", "E_BAD_BODY"},
   };
   for (const auto& row : rows) EXPECT_EQ(refusal_of_request(row.members), row.code) << row.members;
