@@ -81,8 +81,10 @@ void Opener::Impl::take_older_format() {
     return refuse(paths_.in_root(work_[work_at_]), std::nullopt,
                   "exists without FORMAT: this directory has an older format or has lost its FORMAT");
   if (op_.error.code != io::Errc::not_found) return refuse(paths_.in_root(work_[work_at_]), std::nullopt, describe(op_.error));
-  if (++work_at_ == work_.size()) return enter(Phase::compatibility);
-  host_.disk.stat(op_, paths_.in_root(work_[work_at_]), true, stat_);
+  if (++work_at_ < work_.size()) return host_.disk.stat(op_, paths_.in_root(work_[work_at_]), true, stat_);
+  // A Broker would start here, with no messages. That must not pass for a usable copy.
+  if (options_.read_only) return refuse(paths_.format(), std::nullopt, "missing: this is not the data directory of a Broker");
+  enter(Phase::compatibility);
 }
 
 void Opener::Impl::take_compatibility() {

@@ -52,12 +52,10 @@ bool Salvage::step() {
       return false;
     case State::unmarked:
       if (op_.error) return give_up(paths_.lock() + ": " + describe(op_.error));
-      // broker.meta first: it says whether this is a directory of this format when FORMAT does not.
-      files_ = {{RootFile::broker_meta, paths_.broker_meta()},
-                {RootFile::format, paths_.format()},
-                {RootFile::compatibility, paths_.compatibility()},
-                {RootFile::fences, paths_.fences()},
-                {RootFile::operations, paths_.operations()}};
+      // The first look at broker.meta repairs nothing: it says whether this is a directory of this format when FORMAT does not.
+      files_ = {{RootFile::broker_meta, paths_.broker_meta()}, {RootFile::format, paths_.format()},
+                {RootFile::broker_meta, paths_.broker_meta()}, {RootFile::compatibility, paths_.compatibility()},
+                {RootFile::fences, paths_.fences()},           {RootFile::operations, paths_.operations()}};
       state_ = State::list_outbox;
       entries_.clear();
       host_.disk.list(op_, paths_.outbox(), entries_);
@@ -104,9 +102,7 @@ void Salvage::note_taken(const std::string& dir) {
 // A path mistyped costs nothing, not even a lock file.
 bool Salvage::take_root_list() {
   if (op_.error) return give_up(paths_.root() + ": " + describe(op_.error));
-  const auto known = [](const io::DirEntry& entry) {
-    return entry.name == "FORMAT" || entry.name == "broker.meta" || entry.name == "topics";
-  };
+  const auto known = [](const io::DirEntry& entry) { return entry.name == "FORMAT" || entry.name == "broker.meta"; };
   if (std::none_of(entries_.begin(), entries_.end(), known)) return give_up(paths_.root() + ": no data directory: left alone");
   note_taken(paths_.root());
   state_ = State::lock;
@@ -176,8 +172,8 @@ bool Salvage::take_file() {
   std::string defect;
   if (missing && kind == RootFile::format) defect = "missing";
   if (!missing) defect = root_defect();
-  ++file_at_;
-  if (defect.empty()) return read_next();
+  const bool first_look = file_at_++ == 0;
+  if (defect.empty() || first_look) return read_next();
   if (kind == RootFile::format && !meta_good_)
     return give_up(paths_.relative(path) + ": " + defect + "; broker.meta does not say either that this is format 7: left alone");
   static constexpr const char* kLost[] = {

@@ -1,6 +1,7 @@
 // Opening: lock, FORMAT, COMPATIBILITY, broker.meta and what lies beside the Topics.
 #include <gtest/gtest.h>
 
+#include "core/storage/foreign_data.h"
 #include "core/storage/outbox.h"
 #include "tests/storage/directory.h"
 
@@ -83,6 +84,35 @@ TEST(Opening, S_06_WithoutFormatStrangersDoNotMatter) {
   EXPECT_EQ(machine.content(kPaths.compatibility()), encode_compatibility({1, 1, 9}));
   EXPECT_EQ(machine.content(kPaths.format()), encode_format());
   EXPECT_FALSE(machine.disk.exists(kPaths.format_temporary()));
+}
+
+TEST(Opening, VerifyApprovesNoFolderThatIsNoDataDirectory) {
+  for (const char* name : {"lost+found/x", "data/FORMAT", "nsqd.dat", ".rustqueue.lock"}) {
+    Machine machine;
+    machine.put(kPaths.in_root(name), "");
+    const Opened verified = machine.verify();
+    ASSERT_FALSE(verified.ok()) << name;
+    EXPECT_EQ(verified.faults[0].message(), "FORMAT: missing: this is not the data directory of a Broker");
+  }
+}
+
+TEST(Opening, VerifyApprovesNoCopyThatLeftTheDirectoriesOut) {
+  Machine machine;
+  put_root(machine);
+  const Opened verified = machine.verify();
+  ASSERT_FALSE(verified.ok());
+  EXPECT_EQ(verified.faults[0].file, "topics");
+  machine.put(kPaths.broker_meta(), encode_broker_meta({1, 1, 2}));
+  EXPECT_TRUE(machine.verify().ok()) << "it never had a message";
+}
+
+TEST(Opening, TheFilesOfNsqdAreRecognisedUnlessABrokerUsesTheDirectory) {
+  using Names = std::vector<std::string>;
+  for (const std::string name : {"nsqd.dat", "nsqd.742.dat", "t.diskqueue.meta.dat", "t:c.diskqueue.000000.dat"}) {
+    EXPECT_EQ(nsqd_file(Names{"lost+found", name}), name);
+    EXPECT_FALSE(nsqd_file(Names{name, "FORMAT"}));
+  }
+  EXPECT_FALSE(nsqd_file(Names{"nsqd.cfg", "other.dat", ".rustqueue.lock"}));
 }
 
 TEST(Opening, S_07_AnotherFormatIsRefused) {

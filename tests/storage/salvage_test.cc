@@ -182,8 +182,18 @@ TEST(Salvage, ADirectoryOfAnotherFormatIsLeftAlone) {
   put_log(machine);
   machine.put(kPaths.format(), "{\"version\":6}");
   machine.put(kPaths.broker_meta(), R"({"format":6,"node_id":1})");
+  const std::string before = machine.snapshot();
   EXPECT_FALSE(salvage(machine).ok);
-  EXPECT_EQ(machine.content(kPaths.format()), "{\"version\":6}");
+  EXPECT_EQ(machine.snapshot(), before);
+}
+
+TEST(Salvage, AFolderThatIsNoDataDirectoryGetsNotEvenALockFile) {
+  for (const char* name : {"topics/notes.txt", "nsqd.dat", "data/FORMAT"}) {
+    Machine machine;
+    machine.put(kPaths.in_root(name), "text");
+    EXPECT_EQ(salvage(machine).report, "FAILED: /data: no data directory: left alone\n");
+    EXPECT_EQ(machine.disk.files().size(), 1u) << name;
+  }
 }
 
 TEST(Salvage, WhatCannotBeRepairedIsSaidOnce) {
