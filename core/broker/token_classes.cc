@@ -51,18 +51,19 @@ void TokenClasses::on_step(io::Op&) {
 void TokenClasses::tell(const Source& source) {
   const io::TokenFile& file = *source.file;
   if (rounds_ == 0) {
-    if (!file.token() && failure_.empty()) failure_ = "token file " + file.path() + " cannot be read or is empty";
+    if (!file.token() && failure_.empty()) failure_ = "token file " + file.path() + " " + file.defect();
     return;
   }
   const std::string scope = std::string("scope=").append(source.scope);
   if (file.change() == io::TokenFile::Change::renewed) host_.log.log(io::Level::info, "token_reloaded", scope);
   if (file.change() == io::TokenFile::Change::lost)
-    host_.log.log(io::Level::warn, "token_unavailable", scope + " file=\"" + file.path() + '"');
+    host_.log.log(io::Level::warn, "token_unavailable", scope + " file=\"" + file.path() + "\" reason=\"" + file.defect() + '"');
 }
 
 TokenClasses::Verdict TokenClasses::check(TokenClass wanted, std::string_view authorization, std::string_view header,
                                           Instant now) {
-  const std::string_view presented = http::bearer_token(authorization).value_or(header);
+  // A script or an older program sends the content of the file as it is.
+  const std::string_view presented = io::without_byte_order_mark(http::bearer_token(authorization).value_or(header));
   const auto one = [&](std::size_t which) {
     const std::optional<io::TokenFile>& file = sources_[which].file;
     if (!file) return Verdict::ok;

@@ -125,7 +125,7 @@ void Console::on_token_step(io::Op&) {
 
 // Without its token no Broker is asked: each would refuse, and count that.
 void Console::begin_polls(Now now) {
-  if (token_ && !token_->token()) return draw(now, fmt::format("the token file {} cannot be read or is empty", token_->path()));
+  if (token_ && !token_->token()) return draw(now, fmt::format("the token file {} {}", token_->path(), token_->defect()));
   step_ = Step::polling;
   const manage::Fences* fences = nullptr;
   if (management_) {

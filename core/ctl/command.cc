@@ -11,6 +11,7 @@
 #include "core/ctl/brokers.h"
 #include "core/ctl/size.h"
 #include "core/ctl/table.h"
+#include "core/io/token_file.h"
 #include "core/nsq/names.h"
 
 namespace rq::ctl {
@@ -69,9 +70,8 @@ std::optional<std::string> read_broker_address(std::string_view text) {
 }
 
 std::optional<std::string> read_token(std::string_view text) {
-  text = trimmed(text, kBlanks);
-  const bool sendable = std::ranges::all_of(text, [](char c) { return static_cast<unsigned char>(c) >= ' ' && c != '\x7f'; });
-  return sendable && !text.empty() ? std::optional(std::string(text)) : std::nullopt;
+  const auto token = io::parse_token(text);
+  return token ? std::optional(std::string(*token)) : std::nullopt;
 }
 
 std::string shell_word(std::string_view text) {

@@ -108,7 +108,8 @@ void Discovery::begin_polls() {
   if (lost != token_lost_) {
     token_lost_ = lost;
     if (lost) {
-      host_.log.log(io::Level::warn, "token_unavailable", fmt::format("file=\"{}\"", current.path()));
+      host_.log.log(io::Level::warn, "token_unavailable",
+                    fmt::format("file=\"{}\" reason=\"{}\"", current.path(), current.defect()));
     } else {
       host_.log.log(io::Level::info, "token_read", fmt::format("file=\"{}\"", current.path()));
     }

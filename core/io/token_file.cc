@@ -1,5 +1,7 @@
 #include "core/io/token_file.h"
 
+#include <algorithm>
+
 #include "core/base/text.h"
 
 namespace rq::io {
@@ -12,10 +14,28 @@ bool same_token(std::string_view a, std::string_view b) {
   return difference == 0;
 }
 
+std::string_view without_byte_order_mark(std::string_view text) {
+  constexpr std::string_view kMark = "\xef\xbb\xbf";
+  return text.starts_with(kMark) ? text.substr(kMark.size()) : text;
+}
+
+tl::expected<std::string_view, const char*> parse_token(std::string_view content) {
+  using Defect = tl::unexpected<const char*>;
+  if (content.starts_with("\xff\xfe") || content.starts_with("\xfe\xff")) return Defect("is UTF-16; save it as UTF-8");
+  const std::string_view token = trimmed(without_byte_order_mark(content), " \t\r\n\v\f");
+  if (token.empty()) return Defect("cannot be read or is empty");
+  if (token.find_first_of("\r\n") != std::string_view::npos) return Defect("has a second line; it must hold only the token");
+  const auto is_control = [](char c) { return (static_cast<unsigned char>(c) < ' ' && c != '\t') || c == '\x7f'; };
+  if (std::ranges::any_of(token, is_control)) return Defect("has a control character, which no HTTP header can carry");
+  return token;
+}
+
 bool TokenFile::poll(DiskCall call) {
   if (!file_.poll(call)) return false;
   const bool read = file_.result() == FileRead::Result::ok;
-  const std::string_view text = read ? trimmed(file_.content(), " \t\r\n\v\f") : std::string_view();
+  const auto parsed = parse_token(read ? std::string_view(file_.content()) : std::string_view());
+  const std::string_view text = parsed.value_or(std::string_view());
+  defect_ = parsed ? "" : file_.result() == FileRead::Result::too_large ? "is larger than 64 KiB" : parsed.error();
   if (text == (token_ ? std::string_view(*token_) : std::string_view())) {
     change_ = Change::none;
   } else if (text.empty()) {

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <tl/expected.hpp>
 
 #include "core/base/time.h"
 #include "core/io/file_read.h"
@@ -15,6 +16,11 @@
 namespace rq::io {
 
 bool same_token(std::string_view a, std::string_view b);
+
+// Editors on Windows put a byte order mark before UTF-8 text.
+std::string_view without_byte_order_mark(std::string_view text);
+// The token in the content of a file, without the blanks around it. The error is a literal that completes "token file PATH".
+tl::expected<std::string_view, const char*> parse_token(std::string_view content);
 
 class TokenFile {
  public:
@@ -29,12 +35,14 @@ class TokenFile {
 
   const std::string& path() const { return path_; }
   const std::optional<std::string>& token() const { return token_; }  // without blanks around it; none of a file without one
+  const char* defect() const { return defect_; }                      // why there is none, in the words of parse_token()
   Change change() const { return change_; }                           // by the latest reading
 
  private:
   std::string path_;
   FileRead file_;
   std::optional<std::string> token_;
+  const char* defect_ = "has not been read";
   Change change_ = Change::none;
 };
 

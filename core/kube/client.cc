@@ -143,7 +143,7 @@ void Client::go_on(std::uint32_t slot, Now now) {
   }
   waiting_.remove(slot);
   if (token_.empty() && !config_.token_file.empty()) {
-    task.refuse({.kind = Failure::Kind::denied, .message = "token file " + config_.token_file + " cannot be read or is empty"});
+    task.refuse({.kind = Failure::Kind::denied, .message = "token file " + config_.token_file + " " + token_file_.defect()});
     return look_at(slot);
   }
   ask(slot, task, now);

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/ctl/ctl.h"
+#include "core/io/token_file.h"
 #include "io/real/process.h"
 #include "services/program/kube_config.h"
 #include "services/program/run.h"
@@ -45,9 +46,9 @@ tl::expected<std::string, std::string> token_in(const std::string& path) {
   if (!file) return tl::unexpected(path + ": " + std::strerror(errno));
   std::string text(64 << 10, '\0');
   text.resize(static_cast<std::size_t>(file.read(text.data(), static_cast<std::streamsize>(text.size())).gcount()));
-  const auto token = ctl::read_token(text);
-  if (!token) return tl::unexpected(path + ": the file does not hold a token on one line");
-  return *token;
+  const auto token = io::parse_token(text);
+  if (!token) return tl::unexpected("token file " + path + " " + token.error());
+  return std::string(*token);
 }
 
 // Where `scripts/run --admin-token` and `scripts/cluster --admin-token` put theirs.

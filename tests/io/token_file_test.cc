@@ -45,6 +45,32 @@ TEST(TokenFile, AnOldTokenDoesNotOutliveItsFile) {
   }
 }
 
+TEST(TokenFile, WhatAnEditorAddsAroundATokenIsNoPartOfIt) {
+  for (const char* content : {"\xef\xbb\xbfsecret", "\xef\xbb\xbfsecret\r\n", "\n\tsecret \r\n\r\n"}) {
+    TokenBench bench;
+    bench.disk.put("token", content);
+    bench.read();
+    EXPECT_EQ(bench.file.token(), "secret");
+  }
+}
+
+TEST(TokenFile, AFileThatNoRequestCouldMatchHasNoTokenAndSaysWhy) {
+  const std::pair<std::string_view, std::string_view> files[] = {
+      {"# admin\nsecret\n", "has a second line"},
+      {"secret\rold", "has a second line"},
+      {{"\xff\xfes\0", 4}, "is UTF-16"},
+      {"secret\x1a", "has a control character"},
+      {"\xef\xbb\xbf\n", "cannot be read or is empty"},
+  };
+  for (const auto& [content, defect] : files) {
+    TokenBench bench;
+    bench.disk.put("token", content);
+    bench.read();
+    EXPECT_FALSE(bench.file.token());
+    EXPECT_TRUE(std::string_view(bench.file.defect()).starts_with(defect)) << bench.file.defect();
+  }
+}
+
 TEST(TokenFile, TokensAreTheSameWhenEveryByteIs) {
   EXPECT_TRUE(io::same_token("", ""));
   EXPECT_TRUE(io::same_token("secret", "secret"));
