@@ -22,7 +22,7 @@ http::Response channel_delete_refusal(std::string_view query_text) {
 
 }  // namespace
 
-HttpPorts::HttpPorts(io::Host& host, ByteBudget& budget) : budget_(budget), stats_(host, budget) {
+HttpPorts::HttpPorts(io::Host& host, ByteBudget& budget) : stats_(host, budget) {
   for (auto& server : servers_)
     server = std::make_unique<http::Server>(host, http::ServerLimits{.connections_max = kConnectionsMax});
 }
@@ -64,17 +64,13 @@ std::optional<HttpPorts::Own> HttpPorts::next_own(const proxy::Inventory& invent
 
 void HttpPorts::settle(Now now) {
   stats_.settle(now);
-  while (auto result = stats_.next()) {
-    // The collection has just returned its larger charge, so there is room.
-    if (const std::uint64_t bytes = result->response.body.size(); budget_.take(bytes)) unwritten_charge_ += bytes;
-    respond(result->shard, result->id, std::move(result->response));
-  }
+  while (auto result = stats_.next()) respond(result->shard, result->id, std::move(result->response));
   std::uint64_t unwritten = 0;
   for (const auto& server : servers_) {
     server->settle(now);
     unwritten += server->output_bytes();
   }
-  if (unwritten < unwritten_charge_) budget_.give(std::exchange(unwritten_charge_, unwritten) - unwritten);
+  stats_.note_unwritten(unwritten);
 }
 
 Instant HttpPorts::next_deadline() const {

@@ -4,8 +4,6 @@
 //   while (const auto own = ports.next_own(inventory, now))              // in settle()
 //     ports.answer(*own, response_to(own->path));
 //   ports.settle(now);
-//
-//  I1 A /stats response stays charged to the budget until it is written.
 #pragma once
 
 #include <array>
@@ -58,10 +56,8 @@ class HttpPorts {
   std::optional<Own> route(std::size_t port, http::ExchangeId id, const proxy::Inventory& inventory, Now now);
   void respond(std::size_t port, http::ExchangeId id, http::Response response);
 
-  ByteBudget& budget_;
   std::array<std::unique_ptr<http::Server>, kPortOffsets.size()> servers_;
   StatsShards stats_;
-  std::uint64_t unwritten_charge_ = 0;
   bool keeps_alive_ = true;
 };
 

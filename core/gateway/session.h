@@ -20,8 +20,7 @@
 namespace rq::gateway {
 
 inline constexpr std::uint64_t kMessageBytesMax = 100 * 1024 * 1024, kBodyBytesMax = 128 * 1024 * 1024;
-inline constexpr std::uint64_t kBatchChargeBytes = 8 * 1024 * 1024;  // for each MPUB, beside its body
-inline constexpr std::uint64_t kBudgetBytesMin = kBodyBytesMax + kBatchChargeBytes;
+inline constexpr std::uint64_t kBudgetBytesMin = kBodyBytesMax + 8 * 1024 * 1024;  // the largest batch, beside IDENTIFY bodies
 inline constexpr std::int64_t kCommandNs = 120 * kSecond;
 
 // A Broker's error as the client may see it: one line, without the phrases that Kodo takes for a connection error.

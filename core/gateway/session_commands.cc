@@ -90,7 +90,7 @@ void Session::on_size() {
   if (size == 0 || size > most)
     return stop(fmt::format("{} command body size {} is outside 1..={}", kind_ == Kind::pub ? "E_BAD_MESSAGE" : "E_BAD_BODY",
                             size, most));
-  const std::uint64_t charge = kind_ == Kind::identify ? 3 * size + 4'096 : kind_ == Kind::mpub ? size + kBatchChargeBytes : size;
+  const std::uint64_t charge = kind_ == Kind::identify ? 3 * size + 4'096 : size;
   if (!context_.budget.take(charge)) {
     ++context_.counters.over_budget;
     return stop();

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 #include <boost/json/monotonic_resource.hpp>
-#include <boost/json/parse.hpp>
+#include <boost/json/parser.hpp>
 #include <boost/json/serialize.hpp>
 #include <iterator>
 #include <span>
@@ -50,7 +50,6 @@ class StatsRow {
   void add_to(std::span<std::uint64_t> sums, std::span<const std::string_view> keys) const {
     for (std::size_t i = 0; i < keys.size(); ++i) sums[i] += std::min(number(keys[i]), UINT64_MAX - sums[i]);
   }
-  bool has(std::string_view key) const { return object_ != nullptr && object_->contains({key.data(), key.size()}); }
 
  private:
   bool require(bool condition) const {
@@ -64,6 +63,39 @@ class StatsRow {
 
   const boost::json::object* object_;
   bool& valid_;
+};
+
+// Takes a JSON text apart value by value. As one tree, a document would need several times its own size.
+class StatsText {
+ public:
+  explicit StatsText(std::string_view text) : rest_(text) {}
+
+  bool take(char mark) {
+    rest_.remove_prefix(std::min(rest_.find_first_not_of(" \t\r\n"), rest_.size()));
+    if (!rest_.starts_with(mark)) return false;
+    rest_.remove_prefix(1);
+    return true;
+  }
+  boost::json::value value(bool& valid) {
+    boost::system::error_code error;
+    parser_.reset(boost::json::make_shared_resource<boost::json::monotonic_resource>());
+    rest_.remove_prefix(parser_.write_some(rest_.data(), rest_.size(), error));
+    valid = valid && !error;
+    return error ? boost::json::value() : parser_.release();
+  }
+  // Calls `item` at each member or element, until `close` is taken.
+  template <class Item>
+  void each(char close, bool& valid, const Item& item) {
+    if (take(close)) return;
+    do item();
+    while (valid && take(','));
+    valid = valid && take(close);
+  }
+  bool ended() const { return trimmed(rest_, " \t\r\n").empty(); }
+
+ private:
+  std::string_view rest_;
+  boost::json::parser parser_;
 };
 
 void add_channel(StatsSum::Channel& sum, const StatsRow& row) {
@@ -88,15 +120,10 @@ void open_row(std::string& out, std::string_view name_key, const std::string& na
 }  // namespace
 
 bool StatsSum::add(ConstBuf json) {
-  boost::json::monotonic_resource memory;
-  boost::system::error_code error;
-  const std::string_view text = text_of(json);
-  const boost::json::value document = boost::json::parse({text.data(), text.size()}, error, &memory);
-  bool valid = !error;
-  const StatsRow broker(document, valid);
-  if (const std::uint64_t start = broker.number("start_time"); start > 0 && (start_time_ == 0 || start < start_time_))
-    start_time_ = start;
-  for (const boost::json::value& topic_value : broker.list("topics")) {
+  StatsText text(text_of(json));
+  bool valid = text.take('{'), has_topics = false;
+  const auto add_topic = [&] {
+    const boost::json::value topic_value = text.value(valid);
     const StatsRow row(topic_value, valid);
     Topic& topic = topics_[row.name("topic_name")];
     row.add_to(topic.counters, kTopicCounters);
@@ -105,8 +132,21 @@ bool StatsSum::add(ConstBuf json) {
       const StatsRow channel(channel_value, valid);
       add_channel(topic.channels[channel.name("channel_name")], channel);
     }
-  }
-  return valid && broker.has("topics");
+  };
+  text.each('}', valid, [&] {
+    const boost::json::value key = text.value(valid);
+    valid = valid && key.is_string() && text.take(':');
+    if (!valid) return;
+    const bool is_topics = key.get_string() == "topics";
+    has_topics = has_topics || is_topics;
+    if (is_topics && text.take('[')) return text.each(']', valid, add_topic);
+    const boost::json::value member = boost::json::object{{key.get_string(), text.value(valid)}};
+    const StatsRow broker(member, valid);
+    broker.list("topics");  // It may be null.
+    if (const std::uint64_t start = broker.number("start_time"); start > 0 && (start_time_ == 0 || start < start_time_))
+      start_time_ = start;
+  });
+  return valid && has_topics && text.ended();
 }
 
 std::string StatsSum::json(WallTime now) const {

@@ -14,7 +14,8 @@ namespace {
 constexpr std::uint64_t kStatsMiB = 1024 * 1024;
 
 struct PortsShard final : io::Shard {
-  PortsShard(io::Host& host, const std::vector<wire::Producer>& brokers) : ports(host, budget) {
+  PortsShard(io::Host& host, const std::vector<wire::Producer>& brokers, std::uint64_t limit)
+      : budget(limit), ports(host, budget) {
     inventory.learn(0, 1, {}, brokers, {});  // no Broker accepts publishes
     inventory.end_round({});
     ports.listen("0.0.0.0:4151");
@@ -25,7 +26,7 @@ struct PortsShard final : io::Shard {
     ports.settle(now);
   }
   Instant next_deadline() const override { return ports.next_deadline(); }
-  ByteBudget budget{136 * kStatsMiB};
+  ByteBudget budget;
   proxy::Inventory inventory{1};
   HttpPorts ports;
 };
@@ -52,7 +53,7 @@ class GatewayHttp : public testing::Test {
   }
   void add_pod() {
     const std::string name = "gateway-" + std::to_string(++pods);
-    pod = &world.make_process(name, world.make_disk(name), proxy::test::making<PortsShard>(brokers));
+    pod = &world.make_process(name, world.make_disk(name), proxy::test::making<PortsShard>(brokers, budget_bytes));
     pod->start();
     pod->poke();
     world.run_for(kSecond);
@@ -77,6 +78,7 @@ class GatewayHttp : public testing::Test {
   std::vector<std::unique_ptr<proxy::test::Caller>> callers;
   sim::Process* pod = nullptr;
   int pods = 0;
+  std::uint64_t budget_bytes = 136 * kStatsMiB;
 };
 
 // G-27
@@ -149,13 +151,59 @@ TEST_F(GatewayHttp, InvalidOrOversizedStatisticsFailTheShard) {
   begin(7);
   servers[1]->answer = [](const std::string&) { return sim::WebServer::document("<html>"); };
   EXPECT_EQ(ask(4154, "/stats").body, "broker stats are invalid");
-  servers[2]->answer = [](const std::string&) { return "HTTP/1.1 200 OK\r\nContent-Length: 16777217\r\n\r\n"; };
-  EXPECT_EQ(ask(4155, "/stats").body, "broker stats are invalid");
+  servers[2]->answer = [](const std::string&) { return "HTTP/1.1 200 OK\r\nContent-Length: 33554433\r\n\r\n"; };
+  constexpr std::string_view kTooLarge = "broker stats aggregate is too large: the limit is 32 MiB";
+  EXPECT_TRUE(ask(4155, "/stats").body.starts_with(kTooLarge));
   for (const std::size_t i : {0u, 3u, 6u})
     servers[i]->answer = [](const std::string&) {
       return sim::WebServer::document(stats_of_node(1) + std::string(11 * kStatsMiB, ' '));
     };
-  EXPECT_EQ(ask(4151, "/stats").body, "broker stats aggregate is too large");
+  EXPECT_TRUE(ask(4151, "/stats").body.starts_with(kTooLarge));
+}
+
+TEST_F(GatewayHttp, OneBrokerMayUseTheWholeLimitOfItsShard) {
+  begin(1);
+  servers[0]->answer = [](const std::string&) {
+    return sim::WebServer::document(stats_of_node(1) + std::string(20 * kStatsMiB, ' '));
+  };
+  EXPECT_EQ(messages(4151), 10);
+}
+
+TEST_F(GatewayHttp, RequestsForAFrozenBrokerLeaveRoomForPublishesAndForOtherShards) {
+  budget_bytes = 512 * kStatsMiB;
+  begin(2);
+  servers[0]->process().stand_still(60 * kSecond);
+  for (int i = 0; i < 5; ++i) send(4151, "/stats?topic=t" + std::to_string(i));
+  world.run_for(kSecond);
+  EXPECT_EQ(shard().budget.used(), StatsShards::kCharge);
+  EXPECT_EQ(messages(4154), 20);
+  world.run_for(10 * kSecond);
+  for (std::size_t i = 0; i < 5; ++i) EXPECT_EQ(callers[i]->reply(kMillisecond).status, 504);
+  EXPECT_EQ(shard().budget.used(), 0u);
+}
+
+TEST_F(GatewayHttp, ASecondCollectionWaitsIfItWouldCrowdOutTheLargestPublish) {
+  budget_bytes = 300 * kStatsMiB;
+  begin(2);
+  servers[0]->process().stand_still(3 * kSecond);
+  send(4151, "/stats");
+  world.run_for(kSecond);
+  send(4154, "/stats");
+  world.run_for(kSecond);
+  EXPECT_TRUE(servers[1]->heads.empty());
+  for (const auto& caller : callers) EXPECT_EQ(caller->reply().status, 200);
+}
+
+TEST_F(GatewayHttp, WaitingRequestsShareTheNextCollectionAndNotTheOneThatRuns) {
+  begin(1);
+  servers[0]->answer = [this](const std::string&) { return sim::WebServer::document(stats_of_node(servers[0]->heads.size())); };
+  servers[0]->process().stand_still(2 * kSecond);
+  send(4151, "/stats");
+  world.run_for(kSecond);
+  for (int i = 0; i < 11; ++i) send(4151, "/stats");
+  std::vector<std::int64_t> collections;
+  for (const auto& caller : callers) collections.push_back(boost::json::parse(caller->reply().body).at("start_time").as_int64());
+  EXPECT_EQ(collections, (std::vector<std::int64_t>{1, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2}));
 }
 
 TEST_F(GatewayHttp, ClosingEndsACollection) {
@@ -187,9 +235,17 @@ TEST(StatsSum, CountersAddUpAndClientsAreConcatenated) {
   EXPECT_EQ(channel.at("clients").as_array().size(), 2u);
 }
 
+TEST(StatsSum, BlanksAndOtherMembersDoNotMatter) {
+  for (const std::string_view json : {R"({"topics":null})", R"({"topics":[],"start_time":7})",
+                                      R"( { "a" : [ {"topics":1} ] , "topics" : [ {"name":"t"} , {"name":"u"} ] , "z" : 1.5 } )"})
+    EXPECT_TRUE(StatsSum().add(bytes_of(json))) << json;
+}
+
 TEST(StatsSum, ADocumentOfAnotherShapeIsInvalid) {
   for (const std::string_view json :
-       {"", "[]", "{}", R"({"topics":1})", R"({"topics":[{}]})", R"({"topics":[{"name":"t","depth":-1}]})"})
+       {"", "[]", "{}", R"({"topics":1})", R"({"topics":[{}]})", R"({"topics":[{"name":"t","depth":-1}]})",
+        R"({"topics":[{"name":"t"})", R"({"topics":[{"name":"t"},]})", R"({"topics":[],})", R"({"topics":[]}x)",
+        R"({"topics" []})", R"({1:2,"topics":[]})", R"({"topics":[],"start_time":"now"})"})
     EXPECT_FALSE(StatsSum().add(bytes_of(json))) << json;
 }
 

@@ -157,6 +157,15 @@ TEST_F(GatewaySession, OfTwoClientsThatRaceForTheBudgetOneIsClosedWithoutAFrame)
   EXPECT_FALSE(connect("  V2" + head("PUB t", 999)).wait_closed(1'000));
 }
 
+TEST_F(GatewaySession, APipelineOfSmallBatchesIsChargedItsSize) {
+  add_real(1);
+  start(kBudgetBytesMin);
+  std::string input = "  V2";
+  for (std::size_t i = 0; i < Session::kPipelineMax; ++i) input += batch({1, 1}, "x");
+  sim::Client& client = connect(input);
+  for (std::size_t i = 0; i < Session::kPipelineMax; ++i) ASSERT_EQ(client.answer().payload, "OK") << i;
+}
+
 // G-09
 TEST_F(GatewaySession, TheChargeOfAnIdentifyLastsUntilTheDisconnect) {
   start();
