@@ -7,6 +7,7 @@
 #include "core/base/text.h"
 #include "core/broker/auth_query.h"
 #include "core/broker/config_keys.h"
+#include "core/broker/config_notes.h"
 #include "core/broker/lookup_registration.h"
 #include "core/broker/owner_follower.h"
 
@@ -224,6 +225,8 @@ bool is_listen_address(std::string_view text) {
 
 tl::expected<Config, std::string> load_config(const ConfigFile& file, const Environment& environment) {
   Config config;
+  if (const auto usual = environment.find(kDefaultDataPathVariable); usual != environment.end() && !usual->second.empty())
+    config.storage.data_path = usual->second;
   if (Failure failure = apply_file(config, file)) return tl::unexpected(*failure);
   if (Failure failure = apply_environment(config, environment)) return tl::unexpected(*failure);
   return config;

@@ -62,7 +62,7 @@ SUITE = (
     Stage("verify", Load.WAITS, (f"{FIXTURES} --verify '{BROKER} --verify {{data}}'",), prepare="build dev rustqueued"),
     Stage("disks", Load.WAITS, (f"python3 tests/sim/directories.py --program {DEV}/rustqueue-sim",), prepare="build dev rustqueue-sim"),
     Stage("search", Load.WAITS, (f"python3 tests/sim/search_test.py {DEV}/rustqueue-sim",), prepare="build dev rustqueue-sim"),
-    Stage("volume", Load.WAITS, tuple(f"python3 tests/volume/{name}.py --server {BROKER}" for name in ("volume", "fuse")),
+    Stage("volume", Load.WAITS, tuple(f"python3 tests/volume/{name}.py --server {BROKER}" for name in ("volume", "fuse", "service")),
           prepare="install_packages bindfs btrfs-progs && build dev rustqueued"),
     Stage("gaps", Load.WAITS, (f"python3 tests/gaps/run.py --server {BROKER} --only one_deferred many_requeued requeue_until_paused",),
           prepare="build dev rustqueued"),

@@ -35,11 +35,12 @@ tl::expected<std::string, std::string> read_text(const std::string& path) {
 
 }  // namespace
 
-tl::expected<broker::Config, std::string> load(const std::string& path, const broker::Environment& environment) {
-  if (path.empty()) return broker::load_config({}, environment);
-  const auto text = read_text(path);
+tl::expected<Loaded, std::string> load(const std::string& path, const broker::Environment& environment) {
+  const auto text = path.empty() ? std::string() : read_text(path);
   if (!text) return tl::unexpected(text.error());
-  return load_text(path, *text, environment);
+  const auto config = path.empty() ? broker::load_config({}, environment) : load_text(path, *text, environment);
+  if (!config) return tl::unexpected(config.error());
+  return Loaded{*config, broker::overrides(load_text(path, *text, {}).value(), *config, environment)};
 }
 
 broker::Environment config_environment() {

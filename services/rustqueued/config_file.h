@@ -3,13 +3,20 @@
 
 #include <string>
 #include <tl/expected.hpp>
+#include <vector>
 
 #include "core/broker/config.h"
+#include "core/broker/config_notes.h"
 
 namespace rq::service {
 
+struct Loaded {
+  broker::Config config;
+  std::vector<broker::Override> overrides;
+};
+
 // Defaults, then the file (none when the path is empty), then the environment.
-tl::expected<broker::Config, std::string> load(const std::string& path, const broker::Environment& environment);
+tl::expected<Loaded, std::string> load(const std::string& path, const broker::Environment& environment);
 
 // The variables that configuration may read.
 broker::Environment config_environment();

@@ -11,6 +11,7 @@
 #include "services/program/run.h"
 #include "services/rustqueued/command_line.h"
 #include "services/rustqueued/config_file.h"
+#include "services/rustqueued/data_directory.h"
 #include "services/rustqueued/salvage.h"
 #include "services/rustqueued/serve.h"
 #include "services/rustqueued/verify.h"
@@ -30,6 +31,14 @@ int write_capabilities(const std::string& path) {
   return 0;
 }
 
+int approve(const rq::service::Loaded& loaded) {
+  for (const std::string& doubt : rq::broker::doubts(loaded.config)) fmt::print(stderr, "Warning: {}\n", doubt);
+  for (const rq::broker::Override& each : loaded.overrides)
+    if (each.of_file) fmt::print(stderr, "Warning: {} overrides {} of the file\n", each.variable, each.key);
+  std::puts("configuration is valid");
+  return 0;
+}
+
 int run(int argc, char** argv) {
   using namespace rq;
   const service::CommandLine line = service::parse_command_line(argc, argv);
@@ -38,15 +47,14 @@ int run(int argc, char** argv) {
   if (!line.verify_path.empty()) return service::verify_directory(line.verify_path);
   if (!line.salvage_path.empty()) return service::salvage_directory(line.salvage_path);
 
-  const auto config = service::load(line.config_path, service::config_environment());
-  if (!config) return fail(config.error());
+  const broker::Environment environment = service::config_environment();
+  const auto loaded = service::load(line.config_path, environment);
+  if (!loaded) return fail(loaded.error());
   const service::FileProbe files;
-  if (const auto violated = broker::validate(*config, &files)) return fail("invalid configuration: " + *violated);
-  if (line.check_config) {
-    std::puts("configuration is valid");
-    return 0;
-  }
-  return service::serve(*config, real::environment_value("RUST_LOG"));
+  if (const auto violated = broker::validate(loaded->config, &files)) return fail("invalid configuration: " + *violated);
+  if (line.check_config) return approve(*loaded);
+  if (const auto wrong = service::wrong_directory(loaded->config.storage.data_path, environment)) return fail(*wrong);
+  return service::serve(*loaded, real::environment_value("RUST_LOG"));
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 
 #include "core/storage/salvage.h"
 #include "services/program/run.h"
+#include "services/rustqueued/data_directory.h"
 
 namespace rq::service {
 namespace {
@@ -28,6 +29,7 @@ class Mend final : public io::Program {
 }  // namespace
 
 int salvage_directory(const std::string& path) {
+  if (const auto owner_lost = keep_owner(path)) fmt::print(stderr, "Warning: {}\n", *owner_lost);
   real::RuntimeOptions options;
   options.log.program = "rustqueued";
   options.log.fd = 2;

@@ -6,12 +6,14 @@
 #include <filesystem>
 #include <utility>
 
+#include "core/base/json_writer.h"
 #include "core/broker/auth_query.h"
 #include "core/broker/broker.h"
 #include "core/broker/engine_options.h"
 #include "core/broker/token_classes.h"
 #include "io/real/process.h"
 #include "services/program/run.h"
+#include "services/rustqueued/data_directory.h"
 
 namespace rq::service {
 namespace {
@@ -73,16 +75,33 @@ void log_start(real::StdoutLog& log, const broker::Config& config, const broker:
             "reason=\"security.tls.required is false, so plaintext clients can connect without a certificate\"");
   }
   if (!names.empty()) log.log(io::Level::warn, "configuration_without_effect", "keys=" + names);
-  const std::string untold = real::syncfs_refusal(strategy_of(config.storage.barrier), real::kernel_release(),
-                                                  real::file_system_at(config.storage.data_path));
-  if (!untold.empty()) log.log(io::Level::warn, "storage_barrier_fdatasync", fmt::format("reason=\"{}\"", untold));
   const std::string open = broker::open_token_classes(config.security);
   if (!open.empty()) log.log(io::Level::warn, "routes_without_token", "classes=" + open);
 }
 
+// No value is logged, because the URL of an auth server can hold a password.
+void log_notes(real::StdoutLog& log, const Loaded& loaded) {
+  for (const broker::Override& each : loaded.overrides)
+    log.log(each.of_file ? io::Level::warn : io::Level::info, "configuration_overridden",
+            fmt::format("key={} variable={}", each.key, each.variable));
+  for (const std::string& doubt : broker::doubts(loaded.config))
+    log.log(io::Level::warn, "configuration_doubtful", "reason=" + rq::quoted(doubt));
+}
+
+void log_volume(real::StdoutLog& log, const broker::Config::Storage& storage) {
+  const real::FileSystem volume = real::file_system_at(storage.data_path);
+  const std::string refusal = real::syncfs_refusal(strategy_of(storage.barrier), real::kernel_release(), volume);
+  if (!refusal.empty()) log.log(io::Level::warn, "storage_barrier_fdatasync", "reason=" + rq::quoted(refusal));
+  if (volume.copies_on_write)
+    log.log(io::Level::warn, "reserve_unavailable",
+            fmt::format("reason=\"{} copies on write, so a completely full volume cannot be opened or consumed\"", volume.name));
+}
+
 }  // namespace
 
-int serve(const broker::Config& config, std::string_view rust_log) {
+int serve(const Loaded& loaded, std::string_view rust_log) {
+  const broker::Config& config = loaded.config;
+  const std::optional<std::string> owner_lost = keep_owner(config.storage.data_path);
   const broker::Process process{real::process_id(), real::raise_file_limit()};
   real::RuntimeOptions options;
   options.disk = {strategy_of(config.storage.barrier), config.storage.data_path};
@@ -96,6 +115,9 @@ int serve(const broker::Config& config, std::string_view rust_log) {
                                                            config.storage.payload_read_workers, kReadThreadsMax));
   real::Runtime& ports = real_ports(std::move(options));
   log_start(ports.log(), config, process);
+  log_notes(ports.log(), loaded);
+  log_volume(ports.log(), config.storage);
+  if (owner_lost) ports.log().log(io::Level::warn, "data_owner_not_kept", "reason=" + rq::quoted(*owner_lost));
 
   const auto& tls = config.security.tls;
   if (tls.present) {

@@ -3,11 +3,11 @@
 
 #include <string_view>
 
-#include "core/broker/config.h"
+#include "services/rustqueued/config_file.h"
 
 namespace rq::service {
 
 // The exit status. `rust_log`: which events are logged (real::LogFilter).
-int serve(const broker::Config& config, std::string_view rust_log);
+int serve(const Loaded& loaded, std::string_view rust_log);
 
 }  // namespace rq::service

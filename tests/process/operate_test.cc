@@ -80,5 +80,64 @@ TEST_P(Operate, LogsShowNoMessageBodyTokenOrSecretOfAPeer) {
     EXPECT_EQ((program.out() + program.err()).find(marker), std::string::npos) << program.out() << program.err();
 }
 
+class Start : public Operate {};
+INSTANTIATE_TEST_SUITE_P(IoThreads, Start, testing::Values("0"), [](const auto& mode) { return std::string(mode.param); });
+
+TEST_P(Start, ATokenFileMayHaveAByteOrderMarkButNoSecondLine) {
+  const std::string token = scratch.write("admin.token", "# for the admins\nthe-admin-token\n");
+  const std::string path = config("[security]\nadmin_token_file = \"" + token + "\"\n");
+  Program refused({"--config", path}, environment());
+  ASSERT_EQ(refused.wait_for_line("serving"), "");
+  EXPECT_EQ(refused.wait(), 1);
+  EXPECT_NE(refused.err().find("admin.token has a second line"), std::string::npos) << refused.err();
+  scratch.write("admin.token", "\xef\xbb\xbfthe-admin-token\r\n");
+  Program program({"--config", path}, environment());
+  const int http = field(program.wait_for_line("serving"), "http");
+  for (const std::string mark : {"", "\xef\xbb\xbf"}) {
+    std::string text = request("POST /topic/create?topic=t", "");
+    Connection client(http);
+    client.send(text.insert(text.find("the-admin-token"), mark));
+    EXPECT_EQ(client.receive(12), "HTTP/1.1 200");
+  }
+}
+
+TEST_P(Start, TheDirectoryOfNsqdIsRefusedUntouchedUnlessABrokerAlreadyUsesIt) {
+  std::filesystem::create_directory(scratch.path("data"));
+  scratch.write("data/nsqd.dat", "{}");
+  Program refused({"--config", config("")}, environment());
+  ASSERT_EQ(refused.wait_for_line("serving"), "");
+  EXPECT_EQ(refused.wait(), 1);
+  EXPECT_NE(refused.err().find("holds the data of nsqd (nsqd.dat)"), std::string::npos) << refused.err();
+  EXPECT_EQ(std::filesystem::remove_all(scratch.path("data")), 2u);
+  for (int start = 0; start < 2; ++start) {
+    Program program({"--config", config("")}, environment());
+    ASSERT_NE(program.wait_for_line("serving"), "") << program.err();
+    program.signal(SIGTERM);
+    EXPECT_EQ(program.wait(), 0);
+    scratch.write("data/nsqd.dat", "{}");
+  }
+}
+
+TEST_P(Start, OverriddenKeysAndADoubtfulValueAreToldByTheCheckAndByTheLog) {
+  const std::string path = config("data_path = \"/elsewhere\"\n[queue]\nmax_delivery_attempts = 1\n");
+  auto variables = environment();
+  variables["POD_NAME"] = "queue-4";
+  Program check({"--check-config", "--config", path}, variables);
+  EXPECT_EQ(check.wait(), 0);
+  EXPECT_EQ(check.out(), "configuration is valid\n");
+  EXPECT_TRUE(check.err().starts_with("Warning: queue.max_delivery_attempts is 1")) << check.err();
+  EXPECT_TRUE(check.err().ends_with("number\nWarning: RUSTQUEUE_DATA_PATH overrides storage.data_path of the file\n"))
+      << check.err();
+  Program program({"--config", path}, variables);
+  ASSERT_NE(program.wait_for_line("serving"), "") << program.err();
+  for (const char* told : {"key=storage.data_path variable=RUSTQUEUE_DATA_PATH", "key=node.id variable=POD_NAME",
+                           "key=network.tcp_address variable=RUSTQUEUE_TCP_ADDRESS", "configuration_doubtful"})
+    EXPECT_NE(program.out().find(told), std::string::npos) << told << "\n" << program.out();
+  EXPECT_EQ(program.out().find("key=network.io_threads"), std::string::npos) << "its variable has the same value";
+  Program unlimited({"--check-config", "--config", config("[queue]\nmax_delivery_attempts = 0\n")});
+  EXPECT_EQ(unlimited.wait(), 0);
+  EXPECT_EQ(unlimited.err(), "");
+}
+
 }  // namespace
 }  // namespace rq::test

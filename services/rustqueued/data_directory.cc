@@ -1,0 +1,85 @@
+#include "services/rustqueued/data_directory.h"
+
+#include <fmt/core.h>
+#include <linux/capability.h>
+#include <sys/fsuid.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <array>
+#include <filesystem>
+#include <vector>
+
+#include "core/broker/config_notes.h"
+#include "core/storage/foreign_data.h"
+
+namespace rq::service {
+namespace {
+
+std::vector<std::string> names_in(const std::string& path) {
+  std::vector<std::string> names;
+  std::error_code error;
+  for (std::filesystem::directory_iterator at(path, error), end; !error && at != end; at.increment(error))
+    names.push_back(at->path().filename());
+  return names;
+}
+
+// Earlier systemd units used the default directory whatever the file said. So it may hold the live messages, even if the file's
+// directory has a copy.
+std::optional<std::string> left_behind(const std::string& path, const broker::Environment& environment) {
+  const auto usual = environment.find(broker::kDefaultDataPathVariable);
+  if (usual == environment.end() || environment.contains("RUSTQUEUE_DATA_PATH")) return std::nullopt;
+  std::error_code error;
+  if (!std::filesystem::exists(usual->second + "/FORMAT", error) || std::filesystem::equivalent(usual->second, path, error))
+    return std::nullopt;
+  return fmt::format(
+      "storage.data_path is {0}, but {1} holds a Broker's data, which would be left behind. "
+      "Set storage.data_path to {1}, or move everything from there to {0}. If it is an old copy, move it elsewhere",
+      path, usual->second);
+}
+
+// The kernel clears the capabilities for files when the user for files changes, so they are set again afterwards.
+bool create_files_as(uid_t user, gid_t group) {
+  constexpr std::uint32_t kNeeded = 1U << CAP_SETUID | 1U << CAP_SETGID | 1U << CAP_DAC_OVERRIDE;
+  __user_cap_header_struct header{_LINUX_CAPABILITY_VERSION_3, 0};
+  std::array<__user_cap_data_struct, _LINUX_CAPABILITY_U32S_3> held{};
+  if (::syscall(SYS_capget, &header, held.data()) != 0 || (held[0].effective & kNeeded) != kNeeded) return false;
+  ::setfsuid(user);
+  // The call reports no failure. It returns the previous user.
+  if (static_cast<uid_t>(::setfsuid(user)) != user || ::syscall(SYS_capset, &header, held.data()) != 0) {
+    ::setfsuid(0);
+    return false;
+  }
+  ::setfsgid(group);
+  return true;
+}
+
+}  // namespace
+
+std::optional<std::string> wrong_directory(const std::string& path, const broker::Environment& environment) {
+  if (const auto file = storage::nsqd_file(names_in(path)))
+    return fmt::format(
+        "{} holds the data of nsqd ({}), which the Broker does not read. To migrate, start the Broker on another directory and "
+        "other ports, register it with nsqlookupd, point the producers at it, and stop nsqd once its Channels are empty "
+        "(docs/from-nsqd.md)",
+        path, *file);
+  return left_behind(path, environment);
+}
+
+std::optional<std::string> keep_owner(const std::string& path) {
+  if (::geteuid() != 0) return std::nullopt;
+  // The files say who runs the Broker. The directory of a container's volume often belongs to somebody else.
+  for (const char* name : {"/FORMAT", "/broker.meta", ""}) {
+    struct stat facts {};
+    if (::stat((path + name).c_str(), &facts) != 0) continue;
+    if (facts.st_uid == 0 || create_files_as(facts.st_uid, facts.st_gid)) return std::nullopt;
+    return fmt::format(
+        "{0} belongs to user {1}, but new files will belong to root; run chown -R {1}:{2} {0} before that user "
+        "runs the Broker",
+        path, facts.st_uid, facts.st_gid);
+  }
+  return std::nullopt;
+}
+
+}  // namespace rq::service

@@ -1,0 +1,18 @@
+// What a program looks at before it writes anything into a data directory.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "core/broker/config.h"
+
+namespace rq::service {
+
+// Why a Broker must not start there: it would be ready, and without the messages that its user expects.
+std::optional<std::string> wrong_directory(const std::string& path, const broker::Environment& environment);
+
+// Makes a process of root create its files as the user who owns the data, so that this user's Broker can still open them. It
+// keeps its own access to everything. Call it before any thread starts. Returns what is wrong if the process may not do this.
+std::optional<std::string> keep_owner(const std::string& path);
+
+}  // namespace rq::service
