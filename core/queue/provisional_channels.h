@@ -2,9 +2,8 @@
 // position in memory. The rules that protect or count the messages of a durable Channel cover it too.
 //
 //  I1 A provisional Channel has no file and is not in the registry, so it cannot spread to other Brokers.
-//  I2 While the Topic has an unrouted boundary, that lies at the first message that any of them holds. A restart forgets them,
-//  and
-//     they start at the boundary again.
+//  I2 While the Topic has an unrouted boundary, that lies at the first message that any of them holds. A restart forgets
+//     them, and they start at the boundary again.
 //  I3 It becomes ordinary after kProbationNs of being listed without a break, which no stale answer lasts.
 //  I4 It is removed when two complete answers lack it, the second dated after the first arrived. One answer is not a snapshot: it
 //     can miss a Channel that was created on one Broker and deleted on another between their polls.
