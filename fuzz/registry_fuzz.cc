@@ -43,9 +43,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (!registry) return 0;
   check_order(
       registry->topics, [](const wire::RegistryTopic& topic) -> const auto& { return topic.name; });
-  for (const wire::RegistryTopic& topic : registry->topics)
+  for (const wire::RegistryTopic& topic : registry->topics) {
     check_order(
         topic.channels, [](const std::string& name) -> const auto& { return name; });
+    RQ_CHECK(std::ranges::includes(topic.channels, topic.paused_channels));
+    RQ_CHECK(std::ranges::includes(topic.channels, topic.pause_pending_channels));
+  }
   discovery::Catalog catalog;
   if (!catalog.observe("a:1", *registry, {})) return 0;
   catalog.check_invariants();

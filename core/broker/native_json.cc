@@ -52,10 +52,11 @@ class Registry final : public StatsWalk {
     json_.key("broadcast_address").value(config.node.broadcast_address).key("tcp_port").value(config.network.advertised_tcp_port);
     json_.key("http_port").value(config.network.advertised_http_port).key("stored_messages").value(sums.messages);
     json_.key("depth").value(sums.depth).key("in_flight").value(sums.in_flight).key("tail").value(hex16(tail_));
-    json_.key("topics").begin_array();
+    json_.key("channel_pauses").value(true).key("topics").begin_array();
   }
   void begin_topic(const queue::TopicStats& topic) override {
-    json_.begin_object().key("name").value(topic.name).key("paused").value(topic.paused).key("channels").begin_array();
+    json_.begin_object().key("name").value(topic.name).key("paused").value(topic.paused && !topic.pause_pending);
+    json_.key("channels").begin_array();
   }
   void begin_channel(const queue::TopicStats&, const queue::ChannelStats& channel) override { json_.value(channel.name); }
   void end_topic(const queue::TopicStats& topic) override {
@@ -64,7 +65,16 @@ class Registry final : public StatsWalk {
     if (topic.message_ttl_seconds) json_.key("message_ttl_seconds").value(*topic.message_ttl_seconds);
     if (topic.policy_pending) json_.key("policy_pending").value(true);
     if (topic.pause_pending) json_.key("pause_pending").value(true);
+    put_channels("paused_channels", topic, [](const queue::ChannelStats& one) { return one.paused && !one.pause_pending; });
+    put_channels("pause_pending_channels", topic, [](const queue::ChannelStats& one) { return one.pause_pending; });
     json_.end_object();
+  }
+  void put_channels(std::string_view key, const queue::TopicStats& topic, bool (*wanted)(const queue::ChannelStats&)) {
+    if (std::ranges::none_of(topic.channels, wanted)) return;
+    json_.key(key).begin_array();
+    for (const queue::ChannelStats& channel : topic.channels)
+      if (wanted(channel)) json_.value(channel.name);
+    json_.end_array();
   }
   void end() override {
     json_.end_array().key("compatibility");

@@ -53,6 +53,7 @@ void NativeTopics::begin_channel(const queue::TopicStats&, const queue::ChannelS
   json_.key("requeue_count").value(channel.requeue_count).key("timeout_count").value(channel.timeout_count);
   json_.key("paused").value(channel.paused).key("ephemeral").value(channel.ephemeral);
   if (channel.provisional) json_.key("provisional").value(true);
+  if (channel.pause_pending) json_.key("pause_pending").value(true);
   json_.key("ack_cursor").value(channel.ack_cursor).key("ack_gap").value(channel.ack_gap);
   json_.key("client_count").value(std::uint64_t{channel.consumers.size()});
   json_.key("waiting_seconds").value(channel.waiting_seconds).key("timeouts_since_finish").value(channel.timeouts_since_finish);

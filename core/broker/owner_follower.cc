@@ -86,7 +86,11 @@ void OwnerFollower::read(void* job) noexcept {
   for (wire::RegistryTopic& topic : *owners->topics) {
     queue::AgreedSettings settings{std::nullopt, topic.paused};
     if (topic.ttl_seconds) settings.policy = queue::DeliveryPolicy{*topic.ttl_seconds > 0, *topic.ttl_seconds};
-    reading.topics->push_back({std::move(topic.name), std::move(topic.channels), settings});
+    // An older discovery does not tell owners that deliver from owners that are deciding.
+    if (!owners->channel_pauses) topic.pause_pending_channels = topic.channels;
+    reading.topics->push_back({std::move(topic.name), std::move(topic.channels), settings,
+                               topic.pause_pending || !owners->channel_pauses, std::move(topic.paused_channels),
+                               std::move(topic.pause_pending_channels)});
   }
 }
 

@@ -23,8 +23,8 @@ Holding holding_of(const Command& command, std::string broker, const kube::Json&
   if (topic == topics->end()) return out;
   out.has_topic = true;
   out.topic_paused = topic->paused;
-  for (const kube::Json& row : kube::list_at(stats, {"topics"}))
-    if (kube::text_at(row, {"name"}) == command.argument) out.inheriting = kube::flag_at(row, {"policy_pending"});
+  out.policy_pending = topic->policy_pending;
+  out.pause_pending = topic->pause_pending;
   out.ttl_seconds = topic->message_ttl_seconds.value_or(0);
   if (command.channel.empty()) out.messages = topic->unrouted();
   for (const wire::ChannelCounts& channel : topic->channels) {

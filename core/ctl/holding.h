@@ -17,9 +17,9 @@ struct Holding {
   bool has_topic = false;
   bool has_target = false;  // the Channel if the command names one, and otherwise the Topic
   bool topic_paused = false;
-  bool inheriting = false;              // the Topic is new here, and may still get the settings of its other owners
-  std::uint64_t ttl_seconds = 0;        // 0: the Topic is reliable
-  std::vector<std::string> channels{};  // of the target
+  bool policy_pending = false, pause_pending = false;  // the Topic is new here, and may still get them from its other owners
+  std::uint64_t ttl_seconds = 0;                       // 0: the Topic is reliable
+  std::vector<std::string> channels{};                 // of the target
   // The target's unfinished messages, counted once per Channel. For the dead-letter commands, the messages that they would
   // affect.
   std::uint64_t messages = 0;

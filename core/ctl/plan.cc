@@ -37,9 +37,9 @@ struct Owners {
   std::size_t of_topic = 0, of_target = 0, silent = 0, with_messages = 0;
   std::uint64_t messages = 0, consumers = 0;
   std::uint64_t expiring = 0;    // messages on Brokers whose TTL the command shortens
-  std::set<std::uint64_t> ttls;  // of the owners whose settings are final, like `all_paused`
+  std::set<std::uint64_t> ttls;  // of the owners whose policy is final
   std::set<std::string> channels;
-  bool all_paused = true;
+  std::set<bool> pauses;  // of the Topic, on the owners whose pause is final
 
   Owners(const Command& command, std::span<const Holding> holdings) {
     const std::uint64_t ttl = command.ttl_seconds.value_or(0);
@@ -53,9 +53,8 @@ struct Owners {
       if (ttl > 0 && (each.ttl_seconds == 0 || ttl < each.ttl_seconds)) expiring += each.messages;
       consumers += each.consumers;
       channels.insert(each.channels.begin(), each.channels.end());
-      if (each.inheriting) continue;
-      ttls.insert(each.ttl_seconds);
-      all_paused = all_paused && each.topic_paused;
+      if (!each.policy_pending) ttls.insert(each.ttl_seconds);
+      if (!each.pause_pending) pauses.insert(each.topic_paused);
     }
   }
 };
@@ -68,8 +67,7 @@ std::vector<Question> creation(const Command& command, const Holding& holding, c
     const std::uint64_t inherited = owners.ttls.empty() ? 0 : *owners.ttls.begin();
     out.push_back(inherited > 0 ? set_policy(command, inherited) : post("/topic/create", {{"topic", command.argument}}));
   }
-  if (!holding.has_topic && !owners.ttls.empty() && owners.all_paused)
-    out.push_back(post("/topic/pause", {{"topic", command.argument}}));
+  if (!holding.has_topic && owners.pauses == std::set{true}) out.push_back(post("/topic/pause", {{"topic", command.argument}}));
   if (out.empty() || !command.channel.empty()) out.push_back(post_to_target(command, "create"));
   return out;
 }
@@ -98,7 +96,7 @@ std::vector<Question> requests_for(const Command& command, const Holding& holdin
       return creation(command, holding, owners);
     case Action::configure:  // a publish would create a TTL Topic as a reliable one on a Broker that lacks it
       return holding.has_topic || *command.ttl_seconds > 0 ? creation(command, holding, owners) : std::vector<Question>{};
-    case Action::pause:
+    case Action::pause:  // A target that is provisional, or held by the pause of other owners, counts as present.
       return when(holding.has_target, post_to_target(command, "pause"));
     case Action::unpause:
       return when(holding.has_target, post_to_target(command, "unpause"));

@@ -24,9 +24,12 @@ struct Symptoms {
 void Diagnoser::judge_channel_owners(const Topic& topic, const Channel& channel) {
   const std::string names = fmt::format("{} {}", topic.name, channel.name);
   const auto paused = static_cast<std::size_t>(std::ranges::count_if(channel.shares, &wire::ChannelCounts::paused));
-  if (paused > 0 && paused < channel.shares.size())
-    return report("owners_differ", topic.name, channel.name, channel.waiting,
-                  fmt::format("it is paused on {} of {} owners", paused, channel.shares.size()), "channel unpause " + names);
+  const auto runs = [](const wire::ChannelCounts* share) {
+    return !share->paused && !share->pause_pending && !share->provisional;
+  };
+  if (paused > 0 && std::ranges::any_of(channel.shares, runs))
+    return report("owners_differ", topic.name, channel.name, channel.waiting, partly_paused_text(paused, channel.shares.size()),
+                  "channel pause " + names);
   // A new Channel needs a moment to reach all owners. One that has rates already existed at the reading before.
   if (channel.ephemeral || !channel.rates) return;
   for (std::size_t i = 0; i < topic.owners.size(); ++i) {
@@ -47,7 +50,7 @@ void Diagnoser::judge_delivery(const Topic& topic, const Channel& channel) {
     const auto owner = static_cast<std::size_t>(std::ranges::find(topic.owners, channel.owners[i]) - topic.owners.begin());
     const std::uint64_t age = age_seconds(channel.owners[i], share.oldest_ms);
     const std::uint64_t waited = share.waiting() == 0 ? 0 : share.waiting_seconds.value_or(age);
-    if (share.paused || topic.shares[owner]->paused) {
+    if (share.paused || topic.shares[owner]->paused || (share.provisional && channel.paused)) {
       is.paused_seconds = std::max(is.paused_seconds, waited);
       continue;
     }

@@ -33,6 +33,7 @@ class Diagnoser {
               const std::string& arguments);
   std::string command(const std::string& arguments) const;
   std::uint64_t age_seconds(std::string_view broker, std::optional<std::uint64_t> since_ms) const;
+  static std::string partly_paused_text(std::size_t paused, std::size_t owners);
   static std::string duration_text(std::uint64_t seconds);
 
   const std::span<const BrokerReport> brokers_;

@@ -120,9 +120,8 @@ void Diagnoser::judge_topic(const Topic& topic) {
   const auto paused = static_cast<std::size_t>(std::ranges::count_if(topic.shares, &wire::TopicCounts::paused));
   const auto runs = [](const wire::TopicCounts* share) { return !share->paused && !share->pause_pending; };
   if (paused > 0 && std::ranges::any_of(topic.shares, runs))
-    report("owners_differ", topic.name, {}, topic.waiting,
-           fmt::format("it is paused on {} of {} owners", paused, topic.shares.size()),
-           fmt::format("topic unpause {}", topic.name));
+    report("owners_differ", topic.name, {}, topic.waiting, partly_paused_text(paused, topic.shares.size()),
+           fmt::format("topic pause {}", topic.name));
   // A TTL Topic may have live feeds instead of Channels, and an ephemeral Topic is bounded.
   if (topic.message_ttl_seconds || nsq::ephemeral_name(topic.name) || !topic.missing.owners.empty()) return;
   if (topic.unrouted == 0 || !std::ranges::all_of(topic.channels, &Channel::ephemeral)) return;
@@ -169,6 +168,12 @@ std::uint64_t Diagnoser::age_seconds(std::string_view broker, std::optional<std:
   const auto now = counted_at_ms_.find(broker);
   if (!since_ms || now == counted_at_ms_.end()) return 0;
   return (now->second - std::min(now->second, *since_ms)) / 1'000;
+}
+
+// The suggested command is the pause, because a delivery cannot be taken back.
+std::string Diagnoser::partly_paused_text(std::size_t paused, std::size_t owners) {
+  return fmt::format("it is paused on {} of {} owners, and the others deliver; pause it everywhere, or unpause it", paused,
+                     owners);
 }
 
 std::string Diagnoser::duration_text(std::uint64_t seconds) {

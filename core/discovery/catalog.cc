@@ -27,6 +27,7 @@ struct Catalog::Broker {
   Instant polled_at;
   std::vector<Held> topics;                     // by name
   std::vector<Channels::value_type*> channels;  // by Topic, then name
+  std::vector<ChannelPause> pauses;             // one for each of `channels`
 
   // The node id decides almost always, and is cheaper to compare than the address.
   bool repeats(const Broker* other) const {
@@ -77,7 +78,7 @@ bool Catalog::observe(std::string_view endpoint, const wire::Registry& registry,
   if (registry.head.publish_ready != broker->head.publish_ready) revision_ = 0;
   set_delivering(*broker, registry.head.consumes());
   broker->head = registry.head;
-  set_topics(*broker, registry.topics);
+  set_topics(*broker, registry);
   return true;
 }
 
@@ -152,11 +153,13 @@ void Catalog::leave(Broker& broker, Topics::value_type& topic) {
 
 // Both lists are in the order of names, so what stayed is found without a search. The new state is entered before the old one is
 // left: what is in both never goes away in between.
-void Catalog::set_topics(Broker& broker, const std::vector<wire::RegistryTopic>& topics) {
+void Catalog::set_topics(Broker& broker, const wire::Registry& registry) {
+  const std::vector<wire::RegistryTopic>& topics = registry.topics;
   const std::uint32_t live = broker.head.consumes() ? 1 : 0;
   ++changes_;
   std::vector<Broker::Held> held;
   std::vector<Channels::value_type*> channels;
+  std::vector<ChannelPause> pauses;
   held.reserve(topics.size());
   auto old = broker.topics.begin();
   auto next = topics_.begin();  // where the next name stands, when other Brokers have the same Topics
@@ -171,12 +174,14 @@ void Catalog::set_topics(Broker& broker, const std::vector<wire::RegistryTopic>&
       ++channel.second.known;
       channel.second.live += live;
       channels.push_back(&channel);
+      channel.second.pauses.add(pauses.emplace_back(channel_pause_of(registry, topic, name)));
     }
     held.push_back({&entry, static_cast<std::uint32_t>(channels.size()), OwnerSetting::of(topic)});
     entry.second.settings.add(held.back().setting);
   }
   std::swap(held, broker.topics);
   std::swap(channels, broker.channels);
+  std::swap(pauses, broker.pauses);
 
   auto now = broker.topics.begin();
   std::size_t at = 0;
@@ -185,6 +190,7 @@ void Catalog::set_topics(Broker& broker, const std::vector<wire::RegistryTopic>&
     for (; at < was.channels_end; ++at) {
       Presence& presence = channels[at]->second;
       presence.live -= live;
+      presence.pauses.remove(pauses[at]);
       if (--presence.known == 0) {
         Channels& all = was.topic->second.channels;
         all.erase(all.find(channels[at]->first));

@@ -64,7 +64,7 @@ class Catalog {
   };
   bool put_next_node(std::string& json, NodeCursor& after) const;  // a publisher with its Topics
 
-  // f(name, channels, settings) for every Topic that any Broker has, by name. The keys of `channels` are their names.
+  // f(name, channels, settings) for every Topic that any Broker has, by name. `channels` maps names to rows with `pauses`.
   template <class F>
   void for_each_topic(F&& f) const {
     for (const auto& [name, topic] : topics_) f(name, topic.channels, topic.settings);
@@ -79,6 +79,7 @@ class Catalog {
   struct Broker;
   struct Presence {
     std::uint32_t known = 0, live = 0;  // Brokers that have it; those of them that deliver
+    ChannelPauses pauses;
   };
   using Channels = std::map<std::string, Presence, std::less<>>;
   struct Topic {
@@ -94,7 +95,7 @@ class Catalog {
   Broker& add(std::string_view endpoint, wire::Producer producer);
   void remove(Broker& broker);
   void set_delivering(Broker& broker, bool delivering);
-  void set_topics(Broker& broker, const std::vector<wire::RegistryTopic>& topics);
+  void set_topics(Broker& broker, const wire::Registry& registry);
   void enter(Broker& broker, Topics::value_type& topic);
   void leave(Broker& broker, Topics::value_type& topic);
   template <class Do>

@@ -46,10 +46,17 @@ OwnerSettings::Summary OwnerSettings::summary() const {
       summary.paused = paused;
     }
   }
+  summary.pause_pending = !unknown && !summary.paused;
   if (unknown || policies_differ) summary.ttl_seconds.reset();
   if (unknown || pauses_differ) summary.paused.reset();
   summary.differ = policies_differ || pauses_differ;
   return summary;
+}
+
+ChannelPause channel_pause_of(const wire::Registry& registry, const wire::RegistryTopic& topic, const std::string& channel) {
+  if (!registry.channel_pauses) return ChannelPause::unreported;
+  if (std::ranges::binary_search(topic.pause_pending_channels, channel)) return ChannelPause::pending;
+  return std::ranges::binary_search(topic.paused_channels, channel) ? ChannelPause::paused : ChannelPause::unpaused;
 }
 
 }  // namespace rq::discovery

@@ -1,8 +1,10 @@
-// The delivery policies and pauses that the owners of one Topic report, counted by value.
+// The delivery policies and pauses that the owners of one Topic or Channel report, counted by value.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -31,12 +33,33 @@ class OwnerSettings {
     // Present if at least one owner counts, all that count agree, and every owner can report it.
     std::optional<std::uint64_t> ttl_seconds;
     std::optional<bool> paused;
-    bool differ = false;  // two owners that count have different settings
+    bool differ = false;         // two owners that count have different settings
+    bool pause_pending = false;  // on every owner
   };
   Summary summary() const;
 
  private:
   std::vector<std::pair<OwnerSetting, std::uint32_t>> counts_;  // usually one
+};
+
+enum class ChannelPause : std::uint8_t { unpaused, paused, pending, unreported };
+ChannelPause channel_pause_of(const wire::Registry& registry, const wire::RegistryTopic& topic, const std::string& channel);
+
+// An owner whose pause is pending does not count, and one that cannot report it prevents agreement.
+class ChannelPauses {
+ public:
+  void add(ChannelPause pause) { ++counts_[static_cast<std::size_t>(pause)]; }
+  void remove(ChannelPause pause) { --counts_[static_cast<std::size_t>(pause)]; }
+
+  bool paused() const { return any(ChannelPause::paused) && !may_deliver(); }
+  bool pending() const { return !any(ChannelPause::paused) && !may_deliver(); }
+  bool differ() const { return any(ChannelPause::paused) && any(ChannelPause::unpaused); }
+
+ private:
+  bool any(ChannelPause pause) const { return counts_[static_cast<std::size_t>(pause)] > 0; }
+  bool may_deliver() const { return any(ChannelPause::unpaused) || any(ChannelPause::unreported); }
+
+  std::array<std::uint32_t, 4> counts_{};
 };
 
 }  // namespace rq::discovery

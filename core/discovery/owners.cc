@@ -10,6 +10,21 @@
 #include "core/nsq/names.h"
 
 namespace rq::discovery {
+namespace {
+
+// Leaves the key out if no Channel is wanted.
+template <class Channels>
+void put_channels_where(JsonWriter& json, std::string_view key, const Channels& channels, bool (ChannelPauses::*wanted)() const) {
+  bool begun = false;
+  for (const auto& [name, presence] : channels) {
+    if (!(presence.pauses.*wanted)() || nsq::ephemeral_name(name)) continue;
+    if (!std::exchange(begun, true)) json.key(key).begin_array();
+    json.value(name);
+  }
+  if (begun) json.end_array();
+}
+
+}  // namespace
 
 void Owners::refresh(const Catalog& catalog, const Coverage& coverage, Instant now) {
   expected_ = coverage.expected;
@@ -24,15 +39,22 @@ void Owners::refresh(const Catalog& catalog, const Coverage& coverage, Instant n
   catalog.for_each_topic([&](const std::string& name, const auto& channels, const OwnerSettings& settings) {
     if (nsq::ephemeral_name(name)) return;
     const OwnerSettings::Summary agreed = settings.summary();
-    if (agreed.differ) ++differ_;
+    bool differ = agreed.differ;
     json.begin_object().key("name").value(name).key("channels").begin_array();
-    for (const auto& [channel, presence] : channels)
-      if (!nsq::ephemeral_name(channel)) json.value(channel);
+    for (const auto& [channel, presence] : channels) {
+      if (nsq::ephemeral_name(channel)) continue;
+      json.value(channel);
+      differ = differ || presence.pauses.differ();
+    }
     json.end_array();
+    if (differ) ++differ_;
     if (agreed.ttl_seconds) json.key("delivery_mode").value(*agreed.ttl_seconds > 0 ? "TTL_DISCARD" : "RELIABLE");
     if (agreed.ttl_seconds.value_or(0) > 0) json.key("message_ttl_seconds").value(*agreed.ttl_seconds);
     if (agreed.paused) json.key("paused").value(*agreed.paused);
-    if (agreed.differ) json.key("owners_differ").value(true);
+    if (agreed.pause_pending) json.key("pause_pending").value(true);
+    put_channels_where(json, "paused_channels", channels, &ChannelPauses::paused);
+    put_channels_where(json, "pause_pending_channels", channels, &ChannelPauses::pending);
+    if (differ) json.key("owners_differ").value(true);
     json.end_object();
   });
   json.end_array();
@@ -42,7 +64,7 @@ void Owners::refresh(const Catalog& catalog, const Coverage& coverage, Instant n
 std::string Owners::json(std::string_view known_revision, Instant now) const {
   const std::int64_t age_ms = (now - dated_ + kMillisecond - 1) / kMillisecond;
   std::string text = fmt::format(R"({{"revision":{},"complete":{},"age_ms":{})", revision_, complete_, age_ms);
-  if (known_revision != std::to_string(revision_)) text.append(R"(,"topics":)").append(topics_);
+  if (known_revision != std::to_string(revision_)) text.append(R"(,"channel_pauses":true,"topics":)").append(topics_);
   return text + '}';
 }
 

@@ -391,8 +391,7 @@ std::uint64_t Engine::in_flight_of(ConsumerId id) const {
 }
 bool Engine::can_take(ConsumerId id) const {
   const Consumer* consumer = impl_->shared.consumers.find(id);
-  return consumer != nullptr && consumer->rdy > consumer->outstanding && !consumer->lane->channel().paused() &&
-         !consumer->topic->paused();
+  return consumer != nullptr && consumer->rdy > consumer->outstanding && consumer->topic->delivers(*consumer->lane);
 }
 
 void Engine::stats(std::string_view topic, std::string_view channel, WaiterId waiter, Now) {

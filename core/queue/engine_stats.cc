@@ -52,6 +52,7 @@ bool Engine::Impl::advance_job(StatsQueue& queue, Now now) {
       count_deferred(job.done.back(), topic, job.deferred, now);
       measure_backlog(topic, job.done.back(), now);
     }
+    other_owners.add_pauses(topic, job.done.back());
   }
   return true;
 }

@@ -19,6 +19,7 @@ void OtherOwners::open(Now now) {
 
 void OtherOwners::apply(const OwnersAnswer& answer, Now now) {
   if (complete_ && answer.dated < *complete_) return;
+  const bool pause_ended = shared_.pauses_elsewhere.take(answer);
   const ListedTopic unlisted;
   auto at = answer.topics.begin();
   for (const auto& [name, topic] : topics_) {
@@ -26,9 +27,15 @@ void OtherOwners::apply(const OwnersAnswer& answer, Now now) {
     while (at != answer.topics.end() && at->name < name) ++at;
     const ListedTopic& listed = at != answer.topics.end() && at->name == name ? *at : unlisted;
     keep_channels(*topic, listed, answer, now);
-    if (!answer.complete || !topic->inheritance.pending()) continue;
-    const bool stable = topic->inheritance.stable(listed.settings, answer.dated, now.mono);
-    if (stable && shared_.access.check(name, now.wall) == Code::ok) inherit(*topic, listed.settings);
+    Inheritance& inheritance = topic->inheritance;
+    if (pause_ended && (inheritance.pause_pending || !inheritance.channels.empty())) topic->mark_all_lanes();
+    std::erase_if(inheritance.channels, [&owner = *topic](const auto& entry) {
+      return owner.lane(entry.first) == nullptr && !(owner.provisional.contains(entry.first) && owner.held(entry.first));
+    });
+    if (!answer.complete) continue;
+    inherit_channel_pauses(*topic, answer.dated, now);
+    if (inheritance.policy_pending) inherit_policy(*topic, listed.settings.policy, answer.dated, now);
+    if (inheritance.pause_pending) inherit_pause(*topic, answer.dated, now);
   }
   if (!answer.complete) return;
   complete_ = answer.dated;
@@ -69,25 +76,56 @@ void OtherOwners::keep_channels(Topic& topic, const ListedTopic& listed, const O
     if (shared_.access.check(topic.name(), name, now.wall) == Code::ok) topic.make_ordinary(name);
 }
 
-void OtherOwners::inherit(Topic& topic, const AgreedSettings& settings) {
-  Inheritance& inheritance = topic.inheritance;
-  if (inheritance.policy_pending && settings.policy && settings.policy->ttl_discard) {
-    shared_.host.log.log(io::Level::info, "policy_inherited",
-                         "topic=" + topic.name() +
-                             " delivery_mode=TTL_DISCARD message_ttl_seconds=" + std::to_string(settings.policy->ttl_seconds));
+void OtherOwners::inherit_policy(Topic& topic, const std::optional<DeliveryPolicy>& policy, Instant dated, Now now) {
+  if (!topic.inheritance.policy.stable(policy, dated, now.mono) || shared_.access.check(topic.name(), now.wall) != Code::ok)
+    return;
+  if (policy && policy->ttl_discard) {
+    shared_.host.log.log(
+        io::Level::info, "policy_inherited",
+        "topic=" + topic.name() + " delivery_mode=TTL_DISCARD message_ttl_seconds=" + std::to_string(policy->ttl_seconds));
     Topic::Operation operation;
     operation.action = Admin::configure_topic;
-    operation.policy = *settings.policy;
+    operation.policy = *policy;
     topic.operate(std::move(operation));
   }
-  if (inheritance.pause_pending && settings.paused.value_or(false)) {
-    shared_.host.log.log(io::Level::info, "pause_inherited", "topic=" + topic.name() + " paused=true");
-    Topic::Operation operation;
-    operation.action = Admin::pause_topic;
-    topic.operate(std::move(operation));
-  }
-  inheritance = {};
+  topic.inheritance.policy_pending = false;
   shared_.meta->bump_revision();
+}
+
+void OtherOwners::inherit_pause(Topic& topic, Instant dated, Now now) {
+  const bool paused = topic.held({});
+  if (!topic.inheritance.pause.stable(paused, dated, now.mono) || shared_.access.check(topic.name(), now.wall) != Code::ok)
+    return;
+  if (paused) return topic.operate({.action = Admin::pause_topic, .channel = {}, .inherited = true});
+  topic.inheritance.pause_pending = false;
+  shared_.meta->bump_revision();
+}
+
+void OtherOwners::inherit_channel_pauses(Topic& topic, Instant dated, Now now) {
+  auto& pending = topic.inheritance.channels;
+  for (const auto& [name, entry] : topic.provisional.entries())
+    if (shared_.pauses_elsewhere.has(topic.name(), name)) pending.try_emplace(name);
+  for (auto at = pending.begin(); at != pending.end();) {
+    const std::string& name = at->first;
+    const bool paused = shared_.pauses_elsewhere.has(topic.name(), name);
+    const bool decides = at->second.stable(paused, dated, now.mono) && topic.lane(name) != nullptr &&
+                         shared_.access.check(topic.name(), name, now.wall) == Code::ok;
+    if (decides && !paused) {
+      at = pending.erase(at);
+      shared_.meta->bump_revision();
+      continue;
+    }
+    if (decides) topic.operate({.action = Admin::pause_channel, .channel = name, .inherited = true});
+    ++at;
+  }
+}
+
+void OtherOwners::add_pauses(const Topic& topic, TopicStats& stats) const {
+  stats.paused = stats.paused || topic.held({});
+  for (ChannelStats& row : stats.channels) {
+    row.pause_pending = row.provisional || topic.inheritance.awaits_pause(row.name);
+    if (row.pause_pending) row.paused = shared_.pauses_elsewhere.has(topic.name(), row.name);
+  }
 }
 
 void OtherOwners::add_stats(Topic& topic, std::string_view channel, TopicStats& stats) const {

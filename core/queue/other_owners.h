@@ -1,5 +1,5 @@
-// Applies discovery's answers about the other owners of this Broker's Topics: provisional Channels, inherited settings and the
-// bootstrap window.
+// Applies discovery's answers about the other owners of this Broker's Topics: provisional Channels, pauses, inherited settings
+// and the bootstrap window.
 //
 //  I1 The window moves only after every Topic has the provisional Channels of that answer. A listed Channel therefore starts no
 //     later than the first message that was published after discovery knew it.
@@ -22,10 +22,14 @@ class OtherOwners {
   void release_unclaimed(Topic& topic, Now now) const;
   // Adds a row for each provisional Channel of the Topic, or only for `channel` if that is not empty.
   void add_stats(Topic& topic, std::string_view channel, TopicStats& stats) const;
+  // Shows a Topic or Channel that the pause of other owners holds as paused. Call it after add_stats().
+  void add_pauses(const Topic& topic, TopicStats& stats) const;
 
  private:
   void keep_channels(Topic& topic, const ListedTopic& listed, const OwnersAnswer& answer, Now now);
-  void inherit(Topic& topic, const AgreedSettings& settings);
+  void inherit_policy(Topic& topic, const std::optional<DeliveryPolicy>& policy, Instant dated, Now now);
+  void inherit_pause(Topic& topic, Instant dated, Now now);
+  void inherit_channel_pauses(Topic& topic, Instant dated, Now now);
 
   Shared& shared_;
   const TopicMap& topics_;

@@ -105,6 +105,9 @@ struct ListedTopic {
   std::string name;
   std::vector<std::string> channels;  // durable ones, by name
   AgreedSettings settings;
+  bool pause_pending = false;                         // no owner has decided on the Topic's pause
+  std::vector<std::string> paused_channels{};         // by every owner that has decided; sorted
+  std::vector<std::string> pause_pending_channels{};  // no owner has decided; sorted
 };
 struct OwnersAnswer {
   bool complete = false;            // it covers every Broker

@@ -17,6 +17,7 @@
 #include "core/queue/engine.h"
 #include "core/queue/lane_turns.h"
 #include "core/queue/metadata_budget.h"
+#include "core/queue/pauses_elsewhere.h"
 #include "core/queue/turn_allowance.h"
 #include "core/storage/committer.h"
 #include "core/storage/memory_log.h"
@@ -102,6 +103,7 @@ struct Shared {
   DeadLetters* dead_letters = nullptr;  // the Engine's
   Transfers* transfers = nullptr;       // likewise
   BootstrapWindow window{options.bootstrap_retention_seconds, options.follows_owners};
+  PausesElsewhere pauses_elsewhere;
   EngineMetrics metrics;
   Token tokens = 0;                // last delivery token given out
   std::uint64_t slots_in_use = 0;  // messages that consumers hold

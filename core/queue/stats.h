@@ -24,6 +24,7 @@ struct ChannelStats {
   bool paused = false;
   bool ephemeral = false;
   bool provisional = false;
+  bool pause_pending = false;  // it may still inherit a pause; `paused` then says that other owners have paused it
   bool blocked_by_ack_window = false;
   Position ack_cursor = 0;
   std::uint64_t ack_gap = 0;

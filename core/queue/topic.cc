@@ -201,6 +201,7 @@ void Topic::remove_lane(std::string_view channel, std::string_view reason) {
   end_opening();
   if (memory_ != nullptr) let_go(lane, log_->written());
   std::erase(dispatch_, &lane);
+  inheritance.channels.erase(found->first);
   lanes_.erase(found);
   if (phase_ == Phase::live) retire_if_unused();
 }

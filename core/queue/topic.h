@@ -102,6 +102,7 @@ class Topic {
     bool if_provisional = false;        // create_channel: only if it is still provisional by then
     bool takes_letters = false;         // empty_topic: for a redrive or a purge, which provisional Channels do not stop
     std::optional<IdSearch> tail = {};  // empty_topic, empty_channel: newer messages stay
+    bool inherited = false;             // pause_topic, pause_channel: only if the pause is still pending by then
   };
   void operate(Operation operation);
   // Operations that came after the deletion: they go to a new Topic of the same name.
@@ -130,6 +131,11 @@ class Topic {
   // --- what the other owners have (other_owners.h)
   ProvisionalChannels provisional;
   Inheritance inheritance;
+  // The Channel, or the Topic if `channel` is empty, is new here and delivers nothing because other owners have paused it.
+  bool held(std::string_view channel) const {
+    return inheritance.awaits_pause(channel) && shared_.pauses_elsewhere.has(name_, channel);
+  }
+  bool delivers(const ChannelLane& lane) const;    // no pause stops it
   void make_ordinary(const std::string& channel);  // if it is provisional
   // The position behind which a Channel starts that is created now.
   storage::Position channel_start(bool ephemeral, Now now) const;
@@ -220,6 +226,7 @@ class Topic {
   bool delete_channel(Operation& operation, Now now);
   void set_boundary(Now now);
   bool delete_topic(Operation& operation, Now now);
+  bool decide_pause(const Operation& operation);
   bool set_topic_paused(Operation& operation, bool paused);
   bool empty_topic(Operation& operation);
   bool configure(Operation& operation, Now now);

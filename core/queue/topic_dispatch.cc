@@ -61,7 +61,7 @@ void Topic::dispatch(ChannelLane& lane, Now now) {
   if (!settled && !exclusive()) want_discard();
   if (phase_ == Phase::live && access != Code::ok && !lane.removing) {
     refuse_consumers(lane, access);
-  } else if (settled && phase_ == Phase::live && !paused() && !lane.removing && !lane.channel().paused()) {
+  } else if (settled && phase_ == Phase::live && !lane.removing && delivers(lane)) {
     Consumer* consumer = next_ready(lane);
     const std::uint64_t share = consumer != nullptr ? fair_share(lane, now) : 0;
     while (consumer != nullptr && fill(lane, *consumer, share, now)) consumer = next_ready(lane);

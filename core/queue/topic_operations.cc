@@ -12,12 +12,11 @@ namespace rq::queue {
 
 void Topic::operate(Operation operation) {
   const Admin action = operation.action;
-  const bool sets_policy = action == Admin::configure_topic && std::exchange(inheritance.policy_pending, false);
-  const bool sets_pause =
-      (action == Admin::pause_topic || action == Admin::unpause_topic) && std::exchange(inheritance.pause_pending, false);
-  if (sets_policy || sets_pause) shared_.meta->bump_revision();  // the registry says what is pending
+  if (action == Admin::configure_topic && std::exchange(inheritance.policy_pending, false))
+    shared_.meta->bump_revision();  // the registry says what is pending
   // These must survive a restart, so the Channel needs its files.
-  if (action == Admin::empty_channel || action == Admin::pause_channel) make_ordinary(operation.channel);
+  if (action == Admin::empty_channel || action == Admin::pause_channel || action == Admin::unpause_channel)
+    make_ordinary(operation.channel);
   operations_.push_back(std::move(operation));
   mark();
 }
@@ -133,6 +132,8 @@ bool Topic::create_channel(Operation& operation, Now now) {
   }
   const bool ephemeral = nsq::ephemeral_name(operation.channel);
   const bool in_memory = ephemeral || memory_ != nullptr;
+  if (!in_memory && shared_.options.follows_owners)
+    inheritance.add_channel(operation.channel, provisional.contains(operation.channel));
   storage::ChannelImage image;
   image.name = operation.channel;
   image.barrier = channel_start(ephemeral, now);
@@ -305,7 +306,7 @@ bool Topic::set_topic_paused(Operation& operation, bool paused) {
     answer(operation, Code::ok);
     return true;
   }
-  if (manifest_.paused == paused) {
+  if (!decide_pause(operation) || manifest_.paused == paused) {
     answer(operation, Code::ok);
     return true;
   }
@@ -376,10 +377,12 @@ bool Topic::empty_channel(Operation& operation, Now now) {
 bool Topic::pause_channel(Operation& operation, bool paused, Now now) {
   ChannelLane* found = lane(operation.channel);
   if (found == nullptr) {
-    answer(operation, !paused && provisional.contains(operation.channel) ? Code::ok : Code::channel_not_found);
+    answer(operation, Code::channel_not_found);
     return true;
   }
+  if (!decide_pause(operation)) return true;
   const std::optional<storage::WalCommand> command = found->channel().set_paused(paused);
+  if (command && operation.waiter != kManagedWaiter) shared_.meta->bump_revision();  // a managed operation has its own
   if (io::planted(shared_.host, "answer_pause_early")) answer_early(operation);
   found->commit(command, {.waiter = operation.waiter}, now);
   mark_dispatch(*found);

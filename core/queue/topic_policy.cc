@@ -1,4 +1,4 @@
-// The delivery policy of a Topic: RELIABLE or TTL_DISCARD.
+// The settings of a Topic that its owners share: the delivery policy (RELIABLE or TTL_DISCARD) and pauses.
 #include <utility>
 
 #include "core/queue/dead_letters.h"
@@ -14,6 +14,23 @@ void set_policy(storage::Manifest& manifest, const DeliveryPolicy& policy) {
 }
 
 }  // namespace
+
+bool Topic::delivers(const ChannelLane& lane) const {
+  return !paused() && !lane.channel().paused() && !held({}) && !held(lane.channel().name());
+}
+
+// A pause or an unpause ends the wait for the other owners when it runs, so no message slips through between a hold and the pause
+// that replaces it. False: the operation is an inherited pause, and a local one has come first.
+bool Topic::decide_pause(const Operation& operation) {
+  const bool of_topic = operation.action == Admin::pause_topic || operation.action == Admin::unpause_topic;
+  if (!inheritance.decide_pause(of_topic ? std::string() : operation.channel)) return !operation.inherited;
+  if (operation.inherited)
+    shared_.host.log.log(io::Level::info, "pause_inherited",
+                         "topic=" + name_ + (of_topic ? "" : " channel=" + operation.channel) + " paused=true");
+  shared_.meta->bump_revision();  // the registry says what is pending
+  mark_all_lanes();
+  return true;
+}
 
 // Durable first, in force from then on; answered when nothing is due any more.
 bool Topic::configure(Operation& operation, Now now) {

@@ -81,6 +81,8 @@ class Topics final : public JsonTarget {
       mode_.clear();
       ttl_seconds_.reset();
       channels_.into(current_.channels);
+      paused_channels_.into(current_.paused_channels);
+      pending_channels_.into(current_.pause_pending_channels);
       return nullptr;
     }
     const char* on_key(std::string_view key, JsonTarget*& target) override {
@@ -92,6 +94,8 @@ class Topics final : public JsonTarget {
       if (key == "message_ttl_seconds") target = &ttl_target_;
       if (key == "policy_pending") target = &policy_pending_;
       if (key == "pause_pending") target = &pause_pending_;
+      if (key == "paused_channels") target = &paused_channels_;
+      if (key == "pause_pending_channels") target = &pending_channels_;
       return nullptr;
     }
     const char* on_object_end() override {
@@ -111,7 +115,7 @@ class Topics final : public JsonTarget {
     RegistryTopic current_;
     Name name_{current_.name};
     JsonBool paused_{current_.paused};
-    Names channels_;
+    Names channels_, paused_channels_, pending_channels_;
     JsonUnsigned stored_messages_{current_.stored_messages};
     std::string mode_;
     std::optional<std::uint64_t> ttl_seconds_;
@@ -180,9 +184,13 @@ void put_in_order(List& list, NameOf name) {
 }
 
 void sort_topics(std::vector<RegistryTopic>& topics) {
-  for (RegistryTopic& topic : topics)
-    put_in_order(
-        topic.channels, [](const std::string& name) -> const auto& { return name; });
+  for (RegistryTopic& topic : topics) {
+    for (std::vector<std::string>* names : {&topic.channels, &topic.paused_channels, &topic.pause_pending_channels})
+      put_in_order(
+          *names, [](const std::string& name) -> const auto& { return name; });
+    for (std::vector<std::string>* some : {&topic.paused_channels, &topic.pause_pending_channels})
+      std::erase_if(*some, [&](const std::string& name) { return !std::ranges::binary_search(topic.channels, name); });
+  }
   put_in_order(
       topics, [](const RegistryTopic& topic) -> const auto& { return topic.name; });
 }
@@ -209,6 +217,7 @@ tl::expected<Registry, std::string> read_registry(ConstBuf json) {
   std::string tail;
   JsonText tail_target(tail);
   Topics topics(registry.topics);
+  JsonBool channel_pauses(registry.channel_pauses);
   CompatibilityTarget compatibility(registry.compatibility, registry.has_compatibility);
   JsonObject document;
   add_head(document, head, Need::optional);
@@ -220,6 +229,7 @@ tl::expected<Registry, std::string> read_registry(ConstBuf json) {
   document.add("in_flight", in_flight, Need::optional);
   document.add("tail", tail_target, Need::optional);
   document.add("topics", topics);
+  document.add("channel_pauses", channel_pauses, Need::optional);
   document.add("compatibility", compatibility, Need::optional);
   if (const JsonDefect defect = read_json(json, document)) return tl::unexpected(*defect);
   if (parse_hex16(tail)) registry.tail = std::move(tail);
@@ -233,13 +243,14 @@ tl::expected<Owners, std::string> read_owners(ConstBuf json) {
   Owners owners;
   std::vector<RegistryTopic> list;
   JsonUnsigned revision(owners.revision), age(owners.age_ms, kAgeMsMax);
-  JsonBool complete(owners.complete);
+  JsonBool complete(owners.complete), channel_pauses(owners.channel_pauses);
   Topics topics(list);
   JsonObject document;
   document.add("revision", revision);
   document.add("complete", complete);
   document.add("age_ms", age);
   document.add("topics", topics, Need::optional);
+  document.add("channel_pauses", channel_pauses, Need::optional);
   if (const JsonDefect defect = read_json(json, document)) return tl::unexpected(*defect);
   sort_topics(list);
   if (topics.seen) owners.topics = std::move(list);

@@ -36,6 +36,8 @@ struct RegistryTopic {
   std::uint64_t stored_messages = 0;
   std::optional<std::uint64_t> ttl_seconds = {};       // 0 for RELIABLE; empty if the policy is not reported
   bool policy_pending = false, pause_pending = false;  // the Broker may still inherit them from the other owners
+  // Some of `channels`: those that are paused, and those that may still inherit a pause.
+  std::vector<std::string> paused_channels{}, pause_pending_channels{};
 };
 
 // What the binary can read and write, and what its data asks for.
@@ -54,16 +56,19 @@ struct Registry {
   std::uint64_t stored_messages = 0, depth = 0, in_flight = 0;
   std::optional<std::string> tail = {};  // its newest message id, 16 hexadecimal digits; a released Broker sends none
   std::vector<RegistryTopic> topics;
+  bool channel_pauses = false;  // it reports them; an older Broker does not
   bool has_compatibility = false;
   Compatibility compatibility;
 };
 
 // Discovery's GET /v1/owners: the registries of all Brokers as one. A Topic has a policy, or is paused, only if its owners agree.
+// The same holds for the pause of a Channel. A pause is pending if it is pending on every owner.
 struct Owners {
   std::uint64_t revision = 0;
   bool complete = false;
   std::uint64_t age_ms = 0;                          // of its oldest poll
   std::optional<std::vector<RegistryTopic>> topics;  // absent if the request named this revision
+  bool channel_pauses = false;                       // the Topics report them and pending pauses; not those of an older discovery
 };
 
 // The failure says what is wrong with the document.

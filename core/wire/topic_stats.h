@@ -27,8 +27,9 @@ struct ChannelCounts {
   std::uint64_t message_count = 0, in_flight = 0, deferred = 0, requeued = 0, timed_out = 0;
   std::uint64_t timeouts_since_finish = 0;  // timeouts since a consumer last finished a message
   bool paused = false, ephemeral = false;
-  bool provisional = false;  // The Broker holds messages for it because another owner has it.
-  bool blocked = false;      // The ack window stops the delivery of new messages.
+  bool provisional = false;    // The Broker holds messages for it because another owner has it.
+  bool pause_pending = false;  // It is new here. If it is `paused`, that is because other owners have paused it.
+  bool blocked = false;        // The ack window stops the delivery of new messages.
   std::uint64_t ack_cursor = 0, ack_gap = 0;
   std::optional<std::uint64_t> oldest_ms{};        // when the oldest unfinished message was published
   std::optional<std::uint64_t> waiting_seconds{};  // the age of the oldest message that is neither in flight nor deferred

@@ -29,6 +29,7 @@ class ChannelsReader final : public Rows<ChannelCounts> {
     add("timeouts_since_finish", numbers_[8]);
     add("provisional", flags_[2]);
     add("blocked_by_ack_window", flags_[3]);
+    add("pause_pending", flags_[4]);
   }
   void into(std::vector<ChannelCounts>& list) { out_ = &list; }
 
@@ -38,8 +39,8 @@ class ChannelsReader final : public Rows<ChannelCounts> {
       JsonUnsigned(current_.depth),      JsonUnsigned(current_.message_count), JsonUnsigned(current_.in_flight),
       JsonUnsigned(current_.deferred),   JsonUnsigned(current_.requeued),      JsonUnsigned(current_.timed_out),
       JsonUnsigned(current_.ack_cursor), JsonUnsigned(current_.ack_gap),       JsonUnsigned(current_.timeouts_since_finish)};
-  JsonBool flags_[4] = {JsonBool(current_.paused), JsonBool(current_.ephemeral), JsonBool(current_.provisional),
-                        JsonBool(current_.blocked)};
+  JsonBool flags_[5] = {JsonBool(current_.paused), JsonBool(current_.ephemeral), JsonBool(current_.provisional),
+                        JsonBool(current_.blocked), JsonBool(current_.pause_pending)};
   JsonOptionalUnsigned optional_[3] = {JsonOptionalUnsigned(current_.oldest_ms), JsonOptionalUnsigned(current_.clients),
                                        JsonOptionalUnsigned(current_.waiting_seconds)};
 };

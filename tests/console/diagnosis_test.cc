@@ -133,7 +133,7 @@ TEST_F(Incidents, AMisspeltTopicIsReportedAfterTheGracePeriod) {
 
 TEST_F(Incidents, OwnersDifferInAPauseOrAChannel) {
   post(2, "/channel/pause?topic=orders&channel=billing");
-  EXPECT_EQ(findings(), "owners_differ orders/billing: rustqueuectl channel unpause orders billing\n");
+  EXPECT_EQ(findings(), "owners_differ orders/billing: rustqueuectl channel pause orders billing\n");
   EXPECT_EQ(why(), "partly_paused");
   post(2, "/channel/delete?topic=orders&channel=billing");
   publish(1, "orders", 1);
