@@ -25,6 +25,7 @@ struct Catalog::Broker {
   std::string pod_ip;  // what its advertised name will resolve to once DNS caches have expired; empty if that is unknown
   Instant seen_at;
   Instant polled_at;
+  bool silent = false;                          // its latest poll failed
   std::vector<Held> topics;                     // by name
   std::vector<Channels::value_type*> channels;  // by Topic, then name
   std::vector<ChannelPause> pauses;             // one for each of `channels`
@@ -87,7 +88,17 @@ void Catalog::keep(std::string_view endpoint, Instant now) {
 }
 
 void Catalog::note_poll(std::string_view endpoint, Instant began) {
-  if (Broker* broker = find(endpoint)) broker->polled_at = began;
+  if (Broker* broker = find(endpoint)) {
+    broker->polled_at = began;
+    broker->silent = false;
+  }
+}
+
+void Catalog::note_failure(std::string_view endpoint) {
+  Broker* broker = find(endpoint);
+  if (broker == nullptr) return;
+  broker->silent = true;
+  silent_since_ = std::min(silent_since_, broker->seen_at);
 }
 
 Instant Catalog::oldest_poll() const {
@@ -107,6 +118,19 @@ void Catalog::expire(Instant oldest) {
   for (auto at = brokers_.begin(); at != brokers_.end();) {
     Broker& broker = *(at++)->second;
     if (broker.seen_at < oldest) remove(broker);
+  }
+}
+
+void Catalog::expire_silent(Instant oldest) {
+  silent_since_ = Instant::never();
+  for (auto at = brokers_.begin(); at != brokers_.end();) {
+    Broker& broker = *(at++)->second;
+    if (!broker.silent) continue;
+    if (broker.seen_at < oldest) {
+      remove(broker);
+    } else {
+      silent_since_ = std::min(silent_since_, broker.seen_at);
+    }
   }
 }
 

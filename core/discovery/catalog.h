@@ -39,8 +39,11 @@ class Catalog {
   bool observe(std::string_view endpoint, const wire::Registry& registry, Instant now);
   void keep(std::string_view endpoint, Instant now);         // if it is known: it answers, and says more a moment later
   void note_poll(std::string_view endpoint, Instant began);  // what is known of it is no older than that
+  void note_failure(std::string_view endpoint);              // it is silent until it is seen again
   void retain(const Endpoints& endpoints);                   // the others are gone
   void expire(Instant oldest);                               // those last seen before are gone
+  void expire_silent(Instant oldest);                        // the same, of the silent ones alone
+  Instant silent_since() const { return silent_since_; }     // no silent Broker was last seen earlier
 
   // --- answers
   enum class Who : std::uint8_t { all, publishers, consumers };
@@ -106,6 +109,7 @@ class Catalog {
   Topics topics_;
   std::string service_domain_;
   std::uint64_t changes_ = 0;
+  Instant silent_since_ = Instant::never();
   mutable std::uint64_t revision_ = 0;  // 0: to be worked out again
 };
 

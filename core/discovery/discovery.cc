@@ -35,6 +35,11 @@ void Discovery::expire(Now now) {
   server_.expire(now);
   source_.expire(now);
   poller_.expire(now);
+  // A Broker whose poll is merely late is judged at the end of its cycle.
+  if (now.mono >= next_expiry()) {
+    poller_.keep(now);
+    catalog_.expire_silent({now.mono.ns - kStaleNs});
+  }
   serve(now);
 }
 
@@ -61,11 +66,17 @@ void Discovery::settle(Now now) {
 Instant Discovery::next_deadline() const {
   Instant next = std::min({server_.next_deadline(), source_.next_deadline(), poller_.next_deadline()});
   if (stop_by_) return std::min(next, *stop_by_);
+  next = std::min(next, next_expiry());
   if (serve_until_) next = std::min(next, *serve_until_);
   if (step_ == Step::waiting) next = std::min(next, next_cycle_);
   if (step_ == Step::polling && !poller_.asking()) next = std::min(next, polls_began_ + kPatienceNs);
   if (source_ready_ && last_success_) next = std::min(next, *last_success_ + kStaleNs + 1);
   return next;
+}
+
+Instant Discovery::next_expiry() const {
+  const Instant since = catalog_.silent_since();
+  return since == Instant::never() || io::planted(host_, "keep_the_dead") ? Instant::never() : since + kStaleNs + 1;
 }
 
 // --- the cycle

@@ -62,6 +62,7 @@ class Discovery final : public io::Program {
 
  private:
   enum class Step : std::uint8_t { waiting, looking, reading_token, polling };
+  Instant next_expiry() const;  // of a silent Broker
   void begin_cycle(Now now);
   void read_token(Now now);
   void read_next_token();

@@ -217,6 +217,7 @@ void Poller::end(const std::string& endpoint, Instant began, Now now) {
 
 void Poller::fail(const std::string& endpoint, Instant began, std::string why, Now now) {
   ++failures_;
+  catalog_.note_failure(endpoint);
   if (!failed_.insert(endpoint).second) asked_.insert(endpoint);
   std::string& told = troubles_[endpoint];
   if (told != why) {

@@ -96,6 +96,19 @@ TEST_F(Polls, ASilentBrokerStaysForFiveSecondsAndComesBackWhole) {
   EXPECT_EQ(registries(0), 2u);
 }
 
+TEST_F(Polls, AFrozenBrokerExpiresBetweenTwoCycles) {
+  begin(2);
+  const std::size_t polls = servers[0]->heads.size();
+  ASSERT_TRUE(world.run_until([&] { return servers[0]->heads.size() > polls; }, 3 * kSecond));
+  world.run_for(10 * kMillisecond);
+  told[0].head_works = false;
+  world.run_for(4'900 * kMillisecond);
+  EXPECT_EQ(owners(), 2u);
+  world.run_for(200 * kMillisecond);
+  EXPECT_EQ(owners(), 1u);
+  EXPECT_LT(process->idle_turns_max, 10u);
+}
+
 // DS-07
 TEST_F(Polls, AnHourWithoutNewsCostsHeadsAlone) {
   begin(2);
