@@ -22,6 +22,9 @@ struct Heir {
     const wire::RegistryTopic* found = find(topic);
     return found != nullptr && std::ranges::binary_search(found->channels, channel);
   }
+  bool has_decided_pause(const std::string& topic, const std::string& channel) const {
+    return lists(topic, channel) && !std::ranges::binary_search(find(topic)->pause_pending_channels, channel);
+  }
 };
 
 const wire::Registry* registry_of(const Observation& seen, const Pod& pod) {
@@ -44,12 +47,23 @@ void add_creations(const wire::RegistryTopic& topic, const std::vector<Heir>& he
         *heir.pod, ttl ? fmt::format("/v1/topics/policy?topic={}&create=true&delivery_mode=TTL_DISCARD&message_ttl_seconds={}",
                                      topic.name, *topic.ttl_seconds)
                        : "/topic/create?topic=" + topic.name));
-    if (topic.paused) steps.push_back(admin_call(*heir.pod, "/topic/pause?topic=" + topic.name));
   }
+  const auto has_decided = [&](const Heir& other) {
+    const wire::RegistryTopic* own = other.find(topic.name);
+    return own != nullptr && !own->pause_pending;
+  };
+  if (topic.paused && std::ranges::none_of(heirs, has_decided))
+    steps.push_back(admin_call(*heir.pod, "/topic/pause?topic=" + topic.name));
   for (const std::string& channel : topic.channels) {
     const bool listed = std::ranges::any_of(heirs, [&](const Heir& other) { return other.lists(topic.name, channel); });
-    if (!listed && !nsq::ephemeral_name(channel))
-      steps.push_back(admin_call(*heir.pod, fmt::format("/channel/create?topic={}&channel={}", topic.name, channel)));
+    if (nsq::ephemeral_name(channel)) continue;
+    const std::string query = fmt::format("topic={}&channel={}", topic.name, channel);
+    if (!listed) steps.push_back(admin_call(*heir.pod, "/channel/create?" + query));
+    // A Broker that only holds the Channel because of this pause would deliver once the leaving Channel is deleted.
+    const auto decided = [&](const Heir& other) { return other.has_decided_pause(topic.name, channel); };
+    if (!std::ranges::binary_search(topic.paused_channels, channel) || std::ranges::any_of(heirs, decided)) continue;
+    const auto holder = std::ranges::find_if(heirs, [&](const Heir& other) { return other.lists(topic.name, channel); });
+    steps.push_back(admin_call(*(listed ? *holder : heir).pod, "/channel/pause?" + query));
   }
 }
 

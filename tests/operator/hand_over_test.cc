@@ -46,6 +46,19 @@ TEST_F(HandOverSteps, WhatNobodyElseListsIsCreatedBeforeAnythingIsDeleted) {
             "q-0 /channel/create?topic=b&channel=c\n");
 }
 
+TEST_F(HandOverSteps, APauseGoesToAnOwnerThatHasNotDecidedOnIt) {
+  give("q-2", "a", {"held", "only", "resumed"}, 0, true);
+  registry("q-2").topics[0].paused_channels = {"held", "only", "resumed"};
+  give("q-1", "a", {"held", "resumed"});
+  registry("q-1").topics[0].pause_pending = true;
+  registry("q-1").topics[0].pause_pending_channels = {"held"};
+  EXPECT_EQ(next(),
+            "q-1 /topic/pause?topic=a\n"
+            "q-1 /channel/pause?topic=a&channel=held\n"
+            "q-1 /channel/create?topic=a&channel=only\n"
+            "q-1 /channel/pause?topic=a&channel=only\n");
+}
+
 TEST_F(HandOverSteps, ChannelsThatOthersListAreDeletedWithTheTailAndThenTheBrokerMayGo) {
   give("q-2", "a", {"c"});
   give("q-1", "a", {"c"});
