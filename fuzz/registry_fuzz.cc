@@ -62,7 +62,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   // What discovery writes for the Brokers, they can read.
   discovery::Owners answer;
   answer.refresh(catalog, {2, 2, true}, {});
-  RQ_CHECK(wire::read_owners(bytes_of(answer.json({}, {}))).has_value());
+  RQ_CHECK(wire::read_owners(bytes_of(answer.json({}, {}).whole())).has_value());
   catalog.retain({});
   RQ_CHECK(catalog.topics() == 0);
   return 0;

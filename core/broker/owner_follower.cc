@@ -64,6 +64,7 @@ void OwnerFollower::ask(Now now) {
 
 void OwnerFollower::on_answer(int status, const std::string& body) {
   if (status == 404) return report("it has no route /v1/owners (HTTP 404): it is not rustqueue-discovery, or an older one");
+  if (status == 507) return report("its list of Topics and Channels is longer than 16 MiB (HTTP 507)");
   if (status != 200) return report(fmt::format("HTTP {}", status));
   reading_.emplace(Reading{}).text = body;
   host_.offload.run(read_op_, &OwnerFollower::read, &*reading_);

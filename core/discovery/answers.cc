@@ -173,12 +173,15 @@ Answer answer_of(Path path, const std::string* topic, const View& view) {
   }
 }
 
-http::Response owners_answer(std::string_view query_text, const View& view) {
+Answer owners_answer(std::string_view query_text, const View& view) {
   const std::optional<http::Query> query = http::Query::parse(query_text);
-  if (!query) return http::error_response(400, "INVALID_REQUEST");
-  if (view.owners == nullptr) return with_status(404);
+  if (!query) return {http::error_response(400, "INVALID_REQUEST"), nullptr};
+  if (view.owners == nullptr) return {with_status(404), nullptr};
+  if (view.owners->too_long())
+    return {http::error_response(507, "E_TOO_LARGE", "the list of Topics and Channels is longer than 16 MiB"), nullptr};
   const std::string* revision = query->find("revision");
-  return http::json_response(view.owners->json(revision != nullptr ? *revision : "", view.now));
+  Owners::Text text = view.owners->json(revision != nullptr ? *revision : "", view.now);
+  return {http::json_response(std::move(text.head)), nullptr, std::move(text.list)};
 }
 
 Answer route(const http::Request& request, const View& view) {
@@ -206,7 +209,7 @@ Answer route(const http::Request& request, const View& view) {
     if (topic == nullptr || topic->empty()) return {http::error_response(400, "MISSING_ARG_TOPIC"), nullptr};
   }
   if (!view.source_ready) return {http::error_response(503, "discovery source is not ready"), nullptr};
-  if (path == Path::owners) return {owners_answer(target->query, view), nullptr};
+  if (path == Path::owners) return owners_answer(target->query, view);
   return answer_of(path, topic, view);
 }
 

@@ -44,6 +44,7 @@ bool lookup_ready(const View& view);
 struct Answer {
   http::Response response;
   std::unique_ptr<http::Rendering> text;  // instead of its body, when it may be long
+  Slice shared{};                         // behind its body
 };
 Answer answer(const http::Request& request, const View& view);
 

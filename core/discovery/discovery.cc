@@ -59,12 +59,13 @@ void Discovery::settle(Now now) {
   if (!stop_by_ && step_ == Step::polling && !poller_.asking() && !patient) end_cycle(now);
   set_ready((last_success_ && now.mono - *last_success_ <= kStaleNs) || io::planted(host_, "answer_while_unsure"));
   serve(now);
+  outbox_.settle(now);
   server_.settle(now);
   look_after_end(now);
 }
 
 Instant Discovery::next_deadline() const {
-  Instant next = std::min({server_.next_deadline(), source_.next_deadline(), poller_.next_deadline()});
+  Instant next = std::min({server_.next_deadline(), outbox_.next_deadline(), source_.next_deadline(), poller_.next_deadline()});
   if (stop_by_) return std::min(next, *stop_by_);
   next = std::min(next, next_expiry());
   if (serve_until_) next = std::min(next, *serve_until_);
@@ -139,7 +140,11 @@ void Discovery::end_cycle(Now now) {
   if (!last_success_) next_cycle_ = std::min(next_cycle_, now.mono + kStartNs);
   poller_.keep(now);
   if (!io::planted(host_, "keep_the_dead")) catalog_.expire({now.mono.ns - kStaleNs});
+  const bool was_too_long = owners_.too_long();
   owners_.refresh(catalog_, {source_.endpoints().size(), source_.expected(), !options_.service}, now.mono);
+  if (owners_.too_long() && !was_too_long)
+    host_.log.log(io::Level::warn, "owners_too_long",
+                  fmt::format("topics={} limit_bytes={}", catalog_.topics(), wire::kRegistryBytesMax));
   log_duplicates();
   cycles_.add_us(static_cast<std::uint64_t>((now.mono - cycle_began_) / kMicrosecond));
 }
@@ -187,12 +192,7 @@ void Discovery::serve(Now now) {
     View known = view();
     known.owners = &owners_;
     known.now = now.mono;
-    Answer made = answer(server_.request(arrived->id), known);
-    if (made.text != nullptr) {
-      server_.answer(arrived->id, std::move(made.response), std::move(made.text), 0);
-    } else {
-      server_.answer(arrived->id, std::move(made.response));
-    }
+    outbox_.give(arrived->id, answer(server_.request(arrived->id), known), now);
   }
 }
 

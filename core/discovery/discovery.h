@@ -16,6 +16,7 @@
 
 #include "core/discovery/answers.h"
 #include "core/discovery/catalog.h"
+#include "core/discovery/outbox.h"
 #include "core/discovery/owners.h"
 #include "core/discovery/poller.h"
 #include "core/discovery/source.h"
@@ -80,6 +81,7 @@ class Discovery final : public io::Program {
   const Options options_;
   Catalog catalog_;  // before the server, whose long answers read it
   http::Server server_;
+  Outbox outbox_{server_};
   Source source_;
   Poller poller_;
   Owners owners_;

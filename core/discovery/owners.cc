@@ -32,22 +32,21 @@ void Owners::refresh(const Catalog& catalog, const Coverage& coverage, Instant n
               (coverage.listed || catalog.count(Catalog::Who::all) >= *expected_);
   dated_ = std::min(catalog.oldest_poll(), now);
   if (std::exchange(catalog_changes_, catalog.changes()) == catalog.changes()) return;
-  topics_.clear();
+  std::string topics;
   differ_ = 0;
-  JsonWriter json(topics_);
+  JsonWriter json(topics);
   json.begin_array();
   catalog.for_each_topic([&](const std::string& name, const auto& channels, const OwnerSettings& settings) {
     if (nsq::ephemeral_name(name)) return;
     const OwnerSettings::Summary agreed = settings.summary();
-    bool differ = agreed.differ;
-    json.begin_object().key("name").value(name).key("channels").begin_array();
-    for (const auto& [channel, presence] : channels) {
-      if (nsq::ephemeral_name(channel)) continue;
-      json.value(channel);
-      differ = differ || presence.pauses.differ();
-    }
-    json.end_array();
+    const auto pauses_differ = [](const auto& row) { return row.second.pauses.differ() && !nsq::ephemeral_name(row.first); };
+    const bool differ = agreed.differ || std::ranges::any_of(channels, pauses_differ);
     if (differ) ++differ_;
+    if (topics.size() > kListBytesMax) return;
+    json.begin_object().key("name").value(name).key("channels").begin_array();
+    for (const auto& [channel, presence] : channels)
+      if (!nsq::ephemeral_name(channel)) json.value(channel);
+    json.end_array();
     if (agreed.ttl_seconds) json.key("delivery_mode").value(*agreed.ttl_seconds > 0 ? "TTL_DISCARD" : "RELIABLE");
     if (agreed.ttl_seconds.value_or(0) > 0) json.key("message_ttl_seconds").value(*agreed.ttl_seconds);
     if (agreed.paused) json.key("paused").value(*agreed.paused);
@@ -58,14 +57,18 @@ void Owners::refresh(const Catalog& catalog, const Coverage& coverage, Instant n
     json.end_object();
   });
   json.end_array();
-  revision_ = revision_of(topics_);
+  too_long_ = topics.size() > kListBytesMax;
+  if (too_long_) topics = "[]";
+  // A Broker's registry also changes in ways that leave the list as it is.
+  if (const std::uint64_t revision = revision_of(topics); std::exchange(revision_, revision) != revision)
+    list_ = Slice::copy_of(bytes_of(topics += '}'));
 }
 
-std::string Owners::json(std::string_view known_revision, Instant now) const {
+Owners::Text Owners::json(std::string_view known_revision, Instant now) const {
   const std::int64_t age_ms = (now - dated_ + kMillisecond - 1) / kMillisecond;
   std::string text = fmt::format(R"({{"revision":{},"complete":{},"age_ms":{})", revision_, complete_, age_ms);
-  if (known_revision != std::to_string(revision_)) text.append(R"(,"channel_pauses":true,"topics":)").append(topics_);
-  return text + '}';
+  if (known_revision == std::to_string(revision_)) return {text + '}', {}};
+  return {text + R"(,"channel_pauses":true,"topics":)", list_};
 }
 
 }  // namespace rq::discovery

@@ -5,6 +5,7 @@
 //  I2 It is complete only if every endpoint is in it, and at least the expected number of Brokers. With no expected number it is
 //     incomplete.
 //  I3 The revision depends on the list alone, so replicas that know the same have the same revision.
+//  I4 All answers share one copy of the list. A list that no Broker would read is not made.
 #pragma once
 
 #include <cstdint>
@@ -12,12 +13,15 @@
 #include <string>
 #include <string_view>
 
+#include "core/base/slice.h"
 #include "core/discovery/catalog.h"
 
 namespace rq::discovery {
 
 class Owners {
  public:
+  static constexpr std::size_t kListBytesMax = wire::kRegistryBytesMax - 128;  // the rest is for the head
+
   struct Coverage {
     std::size_t endpoints = 0;
     std::optional<std::size_t> expected;  // Brokers
@@ -25,18 +29,23 @@ class Owners {
   };
   void refresh(const Catalog& catalog, const Coverage& coverage, Instant now);
 
-  // The list is left out if `known_revision` is its revision.
-  std::string json(std::string_view known_revision, Instant now) const;
-  bool complete() const { return complete_; }
+  struct Text {
+    std::string head;
+    Slice list;  // the rest of the document; empty if `known_revision` is its revision
+    std::string whole() const { return head + std::string(text_of(list.bytes())); }
+  };
+  Text json(std::string_view known_revision, Instant now) const;
+  bool too_long() const { return too_long_; }  // there is no answer
+  bool complete() const { return complete_ && !too_long_; }
   std::optional<std::size_t> expected() const { return expected_; }
   std::uint64_t topics_that_differ() const { return differ_; }
 
  private:
-  std::optional<std::uint64_t> catalog_changes_;  // that topics_ was made from
-  std::string topics_ = "[]";
+  std::optional<std::uint64_t> catalog_changes_;  // that list_ was made from
+  Slice list_ = Slice::copy_of(bytes_of("[]}"));
   std::uint64_t revision_ = 1;
   std::uint64_t differ_ = 0;
-  bool complete_ = false;
+  bool complete_ = false, too_long_ = false;
   std::optional<std::size_t> expected_;
   Instant dated_{};
 };

@@ -68,7 +68,8 @@ void Fetch::on_read(io::ReadOp& op) {
   if (!running()) return;
   if (op.error && op.error.code != io::Errc::eof) return fail(io::errc_name(op.error.code));
   if (op.error) response_.end_of_input();
-  if (!take(data.bytes()) || response_.stage() == ResponseParser::Stage::failed) return fail("no usable answer");
+  if (!take(data.bytes())) return fail("its answer is longer than " + std::to_string(body_bytes_max_) + " bytes");
+  if (response_.stage() == ResponseParser::Stage::failed) return fail("no usable answer");
   if (response_.stage() != ResponseParser::Stage::complete) return;
   stop();
   on_answer(response_.head().status, body_);

@@ -211,6 +211,19 @@ void Server::answer(ExchangeId id, Response head, std::unique_ptr<Rendering> tex
   connection->answer(std::move(head), std::move(text), source_bytes);
   (urgency == Urgency::first ? shared_->urgent_renderings : shared_->renderings).push_back(connection->slot());
 }
+void Server::answer(ExchangeId id, Response head, Slice shared) {
+  if (Connection* connection = find(id)) connection->answer(std::move(head), std::move(shared));
+}
+bool Server::sends(const Slice& shared) const {
+  for (std::uint32_t slot = 0; slot < slots_.bound(); ++slot)
+    if (const Connection* connection = slots_.at(slot); connection != nullptr && connection->sends(shared)) return true;
+  return false;
+}
+void Server::cut_readers(const Slice& shared) {
+  slots_.for_each([&](Connection& connection) {
+    if (connection.sends(shared)) connection.close();
+  });
+}
 void Server::begin_answer(ExchangeId id, const Response& head, std::optional<std::uint64_t> length) {
   if (Connection* connection = find(id)) connection->begin_answer(head, length);
 }

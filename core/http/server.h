@@ -124,6 +124,10 @@ class Server {
   // A long text, made over several turns. What it is made from takes source_bytes until then.
   void answer(ExchangeId id, Response head, std::unique_ptr<Rendering> text, std::uint64_t source_bytes,
               Urgency urgency = Urgency::in_order);
+  // The body is that of `head` followed by `shared`, which is not copied and does not count in output_bytes().
+  void answer(ExchangeId id, Response head, Slice shared);
+  bool sends(const Slice& shared) const;  // to any client
+  void cut_readers(const Slice& shared);  // closes their connections
   // In pieces: with a length, or in chunks (for HTTP/1.0 up to the end of the connection). Who gives faster than the client reads
   // waits for `sent`. end_answer() before `length` bytes ends the connection, so that the client notices.
   void begin_answer(ExchangeId id, const Response& head, std::optional<std::uint64_t> length);

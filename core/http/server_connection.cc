@@ -46,7 +46,12 @@ void Server::Connection::on_write(io::Op& op) {
   if (op.error) {
     lost_ = true;
   } else {
-    sent_ += op.value;
+    if (writes_shared_) {
+      const auto written = static_cast<std::uint32_t>(op.value);
+      shared_body_ = shared_body_.sub(written, shared_body_.size() - written);
+    } else {
+      sent_ += op.value;
+    }
     write_done_ = true;
   }
   mark_dirty();

@@ -106,6 +106,8 @@ class Server::Connection final : public DeadlineNode {
   HandedOver hand_over();
   void answer(Response response);
   void answer(Response head, std::unique_ptr<Rendering> text, std::uint64_t source_bytes);
+  void answer(Response head, Slice shared);
+  bool sends(const Slice& shared) const { return !closed() && !shared_body_.empty() && shared_body_.shares_chunk(shared); }
   void begin_answer(const Response& head, std::optional<std::uint64_t> length);
   void send(ConstBuf part);
   void end_answer();
@@ -195,6 +197,8 @@ class Server::Connection final : public DeadlineNode {
   std::uint64_t source_bytes_ = 0;        // of what it is made from
   std::vector<std::string> rest_;         // of the answer's body, behind pending_
   std::size_t rest_at_ = 0;               // the first of them that is not in sending_ yet
+  Slice shared_body_;                     // what is unwritten of it, behind all of those; it outlives a close while a write runs
+  bool writes_shared_ = false;            // the latest write took its bytes from there
   Instant write_until_;                   // of the answer
   // Of Phase::giving.
   ResponseFraming::Length length_ = ResponseFraming::Length::counted;

@@ -29,6 +29,11 @@ void Server::Connection::answer(Response response) {
   if (phase_ != Phase::discard) begin_discard();
 }
 
+void Server::Connection::answer(Response head, Slice shared) {
+  shared_body_ = std::move(shared);
+  respond(std::move(head));
+}
+
 ResponseFraming Server::Connection::framing_of(const Response& response) {
   const bool known = parser_.has_head();
   ResponseFraming framing;
@@ -45,9 +50,13 @@ void Server::Connection::respond(Response response) {
   exchange_ = ExchangeId::none;
   ResponseFraming framing = framing_of(response);
   for (const std::string& piece : rest_) framing.rest_bytes += piece.size();
+  framing.rest_bytes += shared_body_.size();
   std::string bytes;
   write_response(bytes, response, framing);
-  if (framing.head) drop_rest();
+  if (framing.head) {
+    drop_rest();
+    shared_body_ = Slice();
+  }
   body_ = {};
   early_.reset();
   phase_ = Phase::writing;
@@ -172,9 +181,10 @@ void Server::Connection::flush() {
     if (sending_.capacity() > 4'096) std::string().swap(sending_);
     std::swap(sending_, pending_);
     if (sending_.empty() && phase_ == Phase::writing && rest_at_ < rest_.size()) sending_ = std::move(rest_[rest_at_++]);
-    if (sending_.empty()) return;
+    if (sending_.empty() && shared_body_.empty()) return;
   }
-  const ConstBuf rest = bytes_of(sending_).subspan(sent_);
+  writes_shared_ = sending_.empty();
+  const ConstBuf rest = writes_shared_ ? shared_body_.bytes() : bytes_of(sending_).subspan(sent_);
   shared_.host.net.write_some(write_, stream_, std::span(&rest, 1));
 }
 

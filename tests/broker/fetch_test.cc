@@ -73,10 +73,10 @@ TEST_F(Fetch, WhatIsNoAnswerIsAFailure) {
   outcome();
   const std::pair<std::string, const char*> answers[] = {
       {"NSQ\r\n\r\n", "no usable answer"},
-      {sim::WebServer::document(std::string(101, 'x')), "no usable answer"},
+      {sim::WebServer::document(std::string(101, 'x')), "its answer is longer than 100 bytes"},
       {"HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nfou", "no usable answer"},
       {"HTTP/1.1 200 OK\r\n\r\n" + std::string(100, 'x'), "200 "},
-      {"HTTP/1.1 200 OK\r\n\r\n" + std::string(101, 'x'), "no usable answer"},
+      {"HTTP/1.1 200 OK\r\n\r\n" + std::string(101, 'x'), "its answer is longer than 100 bytes"},
       {"HTTP/1.1 200 OK\r\nX: " + std::string(Probe::kHeadBytesMax, 'x') + "\r\n\r\n", "no usable answer"},
   };
   for (const auto& [answer, wanted] : answers) {

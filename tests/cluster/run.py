@@ -10,7 +10,7 @@ import argparse, os, pathlib, re, shutil, socket, subprocess, sys, tempfile, thr
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 sys.path[:0] = [str(ROOT / "tests" / "fixtures"), str(ROOT / "tests" / "compat")]
-import build, check, ledgers, nsq_programs
+import build, check, discovery_memory, ledgers, nsq_programs
 from programs import Program, get, need, reachable, request, until
 
 CONFIG = {"queue": {"bootstrap_retention_seconds": 600}, "shutdown": {"grace_seconds": 5}}
@@ -176,6 +176,7 @@ def main():
     cluster, readers, producers, tools = Cluster(os.path.abspath(args.programs), directory, 4), {}, {}, None
     try:
         report("scripts/cluster names a port that is taken", lambda: taken_port(cluster.programs))
+        report("long answers do not multiply discovery's memory", lambda: discovery_memory.stays_bounded(cluster.programs, directory))
         for number in (1, 2, 3):
             cluster.start_broker(number)
         cluster.start_discovery(0)

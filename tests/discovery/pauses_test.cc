@@ -176,7 +176,7 @@ TEST(OwnersOfAChannel, AnOlderBrokerThatHasItPreventsThePause) {
   observe(3, R"(,"topics":[{"name":"t","channels":["b"]}]})");
   discovery::Owners owners;
   owners.refresh(catalog, {3, 3, true}, {});
-  const wire::RegistryTopic topic = wire::read_owners(bytes_of(owners.json({}, {}))).value().topics.value().at(0);
+  const wire::RegistryTopic topic = wire::read_owners(bytes_of(owners.json({}, {}).whole())).value().topics.value().at(0);
   EXPECT_EQ(topic.paused_channels, std::vector<std::string>{"a"});
   EXPECT_EQ(topic.pause_pending_channels, std::vector<std::string>{"new"});
   EXPECT_EQ(owners.topics_that_differ(), 0u);

@@ -44,6 +44,30 @@ TEST(HttpServer, AClientThatDoesNotReadItsAnswerIsCut) {
   EXPECT_EQ(w.server().output_bytes(), 0u);
 }
 
+TEST(HttpServer, ASharedBodyIsNotCopiedAndItsReadersCanBeCut) {
+  const std::string text = std::string(1 << 20, 'x') + "end";
+  const Slice shared = Slice::copy_of(bytes_of(text));
+  ServerWorld w([&](Server& server, const Arrived& arrived) {
+    if (arrived.what == What::request) server.answer(arrived.id, plain("begin"), shared);
+  });
+  sim::Link& reader = w.connect();
+  w.send(reader, "HEAD / HTTP/1.1\r\nHost: x\r\n\r\n" + get("/") + get("/"));
+  w.run_for(10 * kSecond);
+  const std::string body = "\r\n\r\nbegin" + text;
+  EXPECT_TRUE(reader.inbox.ends_with(body) && reader.inbox.find(body + "HTTP/1.1 200") != std::string::npos);
+  EXPECT_LT(reader.inbox.size(), 2 * body.size() + 1'000);
+  EXPECT_FALSE(w.server().sends(shared));
+  sim::Link& stalled = w.connect();
+  stalled.reading = false;
+  w.send(stalled, get("/"));
+  w.run_for(kSecond);
+  EXPECT_TRUE(w.server().sends(shared));
+  EXPECT_EQ(w.server().output_bytes(), 0u);
+  w.then([&](Server& server) { server.cut_readers(shared); });
+  w.run_for(10 * kSecond);
+  EXPECT_EQ(w.server().connections(), 1u);
+}
+
 TEST(HttpServer, AHeldRequestIsToldAgainOrIsTooLate) {
   bool ready = false;
   ServerWorld w([&](Server& server, const Arrived& arrived) {
