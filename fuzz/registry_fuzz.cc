@@ -10,6 +10,7 @@
 #include "core/nsq/names.h"
 #include "core/wire/producers.h"
 #include "core/wire/registry.h"
+#include "core/wire/tail.h"
 
 namespace {
 
@@ -29,6 +30,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const ConstBuf text(reinterpret_cast<const std::byte*>(data), size);
   static_cast<void>(wire::read_registry_head(text));
   static_cast<void>(wire::read_producers_head(text));
+  if (const auto tail = wire::parse_tail(text_of(text))) RQ_CHECK(size == (tail->start ? 33 : 16));
   if (const auto producers = wire::read_producers(text)) {
     const auto& list = producers->list;
     RQ_CHECK(std::is_sorted(list.begin(), list.end(), wire::precedes));

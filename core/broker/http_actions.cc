@@ -148,9 +148,10 @@ void HttpApi::act_admin(Exchange& exchange) {
   if (refuse_after_fault(exchange)) return;
   AdminParse parsed = parse_admin(exchange.routed->route, exchange.routed->target.query, env_.engine);
   if (parsed.refusal) return respond(exchange, std::move(*parsed.refusal));
-  if (parsed.tail) return env_.engine.empty(parsed.topic, parsed.channel, *parsed.tail, wait(exchange), now_);
+  if (parsed.tail) return env_.engine.empty(parsed.topic, parsed.channel, *parsed.tail, wait(exchange), now_, parsed.tail_start);
   if (parsed.if_tail) {
-    if (!env_.gates.draining || env_.node_budget.used_by_publishes() > 0 || env_.engine.tail() != *parsed.if_tail)
+    const bool same_start = parsed.tail_start.value_or(env_.engine.start_id()) == env_.engine.start_id();
+    if (!env_.gates.draining || env_.node_budget.used_by_publishes() > 0 || env_.engine.tail() != *parsed.if_tail || !same_start)
       return respond(exchange,
                      http::error_response(409, "E_CHANNEL_NOT_IDLE", "the Broker is not draining, or has newer messages"));
     env_.broker.hand_over();

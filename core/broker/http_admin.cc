@@ -1,6 +1,5 @@
 #include "core/broker/http_admin.h"
 
-#include "core/base/hex.h"
 #include "core/base/host_port.h"
 #include "core/base/json_reader.h"
 #include "core/base/json_writer.h"
@@ -8,6 +7,7 @@
 #include "core/broker/http_options.h"
 #include "core/nsq/names.h"
 #include "core/wire/narrowing.h"
+#include "core/wire/tail.h"
 
 namespace rq::broker {
 namespace {
@@ -121,8 +121,11 @@ AdminParse parse_admin(Route route, std::string_view text, const queue::Engine& 
   if (const std::string* text_of_tail = query->find(key);
       text_of_tail && (empties || out.action == queue::Admin::delete_channel)) {
     std::optional<storage::MessageId>& tail = empties ? out.tail : out.if_tail;
-    tail = parse_hex16(*text_of_tail);
-    if (!tail) return {http::error_response(400, "E_BAD_ARGUMENT", key + " must be 16 lowercase hexadecimal digits"), {}, {}, {}};
+    const std::optional<wire::Tail> parsed = wire::parse_tail(*text_of_tail);
+    if (!parsed)
+      return {http::error_response(400, "E_BAD_ARGUMENT", key + " must be " + std::string(wire::kTailSyntax)), {}, {}, {}};
+    tail = parsed->id;
+    out.tail_start = parsed->start;
   }
   return on_channel(out.action) ? parse_channel(std::move(out), *query, engine) : parse_topic(std::move(out), *query, engine);
 }

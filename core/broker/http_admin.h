@@ -17,6 +17,7 @@ struct AdminParse {
   std::string topic, channel;
   std::optional<storage::MessageId> tail = {};     // of an empty
   std::optional<storage::MessageId> if_tail = {};  // of the deletion of a Channel in a hand-over
+  std::optional<std::uint64_t> tail_start = {};
 };
 AdminParse parse_admin(Route route, std::string_view query, const queue::Engine& engine);
 

@@ -10,6 +10,7 @@
 #include "core/base/text.h"
 #include "core/nsq/names.h"
 #include "core/wire/narrowing.h"
+#include "core/wire/tail.h"
 
 namespace rq::broker {
 namespace {
@@ -43,6 +44,14 @@ class Arguments {
     if (text == nullptr) return std::nullopt;
     const std::optional<std::uint64_t> value = parse_hex16(*text);
     if (!value) refuse("E_BAD_ARGUMENT", fmt::format("{} must be 16 lowercase hexadecimal digits", key));
+    return value;
+  }
+
+  std::optional<wire::Tail> tail() {
+    const std::string* text = query_.find("tail");
+    if (text == nullptr) return std::nullopt;
+    const std::optional<wire::Tail> value = wire::parse_tail(*text);
+    if (!value) refuse("E_BAD_ARGUMENT", fmt::format("tail must be {}", wire::kTailSyntax));
     return value;
   }
 
@@ -146,7 +155,10 @@ tl::expected<queue::TransferRequest, http::Response> parse_transfer(Route route,
     if (request.id == 0) arguments.refuse("E_BAD_ARGUMENT", "id must name the message to move");
   } else {
     request.via = arguments.optional_channel("via");
-    request.tail = arguments.id("tail");
+    if (const std::optional<wire::Tail> tail = arguments.tail()) {
+      request.tail = tail->id;
+      request.tail_start = tail->start;
+    }
   }
   if (request.kind == Kind::redrive) request.limit = arguments.number("limit", 1, kRedriveMessagesMax, request.limit);
   if (request.kind == Kind::redrive) arguments.take_only({"topic", "channel", "via", "tail", "limit"});

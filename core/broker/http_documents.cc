@@ -89,11 +89,15 @@ void HttpApi::on_done(queue::StatsDone& done) {
   if (is_lookup(route) || (route == Route::registry && !io::planted(env_.host, "register_provisional_channels")))
     drop_provisional(done.topics);
   const std::uint64_t bytes = memory_of(done.topics);
+  if (route == Route::registry)
+    return respond(*exchange, registry_json(node(), done.revision, std::move(done.topics)), http::kJson, bytes);
   if (token_class(route) != TokenClass::none) return answer_native(*exchange, std::move(done.topics), bytes);
   if (server_.output_bytes() > kOutputBytesMax) return respond(*exchange, too_many_unread());  // many may have asked at once
   if (route == Route::native_stats)
-    return respond(*exchange, native_stats_json(env_.config.node.id, env_.engine.tail(), now_.wall, std::move(done.topics)),
-                   http::kJson, bytes);
+    return respond(
+        *exchange,
+        native_stats_json(env_.config.node.id, env_.engine.start_id(), env_.engine.tail(), now_.wall, std::move(done.topics)),
+        http::kJson, bytes);
   if (route == Route::metrics) return respond(*exchange, metrics(std::move(done.topics)), "text/plain; version=0.0.4", bytes);
   if (is_lookup(route)) {
     const auto& network = env_.config.network;
@@ -110,8 +114,6 @@ void HttpApi::on_done(queue::StatsDone& done) {
 void HttpApi::answer_native(Exchange& exchange, std::vector<queue::TopicStats> topics, std::uint64_t bytes) {
   const Route route = exchange.routed->route;
   switch (route) {
-    case Route::registry:
-      return respond(exchange, registry_json(node(), std::move(topics)), http::kJson, bytes);
     case Route::observe:
       return respond(exchange, observe_json(node(), now_.wall, std::move(topics)), http::kJson, bytes);
     case Route::registry_head:

@@ -8,6 +8,7 @@
 #include "core/base/json_reader.h"
 #include "core/base/text.h"
 #include "core/wire/narrowing.h"
+#include "core/wire/tail.h"
 
 namespace rq::broker {
 namespace {
@@ -247,14 +248,15 @@ JsonBody<queue::ManagedRequest> parse_managed(bool on_channel, std::string_view 
   Signed deadline(request.tombstone_until_ms);
   Text mode(policy.mode), mode_alias(policy.mode_alias);
   JsonOptionalUnsigned ttl(policy.ttl), ttl_alias(policy.ttl_alias);
-  std::optional<std::string> tail;
-  Text tail_target(tail);
+  std::optional<std::string> tail, start;
+  Text tail_target(tail), start_target(start);
   JsonObject document;
   document.add("operation_id", id);
   document.add("topic", topic);
   if (on_channel) document.add("channel", channel);
   document.add("expected_revision", revision);
   document.add("tombstone_until_ms", deadline, Need::optional);
+  document.add("expected_start_id", start_target, Need::optional);
   document.add("tail", tail_target, Need::optional);
   document.add("delivery_mode", mode, Need::optional);
   document.add("deliveryMode", mode_alias, Need::optional);
@@ -262,8 +264,14 @@ JsonBody<queue::ManagedRequest> parse_managed(bool on_channel, std::string_view 
   document.add("messageTtlSeconds", ttl_alias, Need::optional);
   out.refusal = read_body(content_type, body, document);
   if (!out.refusal && !take_policy(policy, request.policy)) out.refusal = bad_body(422, "delivery_mode: RELIABLE or TTL_DISCARD");
-  if (tail) request.tail = parse_hex16(*tail);
-  if (!out.refusal && tail && !request.tail) out.refusal = bad_body(422, "tail: 16 lowercase hexadecimal digits");
+  if (start) request.expected_start = parse_hex16(*start);
+  if (!out.refusal && start && !request.expected_start)
+    out.refusal = bad_body(422, "expected_start_id: 16 lowercase hexadecimal digits");
+  if (const std::optional<wire::Tail> parsed = tail ? wire::parse_tail(*tail) : std::nullopt) {
+    request.tail = parsed->id;
+    request.tail_start = parsed->start;
+  }
+  if (!out.refusal && tail && !request.tail) out.refusal = bad_body(422, "tail: " + std::string(wire::kTailSyntax));
   if (out.refusal || !is_destructive(request)) return out;
   if (const auto member = NarrowingMember(request).in(body)) out.refusal = bad_body(422, wire::narrowing_refusal(*member));
   return out;

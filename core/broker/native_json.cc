@@ -32,23 +32,24 @@ void put_binary_and_storage(JsonWriter& json, const storage::BrokerImage& identi
   json.key("generation").value(identity.generation).end_object();
 }
 
-void put_head(JsonWriter& json, const NodeView& node, bool consume_ready) {
-  json.key("format").value(storage::kDataFormat).key("revision").value(node.engine.registry_revision());
+void put_head(JsonWriter& json, const NodeView& node, std::uint64_t revision, bool consume_ready) {
+  json.key("format").value(storage::kDataFormat).key("revision").value(revision);
+  json.key("start_id").value(hex16(node.engine.start_id()));
   json.key("node_id").value(node.config.node.id).key("ready").value(consume_ready);
   json.key("publish_ready").value(publish_ready(node)).key("consume_ready").value(consume_ready);
 }
 
 class Registry final : public StatsWalk {
  public:
-  Registry(const NodeView& node, std::vector<queue::TopicStats> topics)
-      : StatsWalk(topics_only(std::move(topics))), node_(node), tail_(node.engine.tail()) {}
+  Registry(const NodeView& node, std::uint64_t revision, std::vector<queue::TopicStats> topics)
+      : StatsWalk(topics_only(std::move(topics))), node_(node), revision_(revision), tail_(node.engine.tail()) {}
 
  private:
   void begin() override {
     const Config& config = node_.config;
     const QueueTotals sums = totals_of(view_.topics);
     json_.begin_object();
-    put_head(json_, node_, head_consume_ready(node_) && (node_.gates.accepting() || sums.any()));
+    put_head(json_, node_, revision_, head_consume_ready(node_) && (node_.gates.accepting() || sums.any()));
     json_.key("broadcast_address").value(config.node.broadcast_address).key("tcp_port").value(config.network.advertised_tcp_port);
     json_.key("http_port").value(config.network.advertised_http_port).key("stored_messages").value(sums.messages);
     json_.key("depth").value(sums.depth).key("in_flight").value(sums.in_flight).key("tail").value(hex16(tail_));
@@ -83,6 +84,7 @@ class Registry final : public StatsWalk {
   }
 
   const NodeView node_;
+  const std::uint64_t revision_;
   const storage::MessageId tail_;
   JsonWriter json_{text_};
 };
@@ -125,13 +127,14 @@ std::string registry_head_json(const NodeView& node) {
   std::string out;
   JsonWriter json(out);
   json.begin_object();
-  put_head(json, node, head_consume_ready(node));
+  put_head(json, node, node.engine.registry_revision(), head_consume_ready(node));
   json.end_object();
   return out;
 }
 
-std::unique_ptr<http::Rendering> registry_json(const NodeView& node, std::vector<queue::TopicStats> topics) {
-  return std::make_unique<Registry>(node, std::move(topics));
+std::unique_ptr<http::Rendering> registry_json(const NodeView& node, std::uint64_t revision,
+                                               std::vector<queue::TopicStats> topics) {
+  return std::make_unique<Registry>(node, revision, std::move(topics));
 }
 
 std::string managed_json(const queue::ManagedDone& done) {

@@ -22,7 +22,9 @@ bool publish_ready(const NodeView& node);
 bool head_consume_ready(const NodeView& node);
 
 std::string registry_head_json(const NodeView& node);
-std::unique_ptr<http::Rendering> registry_json(const NodeView& node, std::vector<queue::TopicStats> topics);
+// `revision` is the one that `topics` were read at. The Broker may be further by the time the text is made.
+std::unique_ptr<http::Rendering> registry_json(const NodeView& node, std::uint64_t revision,
+                                               std::vector<queue::TopicStats> topics);
 std::string managed_json(const queue::ManagedDone& done);
 
 // The answer to a failed engine call on a native route.

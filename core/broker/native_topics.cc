@@ -7,18 +7,19 @@ namespace {
 
 class NativeStats final : public NativeTopics {
  public:
-  NativeStats(std::uint64_t node_id, storage::MessageId tail, WallTime now, std::vector<queue::TopicStats> topics)
-      : NativeTopics(std::move(topics)), node_id_(node_id), tail_(tail), now_(now) {}
+  NativeStats(std::uint64_t node_id, std::uint64_t start_id, storage::MessageId tail, WallTime now,
+              std::vector<queue::TopicStats> topics)
+      : NativeTopics(std::move(topics)), node_id_(node_id), start_id_(start_id), tail_(tail), now_(now) {}
 
  private:
   void begin() override {
     json_.begin_object();
     json_.key("complete").value(true).key("node_id").value(node_id_).key("collected_at_ms").value(now_.ms());
-    json_.key("tail").value(hex16(tail_)).key("topics").begin_array();
+    json_.key("tail").value(hex16(tail_)).key("start_id").value(hex16(start_id_)).key("topics").begin_array();
   }
   void end() override { json_.end_array().end_object(); }
 
-  const std::uint64_t node_id_;
+  const std::uint64_t node_id_, start_id_;
   const storage::MessageId tail_;
   const WallTime now_;
 };
@@ -64,9 +65,9 @@ void NativeTopics::begin_channel(const queue::TopicStats&, const queue::ChannelS
 
 void NativeTopics::end_topic(const queue::TopicStats&) { json_.end_array().end_object(); }
 
-std::unique_ptr<http::Rendering> native_stats_json(std::uint64_t node_id, storage::MessageId tail, WallTime now,
-                                                   std::vector<queue::TopicStats> topics) {
-  return std::make_unique<NativeStats>(node_id, tail, now, std::move(topics));
+std::unique_ptr<http::Rendering> native_stats_json(std::uint64_t node_id, std::uint64_t start_id, storage::MessageId tail,
+                                                   WallTime now, std::vector<queue::TopicStats> topics) {
+  return std::make_unique<NativeStats>(node_id, start_id, tail, now, std::move(topics));
 }
 
 }  // namespace rq::broker

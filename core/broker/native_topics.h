@@ -20,7 +20,7 @@ class NativeTopics : public StatsWalk {
 };
 
 // GET /v1/stats.
-std::unique_ptr<http::Rendering> native_stats_json(std::uint64_t node_id, storage::MessageId tail, WallTime now,
-                                                   std::vector<queue::TopicStats> topics);
+std::unique_ptr<http::Rendering> native_stats_json(std::uint64_t node_id, std::uint64_t start_id, storage::MessageId tail,
+                                                   WallTime now, std::vector<queue::TopicStats> topics);
 
 }  // namespace rq::broker

@@ -108,7 +108,7 @@ void put_limits(JsonWriter& json, const Config& config) {
 void put_head(JsonWriter& json, const NodeView& node, WallTime now) {
   json.key("schema_version").value(1).key("registry_revision").value(node.engine.registry_revision());
   json.key("collected_at_ms").value(now.ms());
-  json.key("tail").value(hex16(node.engine.tail()));
+  json.key("tail").value(hex16(node.engine.tail())).key("start_id").value(hex16(node.engine.start_id()));
   if (node.engine.extension_ended()) json.key("bootstrap_extension_ended").value(true);
   put_node(json, node);
   put_readiness(json, node);

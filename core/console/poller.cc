@@ -136,7 +136,8 @@ bool Poller::is_current(const Place& place, const Head& head) const {
   const Known& known = at->second;
   if (io::planted(host_, "trust_old_catalogs")) return true;
   return known.identity == place.identity && known.address == place.address && known.version == head.version &&
-         known.revision == head.revision && known.at && began_ - *known.at + kSlackNs < refresh_ns_;
+         known.start_id == head.health.start_id && known.revision == head.revision && known.at &&
+         began_ - *known.at + kSlackNs < refresh_ns_;
 }
 
 void Poller::on_head(std::size_t place, int status, const Slice& body) {
@@ -191,8 +192,9 @@ void Poller::read_next() {
     ++catalogs_;
     const Place& from = places_[place];
     // The revision is that of the head: a change during the count may be missing from the catalog, but not from its revision.
-    known_[from.name] = {from.identity, from.address, heard_[place].head->version, heard_[place].head->revision,
-                         began_,        fences_,      heard_[place].unmanaged};
+    const Head& head = *heard_[place].head;
+    known_[from.name] = {from.identity, from.address, head.version, head.health.start_id,
+                         head.revision, began_,       fences_,      heard_[place].unmanaged};
     heard_[place].catalog = std::move(*value);
     end(place);
   }

@@ -49,7 +49,7 @@ class Poller {
  private:
   // What decides whether a catalog is still current.
   struct Known {
-    std::string identity, address, version;
+    std::string identity, address, version, start_id;
     std::uint64_t revision = 0;
     std::optional<Instant> at;  // when its round began; nothing: it has expired
     std::uint64_t fences = 0;   // that it was given; 0: none

@@ -8,8 +8,10 @@
 
 #include "core/api/phase.h"
 #include "core/base/check.h"
+#include "core/base/hash.h"
 #include "core/console/pick.h"
 #include "core/io/ports.h"
+#include "core/wire/tail.h"
 
 namespace rq::console {
 namespace {
@@ -38,7 +40,8 @@ manage::SeenBroker seen_broker(const std::string& name, const Snapshot::Broker& 
   if (!broker.head) return out;
   const kube::Json& head = broker.head->members;
   out.revision = broker.head->revision;
-  out.tail = broker.head->health.tail;
+  out.start_id = broker.head->health.start_id;
+  out.tail = wire::tail_text(broker.head->health.tail, out.start_id);
   out.available_bytes = count_at(head, {"disk", "available_bytes"});
   out.has_room = !broker.head->health.draining && !broker.head->health.disk_pressure &&
                  out.available_bytes > count_at(head, {"disk", "min_free_bytes"});
@@ -93,11 +96,12 @@ void Snapshot::take_broker(const Place& place, Heard heard, std::int64_t at_ms) 
   broker.answers = heard.head.has_value();
   broker.unmanaged = heard.unmanaged;
   if (!broker.answers) return;
+  const bool restarted = broker.head && broker.head->health.start_id != heard.head->health.start_id;
   broker.head = std::move(heard.head);
   broker.seen_at_ms = at_ms;
   if (!heard.catalog) return;
   const std::uint64_t finished = count_at(broker.head->members, {"runtime", "finished_messages"});
-  if (broker.catalog && heard.catalog->collected_at_ms >= broker.catalog->collected_at_ms + kRateIntervalMsMin)
+  if (broker.catalog && !restarted && heard.catalog->collected_at_ms >= broker.catalog->collected_at_ms + kRateIntervalMsMin)
     wire::set_rates(heard.catalog->topics, broker.catalog->topics,
                     heard.catalog->collected_at_ms - broker.catalog->collected_at_ms,
                     finished - std::min(finished, broker.finished));
@@ -194,7 +198,7 @@ void Snapshot::add_sample() {
   for (const auto& [name, broker] : brokers_) {
     if (!broker.answers) continue;
     const kube::Json& head = broker.head->members;
-    members = std::rotl(members, 7) ^ count_at(head, {"node", "id"});
+    members = std::rotl(members, 7) ^ count_at(head, {"node", "id"}) ^ hash64(broker.head->health.start_id);
     counters.publish_messages += count_at(head, {"runtime", "publish_messages"});
     counters.delivered_messages += count_at(head, {"runtime", "delivered_messages"});
     counters.finished_messages += count_at(head, {"runtime", "finished_messages"});

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/ctl/json_text.h"
+#include "core/wire/tail.h"
 #include "core/wire/topic_stats.h"
 
 namespace rq::ctl {
@@ -16,7 +17,8 @@ std::uint64_t count_at(const kube::Json& from, std::string_view member) {
 }
 
 Holding holding_of(const Command& command, std::string broker, const kube::Json& stats) {
-  Holding out{.broker = std::move(broker), .tail = std::string(kube::text_at(stats, {"tail"}))};
+  Holding out{.broker = std::move(broker),
+              .tail = wire::tail_text(kube::text_at(stats, {"tail"}), kube::text_at(stats, {"start_id"}))};
   const auto topics = wire::read_topic_stats(bytes_of(compact(stats)));
   if (!topics) return {.broker = out.broker, .failure = "invalid statistics: " + topics.error()};
   const auto topic = std::ranges::find(*topics, command.argument, &wire::TopicCounts::name);

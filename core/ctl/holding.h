@@ -13,7 +13,7 @@ namespace rq::ctl {
 struct Holding {
   std::string broker{};
   std::string failure{};  // why nothing else is known
-  std::string tail{};     // the Broker's newest message id; empty if its version does not report one
+  std::string tail{};     // as in core/wire/tail.h; empty if its version does not report one
   bool has_topic = false;
   bool has_target = false;  // the Channel if the command names one, and otherwise the Topic
   bool topic_paused = false;

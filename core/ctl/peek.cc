@@ -56,6 +56,8 @@ void Peek::on_answer(Answer answer, Now now) {
   if (checking_ > 0) return take_statistics(answer, now);
   Source& source = *std::ranges::find(sources_, answer.broker, &Source::broker);
   source.asked = false;
+  if (answer.failure.empty() && is_of_another_log(source, answer.document))
+    answer.failure = "the Topic was created again or restored during the listing";
   if (answer.failure.empty()) {
     take_page(source, answer.document);
   } else {
@@ -68,11 +70,21 @@ void Peek::on_answer(Answer answer, Now now) {
   merge(now);
 }
 
+// A log does not shrink, and gets no newer message at a position that it had.
+bool Peek::is_of_another_log(const Source& source, const kube::Json& page) {
+  if (!source.end) return false;
+  const auto replaces = [&](const kube::Json& row) {
+    return count_at(row, "position") < *source.end && kube::text_at(row, {"id"}) > source.tail;
+  };
+  return count_at(page, "end") < *source.end || std::ranges::any_of(kube::list_at(page, {"messages"}), replaces);
+}
+
 void Peek::take_page(Source& source, const kube::Json& page) {
   found_ = true;
   if (!source.end) {
     depth_ += count_at(page, "depth");
     source.end = count_at(page, "end");
+    source.tail = kube::text_at(page, {"tail"});
   }
   for (const kube::Json& row : kube::list_at(page, {"messages"})) {
     Message message = message_of(source.broker, row);

@@ -33,10 +33,12 @@ class Peek final : public Task {
     std::deque<Message> page{};
     std::optional<std::uint64_t> next = 0;  // the position of its next page; nothing after the last
     std::optional<std::uint64_t> end{};     // of its log at the first page
+    std::string tail{};                     // of the Broker at the first page
     bool asked = false;
   };
 
   void ask(Source& source, Now now);
+  static bool is_of_another_log(const Source& source, const kube::Json& page);
   void take_page(Source& source, const kube::Json& page);
   void merge(Now now);
   void print(Message message, Now now);

@@ -8,6 +8,7 @@
 
 #include "core/base/utc.h"
 #include "core/ctl/table.h"
+#include "core/wire/tail.h"
 
 namespace rq::ctl {
 namespace {
@@ -203,7 +204,8 @@ tl::expected<Plan, std::string> plan_of(const Command& command, std::span<const 
     Plan::Part& part = plan.parts.emplace_back(Plan::Part{each});
     Holding& holding = part.holding;
     const bool reports_tail = !holding.tail.empty();
-    if (const auto earlier = command.up_to.find(holding.broker); earlier != command.up_to.end()) holding.tail = earlier->second;
+    if (const auto earlier = command.up_to.find(holding.broker); earlier != command.up_to.end())
+      holding.tail = wire::tail_for(holding.tail, earlier->second);
     if (holding.failure.empty()) part.requests = requests_for(command, holding, owners);
     if (needs_tail(command.action) && !part.requests.empty() && !reports_tail) {
       holding.failure = "this Broker's version would discard newer messages too; upgrade it, or use its HTTP API";

@@ -28,6 +28,7 @@ std::string_view advice_for(const Answer& answer, const Command& command) {
     return "; name the Console token's file with --console-token-file";
   if (answer.status == 401 && !on_kubernetes(command)) return "; name the admin token's file with --token-file";
   if (answer.code == "NOT_FOUND") return "; this Broker's version does not have that route";
+  if (answer.code == "E_BAD_TAIL") return "; look at what it holds now, and run the command without --up-to";
   if (answer.code == "E_VIA_REQUIRED") return "; name one with --via";
   return {};
 }

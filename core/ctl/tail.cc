@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "core/ctl/holding.h"
 #include "core/ctl/table.h"
@@ -43,11 +44,13 @@ Instant Tail::next_deadline() const {
 
 void Tail::poll(const std::string& broker, Feed& feed, Now now) {
   feed.ask_at = Instant::never();
-  const std::string target = target_of("/v1/peek", {{"topic", command_.argument},
-                                                    {"scope", "log"},
-                                                    {"from", feed.from ? std::to_string(*feed.from) : ""},
-                                                    {"limit", feed.from ? "1000" : "1"},
-                                                    {"body_bytes", feed.from ? std::to_string(kMessageBytesMax) : "1"}});
+  const bool reads = feed.from && !feed.verifies;
+  const std::string target =
+      target_of("/v1/peek", {{"topic", command_.argument},
+                             {"scope", "log"},
+                             {"from", feed.from ? std::to_string(*feed.from - (feed.verifies ? 1 : 0)) : ""},
+                             {"limit", reads ? "1000" : "1"},
+                             {"body_bytes", reads ? std::to_string(kMessageBytesMax) : "1"}});
   session_.calls.ask(broker, {.target = target, .token = session_.tokens.admin, .limit_ns = feed.from ? 3 * kReadNs : kReadNs},
                      now);
 }
@@ -65,6 +68,7 @@ void Tail::on_answer(Answer answer, Now now) {
         1, answer.broker + ": " + (answer.failure.empty() ? "it has no admin token, so it shows no bodies" : answer.failure));
   } else if (answer.target_missing()) {
     feed.from = 1;
+    feed.verifies = false;
     note(answer.broker, feed, {});
   } else if (!answer.failure.empty()) {
     feed.ask_at = now.mono + kRetryNs;
@@ -78,8 +82,16 @@ void Tail::take_page(const std::string& broker, Feed& feed, const kube::Json& pa
   topic_seen_ = true;
   note(broker, feed, {});
   const std::uint64_t end = count_at(page, "end"), next = count_at(page, "next");
-  if (!feed.from || end < *feed.from) {
-    feed.from = feed.from ? 1 : end;  // positions start again when a Topic is deleted and created
+  const bool same_id = std::exchange(feed.log_id, kube::text_at(page, {"log_id"})) == kube::text_at(page, {"log_id"});
+  if (feed.from && end < *feed.from) return start_over(feed);
+  if (feed.verifies || (!same_id && feed.from.value_or(1) > 1)) {
+    feed.ask_at = now.mono;
+    if (std::exchange(feed.verifies, true)) verify(feed, page);
+    return;
+  }
+  feed.tail = kube::text_at(page, {"tail"});
+  if (!feed.from) {
+    feed.from = end;
     return;
   }
   const std::uint64_t until = next > 0 ? next : end;
@@ -92,10 +104,29 @@ void Tail::take_page(const std::string& broker, Feed& feed, const kube::Json& pa
     Message message = message_of(broker, row);
     message.state.clear();
     if (message.timestamp_ns >= feed.since_ns) print(message);
+    message.body.reset();
+    feed.last = std::move(message);
   }
   feed.from = until;
   if (next > 0) feed.ask_at = now.mono;
   if (next == 0) feed.since_ns = 0;
+}
+
+// If that message is gone, so are all before it, and nothing is missed by going on.
+void Tail::verify(Feed& feed, const kube::Json& page) {
+  feed.verifies = false;
+  const auto& rows = kube::list_at(page, {"messages"});
+  if (rows.empty()) return;
+  const Message found = message_of({}, rows.front());
+  if (found.position + 1 != *feed.from) return;
+  const bool known = feed.last && feed.last->position == found.position;
+  if (known ? found.id != feed.last->id || found.timestamp_ns != feed.last->timestamp_ns : found.id > feed.tail) start_over(feed);
+}
+
+void Tail::start_over(Feed& feed) const {
+  feed.from = 1;
+  feed.verifies = false;
+  feed.since_ns = std::max(feed.since_ns, feed.last ? feed.last->timestamp_ns + 1 : begun_ns_);
 }
 
 // ---- an ephemeral Channel

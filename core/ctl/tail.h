@@ -5,6 +5,8 @@
 //
 //  I1 Polling prints each message once, in its Broker's order, and reports those that were deleted before it could read them.
 //  I2 A Broker that fails is named once and tried again. One that joins is followed from its first message of the Topic.
+//  I3 When a log's id changes, the message before the next position shows whether it is still the same log. In another one, the
+//     feed starts over with the messages that are newer than the last one printed.
 #pragma once
 
 #include <map>
@@ -35,12 +37,17 @@ class Tail final : public Task {
     std::int64_t since_ns = 0;            // older messages are not printed
     Instant ask_at{};                     // never while a request is in flight
     bool subscribes = false, tried = false;
+    bool verifies = false;          // the next request is for the message before `from`
+    std::string log_id{}, tail{};   // of the latest page
+    std::optional<Message> last{};  // that was read, without its body
     std::unique_ptr<Subscription> subscription{};
     std::string trouble{};  // as it was last reported
   };
 
   void poll(const std::string& broker, Feed& feed, Now now);
   void take_page(const std::string& broker, Feed& feed, const kube::Json& page, Now now);
+  void verify(Feed& feed, const kube::Json& page);
+  void start_over(Feed& feed) const;
   void tend_subscription(const std::string& broker, Feed& feed, Now now);
   void note(const std::string& broker, Feed& feed, const std::string& trouble);
   void announce();

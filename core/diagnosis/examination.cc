@@ -16,7 +16,8 @@ void Examination::add(const std::string& broker, ConstBuf observation) {
   if (!now.health || read_json(observation, document)) return add_failure(broker, "its response to /v1/observe is invalid");
   wire::sort_by_name(now.topics);
   Reading& before = readings_[broker];
-  if (before.health && now.health->collected_at_ms > before.health->collected_at_ms) {
+  if (before.health && now.health->start_id == before.health->start_id &&
+      now.health->collected_at_ms > before.health->collected_at_ms) {
     const std::uint64_t finished = now.health->finished_messages;
     wire::set_rates(now.topics, before.topics, now.health->collected_at_ms - before.health->collected_at_ms,
                     finished - std::min(finished, before.health->finished_messages));

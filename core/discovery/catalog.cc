@@ -57,8 +57,9 @@ Catalog::Broker* Catalog::find(std::string_view endpoint) const {
 bool Catalog::observe(std::string_view endpoint, const wire::RegistryHead& head, Instant now) {
   Broker* broker = find(endpoint);
   if (broker == nullptr || head.format != wire::kFormat || head.revision != broker->head.revision ||
-      head.node_id != broker->head.node_id)
+      head.node_id != broker->head.node_id || head.start_id != broker->head.start_id)
     return false;
+  if (head.start_id.empty() && broker->silent) return false;  // An older Broker does not say whether it has started again.
   broker->seen_at = now;
   if (head.publish_ready != broker->head.publish_ready) revision_ = 0;
   set_delivering(*broker, head.consumes());

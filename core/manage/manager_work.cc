@@ -191,7 +191,7 @@ void Manager::ask(const Resource& resource, const SeenBroker& broker, Now now) {
   brokers_.start({.tag = kOperation,
                   .method = "POST",
                   .target = manage_path(resource),
-                  .body = Slice::copy_of(bytes_of(manage_body(named, broker.name, revision))),
+                  .body = Slice::copy_of(bytes_of(manage_body(named, broker, revision))),
                   .token = token_,
                   .idempotent = true,
                   .connect_ns = kConnectNs,

@@ -8,6 +8,7 @@
 #include "core/base/json_reader.h"
 #include "core/base/json_writer.h"
 #include "core/nsq/quote.h"
+#include "core/wire/tail.h"
 
 namespace rq::manage {
 namespace {
@@ -63,15 +64,16 @@ std::string manage_path(const Resource& resource) {
                      small_act_name(resource.operation->act));
 }
 
-std::string manage_body(const Resource& resource, const std::string& broker, std::uint64_t registry_revision) {
+std::string manage_body(const Resource& resource, const SeenBroker& broker, std::uint64_t registry_revision) {
   const Operation& operation = *resource.operation;
   std::string out;
   JsonWriter json(out);
   json.begin_object().key("operation_id").value(operation.id).key("topic").value(resource.target.topic);
   if (resource.target.is_channel()) json.key("channel").value(resource.target.channel);
   json.key("expected_revision").value(registry_revision);
-  if (const auto tail = operation.tails.find(broker); tail != operation.tails.end() && !tail->second.empty())
-    json.key("tail").value(tail->second);
+  if (!broker.start_id.empty()) json.key("expected_start_id").value(broker.start_id);
+  if (const auto tail = operation.tails.find(broker.name); tail != operation.tails.end() && !tail->second.empty())
+    json.key("tail").value(wire::tail_for(broker.tail, tail->second));
   if (operation.act == Act::remove) json.key("tombstone_until_ms").value(resource.tombstone_ms.value_or(0));
   if (!resource.target.is_channel() && (operation.act == Act::create || operation.act == Act::configure)) {
     json.key("delivery_mode").value(mode_name(resource.ttl));

@@ -34,7 +34,7 @@ std::vector<std::string> late_owners(const Resource& resource, const Seen& seen)
 Step next_step(const Resource& resource, const Seen& seen, std::uint64_t fences);
 
 std::string manage_path(const Resource& resource);
-std::string manage_body(const Resource& resource, const std::string& broker, std::uint64_t registry_revision);
+std::string manage_body(const Resource& resource, const SeenBroker& broker, std::uint64_t registry_revision);
 
 struct Verdict {
   enum class What : std::uint8_t { done, later, refused } what = What::later;

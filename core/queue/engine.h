@@ -76,8 +76,12 @@ class Engine {
   // The newest message id that was given out. Ids are never reused, so it divides old from new messages in every Topic, also
   // after a restart and in a Topic that is created again.
   MessageId tail() const;
+  // Differs between any two starts. Revisions and ids repeat when a data directory is restored or replaced, so whoever remembers
+  // one remembers this with it.
+  std::uint64_t start_id() const;
   // As Admin::empty_channel, or Admin::empty_topic without a Channel, but messages newer than `tail` stay.
-  void empty(std::string_view topic, std::string_view channel, MessageId tail, WaiterId waiter, Now now);
+  void empty(std::string_view topic, std::string_view channel, MessageId tail, WaiterId waiter, Now now,
+             std::optional<std::uint64_t> tail_start = {});
   void peek(PeekRequest request, WaiterId waiter);          // PeekDone follows always
   void transfer(TransferRequest request, WaiterId waiter);  // TransferDone follows always
 

@@ -61,6 +61,7 @@ struct Engine::Impl final : TopicBook {
     bool no_topics = false;      // the names of the registry are not asked for, its revision alone
     std::uint64_t revision = 0;  // to wait for
     bool begun = false;
+    std::uint64_t begun_at = 0;  // the revision when it looked at its first Topic
     // Where it goes on in a later turn.
     std::string current = {};
     DeferredCount deferred = {};
@@ -110,7 +111,7 @@ struct Engine::Impl final : TopicBook {
   void operate(std::string_view topic, Topic::Operation operation, bool create_missing, Now now);
   void refuse(const Topic::Operation& operation, Code code, std::string detail = {});
   // Why a call is refused whatever its Topic holds; ok if it is not.
-  Outcome check_call(std::string_view topic, std::optional<MessageId> tail) const;
+  Outcome check_call(std::string_view topic, std::optional<MessageId> tail, std::optional<std::uint64_t> tail_start = {}) const;
   bool take_committer(Topic* topic, Now now);
   bool retire_committer(Now now);
   void fault_now();

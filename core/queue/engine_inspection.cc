@@ -8,24 +8,30 @@
 namespace rq::queue {
 
 MessageId Engine::tail() const { return impl_->shared.meta ? impl_->shared.meta->newest_id() : 0; }
+std::uint64_t Engine::start_id() const { return impl_->shared.start_id; }
 
-Outcome Engine::Impl::check_call(std::string_view topic, std::optional<MessageId> tail) const {
+Outcome Engine::Impl::check_call(std::string_view topic, std::optional<MessageId> tail,
+                                 std::optional<std::uint64_t> tail_start) const {
   if (shared.fault) return {Code::storage, shared.fault->message()};
   if (state != EngineState::open) return {Code::exiting, "exiting"};
   if (!nsq::valid_name(topic)) return {Code::bad_topic_name, {}};
   const MessageId newest = shared.meta->newest_id();
   if (tail && (*tail > newest || *tail / storage::kSequenceEnd != newest / storage::kSequenceEnd))
     return {Code::bad_tail, "the tail " + hex16(*tail) + " was not read from this Broker, whose tail is " + hex16(newest)};
+  // Every start goes on behind the ids of the earlier ones, unless it has lost their data.
+  if (tail && tail_start && *tail_start != shared.start_id && *tail > shared.meta->newest_id_at_start())
+    return {Code::bad_tail, "the tail " + hex16(*tail) + " was read before this Broker's data was restored or replaced"};
   return {};
 }
 
-void Engine::empty(std::string_view topic, std::string_view channel, MessageId tail, WaiterId waiter, Now now) {
+void Engine::empty(std::string_view topic, std::string_view channel, MessageId tail, WaiterId waiter, Now now,
+                   std::optional<std::uint64_t> tail_start) {
   Topic::Operation operation;
   operation.action = channel.empty() ? Admin::empty_topic : Admin::empty_channel;
   operation.channel = channel;
   operation.waiter = waiter;
   operation.tail.emplace(tail);
-  if (Outcome refused = impl_->check_call(topic, tail); !refused.ok())
+  if (Outcome refused = impl_->check_call(topic, tail, tail_start); !refused.ok())
     return impl_->refuse(operation, refused.code, std::move(refused.detail));
   impl_->operate(topic, std::move(operation), false, now);
 }
@@ -37,7 +43,7 @@ void Engine::peek(PeekRequest request, WaiterId waiter) {
 }
 
 void Engine::transfer(TransferRequest request, WaiterId waiter) {
-  Outcome refused = impl_->check_call(request.topic, request.tail);
+  Outcome refused = impl_->check_call(request.topic, request.tail, request.tail_start);
   if (refused.ok() && !nsq::valid_name(request.channel)) refused = {Code::bad_channel_name, {}};
   if (!refused.ok()) return impl_->shared.events.transferred.push_back({.waiter = waiter, .outcome = std::move(refused)});
   impl_->transfers.request(std::move(request), waiter);

@@ -12,7 +12,8 @@ void Engine::manage(ManagedRequest request, WaiterId waiter) {
   if (impl.shared.fault) return refuse({Code::storage, impl.shared.fault->message()});
   if (impl.state != EngineState::open) return refuse({Code::exiting, "exiting"});
   if (request.tail)
-    if (Outcome refused = impl.check_call(request.topic, request.tail); !refused.ok()) return refuse(std::move(refused));
+    if (Outcome refused = impl.check_call(request.topic, request.tail, request.tail_start); !refused.ok())
+      return refuse(std::move(refused));
   impl.management->request(std::move(request), waiter);
 }
 

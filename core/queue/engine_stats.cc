@@ -22,7 +22,7 @@ void Engine::Impl::advance_queue(StatsQueue& queue, Now now) {
     } else if (!advance_job(queue, now)) {
       return;
     } else {
-      shared.events.stats.push_back({job.waiter, {}, std::move(job.done)});
+      shared.events.stats.push_back({job.waiter, {}, std::move(job.done), job.begun_at});
     }
     queue.jobs.pop_front();
   }
@@ -31,6 +31,7 @@ void Engine::Impl::advance_queue(StatsQueue& queue, Now now) {
 bool Engine::Impl::advance_job(StatsQueue& queue, Now now) {
   StatsJob& job = queue.jobs.front();
   if (job.revision > 0 && shared.meta->revision() < job.revision) return false;
+  if (!job.begun && shared.meta) job.begun_at = shared.meta->revision();
   if (job.no_topics) return true;
   auto at = topics.lower_bound(job.begun ? job.current : job.topic);
   bool resumed = job.begun && at != topics.end() && at->first == job.current;

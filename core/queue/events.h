@@ -136,6 +136,7 @@ struct PeekDone {
   Position end = 1;                      // behind the last deliverable message
   std::optional<Position> next = {};     // where the next page begins
   std::vector<PeekedMessage> messages = {};
+  std::uint64_t log_id = 0;  // changes with every start, and when the Topic is created again
 };
 
 struct TransferDone {
@@ -151,6 +152,7 @@ struct StatsDone {
   WaiterId waiter;
   Outcome outcome;
   std::vector<TopicStats> topics;  // by name
+  std::uint64_t revision = 0;      // of the registry; the Topics show every change up to it
 };
 
 struct Events {

@@ -116,6 +116,8 @@ std::optional<Outcome> Management::precondition(const ManagedRequest& request, N
   if (request.on_channel && request.action == ManagedAction::create && shared_.access.fenced(request.topic, now.wall))
     return Outcome{Code::topic_tombstoned, {}};
   if (log_.pending_on(request.topic)) return Outcome{Code::operation_conflict, "another operation is pending on the Topic"};
+  if (request.expected_start.value_or(shared_.start_id) != shared_.start_id)
+    return Outcome{Code::revision_conflict, "the Broker has started again"};
   const storage::MetaStore& meta = *shared_.meta;
   if (request.expected_revision != meta.revision() || meta.revision_wanted() != meta.revision())
     return Outcome{Code::revision_conflict, "the registry revision is " + std::to_string(meta.revision())};

@@ -82,6 +82,7 @@ bool Peeks::step(Now now) {
     }
     if (!select(*found, now)) return false;
     job.done.end = found->log().deliverable() + 1;
+    job.done.log_id = shared_.start_id + found->topic().owner();
     job.done.depth = found->count_through(job.done.end);
     // The oldest ones may have been collected while the selection waited for a page.
     while (!job.selected.empty() && found->log().next_present(job.selected.front().position) != job.selected.front().position) {

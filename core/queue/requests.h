@@ -56,6 +56,8 @@ struct ManagedRequest {
   std::optional<std::int64_t> tombstone_until_ms;  // Unix ms
   std::optional<DeliveryPolicy> policy;            // create (absent: RELIABLE) and configure of a Topic, nothing else
   std::optional<MessageId> tail = {};              // empty: newer messages stay
+  // The Engine::start_id() at which the tail and the expected revision were read, if the caller knows it.
+  std::optional<std::uint64_t> tail_start = {}, expected_start = {};
   bool sets_fence() const { return action == ManagedAction::remove || action == ManagedAction::tombstone; }
 };
 // The control plane's snapshot of all fences. At most kFencesMax of them.
@@ -90,10 +92,11 @@ struct TransferRequest {
   enum class Kind : std::uint8_t { redrive, purge, move };
   Kind kind = Kind::redrive;
   std::string topic = {}, channel = {};
-  std::string via = {};                // the Channel of the dead-letter Topic that holds the letters, if it has any
-  std::optional<MessageId> tail = {};  // newer letters stay; the default is Engine::tail()
-  std::uint64_t limit = 10'000;        // letters that a redrive moves; at least 1
-  MessageId id = 0;                    // of the message to move
+  std::string via = {};                          // the Channel of the dead-letter Topic that holds the letters, if it has any
+  std::optional<MessageId> tail = {};            // newer letters stay; the default is Engine::tail()
+  std::uint64_t limit = 10'000;                  // letters that a redrive moves; at least 1
+  MessageId id = 0;                              // of the message to move
+  std::optional<std::uint64_t> tail_start = {};  // as in ManagedRequest
 };
 // What discovery says about the Topics of all Brokers. A setting is present only if every owner that counts has the same.
 struct AgreedSettings {

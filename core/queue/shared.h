@@ -83,6 +83,7 @@ struct Shared {
 
   io::Host& host;
   const EngineOptions& options;
+  const std::uint64_t start_id = host.random.split("start id").next();
   storage::DataPaths paths;
   storage::SpaceReserve reserve;
   storage::Committer committer;

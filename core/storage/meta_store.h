@@ -21,6 +21,7 @@ class MetaStore {
   // Takes `count` consecutive ids; `first` is the first one. wait: a block is being reserved, try again when moved().
   Ids take(std::uint64_t count, MessageId& first);
   MessageId newest_id() const { return node_id_ << 48 | (next_ - 1); }  // every later id is higher
+  MessageId newest_id_at_start() const { return node_id_ << 48 | (first_ - 1); }
   void bump_revision() { ++revision_wanted_; }
   std::uint64_t revision() const { return revision_stored_; }
   std::uint64_t revision_wanted() const { return revision_wanted_; }  // above revision() while a change is not stored

@@ -146,7 +146,7 @@ std::optional<Health> read_health(ConstBuf json) {
   JsonBool process(out.process_ready), storage(out.storage_healthy), pressure(out.disk_pressure), publish(out.publish_ready),
       consume(out.consume_ready), draining(out.draining), frozen(out.frozen), fences(out.fences_ready),
       extension(out.bootstrap_extension_ended);
-  JsonText suffix(out.dead_letter_suffix), tail(out.tail);
+  JsonText suffix(out.dead_letter_suffix), tail(out.tail), start_id(out.start_id);
   JsonObject document, readiness, disk, runtime, limits;
   readiness.add("process_ready", process);
   readiness.add("storage_healthy", storage);
@@ -165,6 +165,7 @@ std::optional<Health> read_health(ConstBuf json) {
   document.add("limits", limits);
   document.add("bootstrap_extension_ended", extension, kOptional);
   document.add("tail", tail, kOptional);
+  document.add("start_id", start_id, kOptional);
   if (read_json(json, document)) return std::nullopt;
   return out;
 }

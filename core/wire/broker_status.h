@@ -56,7 +56,8 @@ struct Health {
   bool draining = false, frozen = false, fences_ready = true;
   bool bootstrap_extension_ended = false;
   std::string dead_letter_suffix = ".DLQ";
-  std::string tail{};  // its newest message id, up to which an empty removes; empty from a Broker that predates it
+  std::string tail{};      // its newest message id, up to which an empty removes; empty from a Broker that predates it
+  std::string start_id{};  // counters and revisions compare only within one start; likewise
 };
 std::optional<Health> read_health(ConstBuf json);
 

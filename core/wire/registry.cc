@@ -130,15 +130,18 @@ class Topics final : public JsonTarget {
 struct HeadTargets {
   explicit HeadTargets(RegistryHead& head)
       : numbers{JsonUnsigned(head.format, UINT8_MAX), JsonUnsigned(head.revision), JsonUnsigned(head.node_id)},
-        flags{JsonBool(head.ready), JsonBool(head.publish_ready), JsonBool(head.consume_ready)} {}
+        flags{JsonBool(head.ready), JsonBool(head.publish_ready), JsonBool(head.consume_ready)},
+        start_id(head.start_id) {}
   JsonUnsigned numbers[3];
   JsonBool flags[3];
+  JsonText start_id;
 };
 
 void add_head(JsonObject& document, HeadTargets& head, Need readiness) {
   document.add("format", head.numbers[0]);
   document.add("revision", head.numbers[1]);
   document.add("node_id", head.numbers[2]);
+  document.add("start_id", head.start_id, Need::optional);
   document.add("ready", head.flags[0]);
   document.add("publish_ready", head.flags[1], readiness);
   document.add("consume_ready", head.flags[2], readiness);

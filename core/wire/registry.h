@@ -24,6 +24,7 @@ struct RegistryHead {
   std::uint64_t revision = 0;  // another one: the registry has changed
   std::uint64_t node_id = 0;
   bool ready = false, publish_ready = false, consume_ready = false;
+  std::string start_id{};  // revisions compare only within one start; empty from an older Broker
 
   bool consumes() const { return consume_ready || ready; }
   bool operator==(const RegistryHead&) const = default;

@@ -67,7 +67,7 @@ void set_rates(std::vector<TopicCounts>& now, const std::vector<TopicCounts>& be
   auto at = before.begin();
   for (TopicCounts& topic : now) {
     const TopicCounts* old = follow(at, before, topic.name);
-    if (old == nullptr) continue;
+    if (old == nullptr || topic.published < old->published) continue;  // It is new, or was created again.
     topic.publish_rate = rate_of(grown(topic.published, old->published), elapsed_ms);
     auto channel_at = old->channels.begin();
     for (ChannelCounts& channel : topic.channels) {

@@ -8,6 +8,7 @@
 #include "core/base/host_port.h"
 #include "core/base/text.h"
 #include "core/ctl/table.h"
+#include "core/wire/tail.h"
 #include "services/rustqueuectl/command_line.h"
 
 namespace rq::service {
@@ -110,7 +111,7 @@ std::string take_queue_options(const CtlWords& words, bool terminal, ctl::Comman
 
   for (const std::string_view item : items_of(words.up_to)) {
     const std::size_t equals = item.rfind('=');
-    if (equals == item.npos || !parse_hex16(item.substr(equals + 1)))
+    if (equals == item.npos || !wire::parse_tail(item.substr(equals + 1)))
       return fmt::format("--up-to: \"{}\" is not BROKER=ID", ctl::printable(item));
     command.up_to.emplace(item.substr(0, equals), item.substr(equals + 1));
   }

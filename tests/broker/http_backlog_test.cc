@@ -161,6 +161,7 @@ TEST(HttpEmpty, ATailKeepsNewerMessagesAcrossARestartAndANewTopicOfTheSameName) 
 
   EXPECT_EQ(s.post("/topic/empty?topic=unrouted&tail=0002000000000001"), "409 E_BAD_TAIL");
   EXPECT_EQ(s.post("/topic/empty?topic=unrouted&tail=0001ffffffffffff"), "409 E_BAD_TAIL");
+  EXPECT_EQ(s.post("/topic/empty?topic=unrouted" + tail + "-7"), "400 E_BAD_ARGUMENT");
   EXPECT_EQ(s.post("/topic/empty?topic=unrouted&tail=7"), "400 E_BAD_ARGUMENT");
 }
 
@@ -173,10 +174,14 @@ TEST(HttpEmpty, AManagedEmptyCarriesATail) {
   ASSERT_EQ(h.http("POST", "/channel/create?topic=t&channel=c").status, 200);
   const boost::json::value head = json_of(h.http("GET", "/v1/observe/head"));
   ASSERT_EQ(h.publish("t", "new"), "OK");
-  const boost::json::object request{{"operation_id", "0123456789abcdef"},
-                                    {"topic", "t"},
-                                    {"expected_revision", head.at("registry_revision")},
-                                    {"tail", head.at("tail")}};
+  boost::json::object request{{"operation_id", "0123456789abcdef"},
+                              {"expected_start_id", "0000000000000001"},
+                              {"topic", "t"},
+                              {"expected_revision", head.at("registry_revision")},
+                              {"tail", head.at("tail")}};
+  EXPECT_EQ(result_of(h.http("POST", "/v1/manage/topics/empty", boost::json::serialize(request), json)),
+            "409 E_REVISION_CONFLICT");
+  request["expected_start_id"] = head.at("start_id");
   ASSERT_EQ(result_of(h.http("POST", "/v1/manage/topics/empty", boost::json::serialize(request), json)), "200");
   EXPECT_EQ(drain(h, "t", "c"), Texts{"new"});
 }

@@ -13,7 +13,7 @@ Keys keys_of(const boost::json::value& value) {
   return keys;
 }
 
-const Keys kHead = {"schema_version", "registry_revision", "collected_at_ms", "tail",  "node", "readiness",
+const Keys kHead = {"schema_version", "registry_revision", "collected_at_ms", "tail",  "start_id", "node", "readiness",
                     "disk",           "runtime",           "delivery_budget", "limits"};
 const Keys kRuntime = {"tcp_connections",
                        "websocket_connections",

@@ -181,7 +181,8 @@ TEST(HttpStats, NativeStatisticsHaveTheirKeys) {
   h.http("POST", "/channel/create?topic=t&channel=c");
   h.publish("t", "x");
   const boost::json::value stats = json_of(h.http("GET", "/v1/stats"));
-  EXPECT_EQ(keys_of(stats.as_object()), (std::vector<std::string>{"complete", "node_id", "collected_at_ms", "tail", "topics"}));
+  EXPECT_EQ(keys_of(stats.as_object()),
+            (std::vector<std::string>{"complete", "node_id", "collected_at_ms", "tail", "start_id", "topics"}));
   EXPECT_TRUE(stats.at("complete").as_bool());
   EXPECT_EQ(
       keys_of(first_topic(stats)),

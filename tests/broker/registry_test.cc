@@ -1,6 +1,7 @@
 // What other programs read of a Broker (core/wire/registry.h) is what it wrote.
 #include "core/wire/registry.h"
 
+#include "core/base/hex.h"
 #include "tests/broker/http_test_support.h"
 
 namespace rq::sim {
@@ -25,7 +26,8 @@ TEST(Registry, ItsReaderFindsEverythingThatABrokerWrites) {
   const auto read = wire::read_registry(bytes_of(body));
   ASSERT_TRUE(read) << read.error();
   EXPECT_EQ(read->head, *head);
-  EXPECT_EQ(read->head, (wire::RegistryHead{wire::kFormat, h.broker().engine().registry_revision(), 7, true, true, true}));
+  EXPECT_EQ(read->head, (wire::RegistryHead{wire::kFormat, h.broker().engine().registry_revision(), 7, true, true, true,
+                                            hex16(h.broker().engine().start_id())}));
   EXPECT_GT(read->head.revision, 0u);
   EXPECT_EQ(read->broadcast_address, "broker-7");
   EXPECT_EQ(read->tcp_port, 4150);

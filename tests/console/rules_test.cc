@@ -202,7 +202,7 @@ TEST_F(Decisions, AnOperationReachesAnOwnerThatAppearsWhileItRuns) {
   resource.operation->act = Act::empty;
   resource.operation->tails = {{"a", "01"}, {"b", "02"}};
   EXPECT_EQ(late_owners(resource, seen), Names{"b"}) << "c joined the cluster after the order";
-  EXPECT_NE(manage_body(resource, "b", 1).find(R"("tail":"02")"), std::string::npos);
+  EXPECT_NE(manage_body(resource, {"b", {}}, 1).find(R"("tail":"02")"), std::string::npos);
 }
 
 TEST_F(Decisions, AnOwnerThatLeftTheClusterIsReportedAndARetryGoesOnWithoutIt) {

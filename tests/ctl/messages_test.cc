@@ -1,6 +1,7 @@
 // pub, tail and peek.
 #include "core/ctl/message.h"
 #include "tests/ctl/cluster.h"
+#include "tests/support/backup.h"
 
 namespace rq::ctl::test {
 namespace {
@@ -102,6 +103,44 @@ TEST_F(Messages, TailMissesNothingWhileBrokersRestartAndJoin) {
   EXPECT_EQ(tailed.out, "first\nsecond\nthird\n");
   EXPECT_TRUE(has(tailed.err, "rustqueue-1: following again\n")) << tailed.err;
   EXPECT_EQ(depth("orders billing"), 5);
+}
+
+TEST_F(Messages, TailStartsOverInALogThatWasRestoredAndHasGrownPastItsPosition) {
+  sim::BrokerProcess& broker = *brokers[0];
+  publish(broker, "orders", 1, "old");
+  broker.kill();
+  const sim::Backup backup(broker.process().disk());
+  restart(broker);
+  meanwhile = [&](sim::ProgramProcess& tail, const Result& so_far) {
+    ASSERT_TRUE(world.run_until([&] { return has(so_far.err, "following Topic"); }, 60 * kSecond));
+    publish(broker, "orders", 2, "lost");
+    world.run_for(kSecond);
+    tail.process().stand_still(2 * kSecond);
+    broker.kill();
+    backup.restore();
+    restart(broker);
+    publish(broker, "orders", 3, "new");
+  };
+  EXPECT_EQ(run_words({"tail", "orders", "--count", "5"}, false, 60 * kSecond).out, "lost\nlost\nnew\nnew\nnew\n");
+}
+
+TEST_F(Messages, PeekReportsATopicThatIsCreatedAgainBetweenItsPages) {
+  publish(*brokers[0], "unrouted", 1'500, "old");
+  meanwhile = [&](sim::ProgramProcess& peek, const Result&) {
+    const auto served = [&] { return brokers[0]->broker().http_server().rendered_bytes(); };
+    const std::uint64_t before = served();
+    ASSERT_TRUE(world.run_until([&] { return served() > before + 100'000; }, 10 * kSecond));
+    peek.process().stand_still(3 * kSecond);
+    sim::Client admin(world, world.make_disk("admin"), "admin");
+    ASSERT_TRUE(admin.connect(address(0), ""));
+    admin.send("POST /topic/delete?topic=unrouted HTTP/1.0\r\nAuthorization: Bearer the admin\r\n\r\n");
+    ASSERT_TRUE(admin.wait_closed());
+    publish(*brokers[0], "unrouted", 1'500, "new");
+  };
+  const Result listed = run("peek unrouted --all --raw --direct");
+  EXPECT_EQ(listed.status, 1);
+  EXPECT_TRUE(has(listed.err, "created again or restored")) << listed.err;
+  EXPECT_FALSE(has(listed.out, "new"));
 }
 
 TEST_F(Messages, TailSubscribesWhereABrokerWithholdsBodies) {

@@ -1,5 +1,6 @@
 // Changes to Topics, Channels and dead letters on several owners.
 #include "tests/ctl/cluster.h"
+#include "tests/support/backup.h"
 
 namespace rq::ctl::test {
 namespace {
@@ -48,6 +49,33 @@ TEST_F(Operations, ATopicIsEmptiedWithOrWithoutChannelsAndDeleted) {
   EXPECT_TRUE(has(run("topic delete orders --yes").err, "A client that still uses this name creates it again."));
   EXPECT_EQ(run("topics orders").status, 1);
   EXPECT_EQ(must("topic delete orders --yes"), "no Broker has the Topic orders\n");
+}
+
+TEST_F(Operations, AResumedCommandLeavesTheNewMessagesOfARestoredBrokerAlone) {
+  sim::BrokerProcess& broker = *brokers[0];
+  broker.kill();
+  const sim::Backup backup(broker.process().disk());
+  restart(broker);
+  const auto publish_both = [&](int count) {
+    for (const char* topic : {"orders", "orders.billing.DLQ"}) publish(broker, topic, count);
+  };
+  publish_both(3);
+  std::vector<std::string> resumes;
+  for (const std::string command : {"channel empty", "dead-letters redrive", "dead-letters purge"}) {
+    const std::string line = command + " orders billing --yes", said = run(line).err;
+    const std::size_t at = said.find(" --up-to ");
+    ASSERT_NE(at, said.npos) << said;
+    std::string up_to = said.substr(at, said.find('\n', at) - at);
+    std::erase(up_to, '\'');
+    resumes.push_back(line + up_to);
+  }
+  broker.kill();
+  backup.restore();
+  restart(broker);
+  publish_both(10);  // These get the ids of the lost messages.
+  for (const std::string& line : resumes) EXPECT_TRUE(has(run(line).err, "restored or replaced")) << line;
+  EXPECT_EQ(depth("orders billing"), 10);
+  EXPECT_EQ(depth("orders.billing.DLQ"), 10);
 }
 
 TEST_F(Operations, ATtlHoldsOnEveryBroker) {

@@ -1,6 +1,7 @@
 // Real Brokers that follow a real discovery: provisional Channels, the extended bootstrap window and inherited settings.
 #include "core/discovery/slices.h"
 #include "tests/discovery/owners_stage.h"
+#include "tests/support/backup.h"
 
 namespace rq::sim {
 namespace {
@@ -132,6 +133,26 @@ TEST_F(OtherOwners, NothingIsInheritedFromOwnersThatDifferOrFromAnIncompleteAnsw
   run(30);
   EXPECT_EQ(topic(2).at("delivery_mode"), "RELIABLE");
   EXPECT_FALSE(topic(2).contains("policy_pending"));
+}
+
+TEST_F(OtherOwners, ARestoredBrokerThatReachesTheSameRevisionIsReadAgain) {
+  BrokerProcess& broker = *brokers[0];
+  broker.kill();
+  const Backup backup(broker.process().disk());
+  const auto start_with = [&](const std::string& name) {
+    broker.boot();
+    EXPECT_TRUE(h.run_until([&] { return broker.serving(); }));
+    post(0, "/topic/create?topic=" + name + "%23ephemeral");  // Its revision does not change later.
+    return boost::json::parse(get(0, "/v1/registry/head")).at("revision");
+  };
+  const boost::json::value revision = start_with("lost");
+  run(5);
+  ASSERT_TRUE(has(of_discovery("/topics"), "lost"));
+  broker.kill();
+  backup.restore();
+  ASSERT_EQ(start_with("new"), revision);
+  run(3);
+  EXPECT_EQ(of_discovery("/topics"), R"({"topics":["new#ephemeral"]})");
 }
 
 TEST(OwnerSettings, AnOwnerThatCannotReportItsPolicyPreventsAgreement) {
