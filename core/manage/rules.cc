@@ -24,6 +24,8 @@ tl::unexpected<Refusal> unavailable(std::string detail) {
 
 bool takes_topics(const SeenBroker& broker) { return broker.trouble.empty() && broker.has_room; }
 
+bool sets_ttl(const ChangeRequest& request) { return request.act == Act::configure && !request.again && request.ttl; }
+
 // Where a preview put it, while that Broker still takes it. Otherwise the fewest Topics, then the most room, then the first name.
 Resolved place_new_topic(const Seen& seen, const Owners& promised) {
   if (promised.size() == 1)
@@ -90,7 +92,9 @@ Resolved resolve_topic(const ChangeRequest& request, const Row& row, const Recor
   const Resource* busy = request.again ? nullptr : busy_channel(request.target.topic, records);
   if (busy != nullptr && (row || topic != nullptr))
     return conflict("E_CHANNEL_OPERATION_IN_PROGRESS", fmt::format("{} is being changed", busy->target.text()));
-  return resolve_known(request, row, visible, seen, promised);
+  Resolved owners = resolve_known(request, row, visible, seen, promised);
+  if (owners && !owners->empty() && sets_ttl(request)) return seen.broker_names();  // as for a new TTL Topic
+  return owners;
 }
 
 Resolved resolve_channel(const ChangeRequest& request, const Row& row, const Records& records, const Seen& seen) {
@@ -205,7 +209,10 @@ Resource begin(const Offer& offer, const Row& row, const Seen& seen, Beginning w
     ++out.operation->attempt;
     out.operation->updated_ms = with.now_ms;
   } else {
-    out.operation = Operation{std::move(with.id), request.act, {}, with.now_ms, with.now_ms, 1};
+    // A Broker that lacks the Topic takes only a create, which sets the policy on the others just as a configure does.
+    const SeenTopic* topic = seen.topic(request.target.topic);
+    const bool spreads = sets_ttl(request) && (topic == nullptr || topic->owners != offer.owners);
+    out.operation = Operation{std::move(with.id), spreads ? Act::create : request.act, {}, with.now_ms, with.now_ms, 1};
   }
   const Act act = out.operation->act;
   out.phase = act == Act::create ? Phase::preparing : Phase::applying;
@@ -214,10 +221,8 @@ Resource begin(const Offer& offer, const Row& row, const Seen& seen, Beginning w
     for (const SeenBroker& broker : seen.brokers) out.operation->tails[broker.name] = broker.tail;
   }
   if (act == Act::remove) out.tombstone_ms = with.tombstone_ms;
-  if (act == Act::create) {
-    out.tombstone_ms.reset();
-    out.paused = false;
-  }
+  if (act == Act::create) out.tombstone_ms.reset();
+  if (request.makes()) out.paused = false;
   if (!request.again && (act == Act::create || act == Act::configure)) out.ttl = request.ttl;
   return out;
 }

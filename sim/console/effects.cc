@@ -67,7 +67,7 @@ std::string Effects::violation(const Ended& ended, const std::string& broker, co
     const bool fenced = resource.operation->attempt == 1 && site_.wall().ms() < resource.tombstone_ms.value_or(0);
     return fenced && now != holdings.end() ? "it still exists" : "";
   }
-  const bool everywhere = act == manage::Act::create && resource.ttl;
+  const bool everywhere = (act == manage::Act::create || act == manage::Act::configure) && resource.ttl;
   const bool configured = act == manage::Act::configure && had != ended.order.had.end() && had->second.contains(target);
   if ((everywhere || configured) && (now == holdings.end() || now->second.ttl != resource.ttl)) return "it lacks the policy";
   if (act != manage::Act::empty || had == ended.order.had.end()) return {};

@@ -46,6 +46,19 @@ TEST_F(ManagingOwners, ATopicIsConfiguredEmptiedAndDeletedOnAllOfThem) {
   EXPECT_EQ(on_each("live", "ttl"), "3600 3600 3600");
 }
 
+TEST_F(ManagingOwners, ATtlAlsoReachesTheBrokersThatLackTheTopic) {
+  publish(1, "prices", 2);
+  make_channel(1, "prices", "archive");
+  world->run_for(8 * kSecond);
+  ASSERT_EQ(change("configure prices", R"("delivery_mode":"RELIABLE")"), "202");
+  world->run_for(5 * kSecond);
+  EXPECT_EQ(on_each("prices", "ttl"), "- 0 -");
+  ASSERT_EQ(change("configure prices", R"("delivery_mode":"TTL_DISCARD","message_ttl_seconds":3600)"), "202");
+  world->run_for(8 * kSecond);
+  EXPECT_EQ(on_each("prices", "ttl"), "3600 3600 3600");
+  EXPECT_EQ(phase("prices"), "ACTIVE");
+}
+
 TEST_F(ManagingOwners, AnEmptyThatResumesAfterACrashRemovesAllOlderMessagesAndNoNewerOnes) {
   const sim::HttpReply offered = preview("empty orders/billing");
   publish(2, "orders", 1);  // after the latest round, but before the order
