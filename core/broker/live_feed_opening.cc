@@ -45,7 +45,7 @@ void LiveFeed::on_auth(AuthAnswer answer, Now now) {
     case AuthVerdict::granted:
       break;
     case AuthVerdict::denied:
-      return auth_failed(live_end::kUnauthorized, now);
+      return auth_failed(live_end::kSecretRejected, now);
     case AuthVerdict::overloaded:
       return auth_failed(live_end::kAuthOverloaded, now);
     case AuthVerdict::failed:
@@ -63,7 +63,8 @@ void LiveFeed::auth_failed(const LiveEnd& why, Now now) {
   ++env_.counters.websocket_auth_failures;
   ++env_.counters.auth_failures;
   if (upgraded_) return end(why, now);
-  refuse(why.code == live_end::kUnauthorized.code ? 403 : 503, why, now);
+  const bool forbidden = &why == &live_end::kSecretRejected || &why == &live_end::kUnauthorized;
+  refuse(forbidden ? 403 : 503, why, now);
 }
 
 void LiveFeed::refuse(int status, const LiveEnd& why, Now now) {

@@ -34,6 +34,7 @@ namespace live_end {
 inline constexpr LiveEnd kAuthTimeout{"E_AUTH_TIMEOUT", 1008, "no auth message in time"};
 inline constexpr LiveEnd kBadAuth{"E_BAD_AUTH", 1008, "the first message must be a text with type auth and a secret"};
 inline constexpr LiveEnd kAuthFailed{"E_AUTH_FAILED", 1008, "the auth service could not say"};
+inline constexpr LiveEnd kSecretRejected{"E_AUTH_FAILED", 1008, "the auth service rejected the secret"};
 inline constexpr LiveEnd kAuthOverloaded{"E_AUTH_OVERLOADED", 1008, "no memory for another authorization"};
 inline constexpr LiveEnd kUnauthorized{"E_UNAUTHORIZED", 1008, "not permitted to subscribe to this Topic"};
 inline constexpr LiveEnd kTtlRequired{"E_WS_TTL_REQUIRED", 1008, "the Topic is or was RELIABLE"};

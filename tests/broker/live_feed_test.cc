@@ -408,7 +408,7 @@ TEST_F(LiveFeedAuth, B_77_TheClientHasToSaySoInTime) {
   reply = AuthServer::status(403);
   Feed& wrong = asked();
   wrong.text(R"({"type":"auth","secret":"wrong"})");
-  EXPECT_EQ(wrong.ended(), "E_UNAUTHORIZED 1008");
+  EXPECT_EQ(wrong.ended(), "E_AUTH_FAILED 1008");
   reply = AuthServer::status(500);
   Feed& unlucky = asked();
   unlucky.text(R"({"type":"auth","secret":"unlucky"})");
@@ -449,7 +449,7 @@ TEST_F(LiveFeedAuth, AnExpiredGrantIsRenewedWithTheSecretOrEndsTheFeed) {
   ASSERT_EQ(h.http("POST", "/pub?topic=t", "x").status, 200);
   EXPECT_EQ(open.heard(), "message x");
   reply = AuthServer::status(403);
-  EXPECT_EQ(open.ended(), "E_UNAUTHORIZED 1008");
+  EXPECT_EQ(open.ended(), "E_AUTH_FAILED 1008");
   expect_nothing_left();
 }
 

@@ -191,7 +191,7 @@ TEST_F(LiveHandshakeAuth, WhatIsWrongWithTheHeaderIsAnsweredBeforeTheUpgrade) {
     EXPECT_EQ(refused("t", Feed::with({{"Authorization", wrong}})), "401 E_AUTH_FAILED") << wrong;
   EXPECT_TRUE(server.heads.empty());
   reply = AuthServer::status(403);
-  EXPECT_EQ(refused("t", bearer("wrong")), "403 E_UNAUTHORIZED");
+  EXPECT_EQ(refused("t", bearer("wrong")), "403 E_AUTH_FAILED");
   reply = AuthServer::grant(R"(["subscribe"])", "^t$", R"(["^workers$"])");
   EXPECT_EQ(refused("t", bearer("other channel")), "403 E_UNAUTHORIZED");
   reply = AuthServer::status(500);
