@@ -17,6 +17,16 @@ constexpr std::string_view kBadRequest = "E_BAD_REQUEST invalid proxy request";
 constexpr std::string_view kBodyTooLong = "E_BAD_BODY body exceeds proxy limit";
 constexpr std::uint64_t kFanOutCallsMax = 4'096;  // in addition to one call for each client connection
 
+// A Broker that is down counts too: the response of the remaining one would pass for that of the whole queue.
+std::string broker_required(const Inventory& inventory) {
+  const wire::Producer& example = inventory.all().front();
+  const std::uint64_t missing = inventory.missing();
+  return fmt::format(
+      "E_BROKER_REQUIRED this request concerns one of {} brokers{}; send it to that broker directly, for example {}",
+      inventory.all().size() + missing, missing > 0 ? fmt::format(" ({} not listed by discovery)", missing) : "",
+      join_host_port(example.address, example.http_port));
+}
+
 }  // namespace
 
 Forwarder::Forwarder(io::Host& host, const Inventory& inventory, const ForwardLimits& limits)
@@ -160,12 +170,8 @@ void Forwarder::forward(Exchange& exchange, Now now) {
   if (exchange.route == HttpRoute::publish && limits_.message_bytes_max > 0 &&
       has_long_message(exchange.target, exchange.body.bytes(), limits_.message_bytes_max))
     return refuse(exchange, 413, "E_BAD_MESSAGE message exceeds proxy limit");
-  if (exchange.route == HttpRoute::only_broker && all.size() > 1) {
-    return refuse(
-        exchange, 409,
-        fmt::format("E_BROKER_REQUIRED this request concerns one of {} brokers; send it to that broker directly, for example {}",
-                    all.size(), join_host_port(all.front().address, all.front().http_port)));
-  }
+  if (exchange.route == HttpRoute::only_broker && !all.empty() && all.size() + inventory_.missing() > 1)
+    return refuse(exchange, 409, broker_required(inventory_));
   if (exchange.route != HttpRoute::every_broker || all.empty()) return dispatch_or_wait(exchange, now);
   for (const wire::Producer& broker : all) {
     exchange.results.push_back({join_host_port(broker.address, broker.http_port)});

@@ -137,6 +137,21 @@ TEST_F(ForwardingToBrokers, ARequestForOneBrokerIsForwardedOnlyIfThereIsNoOther)
   EXPECT_EQ(post("/pub?topic=t", "x").status, 200);
 }
 
+TEST_F(ForwardingToBrokers, ABrokerThatDiscoveryMissesCountsAsAnother) {
+  start_brokers(1);
+  front().set(brokers, brokers, 2);
+  for (const char* target : {"/v1/drain", "/v1/manage/topics/delete", "/v1/topics/policy", "/v1/dead-letters/redrive",
+                             "/v1/dead-letters/purge", "/v1/dead-letters/move"})
+    EXPECT_EQ(administer(target).status, 409) << target;
+  for (const char* target : {"/v1/peek?topic=t", "/v1/dead-letters?topic=t&channel=c"}) {
+    EXPECT_EQ(ask(sim::http_request("GET", target, "", {})).body,
+              "E_BROKER_REQUIRED this request concerns one of 2 brokers (1 not listed by discovery); send it to that broker "
+              "directly, for example broker-0:4151");
+  }
+  front().set({}, {}, 2);
+  EXPECT_EQ(administer("/v1/drain").status, 503);
+}
+
 TEST_F(ForwardingToBrokers, UnderTheKodoProfileNoChannelIsDeleted) {
   limits.refuses_channel_delete = true;
   start_brokers(1);
