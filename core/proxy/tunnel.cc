@@ -1,5 +1,6 @@
 #include "core/proxy/tunnel.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace rq::proxy {
@@ -62,17 +63,17 @@ bool Tunnel::pump(Direction& direction, Socket& from, Socket& to) {
 }
 
 void Tunnel::on_brokers_changed(Instant now) {
-  if (upstream_ != nullptr && !due_since_ && context_.brokers.has_left(upstream_->broker())) look_at_ = now;
+  if (close_by_ == Instant::never() && departed()) look_at_ = now;
 }
 
 void Tunnel::close_when_quiet(Instant now) {
   // The value of a running relay is the number of bytes that it has moved so far.
   const std::uint64_t traffic =
       up_.relay.value + down_.relay.value + client_.written() + (upstream_ ? upstream_->socket.written() : 0);
-  const bool quiet = std::exchange(traffic_seen_, traffic) == traffic && due_since_;
-  if (!due_since_) due_since_ = now;
+  const bool quiet = std::exchange(traffic_seen_, traffic) == traffic && close_by_ != Instant::never();
+  close_by_ = std::min(close_by_, now + (departed() ? kDepartedNs : kOverdueNs));
   look_at_ = now + kQuietNs;
-  if (!quiet && now - *due_since_ < kOverdueNs) return;
+  if (!quiet && now < close_by_) return;
   ++context_.counters.rotations;
   close();
 }

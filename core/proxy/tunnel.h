@@ -8,7 +8,6 @@
 
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <vector>
 
 #include "core/proxy/upstream.h"
@@ -19,6 +18,8 @@ class Tunnel {
  public:
   static constexpr std::int64_t kQuietNs = kSecond;
   static constexpr std::int64_t kOverdueNs = 30 * kSecond;  // after this, a tunnel that has to move closes even if it is busy
+  static constexpr std::int64_t kDepartedNs =
+      2 * kSecond;  // the same once its Broker has left, which refuses publishes meanwhile
 
   // `first` was already read from `client`. Without an `upstream`, the tunnel connects by itself.
   Tunnel(TcpContext& context, Wakeup& wakeup, Socket& client, std::vector<Slice> first, std::unique_ptr<Upstream> upstream,
@@ -39,6 +40,7 @@ class Tunnel {
   void on_relayed(io::Op&) { wakeup_.set(); }
   bool connect(Instant now);
   bool pump(Direction& direction, Socket& from, Socket& to);
+  bool departed() const { return upstream_ != nullptr && context_.brokers.has_left(upstream_->broker()); }
   void close_when_quiet(Instant now);
 
   TcpContext& context_;
@@ -49,7 +51,7 @@ class Tunnel {
   std::vector<wire::Producer> tried_;
   Direction up_, down_;  // up: what the client sends
   Instant look_at_;
-  std::optional<Instant> due_since_;
+  Instant close_by_ = Instant::never();  // set once it has to move
   std::uint64_t traffic_seen_ = 0;
 };
 
