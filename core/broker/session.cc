@@ -79,9 +79,7 @@ void Session::resume(Now now) {
 // response was taken, so it can send the rest to another Broker.
 void Session::announce_close(Now now) {
   if (io::planted(env_.host, "stop_without_notice")) return;
-  taking_ = false;
-  parser_.clear();
-  release_body();
+  stop_taking();
   answer_ready(std::string(nsq::kClosing), true, now);
 }
 

@@ -173,6 +173,7 @@ class Session {
   void count_refusal(std::string_view text, std::uint64_t charge);
   void refuse(std::string text, Now now);  // certainly not stored; the connection goes on unless configured otherwise
   void reject(Answer& answer, std::string text) const;
+  bool ends_at_publish_error() const;
   void settle_publish(Answer& answer, const queue::Outcome& outcome, bool at_once);
   void release_charge(std::uint64_t bytes);
   void release_control(std::uint64_t bytes);  // of an IDENTIFY or AUTH
@@ -183,6 +184,7 @@ class Session {
   Answer& add_answer(Kind kind, Now now);
   void answer_ready(std::string error, bool fatal, Now now);  // in order, behind what is owed
   void fail(std::string text, Now now);                       // fatal error: nothing further is taken
+  void stop_taking();
   void pop_answers(Now now);
   void respond(nsq::FrameType type, std::string_view payload);
   std::uint32_t published_topic(std::string_view topic);
@@ -212,6 +214,7 @@ class Session {
   bool taking_ = true;        // false after a fatal error or the end of input
   bool subscribing_ = false;
   bool proxied_ = false;     // the peer is a proxy that reads the responses itself; SUB, AUTH or an upgrade ends that
+  bool fails_all_ = false;   // the client's fails_all_on_error; also when a proxy stands before it
   bool first_done_ = false;  // a first command was completed
   bool stage_fresh_ = true;  // the next wait for bytes begins a new stage
   bool bytes_arrived_ = false, write_moved_ = false, answers_written_ = false;  // since the last resume()

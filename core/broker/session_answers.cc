@@ -39,6 +39,12 @@ void Session::fail(std::string text, Now now) {
   release_body();
 }
 
+void Session::stop_taking() {
+  taking_ = false;
+  parser_.clear();
+  release_body();
+}
+
 void Session::pop_answers(Now now) {
   while (answers_owed() > 0 && answers_[answers_head_].ready) {
     const Answer answer = std::move(answers_[answers_head_]);
@@ -54,9 +60,7 @@ void Session::pop_answers(Now now) {
     if (!answer.fatal) continue;
     RQ_SOMETIMES(answers_owed() > 0, "broker.fatal_answer_before_pipelined_publishes");
     phase_ = Phase::flushing;
-    taking_ = false;
-    parser_.clear();
-    release_body();
+    stop_taking();
     leave_channel();
   }
   if (answers_owed() == 0) {
@@ -99,9 +103,7 @@ void Session::on_consumer_closed(const std::string& frame) {
   }
   respond(nsq::FrameType::error, frame);
   phase_ = Phase::flushing;
-  taking_ = false;
-  parser_.clear();
-  release_body();
+  stop_taking();
   leave_channel();
 }
 

@@ -66,7 +66,7 @@ std::string Session::reason_text(const queue::Outcome& outcome) {
     case Code::channel_not_found:
       return "channel not found";
     case Code::topic_tombstoned:
-      return "topic is tombstoned";
+      return std::string(nsq::kTopicFenced);
     case Code::channel_tombstoned:
       return "channel is tombstoned";
     case Code::management_unavailable:
@@ -256,6 +256,7 @@ void Session::publish(Slice body, Now now) {
   complete(now);
   if (outcome.ok()) return;
   settle_publish(answer, outcome, true);
+  if (ends_at_publish_error()) stop_taking();
   pop_answers(now);
 }
 
@@ -292,6 +293,9 @@ void Session::settle_publish(Answer& answer, const queue::Outcome& outcome, bool
       retriable = true;
       answer.fatal = !proxied_;  // A close would leave a proxy in doubt about the publishes that it has sent since.
       break;
+    case Code::topic_tombstoned:
+      answer.fatal = !proxied_ || io::planted(env_.host, "close_a_proxy_at_a_fence");
+      break;
     case Code::storage:
       if (at_once) ++env_.counters.storage_errors;
       retriable = at_once;  // known before anything was written; later the outcome is in doubt
@@ -318,11 +322,18 @@ void Session::refuse(std::string text, Now now) {
   complete(now);
   Answer answer;
   reject(answer, std::move(text));
+  if (ends_at_publish_error()) stop_taking();
   answer_ready(std::move(answer.error), answer.fatal, now);
+}
+
+// A proxy that reads the responses ends its client's connection itself, and needs an answer to every publish until then.
+bool Session::ends_at_publish_error() const {
+  return fails_all_ && !proxied_ && !io::planted(env_.host, "broker_answers_pynsq_after_an_error");
 }
 
 // A proxy needs the frame to know that nothing was stored, so it is asked to disconnect its client instead.
 void Session::reject(Answer& answer, std::string text) const {
+  answer.fatal |= ends_at_publish_error();
   if (!env_.config.limits.disconnect_on_retriable_publish_error) {
     answer.error = std::move(text);
   } else if (proxied_) {

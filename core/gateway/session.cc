@@ -45,7 +45,7 @@ void Session::serve(Instant now) {
     router_.forward(now);
   } while (deliver(now));
   if (!client_.taking() && router_.size() == 0 && !client_.ending()) {
-    if (unplaced_ == 0 && !last_words_.empty()) client_.refuse(last_words_);
+    if (!mute_ && unplaced_ == 0 && !last_words_.empty()) client_.refuse(last_words_);
     router_.close();
     client_.end();
   }
@@ -63,18 +63,23 @@ Instant Session::next_deadline() const {
   return std::min({client_.next_deadline(), router_.next_deadline(), command_deadline()});
 }
 
-bool Session::deliver(Instant now) {
+void Session::deliver(proxy::Outcome outcome) {
   using Result = proxy::Outcome::Kind;
-  const bool any = router_.take_outcomes([this](proxy::Outcome outcome) {
-    if (outcome.kind == Result::not_stored) return void(++unplaced_);
-    for (; unplaced_ > 0; --unplaced_) client_.refuse(kFailOver);
-    if (outcome.kind == Result::stored) return client_.respond(nsq::kOk);
-    if (outcome.kind == Result::ambiguous && io::planted(context_.host, "hide_ambiguous_publish")) return;
-    client_.refuse(final_error_text(std::move(outcome.text)));
-  });
-  if (unplaced_ > 0) router_.halt();
+  if (outcome.kind == Result::not_stored) return void(++unplaced_);
+  if (fails_all_ && unplaced_ > 0) mute_ = true;
+  if (mute_) return;
+  for (; unplaced_ > 0; --unplaced_) client_.refuse(kFailOver);
+  if (outcome.kind == Result::stored) return client_.respond(nsq::kOk);
+  if (outcome.kind == Result::ambiguous && io::planted(context_.host, "hide_ambiguous_publish")) return;
+  client_.refuse(final_error_text(std::move(outcome.text)));
+  mute_ = fails_all_;
+}
+
+bool Session::deliver(Instant now) {
+  const bool any = router_.take_outcomes([this](proxy::Outcome outcome) { deliver(std::move(outcome)); });
+  if (mute_ || unplaced_ > 0) router_.halt();
   if (any && !client_.parser.inside_command()) waiting_since_ = now;
-  if (greeting_.empty() || router_.size() > 0 || unplaced_ > 0) return any;
+  if (greeting_.empty() || router_.size() > 0 || unplaced_ > 0 || mute_) return any;
   client_.respond(std::exchange(greeting_, {}));
   return true;
 }

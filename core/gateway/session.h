@@ -55,6 +55,7 @@ class Session {
   bool wants_input() const { return router_.size() < kPipelineMax && !client_.congested(); }
   Instant command_deadline() const;
   bool deliver(Instant now);
+  void deliver(proxy::Outcome outcome);
   void stop(std::string last_words = {});
 
   // session_commands.cc
@@ -71,6 +72,8 @@ class Session {
 
   bool opened_ = false;      // the magic has arrived
   bool identified_ = false;  // by the client
+  bool fails_all_ = false;   // its fails_all_on_error
+  bool mute_ = false;        // such a client has had its error, and gets nothing more
   Kind kind_ = Kind::pub;    // of the command whose body is awaited
   std::uint64_t body_charge_ = 0, identify_charge_ = 0;
   std::string greeting_;      // the reply to IDENTIFY, while it waits for earlier responses

@@ -29,7 +29,7 @@ constexpr Field integer_field(std::string_view key, std::int64_t Identify::*at) 
   return {key, Kind::integer, nullptr, nullptr, at};
 }
 
-constexpr std::array<Field, 14> kFields = {
+constexpr std::array<Field, 15> kFields = {
     text_field("client_id", &Identify::client_id),
     text_field("hostname", &Identify::hostname),
     text_field("user_agent", &Identify::user_agent),
@@ -44,6 +44,7 @@ constexpr std::array<Field, 14> kFields = {
     flag_field("deflate", &Identify::deflate),
     integer_field("deflate_level", &Identify::deflate_level),
     flag_field("via_proxy", &Identify::via_proxy),
+    flag_field("fails_all_on_error", &Identify::fails_all_on_error),
 };
 // Values at depth 1 under a known key are fields; everything deeper or under other keys is skipped.
 struct Handler {
@@ -56,6 +57,7 @@ struct Handler {
   std::uint32_t depth = 0;
   const Field* field = nullptr;  // the key just read, when it is a known one of the outer object
   std::string key, text;
+  std::optional<std::string> first_key;
   bool failed = false;  // wrong type or range; the rest is still checked for syntax
 
   bool at_field() const { return depth == 1 && field != nullptr; }
@@ -95,6 +97,7 @@ struct Handler {
     for (const Field& candidate : kFields) {
       if (same_json_key(candidate.key, key)) field = &candidate;
     }
+    if (!first_key) first_key = key;
     key.clear();
     return true;
   }
@@ -137,6 +140,9 @@ struct Handler {
   bool on_comment(json::string_view, json::error_code&) { return true; }
 };
 
+// An application can replace pynsq's user agent, but not the order of its keys. Other clients send `short_id` further back.
+bool is_pynsq(const Handler& seen) { return seen.out.user_agent.starts_with("pynsq/") || seen.first_key == "short_id"; }
+
 }  // namespace
 
 bool decode_identify(std::string_view text, Identify& out) {
@@ -150,6 +156,7 @@ bool decode_identify(std::string_view text, Identify& out) {
   const std::size_t used = parser.write_some(false, text.data(), text.size(), error);
   if (error || parser.handler().failed) return false;
   if (text.find_first_not_of(" \t\r\n", used) != std::string_view::npos) return false;
+  if (is_pynsq(parser.handler())) parser.handler().out.fails_all_on_error = true;
   out = std::move(parser.handler().out);
   return true;
 }

@@ -17,4 +17,12 @@ inline bool is_rejection(std::string_view error) {
   return is_departure(error) || error.starts_with("E_THROTTLED") || error.starts_with("E_PUB_RETRY");
 }
 
+// The Topic is fenced. The publish is not stored either, but every other Broker would refuse it too.
+inline constexpr std::string_view kTopicFenced = "topic is tombstoned";
+inline bool is_fence(std::string_view error) {
+  const bool failed =
+      error.starts_with("E_PUB_FAILED ") || error.starts_with("E_MPUB_FAILED ") || error.starts_with("E_DPUB_FAILED ");
+  return failed && error.ends_with(kTopicFenced);
+}
+
 }  // namespace rq::nsq

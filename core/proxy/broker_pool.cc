@@ -23,6 +23,13 @@ std::optional<wire::Producer> BrokerPool::lease(std::span<const wire::Producer> 
   return candidates[leases_.take(candidates)];
 }
 
+std::vector<wire::Producer> BrokerPool::at_least_as_busy_as(const wire::Producer& broker) const {
+  const auto load = [this](const wire::Producer& one) { return leases_.of(one) - leaving_.of(one); };
+  std::vector<wire::Producer> busy = brokers_;
+  std::erase_if(busy, [&](const wire::Producer& other) { return load(other) < load(broker); });
+  return busy;
+}
+
 // A Broker can reject one Topic and accept another. A running pause therefore stays, or each rejection would start a new one.
 void BrokerPool::succeed(const wire::Producer& broker, Instant now) {
   if (!backoff_.avoided(broker, now)) backoff_.succeed(broker);

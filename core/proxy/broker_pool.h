@@ -29,6 +29,11 @@ class BrokerPool {
   void release(const wire::Producer& broker) { leases_.give(broker); }
   std::uint32_t connections_to(std::uint64_t node_id) const { return leases_.of_node(node_id); }
 
+  // A connection that moves has two leases for a while. For the balance it counts only at the Broker that it goes to.
+  void begin_leaving(const wire::Producer& broker) { leaving_.take({broker}); }
+  void end_leaving(const wire::Producer& broker) { leaving_.give(broker); }
+  std::vector<wire::Producer> at_least_as_busy_as(const wire::Producer& broker) const;  // includes `broker` if it is listed
+
   void fail(const wire::Producer& broker, std::string_view cause, Instant now) { backoff_.fail(broker, cause, now); }
   void succeed(const wire::Producer& broker, Instant now);
   std::uint64_t failures() const { return backoff_.failures(); }
@@ -36,7 +41,7 @@ class BrokerPool {
  private:
   io::Host& host_;
   std::vector<wire::Producer> brokers_, named_;
-  Leases leases_;
+  Leases leases_, leaving_;
   Backoff backoff_;
 };
 

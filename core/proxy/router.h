@@ -35,7 +35,13 @@ struct RoutePolicy {
 };
 
 struct Outcome {
-  enum class Kind : std::uint8_t { stored, not_stored, failed, ambiguous };
+  enum class Kind : std::uint8_t {
+    stored,
+    not_stored,
+    fenced,  // not stored, and no other Broker would take it
+    failed,  // the Broker ends the connection after this error
+    ambiguous,
+  };
   Kind kind = Kind::not_stored;
   std::string text;  // of the error frame; empty for not_stored if no Broker rejected the publish
 };
@@ -124,6 +130,7 @@ class Router {
   const char* objection(const Upstream& upstream) const;
   void adopt_next(Instant now);
   void move_voluntarily(Instant now);
+  void end_move();
   bool accepts(const Publish& publish) const;
   bool search(Publish* publish, Instant now);
   bool wait_for_broker(const Publish* publish, Instant now);
@@ -144,6 +151,7 @@ class Router {
   std::unique_ptr<Upstream> current_, next_;
   std::vector<std::unique_ptr<Upstream>> closing_;
   std::vector<wire::Producer> unreachable_;  // in the running search
+  std::optional<wire::Producer> leaving_;    // the current Broker, while a voluntary move runs
   Instant move_at_ = Instant::never();
   std::optional<Instant> stranded_since_, paused_until_;
   bool departed_ = false;   // the current Broker has left the list

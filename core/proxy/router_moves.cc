@@ -54,7 +54,7 @@ void Router::watch_next(Instant now) {
   const char* cause = next_->ended() ? next_->cause().c_str() : next_->ready() ? objection(*next_) : nullptr;
   if (cause == nullptr) return;
   const Upstream::Reply& reply = next_->greeting();
-  if (required_ && !greeting_ && reply.error && !nsq::is_rejection(reply.text)) {
+  if ((required_ || gave_up_) && !greeting_ && reply.error && !nsq::is_rejection(reply.text)) {
     greeting_ = reply;
     return halt();
   }
@@ -73,6 +73,7 @@ void Router::adopt_next(Instant now) {
   if (voluntary_) ++context_.counters.rotations;
   retire(current_);
   current_ = std::move(next_);
+  context_.auth_required = turns_on(current_->greeting().text, "auth_required");
   if (!greeting_) {
     greeting_ = current_->greeting();
     stranded_since_.reset();
@@ -86,6 +87,7 @@ void Router::adopt_next(Instant now) {
 
 void Router::retire(std::unique_ptr<Upstream>& upstream) {
   if (upstream == nullptr) return;
+  end_move();
   if (upstream == current_) {
     move_at_ = Instant::never();
     departed_ = poisoned_ = false;
@@ -102,11 +104,21 @@ std::unique_ptr<Upstream> Router::release_connection() {
 
 // --- reasons to look for one
 
+// A move by age must not make the balance worse, or producers that share one of two Brokers would all change sides together.
 void Router::move_voluntarily(Instant now) {
   voluntary_ = true;
-  if (dial({current_->broker()}, BrokerPool::Pick::healthy, now)) return;
+  const wire::Producer& broker = current_->broker();
+  if (dial(departed_ ? std::vector{broker} : context_.brokers.at_least_as_busy_as(broker), BrokerPool::Pick::healthy, now)) {
+    context_.brokers.begin_leaving(leaving_.emplace(broker));
+    return;
+  }
   unreachable_.clear();
   move_at_ = departed_ ? now + kRoundNs : context_.draw_age(now);
+}
+
+void Router::end_move() {
+  if (leaving_) context_.brokers.end_leaving(*leaving_);
+  leaving_.reset();
 }
 
 bool Router::accepts(const Publish& publish) const { return connected() && !among(publish.tried, current_->broker()); }

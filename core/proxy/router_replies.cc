@@ -47,20 +47,29 @@ void Router::take_replies(Instant now) {
   }
   current_->replies.clear();
   if (current_->ended()) return fail_current(current_->cause(), current_->garbled() ? kInvalidResponse : kConnectionFailed, now);
-  if (now >= reply_deadline()) fail_current("no response to a publish", kResponseTimedOut, now);
+  if (now < reply_deadline()) return;
+  if (io::planted(context_.host, "resend_after_a_timeout")) return lose(Loss::rejected, {});
+  fail_current("no response to a publish", kResponseTimedOut, now);
 }
 
 // False: the connection is gone.
 bool Router::take_error(Publish& publish, std::string text, Instant now) {
+  const bool whole = current_->socket.offered() >= publish.offset + publish.bytes;
+  if (whole && nsq::is_fence(text) && !io::planted(context_.host, "give_up_a_broker_at_a_fence")) {
+    RQ_SOMETIMES(outstanding_ > 1, "proxy.publishes_behind_a_fence");
+    answer(publish, Outcome::Kind::fenced, std::move(text));
+    if (outstanding_ > 0) return true;
+    retire(current_);  // An older Broker closes now, and a publish that crossed that close would be ambiguous.
+    return false;
+  }
   if (!nsq::is_rejection(text)) {
-    const Loss loss = stops_the_parser(text) ? Loss::unread : Loss::unknown;
+    const bool unread = stops_the_parser(text) || io::planted(context_.host, "resend_behind_a_storage_error");
     answer(publish, Outcome::Kind::failed, std::move(text));
     if (policy_.halt_on_failure) halt();
-    lose(loss, kConnectionFailed);
+    lose(unread ? Loss::unread : Loss::unknown, kConnectionFailed);
     return false;
   }
   context_.brokers.fail(current_->broker(), code_of(text), now);
-  const bool whole = current_->socket.offered() >= publish.offset + publish.bytes;
   publish.outcome.text = std::move(text);
   retry(publish, current_->broker());
   if (!whole) lose(Loss::unread, {});  // the Broker would take the next command for the rest of the body
@@ -68,7 +77,8 @@ bool Router::take_error(Publish& publish, std::string text, Instant now) {
 }
 
 void Router::retry(Publish& publish, const wire::Producer& broker) {
-  if (halted_ || !publish.kept || io::planted(context_.host, "relay_the_first_rejection")) return give_up(publish);
+  const bool kept = publish.kept || io::planted(context_.host, "retry_without_a_copy");
+  if (halted_ || !kept || io::planted(context_.host, "relay_the_first_rejection")) return give_up(publish);
   RQ_SOMETIMES(true, "proxy.tcp_retry");
   if (io::planted(context_.host, "leak_retry_budget")) publish.charge = 0;
   ++context_.counters.retries;
@@ -106,7 +116,7 @@ void Router::lose(Loss loss, std::string_view text) {
     }
   }
   retire(current_);
-  if (in_doubt) halt();
+  if (in_doubt && !io::planted(context_.host, "forward_after_ambiguous")) halt();
 }
 
 // Writes count as progress only while they belong to the oldest outstanding publish. Time spent waiting for the client does not

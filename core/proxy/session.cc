@@ -85,7 +85,7 @@ Instant Session::command_deadline() const {
 Instant Session::next_deadline() const {
   if (tunnel_ != nullptr) return tunnel_->next_deadline();
   if (client_.socket.closed()) return Instant::never();
-  return std::min({client_.next_deadline(), router_.next_deadline(), command_deadline()});
+  return std::min({client_.next_deadline(), router_.next_deadline(), command_deadline(), greet_by_});
 }
 
 void Session::on_brokers_changed(Instant now) {
@@ -96,7 +96,7 @@ void Session::on_brokers_changed(Instant now) {
 
 bool Session::deliver() {
   const bool any = router_.take_outcomes([this](Outcome outcome) { deliver(std::move(outcome)); });
-  if (!withheld_.empty()) router_.halt();
+  if (mute_ || !withheld_.empty()) router_.halt();
   return any;
 }
 
@@ -105,6 +105,7 @@ void Session::deliver(Outcome outcome) {
   if (in_doubt_ && outcome.kind != Kind::ambiguous) mute_ = true;
   if (mute_) return;
   if (outcome.kind == Kind::not_stored && outcome.text.ends_with(nsq::kDisconnectSuffix)) {
+    mute_ = fails_all_;
     outcome.text.resize(outcome.text.size() - nsq::kDisconnectSuffix.size());
     return withheld_.push_back(std::move(outcome.text));
   }
@@ -114,22 +115,26 @@ void Session::deliver(Outcome outcome) {
   outcome.kind == Kind::stored ? client_.respond(nsq::kOk) : client_.refuse(outcome.text);
   in_doubt_ = outcome.kind == Kind::ambiguous;
   if (in_doubt_) last_words_.clear();
-  mute_ = outcome.kind == Kind::failed;  // the Broker closes after such an error, and so does the proxy
+  mute_ = outcome.kind == Kind::failed || (fails_all_ && outcome.kind != Kind::stored);
 }
 
-// Answers the client's IDENTIFY once the first Broker has.
+// Answers the client's IDENTIFY once the first Broker has, or in its place when that takes too long.
 bool Session::greet(Instant now) {
   const auto& greeting = router_.greeting();
-  if (phase_ != Phase::greeting || (!greeting && !router_.gave_up())) return false;
+  if (phase_ != Phase::greeting || (!greeting && now < greet_by_)) return false;
   phase_ = Phase::commands;
-  if (!greeting || greeting->error) {
-    stop(greeting ? greeting->text : std::string(kNoTcpBroker));
+  greet_by_ = Instant::never();
+  if (greeting && greeting->error) {
+    stop(greeting->text);
     return true;
   }
-  client_.respond(negotiates_ ? std::string_view(greeting->text) : nsq::kOk);
+  client_.respond(!negotiates_ ? std::string(nsq::kOk) : greeting ? greeting->text : own_greeting());
   client_.start_heartbeats(heartbeat_ms_, now);
   return true;
 }
+
+// If the Broker that is found later requires AUTH after all, or refuses the client's settings, the connection ends.
+std::string Session::own_greeting() const { return nsq::identify_reply(granted_, {.auth_required = context_.auth_required}); }
 
 // --- becoming a tunnel
 

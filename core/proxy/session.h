@@ -6,8 +6,8 @@
 //
 //  I1 The session interprets only the first IDENTIFY, NOP and well-formed publishes. Anything else turns the connection into a
 //     tunnel, so the client gets the Broker's own response to it.
-//  I2 No OK follows an E_AMBIGUOUS. Some clients fail all their outstanding publishes at an error, and would match it to a later
-//     one.
+//  I2 No OK follows an E_AMBIGUOUS. Nothing follows any error to a client that fails all its outstanding publishes at an error,
+//     because it would match the response to a later publish.
 //  I3 Memory is bounded by the retry budget, kBacklogBytesMax and one receive chunk.
 #pragma once
 
@@ -28,6 +28,7 @@ class Session {
   static constexpr std::size_t kPipelineMax = 128;  // twice what a Broker works on, so that it never waits for the proxy
   static constexpr std::uint64_t kBacklogBytesMax = 256 * 1024;  // not yet written to a Broker; beyond it the client is not read
   static constexpr std::int32_t kIdentifyBytesMax = 16 * 1024;   // a longer one is tunnelled instead of buffered
+  static constexpr std::int64_t kGreetingNs = 3'500 * kMillisecond;  // nsqjs gives up after 5 s and never reconnects
   static constexpr RoutePolicy kPolicy{.identify_ns = 3 * kSecond,
                                        .write_ns = 60 * kSecond,
                                        .reply_ns = 60 * kSecond,
@@ -56,6 +57,7 @@ class Session {
   bool deliver();
   void deliver(Outcome outcome);
   bool greet(Instant now);
+  std::string own_greeting() const;
   void hand_over(Instant now);
   void stop(std::string last_words = {});
 
@@ -79,13 +81,15 @@ class Session {
   std::optional<MpubSizes> batch_;  // of the MPUB being received, if there is a limit
   std::int64_t heartbeat_ms_ = 0;   // from the client's IDENTIFY
   bool negotiates_ = false;         // the same: it expects the JSON reply
+  bool fails_all_ = false;          // the same: its fails_all_on_error
+  nsq::Negotiated granted_;         // the same: what a Broker with default limits would grant
   bool streaming_ = false;          // the parser is inside the body of a publish
   bool finishing_ = false;
   bool in_doubt_ = false;              // an E_AMBIGUOUS was sent
   bool mute_ = false;                  // nothing more is sent, and the connection ends
   std::vector<std::string> withheld_;  // rejections that become a close, unless another response has to follow them
   std::string last_words_;             // the error that follows the owed responses
-  Instant first_command_by_;
+  Instant first_command_by_, greet_by_ = Instant::never();
   std::optional<Instant> command_since_, unread_since_;
 };
 

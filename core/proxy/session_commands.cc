@@ -100,6 +100,9 @@ void Session::on_identify(Instant now) {
   first_command_by_ = Instant::never();
   heartbeat_ms_ = wish.heartbeat_interval;
   negotiates_ = wish.feature_negotiation;
+  fails_all_ = wish.fails_all_on_error && !io::planted(context_.host, "proxy_answers_pynsq_after_an_error");
+  granted_ = nsq::negotiate(wish, {}, {}).value_or(nsq::Negotiated{});
+  greet_by_ = now + kGreetingNs;
   client_.start_heartbeats(-1, now);  // the client takes the next frame for the reply
   router_.identify(std::move(wish));
   router_.require_connection();

@@ -46,6 +46,7 @@ struct TcpContext {
   BrokerPool brokers;
   Random ages;
   TcpCounters counters;
+  bool auth_required = false;  // by the latest reply of a Broker to IDENTIFY
 };
 
 }  // namespace rq::proxy

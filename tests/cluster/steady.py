@@ -128,7 +128,7 @@ def run_case(name, brokers_from, proxy_from, rotations, hides_changes):
         connections = client_ports(cluster.proxy_tcp)
         restart_each_broker(cluster)
         if hides_changes:
-            until("%d rotations of each connection" % rotations, lambda: metric(cluster, "tcp_connection_rotations_total") >= rotations * len(libraries))
+            until("%d rotations a connection" % rotations, lambda: metric(cluster, "tcp_connection_rotations_total") >= rotations * len(libraries))
         for producer in producers:
             if hides_changes or producer.topic in ("go", "http"):    # the others reconnect late or never
                 producer.wait_for_more()
@@ -158,7 +158,7 @@ def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--programs", required=True)
     parser.add_argument("--older", help="a folder with rustqueued, rustqueue-discovery and rustqueue-proxy of e37f51d")
-    parser.add_argument("--rotations", type=int, default=20, help="of each connection")
+    parser.add_argument("--rotations", type=int, default=20, help="of each connection, on average")
     args = parser.parse_args()
     if args.older:
         cases = [("older Brokers", args.older, args.programs, args.rotations, True), ("older proxy", args.programs, args.older, 0, False)]

@@ -45,6 +45,14 @@ TEST(IdentifyJson, NullIsAbsentAndUnknownKeysMayHoldAnything) {
   EXPECT_EQ(wish.msg_timeout, 0);
 }
 
+TEST(IdentifyJson, PynsqIsKnownByItsUserAgentOrItsFirstKeyAndAProxyPassesThatOn) {
+  for (const char* json : {R"({"user_agent":"pynsq/0.9.1"})", R"({"short_id": "h", "user_agent": "billing/2"})"})
+    EXPECT_TRUE(decoded(encode_plain_identify(decoded(json))).fails_all_on_error) << json;
+  for (const char* json :
+       {"{}", R"({"client_id":"h","short_id":"h"})", R"({"x":{"short_id":"h"}})", R"({"user_agent":"nsqjs/0.13.0"})"})
+    EXPECT_FALSE(decoded(encode_plain_identify(decoded(json))).fails_all_on_error) << json;
+}
+
 TEST(IdentifyJson, WrongTypesAndNotationsFail) {
   for (const char* bad :
        {R"({"client_id":1})", R"({"heartbeat_interval":"1000"})", R"({"heartbeat_interval":1000.0})",

@@ -75,13 +75,30 @@ TEST_F(Following, NewConnectionsAvoidABrokerThatHasJustFailed) {
 TEST_F(Following, AConnectionMovesWithinATenthAroundItsAgeAndStaysOpen) {
   add_real(4);
   start({.age_seconds = 300});
+  list({all[0]});
   const Instant began = world.now();
   for (int i = 0; i < 20; ++i) EXPECT_EQ(publish(connect(), "m"), "OK");
+  list(all);
   ASSERT_TRUE(world.run_until([&] { return counters().rotations > 0; }, 400 * kSecond));
   EXPECT_GE(world.now() - began, 270 * kSecond);
-  ASSERT_TRUE(world.run_until([&] { return counters().rotations == 20; }, 400 * kSecond));
+  ASSERT_TRUE(world.run_until([&] { return connections_to(0) == 5; }, 400 * kSecond));
   EXPECT_LE(world.now() - began, 331 * kSecond);
   for (sim::Client& client : clients) EXPECT_EQ(publish(client, "m"), "OK");
+}
+
+// With an age of one second, many connections move in the same turn.
+TEST_F(Following, MovesByAgeReachABalanceAndKeepIt) {
+  add_scripted(2);
+  start({.age_seconds = 1});
+  list({all[0]});
+  for (int i = 0; i < 12; ++i) connect();
+  for (sim::Client& client : clients) client.pub("t", "m");
+  for (sim::Client& client : clients) EXPECT_EQ(client.answer().payload, "OK");
+  list(all);
+  world.run_for(10 * kSecond);
+  EXPECT_EQ(connections_to(0), 6u);
+  EXPECT_EQ(connections_to(1), 6u);
+  EXPECT_EQ(counters().rotations, 6u);
 }
 
 TEST_F(Following, WithoutAnotherBrokerAConnectionStays) {
@@ -174,6 +191,33 @@ TEST_F(Following, TheBrokersRefusalOfAnIdentifyReachesTheClient) {
   EXPECT_TRUE(client.wait_closed());
   EXPECT_EQ(texts(client), Bodies{"E_BAD_BODY IDENTIFY heartbeat interval (5) is invalid"});
   EXPECT_EQ(front().port.brokers().failures(), 0u);
+}
+
+TEST_F(Following, IdentifyIsAnsweredWithinFourSecondsWhileAllBrokersStandStill) {
+  add_real(2);
+  start();
+  for (auto& broker : real) broker.process().stand_still(6 * kSecond);
+  sim::Client &client = connect(), &odd = connect();
+  client.identify(R"({"feature_negotiation":true,"msg_timeout":5000})");
+  odd.identify(R"({"heartbeat_interval":500000})");
+  const std::string reply = client.answer(4'000).payload;
+  EXPECT_EQ(publish(client, "m"), "OK");
+  sim::Client& direct = connect_to(real[0].process().ip());
+  direct.identify(R"({"feature_negotiation":true,"msg_timeout":5000})");
+  EXPECT_EQ(reply, direct.answer().payload);
+  EXPECT_TRUE(odd.wait_closed()) << "the Broker refuses its settings";
+  EXPECT_EQ(texts(odd), Bodies{"OK"});
+}
+
+TEST_F(Following, TheProxysOwnReplyToIdentifyAsksForAuthIfTheBrokersDid) {
+  add_scripted(1);
+  scripted[0].greeting = R"({"auth_required":true})";
+  start();
+  EXPECT_EQ(publish(connect(), "m"), "OK");
+  scripted[0].process().stand_still(6 * kSecond);
+  sim::Client& client = connect();
+  client.identify(R"({"feature_negotiation":true})");
+  EXPECT_NE(client.answer(4'000).payload.find(R"("auth_required":true)"), std::string::npos);
 }
 
 TEST_F(Following, ItNeverMovesToABrokerThatRequiresAuth) {
@@ -458,6 +502,22 @@ TEST_F(Following, ATunnelPastItsAgeClosesWhenQuietAndAfterThirtySecondsAtTheLate
   EXPECT_GE(world.now() - began, 39 * kSecond);
   EXPECT_LE(world.now() - began, 43 * kSecond);
   EXPECT_EQ(counters().rotations, 2u);
+}
+
+TEST_F(Following, ABusyTunnelClosesWithinThreeSecondsAfterItsBrokerLeavesAlsoPastItsAge) {
+  add_real(2);
+  start({.age_seconds = 10, .opaque = true});
+  for (const std::int64_t leaves_after : {kSecond, 15 * kSecond}) {
+    list({all[0]});
+    sim::Client& busy = connect();
+    const Instant leaves_at = world.now() + leaves_after;
+    while (publish(busy, "m", 500) == "OK") {
+      world.run_for(100 * kMillisecond);
+      if (world.now() >= leaves_at) list({all[1]});
+    }
+    EXPECT_GT(world.now(), leaves_at);
+    EXPECT_LT(world.now() - leaves_at, 3'300 * kMillisecond);
+  }
 }
 
 TEST_F(Following, ATunnelPassesAHalfCloseOnAndEndsWhenItsBrokerLeaves) {

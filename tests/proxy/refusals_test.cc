@@ -1,0 +1,155 @@
+// What follows a refused publish, for each kind of client: straight at a Broker, through the proxy, and through the Gateway.
+#include "core/gateway/session.h"
+#include "core/proxy/session.h"
+#include "sim/broker/auth_server.h"
+#include "tests/proxy/tcp_stage.h"
+
+namespace rq::proxy {
+namespace {
+
+using Answers = std::vector<std::string>;
+
+constexpr const char* kPynsq = R"({"client_id":"me","user_agent":"pynsq/0.9.1"})";
+constexpr const char* kRenamedPynsq = R"({"short_id":"me","user_agent":"billing/2"})";
+constexpr const char* kGoNsq = R"({"client_id":"me","short_id":"me","user_agent":"go-nsq/1.1.0"})";
+constexpr const char* kBudgetFull = "E_THROTTLED PUB publish budget";
+constexpr const char* kTombstoned = "E_PUB_FAILED PUB failed topic is tombstoned";
+
+template <class SessionType>
+class Refusing : public testing::Test, public test::TcpStage<SessionType> {
+ protected:
+  // One Broker that has fenced the Topic `gone`, and whose budget is too small for the publish `throttled`.
+  void start(bool auth = false, bool disconnect = false) {
+    this->add_real(1, [&](broker::Config& config) {
+      config.limits.node_publish_inflight_bytes = 64 * 1'024;
+      config.limits.disconnect_on_retriable_publish_error = disconnect;
+      if (auth) config.security.auth_http_addresses = {auth_server.process().ip() + ":4181"};
+    });
+    auth_server.answer = [](const std::string&) {
+      return sim::AuthServer::grant(R"(["subscribe","publish"])", ".*", R"([".*"])");
+    };
+    auth_server.start();
+    this->real[0].broker().engine().sync_fences({.revision = {}, .topics = {{"gone", INT64_MAX}}, .channels = {}}, {});
+    this->real[0].process().poke();
+    this->world.run_for(kSecond);
+    this->begin({.age_seconds = 0, .message_bytes_max = 1 << 20, .body_bytes_max = 1 << 20, .command_ns = 60 * kSecond}, 1 << 24);
+  }
+  sim::Client& direct() { return this->connect_to(this->real[0].process().ip()); }
+  static sim::Client& identified(sim::Client& client, std::string_view json) {
+    client.identify(json);
+    EXPECT_EQ(client.answer().type, 0);
+    return client;
+  }
+  // Pipelines `refused` between accepted publishes. Returns the frames that follow, and whether the connection has ended.
+  Answers around(sim::Client& client, const std::string& refused) {
+    const std::string accepted = sim::pub_command("t", "m");
+    client.send(accepted + refused + accepted + accepted);
+    const bool closed = client.wait_closed(2'000);
+    Answers out;
+    for (const sim::Frame& frame : client.take_frames()) out.push_back(frame.payload);
+    if (closed) out.emplace_back("closed");
+    return out;
+  }
+
+  const std::string throttled = sim::pub_command("t", std::string(100'000, 'x')), fenced = sim::pub_command("gone", "m");
+  sim::AuthServer auth_server{this->world, this->world.make_disk("auth"), "auth", "0.0.0.0:4181"};
+};
+using ProxyRefusal = Refusing<Session>;
+using GatewayRefusal = Refusing<gateway::Session>;
+
+TEST_F(ProxyRefusal, PynsqGetsNothingAfterItsErrorWhateverItsUserAgent) {
+  start();
+  for (const char* json : {kPynsq, kRenamedPynsq}) {
+    EXPECT_EQ(around(identified(direct(), json), throttled), (Answers{"OK", kBudgetFull, "closed"})) << json;
+    EXPECT_EQ(around(identified(connect(), json), throttled), (Answers{"OK", kBudgetFull, "closed"})) << json;
+    EXPECT_EQ(around(identified(connect(), json), fenced), (Answers{"OK", kTombstoned, "closed"})) << json;
+  }
+  EXPECT_EQ(counters().ambiguous, 0u);
+}
+
+TEST_F(ProxyRefusal, OtherClientsKeepTheirConnection) {
+  start();
+  EXPECT_EQ(around(identified(direct(), kGoNsq), throttled), (Answers{"OK", kBudgetFull, "OK", "OK"}));
+  EXPECT_EQ(around(identified(connect(), kGoNsq), throttled), (Answers{"OK", kBudgetFull, "OK", "OK"}));
+}
+
+TEST_F(ProxyRefusal, TheBrokerTakesOverTheProxysVerdictWhenAuthMakesATunnel) {
+  start(true);
+  for (const char* json : {kPynsq, kRenamedPynsq, kGoNsq}) {
+    sim::Client& client = identified(connect(), json);
+    client.send(std::string("AUTH\n\0\0\0\1s", 10));
+    EXPECT_EQ(client.answer().type, 0);
+    const Answers ends{"OK", kBudgetFull, "closed"}, goes_on{"OK", kBudgetFull, "OK", "OK"};
+    EXPECT_EQ(around(client, throttled), json == kGoNsq ? goes_on : ends) << json;
+  }
+}
+
+// A released proxy replays the user agent without a verdict. A close would make the publishes behind the refusal ambiguous.
+TEST_F(ProxyRefusal, TheBrokerAnswersEveryPublishOfAProxyThatSpeaksForPynsq) {
+  start();
+  for (const char* json : {R"({"via_proxy":true,"user_agent":"pynsq/0.9.1"})", R"({"via_proxy":true,"fails_all_on_error":true})"})
+    EXPECT_EQ(around(identified(direct(), json), throttled), (Answers{"OK", kBudgetFull, "OK", "OK"})) << json;
+}
+
+TEST_F(ProxyRefusal, ARefusalThatBecomesACloseIsNotSpelledOutForPynsq) {
+  start(false, true);
+  EXPECT_EQ(around(identified(direct(), kPynsq), throttled), (Answers{"OK", "closed"}));
+  EXPECT_EQ(around(identified(connect(), kPynsq), throttled), (Answers{"OK", "closed"}));
+  EXPECT_EQ(around(identified(connect(), kGoNsq), throttled), (Answers{"OK", kBudgetFull, "OK", "OK", "closed"}));
+}
+
+TEST_F(ProxyRefusal, AFenceFailsOnlyItsOwnPublish) {
+  start();
+  sim::Client& client = connect();
+  EXPECT_EQ(around(client, fenced), (Answers{"OK", kTombstoned, "OK", "OK"}));
+  EXPECT_EQ(around(client, sim::mpub_command("gone", {"a", "b"}))[1], "E_MPUB_FAILED MPUB failed topic is tombstoned");
+  EXPECT_EQ(around(client, sim::dpub_command("gone", 1, "a"))[1], "E_DPUB_FAILED DPUB failed topic is tombstoned");
+  EXPECT_EQ(stored(0).size(), 9u);
+  EXPECT_EQ(counters().ambiguous + counters().retries + front().port.brokers().failures(), 0u);
+  EXPECT_EQ(around(direct(), fenced), (Answers{"OK", kTombstoned, "closed"}));
+}
+
+TEST_F(ProxyRefusal, BehindTheFenceOfAnOlderBrokerOnlyOutstandingPublishesAreAmbiguous) {
+  add_scripted(1);
+  bool closing = false;
+  scripted[0].answer = [&](const std::string& body) -> test::ScriptedBroker::Answer {
+    if (std::exchange(closing, body == "fenced")) return {};
+    return closing ? test::ScriptedBroker::Answer{test::frame_of(kTombstoned), kSecond, true}
+                   : test::ScriptedBroker::Answer{test::frame_of("OK")};
+  };
+  begin({.age_seconds = 0}, 1 << 20);
+  sim::Client& client = connect();
+  EXPECT_EQ(publish(client, "fenced"), kTombstoned);
+  closing = false;
+  EXPECT_EQ(publish(client, "a"), "OK");
+  for (const char* body : {"fenced", "b"}) client.pub("t", body);
+  EXPECT_EQ(client.answer().payload, kTombstoned);
+  EXPECT_TRUE(client.answer().is_error("E_AMBIGUOUS"));
+  EXPECT_TRUE(client.wait_closed());
+}
+
+TEST_F(GatewayRefusal, AFenceFailsOnlyItsOwnPublish) {
+  start();
+  EXPECT_EQ(around(identified(connect(), kGoNsq), fenced), (Answers{"OK", kTombstoned, "OK", "OK"}));
+  EXPECT_EQ(stored(0).size(), 3u);
+  EXPECT_EQ(counters().ambiguous, 0u);
+}
+
+// The kernel may have taken the bytes of a write whose completion has not been seen yet.
+TEST_F(GatewayRefusal, APublishWhoseLastByteIsInARunningWriteIsAmbiguous) {
+  start();
+  sim::Client& client = connect();
+  EXPECT_EQ(publish(client, "m"), "OK");
+  real[0].process().stand_still(60 * kSecond);
+  EXPECT_EQ(publish(client, std::string(std::size_t{4} * world.net().buffer_bytes, 'x'), 15'000),
+            "E_AMBIGUOUS Broker publish response timed out");
+}
+
+TEST_F(GatewayRefusal, PynsqGetsNothingAfterARefusal) {
+  start();
+  EXPECT_EQ(around(identified(connect(), kRenamedPynsq), fenced), (Answers{"OK", kTombstoned, "closed"}));
+  EXPECT_EQ(around(identified(connect(), kPynsq), throttled), (Answers{"OK", "closed"}));
+}
+
+}  // namespace
+}  // namespace rq::proxy
