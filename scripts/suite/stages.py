@@ -45,7 +45,7 @@ SUITE = (
     Stage("unit", Load.WAITS, ("scripts/suite/unit",), prepare="build dev"),
     # Four clients start at once for each transport, and nsqjs gives up a handshake after 5 s.
     Stage("compat", Load.WAITS, ("scripts/compat",), urgent=True),
-    Stage("cluster", Load.WAITS, (f"python3 tests/cluster/run.py --programs {DEV}",),
+    Stage("cluster", Load.WAITS, tuple(f"python3 tests/cluster/{name}.py --programs {DEV}" for name in ("run", "refusals")),
           prepare=COMPAT_PACKAGES + " && build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-ledger"),
     Stage("oncall", Load.WAITS,
           tuple(f"python3 tests/oncall/{name}.py --programs {DEV}" for name in ("run", "local_cluster", "kubeconfigs")),
@@ -96,8 +96,10 @@ GATE = (
           prepare="build release rustqueued && build_released e37f51d"),
     Stage("producers", Load.WAITS,
           ("python3 tests/cluster/steady.py --programs build/release/bin",
-           "python3 tests/cluster/steady.py --programs build/release/bin --older build/released/e37f51d"),
-          prepare=COMPAT_PACKAGES + " && build release rustqueued rustqueue-discovery rustqueue-proxy && build_released e37f51d"),
+           "python3 tests/cluster/steady.py --programs build/release/bin --older build/released/e37f51d",
+           "python3 tests/cluster/refusals.py --programs build/release/bin --older build/released/7302b03"),
+          prepare=COMPAT_PACKAGES + " && build release rustqueued rustqueue-discovery rustqueue-proxy && build_released e37f51d"
+          " && build_released 7302b03"),
     Stage("oncall-scale", Load.WAITS, ("python3 tests/oncall/scale.py --programs build/release/bin",),
           prepare="build release rustqueued rustqueue-discovery rustqueue-proxy rustqueuectl"),
     Stage("upgrade", Load.WAITS, ("scripts/upgrade 87843ac", "scripts/upgrade e37f51d",

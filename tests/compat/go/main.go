@@ -4,6 +4,7 @@
 //	compat publish --tcp ADDR --topic T --ledger FILE          publishes until the connection dies, one line per acknowledged body
 //	compat produce --tcp ADDR --topic T --ledger FILE --count N  publishes N bodies, each again until it is acknowledged
 //	compat steady  --tcp ADDR --topic T                        publishes without retries, prints acknowledged bodies and errors
+//	compat windows                                             publishes what tests/cluster/refusals.py orders on its standard input
 //	compat drain   --tcp ADDR --topic T --ledger FILE          consumes until every line of the ledger has arrived
 //	compat lookup  --lookup ADDR --topic T --count N           finds the server by a nsqlookupd, consumes and prints N bodies
 //	compat ledger LOOKUP TOPIC CHANNEL FILE SECONDS            consumes until every line of the file has arrived, and nothing else
@@ -56,7 +57,7 @@ var cases = []testCase{
 
 func main() {
 	if len(os.Args) < 2 {
-		fmt.Fprintln(os.Stderr, "usage: compat cases|publish|produce|steady|drain|lookup --tcp ADDR ..., or ledger|operational-ledger ...")
+		fmt.Fprintln(os.Stderr, "usage: compat cases|publish|produce|steady|windows|drain|lookup --tcp ADDR ..., or ledger|operational-ledger ...")
 		os.Exit(2)
 	}
 	flags := flag.NewFlagSet(os.Args[1], flag.ExitOnError)
@@ -88,6 +89,8 @@ func main() {
 		os.Exit(publishAll(*tcp, *topic, *ledger, *count))
 	case "steady":
 		os.Exit(publishSteadily(*tcp, *topic))
+	case "windows":
+		os.Exit(publishWindows())
 	case "drain":
 		os.Exit(drainLedger(*tcp, *topic, *ledger))
 	case "ledger":

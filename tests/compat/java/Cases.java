@@ -4,6 +4,7 @@
 //                [--auth-secret S] [--nsqd]   the key in PKCS#8 form; the last: the server is nsqd, which samples by chance
 //   Cases lookup --lookup HOST:PORT --topic T --count N    finds the server by a nsqlookupd, consumes and prints N bodies; 0: all, as they come
 //   Cases steady --tcp HOST:PORT --topic T    publishes with the defaults and no retry; prints acknowledged bodies and errors
+//   Cases windows    publishes what tests/cluster/refusals.py orders on its standard input
 //
 // One line per case: `ok NAME (seconds)` or `FAIL NAME: why`. All cases run side by side, each on a Topic of its own.
 import com.google.gson.JsonArray;
@@ -16,6 +17,7 @@ import com.sproutsocial.nsq.DirectSubscriber;
 import com.sproutsocial.nsq.Message;
 import com.sproutsocial.nsq.Publisher;
 import com.sproutsocial.nsq.Subscriber;
+import java.io.BufferedReader;
 import java.io.FileInputStream;
 import java.io.InputStream;
 import java.io.InputStreamReader;
@@ -474,6 +476,31 @@ public final class Cases {
         }
     }
 
+    /** A Publisher has one publish in flight and sleeps for 10 s after each failure, so an order ends at its first error. */
+    static void publishUntilError(Publisher publisher, List<String> messages) {
+        String error = null;
+        for (String message : messages) {
+            String[] parts = message.split(":");
+            try {
+                if (error == null) publisher.publish(parts[0], bytes(String.format("%-" + parts[2] + "s", parts[1])));
+            } catch (RuntimeException e) {
+                error = e.toString();
+            }
+            System.out.println(parts[1] + (error == null ? " ok" : " error " + error));
+        }
+    }
+
+    static int publishWindows() throws Exception {
+        Map<String, Publisher> publishers = new HashMap<>();
+        BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+        for (String line; (line = input.readLine()) != null; ) {
+            List<String> words = Arrays.asList(line.split(" "));
+            Publisher publisher = publishers.computeIfAbsent(words.get(0), name -> new Publisher(words.get(1)));
+            new Thread(() -> publishUntilError(publisher, words.subList(3, words.size()))).start();
+        }
+        return 0;
+    }
+
     public static void main(String[] argv) throws Exception {
         for (int i = 1; i < argv.length; i++) {
             String name = argv[i].replaceFirst("^--", "");
@@ -483,6 +510,7 @@ public final class Cases {
         Client.getDefaultClient().setExecutor(handlers);
         if (argv[0].equals("lookup")) System.exit(consumeByLookup());
         if (argv[0].equals("steady")) publishSteadily();
+        if (argv[0].equals("windows")) System.exit(publishWindows());
         if (flags.containsKey("auth-secret")) Client.getDefaultClient().setAuthSecret(flags.get("auth-secret"));
         if (flags.containsKey("tls-ca")) Client.getDefaultClient().setSSLSocketFactory(sockets());
         List<String> only = Arrays.asList(flags.getOrDefault("only", "").split(","));

@@ -4,11 +4,13 @@
 //                   [--auth-secret S] [--nsqd]    the last: the server is nsqd, which samples by chance
 //   cases.js lookup --lookup HOST:PORT --topic T --count N    finds the server by a nsqlookupd, consumes and prints N bodies; 0: all, as they come
 //   cases.js steady --tcp HOST:PORT --topic T    publishes with the defaults and no retry; prints acknowledged bodies and errors
+//   cases.js windows    publishes what tests/cluster/refusals.py orders on its standard input
 //
 // One line per case: `ok NAME (seconds)` or `FAIL NAME: why`. All cases run side by side, each on a Topic of its own.
 'use strict';
 const fs = require('fs');
 const net = require('net');
+const readline = require('readline');
 const { Reader, Writer } = require('nsqjs');
 
 class Failure extends Error {}
@@ -372,6 +374,36 @@ function publishSteadily(flags) {
   writer.connect();
 }
 
+function publishWindows() {
+  const writers = {};
+  readline.createInterface({ input: process.stdin }).on('line', async (line) => {
+    const [name, address, , ...messages] = line.split(' ');
+    const [host, port] = address.split(':');
+    writers[name] ??= new Promise((ready) => {
+      const writer = new Writer(host, Number(port));
+      writer.on('error', () => {});
+      writer.on('ready', () => ready(writer));
+      writer.on('closed', () => ready(writer));
+      writer.connect();
+    });
+    const writer = await writers[name];
+    const publishNext = () => {
+      if (messages.length === 0) return;
+      const [topic, body, size] = messages.shift().split(':');
+      const done = (error) => {
+        console.log(error ? `${body} error ${error}` : `${body} ok`);
+        setImmediate(publishNext);
+      };
+      try {
+        writer.publish(topic, body.padEnd(Number(size)), done);
+      } catch (error) {
+        done(error);
+      }
+    };
+    for (let i = 0; i < 8; i++) publishNext();
+  });
+}
+
 // nsqjs has no listener for the error of its own inflater, which it gets when a server closes a Deflate connection; nsqd does the same to it.
 process.on('uncaughtException', (error) => {
   if (error.code === 'Z_BUF_ERROR') return;
@@ -383,6 +415,7 @@ async function main() {
   const flags = parse(process.argv.slice(3));
   if (process.argv[2] === 'lookup') return consumeByLookup(flags);
   if (process.argv[2] === 'steady') return publishSteadily(flags);
+  if (process.argv[2] === 'windows') return publishWindows();
   const wanted = (flags.only || '').split(',').filter(Boolean);
   const names = Object.keys(CASES).filter((name) => wanted.length === 0 || wanted.includes(name));
   const results = await Promise.all(names.map((name) => runCase(name, flags)));
