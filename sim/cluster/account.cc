@@ -46,7 +46,9 @@ void Account::judge(const std::string& body, const Message& message) {
 std::string Account::missing() const {
   for (const auto& [body, message] : messages_) {
     if (!message.acknowledged) continue;
-    for (const std::string& channel : channels_.at(message.topic)) {
+    const auto channels = channels_.find(message.topic);
+    if (channels == channels_.end()) return fmt::format("\"{}\" was acknowledged for the Topic {}", body, message.topic);
+    for (const std::string& channel : channels->second) {
       if (!message.channels.contains(channel))
         return fmt::format("\"{}\" was acknowledged and has not reached {}:{}", body, message.topic, channel);
     }

@@ -1,8 +1,9 @@
 // What the clients of a cluster know of each message: nobody of them knows which Broker took it.
 //
-//  A1 What was acknowledged reaches every Channel of its Topic.
+//  A1 What was acknowledged reaches every Channel of its Topic. A Topic without Channels is fenced, and acknowledges nothing.
 //  A2 A body is stored at most as often as it was sent without a certain refusal: whoever passes publishes on never sends one
-//  twice. A3 Nobody gets what was never sent.
+//     twice.
+//  A3 Nobody gets what was never sent.
 #pragma once
 
 #include <cstdint>

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sim/cluster/kodo_actors.h"
+#include "sim/cluster/py_producer.h"
 
 namespace rq::sim::cluster {
 
@@ -32,6 +33,8 @@ void Clients::begin() {
     publishers_.push_back(plan.kodo > 0 ? static_cast<Workload*>(add<KodoPublisher>(name, kodo))
                                         : add<SteadyProducer>(name, number));
   }
+  for (std::uint64_t i = 0; i < count(plan.py_producers); ++i, ++number)
+    publishers_.push_back(add<PyProducer>("producer-" + std::to_string(number), number));
   if (plan.kodo > 0) add<KodoMonitor>("kodo-monitor", lookupd);
   for (std::uint64_t t = 0; t < count(plan.topics); ++t) {
     for (std::uint64_t c = 0; c < count(plan.channels); ++c) {

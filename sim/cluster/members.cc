@@ -11,7 +11,7 @@ namespace {
 
 constexpr const char* kServiceDomain = "rustqueue-brokers.default.svc";
 
-broker::Config broker_config(std::uint64_t number) {
+broker::Config broker_config(const Plan& plan, std::uint64_t number) {
   broker::Config config;
   config.node.id = number + 1;
   config.node.broadcast_address = broker_name(number);
@@ -20,6 +20,7 @@ broker::Config broker_config(std::uint64_t number) {
   config.storage.min_free_bytes = 0;
   config.queue.bootstrap_retention_seconds = 3'600;  // a consumer may find a Broker late
   config.shutdown.grace_seconds = 5;
+  if (plan.budget_kib > 0) config.limits.node_publish_inflight_bytes = static_cast<std::uint64_t>(plan.budget_kib) * 1'024;
   return config;
 }
 
@@ -55,6 +56,7 @@ Members::Members(Stage& stage)
     options.discoveries.push_back(*http::parse_url("http://" + name + ":4161"));
   }
   options.tcp.age_seconds = count(stage.plan.age_s);
+  if (stage.plan.retry_bytes > 0) options.tcp.retry_bytes_max = count(stage.plan.retry_bytes);
   options.grace_ns = 2 * kSecond;
   const auto make = [options, kodo](io::Host& host, io::Turn&) -> std::unique_ptr<io::Program> {
     if (kodo) return std::make_unique<gateway::Gateway>(host, options);
@@ -74,7 +76,7 @@ void Members::add_broker(std::uint64_t number) {
   SimDisk& disk = stage_.world.make_disk(name);
   disk.faults.latency_ns_max = std::max(disk.faults.latency_ns_min, stage_.plan.disk_us * kMicrosecond);
   disk.put(token_file(name), "token-0");
-  brokers_.push_back({name, disk, std::make_unique<BrokerProcess>(stage_.world, name, disk, broker_config(number))});
+  brokers_.push_back({name, disk, std::make_unique<BrokerProcess>(stage_.world, name, disk, broker_config(stage_.plan, number))});
   brokers_.back().process->on_end = [this, number](const io::End& end) { on_end(brokers_[number], end); };
   settle_in(brokers_.back());
 }
@@ -112,6 +114,7 @@ void Members::boot() {
 // --- Brokers
 
 void Members::start_later(Broker& broker) {
+  broker.disk.faults.sync_fail = 0;
   broker.since = stage_.world.now();
   tell_slices();
   const auto pause = static_cast<std::int64_t>(draws_.below(stage_.calm ? 500 : 15'000)) * kMillisecond;
@@ -157,8 +160,19 @@ void Members::drain(Broker& broker) {
   });
 }
 
+void Members::freeze(Random& draws) {
+  Broker& broker = brokers_[draws.below(brokers_.size())];
+  const auto length_ns = static_cast<std::int64_t>(draws.below(25'000)) * kMillisecond;
+  broker.process->process().stand_still(length_ns);
+  frozen_until_ = std::max(frozen_until_, stage_.world.now() + length_ns);
+}
+
+void Members::fail_sync(Broker& broker) {
+  if (broker.steady()) broker.disk.faults.sync_fail = 1'024;
+}
+
 void Members::on_end(Broker& broker, const io::End& end) {
-  if (end.status != 0) stage_.fail(broker.name + " ended: " + end.reason);
+  if (end.status != 0 && broker.disk.faults.sync_fail == 0) stage_.fail(broker.name + " ended: " + end.reason);
   start_later(broker);
 }
 

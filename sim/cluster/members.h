@@ -45,6 +45,8 @@ class Members {
   void boot();
   void kill(Broker& broker, bool power);  // and a start later
   void drain(Broker& broker);             // as for maintenance: drained, stopped, started again
+  void freeze(Random& draws);             // one Broker, at times for longer than a proxy waits for its responses
+  void fail_sync(Broker& broker);         // its next one, which ends it; and a start later
   void kill(Program& program);
   void kill_api();          // the API server; it comes back
   void cut(Random& draws);  // the way between two of them, for a while
@@ -55,9 +57,10 @@ class Members {
   std::vector<Broker>& brokers() { return brokers_; }
   std::vector<Program>& discoveries() { return discoveries_; }
   std::vector<Program>& proxies() { return proxies_; }
-  const discovery::Discovery* discovery(std::size_t number) const;         // null while it does not run
-  const proxy::Proxy* proxy(std::size_t number) const;                     // null for a Gateway, too
-  Instant cut_at() const { return std::max(cut_at_, api_needed_until_); }  // the latest time at which a way was cut or opened
+  const discovery::Discovery* discovery(std::size_t number) const;  // null while it does not run
+  const proxy::Proxy* proxy(std::size_t number) const;              // null for a Gateway, too
+  // The latest time at which a way was cut or opened, or a Broker stood still.
+  Instant cut_at() const { return std::max({cut_at_, api_needed_until_, frozen_until_}); }
 
  private:
   void add_broker(std::uint64_t number);
@@ -77,7 +80,7 @@ class Members {
   Random draws_;
   std::vector<Broker> brokers_;
   std::vector<Program> discoveries_, proxies_;
-  Instant cut_at_{}, disturbed_at_{}, api_needed_until_{};
+  Instant cut_at_{}, disturbed_at_{}, api_needed_until_{}, frozen_until_{};
 };
 
 }  // namespace rq::sim::cluster

@@ -14,6 +14,10 @@ constexpr Plan::Key kPlanKeys[] = {
     {"steady_producers", &Plan::steady_producers},
     {"burst", &Plan::burst},
     {"heartbeat_ms", &Plan::heartbeat_ms},
+    {"py_producers", &Plan::py_producers},
+    {"fenced", &Plan::fenced},
+    {"budget_kib", &Plan::budget_kib},
+    {"retry_bytes", &Plan::retry_bytes},
     {"kodo", &Plan::kodo},
     {"topics", &Plan::topics},
     {"channels", &Plan::channels},
@@ -29,6 +33,8 @@ constexpr Plan::Key kPlanKeys[] = {
     {"kill_ms", &Plan::kill_ms},
     {"power_loss_ms", &Plan::power_loss_ms},
     {"drain_ms", &Plan::drain_ms},
+    {"freeze_ms", &Plan::freeze_ms},
+    {"sync_error_ms", &Plan::sync_error_ms},
     {"moves", &Plan::moves},
     {"cut_ms", &Plan::cut_ms},
     {"discovery_ms", &Plan::discovery_ms},
@@ -85,6 +91,12 @@ Plan Plan::draw(const Random& random) {
   plan.orderly = draws.one_of("orderly", {0, 0, 1});
   plan.notice_ms = draws.one_of("notice_ms", {0, 5'000});
   plan.drained_ms = draws.one_of("drained_ms", {0, 12'000});
+  plan.py_producers = draws.one_of("py_producers", {0, 1, 1});
+  plan.fenced = draws.maybe("fenced", 3, 1, 1);
+  plan.budget_kib = draws.maybe("budget_kib", 3, 12, 48);
+  plan.retry_bytes = draws.maybe("retry_bytes", 2, 300, 3'000);
+  plan.freeze_ms = draws.maybe("freeze_ms", 2, 8'000, 30'000);
+  plan.sync_error_ms = draws.maybe("sync_error_ms", 2, 3'000, 20'000);
   return plan;
 }
 

@@ -16,7 +16,11 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t nsq_producers = 2, http_producers = 1;  // each knows every proxy
   std::int64_t steady_producers = 0;                   // never retry, and keep one connection
   std::int64_t burst = 4, heartbeat_ms = 30'000;       // theirs: most publishes sent at once, and the heartbeat interval
-  std::int64_t kodo = 0;  // 1: three Brokers, the proxies are Gateways, and the steady producers are Kodo's
+  std::int64_t py_producers = 0;                       // match responses as pynsq does, and use `burst` too
+  std::int64_t fenced = 0;                             // 1: an eighth of those bursts' publishes go to a fenced Topic
+  std::int64_t budget_kib = 0;                         // of a Broker's publishes, so that it throttles; 0: the default
+  std::int64_t retry_bytes = 0;  // of a proxy's retry budget, so that publishes stream without a copy; 0: the default
+  std::int64_t kodo = 0;         // 1: three Brokers, the proxies are Gateways, and the steady producers are Kodo's
   std::int64_t topics = 2, channels = 1, consumers = 1;  // Channels a Topic, consumers a Channel; each knows every discovery
   std::int64_t safety_ms = 40'000;
   std::int64_t publishes = 150;  // of each producer
@@ -30,6 +34,7 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t moves = 0;
   // Mean pauses; 0: never.
   std::int64_t kill_ms = 0, power_loss_ms = 0, drain_ms = 0;  // of one of the Brokers
+  std::int64_t freeze_ms = 0, sync_error_ms = 0;              // the same: it stands still for a while, or its next fsync fails
   std::int64_t cut_ms = 0;                                    // between any two of the programs
   std::int64_t discovery_ms = 0, proxy_ms = 0;                // one of them dies and comes back
   // 1: discoveries find the Brokers by EndpointSlices of an API server instead of a list.

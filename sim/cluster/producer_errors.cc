@@ -14,7 +14,7 @@ void ProducerErrors::on_crash(const std::function<bool(const std::string&)>& con
 }
 
 void ProducerErrors::on_tcp_error(const std::string& client_id, std::string_view text, Instant sent_at, Instant now) {
-  if (excused(std::min(sent_at, now))) return;
+  if (excused(std::min(sent_at, now)) || names_a_fence(text)) return;
   const auto exposed = exposed_.find(client_id);
   // A publish that the Broker had rejected just before its crash is not retried either.
   const bool expected = text.starts_with("E_AMBIGUOUS") || text.starts_with("E_DRAINING");

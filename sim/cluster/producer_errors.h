@@ -3,6 +3,7 @@
 //
 //  E1 With only planned Broker changes and one publish-ready Broker, no publish fails and no connection closes.
 //  E2 After a crash, only a connection with a publish outstanding at that Broker sees an error, and that error is E_AMBIGUOUS.
+//  E3 A fence explains its own error, and no other.
 #pragma once
 
 #include <cstdint>
@@ -15,6 +16,8 @@
 #include "core/base/time.h"
 
 namespace rq::sim::cluster {
+
+inline bool names_a_fence(std::string_view error) { return error.ends_with(" failed topic is tombstoned"); }
 
 class ProducerErrors {
  public:

@@ -58,6 +58,7 @@ class ClusterRun {
     }
     if (plan.orderly > 0) {
       plan.cut_ms = plan.discovery_ms = plan.proxy_ms = plan.reset = 0;
+      plan.budget_kib = plan.retry_bytes = plan.freeze_ms = plan.sync_error_ms = 0;
       if (plan.moves == 2) plan.api_ms = plan.api_trouble = 0;  // only the API server vouches for an advertised IP address
       plan.slice_lag_ms = std::min<std::int64_t>(plan.slice_lag_ms, 1'000);
       if (plan.drain_ms == 0) plan.drain_ms = 4'000;
@@ -82,12 +83,16 @@ class ClusterRun {
     net.latency_ns_max = std::max(net.latency_ns_min, plan_.net_us * kMicrosecond);
     stage_.errors.excuse_until(plan_.orderly > 0 ? world_.now() + Members::kSettleNs : Instant::never());
     members_->boot();
+    if (plan_.fenced > 0) fence();
     clients_.begin();
     watch_->begin();
     timetable_.every("kill", plan_.kill_ms, [this](Random& draws) { members_->kill(one_of(members_->brokers(), draws), false); });
     timetable_.every("power", plan_.power_loss_ms,
                      [this](Random& draws) { members_->kill(one_of(members_->brokers(), draws), true); });
     timetable_.every("drain", plan_.drain_ms, [this](Random& draws) { members_->drain(one_of(members_->brokers(), draws)); });
+    timetable_.every("freeze", plan_.freeze_ms, [this](Random& draws) { members_->freeze(draws); });
+    timetable_.every("sync", plan_.sync_error_ms,
+                     [this](Random& draws) { members_->fail_sync(one_of(members_->brokers(), draws)); });
     timetable_.every("cut", plan_.cut_ms, [this](Random& draws) { members_->cut(draws); });
     timetable_.every("discovery", plan_.discovery_ms,
                      [this](Random& draws) { members_->kill(one_of(members_->discoveries(), draws)); });
@@ -96,6 +101,17 @@ class ClusterRun {
     timetable_.every("proxy", plan_.proxy_ms, [this](Random& draws) { members_->kill(one_of(members_->proxies(), draws)); });
     const Instant end = world_.now() + plan_.safety_ms * kMillisecond;
     while (world_.now() < end && !failed()) world_.run_for(std::min<std::int64_t>(kSecond, end - world_.now()));
+  }
+
+  // The fence is durable, so the Brokers keep it through their restarts.
+  void fence() {
+    if (!wait([this] { return members_->all_serve(); }, kConvergeNs)) return stage_.fail("a Broker does not start");
+    for (Members::Broker& broker : members_->brokers()) {
+      broker.process->broker().engine().sync_fences({.revision = {}, .topics = {{fenced_topic(), INT64_MAX}}, .channels = {}},
+                                                    {});
+      broker.process->process().poke();
+    }
+    world_.run_for(kSecond);
   }
 
   bool wait(const std::function<bool()>& condition, std::int64_t limit_ns) {

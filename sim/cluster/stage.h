@@ -27,6 +27,7 @@ struct Stage {
 };
 
 inline std::string topic_name(std::uint64_t number) { return "topic" + std::to_string(number); }
+inline std::string fenced_topic() { return "fenced"; }
 inline std::string channel_name(std::uint64_t number) { return "channel" + std::to_string(number); }
 // Names in the network of the cluster.
 inline std::string broker_name(std::uint64_t number) { return "broker-" + std::to_string(number); }

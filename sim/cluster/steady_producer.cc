@@ -21,7 +21,7 @@ std::string proxy_of(const Stage& stage, std::uint32_t number) {
 
 bool proves_not_stored(std::string_view error) {
   return error.starts_with("E_DRAINING") || error.starts_with("E_THROTTLED") || error.starts_with("E_PUB_RETRY") ||
-         error.starts_with("E_NO_BROKER");
+         error.starts_with("E_NO_BROKER") || names_a_fence(error);
 }
 
 // --- Bursts
@@ -43,6 +43,7 @@ std::vector<Bursts::Publish> Bursts::take_due(Instant now) {
 Bursts::Publish Bursts::draw() {
   Publish publish;
   publish.topic = topic_name(random_.below(static_cast<std::uint64_t>(stage_.plan.topics)));
+  if (stage_.plan.fenced > 0 && random_.below(8) == 0) publish.topic = fenced_topic();
   const std::uint64_t kind = random_.below(8);
   for (int i = 0; i < (kind == 0 ? 3 : 1); ++i) publish.bodies.push_back(prefix_ + "-" + std::to_string(++bodies_));
   publish.command = kind == 0   ? mpub_command(publish.topic, publish.bodies)
@@ -75,9 +76,11 @@ void SteadyProducer::settle(Now now) {
 void SteadyProducer::account(const GoProducer::Result& result, Instant now) {
   using Failure = GoProducer::Failure;
   const auto bodies = bodies_.extract(result.id);
+  // A proxy forwards nothing after E_AMBIGUOUS.
+  const bool too_late = producer_.connections() == doomed_ && result.sent_at > doomed_at_;
   for (const std::string& body : bodies.mapped()) {
     if (result.failure == Failure::none) stage_.account.acknowledged(body);
-    if (result.failure == Failure::unsent || proves_not_stored(result.error)) stage_.account.refused(body);
+    if (result.failure == Failure::unsent || too_late || proves_not_stored(result.error)) stage_.account.refused(body);
   }
   if (result.failure == Failure::none) return stage_.errors.on_success(now);
   report(result.error, result.sent_at, now);
@@ -86,7 +89,10 @@ void SteadyProducer::account(const GoProducer::Result& result, Instant now) {
 // E_AMBIGUOUS ends its connection, so the errors that follow it there say nothing new.
 void SteadyProducer::report(std::string_view error, Instant sent_at, Instant now) {
   if (producer_.connections() == doomed_) return;
-  if (!proves_not_stored(error)) doomed_ = producer_.connections();
+  if (!proves_not_stored(error)) {
+    doomed_ = producer_.connections();
+    doomed_at_ = error.starts_with("E_AMBIGUOUS") ? now : Instant::never();
+  }
   stage_.errors.on_tcp_error(name_, error, sent_at, now);
 }
 

@@ -23,10 +23,9 @@ class Bursts {
   Bursts(Stage& stage, Random random, std::string prefix) : stage_(stage), random_(random), prefix_(std::move(prefix)) {}
   std::vector<Publish> take_due(Instant now);
   Instant next_deadline() const;
+  Publish draw();  // one more, outside the schedule
 
  private:
-  Publish draw();
-
   Stage& stage_;
   Random random_;
   const std::string prefix_;
@@ -54,6 +53,7 @@ class SteadyProducer final : public Workload {
   std::map<std::uint64_t, std::vector<std::string>> bodies_;  // by the id of their outstanding publish
   std::uint64_t next_id_ = 0;
   std::uint64_t doomed_ = 0;  // the number of the last connection that got E_AMBIGUOUS or ended
+  Instant doomed_at_;
 };
 
 // Whether the error frame of a proxy or a Broker promises that the publish is not stored.

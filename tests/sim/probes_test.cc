@@ -33,6 +33,7 @@ constexpr Row kRows[] = {
     {"proxy.idle_broker_lost", "cluster_seeds"},
     {"proxy.publish_crossed_a_close", "cluster_seeds"},
     {"proxy.publish_waits_for_a_broker", "cluster_seeds"},
+    {"proxy.publishes_behind_a_fence", "cluster_seeds"},
     {"proxy.second_broker", "cluster_seeds"},
     {"proxy.tcp_ambiguous", "cluster_seeds"},
     {"proxy.tcp_retry", "cluster_seeds"},
