@@ -118,7 +118,8 @@ void HttpApi::act_publish(Exchange& exchange) {
   if (parsed.refusal) return respond(exchange, std::move(*parsed.refusal));
   PublishRequest& request = parsed.request;
   if (request.bodies.empty()) return respond(exchange, http::text_response("OK"));
-  if (!env_.gates.accepting()) return respond(exchange, http::error_response(503, "E_DRAINING"));
+  if (!env_.gates.accepting() && !io::planted(env_.host, "publish_over_http_in_a_drain"))
+    return respond(exchange, http::error_response(503, "E_DRAINING"));
   if (refuse_after_fault(exchange)) return;
   if (env_.gates.disk_pressure) return respond(exchange, http::error_response(429, "E_THROTTLED", "disk pressure"));
   Waiter waiter;
@@ -151,7 +152,8 @@ void HttpApi::act_admin(Exchange& exchange) {
   if (parsed.tail) return env_.engine.empty(parsed.topic, parsed.channel, *parsed.tail, wait(exchange), now_, parsed.tail_start);
   if (parsed.if_tail) {
     const bool same_start = parsed.tail_start.value_or(env_.engine.start_id()) == env_.engine.start_id();
-    if (!env_.gates.draining || env_.node_budget.used_by_publishes() > 0 || env_.engine.tail() != *parsed.if_tail || !same_start)
+    const bool newer = (env_.engine.tail() != *parsed.if_tail || !same_start) && !io::planted(env_.host, "ignore_if_tail");
+    if (!env_.gates.draining || env_.node_budget.used_by_publishes() > 0 || newer)
       return respond(exchange,
                      http::error_response(409, "E_CHANNEL_NOT_IDLE", "the Broker is not draining, or has newer messages"));
     env_.broker.hand_over();
@@ -159,6 +161,8 @@ void HttpApi::act_admin(Exchange& exchange) {
   Waiter waiter;
   if (parsed.action == queue::Admin::delete_topic || parsed.action == queue::Admin::delete_channel)
     waiter.removes = std::make_unique<RemovedName>(RemovedName{parsed.topic, parsed.channel});
+  if (parsed.if_tail && parsed.action == queue::Admin::delete_channel)
+    return env_.engine.hand_over(parsed.topic, parsed.channel, wait(exchange, std::move(waiter)), now_);
   env_.engine.admin(parsed.action, parsed.topic, parsed.channel, wait(exchange, std::move(waiter)), now_);
 }
 

@@ -304,11 +304,15 @@ void Session::heartbeat(Now now) {
 
 void Session::update_writable() {
   const std::size_t limit = writable_ ? kBackedUpBytes : kBackedUpBytes / 2;
-  const bool writable = env_.gates.delivering() && output_.unsent_bytes() < limit;
+  const bool writable = may_deliver() && output_.unsent_bytes() < limit;
   if (writable == writable_) return;
   RQ_SOMETIMES(!writable && env_.gates.delivering(), "broker.output_backed_up");
   writable_ = writable;
   if (consumer_ != queue::ConsumerId::none) env_.engine.set_writable(consumer_, writable);
+}
+
+bool Session::may_deliver() const {
+  return env_.gates.delivering() || (!env_.gates.stopping && io::planted(env_.host, "deliver_while_frozen"));
 }
 
 void Session::gates_changed() {

@@ -121,6 +121,7 @@ class Session {
   void excuse_reading(Now now);
   void excuse_standstill(Now now);
   void heartbeat(Now now);
+  bool may_deliver() const;
   void update_writable();
 
   // session_upgrade.cc: TLS and compression between the session and its stream

@@ -80,7 +80,7 @@ void Session::respond(nsq::FrameType type, std::string_view payload) {
 void Session::on_delivery(const queue::Delivery& delivery, Now now) {
   mark_dirty();
   // A fetch that was on its way when deliveries were stopped.
-  if (!env_.gates.delivering() || delivery.expires <= now.wall) {
+  if (!may_deliver() || delivery.expires <= now.wall) {
     env_.engine.cancel(delivery.consumer, delivery.id, delivery.token);
     env_.engine.written(delivery.consumer, delivery.body.size());
     return;

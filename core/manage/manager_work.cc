@@ -155,7 +155,7 @@ void Manager::go_on_with(const Target& target, Now now) {
     const Records::Row parent = records_.find({target.topic, {}});
     if (!parent || parent->phase != Phase::active) return;
   }
-  if (const auto late = late_owners(*row, *seen_); !late.empty()) {
+  if (const auto late = late_owners(*row, *seen_); !late.empty() && !io::planted(host_, "ignore_late_owners")) {
     RQ_SOMETIMES(true, "management: an owner appears during an operation");
     Resource wider = *row;
     wider.owners.insert(wider.owners.end(), late.begin(), late.end());

@@ -29,13 +29,15 @@ bool is_adopting(const CutoverInputs& in) {
 
 DiscoveryMode next_mode(const CutoverInputs& in, bool gateways_ready) {
   if (is_adopting(in)) return in.deployment;
-  if (!in.enabled) return live_mode(in) == kodo && gateways_in_use(in) && !in.brokers_current ? kodo : direct;
+  const bool brokers_current = in.brokers_current || cutover_bug(in, "list_brokers_too_early");
+  if (!in.enabled) return live_mode(in) == kodo && gateways_in_use(in) && !brokers_current ? kodo : direct;
   return live_mode(in) == kodo || gateways_ready || cutover_bug(in, "advertise_without_gateways") ? kodo : direct;
 }
 
 // The status says "advertised", but the Service led to direct Pods meanwhile: somebody edited it, or an operator switched it back
 // and died before it could store that.
 bool has_unrecorded_loss(const CutoverInputs& in) {
+  if (cutover_bug(in, "forget_an_edited_selector")) return false;
   return in.enabled && in.advertised_since && (in.route == direct || (in.route == none && in.ready_direct > 0));
 }
 
@@ -91,7 +93,8 @@ Cutover next_cutover(const CutoverInputs& in) {
   next.profile = in.enabled || out.retained;
   next.gateways = out.gateways_active || out.retained ? kGatewayCount : 0;
 
-  out.disruptions_allowed = !in.enabled || (out.gateways_ready && out.grace_elapsed && out.restart_confirmed);
+  const bool gateways_serve = out.gateways_ready || cutover_bug(in, "disrupt_without_a_gateway");
+  out.disruptions_allowed = !in.enabled || (gateways_serve && out.grace_elapsed && out.restart_confirmed);
   return out;
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/nsq/names.h"
+#include "core/operator/rollout.h"
 
 namespace rq::op {
 namespace {
@@ -13,6 +14,7 @@ namespace {
 struct Heir {
   const Pod* pod;
   const wire::Registry* registry;
+  bool able;  // to create Topics and Channels
 
   const wire::RegistryTopic* find(const std::string& name) const {
     const auto at = std::ranges::lower_bound(registry->topics, name, {}, &wire::RegistryTopic::name);
@@ -37,10 +39,25 @@ Step admin_call(const Pod& pod, std::string target) {
   return {.what = Step::What::command, .command = {.pod = pod.name, .target = std::move(target)}, .best_effort = true};
 }
 
-void add_creations(const wire::RegistryTopic& topic, const std::vector<Heir>& heirs, std::vector<Step>& steps) {
-  const auto owner = std::ranges::find_if(heirs, [&](const Heir& heir) { return heir.find(topic.name) != nullptr; });
-  const Heir& heir = owner != heirs.end() ? *owner : heirs.front();
-  if (owner == heirs.end()) {
+// False: something is missing, and no heir is able to create it. A pause is missing until an heir has decided on it, because a
+// Broker that only holds a Topic or Channel for the leaving Broker's pause would deliver once that is gone.
+bool add_creations(const wire::RegistryTopic& topic, const std::vector<Heir>& heirs, std::vector<Step>& steps) {
+  const auto owns = [&](const Heir& heir) { return heir.find(topic.name) != nullptr; };
+  const auto has_decided = [&](const Heir& heir) { return owns(heir) && !heir.find(topic.name)->pause_pending; };
+  const bool pause_missing = topic.paused && std::ranges::none_of(heirs, has_decided);
+  const auto lacks_pause = [&](const std::string& channel) {
+    return std::ranges::binary_search(topic.paused_channels, channel) &&
+           std::ranges::none_of(heirs, [&](const Heir& heir) { return heir.has_decided_pause(topic.name, channel); });
+  };
+  std::vector<std::string> missing = topic.channels;
+  std::erase_if(missing, [&](const std::string& channel) {
+    const bool listed = std::ranges::any_of(heirs, [&](const Heir& heir) { return heir.lists(topic.name, channel); });
+    return nsq::ephemeral_name(channel) || (listed && !lacks_pause(channel));
+  });
+  if (missing.empty() && !pause_missing && std::ranges::any_of(heirs, owns)) return true;
+  const Heir& heir = *std::ranges::max_element(heirs, {}, [&](const Heir& one) { return std::pair(one.able, owns(one)); });
+  if (!heir.able) return false;
+  if (!owns(heir)) {
     // A Broker that sends no tail is a released one, which has no route for a policy.
     const bool ttl = topic.ttl_seconds.value_or(0) > 0 && heir.registry->tail;
     steps.push_back(admin_call(
@@ -48,23 +65,15 @@ void add_creations(const wire::RegistryTopic& topic, const std::vector<Heir>& he
                                      topic.name, *topic.ttl_seconds)
                        : "/topic/create?topic=" + topic.name));
   }
-  const auto has_decided = [&](const Heir& other) {
-    const wire::RegistryTopic* own = other.find(topic.name);
-    return own != nullptr && !own->pause_pending;
-  };
-  if (topic.paused && std::ranges::none_of(heirs, has_decided))
-    steps.push_back(admin_call(*heir.pod, "/topic/pause?topic=" + topic.name));
-  for (const std::string& channel : topic.channels) {
-    const bool listed = std::ranges::any_of(heirs, [&](const Heir& other) { return other.lists(topic.name, channel); });
-    if (nsq::ephemeral_name(channel)) continue;
+  if (pause_missing) steps.push_back(admin_call(*heir.pod, "/topic/pause?topic=" + topic.name));
+  for (const std::string& channel : missing) {
     const std::string query = fmt::format("topic={}&channel={}", topic.name, channel);
-    if (!listed) steps.push_back(admin_call(*heir.pod, "/channel/create?" + query));
-    // A Broker that only holds the Channel because of this pause would deliver once the leaving Channel is deleted.
-    const auto decided = [&](const Heir& other) { return other.has_decided_pause(topic.name, channel); };
-    if (!std::ranges::binary_search(topic.paused_channels, channel) || std::ranges::any_of(heirs, decided)) continue;
-    const auto holder = std::ranges::find_if(heirs, [&](const Heir& other) { return other.lists(topic.name, channel); });
-    steps.push_back(admin_call(*(listed ? *holder : heir).pod, "/channel/pause?" + query));
+    const auto holder = std::ranges::find_if(heirs, [&](const Heir& one) { return one.able && one.lists(topic.name, channel); });
+    if (holder == heirs.end()) steps.push_back(admin_call(*heir.pod, "/channel/create?" + query));
+    if (lacks_pause(channel))
+      steps.push_back(admin_call(*(holder == heirs.end() ? heir : *holder).pod, "/channel/pause?" + query));
   }
+  return true;
 }
 
 }  // namespace
@@ -76,18 +85,24 @@ HandOver hand_over(const Observation& seen, const Pod& leaving) {
   std::vector<Heir> heirs;
   for (const Pod& pod : seen.brokers)
     if (const wire::Registry* own = registry_of(seen, pod); own != nullptr && pod.ordinal < leaving.ordinal && !pod.terminating)
-      heirs.push_back({&pod, own});
+      heirs.push_back({&pod, own, !cannot_deliver(seen, pod)});
 
   HandOver out;
   for (const wire::RegistryTopic& topic : registry->topics) {
     if (nsq::ephemeral_name(topic.name) || out.steps.size() >= kHandOverStepsMax) continue;
     if (heirs.empty()) return {{}, fmt::format("no remaining Broker responds to take over the Topics of {}", leaving.name)};
-    if (!seen.planted("skip_the_hand_over")) add_creations(topic, heirs, out.steps);
+    if (!seen.planted("skip_the_hand_over") && !add_creations(topic, heirs, out.steps)) {
+      const Pod& heir = *heirs.front().pod;
+      return {
+          {},
+          fmt::format("{} cannot take over Topic {} from {}: {}", heir.name, topic.name, leaving.name, trouble_of(seen, heir)),
+          &heir};
+    }
     if (!out.steps.empty() && out.waiting.empty())
       out.waiting =
           fmt::format("handing Topic {} and its Channels over from {} to the remaining Brokers", topic.name, leaving.name);
   }
-  if (!out.steps.empty() || !registry->tail) return out;
+  if (!out.steps.empty() || !registry->tail || seen.planted("retain_the_channels")) return out;
 
   for (const wire::RegistryTopic& topic : registry->topics)
     for (const std::string& channel : topic.channels) {

@@ -49,6 +49,7 @@ class Pass {
   void refuse_foreign_claims();
   bool may_scale_down() const;
   void scale_down();
+  void note_missing_node(const Pod& awaited);
   std::string maintained_broker() const;
   void maintain();
 

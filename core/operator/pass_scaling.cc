@@ -44,8 +44,23 @@ bool Pass::may_scale_down() const {
   return current_ > desired_ && eligible_ >= desired_ && !(maintenance && maintenance->enabled) && !held_;
 }
 
+// Three waits can form a circle: the scale-down waits for a Broker that only its new revision can cure, the rollout for a Broker
+// without a Node, and that one for the scale-down. Replacing the first would give its Node away and strand its messages, and its
+// trouble may yet pass by itself. The status therefore asks for the Node that opens the circle.
+void Pass::note_missing_node(const Pod& awaited) {
+  const auto homeless = std::ranges::find_if(seen_.brokers, &Pod::unschedulable);
+  if (homeless == seen_.brokers.end() || !cannot_deliver(seen_, awaited) || !rollout_rules().is_outdated(awaited)) return;
+  if (seen_.planted("hide_the_missing_node")) return;
+  choice_.message +=
+      fmt::format(". The new revision may cure {}, but no Broker is replaced until {} runs: it needs a labelled Node",
+                  awaited.name, homeless->name);
+  report_.message = choice_.message;
+}
+
 void Pass::scale_down() {
   take(choose_removal(seen_, *placement_, current_, blueprint_.spec.rollout.restarts_lone));
+  const auto leaving = std::ranges::find_if(seen_.brokers, [this](const Pod& pod) { return pod.ordinal == current_ - 1; });
+  if (!choice_.act && leaving != seen_.brokers.end()) note_missing_node(*leaving);
   // Brokers that are all waiting for the leaving one's Node can take nothing over, and would wait for ever.
   const bool has_heirs =
       std::ranges::any_of(seen_.brokers, [&](const Pod& pod) { return &pod != choice_.target && !pod.unschedulable; });
@@ -54,6 +69,7 @@ void Pass::scale_down() {
     if (!rest.steps.empty()) plan_.again_ns = std::min(plan_.again_ns, 2 * kSecond);
     add(std::move(rest.steps));
     if (!rest.waiting.empty()) take({.outcome = Outcome::draining, .message = std::move(rest.waiting), .target = choice_.target});
+    if (rest.awaited != nullptr) note_missing_node(*rest.awaited);
   }
   if (choice_.act && blueprint_.spec.follows_owners && !choice_.target->unschedulable && !has_heirs)
     plan_.events.push_back(

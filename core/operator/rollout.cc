@@ -32,11 +32,6 @@ bool is_ailing(const Observation& seen, const Pod& pod) {
   return !pod.ready && answer != nullptr && answer->ailing && !seen.planted("wait_for_the_ailing");
 }
 
-bool cannot_deliver(const Observation& seen, const Pod& pod) {
-  const Answer* answer = seen.answer(pod);
-  return answer != nullptr && answer->health && !answer->health->delivers;
-}
-
 std::string why_not(const Observation& seen, const Pod& pod) {
   return fmt::format("{} is not ready: {}", pod.name, trouble_of(seen, pod));
 }
@@ -53,7 +48,8 @@ std::int64_t notice_left_ns(const Observation& seen, const Pod& pod) {
 // The step that empties a Broker. Frozen, it would keep its messages for ever.
 Choice drain_backlog(const Observation& seen, const Pod& pod) {
   const Drain* drain = drain_of(seen, pod);
-  const bool told = drain != nullptr && drain->draining && !drain->frozen.value_or(false);
+  const bool told =
+      drain != nullptr && drain->draining && (!drain->frozen.value_or(false) || seen.planted("empty_a_frozen_broker"));
   std::string message = fmt::format("{} is draining its backlog", pod.name);
   if (told && !drain->holding.empty()) message += fmt::format("; messages remain in: {}", drain->holding);
   if (told && drain->unattended) message += ". Consume, empty or delete those that nobody reads";
@@ -147,6 +143,11 @@ bool is_broken(const Observation& seen, const Pod& pod) {
   const Answer* answer = seen.answer(pod);
   return is_stuck(seen, pod) && !pod.terminating && (answer == nullptr || !answer->trouble.empty()) &&
          !seen.lost_nodes.contains(pod.node);
+}
+
+bool cannot_deliver(const Observation& seen, const Pod& pod) {
+  const Answer* answer = seen.answer(pod);
+  return answer != nullptr && answer->health && !answer->health->delivers;
 }
 
 bool is_exact_set(const std::vector<Pod>& brokers, std::int64_t n) {

@@ -53,6 +53,8 @@ bool is_exact_set(const std::vector<Pod>& brokers, std::int64_t n);
 bool is_stuck(const Observation& seen, const Pod& pod);
 // It does not serve, and will not by itself.
 bool is_broken(const Observation& seen, const Pod& pod);
+// It runs without the Console's fences, so it delivers nothing and changes no Topic or Channel.
+bool cannot_deliver(const Observation& seen, const Pod& pod);
 bool others_ready(const std::vector<Pod>& brokers, const Pod& target, std::int64_t n);
 
 // An outdated Broker does not serve, and its new revision may be the cure.

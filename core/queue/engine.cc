@@ -233,6 +233,14 @@ void Engine::admin(Admin action, std::string_view topic, std::string_view channe
   impl_->operate(topic, std::move(operation), action == Admin::create_topic || action == Admin::create_channel, now);
 }
 
+void Engine::hand_over(std::string_view topic, std::string_view channel, WaiterId waiter, Now now) {
+  Topic::Operation operation{Admin::delete_channel, false, std::string(channel), waiter, {}};
+  operation.handed_over = !io::planted(impl_->shared.host, "shun_handed_over_channels");
+  if (!nsq::valid_name(topic)) return impl_->refuse(operation, Code::bad_topic_name);
+  if (!nsq::valid_name(channel)) return impl_->refuse(operation, Code::bad_channel_name);
+  impl_->operate(topic, std::move(operation), false, now);
+}
+
 void Engine::configure(std::string_view topic, const DeliveryPolicy& policy, bool create_missing, WaiterId waiter, Now now) {
   Topic::Operation operation{.action = Admin::configure_topic,
                              .subscribe = false,

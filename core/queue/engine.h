@@ -72,6 +72,9 @@ class Engine {
 
   // --- administration; AdminDone follows always.
   void admin(Admin action, std::string_view topic, std::string_view channel, WaiterId waiter, Now now);
+  // Deletes a Channel that other Brokers keep. It is provisional again with the next answer of discovery, so it misses nothing if
+  // this Broker returns to service.
+  void hand_over(std::string_view topic, std::string_view channel, WaiterId waiter, Now now);
 
   // The newest message id that was given out. Ids are never reused, so it divides old from new messages in every Topic, also
   // after a restart and in a Topic that is created again.

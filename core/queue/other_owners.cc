@@ -37,7 +37,7 @@ void OtherOwners::apply(const OwnersAnswer& answer, Now now) {
     if (inheritance.policy_pending) inherit_policy(*topic, listed.settings.policy, answer.dated, now);
     if (inheritance.pause_pending) inherit_pause(*topic, answer.dated, now);
   }
-  if (!answer.complete) return;
+  if (!answer.complete && !io::planted(shared_.host, "trust_incomplete_answers")) return;
   complete_ = answer.dated;
   shared_.window.on_complete_answer(answer.dated);
   for (const auto& [name, topic] : topics_) release_unclaimed(*topic, now);
@@ -63,7 +63,8 @@ void OtherOwners::keep_channels(Topic& topic, const ListedTopic& listed, const O
       shared_.host.log.log(io::Level::info, "provisional_channel", "topic=" + topic.name() + " channel=" + name);
   }
   if (provisional.entries().empty()) return;
-  ProvisionalChannels::Review review = provisional.review(listed.channels, answer.complete, answer.dated, now.mono);
+  const bool complete = answer.complete || io::planted(shared_.host, "trust_incomplete_answers");
+  ProvisionalChannels::Review review = provisional.review(listed.channels, complete, answer.dated, now.mono);
   for (const std::string& name : review.removed)
     shared_.host.log.log(io::Level::info, "provisional_channel_removed", "topic=" + topic.name() + " channel=" + name);
   if (!review.removed.empty() && io::planted(shared_.host, "provisional_takes_the_backlog")) {

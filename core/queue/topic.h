@@ -100,6 +100,7 @@ class Topic {
     bool created = false;               // this operation made the Topic
     bool if_unused = false;             // delete_topic: only if there is no Channel by then
     bool if_provisional = false;        // create_channel: only if it is still provisional by then
+    bool handed_over = false;           // delete_channel: it goes on existing on other Brokers
     bool takes_letters = false;         // empty_topic: for a redrive or a purge, which provisional Channels do not stop
     std::optional<IdSearch> tail = {};  // empty_topic, empty_channel: newer messages stay
     bool inherited = false;             // pause_topic, pause_channel: only if the pause is still pending by then

@@ -19,7 +19,8 @@ storage::Position Topic::retain_from(Now now) const {
     if (const std::optional<Position> held = lane->channel().lowest_in_flight()) retain = std::min(retain, *held);
   }
   retain = std::min(retain, shared_.dead_letters->lowest_intent(owner_));
-  retain = std::min(retain, provisional_floor(provisional.lowest_start()) + 1);
+  if (!io::planted(shared_.host, "collect_past_a_provisional_channel"))
+    retain = std::min(retain, provisional_floor(provisional.lowest_start()) + 1);
   // Readers finish first: bodies on their way, metadata pages on their way.
   retain = std::min(retain, shared_.lowest_read(owner_).value_or(retain));
   for (const auto& fetch : fetches_)

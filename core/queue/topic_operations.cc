@@ -184,7 +184,7 @@ void Topic::attach(Operation& operation, ChannelLane& lane_ref) {
 }
 
 bool Topic::delete_channel(Operation& operation, Now now) {
-  if (shared_.options.follows_owners && !nsq::ephemeral_name(operation.channel))
+  if (shared_.options.follows_owners && !nsq::ephemeral_name(operation.channel) && !operation.handed_over)
     provisional.note_deleted(operation.channel, now.mono);
   ChannelLane* found = lane(operation.channel);
   if (found == nullptr) {

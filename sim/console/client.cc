@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <string_view>
 #include <utility>
 
@@ -20,6 +21,19 @@ Client::Client(Site& site, const Plan& plan, Names& names, Stock& stock, Effects
       effects_(effects),
       draws_(site.world().random(name)),
       caller_(site.world(), disk, name) {}
+
+void Client::begin() {
+  begun_ = true;
+  rest();
+}
+
+void Client::rush(const manage::Resource& resource) {
+  if (busy_ || site_.calm || !draws_.chance(static_cast<std::uint32_t>(plan_.rush))) return;
+  const auto stranger = std::ranges::find_if(
+      site_.brokers(), [&](const Site::Broker& broker) { return std::ranges::count(resource.owners, broker.name) == 0; });
+  if (stranger == site_.brokers().end()) return;
+  ask(stranger->name, resource.target, resource.target.is_channel() ? "/channel/create" : "/topic/create", false);
+}
 
 void Client::rest() {
   const auto pause = static_cast<std::int64_t>(draws_.below(static_cast<std::uint64_t>(plan_.publish_ms) * 2 + 1)) * kMillisecond;
@@ -52,12 +66,14 @@ void Client::act() {
 void Client::ask(const std::string& broker, const manage::Target& target, const std::string& path, bool publishes) {
   const std::string query = "?topic=" + target.topic + (target.is_channel() ? "&channel=" + target.channel : std::string());
   if (publishes) effects_.on_publishing(broker, target.topic);
+  busy_ = true;
   caller_.ask(broker + ":4151", http_request("POST", path + query, publishes ? "message" : "", {}), kClientNs,
               [this, broker, target, publishes, sent = site_.world().now()](const HttpReply& reply) {
                 names_.judge(broker, target, sent, reply);
                 if (publishes && reply.status == 200) stock_.on_published(broker, target.topic, sent);
                 if (publishes && reply.status != 0) effects_.on_answered(broker, target.topic);
-                rest();
+                busy_ = false;
+                if (begun_) rest();
               });
 }
 

@@ -14,7 +14,9 @@ namespace rq::sim::desk {
 class Client {
  public:
   Client(Site& site, const Plan& plan, Names& names, Stock& stock, Effects& effects, SimDisk& disk, std::string name);
-  void begin() { rest(); }
+  void begin();  // it acts from now on, with pauses
+  // For a client that has not begun. An operation has just been recorded, and a Broker that is not among its owners becomes one.
+  void rush(const manage::Resource& resource);
 
  private:
   void rest();
@@ -29,6 +31,7 @@ class Client {
   Effects& effects_;
   Random draws_;
   Caller caller_;
+  bool begun_ = false, busy_ = false;
 };
 
 }  // namespace rq::sim::desk

@@ -6,27 +6,17 @@ namespace rq::sim::desk {
 namespace {
 
 constexpr Plan::Key kDeskKeys[] = {
-    {"brokers", &Plan::brokers},
-    {"people", &Plan::people},
-    {"clients", &Plan::clients},
-    {"topics", &Plan::topics},
-    {"channels", &Plan::channels},
-    {"safety_ms", &Plan::safety_ms},
-    {"tombstone_s", &Plan::tombstone_s},
-    {"change_ms", &Plan::change_ms},
-    {"publish_ms", &Plan::publish_ms},
-    {"client_changes", &Plan::client_changes},
-    {"spread", &Plan::spread},
-    {"console_ms", &Plan::console_ms},
-    {"broker_ms", &Plan::broker_ms},
-    {"power_ms", &Plan::power_ms},
-    {"slow_ms", &Plan::slow_ms},
-    {"api_ms", &Plan::api_ms},
-    {"discovery_ms", &Plan::discovery_ms},
-    {"ambush", &Plan::ambush},
-    {"api_trouble", &Plan::api_trouble},
-    {"api_lag_ms", &Plan::api_lag_ms},
-    {"disk_us", &Plan::disk_us},
+    {"brokers", &Plan::brokers},         {"people", &Plan::people},
+    {"clients", &Plan::clients},         {"topics", &Plan::topics},
+    {"channels", &Plan::channels},       {"safety_ms", &Plan::safety_ms},
+    {"tombstone_s", &Plan::tombstone_s}, {"change_ms", &Plan::change_ms},
+    {"publish_ms", &Plan::publish_ms},   {"client_changes", &Plan::client_changes},
+    {"spread", &Plan::spread},           {"rush", &Plan::rush},
+    {"console_ms", &Plan::console_ms},   {"broker_ms", &Plan::broker_ms},
+    {"power_ms", &Plan::power_ms},       {"slow_ms", &Plan::slow_ms},
+    {"api_ms", &Plan::api_ms},           {"discovery_ms", &Plan::discovery_ms},
+    {"ambush", &Plan::ambush},           {"api_trouble", &Plan::api_trouble},
+    {"api_lag_ms", &Plan::api_lag_ms},   {"disk_us", &Plan::disk_us},
 };
 
 }  // namespace
@@ -47,6 +37,7 @@ Plan Plan::draw(const Random& random) {
   plan.publish_ms = draws.one_of("publish_ms", {100, 300, 1'000});
   plan.client_changes = draws.maybe("client_changes", 6, 10, 200);
   plan.spread = draws.one_of("spread", {1'024, 1'024, 1'024, 200, 30});
+  plan.rush = draws.maybe("rush", 4, 200, 1'024);
   plan.console_ms = draws.maybe("console_ms", 3, 5'000, 40'000);
   plan.broker_ms = draws.maybe("broker_ms", 3, 10'000, 60'000);
   plan.power_ms = draws.maybe("power_ms", 2, 10'000, 60'000);

@@ -21,6 +21,7 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t publish_ms = 300;     // of a client between two requests
   std::int64_t client_changes = 50;  // per 1024 requests of clients: they make, pause or unpause something by themselves
   std::int64_t spread = 1'024;       // per 1024 of them that go to any Broker, as through the proxy, instead of to an owner
+  std::int64_t rush = 0;  // per 1024 operations that begin: a client at once creates that name on a Broker that lacks it
   // Mean pauses; 0: never.
   std::int64_t console_ms = 0;               // the Console dies
   std::int64_t broker_ms = 0, power_ms = 0;  // a Broker dies, or its machine

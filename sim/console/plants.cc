@@ -16,6 +16,8 @@ const std::vector<Plant>& plants() {
       {"forget_an_owner", "an owner that has done it is not recorded", "brokers=2", 200},
       {"trust_the_cache_after_a_lost_write", "orders are judged by a cache that may lack a write whose response was lost",
        "api_trouble=200 api_lag_ms=5000 change_ms=500 topics=1 people=3", 200},
+      {"ignore_late_owners", "an operation does not reach an owner that appears while it runs",
+       "brokers=3 spread=0 rush=1024 change_ms=500 topics=4", 200},
       {"empty_without_a_tail", "a late empty removes messages that were published after it",
        "brokers=3 change_ms=500 publish_ms=100", 200},
       {"take_tails_from_an_old_round", "an empty leaves messages that were published just before it",

@@ -40,6 +40,7 @@ class DeskRun {
     for (std::int64_t i = 0; i < plan_.clients; ++i)
       clients_.push_back(
           std::make_unique<Client>(*site_, plan_, *names_, *stock_, *effects_, disk_, fmt::format("client-{}", i)));
+    if (plan_.rush > 0) rusher_ = std::make_unique<Client>(*site_, plan_, *names_, *stock_, *effects_, disk_, "rusher");
   }
 
   cluster::Result go() {
@@ -70,9 +71,15 @@ class DeskRun {
         !change.place.kind->resource.plural.starts_with("rustqueuechannel"))
       return;
     journal_->on_change(change);
+    if (rusher_ != nullptr) rush(change);
     if (site_->calm || !ambush_.chance(static_cast<std::uint32_t>(plan_.ambush))) return;
     const auto late = static_cast<std::int64_t>(ambush_.below(ambush_.chance(512) ? 2'000 : 500'000));
     world_.at(late * kMicrosecond, [this] { site_->kill_console(); });
+  }
+
+  void rush(const Change& change) {
+    const auto was = resource_of(change.before), is = resource_of(change.after);
+    if (is && is->operation && !(was && was->operation)) world_.at(0, [this, begun = *is] { rusher_->rush(begun); });
   }
 
   void trouble_api() {
@@ -139,6 +146,7 @@ class DeskRun {
   std::unique_ptr<Timetable> timetable_;
   std::vector<std::unique_ptr<Person>> people_;
   std::vector<std::unique_ptr<Client>> clients_;
+  std::unique_ptr<Client> rusher_;
 };
 
 }  // namespace

@@ -52,11 +52,23 @@ class KodoMigration final : public Part {
     if (kodo_ && site_.figures.counts["Kodo attempts at a Gateway"] == 0) site_.fail("Kodo never used a Gateway");
   }
 
+  // A rollout is over in a minute, so deaths at random times seldom meet it.
+  std::string defect_of_call(const Tap::Request& call, const SeenPass&, const kube::Json&) override {
+    const bool drains = call.target == "/v1/drain" && call.body.find(R"("enabled":true)") != call.body.npos;
+    if (drains && stage_ == Stage::migrating && ambushes_ < site_.plan().kodo_ambushes) {
+      ++ambushes_;
+      site_.world().at(0, [this] { kill_one("kodo-gateway"); });
+    }
+    return {};
+  }
+
  private:
   enum class Stage : std::uint8_t { installing, standard, migrating, migrated, stopping, decommissioning, done };
 
   void tick() {
     kodo_->look();
+    if (site_.plan().kodo_edit_s != 0 && has_condition(*site_.queue(), "KodoGatewaysAdvertised") && !std::exchange(edits_, true))
+      site_.world().at(site_.plan().kodo_edit_s * kSecond, [this] { edit_selector(); });
     if (site_.world().now() >= next_step_at_) step();
     if (stage_ != Stage::done) site_.world().at(2 * kSecond, [this] { tick(); });
   }
@@ -147,6 +159,12 @@ class KodoMigration final : public Part {
     });
   }
 
+  // During the first grace period the discovery Pods in direct mode still serve, so Kodo may find the Brokers again.
+  void edit_selector() {
+    if (site_.k8s().find("Service", "q-discovery") == nullptr) return;
+    site_.merge("Service", "q-discovery", fmt::format(R"({{"spec":{{"selector":{{"{}":"direct"}}}}}})", kDiscoveryModeLabel));
+  }
+
   void in_a_burst(void (KodoMigration::*fault)()) {
     if (stage_ == Stage::installing || stage_ == Stage::done) return;
     kodo_->burst();
@@ -192,7 +210,8 @@ class KodoMigration final : public Part {
   Stage stage_ = Stage::installing;
   Instant next_step_at_{};
   std::optional<std::string> undo_;  // the patch that takes an early step back
-  bool has_waited_ = false;
+  std::int64_t ambushes_ = 0;
+  bool has_waited_ = false, edits_ = false;
 };
 
 }  // namespace

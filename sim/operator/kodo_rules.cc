@@ -6,12 +6,15 @@
 //     Kodo mode throughout, and the nonce differs from the one that the spec had when the advertisement was stored.
 //  K4 While the profile is disabled without a confirmation, no existing object is changed.
 //  K5 The Gateways are deleted only when the Service selects direct mode and no discovery Pod in Kodo mode is left in service.
+//  K7 Under the profile no Broker is drained or deleted while the operator's watch shows fewer than three Ready Gateways.
+//  K8 Discovery leaves Kodo mode only when no Broker runs with the profile's configuration.
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <optional>
 
 #include "core/base/utc.h"
+#include "core/operator/operator.h"
 #include "sim/operator/kodo_facts.h"
 #include "sim/operator/part.h"
 
@@ -35,6 +38,8 @@ class KodoRules final : public Part {
       return defect_of_disruption(deed.text(), deed.pass, queue);
     if (deed.kind() == "Deployment" && mode_in(deed.body) == "kodo" && !gateways_were_ready_)
       return "K1: discovery is put into Kodo mode before three Gateways are Ready";
+    if (deed.kind() == "Deployment" && mode_in(*live) == "kodo" && mode_in(deed.body) == "direct" && !was_recreated(deed))
+      return defect_of_return();
     if (deed.kind() == "Service" && deed.name() == "q-discovery") return defect_of_switch(deed, *live);
     if (deed.method == "DELETE" && deed.name() == "q-kodo-gateway" && (route_ != "direct" || ready_in("kodo") > 0))
       return "K5: the Gateways are deleted while discovery may still advertise them";
@@ -42,7 +47,9 @@ class KodoRules final : public Part {
   }
 
   std::string defect_of_call(const Tap::Request& call, const SeenPass& pass, const kube::Json& queue) override {
-    if (site_.plan().kodo == 0 || call.target != "/v1/drain" || call.body.find(R"("enabled":true)") == call.body.npos) return {};
+    if (site_.plan().kodo == 0) return {};
+    if (call.target == "/v1/capabilities") shortage_ = {pass.began, gateway_shortage(queue)};  // a pass asks before it plans
+    if (call.target != "/v1/drain" || call.body.find(R"("enabled":true)") == call.body.npos) return {};
     if (is_blocked(queue)) return "K4: it drains a Broker while the decommission is not confirmed";
     return defect_of_disruption("it drains a Broker", pass, queue);
   }
@@ -51,6 +58,10 @@ class KodoRules final : public Part {
   struct Advertisement {
     std::string nonce;  // when it was stored
     bool broken = false;
+  };
+  struct Shortage {
+    Instant pass{};  // the beginning of the latest one that asked the Brokers
+    std::optional<std::string> versions{};
   };
 
   static bool is_blocked(const kube::Json& queue) {
@@ -100,10 +111,30 @@ class KodoRules final : public Part {
     return fmt::format("K2: the discovery Service is switched to \"{}\", which never had two Ready Pods", mode);
   }
 
+  std::string defect_of_return() {
+    for (const std::string& pod : site_.broker_pods())
+      if (const broker::Broker* broker = site_.broker(pod); broker != nullptr && broker->config().security.publish_token_file)
+        return fmt::format("K8: discovery leaves Kodo mode while {} has the profile's configuration", pod);
+    return {};
+  }
+
+  // The versions of the Gateways' Pods in the leader's watch, if too few of them are Ready.
+  std::optional<std::string> gateway_shortage(const kube::Json& queue) {
+    const auto leader = site_.operators().find(site_.holder());
+    if (leader == site_.operators().end() || !leader->second->running()) return std::nullopt;
+    const op::Observation seen = static_cast<op::Operator&>(leader->second->program()).cache().look_at(queue);
+    if (std::ranges::count_if(seen.gateways, [](const kube::Json* pod) { return is_ready(*pod); }) >= 3) return std::nullopt;
+    std::string versions;
+    for (const kube::Json* pod : seen.gateways) versions += fmt::format("{} ", kube::version_of(*pod));
+    return versions;
+  }
+
   std::string defect_of_disruption(const std::string& what, const SeenPass& pass, const kube::Json& queue) {
     if (!is_kodo_enabled(queue)) return {};
     const std::string time = advertised_at(queue);
     if (time.empty()) return "K3: " + what + " while the Gateways are not advertised";
+    if (shortage_.pass == pass.began && shortage_.versions && shortage_.versions == gateway_shortage(queue))
+      return "K7: " + what + " while a Gateway is not Ready";
     // The pass reads its clock after it has asked the Brokers, so its beginning is too early and the present is not.
     const std::int64_t wall_ns = pass.wall.ns + (site_.world().now() - pass.began);
     if (wall_ns - parse_rfc3339(time).value() * kSecond < kKodoGraceNs) return "K3: " + what + " during the grace period";
@@ -115,6 +146,7 @@ class KodoRules final : public Part {
   std::map<std::string, Advertisement> advertisements_;  // by their time
   std::set<std::string> were_ready_;                     // modes
   std::string route_;
+  Shortage shortage_;
   std::optional<Instant> deployment_deleted_;
   bool gateways_were_ready_ = false;
 };

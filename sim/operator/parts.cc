@@ -9,6 +9,7 @@ MakePart console_users;
 MakePart controls;
 MakePart ctl_users;
 MakePart data_faults;
+MakePart drain_rules;
 MakePart foresight;
 MakePart kodo_migration;
 MakePart kodo_rules;
@@ -19,18 +20,22 @@ MakePart neighbours;
 MakePart node_pool;
 MakePart owner_rules;
 MakePart planned_changes;
+MakePart quiet_topic;
 MakePart api_outage;
 MakePart rest_state;
+MakePart shrink_drill;
 MakePart slips;
 
 Parts make_parts(Site& site, Traffic& traffic) {
   Parts parts;
+  // clang-format off
   for (MakePart* make : {
            console_pod,
            console_users,
            controls,
            ctl_users,
            data_faults,
+           drain_rules,
            foresight,
            kodo_migration,
            kodo_rules,
@@ -41,11 +46,14 @@ Parts make_parts(Site& site, Traffic& traffic) {
            node_pool,
            owner_rules,
            planned_changes,
+           quiet_topic,
            api_outage,
            rest_state,
+           shrink_drill,
            slips,
        })
     parts.push_back(make(site, traffic));
+  // clang-format on
   return parts;
 }
 

@@ -32,7 +32,8 @@ constexpr Plan::Key kOperatorKeys[] = {
     RQ_KEY(collide_ms),
     RQ_KEY(slip_ms),
     RQ_KEY(surge_ms),
-    RQ_KEY(every_channel),
+    RQ_KEY(quiet_topic),
+    RQ_KEY(shrink),
     RQ_KEY(producers),
     RQ_KEY(http_producers),
     RQ_KEY(topics),
@@ -75,6 +76,8 @@ constexpr Plan::Key kOperatorKeys[] = {
     RQ_KEY(kodo_early_ms),
     RQ_KEY(kodo_crash_ms),
     RQ_KEY(kodo_accidents),
+    RQ_KEY(kodo_ambushes),
+    RQ_KEY(kodo_edit_s),
 };
 // clang-format on
 #undef RQ_KEY
@@ -115,6 +118,8 @@ Plan Plan::draw(const Random& random) {
   plan.drill = draws.maybe("drill", 2, 1, 1);
   plan.lost = draws.maybe("lost", 1, 1, 3);
   plan.planned = draws.maybe("planned", 1, 1, 2);
+  plan.quiet_topic = draws.maybe("quiet_topic", 3, 1, 2);
+  plan.shrink = draws.maybe("shrink", 3, 1, 3);
   plan.quiesce_s = draws.one_of("quiesce_s", {0, 1, 8, 60});
   plan.network = draws.maybe("network", 3, 1, 1);
   plan.webhook = draws.maybe("webhook", 3, 1, 31);
@@ -146,6 +151,8 @@ Plan Plan::draw(const Random& random) {
   plan.kodo_early_ms = draws.maybe("kodo_early_ms", 6, 40'000, 200'000);
   plan.kodo_crash_ms = draws.maybe("kodo_crash_ms", 6, 60'000, 300'000);
   plan.kodo_accidents = draws.one_of("kodo_accidents", {0, 1, 2});
+  plan.kodo_ambushes = draws.one_of("kodo_ambushes", {0, 1, 2});
+  plan.kodo_edit_s = draws.maybe("kodo_edit_s", 3, 5, 90);
   return plan;
 }
 
@@ -153,10 +160,11 @@ Plan Plan::draw(const Random& random) {
 // its own, counted, faults of that kind.
 void Plan::fit_kodo() {
   const Plan drawn = std::exchange(*this, Plan());
-  for (const auto key :
-       {&Plan::kodo, &Plan::kodo_early_ms, &Plan::kodo_crash_ms, &Plan::kodo_accidents, &Plan::operators, &Plan::channels,
-        &Plan::consumers, &Plan::hold_ms, &Plan::fickle, &Plan::lease_ms, &Plan::lookup_ms, &Plan::disk_us, &Plan::dns_lag_ms,
-        &Plan::endpoint_lag_ms, &Plan::fragment, &Plan::api_trouble, &Plan::overtaken, &Plan::api_lag_ms})
+  for (const auto key : {&Plan::kodo,          &Plan::kodo_early_ms, &Plan::kodo_crash_ms, &Plan::kodo_accidents,
+                         &Plan::kodo_ambushes, &Plan::kodo_edit_s,   &Plan::operators,     &Plan::channels,
+                         &Plan::consumers,     &Plan::hold_ms,       &Plan::fickle,        &Plan::lease_ms,
+                         &Plan::lookup_ms,     &Plan::disk_us,       &Plan::dns_lag_ms,    &Plan::endpoint_lag_ms,
+                         &Plan::fragment,      &Plan::api_trouble,   &Plan::overtaken,     &Plan::api_lag_ms})
     this->*key = drawn.*key;
   for (const auto pause : {&Plan::pod_ms, &Plan::disk_ms, &Plan::sync_ms, &Plan::absent_ms, &Plan::hang_ms})
     this->*pause = drawn.*pause == 0 ? 0 : std::max<std::int64_t>(drawn.*pause, 400'000);

@@ -26,12 +26,12 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t lost = 0;          // broken for good in mid-run: 1 a Broker's volume, 2 a Broker's Node, 3 a discovery Pod
   std::int64_t planned = 0;       // 1: Brokers change only as planned, and producers see no error; 2: Brokers also crash
 
-  // 1 turns a figure or a known refusal into a rule.
-  std::int64_t every_channel = 0;  // a Channel misses nothing on a Broker on which it was not subscribed yet
-  std::int64_t quiesce_s = 0;      // spec.rollout.quiesceTimeoutSeconds
-  std::int64_t network = 0;        // 1: every Node can mount every volume
-  std::int64_t webhook = 0;        // bits: 1 mirror, 2 pull policy and requests, 4 sidecar, 8 in workloads too, 16 sidecar last
-  std::int64_t collide_ms = 0;     // For so long, other objects have two of the queue's names.
+  std::int64_t quiet_topic = 0;  // with `follow`. 1: a Topic falls silent while a consumer is away; 2: and its first owner too
+  std::int64_t shrink = 0;       // with `follow`: the settled cluster gives up a Broker and gets it back (shrink_drill.cc)
+  std::int64_t quiesce_s = 0;    // spec.rollout.quiesceTimeoutSeconds
+  std::int64_t network = 0;      // 1: every Node can mount every volume
+  std::int64_t webhook = 0;      // bits: 1 mirror, 2 pull policy and requests, 4 sidecar, 8 in workloads too, 16 sidecar last
+  std::int64_t collide_ms = 0;   // For so long, other objects have two of the queue's names.
 
   // Traffic.
   std::int64_t producers = 1, http_producers = 1;
@@ -80,6 +80,8 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t kodo_early_ms = 0;   // mean pause until somebody takes a step too early
   std::int64_t kodo_crash_ms = 0;   // mean pause until a Gateway or a Broker dies
   std::int64_t kodo_accidents = 0;  // in the whole seed: the loss of a discovery Pod, its Deployment, a Node or the API server
+  std::int64_t kodo_ambushes = 0;   // in the whole seed: a Gateway dies just as a Broker is drained
+  std::int64_t kodo_edit_s = 0;     // so long after the first advertisement, somebody edits the discovery Service's selector
 
   void fit_kodo();  // removes what would keep the migration from ending, and stretches the other faults over its length
 

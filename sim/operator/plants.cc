@@ -2,6 +2,16 @@
 
 namespace rq::sim::ops {
 
+// For the bugs that a story or a drill reaches by itself: little traffic, and nothing else happens.
+#define RQ_SMALL_AND_CALM                                                                                                      \
+  "follow=1 nodes=2 operators=1 bootstrap_s=5 lookup_ms=3000 producers=1 http_producers=0 topics=1 channels=1 consumers=1 "    \
+  "publishes=20 defer_ms=0 bare=0 console=0 drill=0 lost=0 outage_s=0 spec_ms=0 scale_ms=0 blunder_ms=0 slip_ms=0 surge_ms=0 " \
+  "collide_ms=0 halt_ms=0 rotate_ms=0 node_ms=0 pod_ms=0 child_ms=0 disk_ms=0 crash_ms=0 sync_ms=0 blackout_ms=0 api_ms=0 "    \
+  "operator_ms=0 absent_ms=0 hang_ms=0 dns_lag_ms=0 quiet_topic=0 shrink=0 ctl=0 "
+#define RQ_CALM_KODO                                                                                                          \
+  "kodo=1 kodo_early_ms=0 kodo_crash_ms=0 kodo_accidents=0 kodo_ambushes=0 kodo_edit_s=0 operators=1 channels=1 consumers=1 " \
+  "lookup_ms=10000 fragment=0 api_trouble=0 operator_ms=0 pod_ms=0 disk_ms=0 sync_ms=0 "
+
 const std::vector<Plant>& plants() {
   constexpr const char* kCtlPlan =
       "ctl=1 follow=1 console=0 lost=0 child_ms=0 blunder_ms=0 node_ms=0 spec_ms=0 api_ms=0 operator_ms=0 nodes=3 scale_ms=0 "
@@ -146,8 +156,33 @@ const std::vector<Plant>& plants() {
        "follow=1 console=0 lost=0 child_ms=0 blunder_ms=0 node_ms=0 spec_ms=0 api_ms=0 operator_ms=0 nodes=3 "
        "min_brokers=1 bootstrap_s=5 bare=0 scale_ms=15000",
        40},
+      {"collect_past_a_provisional_channel", "garbage collection ignores provisional Channels",
+       RQ_SMALL_AND_CALM "quiet_topic=1 safety_ms=60000", 20},
+      {"trust_incomplete_answers", "an answer of discovery that lacks a Broker counts as complete",
+       RQ_SMALL_AND_CALM "quiet_topic=2 safety_ms=80000", 20},
+      {"retain_the_channels", "a removed Broker keeps its Channels on its volume", RQ_SMALL_AND_CALM "shrink=1 safety_ms=15000",
+       20},
+      {"deliver_while_frozen", "a frozen Broker goes on delivering",
+       RQ_SMALL_AND_CALM "follow=0 defer_ms=10000 publishes=200 rotate_ms=10000 secret_lag_s=5 safety_ms=60000", 20},
+      {"publish_over_http_in_a_drain", "a draining Broker takes HTTP publishes",
+       RQ_SMALL_AND_CALM "follow=0 http_producers=1 publishes=200 rotate_ms=10000 secret_lag_s=5 safety_ms=60000", 20},
+      {"stay_handed_over", "a Broker whose removal was called off goes on refusing SUB",
+       RQ_SMALL_AND_CALM "shrink=2 safety_ms=15000", 20},
+      {"shun_handed_over_channels", "a Broker whose removal was called off keeps nothing for its former Channels for a while",
+       RQ_SMALL_AND_CALM "shrink=2 safety_ms=15000 channels=2 lookup_ms=20000", 40},
+      {"ignore_if_tail", "a late deletion of a hand-over is obeyed although the Broker has newer messages",
+       RQ_SMALL_AND_CALM "shrink=2 safety_ms=15000", 20},
+      {"empty_a_frozen_broker", "a Broker that a rollout has frozen stays frozen in a scale-down",
+       RQ_SMALL_AND_CALM "shrink=3 safety_ms=15000", 20},
+      {"disrupt_without_a_gateway", "a Broker is replaced while a Gateway is down", RQ_CALM_KODO "kodo_ambushes=2", 20},
+      {"forget_an_edited_selector", "the grace period goes on although the Service led to the Brokers meanwhile",
+       RQ_CALM_KODO "kodo_edit_s=10", 20},
+      {"list_brokers_too_early", "discovery leaves Kodo mode before the Brokers have left the profile", RQ_CALM_KODO, 20},
   };
   return all;
 }
+
+#undef RQ_SMALL_AND_CALM
+#undef RQ_CALM_KODO
 
 }  // namespace rq::sim::ops

@@ -32,10 +32,11 @@ Plan plan_of(const World& world, const cluster::Options& options) {
   if (plan.planned > 0) {
     plan.nodes = std::max<std::int64_t>(plan.nodes, 3);
     plan.min_brokers = 2;
-    plan.follow = 0;  // its administrator would delay the planned changes
+    plan.follow = 1;  // as the chart has it
     plan.safety_ms = std::max<std::int64_t>(plan.safety_ms, 180'000);
     plan.spec_ms = plan.scale_ms = plan.blunder_ms = plan.node_ms = plan.pod_ms = plan.child_ms = plan.disk_ms = 0;
     plan.crash_ms = plan.sync_ms = plan.blackout_ms = plan.lost = plan.slip_ms = plan.surge_ms = plan.collide_ms = 0;
+    plan.quiet_topic = std::min<std::int64_t>(plan.quiet_topic, 1);
   }
   if (plan.walk > 0) plan.lost = plan.bare = 0;  // either would block scale-downs for the rest of the walk
   if (plan.walk > 0) plan.slip_ms = plan.surge_ms = 0;
@@ -111,9 +112,8 @@ class OperatorRun {
       if (!site_.wait([&] { return site_.ledger().owed(running) < owed; }, kStallNs)) break;
     site_.ledger().audit(running, site_.k8s().now());
     if (plan_.lost == 0 && site_.replicas() < plan_.nodes) site_.count("seeds that end smaller");
-    const std::string missed = site_.ledger().missed();
-    if (missed.empty()) return;
-    plan_.every_channel != 0 ? site_.fail(missed) : site_.count("seeds in which an absent Channel missed messages");
+    // It is a finding only where Brokers follow the other owners (W0 in owner_rules.cc).
+    if (!site_.ledger().missed().empty()) site_.count("seeds in which an absent Channel missed messages");
   }
 
   void rest() {

@@ -68,6 +68,19 @@ TEST_F(HandOverSteps, ChannelsThatOthersListAreDeletedWithTheTailAndThenTheBroke
   EXPECT_EQ(next(), "");
 }
 
+TEST_F(HandOverSteps, ABrokerWithoutTheFencesIsPassedOverAndWhatItListsStillCounts) {
+  give("q-2", "a", {"listed", "only"}, 30);
+  give("q-2", "b", {"listed"});
+  give("q-0", "a", {"listed"}, 30);
+  give("q-0", "b", {"listed"});
+  seen.answers.at("q-0").health = wire::Readiness{"no fences", true, false};
+  EXPECT_EQ(next(),
+            "q-1 /v1/topics/policy?topic=a&create=true&delivery_mode=TTL_DISCARD&message_ttl_seconds=30\n"
+            "q-1 /channel/create?topic=a&channel=only\n");
+  seen.answers.erase("q-1");
+  EXPECT_TRUE(next().starts_with("q-0 cannot take over Topic a from q-2: ")) << next();
+}
+
 TEST_F(HandOverSteps, AReleasedBrokerKeepsItsChannelsSinceItWouldIgnoreTheCondition) {
   give("q-2", "a", {"c"});
   give("q-1", "a", {"c"});

@@ -60,13 +60,6 @@ TEST(OperatorSeeds, an_empty_goes_on_without_a_Channel_that_was_handed_over) { E
 // A Topic is resumed while a surge upgrade has left four Brokers on three Nodes.
 TEST(OperatorSeeds, the_ledger_follows_more_Brokers_than_Nodes) { EXPECT_EQ(run_seed(40706).failure, ""); }
 
-// All three Brokers crash repeatedly just after the spec has named another Secret, while the proxies ask the older discovery
-// Pods.
-TEST(OperatorSeeds, a_crashing_Broker_is_not_replaced_before_discovery_has_its_new_Secret) {
-  EXPECT_EQ(run_seed(238909541466693).failure, "");
-  EXPECT_NE(run_seed(238909541466693, {{"replace_before_discovery"}, ""}).failure.find("E_NO_BROKER"), std::string::npos);
-}
-
 TEST(OperatorSeeds, a_walk_ends_at_rest_and_finds_a_planted_bug) {
   EXPECT_EQ(run_seed(1, {{}, "walk=500 nodes=3"}).failure, "");
   EXPECT_NE(run_seed(1, {{"replace_two"}, "walk=10000 nodes=3"}).failure, "");

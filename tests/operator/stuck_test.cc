@@ -1,6 +1,7 @@
 // Pods that cannot start, and how the cause is mended: nothing is touched while there is nothing new for them; then they go
 // first, and the others one after another.
 #include "core/base/base64.h"
+#include "sim/kit/chaos.h"
 #include "tests/operator/whole.h"
 
 namespace rq::op {
@@ -93,6 +94,42 @@ TEST_F(Stuck, not_by_a_Secret_with_other_tokens) {
   add_secret("mine", "another");
   change(R"({"registrySecretName":"mine"})");
   expect_order("q-2");
+}
+
+struct OutlivesTheWorld {
+  std::optional<sim::SimChaos> chaos;
+};
+
+// The container may yet come back, and the older discovery Pods would list it, but not its replacement.
+class CrashingWithAnOldSecret : private OutlivesTheWorld, public Stuck {
+ protected:
+  // How many ready discovery Pods lack the new Secret when the crashing Broker has been replaced.
+  int blind_discoveries(std::set<std::string> plants) {
+    world.set_chaos(&chaos.emplace(std::move(plants), world.random("chaos"), 0));
+    start_operator("op-1");
+    create(R"({"image":"rq:1"})");
+    EXPECT_TRUE(settles());
+    add_secret("mine", "another");
+    const std::string before = uid("Pod", "q-1");
+    for (int second = 0; second < 300 && uid("Pod", "q-1") == before; ++second) {
+      if (second == 60) change(R"({"registrySecretName":"mine"})");
+      if (k8s.program<broker::Broker>("q-1") != nullptr) k8s.crash("q-1");
+      world.run_for(kSecond);
+    }
+    EXPECT_NE(uid("Pod", "q-1"), before) << story();
+    int blind = 0;
+    for (const auto& pod : k8s.store().all(sim::kind_named("Pod"))) {
+      const bool serves = kube::name_of(*pod).starts_with("q-discovery") && pod_of(*pod).ready;
+      blind += serves && boost::json::serialize(*pod).find(R"("secretName":"mine")") == std::string::npos ? 1 : 0;
+    }
+    return blind;
+  }
+};
+
+TEST_F(CrashingWithAnOldSecret, it_is_replaced_once_discovery_has_the_new_one) { EXPECT_EQ(blind_discoveries({}), 0); }
+
+TEST_F(CrashingWithAnOldSecret, a_planted_bug_replaces_it_sooner) {
+  EXPECT_GT(blind_discoveries({"replace_before_discovery"}), 0);
 }
 
 TEST_F(Stuck, no_Node_that_fits) {
