@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/manage/operation.h"
 #include "core/nsq/names.h"
 
 namespace rq::manage {
@@ -36,6 +37,7 @@ class Adopter {
       const bool there = target.is_channel() ? seen_.channel(target) != nullptr : seen_.topic(target.topic) != nullptr;
       if (passing && !there && !full() && row->phase != Phase::failed && !row->pending() && !is_late(target))
         out_.removals.push_back(row);
+      if (!passing && !there && target.is_channel()) follow_failed_deletion(*row);
     }
     return std::move(out_);
   }
@@ -45,6 +47,14 @@ class Adopter {
   bool is_late(const Target& target) const {
     const auto at = settled_.find(target);
     return at != settled_.end() && seen_.began <= at->second;
+  }
+
+  // The deletion of a Topic that has failed on one owner has still removed the Channels that only the others had.
+  void follow_failed_deletion(const Resource& channel) {
+    const Records::Row topic = records_.find({channel.target.topic, {}});
+    if (!topic || topic->phase != Phase::failed || !topic->operation || topic->operation->act != Act::remove) return;
+    if (channel.phase == Phase::active && !full() && !is_late(channel.target))
+      out_.writes.push_back(with_topic_gone(channel, topic->tombstone_ms.value_or(0)));
   }
 
   // False: its object says what is wanted, so nothing is taken over from its Channels either.

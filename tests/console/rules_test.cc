@@ -185,6 +185,21 @@ TEST_F(Decisions, WhereBrokersDifferThePolicyThatIsMeantStays) {
   EXPECT_EQ(adopt(seen, *records, {{{"orders", {}}, seen.began}}, {}, 64).size(), 0u);
 }
 
+TEST_F(Decisions, AFailedDeletionOfATopicTakesTheChannelsThatAreGoneWithIt) {
+  Resource failed = topic("orders", {"a", "b"}, Phase::failed);
+  failed.operation = Operation{"op-0123456789abcdef", Act::remove, {"a"}, 1, 1, 1};
+  failed.tombstone_ms = 7;
+  has(failed);
+  for (const char* name : {"gone", "left"}) has(channel("orders", name, Phase::active));
+  SeenTopic rest = seen_topic("orders", {"b"});
+  rest.channels.emplace_back().name = "left";
+  sees({rest});
+  const Adoption found = adopt(seen, *records, {}, {}, 64);
+  ASSERT_EQ(found.writes.size(), 1u);
+  EXPECT_EQ(found.writes[0].target.channel, "gone");
+  EXPECT_EQ(found.writes[0].phase, Phase::tombstoned);
+}
+
 Resource configured(std::vector<std::string> done) {
   Resource out{.target = {"orders", {}}, .owners = {"a"}};
   out.phase = Phase::applying;
