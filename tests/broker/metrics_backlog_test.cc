@@ -74,10 +74,10 @@ TEST_F(BacklogMetrics, OnlyAMessageThatWaitsForAConsumerHasAnAge) {
   h.run_for(1'000);
   EXPECT_EQ(sample("oldest_waiting_age_seconds"), 4) << "the first one is delayed";
   h.run_for(2'000);
-  EXPECT_EQ(sample("oldest_waiting_age_seconds"), 11) << "the first one is due";
+  EXPECT_EQ(sample("oldest_waiting_age_seconds"), 6) << "the first one has waited only since it became due";
   EXPECT_EQ(of_channel("oldest_waiting_age_seconds"), -1);
   h.run_for(300'000);
-  EXPECT_EQ(of_channel("oldest_waiting_age_seconds"), 311);
+  EXPECT_EQ(of_channel("oldest_waiting_age_seconds"), 306);
 }
 
 TEST_F(BacklogMetrics, ABlockedChannelIsNamedUntilItDeliversAgain) {

@@ -29,11 +29,12 @@ TEST(EngineRegistry, EveryChangeOfTheSetIsFollowedByAHigherRevision) {
   moved("its end with the last consumer");
   ASSERT_EQ(w.admin(Admin::pause_topic, "t"), Code::ok);
   moved("a Topic's pause, which the registry lists");
-  ASSERT_EQ(w.publish_and_wait("t", {"b"}), Code::ok);
   ASSERT_EQ(w.admin(Admin::pause_channel, "t", "c"), Code::ok);
+  moved("a Channel's pause, which other owners inherit");
+  ASSERT_EQ(w.publish_and_wait("t", {"b"}), Code::ok);
   ASSERT_EQ(w.admin(Admin::empty_channel, "t", "c"), Code::ok);
   w.world.run_for(kSecond);
-  EXPECT_EQ(w.engine().registry_revision(), revision) << "neither publishing, pausing a Channel nor emptying";
+  EXPECT_EQ(w.engine().registry_revision(), revision) << "neither publishing nor emptying";
   ASSERT_EQ(w.admin(Admin::delete_channel, "t", "c"), Code::ok);
   moved("a Channel's deletion");
   ASSERT_EQ(w.admin(Admin::delete_topic, "t"), Code::ok);
