@@ -32,7 +32,7 @@ class Foresight final : public Part {
 
   std::string defect_of_call(const Tap::Request& call, const SeenPass& pass, const kube::Json& queue) override {
     if (call.target == "/v1/capabilities") note_watches(pass, queue);
-    const std::string name = broker_at(call.host);
+    const std::string name = site_.broker_at(call.host);
     if (call.target != "/v1/drain" || call.method != "POST" || name.empty()) return {};
     if (call.body.find(R"("enabled":true)") != call.body.npos) {
       if (site_.broker(name) != nullptr && !site_.broker(name)->draining()) drain_asked_[name] = site_.world().now();
@@ -53,12 +53,6 @@ class Foresight final : public Part {
   }
 
  private:
-  std::string broker_at(std::string_view host) {
-    for (const Object& pod : site_.pods("broker"))
-      if (kube::text_at(*pod, {"status", "podIP"}) == host.substr(0, host.find(':'))) return std::string(kube::name_of(*pod));
-    return {};
-  }
-
   // Nodes are known from a watch, which may be behind. A pass asks the Brokers before it plans.
   void note_watches(const SeenPass& pass, const kube::Json& queue) {
     const std::string leader = site_.holder();

@@ -13,6 +13,7 @@
 #include <boost/json/parse.hpp>
 
 #include "core/base/base64.h"
+#include "core/http/query.h"
 #include "sim/operator/errands.h"
 #include "sim/operator/part.h"
 #include "sim/operator/pod_facts.h"
@@ -51,7 +52,12 @@ class OwnerRules final : public Part {
   }
 
   std::string defect_of_call(const Tap::Request& call, const SeenPass&, const kube::Json&) override {
-    if (call.target.starts_with("/channel/create")) ++hand_overs_;
+    if (!call.target.starts_with("/channel/create")) return {};
+    ++hand_overs_;
+    // The Channel that is handed over may be the heir's first, and only that one is owed the whole backlog.
+    const http::Query query = http::Query::parse(http::parse_target(call.target).value().query).value();
+    if (const std::string heir = site_.broker_at(call.host); !heir.empty())
+      site_.ledger().of(heir).creation_sent(*query.find("topic"), *query.find("channel"));
     return {};
   }
 

@@ -54,10 +54,20 @@ class RestState final : public Part {
     return how.empty() ? proxy_differs(site_, "publish_backends", serving().size()) : how;
   }
 
-  // The test of the load has published to the first Topic on every Broker.
+  // The test of the load has published to the first Topic on every Broker. Beside a lost Broker, another may join after it.
+  std::set<std::string> owners() {
+    std::set<std::string> out = serving();
+    if (site_.lost_broker.empty()) return out;
+    std::erase_if(out, [this](const std::string& pod) {
+      broker::Broker* broker = site_.broker(pod);
+      return site_.ledger().acknowledged_by(pod) == 0 && broker != nullptr && !broker->engine().has_topic(traffic_.topics()[0]);
+    });
+    return out;
+  }
+
   std::string discovery() {
     std::string how = discovery_differs(site_, "/nodes", serving());
-    if (how.empty()) how = discovery_differs(site_, "/lookup?topic=" + traffic_.topics()[0], serving());
+    if (how.empty()) how = discovery_differs(site_, "/lookup?topic=" + traffic_.topics()[0], owners());
     return how.empty() ? discovery_differs(site_, "/lookup?topic=unknown", {}) : how;
   }
 

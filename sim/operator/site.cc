@@ -164,6 +164,12 @@ std::vector<Object> Site::pods(std::string_view component) {
   return out;
 }
 
+std::string Site::broker_at(std::string_view host) {
+  for (const Object& pod : pods("broker"))
+    if (kube::text_at(*pod, {"status", "podIP"}) == host.substr(0, host.find(':'))) return std::string(kube::name_of(*pod));
+  return {};
+}
+
 std::vector<std::string> Site::broker_pods() {
   std::vector<std::string> out;
   for (const Object& pod : pods("broker")) out.emplace_back(kube::name_of(*pod));

@@ -61,7 +61,8 @@ class Site {
   bool is_outdated(const kube::Json& broker_pod);  // in its revision, or in the configuration that its process has read
   const std::vector<std::string>& nodes() const { return nodes_; }  // those that may run Brokers
   std::vector<Object> pods(std::string_view component);
-  std::vector<std::string> broker_pods();  // by ordinal, those that there are
+  std::vector<std::string> broker_pods();        // by ordinal, those that there are
+  std::string broker_at(std::string_view host);  // the Pod with that address, which may have a port; empty: none
   broker::Broker* broker(std::string_view pod) { return k8s_.program<broker::Broker>(pod); }
   std::string holder();                                                                   // of the operators' Lease
   const std::map<std::string, ProgramProcess*>& operators() const { return operators_; }  // by Pod name

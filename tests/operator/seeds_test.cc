@@ -54,8 +54,11 @@ TEST(OperatorSeeds, a_Broker_without_a_Node_does_not_hold_up_a_repair) { EXPECT_
 // A restarted Broker that awaits its fences rejects the first of two pipelined publishes.
 TEST(OperatorSeeds, a_rejection_leaves_no_later_publish_in_doubt) { EXPECT_EQ(run_seed(20158).failure, ""); }
 
-// A hand-over deletes the Channel of the leaving Broker during an empty, which fails there and is retried.
-TEST(OperatorSeeds, an_empty_goes_on_without_a_Channel_that_was_handed_over) { EXPECT_EQ(run_seed(32661).failure, ""); }
+// A hand-over gives a Broker its first Channel of a Topic. The one that a consumer creates later is not owed the older messages.
+TEST(OperatorSeeds, a_Channel_that_was_handed_over_can_be_the_first) { EXPECT_EQ(run_seed(32661).failure, ""); }
+
+// One Broker is lost for good, and a third joins when the producers have stopped.
+TEST(OperatorSeeds, a_Broker_that_joins_late_has_no_Topic) { EXPECT_EQ(run_seed(6585561317404).failure, ""); }
 
 // A Topic is resumed while a surge upgrade has left four Brokers on three Nodes.
 TEST(OperatorSeeds, the_ledger_follows_more_Brokers_than_Nodes) { EXPECT_EQ(run_seed(40706).failure, ""); }
