@@ -95,6 +95,9 @@ DiskPort::Outcome DiskPort::execute(Call& call) {
   }
   const std::string_view name = kNames[static_cast<std::size_t>(call.kind)];
   const std::string_view whose = call.path.empty() ? std::string_view(done_.label()) : std::string_view(call.path);
+  if (!call.pieces.empty()) kernel_.trace_bytes(call.pieces, outcome.value);
+  if (call.kind == Kind::rewrite) kernel_.hash.add(call.at);
+  if (call.kind == Kind::rename) kernel_.hash.add(call.to);
   kernel_.trace(name, whose, static_cast<std::uint64_t>(outcome.error.code) | file << 8, outcome.value);
   return outcome;
 }

@@ -4,11 +4,14 @@
 //  I2 Every draw comes from a stream named after its purpose: switching one fault off does not move the draws of another.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
+#include <span>
 #include <string>
 #include <string_view>
 
+#include "core/base/crc32c.h"
 #include "core/base/hash.h"
 #include "core/base/random.h"
 #include "io/sim/event_queue.h"
@@ -45,6 +48,16 @@ struct Kernel {
     hash.add(b);
     if (options.trace) [[unlikely]]
       print(what, who, a, b, {});
+  }
+  // The first `count` bytes of a write. How they are cut into pieces does not matter.
+  void trace_bytes(std::span<const ConstBuf> pieces, std::uint64_t count) {
+    std::uint32_t crc = 0;
+    for (const ConstBuf& piece : pieces) {
+      const std::size_t take = std::min<std::uint64_t>(piece.size(), count);
+      crc = crc32c(piece.first(take), crc);
+      count -= take;
+    }
+    hash.add(crc);
   }
   void note(std::string_view text) {
     hash.add(static_cast<std::uint64_t>(now.ns));

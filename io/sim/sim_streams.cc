@@ -83,6 +83,7 @@ void SimNet::drain_write(Endpoint& endpoint) {
   for (const ConstBuf& piece : endpoint.pieces) wanted += piece.size();
   const auto finish = [&](io::Errc code, std::size_t taken) {
     io::Op& op = *std::exchange(endpoint.write, nullptr);
+    kernel_.trace_bytes(endpoint.pieces, taken);
     endpoint.pieces.clear();
     kernel_.trace("net.write", endpoint.local, static_cast<std::uint64_t>(code), taken);
     complete(endpoint.station, op, code, "write", taken);

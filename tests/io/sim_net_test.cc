@@ -104,6 +104,18 @@ TEST(SimNet, WithoutFragmentationAWriteArrivesWhole) {
   EXPECT_EQ(line.receive(), "hello");
 }
 
+TEST(SimNet, TheTraceHashCoversTheBytesThatAreSent) {
+  const auto hash_of = [](std::string_view text) {
+    Line line;
+    line.world.net().fragment = false;
+    EXPECT_EQ(line.connect(), io::Errc::ok);
+    EXPECT_EQ(line.send(text), io::Errc::ok);
+    return line.world.trace_hash();
+  };
+  EXPECT_EQ(hash_of("hello"), hash_of("hello"));
+  EXPECT_NE(hash_of("hello"), hash_of("hallo"));
+}
+
 TEST(SimNet, APartitionHoldsBytesBackUntilItHeals) {
   Line line;
   line.world.net().fragment = false;

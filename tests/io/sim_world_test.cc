@@ -95,6 +95,18 @@ TEST(SimWorld, SeedsDiffer) {
   EXPECT_EQ(hashes.size(), 20u);
 }
 
+TEST(SimWorld, TheHashCoversTheBytesOfAFile) {
+  const auto hash_of = [](std::string_view appended, std::string_view rewritten) {
+    SimBench bench;
+    EXPECT_EQ(bench.append(bench.open("f", io::OpenMode::append), appended), io::Errc::ok);
+    EXPECT_EQ(bench.rewrite(bench.open("f", io::OpenMode::rewrite), 0, rewritten), io::Errc::ok);
+    return bench.world.trace_hash();
+  };
+  EXPECT_EQ(hash_of("abc", "x"), hash_of("abc", "x"));
+  EXPECT_NE(hash_of("abc", "x"), hash_of("abd", "x"));
+  EXPECT_NE(hash_of("abc", "x"), hash_of("abc", "y"));
+}
+
 TEST(SimWorld, SwitchingAFaultOnDoesNotMoveTheDrawsOfOthers) {
   const auto finish_times = [](std::uint32_t sync_fail) {
     World world(3);
