@@ -8,10 +8,9 @@ tl::expected<Backlog, Outcome> Backlog::find(const Shared& shared, const TopicMa
                                              std::string_view channel, Now now) {
   if (const Code code = shared.access.check(topic, channel, now.wall); code != Code::ok) return tl::unexpected(Outcome{code, {}});
   const auto found = topics.find(topic);
-  if (found == topics.end() || found->second->phase() != Topic::Phase::live)
-    return tl::unexpected(Outcome{Code::topic_not_found, {}});
+  if (found == topics.end() || !found->second->live()) return tl::unexpected(Outcome{Code::topic_not_found, {}});
   Topic& owner = *found->second;
-  if (channel.empty()) return Backlog(owner, nullptr, owner.manifest().unrouted_from.value_or(owner.log()->next_position()) - 1);
+  if (channel.empty()) return Backlog(owner, nullptr, owner.manifest->unrouted_from.value_or(owner.log()->next_position()) - 1);
   if (const std::optional<Position> start = owner.provisional.start_of(channel)) return of_provisional(owner, *start);
   ChannelLane* lane = owner.lane(channel);
   if (lane == nullptr || lane->removing) return tl::unexpected(Outcome{Code::channel_not_found, {}});
@@ -23,7 +22,7 @@ tl::expected<Backlog, Outcome> Backlog::find_letters(const Shared& shared, const
   tl::expected<Backlog, Outcome> letters = find(shared, topics, topic, via, now);
   if (!letters) return letters;
   const Topic& owner = letters->topic();
-  if (!via.empty() || owner.manifest().unrouted_from) return letters;
+  if (!via.empty() || owner.manifest->unrouted_from) return letters;
   std::string names;
   for (const auto& [name, lane] : owner.lanes())
     if (!lane->ephemeral()) names.append(names.empty() ? "" : ", ").append(name);

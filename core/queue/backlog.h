@@ -24,7 +24,7 @@ class Backlog {
                                                      std::string_view via, Now now);
   static Backlog of_provisional(Topic& topic, Position start);
   // Every stored message, finished or not.
-  static Backlog whole_log(Topic& topic) { return {topic, nullptr, topic.manifest().expired_through}; }
+  static Backlog whole_log(Topic& topic) { return {topic, nullptr, topic.manifest->expired_through}; }
 
   Topic& topic() const { return *topic_; }
   storage::MessageLog& log() const { return *topic_->log(); }

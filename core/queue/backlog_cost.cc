@@ -52,7 +52,8 @@ void measure_backlog(Topic& topic, TopicStats& stats, Now now) {
     needed_from = std::min(needed_from, needed);
   }
   if (disk != nullptr)
-    stats.delayed_retained_bytes = disk->sealed_bytes_between(unfinished_from, std::min(needed_from, topic.bootstrap_start(now)));
+    stats.delayed_retained_bytes =
+        disk->sealed_bytes_between(unfinished_from, std::min(needed_from, topic.collection.bootstrap_start(now)));
 }
 
 }  // namespace rq::queue

@@ -61,7 +61,7 @@ void ChannelLane::commit(const std::optional<storage::WalCommand>& command, cons
   if (wal_ == storage::Committer::kNoLog || (!command && pending_.empty())) return report(done, now.mono, now);
   RQ_SOMETIMES(!command, "channel: an answer without a command waits for those before it");
   RQ_SOMETIMES(checkpoint_pending_, "channel: commands wait for a checkpoint");
-  if (pending_.size() == group_) topic_.mark_dispatch(*this);  // what holds back earlier ones does so when it ends
+  if (pending_.size() == group_) topic_.dispatcher.mark(*this);  // what holds back earlier ones does so when it ends
   pending_.push_back({command, done, now.mono, command ? now_kept() : Kept{}});
   if (io::planted(shared_.host, "credit_before_barrier") && done.waiter == WaiterId::none)
     return report(std::exchange(pending_.back().done, {}), now.mono, now);
@@ -169,7 +169,7 @@ void ChannelLane::prepare_checkpoint(Now now) {
 
 void ChannelLane::on_held(void* self, storage::Script&) {
   ChannelLane& lane = *static_cast<ChannelLane*>(self);
-  lane.topic_.mark_dispatch(lane);
+  lane.topic_.dispatcher.mark(lane);
 }
 
 void ChannelLane::begin_checkpoint() {
@@ -184,7 +184,7 @@ void ChannelLane::begin_checkpoint() {
 
 void ChannelLane::on_encoded(void* self) {
   ChannelLane& lane = *static_cast<ChannelLane*>(self);
-  lane.topic_.mark_dispatch(lane);
+  lane.topic_.dispatcher.mark(lane);
 }
 
 void ChannelLane::on_checkpoint(void* self, storage::Script& script) {
@@ -200,7 +200,7 @@ void ChannelLane::on_checkpoint(void* self, storage::Script& script) {
   }
   lane.checkpoint_pending_ = false;
   lane.finished_ = std::move(lane.script_);
-  lane.topic_.mark_dispatch(lane);  // what waited behind the checkpoint goes on
+  lane.topic_.dispatcher.mark(lane);  // what waited behind the checkpoint goes on
 }
 
 // Nothing is appended beside a barrier, so one that ends covers the whole group.
@@ -213,7 +213,7 @@ void ChannelLane::on_durable(Now now) {
   group_commands_ = 0;
   for (; group_ > 0; --group_) answer_first(now);
   while (!pending_.empty() && !pending_.front().command) answer_first(now);
-  topic_.mark_dispatch(*this);
+  topic_.dispatcher.mark(*this);
 }
 
 void ChannelLane::answer_first(Now now) {
@@ -231,7 +231,7 @@ void ChannelLane::report(const Done& done, Instant since, Now now) {
   Consumer* consumer = shared_.consumers.find(done.consumer);
   if (consumer == nullptr) return;
   shared_.give_back_slot(*consumer, done.count);
-  if (!dispatch_marked) topic_.mark_dispatch(*this);
+  if (!dispatch_marked) topic_.dispatcher.mark(*this);
   if (done.silent) return;
   shared_.metrics.channel_ack_us.add_us(microseconds_since(since, now), done.count);
   (done.requeue ? shared_.metrics.requeued_messages : shared_.metrics.finished_messages) += done.count;

@@ -237,12 +237,12 @@ bool DeadLetters::publish(Now now) {
   }
   std::vector<Slice> bodies{std::move(move_.body)};
   const std::uint64_t encoded = storage::TopicLog::encoded_bytes(bodies);
-  Topic::Publish request;
+  Publish request;
   request.bodies = std::move(bodies);
   request.bytes = encoded;
   request.since = now.mono;
   request.dead_letter = true;
-  target->publish(std::move(request));
+  target->publisher.add(std::move(request));
   return true;
 }
 
@@ -267,7 +267,7 @@ bool DeadLetters::finish(Now now) {
   }
   from->channel().finish_position(move_.message.position, move_.message.id, command);  // or it was emptied meanwhile
   from->commit(command, {.dead_letter = true}, now);
-  from->topic().mark_dispatch(*from);
+  from->topic().dispatcher.mark(*from);
   return true;
 }
 
@@ -300,7 +300,7 @@ void DeadLetters::free_slot(const Wanted& wanted) {
   if (consumer == nullptr) return;
   shared_.give_back_slot(*consumer);
   shared_.events.timed_out.push_back({wanted.consumer, wanted.message.id});
-  consumer->topic->mark_dispatch(*consumer->lane);
+  consumer->topic->dispatcher.mark(*consumer->lane);
 }
 
 void DeadLetters::give_up() {
@@ -309,7 +309,7 @@ void DeadLetters::give_up() {
   ChannelLane* from = source();
   if (from != nullptr && from->channel().release(move_.message.id, move_.token)) {
     from->note_changed();
-    from->topic().mark_dispatch(*from);
+    from->topic().dispatcher.mark(*from);
   }
   free_slot(move_);
 }

@@ -60,7 +60,7 @@ void DeadLetters::refuse(Code code, Now now) {
   // The slot of a move is the move's to free, also when the message was emptied meanwhile.
   from->channel().postpone(move_.message.id, move_.token, backoff.until, now);
   from->note_changed();
-  from->topic().mark_dispatch(*from);
+  from->topic().dispatcher.mark(*from);
   ++shared_.metrics.dead_letter_refusals;
   give_up();
   if (!backoff.target_refused) return;

@@ -70,14 +70,14 @@ void Engine::keep_for_known_channels(bool on) {
   if (impl_->shared.keep_for_channels == on) return;
   impl_->shared.keep_for_channels = on;
   if (on) return;
-  for (const auto& [name, topic] : impl_->topics) topic->open();
+  for (const auto& [name, topic] : impl_->topics) topic->memory.want_open();
 }
 bool Engine::opening(std::string_view topic) const {
   const Topic* found = impl_->live(topic);
-  return found != nullptr && found->opening();
+  return found != nullptr && found->memory.opening();
 }
 void Engine::open(std::string_view topic) {
-  if (Topic* found = impl_->live(topic)) found->open();
+  if (Topic* found = impl_->live(topic)) found->memory.want_open();
 }
 bool Engine::has_channel(std::string_view topic, std::string_view channel) const {
   Topic* found = impl_->live(topic);
@@ -90,7 +90,7 @@ bool Engine::is_changing(std::string_view topic, std::string_view channel) const
   Topic* found = impl_->find(topic);
   if (found == nullptr) return false;
   const ChannelLane* lane = found->lane(channel);
-  return found->phase() != Topic::Phase::live || (lane != nullptr && lane->removing);
+  return !found->live() || (lane != nullptr && lane->removing);
 }
 
 Outcome Engine::publish(std::string_view topic, std::vector<Slice> bodies, std::int64_t defer_ms, WaiterId waiter, Now now) {
@@ -111,7 +111,7 @@ Outcome Engine::publish(std::string_view topic, std::vector<Slice> bodies, std::
   Topic* found = impl.find(topic);
   if (found == nullptr && impl.topics.size() >= impl.options.max_topics)
     return {Code::topic_limit, "the Broker has queue.max_topics Topics"};
-  if (found != nullptr && found->phase() != Topic::Phase::live && found->phase() != Topic::Phase::creating)
+  if (found != nullptr && !found->live() && found->phase() != Topic::Phase::creating)
     return {Code::topic_retiring, "the Topic is being deleted"};
   if (!impl.take_committer(found, now)) return {Code::worker_limit, "all publish workers are busy"};
   if (found == nullptr) {
@@ -119,7 +119,7 @@ Outcome Engine::publish(std::string_view topic, std::vector<Slice> bodies, std::
     const bool slot = impl.take_committer(found, now);
     RQ_CHECK(slot);
   }
-  found->publish({waiter, std::move(bodies), defer_ms, encoded, now.mono});
+  found->publisher.add({waiter, std::move(bodies), defer_ms, encoded, now.mono});
   return {};
 }
 
@@ -176,7 +176,7 @@ Topic* Engine::Impl::target_topic(std::string_view name, Code& why) {
     return nullptr;
   }
   if (Topic* found = find(name)) {
-    if (found->phase() == Topic::Phase::live || found->phase() == Topic::Phase::creating) return found;
+    if (found->live() || found->phase() == Topic::Phase::creating) return found;
     why = Code::topic_retiring;
     return nullptr;
   }
@@ -187,7 +187,7 @@ Topic* Engine::Impl::target_topic(std::string_view name, Code& why) {
   return &create(std::string(name));
 }
 
-void Engine::Impl::refuse(const Topic::Operation& operation, Code code, std::string detail) {
+void Engine::Impl::refuse(const Operation& operation, Code code, std::string detail) {
   if (operation.subscribe) {
     shared.events.subscribed.push_back({operation.waiter, {code, std::move(detail)}, ConsumerId::none});
   } else if (operation.waiter != WaiterId::none) {
@@ -195,7 +195,7 @@ void Engine::Impl::refuse(const Topic::Operation& operation, Code code, std::str
   }
 }
 
-void Engine::Impl::operate(std::string_view topic, Topic::Operation operation, bool create_missing, Now now) {
+void Engine::Impl::operate(std::string_view topic, Operation operation, bool create_missing, Now now) {
   if (shared.fault) return refuse(operation, Code::storage, shared.fault->message());
   if (state != EngineState::open) return refuse(operation, Code::exiting, "exiting");
   if (operation.waiter != kManagedWaiter) {
@@ -210,23 +210,23 @@ void Engine::Impl::operate(std::string_view topic, Topic::Operation operation, b
     if (topics.size() >= options.max_topics)
       return refuse(operation, Code::topic_limit, "the Broker has queue.max_topics Topics");
     found = &create(std::string(topic));
-    operation.created = true;
+    operation.changed = true;
   } else if (found->phase() == Topic::Phase::deleting && !create_missing && !removal) {
     return refuse(operation, Code::topic_not_found);
   }
-  found->operate(std::move(operation));
+  found->operations.add(std::move(operation));
 }
 
 void Engine::subscribe(std::string_view topic, std::string_view channel, const SubscribeOptions& options, WaiterId waiter,
                        Now now) {
-  Topic::Operation operation{Admin::create_channel, true, std::string(channel), waiter, options};
+  Operation operation{Admin::create_channel, true, std::string(channel), waiter, options};
   if (!nsq::valid_name(topic)) return impl_->refuse(operation, Code::bad_topic_name);
   if (!nsq::valid_name(channel)) return impl_->refuse(operation, Code::bad_channel_name);
   impl_->operate(topic, std::move(operation), !options.live_feed, now);
 }
 
 void Engine::admin(Admin action, std::string_view topic, std::string_view channel, WaiterId waiter, Now now) {
-  Topic::Operation operation{action, false, std::string(channel), waiter, {}};
+  Operation operation{action, false, std::string(channel), waiter, {}};
   if (!nsq::valid_name(topic)) return impl_->refuse(operation, Code::bad_topic_name);
   const bool on_channel = action >= Admin::create_channel;
   if (on_channel && !nsq::valid_name(channel)) return impl_->refuse(operation, Code::bad_channel_name);
@@ -234,7 +234,7 @@ void Engine::admin(Admin action, std::string_view topic, std::string_view channe
 }
 
 void Engine::hand_over(std::string_view topic, std::string_view channel, WaiterId waiter, Now now) {
-  Topic::Operation operation{Admin::delete_channel, false, std::string(channel), waiter, {}};
+  Operation operation{Admin::delete_channel, false, std::string(channel), waiter, {}};
   operation.handed_over = !io::planted(impl_->shared.host, "shun_handed_over_channels");
   if (!nsq::valid_name(topic)) return impl_->refuse(operation, Code::bad_topic_name);
   if (!nsq::valid_name(channel)) return impl_->refuse(operation, Code::bad_channel_name);
@@ -242,13 +242,7 @@ void Engine::hand_over(std::string_view topic, std::string_view channel, WaiterI
 }
 
 void Engine::configure(std::string_view topic, const DeliveryPolicy& policy, bool create_missing, WaiterId waiter, Now now) {
-  Topic::Operation operation{.action = Admin::configure_topic,
-                             .subscribe = false,
-                             .channel = {},
-                             .waiter = waiter,
-                             .options = {},
-                             .policy = policy,
-                             .create_missing = create_missing};
+  Operation operation{.action = Admin::configure_topic, .waiter = waiter, .policy = policy, .create_missing = create_missing};
   if (!nsq::valid_name(topic)) return impl_->refuse(operation, Code::bad_topic_name);
   if (!policy.valid()) return impl_->refuse(operation, Code::invalid_policy, "TTL_DISCARD needs 1 to 9223372036 seconds");
   impl_->operate(topic, std::move(operation), create_missing, now);
@@ -262,13 +256,13 @@ std::optional<DeliveryPolicy> Engine::policy_of(std::string_view topic) const {
 
 std::uint64_t Engine::reliable_epoch_of(std::string_view topic) const {
   const Topic* found = impl_->live(topic);
-  return found == nullptr ? 0 : found->reliable_epoch();
+  return found == nullptr ? 0 : found->expiry.reliable_epoch();
 }
 
 void Engine::unsubscribe(ConsumerId id, Now) {
   Consumer* consumer = impl_->shared.consumers.find(id);
   if (consumer == nullptr) return;  // the Channel went first
-  consumer->topic->detach(*consumer);
+  consumer->topic->dispatcher.detach(*consumer);
   impl_->shared.consumers.remove(id);
 }
 
@@ -276,14 +270,14 @@ void Engine::set_ready(ConsumerId id, std::uint32_t rdy) {
   Consumer* consumer = impl_->shared.consumers.find(id);
   if (consumer == nullptr || consumer->rdy == rdy) return;
   consumer->rdy = rdy;
-  consumer->topic->mark_dispatch(*consumer->lane);
+  consumer->topic->dispatcher.mark(*consumer->lane);
 }
 
 void Engine::set_writable(ConsumerId id, bool writable) {
   Consumer* consumer = impl_->shared.consumers.find(id);
   if (consumer == nullptr || consumer->writable == writable) return;
   consumer->writable = writable;
-  if (writable) consumer->topic->mark_dispatch(*consumer->lane);
+  if (writable) consumer->topic->dispatcher.mark(*consumer->lane);
 }
 
 namespace {
@@ -302,9 +296,9 @@ Code code_of(Held held) {
 
 // At its deadline a message is no longer in flight, also before the discard that takes it away.
 bool Engine::Impl::held_too_long(const Consumer& consumer, MessageId message, Now now) {
-  if (!consumer.topic->expiring()) return false;
+  if (!consumer.topic->policy().ttl_discard) return false;
   const std::optional<std::int64_t> timestamp_ns = consumer.lane->channel().timestamp_in_flight(message);
-  return timestamp_ns && consumer.topic->expired(*timestamp_ns, now);
+  return timestamp_ns && consumer.topic->expiry.expired(*timestamp_ns, now);
 }
 
 Code Engine::finish(ConsumerId id, MessageId message, Now now) { return finish(id, std::span(&message, 1), now).code; }
@@ -341,7 +335,7 @@ Code Engine::requeue(ConsumerId id, MessageId message, std::int64_t delay_ms, No
   const Held held = consumer->lane->channel().requeue(id, message, delay, now, command);
   if (held != Held::ok) return code_of(held);
   consumer->lane->commit(command, {.consumer = id, .id = message, .requeue = true}, now);
-  consumer->topic->mark_dispatch(*consumer->lane);
+  consumer->topic->dispatcher.mark(*consumer->lane);
   return Code::ok;
 }
 
@@ -354,11 +348,11 @@ Code Engine::touch(ConsumerId id, MessageId message, Now now) {
   const Held held = consumer->lane->channel().touch(id, message, now, consumer->lease_ns(),
                                                     impl_->options.max_message_timeout_ms * kMillisecond);
   if (held != Held::ok) return code_of(held);
-  if (consumer->topic->expiring()) {
+  if (consumer->topic->policy().ttl_discard) {
     if (const auto timestamp_ns = consumer->lane->channel().timestamp_in_flight(message))
-      consumer->lane->channel().cap_lease(message, consumer->topic->lease_limit(*timestamp_ns, now));
+      consumer->lane->channel().cap_lease(message, consumer->topic->expiry.lease_limit(*timestamp_ns, now));
   }
-  consumer->topic->mark_dispatch(*consumer->lane);
+  consumer->topic->dispatcher.mark(*consumer->lane);
   return Code::ok;
 }
 
@@ -366,7 +360,7 @@ void Engine::written(ConsumerId id, std::uint64_t body_bytes) {
   Consumer* consumer = impl_->shared.consumers.find(id);
   if (consumer == nullptr) return;
   impl_->shared.give_back_bytes(*consumer, 2 * body_bytes);
-  if (std::exchange(consumer->full, false)) consumer->topic->mark_dispatch(*consumer->lane);
+  if (std::exchange(consumer->full, false)) consumer->topic->dispatcher.mark(*consumer->lane);
 }
 
 std::uint64_t Engine::keep_charge(ConsumerId id) {
@@ -386,7 +380,7 @@ void Engine::cancel(ConsumerId id, MessageId message, Token token) {
   Consumer* consumer = impl_->shared.consumers.find(id);
   if (consumer == nullptr || !consumer->lane->channel().cancel(message, token)) return;
   impl_->shared.give_back_slot(*consumer);
-  consumer->topic->mark_dispatch(*consumer->lane);
+  consumer->topic->dispatcher.mark(*consumer->lane);
 }
 
 std::uint32_t Engine::ready_of(ConsumerId id) const {
@@ -429,7 +423,7 @@ void Engine::check_invariants() const {
   std::uint64_t slots = 0, bytes = impl_->shared.kept_bytes;
   for (const auto& [name, topic] : impl_->topics) {
     topic->check_invariants();
-    bytes += topic->fetch_bytes();
+    bytes += topic->dispatcher.fetch_bytes();
     for (const auto& [channel, lane] : topic->lanes())
       for (ConsumerId id : lane->consumers) {
         slots += impl_->shared.consumers.find(id)->outstanding;

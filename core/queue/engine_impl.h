@@ -102,14 +102,14 @@ struct Engine::Impl final : TopicBook {
   }
   Topic* live(std::string_view name) {
     Topic* topic = find(name);
-    return topic != nullptr && topic->phase() == Topic::Phase::live ? topic : nullptr;
+    return topic != nullptr && topic->live() ? topic : nullptr;
   }
   Topic& create(std::string name);
   Topic* source_topic(std::string_view name) override { return live(name); }
   Topic* target_topic(std::string_view name, Code& why) override;
   // Hands an operation to the Topic, creating it when `create_missing`. Answers errors itself.
-  void operate(std::string_view topic, Topic::Operation operation, bool create_missing, Now now);
-  void refuse(const Topic::Operation& operation, Code code, std::string detail = {});
+  void operate(std::string_view topic, Operation operation, bool create_missing, Now now);
+  void refuse(const Operation& operation, Code code, std::string detail = {});
   // Why a call is refused whatever its Topic holds; ok if it is not.
   Outcome check_call(std::string_view topic, std::optional<MessageId> tail, std::optional<std::uint64_t> tail_start = {}) const;
   bool take_committer(Topic* topic, Now now);

@@ -26,7 +26,7 @@ Outcome Engine::Impl::check_call(std::string_view topic, std::optional<MessageId
 
 void Engine::empty(std::string_view topic, std::string_view channel, MessageId tail, WaiterId waiter, Now now,
                    std::optional<std::uint64_t> tail_start) {
-  Topic::Operation operation;
+  Operation operation;
   operation.action = channel.empty() ? Admin::empty_topic : Admin::empty_channel;
   operation.channel = channel;
   operation.waiter = waiter;

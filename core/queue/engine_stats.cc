@@ -38,7 +38,7 @@ bool Engine::Impl::advance_job(StatsQueue& queue, Now now) {
   for (; at != topics.end(); ++at, resumed = false) {
     Topic& topic = *at->second;
     if (!job.topic.empty() && at->first != job.topic) break;
-    if (topic.phase() != Topic::Phase::live) continue;
+    if (!topic.live()) continue;
     if (!resumed) {
       job.begun = true;
       job.current = at->first;
@@ -79,12 +79,12 @@ TopicStats Engine::Impl::topic_stats(Topic& topic, const StatsJob& job, Now now)
   stats.paused = topic.paused();
   stats.policy_pending = topic.inheritance.policy_pending;
   stats.pause_pending = topic.inheritance.pause_pending;
-  stats.ttl_discard = topic.manifest().ttl_discard;
-  stats.message_ttl_seconds = topic.manifest().message_ttl_seconds;
-  stats.ttl_discarded_messages = topic.manifest().ttl_discarded_messages;
+  stats.ttl_discard = topic.manifest->ttl_discard;
+  stats.message_ttl_seconds = topic.manifest->message_ttl_seconds;
+  stats.ttl_discarded_messages = topic.manifest->ttl_discarded_messages;
   stats.published_count = log.durable_position();
-  stats.published_bytes = topic.published_bytes();
-  stats.message_count = log.stored_after(topic.manifest().expired_through);
+  stats.published_bytes = topic.publisher.published_bytes();
+  stats.message_count = log.stored_after(topic.manifest->expired_through);
   stats.unrouted_depth = topic.unrouted_depth();
   stats.segment_count = log.segment_count();
   stats.segment_bytes = log.segment_bytes();

@@ -42,19 +42,19 @@ void Engine::expire(Now now) {
   const std::int64_t moved = offset - impl.wall_offset;
   if (moved > kWallStepNs || moved < -kWallStepNs) {
     RQ_SOMETIMES(impl.wall_offset != 0, "engine: the wall clock jumped");
-    for (const auto& [name, topic] : impl.topics) topic->mark_all_lanes();
+    for (const auto& [name, topic] : impl.topics) topic->dispatcher.mark_all();
     impl.wall_offset = offset;
   }
   impl.last_wall_look = now.mono;
   while (!impl.shared.deadlines.empty() && impl.shared.deadlines.begin()->first <= now.mono.ns) {
     ChannelLane& lane = *impl.shared.lanes.at(impl.shared.deadlines.begin()->second);
     lane.unschedule();
-    lane.topic().expire(lane, now);
+    lane.topic().dispatcher.expire(lane, now);
   }
   if (now.mono >= impl.discard_at) impl.discard(now);
   if (now.mono >= impl.collect_at) impl.collect(now);
   while (!impl.shared.syncs.empty() && impl.shared.syncs.begin()->first <= now.mono.ns)
-    impl.by_owner.at(impl.shared.syncs.begin()->second)->on_sync_deadline(now);
+    impl.by_owner.at(impl.shared.syncs.begin()->second)->publisher.on_sync_deadline(now);
 }
 
 void Engine::advance(Now now) {
@@ -74,7 +74,7 @@ void Engine::advance(Now now) {
     std::vector<Topic*> waiting;
     waiting.swap(impl.shared.waiting_for_ids);
     for (Topic* topic : waiting) {
-      topic->waits_for_ids = false;
+      topic->publisher.waits_for_ids = false;
       topic->mark();
     }
   }
@@ -107,7 +107,7 @@ void Engine::evict_oldest(Now now) {
     timestamp_ns = topic->disk()->oldest_timestamp_after(0);
     oldest = topic.get();
   }
-  if (oldest != nullptr) oldest->evict();
+  if (oldest != nullptr) oldest->eviction.start();
 }
 
 void Engine::hold_reserve(Now now, std::uint64_t free_bytes, bool room) {
@@ -122,7 +122,7 @@ void Engine::Impl::collect(Now now) {
   auto at = topics.upper_bound(collect_after);
   for (std::size_t i = 0; i < kCollectTopicsMax && at != topics.end(); ++i, ++at) {
     other_owners.release_unclaimed(*at->second, now);
-    at->second->collect(now);
+    at->second->collection.start(now);
     collect_after = at->first;
   }
   if (at == topics.end()) collect_after.clear();
@@ -134,9 +134,9 @@ void Engine::Impl::discard(Now now) {
   std::size_t begun = 0;
   for (auto at = shared.expiries.begin(); at != shared.expiries.end() && at->first <= now.wall.ns; ++at) {
     Topic& topic = *by_owner.at(at->second);
-    if (topic.discarding()) continue;
-    topic.retry_discard();
-    topic.want_discard();
+    if (topic.expiry.running()) continue;
+    topic.expiry.retry();
+    topic.expiry.want();
     if (++begun == kDiscardTopicsMax) break;
   }
   if (begun > 0) discard_at = now.mono + kDiscardEveryNs;
@@ -146,9 +146,9 @@ void Engine::Impl::discard(Now now) {
 void Engine::Impl::settle_opening(Now now) {
   if (!dead_letters.replayed() || shared.fault) return;
   std::erase_if(unsettled, [now](Topic* topic) {
-    if (topic->discarding()) return false;
-    if (topic->discard_due(now)) {
-      topic->want_discard();
+    if (topic->expiry.running()) return false;
+    if (topic->expiry.due(now)) {
+      topic->expiry.want();
       return false;
     }
     return true;
@@ -202,8 +202,7 @@ void Engine::Impl::take_advances(Now now) {
     const auto topic = by_owner.find(advance.owner);
     if (topic == by_owner.end() || topic->second->disk() == nullptr || topic->second->disk()->active_log() != advance.log)
       continue;
-    topic->second->on_advance(now);
-    answered += std::exchange(topic->second->answered, 0);
+    answered += topic->second->publisher.on_advance(now);
   }
   if (answered > 0) shared.committer.note_answered(answered, now);
 }
@@ -214,8 +213,8 @@ void Engine::Impl::run_topics(Now now) {
     list.swap(shared.dirty);
     for (Topic* topic : list) {
       topic->advance(now);
-      if (topic->more() && !topic->listed_as_held) {
-        topic->listed_as_held = true;
+      if (topic->publisher.more() && !topic->publisher.listed_as_held) {
+        topic->publisher.listed_as_held = true;
         held_back.push_back(topic);
       }
       if (topic->phase() == Topic::Phase::gone) remove_gone(*topic, now);
@@ -226,7 +225,7 @@ void Engine::Impl::run_topics(Now now) {
 void Engine::Impl::serve_waiting(Now now) {
   const auto serve = [&](LaneTurns& turns) {
     ChannelLane& lane = turns.serve_next();
-    lane.topic().mark_dispatch(lane);
+    lane.topic().dispatcher.mark(lane);
     run_topics(now);
     turns.served();
   };
@@ -243,7 +242,7 @@ void Engine::Impl::serve_waiting(Now now) {
 }
 
 void Engine::Impl::remove_gone(Topic& topic, Now now) {
-  std::deque<Topic::Operation> rest = topic.take_operations();
+  std::deque<Operation> rest = topic.operations.take_waiting();
   const std::string name = topic.name();
   const auto held = committer_use.find(topic.owner());
   if (held != committer_use.end()) {
@@ -254,7 +253,7 @@ void Engine::Impl::remove_gone(Topic& topic, Now now) {
   by_owner.erase(topic.owner());
   topics.erase(name);
   bool first = true;  // the deletion itself was answered and removed
-  for (Topic::Operation& operation : rest) {
+  for (Operation& operation : rest) {
     if (first && operation.action == Admin::delete_topic && operation.waiter == WaiterId::none) continue;
     first = false;
     const bool create_missing = operation.subscribe ? !operation.options.live_feed
@@ -309,8 +308,8 @@ void Engine::submit(Now now) {
   impl.shared.pages.end_turn(impl.shared.metadata.left_for_pages());
   impl.trim_bodies();
   std::erase_if(impl.held_back, [](Topic* topic) {
-    if (topic->can_go_on()) topic->mark();
-    return !(topic->listed_as_held = topic->more());
+    if (topic->publisher.can_go_on()) topic->mark();
+    return !(topic->publisher.listed_as_held = topic->publisher.more());
   });
 }
 

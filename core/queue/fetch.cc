@@ -118,9 +118,7 @@ void Fetch::on_read(storage::ReadPool::Read& read) {
   } else {
     fetch.take_bodies(part);
   }
-  if (fetch.running_ == 0)
-    shared.metrics.payload_read_us.add_us(
-        static_cast<std::uint64_t>(std::max<std::int64_t>(0, shared.host.clock.now() - fetch.since_)) / 1'000);
+  if (fetch.running_ == 0) shared.metrics.payload_read_us.add_us(microseconds_between(fetch.since_, shared.host.clock.now()));
   fetch.topic_.mark();
 }
 

@@ -101,7 +101,7 @@ void Management::begin_sync(const Queued& queued, Now now) {
 
 bool Management::exists(const ManagedRequest& request) const {
   const auto topic = topics_.find(request.topic);
-  if (topic == topics_.end() || topic->second->phase() != Topic::Phase::live) return false;
+  if (topic == topics_.end() || !topic->second->live()) return false;
   if (!request.on_channel) return true;
   const ChannelLane* lane = topic->second->lane(request.channel);
   if (lane == nullptr) return request.action != ManagedAction::create && topic->second->provisional.contains(request.channel);
@@ -202,7 +202,7 @@ void Management::on_written(void* self, storage::Script& script) {
   shared.access.set_ready(true);
   shared.events.admin.push_back({management.syncing_->waiter, {}});
   management.syncing_.reset();
-  for (const auto& [name, topic] : management.topics_) topic->mark_all_lanes();
+  for (const auto& [name, topic] : management.topics_) topic->dispatcher.mark_all();
 }
 
 void Management::digest(Hasher& hasher) const {

@@ -45,7 +45,7 @@ class Management {
   // What the Engine shall do for it.
   struct Wanted {
     std::string topic;
-    Topic::Operation operation;
+    Operation operation;
     bool create_missing = false;
   };
   std::vector<Wanted> wanted;

@@ -98,7 +98,7 @@ void Management::fence(Now now) {
 }
 
 void Management::want(Admin action, const std::string& channel_name, bool create_missing) {
-  Topic::Operation operation;
+  Operation operation;
   operation.action = action;
   operation.channel = channel_name;
   operation.waiter = kManagedWaiter;
@@ -224,7 +224,7 @@ void Management::finish(Outcome outcome) {
   const std::string& name = done.request.topic;
   if (!log_.pending_on(name)) shared_.access.unblock(name);
   const auto found = topics_.find(name);
-  if (found != topics_.end()) found->second->mark_all_lanes();
+  if (found != topics_.end()) found->second->dispatcher.mark_all();
   storage::ManagementResult result;
   if (outcome.ok()) result = log_.content().records.at(done.id).result.value_or(result);
   answer(done.waiter, std::move(outcome), result);

@@ -23,12 +23,12 @@ void OtherOwners::apply(const OwnersAnswer& answer, Now now) {
   const ListedTopic unlisted;
   auto at = answer.topics.begin();
   for (const auto& [name, topic] : topics_) {
-    if (topic->phase() != Topic::Phase::live || nsq::ephemeral_name(name)) continue;
+    if (!topic->live() || nsq::ephemeral_name(name)) continue;
     while (at != answer.topics.end() && at->name < name) ++at;
     const ListedTopic& listed = at != answer.topics.end() && at->name == name ? *at : unlisted;
     keep_channels(*topic, listed, answer, now);
     Inheritance& inheritance = topic->inheritance;
-    if (pause_ended && (inheritance.pause_pending || !inheritance.channels.empty())) topic->mark_all_lanes();
+    if (pause_ended && (inheritance.pause_pending || !inheritance.channels.empty())) topic->dispatcher.mark_all();
     std::erase_if(inheritance.channels, [&owner = *topic](const auto& entry) {
       return owner.lane(entry.first) == nullptr && !(owner.provisional.contains(entry.first) && owner.held(entry.first));
     });
@@ -47,7 +47,7 @@ void OtherOwners::apply(const OwnersAnswer& answer, Now now) {
 void OtherOwners::release_unclaimed(Topic& topic, Now now) const {
   std::optional<MessageId>& tail = topic.provisional.kept_for_unknown;
   if (!tail || shared_.window.awaits_answer(now)) return;
-  topic.operate({.action = Admin::empty_topic, .channel = {}, .tail = IdSearch(*tail)});
+  topic.operations.add({.action = Admin::empty_topic, .tail = IdSearch(*tail)});
   tail.reset();
 }
 
@@ -67,14 +67,11 @@ void OtherOwners::keep_channels(Topic& topic, const ListedTopic& listed, const O
   ProvisionalChannels::Review review = provisional.review(listed.channels, complete, answer.dated, now.mono);
   for (const std::string& name : review.removed)
     shared_.host.log.log(io::Level::info, "provisional_channel_removed", "topic=" + topic.name() + " channel=" + name);
-  if (!review.removed.empty() && io::planted(shared_.host, "provisional_takes_the_backlog")) {
-    Topic::Operation operation;
-    operation.action = Admin::empty_topic;
-    topic.operate(std::move(operation));
-  }
+  if (!review.removed.empty() && io::planted(shared_.host, "provisional_takes_the_backlog"))
+    topic.operations.add({.action = Admin::empty_topic});
   if (io::planted(shared_.host, "create_listed_channels")) review.proven = listed.channels;
   for (const std::string& name : review.proven)
-    if (shared_.access.check(topic.name(), name, now.wall) == Code::ok) topic.make_ordinary(name);
+    if (shared_.access.check(topic.name(), name, now.wall) == Code::ok) topic.operations.make_ordinary(name);
 }
 
 void OtherOwners::inherit_policy(Topic& topic, const std::optional<DeliveryPolicy>& policy, Instant dated, Now now) {
@@ -84,10 +81,7 @@ void OtherOwners::inherit_policy(Topic& topic, const std::optional<DeliveryPolic
     shared_.host.log.log(
         io::Level::info, "policy_inherited",
         "topic=" + topic.name() + " delivery_mode=TTL_DISCARD message_ttl_seconds=" + std::to_string(policy->ttl_seconds));
-    Topic::Operation operation;
-    operation.action = Admin::configure_topic;
-    operation.policy = *policy;
-    topic.operate(std::move(operation));
+    topic.operations.add({.action = Admin::configure_topic, .policy = *policy});
   }
   topic.inheritance.policy_pending = false;
   shared_.meta->bump_revision();
@@ -97,7 +91,7 @@ void OtherOwners::inherit_pause(Topic& topic, Instant dated, Now now) {
   const bool paused = topic.held({});
   if (!topic.inheritance.pause.stable(paused, dated, now.mono) || shared_.access.check(topic.name(), now.wall) != Code::ok)
     return;
-  if (paused) return topic.operate({.action = Admin::pause_topic, .channel = {}, .inherited = true});
+  if (paused) return topic.operations.add({.action = Admin::pause_topic, .inherited = true});
   topic.inheritance.pause_pending = false;
   shared_.meta->bump_revision();
 }
@@ -116,7 +110,7 @@ void OtherOwners::inherit_channel_pauses(Topic& topic, Instant dated, Now now) {
       shared_.meta->bump_revision();
       continue;
     }
-    if (decides) topic.operate({.action = Admin::pause_channel, .channel = name, .inherited = true});
+    if (decides) topic.operations.add({.action = Admin::pause_channel, .channel = name, .inherited = true});
     ++at;
   }
 }
@@ -131,7 +125,7 @@ void OtherOwners::add_pauses(const Topic& topic, TopicStats& stats) const {
 
 void OtherOwners::add_stats(Topic& topic, std::string_view channel, TopicStats& stats) const {
   if (topic.provisional.entries().empty()) return;
-  if (topic.manifest().unrouted_from) {  // they hold that backlog, as the first ordinary Channel would
+  if (topic.manifest->unrouted_from) {  // they hold that backlog, as the first ordinary Channel would
     stats.unrouted_depth = 0;
     stats.oldest_unrouted_ms.reset();
   }

@@ -128,7 +128,7 @@ bool Peeks::select(const Backlog& backlog, Now now) {
     MessageMeta message;
     const Lookup lookup = log.find(job.position, message);
     if (lookup == Lookup::loading) return false;
-    if (lookup == Lookup::absent || backlog.topic().expired(message.timestamp_ns, now)) continue;
+    if (lookup == Lookup::absent || backlog.topic().expiry.expired(message.timestamp_ns, now)) continue;
     PeekedMessage row = describe_message(backlog, message, now);
     if (request.id.value_or(row.id) != row.id || request.state.value_or(row.state) != row.state) continue;
     job.bytes += std::min(message.body_bytes, request.body_bytes);

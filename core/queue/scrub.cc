@@ -49,8 +49,7 @@ void Scrub::begin_pass(Now now) {
 void Scrub::end_pass(Now now) {
   running_ = false;
   if (ended_) return;
-  const std::int64_t took_ns = std::max<std::int64_t>(0, now.mono - began_);
-  shared_.metrics.scrub_us.add_us(static_cast<std::uint64_t>(took_ns) / 1'000);
+  shared_.metrics.scrub_us.add_us(microseconds_between(began_, now.mono));
   shared_.host.log.log(io::Level::info, "scrub_done", "records=" + std::to_string(records_));
   answer(serving_, {});
   const auto interval = static_cast<std::int64_t>(std::min(shared_.options.scrub_interval_seconds, kIntervalSecondsMax));
@@ -63,7 +62,7 @@ bool Scrub::next_segment(const Topics& topics) {
   if (at == topics.end() || at->second->owner() != owner_ || at->second->disk() == nullptr ||
       at->second->disk()->leased() == nullptr) {
     for (at = topics.upper_bound(topic_); at != topics.end(); ++at)
-      if (at->second->phase() == Topic::Phase::live && at->second->disk() != nullptr && at->second->disk()->lease_sealed()) break;
+      if (at->second->live() && at->second->disk() != nullptr && at->second->disk()->lease_sealed()) break;
     if (at == topics.end()) return false;
     topic_ = at->first;
     owner_ = at->second->owner();
@@ -77,7 +76,7 @@ bool Scrub::next_segment(const Topics& topics) {
 
 void Scrub::end_segment(Topic& topic, Now now) {
   checking_ = false;
-  if (ended_ || topic.phase() != Topic::Phase::live) {
+  if (ended_ || !topic.live()) {
     RQ_SOMETIMES(!ended_, "scrub: a Topic is deleted while its segments are read");
     topic.disk()->release_leases();
     topic.mark();
@@ -96,7 +95,7 @@ void Scrub::end_segment(Topic& topic, Now now) {
   }
   records_ += check_.records();
   topic.disk()->release_leased();
-  if (topic.exclusive()) topic.mark();  // an eviction may wait for it
+  if (topic.removes_prefix()) topic.mark();  // an eviction may wait for it
 }
 
 void Scrub::advance(Now now, const Topics& topics) {
@@ -109,7 +108,7 @@ void Scrub::advance(Now now, const Topics& topics) {
       const auto at = topics.find(topic_);
       const bool holds = at != topics.end() && at->second->owner() == owner_ && at->second->disk() != nullptr &&
                          at->second->disk()->leased() != nullptr;
-      if (holds && (ended_ || at->second->phase() != Topic::Phase::live)) {
+      if (holds && (ended_ || !at->second->live())) {
         end_segment(*at->second, now);
         continue;
       }
@@ -120,7 +119,7 @@ void Scrub::advance(Now now, const Topics& topics) {
       }
     }
     Topic& topic = *topics.at(topic_);  // its deletion waits for the lease
-    if (ended_ || topic.phase() != Topic::Phase::live) {
+    if (ended_ || !topic.live()) {
       check_.give_up();
     } else if (now.mono < ready_at_) {
       return;

@@ -39,6 +39,10 @@ inline constexpr WaiterId kManagedWaiter{UINT64_MAX};
 // The answer goes to the transfer under way (transfers.h).
 inline constexpr WaiterId kTransferWaiter{UINT64_MAX - 1};
 
+inline std::uint64_t microseconds_between(Instant from, Instant to) {
+  return from < to ? static_cast<std::uint64_t>(to - from) / 1'000 : 0;
+}
+
 // A subscribed connection, as the queue sees it.
 struct Consumer {
   ConsumerId id = ConsumerId::none;

@@ -117,7 +117,7 @@ bool Transfers::select(Now now) {
 // A Channel needs its files before a message can be finished in it, or be meant for it alone.
 bool Transfers::make_ordinary(Topic& topic, const std::string& channel) {
   ++job_->awaited;
-  topic.operate({.action = Admin::create_channel, .channel = channel, .waiter = kTransferWaiter, .if_provisional = true});
+  topic.operations.add({.action = Admin::create_channel, .channel = channel, .waiter = kTransferWaiter, .if_provisional = true});
   return true;
 }
 
@@ -141,7 +141,7 @@ bool Transfers::fill_batch(const Backlog& from) {
 
 bool Transfers::purge(const Backlog& from) {
   Job& job = *job_;
-  Topic::Operation operation;
+  Operation operation;
   operation.action = from.lane() != nullptr ? Admin::empty_channel : Admin::empty_topic;
   if (from.lane() != nullptr) operation.channel = job.request.via;
   operation.waiter = kTransferWaiter;
@@ -150,7 +150,7 @@ bool Transfers::purge(const Backlog& from) {
   job.removing = from.count_through(job.last);
   job.step = Step::removing;
   ++job.awaited;
-  from.topic().operate(std::move(operation));
+  from.topic().operations.add(std::move(operation));
   return true;
 }
 
@@ -158,7 +158,7 @@ bool Transfers::purge(const Backlog& from) {
 
 bool Transfers::copy(Now now) {
   Job& job = *job_;
-  Topic::Publish publish;
+  Publish publish;
   publish.bodies = reader_.take_bodies();
   if (Outcome refused = refusal(now); !refused.ok()) return end(std::move(refused));
   publish.waiter = kTransferWaiter;
@@ -171,7 +171,7 @@ bool Transfers::copy(Now now) {
   job.copies.reset();
   job.step = Step::copying;
   ++job.awaited;
-  target->publish(std::move(publish));
+  target->publisher.add(std::move(publish));
   if (!io::planted(shared_.host, "remove_letters_before_their_copy")) return true;
   if (const tl::expected<Backlog, Outcome> from = source(now)) remove_from(*from, now);
   return true;
@@ -228,14 +228,14 @@ bool Transfers::sync(Now now) {
 
 void Transfers::remove_from(const Backlog& from, Now now) {
   if (from.lane() != nullptr) return finish_in(*from.lane(), reader_.messages(), now);
-  Topic::Operation operation;
+  Operation operation;
   operation.action = Admin::empty_topic;
   operation.waiter = kTransferWaiter;
   operation.takes_letters = true;
   if (!io::planted(shared_.host, "redrive_empties_newer_letters"))
     operation.tail.emplace(reader_.messages().back().id, reader_.messages().back().position);
   ++job_->awaited;
-  from.topic().operate(std::move(operation));
+  from.topic().operations.add(std::move(operation));
 }
 
 // A consumer that holds one of the messages loses it, as when its Channel is emptied.
@@ -261,7 +261,7 @@ void Transfers::finish_in(ChannelLane& lane, std::span<const MessageMeta> messag
   }
   ++job_->awaited;
   lane.commit(run, {.count = count, .waiter = kTransferWaiter}, now);
-  lane.topic().mark_dispatch(lane);
+  lane.topic().dispatcher.mark(lane);
 }
 
 void Transfers::fail_all(const Outcome& outcome) {

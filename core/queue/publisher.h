@@ -1,0 +1,98 @@
+// The publishes of one Topic, from their arrival to their answer: group commit, the ack modes, and the rotation of segments.
+//
+//  I1 Publishes are appended only while the Topic is live and no rotation runs.
+//  I2 At most one group is appended that no started barrier covers yet. A group has at most 64 requests and 8 MiB, and a larger
+//     request is alone.
+#pragma once
+
+#include <deque>
+#include <vector>
+
+#include "core/queue/shared.h"
+
+namespace rq::queue {
+
+struct Publish {
+  WaiterId waiter = WaiterId::none;
+  std::vector<Slice> bodies;
+  std::int64_t delay_ms = 0;
+  std::uint64_t bytes = 0;  // encoded
+  Instant since{};
+  bool dead_letter = false;  // of a move: durable in every ack mode, DeadLetters hears about it
+};
+
+class Publisher {
+ public:
+  static constexpr std::uint32_t kGroupRequestsMax = 64;
+  static constexpr std::uint64_t kGroupBytesMax = 8ull << 20;
+
+  Publisher(Shared& shared, Topic& topic) : shared_(shared), topic_(topic) {}
+  ~Publisher();
+
+  void add(Publish request);
+  void pump(Now now);
+  // The log's durable or written offset has moved. Returns how many publishers were answered for whom a barrier may be held.
+  std::uint32_t on_advance(Now now);
+  void on_sync_deadline(Now now);  // of Shared::syncs
+  void on_new_channel() { readers_look_ = {}; }
+  void refuse_queued(const Outcome& outcome);
+  void fail_all(const Outcome& outcome);
+
+  std::size_t queued() const { return queue_.size(); }
+  bool owes_answers() const { return !unanswered_.empty(); }  // to publishes that are appended
+  bool more() const { return more_; }                         // publishes are held back
+  bool can_go_on() const;                                     // ... and could go on in the next turn without any event
+  std::uint64_t published_bytes() const { return published_bytes_; }
+  bool listed_as_held = false;  // the Topic is in the Engine's list of those that hold publishes back
+  bool waits_for_ids = false;   // it is in Shared::waiting_for_ids
+
+  // --- rotation
+  bool all_durable() const;  // a rotation needs that
+  bool rotation_due() const { return rotation_due_; }
+  void rotate();
+  void on_rotated();
+  void note_tail();  // tells the metadata budget how long the active segment is
+
+ private:
+  struct Unanswered {
+    std::uint64_t end_offset;
+    WaiterId waiter;
+    std::uint32_t messages;
+    std::uint64_t bytes;
+    Instant since;
+  };
+  struct ReadersLook {
+    std::uint64_t bytes_left = 0;  // until the next one, as `again`
+    Instant again{};
+  };
+  bool publish_one(Publish& request, Now now);
+  void publish_in_memory(const Publish& request, MessageId first_id, Now now);
+  void refuse(const Publish& request, const Outcome& outcome);
+  bool has_place(const Publish& request);
+  bool take_ids(const Publish& request, MessageId& first_id);
+  storage::TopicLog::Appended append(const Publish& request, MessageId first_id, Now now);
+  void look_for_readers(const Publish& request, Now now);
+  void drop_newest(Position first, std::uint64_t count);
+  void account(Publish& request, const storage::TopicLog::Appended& appended, Now now);
+  Instant sync_deadline() const;  // in the relaxed modes, when the background sync is due
+  void sync_if_due(Now now);
+  void schedule_sync();
+  void rotate_when_idle();
+
+  Shared& shared_;
+  Topic& topic_;
+  std::deque<Publish> queue_;          // a connection is read no further when it owes 64 answers, within the node's budget
+  std::deque<Unanswered> unanswered_;  // appended, not durable
+  ReadersLook readers_look_;
+  std::uint32_t group_requests_ = 0;
+  std::uint64_t group_bytes_ = 0;
+  std::uint64_t published_bytes_ = 0;
+  std::uint64_t dead_letter_end_ = 0;  // the durable offset at which the copy of a move is safe; 0 without one
+  std::int64_t sync_at_ = 0;           // in Shared::syncs, while scheduled: not later than sync_deadline()
+  bool sync_scheduled_ = false;
+  bool rotation_due_ = false;  // it waits for the script that runs
+  bool out_of_ids_ = false;    // the first request waits for an id block
+  bool more_ = false;
+};
+
+}  // namespace rq::queue

@@ -1,0 +1,47 @@
+// Which positions of a Topic belong to whom.
+#include <algorithm>
+
+#include "core/queue/topic.h"
+
+namespace rq::queue {
+
+Position Topic::finished_through() const {
+  Position finished = lanes_.empty() ? 0 : log_->written();
+  for (const auto& [name, lane] : lanes_) finished = std::min(finished, lane->channel().ack_floor());
+  return finished;
+}
+
+Position Topic::passed_through() const {
+  Position passed = lanes_.empty() ? 0 : log_->written();
+  for (const auto& [name, lane] : lanes_) passed = std::min(passed, lane->channel().passed_through());
+  return passed;
+}
+
+Position Topic::routed_through() const {
+  if (manifest->unrouted_from) return *manifest->unrouted_from - 1;
+  // A Channel that was emptied or created during the pause starts behind what the Topic held, and will never get that.
+  return paused() ? std::max({paused_at_, manifest->expired_through, finished_through()}) : log_->deliverable();
+}
+
+std::uint64_t Topic::unrouted_depth() const {
+  if (!log_) return 0;
+  if (memory.in_use() && manifest->unrouted_from) return log_->stored_messages();
+  const Position deliverable = log_->deliverable(), after = routed_through();
+  if (after >= deliverable) return 0;
+  return deliverable - after - log_->absent_count(after + 1, deliverable);
+}
+
+Position Topic::channel_start(bool ephemeral, Now now) const {
+  const Position routed = manifest->unrouted_from.value_or(log_->next_position()) - 1;
+  if (memory.in_use()) return memory.opening() ? 0 : routed;
+  Position start = ephemeral ? log_->written() : routed;
+  if (!ephemeral && !manifest->unrouted_from && !io::planted(shared_.host, "late_channel_starts_empty"))
+    start = disk_->first_not_older(shared_.window.for_new_channel(now)) - 1;
+  return std::max(start, manifest->expired_through);
+}
+
+Position Topic::provisional_floor(Position start) const {
+  return std::max({start, manifest->expired_through, disk_->earliest_position() - 1});
+}
+
+}  // namespace rq::queue
