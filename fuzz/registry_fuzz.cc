@@ -38,7 +38,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (const auto owners = wire::read_owners(text); owners && owners->topics) {
     check_order(
         *owners->topics, [](const wire::RegistryTopic& topic) -> const auto& { return topic.name; });
-    for (const wire::RegistryTopic& topic : *owners->topics) RQ_CHECK(topic.ttl_seconds.value_or(0) <= wire::kTtlSecondsMax);
+    for (const wire::RegistryTopic& topic : *owners->topics) RQ_CHECK(!topic.policy || topic.policy->valid());
   }
   static_cast<void>(discovery::Identities("brokers.default.svc").objection(text));
   const auto registry = wire::read_registry(text);

@@ -171,12 +171,13 @@ tl::expected<PolicyRequest, http::Response> parse_policy(std::string_view query)
   Arguments arguments(query);
   PolicyRequest request;
   request.topic = arguments.topic();
-  const std::optional<bool> discards = arguments.choice<bool>("delivery_mode", {{"RELIABLE", false}, {"TTL_DISCARD", true}});
-  if (!discards) arguments.refuse("E_BAD_TOPIC_POLICY", "delivery_mode must be RELIABLE or TTL_DISCARD");
+  const std::optional<bool> discards =
+      arguments.choice<bool>("delivery_mode", {{DeliveryPolicy::kReliable, false}, {DeliveryPolicy::kTtlDiscard, true}});
+  if (!discards) arguments.refuse("E_BAD_TOPIC_POLICY", policy_message("delivery_mode must be {reliable} or {discard}"));
   request.policy = {discards.value_or(false), arguments.number("message_ttl_seconds", 0, UINT64_MAX, 0)};
   if (!request.policy.valid())
     arguments.refuse("E_BAD_TOPIC_POLICY",
-                     "message_ttl_seconds must be 1 to 9223372036 for TTL_DISCARD, and absent for RELIABLE");
+                     policy_message("message_ttl_seconds must be 1 to {max} for {discard}, and absent for {reliable}"));
   request.create = arguments.choice<bool>("create", {{"true", true}, {"false", false}}).value_or(false);
   arguments.take_only({"topic", "delivery_mode", "message_ttl_seconds", "create"});
   return arguments.result(std::move(request));

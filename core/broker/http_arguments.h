@@ -16,7 +16,7 @@ inline constexpr std::uint64_t kRedriveMessagesMax = 100'000;
 
 struct PolicyRequest {
   std::string topic;
-  queue::DeliveryPolicy policy;
+  DeliveryPolicy policy;
   bool create = false;
 };
 

@@ -79,8 +79,7 @@ void HttpApi::on_done(const queue::TransferDone& done) {
 void HttpApi::act_policy(Exchange& exchange) {
   auto request = parse_policy(exchange.routed->target.query);
   if (!request) return respond(exchange, std::move(request.error()));
-  exchange.operation = fmt::format("topic={} delivery_mode={} message_ttl_seconds={}", request->topic,
-                                   request->policy.ttl_discard ? "TTL_DISCARD" : "RELIABLE", request->policy.ttl_seconds);
+  exchange.operation = fmt::format("topic={} {}", request->topic, request->policy.log_fields());
   env_.engine.configure(request->topic, request->policy, request->create, wait(exchange), now_);
 }
 

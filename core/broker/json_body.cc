@@ -109,19 +109,12 @@ struct PolicyFields {
 
 // What is incomplete or does not fit together becomes a policy that is not valid(): the Engine refuses it behind the names.
 // False: no such mode.
-bool take_policy(const PolicyFields& fields, std::optional<queue::DeliveryPolicy>& out) {
+bool take_policy(const PolicyFields& fields, std::optional<DeliveryPolicy>& out) {
   const std::optional<std::string>& mode = fields.mode ? fields.mode : fields.mode_alias;
   const std::optional<std::uint64_t> ttl = fields.ttl ? fields.ttl : fields.ttl_alias;
-  if (mode && *mode != "RELIABLE" && *mode != "TTL_DISCARD") return false;
-  const bool discard = mode && *mode == "TTL_DISCARD";
-  if (discard) {
-    out = queue::DeliveryPolicy{true, ttl.value_or(0)};
-  } else if (ttl) {
-    out = queue::DeliveryPolicy{false, std::max<std::uint64_t>(*ttl, 1)};
-  } else if (mode) {
-    out = queue::DeliveryPolicy{};
-  }
-  return true;
+  if (!mode && !ttl) return true;
+  out = DeliveryPolicy::parse(mode ? *mode : DeliveryPolicy::kReliable, ttl);
+  return out.has_value();
 }
 
 class Deadlines final : public JsonTarget {
@@ -263,7 +256,8 @@ JsonBody<queue::ManagedRequest> parse_managed(bool on_channel, std::string_view 
   document.add("message_ttl_seconds", ttl, Need::optional);
   document.add("messageTtlSeconds", ttl_alias, Need::optional);
   out.refusal = read_body(content_type, body, document);
-  if (!out.refusal && !take_policy(policy, request.policy)) out.refusal = bad_body(422, "delivery_mode: RELIABLE or TTL_DISCARD");
+  if (!out.refusal && !take_policy(policy, request.policy))
+    out.refusal = bad_body(422, policy_message("delivery_mode: {reliable} or {discard}"));
   if (start) request.expected_start = parse_hex16(*start);
   if (!out.refusal && start && !request.expected_start)
     out.refusal = bad_body(422, "expected_start_id: 16 lowercase hexadecimal digits");

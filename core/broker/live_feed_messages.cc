@@ -13,7 +13,7 @@ void LiveFeed::on_policy_changed(Now now) {
   if (phase_ != Phase::live) return;
   if (was_reliable()) return end(live_end::kTtlRequired, now);
   if (!message_) return;
-  const std::optional<queue::DeliveryPolicy> policy = env_.engine.policy_of(topic_);
+  const std::optional<DeliveryPolicy> policy = env_.engine.policy_of(topic_);
   if (!policy) return;  // its Topic is being deleted, which ends this feed
   const std::uint64_t ttl_ns = policy->ttl_seconds * static_cast<std::uint64_t>(kSecond);
   std::int64_t expires = 0;

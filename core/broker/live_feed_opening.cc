@@ -78,7 +78,7 @@ void LiveFeed::refuse(int status, const LiveEnd& why, Now now) {
 // --- the subscription
 
 bool LiveFeed::was_reliable() const {
-  const std::optional<queue::DeliveryPolicy> policy = env_.engine.policy_of(topic_);
+  const std::optional<DeliveryPolicy> policy = env_.engine.policy_of(topic_);
   return policy && (!policy->ttl_discard || env_.engine.reliable_epoch_of(topic_) != epoch_);
 }
 

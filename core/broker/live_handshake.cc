@@ -58,7 +58,7 @@ std::optional<http::Response> refuse_live_feed(const http::Request& request, std
     return refusal(400, "E_WS_SUBPROTOCOL", "rustqueue.live.v1 must be offered");
   if (!nsq::valid_name(topic)) return refusal(400, "E_BAD_TOPIC", "the name is not valid");
   if (node.engine.fault() != nullptr || node.gates.stopping) return refusal(503, live_end::kShutdown);
-  const std::optional<queue::DeliveryPolicy> policy = node.engine.policy_of(topic);
+  const std::optional<DeliveryPolicy> policy = node.engine.policy_of(topic);
   if (!policy) return refusal(404, "E_BAD_TOPIC", "no such Topic on this Broker");
   if (!policy->ttl_discard) {
     ++counters.websocket_non_ttl_rejections;

@@ -62,8 +62,7 @@ class Registry final : public StatsWalk {
   void begin_channel(const queue::TopicStats&, const queue::ChannelStats& channel) override { json_.value(channel.name); }
   void end_topic(const queue::TopicStats& topic) override {
     json_.end_array().key("stored_messages").value(topic.message_count);
-    json_.key("delivery_mode").value(topic.ttl_discard ? "TTL_DISCARD" : "RELIABLE");
-    if (topic.message_ttl_seconds) json_.key("message_ttl_seconds").value(*topic.message_ttl_seconds);
+    topic.policy.put(json_, DeliveryPolicy::NoTtl::omitted);
     if (topic.policy_pending) json_.key("policy_pending").value(true);
     if (topic.pause_pending) json_.key("pause_pending").value(true);
     put_channels("paused_channels", topic, [](const queue::ChannelStats& one) { return one.paused && !one.pause_pending; });

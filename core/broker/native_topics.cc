@@ -29,12 +29,7 @@ class NativeStats final : public NativeTopics {
 void NativeTopics::begin_topic(const queue::TopicStats& topic) {
   json_.begin_object();
   json_.key("name").value(topic.name).key("paused").value(topic.paused);
-  json_.key("delivery_mode").value(topic.ttl_discard ? "TTL_DISCARD" : "RELIABLE").key("message_ttl_seconds");
-  if (topic.message_ttl_seconds) {
-    json_.value(*topic.message_ttl_seconds);
-  } else {
-    json_.null();
-  }
+  topic.policy.put(json_, DeliveryPolicy::NoTtl::null);
   if (topic.policy_pending) json_.key("policy_pending").value(true);
   if (topic.pause_pending) json_.key("pause_pending").value(true);
   json_.key("ttl_discarded_messages").value(topic.ttl_discarded_messages);

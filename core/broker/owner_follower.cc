@@ -85,8 +85,7 @@ void OwnerFollower::read(void* job) noexcept {
   if (!owners->topics) return;
   reading.topics.emplace();
   for (wire::RegistryTopic& topic : *owners->topics) {
-    queue::AgreedSettings settings{std::nullopt, topic.paused};
-    if (topic.ttl_seconds) settings.policy = queue::DeliveryPolicy{*topic.ttl_seconds > 0, *topic.ttl_seconds};
+    const queue::AgreedSettings settings{topic.policy, topic.paused};
     // An older discovery does not tell owners that deliver from owners that are deciding.
     if (!owners->channel_pauses) topic.pause_pending_channels = topic.channels;
     reading.topics->push_back({std::move(topic.name), std::move(topic.channels), settings,

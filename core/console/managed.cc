@@ -57,8 +57,7 @@ void join(std::vector<Topic>& topics, const manage::Listed& rows, std::int64_t n
       topic->owners.assign(resource.owners.begin(), resource.owners.end());
       topic->paused = resource.paused;
     }
-    topic->delivery_mode = manage::mode_name(resource.ttl);
-    topic->message_ttl_seconds = resource.ttl;
+    topic->policy = resource.policy;
   }
   if (unseen.empty()) return;
   const auto middle = static_cast<std::ptrdiff_t>(topics.size());
@@ -76,7 +75,7 @@ manage::SeenTopics seen_topics(std::span<const Topic> topics) {
     to.name = topic.name;
     to.owners = copies_of(topic.owners);
     to.paused = topic.paused;
-    if (topic.delivery_mode == "TTL_DISCARD") to.ttl = topic.message_ttl_seconds;
+    to.policy = topic.policy;
     to.policies_differ = topic.policies_differ;
     to.stored = topic.stored;
     to.depth = topic.depth;

@@ -120,8 +120,8 @@ void put_thousandths(JsonWriter& json, std::string& out, std::uint64_t thousandt
 void put_topic(JsonWriter& json, std::string& out, const Topic& topic, const manage::Listed& objects) {
   json.begin_object().key("name").value(topic.name);
   put_names(json.key("owners"), topic.owners);
-  json.key("paused").value(topic.paused).key("delivery_mode").value(topic.delivery_mode);
-  put_or_null(json.key("message_ttl_seconds"), topic.message_ttl_seconds);
+  json.key("paused").value(topic.paused);
+  topic.policy.put(json, DeliveryPolicy::NoTtl::null);
   json.key("ttl_discarded_messages").value(topic.ttl_discarded).key("stored_messages").value(topic.stored);
   json.key("segment_count").value(topic.segments).key("segment_bytes").value(topic.segment_bytes).key("channels").begin_array();
   for (const Channel& channel : topic.channels) put_channel(json, out, channel, find_object(objects, topic.name, channel.name));
@@ -138,8 +138,7 @@ void put_topic(JsonWriter& json, std::string& out, const Topic& topic, const man
 
 void put_observed(JsonWriter& json, const TopicCounts& topic) {
   json.begin_object().key("name").value(topic.name).key("paused").value(topic.paused);
-  json.key("delivery_mode").value(topic.delivery_mode);
-  put_or_null(json.key("message_ttl_seconds"), topic.message_ttl_seconds);
+  topic.policy.put(json, DeliveryPolicy::NoTtl::null);
   json.key("ttl_discarded_messages").value(topic.ttl_discarded).key("published_count").value(topic.published);
   json.key("message_count").value(topic.stored).key("segment_count").value(topic.segments);
   json.key("segment_bytes").value(topic.segment_bytes).key("last_durable_position").value(topic.last_durable_position);

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/delivery_policy.h"
 #include "core/base/time.h"
 #include "core/http/url.h"
 
@@ -92,8 +93,8 @@ struct Command {
   std::string invocation{};     // the whole command line without --up-to, for the command that resumes it
 
   // Of changes.
-  std::string channel{};                       // empty: the command is about the Topic
-  std::optional<std::uint64_t> ttl_seconds{};  // 0: reliable delivery
+  std::string channel{};  // empty: the command is about the Topic
+  std::optional<DeliveryPolicy> policy{};
   std::map<std::string, std::string> up_to{};  // each Broker's tail, as an interrupted run has read it
   std::string via{};                           // the Channel of the dead-letter Topic that holds the letters
   bool yes = false, can_ask = false;           // confirmed in advance; somebody is at a terminal

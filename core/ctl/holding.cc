@@ -27,7 +27,7 @@ Holding holding_of(const Command& command, std::string broker, const kube::Json&
   out.topic_paused = topic->paused;
   out.policy_pending = topic->policy_pending;
   out.pause_pending = topic->pause_pending;
-  out.ttl_seconds = topic->message_ttl_seconds.value_or(0);
+  out.policy = topic->policy;
   if (command.channel.empty()) out.messages = topic->unrouted();
   for (const wire::ChannelCounts& channel : topic->channels) {
     if (!command.channel.empty() && channel.name != command.channel) continue;

@@ -18,8 +18,8 @@ struct Holding {
   bool has_target = false;  // the Channel if the command names one, and otherwise the Topic
   bool topic_paused = false;
   bool policy_pending = false, pause_pending = false;  // the Topic is new here, and may still get them from its other owners
-  std::uint64_t ttl_seconds = 0;                       // 0: the Topic is reliable
-  std::vector<std::string> channels{};                 // of the target
+  DeliveryPolicy policy{};
+  std::vector<std::string> channels{};  // of the target
   // The target's unfinished messages, counted once per Channel. For the dead-letter commands, the messages that they would
   // affect.
   std::uint64_t messages = 0;

@@ -155,7 +155,7 @@ std::string Operation::summary() const {
   }
   const std::string target = target_text(command_),
                     where = fmt::format("on {} of {}", changed, count_of(shares_.size(), "Broker"));
-  const std::uint64_t ttl = command_.ttl_seconds.value_or(0);
+  const std::uint64_t ttl = command_.policy.value_or(DeliveryPolicy{}).ttl_seconds;
   const std::string policy =
       ttl > 0 ? "a TTL of " + duration_text(static_cast<std::int64_t>(ttl) * kSecond) : "reliable delivery";
   switch (command_.action) {

@@ -26,24 +26,22 @@ Question post_to_target(const Command& command, std::string_view verb) {
               {{"topic", command.argument}, {"channel", command.channel}});
 }
 
-Question set_policy(const Command& command, std::uint64_t ttl_seconds) {
-  return post("/v1/topics/policy", {{"topic", command.argument},
-                                    {"delivery_mode", ttl_seconds > 0 ? "TTL_DISCARD" : "RELIABLE"},
-                                    {"message_ttl_seconds", ttl_seconds > 0 ? std::to_string(ttl_seconds) : ""},
-                                    {"create", "true"}});
+Question set_policy(const Command& command, const DeliveryPolicy& policy) {
+  Question request = post("/v1/topics/policy", {{"topic", command.argument}, {"create", "true"}});
+  request.target += "&" + policy.query();
+  return request;
 }
 
 // Sums over the Brokers that have the Topic.
 struct Owners {
   std::size_t of_topic = 0, of_target = 0, silent = 0, with_messages = 0;
   std::uint64_t messages = 0, consumers = 0;
-  std::uint64_t expiring = 0;    // messages on Brokers whose TTL the command shortens
-  std::set<std::uint64_t> ttls;  // of the owners whose policy is final
+  std::uint64_t expiring = 0;            // messages on Brokers whose TTL the command shortens
+  std::vector<DeliveryPolicy> policies;  // that are final on some owner, each once
   std::set<std::string> channels;
   std::set<bool> pauses;  // of the Topic, on the owners whose pause is final
 
   Owners(const Command& command, std::span<const Holding> holdings) {
-    const std::uint64_t ttl = command.ttl_seconds.value_or(0);
     for (const Holding& each : holdings) {
       if (!each.failure.empty()) ++silent;
       if (each.messages > 0) ++with_messages;
@@ -51,10 +49,10 @@ struct Owners {
       if (!each.has_topic) continue;
       ++of_topic;
       if (each.has_target) ++of_target;
-      if (ttl > 0 && (each.ttl_seconds == 0 || ttl < each.ttl_seconds)) expiring += each.messages;
+      if (command.policy && command.policy->expires_sooner_than(each.policy)) expiring += each.messages;
       consumers += each.consumers;
       channels.insert(each.channels.begin(), each.channels.end());
-      if (!each.policy_pending) ttls.insert(each.ttl_seconds);
+      if (!each.policy_pending && std::ranges::count(policies, each.policy) == 0) policies.push_back(each.policy);
       if (!each.pause_pending) pauses.insert(each.topic_paused);
     }
   }
@@ -62,11 +60,11 @@ struct Owners {
 
 std::vector<Question> creation(const Command& command, const Holding& holding, const Owners& owners) {
   std::vector<Question> out;
-  if (command.ttl_seconds) {
-    out.push_back(set_policy(command, *command.ttl_seconds));
+  if (command.policy) {
+    out.push_back(set_policy(command, *command.policy));
   } else if (!holding.has_topic) {
-    const std::uint64_t inherited = owners.ttls.empty() ? 0 : *owners.ttls.begin();
-    out.push_back(inherited > 0 ? set_policy(command, inherited) : post("/topic/create", {{"topic", command.argument}}));
+    const DeliveryPolicy inherited = owners.policies.empty() ? DeliveryPolicy{} : owners.policies.front();
+    out.push_back(inherited.ttl_discard ? set_policy(command, inherited) : post("/topic/create", {{"topic", command.argument}}));
   }
   if (!holding.has_topic && owners.pauses == std::set{true}) out.push_back(post("/topic/pause", {{"topic", command.argument}}));
   if (out.empty() || !command.channel.empty()) out.push_back(post_to_target(command, "create"));
@@ -96,7 +94,7 @@ std::vector<Question> requests_for(const Command& command, const Holding& holdin
     case Action::create:
       return creation(command, holding, owners);
     case Action::configure:  // a publish would create a TTL Topic as a reliable one on a Broker that lacks it
-      return holding.has_topic || *command.ttl_seconds > 0 ? creation(command, holding, owners) : std::vector<Question>{};
+      return holding.has_topic || command.policy->ttl_discard ? creation(command, holding, owners) : std::vector<Question>{};
     case Action::pause:  // A target that is provisional, or held by the pause of other owners, counts as present.
       return when(holding.has_target, post_to_target(command, "pause"));
     case Action::unpause:
@@ -130,7 +128,7 @@ std::string objection(const Command& command, const Owners& owners) {
       if (owners.of_topic == 0 && !command.channel.empty())
         return fmt::format("no Broker{} has the Topic {}; run `topic create {}` first", all_answered ? "" : " that answered",
                            command.argument, command.argument);
-      if (owners.ttls.size() > 1 && !command.ttl_seconds)
+      if (owners.policies.size() > 1 && !command.policy)
         return fmt::format(
             "the owners of Topic {0} have different delivery policies; run `topic configure {0}` with --ttl or --reliable first",
             command.argument);
@@ -174,7 +172,7 @@ std::string impact_of(const Command& command, const Owners& owners) {
       if (owners.expiring == 0) return {};
       return fmt::format("The {} has {}. Those older than {} are discarded at once.", target,
                          count_of(owners.expiring, "unfinished message"),
-                         duration_text(static_cast<std::int64_t>(*command.ttl_seconds) * kSecond));
+                         duration_text(static_cast<std::int64_t>(command.policy->ttl_seconds) * kSecond));
   }
 }
 

@@ -13,7 +13,7 @@ namespace rq::diagnosis {
 namespace {
 
 std::string policy_text(const wire::TopicCounts& share) {
-  return share.message_ttl_seconds ? fmt::format("a TTL of {} s", *share.message_ttl_seconds) : "no TTL";
+  return share.policy.ttl_discard ? fmt::format("a TTL of {} s", share.policy.ttl_seconds) : "no TTL";
 }
 
 }  // namespace
@@ -123,7 +123,7 @@ void Diagnoser::judge_topic(const Topic& topic) {
     report("owners_differ", topic.name, {}, topic.waiting, partly_paused_text(paused, topic.shares.size()),
            fmt::format("topic pause {}", topic.name));
   // A TTL Topic may have live feeds instead of Channels, and an ephemeral Topic is bounded.
-  if (topic.message_ttl_seconds || nsq::ephemeral_name(topic.name) || !topic.missing.owners.empty()) return;
+  if (topic.policy.ttl_discard || nsq::ephemeral_name(topic.name) || !topic.missing.owners.empty()) return;
   if (topic.unrouted == 0 || !std::ranges::all_of(topic.channels, &Channel::ephemeral)) return;
   std::uint64_t age = 0;
   for (std::size_t i = 0; i < topic.owners.size(); ++i)
@@ -141,9 +141,9 @@ void Diagnoser::judge_policies(const Topic& topic) {
   while (topic.shares[one]->policy_pending) ++one;
   const wire::TopicCounts& first = *topic.shares[one];
   std::size_t other = one + 1;
-  while (topic.shares[other]->policy_pending || topic.shares[other]->message_ttl_seconds == first.message_ttl_seconds) ++other;
+  while (topic.shares[other]->policy_pending || topic.shares[other]->policy == first.policy) ++other;
   std::uint64_t longest = 0;  // The longest TTL discards the least.
-  for (const wire::TopicCounts* share : topic.shares) longest = std::max(longest, share->message_ttl_seconds.value_or(0));
+  for (const wire::TopicCounts* share : topic.shares) longest = std::max(longest, share->policy.ttl_seconds);
   report("owners_differ", topic.name, {}, topic.stored,
          fmt::format("it has {} on {} but {} on {}; set the TTL everywhere, or remove it with --reliable", policy_text(first),
                      topic.owners[one], policy_text(*topic.shares[other]), topic.owners[other]),

@@ -8,9 +8,9 @@ namespace rq::discovery {
 
 OwnerSetting OwnerSetting::of(const wire::RegistryTopic& topic) {
   constexpr std::uint64_t kTtlMask = (std::uint64_t{1} << 40) - 1;
-  static_assert(wire::kTtlSecondsMax <= kTtlMask);
-  return {topic.ttl_seconds.value_or(0) & kTtlMask, topic.ttl_seconds.has_value(), topic.paused, topic.policy_pending,
-          topic.pause_pending};
+  static_assert(DeliveryPolicy::kTtlSecondsMax <= kTtlMask);
+  return {topic.policy.value_or(DeliveryPolicy{}).ttl_seconds & kTtlMask, topic.policy.has_value(), topic.paused,
+          topic.policy_pending, topic.pause_pending};
 }
 
 void OwnerSettings::add(OwnerSetting setting) {
@@ -35,11 +35,11 @@ OwnerSettings::Summary OwnerSettings::summary() const {
   for (const auto& [setting, count] : counts_) {
     unknown = unknown || setting.policy_known == 0;
     if (setting.policy_known == 0) continue;
-    const std::uint64_t ttl_seconds = setting.ttl_seconds;
+    const DeliveryPolicy policy = DeliveryPolicy::of_ttl(setting.ttl_seconds);
     const bool paused = setting.paused != 0;
     if (setting.policy_pending == 0) {
-      policies_differ = policies_differ || summary.ttl_seconds.value_or(ttl_seconds) != ttl_seconds;
-      summary.ttl_seconds = ttl_seconds;
+      policies_differ = policies_differ || summary.policy.value_or(policy) != policy;
+      summary.policy = policy;
     }
     if (setting.pause_pending == 0) {
       pauses_differ = pauses_differ || summary.paused.value_or(paused) != paused;
@@ -47,7 +47,7 @@ OwnerSettings::Summary OwnerSettings::summary() const {
     }
   }
   summary.pause_pending = !unknown && !summary.paused;
-  if (unknown || policies_differ) summary.ttl_seconds.reset();
+  if (unknown || policies_differ) summary.policy.reset();
   if (unknown || pauses_differ) summary.paused.reset();
   summary.differ = policies_differ || pauses_differ;
   return summary;

@@ -17,7 +17,7 @@ struct OwnerSetting {
   static OwnerSetting of(const wire::RegistryTopic& topic);
   bool operator==(const OwnerSetting&) const = default;
 
-  std::uint64_t ttl_seconds : 40;  // 0 for RELIABLE
+  std::uint64_t ttl_seconds : 40;  // as DeliveryPolicy::of_ttl() takes it
   std::uint64_t policy_known : 1;  // an older Broker does not report it, nor a change of its pause
   std::uint64_t paused : 1;
   std::uint64_t policy_pending : 1;  // it waits to inherit the setting, so its own does not count
@@ -31,7 +31,7 @@ class OwnerSettings {
 
   struct Summary {
     // Present if at least one owner counts, all that count agree, and every owner can report it.
-    std::optional<std::uint64_t> ttl_seconds;
+    std::optional<DeliveryPolicy> policy;
     std::optional<bool> paused;
     bool differ = false;         // two owners that count have different settings
     bool pause_pending = false;  // on every owner

@@ -47,8 +47,7 @@ void Owners::refresh(const Catalog& catalog, const Coverage& coverage, Instant n
     for (const auto& [channel, presence] : channels)
       if (!nsq::ephemeral_name(channel)) json.value(channel);
     json.end_array();
-    if (agreed.ttl_seconds) json.key("delivery_mode").value(*agreed.ttl_seconds > 0 ? "TTL_DISCARD" : "RELIABLE");
-    if (agreed.ttl_seconds.value_or(0) > 0) json.key("message_ttl_seconds").value(*agreed.ttl_seconds);
+    if (agreed.policy) agreed.policy->put(json, DeliveryPolicy::NoTtl::omitted);
     if (agreed.paused) json.key("paused").value(*agreed.paused);
     if (agreed.pause_pending) json.key("pause_pending").value(true);
     put_channels_where(json, "paused_channels", channels, &ChannelPauses::paused);

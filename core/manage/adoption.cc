@@ -23,7 +23,7 @@ class Adopter {
     for (const SeenTopic& topic : seen_.topics) {
       Resource is{.target = {topic.name, {}}, .owners = topic.owners};
       is.paused = topic.paused;
-      is.ttl = topic.ttl;
+      is.policy = topic.policy;
       if (!take(std::move(is), topic.policies_differ)) continue;
       for (const SeenChannel& channel : topic.channels) {
         Resource one{.target = {topic.name, channel.name}, .owners = channel.owners};
@@ -68,15 +68,15 @@ class Adopter {
     }
     if (!follows(*row, now_)) return false;
     // Where the owners differ, the object keeps the policy that was intended.
-    const Ttl& ttl = policies_differ ? row->ttl : is.ttl;
+    const DeliveryPolicy& policy = policies_differ ? row->policy : is.policy;
     const bool same = row->phase == Phase::active && !row->tombstone_ms && row->owners == is.owners && row->paused == is.paused &&
-                      row->ephemeral == is.ephemeral && row->ttl == ttl;
+                      row->ephemeral == is.ephemeral && row->policy == policy;
     if (same || full()) return true;
     Resource next = *row;
     next.owners = std::move(is.owners);
     next.paused = is.paused;
     next.ephemeral = is.ephemeral;
-    next.ttl = ttl;
+    next.policy = policy;
     next.phase = Phase::active;
     next.tombstone_ms.reset();
     next.error.clear();

@@ -47,27 +47,28 @@ tl::expected<void, Refusal> read_policy(const Json& from, ChangeRequest& request
     seconds = ttl->to_number<std::uint64_t>(error);
     if (error) return misplaced("message_ttl_seconds", "a whole number above 0");
   }
-  constexpr std::string_view kCode = "E_BAD_TOPIC_POLICY";
+  const auto refuse = [](std::string_view why) { return bad("E_BAD_TOPIC_POLICY", policy_message(why)); };
   const bool fits =
       !request.target.is_channel() && !request.again && (request.act == Act::create || request.act == Act::configure);
   if ((mode != nullptr || ttl != nullptr) && !fits)
-    return bad(kCode, "only a Topic that is created or configured gets a delivery policy");
+    return refuse("only a Topic that is created or configured gets a delivery policy");
   if (mode == nullptr) {
-    if (ttl != nullptr) return bad(kCode, "message_ttl_seconds belongs to the delivery mode TTL_DISCARD");
-    if (fits && request.act == Act::configure) return bad(kCode, "the delivery mode is missing: RELIABLE or TTL_DISCARD");
+    if (ttl != nullptr) return refuse("message_ttl_seconds belongs to the delivery mode {discard}");
+    if (fits && request.act == Act::configure) return refuse("the delivery mode is missing: {reliable} or {discard}");
     return {};
   }
-  const std::string_view name(mode->get_string().data(), mode->get_string().size());
-  if (name == "RELIABLE") {
-    if (ttl != nullptr) return bad(kCode, "RELIABLE keeps messages until they are finished: it has no message_ttl_seconds");
-  } else if (name == "TTL_DISCARD") {
-    if (seconds.value_or(0) == 0) return bad(kCode, "TTL_DISCARD needs message_ttl_seconds above 0");
-    if (*seconds > INT64_MAX / 1'000'000'000) return bad(kCode, "message_ttl_seconds is too large");
-  } else {
-    return bad(kCode, "the delivery mode is RELIABLE or TTL_DISCARD");
+  request.policy = DeliveryPolicy::parse({mode->get_string().data(), mode->get_string().size()}, seconds);
+  if (!request.policy) return refuse("the delivery mode is {reliable} or {discard}");
+  switch (request.policy->defect()) {
+    case DeliveryPolicy::Defect::needless_ttl:
+      return refuse("{reliable} keeps messages until they are finished: it has no message_ttl_seconds");
+    case DeliveryPolicy::Defect::missing_ttl:
+      return refuse("{discard} needs message_ttl_seconds above 0");
+    case DeliveryPolicy::Defect::ttl_too_large:
+      return refuse("message_ttl_seconds is too large");
+    case DeliveryPolicy::Defect::none:
+      break;
   }
-  request.with_policy = true;
-  request.ttl = seconds;
   return {};
 }
 

@@ -19,9 +19,8 @@ struct Refusal {
 struct ChangeRequest {
   Target target;
   Act act = Act::create;
-  bool again = false;        // what failed, whatever it was; `act` means nothing
-  bool with_policy = false;  // otherwise `ttl` means nothing
-  Ttl ttl{};
+  bool again = false;  // what failed, whatever it was; `act` means nothing
+  std::optional<DeliveryPolicy> policy{};
   bool operator==(const ChangeRequest&) const = default;
 
   std::string action() const { return again ? "retry" : small_act_name(act); }

@@ -21,7 +21,7 @@ bool contains(const std::vector<std::string>& names, const std::string& name) { 
 std::vector<std::string> current_owners(const Resource& resource, const Seen& seen) {
   const Target& target = resource.target;
   const bool creates = resource.operation->act == Act::create;
-  if (creates && resource.ttl) return seen.broker_names();
+  if (creates && resource.policy.ttl_discard) return seen.broker_names();
   if (target.is_channel() && !creates) {
     const SeenChannel* channel = seen.channel(target);
     return channel == nullptr ? std::vector<std::string>() : channel->owners;
@@ -75,10 +75,8 @@ std::string manage_body(const Resource& resource, const SeenBroker& broker, std:
   if (const auto tail = operation.tails.find(broker.name); tail != operation.tails.end() && !tail->second.empty())
     json.key("tail").value(wire::tail_for(broker.tail, tail->second));
   if (operation.act == Act::remove) json.key("tombstone_until_ms").value(resource.tombstone_ms.value_or(0));
-  if (!resource.target.is_channel() && (operation.act == Act::create || operation.act == Act::configure)) {
-    json.key("delivery_mode").value(mode_name(resource.ttl));
-    if (resource.ttl) json.key("message_ttl_seconds").value(*resource.ttl);
-  }
+  if (!resource.target.is_channel() && (operation.act == Act::create || operation.act == Act::configure))
+    resource.policy.put(json, DeliveryPolicy::NoTtl::omitted);
   json.end_object();
   return out;
 }

@@ -87,8 +87,8 @@ object spec_of(const Resource& resource, std::string_view queue) {
     spec["channel"] = text(resource.target.channel);
     spec["ephemeral"] = resource.ephemeral;
   } else {
-    spec["deliveryMode"] = text(mode_name(resource.ttl));
-    spec["messageTtlSeconds"] = resource.ttl ? number(*resource.ttl) : Json();
+    spec["deliveryMode"] = text(resource.policy.mode());
+    spec["messageTtlSeconds"] = resource.policy.ttl_discard ? number(resource.policy.ttl_seconds) : Json();
   }
   if (const auto& operation = resource.operation) {
     spec["operation"] = object{
@@ -138,7 +138,8 @@ std::optional<Resource> read_resource(const Json& object, std::string_view queue
   out.revision = count_or_zero(*spec, {"revision"});
   out.paused = kube::flag_at(*spec, {"paused"});
   out.ephemeral = kube::flag_at(*spec, {"ephemeral"});
-  if (kube::text_at(*spec, {"deliveryMode"}) == "TTL_DISCARD") out.ttl = count_or_zero(*spec, {"messageTtlSeconds"});
+  if (kube::text_at(*spec, {"deliveryMode"}) == DeliveryPolicy::kTtlDiscard)
+    out.policy = {true, count_or_zero(*spec, {"messageTtlSeconds"})};
   out.tombstone_ms = kube::number_at(*spec, {"tombstoneUntilMs"});
   out.error = kube::text_at(*spec, {"lastError"});
   out.operation = read_operation(*spec);

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/api/resources.h"
+#include "core/base/delivery_policy.h"
 #include "core/kube/json.h"
 
 namespace rq::manage {
@@ -28,10 +29,6 @@ std::string_view phase_name(Phase phase);
 enum class Act : std::uint8_t { create, configure, pause, unpause, empty, remove };
 std::string_view act_name(Act act);  // in an object, "CREATE"; at a Broker and in audits the same in small letters
 std::string small_act_name(Act act);
-
-// Messages are kept until every Channel has finished them, or for that many seconds.
-using Ttl = std::optional<std::uint64_t>;
-constexpr std::string_view mode_name(const Ttl& ttl) { return ttl ? "TTL_DISCARD" : "RELIABLE"; }
 
 struct Operation {
   std::string id;  // Brokers do it once under this name, however often they are told
@@ -53,7 +50,7 @@ struct Resource {
   Phase phase = Phase::active;
   std::uint64_t revision = 0;
   bool paused = false, ephemeral = false;
-  Ttl ttl{};  // of a Topic
+  DeliveryPolicy policy{};  // of a Topic
   std::optional<std::int64_t> tombstone_ms{};
   std::string error{};  // why the latest operation failed, or waits
   std::optional<Operation> operation{};

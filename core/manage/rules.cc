@@ -24,7 +24,8 @@ tl::unexpected<Refusal> unavailable(std::string detail) {
 
 bool takes_topics(const SeenBroker& broker) { return broker.trouble.empty() && broker.has_room; }
 
-bool sets_ttl(const ChangeRequest& request) { return request.act == Act::configure && !request.again && request.ttl; }
+bool has_ttl(const ChangeRequest& request) { return request.policy && request.policy->ttl_discard; }
+bool sets_ttl(const ChangeRequest& request) { return request.act == Act::configure && !request.again && has_ttl(request); }
 
 // Where a preview put it, while that Broker still takes it. Otherwise the fewest Topics, then the most room, then the first name.
 Resolved place_new_topic(const Seen& seen, const Owners& promised) {
@@ -43,7 +44,7 @@ Resolved resolve_new(const ChangeRequest& request, const Row& row, const Owners*
                      const Owners& promised) {
   if ((row || visible != nullptr) && !(row && row->phase == Phase::tombstoned))
     return conflict("E_ALREADY_EXISTS", fmt::format("{} exists already", request.target.text()));
-  if (request.ttl) return seen.broker_names();
+  if (has_ttl(request)) return seen.broker_names();
   if (visible != nullptr) return *visible;
   if (row && row->owners.size() == 1 && seen.broker(row->owners[0]) != nullptr) return row->owners;
   return place_new_topic(seen, promised);
@@ -116,11 +117,10 @@ Resolved resolve_channel(const ChangeRequest& request, const Row& row, const Rec
 
 // Messages that are there may be gone at once.
 bool may_discard(const ChangeRequest& request, const Row& row, const SeenTopic* topic) {
-  if (request.target.is_channel() || request.again || !request.with_policy || !request.ttl) return false;
+  if (request.target.is_channel() || request.again || !has_ttl(request)) return false;
   if (request.act == Act::create) return topic != nullptr && topic->stored > 0;
   if (topic != nullptr && topic->policies_differ) return true;
-  const Ttl& before = row ? row->ttl : topic->ttl;
-  return !before || *request.ttl < *before;
+  return request.policy->expires_sooner_than(row ? row->policy : topic->policy);
 }
 
 Impact impact_of(const Target& target, const Seen& seen) {
@@ -223,7 +223,7 @@ Resource begin(const Offer& offer, const Row& row, const Seen& seen, Beginning w
   if (act == Act::remove) out.tombstone_ms = with.tombstone_ms;
   if (act == Act::create) out.tombstone_ms.reset();
   if (request.makes()) out.paused = false;
-  if (!request.again && (act == Act::create || act == Act::configure)) out.ttl = request.ttl;
+  if (!request.again && (act == Act::create || act == Act::configure)) out.policy = request.policy.value_or(DeliveryPolicy{});
   return out;
 }
 

@@ -23,7 +23,7 @@ struct SeenTopic {
   std::string name;
   std::vector<std::string> owners;
   bool paused = false;
-  Ttl ttl{};
+  DeliveryPolicy policy{};
   bool policies_differ = false;  // among its owners
   std::uint64_t stored = 0, depth = 0, in_flight = 0, deferred = 0;
   std::vector<SeenChannel> channels;  // in the order of their names

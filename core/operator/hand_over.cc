@@ -59,11 +59,10 @@ bool add_creations(const wire::RegistryTopic& topic, const std::vector<Heir>& he
   if (!heir.able) return false;
   if (!owns(heir)) {
     // A Broker that sends no tail is a released one, which has no route for a policy.
-    const bool ttl = topic.ttl_seconds.value_or(0) > 0 && heir.registry->tail;
-    steps.push_back(admin_call(
-        *heir.pod, ttl ? fmt::format("/v1/topics/policy?topic={}&create=true&delivery_mode=TTL_DISCARD&message_ttl_seconds={}",
-                                     topic.name, *topic.ttl_seconds)
-                       : "/topic/create?topic=" + topic.name));
+    const bool ttl = topic.policy && topic.policy->ttl_discard && heir.registry->tail;
+    steps.push_back(
+        admin_call(*heir.pod, ttl ? fmt::format("/v1/topics/policy?topic={}&create=true&{}", topic.name, topic.policy->query())
+                                  : "/topic/create?topic=" + topic.name));
   }
   if (pause_missing) steps.push_back(admin_call(*heir.pod, "/topic/pause?topic=" + topic.name));
   for (const std::string& channel : missing) {

@@ -1,4 +1,5 @@
 // The tables of RustQueueTopic and RustQueueChannel: what the Console remembers of the Topics and Channels that it manages.
+#include "core/base/delivery_policy.h"
 #include "core/operator/schema.h"
 
 namespace rq::op {
@@ -7,7 +8,7 @@ namespace {
 using std::string_view;
 
 constexpr string_view kTopicPhases[] = {"PREPARING", "ACTIVE", "APPLYING", "FAILED", "TOMBSTONED"};
-constexpr string_view kModes[] = {"RELIABLE", "TTL_DISCARD"};
+constexpr string_view kModes[] = {DeliveryPolicy::kReliable, DeliveryPolicy::kTtlDiscard};
 constexpr string_view kTopicActions[] = {"CREATE", "CONFIGURE", "PAUSE", "UNPAUSE", "EMPTY", "DELETE"};
 constexpr string_view kChannelActions[] = {"CREATE", "PAUSE", "UNPAUSE", "EMPTY", "DELETE"};
 
@@ -99,9 +100,11 @@ constexpr Field kChannelSpec[] = {
      .members = kChannelOperation},
 };
 
+// What the API server makes of the CEL rule below.
 bool ttl_fits(const kube::Json& spec) {
   const auto ttl = kube::number_at(spec, {"messageTtlSeconds"});
-  return kube::text_at(spec, {"deliveryMode"}) == "TTL_DISCARD" ? ttl.value_or(0) > 0 : !ttl;
+  const bool discards = kube::text_at(spec, {"deliveryMode"}) == DeliveryPolicy::kTtlDiscard;
+  return discards ? ttl.value_or(0) > 0 : !ttl;
 }
 constexpr Rule kTopicRules[] = {
     {"self.deliveryMode == 'TTL_DISCARD' ? has(self.messageTtlSeconds) && self.messageTtlSeconds > 0 : "

@@ -19,7 +19,7 @@ struct DeadLetterSettings {
 enum class DeadLetterCause : std::uint8_t { none, attempts, age };
 
 // For a message at its hand-over: `attempts` of this reservation, timestamp in nanoseconds of the wall clock. A Topic whose name
-// ends in the suffix has no dead letters; that of a TTL_DISCARD Topic is the caller's to know (R49).
+// ends in the suffix has no dead letters; that of a TTL Topic is the caller's to know (R49).
 DeadLetterCause dead_letter_cause(const DeadLetterSettings& settings, std::string_view topic, std::uint16_t attempts,
                                   std::int64_t timestamp_ns, WallTime now);
 

@@ -244,7 +244,8 @@ void Engine::hand_over(std::string_view topic, std::string_view channel, WaiterI
 void Engine::configure(std::string_view topic, const DeliveryPolicy& policy, bool create_missing, WaiterId waiter, Now now) {
   Operation operation{.action = Admin::configure_topic, .waiter = waiter, .policy = policy, .create_missing = create_missing};
   if (!nsq::valid_name(topic)) return impl_->refuse(operation, Code::bad_topic_name);
-  if (!policy.valid()) return impl_->refuse(operation, Code::invalid_policy, "TTL_DISCARD needs 1 to 9223372036 seconds");
+  if (!policy.valid())
+    return impl_->refuse(operation, Code::invalid_policy, policy_message("{discard} needs 1 to {max} seconds"));
   impl_->operate(topic, std::move(operation), create_missing, now);
 }
 

@@ -93,7 +93,7 @@ class Engine {
   void configure(std::string_view topic, const DeliveryPolicy& policy, bool create_missing, WaiterId waiter, Now now);
   // Null for a Topic that is not there.
   std::optional<DeliveryPolicy> policy_of(std::string_view topic) const;
-  // How often the Topic became RELIABLE in this process: a live feed sees TTL_DISCARD -> RELIABLE -> TTL_DISCARD. 0 if it is not
+  // How often the Topic became RELIABLE in this process: a live feed sees a TTL that was removed and set again. 0 if it is not
   // there.
   std::uint64_t reliable_epoch_of(std::string_view topic) const;
 

@@ -88,7 +88,7 @@ struct Engine::Impl final : TopicBook {
   Instant collect_at = Instant::never();
   std::string collect_after;
   void collect(Now now);
-  // TTL_DISCARD: the next pass, and the Topics that are not settled yet while the Engine opens.
+  // Expiry: the next pass, and the Topics that are not settled yet while the Engine opens.
   Instant discard_at{};
   std::vector<Topic*> unsettled;
   void discard(Now now);

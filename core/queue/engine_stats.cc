@@ -79,8 +79,7 @@ TopicStats Engine::Impl::topic_stats(Topic& topic, const StatsJob& job, Now now)
   stats.paused = topic.paused();
   stats.policy_pending = topic.inheritance.policy_pending;
   stats.pause_pending = topic.inheritance.pause_pending;
-  stats.ttl_discard = topic.manifest->ttl_discard;
-  stats.message_ttl_seconds = topic.manifest->message_ttl_seconds;
+  stats.policy = topic.policy();
   stats.ttl_discarded_messages = topic.manifest->ttl_discarded_messages;
   stats.published_count = log.durable_position();
   stats.published_bytes = topic.publisher.published_bytes();

@@ -74,7 +74,7 @@ struct Delivery {
   std::int64_t timestamp_ns;
   std::uint16_t attempts;
   Slice body;
-  // TTL_DISCARD: no byte of it may be written from here on (R48); the end of time for all others.
+  // With a TTL, no byte of it may be written from here on (R48); the end of time for all others.
   WallTime expires{std::numeric_limits<std::int64_t>::max()};
 };
 // FIN or REQ became durable (ok: RDY room has grown), or failed.

@@ -22,7 +22,7 @@ std::optional<Outcome> malformed(const ManagedRequest& request) {
       !request.on_channel && (request.action == ManagedAction::create || request.action == ManagedAction::configure);
   if (request.policy && !may_carry) return Outcome{Code::invalid_policy, "only create and configure of a Topic have a policy"};
   if (request.policy && !request.policy->valid())
-    return Outcome{Code::invalid_policy, "TTL_DISCARD needs 1 to 9223372036 seconds"};
+    return Outcome{Code::invalid_policy, policy_message("{discard} needs 1 to {max} seconds")};
   if (request.action == ManagedAction::configure && !request.policy)
     return Outcome{Code::invalid_policy, "configure needs the whole policy"};
   return std::nullopt;

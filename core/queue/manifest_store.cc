@@ -44,8 +44,7 @@ storage::Manifest ManifestStore::edited(const ManifestEdit& edit) const {
   storage::Manifest next = manifest_;
   next.paused = edit.paused.value_or(next.paused);
   next.deleted = edit.deleted;
-  if (edit.policy) next.ttl_discard = edit.policy->ttl_discard;
-  if (edit.policy) next.message_ttl_seconds = next.ttl_discard ? std::optional(edit.policy->ttl_seconds) : std::nullopt;
+  next.policy = edit.policy.value_or(next.policy);
   if (edit.unrouted_from || edit.routed) next.unrouted_from = edit.unrouted_from;
   if (next.unrouted_from) next.unrouted_from = std::max(*next.unrouted_from, edit.removed_through + 1);
   if (edit.expired_messages > 0) next.expired_through = edit.removed_through;

@@ -29,16 +29,6 @@ std::string_view action_text(ManagedAction action) {
   return "";
 }
 
-void put_policy(JsonWriter& json, const DeliveryPolicy& policy) {
-  json.begin_object().key("delivery_mode").value(policy.ttl_discard ? "TTL_DISCARD" : "RELIABLE").key("message_ttl_seconds");
-  if (policy.ttl_discard) {
-    json.value(policy.ttl_seconds);
-  } else {
-    json.null();
-  }
-  json.end_object();
-}
-
 }  // namespace
 
 Fingerprint::Fingerprint(const ManagedRequest& request) {
@@ -55,7 +45,8 @@ Fingerprint::Fingerprint(const ManagedRequest& request) {
     older_ = text_ + "]";
   }
   if (carries) {
-    put_policy(json, policy);
+    policy.put(json.begin_object(), DeliveryPolicy::NoTtl::null);
+    json.end_object();
   } else {
     json.null();
   }

@@ -78,9 +78,7 @@ void OtherOwners::inherit_policy(Topic& topic, const std::optional<DeliveryPolic
   if (!topic.inheritance.policy.stable(policy, dated, now.mono) || shared_.access.check(topic.name(), now.wall) != Code::ok)
     return;
   if (policy && policy->ttl_discard) {
-    shared_.host.log.log(
-        io::Level::info, "policy_inherited",
-        "topic=" + topic.name() + " delivery_mode=TTL_DISCARD message_ttl_seconds=" + std::to_string(policy->ttl_seconds));
+    shared_.host.log.log(io::Level::info, "policy_inherited", "topic=" + topic.name() + " " + policy->log_fields());
     topic.operations.add({.action = Admin::configure_topic, .policy = *policy});
   }
   topic.inheritance.policy_pending = false;

@@ -7,22 +7,13 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/delivery_policy.h"
 #include "core/base/time.h"
 #include "core/queue/channel.h"
 
 namespace rq::queue {
 
 enum class WaiterId : std::uint64_t { none = 0 };  // chosen by the caller
-
-// RELIABLE, or TTL_DISCARD with a lifetime in whole seconds from a message's timestamp on.
-struct DeliveryPolicy {
-  // Bounds what fits the nanosecond range.
-  static constexpr std::uint64_t kTtlSecondsMax = 9'223'372'036;
-  bool ttl_discard = false;
-  std::uint64_t ttl_seconds = 0;  // 0 for RELIABLE, else 1..kTtlSecondsMax
-  bool valid() const { return ttl_discard ? ttl_seconds >= 1 && ttl_seconds <= kTtlSecondsMax : ttl_seconds == 0; }
-  bool operator==(const DeliveryPolicy&) const = default;
-};
 
 struct SubscribeOptions {
   std::int64_t message_timeout_ms = 60'000;  // all of a lease: frames do not wait in a buffer, so nothing is added for one

@@ -131,7 +131,7 @@ struct Shared {
   // Lanes by their next deadline: (nanoseconds, serial).
   std::set<std::pair<std::int64_t, std::uint64_t>> deadlines;
   std::map<std::uint64_t, ChannelLane*> lanes;  // by serial
-  // TTL_DISCARD Topics by the wall time (nanoseconds) of their next expiry: (time, owner).
+  // TTL Topics by the wall time (nanoseconds) of their next expiry: (time, owner).
   std::set<std::pair<std::int64_t, std::uint64_t>> expiries;
   // The lowest position that each BodyReader needs: (owner, position).
   std::multiset<std::pair<std::uint64_t, Position>> read_holds;

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/delivery_policy.h"
 #include "core/base/histogram.h"
 #include "core/queue/channel.h"
 
@@ -38,8 +39,7 @@ struct TopicStats {
   std::string name;
   bool paused = false;
   bool policy_pending = false, pause_pending = false;  // it may still inherit them
-  bool ttl_discard = false;
-  std::optional<std::uint64_t> message_ttl_seconds;
+  DeliveryPolicy policy{};
   std::uint64_t ttl_discarded_messages = 0;
   std::uint64_t published_count = 0;               // next position - 1, without what a crash could still take back
   std::uint64_t published_bytes = 0;               // since start

@@ -15,8 +15,7 @@ storage::Manifest manifest_of(const storage::TopicImage& image, io::Host& host) 
           .paused = image.paused && !io::planted(host, "forget_topic_pause"),
           .next_position = image.next_position,
           .unrouted_from = image.unrouted_from,
-          .ttl_discard = image.ttl_discard,
-          .message_ttl_seconds = image.message_ttl_seconds,
+          .policy = image.policy,
           .expired_through = image.expired_through,
           .ttl_discarded_messages = image.ttl_discarded_messages};
 }
@@ -42,7 +41,7 @@ Topic::Topic(Shared& shared, std::string name)
     : shared_(shared),
       owner_(shared.next_serial++),
       name_(std::move(name)),
-      manifest(*this, shared.paths, {.name = name_, .unrouted_from = 1, .message_ttl_seconds = {}}, !nsq::ephemeral_name(name_)) {
+      manifest(*this, shared.paths, {.name = name_, .unrouted_from = 1}, !nsq::ephemeral_name(name_)) {
   if (nsq::ephemeral_name(name_)) {
     log_ = memory.make_log();
     shared_.meta->bump_revision();

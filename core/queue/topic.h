@@ -50,7 +50,7 @@ class Topic {
   Phase phase() const { return phase_; }
   bool live() const { return phase_ == Phase::live; }
   bool paused() const { return manifest->paused; }
-  DeliveryPolicy policy() const { return {manifest->ttl_discard, manifest->message_ttl_seconds.value_or(0)}; }
+  const DeliveryPolicy& policy() const { return manifest->policy; }
   storage::MessageLog* log() const { return log_.get(); }  // null while it is created
   storage::TopicLog* disk() const { return disk_; }        // null for a Topic in memory as well
 

@@ -24,7 +24,7 @@ Outcome Transfers::refusal(Now now) const {
   const tl::expected<Backlog, Outcome> channel = Backlog::find(shared_, topics_, request.topic, request.channel, now);
   if (!channel) return channel.error();
   if (channel->provisional()) return {Code::channel_not_found, "the Channel was deleted meanwhile"};
-  if (channel->topic().policy().ttl_discard) return {Code::ttl_topic, "a TTL_DISCARD Topic has no dead letters"};
+  if (channel->topic().policy().ttl_discard) return {Code::ttl_topic, policy_message("a {discard} Topic has no dead letters")};
   if (is(TransferRequest::Kind::move)) {
     if (!request.topic.ends_with(shared_.options.dead_letters.suffix)) return {};
     return {Code::no_dead_letters, "a dead-letter Topic has no dead letters of its own"};

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/delivery_policy.h"
 #include "core/storage/management_files.h"
 #include "core/storage/position_set.h"
 #include "core/storage/types.h"
@@ -65,8 +66,7 @@ struct TopicImage {
   bool paused = false;
   Position next_position = 1;
   std::optional<Position> unrouted_from;
-  bool ttl_discard = false;  // delivery_mode
-  std::optional<std::uint64_t> message_ttl_seconds;
+  DeliveryPolicy policy{};
   Position expired_through = 0;
   std::uint64_t ttl_discarded_messages = 0;
   std::vector<SegmentInfo> sealed;  // ascending

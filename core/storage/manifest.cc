@@ -7,16 +7,14 @@
 namespace rq::storage {
 namespace {
 
-constexpr std::string_view kReliable = "RELIABLE";
-constexpr std::string_view kTtlDiscard = "TTL_DISCARD";
-
 std::optional<std::string> defect_of(const Manifest& manifest) {
   if (manifest.unrouted_from && *manifest.unrouted_from == 0) return "unrouted_from_position is 0";
   if (manifest.unrouted_from && *manifest.unrouted_from > manifest.next_position)
     return "unrouted_from_position is above next_position";
-  if (manifest.ttl_discard && manifest.message_ttl_seconds.value_or(0) == 0)
-    return "TTL_DISCARD without message_ttl_seconds above 0";
-  if (!manifest.ttl_discard && manifest.message_ttl_seconds) return "RELIABLE with message_ttl_seconds";
+  // A stored TTL may have any length: expiry saturates.
+  const DeliveryPolicy::Defect defect = manifest.policy.defect();
+  if (defect == DeliveryPolicy::Defect::missing_ttl) return policy_message("{discard} without message_ttl_seconds above 0");
+  if (defect == DeliveryPolicy::Defect::needless_ttl) return policy_message("{reliable} with message_ttl_seconds");
   if (manifest.expired_through != 0 && manifest.expired_through >= manifest.next_position)
     return "expired_through_position is not below next_position";
   return std::nullopt;
@@ -34,8 +32,7 @@ std::string encode_manifest(const Manifest& manifest) {
   json.key("deleted").value(manifest.deleted);
   json.key("next_position").value(manifest.next_position);
   if (manifest.unrouted_from) json.key("unrouted_from_position").value(*manifest.unrouted_from);
-  json.key("delivery_mode").value(manifest.ttl_discard ? kTtlDiscard : kReliable);
-  if (manifest.message_ttl_seconds) json.key("message_ttl_seconds").value(*manifest.message_ttl_seconds);
+  manifest.policy.put(json, DeliveryPolicy::NoTtl::omitted);
   json.key("expired_through_position").value(manifest.expired_through);
   json.key("ttl_discarded_messages").value(manifest.ttl_discarded_messages);
   json.end_object();
@@ -46,12 +43,13 @@ Decoded<Manifest> decode_manifest(ConstBuf content) {
   using Need = JsonObject::Need;
   Manifest manifest;
   std::uint64_t format = 0;
-  std::string mode(kReliable);
+  std::string mode(DeliveryPolicy::kReliable);
+  std::optional<std::uint64_t> ttl;
   JsonUnsigned format_target(format, UINT8_MAX), next_target(manifest.next_position), expired_target(manifest.expired_through);
   JsonUnsigned discarded_target(manifest.ttl_discarded_messages);
   JsonText name_target(manifest.name), mode_target(mode);
   JsonBool paused_target(manifest.paused), deleted_target(manifest.deleted);
-  JsonOptionalUnsigned unrouted_target(manifest.unrouted_from), ttl_target(manifest.message_ttl_seconds);
+  JsonOptionalUnsigned unrouted_target(manifest.unrouted_from), ttl_target(ttl);
   JsonObject document;
   document.add("format", format_target);
   document.add("name", name_target);
@@ -59,15 +57,16 @@ Decoded<Manifest> decode_manifest(ConstBuf content) {
   document.add("deleted", deleted_target, Need::optional);
   document.add("next_position", next_target);
   document.add("unrouted_from_position", unrouted_target, Need::optional);
-  document.add("delivery_mode", mode_target, Need::optional);
-  document.add("message_ttl_seconds", ttl_target, Need::optional);
+  document.add(DeliveryPolicy::kModeKey, mode_target, Need::optional);
+  document.add(DeliveryPolicy::kTtlKey, ttl_target, Need::optional);
   document.add("expired_through_position", expired_target, Need::optional);
   document.add("ttl_discarded_messages", discarded_target, Need::optional);
   if (JsonDefect defect = read_json(content, document)) return tl::unexpected(*defect);
   if (format != kDataFormat) return tl::unexpected("format " + std::to_string(format) + ", this program reads 7");
   if (!nsq::valid_name(manifest.name)) return tl::unexpected(std::string("invalid Topic name"));
-  if (mode != kReliable && mode != kTtlDiscard) return tl::unexpected(std::string("unknown delivery_mode"));
-  manifest.ttl_discard = mode == kTtlDiscard;
+  const std::optional<DeliveryPolicy> policy = DeliveryPolicy::parse(mode, ttl);
+  if (!policy) return tl::unexpected(std::string("unknown delivery_mode"));
+  manifest.policy = *policy;
   if (manifest.deleted) return manifest;
   if (std::optional<std::string> defect = defect_of(manifest)) return tl::unexpected(*defect);
   return manifest;

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "core/base/delivery_policy.h"
 #include "core/storage/format_files.h"
 #include "core/storage/types.h"
 
@@ -15,8 +16,7 @@ struct Manifest {
   bool deleted = false;
   Position next_position = 1;
   std::optional<Position> unrouted_from;
-  bool ttl_discard = false;
-  std::optional<std::uint64_t> message_ttl_seconds;
+  DeliveryPolicy policy{};
   Position expired_through = 0;
   std::uint64_t ttl_discarded_messages = 0;
   bool operator==(const Manifest&) const = default;

@@ -114,8 +114,7 @@ bool TopicRecovery::take_manifest() {
   topic.paused = plan_.stored.paused;
   topic.next_position = std::max<Position>(plan_.stored.next_position, 1);
   topic.unrouted_from = plan_.stored.unrouted_from;
-  topic.ttl_discard = plan_.stored.ttl_discard;
-  topic.message_ttl_seconds = plan_.stored.message_ttl_seconds;
+  topic.policy = plan_.stored.policy;
   topic.expired_through = plan_.stored.expired_through;
   topic.ttl_discarded_messages = plan_.stored.ttl_discarded_messages;
   if (plan_.stored.deleted) plan_.kind = TopicPlan::Kind::remove;

@@ -27,9 +27,8 @@ void add_topic(std::string& out, const TopicImage& topic) {
                  topic.name, messages, records, topic.sealed.size() + 1, bytes, topic.next_position);
   if (topic.unrouted_from) fmt::format_to(std::back_inserter(out), ", unrouted from {}", *topic.unrouted_from);
   if (topic.paused) out += ", paused";
-  if (topic.ttl_discard)
-    fmt::format_to(std::back_inserter(out), ", TTL {} s, expired through {}", topic.message_ttl_seconds.value_or(0),
-                   topic.expired_through);
+  if (topic.policy.ttl_discard)
+    fmt::format_to(std::back_inserter(out), ", TTL {} s, expired through {}", topic.policy.ttl_seconds, topic.expired_through);
   for (const Range& range : topic.absent) fmt::format_to(std::back_inserter(out), ", absent {} to {}", range.first, range.last);
   out += '\n';
   for (const ChannelImage& channel : topic.channels)

@@ -27,6 +27,7 @@ class Rows : public JsonTarget {
     }
     const char* on_object_end() override {
       if (const char* wrong = JsonObject::on_object_end()) return wrong;
+      rows_.end();
       rows_.out_->push_back(std::move(rows_.current_));
       return nullptr;
     }
@@ -35,6 +36,7 @@ class Rows : public JsonTarget {
     Rows& rows_;
   };
   virtual void begin() {}
+  virtual void end() {}
   void add(std::string_view name, JsonTarget& target) { members_.add(name, target, JsonObject::Need::optional); }
   void need(std::string_view name, JsonTarget& target) { members_.add(name, target); }
 

@@ -101,11 +101,8 @@ class Topics final : public JsonTarget {
     const char* on_object_end() override {
       if (current_.name.empty()) return "a Topic without a name";
       // A mode that this version does not know counts as not reported.
-      if (mode_ == "RELIABLE") current_.ttl_seconds = 0;
-      if (mode_ == "TTL_DISCARD") {
-        if (ttl_seconds_.value_or(0) == 0 || *ttl_seconds_ > kTtlSecondsMax) return "TTL_DISCARD without a valid TTL";
-        current_.ttl_seconds = ttl_seconds_;
-      }
+      current_.policy = DeliveryPolicy::parse(mode_, mode_ == DeliveryPolicy::kReliable ? std::nullopt : ttl_seconds_);
+      if (current_.policy && !current_.policy->valid()) return "a TTL Topic without a valid TTL";
       out_.push_back(std::move(current_));
       return nullptr;
     }

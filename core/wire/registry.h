@@ -11,13 +11,13 @@
 #include <vector>
 
 #include "core/base/bytes.h"
+#include "core/base/delivery_policy.h"
 
 namespace rq::wire {
 
 inline constexpr std::uint64_t kFormat = 7;  // of the stored data, which decides what the rest of a document means
 inline constexpr std::size_t kRegistryHeadBytesMax = 64 * 1024;
 inline constexpr std::size_t kRegistryBytesMax = 16 * 1024 * 1024;
-inline constexpr std::uint64_t kTtlSecondsMax = 9'223'372'036;
 
 struct RegistryHead {
   std::uint64_t format = 0;
@@ -35,7 +35,7 @@ struct RegistryTopic {
   bool paused = false;
   std::vector<std::string> channels;
   std::uint64_t stored_messages = 0;
-  std::optional<std::uint64_t> ttl_seconds = {};       // 0 for RELIABLE; empty if the policy is not reported
+  std::optional<DeliveryPolicy> policy = {};           // empty if it is not reported
   bool policy_pending = false, pause_pending = false;  // the Broker may still inherit them from the other owners
   // Some of `channels`: those that are paused, and those that may still inherit a pause.
   std::vector<std::string> paused_channels{}, pause_pending_channels{};

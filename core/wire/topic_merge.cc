@@ -68,7 +68,7 @@ void add_topic(MergedTopic& to, const TopicCounts& from, const Part& part) {
     add_missing(to.missing, part);
     add_up(to.missing.stored, from.stored);
     add_up(to.missing.waiting, from.unrouted());
-    if (to.delivery_mode.empty()) to.delivery_mode = from.delivery_mode;
+    if (to.owners.empty() && to.missing.owners.size() == 1) to.policy.ttl_discard = from.policy.ttl_discard;  // the mode alone
     return;
   }
   if (to.owners.empty()) {
@@ -82,11 +82,8 @@ void add_topic(MergedTopic& to, const TopicCounts& from, const Part& part) {
   to.shares.push_back(&from);
   to.paused = to.paused || from.paused;
   const TopicCounts* settled = *std::ranges::min_element(to.shares, {}, &TopicCounts::policy_pending);
-  if (!from.policy_pending && from.message_ttl_seconds != settled->message_ttl_seconds) to.policies_differ = true;
-  if (!to.message_ttl_seconds) {
-    to.delivery_mode = from.delivery_mode;
-    to.message_ttl_seconds = from.message_ttl_seconds;
-  }
+  if (!from.policy_pending && from.policy != settled->policy) to.policies_differ = true;
+  if (to.policy.ttl_seconds == 0) to.policy = from.policy;
   add_up(to.ttl_discarded, from.ttl_discarded);
   add_up(to.published, from.published);
   add_up(to.stored, from.stored);

@@ -43,9 +43,8 @@ struct MergedTopic {
   std::vector<std::string_view> owners;
   std::vector<const TopicCounts*> shares;  // one for each owner
   bool paused = false;                     // on at least one owner
-  std::string_view delivery_mode;          // With message_ttl_seconds, the policy of the first owner that has a TTL, if any has.
-  std::optional<std::uint64_t> message_ttl_seconds{};
-  bool policies_differ = false;  // among the owners that no longer wait to inherit one
+  DeliveryPolicy policy{};                 // of the first owner that has a TTL, if any has
+  bool policies_differ = false;            // among the owners that no longer wait to inherit one
   std::uint64_t ttl_discarded = 0, published = 0, stored = 0, segments = 0, segment_bytes = 0;
   std::uint64_t unrouted = 0;                                         // on owners without a durable Channel
   std::uint64_t depth = 0, waiting = 0, in_flight = 0, deferred = 0;  // of its Channels; `unrouted` counts as waiting

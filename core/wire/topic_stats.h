@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/base/bytes.h"
+#include "core/base/delivery_policy.h"
 
 namespace rq::wire {
 
@@ -43,8 +44,7 @@ struct TopicCounts {
   std::string name;
   bool paused = false;
   bool policy_pending = false, pause_pending = false;  // A new owner may still inherit them from the other owners.
-  std::string delivery_mode = "RELIABLE";
-  std::optional<std::uint64_t> message_ttl_seconds{};
+  DeliveryPolicy policy{};
   std::uint64_t ttl_discarded = 0, published = 0, stored = 0, segments = 0, segment_bytes = 0, last_durable_position = 0;
   std::uint64_t unsynced_messages = 0, unsynced_bytes = 0, sync_lag_ms = 0;
   std::optional<std::uint64_t> unrouted_depth{}, oldest_unrouted_ms{};  // the messages that no Channel holds

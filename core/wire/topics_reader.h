@@ -71,10 +71,15 @@ class TopicsReader final : public Rows<TopicCounts> {
 
  private:
   void begin() override { channels_.into(current_.channels); }
-  JsonText name_{current_.name}, mode_{current_.delivery_mode};
+  void end() override {
+    current_.policy =
+        DeliveryPolicy::parse(std::exchange(mode_text_, {}), std::exchange(ttl_seconds_, {})).value_or(DeliveryPolicy{});
+  }
+  std::string mode_text_;
+  std::optional<std::uint64_t> ttl_seconds_;
+  JsonText name_{current_.name}, mode_{mode_text_};
   JsonBool paused_{current_.paused}, policy_pending_{current_.policy_pending}, pause_pending_{current_.pause_pending};
-  JsonOptionalUnsigned ttl_{current_.message_ttl_seconds}, unrouted_{current_.unrouted_depth},
-      oldest_unrouted_{current_.oldest_unrouted_ms};
+  JsonOptionalUnsigned ttl_{ttl_seconds_}, unrouted_{current_.unrouted_depth}, oldest_unrouted_{current_.oldest_unrouted_ms};
   JsonUnsigned numbers_[9] = {JsonUnsigned(current_.ttl_discarded),
                               JsonUnsigned(current_.published),
                               JsonUnsigned(current_.stored),

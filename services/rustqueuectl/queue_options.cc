@@ -97,8 +97,9 @@ std::string take_queue_options(const CtlWords& words, bool terminal, ctl::Comman
   if (!words.message.empty()) command.message = words.message;
 
   Values values;
-  if (words.reliable) command.ttl_seconds = 0;
-  if (const auto ttl = values.duration_ns("--ttl", words.ttl)) command.ttl_seconds = static_cast<std::uint64_t>(*ttl / kSecond);
+  if (words.reliable) command.policy = DeliveryPolicy{};
+  if (const auto ttl = values.duration_ns("--ttl", words.ttl))
+    command.policy = DeliveryPolicy::of_ttl(static_cast<std::uint64_t>(*ttl / kSecond));
   if (const auto grace = values.duration_ns("--grace", words.grace, 0))
     command.grace_seconds = static_cast<std::uint64_t>(*grace / kSecond);
   command.interval_ns = values.duration_ns("--interval", words.interval).value_or(command.interval_ns);

@@ -5,7 +5,7 @@ namespace {
 
 constexpr std::int64_t kGiveUpNs = 20 * kSecond;  // the Topic was deleted and is there again
 
-std::int64_t ttl_ns(const queue::DeliveryPolicy& policy) { return static_cast<std::int64_t>(policy.ttl_seconds) * kSecond; }
+std::int64_t ttl_ns(const DeliveryPolicy& policy) { return static_cast<std::int64_t>(policy.ttl_seconds) * kSecond; }
 
 }  // namespace
 
@@ -14,10 +14,10 @@ void Policies::change(Random& draws, Now now) {
   const bool reliable = draws.below(3) == 0;
   const std::uint64_t seconds = 1 + draws.below(static_cast<std::uint64_t>(swarm_.ttl_s));
   look(now);
-  if (!change_) configure(topic, reliable ? queue::DeliveryPolicy{} : queue::DeliveryPolicy{true, seconds}, now);
+  if (!change_) configure(topic, reliable ? DeliveryPolicy{} : DeliveryPolicy{true, seconds}, now);
 }
 
-void Policies::configure(const std::string& topic, const queue::DeliveryPolicy& policy, Now now) {
+void Policies::configure(const std::string& topic, const DeliveryPolicy& policy, Now now) {
   if (!broker_.serving() || !broker_.broker().engine().has_topic(topic)) return;
   ledger_.policy_sent(topic, ttl_ns(policy), now);
   broker_.broker().engine().configure(topic, policy, false, queue::WaiterId::none, broker_.process().turn().now());
@@ -42,7 +42,7 @@ bool Policies::settle(Now now) {
   if (!broker_.serving()) return false;
   for (std::int64_t i = 0; i < swarm_.topics; ++i) {
     const std::string topic = "topic" + std::to_string(i);
-    const std::optional<queue::DeliveryPolicy> policy = broker_.broker().engine().policy_of(topic);
+    const std::optional<DeliveryPolicy> policy = broker_.broker().engine().policy_of(topic);
     if (!policy || !policy->ttl_discard) continue;
     configure(topic, {}, now);
     return false;

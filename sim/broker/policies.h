@@ -24,11 +24,11 @@ class Policies {
   bool settle(Now now);
 
  private:
-  void configure(const std::string& topic, const queue::DeliveryPolicy& policy, Now now);
+  void configure(const std::string& topic, const DeliveryPolicy& policy, Now now);
 
   struct Change {
     std::string topic;
-    queue::DeliveryPolicy policy;
+    DeliveryPolicy policy;
     Now sent;
     std::uint64_t boot;  // of the Broker it was sent to
   };

@@ -41,7 +41,8 @@ void Auditor::take(Look& at, const HttpReply& reply) {
     const std::string name(kube::text_at(topic, {"name"}));
     Has& has = at.all[{name, {}}];
     has.paused = kube::flag_at(topic, {"paused"});
-    if (const auto seconds = kube::number_at(topic, {"message_ttl_seconds"})) has.ttl = static_cast<std::uint64_t>(*seconds);
+    if (const auto seconds = kube::number_at(topic, {"message_ttl_seconds"}))
+      has.policy = {true, static_cast<std::uint64_t>(*seconds)};
     for (const kube::Json& channel : kube::list_at(topic, {"channels"})) {
       const manage::Target target{name, std::string(kube::text_at(channel, {"name"}))};
       at.all[target].paused = kube::flag_at(channel, {"paused"});
@@ -58,9 +59,9 @@ std::string Auditor::difference(Instant since) {
     if (at.answered_from < since) return at.broker + " has not answered yet";
     for (const auto& [target, has] : at.all) {
       Merged& merged = all[target];
-      merged.policies_differ = merged.policies_differ || (!merged.owners.empty() && merged.has.ttl != has.ttl);
+      merged.policies_differ = merged.policies_differ || (!merged.owners.empty() && merged.has.policy != has.policy);
       merged.owners.push_back(at.broker);
-      merged.has = {merged.has.paused || has.paused, has.ttl};
+      merged.has = {merged.has.paused || has.paused, has.policy};
     }
   }
   for (const auto& [target, is] : all)
@@ -82,7 +83,7 @@ std::string Auditor::compare(const manage::Target& target, const Merged& is) {
   if (object->owners != is.owners)
     return fmt::format("its object names {} of {} owners", object->owners.size(), is.owners.size());
   if (object->paused != is.has.paused) return is.has.paused ? "it is paused" : "it is not paused";
-  return is.policies_differ || object->ttl == is.has.ttl ? "" : "its policy is another one";
+  return is.policies_differ || object->policy == is.has.policy ? "" : "its policy is another one";
 }
 
 }  // namespace rq::sim::desk

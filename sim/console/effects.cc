@@ -67,9 +67,10 @@ std::string Effects::violation(const Ended& ended, const std::string& broker, co
     const bool fenced = resource.operation->attempt == 1 && site_.wall().ms() < resource.tombstone_ms.value_or(0);
     return fenced && now != holdings.end() ? "it still exists" : "";
   }
-  const bool everywhere = (act == manage::Act::create || act == manage::Act::configure) && resource.ttl;
+  const bool everywhere = (act == manage::Act::create || act == manage::Act::configure) && resource.policy.ttl_discard;
   const bool configured = act == manage::Act::configure && had != ended.order.had.end() && had->second.contains(target);
-  if ((everywhere || configured) && (now == holdings.end() || now->second.ttl != resource.ttl)) return "it lacks the policy";
+  if ((everywhere || configured) && (now == holdings.end() || now->second.policy != resource.policy))
+    return "it lacks the policy";
   if (act != manage::Act::empty || had == ended.order.had.end()) return {};
   const Place place{broker, target.topic};
   const std::uint64_t newer = unanswered_[place] + answered_[place] - ended.order.answered.at(broker);

@@ -20,7 +20,7 @@ class Effects {
  public:
   struct Has {
     bool paused = false;
-    manage::Ttl ttl{};        // of a Topic
+    DeliveryPolicy policy{};  // of a Topic
     std::uint64_t depth = 0;  // of a Channel
   };
   using Holdings = std::map<manage::Target, Has>;

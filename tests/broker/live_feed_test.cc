@@ -236,7 +236,7 @@ TEST_F(LiveFeed, B_83_ReliableForAMomentIsEnough) {
   engine.configure("t", {true, 60}, false, queue::WaiterId::none, h.process().turn().now());
   h.process().poke();
   EXPECT_EQ(open.ended(), "E_WS_TTL_REQUIRED 1008");
-  ASSERT_TRUE(h.run_until([&] { return engine.policy_of("t") == queue::DeliveryPolicy{true, 60}; }));
+  ASSERT_TRUE(h.run_until([&] { return engine.policy_of("t") == DeliveryPolicy{true, 60}; }));
   ready();  // a new one is welcome
 }
 

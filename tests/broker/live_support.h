@@ -132,7 +132,7 @@ class LiveTest : public testing::Test {
     ASSERT_TRUE(h.start());
     configure("t", {true, 3'600});
   }
-  void configure(const std::string& topic, const queue::DeliveryPolicy& policy) {
+  void configure(const std::string& topic, const DeliveryPolicy& policy) {
     h.broker().engine().configure(topic, policy, true, queue::WaiterId::none, h.process().turn().now());
     h.process().poke();
     ASSERT_TRUE(h.run_until([&] { return h.broker().engine().policy_of(topic) == policy; }));

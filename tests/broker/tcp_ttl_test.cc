@@ -12,7 +12,7 @@ class TcpTtl : public testing::Test {
     ASSERT_EQ(h.publish("t", "behind"), "OK");
     others = h.broker().tcp_connections();
   }
-  void configure(const queue::DeliveryPolicy& policy) {
+  void configure(const DeliveryPolicy& policy) {
     h.broker().engine().configure("t", policy, false, queue::WaiterId::none, h.process().turn().now());
     h.process().poke();
     ASSERT_TRUE(h.run_until([&] { return h.broker().engine().policy_of("t") == policy; }));

@@ -150,15 +150,15 @@ TEST_F(Incidents, AFrozenBrokerIsReportedAndASilentOneMakesTheChannelUnknown) {
 
 TEST(Diagnosis, AnOwnerThatStillWaitsToInheritDoesNotDiffer) {
   const std::vector<TopicCounts> fresh{{.name = "live", .policy_pending = true, .pause_pending = true, .channels = {}}},
-      old{{.name = "live", .paused = true, .delivery_mode = "TTL_DISCARD", .message_ttl_seconds = 30, .channels = {}}};
+      old{{.name = "live", .paused = true, .policy = {true, 30}, .channels = {}}};
   const wire::Part parts[] = {{"a", &fresh}, {"b", &old}, {"c", &fresh}};
   EXPECT_TRUE(diagnosis::diagnose({}, wire::merge_by_topic(parts), {}).empty());
 }
 
 TEST(Diagnosis, OwnersWithDifferentPoliciesAreNamedAndTheFixKeepsTheLongestTtl) {
   const std::vector<TopicCounts> reliable{{.name = "live", .channels = {}}},
-      brief{{.name = "live", .delivery_mode = "TTL_DISCARD", .message_ttl_seconds = 30, .channels = {}}},
-      longer{{.name = "live", .delivery_mode = "TTL_DISCARD", .message_ttl_seconds = 60, .channels = {}}};
+      brief{{.name = "live", .policy = {true, 30}, .channels = {}}},
+      longer{{.name = "live", .policy = {true, 60}, .channels = {}}};
   const wire::Part parts[] = {{"a", &brief}, {"b", &reliable}, {"c", &longer}};
   const auto found = diagnosis::diagnose({}, wire::merge_by_topic(parts), {});
   ASSERT_EQ(found.size(), 1u);

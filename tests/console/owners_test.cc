@@ -23,7 +23,7 @@ class ManagingOwners : public Managing {
       const auto found = std::ranges::find(topics, topic, &TopicCounts::name);
       out += found == topics.end() ? "-"
              : figure == "depth"   ? std::to_string(found->channels.at(0).depth)
-                                   : std::to_string(found->message_ttl_seconds.value_or(0));
+                                   : std::to_string(found->policy.ttl_seconds);
       out += i < 3 ? " " : "";
     }
     return out;

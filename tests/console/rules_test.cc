@@ -167,20 +167,20 @@ TEST_F(Decisions, ATopicThatFailedIsTriedAgainWhileItsChannelWaitsForIt) {
 // M-41
 TEST_F(Decisions, WhereBrokersDifferThePolicyThatIsMeantStays) {
   Resource meant = topic("orders", {"a"});
-  meant.ttl = 60;
+  meant.policy = {true, 60};
   has(meant);
   SeenTopic other = seen_topic("orders", {"a", "b"});
   other.policies_differ = true;
   sees({other});
   Adoption found = adopt(seen, *records, {}, {}, 64);
   ASSERT_EQ(found.writes.size(), 1u);
-  EXPECT_EQ(found.writes[0].ttl, meant.ttl);
+  EXPECT_EQ(found.writes[0].policy, meant.policy);
   EXPECT_EQ(found.writes[0].owners, other.owners);
   other.policies_differ = false;
   sees({other});
   found = adopt(seen, *records, {}, {}, 64);
   ASSERT_EQ(found.writes.size(), 1u);
-  EXPECT_EQ(found.writes[0].ttl, Ttl());
+  EXPECT_EQ(found.writes[0].policy, DeliveryPolicy{});
   // What a round saw that began before an operation ended says nothing.
   EXPECT_EQ(adopt(seen, *records, {{{"orders", {}}, seen.began}}, {}, 64).size(), 0u);
 }

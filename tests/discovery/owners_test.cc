@@ -159,12 +159,12 @@ TEST(OwnerSettings, AnOwnerThatCannotReportItsPolicyPreventsAgreement) {
   discovery::OwnerSettings settings;
   wire::RegistryTopic topic;
   const discovery::OwnerSetting released = discovery::OwnerSetting::of(topic);
-  topic.ttl_seconds = 5;
+  topic.policy = DeliveryPolicy{true, 5};
   settings.add(discovery::OwnerSetting::of(topic));
   settings.add(released);
-  EXPECT_FALSE(settings.summary().ttl_seconds || settings.summary().differ);
+  EXPECT_FALSE(settings.summary().policy || settings.summary().differ);
   settings.remove(released);
-  EXPECT_EQ(settings.summary().ttl_seconds, 5u);
+  EXPECT_EQ(settings.summary().policy, (DeliveryPolicy{true, 5}));
 }
 
 TEST(Owners, WithoutTheExpectedNumberOfBrokersAnAnswerIsIncomplete) {

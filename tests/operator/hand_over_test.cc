@@ -19,7 +19,7 @@ class HandOverSteps : public testing::Test {
   wire::Registry& registry(const std::string& pod) { return *seen.answers.at(pod).registry; }
   void give(const std::string& pod, std::string topic, std::vector<std::string> channels, std::uint64_t ttl = 0,
             bool paused = false) {
-    registry(pod).topics.push_back({std::move(topic), paused, std::move(channels), 0, ttl});
+    registry(pod).topics.push_back({std::move(topic), paused, std::move(channels), 0, DeliveryPolicy::of_ttl(ttl)});
   }
   // One line for each step, or what it waits for.
   std::string next() const {

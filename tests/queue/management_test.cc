@@ -334,7 +334,7 @@ TEST(Management, Q_81_CreateWithoutAPolicyMakesAnExistingTopicReliableAndAnEqual
   ManagedRequest create = on_topic(1, ManagedAction::create, "t", revision(w));
   create.policy = DeliveryPolicy{true, 60};
   ASSERT_EQ(w.manage_and_wait(create).outcome.code, Code::ok);
-  EXPECT_TRUE(w.stats().at(0).ttl_discard);
+  EXPECT_TRUE(w.stats().at(0).policy.ttl_discard);
   ManagedRequest same = on_topic(2, ManagedAction::configure, "t", revision(w));
   same.policy = DeliveryPolicy{true, 60};
   const std::uint64_t before = revision(w);
@@ -345,7 +345,7 @@ TEST(Management, Q_81_CreateWithoutAPolicyMakesAnExistingTopicReliableAndAnEqual
   EXPECT_EQ(revision(w), before);
   const ManagedDone reset = w.manage_and_wait(on_topic(3, ManagedAction::create, "t", revision(w)));
   EXPECT_TRUE(reset.changed);
-  EXPECT_FALSE(w.stats().at(0).ttl_discard);
+  EXPECT_FALSE(w.stats().at(0).policy.ttl_discard);
 }
 
 }  // namespace

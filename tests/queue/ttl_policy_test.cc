@@ -32,8 +32,8 @@ TEST(TtlPolicy, ThePolicyIsDurableBeforeTheAnswer) {
   ASSERT_EQ(w.configure("t", {true, 60}, true).code, Code::ok);
   w.restart(true);
   EXPECT_EQ(w.engine().policy_of("t"), (DeliveryPolicy{true, 60}));
-  EXPECT_TRUE(w.stats().at(0).ttl_discard);
-  EXPECT_EQ(w.stats().at(0).message_ttl_seconds, 60u);
+  EXPECT_TRUE(w.stats().at(0).policy.ttl_discard);
+  EXPECT_EQ(w.stats().at(0).policy.ttl_seconds, 60u);
 }
 
 TEST(TtlPolicy, TheReliableEpochCountsEveryReturnToReliable) {

@@ -187,7 +187,7 @@ TEST(ManifestFile, S_49_WithoutTtlKeysItIsReliable) {
   const auto manifest =
       decode_manifest(bytes_of(R"({"format":7,"name":"events","paused":false,"next_position":1,"unrouted_from_position":1})"));
   ASSERT_TRUE(manifest);
-  EXPECT_FALSE(manifest->ttl_discard);
+  EXPECT_FALSE(manifest->policy.ttl_discard);
   EXPECT_FALSE(manifest->deleted);
   EXPECT_EQ(manifest->unrouted_from, 1u);
   EXPECT_EQ(manifest->expired_through, 0u);
@@ -342,8 +342,8 @@ RC_GTEST_PROP(DocumentProperties, ManifestsComeBackAsTheyWere, ()) {
   manifest.paused = *rc::gen::arbitrary<bool>();
   manifest.next_position = *rc::gen::inRange<Position>(2, UINT64_MAX);
   if (*rc::gen::arbitrary<bool>()) manifest.unrouted_from = *rc::gen::inRange<Position>(1, manifest.next_position);
-  manifest.ttl_discard = *rc::gen::arbitrary<bool>();
-  if (manifest.ttl_discard) manifest.message_ttl_seconds = *rc::gen::inRange<std::uint64_t>(1, UINT64_MAX);
+  manifest.policy.ttl_discard = *rc::gen::arbitrary<bool>();
+  if (manifest.policy.ttl_discard) manifest.policy.ttl_seconds = *rc::gen::inRange<std::uint64_t>(1, UINT64_MAX);
   manifest.expired_through = *rc::gen::inRange<Position>(0, manifest.next_position);
   manifest.ttl_discarded_messages = *rc::gen::arbitrary<std::uint64_t>();
   const auto decoded = decode_manifest(bytes_of(encode_manifest(manifest)));

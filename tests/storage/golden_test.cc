@@ -100,8 +100,7 @@ TEST(Golden, ManifestOfATtlTopic) {
   Manifest manifest;
   manifest.name = "events";
   manifest.next_position = 4;
-  manifest.ttl_discard = true;
-  manifest.message_ttl_seconds = 60;
+  manifest.policy = {true, 60};
   manifest.expired_through = 1;
   manifest.ttl_discarded_messages = 1;
   EXPECT_EQ(encode_manifest(manifest),

@@ -73,8 +73,7 @@ TEST(TtlPrefix, S_51_FloorsBehindTheExpiredPrefixAreRaisedDurably) {
     put_g1(machine);
     if (clean) machine.put(kPaths.lock(), lock_content(1, true));
     Manifest manifest = events_manifest();
-    manifest.ttl_discard = true;
-    manifest.message_ttl_seconds = 60;
+    manifest.policy = {true, 60};
     manifest.expired_through = 2;
     put_manifest(machine, manifest);
     const Opened opened = machine.open();

@@ -191,8 +191,7 @@ TEST(Recovery, S_49_AManifestWithoutTtlKeysIsReliable) {
   Machine machine;
   put_g1(machine);
   const Opened opened = machine.open();
-  EXPECT_FALSE(opened.topic("events").ttl_discard);
-  EXPECT_EQ(opened.topic("events").message_ttl_seconds, std::nullopt);
+  EXPECT_EQ(opened.topic("events").policy, DeliveryPolicy{});
   EXPECT_EQ(opened.topic("events").expired_through, 0u);
   EXPECT_EQ(opened.topic("events").ttl_discarded_messages, 0u);
 }
