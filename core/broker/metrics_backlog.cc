@@ -46,8 +46,8 @@ void put_backlog_metrics(MetricsText& out, const std::vector<queue::TopicStats>&
   for (const queue::TopicStats& topic : topics) {
     delayed_bytes += topic.delayed_retained_bytes;
     for (const queue::ChannelStats& channel : topic.channels) {
-      waiting_seconds = std::max(waiting_seconds, channel.waiting_seconds);
-      if (channel.waiting_seconds >= kNamedFromSeconds) oldest.offer(topic, channel, channel.waiting_seconds);
+      waiting_seconds = std::max(waiting_seconds, *channel.waiting_seconds);
+      if (*channel.waiting_seconds >= kNamedFromSeconds) oldest.offer(topic, channel, *channel.waiting_seconds);
       if (channel.blocked_by_ack_window) {
         ++blocked_count;
         blocked.offer(topic, channel, 1);

@@ -9,34 +9,36 @@
 #include "core/broker/http_publish.h"
 #include "core/broker/queue_totals.h"
 #include "core/broker/stats_walk.h"
+#include "core/wire/tables.h"
 
 namespace rq::broker {
 namespace {
 
-void put_binary(JsonWriter& json) {
-  json.begin_object().key("binary_version").value(RQ_VERSION).key("data_format").value(storage::kDataFormat);
-  json.key("minimum_reader_feature_level").value(storage::kFeatureLevelMin);
-  json.key("maximum_reader_feature_level").value(storage::kFeatureLevelMax);
-  json.key("maximum_writer_feature_level").value(kWriterLevelMax).key("maximum_message_bytes").value(kMessageBytesCeiling);
-  json.key("maximum_batch_bytes").value(kBatchBytesCeiling).key("websocket_ttl_live_v1").value(true);
-  json.key("kodo_gateway_v1").value(true);
-  json.end_object();
+wire::Capabilities binary_capabilities() {
+  return {.version = RQ_VERSION,
+          .format = storage::kDataFormat,
+          .least_reader = storage::kFeatureLevelMin,
+          .most_reader = storage::kFeatureLevelMax,
+          .most_writer = kWriterLevelMax,
+          .message_bytes = kMessageBytesCeiling,
+          .batch_bytes = kBatchBytesCeiling,
+          .live_feed = true,
+          .kodo_gateway = true};
 }
 
-void put_binary_and_storage(JsonWriter& json, const storage::BrokerImage& identity) {
-  json.key("binary");
-  put_binary(json);
-  json.key("storage").begin_object().key("data_format").value(storage::kDataFormat);
-  json.key("active_writer_feature_level").value(identity.active_writer_level);
-  json.key("minimum_reader_feature_level").value(identity.minimum_reader_level);
-  json.key("generation").value(identity.generation).end_object();
+wire::BrokerCapabilities capabilities_of(const storage::BrokerImage& identity) {
+  return {binary_capabilities(),
+          {storage::kDataFormat, identity.active_writer_level, identity.minimum_reader_level, identity.generation}};
 }
 
-void put_head(JsonWriter& json, const NodeView& node, std::uint64_t revision, bool consume_ready) {
-  json.key("format").value(storage::kDataFormat).key("revision").value(revision);
-  json.key("start_id").value(hex16(node.engine.start_id()));
-  json.key("node_id").value(node.config.node.id).key("ready").value(consume_ready);
-  json.key("publish_ready").value(publish_ready(node)).key("consume_ready").value(consume_ready);
+wire::RegistryHead head_of(const NodeView& node, std::uint64_t revision, bool consume_ready) {
+  return {.format = storage::kDataFormat,
+          .revision = revision,
+          .node_id = node.config.node.id,
+          .ready = consume_ready,
+          .publish_ready = publish_ready(node),
+          .consume_ready = consume_ready,
+          .start_id = hex16(node.engine.start_id())};
 }
 
 class Registry final : public StatsWalk {
@@ -48,52 +50,45 @@ class Registry final : public StatsWalk {
   void begin() override {
     const Config& config = node_.config;
     const QueueTotals sums = totals_of(view_.topics);
-    json_.begin_object();
-    put_head(json_, node_, revision_, head_consume_ready(node_) && (node_.gates.accepting() || sums.any()));
-    json_.key("broadcast_address").value(config.node.broadcast_address).key("tcp_port").value(config.network.advertised_tcp_port);
-    json_.key("http_port").value(config.network.advertised_http_port).key("stored_messages").value(sums.messages);
-    json_.key("depth").value(sums.depth).key("in_flight").value(sums.in_flight).key("tail").value(hex16(tail_));
-    json_.key("channel_pauses").value(true).key("topics").begin_array();
+    registry_ = {.head = head_of(node_, revision_, head_consume_ready(node_) && (node_.gates.accepting() || sums.any())),
+                 .broadcast_address = config.node.broadcast_address,
+                 .tcp_port = static_cast<std::uint16_t>(config.network.advertised_tcp_port),
+                 .http_port = static_cast<std::uint16_t>(config.network.advertised_http_port),
+                 .stored_messages = sums.messages,
+                 .depth = sums.depth,
+                 .in_flight = sums.in_flight,
+                 .tail = hex16(tail_),
+                 .topics = {},
+                 .channel_pauses = true,
+                 .compatibility = capabilities_of(node_.engine.identity())};
+    wire::open_list(json_, registry_, "topics");
   }
   void begin_topic(const queue::TopicStats& topic) override {
-    json_.begin_object().key("name").value(topic.name).key("paused").value(topic.paused && !topic.pause_pending);
-    json_.key("channels").begin_array();
+    topic_ = {
+        topic.name,         topic.paused && !topic.pause_pending, {}, topic.message_count, topic.policy, topic.policy_pending,
+        topic.pause_pending};
+    wire::open_list(json_, topic_, "channels");
   }
-  void begin_channel(const queue::TopicStats&, const queue::ChannelStats& channel) override { json_.value(channel.name); }
-  void end_topic(const queue::TopicStats& topic) override {
-    json_.end_array().key("stored_messages").value(topic.message_count);
-    topic.policy.put(json_, DeliveryPolicy::NoTtl::omitted);
-    if (topic.policy_pending) json_.key("policy_pending").value(true);
-    if (topic.pause_pending) json_.key("pause_pending").value(true);
-    put_channels("paused_channels", topic, [](const queue::ChannelStats& one) { return one.paused && !one.pause_pending; });
-    put_channels("pause_pending_channels", topic, [](const queue::ChannelStats& one) { return one.pause_pending; });
-    json_.end_object();
+  void begin_channel(const queue::TopicStats&, const queue::ChannelStats& channel) override {
+    json_.value(channel.name);
+    if (channel.pause_pending) topic_.pause_pending_channels.push_back(channel.name);
+    if (channel.paused && !channel.pause_pending) topic_.paused_channels.push_back(channel.name);
   }
-  void put_channels(std::string_view key, const queue::TopicStats& topic, bool (*wanted)(const queue::ChannelStats&)) {
-    if (std::ranges::none_of(topic.channels, wanted)) return;
-    json_.key(key).begin_array();
-    for (const queue::ChannelStats& channel : topic.channels)
-      if (wanted(channel)) json_.value(channel.name);
-    json_.end_array();
-  }
-  void end() override {
-    json_.end_array().key("compatibility");
-    put_capabilities(json_, node_.engine.identity());
-    json_.end_object();
-  }
+  void end_topic(const queue::TopicStats&) override { wire::close_list(json_, topic_, "channels"); }
+  void end() override { wire::close_list(json_, registry_, "topics"); }
 
   const NodeView node_;
   const std::uint64_t revision_;
   const storage::MessageId tail_;
+  wire::Registry registry_;    // without its Topics
+  wire::RegistryTopic topic_;  // the one that is being written, without its Channels
   JsonWriter json_{text_};
 };
 
 }  // namespace
 
 void put_capabilities(JsonWriter& json, const storage::BrokerImage& identity) {
-  json.begin_object();
-  put_binary_and_storage(json, identity);
-  json.end_object();
+  wire::put_object(json, capabilities_of(identity));
 }
 
 bool publish_ready(const NodeView& node) {
@@ -104,31 +99,16 @@ bool head_consume_ready(const NodeView& node) {
   return node.gates.delivering() && node.engine.fault() == nullptr && node.engine.fences_ready();
 }
 
-std::string binary_capabilities_json() {
-  std::string out;
-  JsonWriter json(out);
-  put_binary(json);
-  return out;
-}
+std::string binary_capabilities_json() { return wire::json_of(binary_capabilities()); }
 
 std::string capabilities_json(const NodeView& node, bool previous_token_in_use) {
-  std::string out;
-  JsonWriter json(out);
-  json.begin_object();
-  put_binary_and_storage(json, node.engine.identity());
-  json.key("process").begin_object().key("previous_registry_token_in_use").value(previous_token_in_use);
-  if (node.config.file_crc32c) json.key("config_crc32c").value(std::uint64_t{*node.config.file_crc32c});
-  json.end_object().end_object();
-  return out;
+  wire::BrokerCapabilities capabilities = capabilities_of(node.engine.identity());
+  capabilities.process = {previous_token_in_use, node.config.file_crc32c};
+  return wire::json_of(capabilities);
 }
 
 std::string registry_head_json(const NodeView& node) {
-  std::string out;
-  JsonWriter json(out);
-  json.begin_object();
-  put_head(json, node, node.engine.registry_revision(), head_consume_ready(node));
-  json.end_object();
-  return out;
+  return wire::json_of(head_of(node, node.engine.registry_revision(), head_consume_ready(node)));
 }
 
 std::unique_ptr<http::Rendering> registry_json(const NodeView& node, std::uint64_t revision,

@@ -54,7 +54,7 @@ class StatsText final : public StatsWalk {
   }
   void begin_topic(const queue::TopicStats& topic) override {
     fmt::format_to(out_, "\n{}[{:<15}] depth: {:<5} be-depth: {:<5} msgs: {:<8} e2e%: \n", topic.paused ? "*P " : "   ",
-                   topic.name, topic.unrouted_depth, topic.unrouted_depth, topic.published_count);
+                   topic.name, *topic.unrouted_depth, *topic.unrouted_depth, topic.published_count);
   }
   void begin_channel(const queue::TopicStats& topic, const queue::ChannelStats& channel) override {
     const std::uint64_t depth = waiting_depth(topic, channel);

@@ -6,10 +6,12 @@
 #include <utility>
 
 #include "core/base/json_writer.h"
-#include "core/wire/json_rows.h"
+#include "core/wire/fields.h"
 
 namespace rq::console {
 namespace {
+
+using wire::field;
 
 struct Client {
   std::string client_id, hostname, remote_address, user_agent;
@@ -17,29 +19,16 @@ struct Client {
   std::string_view broker;
 };
 
-class Clients final : public wire::Rows<Client> {
- public:
-  Clients() {
-    add("client_id", texts_[0]);
-    add("hostname", texts_[1]);
-    add("remote_address", texts_[2]);
-    add("user_agent", texts_[3]);
-    add("in_flight_count", numbers_[0]);
-    add("ready_count", numbers_[1]);
-    add("message_count", numbers_[2]);
-    add("finish_count", numbers_[3]);
-    add("requeue_count", numbers_[4]);
-    add("connect_ts", numbers_[5]);
-  }
-  void into(std::vector<Client>& list) { out_ = &list; }
-
- private:
-  JsonText texts_[4] = {JsonText(current_.client_id), JsonText(current_.hostname), JsonText(current_.remote_address),
-                        JsonText(current_.user_agent)};
-  JsonUnsigned numbers_[6] = {JsonUnsigned(current_.in_flight), JsonUnsigned(current_.ready),
-                              JsonUnsigned(current_.messages),  JsonUnsigned(current_.finished),
-                              JsonUnsigned(current_.requeued),  JsonUnsigned(current_.connected_s)};
-};
+wire::Fields<Client> fields_of(const Client&) {
+  static constexpr wire::Field<Client> kFields[] = {
+      field<&Client::client_id>("client_id"),           field<&Client::hostname>("hostname"),
+      field<&Client::remote_address>("remote_address"), field<&Client::user_agent>("user_agent"),
+      field<&Client::in_flight>("in_flight_count"),     field<&Client::ready>("ready_count"),
+      field<&Client::messages>("message_count"),        field<&Client::finished>("finish_count"),
+      field<&Client::requeued>("requeue_count"),        field<&Client::connected_s>("connect_ts"),
+  };
+  return kFields;
+}
 
 struct Holding {
   std::string name;
@@ -48,28 +37,19 @@ struct Holding {
   std::vector<Client> clients;
 };
 
-class Holdings final : public wire::Rows<Holding> {
- public:
-  Holdings() {
-    need("channel_name", name_);
-    add("depth", numbers_[0]);
-    add("in_flight_count", numbers_[1]);
-    add("deferred_count", numbers_[2]);
-    add("timeouts_since_finish", numbers_[3]);
-    add("paused", flags_[0]);
-    add("blocked_by_ack_window", flags_[1]);
-    add("clients", clients_);
-  }
-  void into(std::vector<Holding>& list) { out_ = &list; }
-
- private:
-  void begin() override { clients_.into(current_.clients); }
-  JsonText name_{current_.name};
-  JsonUnsigned numbers_[4] = {JsonUnsigned(current_.depth), JsonUnsigned(current_.in_flight), JsonUnsigned(current_.deferred),
-                              JsonUnsigned(current_.timeouts_since_finish)};
-  JsonBool flags_[2] = {JsonBool(current_.paused), JsonBool(current_.blocked)};
-  Clients clients_;
-};
+wire::Fields<Holding> fields_of(const Holding&) {
+  static constexpr wire::Field<Holding> kFields[] = {
+      field<&Holding::name>("channel_name", wire::kRequired),
+      field<&Holding::depth>("depth"),
+      field<&Holding::in_flight>("in_flight_count"),
+      field<&Holding::deferred>("deferred_count"),
+      field<&Holding::timeouts_since_finish>("timeouts_since_finish"),
+      field<&Holding::paused>("paused"),
+      field<&Holding::blocked>("blocked_by_ack_window"),
+      field<&Holding::clients>("clients"),
+  };
+  return kFields;
+}
 
 struct Stored {
   std::string name;
@@ -78,23 +58,15 @@ struct Stored {
   std::vector<Holding> channels;
 };
 
-class StoredTopics final : public wire::Rows<Stored> {
- public:
-  explicit StoredTopics(std::vector<Stored>& list) {
-    out_ = &list;
-    need("topic_name", name_);
-    add("depth", depth_);
-    add("paused", paused_);
-    need("channels", channels_);
-  }
-
- private:
-  void begin() override { channels_.into(current_.channels); }
-  JsonText name_{current_.name};
-  JsonUnsigned depth_{current_.depth};
-  JsonBool paused_{current_.paused};
-  Holdings channels_;
-};
+wire::Fields<Stored> fields_of(const Stored&) {
+  static constexpr wire::Field<Stored> kFields[] = {
+      field<&Stored::name>("topic_name", wire::kRequired),
+      field<&Stored::depth>("depth"),
+      field<&Stored::paused>("paused"),
+      field<&Stored::channels>("channels", wire::kRequired),
+  };
+  return kFields;
+}
 
 struct Owner {
   std::string_view broker;
@@ -126,9 +98,9 @@ std::optional<Owner> read_owner(const StatsAnswer& answer, std::string_view topi
   owner.error = answer.error;
   if (!owner.error.empty()) return owner;
   std::vector<Stored> topics;
-  StoredTopics target(topics);
+  const std::unique_ptr<JsonTarget> target = wire::reader_of(topics);
   JsonObject document;
-  document.add("topics", target);
+  document.add("topics", *target);
   if (const JsonDefect defect = read_json(answer.body.bytes(), document)) {
     owner.error = "its answer to /stats is no such document: " + *defect;
     return owner;

@@ -7,7 +7,7 @@
 #include "core/base/json_reader.h"
 #include "core/console/pick.h"
 #include "core/console/tree.h"
-#include "core/wire/topics_reader.h"
+#include "core/wire/tables.h"
 
 namespace rq::console {
 namespace {
@@ -126,18 +126,18 @@ constexpr Member kQueue[] = {
 // Everything but the Topics becomes a tree.
 class Queue final : public JsonTarget {
  public:
-  Queue(std::vector<TopicCounts>& topics, Json& rest) : topics_(topics), rest_(rest) {}
+  Queue(std::vector<TopicCounts>& topics, Json& rest) : topics_(wire::reader_of(topics)), rest_(rest) {}
   bool with_topics() const { return with_topics_; }
   const char* on_object_begin() override { return rest_.on_object_begin(); }
   const char* on_key(std::string_view key, JsonTarget*& target) override {
     if (key != "topics") return rest_.on_key(key, target);
     if (std::exchange(with_topics_, true)) return "repeated key topics";
-    target = &topics_;
+    target = topics_.get();
     return nullptr;
   }
 
  private:
-  wire::TopicsReader topics_;
+  std::unique_ptr<JsonTarget> topics_;
   Tree rest_;
   bool with_topics_ = false;
 };

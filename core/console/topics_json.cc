@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "core/wire/tables.h"
+
 namespace rq::console {
 namespace {
 
@@ -102,15 +104,6 @@ void put_channel(JsonWriter& json, std::string& out, const Channel& channel, con
   json.end_object();
 }
 
-void put_observed_channel(JsonWriter& json, const ChannelCounts& channel) {
-  json.begin_object().key("name").value(channel.name).key("depth").value(channel.depth);
-  json.key("message_count").value(channel.message_count).key("in_flight_count").value(channel.in_flight);
-  json.key("deferred_count").value(channel.deferred).key("requeue_count").value(channel.requeued);
-  json.key("timeout_count").value(channel.timed_out).key("paused").value(channel.paused);
-  json.key("ephemeral").value(channel.ephemeral).key("ack_cursor").value(channel.ack_cursor);
-  json.key("ack_gap").value(channel.ack_gap).end_object();
-}
-
 }  // namespace
 
 void put_thousandths(JsonWriter& json, std::string& out, std::uint64_t thousandths) {
@@ -136,16 +129,6 @@ void put_topic(JsonWriter& json, std::string& out, const Topic& topic, const man
   json.end_object();
 }
 
-void put_observed(JsonWriter& json, const TopicCounts& topic) {
-  json.begin_object().key("name").value(topic.name).key("paused").value(topic.paused);
-  topic.policy.put(json, DeliveryPolicy::NoTtl::null);
-  json.key("ttl_discarded_messages").value(topic.ttl_discarded).key("published_count").value(topic.published);
-  json.key("message_count").value(topic.stored).key("segment_count").value(topic.segments);
-  json.key("segment_bytes").value(topic.segment_bytes).key("last_durable_position").value(topic.last_durable_position);
-  json.key("unsynced_messages").value(topic.unsynced_messages).key("unsynced_bytes").value(topic.unsynced_bytes);
-  json.key("sync_lag_ms").value(topic.sync_lag_ms).key("channels").begin_array();
-  for (const ChannelCounts& channel : topic.channels) put_observed_channel(json, channel);
-  json.end_array().end_object();
-}
+void put_observed(JsonWriter& json, const TopicCounts& topic) { wire::put_object(json, topic, wire::kStandard); }
 
 }  // namespace rq::console

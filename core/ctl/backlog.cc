@@ -23,7 +23,8 @@ struct Counts {
 };
 
 Counts counts_of(const wire::ChannelCounts& from) {
-  return {from.waiting(), from.in_flight, from.deferred, from.requeued, from.timed_out, from.paused, from.oldest_ms};
+  return {from.waiting(),     from.in_flight_count, from.deferred_count,      from.requeue_count,
+          from.timeout_count, from.paused,          from.oldest_unfinished_ms};
 }
 
 Counts counts_of(const wire::MergedChannel& from) {

@@ -15,16 +15,6 @@ constexpr std::uint32_t kAnswerBytesMax = 256 << 20;  // some 500,000 Channels, 
 }  // namespace
 
 // Values are checked names, numbers and ids, of which only the # of #ephemeral needs an escape.
-std::string target_of(std::string_view path, Parameters parameters) {
-  std::string out(path);
-  for (const auto& [name, value] : parameters) {
-    if (value.empty()) continue;
-    out.append(out.size() == path.size() ? "?" : "&").append(name).append("=");
-    for (const char c : value) out += c == '#' ? std::string("%23") : std::string(1, c);
-  }
-  return out;
-}
-
 BrokerCalls::BrokerCalls(io::Host& host, kube::Client& api, const Command& command)
     : api_(api), command_(command), direct_(host, {.in_flight_max = kAtOnceMax}) {}
 

@@ -18,6 +18,7 @@
 #include <utility>
 
 #include "core/admin/broker_client.h"
+#include "core/admin/changes.h"
 #include "core/ctl/brokers.h"
 #include "core/kube/client.h"
 
@@ -44,9 +45,7 @@ struct Answer {
   bool target_missing() const { return code == "TOPIC_NOT_FOUND" || code == "CHANNEL_NOT_FOUND"; }
 };
 
-// A path with its query. Parameters without a value are left out.
-using Parameters = std::initializer_list<std::pair<std::string_view, std::string_view>>;
-std::string target_of(std::string_view path, Parameters parameters);
+using admin::target_of;
 
 class BrokerCalls {
  public:

@@ -33,7 +33,7 @@ Holding holding_of(const Command& command, std::string broker, const kube::Json&
     if (!command.channel.empty() && channel.name != command.channel) continue;
     out.channels.push_back(channel.name);
     out.messages += channel.depth;
-    out.consumers += channel.clients.value_or(0);
+    out.consumers += channel.client_count.value_or(0);
   }
   out.has_target = command.channel.empty() || !out.channels.empty();
   return out;

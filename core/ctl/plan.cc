@@ -14,22 +14,14 @@ namespace rq::ctl {
 namespace {
 
 constexpr std::int64_t kChangeNs = 60 * kSecond;
-constexpr const char* kRedriveBatch = "10000";
+constexpr std::uint64_t kRedriveBatch = 10'000;
 
-Question post(std::string_view path, Parameters parameters) {
-  return {.method = "POST", .target = target_of(path, parameters), .limit_ns = kChangeNs};
-}
+using admin::Change;
 
-// NSQ's route of that name for the command's Topic or Channel.
-Question post_to_target(const Command& command, std::string_view verb) {
-  return post(fmt::format("/{}/{}", command.channel.empty() ? "topic" : "channel", verb),
-              {{"topic", command.argument}, {"channel", command.channel}});
-}
+Question post(std::string target) { return {.method = "POST", .target = std::move(target), .limit_ns = kChangeNs}; }
 
-Question set_policy(const Command& command, const DeliveryPolicy& policy) {
-  Question request = post("/v1/topics/policy", {{"topic", command.argument}, {"create", "true"}});
-  request.target += "&" + policy.query();
-  return request;
+Question post_to_target(const Command& command, Change change) {
+  return post(change_target(change, command.argument, command.channel));
 }
 
 // Sums over the Brokers that have the Topic.
@@ -59,23 +51,24 @@ struct Owners {
 };
 
 std::vector<Question> creation(const Command& command, const Holding& holding, const Owners& owners) {
+  const std::string& topic = command.argument;
   std::vector<Question> out;
   if (command.policy) {
-    out.push_back(set_policy(command, *command.policy));
+    out.push_back(post(admin::policy_target(topic, *command.policy)));
   } else if (!holding.has_topic) {
     const DeliveryPolicy inherited = owners.policies.empty() ? DeliveryPolicy{} : owners.policies.front();
-    out.push_back(inherited.ttl_discard ? set_policy(command, inherited) : post("/topic/create", {{"topic", command.argument}}));
+    out.push_back(post(inherited.ttl_discard ? admin::policy_target(topic, inherited) : change_target(Change::create, topic)));
   }
-  if (!holding.has_topic && owners.pauses == std::set{true}) out.push_back(post("/topic/pause", {{"topic", command.argument}}));
-  if (out.empty() || !command.channel.empty()) out.push_back(post_to_target(command, "create"));
+  if (!holding.has_topic && owners.pauses == std::set{true}) out.push_back(post(change_target(Change::pause, topic)));
+  if (out.empty() || !command.channel.empty()) out.push_back(post_to_target(command, Change::create));
   return out;
 }
 
 std::vector<Question> emptying(const Command& command, const Holding& holding) {
   std::vector<Question> out;
-  if (command.channel.empty()) out.push_back(post("/topic/empty", {{"topic", command.argument}, {"tail", holding.tail}}));
+  if (command.channel.empty()) out.push_back(post(change_target(Change::empty, command.argument, {}, holding.tail)));
   for (const std::string& channel : holding.channels)
-    out.push_back(post("/channel/empty", {{"topic", command.argument}, {"channel", channel}, {"tail", holding.tail}}));
+    out.push_back(post(change_target(Change::empty, command.argument, channel, holding.tail)));
   return out;
 }
 
@@ -86,7 +79,7 @@ Question only_once(Question request) {
 }
 
 std::vector<Question> requests_for(const Command& command, const Holding& holding, const Owners& owners) {
-  const std::string &topic = command.argument, &channel = command.channel;
+  const admin::Letters letters{command.argument, command.channel, command.via, holding.tail};
   const auto when = [](bool wanted, Question request) {
     return wanted ? std::vector{std::move(request)} : std::vector<Question>{};
   };
@@ -96,25 +89,19 @@ std::vector<Question> requests_for(const Command& command, const Holding& holdin
     case Action::configure:  // a publish would create a TTL Topic as a reliable one on a Broker that lacks it
       return holding.has_topic || command.policy->ttl_discard ? creation(command, holding, owners) : std::vector<Question>{};
     case Action::pause:  // A target that is provisional, or held by the pause of other owners, counts as present.
-      return when(holding.has_target, post_to_target(command, "pause"));
+      return when(holding.has_target, post_to_target(command, Change::pause));
     case Action::unpause:
-      return when(holding.has_target, post_to_target(command, "unpause"));
+      return when(holding.has_target, post_to_target(command, Change::unpause));
     case Action::empty:
       return holding.has_target ? emptying(command, holding) : std::vector<Question>{};
     case Action::remove:
-      return when(holding.has_target, only_once(post_to_target(command, "delete")));
+      return when(holding.has_target, only_once(post_to_target(command, Change::remove)));
     case Action::letters_redrive:
-      return when(
-          holding.messages > 0,
-          post("/v1/dead-letters/redrive",
-               {{"topic", topic}, {"channel", channel}, {"via", command.via}, {"tail", holding.tail}, {"limit", kRedriveBatch}}));
+      return when(holding.messages > 0, post(redrive_target(letters, kRedriveBatch)));
     case Action::letters_purge:
-      return when(
-          holding.messages > 0,
-          post("/v1/dead-letters/purge", {{"topic", topic}, {"channel", channel}, {"via", command.via}, {"tail", holding.tail}}));
+      return when(holding.messages > 0, post(purge_target(letters)));
     case Action::letters_move:
-      return when(holding.messages > 0,
-                  only_once(post("/v1/dead-letters/move", {{"topic", topic}, {"channel", channel}, {"id", command.id}})));
+      return when(holding.messages > 0, only_once(post(admin::move_target(command.argument, command.channel, command.id))));
     default:
       return {};
   }

@@ -34,8 +34,8 @@ void Diagnoser::judge_channel_owners(const Topic& topic, const Channel& channel)
   if (channel.ephemeral || !channel.rates) return;
   for (std::size_t i = 0; i < topic.owners.size(); ++i) {
     const wire::TopicCounts& share = *topic.shares[i];
-    if (share.stored == 0 || !share.publish_rate || std::ranges::count(channel.owners, topic.owners[i]) > 0) continue;
-    return report("owners_differ", topic.name, channel.name, share.stored,
+    if (share.message_count == 0 || !share.publish_rate || std::ranges::count(channel.owners, topic.owners[i]) > 0) continue;
+    return report("owners_differ", topic.name, channel.name, share.message_count,
                   fmt::format("it exists on {} of {} owners, and does not receive the messages on {}", channel.owners.size(),
                               topic.owners.size(), topic.owners[i]),
                   "channel create " + names);
@@ -48,7 +48,7 @@ void Diagnoser::judge_delivery(const Topic& topic, const Channel& channel) {
   for (std::size_t i = 0; i < channel.owners.size(); ++i) {
     const wire::ChannelCounts& share = *channel.shares[i];
     const auto owner = static_cast<std::size_t>(std::ranges::find(topic.owners, channel.owners[i]) - topic.owners.begin());
-    const std::uint64_t age = age_seconds(channel.owners[i], share.oldest_ms);
+    const std::uint64_t age = age_seconds(channel.owners[i], share.oldest_unfinished_ms);
     const std::uint64_t waited = share.waiting() == 0 ? 0 : share.waiting_seconds.value_or(age);
     if (share.paused || topic.shares[owner]->paused || (share.provisional && channel.paused)) {
       is.paused_seconds = std::max(is.paused_seconds, waited);
@@ -56,9 +56,9 @@ void Diagnoser::judge_delivery(const Topic& topic, const Channel& channel) {
     }
     is.paused = false;
     is.waiting_seconds = std::max(is.waiting_seconds, waited);
-    if (share.in_flight > 0) is.timeouts_since_finish += share.timeouts_since_finish;
-    is.blocked = is.blocked || share.blocked;
-    if (share.blocked) is.blocked_seconds = std::max(is.blocked_seconds, age);
+    if (share.in_flight_count > 0) is.timeouts_since_finish += share.timeouts_since_finish;
+    is.blocked = is.blocked || share.blocked_by_ack_window;
+    if (share.blocked_by_ack_window) is.blocked_seconds = std::max(is.blocked_seconds, age);
   }
   const std::string names = fmt::format("{} {}", topic.name, channel.name);
   const auto tell = [&](std::string_view code, std::uint64_t count, std::string detail, const std::string& arguments) {

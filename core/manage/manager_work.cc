@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "core/admin/changes.h"
 #include "core/base/json_writer.h"
 #include "core/base/probe.h"
 #include "core/kube/object_event.h"
@@ -190,7 +191,7 @@ void Manager::ask(const Resource& resource, const SeenBroker& broker, Now now) {
   at_work_ = resource;
   brokers_.start({.tag = kOperation,
                   .method = "POST",
-                  .target = manage_path(resource),
+                  .target = admin::managed_target(resource.target.is_channel(), small_act_name(resource.operation->act)),
                   .body = Slice::copy_of(bytes_of(manage_body(named, broker, revision))),
                   .token = token_,
                   .idempotent = true,

@@ -59,11 +59,6 @@ Step next_step(const Resource& resource, const Seen& seen, std::uint64_t fences)
   return {.what = Step::What::ask, .broker = seen.broker(*next)};
 }
 
-std::string manage_path(const Resource& resource) {
-  return fmt::format("/v1/manage/{}/{}", resource.target.is_channel() ? "channels" : "topics",
-                     small_act_name(resource.operation->act));
-}
-
 std::string manage_body(const Resource& resource, const SeenBroker& broker, std::uint64_t registry_revision) {
   const Operation& operation = *resource.operation;
   std::string out;

@@ -33,7 +33,6 @@ std::vector<std::string> late_owners(const Resource& resource, const Seen& seen)
 // `resource` is pending. `fences`: what stands in objects right now.
 Step next_step(const Resource& resource, const Seen& seen, std::uint64_t fences);
 
-std::string manage_path(const Resource& resource);
 std::string manage_body(const Resource& resource, const SeenBroker& broker, std::uint64_t registry_revision);
 
 struct Verdict {

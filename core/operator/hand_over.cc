@@ -5,11 +5,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/admin/changes.h"
 #include "core/nsq/names.h"
 #include "core/operator/rollout.h"
 
 namespace rq::op {
 namespace {
+
+using admin::Change;
 
 struct Heir {
   const Pod* pod;
@@ -34,7 +37,7 @@ const wire::Registry* registry_of(const Observation& seen, const Pod& pod) {
   return answer != nullptr && answer->registry ? &*answer->registry : nullptr;
 }
 
-// A failure only delays the hand-over: the next pass sees what is still missing. Durable names need no escaping in a query.
+// A failure only delays the hand-over: the next pass sees what is still missing.
 Step admin_call(const Pod& pod, std::string target) {
   return {.what = Step::What::command, .command = {.pod = pod.name, .target = std::move(target)}, .best_effort = true};
 }
@@ -61,16 +64,15 @@ bool add_creations(const wire::RegistryTopic& topic, const std::vector<Heir>& he
     // A Broker that sends no tail is a released one, which has no route for a policy.
     const bool ttl = topic.policy && topic.policy->ttl_discard && heir.registry->tail;
     steps.push_back(
-        admin_call(*heir.pod, ttl ? fmt::format("/v1/topics/policy?topic={}&create=true&{}", topic.name, topic.policy->query())
-                                  : "/topic/create?topic=" + topic.name));
+        admin_call(*heir.pod, ttl ? admin::policy_target(topic.name, *topic.policy) : change_target(Change::create, topic.name)));
   }
-  if (pause_missing) steps.push_back(admin_call(*heir.pod, "/topic/pause?topic=" + topic.name));
+  if (pause_missing) steps.push_back(admin_call(*heir.pod, change_target(Change::pause, topic.name)));
   for (const std::string& channel : missing) {
-    const std::string query = fmt::format("topic={}&channel={}", topic.name, channel);
     const auto holder = std::ranges::find_if(heirs, [&](const Heir& one) { return one.able && one.lists(topic.name, channel); });
-    if (holder == heirs.end()) steps.push_back(admin_call(*heir.pod, "/channel/create?" + query));
+    if (holder == heirs.end()) steps.push_back(admin_call(*heir.pod, change_target(Change::create, topic.name, channel)));
     if (lacks_pause(channel))
-      steps.push_back(admin_call(*(holder == heirs.end() ? heir : *holder).pod, "/channel/pause?" + query));
+      steps.push_back(
+          admin_call(*(holder == heirs.end() ? heir : *holder).pod, change_target(Change::pause, topic.name, channel)));
   }
   return true;
 }
@@ -106,8 +108,7 @@ HandOver hand_over(const Observation& seen, const Pod& leaving) {
   for (const wire::RegistryTopic& topic : registry->topics)
     for (const std::string& channel : topic.channels) {
       if (nsq::ephemeral_name(topic.name) || nsq::ephemeral_name(channel) || out.steps.size() >= kHandOverStepsMax) continue;
-      out.steps.push_back(admin_call(
-          leaving, fmt::format("/channel/delete?topic={}&channel={}&if_tail={}", topic.name, channel, *registry->tail)));
+      out.steps.push_back(admin_call(leaving, admin::hand_over_target(topic.name, channel, *registry->tail)));
     }
   if (!out.steps.empty())
     out.waiting = fmt::format("deleting the Channels of {}, which the remaining Brokers have", leaving.name);

@@ -87,11 +87,12 @@ void Interview::take(const admin::Reply& reply) {
       for (auto& [request, broker] : std::exchange(registry_requests_, {})) client_.start(std::move(request), std::move(broker));
   } else if (const auto capabilities = wire::read_broker_capabilities(body)) {
     answer.binary = capabilities->binary;
-    answer.format = capabilities->format;
-    answer.level = capabilities->level;
-    answer.least_reader = capabilities->least_reader;
-    answer.config_crc32c = capabilities->config_crc32c;
-    answer.previous_token_in_use = capabilities->previous_token_in_use;
+    answer.format = capabilities->storage.format;
+    answer.level = capabilities->storage.level;
+    answer.least_reader = capabilities->storage.least_reader;
+    const wire::ProcessState process = capabilities->process.value_or(wire::ProcessState{});
+    answer.config_crc32c = process.config_crc32c;
+    answer.previous_token_in_use = process.previous_token_in_use;
   } else {
     answer.trouble = "its capabilities response is invalid";
   }

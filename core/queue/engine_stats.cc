@@ -117,6 +117,7 @@ TopicStats Engine::Impl::topic_stats(Topic& topic, const StatsJob& job, Now now)
           since_ns != std::numeric_limits<std::int64_t>::max())
         row.oldest_unfinished_ms = since_ns / kMillisecond;
     row.consumers = lane->consumers;
+    row.client_count = lane->consumers.size();
     stats.channels.push_back(std::move(row));
   }
   return stats;

@@ -9,52 +9,25 @@
 #include "core/base/delivery_policy.h"
 #include "core/base/histogram.h"
 #include "core/queue/channel.h"
+#include "core/wire/topic_stats.h"
 
 namespace rq::queue {
 
-struct ChannelStats {
-  std::string name;
-  std::uint64_t depth = 0;  // all outstanding, in-flight and deferred included
-  std::uint64_t message_count = 0;
-  std::uint64_t in_flight_count = 0;
-  std::uint64_t deferred_count = 0;
-  std::uint64_t held_deferred = 0;  // of those, what a paused Topic holds back and counts as its own
-  std::uint64_t requeue_count = 0;
-  std::uint64_t timeout_count = 0;
-  std::uint64_t timeouts_since_finish = 0;  // since a consumer last finished a message; not stored
-  bool paused = false;
-  bool ephemeral = false;
-  bool provisional = false;
-  bool pause_pending = false;  // it may still inherit a pause; `paused` then says that other owners have paused it
-  bool blocked_by_ack_window = false;
-  Position ack_cursor = 0;
-  std::uint64_t ack_gap = 0;
-  std::optional<std::int64_t> oldest_unfinished_ms;  // wall time since which there is an unfinished message, at least
-  std::uint64_t waiting_seconds = 0;                 // for so long, at least, a message that is not in flight has been due
-  std::uint64_t retained_bytes = 0;                  // of the sealed segments from the oldest unfinished message on
-  std::uint64_t delayed_retained_bytes = 0;          // of those of them that come before every message in flight or waiting
+// What /v1/stats reports, and what only the Broker itself needs. The Engine always sets `unrouted_depth`, `waiting_seconds` and
+// `client_count`.
+struct ChannelStats : wire::ChannelCounts {
+  ChannelStats() { waiting_seconds = client_count = 0; }
+  std::uint64_t held_deferred = 0;           // of the deferred messages, what a paused Topic holds back and counts as its own
+  std::uint64_t retained_bytes = 0;          // of the sealed segments from the oldest unfinished message on
+  std::uint64_t delayed_retained_bytes = 0;  // of those of them that come before every message in flight or waiting
   std::vector<ConsumerId> consumers;
 };
-struct TopicStats {
-  std::string name;
-  bool paused = false;
-  bool policy_pending = false, pause_pending = false;  // it may still inherit them
-  DeliveryPolicy policy{};
-  std::uint64_t ttl_discarded_messages = 0;
-  std::uint64_t published_count = 0;               // next position - 1, without what a crash could still take back
-  std::uint64_t published_bytes = 0;               // since start
-  std::uint64_t message_count = 0;                 // stored
-  std::uint64_t unrouted_depth = 0;                // what no Channel holds
-  std::optional<std::int64_t> oldest_unrouted_ms;  // wall time since which there is such a message, at least
-  std::uint64_t segment_count = 0;
-  std::uint64_t segment_bytes = 0;
+struct TopicStats : wire::TopicFigures {
+  TopicStats() { unrouted_depth = 0; }
+  std::uint64_t published_bytes = 0;         // since start
   std::uint64_t delayed_retained_bytes = 0;  // what collection could remove if no message were delayed
-  Position last_durable_position = 0;
-  std::uint64_t visible_unsynced = 0;  // deliverable and not durable yet (nsq_relaxed); unrouted_depth holds them, too
-  std::uint64_t unsynced_messages = 0;
-  std::uint64_t unsynced_bytes = 0;
-  std::uint64_t sync_lag_ms = 0;
-  std::vector<ChannelStats> channels;  // by name
+  std::uint64_t visible_unsynced = 0;        // deliverable and not durable yet (nsq_relaxed); unrouted_depth holds them, too
+  std::vector<ChannelStats> channels;        // by name
 };
 struct EngineMetrics {
   std::uint64_t publish_commits = 0, publish_requests = 0, publish_group_max = 0;

@@ -2,68 +2,41 @@
 
 #include <fmt/format.h>
 
-#include <boost/json/parse.hpp>
-
-#include "core/base/json_reader.h"
+#include "core/wire/tables.h"
 
 namespace rq::wire {
 namespace {
 
-using Value = boost::json::value;
-
 constexpr std::size_t kHoldingMax = 5;  // entries in Drain::holding and Drain::holders, however many a Broker names
 
-Value parsed(std::string_view json) {
-  boost::system::error_code error;
-  return boost::json::parse({json.data(), json.size()}, error);  // null after an error
+struct HealthCheck {
+  std::optional<std::string> reason;
+  bool fences_ready = true;
+  std::uint64_t recovered = 0, recoverable = 0;
+};
+
+Fields<HealthCheck> fields_of(const HealthCheck&) {
+  static constexpr Field<HealthCheck> kFields[] = {
+      field<&HealthCheck::reason>("reason"),
+      field<&HealthCheck::fences_ready>("management_fences_ready"),
+      field<&HealthCheck::recovered>("recovered_topics"),
+      field<&HealthCheck::recoverable>("recoverable_topics"),
+  };
+  return kFields;
 }
 
-const Value& member(const Value& from, const char* name) {
-  static const Value kAbsent;
-  const Value* found = from.is_object() ? from.get_object().if_contains(name) : nullptr;
-  return found == nullptr ? kAbsent : *found;
+template <class Row>
+std::optional<Row> read(std::string_view json) {
+  auto row = read_object<Row>(bytes_of(json));
+  return row ? std::optional(std::move(*row)) : std::nullopt;
 }
 
-std::int64_t number_in(const Value& from, const char* name, std::int64_t otherwise) {
-  const Value& value = member(from, name);
-  return value.is_int64() ? value.get_int64() : otherwise;
-}
+std::string channel_of(const Holding& item) { return item.topic + (item.channel.empty() ? "" : "/" + item.channel); }
 
-std::optional<bool> flag_in(const Value& from, const char* name) {
-  const Value& value = member(from, name);
-  return value.is_bool() ? std::optional(value.get_bool()) : std::nullopt;
-}
-
-std::string text_in(const Value& from, const char* name) {
-  const Value& value = member(from, name);
-  return value.is_string() ? std::string(value.get_string().data(), value.get_string().size()) : std::string();
-}
-
-std::optional<Capabilities> capabilities_in(const Value& from) {
-  if (!from.is_object()) return std::nullopt;
-  return Capabilities{.version = text_in(from, "binary_version"),
-                      .format = number_in(from, "data_format", 0),
-                      .least_reader = number_in(from, "minimum_reader_feature_level", 0),
-                      .most_reader = number_in(from, "maximum_reader_feature_level", 0),
-                      .most_writer = number_in(from, "maximum_writer_feature_level", 0),
-                      // Binaries that do not report these two limits had these values.
-                      .message_bytes = number_in(from, "maximum_message_bytes", 32 << 20),
-                      .batch_bytes = number_in(from, "maximum_batch_bytes", 64 << 20),
-                      .live_feed = flag_in(from, "websocket_ttl_live_v1").value_or(false),
-                      .kodo_gateway = flag_in(from, "kodo_gateway_v1").value_or(false)};
-}
-
-std::string channel_in(const Value& item) {
-  const std::string channel = text_in(item, "channel");
-  return text_in(item, "topic") + (channel.empty() ? "" : "/" + channel);
-}
-
-// The first entries of a list in a drain's state, as `describe` words them.
-std::string entries_in(const Value& document, const char* name, const auto& describe) {
+// The first entries of a list, as `describe` words them.
+std::string entries_of(const std::optional<std::vector<Holding>>& list, const auto& describe) {
   std::string out;
-  const boost::json::array* list = member(document, name).if_array();
-  for (std::size_t i = 0; list != nullptr && i < list->size() && i < kHoldingMax; ++i)
-    out += (i == 0 ? "" : ", ") + describe((*list)[i]);
+  for (std::size_t i = 0; list && i < list->size() && i < kHoldingMax; ++i) out += (i == 0 ? "" : ", ") + describe((*list)[i]);
   return out;
 }
 
@@ -72,64 +45,47 @@ struct Backlog {
   bool unattended;
 };
 
-Backlog backlog_in(const Value& item) {
-  const std::int64_t channels = number_in(item, "channels", -1), consumers = number_in(item, "consumers", -1);
-  if (channels > 0) return {" (consumed, and kept until the bootstrap window ends)", false};
-  if (channels == 0) return {" (no Channel)", true};
-  if (consumers < 0) return {"", true};  // An older Broker does not say who consumes.
-  if (flag_in(item, "paused").value_or(false)) return {" (paused)", true};
-  if (consumers == 0) return {" (no consumer)", true};
-  return {number_in(item, "deferred", 0) == number_in(item, "messages", 0) ? " (deferred)" : "", false};
+Backlog backlog_of(const Holding& item) {
+  if (item.channels > 0u) return {" (consumed, and kept until the bootstrap window ends)", false};
+  if (item.channels) return {" (no Channel)", true};
+  if (!item.consumers) return {"", true};  // An older Broker does not say who consumes.
+  if (item.paused.value_or(false)) return {" (paused)", true};
+  if (item.consumers == 0u) return {" (no consumer)", true};
+  return {item.deferred.value_or(0) == item.messages ? " (deferred)" : "", false};
 }
 
 }  // namespace
 
-std::optional<Capabilities> read_capabilities(std::string_view json) { return capabilities_in(parsed(json)); }
-
-std::optional<BrokerCapabilities> read_broker_capabilities(std::string_view json) {
-  const Value document = parsed(json);
-  const Value& storage = member(document, "storage");
-  const auto binary = capabilities_in(member(document, "binary"));
-  if (!binary || storage.is_null()) return std::nullopt;
-  BrokerCapabilities out{*binary, number_in(storage, "data_format", 0), number_in(storage, "active_writer_feature_level", 1),
-                         number_in(storage, "minimum_reader_feature_level", 1)};
-  const Value& process = member(document, "process");
-  if (const std::int64_t crc = number_in(process, "config_crc32c", -1); crc >= 0) out.config_crc32c = crc;
-  out.previous_token_in_use = flag_in(process, "previous_registry_token_in_use").value_or(false);
-  return out;
-}
+std::optional<Capabilities> read_capabilities(std::string_view json) { return read<Capabilities>(json); }
+std::optional<BrokerCapabilities> read_broker_capabilities(std::string_view json) { return read<BrokerCapabilities>(json); }
 
 std::optional<Drain> read_drain(std::string_view json) {
-  const Value document = parsed(json);
-  const auto draining = flag_in(document, "draining"), drained = flag_in(document, "drained");
-  if (!draining || !drained) return std::nullopt;
-  Drain out{*draining, *drained, flag_in(document, "quiesced"), flag_in(document, "delivery_frozen"), flag_in(document, "empty"),
-            {}};
-  out.holding = entries_in(document, "holding", [&](const Value& item) {
-    const Backlog backlog = backlog_in(item);
+  const std::optional<DrainState> state = read<DrainState>(json);
+  if (!state) return std::nullopt;
+  Drain out{state->draining, state->drained, state->quiesced, state->frozen, state->empty, {}};
+  out.holding = entries_of(state->holding, [&](const Holding& item) {
+    const Backlog backlog = backlog_of(item);
     out.unattended |= backlog.unattended;
-    return fmt::format("{}: {}{}", channel_in(item), number_in(item, "messages", 0), backlog.remark);
+    return fmt::format("{}: {}{}", channel_of(item), item.messages, backlog.remark);
   });
-  out.holders = entries_in(document, "in_flight_at", [](const Value& item) {
-    const std::string id = text_in(item, "client_id");
-    return fmt::format("{} of {} at client {}{}{}", number_in(item, "messages", 0), channel_in(item), id, id.empty() ? "" : " ",
-                       text_in(item, "remote_address"));
+  out.holders = entries_of(state->in_flight_at, [](const Holding& item) {
+    const std::string id = item.client_id.value_or("");
+    return fmt::format("{} of {} at client {}{}{}", item.messages, channel_of(item), id, id.empty() ? "" : " ",
+                       item.remote_address.value_or(""));
   });
-  out.in_flight = number_in(document, "in_flight", 0);
+  out.in_flight = static_cast<std::int64_t>(state->in_flight);
   return out;
 }
 
 Readiness read_readiness(std::string_view json) {
-  const Value document = parsed(json);
-  const std::string reason = text_in(document, "reason");
-  if (reason == "management_fences_stale" || !flag_in(document, "management_fences_ready").value_or(true))
+  const auto [given, fences_ready, recovered, recoverable] = read<HealthCheck>(json).value_or(HealthCheck{});
+  const std::string reason = given.value_or("");
+  if (reason == "management_fences_stale" || !fences_ready)
     return {"it is waiting for the Console to send the management fences: start the Console, or turn management off", true,
             false};
   if (reason == "disk_pressure")
     return {"disk pressure: its volume is above spec.diskHighWatermarkPercent, or has less than spec.minFreeBytes free", true};
-  if (reason == "recovering")
-    return {fmt::format("it has recovered {} of {} Topics", number_in(document, "recovered_topics", 0),
-                        number_in(document, "recoverable_topics", 0))};
+  if (reason == "recovering") return {fmt::format("it has recovered {} of {} Topics", recovered, recoverable)};
   if (reason == "draining") return {"it is drained"};
   if (reason == "storage_fault") return {"its storage failed; its log has the error"};
   return {reason.substr(0, 100)};

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/base/bytes.h"
 
@@ -14,21 +15,49 @@ namespace rq::wire {
 struct Capabilities {
   std::string version;
   std::int64_t format = 0, least_reader = 0, most_reader = 0, most_writer = 0;
-  std::int64_t message_bytes = 0, batch_bytes = 0;
+  std::int64_t message_bytes = 32 << 20, batch_bytes = 64 << 20;  // the limits of binaries that do not report them
   bool live_feed = false, kodo_gateway = false;
 };
 std::optional<Capabilities> read_capabilities(std::string_view json);  // the output of `rustqueued --capabilities-output`
 
-// The response to GET /v1/capabilities: the binary, and what its stored data requires.
+// What a Broker's stored data requires.
+struct StoredLevels {
+  std::int64_t format = 0, level = 1, least_reader = 1;
+  std::uint64_t generation = 0;
+};
+
+struct ProcessState {
+  bool previous_token_in_use = false;           // Discovery has not got the current registry token yet.
+  std::optional<std::int64_t> config_crc32c{};  // of the file that the process started with
+};
+
+// The response to GET /v1/capabilities. The registry has it too, without `process`.
 struct BrokerCapabilities {
   Capabilities binary;
-  std::int64_t format = 0, level = 0, least_reader = 0;
-  std::optional<std::int64_t> config_crc32c{};  // of the file that the process started with; an old Broker does not report it
-  bool previous_token_in_use = false;           // Discovery has not got the current registry token yet.
+  StoredLevels storage;
+  std::optional<ProcessState> process{};
 };
 std::optional<BrokerCapabilities> read_broker_capabilities(std::string_view json);
 
+// Messages that hold up a drain: those of a Channel, of one of its clients, or of a Topic whose Channels have none outstanding.
+struct Holding {
+  std::string topic, channel{};
+  std::uint64_t messages = 0;
+  std::optional<std::uint64_t> channels{};               // of such a Topic
+  std::optional<std::uint64_t> deferred{}, consumers{};  // of a Channel
+  std::optional<bool> paused{};
+  std::optional<std::string> client_id{}, remote_address{};
+};
+
 // The response to GET /v1/drain.
+struct DrainState {
+  bool draining = false, drained = false;
+  std::optional<bool> quiesced{}, frozen{}, empty{};
+  std::uint64_t stored_messages = 0, depth = 0, in_flight = 0, publish_inflight_bytes = 0, delivery_inflight_bytes = 0;
+  std::optional<std::vector<Holding>> holding{}, in_flight_at{};  // the largest, while it drains and while it is frozen
+};
+
+// A drain's state in words.
 struct Drain {
   bool draining = false, drained = false;
   std::optional<bool> quiesced, frozen, empty;  // An old Broker does not report them.

@@ -5,57 +5,25 @@
 #include <utility>
 
 #include "core/base/host_port.h"
-#include "core/base/json_reader.h"
-#include "core/base/json_writer.h"
 #include "core/nsq/identify.h"
+#include "core/wire/fields.h"
 
 namespace rq::wire {
 namespace {
 
-class ProducerList final : public JsonTarget {
- public:
-  explicit ProducerList(std::vector<Producer>& out) : element_(out) {}
-  const char* on_array_begin() override { return nullptr; }
-  JsonTarget* element() override { return &element_; }
-
- private:
-  class Element final : public JsonTarget {
-   public:
-    explicit Element(std::vector<Producer>& out) : out_(out) {}
-    const char* on_object_begin() override {
-      current_ = {};
-      pod_ip_.clear();
-      tcp_port_ = http_port_ = 0;
-      return nullptr;
-    }
-    const char* on_key(std::string_view key, JsonTarget*& target) override {
-      if (key == "broadcast_address") target = &address_target_;
-      if (key == "pod_ip") target = &pod_ip_target_;
-      if (key == "tcp_port") target = &tcp_target_;
-      if (key == "http_port") target = &http_target_;
-      if (key == "node_id") target = &node_target_;
-      return nullptr;
-    }
-    const char* on_object_end() override {
-      // DNS may return a restarted Pod's old address for another 30 s, which is longer than a step of a rollout.
-      if (is_ipv4(pod_ip_) || is_ipv6(pod_ip_)) current_.address = pod_ip_;
-      if (tcp_port_ == 0 || http_port_ == 0 || !is_host_port(join_host_port(current_.address, 1))) return nullptr;
-      current_.tcp_port = static_cast<std::uint16_t>(tcp_port_);
-      current_.http_port = static_cast<std::uint16_t>(http_port_);
-      out_.push_back(std::move(current_));
-      return nullptr;
-    }
-
-   private:
-    std::vector<Producer>& out_;
-    Producer current_;
-    std::uint64_t tcp_port_ = 0, http_port_ = 0;
-    std::string pod_ip_;
-    JsonText address_target_{current_.address}, pod_ip_target_{pod_ip_};
-    JsonUnsigned tcp_target_{tcp_port_, UINT16_MAX}, http_target_{http_port_, UINT16_MAX}, node_target_{current_.node_id};
-  };
-  Element element_;
+struct Listed {
+  std::string address, pod_ip;
+  std::uint16_t tcp_port = 0, http_port = 0;
+  std::uint64_t node_id = 0;
 };
+
+Fields<Listed> fields_of(const Listed&) {
+  static constexpr Field<Listed> kFields[] = {
+      field<&Listed::address>("broadcast_address"), field<&Listed::pod_ip>("pod_ip"),   field<&Listed::tcp_port>("tcp_port"),
+      field<&Listed::http_port>("http_port"),       field<&Listed::node_id>("node_id"),
+  };
+  return kFields;
+}
 
 }  // namespace
 
@@ -87,13 +55,20 @@ tl::expected<Producers, std::string> read_producers(ConstBuf json) {
   if (json.size() > kProducersBytesMax) return tl::unexpected<std::string>("longer than 4 MiB");
   Producers producers;
   JsonUnsigned revision(producers.revision), expected(producers.expected);
-  ProducerList list(producers.list);
+  std::vector<Listed> listed;
+  const std::unique_ptr<JsonTarget> list = reader_of(listed);
   JsonObject document;
   document.add("revision", revision);
-  document.add("producers", list);
+  document.add("producers", *list);
   document.add("expected", expected, JsonObject::Need::optional);
   if (const JsonDefect defect = read_json(json, document)) return tl::unexpected(*defect);
   auto& all = producers.list;
+  for (const Listed& one : listed) {
+    // DNS may return a restarted Pod's old address for another 30 s, which is longer than a step of a rollout.
+    const std::string& address = is_ipv4(one.pod_ip) || is_ipv6(one.pod_ip) ? one.pod_ip : one.address;
+    if (one.tcp_port != 0 && one.http_port != 0 && is_host_port(join_host_port(address, 1)))
+      all.push_back({address, one.tcp_port, one.http_port, one.node_id});
+  }
   std::sort(all.begin(), all.end(), precedes);
   all.erase(std::unique(all.begin(), all.end()), all.end());
   return producers;

@@ -1,5 +1,4 @@
-// What a Broker says of itself on GET /v1/registry/head and GET /v1/registry, for the programs that read it. The Broker writes
-// the documents row by row (core/broker/native_json.cc); a test reads what it wrote.
+// What a Broker says of itself on GET /v1/registry/head and GET /v1/registry.
 //
 //  I1 Topics, and the Channels of each, are in the order of their names, none twice, and every name is a valid one.
 #pragma once
@@ -12,6 +11,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/delivery_policy.h"
+#include "core/wire/broker_status.h"
 
 namespace rq::wire {
 
@@ -20,7 +20,7 @@ inline constexpr std::size_t kRegistryHeadBytesMax = 64 * 1024;
 inline constexpr std::size_t kRegistryBytesMax = 16 * 1024 * 1024;
 
 struct RegistryHead {
-  std::uint64_t format = 0;
+  std::uint8_t format = 0;
   std::uint64_t revision = 0;  // another one: the registry has changed
   std::uint64_t node_id = 0;
   bool ready = false, publish_ready = false, consume_ready = false;
@@ -41,15 +41,6 @@ struct RegistryTopic {
   std::vector<std::string> paused_channels{}, pause_pending_channels{};
 };
 
-// What the binary can read and write, and what its data asks for.
-struct Compatibility {
-  std::string binary_version;
-  std::uint64_t binary_data_format = 0;
-  std::uint64_t reader_level_min = 0, reader_level_max = 0, writer_level_max = 0;
-  std::uint64_t storage_data_format = 0;
-  std::uint64_t active_writer_level = 0, storage_reader_level_min = 0, generation = 0;
-};
-
 struct Registry {
   RegistryHead head;
   std::string broadcast_address;
@@ -58,8 +49,7 @@ struct Registry {
   std::optional<std::string> tail = {};  // its newest message id, 16 hexadecimal digits; a released Broker sends none
   std::vector<RegistryTopic> topics;
   bool channel_pauses = false;  // it reports them; an older Broker does not
-  bool has_compatibility = false;
-  Compatibility compatibility;
+  std::optional<BrokerCapabilities> compatibility{};
 };
 
 // Discovery's GET /v1/owners: the registries of all Brokers as one. A Topic has a policy, or is paused, only if its owners agree.

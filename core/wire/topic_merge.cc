@@ -36,16 +36,16 @@ void add_channel(MergedChannel& to, const ChannelCounts& from, const Part& part)
   if (!part.answers) {
     add_missing(to.missing, part);
     add_up(to.missing.waiting, from.waiting());
-    add_up(to.missing.in_flight, from.in_flight);
-    add_up(to.missing.deferred, from.deferred);
+    add_up(to.missing.in_flight, from.in_flight_count);
+    add_up(to.missing.deferred, from.deferred_count);
     return;
   }
   const bool first = to.owners.empty();
   add_rates(to, from, first);
   if (first) {
-    to.clients = from.clients;
-  } else if (to.clients && from.clients) {
-    add_up(*to.clients, *from.clients);
+    to.clients = from.client_count;
+  } else if (to.clients && from.client_count) {
+    add_up(*to.clients, *from.client_count);
   } else {
     to.clients.reset();
   }
@@ -53,20 +53,20 @@ void add_channel(MergedChannel& to, const ChannelCounts& from, const Part& part)
   to.shares.push_back(&from);
   add_up(to.depth, from.depth);
   add_up(to.waiting, from.waiting());
-  add_up(to.in_flight, from.in_flight);
-  add_up(to.deferred, from.deferred);
+  add_up(to.in_flight, from.in_flight_count);
+  add_up(to.deferred, from.deferred_count);
   add_up(to.ack_gap, from.ack_gap);
-  add_up(to.requeued, from.requeued);
-  add_up(to.timed_out, from.timed_out);
+  add_up(to.requeued, from.requeue_count);
+  add_up(to.timed_out, from.timeout_count);
   to.paused = to.paused || from.paused;
   to.ephemeral = to.ephemeral || from.ephemeral;
-  add_earliest(to.oldest_ms, from.oldest_ms);
+  add_earliest(to.oldest_ms, from.oldest_unfinished_ms);
 }
 
 void add_topic(MergedTopic& to, const TopicCounts& from, const Part& part) {
   if (!part.answers) {
     add_missing(to.missing, part);
-    add_up(to.missing.stored, from.stored);
+    add_up(to.missing.stored, from.message_count);
     add_up(to.missing.waiting, from.unrouted());
     if (to.owners.empty() && to.missing.owners.size() == 1) to.policy.ttl_discard = from.policy.ttl_discard;  // the mode alone
     return;
@@ -84,10 +84,10 @@ void add_topic(MergedTopic& to, const TopicCounts& from, const Part& part) {
   const TopicCounts* settled = *std::ranges::min_element(to.shares, {}, &TopicCounts::policy_pending);
   if (!from.policy_pending && from.policy != settled->policy) to.policies_differ = true;
   if (to.policy.ttl_seconds == 0) to.policy = from.policy;
-  add_up(to.ttl_discarded, from.ttl_discarded);
-  add_up(to.published, from.published);
-  add_up(to.stored, from.stored);
-  add_up(to.segments, from.segments);
+  add_up(to.ttl_discarded, from.ttl_discarded_messages);
+  add_up(to.published, from.published_count);
+  add_up(to.stored, from.message_count);
+  add_up(to.segments, from.segment_count);
   add_up(to.segment_bytes, from.segment_bytes);
   if (from.unrouted() == 0) return;
   for (std::uint64_t* sum : {&to.unrouted, &to.depth, &to.waiting}) add_up(*sum, from.unrouted());

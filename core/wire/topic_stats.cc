@@ -1,6 +1,6 @@
 #include "core/wire/topic_stats.h"
 
-#include "core/wire/topics_reader.h"
+#include "core/wire/tables.h"
 
 namespace rq::wire {
 namespace {
@@ -16,8 +16,8 @@ std::optional<ChannelRates> rates_of(const ChannelCounts& now, const ChannelCoun
                                      std::uint64_t finished_max) {
   const std::uint64_t finished = grown(now.ack_cursor + now.ack_gap, before.ack_cursor + before.ack_gap);
   if (finished > finished_max) return std::nullopt;
-  ChannelRates rates{rate_of(finished, ms), rate_of(grown(now.requeued, before.requeued), ms),
-                     rate_of(grown(now.timed_out, before.timed_out), ms)};
+  ChannelRates rates{rate_of(finished, ms), rate_of(grown(now.requeue_count, before.requeue_count), ms),
+                     rate_of(grown(now.timeout_count, before.timeout_count), ms)};
   rates.depth = now.depth >= before.depth ? static_cast<std::int64_t>(rate_of(now.depth - before.depth, ms))
                                           : -static_cast<std::int64_t>(rate_of(before.depth - now.depth, ms));
   return rates;
@@ -40,20 +40,17 @@ void sort_rows(std::vector<Row>& rows) {
 
 // A released Broker reports only how many messages it stores, which may include finished ones.
 std::uint64_t TopicCounts::unrouted() const {
-  if (!unrouted_depth) return channels.empty() ? stored : 0;
+  if (!unrouted_depth) return channels.empty() ? message_count : 0;
   // A paused Topic counts what it holds back from its Channels as unrouted.
   const bool routes = paused ? !channels.empty() : !std::ranges::all_of(channels, &ChannelCounts::ephemeral);
   return routes ? 0 : *unrouted_depth;
 }
 
 tl::expected<std::vector<TopicCounts>, std::string> read_topic_stats(ConstBuf json) {
-  std::vector<TopicCounts> topics;
-  TopicsReader reader(topics);
-  JsonObject document;
-  document.add("topics", reader);
-  if (const JsonDefect defect = read_json(json, document)) return tl::unexpected(*defect);
-  sort_by_name(topics);
-  return topics;
+  auto statistics = read_object<Statistics>(json);
+  if (!statistics) return tl::unexpected(statistics.error());
+  sort_by_name(statistics->topics);
+  return std::move(statistics->topics);
 }
 
 void sort_by_name(std::vector<TopicCounts>& topics) {
@@ -67,8 +64,8 @@ void set_rates(std::vector<TopicCounts>& now, const std::vector<TopicCounts>& be
   auto at = before.begin();
   for (TopicCounts& topic : now) {
     const TopicCounts* old = follow(at, before, topic.name);
-    if (old == nullptr || topic.published < old->published) continue;  // It is new, or was created again.
-    topic.publish_rate = rate_of(grown(topic.published, old->published), elapsed_ms);
+    if (old == nullptr || topic.published_count < old->published_count) continue;  // It is new, or was created again.
+    topic.publish_rate = rate_of(grown(topic.published_count, old->published_count), elapsed_ms);
     auto channel_at = old->channels.begin();
     for (ChannelCounts& channel : topic.channels) {
       const ChannelCounts* old_channel = follow(channel_at, old->channels, channel.name);

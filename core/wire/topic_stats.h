@@ -25,37 +25,51 @@ struct ChannelRates {
 struct ChannelCounts {
   std::string name;
   std::uint64_t depth = 0;  // all unfinished messages, including those in flight and deferred
-  std::uint64_t message_count = 0, in_flight = 0, deferred = 0, requeued = 0, timed_out = 0;
-  std::uint64_t timeouts_since_finish = 0;  // timeouts since a consumer last finished a message
+  std::uint64_t message_count = 0, in_flight_count = 0, deferred_count = 0, requeue_count = 0, timeout_count = 0;
+  std::uint64_t timeouts_since_finish = 0;  // timeouts since a consumer last finished a message; not stored
   bool paused = false, ephemeral = false;
-  bool provisional = false;    // The Broker holds messages for it because another owner has it.
-  bool pause_pending = false;  // It is new here. If it is `paused`, that is because other owners have paused it.
-  bool blocked = false;        // The ack window stops the delivery of new messages.
+  bool provisional = false;            // The Broker holds messages for it because another owner has it.
+  bool pause_pending = false;          // It is new here. If it is `paused`, that is because other owners have paused it.
+  bool blocked_by_ack_window = false;  // The ack window stops the delivery of new messages.
   std::uint64_t ack_cursor = 0, ack_gap = 0;
-  std::optional<std::uint64_t> oldest_ms{};        // when the oldest unfinished message was published
-  std::optional<std::uint64_t> waiting_seconds{};  // the age of the oldest message that is neither in flight nor deferred
-  std::optional<std::uint64_t> clients{};
+  std::optional<std::uint64_t> oldest_unfinished_ms{};  // the wall time since which there is an unfinished message, at least
+  std::optional<std::uint64_t> waiting_seconds{};       // for so long, at least, a message that is not in flight has been due
+  std::optional<std::uint64_t> client_count{};
   std::optional<ChannelRates> rates{};  // set by set_rates()
 
-  std::uint64_t waiting() const { return depth - std::min(depth, in_flight + deferred); }
+  std::uint64_t waiting() const { return depth - std::min(depth, in_flight_count + deferred_count); }
 };
 
-struct TopicCounts {
+struct TopicFigures {
   std::string name;
   bool paused = false;
   bool policy_pending = false, pause_pending = false;  // A new owner may still inherit them from the other owners.
   DeliveryPolicy policy{};
-  std::uint64_t ttl_discarded = 0, published = 0, stored = 0, segments = 0, segment_bytes = 0, last_durable_position = 0;
+  std::uint64_t published_count = 0;  // without what a crash could still take back
+  std::uint64_t message_count = 0;    // stored
+  std::uint64_t ttl_discarded_messages = 0, segment_count = 0, segment_bytes = 0, last_durable_position = 0;
   std::uint64_t unsynced_messages = 0, unsynced_bytes = 0, sync_lag_ms = 0;
-  std::optional<std::uint64_t> unrouted_depth{}, oldest_unrouted_ms{};  // the messages that no Channel holds
-  std::vector<ChannelCounts> channels;
+  std::optional<std::uint64_t> unrouted_depth{}, oldest_unrouted_ms{};  // of the messages that no Channel holds
+};
+
+struct TopicCounts : TopicFigures {
+  std::vector<ChannelCounts> channels{};
   std::optional<std::uint64_t> publish_rate{};  // set by set_rates()
 
   // The messages that wait for the Topic's first durable Channel.
   std::uint64_t unrouted() const;
 };
 
-// Reads the response to GET /v1/stats. The error says what is wrong with the document.
+// The response to GET /v1/stats.
+struct Statistics {
+  bool complete = true;
+  std::uint64_t node_id = 0;
+  std::int64_t collected_at_ms = 0;
+  std::string tail{}, start_id{};
+  std::vector<TopicCounts> topics{};
+};
+
+// The error says what is wrong with the document.
 tl::expected<std::vector<TopicCounts>, std::string> read_topic_stats(ConstBuf json);
 
 void sort_by_name(std::vector<TopicCounts>& topics);  // establishes I1

@@ -44,19 +44,19 @@ TEST(Registry, ItsReaderFindsEverythingThatABrokerWrites) {
   EXPECT_EQ(read->topics[1].name, "b");
   EXPECT_TRUE(read->topics[1].paused);
 
-  ASSERT_TRUE(read->has_compatibility);
+  ASSERT_TRUE(read->compatibility);
   const boost::json::value both = json_of(h.http("GET", "/v1/capabilities"));
-  const auto number = [&](const char* part, const char* key) { return both.at(part).at(key).to_number<std::uint64_t>(); };
-  const wire::Compatibility& c = read->compatibility;
-  EXPECT_EQ(c.binary_version, RQ_VERSION);
-  EXPECT_EQ(c.binary_data_format, number("binary", "data_format"));
-  EXPECT_EQ(c.reader_level_min, number("binary", "minimum_reader_feature_level"));
-  EXPECT_EQ(c.reader_level_max, number("binary", "maximum_reader_feature_level"));
-  EXPECT_EQ(c.writer_level_max, number("binary", "maximum_writer_feature_level"));
-  EXPECT_EQ(c.storage_data_format, number("storage", "data_format"));
-  EXPECT_EQ(c.active_writer_level, number("storage", "active_writer_feature_level"));
-  EXPECT_EQ(c.storage_reader_level_min, number("storage", "minimum_reader_feature_level"));
-  EXPECT_EQ(c.generation, number("storage", "generation"));
+  const auto number = [&](const char* part, const char* key) { return both.at(part).at(key).to_number<std::int64_t>(); };
+  const wire::BrokerCapabilities& c = *read->compatibility;
+  EXPECT_EQ(c.binary.version, RQ_VERSION);
+  EXPECT_EQ(c.binary.format, number("binary", "data_format"));
+  EXPECT_EQ(c.binary.least_reader, number("binary", "minimum_reader_feature_level"));
+  EXPECT_EQ(c.binary.most_reader, number("binary", "maximum_reader_feature_level"));
+  EXPECT_EQ(c.binary.most_writer, number("binary", "maximum_writer_feature_level"));
+  EXPECT_EQ(c.storage.format, number("storage", "data_format"));
+  EXPECT_EQ(c.storage.level, number("storage", "active_writer_feature_level"));
+  EXPECT_EQ(c.storage.least_reader, number("storage", "minimum_reader_feature_level"));
+  EXPECT_EQ(static_cast<std::int64_t>(c.storage.generation), number("storage", "generation"));
 }
 
 }  // namespace

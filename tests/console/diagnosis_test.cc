@@ -149,16 +149,15 @@ TEST_F(Incidents, AFrozenBrokerIsReportedAndASilentOneMakesTheChannelUnknown) {
 }
 
 TEST(Diagnosis, AnOwnerThatStillWaitsToInheritDoesNotDiffer) {
-  const std::vector<TopicCounts> fresh{{.name = "live", .policy_pending = true, .pause_pending = true, .channels = {}}},
-      old{{.name = "live", .paused = true, .policy = {true, 30}, .channels = {}}};
+  const std::vector<TopicCounts> fresh{{{.name = "live", .policy_pending = true, .pause_pending = true}}},
+      old{{{.name = "live", .paused = true, .policy = {true, 30}}}};
   const wire::Part parts[] = {{"a", &fresh}, {"b", &old}, {"c", &fresh}};
   EXPECT_TRUE(diagnosis::diagnose({}, wire::merge_by_topic(parts), {}).empty());
 }
 
 TEST(Diagnosis, OwnersWithDifferentPoliciesAreNamedAndTheFixKeepsTheLongestTtl) {
-  const std::vector<TopicCounts> reliable{{.name = "live", .channels = {}}},
-      brief{{.name = "live", .policy = {true, 30}, .channels = {}}},
-      longer{{.name = "live", .policy = {true, 60}, .channels = {}}};
+  const std::vector<TopicCounts> reliable{{{.name = "live"}}}, brief{{{.name = "live", .policy = {true, 30}}}},
+      longer{{{.name = "live", .policy = {true, 60}}}};
   const wire::Part parts[] = {{"a", &brief}, {"b", &reliable}, {"c", &longer}};
   const auto found = diagnosis::diagnose({}, wire::merge_by_topic(parts), {});
   ASSERT_EQ(found.size(), 1u);

@@ -23,7 +23,7 @@ TEST(Registry, WhatAnOlderBrokerLeavesOutIsEmpty) {
   EXPECT_EQ(read->head, (RegistryHead{7, 12, 3, true, false, false}));
   EXPECT_TRUE(read->head.consumes());
   EXPECT_EQ(read->topics.size(), 1u);
-  EXPECT_TRUE(read->topics[0].channels.empty() && !read->topics[0].paused && !read->has_compatibility);
+  EXPECT_TRUE(read->topics[0].channels.empty() && !read->topics[0].paused && !read->compatibility);
 }
 
 TEST(Registry, NamesComeInOrderAndOnce) {

@@ -1,0 +1,29 @@
+// The field tables of a Broker's documents: its statistics, registry, capabilities and drain.
+#pragma once
+
+#include "core/wire/broker_status.h"
+#include "core/wire/fields.h"
+#include "core/wire/registry.h"
+#include "core/wire/topic_stats.h"
+
+namespace rq::wire {
+
+Fields<ChannelCounts> fields_of(const ChannelCounts&);
+Fields<TopicFigures> fields_of(const TopicFigures&);
+Fields<TopicCounts> fields_of(const TopicCounts&);
+Fields<Statistics> fields_of(const Statistics&);
+
+Fields<RegistryHead> fields_of(const RegistryHead&);
+Fields<RegistryTopic> fields_of(const RegistryTopic&);
+Fields<Registry> fields_of(const Registry&);
+Fields<Owners> fields_of(const Owners&);
+
+Fields<Capabilities> fields_of(const Capabilities&);
+Fields<StoredLevels> fields_of(const StoredLevels&);
+Fields<ProcessState> fields_of(const ProcessState&);
+Fields<BrokerCapabilities> fields_of(const BrokerCapabilities&);
+
+Fields<Holding> fields_of(const Holding&);
+Fields<DrainState> fields_of(const DrainState&);
+
+}  // namespace rq::wire
