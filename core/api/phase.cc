@@ -39,6 +39,11 @@ constexpr std::array kPhases = std::to_array<Row>({
 });
 static_assert(kPhases.size() == static_cast<std::size_t>(Phase::ready) + 1);
 
+constexpr std::array kOperationPhases =
+    std::to_array<std::string_view>({"Preflight", "WaitingForReady", "Draining", "Replacing", "Paused", "AwaitingCanaryApproval",
+                                     "Blocked", "Failed", "Completed"});
+static_assert(kOperationPhases.size() == static_cast<std::size_t>(OperationPhase::completed) + 1);
+
 const Row& row_of(Phase phase) {
   const auto at = std::ranges::find(kPhases, phase, &Row::phase);
   RQ_CHECK(at != kPhases.end());
@@ -53,6 +58,13 @@ Outlook outlook_of(Phase phase) { return row_of(phase).outlook; }
 std::optional<Phase> parse_phase(std::string_view name) {
   const auto at = std::ranges::find(kPhases, name, &Row::name);
   return at == kPhases.end() ? std::nullopt : std::optional(at->phase);
+}
+
+std::string_view phase_name(OperationPhase phase) { return kOperationPhases.at(static_cast<std::size_t>(phase)); }
+
+std::optional<OperationPhase> parse_operation_phase(std::string_view name) {
+  const auto at = std::ranges::find(kOperationPhases, name);
+  return at == kOperationPhases.end() ? std::nullopt : std::optional(static_cast<OperationPhase>(at - kOperationPhases.begin()));
 }
 
 }  // namespace rq::api

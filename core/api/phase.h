@@ -53,4 +53,25 @@ inline bool is_stalled(Phase phase) { return outlook_of(phase) >= Outlook::waiti
 std::optional<Phase> parse_phase(std::string_view name);
 inline std::optional<Phase> phase_of(const kube::Json& queue) { return parse_phase(kube::text_at(queue, {"status", "phase"})); }
 
+// The values of status.currentOperation.phase. Its timeout runs during the first four.
+enum class OperationPhase : std::uint8_t {
+  preflight,
+  waiting_for_ready,
+  draining,
+  replacing,
+  paused,
+  awaiting_canary_approval,
+  blocked,
+  failed,
+  completed,
+};
+inline bool is_timed(OperationPhase phase) { return phase < OperationPhase::paused; }
+inline bool has_ended(OperationPhase phase) { return phase >= OperationPhase::blocked; }
+
+std::string_view phase_name(OperationPhase phase);
+std::optional<OperationPhase> parse_operation_phase(std::string_view name);
+inline std::optional<OperationPhase> operation_phase_of(const kube::Json& queue) {
+  return parse_operation_phase(kube::text_at(queue, {"status", "currentOperation", "phase"}));
+}
+
 }  // namespace rq::api

@@ -10,13 +10,14 @@
 #include "core/broker/http_publish.h"
 #include "core/broker/json_body.h"
 #include "core/http/cors.h"
+#include "core/nsq/rejections.h"
 #include "core/storage/types.h"
 
 namespace rq::broker {
 namespace {
 
 http::Response still_opening() {
-  http::Response response = http::error_response(503, "E_STORAGE", "the data directory is being opened");
+  http::Response response = http::error_response(503, "E_STORAGE", nsq::kStillOpening);
   response.headers.add("Retry-After", "1");
   return response;
 }

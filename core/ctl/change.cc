@@ -5,6 +5,7 @@
 #include <boost/json/value.hpp>
 #include <utility>
 
+#include "core/api/phase.h"
 #include "core/base/text.h"
 #include "core/ctl/size.h"
 
@@ -32,7 +33,7 @@ std::string nonce(const Json& queue, std::string_view member, WallTime now) {
 tl::expected<Change, std::string> approval(const Json& queue) {
   const std::string_view phase = kube::text_at(queue, {"status", "currentOperation", "phase"});
   const std::string_view revision = kube::text_at(queue, {"status", "currentOperation", "revision"});
-  if (phase != "AwaitingCanaryApproval" || revision.empty()) {
+  if (api::operation_phase_of(queue) != api::OperationPhase::awaiting_canary_approval || revision.empty()) {
     const std::string_view kind = kube::text_at(queue, {"status", "currentOperation", "kind"});
     return tl::unexpected("no rollout is waiting for approval" +
                           (phase.empty() ? std::string() : fmt::format("; the latest operation is {}: {}", kind, phase)));

@@ -32,7 +32,7 @@ bool is_done(const Json& queue, Action action, std::string_view argument, std::i
     case Action::maintenance_begin:
       return kube::text_at(queue, {"status", "currentOperation", "kind"}) == "Maintenance" &&
              kube::text_at(queue, {"status", "currentOperation", "target"}) == argument &&
-             kube::text_at(queue, {"status", "currentOperation", "phase"}) == "Completed";
+             api::operation_phase_of(queue) == api::OperationPhase::completed;
     case Action::maintenance_end:
       return phase != Phase::maintenance && phase != Phase::maintenance_blocked && phase != Phase::reconcile_error;
     case Action::storage:

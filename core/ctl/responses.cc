@@ -77,7 +77,7 @@ Answer answer_of(const Broker& broker, const Command& command, const kube::Event
              .failure = "through the API server: " + why.text(),
              .temporary = why.kind != Kind::denied && why.kind != Kind::invalid && why.kind != Kind::unusable,
              .may_have_happened = why.may_have_happened && !mentions(why.message, "dial tcp")};
-  const bool dropped = why.kind == Kind::unavailable ? !mentions(why.message, "refused") : why.message == "timed out";
+  const bool dropped = why.kind == Kind::unavailable ? !mentions(why.message, "refused") : why.message == http::kTimedOut;
   if (dropped && broker.ready)
     out.failure += " (if a NetworkPolicy drops the API server, admit it in spec.networkPolicy.extraFrom)";
   return out;

@@ -222,7 +222,7 @@ void StatsShards::ask_next(Collection& collection, Now now) {
 void StatsShards::on_reply(Collection& collection, admin::Reply reply, Now now) {
   if (!reply.done()) {
     host_.log.log(io::Level::warn, "stats_failed", "broker=" + reply.broker + " reason=" + rq::quoted(reply.failure()));
-    const bool too_long = reply.reason == "the answer is too long";
+    const bool too_long = reply.reason == http::kAnswerTooLong;
     return collection.finish(too_long ? stats_too_large() : proxy::proxy_error(503, "broker stats are unavailable"));
   }
   RQ_CHECK(reply.body.size() <= collection.bytes_left);

@@ -44,7 +44,7 @@ void Client::expire(Now now) {
     if (call.due() > now.mono) continue;  // it moved on since
     deadlines_.disarm(call);
     if (call.connection != nullptr) call.connection->drop();
-    call.fail("timed out");
+    call.fail(kTimedOut);
   }
   while (idle_.earliest() <= now.mono) {
     ClientConnection& connection = *idle_.first();

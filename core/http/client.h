@@ -76,6 +76,9 @@ struct Call {
   CallLimits limits{};
 };
 
+// The reasons by which callers decide.
+inline constexpr const char *kTimedOut = "timed out", *kAnswerTooLong = "the answer is too long";
+
 struct CallFailure {
   enum class Stage : std::uint8_t { connecting, securing, sending, head, body } stage = Stage::connecting;
   std::string_view reason;          // a literal

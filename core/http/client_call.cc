@@ -140,7 +140,7 @@ bool ClientCall::take(const Slice& input) {
   while (!rest.empty() && !over_ && (answer_.stage() == Stage::head || answer_.stage() == Stage::body)) {
     rest = rest.subspan(answer_.feed(rest, *this));
     if (answer_.has_head() && !head_taken_) take_head();
-    if (gathered_.overflow()) fail("the answer is too long");
+    if (gathered_.overflow()) fail(kAnswerTooLong);
   }
   input_ = nullptr;
   if (!joined_.empty()) part_ = Slice::copy_of(bytes_of(std::exchange(joined_, {})));
@@ -158,7 +158,7 @@ void ClientCall::take_head() {
   head_taken_ = true;
   if (gather_bytes_max_ == 0) return tell(CallEvent::What::head);
   const auto declared = answer_.head().body_bytes;
-  if (declared.value_or(0) > gather_bytes_max_) return fail("the answer is too long");
+  if (declared.value_or(0) > gather_bytes_max_) return fail(kAnswerTooLong);
   gathered_ = BodyBuffer(gather_bytes_max_, declared);
 }
 

@@ -133,7 +133,7 @@ void Client::go_on(std::uint32_t slot, Now now) {
   ClientTask& task = *tasks_.at(slot);
   task.touched = false;
   if (task.over() || task.asking()) return;
-  if (now.mono >= task.deadline()) return task.give_up(Failure{.message = "timed out"});
+  if (now.mono >= task.deadline()) return task.give_up(Failure{.message = http::kTimedOut});
   const Instant at = task.next_at(now);
   if (task.over()) return;
   if (at > now.mono) return waiting_.lower(slot, at);

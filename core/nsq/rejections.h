@@ -11,6 +11,9 @@ inline constexpr std::string_view kClosing = "E_DRAINING closing";
 // Ends a rejection sent to a proxy when the Broker is configured to disconnect producers instead of sending them the error.
 inline constexpr std::string_view kDisconnectSuffix = " [disconnect]";
 
+// The detail of an HTTP 503 E_STORAGE that precedes every write. Released proxies know it only by this text, so it cannot change.
+inline constexpr const char* kStillOpening = "the data directory is being opened";
+
 // The Broker is going away, so the rejection says nothing about the other Brokers.
 inline bool is_departure(std::string_view error) { return error.starts_with("E_DRAINING") || error.starts_with("E_CLOSING"); }
 inline bool is_rejection(std::string_view error) {

@@ -40,13 +40,13 @@ void set_revision(Blueprint& blueprint, std::string_view secrets, std::string_vi
   // By what people call them, and in this order always.
   std::map<std::string_view, boost::json::value> inputs{
       {"image", Array{to_json(blueprint.image), to_json(spec.pull_policy)}},
-      {"configuration", Array{to_json(blueprint.config), spec.index_cache_bytes}},
+      {kConfigurationInput, Array{to_json(blueprint.config), spec.index_cache_bytes}},
       {"Secret", Array{to_json(blueprint.secret), to_json(spec.tls_secret), to_json(secrets)}},
       {"scheduling", Array{to_json(spec.node_selector), scheduling_inputs(spec)}},
       {"resources", resource_inputs(spec)},
   };
   // What a later release added counts only when it is used.
-  if (!spec.broker.empty()) inputs["podTemplate"] = setting_inputs(spec.broker);
+  if (!spec.broker.empty()) inputs[kPodTemplateInput] = setting_inputs(spec.broker);
   if (spec.follows_owners) inputs["followOwners"] = true;
   if (spec.platform_user) inputs["podSecurity"] = "Platform";
   if (!spec.rollout.restart.empty() || !restarted.empty())
@@ -62,20 +62,19 @@ void set_revision(Blueprint& blueprint, std::string_view secrets, std::string_vi
   blueprint.inputs = boost::json::serialize(shorts);
 }
 
-std::string causes_of(std::string_view before, std::string_view after) {
+std::vector<std::string> changed_inputs(std::string_view before, std::string_view after) {
   boost::system::error_code bad;
   const auto old = boost::json::parse(to_json(before), bad);
   if (bad || !old.is_object()) return {};
   const auto now = boost::json::parse(to_json(after), bad);
   if (bad || !now.is_object()) return {};
-  std::string out;
-  const auto add = [&](boost::json::string_view name) { out += (out.empty() ? "" : ", ") + std::string(from_json(name)); };
+  std::vector<std::string> out;
   for (const auto& [name, value] : now.get_object()) {
     const auto* was = old.get_object().if_contains(name);
-    if (was == nullptr || *was != value) add(name);
+    if (was == nullptr || *was != value) out.emplace_back(from_json(name));
   }
   for (const auto& [name, value] : old.get_object())
-    if (!now.get_object().contains(name)) add(name);
+    if (!now.get_object().contains(name)) out.emplace_back(from_json(name));
   return out;
 }
 

@@ -12,7 +12,8 @@ namespace rq::op {
 // `secrets`: version or content of the mounted Secrets; `restarted`: when somebody last asked kubectl for a restart.
 void set_revision(Blueprint& blueprint, std::string_view secrets, std::string_view restarted);
 
-// What differs between the inputs of two revisions, for people: "image, configuration". Of an unknown one nothing.
-std::string causes_of(std::string_view before, std::string_view after);
+// The names of the inputs that differ between two revisions; none if either is unknown. A Pod's annotation stores these names.
+std::vector<std::string> changed_inputs(std::string_view before, std::string_view after);
+inline constexpr std::string_view kConfigurationInput = "configuration", kPodTemplateInput = "podTemplate";
 
 }  // namespace rq::op

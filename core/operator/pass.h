@@ -101,7 +101,7 @@ class Pass {
   static constexpr std::string_view kRetryAdvice =
       "Change spec.rollout.retryNonce to try again, or set spec.rollout.rollbackToImage";
   std::string failure_text(const std::string& last) const;
-  static std::string phase_of(Outcome outcome);
+  static OperationPhase phase_of(Outcome outcome);
 
   const Observation& seen_;
   const Json* const was_;  // the status

@@ -91,16 +91,15 @@ bool Pass::is_about_to_complete() const {
 
 bool Pass::has_timed_out(const std::string& operation) const {
   if (was_ == nullptr) return false;
-  const std::string_view phase = kube::text_at(*was_, {"currentOperation", "phase"});
-  for (const std::string_view rest : {"Completed", "Failed", "Blocked", "Paused", "AwaitingCanaryApproval"})
-    if (phase == rest && !(rest == "Paused" && seen_.planted("time_out_a_pause"))) return false;
+  const auto phase = api::operation_phase_of(seen_.queue);
+  if (phase && !api::is_timed(*phase) && !(phase == OperationPhase::paused && seen_.planted("time_out_a_pause"))) return false;
   const auto since = started_at(*was_, operation);
   return since && seen_.wall.ns - since->ns >= blueprint_.spec.rollout.timeout_seconds * kSecond;
 }
 
 bool Pass::has_failed(const std::string& operation) const {
   return was_ != nullptr && kube::text_at(*was_, {"currentOperation", "id"}) == operation &&
-         kube::text_at(*was_, {"currentOperation", "phase"}) == "Failed";
+         api::operation_phase_of(seen_.queue) == OperationPhase::failed;
 }
 
 std::string Pass::last_message() const {
@@ -114,22 +113,22 @@ std::string Pass::failure_text(const std::string& last) const {
   return fmt::format("not done within {} s; last: {}. {}", blueprint_.spec.rollout.timeout_seconds, last, kRetryAdvice);
 }
 
-std::string Pass::phase_of(Outcome outcome) {
+OperationPhase Pass::phase_of(Outcome outcome) {
   switch (outcome) {
     case Outcome::waiting:
-      return "WaitingForReady";
+      return OperationPhase::waiting_for_ready;
     case Outcome::draining:
-      return "Draining";
+      return OperationPhase::draining;
     case Outcome::replacing:
-      return "Replacing";
+      return OperationPhase::replacing;
     case Outcome::blocked:
-      return "Blocked";
+      return OperationPhase::blocked;
     case Outcome::paused:
-      return "Paused";
+      return OperationPhase::paused;
     case Outcome::awaits_approval:
-      return "AwaitingCanaryApproval";
+      return OperationPhase::awaiting_canary_approval;
     case Outcome::completed:
-      return "Completed";
+      return OperationPhase::completed;
   }
   return {};
 }
@@ -166,7 +165,7 @@ void Pass::tell_phase(const Json& was) {
   if (same && (!degraded || kube::text_at(was, {"message"}) == report_.message)) return;
   std::string message = report_.message;
   // The status keeps the bare sentence: programs compare it.
-  if (report_.message == kLoneBrokerMessage)
+  if (choice_.lone && report_.phase == Phase::rollout_blocked)
     message += fmt::format("; delete Pod {} when an outage is acceptable, or set spec.rollout.allowLoneBrokerRestart to true",
                            broker_name(blueprint_.queue, 0));
   plan_.events.push_back({phase, std::move(message), degraded});

@@ -73,7 +73,7 @@ void Pass::hold() {
   // The wait is longer than a rollout's default timeout, and a paused rollout's time does not count.
   Operation operation = rollout_operation();
   if (has_failed(operation.id)) return;
-  operation.phase = settled ? "Completed" : "Paused";
+  operation.phase = settled ? OperationPhase::completed : OperationPhase::paused;
   operation.message = settled ? "all Brokers are on the desired revision" : report_.message;
   report_.operation = std::move(operation);
 }

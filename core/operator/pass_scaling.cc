@@ -16,7 +16,7 @@ void Pass::scale_up() {
   const std::string target = fmt::format("{}", desired_);
   report_.operation = Operation{.id = operation_id("scale-up", target, blueprint_.revision),
                                 .kind = "ScaleUp",
-                                .phase = "WaitingForReady",
+                                .phase = OperationPhase::waiting_for_ready,
                                 .target = target,
                                 .revision = blueprint_.revision,
                                 .message = report_.message};
@@ -102,7 +102,7 @@ std::string Pass::maintained_broker() const {
                        !answer->second.drain->frozen.value_or(false);
   const bool recorded = kube::text_at(seen_.queue, {"status", "currentOperation", "id"}) ==
                             operation_id("maintenance", maintenance->broker, "enabled") &&
-                        kube::text_at(seen_.queue, {"status", "currentOperation", "phase"}) != "Blocked";
+                        api::operation_phase_of(seen_.queue) != OperationPhase::blocked;
   return drained || recorded ? maintenance->broker : std::string();
 }
 

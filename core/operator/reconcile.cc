@@ -1,5 +1,7 @@
 #include "core/operator/reconcile.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -236,7 +238,7 @@ Plan Pass::stop_at_preflight(const Verdict& verdict) {
   if (const std::string claim = claim_without_class(seen_); !claim.empty()) message += "; " + claim;
   if (current_ > 0 && maintained_broker().empty()) {
     Operation operation = preflight_operation();
-    operation.phase = blocked ? "Blocked" : "Preflight";
+    operation.phase = blocked ? OperationPhase::blocked : OperationPhase::preflight;
     operation.message = message;
     // An image that never serves fails in its time as well; a Broker whose Node is gone waits for the Node.
     const bool stuck = std::ranges::any_of(
@@ -245,7 +247,7 @@ Plan Pass::stop_at_preflight(const Verdict& verdict) {
     const bool fails = !blocked && stuck && (failed || has_timed_out(operation.id));
     // Only another operation ends a failure. Its time would not bring it back: a block resets it, and clocks differ.
     if (fails || (failed && !seen_.planted("forget_a_failure"))) {
-      operation.phase = "Failed";
+      operation.phase = OperationPhase::failed;
       operation.message = failed && (is_outdated() || !fails) ? last_message() : failure_text(message);
     }
     if (fails) {
@@ -309,7 +311,8 @@ void Pass::roll_out() {
   const bool done = choice.outcome == Outcome::completed && !seen_.planted("fail_after_an_outage");
   const bool failed = has_failed(operation.id);
   if (!done && (failed || (has_timed_out(operation.id) && !is_about_to_complete()))) {
-    operation.phase = "Failed";
+    operation.phase = OperationPhase::failed;
+    // Only the stored message tells which advice was given. After a rewording of kRetryAdvice it is merely written anew, once.
     const bool advises_retry = failed && last_message().ends_with(kRetryAdvice);
     operation.message = is_outdated() && advises_retry ? last_message()
                                                        : failure_text(is_outdated() && !failed ? last_message() : choice.message);
@@ -358,7 +361,7 @@ void Pass::replace(const Pod& pod) {
                                  .name = pod.name,
                                  .body = kube::deletion({.uid = pod.uid})},
                      .disrupts = true};
-  std::string causes = causes_of(pod.inputs, blueprint_.inputs);
+  std::string causes = fmt::format("{}", fmt::join(changed_inputs(pod.inputs, blueprint_.inputs), ", "));
   if (causes.empty() && rollout_rules().misconfigured.contains(pod.name)) causes = "its process has read another configuration";
   if (volumes_.to_restart.contains(pod.name)) causes += causes.empty() ? "its volume grew" : ", its volume grew";
   plan_.events.push_back({"BrokerReplaced", fmt::format("{}{}{}", choice_.message, causes.empty() ? "" : "; changed: ", causes)});

@@ -16,11 +16,6 @@ using kube::Json;
 
 constexpr std::size_t kHistoryMax = 20;
 
-constexpr std::array<std::string_view, 3> kEnds{"Completed", "Failed", "Blocked"};
-constexpr std::array<std::string_view, 4> kRests{"Paused", "AwaitingCanaryApproval", "Blocked", "Completed"};
-
-bool is_one_of(auto& list, std::string_view name) { return std::ranges::find(list, name) != std::end(list); }
-
 std::string member_text(const Json& from, std::string_view name) { return std::string(kube::text_at(from, {name})); }
 
 Object condition_of(const Json& was, const Condition& condition, std::int64_t generation, const std::string& time) {
@@ -61,18 +56,17 @@ Array conditions_of(const Json& was, const Report& report, std::int64_t generati
 
 Object operation_of(const Json* was, const Operation& now, const std::string& time) {
   const bool same = was != nullptr && kube::text_at(*was, {"id"}) == now.id;
-  const std::string_view old_phase = same ? kube::text_at(*was, {"phase"}) : std::string_view();
+  const auto old_phase = api::parse_operation_phase(same ? kube::text_at(*was, {"phase"}) : std::string_view());
   // Its time counts anew when it goes on after a rest.
-  const bool goes_on = is_one_of(kRests, old_phase) && !is_one_of(kRests, now.phase) && now.phase != "Failed";
+  const bool goes_on = old_phase && !api::is_timed(*old_phase) && old_phase != OperationPhase::failed && api::is_timed(now.phase);
   Object out{{"id", to_json(now.id)},
              {"kind", to_json(now.kind)},
-             {"phase", to_json(now.phase)},
+             {"phase", to_json(api::phase_name(now.phase))},
              {"target", to_json(now.target)},
              {"revision", to_json(now.revision)},
              {"message", to_json(now.message)},
              {"startedAt", to_json(same && !goes_on ? member_text(*was, "startedAt") : time)}};
-  if (is_one_of(kEnds, now.phase))
-    out["completedAt"] = to_json(same && old_phase == now.phase ? member_text(*was, "completedAt") : time);
+  if (api::has_ended(now.phase)) out["completedAt"] = to_json(old_phase == now.phase ? member_text(*was, "completedAt") : time);
   const std::string previous = same ? member_text(*was, "previousImage") : std::string();
   if (const std::string& image = previous.empty() ? now.previous_image : previous; !image.empty())
     out["previousImage"] = to_json(image);

@@ -15,11 +15,14 @@
 
 namespace rq::op {
 
+using api::OperationPhase;
 using api::Phase;
 
 // A rollout, a change of size, a maintenance.
 struct Operation {
-  std::string id, kind, phase, target, revision, message;
+  std::string id, kind;
+  OperationPhase phase;
+  std::string target, revision, message;
   std::string previous_image{}, broker{};  // empty: none
 };
 std::string operation_id(std::string_view prefix, std::string_view target, std::string_view rest);

@@ -112,9 +112,9 @@ Survey survey_of(const Observation& seen, const RolloutRules& rules) {
 
 // The only Broker is restarted unasked only where it takes no publishes anyway, and the change may be meant to cure that.
 bool may_restart_alone(const Observation& seen, const Pod& pod, const RolloutRules& rules) {
-  const std::string causes = causes_of(pod.inputs, rules.inputs);
-  const bool reconfigured = causes.find("configuration") != causes.npos || causes.find("podTemplate") != causes.npos ||
-                            rules.misconfigured.contains(pod.name);
+  const std::vector<std::string> changed = changed_inputs(pod.inputs, rules.inputs);
+  const bool reconfigured = std::ranges::count(changed, kConfigurationInput) > 0 ||
+                            std::ranges::count(changed, kPodTemplateInput) > 0 || rules.misconfigured.contains(pod.name);
   return rules.restarts_lone || (is_ailing(seen, pod) && reconfigured);
 }
 
@@ -203,7 +203,7 @@ Choice choose_replacement(const Observation& seen, const Placement& placement, c
   if (survey.unready != nullptr && !seen.planted("ignore_the_unready")) return {.message = why_not(seen, *survey.unready)};
   if (rules.brokers < 2 && !may_restart_alone(seen, *survey.old.front(), rules)) {
     if (!survey.ailing.empty()) return {.message = why_not(seen, *survey.ailing.front())};
-    return {.outcome = Outcome::blocked, .message = std::string(kLoneBrokerMessage)};
+    return {.outcome = Outcome::blocked, .message = std::string(kLoneBrokerMessage), .lone = true};
   }
   // A restarted Broker knows only the current token, so a discovery Pod that lacks it would lose one Broker after the other.
   if (rules.discovery_lacks_token) return {.message = kAwaitsDiscovery};

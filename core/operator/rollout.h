@@ -31,6 +31,7 @@ struct Choice {
   bool act = false;             // it is ready for what follows: its deletion, or one Broker less
   std::int64_t wait_ns = 0;     // until time alone changes this choice; 0: it does not
   std::string interrupts{};     // in-flight messages that are redelivered because the wait for them is over
+  bool lone = false;            // it is blocked because there is only one Broker
 };
 
 struct RolloutRules {

@@ -7,6 +7,7 @@
 
 #include "core/base/check.h"
 #include "core/base/text.h"
+#include "core/nsq/rejections.h"
 
 namespace rq::proxy {
 namespace {
@@ -97,8 +98,8 @@ std::string_view rejection_of(const http::Response& response) {
   if (response.status == 429) return "E_THROTTLED";
   if (response.status != 503) return {};
   // Other 503s, such as a plain E_STORAGE, can follow a write.
-  for (const std::string_view text : {"E_DRAINING", "E_THROTTLED", "E_MANAGEMENT_UNAVAILABLE", "E_CONNECTION_LIMIT",
-                                      "E_NO_BROKER", "the data directory is being opened"}) {
+  for (const std::string_view text :
+       {"E_DRAINING", "E_THROTTLED", "E_MANAGEMENT_UNAVAILABLE", "E_CONNECTION_LIMIT", "E_NO_BROKER", nsq::kStillOpening}) {
     if (response.body.find(text) != std::string::npos) return text;
   }
   return {};

@@ -50,6 +50,17 @@ TEST(Events, a_lone_Broker_has_two_ways_to_its_new_image) {
   EXPECT_EQ(told(scene), Texts{});
 }
 
+TEST(Events, a_lone_Broker_keeps_its_remedy_beside_a_second_cause) {
+  Scene scene;
+  scene.nodes = 1;
+  begin_rollout(scene);
+  told(scene);
+  scene.refusal = "exceeded quota";
+  EXPECT_EQ(told(scene),
+            Texts{"Warning RolloutBlocked: rolling replacement needs at least two brokers; exceeded quota; delete Pod "
+                  "q-0 when an outage is acceptable, or set spec.rollout.allowLoneBrokerRestart to true"});
+}
+
 TEST_F(Whole, a_wrong_value_is_an_Event_of_the_RustQueue) {
   start_operator("op-1");
   create(R"({"image":"rq:1","storageSize":"1GiB"})");
