@@ -14,61 +14,15 @@ namespace {
 
 constexpr std::uint32_t kAnswerBytesMax = 4 * 1024 * 1024;
 
-class Names final : public JsonTarget {
- public:
-  explicit Names(std::vector<std::string>& out) : element_(out) {}
-  const char* on_array_begin() override { return nullptr; }
-  JsonTarget* element() override { return &element_; }
-
- private:
-  struct Element final : JsonTarget {
-    explicit Element(std::vector<std::string>& names) : out(names) {}
-    const char* on_text(std::string_view text) override {
-      out.emplace_back(text);
-      return nullptr;
-    }
-    std::vector<std::string>& out;
-  };
-  Element element_;
+struct Producer {
+  std::string host;
+  std::uint16_t port = 0;
 };
 
-// {"broadcast_address":"10.0.0.7","tcp_port":4150,...} and the like become "10.0.0.7:4150".
-class Addresses final : public JsonTarget {
- public:
-  explicit Addresses(std::vector<std::string>& out) : element_(out) {}
-  const char* on_array_begin() override { return nullptr; }
-  JsonTarget* element() override { return &element_; }
-
- private:
-  class Element final : public JsonTarget {
-   public:
-    explicit Element(std::vector<std::string>& out) : out_(out) {}
-    const char* on_object_begin() override {
-      host_.clear();
-      port_ = 0;
-      return nullptr;
-    }
-    const char* on_key(std::string_view key, JsonTarget*& target) override {
-      if (key == "broadcast_address") target = &host_target_;
-      if (key == "tcp_port") target = &port_target_;
-      return nullptr;
-    }
-    const char* on_object_end() override {
-      const std::string address = join_host_port(host_, static_cast<std::uint16_t>(port_));
-      if (!is_host_port(address)) return "a producer without an address that can be connected to";
-      out_.push_back(address);
-      return nullptr;
-    }
-
-   private:
-    std::vector<std::string>& out_;
-    std::string host_;
-    std::uint64_t port_ = 0;
-    JsonText host_target_{host_};
-    JsonUnsigned port_target_{port_, UINT16_MAX};
-  };
-  Element element_;
-};
+void add_members(JsonObject& object, Producer& out) {
+  object.add("broadcast_address", out.host);
+  object.add("tcp_port", out.port);
+}
 
 }  // namespace
 
@@ -129,11 +83,14 @@ void Finder::take(http::CallId id, bool channels) {
     return;
   }
   std::vector<std::string> found;
-  Names names(found);
-  Addresses addresses(found);
+  std::vector<Producer> producers;
   JsonObject document;
-  document.add(channels ? "channels" : "producers", channels ? static_cast<JsonTarget&>(names) : addresses);
-  if (const JsonDefect defect = read_json(body.bytes(), document)) {
+  channels ? document.add("channels", found) : document.add("producers", producers);
+  JsonDefect defect = read_json(body.bytes(), document);
+  for (const Producer& one : producers)
+    if (!is_host_port(found.emplace_back(join_host_port(one.host, one.port))))
+      defect = "producers: a producer without an address that can be connected to";
+  if (defect) {
     trouble_ = "its answer is no such document: " + *defect;
   } else if (channels) {
     lists_channel_ = std::find(found.begin(), found.end(), kChannel) != found.end();

@@ -19,10 +19,9 @@ struct Explanation {
 
 Explanation explanation_in(const Slice& body) {
   Explanation out;
-  JsonText code(out.code), detail(out.detail);
   JsonObject document;
-  document.add("message", code);
-  document.add("detail", detail, JsonObject::Need::optional);
+  document.add("message", out.code);
+  document.add("detail", out.detail, JsonObject::Need::optional);
   if (read_json(body.bytes(), document) || out.code.size() > kDetailBytesMax) return {};
   if (out.detail.size() > kDetailBytesMax) {
     std::size_t size = kDetailBytesMax;

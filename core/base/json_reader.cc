@@ -3,8 +3,6 @@
 #include <boost/json/basic_parser_impl.hpp>
 #include <limits>
 
-#include "core/base/text.h"
-
 namespace rq {
 namespace {
 
@@ -103,7 +101,7 @@ class Handler {
     const Level level = stack_.back();
     stack_.pop_back();
     if (stack_.size() == 0) path_.clear();
-    return check(level.object && level.target != nullptr ? level.target->on_object_end() : nullptr, ec);
+    return level.target == nullptr || check(level.object ? level.target->on_object_end() : level.target->on_array_end(), ec);
   }
   bool check(const char* wrong, json::error_code& ec) {
     if (wrong == nullptr) return true;
@@ -139,32 +137,6 @@ JsonDefect read_json(ConstBuf text, JsonTarget& document) {
   return std::nullopt;
 }
 
-template <class Value>
-const char* JsonNumberMap<Value>::on_key(std::string_view key, JsonTarget*& target) {
-  const auto number = parse_decimal(key);
-  if (!number) return "key that is not a decimal number";
-  value_.key = *number;
-  target = &value_;
-  return nullptr;
-}
-
-template <class Value>
-const char* JsonNumberMap<Value>::Member::on_unsigned(std::uint64_t value) {
-  if (value > static_cast<std::uint64_t>(std::numeric_limits<Value>::max())) return kRange;
-  out[key] = static_cast<Value>(value);
-  return nullptr;
-}
-
-template <class Value>
-const char* JsonNumberMap<Value>::Member::on_negative(std::int64_t value) {
-  if (value < static_cast<std::int64_t>(std::numeric_limits<Value>::min())) return kRange;
-  out[key] = static_cast<Value>(value);
-  return nullptr;
-}
-
-template class JsonNumberMap<std::int64_t>;
-template class JsonNumberMap<std::uint16_t>;
-
 const char* JsonObject::on_object_begin() {
   for (Field& field : fields_) field.seen = false;
   return nullptr;
@@ -186,6 +158,7 @@ const char* JsonObject::on_key(std::string_view key, JsonTarget*& target) {
 
 const char* JsonObject::on_object_end() {
   for (const Field& field : fields_) {
+    if (const char* wrong = field.target->on_parent_end()) return wrong;
     if (field.seen || field.need == Need::optional) continue;
     reason_ = "missing key " + std::string(field.name);
     return reason_.c_str();

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -26,6 +27,11 @@ class JsonWriter {
   JsonWriter& value(std::string_view text);
   JsonWriter& value(const char* text) { return value(std::string_view(text)); }
   JsonWriter& null();
+  template <class Value>
+  JsonWriter& or_null(const std::optional<Value>& given) {
+    return given ? value(*given) : null();
+  }
+  JsonWriter& text_or_null(std::string_view text) { return text.empty() ? null() : value(text); }
 
  private:
   JsonWriter& open(char bracket);

@@ -2,10 +2,10 @@
 
 #include "core/base/host_port.h"
 #include "core/base/json_reader.h"
-#include "core/base/json_writer.h"
 #include "core/broker/http_arguments.h"
 #include "core/broker/http_options.h"
 #include "core/nsq/names.h"
+#include "core/wire/fields.h"
 #include "core/wire/narrowing.h"
 #include "core/wire/tail.h"
 
@@ -96,14 +96,7 @@ class Addresses final : public JsonTarget {
 
 http::Response json_number(std::uint64_t value) { return http::json_response(std::to_string(value)); }
 http::Response json_bool(bool value) { return http::json_response(value ? "true" : "false"); }
-http::Response json_list(const std::vector<std::string>& items) {
-  std::string out;
-  JsonWriter json(out);
-  json.begin_array();
-  for (const std::string& item : items) json.value(item);
-  json.end_array();
-  return http::json_response(std::move(out));
-}
+http::Response json_list(const std::vector<std::string>& items) { return http::json_response(wire::json_of(items)); }
 
 std::uint64_t nanoseconds(std::uint64_t ms) { return ms * 1'000'000; }  // validate() bounds durations so that this fits
 

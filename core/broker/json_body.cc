@@ -1,6 +1,7 @@
 #include "core/broker/json_body.h"
 
 #include <algorithm>
+#include <map>
 #include <string>
 #include <utility>
 
@@ -26,50 +27,6 @@ class Anything final : public JsonTarget {
   const char* on_object_begin() override { return nullptr; }
   const char* on_key(std::string_view, JsonTarget*&) override { return nullptr; }
   const char* on_array_begin() override { return nullptr; }
-};
-
-class Flag final : public JsonTarget {
- public:
-  explicit Flag(bool& out) : out_(out) {}
-  const char* on_null() override { return nullptr; }
-  const char* on_bool(bool value) override {
-    out_ = value;
-    return nullptr;
-  }
-
- private:
-  bool& out_;
-};
-
-class Text final : public JsonTarget {
- public:
-  explicit Text(std::optional<std::string>& out) : out_(out) {}
-  const char* on_null() override { return nullptr; }
-  const char* on_text(std::string_view value) override {
-    out_ = value;
-    return nullptr;
-  }
-
- private:
-  std::optional<std::string>& out_;
-};
-
-class Signed final : public JsonTarget {
- public:
-  explicit Signed(std::optional<std::int64_t>& out) : out_(out) {}
-  const char* on_null() override { return nullptr; }
-  const char* on_unsigned(std::uint64_t value) override {
-    if (value > INT64_MAX) return kRange;
-    out_ = static_cast<std::int64_t>(value);
-    return nullptr;
-  }
-  const char* on_negative(std::int64_t value) override {
-    out_ = value;
-    return nullptr;
-  }
-
- private:
-  std::optional<std::int64_t>& out_;
 };
 
 http::Response bad_body(int status, std::string_view detail) { return http::error_response(status, "E_BAD_BODY", detail); }
@@ -102,82 +59,13 @@ std::optional<queue::ManagedAction> action_of(bool on_channel, std::string_view 
   return std::nullopt;
 }
 
-struct PolicyFields {
-  std::optional<std::string> mode, mode_alias;
-  std::optional<std::uint64_t> ttl, ttl_alias;
-};
+struct ChannelFence : queue::FenceSnapshot::Channel {};
 
-// What is incomplete or does not fit together becomes a policy that is not valid(): the Engine refuses it behind the names.
-// False: no such mode.
-bool take_policy(const PolicyFields& fields, std::optional<DeliveryPolicy>& out) {
-  const std::optional<std::string>& mode = fields.mode ? fields.mode : fields.mode_alias;
-  const std::optional<std::uint64_t> ttl = fields.ttl ? fields.ttl : fields.ttl_alias;
-  if (!mode && !ttl) return true;
-  out = DeliveryPolicy::parse(mode ? *mode : DeliveryPolicy::kReliable, ttl);
-  return out.has_value();
+void add_members(JsonObject& object, ChannelFence& out) {
+  object.add("topic", out.topic);
+  object.add("channel", out.channel);
+  object.add("until_ms", out.until_ms);
 }
-
-class Deadlines final : public JsonTarget {
- public:
-  explicit Deadlines(std::vector<std::pair<std::string, std::int64_t>>& out) : member_(out) {}
-  const char* on_null() override { return nullptr; }
-  const char* on_object_begin() override { return nullptr; }
-  const char* on_key(std::string_view key, JsonTarget*& target) override {
-    member_.key = key;
-    target = &member_;
-    return nullptr;
-  }
-
- private:
-  struct Member final : JsonTarget {
-    explicit Member(std::vector<std::pair<std::string, std::int64_t>>& values) : out(values) {}
-    const char* on_unsigned(std::uint64_t value) override {
-      if (value > INT64_MAX) return kRange;
-      out.emplace_back(key, static_cast<std::int64_t>(value));
-      return nullptr;
-    }
-    const char* on_negative(std::int64_t value) override {
-      out.emplace_back(key, value);
-      return nullptr;
-    }
-    std::vector<std::pair<std::string, std::int64_t>>& out;
-    std::string key;
-  };
-  Member member_;
-};
-
-class ChannelFences final : public JsonTarget {
- public:
-  explicit ChannelFences(std::vector<queue::FenceSnapshot::Channel>& out) : element_(out) {}
-  const char* on_null() override { return nullptr; }
-  const char* on_array_begin() override { return nullptr; }
-  JsonTarget* element() override { return &element_; }
-
- private:
-  struct Element final : JsonObject {
-    explicit Element(std::vector<queue::FenceSnapshot::Channel>& values) : out(values) {
-      add("topic", topic_target);
-      add("channel", channel_target);
-      add("until_ms", until_target);
-    }
-    const char* on_object_begin() override {
-      until.reset();
-      return JsonObject::on_object_begin();
-    }
-    const char* on_object_end() override {
-      if (const char* wrong = JsonObject::on_object_end()) return wrong;
-      if (!until) return kType;
-      out.push_back({topic, channel, *until});
-      return nullptr;
-    }
-    std::vector<queue::FenceSnapshot::Channel>& out;
-    std::string topic, channel;
-    std::optional<std::int64_t> until;
-    JsonText topic_target{topic}, channel_target{channel};
-    Signed until_target{until};
-  };
-  Element element_;
-};
 
 // Finds a member that would narrow a destructive action and that the action does not implement. Null and "" name nothing.
 class NarrowingMember final : public JsonTarget {
@@ -216,11 +104,13 @@ http::Response json_body_too_long() { return bad_body(413, "at most 2 MiB"); }
 
 JsonBody<DrainRequest> parse_drain(std::string_view content_type, ConstBuf body) {
   JsonBody<DrainRequest> out;
-  Flag enabled(out.value.enabled), freeze(out.value.freeze_deliveries);
+  std::optional<bool> enabled, freeze;
   JsonObject document;
   document.add("enabled", enabled, Need::optional);
   document.add("freeze_deliveries", freeze, Need::optional);
   out.refusal = read_body(content_type, body, document);
+  out.value.enabled = enabled.value_or(out.value.enabled);
+  out.value.freeze_deliveries = freeze.value_or(out.value.freeze_deliveries);
   return out;
 }
 
@@ -235,28 +125,26 @@ JsonBody<queue::ManagedRequest> parse_managed(bool on_channel, std::string_view 
   queue::ManagedRequest& request = out.value;
   request.action = *known;
   request.on_channel = on_channel;
-  PolicyFields policy;
-  JsonText id(request.operation_id), topic(request.topic), channel(request.channel);
-  JsonUnsigned revision(request.expected_revision);
-  Signed deadline(request.tombstone_until_ms);
-  Text mode(policy.mode), mode_alias(policy.mode_alias);
-  JsonOptionalUnsigned ttl(policy.ttl), ttl_alias(policy.ttl_alias);
-  std::optional<std::string> tail, start;
-  Text tail_target(tail), start_target(start);
+  std::optional<std::string> tail, start, mode, mode_alias;
+  std::optional<std::uint64_t> ttl, ttl_alias;
   JsonObject document;
-  document.add("operation_id", id);
-  document.add("topic", topic);
-  if (on_channel) document.add("channel", channel);
-  document.add("expected_revision", revision);
-  document.add("tombstone_until_ms", deadline, Need::optional);
-  document.add("expected_start_id", start_target, Need::optional);
-  document.add("tail", tail_target, Need::optional);
+  document.add("operation_id", request.operation_id);
+  document.add("topic", request.topic);
+  if (on_channel) document.add("channel", request.channel);
+  document.add("expected_revision", request.expected_revision);
+  document.add("tombstone_until_ms", request.tombstone_until_ms, Need::optional);
+  document.add("expected_start_id", start, Need::optional);
+  document.add("tail", tail, Need::optional);
   document.add("delivery_mode", mode, Need::optional);
   document.add("deliveryMode", mode_alias, Need::optional);
   document.add("message_ttl_seconds", ttl, Need::optional);
   document.add("messageTtlSeconds", ttl_alias, Need::optional);
   out.refusal = read_body(content_type, body, document);
-  if (!out.refusal && !take_policy(policy, request.policy))
+  if (!mode) mode = mode_alias;
+  if (!ttl) ttl = ttl_alias;
+  // The Engine refuses a policy with a defect, after it has checked the names.
+  if (mode || ttl) request.policy = DeliveryPolicy::parse(mode ? *mode : DeliveryPolicy::kReliable, ttl);
+  if (!out.refusal && mode && !request.policy)
     out.refusal = bad_body(422, policy_message("delivery_mode: {reliable} or {discard}"));
   if (start) request.expected_start = parse_hex16(*start);
   if (!out.refusal && start && !request.expected_start)
@@ -274,15 +162,16 @@ JsonBody<queue::ManagedRequest> parse_managed(bool on_channel, std::string_view 
 JsonBody<queue::FenceSnapshot> parse_fences(std::string_view content_type, ConstBuf body) {
   JsonBody<queue::FenceSnapshot> out;
   std::optional<std::string> revision;
-  Text revision_target(revision);
-  Deadlines topics(out.value.topics);
-  ChannelFences channels(out.value.channels);
+  std::optional<std::map<std::string, std::int64_t>> topics;
+  std::optional<std::vector<ChannelFence>> channels;
   JsonObject document;
-  document.add("revision", revision_target, Need::optional);
+  document.add("revision", revision, Need::optional);
   document.add("topics", topics, Need::optional);
   document.add("channels", channels, Need::optional);
   out.refusal = read_body(content_type, body, document);
   out.value.revision = revision.value_or("");
+  if (topics) out.value.topics.assign(topics->begin(), topics->end());
+  if (channels) out.value.channels.assign(channels->begin(), channels->end());
   return out;
 }
 

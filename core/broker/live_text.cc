@@ -25,10 +25,9 @@ std::string error_control(const LiveEnd& end) {
 
 std::optional<std::string> auth_secret(std::string_view text) {
   std::string type, secret;
-  JsonText type_target(type), secret_target(secret);
   JsonObject document;
-  document.add("type", type_target);
-  document.add("secret", secret_target);
+  document.add("type", type);
+  document.add("secret", secret);
   if (read_json(bytes_of(text), document)) return std::nullopt;
   if (type != "auth" || secret.empty()) return std::nullopt;
   return secret;

@@ -162,14 +162,12 @@ bool LookupPeer::take_answer(std::string_view answer) {
 // What a server says about itself: an object, whatever else is in it.
 bool LookupPeer::take_identity(std::string_view answer) {
   std::string host;
-  std::uint64_t port = 0;
-  JsonText host_field(host);
-  JsonUnsigned port_field(port, 65'535);
+  std::uint16_t port = 0;
   JsonObject object;
-  object.add("broadcast_address", host_field, JsonObject::Need::optional);
-  object.add("http_port", port_field, JsonObject::Need::optional);
+  object.add("broadcast_address", host, JsonObject::Need::optional);
+  object.add("http_port", port, JsonObject::Need::optional);
   if (read_json(bytes_of(answer), object)) return false;
-  http_address_ = join_host_port(host, static_cast<std::uint16_t>(port));
+  http_address_ = join_host_port(host, port);
   if (!is_host_port(http_address_)) http_address_.clear();
   return true;
 }

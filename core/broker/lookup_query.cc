@@ -10,25 +10,6 @@
 namespace rq::broker {
 namespace {
 
-// What of a list of names can be a durable Channel here.
-class ChannelList final : public JsonTarget {
- public:
-  explicit ChannelList(std::vector<std::string>& out) : element_(out) {}
-  const char* on_array_begin() override { return nullptr; }
-  JsonTarget* element() override { return &element_; }
-
- private:
-  struct Element final : JsonTarget {
-    explicit Element(std::vector<std::string>& names) : out(names) {}
-    const char* on_text(std::string_view name) override {
-      if (nsq::valid_name(name) && !nsq::ephemeral_name(name)) out.emplace_back(name);
-      return nullptr;
-    }
-    std::vector<std::string>& out;
-  };
-  Element element_;
-};
-
 // A Topic's name in a query: of its characters only '#' means something there.
 std::string escaped(std::string_view name) {
   const std::size_t hash = name.find('#');
@@ -54,12 +35,12 @@ void LookupQuery::settle(Now now) {
 void LookupQuery::on_answer(int status, const std::string& body) {
   if (status != 200) return on_failure(fmt::format("status {}", status));
   JsonObject document;
-  ChannelList list(channels_);
-  document.add("channels", list);
+  document.add("channels", channels_);
   if (const JsonDefect defect = read_json(bytes_of(body), document)) {
     channels_.clear();
     return on_failure(*defect);
   }
+  std::erase_if(channels_, [](const std::string& name) { return !nsq::valid_name(name) || nsq::ephemeral_name(name); });
   over_ = true;
 }
 

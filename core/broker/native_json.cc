@@ -88,7 +88,7 @@ class Registry final : public StatsWalk {
 }  // namespace
 
 void put_capabilities(JsonWriter& json, const storage::BrokerImage& identity) {
-  wire::put_object(json, capabilities_of(identity));
+  wire::put_value(json, capabilities_of(identity));
 }
 
 bool publish_ready(const NodeView& node) {

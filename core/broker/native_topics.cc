@@ -23,7 +23,7 @@ class NativeStats final : public NativeTopics {
 void NativeTopics::begin_topic(const queue::TopicStats& topic) { wire::open_list(json_, wire::TopicCounts{topic}, "channels"); }
 
 void NativeTopics::begin_channel(const queue::TopicStats&, const queue::ChannelStats& channel) {
-  wire::put_object<wire::ChannelCounts>(json_, channel);
+  wire::put_value<wire::ChannelCounts>(json_, channel);
 }
 
 void NativeTopics::end_topic(const queue::TopicStats&) { json_.end_array().end_object(); }

@@ -19,12 +19,7 @@ class PeekText final : public http::Rendering {
     const queue::PeekDone& page = view_.page;
     json_.begin_object().key("node_id").value(view_.node_id).key("topic").value(page.topic).key("channel").value(page.channel);
     json_.key("tail").value(hex16(view_.tail)).key("depth").value(page.depth).key("end").value(page.end);
-    json_.key("log_id").value(hex16(page.log_id)).key("bodies").value(view_.bodies).key("next");
-    if (page.next) {
-      json_.value(*page.next);
-    } else {
-      json_.null();
-    }
+    json_.key("log_id").value(hex16(page.log_id)).key("bodies").value(view_.bodies).key("next").or_null(page.next);
     json_.key("messages").begin_array();
   }
 

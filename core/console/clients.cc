@@ -5,13 +5,13 @@
 #include <tuple>
 #include <utility>
 
+#include "core/base/json_reader.h"
 #include "core/base/json_writer.h"
-#include "core/wire/fields.h"
 
 namespace rq::console {
 namespace {
 
-using wire::field;
+constexpr auto kOptional = JsonObject::Need::optional;
 
 struct Client {
   std::string client_id, hostname, remote_address, user_agent;
@@ -19,15 +19,17 @@ struct Client {
   std::string_view broker;
 };
 
-wire::Fields<Client> fields_of(const Client&) {
-  static constexpr wire::Field<Client> kFields[] = {
-      field<&Client::client_id>("client_id"),           field<&Client::hostname>("hostname"),
-      field<&Client::remote_address>("remote_address"), field<&Client::user_agent>("user_agent"),
-      field<&Client::in_flight>("in_flight_count"),     field<&Client::ready>("ready_count"),
-      field<&Client::messages>("message_count"),        field<&Client::finished>("finish_count"),
-      field<&Client::requeued>("requeue_count"),        field<&Client::connected_s>("connect_ts"),
-  };
-  return kFields;
+void add_members(JsonObject& object, Client& out) {
+  object.add("client_id", out.client_id, kOptional);
+  object.add("hostname", out.hostname, kOptional);
+  object.add("remote_address", out.remote_address, kOptional);
+  object.add("user_agent", out.user_agent, kOptional);
+  object.add("in_flight_count", out.in_flight, kOptional);
+  object.add("ready_count", out.ready, kOptional);
+  object.add("message_count", out.messages, kOptional);
+  object.add("finish_count", out.finished, kOptional);
+  object.add("requeue_count", out.requeued, kOptional);
+  object.add("connect_ts", out.connected_s, kOptional);
 }
 
 struct Holding {
@@ -37,18 +39,15 @@ struct Holding {
   std::vector<Client> clients;
 };
 
-wire::Fields<Holding> fields_of(const Holding&) {
-  static constexpr wire::Field<Holding> kFields[] = {
-      field<&Holding::name>("channel_name", wire::kRequired),
-      field<&Holding::depth>("depth"),
-      field<&Holding::in_flight>("in_flight_count"),
-      field<&Holding::deferred>("deferred_count"),
-      field<&Holding::timeouts_since_finish>("timeouts_since_finish"),
-      field<&Holding::paused>("paused"),
-      field<&Holding::blocked>("blocked_by_ack_window"),
-      field<&Holding::clients>("clients"),
-  };
-  return kFields;
+void add_members(JsonObject& object, Holding& out) {
+  object.add("channel_name", out.name);
+  object.add("depth", out.depth, kOptional);
+  object.add("in_flight_count", out.in_flight, kOptional);
+  object.add("deferred_count", out.deferred, kOptional);
+  object.add("timeouts_since_finish", out.timeouts_since_finish, kOptional);
+  object.add("paused", out.paused, kOptional);
+  object.add("blocked_by_ack_window", out.blocked, kOptional);
+  object.add("clients", out.clients, kOptional);
 }
 
 struct Stored {
@@ -58,14 +57,11 @@ struct Stored {
   std::vector<Holding> channels;
 };
 
-wire::Fields<Stored> fields_of(const Stored&) {
-  static constexpr wire::Field<Stored> kFields[] = {
-      field<&Stored::name>("topic_name", wire::kRequired),
-      field<&Stored::depth>("depth"),
-      field<&Stored::paused>("paused"),
-      field<&Stored::channels>("channels", wire::kRequired),
-  };
-  return kFields;
+void add_members(JsonObject& object, Stored& out) {
+  object.add("topic_name", out.name);
+  object.add("depth", out.depth, kOptional);
+  object.add("paused", out.paused, kOptional);
+  object.add("channels", out.channels);
 }
 
 struct Owner {
@@ -98,9 +94,8 @@ std::optional<Owner> read_owner(const StatsAnswer& answer, std::string_view topi
   owner.error = answer.error;
   if (!owner.error.empty()) return owner;
   std::vector<Stored> topics;
-  const std::unique_ptr<JsonTarget> target = wire::reader_of(topics);
   JsonObject document;
-  document.add("topics", *target);
+  document.add("topics", topics);
   if (const JsonDefect defect = read_json(answer.body.bytes(), document)) {
     owner.error = "its answer to /stats is no such document: " + *defect;
     return owner;
@@ -154,12 +149,7 @@ void put_client(JsonWriter& json, const Client& client) {
 void put_owner(JsonWriter& json, const Owner& owner) {
   json.begin_object().key("broker").value(owner.broker).key("waiting").value(owner.waiting);
   json.key("in_flight").value(owner.in_flight).key("deferred").value(owner.deferred).key("paused").value(owner.paused);
-  json.key("client_count").value(owner.clients).key("why").value(owner.why).key("error");
-  if (owner.error.empty()) {
-    json.null();
-  } else {
-    json.value(owner.error);
-  }
+  json.key("client_count").value(owner.clients).key("why").value(owner.why).key("error").text_or_null(owner.error);
   json.end_object();
 }
 

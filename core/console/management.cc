@@ -120,12 +120,7 @@ http::Response Management::status(const http::Request& request, Now now) const {
   } else {
     json.value(open->expires_ms).key("csrf_token").value(open->csrf);
   }
-  json.key("confirmation").value(scope_).key("user");
-  if (who.name.empty()) {
-    json.null();
-  } else {
-    json.value(shown(who.name));
-  }
+  json.key("confirmation").value(scope_).key("user").text_or_null(shown(who.name));
   json.key("may_unlock").value(who.may_change).end_object();
   return plain_json(200, std::move(out));
 }
@@ -208,12 +203,7 @@ http::Response Management::preview(const manage::Session& session, const manage:
   std::string out;
   JsonWriter json(out);
   json.begin_object().key("action_token").value(offered->token).key("expires_at_ms").value(offered->expires_ms);
-  json.key("confirmation_required");
-  if (offered->preview.offer.confirmation.empty()) {
-    json.null();
-  } else {
-    json.value(offered->preview.offer.confirmation);
-  }
+  json.key("confirmation_required").text_or_null(offered->preview.offer.confirmation);
   put_impact(json, offered->preview);
   json.end_object();
   return plain_json(200, std::move(out));

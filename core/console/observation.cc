@@ -126,7 +126,7 @@ constexpr Member kQueue[] = {
 // Everything but the Topics becomes a tree.
 class Queue final : public JsonTarget {
  public:
-  Queue(std::vector<TopicCounts>& topics, Json& rest) : topics_(wire::reader_of(topics)), rest_(rest) {}
+  Queue(std::vector<TopicCounts>& topics, Json& rest) : topics_(json_target(topics)), rest_(rest) {}
   bool with_topics() const { return with_topics_; }
   const char* on_object_begin() override { return rest_.on_object_begin(); }
   const char* on_key(std::string_view key, JsonTarget*& target) override {
@@ -166,13 +166,12 @@ tl::expected<Catalog, std::string> read_catalog(ConstBuf json) {
   Catalog catalog;
   Json storage, rest;
   std::uint64_t collected = 0;
-  JsonUnsigned catalog_collected_at(catalog.collected_at_ms), collected_at(collected), revision(catalog.revision);
   Tree storage_tree(storage);
   Queue queue(catalog.topics, rest);
   JsonObject document;
-  document.add("catalog_collected_at_ms", catalog_collected_at, Need::optional);
-  document.add("collected_at_ms", collected_at);
-  document.add("registry_revision", revision, Need::optional);
+  document.add("catalog_collected_at_ms", catalog.collected_at_ms, Need::optional);
+  document.add("collected_at_ms", collected);
+  document.add("registry_revision", catalog.revision, Need::optional);
   document.add("storage", storage_tree);
   document.add("queue", queue);
   if (const JsonDefect defect = read_json(json, document)) return tl::unexpected(*defect);

@@ -34,21 +34,7 @@ void put_histogram(JsonWriter& json, const View& view, std::string_view name) {
   json.end_array().key("count").value(sum.count).key("sum_us").value(sum.sum_us).end_object();
 }
 
-void put_text_or_null(JsonWriter& json, std::string_view text) {
-  if (text.empty()) {
-    json.null();
-  } else {
-    json.value(text);
-  }
-}
-
-void put_time_or_null(JsonWriter& json, std::int64_t ms) {
-  if (ms == 0) {
-    json.null();
-  } else {
-    json.value(ms);
-  }
-}
+void put_time_or_null(JsonWriter& json, std::int64_t ms) { ms == 0 ? json.null() : json.value(ms); }
 
 bool serves(const Snapshot::Broker& broker) {
   return broker.answers && kube::flag_at(broker.head->members, {"readiness", "publish_ready"}) &&
@@ -143,7 +129,7 @@ void put_brokers(JsonWriter& json, const View& view, Form form) {
       }
     }
     put_observation(json, broker, form == Form::whole);
-    put_text_or_null(json.key("error"), broker.answers ? std::string_view() : broker.error);
+    json.key("error").text_or_null(broker.answers ? std::string_view() : broker.error);
     put_time_or_null(json.key("last_seen_at_ms"), broker.seen_at_ms);
     json.end_object();
   }
@@ -168,9 +154,9 @@ void put_anomalies(JsonWriter& json, const View& view) {
   for (const Anomaly& anomaly : view.anomalies) {
     json.begin_object().key("severity").value(anomaly.severity).key("code").value(anomaly.code);
     json.key("subject").value(anomaly.subject).key("detail").value(anomaly.detail);
-    put_text_or_null(json.key("topic"), anomaly.topic);
-    put_text_or_null(json.key("channel"), anomaly.channel);
-    put_text_or_null(json.key("fix"), anomaly.fix);
+    json.key("topic").text_or_null(anomaly.topic);
+    json.key("channel").text_or_null(anomaly.channel);
+    json.key("fix").text_or_null(anomaly.fix);
     json.key("count").value(anomaly.count).end_object();
   }
   json.end_array();

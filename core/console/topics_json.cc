@@ -7,15 +7,6 @@
 namespace rq::console {
 namespace {
 
-template <class Value>
-void put_or_null(JsonWriter& json, const std::optional<Value>& value) {
-  if (value) {
-    json.value(*value);
-  } else {
-    json.null();
-  }
-}
-
 // A value for which the writer has no call: it stands where a null was.
 void put_plain(JsonWriter& json, std::string& out, std::string_view number) {
   json.null();
@@ -60,13 +51,8 @@ void put_managed(JsonWriter& json, const manage::Resource* resource) {
   const manage::Resource& from = resource == nullptr ? kNone : *resource;
   json.key("managed_phase").value(resource == nullptr ? std::string_view() : phase_name(from.phase));
   json.key("management_revision").value(from.revision);
-  put_or_null(json.key("tombstone_until_ms"), from.tombstone_ms);
-  json.key("management_error");
-  if (from.error.empty()) {
-    json.null();
-  } else {
-    json.value(from.error);
-  }
+  json.key("tombstone_until_ms").or_null(from.tombstone_ms);
+  json.key("management_error").text_or_null(from.error);
   json.key("resource_uid").value(from.uid).key("resource_version").value(from.version);
 }
 
@@ -85,7 +71,7 @@ void put_channel(JsonWriter& json, std::string& out, const Channel& channel, con
   put_managed(json, object);
   json.key("waiting").value(channel.waiting).key("requeue_count").value(channel.requeued);
   json.key("timeout_count").value(channel.timed_out);
-  put_or_null(json.key("client_count"), channel.clients);
+  json.key("client_count").or_null(channel.clients);
   const auto rate = [&](std::uint64_t ChannelRates::*which) {
     return channel.rates ? std::optional((*channel.rates).*which) : std::nullopt;
   };
@@ -98,8 +84,8 @@ void put_channel(JsonWriter& json, std::string& out, const Channel& channel, con
   } else {
     json.null();
   }
-  put_or_null(json.key("empty_in_seconds"), seconds_until_empty(channel));
-  put_or_null(json.key("oldest_unfinished_at_ms"), channel.oldest_ms);
+  json.key("empty_in_seconds").or_null(seconds_until_empty(channel));
+  json.key("oldest_unfinished_at_ms").or_null(channel.oldest_ms);
   put_missing(json, channel.missing);
   json.end_object();
 }
@@ -124,11 +110,11 @@ void put_topic(JsonWriter& json, std::string& out, const Topic& topic, const man
   json.key("deferred").value(topic.deferred).key("published_count").value(topic.published);
   json.key("unrouted").value(topic.unrouted).key("policies_differ").value(topic.policies_differ);
   put_rate(json.key("published_per_second"), out, topic.publish_rate);
-  put_or_null(json.key("oldest_unfinished_at_ms"), topic.oldest_ms);
+  json.key("oldest_unfinished_at_ms").or_null(topic.oldest_ms);
   put_missing(json, topic.missing);
   json.end_object();
 }
 
-void put_observed(JsonWriter& json, const TopicCounts& topic) { wire::put_object(json, topic, wire::kStandard); }
+void put_observed(JsonWriter& json, const TopicCounts& topic) { wire::put_value(json, topic, wire::kStandard); }
 
 }  // namespace rq::console

@@ -9,9 +9,8 @@ namespace rq::diagnosis {
 
 void Examination::add(const std::string& broker, ConstBuf observation) {
   Reading now{.health = wire::read_health(observation)};
-  const std::unique_ptr<JsonTarget> topics = wire::reader_of(now.topics);
   JsonObject document, queue;
-  queue.add("topics", *topics);
+  queue.add("topics", now.topics);
   document.add("queue", queue);
   if (!now.health || read_json(observation, document)) return add_failure(broker, "its response to /v1/observe is invalid");
   wire::sort_by_name(now.topics);

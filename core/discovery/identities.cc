@@ -21,12 +21,10 @@ void Identities::retain(const Endpoints& endpoints) {
 std::string Identities::objection(ConstBuf info) const {
   std::string name;
   std::uint64_t node_id = 0, start_seconds = 0;
-  JsonText name_target(name);
-  JsonUnsigned node_target(node_id), start_target(start_seconds, INT64_MAX);
   JsonObject document;
-  document.add("broadcast_address", name_target);
-  document.add("node_id", node_target);
-  document.add("start_time", start_target);
+  document.add("broadcast_address", name);
+  document.add("node_id", node_id);
+  document.add("start_time", start_seconds);
   if (const JsonDefect defect = read_json(info, document)) return "its /info is not a Broker's: " + *defect;
   if (is_pod_name(name, domain_)) return {};
 
@@ -34,7 +32,7 @@ std::string Identities::objection(ConstBuf info) const {
   const bool known = std::any_of(confirmed_.begin(), confirmed_.end(), [&](const auto& entry) {
     const Confirmed& seen = entry.second;
     return seen.broker.address == name && seen.broker.node_id == node_id &&
-           (named || static_cast<std::int64_t>(start_seconds) <= seen.at.ns / kSecond);
+           (named || std::cmp_less_equal(start_seconds, seen.at.ns / kSecond));
   });
   if (known) return {};
   return fmt::format("it is node {} at {:.253}, which is not a known Broker of {}", node_id, name, domain_);

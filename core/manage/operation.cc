@@ -79,9 +79,8 @@ std::string manage_body(const Resource& resource, const SeenBroker& broker, std:
 Verdict judge(const admin::Reply& reply) {
   if (reply.done()) {
     Verdict done{.what = Verdict::What::done};
-    JsonUnsigned revision(done.revision);
     JsonObject document;
-    document.add("revision", revision);
+    document.add("revision", done.revision);
     if (read_json(reply.body.bytes(), document)) done.revision = 0;  // The next request to this Broker waits for a round.
     return done;
   }

@@ -237,12 +237,7 @@ bool DeadLetters::publish(Now now) {
   }
   std::vector<Slice> bodies{std::move(move_.body)};
   const std::uint64_t encoded = storage::TopicLog::encoded_bytes(bodies);
-  Publish request;
-  request.bodies = std::move(bodies);
-  request.bytes = encoded;
-  request.since = now.mono;
-  request.dead_letter = true;
-  target->publisher.add(std::move(request));
+  target->publisher.add({.bodies = std::move(bodies), .bytes = encoded, .since = now.mono, .dead_letter = true});
   return true;
 }
 

@@ -217,36 +217,35 @@ void Engine::Impl::operate(std::string_view topic, Operation operation, bool cre
   found->operations.add(std::move(operation));
 }
 
+// As operate(), for names and a policy that nobody has checked yet.
+void Engine::Impl::request(std::string_view topic, Operation operation, Now now) {
+  if (!nsq::valid_name(topic)) return refuse(operation, Code::bad_topic_name);
+  if (operation.action >= Admin::create_channel && !nsq::valid_name(operation.channel))
+    return refuse(operation, Code::bad_channel_name);
+  if (!operation.policy.valid())
+    return refuse(operation, Code::invalid_policy, policy_message("{discard} needs 1 to {max} seconds"));
+  const bool create_missing = operation.creates_topic();
+  operate(topic, std::move(operation), create_missing, now);
+}
+
 void Engine::subscribe(std::string_view topic, std::string_view channel, const SubscribeOptions& options, WaiterId waiter,
                        Now now) {
-  Operation operation{Admin::create_channel, true, std::string(channel), waiter, options};
-  if (!nsq::valid_name(topic)) return impl_->refuse(operation, Code::bad_topic_name);
-  if (!nsq::valid_name(channel)) return impl_->refuse(operation, Code::bad_channel_name);
-  impl_->operate(topic, std::move(operation), !options.live_feed, now);
+  impl_->request(topic, {Admin::create_channel, true, std::string(channel), waiter, options}, now);
 }
 
 void Engine::admin(Admin action, std::string_view topic, std::string_view channel, WaiterId waiter, Now now) {
-  Operation operation{action, false, std::string(channel), waiter, {}};
-  if (!nsq::valid_name(topic)) return impl_->refuse(operation, Code::bad_topic_name);
-  const bool on_channel = action >= Admin::create_channel;
-  if (on_channel && !nsq::valid_name(channel)) return impl_->refuse(operation, Code::bad_channel_name);
-  impl_->operate(topic, std::move(operation), action == Admin::create_topic || action == Admin::create_channel, now);
+  impl_->request(topic, {.action = action, .channel = std::string(channel), .waiter = waiter}, now);
 }
 
 void Engine::hand_over(std::string_view topic, std::string_view channel, WaiterId waiter, Now now) {
-  Operation operation{Admin::delete_channel, false, std::string(channel), waiter, {}};
-  operation.handed_over = !io::planted(impl_->shared.host, "shun_handed_over_channels");
-  if (!nsq::valid_name(topic)) return impl_->refuse(operation, Code::bad_topic_name);
-  if (!nsq::valid_name(channel)) return impl_->refuse(operation, Code::bad_channel_name);
-  impl_->operate(topic, std::move(operation), false, now);
+  const bool kept = !io::planted(impl_->shared.host, "shun_handed_over_channels");
+  impl_->request(topic, {.action = Admin::delete_channel, .channel = std::string(channel), .waiter = waiter, .handed_over = kept},
+                 now);
 }
 
 void Engine::configure(std::string_view topic, const DeliveryPolicy& policy, bool create_missing, WaiterId waiter, Now now) {
-  Operation operation{.action = Admin::configure_topic, .waiter = waiter, .policy = policy, .create_missing = create_missing};
-  if (!nsq::valid_name(topic)) return impl_->refuse(operation, Code::bad_topic_name);
-  if (!policy.valid())
-    return impl_->refuse(operation, Code::invalid_policy, policy_message("{discard} needs 1 to {max} seconds"));
-  impl_->operate(topic, std::move(operation), create_missing, now);
+  impl_->request(topic, {.action = Admin::configure_topic, .waiter = waiter, .policy = policy, .create_missing = create_missing},
+                 now);
 }
 
 std::optional<DeliveryPolicy> Engine::policy_of(std::string_view topic) const {
@@ -391,10 +390,6 @@ std::uint32_t Engine::ready_of(ConsumerId id) const {
 std::uint64_t Engine::in_flight_of(ConsumerId id) const {
   const Consumer* consumer = impl_->shared.consumers.find(id);
   return consumer == nullptr ? 0 : consumer->outstanding;
-}
-bool Engine::can_take(ConsumerId id) const {
-  const Consumer* consumer = impl_->shared.consumers.find(id);
-  return consumer != nullptr && consumer->rdy > consumer->outstanding && consumer->topic->delivers(*consumer->lane);
 }
 
 void Engine::stats(std::string_view topic, std::string_view channel, WaiterId waiter, Now) {

@@ -67,8 +67,6 @@ class Engine {
   void cancel(ConsumerId consumer, MessageId id, Token token);  // a Delivery that was never written
   std::uint32_t ready_of(ConsumerId consumer) const;
   std::uint64_t in_flight_of(ConsumerId consumer) const;  // counts until FIN/REQ is durable or it timed out
-  // True if another message would be handed to this consumer right now were one available: rdy > in flight and not paused.
-  bool can_take(ConsumerId consumer) const;
 
   // --- administration; AdminDone follows always.
   void admin(Admin action, std::string_view topic, std::string_view channel, WaiterId waiter, Now now);

@@ -109,6 +109,7 @@ struct Engine::Impl final : TopicBook {
   Topic* target_topic(std::string_view name, Code& why) override;
   // Hands an operation to the Topic, creating it when `create_missing`. Answers errors itself.
   void operate(std::string_view topic, Operation operation, bool create_missing, Now now);
+  void request(std::string_view topic, Operation operation, Now now);
   void refuse(const Operation& operation, Code code, std::string detail = {});
   // Why a call is refused whatever its Topic holds; ok if it is not.
   Outcome check_call(std::string_view topic, std::optional<MessageId> tail, std::optional<std::uint64_t> tail_start = {}) const;

@@ -26,11 +26,10 @@ Outcome Engine::Impl::check_call(std::string_view topic, std::optional<MessageId
 
 void Engine::empty(std::string_view topic, std::string_view channel, MessageId tail, WaiterId waiter, Now now,
                    std::optional<std::uint64_t> tail_start) {
-  Operation operation;
-  operation.action = channel.empty() ? Admin::empty_topic : Admin::empty_channel;
-  operation.channel = channel;
-  operation.waiter = waiter;
-  operation.tail.emplace(tail);
+  Operation operation{.action = channel.empty() ? Admin::empty_topic : Admin::empty_channel,
+                      .channel = std::string(channel),
+                      .waiter = waiter,
+                      .tail = IdSearch(tail)};
   if (Outcome refused = impl_->check_call(topic, tail, tail_start); !refused.ok())
     return impl_->refuse(operation, refused.code, std::move(refused.detail));
   impl_->operate(topic, std::move(operation), false, now);

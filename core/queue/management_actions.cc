@@ -98,11 +98,7 @@ void Management::fence(Now now) {
 }
 
 void Management::want(Admin action, const std::string& channel_name, bool create_missing) {
-  Operation operation;
-  operation.action = action;
-  operation.channel = channel_name;
-  operation.waiter = kManagedWaiter;
-  operation.create_missing = create_missing;
+  Operation operation{.action = action, .channel = channel_name, .waiter = kManagedWaiter, .create_missing = create_missing};
   if (action == Admin::configure_topic) operation.policy = running_->request.policy.value_or(DeliveryPolicy{});
   if (action == Admin::empty_topic || action == Admin::empty_channel)
     if (const std::optional<MessageId> tail = running_->request.tail) operation.tail.emplace(*tail);

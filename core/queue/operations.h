@@ -27,6 +27,10 @@ struct Operation {
   bool takes_letters = false;         // empty_topic: for a redrive or a purge, which provisional Channels do not stop
   std::optional<IdSearch> tail = {};  // empty_topic, empty_channel: newer messages stay
   bool inherited = false;             // pause_topic, pause_channel: only if the pause is still pending by then
+
+  bool creates_topic() const {  // if that is missing
+    return subscribe ? !options.live_feed : create_missing || action == Admin::create_topic || action == Admin::create_channel;
+  }
 };
 
 class Operations {

@@ -10,14 +10,9 @@
 namespace rq::queue {
 namespace {
 
-storage::Manifest manifest_of(const storage::TopicImage& image, io::Host& host) {
-  return {.name = image.name,
-          .paused = image.paused && !io::planted(host, "forget_topic_pause"),
-          .next_position = image.next_position,
-          .unrouted_from = image.unrouted_from,
-          .policy = image.policy,
-          .expired_through = image.expired_through,
-          .ttl_discarded_messages = image.ttl_discarded_messages};
+storage::Manifest manifest_of(storage::Manifest stored, io::Host& host) {
+  if (io::planted(host, "forget_topic_pause")) stored.paused = false;
+  return stored;
 }
 
 }  // namespace

@@ -141,11 +141,10 @@ bool Transfers::fill_batch(const Backlog& from) {
 
 bool Transfers::purge(const Backlog& from) {
   Job& job = *job_;
-  Operation operation;
-  operation.action = from.lane() != nullptr ? Admin::empty_channel : Admin::empty_topic;
+  Operation operation{.action = from.lane() != nullptr ? Admin::empty_channel : Admin::empty_topic,
+                      .waiter = kTransferWaiter,
+                      .takes_letters = true};
   if (from.lane() != nullptr) operation.channel = job.request.via;
-  operation.waiter = kTransferWaiter;
-  operation.takes_letters = true;
   operation.tail.emplace(job.done.tail, job.last);
   job.removing = from.count_through(job.last);
   job.step = Step::removing;
@@ -158,12 +157,9 @@ bool Transfers::purge(const Backlog& from) {
 
 bool Transfers::copy(Now now) {
   Job& job = *job_;
-  Publish publish;
-  publish.bodies = reader_.take_bodies();
+  Publish publish{.waiter = kTransferWaiter, .bodies = reader_.take_bodies(), .since = now.mono};
   if (Outcome refused = refusal(now); !refused.ok()) return end(std::move(refused));
-  publish.waiter = kTransferWaiter;
   publish.bytes = storage::TopicLog::encoded_bytes(publish.bodies);
-  publish.since = now.mono;
   if (!shared_.reserve.room_for(publish.bytes)) return end({Code::busy, "the volume has no room for the copies"});
   Code why = Code::ok;
   Topic* target = book_.target_topic(is(TransferRequest::Kind::move) ? job.done.dead_letter_topic : job.request.topic, why);
@@ -228,10 +224,7 @@ bool Transfers::sync(Now now) {
 
 void Transfers::remove_from(const Backlog& from, Now now) {
   if (from.lane() != nullptr) return finish_in(*from.lane(), reader_.messages(), now);
-  Operation operation;
-  operation.action = Admin::empty_topic;
-  operation.waiter = kTransferWaiter;
-  operation.takes_letters = true;
+  Operation operation{.action = Admin::empty_topic, .waiter = kTransferWaiter, .takes_letters = true};
   if (!io::planted(shared_.host, "redrive_empties_newer_letters"))
     operation.tail.emplace(reader_.messages().back().id, reader_.messages().back().position);
   ++job_->awaited;

@@ -21,9 +21,8 @@ std::string encode_format() { return "{\n  \"version\": 7\n}"; }
 
 std::optional<std::string> check_format(ConstBuf content) {
   std::uint64_t version = 0;
-  JsonUnsigned version_target(version);
   JsonObject document;
-  document.add("version", version_target);
+  document.add("version", version);
   if (JsonDefect defect = read_json(content, document)) return defect;
   if (version != kDataFormat) return wrong_version("version", version);
   return std::nullopt;
@@ -37,17 +36,16 @@ std::string encode_compatibility(const Compatibility& compatibility) {
 }
 
 Decoded<Compatibility> decode_compatibility(ConstBuf content) {
-  std::uint64_t format = 0, active = 0, minimum = 0, generation = 0;
-  JsonUnsigned format_target(format, UINT32_MAX), active_target(active, UINT32_MAX), minimum_target(minimum, UINT32_MAX);
-  JsonUnsigned generation_target(generation);
+  std::uint32_t format = 0, active = 0, minimum = 0;
+  std::uint64_t generation = 0;
   JsonObject document;
-  document.add("data_format", format_target);
-  document.add("active_writer_feature_level", active_target);
-  document.add("minimum_reader_feature_level", minimum_target);
-  document.add("generation", generation_target);
+  document.add("data_format", format);
+  document.add("active_writer_feature_level", active);
+  document.add("minimum_reader_feature_level", minimum);
+  document.add("generation", generation);
   if (JsonDefect defect = read_json(content, document)) return tl::unexpected(*defect);
   if (format != kDataFormat) return tl::unexpected(wrong_version("data_format", format));
-  return Compatibility{static_cast<std::uint32_t>(active), static_cast<std::uint32_t>(minimum), generation};
+  return Compatibility{active, minimum, generation};
 }
 
 std::optional<std::string> check_reader_level(const Compatibility& stored) {
@@ -84,14 +82,12 @@ std::string encode_broker_meta(const BrokerMeta& meta) {
 
 Decoded<BrokerMeta> decode_broker_meta(ConstBuf content) {
   BrokerMeta meta;
-  std::uint64_t format = 0;
-  JsonUnsigned format_target(format, UINT8_MAX), node_target(meta.node_id), sequence_target(meta.next_sequence);
-  JsonUnsigned revision_target(meta.registry_revision);
+  std::uint8_t format = 0;
   JsonObject document;
-  document.add("format", format_target);
-  document.add("node_id", node_target);
-  document.add("next_sequence", sequence_target);
-  document.add("registry_revision", revision_target, JsonObject::Need::optional);
+  document.add("format", format);
+  document.add("node_id", meta.node_id);
+  document.add("next_sequence", meta.next_sequence);
+  document.add("registry_revision", meta.registry_revision, JsonObject::Need::optional);
   if (JsonDefect defect = read_json(content, document)) return tl::unexpected(*defect);
   if (format != kDataFormat) return tl::unexpected(wrong_version("format", format));
   if (meta.next_sequence > kSequenceEnd) return tl::unexpected(std::string("next_sequence is above 2^48"));

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "core/base/delivery_policy.h"
 #include "core/storage/management_files.h"
+#include "core/storage/manifest.h"
 #include "core/storage/position_set.h"
 #include "core/storage/types.h"
 
@@ -61,14 +61,7 @@ struct ChannelImage {
   std::uint64_t wal_bytes = 0;
 };
 
-struct TopicImage {
-  std::string name;
-  bool paused = false;
-  Position next_position = 1;
-  std::optional<Position> unrouted_from;
-  DeliveryPolicy policy{};
-  Position expired_through = 0;
-  std::uint64_t ttl_discarded_messages = 0;
+struct TopicImage : Manifest {
   std::vector<SegmentInfo> sealed;  // ascending
   ActiveSegment active;
   LogIndex next_index = 1;

@@ -8,119 +8,23 @@ namespace {
 
 constexpr std::uint64_t kFormat = 1;
 
-class TimeMap final : public JsonTarget {
- public:
-  explicit TimeMap(std::map<std::string, std::int64_t>& out) : value_(out) {}
-  const char* on_object_begin() override { return nullptr; }
-  const char* on_key(std::string_view key, JsonTarget*& target) override {
-    value_.key = key;
-    target = &value_;
-    return nullptr;
-  }
-
- private:
-  struct Member final : JsonTarget {
-    explicit Member(std::map<std::string, std::int64_t>& values) : out(values) {}
-    const char* on_unsigned(std::uint64_t value) override {
-      if (value > INT64_MAX) return kRange;
-      out[key] = static_cast<std::int64_t>(value);
-      return nullptr;
-    }
-    const char* on_negative(std::int64_t value) override {
-      out[key] = value;
-      return nullptr;
-    }
-    std::map<std::string, std::int64_t>& out;
-    std::string key;
-  };
-  Member value_;
+struct StoredResult : ManagementResult {};
+struct StoredOperation {
+  std::string fingerprint, topic, state;
+  std::optional<StoredResult> result;
 };
 
-class TextArray final : public JsonTarget {
- public:
-  explicit TextArray(std::vector<std::string>& out) : element_(out) {}
-  const char* on_array_begin() override { return nullptr; }
-  JsonTarget* element() override { return &element_; }
+void add_members(JsonObject& object, StoredResult& out) {
+  object.add("revision", out.revision);
+  object.add("changed", out.changed);
+}
 
- private:
-  struct Element final : JsonTarget {
-    explicit Element(std::vector<std::string>& values) : out(values) {}
-    const char* on_text(std::string_view value) override {
-      out.emplace_back(value);
-      return nullptr;
-    }
-    std::vector<std::string>& out;
-  };
-  Element element_;
-};
-
-// {"revision":N,"changed":B} or null.
-class ResultObject final : public JsonObject {
- public:
-  explicit ResultObject(std::optional<ManagementResult>& out) : out_(out) {
-    add("revision", revision_);
-    add("changed", changed_);
-  }
-  const char* on_null() override {
-    out_.reset();
-    return nullptr;
-  }
-  const char* on_object_end() override {
-    if (const char* wrong = JsonObject::on_object_end()) return wrong;
-    out_ = value_;
-    return nullptr;
-  }
-
- private:
-  std::optional<ManagementResult>& out_;
-  ManagementResult value_;
-  JsonUnsigned revision_{value_.revision};
-  JsonBool changed_{value_.changed};
-};
-
-class Operations final : public JsonTarget {
- public:
-  explicit Operations(std::map<std::string, ManagementOperation>& out) : record_(out) {}
-  const char* on_object_begin() override { return nullptr; }
-  const char* on_key(std::string_view key, JsonTarget*& target) override {
-    if (!valid_operation_id(key)) return "operation id that is not 16 to 128 of A-Z a-z 0-9 - _";
-    record_.key = key;
-    target = &record_;
-    return nullptr;
-  }
-
- private:
-  struct Record final : JsonObject {
-    explicit Record(std::map<std::string, ManagementOperation>& values) : out(values) {
-      add("fingerprint", fingerprint);
-      add("topic", topic);
-      add("state", state);
-      add("result", result, Need::optional);
-    }
-    const char* on_object_begin() override {
-      record = {};
-      state_text.clear();
-      return JsonObject::on_object_begin();
-    }
-    const char* on_object_end() override {
-      if (const char* wrong = JsonObject::on_object_end()) return wrong;
-      if (record.topic.empty()) return "operation with an empty topic";
-      if (state_text != "pending" && state_text != "completed") return "operation in an unknown state";
-      record.completed = state_text == "completed";
-      out[key] = record;
-      return nullptr;
-    }
-    std::map<std::string, ManagementOperation>& out;
-    std::string key;
-    ManagementOperation record;
-    std::string state_text;
-    JsonText fingerprint{record.fingerprint};
-    JsonText topic{record.topic};
-    JsonText state{state_text};
-    ResultObject result{record.result};
-  };
-  Record record_;
-};
+void add_members(JsonObject& object, StoredOperation& out) {
+  object.add("fingerprint", out.fingerprint);
+  object.add("topic", out.topic);
+  object.add("state", out.state);
+  object.add("result", out.result, JsonObject::Need::optional);
+}
 
 void put_times(JsonWriter& json, std::string_view name, const std::map<std::string, std::int64_t>& times) {
   json.key(name).begin_object();
@@ -186,15 +90,12 @@ Decoded<ManagementFences> decode_fences(ConstBuf content) {
   using Need = JsonObject::Need;
   ManagementFences fences;
   std::uint64_t format = 0;
-  JsonUnsigned format_target(format);
-  JsonText revision_target(fences.revision);
-  TimeMap topics(fences.topics), channels(fences.channels), local_channels(fences.local_channels);
   JsonObject document;
-  document.add("format", format_target);
-  document.add("revision", revision_target, Need::optional);
-  document.add("topics", topics, Need::optional);
-  document.add("channels", channels, Need::optional);
-  document.add("local_channels", local_channels, Need::optional);
+  document.add("format", format);
+  document.add("revision", fences.revision, Need::optional);
+  document.add("topics", fences.topics, Need::optional);
+  document.add("channels", fences.channels, Need::optional);
+  document.add("local_channels", fences.local_channels, Need::optional);
   if (JsonDefect defect = read_json(content, document)) return tl::unexpected(*defect);
   if (format != kFormat) return tl::unexpected(wrong_format(format));
   return fences;
@@ -204,14 +105,19 @@ Decoded<ManagementOperations> decode_operations(ConstBuf content) {
   using Need = JsonObject::Need;
   ManagementOperations operations;
   std::uint64_t format = 0;
-  JsonUnsigned format_target(format);
-  Operations records(operations.records);
-  TextArray order(operations.completed_order);
+  std::map<std::string, StoredOperation> records;
   JsonObject document;
-  document.add("format", format_target);
+  document.add("format", format);
   document.add("records", records, Need::optional);
-  document.add("completed_order", order, Need::optional);
+  document.add("completed_order", operations.completed_order, Need::optional);
   if (JsonDefect defect = read_json(content, document)) return tl::unexpected(*defect);
+  for (auto& [id, record] : records) {
+    const auto defect = [](const char* what) { return tl::unexpected(std::string("records: operation ") + what); };
+    if (!valid_operation_id(id)) return defect("id that is not 16 to 128 of A-Z a-z 0-9 - _");
+    if (record.topic.empty()) return defect("with an empty topic");
+    if (record.state != "pending" && record.state != "completed") return defect("in an unknown state");
+    operations.records[id] = {std::move(record.fingerprint), std::move(record.topic), record.state == "completed", record.result};
+  }
   if (format != kFormat) return tl::unexpected(wrong_format(format));
   return operations;
 }

@@ -109,14 +109,8 @@ bool TopicRecovery::take_manifest() {
   if (to_hex(manifest->name) != last_part(plan_.dir))
     return fail(path, std::nullopt, "manifest names another Topic than its directory");
   plan_.stored = std::move(*manifest);
-  TopicImage& topic = plan_.image;
-  topic.name = plan_.stored.name;
-  topic.paused = plan_.stored.paused;
-  topic.next_position = std::max<Position>(plan_.stored.next_position, 1);
-  topic.unrouted_from = plan_.stored.unrouted_from;
-  topic.policy = plan_.stored.policy;
-  topic.expired_through = plan_.stored.expired_through;
-  topic.ttl_discarded_messages = plan_.stored.ttl_discarded_messages;
+  static_cast<Manifest&>(plan_.image) = plan_.stored;
+  plan_.image.next_position = std::max<Position>(plan_.stored.next_position, 1);
   if (plan_.stored.deleted) plan_.kind = TopicPlan::Kind::remove;
   return plan_.stored.deleted;
 }

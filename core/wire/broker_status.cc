@@ -9,22 +9,6 @@ namespace {
 
 constexpr std::size_t kHoldingMax = 5;  // entries in Drain::holding and Drain::holders, however many a Broker names
 
-struct HealthCheck {
-  std::optional<std::string> reason;
-  bool fences_ready = true;
-  std::uint64_t recovered = 0, recoverable = 0;
-};
-
-Fields<HealthCheck> fields_of(const HealthCheck&) {
-  static constexpr Field<HealthCheck> kFields[] = {
-      field<&HealthCheck::reason>("reason"),
-      field<&HealthCheck::fences_ready>("management_fences_ready"),
-      field<&HealthCheck::recovered>("recovered_topics"),
-      field<&HealthCheck::recoverable>("recoverable_topics"),
-  };
-  return kFields;
-}
-
 template <class Row>
 std::optional<Row> read(std::string_view json) {
   auto row = read_object<Row>(bytes_of(json));
@@ -78,7 +62,15 @@ std::optional<Drain> read_drain(std::string_view json) {
 }
 
 Readiness read_readiness(std::string_view json) {
-  const auto [given, fences_ready, recovered, recoverable] = read<HealthCheck>(json).value_or(HealthCheck{});
+  std::optional<std::string> given;
+  bool fences_ready = true;
+  std::uint64_t recovered = 0, recoverable = 0;
+  JsonObject document;
+  document.add("reason", given, JsonObject::Need::optional);
+  document.add("management_fences_ready", fences_ready, JsonObject::Need::optional);
+  document.add("recovered_topics", recovered, JsonObject::Need::optional);
+  document.add("recoverable_topics", recoverable, JsonObject::Need::optional);
+  if (read_json(bytes_of(json), document)) return {};
   const std::string reason = given.value_or("");
   if (reason == "management_fences_stale" || !fences_ready)
     return {"it is waiting for the Console to send the management fences: start the Console, or turn management off", true,
@@ -96,32 +88,26 @@ std::string drain_body(bool enabled, bool freeze_deliveries) {
 }
 
 std::optional<Health> read_health(ConstBuf json) {
-  constexpr auto kOptional = JsonObject::Need::optional;
   Health out;
-  JsonUnsigned collected_at(out.collected_at_ms), finished(out.finished_messages);
-  JsonBool process(out.process_ready), storage(out.storage_healthy), pressure(out.disk_pressure), publish(out.publish_ready),
-      consume(out.consume_ready), draining(out.draining), frozen(out.frozen), fences(out.fences_ready),
-      extension(out.bootstrap_extension_ended);
-  JsonText suffix(out.dead_letter_suffix), tail(out.tail), start_id(out.start_id);
   JsonObject document, readiness, disk, runtime, limits;
-  readiness.add("process_ready", process);
-  readiness.add("storage_healthy", storage);
-  readiness.add("publish_ready", publish);
-  readiness.add("consume_ready", consume);
-  readiness.add("draining", draining);
-  readiness.add("delivery_frozen", frozen, kOptional);
-  readiness.add("management_fences_ready", fences, kOptional);
-  disk.add("pressure", pressure);
-  runtime.add("finished_messages", finished);
-  limits.add("dead_letter_suffix", suffix, kOptional);
-  document.add("collected_at_ms", collected_at);
+  readiness.add("process_ready", out.process_ready);
+  readiness.add("storage_healthy", out.storage_healthy);
+  readiness.add("publish_ready", out.publish_ready);
+  readiness.add("consume_ready", out.consume_ready);
+  readiness.add("draining", out.draining);
+  readiness.add("delivery_frozen", out.frozen, JsonObject::Need::optional);
+  readiness.add("management_fences_ready", out.fences_ready, JsonObject::Need::optional);
+  disk.add("pressure", out.disk_pressure);
+  runtime.add("finished_messages", out.finished_messages);
+  limits.add("dead_letter_suffix", out.dead_letter_suffix, JsonObject::Need::optional);
+  document.add("collected_at_ms", out.collected_at_ms);
   document.add("readiness", readiness);
   document.add("disk", disk);
   document.add("runtime", runtime);
   document.add("limits", limits);
-  document.add("bootstrap_extension_ended", extension, kOptional);
-  document.add("tail", tail, kOptional);
-  document.add("start_id", start_id, kOptional);
+  document.add("bootstrap_extension_ended", out.bootstrap_extension_ended, JsonObject::Need::optional);
+  document.add("tail", out.tail, JsonObject::Need::optional);
+  document.add("start_id", out.start_id, JsonObject::Need::optional);
   if (read_json(json, document)) return std::nullopt;
   return out;
 }

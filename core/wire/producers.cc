@@ -5,11 +5,14 @@
 #include <utility>
 
 #include "core/base/host_port.h"
+#include "core/base/json_reader.h"
+#include "core/base/json_writer.h"
 #include "core/nsq/identify.h"
-#include "core/wire/fields.h"
 
 namespace rq::wire {
 namespace {
+
+constexpr auto kOptional = JsonObject::Need::optional;
 
 struct Listed {
   std::string address, pod_ip;
@@ -17,12 +20,12 @@ struct Listed {
   std::uint64_t node_id = 0;
 };
 
-Fields<Listed> fields_of(const Listed&) {
-  static constexpr Field<Listed> kFields[] = {
-      field<&Listed::address>("broadcast_address"), field<&Listed::pod_ip>("pod_ip"),   field<&Listed::tcp_port>("tcp_port"),
-      field<&Listed::http_port>("http_port"),       field<&Listed::node_id>("node_id"),
-  };
-  return kFields;
+void add_members(JsonObject& object, Listed& out) {
+  object.add("broadcast_address", out.address, kOptional);
+  object.add("pod_ip", out.pod_ip, kOptional);
+  object.add("tcp_port", out.tcp_port);
+  object.add("http_port", out.http_port);
+  object.add("node_id", out.node_id, kOptional);
 }
 
 }  // namespace
@@ -44,9 +47,8 @@ std::string open_producer_json(const Producer& producer) {
 tl::expected<std::uint64_t, std::string> read_producers_head(ConstBuf json) {
   if (json.size() > kProducersHeadBytesMax) return tl::unexpected<std::string>("longer than 64 KiB");
   std::uint64_t revision = 0;
-  JsonUnsigned target(revision);
   JsonObject document;
-  document.add("revision", target);
+  document.add("revision", revision);
   if (const JsonDefect defect = read_json(json, document)) return tl::unexpected(*defect);
   return revision;
 }
@@ -54,13 +56,11 @@ tl::expected<std::uint64_t, std::string> read_producers_head(ConstBuf json) {
 tl::expected<Producers, std::string> read_producers(ConstBuf json) {
   if (json.size() > kProducersBytesMax) return tl::unexpected<std::string>("longer than 4 MiB");
   Producers producers;
-  JsonUnsigned revision(producers.revision), expected(producers.expected);
   std::vector<Listed> listed;
-  const std::unique_ptr<JsonTarget> list = reader_of(listed);
   JsonObject document;
-  document.add("revision", revision);
-  document.add("producers", *list);
-  document.add("expected", expected, JsonObject::Need::optional);
+  document.add("revision", producers.revision);
+  document.add("producers", listed);
+  document.add("expected", producers.expected, kOptional);
   if (const JsonDefect defect = read_json(json, document)) return tl::unexpected(*defect);
   auto& all = producers.list;
   for (const Listed& one : listed) {

@@ -2,212 +2,170 @@
 
 namespace rq::wire {
 
-Fields<ChannelCounts> fields_of(const ChannelCounts&) {
-  using Row = ChannelCounts;
-  static constexpr Field<Row> kFields[] = {
-      field<&Row::name>("name", kRequired),
-      field<&Row::depth>("depth", kRequired),
-      field<&Row::message_count>("message_count"),
-      field<&Row::in_flight_count>("in_flight_count", kRequired),
-      field<&Row::deferred_count>("deferred_count", kRequired),
-      field<&Row::requeue_count>("requeue_count"),
-      field<&Row::timeout_count>("timeout_count"),
-      field<&Row::paused>("paused", kRequired),
-      field<&Row::ephemeral>("ephemeral"),
-      field<&Row::provisional>("provisional", kIfSet),
-      field<&Row::pause_pending>("pause_pending", kIfSet),
-      field<&Row::ack_cursor>("ack_cursor"),
-      field<&Row::ack_gap>("ack_gap"),
-      field<&Row::client_count>("client_count", kAdded),
-      field<&Row::waiting_seconds>("waiting_seconds", kAdded),
-      field<&Row::timeouts_since_finish>("timeouts_since_finish", kAdded),
-      field<&Row::blocked_by_ack_window>("blocked_by_ack_window", kAdded),
-      field<&Row::oldest_unfinished_ms>("oldest_unfinished_at_ms", kAdded),
-  };
-  return kFields;
-}
+constexpr Field<ChannelCounts> kChannelCountsFields[] = {
+    field<&ChannelCounts::name>("name", kRequired),
+    field<&ChannelCounts::depth>("depth", kRequired),
+    field<&ChannelCounts::message_count>("message_count"),
+    field<&ChannelCounts::in_flight_count>("in_flight_count", kRequired),
+    field<&ChannelCounts::deferred_count>("deferred_count", kRequired),
+    field<&ChannelCounts::requeue_count>("requeue_count"),
+    field<&ChannelCounts::timeout_count>("timeout_count"),
+    field<&ChannelCounts::paused>("paused", kRequired),
+    field<&ChannelCounts::ephemeral>("ephemeral"),
+    field<&ChannelCounts::provisional>("provisional", kIfSet),
+    field<&ChannelCounts::pause_pending>("pause_pending", kIfSet),
+    field<&ChannelCounts::ack_cursor>("ack_cursor"),
+    field<&ChannelCounts::ack_gap>("ack_gap"),
+    field<&ChannelCounts::client_count>("client_count", kAdded),
+    field<&ChannelCounts::waiting_seconds>("waiting_seconds", kAdded),
+    field<&ChannelCounts::timeouts_since_finish>("timeouts_since_finish", kAdded),
+    field<&ChannelCounts::blocked_by_ack_window>("blocked_by_ack_window", kAdded),
+    field<&ChannelCounts::oldest_unfinished_ms>("oldest_unfinished_at_ms", kAdded),
+};
+Fields<ChannelCounts> fields_of(const ChannelCounts&) { return kChannelCountsFields; }
 
-Fields<TopicFigures> fields_of(const TopicFigures&) {
-  using Row = TopicFigures;
-  static constexpr Field<Row> kFields[] = {
-      field<&Row::name>("name", kRequired),
-      field<&Row::paused>("paused", kRequired),
-      policy_fields<&Row::policy, DeliveryPolicy::NoTtl::null>(),
-      field<&Row::policy_pending>("policy_pending", kIfSet),
-      field<&Row::pause_pending>("pause_pending", kIfSet),
-      field<&Row::ttl_discarded_messages>("ttl_discarded_messages"),
-      field<&Row::published_count>("published_count"),
-      field<&Row::message_count>("message_count", kRequired),
-      field<&Row::segment_count>("segment_count"),
-      field<&Row::segment_bytes>("segment_bytes"),
-      field<&Row::last_durable_position>("last_durable_position"),
-      field<&Row::unsynced_messages>("unsynced_messages"),
-      field<&Row::unsynced_bytes>("unsynced_bytes"),
-      field<&Row::sync_lag_ms>("sync_lag_ms"),
-      field<&Row::unrouted_depth>("unrouted_depth", kAdded),
-      field<&Row::oldest_unrouted_ms>("oldest_unrouted_at_ms", kAdded),
-  };
-  return kFields;
-}
+constexpr Field<TopicFigures> kTopicFiguresFields[] = {
+    field<&TopicFigures::name>("name", kRequired),
+    field<&TopicFigures::paused>("paused", kRequired),
+    policy_fields<&TopicFigures::policy, DeliveryPolicy::NoTtl::null>(),
+    field<&TopicFigures::policy_pending>("policy_pending", kIfSet),
+    field<&TopicFigures::pause_pending>("pause_pending", kIfSet),
+    field<&TopicFigures::ttl_discarded_messages>("ttl_discarded_messages"),
+    field<&TopicFigures::published_count>("published_count"),
+    field<&TopicFigures::message_count>("message_count", kRequired),
+    field<&TopicFigures::segment_count>("segment_count"),
+    field<&TopicFigures::segment_bytes>("segment_bytes"),
+    field<&TopicFigures::last_durable_position>("last_durable_position"),
+    field<&TopicFigures::unsynced_messages>("unsynced_messages"),
+    field<&TopicFigures::unsynced_bytes>("unsynced_bytes"),
+    field<&TopicFigures::sync_lag_ms>("sync_lag_ms"),
+    field<&TopicFigures::unrouted_depth>("unrouted_depth", kAdded),
+    field<&TopicFigures::oldest_unrouted_ms>("oldest_unrouted_at_ms", kAdded),
+};
+Fields<TopicFigures> fields_of(const TopicFigures&) { return kTopicFiguresFields; }
 
-Fields<TopicCounts> fields_of(const TopicCounts&) {
-  using Row = TopicCounts;
-  static constexpr Field<Row> kFields[] = {
-      base_fields<TopicFigures, Row>(),
-      field<&Row::channels>("channels", kRequired),
-  };
-  return kFields;
-}
+constexpr Field<TopicCounts> kTopicCountsFields[] = {
+    base_fields<TopicFigures, TopicCounts>(),
+    field<&TopicCounts::channels>("channels", kRequired),
+};
+Fields<TopicCounts> fields_of(const TopicCounts&) { return kTopicCountsFields; }
 
-Fields<Statistics> fields_of(const Statistics&) {
-  using Row = Statistics;
-  static constexpr Field<Row> kFields[] = {
-      field<&Row::complete>("complete"),
-      field<&Row::node_id>("node_id"),
-      field<&Row::collected_at_ms>("collected_at_ms"),
-      field<&Row::tail>("tail", kAdded),
-      field<&Row::start_id>("start_id", kAdded),
-      field<&Row::topics>("topics", kRequired),
-  };
-  return kFields;
-}
+constexpr Field<Statistics> kStatisticsFields[] = {
+    field<&Statistics::complete>("complete"),
+    field<&Statistics::node_id>("node_id"),
+    field<&Statistics::collected_at_ms>("collected_at_ms"),
+    field<&Statistics::tail>("tail", kAdded),
+    field<&Statistics::start_id>("start_id", kAdded),
+    field<&Statistics::topics>("topics", kRequired),
+};
+Fields<Statistics> fields_of(const Statistics&) { return kStatisticsFields; }
 
-Fields<RegistryHead> fields_of(const RegistryHead&) {
-  using Row = RegistryHead;
-  static constexpr Field<Row> kFields[] = {
-      field<&Row::format>("format", kRequired),    field<&Row::revision>("revision", kRequired),
-      field<&Row::start_id>("start_id", kAdded),   field<&Row::node_id>("node_id", kRequired),
-      field<&Row::ready>("ready", kRequired),      field<&Row::publish_ready>("publish_ready"),
-      field<&Row::consume_ready>("consume_ready"),
-  };
-  return kFields;
-}
+constexpr Field<RegistryHead> kRegistryHeadFields[] = {
+    field<&RegistryHead::format>("format", kRequired),    field<&RegistryHead::revision>("revision", kRequired),
+    field<&RegistryHead::start_id>("start_id", kAdded),   field<&RegistryHead::node_id>("node_id", kRequired),
+    field<&RegistryHead::ready>("ready", kRequired),      field<&RegistryHead::publish_ready>("publish_ready"),
+    field<&RegistryHead::consume_ready>("consume_ready"),
+};
+Fields<RegistryHead> fields_of(const RegistryHead&) { return kRegistryHeadFields; }
 
-Fields<RegistryTopic> fields_of(const RegistryTopic&) {
-  using Row = RegistryTopic;
-  static constexpr Field<Row> kFields[] = {
-      field<&Row::name>("name", kRequired),
-      field<&Row::paused>("paused"),
-      field<&Row::channels>("channels"),
-      field<&Row::stored_messages>("stored_messages"),
-      policy_fields<&Row::policy, DeliveryPolicy::NoTtl::omitted>(),
-      field<&Row::policy_pending>("policy_pending", kIfSet),
-      field<&Row::pause_pending>("pause_pending", kIfSet),
-      field<&Row::paused_channels>("paused_channels", kIfSet),
-      field<&Row::pause_pending_channels>("pause_pending_channels", kIfSet),
-  };
-  return kFields;
-}
+constexpr Field<RegistryTopic> kRegistryTopicFields[] = {
+    field<&RegistryTopic::name>("name", kRequired),
+    field<&RegistryTopic::paused>("paused"),
+    field<&RegistryTopic::channels>("channels"),
+    field<&RegistryTopic::stored_messages>("stored_messages"),
+    policy_fields<&RegistryTopic::policy, DeliveryPolicy::NoTtl::omitted>(),
+    field<&RegistryTopic::policy_pending>("policy_pending", kIfSet),
+    field<&RegistryTopic::pause_pending>("pause_pending", kIfSet),
+    field<&RegistryTopic::paused_channels>("paused_channels", kIfSet),
+    field<&RegistryTopic::pause_pending_channels>("pause_pending_channels", kIfSet),
+};
+Fields<RegistryTopic> fields_of(const RegistryTopic&) { return kRegistryTopicFields; }
 
-Fields<Registry> fields_of(const Registry&) {
-  using Row = Registry;
-  static constexpr Field<Row> kFields[] = {
-      part_fields<&Row::head>(),
-      field<&Row::broadcast_address>("broadcast_address", kRequired),
-      field<&Row::tcp_port>("tcp_port", kRequired),
-      field<&Row::http_port>("http_port", kRequired),
-      field<&Row::stored_messages>("stored_messages"),
-      field<&Row::depth>("depth"),
-      field<&Row::in_flight>("in_flight"),
-      field<&Row::tail>("tail", kAdded),
-      field<&Row::channel_pauses>("channel_pauses", kAdded),
-      field<&Row::topics>("topics", kRequired),
-      field<&Row::compatibility>("compatibility"),
-  };
-  return kFields;
-}
+constexpr Field<Registry> kRegistryFields[] = {
+    part_fields<&Registry::head>(),
+    field<&Registry::broadcast_address>("broadcast_address", kRequired),
+    field<&Registry::tcp_port>("tcp_port", kRequired),
+    field<&Registry::http_port>("http_port", kRequired),
+    field<&Registry::stored_messages>("stored_messages"),
+    field<&Registry::depth>("depth"),
+    field<&Registry::in_flight>("in_flight"),
+    field<&Registry::tail>("tail", kAdded),
+    field<&Registry::channel_pauses>("channel_pauses", kAdded),
+    field<&Registry::topics>("topics", kRequired),
+    field<&Registry::compatibility>("compatibility"),
+};
+Fields<Registry> fields_of(const Registry&) { return kRegistryFields; }
 
-Fields<Owners> fields_of(const Owners&) {
-  using Row = Owners;
-  static constexpr Field<Row> kFields[] = {
-      field<&Row::revision>("revision", kRequired),
-      field<&Row::complete>("complete", kRequired),
-      field<&Row::age_ms>("age_ms", kRequired),
-      field<&Row::channel_pauses>("channel_pauses", kAdded),
-      field<&Row::topics>("topics"),
-  };
-  return kFields;
-}
+constexpr Field<Owners> kOwnersFields[] = {
+    field<&Owners::revision>("revision", kRequired),
+    field<&Owners::complete>("complete", kRequired),
+    field<&Owners::age_ms>("age_ms", kRequired),
+    field<&Owners::channel_pauses>("channel_pauses", kAdded),
+    field<&Owners::topics>("topics"),
+};
+Fields<Owners> fields_of(const Owners&) { return kOwnersFields; }
 
-Fields<Capabilities> fields_of(const Capabilities&) {
-  using Row = Capabilities;
-  static constexpr Field<Row> kFields[] = {
-      field<&Row::version>("binary_version"),
-      field<&Row::format>("data_format"),
-      field<&Row::least_reader>("minimum_reader_feature_level"),
-      field<&Row::most_reader>("maximum_reader_feature_level"),
-      field<&Row::most_writer>("maximum_writer_feature_level"),
-      field<&Row::message_bytes>("maximum_message_bytes", kAdded),
-      field<&Row::batch_bytes>("maximum_batch_bytes", kAdded),
-      field<&Row::live_feed>("websocket_ttl_live_v1", kAdded),
-      field<&Row::kodo_gateway>("kodo_gateway_v1", kAdded),
-  };
-  return kFields;
-}
+constexpr Field<Capabilities> kCapabilitiesFields[] = {
+    field<&Capabilities::version>("binary_version"),
+    field<&Capabilities::format>("data_format"),
+    field<&Capabilities::least_reader>("minimum_reader_feature_level"),
+    field<&Capabilities::most_reader>("maximum_reader_feature_level"),
+    field<&Capabilities::most_writer>("maximum_writer_feature_level"),
+    field<&Capabilities::message_bytes>("maximum_message_bytes", kAdded),
+    field<&Capabilities::batch_bytes>("maximum_batch_bytes", kAdded),
+    field<&Capabilities::live_feed>("websocket_ttl_live_v1", kAdded),
+    field<&Capabilities::kodo_gateway>("kodo_gateway_v1", kAdded),
+};
+Fields<Capabilities> fields_of(const Capabilities&) { return kCapabilitiesFields; }
 
-Fields<StoredLevels> fields_of(const StoredLevels&) {
-  using Row = StoredLevels;
-  static constexpr Field<Row> kFields[] = {
-      field<&Row::format>("data_format"),
-      field<&Row::level>("active_writer_feature_level"),
-      field<&Row::least_reader>("minimum_reader_feature_level"),
-      field<&Row::generation>("generation"),
-  };
-  return kFields;
-}
+constexpr Field<StoredLevels> kStoredLevelsFields[] = {
+    field<&StoredLevels::format>("data_format"),
+    field<&StoredLevels::level>("active_writer_feature_level"),
+    field<&StoredLevels::least_reader>("minimum_reader_feature_level"),
+    field<&StoredLevels::generation>("generation"),
+};
+Fields<StoredLevels> fields_of(const StoredLevels&) { return kStoredLevelsFields; }
 
-Fields<ProcessState> fields_of(const ProcessState&) {
-  using Row = ProcessState;
-  static constexpr Field<Row> kFields[] = {
-      field<&Row::previous_token_in_use>("previous_registry_token_in_use", kAdded),
-      field<&Row::config_crc32c>("config_crc32c", kAdded),
-  };
-  return kFields;
-}
+constexpr Field<ProcessState> kProcessStateFields[] = {
+    field<&ProcessState::previous_token_in_use>("previous_registry_token_in_use", kAdded),
+    field<&ProcessState::config_crc32c>("config_crc32c", kAdded),
+};
+Fields<ProcessState> fields_of(const ProcessState&) { return kProcessStateFields; }
 
-Fields<BrokerCapabilities> fields_of(const BrokerCapabilities&) {
-  using Row = BrokerCapabilities;
-  static constexpr Field<Row> kFields[] = {
-      field<&Row::binary>("binary", kRequired),
-      field<&Row::storage>("storage", kRequired),
-      field<&Row::process>("process", kAdded),
-  };
-  return kFields;
-}
+constexpr Field<BrokerCapabilities> kBrokerCapabilitiesFields[] = {
+    field<&BrokerCapabilities::binary>("binary", kRequired),
+    field<&BrokerCapabilities::storage>("storage", kRequired),
+    field<&BrokerCapabilities::process>("process", kAdded),
+};
+Fields<BrokerCapabilities> fields_of(const BrokerCapabilities&) { return kBrokerCapabilitiesFields; }
 
-Fields<Holding> fields_of(const Holding&) {
-  using Row = Holding;
-  static constexpr Field<Row> kFields[] = {
-      field<&Row::topic>("topic"),
-      field<&Row::channel>("channel", kIfSet),
-      field<&Row::messages>("messages"),
-      field<&Row::channels>("channels", kAdded),
-      field<&Row::deferred>("deferred", kAdded),
-      field<&Row::consumers>("consumers", kAdded),
-      field<&Row::paused>("paused", kAdded),
-      field<&Row::client_id>("client_id", kAdded),
-      field<&Row::remote_address>("remote_address", kAdded),
-  };
-  return kFields;
-}
+constexpr Field<Holding> kHoldingFields[] = {
+    field<&Holding::topic>("topic"),
+    field<&Holding::channel>("channel", kIfSet),
+    field<&Holding::messages>("messages"),
+    field<&Holding::channels>("channels", kAdded),
+    field<&Holding::deferred>("deferred", kAdded),
+    field<&Holding::consumers>("consumers", kAdded),
+    field<&Holding::paused>("paused", kAdded),
+    field<&Holding::client_id>("client_id", kAdded),
+    field<&Holding::remote_address>("remote_address", kAdded),
+};
+Fields<Holding> fields_of(const Holding&) { return kHoldingFields; }
 
-Fields<DrainState> fields_of(const DrainState&) {
-  using Row = DrainState;
-  static constexpr Field<Row> kFields[] = {
-      field<&Row::draining>("draining", kRequired),
-      field<&Row::frozen>("delivery_frozen"),
-      field<&Row::quiesced>("quiesced"),
-      field<&Row::empty>("empty"),
-      field<&Row::drained>("drained", kRequired),
-      field<&Row::stored_messages>("stored_messages"),
-      field<&Row::depth>("depth"),
-      field<&Row::in_flight>("in_flight"),
-      field<&Row::publish_inflight_bytes>("publish_inflight_bytes"),
-      field<&Row::delivery_inflight_bytes>("delivery_inflight_bytes"),
-      field<&Row::holding>("holding", kAdded),
-      field<&Row::in_flight_at>("in_flight_at", kAdded),
-  };
-  return kFields;
-}
+constexpr Field<DrainState> kDrainStateFields[] = {
+    field<&DrainState::draining>("draining", kRequired),
+    field<&DrainState::frozen>("delivery_frozen"),
+    field<&DrainState::quiesced>("quiesced"),
+    field<&DrainState::empty>("empty"),
+    field<&DrainState::drained>("drained", kRequired),
+    field<&DrainState::stored_messages>("stored_messages"),
+    field<&DrainState::depth>("depth"),
+    field<&DrainState::in_flight>("in_flight"),
+    field<&DrainState::publish_inflight_bytes>("publish_inflight_bytes"),
+    field<&DrainState::delivery_inflight_bytes>("delivery_inflight_bytes"),
+    field<&DrainState::holding>("holding", kAdded),
+    field<&DrainState::in_flight_at>("in_flight_at", kAdded),
+};
+Fields<DrainState> fields_of(const DrainState&) { return kDrainStateFields; }
 
 }  // namespace rq::wire

@@ -54,8 +54,8 @@ class Documents {
   template <class Row>
   static std::string round_trip(const Field<Row>& one, const std::string& members) {
     Row row{};
-    FieldsReader reader;
-    one.add(reader, one, row);
+    JsonObject reader;
+    one.add(reader, one, row, kRequired);
     std::string out;
     JsonWriter json(out);
     if (!read_json(bytes_of("{" + members + "}"), reader)) one.put(json, one, row, kIfSet);
