@@ -11,8 +11,11 @@ void Operations::add(Operation operation) {
   const Admin action = operation.action;
   if (action == Admin::configure_topic && std::exchange(topic_.inheritance.policy_pending, false))
     shared_.meta->bump_revision();  // the registry says what is pending
+  if (action == Admin::pause_channel && topic_.provisional.contains(operation.channel) &&
+      io::planted(shared_.host, "pause_spares_provisional_channels"))
+    operation.action = Admin::create_topic;  // which only answers
   // These must survive a restart, so the Channel needs its files.
-  if (action == Admin::empty_channel || action == Admin::pause_channel || action == Admin::unpause_channel)
+  if (action == Admin::empty_channel || operation.action == Admin::pause_channel || action == Admin::unpause_channel)
     make_ordinary(operation.channel);
   queue_.push_back(std::move(operation));
   topic_.mark();

@@ -63,7 +63,8 @@ void OtherOwners::keep_channels(Topic& topic, const ListedTopic& listed, const O
       shared_.host.log.log(io::Level::info, "provisional_channel", "topic=" + topic.name() + " channel=" + name);
   }
   if (provisional.entries().empty()) return;
-  const bool complete = answer.complete || io::planted(shared_.host, "trust_incomplete_answers");
+  const bool complete = answer.complete || io::planted(shared_.host, "trust_incomplete_answers") ||
+                        io::planted(shared_.host, "review_by_incomplete_answers");
   ProvisionalChannels::Review review = provisional.review(listed.channels, complete, answer.dated, now.mono);
   for (const std::string& name : review.removed)
     shared_.host.log.log(io::Level::info, "provisional_channel_removed", "topic=" + topic.name() + " channel=" + name);

@@ -118,7 +118,7 @@ Plan Plan::draw(const Random& random) {
   plan.drill = draws.maybe("drill", 2, 1, 1);
   plan.lost = draws.maybe("lost", 1, 1, 3);
   plan.planned = draws.maybe("planned", 1, 1, 2);
-  plan.quiet_topic = draws.maybe("quiet_topic", 3, 1, 2);
+  plan.quiet_topic = draws.maybe("quiet_topic", 3, 1, 3);
   plan.shrink = draws.maybe("shrink", 3, 1, 3);
   plan.quiesce_s = draws.one_of("quiesce_s", {0, 1, 8, 60});
   plan.network = draws.maybe("network", 3, 1, 1);

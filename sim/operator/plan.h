@@ -26,7 +26,7 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t lost = 0;          // broken for good in mid-run: 1 a Broker's volume, 2 a Broker's Node, 3 a discovery Pod
   std::int64_t planned = 0;       // 1: Brokers change only as planned, and producers see no error; 2: Brokers also crash
 
-  std::int64_t quiet_topic = 0;  // with `follow`. 1: a Topic falls silent while a consumer is away; 2: and its first owner too
+  std::int64_t quiet_topic = 0;  // with `follow`. 1: a Topic falls silent while a consumer is away; 2, 3: its first owner too
   std::int64_t shrink = 0;       // with `follow`: the settled cluster gives up a Broker and gets it back (shrink_drill.cc)
   std::int64_t quiesce_s = 0;    // spec.rollout.quiesceTimeoutSeconds
   std::int64_t network = 0;      // 1: every Node can mount every volume

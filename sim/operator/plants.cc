@@ -152,6 +152,7 @@ const std::vector<Plant>& plants() {
       {"new_channel_gets_redriven_copies", "a Channel that becomes ordinary gets the copies of another one's redrive", kCtlPlan,
        60},
       {"purge_spares_provisional_channels", "purged letters stay in a provisional Channel", kCtlPlan, 60},
+      {"pause_spares_provisional_channels", "a provisional Channel confirms a pause and forgets it", kCtlPlan, 60},
       {"skip_the_hand_over", "a leaving Broker's Channels are not created elsewhere",
        "follow=1 console=0 lost=0 child_ms=0 blunder_ms=0 node_ms=0 spec_ms=0 api_ms=0 operator_ms=0 nodes=3 "
        "min_brokers=1 bootstrap_s=5 bare=0 scale_ms=15000",
@@ -160,6 +161,8 @@ const std::vector<Plant>& plants() {
        RQ_SMALL_AND_CALM "quiet_topic=1 safety_ms=60000", 20},
       {"trust_incomplete_answers", "an answer of discovery that lacks a Broker counts as complete",
        RQ_SMALL_AND_CALM "quiet_topic=2 safety_ms=80000", 20},
+      {"review_by_incomplete_answers", "two answers that lack a Broker remove the provisional Channels that only it has",
+       RQ_SMALL_AND_CALM "quiet_topic=3 safety_ms=120000", 20},
       {"retain_the_channels", "a removed Broker keeps its Channels on its volume", RQ_SMALL_AND_CALM "shrink=1 safety_ms=15000",
        20},
       {"deliver_while_frozen", "a frozen Broker goes on delivering",

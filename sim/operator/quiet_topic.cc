@@ -1,6 +1,7 @@
 // A Topic that gets one burst and then falls silent, so that its segments can be collected, which steady traffic never allows.
 // One of its two Channels exists only on its first owner, and that Channel's consumer is away for longer than the bootstrap
-// window. With `quiet_topic = 2` the first owner is down meanwhile, so no answer of discovery lists the Channel.
+// window. With `quiet_topic = 2` the first owner is down meanwhile, so no answer of discovery lists the Channel. With 3 it goes
+// down only when the burst is older than the window, so that nothing but the provisional Channel keeps it.
 //
 // The messages go through the ledger, so W0 (owner_rules.cc) decides whether the other owners have kept them.
 #include <algorithm>
@@ -34,6 +35,7 @@ class QuietTopic final : public Part {
   }
   std::int64_t subscription_ns() const { return site_.plan().lookup_ms * kMillisecond + 4 * kSecond; }
   std::int64_t absence_ns() const { return subscription_ns() + site_.plan().bootstrap_s * kSecond + kCollectionNs; }
+  std::int64_t ageing_ns() const { return site_.plan().quiet_topic == 3 ? (site_.plan().bootstrap_s + 15) * kSecond : 0; }
 
   void create() {
     if (site_.replicas() < 2 || !has_condition(*site_.queue(), "Ready")) return after(kSecond, &QuietTopic::create);
@@ -52,9 +54,9 @@ class QuietTopic final : public Part {
       broker::Broker* broker = site_.broker(kube::name_of(*pod));
       return broker != nullptr && broker->serving() && broker->engine().has_topic(kTopic);
     });
-    if (site_.plan().quiet_topic == 2 && owner != pods.end()) {
+    if (site_.plan().quiet_topic >= 2 && owner != pods.end()) {
       first_node_ = node_of(**owner);
-      after(4 * kSecond, &QuietTopic::lose_first_owner);
+      after(4 * kSecond + ageing_ns(), &QuietTopic::lose_first_owner);
     }
     after(draws_.chance(512) ? 0 : 12 * kSecond, &QuietTopic::publish);
   }
@@ -67,7 +69,7 @@ class QuietTopic final : public Part {
   void publish() {
     site_.count("bursts to a quiet Topic");
     (*producer_)->burst(kBurstPublishes);
-    after(absence_ns(), &QuietTopic::come_back);
+    after(ageing_ns() + absence_ns(), &QuietTopic::come_back);
   }
 
   void come_back() { (*absentee_)->attend(true); }
