@@ -42,6 +42,10 @@ DataFiles data_files(const SimDisk& disk) {
 
 void put_data_files(SimDisk& disk, const DataFiles& files) {
   for (const auto& [path, content] : files) disk.put(std::string(kDataRoot) + path, content);
+  // A whole copy has this directory even when every Topic was deleted, and --verify relies on that.
+  const std::string marker = std::string(kDataRoot) + "topics/marker";
+  disk.put(marker, "");
+  disk.remove(marker);
 }
 
 Damage Damage::draw(const DataFiles& files, Random& draws) {

@@ -95,6 +95,9 @@ TEST(Seeds, ABrokenLookupServerHarmsNobody) {
   EXPECT_GT(learned, 0u);
 }
 
+// The damage trials copy a data directory whose Topics were all deleted.
+TEST(Seeds, ADirectoryWithoutTopicsCanBeSalvaged) { EXPECT_EQ(run_seed(233900454118483, {}).failure, ""); }
+
 TEST(Seeds, APlanSurvivesAsText) {
   const Swarm drawn = Swarm::draw(Random(7));
   Swarm read;
