@@ -49,11 +49,6 @@ std::uint64_t Shared::room_of(const Consumer& consumer) const {
   return std::min(left_of(limit), std::max(left_of(ByteHolds::kSmallBodyBytes), holds.plenty() / 2));
 }
 
-ByteHolds::Size Shared::size_of(std::uint64_t body_bytes) const {
-  const bool small = body_bytes <= ByteHolds::kSmallBodyBytes || io::planted(host, "hoard_deliveries");
-  return small ? ByteHolds::Size::small : ByteHolds::Size::large;
-}
-
 void Shared::give_back_bytes(Consumer& consumer, std::uint64_t bytes) {
   bytes = std::min(bytes, consumer.held_bytes);
   consumer.held_bytes -= bytes;
