@@ -40,7 +40,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       parser.feed(payload.subspan(payload.size() / 3), count);
       if ((parser.finish() == nullptr) != (defect == nullptr) || seen != items.size()) std::abort();
       if (defect == nullptr && !empty) {
-        const BatchFields fields{header.index, header.timestamp_ns, header.first_id, header.available_at_ms, items[0].position};
+        const BatchFields fields{header.index,           header.timestamp_ns, header.first_id,
+                                 header.available_at_ms, items[0].position,   header.flags};
         std::string frame, encoded;
         put_batch_frame(frame, fields, bodies);
         std::vector<ConstBuf> pieces;

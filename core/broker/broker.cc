@@ -126,6 +126,7 @@ void Broker::set_drain(bool enabled, bool freeze) {
     impl_->host.log.log(io::Level::info, "drain", fmt::format("enabled={} freeze_deliveries={}", enabled, enabled && freeze));
   impl_->gates.draining = enabled;
   impl_->gates.frozen = enabled && freeze;
+  impl_->engine.set_frozen(frozen());
   if (!enabled && !io::planted(impl_->host, "stay_handed_over")) impl_->gates.handed_over = false;
   impl_->gates_changed();
 }

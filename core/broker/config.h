@@ -24,7 +24,7 @@ namespace rq::broker {
 
 inline constexpr std::uint64_t kMessageBytesCeiling = 104'857'600;  // 100 MiB, no configuration goes above
 inline constexpr std::uint64_t kBatchBytesCeiling = 134'217'728;    // 128 MiB
-inline constexpr std::uint64_t kWriterLevelMax = 2;
+inline constexpr std::uint64_t kWriterLevelMax = 3;
 inline constexpr std::uint64_t kIoThreadsMax = 64;
 
 enum class BarrierStrategy : std::uint8_t { automatic, fdatasync, syncfs };
@@ -67,6 +67,7 @@ struct Config {
   struct Storage {
     std::string data_path = "data";
     std::uint64_t feature_level = 1;
+    std::uint64_t journal_bytes = 67'108'864;
     std::uint64_t max_segment_bytes = 104'857'600;
     std::uint64_t scrub_interval_seconds = 3'600;
     std::uint64_t scrub_bytes_per_second = 67'108'864;

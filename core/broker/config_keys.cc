@@ -47,6 +47,7 @@ constexpr ConfigKey kTable[] = {
 
     RQ_VAL(storage.data_path, "RUSTQUEUE_DATA_PATH"),
     RQ_INT(storage.feature_level, kU32, "RUSTQUEUE_STORAGE_FEATURE_LEVEL"),
+    RQ_INT(storage.journal_bytes, kU64, ""),
     RQ_INT(storage.max_segment_bytes, kU64, ""),
     RQ_INT(storage.scrub_interval_seconds, kU64, ""),
     RQ_INT(storage.scrub_bytes_per_second, kU64, "RUSTQUEUE_SCRUB_BYTES_PER_SECOND"),

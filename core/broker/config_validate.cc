@@ -5,6 +5,7 @@
 #include "core/broker/admission.h"
 #include "core/broker/config.h"
 #include "core/http/cors.h"
+#include "core/storage/journal_format.h"
 #include "core/storage/types.h"
 
 namespace rq::broker {
@@ -85,7 +86,8 @@ std::uint64_t publish_working_set(const Config& c) {
 Failure budget_rules(const Config& c) {
   const auto& l = c.limits;
   if (Failure failure = between("limits.max_body_bytes", l.max_body_bytes, 1, kBatchBytesCeiling)) return failure;
-  const bool large = c.storage.feature_level >= 2;
+  // Raising the level to 3 must need no other change. A consumer that holds nothing gets one message of any size anyway.
+  const bool large = c.storage.feature_level == 2;
   const std::uint64_t largest = large ? kMessageBytesCeiling : c.queue.max_message_bytes;
   const std::uint64_t connection = l.connection_delivery_inflight_bytes;
   return first_of({
@@ -119,6 +121,7 @@ Failure storage_rules(const Config& c) {
           suffix_rule(c),
           at_least("storage.max_segment_bytes", s.max_segment_bytes, c.limits.max_body_bytes + 64),
           between("storage.feature_level", s.feature_level, 1, kWriterLevelMax),
+          between("storage.journal_bytes", s.journal_bytes, storage::kJournalBytesMin, storage::kJournalBytesMax),
           at_least("storage.scrub_interval_seconds", s.scrub_interval_seconds, 1),
           at_least("storage.scrub_bytes_per_second", s.scrub_bytes_per_second, 1),
           at_least("storage.payload_read_queue", s.payload_read_queue, 1),

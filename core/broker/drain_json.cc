@@ -62,16 +62,17 @@ std::string drain_json(const NodeView& node, const std::vector<queue::TopicStats
   const bool no_bytes = publish_bytes == 0 && delivery_bytes == 0;
   const bool settled = sums.in_flight == 0 && node.engine.metrics().in_flight_messages == 0;
   const bool empty = !sums.any() && no_bytes;
-  wire::DrainState state{.draining = !node.gates.accepting(),
-                         .drained = empty,
-                         .quiesced = !node.gates.accepting() && !node.gates.delivering() && settled && no_bytes,
-                         .frozen = !node.gates.delivering(),
-                         .empty = empty,
-                         .stored_messages = sums.messages,
-                         .depth = sums.depth,
-                         .in_flight = sums.in_flight,
-                         .publish_inflight_bytes = publish_bytes,
-                         .delivery_inflight_bytes = delivery_bytes};
+  wire::DrainState state{
+      .draining = !node.gates.accepting(),
+      .drained = empty,
+      .quiesced = !node.gates.accepting() && !node.gates.delivering() && settled && no_bytes && node.engine.ready_for_a_copy(),
+      .frozen = !node.gates.delivering(),
+      .empty = empty,
+      .stored_messages = sums.messages,
+      .depth = sums.depth,
+      .in_flight = sums.in_flight,
+      .publish_inflight_bytes = publish_bytes,
+      .delivery_inflight_bytes = delivery_bytes};
   if (state.draining) state.holding = holding_of(topics);
   if (*state.frozen) state.in_flight_at = holders_of(topics, clients);
   return wire::json_of(state);

@@ -14,6 +14,7 @@ queue::EngineOptions engine_options(const Config& config, const Process& process
   o.data_path = config.storage.data_path;
   o.node_id = config.node.id;
   o.feature_level = static_cast<std::uint32_t>(config.storage.feature_level);
+  o.journal_bytes = config.storage.journal_bytes;
   o.max_segment_bytes = config.storage.max_segment_bytes;
   o.entry_cache_bytes = config.storage.entry_cache_bytes;
   o.message_index_cache_bytes = config.storage.message_index_cache_bytes;

@@ -31,7 +31,8 @@ void put_histograms(MetricsText& out, const queue::EngineMetrics& engine) {
       {"rustqueue_channel_ack_duration_seconds", "Whole FIN or REQ.", engine.channel_ack_us},
       {"rustqueue_payload_read_duration_seconds", "Payload from cache or disk.", engine.payload_read_us},
       {"rustqueue_storage_scrub_duration_seconds", "One scrub run.", engine.scrub_us},
-      {"rustqueue_storage_gc_duration_seconds", "Compaction and eviction.", engine.gc_us},
+      {"rustqueue_storage_gc_duration_seconds", "Collection and eviction.", engine.gc_us},
+      {"rustqueue_journal_wait_duration_seconds", "One file's commit waiting for the journal.", engine.journal.wait_us},
   };
   for (const auto& each : histograms) out.histogram(each.name, each.help, each.values);
 }
@@ -88,6 +89,25 @@ void put_runtime(MetricsText& out, const MetricsInput& input) {
   out.counter("rustqueue_protective_evicted_messages_total", "Messages in them.", engine.protective_evicted_messages);
 }
 
+void put_level_3(MetricsText& out, const queue::EngineMetrics& engine) {
+  const storage::JournalMetrics& journal = engine.journal;
+  out.gauge("rustqueue_journal_size_bytes", "Size of the journal's ring; 0 below feature level 3.", journal.size_bytes);
+  out.gauge("rustqueue_journal_used_bytes", "What a start after a crash would replay.", journal.used_bytes);
+  out.gauge("rustqueue_journal_unsynced_files", "Files whose newest bytes are durable only in the journal.",
+            journal.unsynced_files);
+  out.counter("rustqueue_journal_groups_total", "Group commits of the journal.", journal.groups);
+  out.counter("rustqueue_journal_written_bytes_total", "Bytes of these groups.", journal.written_bytes);
+  out.counter("rustqueue_journal_background_syncs_total", "Files synced in the background.", journal.file_syncs);
+  out.counter("rustqueue_journal_bypassed_commits_total", "Commits of a file that synced the file itself.",
+              journal.own_file_syncs);
+  out.counter("rustqueue_compactions_total", "Segments rewritten or removed by compaction.", engine.compactions);
+  out.counter("rustqueue_compactions_abandoned_total", "Rewrites that were begun and given up.", engine.compactions_abandoned);
+  out.counter("rustqueue_compaction_reclaimed_bytes_total", "Disk space that compaction gave back.",
+              engine.compaction_reclaimed_bytes);
+  out.counter("rustqueue_compaction_rewritten_bytes_total", "Size of the files that it wrote.",
+              engine.compaction_rewritten_bytes);
+}
+
 void put_aggregates(MetricsText& out, const MetricsInput& input) {
   const queue::EngineMetrics& engine = input.engine;
   const QueueTotals sums = totals_of(input.topics);
@@ -132,6 +152,7 @@ class Metrics final : public http::Rendering {
     if (series_) return series_->step(out_);
     put_histograms(out_, input_.engine);
     put_runtime(out_, input_);
+    put_level_3(out_, input_.engine);
     put_aggregates(out_, input_);
     put_backlog_metrics(out_, input_.topics, input_.disk.total);
     series_.emplace(out_, input_.topics, input_.detailed ? input_.max_detailed_series : 0);

@@ -105,11 +105,22 @@ void put_limits(JsonWriter& json, const Config& config) {
   json.key("max_connections").value(config.limits.max_connections).end_object();
 }
 
+// What feature level 3 would cure. A slow disk alone stays well below this mean, which takes a queue in front of the device.
+void put_level_3_remedies(JsonWriter& json, const NodeView& node) {
+  constexpr std::uint64_t kCommitsMin = 2'000, kSlowCommitUs = 15'000, kVolumeParts = 10;
+  if (node.engine.identity().journal) return;
+  const EngineMetrics& engine = node.engine.metrics();
+  if (engine.barrier_us.count >= kCommitsMin && engine.barrier_us.sum_us / engine.barrier_us.count >= kSlowCommitUs)
+    json.key("needs_journal").value(true);
+  if (engine.delayed_retained_bytes > node.disk.total / kVolumeParts) json.key("needs_compaction").value(true);
+}
+
 void put_head(JsonWriter& json, const NodeView& node, WallTime now) {
   json.key("schema_version").value(1).key("registry_revision").value(node.engine.registry_revision());
   json.key("collected_at_ms").value(now.ms());
   json.key("tail").value(hex16(node.engine.tail())).key("start_id").value(hex16(node.engine.start_id()));
   if (node.engine.extension_ended()) json.key("bootstrap_extension_ended").value(true);
+  put_level_3_remedies(json, node);
   put_node(json, node);
   put_readiness(json, node);
   put_disk(json, node);

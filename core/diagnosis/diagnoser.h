@@ -22,6 +22,7 @@ class Diagnoser {
   using Channel = wire::MergedChannel;
 
   std::optional<Finding> judge_broker(const BrokerReport& broker) const;
+  std::optional<Finding> judge_level(const BrokerReport& broker) const;
   void judge_dead_letters(const Topic& letters);
   void judge_topic(const Topic& topic);
   void judge_policies(const Topic& topic);

@@ -35,7 +35,8 @@ Diagnoser::Diagnoser(std::span<const BrokerReport> brokers, std::span<const Topi
 std::vector<Finding> Diagnoser::run() {
   std::vector<Finding> out;
   for (const BrokerReport& broker : brokers_)
-    if (auto finding = judge_broker(broker)) out.push_back(std::move(*finding));
+    for (std::optional<Finding> finding : {judge_broker(broker), judge_level(broker)})
+      if (finding) out.push_back(std::move(*finding));
   for (const Topic& topic : topics_) {
     if (topic.owners.empty()) continue;
     if (topic.name.ends_with(dead_letter_suffix_)) {
@@ -88,6 +89,17 @@ std::optional<Finding> Diagnoser::judge_broker(const BrokerReport& broker) const
         "miss messages",
         show_pods);
   return std::nullopt;
+}
+
+std::optional<Finding> Diagnoser::judge_level(const BrokerReport& broker) const {
+  if (broker.health == nullptr || (!broker.health->needs_journal && !broker.health->needs_compaction)) return std::nullopt;
+  const std::string_view cause =
+      broker.health->needs_compaction
+          ? "delayed messages keep finished ones on more than a tenth of its disk, which compaction would free"
+          : "its commits take more than 15 ms on average, and one journal would need far fewer disk writes";
+  return Finding{"warning", "feature_level_low", std::string(broker.name),
+                 fmt::format("{}; set {} to 3, which cannot be undone", cause,
+                             options_.kubernetes ? "queue.storageFeatureLevel" : "storage.feature_level")};
 }
 
 // Letters are those that no Channel holds, or the backlog of a durable Channel that nobody consumes.

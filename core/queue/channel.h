@@ -144,6 +144,7 @@ class Channel {
   Position cursor() const;
   // Every message up to here is finished, or was overtaken by one that is. Caches need not keep what lies below.
   Position passed_through() const;
+  Position furthest() const;  // the highest position that it has met, also before a restart if it has finished that
   std::optional<Position> lowest_in_flight() const;
   // The lowest position that waits for a consumer, found without a walk: of released messages only the first in line counts, and
   // one at the cursor or in a ripe run counts even if it is delayed.
@@ -158,6 +159,7 @@ class Channel {
   // How many messages reserve() could give now, at most: it does not look at them, so some may turn out to be deferred.
   std::uint64_t offerable(const MessageView& view, Now now);
   Position next_unfinished(Position from) const;  // the smallest position >= from that is not finished or dropped
+  Position next_finished(Position from) const;    // likewise, one that is; beyond every position if there is none
   // Requeued with a target in the future (without delayed fresh ones, which a DeferredScan counts).
   std::uint64_t requeued_future_count(Now now) const;
   bool is_finished(Position position) const;  // or dropped

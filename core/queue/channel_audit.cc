@@ -11,6 +11,8 @@ Position Channel::cursor() const { return state_->cursor; }
 
 Position Channel::passed_through() const { return std::max(state_->floor, std::min(state_->cursor - 1, state_->acks.highest())); }
 
+Position Channel::furthest() const { return std::max(state_->cursor - 1, state_->acks.highest()); }
+
 std::optional<Position> Channel::lowest_in_flight() const {
   const Outstanding::Entry* entry = state_->outstanding.lowest_in_flight();
   const std::optional<Position> in_batch = state_->batches.lowest();
@@ -75,6 +77,11 @@ Position Channel::next_unfinished(Position from) const {
   Position position = std::max(from, s.floor + 1);
   while (s.is_finished(position)) position = s.gaps.next_clear(s.acks.next_clear(position));
   return position;
+}
+
+Position Channel::next_finished(Position from) const {
+  if (from <= state_->floor) return from;
+  return std::min(state_->acks.next_set(from).value_or(~Position{0}), state_->gaps.next_set(from));
 }
 
 Channel::Standing Channel::standing(Position position) const {

@@ -82,7 +82,16 @@ void ChannelLane::append_group(Now now) {
     if (at->command) append_frames(*at->command);
   }
   append_finishes(run, end);
-  shared_.committer.want_barrier(wal_, urgent ? Instant{} : answered_ + kHoldNs);
+  shared_.committer.want_barrier(wal_, urgent ? Instant{} : answered_ + hold_ns());
+}
+
+std::int64_t ChannelLane::hold_ns() const {
+  return std::clamp(static_cast<std::int64_t>(shared_.committer.journaled_files()) * kHoldPerFileNs, kHoldNs, kHoldMaxNs);
+}
+
+void ChannelLane::on_delivery(const Consumer& consumer) {
+  if (consumer.finishing == 0 || group_ == 0 || hold_ns() == kHoldNs || shared_.committer.in_barrier(wal_)) return;
+  if (consumer.outstanding >= consumer.rdy || !shared_.slot_left()) shared_.committer.want_barrier(wal_);
 }
 
 // Everything up to the floor is finished, by these commands or by those before, so an Empty through one of them replays to the
@@ -90,11 +99,16 @@ void ChannelLane::append_group(Now now) {
 void ChannelLane::append_finishes(Queue::const_iterator first, Queue::const_iterator end) {
   if (first == end) return;
   const Position floor = io::planted(shared_.host, "finish_through_a_gap") ? ~Position{0} : std::prev(end)->kept.floor;
+  const bool has_ranges = shared_.options.feature_level >= storage::kJournalLevel;
   std::optional<storage::WalCommand> below;
+  std::optional<storage::Range> above;
   for (; first != end; ++first) {
     const storage::WalCommand& finish = *first->command;
     const Position last = finish.position + (io::planted(shared_.host, "log_first_of_a_run") ? 0 : first->done.count - 1);
-    if (last > floor) {
+    if (last > floor && has_ranges) {
+      if (above && above->last + 1 != finish.position) append_range(*std::exchange(above, std::nullopt));
+      above = storage::Range{above ? above->first : finish.position, last};
+    } else if (last > floor) {
       append_frames(finish, static_cast<std::uint32_t>(last - finish.position + 1));
     } else if (!below && last == finish.position) {
       below = finish;
@@ -103,7 +117,13 @@ void ChannelLane::append_finishes(Queue::const_iterator first, Queue::const_iter
     }
   }
   RQ_SOMETIMES(below && below->kind == storage::WalCommand::Kind::empty, "channel: several FINs are one frame");
+  if (above) append_range(*above);
   if (below) append_frames(*below);
+}
+
+void ChannelLane::append_range(storage::Range range) {
+  append_frames(
+      {.kind = storage::WalCommand::Kind::finish_range, .position = range.first, .count = range.last - range.first + 1});
 }
 
 // More than one: the same command for the positions and ids that follow.
@@ -122,11 +142,12 @@ Consumer* ChannelLane::finishing(const Done& done) const {
 }
 
 // Right after a barrier the next one is held for as long as it holds nobody up: a FIN or REQ does so to its consumer only where
-// RDY does, and not before half of what it has is on the way to the disk.
+// RDY does. A short hold even lasts until half of what the consumer has is on the way to the disk.
 bool ChannelLane::holds_up(const Done& done) const {
   if (done.id == 0) return true;
   const Consumer* consumer = finishing(done);
-  return consumer != nullptr && consumer->outstanding >= consumer->rdy && 2 * consumer->finishing >= consumer->outstanding;
+  if (consumer == nullptr || consumer->outstanding < consumer->rdy) return false;
+  return 2 * consumer->finishing >= consumer->outstanding || hold_ns() > kHoldNs;
 }
 
 bool ChannelLane::checkpoint_due(Now now) const {
@@ -160,6 +181,7 @@ void ChannelLane::prepare_checkpoint(Now now) {
   script_->write_new_later(storage::temporary_of(path));
   // The temporary file is written beside the last barrier of the WAL, and becomes the checkpoint only after it (I2).
   script_->hold();
+  add_retirement(*script_);
   script_->rename(storage::temporary_of(path), path);
   script_->sync_dir(storage::parent_of(path));
   script_->truncate(wal, 0);  // its name was durable before and stays
@@ -222,6 +244,7 @@ void ChannelLane::answer_first(Now now) {
   if (Consumer* consumer = finishing(first.done)) consumer->finishing -= first.done.count;
   report(first.done, first.since, now);
   pending_.pop_front();
+  ++answered_commands_;
 }
 
 void ChannelLane::report(const Done& done, Instant since, Now now) {
@@ -267,6 +290,10 @@ void ChannelLane::add_checkpoint(storage::Script& script) {
   script.replace_file(shared_.paths.checkpoint(topic_.name(), channel_.name()), storage::encode_checkpoint(image));
   script.truncate(wal, 0);
   script.sync_dir(storage::parent_of(wal));
+}
+
+void ChannelLane::add_retirement(storage::Script& script) {
+  if (!in_memory()) script.retire(shared_.committer, wal_);
 }
 
 void ChannelLane::unschedule() {

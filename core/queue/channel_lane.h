@@ -9,7 +9,8 @@
 //     nothing of the Channel, commands go on.
 //  I3 A barrier answers at most kGroupMax commands, and the WAL has no more than kFramesMax frames.
 //  I4 Commands that come while a barrier runs are appended together behind it. Of FINs that follow each other, those at or below
-//     the floor that they leave are one frame, "finished through": consumers that keep up rarely need a checkpoint.
+//     the floor that they leave are one frame, "finished through": consumers that keep up rarely need a checkpoint. At feature
+//     level 3, so is each run of positions above the floor.
 #pragma once
 
 #include <boost/container/deque.hpp>
@@ -27,8 +28,10 @@ namespace rq::queue {
 
 class ChannelLane {
  public:
-  static constexpr std::uint32_t kGroupMax = 1'024;      // commands in one barrier
-  static constexpr std::int64_t kHoldNs = kMillisecond;  // at most
+  static constexpr std::uint32_t kGroupMax = 1'024;  // commands in one barrier
+  // How long after a barrier the next one waits for more commands, unless that holds somebody up. With the journal, each file
+  // in a group costs a system call and little else, so the wait grows with the number of files.
+  static constexpr std::int64_t kHoldNs = kMillisecond, kHoldPerFileNs = 200 * kMicrosecond, kHoldMaxNs = 250 * kMillisecond;
   // What comes while a checkpoint is due and not begun still fits into the WAL.
   static constexpr std::uint32_t kFramesMax = storage::kWalCheckpointCommands + 2 * kGroupMax;
   static_assert(kFramesMax <= storage::kWalCommandsMax, "every released reader refuses a longer WAL");
@@ -59,8 +62,9 @@ class ChannelLane {
   };
   // The effect is in the Channel already. Without a command nothing was left to do. An ephemeral Channel reports at once.
   void commit(const std::optional<storage::WalCommand>& command, const Done& done, Now now);
-  void on_durable(Now now);  // the WAL's durable offset moved
-  void pump(Now now);        // appends the commands that wait; starts a due checkpoint
+  void on_durable(Now now);                    // the WAL's durable offset moved
+  void on_delivery(const Consumer& consumer);  // Its held commands may stand in its way now.
+  void pump(Now now);                          // appends the commands that wait; starts a due checkpoint
 
   // --- consumers, in order of their subscription; delivery takes turns
   std::vector<ConsumerId> consumers;
@@ -93,14 +97,20 @@ class ChannelLane {
   const Kept& kept() const { return kept_; }
   Position durable_floor() const { return kept_.floor; }
 
+  // Commands and answers that wait for them are counted in their order, so that somebody can wait for all that were given so far.
+  std::uint64_t commands_given() const { return answered_commands_ + pending_.size(); }
+  std::uint64_t commands_durable() const { return answered_commands_; }
+
   void note_changed() { ++changes_; }  // attempts or counters moved without a command
   bool changed() const { return changes_ != checkpointed_changes_; }
 
   // --- life
   bool idle() const;      // nothing in flight on disk
   bool removing = false;  // being deleted: nothing is delivered or accepted any more
-  // Adds the steps of a clean stop: a checkpoint and an empty WAL, when anything changed since the last one.
+  // Adds the steps of a clean stop: a checkpoint and an empty WAL, when anything changed since the last one. The journal
+  // must have no entries for the WAL by then.
   void add_checkpoint(storage::Script& script);
+  void add_retirement(storage::Script& script);
   void fail_waiting(const Outcome& outcome);
 
  private:
@@ -117,9 +127,11 @@ class ChannelLane {
   void begin_checkpoint();
   void append_group(Now now);
   void append_finishes(Queue::const_iterator first, Queue::const_iterator end);
+  void append_range(storage::Range range);
   void append_frames(storage::WalCommand command, std::uint32_t count = 1);
   void answer_first(Now now);
   Kept now_kept() const;
+  std::int64_t hold_ns() const;
   bool holds_up(const Done& done) const;
   Consumer* finishing(const Done& done) const;  // null: nobody's, or gone
   void report(const Done& done, Instant since, Now now);
@@ -133,7 +145,8 @@ class ChannelLane {
   Channel channel_;
   bool ephemeral_;
   storage::Committer::LogId wal_ = storage::Committer::kNoLog;
-  Queue pending_;                           // not answered yet; the first one has a command
+  Queue pending_;  // not answered yet; the first one has a command
+  std::uint64_t answered_commands_ = 0;
   std::uint32_t group_ = 0;                 // so many of the first are appended
   std::uint32_t group_commands_ = 0;        // that they stand for
   std::uint32_t frames_ = 0;                // in the WAL
@@ -142,8 +155,8 @@ class ChannelLane {
   std::uint64_t image_changes_ = 0;         // that the checkpoint being written holds
   bool checkpoint_pending_ = false;         // one is written: script_ runs
   Kept kept_;
-  Kept checkpoint_kept_;        // by the checkpoint being written
-  Instant answered_{-kHoldNs};  // the last barrier over the WAL ended
+  Kept checkpoint_kept_;           // by the checkpoint being written
+  Instant answered_{-kHoldMaxNs};  // the last barrier over the WAL ended
   Instant last_checkpoint_{-kCounterCheckpointNs};
   std::unique_ptr<CheckpointEncoder> encoder_;  // until script_ has the content
   std::unique_ptr<storage::Script> script_;

@@ -88,6 +88,19 @@ storage::Position DeadLetters::lowest_intent(std::uint64_t topic_owner) const {
   return at != pins_.end() && std::get<0>(*at) == topic_owner ? std::get<1>(*at) : kNowhere;
 }
 
+bool DeadLetters::needs(const Topic& topic, storage::Range positions) const {
+  const auto inside = [&](const Wanted& each) {
+    return positions.first <= each.message.position && each.message.position <= positions.last;
+  };
+  const auto pin = pins_.lower_bound({topic.owner(), positions.first, {}});
+  if (pin != pins_.end() && std::get<0>(*pin) == topic.owner() && std::get<1>(*pin) <= positions.last) return true;
+  if (!idle() && move_.topic == topic.owner() && inside(move_)) return true;
+  return std::ranges::any_of(topic.lanes(), [&](const auto& entry) {
+    const auto queued = wanted_.find(entry.second->serial());
+    return queued != wanted_.end() && std::ranges::any_of(queued->second, inside);
+  });
+}
+
 void DeadLetters::topic_gone(Topic& topic) {
   std::erase(waiting_changes_, &topic);
   while (true) {

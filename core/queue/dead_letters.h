@@ -25,6 +25,7 @@
 
 #include "core/io/file_read.h"
 #include "core/queue/dead_letter_rules.h"
+#include "core/queue/id_search.h"
 #include "core/queue/shared.h"
 #include "core/storage/outbox.h"
 #include "core/storage/script.h"
@@ -75,6 +76,8 @@ class DeadLetters {
 
   // --- collection: the lowest position of that Topic that an intent names; UINT64_MAX if none
   storage::Position lowest_intent(std::uint64_t topic_owner) const;
+  // A move that waits or runs has an offset of one of these messages, or an intent names one.
+  bool needs(const Topic& topic, storage::Range positions) const;
   void topic_gone(Topic& topic);  // its intents stay on disk, for the next start
 
   // --- the turn
@@ -148,7 +151,7 @@ class DeadLetters {
 
   io::Op load_op_;
   io::FileRead load_;
-  storage::Position low_ = 0, high_ = 0;  // where the source is looked for
+  std::optional<IdSearch> search_;  // for the source
 
   struct Pin {
     std::uint64_t topic;

@@ -45,31 +45,17 @@ bool DeadLetters::take_file(Now now) {
   move_.lane = lane->serial();
   const std::optional<storage::Range> range = topic->disk()->range_of(move_.message.id);
   if (!range) return located(now);
-  low_ = range->first;
-  high_ = range->last;
+  search_.emplace(move_.message.id, *range);
   step_ = Step::locating;
   return true;
 }
 
-// Ids rise with positions: a binary search, one metadata page at a time.
 bool DeadLetters::locate(Now now) {
   storage::TopicLog& log = *source()->topic().disk();
-  while (low_ <= high_) {
-    const storage::Position middle = low_ + (high_ - low_) / 2;
-    MessageMeta meta;
-    const storage::Lookup lookup = log.find(middle, meta);
-    if (lookup == storage::Lookup::loading) return false;
-    if (lookup == storage::Lookup::absent) break;
-    if (meta.id == move_.message.id) {
-      move_.message = meta;
-      break;
-    }
-    if (meta.id < move_.message.id) {
-      low_ = middle + 1;
-    } else {
-      high_ = middle - 1;
-    }
-  }
+  const std::optional<storage::Position> position = search_->advance(log);
+  MessageMeta meta;
+  if (!position || log.find(*position, meta) == storage::Lookup::loading) return false;
+  if (meta.id == move_.message.id) move_.message = meta;
   return located(now);
 }
 

@@ -34,7 +34,10 @@ bool DeferredCount::read_stored(Topic& topic, Now now, std::size_t& looks, std::
       MessageMeta meta;
       const Lookup lookup = log.find(unread.first, meta);
       if (lookup == Lookup::loading) return false;
-      if (lookup == Lookup::absent) continue;
+      if (lookup == Lookup::absent) {
+        unread.first = std::max(unread.first, std::min(log.next_present(unread.first) - 1, last));
+        continue;
+      }
       if (const MessageView::Due due = log.due(meta); !due.reached(now))
         topic.deferred.add({unread.first, unread.first}, due, now);
     }

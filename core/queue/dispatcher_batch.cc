@@ -49,6 +49,7 @@ bool Dispatcher::fill(ChannelLane& lane, Consumer& consumer, std::uint64_t share
   if (can_wait) shared_.allowance.delivered(batch.messages, batch.bytes);
   if (can_wait && batch.messages > 0 && io::buggify(shared_.host, "delivery: a short turn", 512)) shared_.allowance.use_up();
   if (batch.messages > 0) ++lane.next_consumer;
+  lane.on_delivery(consumer);
   if (batch.fetch) {
     consumer.fetching = true;
     fetches_.push_back(std::move(batch.fetch));

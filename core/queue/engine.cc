@@ -34,6 +34,7 @@ void Engine::open() {
   options.data_path = impl_->options.data_path;
   options.node_id = impl_->options.node_id;
   options.feature_level = impl_->options.feature_level;
+  options.journal_bytes = impl_->options.journal_bytes;
   options.max_topics = impl_->options.max_topics;
   options.pid = impl_->options.pid;
   options.reserve = &impl_->shared.reserve;
@@ -54,6 +55,7 @@ const EngineMetrics& Engine::metrics() const {
   shared.metrics.appended_bytes = shared.committer.appended_bytes();
   shared.metrics.barrier_us = shared.committer.segment_barrier_us();
   shared.metrics.channel_barrier_us = shared.committer.wal_barrier_us();
+  shared.metrics.journal = shared.committer.journal_metrics();
   shared.metrics.publish_workers = impl_->committers.size();
   shared.metrics.metadata_reads = shared.logs.metadata_reads;
   shared.metrics.in_flight_messages = shared.slots_in_use;

@@ -102,6 +102,9 @@ class Engine {
   void hold_reserve(Now now, std::uint64_t free_bytes, bool room);
   std::uint64_t reserve_held() const;
   std::uint64_t reserve_missing() const;  // bytes that were used for draining, and are not taken again
+  // While deliveries are frozen, the Engine makes the directory ready to be copied: it empties the journal and compacts nothing.
+  void set_frozen(bool frozen);
+  bool ready_for_a_copy() const;
 
   // --- the other owners of this Broker's Topics (other_owners.h, bootstrap_window.h)
   void follow_owners(const OwnersAnswer& answer, Now now);

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/queue/compaction.h"
 #include "core/queue/dead_letters.h"
 #include "core/queue/deferred_count.h"
 #include "core/queue/management.h"
@@ -31,6 +32,7 @@ struct Engine::Impl final : TopicBook {
         dead_letters(shared, *this, options.dead_letters) {
     shared.dead_letters = &dead_letters;
     shared.transfers = &transfers;
+    shared.compaction = &compaction;
   }
 
   io::Host& host;
@@ -47,6 +49,7 @@ struct Engine::Impl final : TopicBook {
   Transfers transfers{shared, topics, *this};
   OtherOwners other_owners{shared, topics};
   std::map<std::uint64_t, Topic*> by_owner;
+  Compaction compaction{shared, by_owner};
   std::unique_ptr<Management> management;
   std::vector<Topic*> held_back;  // Topics that hold work back
 

@@ -17,7 +17,8 @@ enum class AckMode : std::uint8_t { durable, write_ack, nsq_relaxed };
 struct EngineOptions {
   std::string data_path;
   std::uint64_t node_id = 1;
-  std::uint32_t feature_level = 1;
+  std::uint32_t feature_level = 1;            // The Engine stays at the stored level if there is no room for the journal.
+  std::uint64_t journal_bytes = 64ull << 20;  // at feature level 3
   std::int64_t pid = 0;
   std::uint64_t max_segment_bytes = 100ull << 20;
   std::uint64_t entry_cache_bytes = 64ull << 20;

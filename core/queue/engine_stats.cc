@@ -22,6 +22,10 @@ void Engine::Impl::advance_queue(StatsQueue& queue, Now now) {
     } else if (!advance_job(queue, now)) {
       return;
     } else {
+      if (queue.counts_deferred && job.topic.empty() && job.channel.empty()) {
+        shared.metrics.delayed_retained_bytes = 0;
+        for (const TopicStats& topic : job.done) shared.metrics.delayed_retained_bytes += topic.delayed_retained_bytes;
+      }
       shared.events.stats.push_back({job.waiter, {}, std::move(job.done), job.begun_at});
     }
     queue.jobs.pop_front();

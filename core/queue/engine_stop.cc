@@ -1,5 +1,5 @@
-// The clean stop (Engine::stop): one barrier over everything, checkpoints, manifests, and last the marker that tells the next
-// start that the ends of the logs need no second look.
+// The clean stop (Engine::stop): one barrier over everything, an empty journal, checkpoints, manifests, and last the marker that
+// tells the next start that the ends of the logs need no second look.
 #include "core/queue/engine_impl.h"
 #include "core/storage/format_files.h"
 
@@ -26,6 +26,7 @@ void Engine::stop() {
   impl.state = EngineState::stopping;
   impl.shared.reserve.set_patient(false);  // a stop does not wait for somebody to make room
   end_scrub();
+  set_frozen(true);
   for (const auto& [name, topic] : impl.topics) {
     if (topic->disk() != nullptr) impl.shared.committer.want_barrier(topic->disk()->active_log());
     impl.to_flush.push_back(topic.get());
@@ -35,6 +36,7 @@ void Engine::stop() {
 
 void Engine::Impl::advance_stop() {
   if (shared.fault || farewell || !dead_letters.quiet() || !peeks.idle() || !transfers.idle()) return;
+  if (!shared.committer.journal_empty() && !io::planted(host, "stop_with_a_full_journal")) return;
   std::erase_if(flushes, [](const auto& script) { return !script->running(); });
   for (std::size_t i = 0; i < to_flush.size() && flushes.size() < kFlushesAtOnce;) {
     Topic& topic = *to_flush[i];

@@ -86,6 +86,7 @@ void Engine::advance(Now now) {
   impl.peeks.advance(now);
   impl.transfers.advance(now, impl.state == EngineState::stopping);
   impl.scrub.advance(now, impl.topics);
+  impl.compaction.advance(now);
   impl.advance_stats(now);
   impl.manage(now);
   if (impl.state == EngineState::stopping) impl.advance_stop();
@@ -100,6 +101,7 @@ void Engine::evict_oldest(Now now) {
   Impl& impl = *impl_;
   if (impl.state != EngineState::open || impl.shared.fault) return;
   if (now.mono >= impl.collect_at) impl.collect(now);  // what nobody needs goes first
+  if (impl.compaction.may_gain_space()) return;
   Topic* oldest = nullptr;
   std::int64_t timestamp_ns = std::numeric_limits<std::int64_t>::max();
   for (const auto& [name, topic] : impl.topics) {
@@ -114,6 +116,18 @@ void Engine::hold_reserve(Now now, std::uint64_t free_bytes, bool room) {
   if (impl_->state == EngineState::open && !impl_->shared.fault) impl_->shared.reserve.hold(now, free_bytes, room);
 }
 
+void Engine::set_frozen(bool frozen) {
+  const bool on = frozen || impl_->state == EngineState::stopping || impl_->state == EngineState::stopped;
+  const bool careless = impl_->state == EngineState::stopping && io::planted(impl_->host, "stop_with_a_full_journal");
+  impl_->shared.committer.sync_own_files(on && !careless);
+  impl_->compaction.set_allowed(!on);
+}
+
+bool Engine::ready_for_a_copy() const {
+  return (impl_->shared.committer.journal_empty() || io::planted(impl_->host, "quiesce_with_a_full_journal")) &&
+         impl_->compaction.idle();
+}
+
 std::uint64_t Engine::reserve_held() const { return impl_->shared.reserve.held(); }
 std::uint64_t Engine::reserve_missing() const { return impl_->shared.reserve.missing(); }
 
@@ -123,6 +137,7 @@ void Engine::Impl::collect(Now now) {
   for (std::size_t i = 0; i < kCollectTopicsMax && at != topics.end(); ++i, ++at) {
     other_owners.release_unclaimed(*at->second, now);
     at->second->collection.start(now);
+    compaction.look_at(*at->second);
     collect_after = at->first;
   }
   if (at == topics.end()) collect_after.clear();
@@ -171,6 +186,8 @@ void Engine::Impl::recovered() {
     return;
   }
   storage::BrokerImage image = std::move(*result);
+  options.feature_level = shared.channel_settings.feature_level = image.active_writer_level;
+  if (image.journal) shared.committer.use_journal(shared.retries, shared.paths, *image.journal);
   shared.meta = std::make_unique<storage::MetaStore>(host, shared.retries, shared.paths.broker_meta(), image.node_id,
                                                      image.next_sequence, image.registry_revision);
   for (storage::TopicImage& topic_image : image.topics) {
@@ -316,7 +333,8 @@ Instant Engine::next_deadline(Now now) const {
   if (impl.shared.fault || impl.shared.meta == nullptr) return Instant::never();
   if (!impl.shared.dirty.empty() || !impl.shared.events.empty() || impl.stats_go_on || impl.peeks.ready()) return now.mono;
   if (impl.state != EngineState::stopped && !impl.shared.allowance_turns.empty()) return now.mono;
-  Instant next = std::min(impl.shared.committer.next_deadline(), impl.scrub.next_deadline(now));
+  Instant next =
+      std::min({impl.shared.committer.next_deadline(), impl.scrub.next_deadline(now), impl.compaction.next_deadline(now)});
   if (!impl.shared.retries.empty() || impl.shared.reads.starved()) next = std::min(next, std::max(impl.retry_at, now.mono + 1));
   if (impl.state == EngineState::open) next = std::min(next, impl.collect_at);
   if (impl.state == EngineState::open && !impl.shared.deadlines.empty()) {

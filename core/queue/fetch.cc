@@ -68,7 +68,10 @@ void Fetch::plan() {
       if (!items[k].body.empty() || next.body_offset < end || next.body_offset + next.body_bytes - at > kReadBytesMax) break;
       const std::uint64_t gap = next.body_offset - end;
       if (gap > kShortGapBytes && (gap > kGapBytesMax || gap_bytes + gap > bytes_)) break;
-      if (next.log_index != items[last].reservation.message.log_index && log.segment_of(next.position) != segment) break;
+      const MessageMeta& before = items[last].reservation.message;  // Compacted segments may repeat record indexes.
+      if ((next.log_index != before.log_index || next.position != before.position + 1) &&
+          log.segment_of(next.position) != segment)
+        break;
       gap_bytes += gap;
       end = next.body_offset + next.body_bytes;
       last = k;

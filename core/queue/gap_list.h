@@ -36,6 +36,11 @@ class GapList {
                                      [](const storage::Range& range, Position p) { return range.last < p; });
     return at != ranges_.end() && at->first <= from ? at->last + 1 : from;
   }
+  // Smallest position >= from that is in it; beyond every position if there is none.
+  Position next_set(Position from) const {
+    const auto at = std::ranges::lower_bound(ranges_, from, {}, &storage::Range::last);
+    return at != ranges_.end() ? std::max(from, at->first) : ~Position{0};
+  }
   const std::vector<storage::Range>& ranges() const { return ranges_; }
 
   // Adds [first, last], joining it with what it touches or overlaps.

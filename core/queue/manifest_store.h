@@ -20,6 +20,7 @@ struct ManifestEdit {
   bool routed = false;                      // removes it
   Position removed_through = 0;             // moves it behind this position, if there is one
   std::uint64_t expired_messages = 0;       // so many have expired, up to `removed_through`
+  Position holes_through = 0;               // raises that bound
   bool deleted = false;
 };
 

@@ -81,6 +81,7 @@ Operations::Progress Operations::begin_delete_channel(const Operation& operation
   if (!lane->idle()) lane->pump(now);
   if (!lane->idle()) return Progress::waits;  // for its last commands, whose barrier marks the Topic
   storage::Script& script = topic_.work.new_script(Work::operation);
+  lane->add_retirement(script);
   if (topic_.durable_lanes() == 1) {
     const Position boundary = new_boundary(now);
     topic_.provisional.start_at(boundary);

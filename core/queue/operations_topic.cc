@@ -25,6 +25,8 @@ Operations::Progress Operations::begin_delete_topic(const Operation& operation, 
   const std::string folder = shared_.paths.topic(topic_.name());
   const std::string segments = shared_.paths.segments(topic_.name()), channels = shared_.paths.channels(topic_.name());
   storage::Script& script = topic_.work.new_script(Work::operation);
+  script.retire(shared_.committer, disk->active_log());
+  for (const auto& [name, lane] : topic_.lanes()) lane->add_retirement(script);
   topic_.manifest.apply_and_write(script, {.deleted = true});
   script.remove_files(segments);
   script.remove_files(channels);

@@ -119,6 +119,13 @@ bool Peeks::select(const Backlog& backlog, Now now) {
     job.position = job.last = *found;
     job.search.reset();
   }
+  if (const storage::TopicLog* disk = backlog.topic().disk();
+      disk != nullptr && std::exchange(job.replacements, disk->replacements()) != disk->replacements() && !job.selected.empty()) {
+    job.position = job.selected.front().position;
+    job.selected.clear();
+    job.done.messages.clear();
+    job.bytes = 0;
+  }
   const std::vector<storage::Range> delayed =
       request.state == MessageState::deferred ? log.maybe_delayed(now.wall.ms()) : std::vector<storage::Range>{};
   for (;; ++job.position, ++job.looks) {

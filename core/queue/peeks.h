@@ -47,6 +47,7 @@ class Peeks {
     std::size_t looks = 0;
     std::uint64_t bytes = 0;
     std::vector<MessageMeta> selected;
+    std::uint64_t replacements = 0;  // of the log, when `selected` was found
     bool reading = false;
   };
 

@@ -4,12 +4,15 @@
 #include <utility>
 
 #include "core/base/probe.h"
+#include "core/queue/compaction.h"
 #include "core/queue/dead_letters.h"
 #include "core/queue/topic.h"
 #include "core/queue/transfers.h"
 
 namespace rq::queue {
 namespace {
+
+constexpr std::uint64_t kLateSidecarBytes = 512 << 10;
 
 std::uint64_t body_bytes_of(const Publish& request) {
   std::uint64_t bytes = 0;
@@ -281,15 +284,24 @@ void Publisher::rotate_when_idle() {
 void Publisher::rotate() {
   rotation_due_ = false;
   storage::Script& script = topic_.work.new_script(Work::rotation);
-  topic_.disk()->add_rotation(script);
+  // Writing a large sidecar would stop the Topic for many commits. After a crash the start writes it, and needs room for that.
+  const std::uint64_t sidecar = topic_.disk()->active_sidecar_bytes();
+  const bool later = shared_.committer.has_journal() && !topic_.metadata.sealing && sidecar <= shared_.reserve.for_replay() / 2 &&
+                     (sidecar > kLateSidecarBytes || io::buggify(shared_.host, "rotation: a late sidecar", 512));
+  topic_.disk()->add_rotation(script, later);
   script.start();
 }
 
 void Publisher::on_rotated() {
   topic_.disk()->finish_rotation();
+  shared_.compaction->on_rotated(topic_);
   note_tail();
   group_requests_ = 0;
   group_bytes_ = 0;
+  if (!topic_.disk()->owes_sidecar()) return;
+  storage::Script& script = topic_.work.new_script(Work::sidecar);
+  topic_.disk()->add_late_sidecar(script);
+  script.start();
 }
 
 void Publisher::note_tail() {

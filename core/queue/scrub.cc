@@ -57,6 +57,7 @@ void Scrub::end_pass(Now now) {
 }
 
 // The lowest segment under lease of the Topic where the pass is, or of the next one that has any. False at the end of the pass.
+// Its check does not begin while its files change.
 bool Scrub::next_segment(const Topics& topics) {
   auto at = topics.find(topic_);
   if (at == topics.end() || at->second->owner() != owner_ || at->second->disk() == nullptr ||
@@ -68,6 +69,7 @@ bool Scrub::next_segment(const Topics& topics) {
     owner_ = at->second->owner();
   }
   const storage::SegmentInfo& segment = *at->second->disk()->leased();
+  if (!at->second->disk()->settled(segment.base)) return true;
   check_.begin(shared_.paths.segment(topic_, segment.base), shared_.paths.sidecar(topic_, segment.base), segment);
   counted_ = 0;
   checking_ = true;
@@ -117,6 +119,7 @@ void Scrub::advance(Now now, const Topics& topics) {
         end_pass(now);
         continue;
       }
+      if (!checking_) return void(ready_at_ = now.mono + storage::ScriptRetries::kAfterNs);
     }
     Topic& topic = *topics.at(topic_);  // its deletion waits for the lease
     if (ended_ || !topic.live()) {

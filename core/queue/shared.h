@@ -31,6 +31,7 @@ namespace rq::queue {
 
 class Topic;
 class ChannelLane;
+class Compaction;
 class DeadLetters;
 class Transfers;
 
@@ -107,6 +108,7 @@ struct Shared {
   Events events;
   DeadLetters* dead_letters = nullptr;  // the Engine's
   Transfers* transfers = nullptr;       // likewise
+  Compaction* compaction = nullptr;     // likewise
   BootstrapWindow window{options.bootstrap_retention_seconds, options.follows_owners};
   PausesElsewhere pauses_elsewhere;
   EngineMetrics metrics;
@@ -133,7 +135,7 @@ struct Shared {
   std::map<std::uint64_t, ChannelLane*> lanes;  // by serial
   // TTL Topics by the wall time (nanoseconds) of their next expiry: (time, owner).
   std::set<std::pair<std::int64_t, std::uint64_t>> expiries;
-  // The lowest position that each BodyReader needs: (owner, position).
+  // The lowest position that each BodyReader and the compaction need: (owner, position).
   std::multiset<std::pair<std::uint64_t, Position>> read_holds;
 
   std::optional<Position> lowest_read(std::uint64_t owner) const {

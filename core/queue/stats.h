@@ -9,6 +9,7 @@
 #include "core/base/delivery_policy.h"
 #include "core/base/histogram.h"
 #include "core/queue/channel.h"
+#include "core/storage/journal_metrics.h"
 #include "core/wire/topic_stats.h"
 
 namespace rq::queue {
@@ -40,6 +41,9 @@ struct EngineMetrics {
   std::uint64_t barriers = 0, appends = 0, appended_bytes = 0;
   std::uint64_t ttl_discarded_messages = 0;
   std::uint64_t protective_evictions = 0, protective_evicted_messages = 0;
+  std::uint64_t compactions = 0, compactions_abandoned = 0, compaction_reclaimed_bytes = 0, compaction_rewritten_bytes = 0;
+  storage::JournalMetrics journal;
+  std::uint64_t delayed_retained_bytes = 0;  // of all Topics, at the last count
   std::uint64_t payload_reads = 0, payload_cache_hits = 0, metadata_reads = 0;
   std::uint64_t in_flight_messages = 0;                    // slots in use
   std::uint64_t delivery_bytes = 0;                        // of node_delivery_inflight_bytes in use

@@ -73,7 +73,8 @@ class Topic {
   std::uint64_t unrouted_depth() const;
   // The position behind which a Channel starts that is created now.
   Position channel_start(bool ephemeral, Now now) const;
-  // The position behind which a provisional Channel holds messages: its start, unless that has expired or was evicted.
+  // The position behind which a provisional Channel holds messages: its start, unless that has expired, or was evicted or
+  // compacted.
   Position provisional_floor(Position start) const;
   void note_pause() { paused_at_ = log_->written(); }
   void note_deferred(storage::Range positions, Now now);  // they have just been appended, and share their due time
@@ -114,6 +115,8 @@ class Topic {
  public:  // The parts come last, so that the log and the Channels outlive them.
   MetadataBudget::Tail metadata;
   DeferredTally deferred;
+  // By base, the sealed segments that compaction has measured: each can halve only with at most so many live messages.
+  std::map<storage::LogIndex, std::uint64_t> compact_at;
   RedrivenCopies redriven;
   ProvisionalChannels provisional;
   Inheritance inheritance;

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/queue/compaction.h"
 #include "core/queue/topic.h"
 
 namespace rq::queue {
@@ -11,9 +12,11 @@ bool TopicWork::may_start(Work work) const {
   const Topic& topic = topic_;
   switch (work) {
     case Work::creation:
+    case Work::sidecar:
     case Work::rotation:  // Publishes wait for it, so it waits for nothing else.
       return true;
     case Work::expiry:
+    case Work::compaction:
       return topic.live() && !topic.removes_prefix() && !topic.operations.running();
     case Work::operation:  // A stream of operations must not starve expiry or publishes.
       if (topic.removes_prefix() || topic.expiry.wanted()) return false;
@@ -42,6 +45,8 @@ void TopicWork::on_done(void* self, storage::Script& script) {
       return work.topic_.on_created();
     case Work::rotation:
       return work.topic_.publisher.on_rotated();
+    case Work::sidecar:
+      return work.topic_.disk()->finish_late_sidecar();
     case Work::expiry:
       return work.topic_.expiry.on_written();
     case Work::operation:  // It finishes when the Topic advances.
@@ -50,6 +55,8 @@ void TopicWork::on_done(void* self, storage::Script& script) {
       return work.topic_.eviction.on_written();
     case Work::collection:
       return work.topic_.collection.on_written();
+    case Work::compaction:
+      return work.shared_.compaction->on_written();
   }
 }
 

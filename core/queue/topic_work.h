@@ -11,7 +11,7 @@
 
 namespace rq::queue {
 
-enum class Work : std::uint8_t { creation, rotation, expiry, operation, eviction, collection };
+enum class Work : std::uint8_t { creation, rotation, sidecar, expiry, operation, eviction, collection, compaction };
 
 class TopicWork {
  public:

@@ -6,6 +6,7 @@
 #include "core/storage/frame.h"
 #include "core/storage/replay.h"
 #include "core/storage/script.h"
+#include "core/storage/unwritten_end.h"
 #include "core/storage/wal.h"
 
 namespace rq::storage {
@@ -31,8 +32,9 @@ const char* wal_text(WalRead read) {
 
 }  // namespace
 
-void ChannelLoad::begin(std::string dir, std::string stem) {
+void ChannelLoad::begin(std::string dir, std::string stem, const JournalRuns* replayed) {
   *this = ChannelLoad();
+  replayed_ = replayed;
   checkpoint_path_ = dir + "/" + stem + ".checkpoint";
   wal_path_ = dir + "/" + stem + ".wal";
   stem_ = std::move(stem);
@@ -85,7 +87,10 @@ bool ChannelLoad::replay() {
     std::uint32_t consumed = 0;
     const WalRead read = read_wal_frame(rest, command, consumed);
     if (read == WalRead::end) return true;
-    if (read == WalRead::torn) {
+    const bool unwritten = read != WalRead::command &&
+                           may_be_unwritten(replayed_, wal_path_, image.wal_bytes, file_.file_bytes()) &&
+                           has_unwritten_sector(rest, image.wal_bytes, kWalFrameBytesMax);
+    if (read == WalRead::torn || unwritten) {
       found_.wal_torn = true;
       return true;
     }

@@ -6,6 +6,7 @@
 
 #include "core/io/file_read.h"
 #include "core/storage/image.h"
+#include "core/storage/journal_format.h"
 #include "core/storage/paths.h"
 
 namespace rq::storage {
@@ -19,8 +20,8 @@ struct ChannelFound {
 
 class ChannelLoad {
  public:
-  // `stem` is the file name without its suffix; `dir` the Topic's channels directory.
-  void begin(std::string dir, std::string stem);
+  // `stem` is the file name without its suffix; `dir` the Topic's channels directory. `replayed` is as in unwritten_end.h.
+  void begin(std::string dir, std::string stem, const JournalRuns* replayed = nullptr);
   bool poll(io::DiskCall call);
 
   // After the end.
@@ -38,6 +39,7 @@ class ChannelLoad {
   std::string stem_;
   std::string checkpoint_path_;
   std::string wal_path_;
+  const JournalRuns* replayed_ = nullptr;
   io::FileRead file_;
   ChannelFound found_;
   std::optional<Fault> fault_;

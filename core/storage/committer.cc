@@ -34,6 +34,8 @@ Committer::LogId Committer::add(std::string path, std::uint64_t bytes, Role role
   log.space.answered = &Committer::on_space;
   log.space.self = &log;
   log.appended = log.submitted = log.written = log.covered = log.durable = log.wanted = bytes;
+  log.copy_from = bytes;
+  log.last_entry = 0;
   log.owner = owner;
   log.sub = sub;
   log.committer = this;
@@ -46,6 +48,7 @@ void Committer::close(LogId id) {
   RQ_CHECK(log.used && !log.retired);
   log.retired = true;
   log.pieces.clear();
+  log.copy = {};
   drop_if_done(log);
 }
 
@@ -64,6 +67,7 @@ void Committer::append(LogId id, Slice bytes) {
   Log& log = logs_[id];
   RQ_CHECK(log.used && !log.retired && !bytes.empty());
   log.appended += bytes.size();
+  if (journaling_) copy_for_journal(log, bytes);
   if (!log.dirty) {
     log.dirty = true;
     dirty_.push_back(id);
@@ -92,7 +96,7 @@ void Committer::want_barrier(LogId id, Instant not_before) {
 void Committer::reset(LogId id) {
   Log& log = logs_[id];
   RQ_CHECK(idle(id));
-  log.appended = log.submitted = log.written = log.covered = log.durable = log.wanted = 0;
+  log.appended = log.submitted = log.written = log.covered = log.durable = log.wanted = log.copy_from = 0;
 }
 
 void Committer::note_answered(std::uint32_t answered, Now now) {
@@ -113,6 +117,15 @@ void Committer::settle(Now now) {
   now_ = now.mono;
   if (fault_) return;
   submit_appends();
+  if (journaling_) {
+    assess_journal(now);
+    end_retirements();
+    write_group(now);
+    start_group(now);
+    write_group(now);  // at once, if its appends were written before
+    sync_in_background(now);
+    move_journal_start();
+  }
   // The roles take turns at being first, since the first one may take the last place.
   const bool wals_first = last_role_ == Role::segment;
   start_barriers(wals_first ? Role::wal : Role::segment, now);
@@ -187,6 +200,7 @@ void Committer::unlist(Log& log) {
 
 void Committer::list_if_idle(Log& log) {
   if (log.listed || log.file == io::FileId::none || log.closing || log.dirty || !idle(log.id)) return;
+  if (has_unsynced_entries(log) && !io::planted(host_, "close_an_unsynced_file")) return;
   log.listed = true;
   log.older = newest_;
   log.newer = nullptr;
@@ -219,7 +233,10 @@ void Committer::on_closed(io::Op& op) noexcept {
 }
 
 void Committer::drop_if_done(Log& log) {
-  if (!log.retired || !log.used || log.in_flight > 0 || log.in_barrier || log.opening || log.closing || log.mending) return;
+  if (!log.retired || !log.used || log.in_flight > 0 || log.in_barrier || log.opening || log.closing || log.mending ||
+      log.syncing)
+    return;
+  note_synced(log);  // Nobody needs what the journal has of it.
   if (std::exchange(log.no_space, false)) {
     reserve_->forget(log.space);
     log.again = {};
@@ -303,7 +320,7 @@ void Committer::set_aside(Log& log, AppendJob& job) {
 
 // The file is cut back first, so that nothing comes between what is given and the append that needs it.
 void Committer::cut_back(Log& log) {
-  if (log.in_flight > 0 || log.in_barrier) return;
+  if (log.in_flight > 0 || log.in_barrier || log.syncing) return;
   log.mending = true;
   log.handle_op.done = &Committer::on_cut_back;
   log.handle_op.self = &log;
@@ -316,6 +333,7 @@ void Committer::on_cut_back(io::Op& op) noexcept {
   log.mending = false;
   if (op.error) c.fail(log.path, op.error);
   if (log.retired) return c.drop_if_done(log);
+  if (!c.fault_) c.note_synced(log);  // A truncation syncs what it keeps.
   if (!c.fault_) c.reserve_->ask(log.space, log.submitted - log.written, log.file);
 }
 

@@ -12,6 +12,8 @@
 //  I5 A WAL whose append finds no space is cut back to what was written before, gets some of the reserve, and has the append
 //     repeated with all that came behind it; barriers that failed for that are started anew. So a FIN on a full volume waits, at
 //     worst, until there is space. A segment does so only for what may not be refused any more (keep_room()).
+//
+// At feature level 3 most barriers are groups of the journal instead, which both roles share (journal.h).
 #pragma once
 
 #include <algorithm>
@@ -24,6 +26,10 @@
 
 #include "core/base/histogram.h"
 #include "core/io/ports.h"
+#include "core/storage/journal_format.h"
+#include "core/storage/journal_metrics.h"
+#include "core/storage/paths.h"
+#include "core/storage/script.h"
 #include "core/storage/space_reserve.h"
 #include "core/storage/types.h"
 
@@ -78,6 +84,17 @@ class Committer {
   // Publishers answered by barriers that completed in this turn: the next barrier may be held for them.
   void note_answered(std::uint32_t answered, Now now);
 
+  // --- feature level 3. use_journal() comes before the first add(), with the header that the opener has left.
+  void use_journal(ScriptRetries& retries, const DataPaths& paths, const JournalHeader& header);
+  bool has_journal() const { return journaling_ != nullptr; }
+  // While on, commits sync their own files, and the journal is emptied as fast as the disk allows.
+  void sync_own_files(bool on) { own_files_ = on; }
+  bool journal_empty() const;           // The files hold everything by themselves.
+  std::size_t journaled_files() const;  // that are being written by way of the journal
+  // True if no replay can reach the log's file. Otherwise `waiter` is told when that is so. Requires everything to be durable.
+  bool retire(LogId log, Retirement& waiter);
+  JournalMetrics journal_metrics() const;
+
   void settle(Now now);
   Instant next_deadline() const;
 
@@ -102,6 +119,9 @@ class Committer {
  private:
   struct AppendJob;
   struct BarrierJob;
+  struct Group;
+  struct Journaling;
+  static constexpr std::uint64_t kNoCopy = UINT64_MAX;
   struct Log {
     std::string path;
     io::FileId file = io::FileId::none;
@@ -122,6 +142,12 @@ class Committer {
     std::vector<Slice> again;
     std::uint64_t room_until = 0;  // of a segment
     SpaceReserve::Request space;
+    // For the journal: what was appended from `copy_from` on, which is of use only while that equals `covered`.
+    std::vector<Slice> copy;
+    std::uint64_t copy_from = 0;
+    Sequence last_entry = 0;  // the newest group that has bytes of it; 0 once it is retired
+    bool syncing = false;     // in the background
+    Retirement* retirement = nullptr;
     std::uint64_t owner = 0;
     std::uint64_t sub = 0;
     bool listed = false;  // among the idle handles
@@ -135,6 +161,9 @@ class Committer {
   bool waits_for_its_barrier(const Log& log) const;
   void open(Log& log);
   void submit(Log& log);
+  bool may_start(const Log& log, Now now) const;
+  void enter_barrier(Log& log);
+  void leave_barrier(Log& log, std::optional<std::uint64_t> durable);  // without an offset it has to be repeated
   void start_barriers(Role role, Now now);
   void start_barrier(const std::vector<LogId>& logs, bool with_large, Now now);
   std::optional<Instant> last_start(Role role) const;  // of the barriers that run
@@ -157,7 +186,25 @@ class Committer {
   static void on_appended(io::Op& op) noexcept;
   static void on_barrier(io::Op& op) noexcept;
 
+  // committer_journal.cc
+  void copy_for_journal(Log& log, const Slice& bytes);
+  bool takes_journal(const Log& log) const;
+  bool has_unsynced_entries(const Log& log) const;
+  void note_synced(const Log& log);  // The file has everything that its entries say.
+  void assess_journal(Now now);
+  Instant earliest_group() const;
+  void start_group(Now now);
+  void write_group(Now now);
+  static void on_journal(void* self);
+  void end_retirements();
+  void sync_in_background(Now now);
+  void on_synced(io::Op& op);
+  void move_journal_start();
+  Instant next_background_sync() const;
+
   io::Host& host_;
+  std::unique_ptr<Journaling> journaling_;
+  bool own_files_ = false;
   SpaceReserve* reserve_;
   std::size_t handles_max_;
   std::size_t handles_ = 0;

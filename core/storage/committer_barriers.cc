@@ -6,6 +6,37 @@
 
 namespace rq::storage {
 
+bool Committer::may_start(const Log& log, Now now) const {
+  return !log.in_barrier && log.file != io::FileId::none && !log.closing && !log.no_space && now.mono >= log.not_before;
+}
+
+void Committer::enter_barrier(Log& log) {
+  if (log.dirty) submit(log);
+  log.wants = false;
+  log.in_barrier = true;
+  log.covered = log.copy_from = log.submitted;
+  log.copy.clear();
+}
+
+void Committer::leave_barrier(Log& log, std::optional<std::uint64_t> durable) {
+  log.in_barrier = false;
+  if (!fault_ && !log.retired) {
+    if (durable) {
+      log.durable = *durable;
+      advances_.push_back({log.id, log.owner, log.sub, log.role});
+    } else {
+      log.covered = log.durable;
+    }
+    if (log.wanted > log.durable && !log.wants) {
+      log.wants = true;
+      waiting_.push_back(log.id);
+    }
+    if (log.no_space) cut_back(log);
+  }
+  list_if_idle(log);
+  drop_if_done(log);
+}
+
 void Committer::start_barriers(Role role, Now now) {
   if (std::none_of(waiting_.begin(), waiting_.end(), [&](LogId id) { return logs_[id].role == role; })) return;
   std::vector<LogId> keep, small, large;
@@ -17,8 +48,7 @@ void Committer::start_barriers(Role role, Now now) {
       drop_if_done(log);
       continue;
     }
-    if (log.role != role || log.in_barrier || log.file == io::FileId::none || log.closing || log.no_space ||
-        now.mono < log.not_before) {
+    if (log.role != role || !may_start(log, now) || takes_journal(log)) {
       keep.push_back(id);
       continue;
     }
@@ -74,14 +104,12 @@ void Committer::start_barrier(const std::vector<LogId>& logs, bool with_large, N
   const bool forget_wals = io::planted(host_, "forget_wal_in_barrier");
   for (LogId id : logs) {
     Log& log = logs_[id];
-    if (log.dirty) submit(log);
-    log.wants = false;
-    log.in_barrier = true;
-    log.covered = log.submitted;
+    enter_barrier(log);
     job->parts.push_back({id, log.submitted});
     if (forget_wals && log.role == Role::wal) continue;
     files.push_back({log.file, io::Durability::data});
   }
+  if (journaling_) journaling_->metrics.own_file_syncs += logs.size();
   ++running_barriers_;
   ++barriers_;
   job->role = last_role_ = logs_[logs.front()].role;
@@ -109,23 +137,8 @@ void Committer::on_barrier(io::Op& op) noexcept {
       c.fault_->what += " (a barrier over " + std::to_string(job.parts.size()) + " files)";
   }
   for (const BarrierJob::Part& part : job.parts) {
-    Log& log = c.logs_[part.log];
-    log.in_barrier = false;
-    if (!c.fault_ && !log.retired) {
-      if (again) {
-        log.covered = log.durable;
-      } else {
-        log.durable = part.covered;
-        c.advances_.push_back({part.log, log.owner, log.sub, log.role});
-      }
-      if (log.wanted > log.durable && !log.wants) {
-        log.wants = true;
-        c.waiting_.push_back(part.log);
-      }
-      if (log.no_space) c.cut_back(log);
-    }
-    c.list_if_idle(log);
-    c.drop_if_done(log);
+    if (!op.error) c.note_synced(c.logs_[part.log]);
+    c.leave_barrier(c.logs_[part.log], again ? std::nullopt : std::optional(part.covered));
   }
   (job.role == Role::wal ? c.wal_barrier_us_ : c.segment_barrier_us_).add_us(took_us);
 }
@@ -133,13 +146,15 @@ void Committer::on_barrier(io::Op& op) noexcept {
 Instant Committer::next_deadline() const {
   if (fault_) return Instant::never();
   if (retry_opens_) return now_ + kMillisecond;
-  if (waiting_.empty()) return Instant::never();
   // A point that has passed is not a deadline: what could start then did start, the rest waits for a completion.
-  Instant next = Instant::never();
+  Instant next = next_background_sync();
+  const Instant group = journaling_ ? earliest_group() : Instant{};
+  if (journaling_ && group > now_ && !journaling_->retiring.empty()) next = std::min(next, group);
+  if (waiting_.empty()) return next;
   const Instant segments = earliest_start(Role::segment), wals = earliest_start(Role::wal);
   for (const LogId id : waiting_) {
     const Log& log = logs_[id];
-    const Instant start = std::max(log.not_before, log.role == Role::wal ? wals : segments);
+    const Instant start = std::max(log.not_before, takes_journal(log) ? group : log.role == Role::wal ? wals : segments);
     if (!log.in_barrier && start > now_) next = std::min(next, start);
   }
   return next;

@@ -5,6 +5,8 @@
 #include <vector>
 
 #include "core/storage/committer.h"
+#include "core/storage/journal.h"
+#include "core/storage/unsynced_files.h"
 
 namespace rq::storage {
 
@@ -29,6 +31,45 @@ struct Committer::BarrierJob {
   Instant started{};
   bool may_overlap = false;  // whatever else runs: a large set was, or started together with it
   bool running = false;
+};
+
+// A barrier by way of the journal.
+struct Committer::Group {
+  struct Part {
+    LogId log;
+    std::uint64_t from, covered;  // offsets in its file
+    std::size_t first_piece, pieces;
+  };
+  std::vector<Part> parts;
+  std::vector<Slice> pieces;
+  std::vector<LogId> retirements;
+  Instant started{};
+  Sequence end = 0;  // 0 while it waits for its appends
+};
+
+struct Committer::Journaling {
+  Journaling(io::Host& host, ScriptRetries& retries, const DataPaths& paths, const JournalHeader& header, Committer* committer)
+      : journal(host, retries, paths.journal(), header, committer, &Committer::on_journal),
+        root_bytes(paths.in_root("").size()) {}
+  std::string_view relative(const Log& log) const { return std::string_view(log.path).substr(root_bytes); }
+
+  Journal journal;
+  const std::size_t root_bytes;
+  std::uint64_t group_blocks_max = 0;
+  std::uint64_t large_bytes = 0;  // A commit of more than this syncs its own file.
+
+  // Decided once in each turn.
+  bool has_room = false;  // for another group
+  bool takes_commits = false, takes_new_files = false;
+  std::uint64_t room = 0;  // for UnsyncedFiles::due()
+
+  std::vector<Group> groups;  // on their way, oldest first
+  Group next, spare;          // Their memory is used again.
+  std::vector<LogId> retiring;
+  UnsyncedFiles unsynced;
+  std::vector<UnsyncedFiles::File> syncing;
+  io::Op sync_op;
+  JournalMetrics metrics;
 };
 
 }  // namespace rq::storage

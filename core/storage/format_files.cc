@@ -56,7 +56,7 @@ std::optional<std::string> check_reader_level(const Compatibility& stored) {
 
 Decoded<Compatibility> raise_level(const Compatibility& stored, std::uint32_t configured) {
   if (configured < kFeatureLevelMin || configured > kFeatureLevelMax)
-    return tl::unexpected("configured feature level " + std::to_string(configured) + " is not supported (1 to 2)");
+    return tl::unexpected("configured feature level " + std::to_string(configured) + " is not supported (1 to 3)");
   if (configured < stored.active_writer_level)
     return tl::unexpected("active writer feature level " + std::to_string(stored.active_writer_level) +
                           " cannot be lowered to the configured " + std::to_string(configured));

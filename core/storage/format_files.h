@@ -17,7 +17,8 @@ using Decoded = tl::expected<T, std::string>;
 
 inline constexpr std::uint64_t kFormatBytesMax = 65'536;  // FORMAT and COMPATIBILITY, on read
 inline constexpr std::uint32_t kFeatureLevelMin = 1;
-inline constexpr std::uint32_t kFeatureLevelMax = 2;
+inline constexpr std::uint32_t kFeatureLevelMax = 3;
+inline constexpr std::uint32_t kJournalLevel = 3;  // It adds the journal, compaction, and ranges in WALs.
 
 std::string encode_format();                                // {"version":7}, pretty-printed
 std::optional<std::string> check_format(ConstBuf content);  // null, or what is wrong
@@ -26,6 +27,7 @@ struct Compatibility {
   std::uint32_t active_writer_level = 1;
   std::uint32_t minimum_reader_level = 1;
   std::uint64_t generation = 1;
+  bool has_journal() const { return active_writer_level >= kJournalLevel || minimum_reader_level >= kJournalLevel; }
   bool operator==(const Compatibility&) const = default;
 };
 std::string encode_compatibility(const Compatibility& compatibility);

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "core/storage/journal_format.h"
 #include "core/storage/management_files.h"
 #include "core/storage/manifest.h"
 #include "core/storage/position_set.h"
@@ -29,6 +30,13 @@ struct SegmentInfo {
   std::int64_t min_available_at_ms = 0;
   std::int64_t max_available_at_ms = 0;
   std::uint64_t message_count = 0;
+  // Only if compaction has left holes in it: the position of the first message of each metadata page.
+  std::vector<Position> page_starts = {};
+
+  bool has_holes() const { return message_count > 0 && last_position - first_position != message_count - 1; }
+  // For whoever summarises a file: each message in order, and then the end.
+  void add_message(const MessageMeta& message);
+  void end_messages();
   bool operator==(const SegmentInfo&) const = default;
 };
 
@@ -65,7 +73,7 @@ struct TopicImage : Manifest {
   std::vector<SegmentInfo> sealed;  // ascending
   ActiveSegment active;
   LogIndex next_index = 1;
-  std::vector<Range> absent;           // ascending, disjoint; positions 1..next_position-1 that no message covers
+  std::vector<Range> absent;           // ascending, disjoint; positions 1..next_position-1 that no message covers, except holes
   std::vector<ChannelImage> channels;  // by name
 };
 
@@ -76,6 +84,7 @@ struct BrokerImage {
   std::uint32_t active_writer_level = 1;
   std::uint32_t minimum_reader_level = 1;
   std::uint64_t generation = 1;
+  std::optional<JournalHeader> journal;  // at feature level 3
   ManagementFences fences;
   ManagementOperations operations;
   std::vector<TopicImage> topics;   // by name

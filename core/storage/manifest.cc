@@ -17,6 +17,8 @@ std::optional<std::string> defect_of(const Manifest& manifest) {
   if (defect == DeliveryPolicy::Defect::needless_ttl) return policy_message("{reliable} with message_ttl_seconds");
   if (manifest.expired_through != 0 && manifest.expired_through >= manifest.next_position)
     return "expired_through_position is not below next_position";
+  if (manifest.holes_through != 0 && manifest.holes_through >= manifest.next_position)
+    return "holes_through_position is not below next_position";
   return std::nullopt;
 }
 
@@ -35,6 +37,7 @@ std::string encode_manifest(const Manifest& manifest) {
   manifest.policy.put(json, DeliveryPolicy::NoTtl::omitted);
   json.key("expired_through_position").value(manifest.expired_through);
   json.key("ttl_discarded_messages").value(manifest.ttl_discarded_messages);
+  if (manifest.holes_through != 0) json.key("holes_through_position").value(manifest.holes_through);
   json.end_object();
   return out;
 }
@@ -56,6 +59,7 @@ Decoded<Manifest> decode_manifest(ConstBuf content) {
   document.add(DeliveryPolicy::kTtlKey, ttl, Need::optional);
   document.add("expired_through_position", manifest.expired_through, Need::optional);
   document.add("ttl_discarded_messages", manifest.ttl_discarded_messages, Need::optional);
+  document.add("holes_through_position", manifest.holes_through, Need::optional);
   if (JsonDefect defect = read_json(content, document)) return tl::unexpected(*defect);
   if (format != kDataFormat) return tl::unexpected("format " + std::to_string(format) + ", this program reads 7");
   if (!nsq::valid_name(manifest.name)) return tl::unexpected(std::string("invalid Topic name"));

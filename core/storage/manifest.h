@@ -19,8 +19,15 @@ struct Manifest {
   DeliveryPolicy policy{};
   Position expired_through = 0;
   std::uint64_t ttl_discarded_messages = 0;
+  // Compaction may have removed messages up to here. Every Channel has finished those, and no Channel starts below it.
+  Position holes_through = 0;
   bool operator==(const Manifest&) const = default;
 };
+
+// The record indexes of a segment that begins at this position need not go on from those of the file before.
+inline bool follows_holes(Position first_position, Position holes_through) {
+  return first_position > 1 && first_position - 1 <= holes_through;
+}
 
 std::string encode_manifest(const Manifest& manifest);
 // All checks but that of the directory's name; of a deleted Topic only the form counts.

@@ -18,8 +18,9 @@ class MessageView {
   // Highest position that may be reserved (the deliverable watermark); 0 for an empty Topic.
   virtual Position deliverable() const = 0;
   // Smallest position >= from that a stored message covers; deliverable() + 1 if there is none up to deliverable().
+  // It may be a hole that compaction has left, unless find() has just answered for `from`. Every Channel has finished the holes.
   virtual Position next_present(Position from) const = 0;
-  // Number of absent positions in [first, last]; 0 when first > last.
+  // Number of absent positions in [first, last], without holes; 0 when first > last.
   virtual std::uint64_t absent_count(Position first, Position last) const = 0;
 
   // When the message may be delivered: a message published without a delay (available_at_ms <= timestamp in ms) always; one

@@ -59,6 +59,8 @@ void Opener::Impl::enter(Phase phase) {
       return host_.disk.stat(op_, paths_.in_root(work_[0]), true, stat_);
     case Phase::compatibility:
       return read_file(paths_.compatibility(), kFormatBytesMax);
+    case Phase::journal:
+      return read_journal();
     case Phase::broker_meta:
       return read_file(paths_.broker_meta(), kJsonBytesMax);
     case Phase::fences:
@@ -83,10 +85,21 @@ void Opener::Impl::enter(Phase phase) {
       return write_root_files();
     case Phase::parent:
       // A kill on the first start may have left the name of the data directory without a sync, and of those above it.
-      if (!fresh_ && clean_) return enter(Phase::removals);
+      if (!fresh_ && clean_) return enter(Phase::replay);
       work_ = with_parents(paths_.root());
       work_at_ = work_.size();
       return sync_parent();
+    case Phase::replay:
+      if (options_.feature_level < kJournalLevel) return enter(Phase::removals);
+      make_lanes(8);
+      return pump();
+    case Phase::epoch:
+      return start_epoch();
+    case Phase::journal_room:
+    case Phase::journal_file:
+      return host_.disk.usage(op_, paths_.root(), usage_);
+    case Phase::level:
+      return raise_to_journal_level();
     case Phase::removals:
       removal_plan_ = 0;
       return next_removal();
@@ -117,7 +130,7 @@ void Opener::Impl::resume(Phase phase) {
       if (error && error.code != io::Errc::eof) return refuse(paths_.lock(), std::nullopt, describe(error));
       text_.resize(error ? 0 : op_.value);
       clean_ = is_clean_lock(text_);
-      return enter(Phase::lock_cut);
+      return enter(options_.read_only ? Phase::format : Phase::lock_cut);
     case Phase::lock_cut:
     case Phase::lock_write:
     case Phase::lock_sync:
@@ -129,6 +142,8 @@ void Opener::Impl::resume(Phase phase) {
       return take_older_format();
     case Phase::compatibility:
       return take_compatibility();
+    case Phase::journal:
+      return read_journal();
     case Phase::broker_meta:
       return take_broker_meta();
     case Phase::fences:
@@ -151,6 +166,8 @@ void Opener::Impl::resume(Phase phase) {
       if (error && error.code != io::Errc::denied && error.os != EINVAL)
         return refuse(parent_of(work_[work_at_]), std::nullopt, describe(error));
       return sync_parent();
+    case Phase::journal_room:
+      return make_journal();
     case Phase::removals:
       return next_removal();
     case Phase::unlock:
@@ -194,8 +211,9 @@ void Opener::Impl::run_script() { script_->start(); }
 void Opener::Impl::on_script(void* self, Script& script) {
   Impl& impl = *static_cast<Impl*>(self);
   impl.finished_ = std::move(impl.script_);
+  if (impl.phase_ == Phase::journal_file) return impl.take_journal_file(script);
   if (script.failed()) return impl.refuse(script.fault());
-  impl.enter(impl.phase_ == Phase::root_files ? Phase::parent : Phase::done);
+  impl.enter(impl.phase_ == Phase::finish ? Phase::done : static_cast<Phase>(static_cast<int>(impl.phase_) + 1));
 }
 
 }  // namespace rq::storage

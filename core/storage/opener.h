@@ -1,5 +1,5 @@
-// Opens a data directory: lock, FORMAT, COMPATIBILITY, broker.meta, every Topic with its segments and Channels, self-heal or
-// refusal. An asynchronous machine over io::Disk: it only runs in turns.
+// Opens a data directory: lock, FORMAT, COMPATIBILITY, the journal, broker.meta, every Topic with its segments and Channels,
+// self-heal or refusal. An asynchronous machine over io::Disk: it only runs in turns.
 //
 //  I1 A start refused for what it read has changed nothing but the lock file; its Fault names the file and any known offset.
 //  I2 When it succeeded, everything in the image is durable, and every leftover of a crash is gone. Only Topic directories
@@ -24,6 +24,7 @@ struct OpenOptions {
   bool read_only = false;           // --verify: shares the lock, changes nothing, goes on after a Topic's fault
   bool locked = false;              // the caller holds the lock
   SpaceReserve* reserve = nullptr;  // for a volume without a free byte
+  std::uint64_t journal_bytes = 64ull << 20;
 };
 
 class Opener {

@@ -1,9 +1,9 @@
-// The opener's machine. Phases run in the order of the enum; most are one call at a time, three are spread over lanes:
+// The opener's machine. Phases run in the order of the enum; most are one call at a time, four are spread over lanes:
 //
-//   read    lock, root files, outbox, then every Topic (lanes): nothing has been written but the lock file
-//   write   root files, removals, ends of logs (lanes), repairs (lanes), directories, broker.meta
+//   read    lock, root files, journal, outbox, then every Topic as the replay will leave it (lanes)
+//   write   root files, replay (lanes), journal, removals, ends of logs (lanes), repairs (lanes), directories, broker.meta
 //
-// A fault in the first half leaves the directory as it was.
+// A fault in the first half leaves the directory as it was, but for the lock file.
 #pragma once
 
 #include <deque>
@@ -13,8 +13,10 @@
 #include <vector>
 
 #include "core/storage/format_files.h"
+#include "core/storage/journal_recovery.h"
 #include "core/storage/opener.h"
 #include "core/storage/paths.h"
+#include "core/storage/replayed_disk.h"
 #include "core/storage/script.h"
 #include "core/storage/tail_sync.h"
 #include "core/storage/topic_recovery.h"
@@ -54,6 +56,7 @@ class Opener::Impl {
     format,
     older_formats,
     compatibility,
+    journal,
     broker_meta,
     fences,
     operations,
@@ -64,6 +67,11 @@ class Opener::Impl {
     topics,
     root_files,
     parent,
+    replay,
+    epoch,
+    journal_room,
+    journal_file,
+    level,
     removals,
     tails,
     topic_repairs,
@@ -72,12 +80,15 @@ class Opener::Impl {
     done,
   };
   struct Lane {
-    Impl* impl = nullptr;
+    explicit Lane(Impl& owner) : impl(&owner), replayed(owner.host_.disk, owner.runs_) {}
+    Impl* impl;
+    ReplayedDisk replayed;
     io::Op op;
     bool busy = false;
     bool retired = false;  // there are not enough file handles for so many lanes
     std::size_t plan = 0;
     std::unique_ptr<TopicRecovery> recovery;
+    std::unique_ptr<Script> script, finished;
     std::unique_ptr<TailSync> tail;
     std::unique_ptr<TopicRepair> repair;
   };
@@ -102,17 +113,31 @@ class Opener::Impl {
   void take_format();
   void take_older_format();
   void take_compatibility();
+  void settle_level();
   void take_broker_meta();
   void take_management(bool fences);
   void take_outbox_list();
   void next_outbox();
   void take_outbox();
+  void add_marker(Script& script, const std::string& path, std::string content);
   void write_root_files();
+
+  // opener_journal.cc
+  void read_journal();
+  bool replay_next(Lane& lane);
+  static void on_replayed(void* self, Script& script);
+  void start_epoch();
+  void make_journal();
+  void take_journal_file(const Script& script);
+  void go_without_room();
+  void raise_to_journal_level();
+  void add_level(Script& script);
 
   // opener_topics.cc
   void take_topic_list();
   void make_lanes(std::size_t count);
   void pump();
+  bool may_have_unwritten_ends() const;
   bool give_work(Lane& lane);
   void on_lane(io::Op& op);
   void end_recovery(Lane& lane);
@@ -145,6 +170,10 @@ class Opener::Impl {
   bool fresh_ = false;  // no FORMAT yet
   Compatibility compatibility_;
   bool compatibility_changes_ = false;
+  std::unique_ptr<JournalRecovery> journal_;
+  std::optional<JournalHeader> journal_header_;  // of the file as it is now
+  JournalRuns runs_;                             // not replayed yet
+  io::DiskUsage usage_;
   bool meta_missing_ = false;
   BrokerMeta meta_;
   ManagementFences fences_;

@@ -16,7 +16,7 @@ std::vector<std::string> Opener::Impl::with_parents(const std::string& path) {
 
 // The directory that holds the next name of work_, from the data directory upwards.
 void Opener::Impl::sync_parent() {
-  if (work_at_ == 0) return enter(Phase::removals);
+  if (work_at_ == 0) return enter(Phase::replay);
   host_.disk.sync_dir(op_, parent_of(work_[--work_at_]));
 }
 
@@ -51,7 +51,7 @@ void Opener::Impl::take_lock() {
   if (options_.read_only && op_.error.code == io::Errc::not_found) return enter(Phase::format);
   if (op_.error) return refuse(paths_.lock(), std::nullopt, describe(op_.error));
   lock_ = op_.file();
-  enter(options_.read_only ? Phase::format : Phase::lock_read);
+  enter(Phase::lock_read);
 }
 
 void Opener::Impl::read_file(std::string path, std::uint64_t bytes_max) {
@@ -104,11 +104,22 @@ void Opener::Impl::take_compatibility() {
     }
   }
   if (const auto fence = check_reader_level(compatibility_)) return refuse(path, std::nullopt, *fence);
+  compatibility_changes_ = file_.result() == io::FileRead::Result::missing;
+  if (compatibility_.has_journal() || (compatibility_changes_ && !fresh_)) return enter(Phase::journal);
+  settle_level();
+}
+
+// Level 3 is stored only once the journal is there.
+void Opener::Impl::settle_level() {
   if (!options_.read_only) {
     const Decoded<Compatibility> raised = raise_level(compatibility_, options_.feature_level);
-    if (!raised) return refuse(path, std::nullopt, raised.error());
-    compatibility_changes_ = file_.result() == io::FileRead::Result::missing || !(*raised == compatibility_);
-    compatibility_ = *raised;
+    if (!raised) return refuse(paths_.compatibility(), std::nullopt, raised.error());
+    if (compatibility_.has_journal() && raised->active_writer_level < kJournalLevel)
+      return refuse(paths_.compatibility(), std::nullopt, "the data has feature level 3, which cannot be lowered");
+    if (raised->has_journal() == compatibility_.has_journal()) {
+      compatibility_changes_ = compatibility_changes_ || !(*raised == compatibility_);
+      compatibility_ = *raised;
+    }
   }
   enter(Phase::broker_meta);
 }
@@ -204,23 +215,25 @@ void Opener::Impl::take_outbox() {
   go_on(Phase::outbox);
 }
 
+void Opener::Impl::add_marker(Script& script, const std::string& path, std::string content) {
+  script.write_new(paths_.format_temporary(), std::move(content));
+  script.rename(paths_.format_temporary(), path);
+  script.sync_dir(paths_.root());
+}
+
 // Writes nothing that can stay as it is: a volume without a free byte has to open, too.
 void Opener::Impl::write_root_files() {
   const bool rewrites = io::planted(host_, "rewrite_markers");
   script_ = std::make_unique<Script>(host_, this, &Impl::on_script, rewrites ? nullptr : &retries_);
   Script& script = *script_;
-  const auto replace = [&](const std::string& path, std::string content) {
-    script.write_new(paths_.format_temporary(), std::move(content));
-    script.rename(paths_.format_temporary(), path);
-    script.sync_dir(paths_.root());
-  };
-  if (fresh_) replace(paths_.format(), encode_format());
-  if (compatibility_changes_ || rewrites) replace(paths_.compatibility(), encode_compatibility(compatibility_));
+  if (fresh_) add_marker(script, paths_.format(), encode_format());
+  if (compatibility_changes_ || rewrites) add_marker(script, paths_.compatibility(), encode_compatibility(compatibility_));
   script.make_dir(paths_.topics());
   script.make_dir(paths_.outbox());
   script.make_dir(paths_.audit());
   script.unlink(paths_.format_temporary());
   for (const std::string& path : {paths_.broker_meta(), paths_.fences(), paths_.operations()}) script.unlink(temporary_of(path));
+  if (options_.feature_level >= kJournalLevel) script.unlink(temporary_of(paths_.journal()));
   script.sync_dir(paths_.root());
   RQ_SOMETIMES(!temporaries_.empty(), "opener: temporaries of a crash are removed");
   for (const std::string& path : temporaries_) script.unlink(path);

@@ -28,8 +28,7 @@ void Opener::Impl::make_lanes(std::size_t count) {
   next_ = 0;
   lanes_.clear();
   for (std::size_t i = 0; i < count; ++i) {
-    auto lane = std::make_unique<Lane>();
-    lane->impl = this;
+    auto lane = std::make_unique<Lane>(*this);
     lane->op.tag = i;
     io::bind<&Impl::on_lane>(lane->op, this);
     lanes_.push_back(std::move(lane));
@@ -45,6 +44,8 @@ void Opener::Impl::pump() {
   switch (phase_) {
     case Phase::topics:
       return check_topic_count();
+    case Phase::replay:
+      return go_on(Phase::epoch);
     case Phase::tails:
       return go_on(Phase::topic_repairs);
     case Phase::topic_repairs:
@@ -54,6 +55,10 @@ void Opener::Impl::pump() {
   }
 }
 
+bool Opener::Impl::may_have_unwritten_ends() const {
+  return compatibility_.has_journal() && !clean_ && !io::planted(host_, "refuse_unwritten_ends");
+}
+
 // False when there is nothing left to give.
 bool Opener::Impl::give_work(Lane& lane) {
   if (!faults_.empty() && !options_.read_only) return false;
@@ -61,10 +66,12 @@ bool Opener::Impl::give_work(Lane& lane) {
     case Phase::topics:
       if (next_ == topic_dirs_.size()) return false;
       lane.plan = next_++;
-      lane.recovery = std::make_unique<TopicRecovery>(topic_dirs_[lane.plan]);
+      lane.recovery = std::make_unique<TopicRecovery>(topic_dirs_[lane.plan], may_have_unwritten_ends() ? &runs_ : nullptr);
       lane.busy = true;
-      RQ_CHECK(!lane.recovery->poll({host_.disk, lane.op}));
+      RQ_CHECK(!lane.recovery->poll({lane.replayed, lane.op}));
       return true;
+    case Phase::replay:
+      return replay_next(lane);
     case Phase::tails:
       if (next_ == tails_.size() || lane.retired) return false;
       lane.tail = std::make_unique<TailSync>(tails_, next_);
@@ -87,7 +94,7 @@ bool Opener::Impl::give_work(Lane& lane) {
 void Opener::Impl::on_lane(io::Op& op) {
   Lane& lane = *lanes_[op.tag];
   if (lane.recovery) {
-    if (!lane.recovery->poll({host_.disk, op})) return;
+    if (!lane.recovery->poll({lane.replayed, op})) return;
     end_recovery(lane);
   } else {
     if (!lane.tail->poll({host_.disk, op})) return;
@@ -240,6 +247,7 @@ void Opener::Impl::make_image(BrokerImage& image) {
   image.active_writer_level = compatibility_.active_writer_level;
   image.minimum_reader_level = compatibility_.minimum_reader_level;
   image.generation = compatibility_.generation;
+  image.journal = journal_header_;
   image.fences = std::move(fences_);
   image.operations = std::move(operations_);
   image.topics.clear();

@@ -1,5 +1,7 @@
 #include "core/storage/paths.h"
 
+#include <algorithm>
+
 #include "core/base/hex.h"
 #include "core/base/text.h"
 
@@ -73,6 +75,23 @@ std::optional<LogIndex> parse_sidecar_name(std::string_view file_name) {
   if (file_name.size() != kPrefix.size() + 20 + kIndexSuffix.size()) return std::nullopt;
   if (!file_name.starts_with(kPrefix) || !file_name.ends_with(kIndexSuffix)) return std::nullopt;
   return parse_decimal20(file_name.substr(kPrefix.size(), 20));
+}
+
+bool is_log_path(std::string_view path) {
+  const auto take = [&path](std::string_view word) {
+    const bool there = path.starts_with(word);
+    if (there) path.remove_prefix(word.size());
+    return there;
+  };
+  const auto take_name = [&path] {
+    const std::size_t digits = std::min(path.find_first_not_of("0123456789abcdef"), path.size());
+    path.remove_prefix(digits);
+    return digits > 0;
+  };
+  if (!take("topics/") || !take_name()) return false;
+  if (take("/channels/")) return take_name() && path == ".wal";
+  LogIndex base = 0;
+  return take("/segments/") && parse_segment_name(path, base) == SegmentName::segment;
 }
 
 }  // namespace rq::storage

@@ -20,6 +20,7 @@ class DataPaths {
 
   std::string lock() const { return in_root(".rustqueue.lock"); }
   std::string reserve() const { return in_root(".rustqueue.reserve"); }
+  std::string journal() const { return in_root("rustqueue.journal"); }
   std::string format() const { return in_root("FORMAT"); }
   std::string compatibility() const { return in_root("COMPATIBILITY"); }
   std::string format_temporary() const { return in_root(".FORMAT.tmp"); }  // of FORMAT and of COMPATIBILITY
@@ -57,5 +58,7 @@ enum class SegmentName { segment, other, malformed };  // malformed: opening fai
 SegmentName parse_segment_name(std::string_view file_name, LogIndex& base);
 // The base of a "segment-<20 digits>.rqidx".
 std::optional<LogIndex> parse_sidecar_name(std::string_view file_name);
+// It is the path of a segment or a WAL, relative to the data directory.
+bool is_log_path(std::string_view path);
 
 }  // namespace rq::storage

@@ -14,7 +14,7 @@ void put_header(std::string& out, const RecordHeader& header) {
   out.append(kRecordMagic);
   put8(out, kDataFormat);
   put8(out, static_cast<std::uint8_t>(header.kind));
-  put16(out, 0);
+  put16(out, header.flags);
   put64(out, header.index);
   put64(out, static_cast<std::uint64_t>(header.timestamp_ns));
   put64(out, header.first_id);
@@ -38,6 +38,7 @@ EncodedBatch put_batch_frame(std::string& out, const BatchFields& fields, std::s
   const std::uint64_t payload_bytes = batch_payload_bytes(bodies);
   RQ_CHECK(!bodies.empty() && bodies.size() <= kBatchMessagesMax && payload_bytes <= kPayloadBytesMax);
   RecordHeader header;
+  header.flags = fields.flags;
   header.index = fields.index;
   header.timestamp_ns = fields.timestamp_ns;
   header.first_id = fields.first_id;
@@ -124,6 +125,7 @@ RecordScan scan_record_header(ConstBuf rest, std::uint64_t left, RecordHeader& o
   if (static_cast<std::uint32_t>(bytes[4]) != kDataFormat) return RecordScan::bad_version;
   const auto kind = static_cast<std::uint8_t>(bytes[5]);
   out.kind = static_cast<RecordKind>(kind);
+  out.flags = load16(bytes + 6);
   out.index = load64(bytes + 8);
   out.timestamp_ns = static_cast<std::int64_t>(load64(bytes + 16));
   out.first_id = load64(bytes + 24);

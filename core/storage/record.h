@@ -1,6 +1,6 @@
 // Records of a segment file. One record holds all messages of one publish request.
 //
-//   header  | 0 magic "RQV7" | 4 version 7 | 5 kind u8 | 6 flags u16, written 0, ignored | 8 record index u64
+//   header  | 0 magic "RQV7" | 4 version 7 | 5 kind u8 | 6 flags u16, unknown bits are ignored | 8 record index u64
 //           | 16 timestamp ns i64 | 24 first message id u64 | 32 available-at ms i64 | 40 payload length u32
 //           | 44 CRC-32C over bytes 0..43 and the payload u32 | 48 payload |
 //   payload | 0 message count u32 | then for each: position u64 | id u64 | body length u32 | body |
@@ -20,6 +20,8 @@ namespace rq::storage {
 
 enum class RecordKind : std::uint8_t { publish_batch = 1, eviction_gap = 2, noop = 3 };
 
+inline constexpr std::uint16_t kRecordCompacted = 1;  // a flag: positions may be missing before this record
+
 struct RecordHeader {
   RecordKind kind = RecordKind::publish_batch;
   LogIndex index = 0;
@@ -29,6 +31,7 @@ struct RecordHeader {
   std::uint32_t payload_bytes = 0;
   std::uint32_t crc = 0;         // as stored
   std::uint32_t header_crc = 0;  // of bytes 0..43 as they were read: the start of the record's CRC
+  std::uint16_t flags = 0;
   std::uint64_t encoded_bytes() const { return std::uint64_t{kRecordHeaderBytes} + payload_bytes; }
 };
 
@@ -40,6 +43,7 @@ struct BatchFields {
   MessageId first_id = 0;
   std::int64_t available_at_ms = 0;
   Position first_position = 0;
+  std::uint16_t flags = 0;
 };
 
 // Payload length of a PublishBatch with these bodies.

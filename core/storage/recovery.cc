@@ -1,6 +1,7 @@
 #include "core/storage/recovery.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/probe.h"
 #include "core/storage/damage.h"
@@ -42,11 +43,11 @@ std::optional<Fault> raise_next_position(TopicPlan& plan) {
   return std::nullopt;
 }
 
-// The next message must start a new file when positions are missing behind the tail.
+// The next message must start a new file when positions are missing behind the tail, or in it.
 std::optional<Fault> seal_before_gap(TopicPlan& plan) {
   TopicImage& topic = plan.image;
   const SegmentInfo& tail = topic.active.info;
-  if (tail.message_count == 0 || topic.next_position == tail.last_position + 1) return std::nullopt;
+  if (tail.message_count == 0 || (topic.next_position == tail.last_position + 1 && !tail.has_holes())) return std::nullopt;
   if (tail.base == UINT64_MAX) return Fault{plan.dir + "/segments", std::nullopt, "no segment name is left"};
   plan.sidecars.push_back(tail.base);
   const LogIndex base = std::max(topic.next_index, tail.base + 1);  // must sort behind the sealed one
@@ -96,13 +97,27 @@ PositionSet without_absent(const PositionSet& positions, const std::vector<Range
   return present;
 }
 
+// Only the prefix and what lies above the holes stays absent. A hole is finished in every Channel instead, which makes it count
+// once in a depth, and keeps every Channel from looking for it.
+void finish_holes(TopicImage& topic) {
+  std::erase_if(topic.absent, [&](Range& gap) {
+    if (gap.first == 1 || gap.first > topic.holes_through) return false;
+    const Range hole{gap.first, std::min(gap.last, topic.holes_through)};
+    for (ChannelImage& channel : topic.channels) channel.acknowledged.insert(hole);
+    gap.first = hole.last + 1;
+    return gap.first > gap.last;
+  });
+  topic.absent.shrink_to_fit();
+}
+
 void set_boundary(TopicImage& topic) {
   if (!topic.channels.empty()) {
     topic.unrouted_from.reset();
     return;
   }
   const Position earliest = last_stored(topic) == 0 ? topic.next_position : first_stored(topic);
-  const Position wanted = std::max({topic.unrouted_from.value_or(earliest), earliest, topic.expired_through + 1});
+  const Position wanted =
+      std::max({topic.unrouted_from.value_or(earliest), earliest, topic.expired_through + 1, topic.holes_through + 1});
   topic.unrouted_from = std::min(wanted, topic.next_position);
 }
 
@@ -126,13 +141,18 @@ std::optional<Fault> check_segments(const TopicImage& topic, const std::string& 
     if (segment.record_count > 0) {
       if (segment.first_index + (segment.record_count - 1) < segment.first_index)
         return Fault{path, 0, "record indexes overflow"};
-      if (previous != nullptr && segment.first_index != previous->first_index + previous->record_count)
+      if (previous != nullptr && segment.first_index != previous->first_index + previous->record_count &&
+          !follows_holes(segment.first_position, topic.holes_through))
         return Fault{path, 0,
                      "first record index " + std::to_string(segment.first_index) + " does not follow the last one of " +
                          segment_file_name(previous->base) + ", " +
                          std::to_string(previous->first_index + previous->record_count - 1)};
       previous = &segment;
     }
+    if (segment.has_holes() && segment.last_position > topic.holes_through)
+      return Fault{
+          path, 0,
+          "positions are missing in it, and the manifest allows holes only up to " + std::to_string(topic.holes_through)};
     if (segment.message_count > 0) {
       if (segment.first_position <= last_position)
         return Fault{path, 0,
@@ -185,8 +205,11 @@ void settle_channel(ChannelImage& channel, const std::vector<Range>& absent) {
 std::optional<Fault> settle_topic(TopicPlan& plan) {
   TopicImage& topic = plan.image;
   if (std::optional<Fault> fault = raise_next_position(plan)) return fault;
-  topic.absent = absent_ranges(topic);
+  const std::vector<Range> between = absent_ranges(topic);
+  topic.absent.clear();
+  std::ranges::merge(between, std::exchange(plan.holes, {}), std::back_inserter(topic.absent), {}, &Range::first, &Range::first);
   for (const std::string& line : missing_messages(topic)) plan.damage.push_back("segments: " + line);
+  finish_holes(topic);
   for (ChannelImage& channel : topic.channels) settle_channel(channel, topic.absent);
   if (std::optional<Fault> fault = seal_before_gap(plan)) return fault;
   evict_expired(plan);

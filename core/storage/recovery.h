@@ -9,8 +9,8 @@
 
 namespace rq::storage {
 
-// Record indexes go on from file to file, positions rise, and no segment but the last is without messages. The Fault's file is
-// the segment's path below `segments_dir`.
+// Record indexes go on from file to file above the holes, positions rise, and no segment but the last is without messages. The
+// Fault's file is the segment's path below `segments_dir`.
 std::optional<Fault> check_segments(const TopicImage& topic, const std::string& segments_dir);
 
 // Ranges of 1..next_position-1 that no segment covers.

@@ -9,11 +9,12 @@ bool finished(const ChannelImage& image, Position position) {
   return position <= image.ack_floor || image.acknowledged.contains(position);
 }
 
-void finish(ChannelImage& image, Position position) {
-  image.requeued_until_ms.erase(position);
-  image.attempts.erase(position);
-  if (position <= image.ack_floor) return;
-  image.acknowledged.insert(position);
+void finish(ChannelImage& image, Range range) {
+  image.requeued_until_ms.erase(image.requeued_until_ms.lower_bound(range.first),
+                                image.requeued_until_ms.upper_bound(range.last));
+  image.attempts.erase(image.attempts.lower_bound(range.first), image.attempts.upper_bound(range.last));
+  if (range.last <= image.ack_floor) return;
+  image.acknowledged.insert(range);
   advance_floor(image);
 }
 
@@ -52,7 +53,10 @@ bool advance_floor(ChannelImage& image) {
 void apply(ChannelImage& image, const WalCommand& command) {
   switch (command.kind) {
     case WalCommand::Kind::finish:
-      finish(image, command.position);
+      finish(image, {command.position, command.position});
+      return;
+    case WalCommand::Kind::finish_range:
+      finish(image, {command.position, command.position + command.count - 1});
       return;
     case WalCommand::Kind::requeue:
       requeue(image, command);

@@ -67,6 +67,8 @@ bool Salvage::step() {
       return read_next();
     case State::file:
       return file_.poll(call()) && take_file();
+    case State::journal:
+      return journal_->poll(call()) && take_journal();
     case State::list_topics:
       for (const io::DirEntry& entry : entries_)
         if (entry.kind == io::FileKind::directory) topics_.push_back(paths_.topics() + "/" + entry.name);
@@ -119,10 +121,10 @@ void Salvage::sync_lock() {
 
 bool Salvage::read_next() {
   if (file_at_ == files_.size()) {
-    state_ = State::list_topics;
-    entries_.clear();
-    host_.disk.list(op_, paths_.topics(), entries_);
-    return false;
+    if (!stored_has_journal_.value_or(true)) return list_topics();
+    state_ = State::journal;
+    journal_ = std::make_unique<JournalRecovery>(host_, paths_, false);
+    return true;
   }
   state_ = State::file;
   const auto& [kind, path] = files_[file_at_];
@@ -147,6 +149,7 @@ std::string Salvage::root_defect() {
       return check_format(content).value_or("");
     case RootFile::compatibility: {
       const auto levels = decode_compatibility(content);
+      if (levels) stored_has_journal_ = levels->has_journal();
       return levels ? "" : levels.error();
     }
     case RootFile::fences: {
@@ -204,9 +207,17 @@ bool Salvage::take_file() {
 
 // --- Topics
 
+bool Salvage::list_topics() {
+  journal_.reset();
+  state_ = State::list_topics;
+  entries_.clear();
+  host_.disk.list(op_, paths_.topics(), entries_);
+  return false;
+}
+
 bool Salvage::next_topic() {
   if (topic_at_ == topics_.size()) return start_verify();
-  topic_ = std::make_unique<TopicSalvage>(topics_[topic_at_]);
+  topic_ = std::make_unique<TopicSalvage>(topics_[topic_at_], stored_has_journal_.value_or(false));
   state_ = State::topic;
   return true;
 }
@@ -246,6 +257,7 @@ void Salvage::on_script(void* self, Script& script) {
     salvage.give_up(script.fault().message());
     return;
   }
+  if (salvage.after_script_ == State::journal) return void(salvage.list_topics());
   const bool go_on = salvage.after_script_ == State::file ? salvage.read_next() : salvage.next_topic();  // the same one again
   if (go_on) salvage.run();
 }

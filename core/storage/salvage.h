@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "core/storage/file_copy.h"
+#include "core/storage/journal_recovery.h"
 #include "core/storage/opener.h"
 #include "core/storage/paths.h"
 #include "core/storage/salvage_topic.h"
@@ -43,6 +44,7 @@ class Salvage {
     unmarked,
     file,
     list_outbox,
+    journal,
     list_topics,
     topic,
     copy,
@@ -64,6 +66,8 @@ class Salvage {
   bool read_next();
   bool take_file();
   std::string root_defect();
+  bool take_journal();
+  bool list_topics();
   bool next_topic();
   bool take_topic();
   bool start_script();
@@ -84,6 +88,8 @@ class Salvage {
   std::size_t file_at_ = 0;
   io::FileRead file_;
   bool meta_good_ = false;
+  std::optional<bool> stored_has_journal_;  // empty without a valid COMPATIBILITY
+  std::unique_ptr<JournalRecovery> journal_;
 
   std::vector<std::string> topics_;
   std::size_t topic_at_ = 0;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "core/storage/manifest.h"
 #include "core/storage/paths.h"
 #include "core/storage/record.h"
 
@@ -16,7 +17,10 @@ constexpr std::size_t kSearchBytes = 1 << 20;
 // Walks the files in order and remembers the last one that stays.
 class Planner {
  public:
-  Planner(const std::vector<ScannedSegment>& files, const std::set<std::string>& taken) : files_(files), taken_(taken) {}
+  Planner(const std::vector<ScannedSegment>& files, const std::set<std::string>& taken, const Holes& holes)
+      : files_(files), taken_(taken), holes_(holes) {
+    out_.holes_through = holes.through;
+  }
 
   LogRemedy plan() {
     for (std::size_t i = 0; i < files_.size(); ++i) take(files_[i], i + 1 == files_.size());
@@ -35,6 +39,7 @@ class Planner {
     remedy.base = file.base;
     const std::string name = segment_file_name(file.base);
     const std::string why = file.fault ? file.fault->what : "";
+    allow_holes(file);
     if (const std::string unfit = misfit(file, last); !unfit.empty()) {
       remedy.set_aside = true;
       remedy.saved_as = salvage_name(name, taken_);
@@ -56,7 +61,7 @@ class Planner {
       remedy.drop_sidecar = true;
       out_.lines.push_back(sidecar_file_name(file.base) + ": removed, the next start makes it again; nothing is lost");
     }
-    if (file.records > 0) fill_gap(file.first_index);
+    if (file.records > 0 && !behind_holes(file)) fill_gap(file.first_index);
     remedies_.push_back(remedy);
     if (file.records == 0) return;
     kept_ = &file;
@@ -64,10 +69,19 @@ class Planner {
     last_position_ = std::max(last_position_, file.last_position);
   }
 
+  void allow_holes(const ScannedSegment& file) {
+    if (file.compacted) out_.holes_through = std::max(out_.holes_through, file.last_position);
+    if (!holes_.allowed || kept_ == nullptr || file.first_position <= last_position_ || file.first_index == next_index()) return;
+    const bool gap = file.first_index > next_index();
+    if (kept_->compacted || (gap && (holes_.has_channels || file.first_index - next_index() > kNoopRecordsMax)))
+      out_.holes_through = std::max(out_.holes_through, file.first_position - 1);
+  }
+  bool behind_holes(const ScannedSegment& file) const { return follows_holes(file.first_position, out_.holes_through); }
+
   // Why the file cannot stay where it is; empty when it can.
   std::string misfit(const ScannedSegment& file, bool last) const {
     if (!last && file.first_position == 0) return "no message stands before the damage, or none at all";
-    if (kept_ == nullptr || file.records == 0) return "";
+    if (kept_ == nullptr || file.records == 0 || (behind_holes(file) && file.first_position > last_position_)) return "";
     if (file.first_index < next_index()) return fmt::format("record index {} was there before", file.first_index);
     if (file.first_position != 0 && file.first_position <= last_position_)
       return fmt::format("position {} was there before", file.first_position);
@@ -103,6 +117,7 @@ class Planner {
 
   const std::vector<ScannedSegment>& files_;
   const std::set<std::string>& taken_;
+  const Holes holes_;
   LogRemedy out_;
   std::vector<SegmentRemedy> remedies_;
   const ScannedSegment* kept_ = nullptr;  // the last one that stays and has records
@@ -133,8 +148,8 @@ void add_noops(Script& script, const std::string& path, const SegmentRemedy& rem
 
 }  // namespace
 
-LogRemedy plan_log_remedy(const std::vector<ScannedSegment>& files, const std::set<std::string>& taken) {
-  return Planner(files, taken).plan();
+LogRemedy plan_log_remedy(const std::vector<ScannedSegment>& files, const std::set<std::string>& taken, const Holes& holes) {
+  return Planner(files, taken, holes).plan();
 }
 
 std::string salvage_name(const std::string& path, const std::set<std::string>& taken) {

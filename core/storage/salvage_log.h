@@ -8,6 +8,9 @@
 //   record indexes that are then    the file before gets a Noop record for each: readers want indexes without a gap, and messages
 //   missing between two files       behind the damage stay readable. Positions may be missing between two files
 //
+// Where compaction may have made holes, record indexes need not go on from file to file. At feature level 3 the manifest's bound
+// for holes is raised over every compacted file, and over a gap instead of filling it.
+//
 //  I1 Messages are only lost behind the first bad record of a file, up to the next file.
 //  I2 A lost position is not used again: behind a cut last file the manifest is raised past everything that can have stood there.
 #pragma once
@@ -34,6 +37,7 @@ struct ScannedSegment {
   std::optional<Fault> fault;  // at good_bytes
   bool sidecar_bad = false;
   bool sidecar_exists = false;
+  bool compacted = false;
 };
 
 struct SegmentRemedy {
@@ -49,7 +53,8 @@ struct SegmentRemedy {
 struct LogRemedy {
   std::vector<SegmentRemedy> segments;  // with something to do only
   Position next_position_min = 0;       // 0: nothing is lost at the end
-  std::vector<std::string> lines;       // one for each thing that was lost or repaired, file name first
+  Position holes_through = 0;
+  std::vector<std::string> lines;  // one for each thing that was lost or repaired, file name first
 };
 
 inline constexpr std::uint64_t kNoopRecordsMax = 1u << 22;  // of one gap: 192 MiB of records
@@ -59,8 +64,15 @@ inline constexpr std::uint64_t kNoopRecordsMax = 1u << 22;  // of one gap: 192 M
 std::string salvage_name(const std::string& path, const std::set<std::string>& taken);
 std::string salvage_name(const std::string& path, std::uint64_t offset, const std::set<std::string>& taken);
 
+struct Holes {
+  Position through = 0;  // as the manifest has it
+  bool allowed = false;  // by the feature level
+  // Without a Channel, raising the bound would keep the first one from older messages. A gap is then filled if that is possible.
+  bool has_channels = false;
+};
+
 // `files` in the order of their bases; the last one is active. `taken` are the names beside them.
-LogRemedy plan_log_remedy(const std::vector<ScannedSegment>& files, const std::set<std::string>& taken);
+LogRemedy plan_log_remedy(const std::vector<ScannedSegment>& files, const std::set<std::string>& taken, const Holes& holes);
 
 // Copies of what is to be cut must be durable before. `segments_dir` is synced at the end.
 void add_log_steps(Script& script, const std::string& segments_dir, const LogRemedy& remedy);

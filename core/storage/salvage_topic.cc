@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+
 #include "core/base/hex.h"
 #include "core/nsq/names.h"
 #include "core/storage/checkpoint.h"
@@ -10,7 +12,7 @@
 
 namespace rq::storage {
 
-TopicSalvage::TopicSalvage(std::string dir) : dir_(std::move(dir)) {}
+TopicSalvage::TopicSalvage(std::string dir, bool compacts) : dir_(std::move(dir)), compacts_(compacts) {}
 
 bool TopicSalvage::list(io::DiskCall call, State state, const std::string& dir) {
   state_ = state;
@@ -234,11 +236,19 @@ void TopicSalvage::on_record(const RecordIndex& record) {
 }
 
 void TopicSalvage::take_scan() {
+  segments_[segment_].compacted = compacts_ && scan_.compacted();
   if (scan_.fault()) segments_[segment_].fault = scan_.fault();
 }
 
 void TopicSalvage::decide() {
-  log_ = plan_log_remedy(segments_, taken_segments_);
+  log_ = plan_log_remedy(segments_, taken_segments_, {manifest_->holes_through, compacts_, !stems_.empty()});
+  if (manifest_->holes_through < log_.holes_through) {
+    manifest_->holes_through = log_.holes_through;
+    log_.next_position_min = std::max(log_.next_position_min, log_.holes_through + 1);
+    replace_manifest_ = true;
+    lines_.push_back(
+        fmt::format("manifest: now allows holes up to position {}; no new Channel starts below that", log_.holes_through));
+  }
   for (const std::string& line : log_.lines) lines_.push_back("segments/" + line);
   for (const SegmentRemedy& remedy : log_.segments) {
     if (!remedy.cut) continue;

@@ -18,7 +18,8 @@ namespace rq::storage {
 
 class TopicSalvage final : private SegmentVisitor {
  public:
-  explicit TopicSalvage(std::string dir);  // the path of a directory below topics/
+  // `dir` is the path of a directory below topics/. `compacts`: the data has feature level 3.
+  TopicSalvage(std::string dir, bool compacts);
   bool poll(io::DiskCall call);
 
   // After the end.
@@ -63,6 +64,7 @@ class TopicSalvage final : private SegmentVisitor {
 
   State state_ = State::start;
   std::string dir_;
+  bool compacts_;
   std::vector<io::DirEntry> entries_;
   io::FileRead file_;
   std::optional<Manifest> manifest_;

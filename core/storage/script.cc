@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "core/base/probe.h"
+#include "core/storage/committer.h"
 #include "core/storage/paths.h"
 #include "core/storage/salvage_log.h"
 
@@ -117,6 +118,24 @@ void Script::rewrite(io::FileId file, std::uint64_t at, std::string content) {
   add(Kind::barrier_other, {}, {}, static_cast<std::uint64_t>(file));
 }
 
+void Script::retire(Committer& committer, std::uint32_t log) {
+  if (!committer.has_journal()) return;
+  committer_ = &committer;
+  retirement_.self = this;
+  retirement_.done = [](void* self) {
+    Script& script = *static_cast<Script*>(self);
+    if (--script.retiring_ == 0) script.next();
+  };
+  add(Kind::retire, {}, {}, log);
+}
+
+// True if there is nothing to wait for.
+bool Script::retire_logs() {
+  for (; steps_.at(at_).kind == Kind::retire; ++at_)
+    if (!committer_->retire(static_cast<Committer::LogId>(steps_[at_].number), retirement_)) ++retiring_;
+  return retiring_ == 0;
+}
+
 void Script::hold() { add(Kind::hold, {}); }
 
 void Script::start() {
@@ -147,6 +166,7 @@ void Script::next() {
     if (when_held_ != nullptr) when_held_(self_, *this);
     return;
   }
+  if (!retire_logs()) return;
   const Step& step = steps_[at_];
   if (own_ != io::FileId::none && step.kind != Kind::pieces) return run_on_own_file();
   io::Op& op = ops_.front();
@@ -213,6 +233,11 @@ void Script::run(io::Op& op, const Step& step) {
       return host_.disk.rewrite(op, own_, step.number, bytes_of(step.other));
     case Kind::pieces: {
       std::uint64_t at = 0;
+      if (contents_[step.number]->syncs_each_piece() && !piece_.empty()) {
+        piece_.clear();
+        const io::BarrierFile file{own_, io::Durability::data};
+        return host_.disk.barrier(op, {&file, 1});
+      }
       if (contents_[step.number]->next(at, piece_)) return host_.disk.rewrite(op, own_, at, bytes_of(piece_));
       piece_ = {};
       ++at_;
@@ -224,6 +249,7 @@ void Script::run(io::Op& op, const Step& step) {
     case Kind::rename:
       return host_.disk.rename(op, step.path, step.other);
     case Kind::hold:
+    case Kind::retire:
     case Kind::nothing:
       return host_.disk.barrier(op, {});
   }

@@ -21,7 +21,14 @@
 
 namespace rq::storage {
 
+class Committer;
 class Script;
+
+// Waits for Committer::retire(). `done` runs when the Committer settles.
+struct Retirement {
+  void (*done)(void* self) = nullptr;
+  void* self = nullptr;
+};
 
 // Content of a file that is made piece by piece while a script runs, so that a large file needs little memory.
 class ScriptContent {
@@ -29,7 +36,8 @@ class ScriptContent {
   virtual ~ScriptContent() = default;
   // The next bytes and where in the file they stand; pieces may come in any order. False: that was all.
   virtual bool next(std::uint64_t& at, std::string& piece) = 0;
-  virtual void begin_again() = 0;  // the next piece is the first one
+  virtual bool syncs_each_piece() const { return false; }  // That keeps a large file from taking the whole device for a while.
+  virtual void begin_again() = 0;                          // the next piece is the first one
 };
 
 // What is no storage fault to a script: want of space, where a reserve has some; and, if `for_handles`, of file handles (EMFILE):
@@ -83,6 +91,9 @@ class Script {
   // As write_new(), in two parts: the file is created, which may take as long as a barrier, and a hold() stands before the
   // content, which is supplied then.
   void write_new_later(std::string path);
+  // At feature level 3, waits until no replay of the journal can reach this log's file any more. Nothing may be appended to the
+  // log meanwhile, and another kind of step must follow. Neighbouring steps of this kind wait together.
+  void retire(Committer& committer, std::uint32_t log);
   // What was added before the n-th of these runs first, the rest after release(n).
   void hold();
 
@@ -122,6 +133,7 @@ class Script {
     close,
     rename,
     hold,
+    retire,
     nothing,
   };
   struct Step {
@@ -131,6 +143,7 @@ class Script {
   };
   void add(Kind kind, std::string path, std::string other = {}, std::uint64_t number = 0);
   void next();
+  bool retire_logs();
   void run(io::Op& op, const Step& step);
   void run_on_own_file();
   void on_done(io::Op& op);
@@ -161,6 +174,9 @@ class Script {
   std::uint64_t wanted_ = 0;  // for the file that is being opened again
   unsigned repeats_ = 0;      // of the step that found none
   bool refused_ = false;
+  Committer* committer_ = nullptr;
+  Retirement retirement_;
+  std::size_t retiring_ = 0;  // logs that it waits for
   std::vector<io::DirEntry> entries_;
   io::Error error_{};
   std::size_t failed_at_ = 0;

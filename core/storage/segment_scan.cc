@@ -67,6 +67,7 @@ bool SegmentScan::poll(io::DiskCall call) {
     return false;
   }
   buffer_ = {};
+  info_.end_messages();
   state_ = State::close;
   call.disk.close(call.op, file_);
   return false;
@@ -133,27 +134,18 @@ void SegmentScan::on_item(const BatchItem& item) {
     item_defect_ = "message with position or id 0";
   } else if (item.body_bytes == 0) {
     item_defect_ = "message without body";
-  } else if (info_.message_count > 0 && item.position != info_.last_position + 1) {
+  } else if (info_.message_count > 0 && item.position != info_.last_position + 1 &&
+             (item.position <= info_.last_position || (header_.flags & kRecordCompacted) == 0)) {
     item_defect_ = "position does not follow the one before";
   } else if (info_.message_count > 0 && item.id < info_.last_id) {
     item_defect_ = "message id below the one before";
   }
   if (item_defect_ != nullptr) return;
-  if (info_.message_count == 0) {
-    info_.first_position = item.position;
-    info_.first_id = item.id;
-    info_.first_timestamp_ns = header_.timestamp_ns;
-    info_.min_available_at_ms = info_.max_available_at_ms = header_.available_at_ms;
-  }
-  info_.last_position = item.position;
-  info_.last_id = item.id;
-  info_.last_timestamp_ns = header_.timestamp_ns;
-  info_.min_available_at_ms = std::min(info_.min_available_at_ms, header_.available_at_ms);
-  info_.max_available_at_ms = std::max(info_.max_available_at_ms, header_.available_at_ms);
-  ++info_.message_count;
-  if (visitor_ != nullptr)
-    visitor_->on_message({item.position, item.id, header_.timestamp_ns, header_.available_at_ms, header_.index,
-                          record_offset_ + kRecordHeaderBytes + item.payload_offset, item.body_bytes, item.body_crc});
+  const MessageMeta message{item.position,           item.id,       header_.timestamp_ns,
+                            header_.available_at_ms, header_.index, record_offset_ + kRecordHeaderBytes + item.payload_offset,
+                            item.body_bytes,         item.body_crc};
+  info_.add_message(message);
+  if (visitor_ != nullptr) visitor_->on_message(message);
 }
 
 void SegmentScan::end_record() {
@@ -170,6 +162,7 @@ void SegmentScan::end_record() {
                                     std::to_string(info_.first_index + info_.record_count - 1));
   }
   ++info_.record_count;
+  compacted_ = compacted_ || (header_.flags & kRecordCompacted) != 0;
   if (visitor_ != nullptr) visitor_->on_record({header_.index, record_offset_, header_.encoded_bytes()});
   previous_record_ = last_record_;
   last_record_ = record_offset_;

@@ -1,5 +1,6 @@
 // Reads a segment file from its first byte to its last and checks everything: records, checksums, batches, and that indexes,
-// positions and ids go on without a jump. Memory does not depend on the size of file or record.
+// positions and ids go on without a jump, except for the positions of compacted records. Memory does not depend on the size of
+// file or record.
 #pragma once
 
 #include <cstdint>
@@ -37,6 +38,7 @@ class SegmentScan {
   // After the end. `info().bytes` is the length up to the torn tail.
   const SegmentInfo& info() const { return info_; }
   bool torn() const { return torn_; }
+  bool compacted() const { return compacted_; }
   std::uint64_t last_records_offset() const { return previous_record_; }  // where the last two records start
   const std::optional<Fault>& fault() const { return fault_; }            // `file` is empty: the caller knows it
   bool out_of_handles() const { return out_of_handles_; }                 // that is the fault
@@ -74,7 +76,7 @@ class SegmentScan {
   std::uint32_t segment_crc_ = 0;
 
   SegmentInfo info_;
-  bool torn_ = false;
+  bool torn_ = false, compacted_ = false;
   bool searching_ = false;  // behind the header of a torn record
   std::string searched_;    // the bytes that may start what is searched for
   bool out_of_handles_ = false;

@@ -82,7 +82,7 @@ bool SidecarLoad::poll(io::DiskCall call) {
     info_.record_count = header_.location_count;
     info_.bytes = segment_bytes_;
     info_.crc = header_.segment_crc;
-    info_.message_count = messages_;
+    info_.end_messages();
   }
   buffer_ = {};
   state_ = State::close;
@@ -112,21 +112,10 @@ const char* SidecarLoad::take_page(ConstBuf page) {
 const char* SidecarLoad::take_entry(const MessageMeta& meta) {
   if (meta.log_index < std::max(header_.first_index, last_log_index_) || meta.log_index > header_.last_index)
     return "metadata record index";
-  if (next_ == 0) {
-    info_.first_position = meta.position;
-    info_.first_id = meta.id;
-    info_.first_timestamp_ns = meta.timestamp_ns;
-    info_.min_available_at_ms = info_.max_available_at_ms = meta.available_at_ms;
-  } else {
-    if (meta.position != info_.last_position + 1) return "metadata positions";
-    if (meta.id < info_.last_id) return "metadata ids";
-  }
+  if (meta.position <= info_.last_position) return "metadata positions";
+  if (meta.id < info_.last_id) return "metadata ids";
   last_log_index_ = meta.log_index;
-  info_.last_position = meta.position;
-  info_.last_id = meta.id;
-  info_.last_timestamp_ns = meta.timestamp_ns;
-  info_.min_available_at_ms = std::min(info_.min_available_at_ms, meta.available_at_ms);
-  info_.max_available_at_ms = std::max(info_.max_available_at_ms, meta.available_at_ms);
+  info_.add_message(meta);
   return nullptr;
 }
 

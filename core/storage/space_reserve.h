@@ -51,6 +51,10 @@ class SpaceReserve {
   std::uint64_t held() const { return held_; }
   // A write of that size will find space, as far as one can tell.
   bool room_for(std::uint64_t bytes) const { return bytes <= std::max(held_, free_) / 2; }
+  std::uint64_t free() const { return free_; }  // on the volume, when it was last measured
+  // How much a replay of the journal can count on after a power loss. On a nearly full volume that is little even beside a whole
+  // reserve, which FINs are about to use.
+  std::uint64_t for_replay() const { return std::min(promised_ ? held_ - std::min(held_, kForOpening) : free_, free_ / 2); }
   std::uint64_t missing() const { return promised_ ? bytes_ - held_ : 0; }
   bool loaded() const { return looked_; }
   bool idle() const { return !op_.in_flight; }

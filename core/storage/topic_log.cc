@@ -30,13 +30,13 @@ TopicLog::TopicLog(LogShared& shared, std::uint64_t owner, TopicImage& image, vo
       next_position_(image.next_position),
       next_index_(image.next_index) {
   shared_.logs[serial_] = this;
-  for (const SegmentInfo& segment : sealed_) bytes_before_.push_back(bytes_before_.back() + segment.bytes);
+  sum_sealed_bytes();
   active_ = image.active.info;
   std::size_t message = 0;
   for (const RecordIndex& record : image.active.records) {
     if (message == image.active.messages.size() || image.active.messages[message].log_index != record.index) {
       // A record without messages (gap or no-op): it counts in the sidecar's locations only, and keeps timestamps in order.
-      const std::int64_t timestamp = records_.empty() ? 0 : records_.back().timestamp_ns;
+      const std::int64_t timestamp = index_.records.empty() ? 0 : index_.records.back().timestamp_ns;
       add_record(record.offset, 0, timestamp, timestamp / kMillisecond);
       continue;
     }
@@ -44,7 +44,7 @@ TopicLog::TopicLog(LogShared& shared, std::uint64_t owner, TopicImage& image, vo
     add_record(record.offset, first.id, first.timestamp_ns, first.available_at_ms);
     for (; message < image.active.messages.size() && image.active.messages[message].log_index == record.index; ++message) {
       const MessageMeta& meta = image.active.messages[message];
-      messages_.push_back({static_cast<std::uint32_t>(meta.body_offset - record.offset), meta.body_bytes, meta.body_crc});
+      index_.messages.push_back({static_cast<std::uint32_t>(meta.body_offset - record.offset), meta.body_bytes, meta.body_crc});
       if (meta.available_at_ms > meta.timestamp_ns / kMillisecond) note_delayed(meta.position, meta.position);
     }
   }
@@ -71,11 +71,11 @@ void TopicLog::start_active(LogIndex base, std::uint64_t bytes) {
   active_ = {};
   active_.base = base;
   active_.bytes = bytes;
-  records_.clear();
-  far_available_.clear();
-  messages_.clear();
+  index_.records.clear();
+  index_.far_available.clear();
+  index_.messages.clear();
   delayed_ = {};
-  record_hint_ = 0;
+  index_.record_hint = 0;
   log_ = shared_.committer.add(shared_.paths.segment(name_, base), bytes, Committer::Role::segment, owner_, 0);
   if (reports_writes_) shared_.committer.report_writes(log_);
 }
@@ -85,14 +85,14 @@ void TopicLog::add_record(std::uint64_t offset, MessageId first_id, std::int64_t
   std::int64_t delta = 0;
   const bool far = __builtin_sub_overflow(available_at_ms, timestamp_ns / kMillisecond, &delta) || delta <= kFar ||
                    delta > std::numeric_limits<std::int32_t>::max();
-  if (far) far_available_.emplace_hint(far_available_.end(), records_.size(), available_at_ms);
-  records_.push_back({offset, first_id, timestamp_ns, static_cast<std::uint32_t>(messages_.size()),
-                      far ? kFar : static_cast<std::int32_t>(delta)});
+  if (far) index_.far_available.emplace_hint(index_.far_available.end(), index_.records.size(), available_at_ms);
+  index_.records.push_back({offset, first_id, timestamp_ns, static_cast<std::uint32_t>(index_.messages.size()),
+                            far ? kFar : static_cast<std::int32_t>(delta)});
 }
 
-std::int64_t TopicLog::available_at_ms(std::size_t record) const {
-  const Record& r = records_[record];
-  return r.available_ms == kFar ? far_available_.at(record) : r.timestamp_ns / kMillisecond + r.available_ms;
+std::int64_t TopicLog::Index::available_at_ms(std::size_t record) const {
+  const Record& r = records[record];
+  return r.available_ms == kFar ? far_available.at(record) : r.timestamp_ns / kMillisecond + r.available_ms;
 }
 
 void TopicLog::note_delayed(Position first, Position last) {
@@ -161,17 +161,17 @@ Position TopicLog::first_not_older(WallTime cutoff) const {
   const auto segment = std::partition_point(sealed_.begin(), sealed_.end(),
                                             [cutoff](const SegmentInfo& each) { return each.last_timestamp_ns < cutoff.ns; });
   if (segment != sealed_.end()) return segment->first_position;
-  std::size_t low = 0, high = records_.size();
+  std::size_t low = 0, high = index_.records.size();
   while (low < high) {
     const std::size_t middle = low + (high - low) / 2;
-    if (records_[middle].timestamp_ns < cutoff.ns) {
+    if (index_.records[middle].timestamp_ns < cutoff.ns) {
       low = middle + 1;
     } else {
       high = middle;
     }
   }
-  return low == records_.size() || active_.message_count == 0 ? next_position_
-                                                              : active_.first_position + records_[low].first_message;
+  return low == index_.records.size() || active_.message_count == 0 ? next_position_
+                                                                    : active_.first_position + index_.records[low].first_message;
 }
 
 std::optional<Range> TopicLog::range_of(MessageId id) const {
@@ -184,36 +184,36 @@ std::optional<Range> TopicLog::range_of(MessageId id) const {
   return std::nullopt;
 }
 
-void TopicLog::active_meta(std::size_t ordinal, MessageMeta& out) const {
+void TopicLog::Index::meta(const SegmentInfo& segment, std::size_t ordinal, MessageMeta& out) const {
   const auto holds = [&](std::size_t i) {
-    return records_[i].first_message <= ordinal && (i + 1 == records_.size() || records_[i + 1].first_message > ordinal);
+    return records[i].first_message <= ordinal && (i + 1 == records.size() || records[i + 1].first_message > ordinal);
   };
-  std::size_t at = record_hint_;
-  if (at >= records_.size() || !holds(at)) {
-    if (at + 1 < records_.size() && holds(at + 1)) {
+  std::size_t at = record_hint;
+  if (at >= records.size() || !holds(at)) {
+    if (at + 1 < records.size() && holds(at + 1)) {
       ++at;
     } else {
       // Last record whose first message is not after the ordinal.
-      std::size_t low = 0, high = records_.size();
+      std::size_t low = 0, high = records.size();
       while (high - low > 1) {
         const std::size_t middle = low + (high - low) / 2;
-        (records_[middle].first_message <= ordinal ? low : high) = middle;
+        (records[middle].first_message <= ordinal ? low : high) = middle;
       }
       at = low;
     }
   }
-  record_hint_ = at;
-  meta_in_record(at, ordinal, out);
+  record_hint = at;
+  meta_in_record(segment, at, ordinal, out);
 }
 
-void TopicLog::meta_in_record(std::size_t at, std::size_t ordinal, MessageMeta& out) const {
-  const Record& record = records_[at];
-  const Message& message = messages_[ordinal];
-  out.position = active_.first_position + ordinal;
+void TopicLog::Index::meta_in_record(const SegmentInfo& segment, std::size_t at, std::size_t ordinal, MessageMeta& out) const {
+  const Record& record = records[at];
+  const Message& message = messages[ordinal];
+  out.position = segment.first_position + ordinal;
   out.id = record.first_id + (ordinal - record.first_message);
   out.timestamp_ns = record.timestamp_ns;
   out.available_at_ms = available_at_ms(at);
-  out.log_index = active_.first_index + at;
+  out.log_index = segment.first_index + at;
   out.body_offset = record.offset + message.offset;
   out.body_bytes = message.bytes;
   out.body_crc = message.crc;
@@ -238,6 +238,19 @@ Lookup TopicLog::find(Position position, MessageMeta& out) {
 }
 
 Lookup TopicLog::find_sealed(const SegmentInfo& segment, Position position, MessageMeta& out) {
+  if (being_replaced(segment.base)) return Lookup::loading;
+  if (late_index_ && &segment == &sealed_.back()) {
+    late_index_->meta(segment, position - segment.first_position, out);
+    return Lookup::found;
+  }
+  if (segment.has_holes()) {
+    MessageMeta found;
+    std::uint64_t rank = 0;
+    if (!find_at_or_before(segment, position, found, rank)) return Lookup::loading;
+    if (found.position != position) return Lookup::absent;
+    out = found;
+    return Lookup::found;
+  }
   const std::uint64_t ordinal = position - segment.first_position;
   const auto page = static_cast<std::uint32_t>(ordinal / kMetadataPageEntries);
   if (const PageCache::Page* cached = shared_.pages.find({serial_, segment.base, page})) {
@@ -282,7 +295,12 @@ void TopicLog::on_page(ReadPool::Read& done) {
   TopicLog& log = *read.log;
   const std::string file = log.shared_.paths.relative(done.path);
   PageCache::Page page;
-  const Position first = read.segment.first_position + std::uint64_t{read.page} * kMetadataPageEntries;
+  const bool holes = read.segment.has_holes();
+  const Position first =
+      holes ? read.segment.page_starts[read.page] : read.segment.first_position + std::uint64_t{read.page} * kMetadataPageEntries;
+  const auto in_order = [&](std::size_t i) {
+    return holes && i > 0 ? page[i].position > page[i - 1].position : page[i].position == first + i;
+  };
   const auto fault = [&](std::uint64_t offset, Position position, const std::string& what) {
     if (!log.shared_.fault) log.shared_.fault = Fault{file, offset, what + " (position " + std::to_string(position) + ")"};
   };
@@ -296,7 +314,7 @@ void TopicLog::on_page(ReadPool::Read& done) {
     const ConstBuf bytes = bytes_of(read.buffer);
     for (std::size_t i = 0; i < count; ++i) {
       const ConstBuf entry = bytes.subspan(i * kMetadataEntryBytes, kMetadataEntryBytes);
-      if (decode_metadata_entry(entry, read.segment.bytes, page[i]) == nullptr && page[i].position == first + i) continue;
+      if (decode_metadata_entry(entry, read.segment.bytes, page[i]) == nullptr && in_order(i)) continue;
       fault(done.at + i * kMetadataEntryBytes, first + i, "metadata entry is damaged");
       page.clear();
       break;
@@ -312,6 +330,8 @@ void TopicLog::on_page(ReadPool::Read& done) {
 Position TopicLog::next_present(Position from) const {
   const auto segment =
       std::partition_point(sealed_.begin(), sealed_.end(), [from](const SegmentInfo& each) { return each.last_position < from; });
+  if (segment != sealed_.end() && from > segment->first_position && segment->has_holes())
+    return next_between_holes(*segment, from);
   if (segment != sealed_.end()) return std::min(std::max(from, segment->first_position), deliverable() + 1);
   if (active_.message_count > 0 && from <= active_.last_position)
     return std::min(std::max(from, active_.first_position), deliverable() + 1);

@@ -4,8 +4,9 @@
 //
 //  I1 durable <= deliverable <= written positions (R13); a rotation starts only when everything written is durable.
 //  I2 Positions, record indexes and timestamps rise without a gap while the process runs; the first message after an absent
-//     range starts a new file.
-//  I3 Memory: the active index, one summary per sealed segment, the shared caches. Nothing grows with the backlog otherwise.
+//     range starts a new file. Only compaction makes holes in a file.
+//  I3 Memory: the active index, one summary per sealed segment, the shared caches. Nothing grows with the backlog otherwise,
+//     but for 8 bytes per metadata page of a segment with holes.
 #pragma once
 
 #include <cstdint>
@@ -77,8 +78,16 @@ class TopicLog final : public MessageLog {
   void set_reports_writes();                                              // the relaxed modes: on_advance() at writes as well
 
   // --- rotation: add the steps, run the script, then finish. Requires everything written to be durable.
-  void add_rotation(Script& script);
+  // With `sidecar_later`, finish_rotation() keeps the index in memory, and another script has to write it before the next
+  // rotation. That one is paced, and publishes go on beside it.
+  void add_rotation(Script& script, bool sidecar_later = false);
   void finish_rotation();
+  std::uint64_t active_sidecar_bytes() const;
+  bool owes_sidecar() const { return late_index_ != nullptr; }
+  void add_late_sidecar(Script& script);
+  void finish_late_sidecar() { late_index_.reset(); }
+  // The files of this sealed segment are complete, and are what its summary says.
+  bool settled(LogIndex base) const { return !being_replaced(base) && !(owes_sidecar() && base == sealed_.back().base); }
 
   // --- collection: the sealed segments of the front whose messages all lie below `retain_from`.
   std::size_t collectable(Position retain_from) const;
@@ -89,6 +98,12 @@ class TopicLog final : public MessageLog {
   // What collection gains when `retain_from` rises from one position to the other; 0 unless it rises.
   std::uint64_t sealed_bytes_between(Position from, Position to) const;
   const SegmentInfo* oldest_sealed() const { return sealed_.empty() ? nullptr : &sealed_.front(); }
+  // --- compaction (topic_log_compaction.cc). replace() adds the steps that put a copy in the place of a sealed segment other
+  // than the newest, or that remove it. Its messages are Lookup::loading from then on until finish_replacement().
+  const std::vector<SegmentInfo>& sealed() const { return sealed_; }
+  void replace(LogIndex base, std::optional<SegmentInfo> compacted, Script& script);
+  void finish_replacement();
+  std::uint64_t replacements() const { return replacements_; }  // Offsets that were found before this changed are void.
   // --- leases: a reader of whole sealed segments holds them, and collection ends before the first one held. One reader at a
   // time.
   bool lease_sealed();                // every segment that is sealed now; false if there is none
@@ -165,7 +180,18 @@ class TopicLog final : public MessageLog {
     std::uint32_t crc;
   };
   void add_record(std::uint64_t offset, MessageId first_id, std::int64_t timestamp_ns, std::int64_t available_at_ms);
-  std::int64_t available_at_ms(std::size_t record) const;
+  // What the sidecar of a segment will say.
+  struct Index {
+    ChunkedVector<Record> records;
+    std::map<std::size_t, std::int64_t> far_available;  // by ordinal in records, in ms
+    ChunkedVector<Message> messages;
+    mutable std::size_t record_hint = 0;
+
+    std::int64_t available_at_ms(std::size_t record) const;
+    void meta(const SegmentInfo& segment, std::size_t ordinal, MessageMeta& out) const;
+    void meta_in_record(const SegmentInfo& segment, std::size_t record, std::size_t ordinal, MessageMeta& out) const;
+  };
+  bool being_replaced(LogIndex base) const { return replacement_ && replacement_->base == base; }
   struct PageRead;
   class SidecarContent;
   struct Mark {
@@ -178,13 +204,17 @@ class TopicLog final : public MessageLog {
     std::int64_t wall_minus_mono_ns;
   };
 
-  void active_meta(std::size_t ordinal, MessageMeta& out) const;
-  void meta_in_record(std::size_t record, std::size_t ordinal, MessageMeta& out) const;
+  void active_meta(std::size_t ordinal, MessageMeta& out) const { index_.meta(active_, ordinal, out); }
   const SegmentInfo* sealed_of(Position position) const;
   Lookup find_sealed(const SegmentInfo& segment, Position position, MessageMeta& out);
   void request_page(const SegmentInfo& segment, std::uint32_t page);
   static void on_page(ReadPool::Read& read);
-  bool search(Position first, Position last, std::int64_t cutoff_ns);
+  static std::uint32_t page_of(const SegmentInfo& segment, Position position);
+  bool find_at_or_before(const SegmentInfo& segment, Position position, MessageMeta& out, std::uint64_t& rank);
+  Position next_between_holes(const SegmentInfo& segment, Position from) const;
+  void sum_sealed_bytes();
+  std::optional<std::uint64_t> known_rank(const SegmentInfo& segment, Position position) const;
+  bool search(const SegmentInfo& segment, Position first, Position last, std::int64_t cutoff_ns);
   void write_contiguous(const std::vector<Slice>& bodies, std::uint64_t bytes);
   void write_referenced(const std::vector<Slice>& bodies);
   bool cache_bodies(std::size_t count, std::uint64_t bytes);
@@ -205,11 +235,10 @@ class TopicLog final : public MessageLog {
   std::size_t sealed_index(LogIndex base) const;      // of the first sealed segment with that base or a higher one
   LogIndex lease_from_ = 1, lease_through_ = 0;       // bases of what is leased; nothing while from > through
   SegmentInfo active_;
-  ChunkedVector<Record> records_;
-  std::map<std::size_t, std::int64_t> far_available_;  // by ordinal in records_, in ms
-  ChunkedVector<Message> messages_;
-  mutable std::size_t record_hint_ = 0;
-  std::vector<Range> delayed_;  // of the active segment: published with a delay
+  Index index_;
+  bool sidecar_later_ = false;
+  std::unique_ptr<Index> late_index_;  // of the newest sealed segment, until it has its sidecar
+  std::vector<Range> delayed_;         // of the active segment: published with a delay
   Committer::LogId log_ = Committer::kNoLog;
   std::vector<Range> absent_;
   Position next_position_ = 1;
@@ -232,8 +261,18 @@ class TopicLog final : public MessageLog {
   struct Search {
     Position first = 0, last = 0, low = 0, high = 0;
     std::int64_t cutoff_ns = 0, high_timestamp_ns = 0;
+    std::uint64_t low_rank = 0;
   };
   std::optional<Search> search_;
+  // So many messages of a segment with holes are at or before this position, where the expired prefix ends.
+  struct Rank {
+    LogIndex base = 0;
+    Position position = 0;
+    std::uint64_t rank = 0;
+  };
+  std::optional<Rank> rank_;
+  std::optional<SegmentInfo> replacement_;
+  std::uint64_t replacements_ = 0;
 };
 
 }  // namespace rq::storage

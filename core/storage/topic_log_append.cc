@@ -28,8 +28,8 @@ bool TopicLog::needs_rotation(std::uint64_t encoded) const {
   if (active_.message_count == 0) return false;  // an empty file, or one without messages, is never rotated away
   if (active_.bytes + encoded > shared_.max_segment_bytes) return true;
   // The sidecar stays below 512 MiB: no reader takes a larger one.
-  const std::uint64_t records = records_.size() + 1;
-  const std::uint64_t messages = messages_.size() + kBatchMessagesMax;
+  const std::uint64_t records = index_.records.size() + 1;
+  const std::uint64_t messages = index_.messages.size() + kBatchMessagesMax;
   return sidecar_bytes(records, messages) > kSidecarBytesMax;
 }
 
@@ -70,7 +70,7 @@ TopicLog::Appended TopicLog::append(const std::vector<Slice>& bodies, MessageId 
       put_batch_frame(shared_.frame, {next_index_, timestamp, first_id, available_at, first}, bodies, offset, &shared_.metas);
   RQ_CHECK(encoded.encoded_bytes == bytes);
   for (const MessageMeta& meta : shared_.metas)
-    messages_.push_back({static_cast<std::uint32_t>(meta.body_offset - offset), meta.body_bytes, meta.body_crc});
+    index_.messages.push_back({static_cast<std::uint32_t>(meta.body_offset - offset), meta.body_bytes, meta.body_crc});
   active_.crc = crc32c_combine(active_.crc, encoded.crc, bytes);
   if (bytes / count >= kReferenceBytes) {
     write_referenced(bodies);

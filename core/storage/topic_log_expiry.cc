@@ -15,17 +15,28 @@ bool TopicLog::expired_prefix(Position after, std::int64_t cutoff_ns, std::uint6
     const Position first = std::max(segment.first_position, after + 1);
     if (segment.message_count == 0 || first > segment.last_position) return Lookup::found;
     out.next_timestamp_ns = segment.first_timestamp_ns;
-    if (segment.first_timestamp_ns > cutoff_ns || out.count == limit || first > stored_last) return Lookup::absent;
-    const Position last = std::min(stored_last, first + (limit - out.count - 1));
-    Position through = last;
-    if (segment.last_timestamp_ns > cutoff_ns) {
-      if (!search(first, last, cutoff_ns)) return Lookup::loading;
-      through = search_->low;
-      if (search_->high <= last) out.next_timestamp_ns = search_->high_timestamp_ns;
-      search_.reset();
+    if (segment.first_timestamp_ns > cutoff_ns || out.count >= limit || first > stored_last) return Lookup::absent;
+    if (!known_rank(segment, first - 1)) {
+      MessageMeta before;
+      std::uint64_t rank = 0;
+      if (!find_at_or_before(segment, first - 1, before, rank)) return Lookup::loading;
+      rank_ = {segment.base, first - 1, rank};
     }
-    if (through >= first) {
-      out.count += through - first + 1;
+    const std::uint64_t rank_before = known_rank(segment, first - 1).value();
+    if (segment.has_holes() && rank_before > 0) rank_ = {segment.base, first - 1, rank_before};  // The search may evict its page.
+    // Positions do not tell how many messages a segment with holes has, so the limit does not cut it.
+    Position through = segment.has_holes() ? stored_last : std::min(stored_last, first + (limit - out.count - 1));
+    std::uint64_t rank = known_rank(segment, through).value();
+    if (segment.last_timestamp_ns > cutoff_ns) {
+      if (!search(segment, first, through, cutoff_ns)) return Lookup::loading;
+      if (search_->high <= through) out.next_timestamp_ns = search_->high_timestamp_ns;
+      through = search_->low;
+      rank = std::max(rank_before, search_->low_rank);
+      search_.reset();
+      if (segment.has_holes() && rank > rank_before) rank_ = {segment.base, through, rank};
+    }
+    if (rank > rank_before) {
+      out.count += rank - rank_before;
       out.through = through;
     }
     if (through < segment.last_position) return Lookup::absent;
@@ -39,16 +50,32 @@ bool TopicLog::expired_prefix(Position after, std::int64_t cutoff_ns, std::uint6
   return take(active_, std::min(active_.last_position, durable_)) != Lookup::loading;
 }
 
-bool TopicLog::search(Position first, Position last, std::int64_t cutoff_ns) {
+// How many of the segment's messages are at or before `position`, if that can be said without reading.
+std::optional<std::uint64_t> TopicLog::known_rank(const SegmentInfo& segment, Position position) const {
+  if (position < segment.first_position) return 0;
+  if (position >= segment.last_position) return segment.message_count;
+  if (!segment.has_holes()) return position - segment.first_position + 1;
+  if (rank_ && rank_->base == segment.base && rank_->position == position) return rank_->rank;
+  const std::uint32_t page = page_of(segment, position);
+  const PageCache::Page* cached = shared_.pages.find({serial_, segment.base, page});
+  if (cached == nullptr) return std::nullopt;
+  const auto after = std::ranges::upper_bound(*cached, position, {}, &MessageMeta::position);
+  return std::uint64_t{page} * kMetadataPageEntries + static_cast<std::uint64_t>(after - cached->begin());
+}
+
+bool TopicLog::search(const SegmentInfo& segment, Position first, Position last, std::int64_t cutoff_ns) {
   if (!search_ || search_->first != first || search_->last != last || search_->cutoff_ns != cutoff_ns)
-    search_ = Search{first, last, first - 1, last + 1, cutoff_ns, 0};
+    search_ = Search{first, last, first - 1, last + 1, cutoff_ns, 0, 0};
   Search& s = *search_;
   while (s.high - s.low > 1) {
     const Position middle = s.low + (s.high - s.low) / 2;
     MessageMeta meta;
-    if (find(middle, meta) == Lookup::loading) return false;
+    std::uint64_t rank = middle - segment.first_position + 1;
+    if (segment.has_holes() ? !find_at_or_before(segment, middle, meta, rank) : find(middle, meta) == Lookup::loading)
+      return false;
     if (meta.timestamp_ns <= cutoff_ns) {
       s.low = middle;
+      s.low_rank = rank;
     } else {
       s.high = middle;
       s.high_timestamp_ns = meta.timestamp_ns;
@@ -98,18 +125,19 @@ WallTime TopicLog::first_due(Range positions) const {
       return static_cast<std::size_t>(meta.log_index - active_.first_index);
     };
     const std::size_t last = record_of(positions.last), first = record_of(positions.first);
-    note(records_[last].timestamp_ns, available_at_ms(last));
-    for (std::size_t at = first; at < std::min(last, first + kDueLooksMax) && records_[at].timestamp_ns / kMillisecond < first_ms;
-         ++at)
-      note(records_[at].timestamp_ns, available_at_ms(at));
+    note(index_.records[last].timestamp_ns, index_.available_at_ms(last));
+    for (std::size_t at = first;
+         at < std::min(last, first + kDueLooksMax) && index_.records[at].timestamp_ns / kMillisecond < first_ms; ++at)
+      note(index_.records[at].timestamp_ns, index_.available_at_ms(at));
   }
   return {first_ms * kMillisecond};
 }
 
 std::uint64_t TopicLog::stored_after(Position after) const {
-  const auto behind = [after](const SegmentInfo& segment) -> std::uint64_t {
-    if (segment.message_count == 0 || segment.last_position <= after) return 0;
-    return segment.last_position - std::max(segment.first_position - 1, after);
+  // In a segment with holes whose metadata page of `after` is not at hand, that whole page counts.
+  const auto behind = [&](const SegmentInfo& segment) {
+    const std::optional<std::uint64_t> rank = known_rank(segment, after);
+    return segment.message_count - (rank ? *rank : std::uint64_t{page_of(segment, after)} * kMetadataPageEntries);
   };
   std::uint64_t sum = behind(active_);
   for (const SegmentInfo& segment : sealed_) sum += behind(segment);

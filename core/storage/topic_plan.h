@@ -23,6 +23,7 @@ struct TopicPlan {
   Manifest wanted;
   TopicImage image;  // as it will be after the repairs
 
+  std::vector<Range> holes;                 // inside segments, until settle_topic() has taken them
   std::vector<LogIndex> sidecars;           // of these segments they are to be written
   std::optional<std::uint64_t> cut_active;  // a torn tail starts there
   LogIndex tail_base = 0;                   // the segment that is active on disk now, 0 if there is none

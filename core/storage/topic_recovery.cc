@@ -1,6 +1,7 @@
 #include "core/storage/topic_recovery.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/hex.h"
 #include "core/base/probe.h"
@@ -11,7 +12,8 @@
 
 namespace rq::storage {
 
-TopicRecovery::TopicRecovery(std::string dir) : segments_dir_(dir + "/segments"), channels_dir_(dir + "/channels") {
+TopicRecovery::TopicRecovery(std::string dir, const JournalRuns* replayed)
+    : replayed_(replayed), segments_dir_(dir + "/segments"), channels_dir_(dir + "/channels") {
   plan_.dir = std::move(dir);
 }
 
@@ -52,7 +54,7 @@ bool TopicRecovery::poll(io::DiskCall call) {
       if (take_channel_list()) return true;
       if (stems_.empty()) return next_segment(call);
       state_ = State::channel;
-      load_.begin(channels_dir_, stems_[0]);
+      load_.begin(channels_dir_, stems_[0], replayed_);
       [[fallthrough]];
     case State::channel:
       while (load_.poll(call)) {
@@ -61,7 +63,7 @@ bool TopicRecovery::poll(io::DiskCall call) {
           add_candidates();
           return next_segment(call);
         }
-        load_.begin(channels_dir_, stems_[channel_]);
+        load_.begin(channels_dir_, stems_[channel_], replayed_);
       }
       return false;
     case State::segments_without_manifest:
@@ -69,6 +71,7 @@ bool TopicRecovery::poll(io::DiskCall call) {
       return look_for_data(call);
     case State::sidecar:
     case State::scan:
+    case State::unwritten:
       return next_segment(call);
     case State::settle:
       return true;
@@ -129,7 +132,7 @@ bool TopicRecovery::take_segment_list() {
         break;
       case SegmentName::other:
         if (const auto sidecar = parse_sidecar_name(entry.name)) sidecar_bytes_[*sidecar] = entry.bytes;
-        if (entry.name.ends_with(".rqidx.tmp")) plan_.leftovers.push_back(path);
+        if (entry.name.ends_with(".rqidx.tmp") || entry.name.ends_with(".rqlog.tmp")) plan_.leftovers.push_back(path);
         break;
     }
   }
@@ -192,6 +195,8 @@ void TopicRecovery::begin_scan(std::size_t file) {
   for (Candidate& candidate : candidates_)
     if (candidate.file == file) candidate.file = SIZE_MAX;
   candidate_ = SIZE_MAX;
+  last_position_ = 0;
+  files_[file].holes.clear();
   if (last) active_ = ActiveSegment();
   state_ = State::scan;
   scan_.begin(segments_dir_ + "/" + segment_file_name(files_[file].base), files_[file].bytes, files_[file].base, last, this);
@@ -213,8 +218,15 @@ bool TopicRecovery::next_segment(io::DiskCall call) {
       }
       continue;
     }
+    if (state_ == State::unwritten) {
+      if (!unwritten_.poll(call)) return false;
+      if (!unwritten_.unwritten()) return take_scan();
+      plan_.cut_active = files_.back().bytes = scan_.fault()->offset.value();
+      begin_scan(file_at_);  // The first one has collected a part of that record.
+    }
     if (state_ == State::scan) {
       if (!scan_.poll(call)) return false;
+      if (doubts_scan()) continue;
       if (take_scan()) return true;
       state_ = State::settle;
       continue;
@@ -230,12 +242,25 @@ bool TopicRecovery::next_segment(io::DiskCall call) {
     const auto sidecar = sidecar_bytes_.find(file.base);
     if (file_at_ + 1 < files_.size() && !rescanned_ && sidecar != sidecar_bytes_.end()) {
       candidate_ = SIZE_MAX;
+      last_position_ = 0;
       state_ = State::sidecar;
       sidecar_.begin(segments_dir_ + "/" + sidecar_file_name(file.base), sidecar->second, file.bytes, file.base, this);
     } else {
       begin_scan(file_at_);
     }
   }
+}
+
+// True if the scan ended at a record that may never have been written.
+bool TopicRecovery::doubts_scan() {
+  const File& file = files_[file_at_];
+  const std::string path = segments_dir_ + "/" + segment_file_name(file.base);
+  if (!scan_.fault() || scan_.fault()->offset != scan_.info().bytes || file_at_ + 1 < files_.size() || plan_.cut_active ||
+      !may_be_unwritten(replayed_, path, scan_.info().bytes, file.bytes))
+    return false;
+  unwritten_.begin(path, scan_.info().bytes, file.bytes);
+  state_ = State::unwritten;
+  return true;
 }
 
 bool TopicRecovery::take_scan() {
@@ -302,6 +327,7 @@ bool TopicRecovery::join() {
     return false;
   }
   drop_residue();
+  for (const File& file : files_) plan_.holes.insert(plan_.holes.end(), file.holes.begin(), file.holes.end());
   fault_ = settle_topic(plan_);
   return true;
 }
@@ -320,6 +346,8 @@ void TopicRecovery::on_record(const RecordIndex& record) {
 
 void TopicRecovery::on_message(const MessageMeta& message) {
   if (file_at_ + 1 == files_.size()) active_.messages.push_back(message);
+  if (const Position before = std::exchange(last_position_, message.position); before != 0 && before + 1 < message.position)
+    files_[file_at_].holes.push_back({before + 1, message.position - 1});
   if (candidates_.empty()) return;
   if (candidate_ == SIZE_MAX) {
     const auto below = [](const Candidate& candidate, Position position) { return candidate.position < position; };

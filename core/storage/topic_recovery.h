@@ -11,12 +11,14 @@
 #include "core/storage/channel_load.h"
 #include "core/storage/sidecar_load.h"
 #include "core/storage/topic_plan.h"
+#include "core/storage/unwritten_end.h"
 
 namespace rq::storage {
 
 class TopicRecovery final : private SegmentVisitor {
  public:
-  explicit TopicRecovery(std::string dir);  // the path of a directory below topics/
+  // `dir` is the path of a directory below topics/, and `replayed` is as in unwritten_end.h.
+  TopicRecovery(std::string dir, const JournalRuns* replayed);
   bool poll(io::DiskCall call);
 
   // After the end.
@@ -35,6 +37,7 @@ class TopicRecovery final : private SegmentVisitor {
     channel,
     sidecar,
     scan,
+    unwritten,
     settle,
   };
   enum class Source : std::uint8_t { unknown, sidecar, scan };
@@ -43,6 +46,7 @@ class TopicRecovery final : private SegmentVisitor {
     std::uint64_t bytes = 0;
     Source source = Source::unknown;
     SegmentInfo info;
+    std::vector<Range> holes = {};
   };
   struct Candidate {
     Position position;
@@ -62,6 +66,7 @@ class TopicRecovery final : private SegmentVisitor {
   void add_candidates();
   bool next_segment(io::DiskCall call);
   void begin_scan(std::size_t file);
+  bool doubts_scan();
   bool take_scan();
   bool join();
   std::optional<Fault> build_log();
@@ -71,6 +76,7 @@ class TopicRecovery final : private SegmentVisitor {
   void on_message(const MessageMeta& message) override;
 
   State state_ = State::start;
+  const JournalRuns* replayed_;
   TopicPlan plan_;
   std::optional<Fault> fault_;
   std::string segments_dir_;
@@ -84,6 +90,7 @@ class TopicRecovery final : private SegmentVisitor {
   ChannelLoad load_;
   std::vector<Candidate> candidates_;
   std::size_t candidate_ = SIZE_MAX;
+  Position last_position_ = 0;  // in the file that is being read
 
   std::vector<File> files_;
   std::map<LogIndex, std::uint64_t> sidecar_bytes_;
@@ -91,6 +98,7 @@ class TopicRecovery final : private SegmentVisitor {
   bool rescanned_ = false;   // sidecars were distrusted once
   SidecarLoad sidecar_;
   SegmentScan scan_;
+  UnwrittenRecordCheck unwritten_;
   ActiveSegment active_;
 };
 

@@ -9,6 +9,7 @@ constexpr std::string_view kWalMagic = "RCW7";
 std::uint32_t body_bytes_of(std::uint8_t tag) {
   switch (static_cast<WalCommand::Kind>(tag)) {
     case WalCommand::Kind::finish:
+    case WalCommand::Kind::finish_range:
       return 17;
     case WalCommand::Kind::requeue:
       return 27;
@@ -59,6 +60,10 @@ void encode_wal_frame(std::byte* at, const WalCommand& command) {
     case WalCommand::Kind::timeout:
       store64(body + 1, command.count);
       break;
+    case WalCommand::Kind::finish_range:
+      store64(body + 1, command.position);
+      store64(body + 9, command.count);
+      break;
   }
   std::memcpy(at, kWalMagic.data(), kWalMagic.size());
   store32(at + 4, body_bytes);
@@ -102,6 +107,10 @@ bool decode_wal_body(ConstBuf body, WalCommand& out) {
     case WalCommand::Kind::timeout:
       out.count = load64(fields);
       return true;
+    case WalCommand::Kind::finish_range:
+      out.position = load64(fields);
+      out.count = load64(fields + 8);
+      return out.position != 0 && out.count != 0 && out.count <= UINT64_MAX - out.position;
   }
   return false;
 }

@@ -25,6 +25,7 @@ struct WalCommand {
     evict = 5,            // position = through
     timeout = 6,          // count = cumulative timeouts (feature level 2)
     requeue_counted = 7,  // as requeue, and count = cumulative requeues (feature level 2)
+    finish_range = 8,     // position = first, count of positions (feature level 3)
   };
   Kind kind = Kind::finish;
   Position position = 0;
@@ -42,7 +43,8 @@ void encode_wal_frame(std::byte* at, const WalCommand& command);
 // Appends one.
 void put_wal_frame(std::string& out, const WalCommand& command);
 
-// Decodes a frame body; the length must match exactly. False: unknown tag, wrong length, pause value above 1.
+// Decodes a frame body; the length must match exactly. False: unknown tag, wrong length, pause value above 1,
+// a range that is empty, begins at 0 or passes the last position.
 bool decode_wal_body(ConstBuf body, WalCommand& out);
 
 // Looks at the next frame of a WAL image.

@@ -84,6 +84,7 @@ struct Health {
   bool process_ready = true, storage_healthy = true, disk_pressure = false, publish_ready = true, consume_ready = true;
   bool draining = false, frozen = false, fences_ready = true;
   bool bootstrap_extension_ended = false;
+  bool needs_journal = false, needs_compaction = false;  // Feature level 3 would cure slow commits, or space held by delays.
   std::string dead_letter_suffix = ".DLQ";
   std::string tail{};      // its newest message id, up to which an empty removes; empty from a Broker that predates it
   std::string start_id{};  // counters and revisions compare only within one start; likewise

@@ -87,7 +87,8 @@ queue:
   storageClassName: ""
   # Size of each Broker's volume. It can grow where the storage class allows it, and never shrink.
   storageSize: 100Gi
-  # Level of the data format that Brokers write. Once raised it stays.
+  # Level of the data format that Brokers write. Once raised it stays, and older Brokers cannot read it. Set 3 in a new
+  # installation: it needs far fewer IOPS, and gives back the space behind delayed messages.
   storageFeatureLevel: 1
   # With so little space left on its volume a Broker refuses publishes. Empty means a tenth of storageSize, at most 10 GiB.
   minFreeBytes: ""

@@ -1,9 +1,9 @@
 // How a barrier is made durable (docs/storage.md): fdatasync of each file, several at once, or one syncfs.
-// syncfs wins from a handful of files up, but it writes what strangers left in the page cache of the file system, too, and
-// reports their errors; and kernels before 5.17 lose some of its own. So by itself it is chosen only when the data directory is
-// the root of a file system of its own. A directory of a larger one that is mounted by itself, as volumes of containers are, is
-// not. And it is never chosen where it may leave a file out: on a type of file system that is not known to honour it, or once a
-// file on another file system is written.
+// syncfs may win from a handful of files up (barrier_trial.h), but it writes what strangers left in the page cache of the file
+// system, too, and reports their errors; and kernels before 5.17 lose some of its own. So by itself it is chosen only when the
+// data directory is the root of a file system of its own. A directory of a larger one that is mounted by itself, as volumes of
+// containers are, is not. And it is never chosen where it may leave a file out: on a type of file system that is not known to
+// honour it, or once a file on another file system is written.
 #pragma once
 
 #include <cstddef>

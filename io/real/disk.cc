@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <utility>
 
 #include "io/real/clock.h"
 #include "io/real/errors.h"
@@ -45,7 +46,11 @@ struct RealDisk::FilesJob final : Job {
         file.busy = false;
       } else {
         file.syncing = false;
-        if (part.beside.fault && !file.handle.fault) file.handle.fault = part.beside.fault;
+        if (!part.beside.torn) file.sync_fault = part.beside.fault;  // The handle knows of a failed append already.
+      }
+      if (!file.busy && file.sync_fault) {
+        file.handle.fault = std::exchange(file.sync_fault, {});
+        file.handle.torn = false;
       }
       disk.finish_calls(part.index, part.calls);
     }
@@ -92,7 +97,11 @@ struct RealDisk::SyncfsJob final : Job {
 };
 
 RealDisk::RealDisk(io::Turn& turn, Pool& pool, DiskOptions options)
-    : turn_(turn), pool_(pool), gate_(options.barrier, std::move(options.data_path)) {}
+    : turn_(turn),
+      pool_(pool),
+      journal_(options.journal),
+      tries_both_(options.barrier == BarrierStrategy::automatic),
+      gate_(tries_both_ && journal_ ? BarrierStrategy::fdatasync : options.barrier, std::move(options.data_path)) {}
 
 RealDisk::~RealDisk() {
   while (free_calls_ != nullptr) {
@@ -273,6 +282,10 @@ void RealDisk::barrier(io::Op& op, std::span<const io::BarrierFile> files) {
     if (const File* file = find(entry.file)) largest_dirty = std::max(largest_dirty, file->dirty_bytes);
   }
   barrier->syncfs = gate_.chosen(files.size(), largest_dirty);
+  if (barrier->syncfs && tries_both_) {
+    barrier->on_trial = monotonic_now();
+    barrier->syncfs = trial_.use_syncfs(barrier->on_trial);
+  }
   if (barrier->syncfs) barrier->files.assign(files.begin(), files.end());
   queue_parts(*barrier, files, {io::Errc::cancelled, 0, "barrier"});
   finish_part(*barrier, {});
@@ -307,6 +320,7 @@ void RealDisk::finish_part(BarrierCall& barrier, io::Error error) {
     pool_.submit(*new SyncfsJob(*this, barrier));
     return;
   }
+  if (barrier.on_trial != Instant::never()) trial_.took(!barrier.files.empty(), barrier.on_trial, monotonic_now());
   turn_.complete(*barrier.op, barrier.error);
   delete &barrier;
 }
@@ -368,17 +382,20 @@ void RealDisk::flush() {
     RQ_CHECK(file.listed && !file.busy && file.reads_aside == 0 && file.head != nullptr);
     file.listed = false;
     append_here(index);
-    if (file.head == nullptr || file.syncing) continue;
+    if (file.head == nullptr) continue;
     std::uint64_t bytes = 0;
-    bool syncs_only = true;
+    bool syncs_only = true, appends_only = true;
     for (const FileCall* call = file.head; call != nullptr; call = call->next) {
       bytes += call->bytes;
       syncs_only = syncs_only && call->kind == CallKind::sync;
+      appends_only = appends_only && call->kind == CallKind::append;
     }
+    if (file.syncing && !appends_only) continue;
     if (file.group != group) submit_group();
     group = file.group;
     FilesJob* alone = nullptr;
-    FilesJob*& job = bytes > kAloneBytes ? alone : jobs[turn++ % kGroupJobs];
+    const bool background = journal_ && syncs_only && file.writes_awaited;
+    FilesJob*& job = bytes > kAloneBytes ? alone : jobs[background ? 0 : turn++ % kGroupJobs];
     if (job == nullptr) {
       job = new FilesJob(*this);
       ++counters_.jobs;
@@ -387,7 +404,7 @@ void RealDisk::flush() {
     file.head = nullptr;
     file.tail = &file.head;
     file.busy = !syncs_only;
-    file.syncing = syncs_only;
+    file.syncing = file.syncing || syncs_only;
     file.group = nullptr;
     if (alone != nullptr) pool_.submit(*alone);
   }
@@ -402,7 +419,8 @@ void RealDisk::finish_calls(std::uint32_t index, FileCall* calls) {
     finish_call(index, call);
   }
   // A read beside a sync that has ended may still run; its end makes the file ready.
-  if (files_[index].head != nullptr && files_[index].reads_aside == 0) make_ready(index);
+  const File& file = files_[index];
+  if (file.head != nullptr && !file.busy && file.reads_aside == 0) make_ready(index);
 }
 
 void RealDisk::finish_call(std::uint32_t index, FileCall& call) {

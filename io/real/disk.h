@@ -9,7 +9,7 @@
 //     of it.
 //  I5 Small appends to a file that gets them without a barrier, as in the relaxed modes, are written by the loop, beside a
 //     running sync of the file, too: their publishers wait for this write alone. A write that stalls sends those of the next
-//     while to workers.
+//     while to workers. An append never waits for a running sync.
 #pragma once
 
 #include <deque>
@@ -18,6 +18,7 @@
 
 #include "core/io/turn.h"
 #include "io/real/barrier.h"
+#include "io/real/barrier_trial.h"
 #include "io/real/file_calls.h"
 #include "io/real/path_calls.h"
 #include "io/real/pool.h"
@@ -28,6 +29,9 @@ namespace rq::real {
 struct DiskOptions {
   BarrierStrategy barrier = BarrierStrategy::automatic;
   std::string data_path;  // for syncfs
+  // Commits go through a journal, and other files are synced in the background. `automatic` then never takes syncfs, which would
+  // write every Topic's files at once, and a background sync leaves threads to the journal.
+  bool journal = false;
 };
 
 struct DiskCounters {
@@ -68,6 +72,7 @@ class RealDisk final : public io::Disk {
     bool open = false;              // callers may use it
     bool busy = false;              // a job holds `handle`
     bool syncing = false;           // a job syncs it and holds no more than the descriptor
+    io::Error sync_fault{};         // of that job, until no other job holds `handle`
     bool writes_awaited = false;    // appends came without a barrier
     bool listed = false;            // in ready_
     std::uint32_t reads_aside = 0;  // reads on their own way; close waits for them
@@ -101,7 +106,9 @@ class RealDisk final : public io::Disk {
 
   io::Turn& turn_;
   Pool& pool_;
+  const bool journal_, tries_both_;
   SyncfsGate gate_;
+  BarrierTrial trial_;
   StallGuard stalls_;
   bool tells_cached_ = true;  // the file systems met so far know RWF_NOWAIT
   std::deque<File> files_;    // stable addresses: jobs point into it

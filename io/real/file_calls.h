@@ -19,6 +19,7 @@ struct BarrierCall {
   io::Op* op = nullptr;
   std::uint32_t parts_left = 0;
   bool syncfs = false;
+  Instant on_trial = Instant::never();   // when it began, if either method would have done
   std::vector<io::BarrierFile> files{};  // of a syncfs, in case that it fails
   io::Error error{};
 };

@@ -247,8 +247,9 @@ DiskPort::Outcome DiskPort::do_barrier(Call& call) {
       error = handle.fault;
     } else if (sync_fails && (i == victim || disk_.streams.sync_files.below(2) == 0)) {
       handle.node->data.fail_sync(call.sequence);
-      handle.fault = {io::Errc::io, EIO, "barrier"};
-      error = handle.fault;
+      error = {io::Errc::io, EIO, "barrier"};
+      for (Handle& each : handles_)  // Linux reports a failed write-back to every descriptor that is open.
+        if (each.node == handle.node) each.fault = error, each.torn = false;
     } else {
       handle.node->data.sync(call.sequence);
     }

@@ -35,8 +35,8 @@ class FileData {
   struct Loss {
     std::uint32_t lost = 0, cut = 0;
   };
-  // Each unsynced extent is kept, cut to a prefix or lost. A write behind a hole that a lost one left is lost too, or, if
-  // `hostile`, sometimes kept behind zeros.
+  // Each unsynced extent is kept, cut to a prefix or lost. A write behind a hole that a lost one left is lost too. If
+  // `hostile`, appends sometimes keep their length instead, and each of their sectors is either kept or zeros.
   Loss power_loss(Random& draws, bool hostile);
 
   void put(std::string_view content);  // durable at once

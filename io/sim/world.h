@@ -31,7 +31,7 @@ struct DiskFaults {
   std::int64_t latency_ns_max = 300'000;
   std::uint32_t stall = 0;  // a call takes stall_ns_max instead
   std::int64_t stall_ns_max = 2 * kSecond;
-  // Power loss may leave zeros where an unsynced append was lost and a later one was kept. The right answer to that is a refusal.
+  // Power loss may keep the length of unsynced appends with zeros in some sectors, as ext4 does. Only level 3 opens after that.
   bool hostile = false;
 };
 struct NetFaults {

@@ -104,7 +104,8 @@ int serve(const Loaded& loaded, std::string_view rust_log) {
   const std::optional<std::string> owner_lost = keep_owner(config.storage.data_path);
   const broker::Process process{real::process_id(), real::raise_file_limit()};
   real::RuntimeOptions options;
-  options.disk = {strategy_of(config.storage.barrier), config.storage.data_path};
+  options.disk = {strategy_of(config.storage.barrier), config.storage.data_path,
+                  config.storage.feature_level >= storage::kJournalLevel};
   options.log.program = "rustqueued";
   options.log.filter = real::LogFilter::parse(rust_log, options.log.program);
   options.log.format = config.log_format == "json" ? real::LogFormat::json : real::LogFormat::text;

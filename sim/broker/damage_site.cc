@@ -52,6 +52,7 @@ DamageSite::DamageSite(const DataFiles& files, const DamageSetting& setting)
   broker_.world().set_chaos(&chaos_);
   broker::Config& config = broker_.config();
   config.storage.feature_level = setting.feature_level;
+  config.storage.journal_bytes = storage::kJournalBytesMin;
   config.storage.maintenance_startup_delay_seconds = 1'000'000;
   config.queue.max_delivery_attempts = 65'535;
   config.queue.message_retention_seconds = 0;

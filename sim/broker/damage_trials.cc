@@ -5,17 +5,28 @@
 #include <algorithm>
 
 #include "core/base/hex.h"
+#include "core/storage/journal_format.h"
 #include "sim/broker/damage_site.h"
 
 namespace rq::sim {
 namespace {
 
+constexpr std::string_view kJournalName = "rustqueue.journal";
+
 bool has_text(std::string_view text, std::string_view part) { return text.find(part) != std::string_view::npos; }
+
+// After a power loss, the journal may be the only place that has the end of a file.
+storage::JournalRuns runs_of(const DataFiles& files) {
+  const auto journal = files.find(std::string(kJournalName));
+  if (journal == files.end()) return {};
+  const auto header = storage::decode_journal_header(bytes_of(journal->second), journal->second.size());
+  return header ? storage::read_journal(bytes_of(journal->second), *header).runs : storage::JournalRuns{};
+}
 
 class DamageTrial {
  public:
   DamageTrial(const DataFiles& files, const Damage& damage, const DamageSetting& setting)
-      : files_(files), damage_(damage), site_(damage.applied_to(files), setting) {}
+      : files_(files), runs_(runs_of(files)), damage_(damage), site_(damage.applied_to(files), setting) {}
 
   std::string run(const DamageSite::Drained& expected) {
     const DamageSite::Report verified = site_.verify();
@@ -58,34 +69,52 @@ class DamageTrial {
   // Dead letters that were on their way are in the outbox or in their source Topic.
   bool was_stored(const std::string& topic, const std::string& body) const {
     const std::string directory = topic.ends_with(".DLQ") ? "" : "topics/" + to_hex(topic) + "/";
-    return std::ranges::any_of(
-        files_, [&](const auto& file) { return file.first.starts_with(directory) && has_text(file.second, body); });
+    return std::ranges::any_of(files_,
+                               [&](const auto& file) { return file.first.starts_with(directory) && holds(file.first, body); });
+  }
+
+  bool holds(const std::string& path, const std::string& body) const {
+    const auto run = runs_.find(path);
+    return has_text(files_.at(path), body) || (run != runs_.end() && has_text(run->second.bytes, body));
+  }
+
+  // A damaged journal costs what it has and the files lack. Damage to its last groups looks like a torn write.
+  bool journal_excuses(bool has_entry) const {
+    const bool obvious = damage_.kind == Damage::Kind::deleted || damage_.kind == Damage::Kind::truncated;
+    const auto lacks = [this](const auto& run) {
+      const std::string& file = files_.at(run.first);
+      return file.size() < run.second.end() || file.compare(run.second.offset, run.second.bytes.size(), run.second.bytes) != 0;
+    };
+    return damage_.path == kJournalName && has_entry && std::ranges::any_of(runs_, lacks) && (reported_ || !obvious);
   }
 
   // Without its intent a dead letter stays in its Channel, from which it is moved again.
   bool was_moving(const std::string& topic, const std::string& body) const {
-    const auto holds = [&](const auto& file) { return file.first.ends_with(".outbox") && has_text(file.second, body); };
-    return topic.ends_with(".DLQ") && std::ranges::any_of(files_, holds);
+    const auto moves = [&](const auto& file) { return file.first.ends_with(".outbox") && has_text(file.second, body); };
+    return topic.ends_with(".DLQ") && std::ranges::any_of(files_, moves);
   }
 
   std::string compare(const std::string& topic, const std::set<std::string>& expected, const std::set<std::string>& got) const {
     for (const std::string& body : got) {
       if (expected.contains(body) || body == DamageSite::kFreshBody) continue;
       if (!was_stored(topic, body)) return "D3 a body was delivered that was never stored";
-      if (!reported_ && !damage_.may_redeliver_silently(files_))
+      if (!reported_ && !damage_.may_redeliver_silently(files_) && !journal_excuses(true))
         return "D5 a finished message came again, and nothing was reported";
     }
     if (damage_.changes_plain_json()) return "";
     for (const std::string& body : expected) {
       if (got.contains(body) || was_moving(topic, body)) continue;
       if (body == DamageSite::kFreshBody) return "D6 a message that was published afterwards is not delivered";
-      if (!damage_.hits_segment() || !has_text(files_.at(damage_.path), body)) return "D4 a message outside the damage is lost";
+      if (journal_excuses(std::ranges::any_of(runs_, [&](const auto& run) { return has_text(run.second.bytes, body); })))
+        continue;
+      if (!damage_.hits_segment() || !holds(damage_.path, body)) return "D4 a message outside the damage is lost";
       if (!reported_ && !damage_.may_lose_silently(files_)) return "D5 a message is lost, and nothing was reported";
     }
     return "";
   }
 
   const DataFiles& files_;
+  const storage::JournalRuns runs_;
   const Damage& damage_;
   DamageSite site_;
   bool reported_ = false;

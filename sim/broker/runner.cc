@@ -9,6 +9,7 @@
 #include "sim/broker/broker_life.h"
 #include "sim/broker/cast.h"
 #include "sim/broker/damage_trials.h"
+#include "sim/broker/disk_bound.h"
 #include "sim/broker/lookups.h"
 #include "sim/broker/manager.h"
 #include "sim/broker/policies.h"
@@ -70,7 +71,8 @@ class Run {
 
  private:
   static Swarm plan(const World& world, const RunOptions& options) {
-    Swarm swarm = options.plain ? Swarm() : Swarm::draw(world.random("swarm"));
+    if (!options.plain) return Swarm::draw(world.random("swarm"), options.overrides);
+    Swarm swarm;
     std::string error;
     RQ_CHECK(swarm.apply(options.overrides, error));
     return swarm;
@@ -93,6 +95,7 @@ class Run {
     life_->boot();
     cast_->populate();
     trouble_->crashes(*life_);
+    trouble_->raise_level(*life_);
     trouble_->ambushes(*life_);
     trouble_->clocks(*life_);
     trouble_->policies(*policies_);
@@ -201,6 +204,23 @@ class Run {
     return true;
   }
 
+  // While no client reaches the Broker, its files shrink to the bound of compaction. A frozen Broker does not compact.
+  bool compact() {
+    cast_->cut_off();
+    std::string finding = "the Broker does not serve";
+    const auto within_bound = [&] {
+      if (life_->serving()) {
+        const bool compacts = life_->broker().engine().identity().journal && !life_->broker().frozen();
+        finding = compacts ? segment_above_its_bound(data_files(disk_)) : "";
+      }
+      if (!finding.empty()) world_.run_for(kSecond);
+      return finding.empty();
+    };
+    if (!wait(within_bound, swarm_.slow(kConvergeLimit))) stage_.fail("compaction: " + finding);
+    world_.heal();
+    return !failed();
+  }
+
   void liveness() {
     trouble_->heal(*life_);
     if (swarm_.damages > 0) crashed_ = data_files(disk_);
@@ -209,6 +229,7 @@ class Run {
     stage_.publish = false;
     cast_->poke_all();
     if (!life_->running()) life_->boot();
+    if (swarm_.journal != 0 && !compact()) return;
     if (swarm_.crowded != 0 && !crowd()) return;
     consume_known();
     if (!converge("liveness")) return;
@@ -269,7 +290,7 @@ class Run {
   }
 
   void damage() {
-    const DamageSetting setting{world_.seed(), static_cast<std::uint64_t>(swarm_.feature_level), plants_};
+    const DamageSetting setting{world_.seed(), life_->process().config.storage.feature_level, plants_};
     const std::string finding = run_damage_trials(crashed_, setting, world_.random("damage"), swarm_.damages);
     if (!finding.empty()) stage_.fail("damage: " + finding);
   }

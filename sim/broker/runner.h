@@ -2,7 +2,7 @@
 //
 //  safety    the plan's faults are on: kills, power losses, failing disks, cut networks
 //  liveness  everything heals; within bounded virtual time every acknowledged message must have been finished, and the lookup
-//            servers know the Broker's names
+//            servers know the Broker's names. At feature level 3, compaction must first reach its bound (sim/broker/disk_bound.h)
 //  audit     clean stop, opened twice without a difference, power loss, everything left is consumed, the ledger is judged
 //
 // Some plans then damage copies of the directory that the safety phase left (sim/broker/damage_trials.h).

@@ -12,6 +12,9 @@ namespace {
 
 constexpr Swarm::Key kKeys[] = {
     {"feature_level", &Swarm::feature_level},
+    {"journal", &Swarm::journal},
+    {"raise_ms", &Swarm::raise_ms},
+    {"journal_bytes", &Swarm::journal_bytes},
     {"body_bytes", &Swarm::body_bytes},
     {"segment_bytes", &Swarm::segment_bytes},
     {"ack_gap", &Swarm::ack_gap},
@@ -94,11 +97,30 @@ constexpr Swarm::Key kKeys[] = {
 
 std::uint64_t positive(std::int64_t value) { return static_cast<std::uint64_t>(value); }
 
+void lean_to_compaction(Swarm& s, const PlanDraws& draws) {
+  s.bootstrap_s = 1;
+  s.collect_s = draws.one_of("sparse collect_s", {0, 0, 1});
+  s.body_bytes = 600;
+  s.segment_bytes = draws.one_of("sparse segment_bytes", {664, 1'000, 2'000});
+  s.body_bytes_max = draws.one_of("sparse body_bytes_max", {60, 200});
+  s.ack_gap = 65'536;
+  s.gap_bytes = 1 << 28;
+  s.requests = 50 * s.topics;
+  s.late_channel_ms = std::min<std::int64_t>(s.late_channel_ms, 1'000);
+  s.rdy = std::max<std::int64_t>(s.rdy, 5);
+  s.disk_us = std::min<std::int64_t>(s.disk_us, 5'000);
+  s.net_us = std::min<std::int64_t>(s.net_us, 5'000);
+  s.publish_gap_ms = s.safety_ms / (2 * s.requests);
+  s.think_ms = std::min<std::int64_t>(s.think_ms, 50);
+  s.dpub = draws.one_of("sparse dpub", {50, 150, 300});
+  s.dpub_ms = draws.one_of("sparse dpub_ms", {8'000, 20'000, 40'000});
+}
+
 }  // namespace
 
 std::span<const Swarm::Key> Swarm::keys() { return kKeys; }
 
-Swarm Swarm::draw(const Random& random) {
+Swarm Swarm::draw(const Random& random, std::string_view overrides) {
   Swarm s;
   // One stream per key.
   const auto between = [&](const char* key, std::int64_t low, std::int64_t high) {
@@ -194,6 +216,14 @@ Swarm Swarm::draw(const Random& random) {
   s.lookup_gap_ms = draws.maybe("lookup_gap_ms", 6, 300, 4'000);
   s.lookup_lies = draws.maybe("lookup_lies", 5, 5, 300);
   s.lookup_broken = s.lookups == 2 ? draws.maybe("lookup_broken", 3, 1, 1) : 0;
+
+  s.journal = draws.one_of("journal", {0, 1});
+  s.raise_ms = draws.maybe("raise_ms", 2, 500, s.safety_ms);
+  s.journal_bytes = draws.one_of("journal_bytes", {65'536, 65'536, 131'072, 524'288});
+  std::string error;
+  RQ_CHECK(s.apply(overrides, error));
+  if (s.journal != 0 && draws.maybe("sparse", 7, 1, 1) != 0) lean_to_compaction(s, draws);
+  RQ_CHECK(s.apply(overrides, error));
   return s;
 }
 
@@ -204,7 +234,8 @@ broker::Config Swarm::config() const {
   config.storage.data_path = "data";
   config.storage.min_free_bytes = 0;
   config.security.tls.present = layers > 0 || rude > 0;
-  config.storage.feature_level = positive(feature_level);
+  config.storage.feature_level = journal != 0 && raise_ms == 0 ? 3 : positive(feature_level);
+  config.storage.journal_bytes = positive(journal_bytes);
   config.storage.max_segment_bytes = positive(segment_bytes);
   config.storage.entry_cache_bytes = positive(entry_cache_bytes);
   config.storage.message_index_cache_bytes = positive(index_cache_bytes);

@@ -21,7 +21,10 @@ inline constexpr std::string_view kEphemeralTopic = "brief#ephemeral";
 
 struct Swarm {
   // Broker
-  std::int64_t feature_level = 1;
+  std::int64_t feature_level = 1;  // 1 or 2, unless or until `journal` makes it 3
+  std::int64_t journal = 0;        // 1: feature level 3
+  std::int64_t raise_ms = 0;       // when the configuration gets that level; 0: from the start
+  std::int64_t journal_bytes = 65'536;
   std::int64_t body_bytes = 4'000;  // limits.max_body_bytes, also queue.max_message_bytes
   std::int64_t segment_bytes = 8'192;
   std::int64_t ack_gap = 65'536;
@@ -82,7 +85,8 @@ struct Swarm {
   std::int64_t lookup_lies = 0;    // per 1024 answers of one: late, wrong, cut short, missing
   std::int64_t lookup_broken = 0;  // 1: the first of them never answers well, not even when everything else has healed
 
-  static Swarm draw(const Random& random);
+  // Most plans with a journal then get a workload that leaves few live messages in many segments. `overrides` must be valid.
+  static Swarm draw(const Random& random, std::string_view overrides = {});
   broker::Config config() const;
   // Longest way of a frame between the Broker's decision and a client, disk reads included.
   std::int64_t transit_ns() const;

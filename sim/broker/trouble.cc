@@ -33,6 +33,7 @@ void Trouble::set_rates() {
   disk.write_io_error = rate(swarm.write_error);
   disk.read_io_error = rate(swarm.read_error);
   disk.no_handles = rate(swarm.no_handles);
+  disk.hostile = swarm.journal != 0 && swarm.raise_ms == 0;
   disk.stall = rate(swarm.stall);
   disk.latency_ns_max = std::max(disk.latency_ns_min, swarm.disk_us * kMicrosecond);
   NetFaults& net = stage_.world.net();
@@ -47,6 +48,16 @@ void Trouble::crashes(BrokerLife& life) {
   every("kill", stage_.swarm.kill_ms, [&life](Random&) { life.crash(false); });
   every("power", stage_.swarm.power_loss_ms, [&life](Random&) { life.crash(true); });
   every("stop", stage_.swarm.stop_ms, [&life](Random&) { life.request_stop(); });
+}
+
+// The new level takes effect at the next start, which may follow a clean stop or a crash.
+void Trouble::raise_level(BrokerLife& life) {
+  if (stage_.swarm.journal == 0 || stage_.swarm.raise_ms == 0) return;
+  stage_.world.at(std::min(stage_.swarm.raise_ms, stage_.swarm.safety_ms - 1) * kMillisecond, [this, &life] {
+    life.process().config.storage.feature_level = 3;
+    const std::uint64_t how = draws_.split("raise").below(3);
+    how == 0 ? life.request_stop() : life.crash(how == 1);
+  });
 }
 
 void Trouble::ambushes(BrokerLife& life) {

@@ -27,7 +27,8 @@ class Trouble {
   Trouble(const Trouble&) = delete;
 
   void set_rates();
-  void crashes(BrokerLife& life);   // kills, power losses, stops
+  void crashes(BrokerLife& life);  // kills, power losses, stops
+  void raise_level(BrokerLife& life);
   void ambushes(BrokerLife& life);  // crashes at the moments that clients name
   void clocks(BrokerLife& life);
   void policies(Policies& policies);

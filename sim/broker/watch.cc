@@ -1,10 +1,19 @@
 #include "sim/broker/watch.h"
 
 #include "core/broker/disk_guard.h"
+#include "core/storage/journal_format.h"
+#include "core/storage/paths.h"
 
 namespace rq::sim {
 namespace {
 constexpr std::int64_t kLookPause = 20 * kMillisecond;
+
+bool has_entries_to_replay(const SimDisk& disk) {
+  const std::string path = storage::DataPaths("data").journal();
+  const std::string file = disk.exists(path) ? disk.content(path) : "";
+  const std::optional<storage::JournalHeader> header = storage::decode_journal_header(bytes_of(file), file.size());
+  return header && !storage::read_journal(bytes_of(file), *header).runs.empty();
+}
 }  // namespace
 
 void Watch::look_at_policies() {
@@ -29,6 +38,7 @@ void Watch::watch_quiesced() {
   const std::uint64_t moved = counters.publish_messages + counters.delivered_messages + counters.websocket_messages;
   if (watched_quiesced_ == stage_.quiesced_at && moved != moved_) stage_.fail("a quiesced Broker published or delivered");
   if (watched_quiesced_ != stage_.quiesced_at) ++quiesced_;
+  if (has_entries_to_replay(disk_)) stage_.fail("a quiesced Broker has entries in its journal");
   watched_quiesced_ = stage_.quiesced_at;
   moved_ = moved;
 }

@@ -18,6 +18,8 @@ constexpr Plan::Key kOperatorKeys[] = {
     RQ_KEY(safety_ms),
     RQ_KEY(timeout_s),
     RQ_KEY(walk),
+    RQ_KEY(journal),
+    RQ_KEY(raise_ms),
     RQ_KEY(bootstrap_s),
     RQ_KEY(age_s),
     RQ_KEY(follow),
@@ -110,6 +112,8 @@ Plan Plan::draw(const Random& random) {
   plan.skew_s = draws.maybe("skew_s", 4, 1, 3'600);
   plan.blunder_ms = draws.maybe("blunder_ms", 4, 5'000, 60'000);
   plan.overtaken = draws.maybe("overtaken", 3, 10, 300);
+  plan.journal = draws.one_of("journal", {0, 1});
+  plan.raise_ms = draws.maybe("raise_ms", 2, 10'000, 50'000);
   plan.bootstrap_s = draws.one_of("bootstrap_s", {5, 10, 30, 90});
   plan.age_s = draws.one_of("age_s", {0, 10, 300});
   plan.follow = draws.one_of("follow", {0, 1});
@@ -164,7 +168,8 @@ void Plan::fit_kodo() {
                          &Plan::kodo_ambushes, &Plan::kodo_edit_s,   &Plan::operators,     &Plan::channels,
                          &Plan::consumers,     &Plan::hold_ms,       &Plan::fickle,        &Plan::lease_ms,
                          &Plan::lookup_ms,     &Plan::disk_us,       &Plan::dns_lag_ms,    &Plan::endpoint_lag_ms,
-                         &Plan::fragment,      &Plan::api_trouble,   &Plan::overtaken,     &Plan::api_lag_ms})
+                         &Plan::fragment,      &Plan::api_trouble,   &Plan::overtaken,     &Plan::api_lag_ms,
+                         &Plan::journal})
     this->*key = drawn.*key;
   for (const auto pause : {&Plan::pod_ms, &Plan::disk_ms, &Plan::sync_ms, &Plan::absent_ms, &Plan::hang_ms})
     this->*pause = drawn.*pause == 0 ? 0 : std::max<std::int64_t>(drawn.*pause, 400'000);

@@ -17,6 +17,8 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t safety_ms = 120'000;
   std::int64_t timeout_s = 120;   // of a rollout
   std::int64_t walk = 0;          // so many events in storms (walk.h), instead of safety_ms and the pauses below
+  std::int64_t journal = 0;       // 1: storage feature level 3
+  std::int64_t raise_ms = 0;      // when the spec gets that level; 0: from the start
   std::int64_t bootstrap_s = 90;  // spec.bootstrapRetentionSeconds
   std::int64_t age_s = 300;       // spec.proxyTcpMaxConnectionAgeSeconds
   std::int64_t follow = 0;        // spec.followOwners, and the administrator of owner_rules.cc

@@ -24,7 +24,9 @@ constexpr std::int64_t kAftermathNs = 120 * kSecond;
 
 Plan plan_of(const World& world, const cluster::Options& options) {
   Plan plan = Plan::draw(world.random("operator"));
-  if (!options.overrides.empty()) plan.planned = 0;  // it would switch off the faults that they ask for
+  // Overrides tell a story of their own. Planned changes would switch off its faults, and it asks for the level that it wants.
+  const bool only_the_level = options.overrides == "journal=0" || options.overrides == "journal=1";
+  if (!options.overrides.empty() && !only_the_level) plan.planned = plan.journal = 0;
   std::string error;
   RQ_CHECK(plan.apply(options.overrides, error));
   if (plan.kodo != 0) plan.fit_kodo();
@@ -36,6 +38,7 @@ Plan plan_of(const World& world, const cluster::Options& options) {
     plan.safety_ms = std::max<std::int64_t>(plan.safety_ms, 180'000);
     plan.spec_ms = plan.scale_ms = plan.blunder_ms = plan.node_ms = plan.pod_ms = plan.child_ms = plan.disk_ms = 0;
     plan.crash_ms = plan.sync_ms = plan.blackout_ms = plan.lost = plan.slip_ms = plan.surge_ms = plan.collide_ms = 0;
+    plan.raise_ms = 0;
     plan.quiet_topic = std::min<std::int64_t>(plan.quiet_topic, 1);
   }
   if (plan.walk > 0) plan.lost = plan.bare = 0;  // either would block scale-downs for the rest of the walk

@@ -96,6 +96,9 @@ void Site::boot() {
                                   std::min(plan_.min_brokers, plan_.nodes), plan_.timeout_s, plan_.bootstrap_s, plan_.age_s,
                                   plan_.console == 2, plan_.follow != 0));
   patch(fmt::format(R"({{"rollout":{{"quiesceTimeoutSeconds":{}}}}})", plan_.quiesce_s));
+  if (plan_.journal == 0) return;
+  const auto raise = [this] { patch(R"({"storageFeatureLevel":3})"); };
+  plan_.raise_ms == 0 ? raise() : world().at(plan_.raise_ms * kMillisecond, raise);
 }
 
 // ---- kubectl

@@ -38,6 +38,7 @@ constexpr Row kRows[] = {
     {"websocket.allowed_origins", "[]", "RUSTQUEUE_WEBSOCKET_ALLOWED_ORIGINS"},
     {"storage.data_path", "data", "RUSTQUEUE_DATA_PATH"},
     {"storage.feature_level", "1", "RUSTQUEUE_STORAGE_FEATURE_LEVEL"},
+    {"storage.journal_bytes", "67108864", ""},
     {"storage.max_segment_bytes", "104857600", ""},
     {"storage.scrub_interval_seconds", "3600", ""},
     {"storage.scrub_bytes_per_second", "67108864", "RUSTQUEUE_SCRUB_BYTES_PER_SECOND"},

@@ -24,6 +24,7 @@ std::string number(const EngineOptions& options) {
 const OptionRow kOptionRows[] = {
     {"node.id", number<&EngineOptions::node_id>},
     {"storage.data_path", [](const EngineOptions& o) { return o.data_path; }},
+    {"storage.journal_bytes", number<&EngineOptions::journal_bytes>},
     {"storage.feature_level", number<&EngineOptions::feature_level>},
     {"storage.max_segment_bytes", number<&EngineOptions::max_segment_bytes>},
     {"storage.scrub_interval_seconds", number<&EngineOptions::scrub_interval_seconds>},

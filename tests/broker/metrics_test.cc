@@ -28,6 +28,7 @@ const Names kHistograms = {
     "payload_read_duration_seconds",
     "storage_scrub_duration_seconds",
     "storage_gc_duration_seconds",
+    "journal_wait_duration_seconds",
 };
 const Names kCounters = {
     "websocket_messages_total",
@@ -68,6 +69,14 @@ const Names kCounters = {
     "channel_commit_workers_rejected_total",
     "ttl_discarded_messages_total",
     "delivery_budget_waits_total",
+    "journal_groups_total",
+    "journal_written_bytes_total",
+    "journal_background_syncs_total",
+    "journal_bypassed_commits_total",
+    "compactions_total",
+    "compactions_abandoned_total",
+    "compaction_reclaimed_bytes_total",
+    "compaction_rewritten_bytes_total",
 };
 const Names kGauges = {
     "start_time_seconds",
@@ -86,6 +95,9 @@ const Names kGauges = {
     "channels",
     "provisional_channels",
     "bootstrap_extension_ended",
+    "journal_size_bytes",
+    "journal_used_bytes",
+    "journal_unsynced_files",
     "topic_messages_total",
     "publish_unsynced_messages",
     "publish_unsynced_bytes",

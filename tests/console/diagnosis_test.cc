@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "core/diagnosis/examination.h"
+#include "sim/broker/harness.h"
 #include "tests/console/stage.h"
 
 namespace rq::console {
@@ -111,6 +112,37 @@ TEST_F(Incidents, OneDeferredMessageBlocksTheChannel) {
   };
   pass(65);
   EXPECT_EQ(findings(), "channel_blocked orders/billing: rustqueuectl peek orders billing\n");
+}
+
+// The Console and `doctor` read the same document, so one of them will do here.
+TEST(FeatureLevel, Level3IsRecommendedOnlyWhereItWouldHelp) {
+  for (const std::string_view trouble : {"none", "slow commits", "delays"})
+    for (const std::uint64_t level : {1, 3}) {
+      sim::BrokerHarness broker(1, [&](broker::Config& config) {
+        config.storage.feature_level = level;
+        config.storage.journal_bytes = 1 << 20;
+        config.storage.max_segment_bytes = 1 << 20;
+        config.queue.max_message_bytes = config.limits.max_body_bytes = 1 << 19;
+        config.queue.bootstrap_retention_seconds = 1;
+      });
+      broker.disk().capacity = 30 << 20;
+      if (trouble == "slow commits")
+        broker.disk().faults.latency_ns_min = broker.disk().faults.latency_ns_max = 16 * kMillisecond;
+      ASSERT_TRUE(broker.start());
+      sim::Client& consumer = broker.consumer("t", "c", 100);
+      if (trouble == "delays") broker.http("POST", "/pub?topic=t&defer=3600000", "deferred");
+      for (int i = 0; i < (trouble == "delays" ? 50 : 2'000); ++i) {
+        broker.publish("t", std::string(trouble == "delays" ? 100'000 : 10, 'm'));
+        consumer.fin(consumer.message().value().id);
+      }
+      broker.run_for(3'000);
+      diagnosis::Examination examination;
+      examination.add("b", bytes_of(broker.http("GET", "/v1/observe").body));
+      const std::vector<diagnosis::Finding> found = examination.findings({});
+      EXPECT_EQ(std::ranges::count(found, "feature_level_low", &diagnosis::Finding::code),
+                level == 1 && trouble != "none" ? 1 : 0)
+          << trouble << " at level " << level;
+    }
 }
 
 TEST_F(Incidents, ABacklogGrowsOrStalls) {

@@ -48,7 +48,7 @@ TEST(SimDisk, PowerLossKeepsCutsOrLosesUnsyncedAppendsAndLeavesAPrefix) {
   EXPECT_EQ(outcomes.size(), 7u);
 }
 
-TEST(SimDisk, HostilePowerLossMayLeaveZerosBeforeAKeptAppend) {
+TEST(SimDisk, HostilePowerLossMayKeepTheLengthWithoutTheBytes) {
   bool hole = false;
   for (int seed = 0; seed < kSeeds; ++seed) {
     SimBench bench(seed);

@@ -12,7 +12,7 @@ RELEASE, RELEASED = "e37f51d", "rustqueue:released"
 # What an image can do is asked of its program. This one says what a release said that could not write level 2 yet.
 OLDER_PROGRAM = """#!/bin/busybox sh
 [ "$1" = --capabilities-output ] || exec rustqueued-itself "$@"
-rustqueued-itself "$1" /dev/stdout | /bin/busybox sed 's/"maximum_\\(reader\\|writer\\)_feature_level":2/"maximum_\\1_feature_level":1/g' >"$2"
+rustqueued-itself "$1" /dev/stdout | /bin/busybox sed 's/"maximum_\\(reader\\|writer\\)_feature_level":3/"maximum_\\1_feature_level":1/g' >"$2"
 """
 
 

@@ -23,7 +23,7 @@ TEST(KodoProfile, K_22_K_56_OP_82_a_spec_that_breaks_a_rule_changes_no_object) {
        "spec.kodoCompatibility.allowedNamespace"},
       {R"({"publishAckMode":"write_ack"})", "spec.publishAckMode"},
       {R"({"maxBrokers":4})", "spec.maxBrokers"},
-      {R"({"storageFeatureLevel":3})", "spec.storageFeatureLevel"},
+      {R"({"storageFeatureLevel":1,"maxMessageBytes":1048576})", "spec.storageFeatureLevel"},
       {R"({"bootstrapRetentionSeconds":179})", "spec.bootstrapRetentionSeconds"},
       {R"({"maxMessageBytes":104857599})", "spec.maxMessageBytes"},
       {R"({"connectionDeliveryInflightBytes":134217727})", "spec.connectionDeliveryInflightBytes"},

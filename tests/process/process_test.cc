@@ -55,8 +55,8 @@ TEST_F(Process, B_01_CapabilitiesAreWrittenWhateverTheConfigurationSays) {
   EXPECT_TRUE(object.at("binary_version").is_string());
   EXPECT_EQ(object.at("data_format").as_int64(), 7);
   EXPECT_EQ(object.at("minimum_reader_feature_level").as_int64(), 1);
-  EXPECT_EQ(object.at("maximum_reader_feature_level").as_int64(), 2);
-  EXPECT_EQ(object.at("maximum_writer_feature_level").as_int64(), 2);
+  EXPECT_EQ(object.at("maximum_reader_feature_level").as_int64(), 3);
+  EXPECT_EQ(object.at("maximum_writer_feature_level").as_int64(), 3);
   EXPECT_EQ(object.at("maximum_message_bytes").as_int64(), 104'857'600);
   EXPECT_EQ(object.at("maximum_batch_bytes").as_int64(), 134'217'728);
   EXPECT_EQ(object.at("websocket_ttl_live_v1").as_bool(), true);

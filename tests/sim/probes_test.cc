@@ -24,6 +24,15 @@ constexpr Row kRows[] = {
     {"access: a consumer meets a fence", "management_meets_waiting_requests"},
     {"access: a publish that waited is refused", "management_meets_waiting_requests"},
     {"access: an operation that waited meets a fence", "management_meets_waiting_requests"},
+    {"journal: two groups are on their way", "seeds"},
+    {"journal: a group goes round the end of the ring", "seeds_with_long_groups"},
+    {"journal: it is full, and commits sync their own files", "seeds"},
+    {"journal: a file is retired", "seeds"},
+    {"journal: a start has entries to replay", "seeds"},
+    {"opener: there is no room for the journal", "seeds"},
+    {"compaction: a segment is rewritten", "seeds"},
+    {"compaction: a segment without live messages is removed", "seeds"},
+    {"log: a sidecar is written after its rotation", "seeds"},
     {"io.accept_out_of_handles", "accept_without_handles"},
     {"discovery.previous_token", "cluster_seeds"},
     {"discovery.source_lost", "cluster_seeds"},
@@ -138,6 +147,14 @@ void run(const std::string& scenario) {
       const RunResult result = run_seed(seed);
       EXPECT_EQ(result.failure, "") << "seed " << seed;
     }
+    return;
+  }
+  if (scenario == "seeds_with_long_groups") {
+    RunOptions options;
+    options.overrides =
+        "journal=1 raise_ms=0 journal_bytes=131072 body_bytes=8000 body_bytes_max=8000 segment_bytes=100000 "
+        "publish_gap_ms=20 requests=100 power_loss_ms=1500";
+    for (std::uint64_t seed = 1; seed <= 5; ++seed) EXPECT_EQ(run_seed(seed, options).failure, "") << "seed " << seed;
     return;
   }
   for (const scenarios::Scenario& each : scenarios::kAll)

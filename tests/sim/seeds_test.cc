@@ -8,6 +8,7 @@
 #include <functional>
 #include <iterator>
 
+#include "core/base/probe.h"
 #include "sim/broker/regressions.h"
 #include "sim/broker/runner.h"
 
@@ -73,6 +74,13 @@ TEST(Seeds, EveryRegressionStaysFixed) {
   }
 }
 
+// Each needs a fact of level 3 in an oracle: a frozen Broker does not compact, and a file's end may be only in the journal.
+TEST(Seeds, TheOraclesKnowLevel3) {
+  for (const std::uint64_t seed : {7'000'521u, 8'003'729u}) EXPECT_EQ(run_seed(seed, RunOptions{}).failure, "") << seed;
+}
+
+TEST(Seeds, AScrubInStepWithCollectionDoesNotStarveCompaction) { EXPECT_EQ(run_seed(9'003'252, RunOptions{}).failure, ""); }
+
 TEST(Seeds, EveryDrawnConfigurationPassesTheProductsValidation) {
   for (std::uint64_t seed = 1; seed <= 2'000; ++seed) {
     const Swarm swarm = Swarm::draw(Random(seed));
@@ -96,7 +104,22 @@ TEST(Seeds, ABrokenLookupServerHarmsNobody) {
 }
 
 // The damage trials copy a data directory whose Topics were all deleted.
-TEST(Seeds, ADirectoryWithoutTopicsCanBeSalvaged) { EXPECT_EQ(run_seed(233900454118483, {}).failure, ""); }
+TEST(Seeds, ADirectoryWithoutTopicsCanBeSalvaged) {
+  EXPECT_EQ(run_seed(233900454118483, {.plants = {}, .overrides = "journal=0"}).failure, "");
+}
+
+TEST(Seeds, HalfOfTheSeedsAtLevel3Compact) {
+  const auto compactions = [] {
+    std::uint64_t hits = 0;
+    for (const Probe* probe = probe_list(); probe != nullptr; probe = probe->next)
+      if (std::string_view(probe->name).starts_with("compaction:")) hits += probe->hits;
+    return hits;
+  };
+  std::uint64_t before = compactions(), compacting = 0;
+  each_is_clean(500, 560, "journal=1",
+                [&](const RunResult&) { compacting += std::exchange(before, compactions()) != compactions() ? 1 : 0; });
+  EXPECT_GE(compacting, 30u);
+}
 
 TEST(Seeds, APlanSurvivesAsText) {
   const Swarm drawn = Swarm::draw(Random(7));

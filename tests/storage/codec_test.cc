@@ -217,8 +217,8 @@ TEST(Compatibility, S_08_S_09_S_10_S_11_LevelsOnlyRise) {
   EXPECT_EQ(*raise_level(fresh, 2), (Compatibility{2, 2, 2}));
   EXPECT_FALSE(raise_level(Compatibility{2, 2, 2}, 1));
   EXPECT_FALSE(raise_level(fresh, 0));
-  EXPECT_FALSE(raise_level(fresh, 3));
-  EXPECT_TRUE(check_reader_level(Compatibility{1, 3, 1}));
+  EXPECT_FALSE(raise_level(fresh, 4));
+  EXPECT_TRUE(check_reader_level(Compatibility{1, 4, 1}));
   EXPECT_FALSE(check_reader_level(Compatibility{1, 2, 1}));
 }
 

@@ -35,7 +35,7 @@ struct FullShard final : io::Shard {
   bool done = false;
 };
 
-class SpaceReserveTest : public testing::Test {
+class SpaceReserveTest : public ::testing::Test {
  protected:
   SpaceReserveTest() {
     disk.capacity = 4 * kReserve;

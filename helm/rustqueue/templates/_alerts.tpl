@@ -85,7 +85,7 @@
   labels: {severity: warning}
   annotations:
     summary: "Channel {{ $channel }} holds more than a quarter of the disk of {{ $pod }}"
-    description: Everything from its oldest unfinished message on stays on disk. If rustqueue_channel_delayed_retained_bytes is about as large, shorten its delays. Otherwise add consumers, or delete the Channel if nobody reads it.
+    description: Everything from its oldest unfinished message on stays on disk. If rustqueue_channel_delayed_retained_bytes is about as large, set queue.storageFeatureLevel to 3, which compacts the log, or shorten its delays. Otherwise add consumers, or delete the Channel if nobody reads it.
 - alert: RustQueueOwnersDiffer
   expr: max(rustqueue_discovery_topics_owners_differ{{ $discovery }}) > 0
   for: 5m

@@ -62,7 +62,7 @@ which is not what the definition does without that field. */ -}}
   {{- $own = merge $own (dict
     "minBrokers" 3
     "maxBrokers" 3
-    "storageFeatureLevel" 2
+    "storageFeatureLevel" (max 2 $queue.storageFeatureLevel)
     "nodeDeliveryInflightBytes" 536870912
     "connectionDeliveryInflightBytes" 134217728
     "bootstrapRetentionSeconds" 180

@@ -112,6 +112,9 @@ std::unique_ptr<io::Program> make_broker(const Container& container, io::Host& h
   if (!config) return failing_program(config.error());
   const SimPaths paths(*container.disk);
   if (const auto wrong = broker::validate(*config, &paths)) return failing_program("invalid configuration: " + *wrong);
+  // The few messages of a simulation must still take the journal round many laps, and fill segments for compaction.
+  config->storage.journal_bytes = storage::kJournalBytesMin;
+  if (config->storage.feature_level >= storage::kJournalLevel) config->storage.max_segment_bytes = 1'000;
   return std::make_unique<broker::Broker>(host, turn, std::move(*config));
 }
 

@@ -100,6 +100,7 @@ export const en = {
   anomaly_broker_draining: "A Broker is draining",
   anomaly_broker_fences_stale: "A Broker waits for the Console",
   anomaly_broker_not_ready: "A Broker is not ready",
+  anomaly_feature_level_low: "Storage feature level 3 would help a Broker",
   anomaly_bootstrap_extension_ended: "A Broker cannot learn the other owners' Channels",
   anomaly_owners_differ: "Owners differ",
   anomaly_no_channel: "The Topic has no Channel",

@@ -101,6 +101,7 @@ export const zh: Record<keyof typeof en, string> = {
   anomaly_broker_draining: "Broker 正在排空",
   anomaly_broker_fences_stale: "Broker 正在等待 Console",
   anomaly_broker_not_ready: "Broker 未就绪",
+  anomaly_feature_level_low: "存储特性级别 3 可改善该 Broker",
   anomaly_bootstrap_extension_ended: "Broker 无法获知其他所有者的 Channel",
   anomaly_owners_differ: "各所有者不一致",
   anomaly_no_channel: "该 Topic 没有 Channel",

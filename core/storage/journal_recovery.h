@@ -1,0 +1,48 @@
+// The read half of a replay: reads the journal, and checks that each of its runs continues a file. It changes nothing. Polled as
+// in file_read.h.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/io/file_read.h"
+#include "core/storage/journal_format.h"
+#include "core/storage/paths.h"
+
+namespace rq::storage {
+
+class JournalRecovery {
+ public:
+  // After a `clean` stop there is nothing to replay, and only the header is read.
+  JournalRecovery(const io::Host& host, const DataPaths& paths, bool clean) : host_(host), paths_(paths), clean_(clean) {}
+  bool poll(io::DiskCall call);
+
+  // After the end.
+  bool missing() const { return missing_; }
+  const std::optional<JournalHeader>& header() const { return header_; }  // if the file has a valid one
+  const std::optional<Fault>& damage() const { return damage_; }          // of the journal itself
+  const std::vector<Fault>& misfits() const { return misfits_; }          // files that are missing, or end before their run
+  // The runs that fit, by full path. Beside damage they only extend their files, since a lost retirement may have ended them.
+  JournalRuns& runs() { return runs_; }
+
+ private:
+  bool take_file();
+  void take_stat(const io::Error& error);
+  void fit(const std::string& path, JournalRun run, std::uint64_t& bytes);
+
+  const io::Host& host_;
+  const DataPaths& paths_;
+  const bool clean_;
+  enum class State : std::uint8_t { start, read, stat } state_ = State::start;
+  io::FileRead file_;
+  io::Stat stat_;
+  JournalContent content_;  // what is left to check
+  bool missing_ = false;
+  std::optional<JournalHeader> header_;
+  std::optional<Fault> damage_;
+  std::vector<Fault> misfits_;
+  JournalRuns runs_;
+};
+
+}  // namespace rq::storage

@@ -1,0 +1,110 @@
+// The part of the opener that handles the journal: reading it, replaying it, a new epoch or a new file, and feature level 3.
+#include <fmt/core.h>
+
+#include "core/base/probe.h"
+#include "core/storage/journal.h"
+#include "core/storage/opener_impl.h"
+
+namespace rq::storage {
+
+void Opener::Impl::read_journal() {
+  if (!journal_) journal_ = std::make_unique<JournalRecovery>(host_, paths_, clean_);
+  if (!journal_->poll(call())) return;
+  if (!compatibility_.has_journal()) {  // COMPATIBILITY is lost, and only the journal tells the level.
+    if (journal_->missing()) return settle_level();
+    compatibility_ = {kJournalLevel, kJournalLevel};
+  }
+  if (journal_->missing() && !clean_)
+    add_fault(
+        {paths_.journal(), std::nullopt,
+         "missing, and the last stop was not clean: acknowledged messages may have been in it. Restore it, or run --salvage"});
+  if (journal_->damage()) add_fault(*journal_->damage());
+  for (const Fault& fault : journal_->misfits()) add_fault(fault);
+  if (!faults_.empty() && !options_.read_only) return go_on(Phase::done);
+  journal_header_ = journal_->header();
+  if (!io::planted(host_, "skip_the_replay")) runs_ = std::move(journal_->runs());
+  std::uint64_t bytes = 0;
+  for (const auto& [path, run] : runs_) bytes += run.bytes.size();
+  if (bytes > 0)
+    repairs_.push_back(fmt::format("{}: replay {} bytes into {} files", paths_.relative(paths_.journal()), bytes, runs_.size()));
+  settle_level();
+}
+
+// Every byte is written, also where the file seems to have it: a failed fsync leaves pages that are readable and not on disk.
+bool Opener::Impl::replay_next(Lane& lane) {
+  if (runs_.empty()) return false;
+  auto run = runs_.extract(runs_.begin());
+  lane.finished = std::move(lane.script);  // This may run in its callback.
+  lane.script = std::make_unique<Script>(host_, &lane, &Impl::on_replayed, &retries_);
+  lane.script->write_at(std::move(run.key()), run.mapped().offset, std::move(run.mapped().bytes));
+  lane.busy = true;
+  lane.script->start();
+  return true;
+}
+
+void Opener::Impl::on_replayed(void* self, Script& script) {
+  Lane& lane = *static_cast<Lane*>(self);
+  if (script.failed()) lane.impl->add_fault(script.fault());
+  lane.busy = false;
+  lane.impl->pump();
+}
+
+// Until this is durable, nothing but the replay has changed a Topic's files.
+void Opener::Impl::start_epoch() {
+  if (!journal_header_) return enter(Phase::journal_room);
+  script_ = std::make_unique<Script>(host_, this, &Impl::on_script, &retries_);
+  if (!io::planted(host_, "keep_the_epoch")) journal_header_ = journal_header_->next_epoch();
+  add_journal_header(*script_, paths_.journal(), *journal_header_);
+  run_script();
+}
+
+// The file is made if it is missing or has another size. It may take half of what is free, and nothing of the reserve.
+void Opener::Impl::make_journal() {
+  if (op_.error) return refuse(paths_.root(), std::nullopt, describe(op_.error));
+  const JournalHeader wanted = JournalHeader::of_new_file(options_.journal_bytes);
+  if (journal_header_ && journal_header_->blocks == wanted.blocks) return enter(Phase::level);
+  if (usage_.available / 2 < wanted.file_bytes()) return go_without_room();
+  phase_ = Phase::journal_file;
+  script_ = std::make_unique<Script>(host_, this, &Impl::on_script);
+  if (io::planted(host_, "raise_the_level_before_the_journal")) add_level(*script_);
+  add_journal_creation(*script_, paths_.journal(), wanted);
+  run_script();
+}
+
+void Opener::Impl::take_journal_file(const Script& script) {
+  if (script.error().code == io::Errc::no_space) return go_without_room();
+  if (script.failed()) return refuse(script.fault());
+  journal_header_ = JournalHeader::of_new_file(options_.journal_bytes);
+  enter(Phase::level);
+}
+
+// A directory at level 3 cannot be without a journal, so it keeps the one that it has, or gets the smallest.
+void Opener::Impl::go_without_room() {
+  RQ_SOMETIMES(true, "opener: there is no room for the journal");
+  phase_ = Phase::level;
+  script_ = std::make_unique<Script>(host_, this, &Impl::on_script, &retries_);
+  script_->unlink(temporary_of(paths_.journal()));
+  if (compatibility_.has_journal() && !journal_header_) {
+    journal_header_ = JournalHeader::of_new_file(kJournalBytesMin);
+    add_journal_creation(*script_, paths_.journal(), *journal_header_);
+  }
+  host_.log.log(
+      io::Level::warn, "journal_without_room",
+      fmt::format("needed={} available={} feature_level={} journal_bytes={}", 2 * options_.journal_bytes, usage_.available,
+                  compatibility_.active_writer_level, journal_header_ ? journal_header_->file_bytes() : 0));
+  run_script();
+}
+
+void Opener::Impl::raise_to_journal_level() {
+  if (compatibility_.active_writer_level >= kJournalLevel) return enter(Phase::removals);
+  script_ = std::make_unique<Script>(host_, this, &Impl::on_script, &retries_);
+  add_level(*script_);
+  run_script();
+}
+
+void Opener::Impl::add_level(Script& script) {
+  compatibility_ = raise_level(compatibility_, kJournalLevel).value();
+  add_marker(script, paths_.compatibility(), encode_compatibility(compatibility_));
+}
+
+}  // namespace rq::storage

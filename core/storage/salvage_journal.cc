@@ -1,0 +1,40 @@
+// What --salvage does with the journal, before it looks at any Topic: it replays what it can, and leaves an empty journal.
+#include <fmt/core.h>
+
+#include "core/storage/journal.h"
+#include "core/storage/salvage.h"
+
+namespace rq::storage {
+
+bool Salvage::take_journal() {
+  const std::string path = paths_.journal();
+  if (journal_->missing() && !stored_has_journal_.value_or(false)) return list_topics();
+  stored_has_journal_ = true;
+  script_ = std::make_unique<Script>(host_, this, &Salvage::on_script);
+  const bool has_entries = !journal_->runs().empty() || !journal_->misfits().empty();
+  for (auto& [file, run] : journal_->runs()) script_->write_at(file, run.offset, std::move(run.bytes));
+  for (const Fault& misfit : journal_->misfits()) line(misfit.file, misfit.what + "; these bytes are lost");
+  repaired_ += journal_->misfits().size();
+  if (journal_->missing() || journal_->damage()) {
+    ++repaired_;
+    constexpr std::string_view kCost = "after a power loss, publishes and FINs that had not reached their files are lost";
+    if (const std::optional<Fault>& damage = journal_->damage()) {
+      const std::string aside = salvage_name(path, taken_);
+      line(path, fmt::format("{}{}: set aside as {}, and made again; its good groups have extended {} files; {}", damage->what,
+                             damage->offset ? fmt::format(" (offset {})", *damage->offset) : "", paths_.relative(aside),
+                             journal_->runs().size(), kCost));
+      script_->rename(path, aside);
+    } else {
+      line(path, fmt::format("missing, made again; {}", kCost));
+    }
+    add_journal_creation(*script_, path, JournalHeader::of_new_file(kJournalBytesMin));  // The next start gives it its size.
+  } else if (has_entries) {
+    add_journal_header(*script_, path, journal_->header()->next_epoch());
+  }
+  after_script_ = State::journal;
+  state_ = State::script;
+  script_->start();
+  return false;
+}
+
+}  // namespace rq::storage

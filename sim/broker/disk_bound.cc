@@ -1,0 +1,78 @@
+#include "sim/broker/disk_bound.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <vector>
+
+#include "core/storage/checkpoint.h"
+#include "core/storage/paths.h"
+#include "core/storage/record.h"
+#include "core/storage/replay.h"
+
+namespace rq::sim {
+namespace {
+
+using namespace storage;
+
+std::vector<std::string> files_in(const DataFiles& files, const std::string& dir, std::string_view suffix) {
+  std::vector<std::string> paths;
+  for (auto at = files.lower_bound(dir); at != files.end() && at->first.starts_with(dir); ++at)
+    if (at->first.ends_with(suffix)) paths.push_back(at->first);
+  return paths;
+}
+
+ChannelImage channel_of(const DataFiles& files, const std::string& checkpoint) {
+  ChannelImage image = decode_checkpoint(bytes_of(files.at(checkpoint))).value_or(Checkpoint{}).channel;
+  const auto wal = files.find(checkpoint.substr(0, checkpoint.size() - kCheckpointSuffix.size()) + ".wal");
+  WalCommand command;
+  std::uint32_t consumed = 0;
+  for (ConstBuf rest = wal == files.end() ? ConstBuf{} : bytes_of(wal->second);
+       read_wal_frame(rest, command, consumed) == WalRead::command; rest = rest.subspan(consumed))
+    apply(image, command);
+  return image;
+}
+
+std::vector<BatchItem> messages_of(const std::string& segment) {
+  std::vector<BatchItem> messages;
+  RecordHeader header;
+  ConstBuf payload;
+  for (ConstBuf rest = bytes_of(segment); scan_record(rest, header, payload) == RecordScan::record;
+       rest = rest.subspan(header.encoded_bytes()))
+    visit_batch(header, payload, [&](const BatchItem& item) { messages.push_back(item); });
+  return messages;
+}
+
+std::string check_topic(const DataFiles& files, const std::string& dir) {
+  std::vector<ChannelImage> channels;
+  for (const std::string& path : files_in(files, dir + "/channels/", kCheckpointSuffix))
+    channels.push_back(channel_of(files, path));
+  const std::vector<std::string> segments = files_in(files, dir + "/segments/", ".rqlog");
+  for (std::size_t i = 0; i + 2 < segments.size() && !channels.empty(); ++i) {
+    const Position next = messages_of(files.at(segments[i + 1])).at(0).position;
+    if (std::ranges::any_of(
+            channels, [next](const ChannelImage& each) { return std::max(each.ack_floor, each.acknowledged.highest()) < next; }))
+      break;
+    std::uint64_t live = 0;
+    for (const BatchItem& message : messages_of(files.at(segments[i]))) {
+      const auto needs = [&](const ChannelImage& each) {
+        return message.position > each.ack_floor && !each.acknowledged.contains(message.position);
+      };
+      if (std::ranges::any_of(channels, needs)) live += batch_frame_bytes(1) + message.body_bytes;
+    }
+    if (2 * live <= files.at(segments[i]).size())
+      return fmt::format("{} has {} bytes, of which {} are live", segments[i], files.at(segments[i]).size(), live);
+  }
+  return "";
+}
+
+}  // namespace
+
+std::string segment_above_its_bound(const DataFiles& files) {
+  if (!files_in(files, "dlq-outbox/", ".outbox").empty()) return "";  // An intent keeps its segment.
+  for (const std::string& manifest : files_in(files, "topics/", "/manifest"))
+    if (std::string finding = check_topic(files, parent_of(manifest)); !finding.empty()) return finding;
+  return "";
+}
+
+}  // namespace rq::sim

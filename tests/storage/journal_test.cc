@@ -1,0 +1,257 @@
+// The journal's format, and what opening does with the file.
+#include <gtest/gtest.h>
+
+#include "core/storage/format_files.h"
+#include "core/storage/journal_format.h"
+#include "core/storage/unsynced_files.h"
+#include "tests/storage/directory.h"
+
+namespace rq::storage::testing {
+namespace {
+
+const std::string kSomeWal = "topics/74/channels/63.wal";
+const std::string kSomeSegment = "topics/74/segments/" + segment_file_name(1);
+
+struct Ring {
+  explicit Ring(Sequence start = 1) : head(start) {
+    header.start = start;
+    for (std::uint64_t copy = 0; copy < kJournalHeaderCopies; ++copy)
+      file.replace(copy * kJournalBlockBytes, kJournalBlockBytes, encode_journal_header(header));
+  }
+  // Returns the group's offset. Without bytes it is a retirement.
+  std::uint64_t add(const std::string& path, std::uint64_t offset, std::string_view bytes, std::optional<Sequence> durable = {}) {
+    JournalGroup group;
+    group.begin();
+    bytes.empty() ? group.add_retirement(path) : group.add_append(path, offset, static_cast<std::uint32_t>(bytes.size()));
+    group.add_bytes(bytes_of(bytes));
+    const std::uint64_t at = header.offset_of(head);
+    for (ConstBuf rest = group.finish(header.epoch, head, durable.value_or(head)); !rest.empty();
+         rest = rest.subspan(kJournalBlockBytes))
+      file.replace(header.offset_of(head++), kJournalBlockBytes, text_of(rest.first(kJournalBlockBytes)));
+    return at;
+  }
+  JournalContent read() const { return read_journal(bytes_of(file), header); }
+
+  JournalHeader header = JournalHeader::of_new_file(kJournalBytesMin);
+  std::string file = std::string(kJournalBytesMin, '\0');
+  Sequence head;
+};
+
+TEST(JournalFormat, EveryLengthAroundTheEndsOfBlocksComesBackAlsoRoundTheEndOfTheRing) {
+  for (const std::size_t around : {4'020u, 8'115u})
+    for (std::size_t length = around - 3; length <= around + 3; ++length) {
+      Ring ring(14);
+      ring.add(kSomeWal, 7, std::string(length, 'a'));
+      ring.add(kSomeWal, 7 + length, "b");
+      EXPECT_EQ(ring.read().runs[kSomeWal].bytes, std::string(length, 'a') + "b") << length;
+    }
+}
+
+TEST(JournalFormat, ARetirementEndsARunAndSoDoesAGap) {
+  Ring ring;
+  ring.add(kSomeWal, 0, "old");
+  ring.add(kSomeSegment, 0, "synced since");
+  ring.add(kSomeWal, 0, "");
+  ring.add(kSomeWal, 0, "new");
+  ring.add(kSomeSegment, 500, "later");
+  JournalRuns runs = ring.read().runs;
+  EXPECT_EQ(runs[kSomeWal].bytes, "new");
+  EXPECT_EQ(runs[kSomeSegment].offset, 500u);
+  EXPECT_EQ(runs[kSomeSegment].bytes, "later");
+}
+
+TEST(JournalFormat, ABadGroupIsDamageOnlyIfALaterOneNamesIt) {
+  Ring ring;
+  ring.add(kSomeWal, 0, "a");
+  const std::uint64_t bad = ring.add(kSomeWal, 1, "b");
+  ring.add(kSomeWal, 2, "c", 2);  // written while the second was on its way
+  ring.file[bad + 40] ^= 1;
+  EXPECT_FALSE(ring.read().fault);
+  EXPECT_EQ(ring.read().runs[kSomeWal].bytes, "a");
+  ring.add(kSomeWal, 3, "d", 3);
+  ASSERT_TRUE(ring.read().fault);
+  EXPECT_EQ(ring.read().fault->offset, bad);
+}
+
+TEST(JournalFormat, NeitherAnOlderLapNorAnOlderEpochIsAGroup) {
+  Ring ring;
+  ring.add(kSomeWal, 0, "a");
+  ring.header.start += ring.header.blocks;
+  EXPECT_TRUE(ring.read().runs.empty());
+  ring.header = ring.header.next_epoch();
+  EXPECT_TRUE(ring.read().runs.empty());
+}
+
+// The body holds the group that the next lap expects at each place where it could meet the start of a block.
+TEST(JournalFormat, AMessageBodyCannotPassForAGroup) {
+  Ring forged(16);
+  const std::uint64_t at = forged.add(kSomeSegment, 0, "forged");
+  const std::string group = forged.file.substr(at, 200);
+  for (std::size_t before = 4'000; before < 4'040; ++before) {
+    Ring ring;
+    ring.add(kSomeWal, 0, std::string(before, 'x') + group);
+    ring.header.start = 16;
+    EXPECT_TRUE(ring.read().runs.empty()) << before;
+  }
+}
+
+TEST(JournalFormat, APathOutsideTheLogsIsDamage) {
+  for (const char* path : {"../FORMAT", "topics/74/manifest", "topics/../channels/63.wal", "/topics/74/channels/63.wal"}) {
+    Ring ring;
+    ring.add(path, 0, "x");
+    EXPECT_TRUE(ring.read().fault && ring.read().runs.empty()) << path;
+  }
+}
+
+TEST(JournalFormat, EitherCopyOfTheHeaderWillDo) {
+  for (const std::size_t at : {10u, 4'106u}) {
+    Ring ring(5);
+    ring.file[at] ^= 1;
+    EXPECT_EQ(decode_journal_header(bytes_of(ring.file), ring.file.size()), ring.header);
+    EXPECT_FALSE(decode_journal_header(bytes_of(ring.file), ring.file.size() + kJournalBlockBytes));
+  }
+}
+
+class JournalOpening : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    m.options.journal_bytes = kJournalBytesMin;
+    ASSERT_TRUE(m.open().ok());
+    m.put(kPaths.manifest("t"), encode_manifest({.name = "t", .unrouted_from = 1}));
+    m.put(kPaths.segment("t", 1), "");
+    m.options.feature_level = 3;
+    log.add(1, 1, "acknowledged");
+  }
+  void put_journal_with_the_message() {
+    ASSERT_TRUE(m.open().ok());
+    ring.add(kSomeSegment, 0, log.bytes);
+    m.put(kPaths.journal(), ring.file);
+  }
+
+  Machine m;
+  Log log;
+  Ring ring;
+};
+
+TEST_F(JournalOpening, VerifySeesTheReplayAndChangesNothing) {
+  put_journal_with_the_message();
+  const std::string before = m.snapshot();
+  EXPECT_EQ(m.verify().topic("t").active.messages.size(), 1u);
+  EXPECT_EQ(m.snapshot(), before);
+  EXPECT_EQ(m.open().topic("t").active.messages.size(), 1u);
+  EXPECT_EQ(m.disk.durable_content(kPaths.segment("t", 1)), log.bytes);
+  EXPECT_TRUE(m.verify().repairs.empty());
+}
+
+TEST_F(JournalOpening, AStartThatIsRefusedHasReplayedNothing) {
+  put_journal_with_the_message();
+  m.put(kPaths.manifest("u"), "not JSON");
+  const std::string before = m.snapshot();
+  EXPECT_FALSE(m.open().ok());
+  EXPECT_EQ(m.snapshot(), before);
+}
+
+TEST_F(JournalOpening, TheReplayOverwritesWhatAPowerLossLeftInTheFile) {
+  put_journal_with_the_message();
+  m.put(kPaths.segment("t", 1), std::string(log.bytes.size(), '\0'));
+  EXPECT_EQ(m.open().topic("t").active.messages.size(), 1u);
+}
+
+// What ext4 leaves when it has committed a file's length before its data.
+TEST_F(JournalOpening, ZerosBehindWhatTheJournalHasAreCutOff) {
+  put_journal_with_the_message();
+  const std::string acknowledged = log.bytes;
+  log.add(2, 2, std::string(2'000, 'u'));
+  log.add(3, 3, "later");
+  for (const std::size_t from : {acknowledged.size(), std::size_t{512}, std::size_t{1'536}}) {
+    const std::size_t bytes = 512 - from % 512;
+    m.put(kPaths.journal(), ring.file);
+    m.put(kPaths.segment("t", 1), std::string(log.bytes).replace(from, bytes, bytes, '\0'));
+    EXPECT_EQ(m.verify().topic("t").active.messages.size(), 1u);
+    EXPECT_EQ(m.open().topic("t").active.messages.size(), 1u);
+    EXPECT_EQ(m.disk.durable_content(kPaths.segment("t", 1)), acknowledged);
+  }
+}
+
+TEST_F(JournalOpening, ZerosAreDamageBeforeAnEntryOfTheJournalOrAfterACleanStop) {
+  ASSERT_TRUE(m.open().ok());
+  const std::string empty_journal = m.content(kPaths.journal());
+  const std::size_t first = log.bytes.size();
+  log.add(2, 2, std::string(2'000, 'a'));
+  const std::size_t second = log.bytes.size();
+  log.add(3, 3, "acknowledged");
+  ring.add(kSomeSegment, second, log.bytes.substr(second));
+  m.put(kPaths.journal(), ring.file);
+  m.put(kPaths.segment("t", 1), std::string(log.bytes).replace(512, 512, 512, '\0'));
+  EXPECT_EQ(m.open().faults.at(0).offset, first);
+  m.put(kPaths.journal(), empty_journal);
+  m.put(kPaths.lock(), lock_content(1, true));
+  EXPECT_EQ(m.verify().faults.at(0).offset, first);
+  m.put(kPaths.lock(), lock_content(1, false));
+  EXPECT_TRUE(m.verify().ok());
+  m.put(kPaths.segment("t", 1), std::string(log.bytes).replace(512, 511, 511, '\0'));
+  EXPECT_EQ(m.verify().faults.at(0).offset, first);
+}
+
+TEST_F(JournalOpening, AMissingJournalRefusesOnlyAfterAnUncleanStop) {
+  ASSERT_TRUE(m.open().ok());
+  m.disk.remove(kPaths.journal());
+  EXPECT_EQ(m.verify().faults.at(0).file, "rustqueue.journal");
+  EXPECT_EQ(m.open().faults.at(0).file, "rustqueue.journal");
+  m.put(kPaths.lock(), lock_content(1, true));
+  EXPECT_TRUE(m.verify().ok());
+  EXPECT_TRUE(m.open().ok());
+  EXPECT_TRUE(m.disk.exists(kPaths.journal()));
+}
+
+TEST_F(JournalOpening, WithoutRoomTheLevelStaysUntilThereIsSome) {
+  m.disk.capacity = m.disk.used() + kJournalBytesMin;
+  EXPECT_EQ(m.open().image.value().active_writer_level, 1u);
+  EXPECT_FALSE(m.disk.exists(kPaths.journal()));
+  m.disk.capacity *= 100;
+  EXPECT_EQ(m.open().image.value().minimum_reader_level, 3u);
+  m.options.feature_level = 2;
+  EXPECT_EQ(m.open().faults.at(0).file, "COMPATIBILITY");
+}
+
+TEST_F(JournalOpening, ANewSizeAndALostCompatibilityKeepTheEntries) {
+  put_journal_with_the_message();
+  m.disk.remove(kPaths.compatibility());
+  m.options.journal_bytes *= 2;
+  EXPECT_EQ(m.open().topic("t").active.messages.size(), 1u);
+  EXPECT_EQ(m.content(kPaths.journal()).size(), m.options.journal_bytes);
+}
+
+// Every file is written again at once after its sync, as under steady traffic.
+TEST(UnsyncedFiles, ManyFilesAreSyncedEvenlyAndBeforeTheRoomEnds) {
+  constexpr std::uint64_t kRoom = 16'000, kFiles = 1'500;
+  UnsyncedFiles files;
+  for (UnsyncedFiles::FileId id = 0; id < kFiles; ++id) files.add({id, 1, {}, 100});
+  std::uint64_t synced = 0;
+  Sequence last_batch = 0;
+  for (Sequence head = 2; head < 10 * kRoom; ++head) {
+    const std::vector<UnsyncedFiles::FileId> due = files.due(head, kRoom, {});
+    ASSERT_LE(due.size(), UnsyncedFiles::kBatchFiles);
+    if (!due.empty()) {
+      ASSERT_GT(head - std::exchange(last_batch, head), 50u);
+    }
+    for (const UnsyncedFiles::FileId id : due) files.add({files.take(id).id, head, {}, 100});
+    synced += due.size();
+    ASSERT_LT(head - *files.oldest(), kRoom);
+  }
+  EXPECT_LT(synced, 10 * kFiles * 22 / 10);
+}
+
+TEST(UnsyncedFiles, ALargeFileIsDueAtOnceAndAQuietOneInTime) {
+  UnsyncedFiles files;
+  files.add({1, 1, {}, 100});
+  files.add({2, 1, {}, UnsyncedFiles::kBatchBytes});
+  EXPECT_EQ(files.due(2, 1'000, {}), std::vector<UnsyncedFiles::FileId>{2});
+  files.take(2);
+  EXPECT_TRUE(files.due(2, 1'000, {}).empty());
+  EXPECT_LT(files.next_due(), Instant{30 * kSecond});
+  EXPECT_EQ(files.due(2, 1'000, files.next_due()).size(), 1u);
+}
+
+}  // namespace
+}  // namespace rq::storage::testing
