@@ -62,8 +62,8 @@ SUITE = (
     Stage("verify", Load.WAITS, (f"{FIXTURES} --verify '{BROKER} --verify {{data}}'",), prepare="build dev rustqueued"),
     Stage("disks", Load.WAITS, (f"python3 tests/sim/directories.py --program {DEV}/rustqueue-sim",), prepare="build dev rustqueue-sim"),
     Stage("search", Load.WAITS, (f"python3 tests/sim/search_test.py {DEV}/rustqueue-sim",), prepare="build dev rustqueue-sim"),
-    Stage("volume", Load.WAITS, tuple(f"python3 tests/volume/{name}.py --server {BROKER}" for name in ("volume", "fuse", "service")),
-          prepare="install_packages bindfs btrfs-progs && build dev rustqueued"),
+    Stage("volume", Load.WAITS, tuple(f"python3 tests/volume/{name}.py --server {BROKER}" for name in ("volume", "fuse", "service", "power_loss")),
+          prepare="install_packages bindfs btrfs-progs e2fsprogs xfsprogs && build dev rustqueued"),
     Stage("gaps", Load.WAITS, (f"python3 tests/gaps/run.py --server {BROKER} --only one_deferred many_requeued requeue_until_paused",),
           prepare="build dev rustqueued"),
     Stage("bench", Load.WAITS, ("scripts/bench smoke",)),
@@ -103,6 +103,7 @@ GATE = (
     Stage("oncall-scale", Load.WAITS, ("python3 tests/oncall/scale.py --programs build/release/bin",),
           prepare="build release rustqueued rustqueue-discovery rustqueue-proxy rustqueuectl"),
     Stage("upgrade", Load.WAITS, ("scripts/upgrade 87843ac", "scripts/upgrade e37f51d",
+                                  "scripts/upgrade 7302b03 --only data_directories directories_of_seeds level_3_is_refused",
                                   "python3 tests/upgrade/ctl_output.py build/released/e37f51d/rustqueuectl"), after=("k8s-tools",)),
     Stage("workflows", Load.WAITS, ("cd tests/workflows && go run github.com/rhysd/actionlint/cmd/actionlint",)),
     # scripts/sim counts its seeds up from the commit's seed times 65,536, so these are others.

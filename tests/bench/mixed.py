@@ -95,6 +95,7 @@ def arguments(argv=None):
     parser.add_argument("--server", default=str(run.ROOT / "build" / "release" / "bin" / "rustqueued"))
     parser.add_argument("--baseline", help="another build of rustqueued, measured in turn with the rest")
     parser.add_argument("--servers", default="rustqueued,nsqd", help="of rustqueued, relaxed and nsqd (%(default)s)")
+    parser.add_argument("--level", type=int, default=1, choices=(1, 3), help="feature level of --server; the baseline has 1")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--rate", type=int, default=2000, help="messages published a second (%(default)s)")
     parser.add_argument("--seconds", type=float, default=10, help="of publishing (%(default)s)")

@@ -11,8 +11,8 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "fixtures")
 import check, interfaces, stored_data
 from versions import ROOT, Versions
 
-CHECKS = {each.__name__: each for each in (stored_data.data_directories, stored_data.directories_of_seeds, interfaces.flags, interfaces.configuration,
-                                           interfaces.routes_and_metrics, interfaces.chart)}
+CHECKS = {each.__name__: each for each in (stored_data.data_directories, stored_data.directories_of_seeds, stored_data.level_3_is_refused,
+                                           interfaces.flags, interfaces.configuration, interfaces.routes_and_metrics, interfaces.chart)}
 
 
 def main():

@@ -73,6 +73,38 @@ def data_directories(versions, folder):
         carried(*order, folder / str(number), level, clean)
 
 
+def level_3_is_refused(versions, folder):
+    """This version raises what the old one stored. The old one then refuses it and changes only the lock file, so nothing is lost."""
+    old, new, data = versions.old / "rustqueued", versions.new / "rustqueued", folder / "data"
+
+    def files():
+        return {path: path.read_bytes() for path in data.rglob("*") if path.is_file() and path.name != ".rustqueue.lock"}
+
+    published = set()
+    for program, level in (old, 1), (new, 3):
+        server = start(program, data, level, {"storage": {"journal_bytes": 1 << 20}} if level == 3 else None)
+        try:
+            server.post("/topic/create?topic=t")
+            for channel in "all", "some":
+                server.post("/channel/create?topic=t&channel=" + channel)
+            published |= work(server, b"level %d" % level)[0]
+        finally:
+            server.kill()
+    before = files()
+    server = check.Server("%s --config {config}" % old, data, 1, 1)
+    try:
+        need(server.process.wait(120) == 1 and "feature level 3" in server.output(), "the old version is not fenced off: " + server.tail())
+    finally:
+        server.kill()
+    need(files() == before, "the old version has changed a directory that it refuses")
+    server = start(new, data, 3)
+    try:
+        got = {message[3] for message in check.consume(server.tcp, "t", "all", len(published))}
+        need(got == {hashlib.sha256(body).hexdigest() for body in published}, "messages are missing at level 3")
+    finally:
+        server.kill()
+
+
 def contents(program, data):
     return [line for line in output(program, "--verify", data).splitlines() if line.startswith(("topic ", "channel "))]
 
@@ -80,7 +112,7 @@ def contents(program, data):
 def directories_of_seeds(versions, folder):
     """Both versions read the same Topics and Channels from what a crash in the simulator left, also after each has repaired it."""
     old, new = versions.old / "rustqueued", versions.new / "rustqueued"
-    plan = "rot_ms=0 damages=0 policy_gap_ms=0 feature_level=2"
+    plan = "rot_ms=0 damages=0 policy_gap_ms=0 feature_level=2 journal=0"
     subprocess.run([versions.simulator, "--seeds", "1..20", "--set", plan, "--export", folder], stdout=subprocess.DEVNULL, check=True)
     directories = sorted(pathlib.Path(folder).glob("*/data"))
     need(len(directories) == 40, "the simulator exported %d directories" % len(directories))
