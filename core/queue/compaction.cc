@@ -9,9 +9,9 @@
 
 namespace rq::queue {
 namespace {
-constexpr std::size_t kBatchMessages = 4'096;
-constexpr std::uint64_t kBatchBytes = 512 << 10;  // read together, and written with one fsync
-constexpr std::uint64_t kReadCostBytes = 4'096;   // at least, for one body
+constexpr std::size_t kStepMessages = 4'096;
+constexpr std::uint64_t kStepBytes = 512 << 10;  // read together, and written with one fsync
+constexpr std::uint64_t kReadCostBytes = 4'096;  // at least, for one body
 }  // namespace
 
 void Compaction::set_allowed(bool allowed) {
@@ -64,7 +64,7 @@ bool Compaction::next_batch(std::vector<MessageMeta>& batch, std::uint64_t bytes
   Job& job = *job_;
   std::uint64_t bytes = 0;
   for (std::optional<Position> position = job.live.next_set(job.next);
-       position && batch.size() < kBatchMessages && bytes < bytes_max; position = job.live.next_set(job.next)) {
+       position && batch.size() < kStepMessages && bytes < bytes_max; position = job.live.next_set(job.next)) {
     MessageMeta message;
     const Lookup lookup = job.topic->disk()->find(*position, message);
     if (lookup == Lookup::loading) break;
@@ -113,7 +113,7 @@ bool Compaction::read(Now now) {
     return true;
   }
   std::vector<MessageMeta> batch;
-  if (!next_batch(batch, kBatchBytes, now)) return false;
+  if (!next_batch(batch, kStepBytes, now)) return false;
   for (std::size_t i = 0; i < batch.size(); ++i) {
     const bool follows = i > 0 && batch[i].position == batch[i - 1].position + 1;
     charge(std::max<std::uint64_t>(2 * std::uint64_t{batch[i].body_bytes}, follows ? 0 : kReadCostBytes), now);
@@ -132,7 +132,7 @@ bool Compaction::write() {
   std::vector<Slice> bodies = reader_.take_bodies();
   for (std::size_t i = 0; i < bodies.size(); ++i) job.copy->add(reader_.messages()[i], std::move(bodies[i]));
   job.step = Step::copying;
-  if (!job.copy->complete() && job.copy->pending_bytes() < kBatchBytes) return true;
+  if (!job.copy->complete() && job.copy->pending_bytes() < kStepBytes) return true;
   job.copy->add_steps(new_script());
   script_->start();
   return true;
