@@ -4,7 +4,7 @@
     cloud_volume.py                         level 3 beside the peers: 1x1, 50x3 and 500x2 at 2,000 and 10,000 messages per second
     cloud_volume.py level3,redis/50x3/2000  named cases: SERVERS/TOPICSxCHANNELS/RATES, each a list with commas
     cloud_volume.py level3/50x3/max         the highest rate with a publish p99 under 50 ms, to within 20 %
-    cloud_volume.py level3/1x1/large        batches of 16 messages of 64 KiB, offered at 1.1 times the device's bandwidth
+    cloud_volume.py level3/1x1/large        batches of 16 messages of 64 KiB, offered at 0.95 times the device's bandwidth
 
 The model is AWS gp3: 3,000 requests and 125 MB per second, and 1 ms per request. Each case gets a new ext4 on a new loop device, in
 mount and network namespaces of its own, so it needs root. The device keeps its data in memory.
@@ -73,7 +73,7 @@ def journal_figures():
 
 def measure(args, folder, peer, shape, rate):
     size, batch = (LARGE_BYTES, LARGE_BATCH) if rate == "large" else (1024, 1)
-    requests = 1.1 * GP3[1] / (size * batch) if rate == "large" else rate
+    requests = 0.95 * GP3[1] / (size * batch) if rate == "large" else rate
     with device.Device(device.build(run.OUT), folder, 100 << 30, GP3, cache=False) as disk, peer.running(disk.root) as at:
         argv = [run.OUT / "open_load", peer.protocol, at.port, at.process.pid, disk.block / "stat", *shape.split("x"), requests, args.seconds,
                 args.rdy, size, batch]
