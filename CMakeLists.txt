@@ -217,10 +217,10 @@ if(RQ_CRASH_INJECTION)
   target_link_libraries(rustqueued-crash PRIVATE ssl crypto Threads::Threads)
 endif()
 
-# Measures the barrier strategies (docs/storage.md); built on request only.
+# Measures the barrier strategies (docs/contributing/storage.md); built on request only.
 add_executable(barrier_bench EXCLUDE_FROM_ALL tests/bench/barrier_bench.cc)
 rq_link(barrier_bench real)
-# What a pass of the operator costs (docs/operations/kubernetes.md); built on request only.
+# What a pass of the operator costs (docs/contributing/benchmarking.md); built on request only.
 add_executable(operator_pass EXCLUDE_FROM_ALL tests/bench/operator_pass.cc)
 rq_link(operator_pass operator)
 

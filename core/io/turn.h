@@ -1,4 +1,4 @@
-// The turn: the only place where machines run (docs/architecture.md).
+// The turn: the only place where machines run (docs/contributing/architecture.md).
 //
 //   collect   ports put finished Ops into the inbox
 //   deliver   each Op goes to its machine (Op::done), at depth 0; `now` is frozen

@@ -1,4 +1,4 @@
-// How a barrier is made durable (docs/storage.md): fdatasync of each file, several at once, or one syncfs.
+// How a barrier is made durable (docs/contributing/storage.md): fdatasync of each file, several at once, or one syncfs.
 // syncfs may win from a handful of files up (barrier_trial.h), but it writes what strangers left in the page cache of the file
 // system, too, and reports their errors; and kernels before 5.17 lose some of its own. So by itself it is chosen only when the
 // data directory is the root of a file system of its own. A directory of a larger one that is mounted by itself, as volumes of

@@ -24,7 +24,7 @@ class Pool;
 
 class Loop final : public io::Clock, public io::Waker {
  public:
-  static constexpr std::int64_t kGatherNs = 80'000;  // docs/transports.md
+  static constexpr std::int64_t kGatherNs = 80'000;  // docs/contributing/architecture.md
 
   Loop();
   ~Loop();

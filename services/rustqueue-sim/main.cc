@@ -1,4 +1,4 @@
-// rustqueue-sim: runs the Broker under seeds in the simulated world and judges each by the ledger (docs/simulation.md).
+// rustqueue-sim: runs the simulated Broker under seeds and judges each by the ledger (docs/contributing/simulation.md).
 // Exit status: 0 no finding, 1 a finding, 2 wrong use.
 #include <fmt/core.h>
 

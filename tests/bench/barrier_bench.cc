@@ -1,4 +1,4 @@
-// What a barrier costs: one small append to each of N files, then all of them durable, by each strategy (docs/storage.md).
+// What a barrier costs: a small append to each of N files, made durable by each strategy (docs/contributing/storage.md).
 //   barrier_bench DIRECTORY [ROUNDS]     prints one Markdown table; every figure is a median in microseconds
 #include <fcntl.h>
 #include <time.h>

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Discovery and proxy on a real Kubernetes API: a kube-apiserver holds the EndpointSlices that name real Brokers, and they change as a rollout changes them. What
-the account of discovery may do is what docs/discovery.md says that it needs.
+the account of discovery may do is what docs/operations/cluster.md says that it needs.
 
     kubernetes.py --programs build/dev/bin        after `k8s/cluster/build kubernetes`; one line a check, a last line `N passed, N failed`
 

@@ -92,15 +92,16 @@ def http_reference(tree):
         config += "%s_token_file = '%s.token'\n" % (name, name)
     (tree / "api.toml").write_text(config)
     variables = {name.upper() + "_TOKEN": token for name, token in TOKENS.items()}
-    page = "docs/reference/http-api.md"
+    pages = ("docs/reference/http-api.md", "docs/contributing/internal-api.md")
     with sandbox.terminal("$PROGRAMS/rustqueued --config api.toml", tree, "serving"):
-        *others, managed = sandbox.blocks(page)  # the last block synchronises the fences, which the others need
+        # The last block synchronises the fences, which the others need.
+        *others, managed = (block for page in pages for block in sandbox.blocks(page))
         for block in (managed, *others):
             sandbox.paste(block, tree, **variables)
         prices = json.loads(request(4151, "GET", "/v1/stats?topic=prices")[1])["topics"][0]
         need((prices["delivery_mode"], prices["message_ttl_seconds"], len(prices["channels"])) == ("TTL_DISCARD", 30, 1), prices)
         has_documented_metric_types(4151)
-        rows = re.findall(r"^\| `([A-Z]+) (/[^`]*)` \| ([a-z ]+) \|", (ROOT / page).read_text(), re.M)
+        rows = re.findall(r"^\| `([A-Z]+) (/[^`]*)` \| ([a-z ]+) \|", "".join((ROOT / page).read_text() for page in pages), re.M)
         need(len(rows) > 30, "only %d routes were found" % len(rows))
         for method, path, documented in rows:
             for header, prefix in (("Authorization", "Bearer "), ("X-RustQueue-Token", "")):
@@ -123,11 +124,30 @@ def example_consumer_over_tls(tree):
         need("TLS required" in sandbox.paste("! examples/consume.py tls-test check 2>&1", tree), "a clear-text consumer was not refused")
 
 
+def cluster_under_systemd(tree):
+    """The cluster page's unit starts discovery, the proxy and the Console with its environment file, and they find the Broker."""
+    page = re.sub(r"10\.0\.0\.1:4151[\d.:,]*", "127.0.0.1:4261", (ROOT / "docs/operations/cluster.md").read_text())
+    page = re.sub(r"10\.0\.1\.\d", "127.0.0.1", page)
+    variables, unit = re.findall(r"^```ini\n(.*?)^```$", page, re.M | re.S)
+    command = re.search(r"^ExecStart=/usr/bin/(.*)", unit, re.M)[1]
+    follow = re.search(r"^discovery_urls = .*", page, re.M)[0]
+    (tree / "member.toml").write_text("[node]\n%s\n[network]\ntcp_address = ':4260'\nhttp_address = ':4261'\n"
+                                      "[storage]\ndata_path = 'member-data'\nmin_free_bytes = 0\n" % follow)
+    with contextlib.ExitStack() as running:
+        running.enter_context(sandbox.terminal("$PROGRAMS/rustqueued --config member.toml", tree, "serving"))
+        for name, ready in (("discovery", "ready"), ("proxy", "brokers"), ("console", "serving")):
+            need("`rustqueue@%s`" % name in page, "the page does not start %s" % name)
+            line = "env %s $PROGRAMS/%s" % (" ".join(variables.split()), command.replace("%i", name))
+            running.enter_context(sandbox.terminal(line, tree, ready))
+        need(sandbox.paste("curl -d hello 'http://127.0.0.1:4151/pub?topic=greetings'", tree) == "OK", "the proxy took no publish")
+        need("4261" in sandbox.paste("curl --retry 5 http://127.0.0.1:4180/api/v1/snapshot", tree), "the Console lacks the Broker")
+
+
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--programs", default=str(ROOT / "build" / "dev" / "bin"))
     os.environ["PROGRAMS"] = os.path.abspath(parser.parse_args().programs)
-    checks, failed = (readme, production_limits, http_reference, example_consumer_over_tls), 0
+    checks, failed = (readme, production_limits, http_reference, example_consumer_over_tls, cluster_under_systemd), 0
     tree = sandbox.enter()
     if tree is None:
         print("skipped: this machine does not permit user, network and mount namespaces\n0 passed, 0 failed, %d skipped" % len(checks))

@@ -6,11 +6,13 @@ from common import ROOT, Report, cpp, text, tracked
 sys.path.insert(0, str(ROOT / "tests" / "image"))
 import dockerfile
 
-PAGE = "docs/operations/broker.md"
+PACKAGES, CONTRIBUTORS = "docs/install.md", "docs/contributing/"
+# The events that need action, and the others. Both pages have a section for each program.
+LOGS = ("docs/reference/logs.md", "docs/contributing/log-events.md")
 # What belongs to the other programs. Everything else may be logged by the Broker, and by them as well.
-OTHERS = {"docs/discovery.md": ("core/discovery/", "core/proxy/", "core/gateway/", "services/rustqueue-discovery/", "services/rustqueue-proxy/"),
-          "docs/operations/kubernetes.md": ("core/operator/", "core/kube/election", "services/rustqueue-operator/"),
-          "docs/operations/console.md": ("core/console/", "core/manage/", "services/rustqueue-console/")}
+OTHERS = {"Discovery and proxy": ("core/discovery/", "core/proxy/", "core/gateway/", "services/rustqueue-discovery/", "services/rustqueue-proxy/"),
+          "Operator": ("core/operator/", "core/kube/election", "services/rustqueue-operator/"),
+          "Console": ("core/console/", "core/manage/", "services/rustqueue-console/")}
 
 
 def second_arguments(source):
@@ -49,8 +51,8 @@ def logged():
     return found
 
 
-def documented(page):
-    section = text(page).split("\n## Logs\n")[1].split("\n## ")[0]
+def documented(page, program):
+    section = text(page).split("\n## %s\n" % program)[1].split("\n## ")[0]
     return {event for line in section.splitlines() if line.startswith("| `") for event in re.findall(r"`([a-z_]+)`", line.split("|")[1])}
 
 
@@ -95,20 +97,23 @@ def stale_figures():
 
 report, files = Report(), tracked()
 report.check("every link leads to a file and a heading", broken_links(files))
-listed = {path for _, path, _ in links("README.md")}
-report.check("the README links to every page", (n for n in files if n.startswith("docs/") and n.endswith(".md") and n not in listed and "/releases/" not in n))
+pages = [n for n in files if n.startswith("docs/") and n.endswith(".md") and "/releases/" not in n]
+for index, inside in (("README.md", False), ("CONTRIBUTING.md", True)):
+    listed = {path for _, path, _ in links(index)}
+    report.check("%s links to each of its pages" % index, (n for n in pages if n.startswith(CONTRIBUTORS) == inside and n not in listed))
 report.check("the README's figures are those of docs/performance.md", stale_figures())
 events = logged()
 report.check("log events are found", [] if len(events) > 20 else ["only %d" % len(events)])
 elsewhere = tuple(folder for folders in OTHERS.values() for folder in folders)
-for page, folders in {PAGE: (), **OTHERS}.items():
-    rows = documented(page)
+for program, folders in {"Broker": (), **OTHERS}.items():
+    urgent, ordinary = (documented(page, program) for page in LOGS)
+    rows = urgent | ordinary
     own = {e for e, files in events.items() if any(f.startswith(folders) if folders else not f.startswith(elsewhere) for f in files)}
     shared = {e for e, files in events.items() if any(not f.startswith(elsewhere) for f in files)}
-    report.check("every log event stands in the table of %s" % page, sorted("%s: %s" % (min(events[e]), e) for e in own - rows))
-    report.check("every event of the table of %s is logged" % page, sorted(rows - own - shared))
+    report.check("%s: every log event is in %s or %s" % (program, *LOGS), sorted("%s: %s" % (min(events[e]), e) for e in own - rows))
+    report.check("%s: every listed event is logged, and is on one page" % program, sorted((rows - own - shared) | (urgent & ordinary)))
 needed = set(dockerfile.packages(dockerfile.stages()[-1][2])) - {"curl"}
-report.check("that page names the packages of the image", sorted(p for p in needed if not re.search(r"[ `]%s[ `]" % re.escape(p), text(PAGE))))
+report.check("%s names the packages of the image" % PACKAGES, sorted(p for p in needed if not re.search(r"[ `]%s[ `]" % re.escape(p), text(PACKAGES))))
 unit = configparser.ConfigParser(strict=False)
 unit.read(ROOT / "docs/operations/rustqueued.service")
 wanted = {("Service", "Restart"): "always", ("Unit", "StartLimitIntervalSec"): "0"}

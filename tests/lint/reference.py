@@ -11,6 +11,7 @@ from common import ROOT, Report, cpp, text, tracked
 
 EXAMPLE, CONFIGURATION = "rustqueued.example.toml", "docs/reference/configuration.md"
 HTTP_API, METRICS, RUNBOOK = "docs/reference/http-api.md", "docs/reference/metrics.md", "docs/operations/runbook.md"
+INTERNAL_API = "docs/contributing/internal-api.md"
 GENERATED = "<!-- The rest is generated from rustqueued.example.toml by `python3 tests/lint/reference.py --fix`. -->\n"
 NOT_METRICS = {"rustqueue_console_session"}  # a cookie
 LIVE_FEED_CODES = {"E_AUTH_FAILED", "E_WS_CAPACITY"}  # described with the live feed
@@ -64,12 +65,17 @@ def settings():
         yield "%s is out of date: run python3 tests/lint/reference.py --fix" % CONFIGURATION
 
 
+def http_pages():
+    """The routes for users, and those that the programs call on each other."""
+    return text(HTTP_API) + text(INTERNAL_API)
+
+
 def routes():
     """A route with an argument in its path is compared by its prefix, since the code has no table of its methods."""
     source = text("core/broker/http_routes.cc")
     actual = ["%s %s" % (method, path) for path, method in re.findall(r'\{"(/[^"]*)", "([A-Z]+)", Route::', source)]
     actual += re.findall(r'k\w+Prefix = "(/[^"]*)"', source)
-    rows = re.findall(r"^\| `([A-Z]+) (/[^`]*)` \|", text(HTTP_API), re.M)
+    rows = re.findall(r"^\| `([A-Z]+) (/[^`]*)` \|", http_pages(), re.M)
     return differences(HTTP_API, [path.split("{")[0] if "{" in path else "%s %s" % (method, path) for method, path in rows], actual)
 
 
@@ -77,9 +83,9 @@ def error_codes():
     sources = "".join(text(name) for name in cpp("core") if re.match(r"core/broker/(http_|json_body|native_json)", name))
     actual = set(re.findall(r'(?:error_response|_refused)\([^"()]*(?:\(\)[^"()]*)?"([A-Z_]+)"(?: : "([A-Z_]+)")?', sources))
     actual = {code for pair in actual for code in pair if code}
-    documented = set(re.findall(r"`([A-Z][A-Z_]+)`", text(HTTP_API)))
+    documented = set(re.findall(r"`([A-Z][A-Z_]+)`", http_pages()))
     yield from ("%s lacks %s" % (HTTP_API, code) for code in sorted(actual - documented) if code not in LIVE_FEED_CODES)
-    in_tables = re.findall(r"^\| \d{3}[\d, ]* \| (.*?) \|", text(HTTP_API), re.M)
+    in_tables = re.findall(r"^\| \d{3}[\d, ]* \| (.*?) \|", http_pages(), re.M)
     yield from ("%s has %s, which the code does not" % (HTTP_API, code) for code in re.findall(r"`(\w+)`", " ".join(in_tables)) if code not in actual)
 
 

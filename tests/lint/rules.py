@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The repository explains itself: docs/rules.md has a row for each rule that the code names, and nobody refers to what is not here.
+"""The repository explains itself: docs/contributing/rules.md has a row for each rule that the code names, and nobody refers to what is not here.
 
 A comment states the rule or its reason, or names a file of this repository. An RFC's section is fine, and so are the labels of cases
 (cases.txt) and the invariants (`I1`) of a file.
@@ -7,7 +7,7 @@ A comment states the rule or its reason, or names a file of this repository. An 
 import pathlib, re
 from common import CPP, ROOT, Report, cpp, text, tracked
 
-PAGE = "docs/rules.md"
+PAGE = "docs/contributing/rules.md"
 DATA = ("tests/fixtures/v7/", "fuzz/corpus/")
 TEXT = CPP | {".py", ".go", ".js", ".java", ".sh", ".hpp", ".html", ".md", ".toml", ".txt", ".yaml", ".yml", ".json", ".cmake", ".plan", ".service", ""}
 PAGES = re.compile(r"(?<!\w)(?:[Pp]ages?|[Cc]hapters?) \d+\b|(?<!\w)(?:[Ss]ections?|§) ?\d+(?:\.\d+)*")
