@@ -5,7 +5,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 UNSHARE = ["unshare", "--map-root-user", "--net", "--mount", "--pid", "--fork", "--kill-child"]
 INSIDE = "RUSTQUEUE_DOCS_SANDBOX"
 SECONDS = 60  # only a failing step waits this long
-DISK = "384m"  # far below the 10 GiB that production limits keep free
+DISK = "512m"  # holds the journals and reserves of four Brokers, far below the 10 GiB that production limits keep free
 
 
 def need(condition, what):
