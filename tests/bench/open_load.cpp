@@ -292,7 +292,6 @@ int main(int argc, char** argv) {
   if (batch > 1 && protocol != Protocol::nsq) fail("only NSQ has batches");
 
   std::vector<Connection> producers(kProducers), consumers(topics * channels);
-  for (Connection& c : producers) dial(c, port);
   for (int i = 0; i < topics * channels; ++i) {
     Connection& c = consumers[i];
     c.topic = "t" + std::to_string(i % topics), c.channel = "c" + std::to_string(i / topics);
@@ -301,6 +300,8 @@ int main(int argc, char** argv) {
     wait_for(subscribed, i - 15);
   }
   wait_for(subscribed, topics * channels);
+  // A Broker closes a connection whose first command is late, and thousands of subscriptions take longer than that.
+  for (Connection& c : producers) dial(c, port);
   for (int i = 0; i < topics; ++i) publish(producers[i % kProducers], i, 0);
   wait_for(delivered.count, static_cast<long>(batch) * topics * channels);
   std::puts("ready"), std::fflush(stdout), std::getchar();
