@@ -30,7 +30,10 @@ void Ledger::fin_sent(ConsumerRef ref, std::string_view id, Now now) {
   Consumer& consumer = consumers_[ref];
   ++totals_.fins;
   // Also for a message that the client no longer holds: its next delivery may be on the way, and then this FIN finishes that.
-  if (Copy* copy = copy_with_id(consumer, id)) ++copy->fins_open;
+  if (Copy* copy = copy_with_id(consumer, id)) {
+    ++copy->fins_open;
+    copy->settled_at = now.mono;
+  }
   const auto entry = consumer.held.find(std::string(id));
   if (entry == consumer.held.end()) return;
   Held& held = entry->second;

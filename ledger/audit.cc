@@ -19,7 +19,7 @@ std::uint64_t number_of(std::string_view hex) {
 bool Ledger::owed(const Channel& channel, const Publish& publish) const {
   if (channel.ephemeral || !channel.created || publish.topic != channel.topic) return false;
   const Instant sent = publish.sent.mono;
-  if (may_have_expired(publish, Instant::never())) return false;
+  if (may_have_expired(publish, Instant::never()) || sent <= topics_[channel.topic].droppable) return false;
   if (sent < channel.removed || sent < topics_[channel.topic].removed) return false;
   if (sent >= channel.created->mono) return true;  // R39
   for (const Topic::Deletion& deletion : topics_[channel.topic].deletions)
@@ -35,7 +35,7 @@ std::uint64_t Ledger::missing() const {
       if (publish.answer != Answer::ok || !owed(channel, publish)) continue;
       for (MessageRef ref = publish.first; ref < publish.first + publish.count; ++ref) {
         const auto copy = channel.copies.find(ref);
-        if (copy == channel.copies.end() || (copy->second.fins_open == 0 && !copy->second.moved)) ++count;
+        if (copy == channel.copies.end() || !copy->second.settled()) ++count;
       }
     }
   }
@@ -49,7 +49,11 @@ void Ledger::audit(Now now) {
       for (MessageRef ref = publish.first; ref < publish.first + publish.count; ++ref) {
         ++totals_.audited;
         const auto copy = channel.copies.find(ref);
-        if (copy != channel.copies.end() && (copy->second.fins_open > 0 || copy->second.moved)) continue;
+        if (copy != channel.copies.end() && copy->second.settled()) continue;
+        if (copy != channel.copies.end() && copy->second.settled_at < copy->second.rewound_at) {
+          find("L16", describe(channel, ref) + " is in the range of a rewind, and is not delivered again", now);
+          continue;
+        }
         find("L4",
              fmt::format("{} was acknowledged at {} ms, {}, and is not delivered", describe(channel, ref),
                          publish.ended.mono.ns / kMillisecond,

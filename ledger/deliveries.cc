@@ -12,6 +12,7 @@ bool Ledger::lease_certain(const Consumer& consumer, const Held& held, Instant n
   if (!consumer.open || consumer.doubtful || consumer.run != run_ || held.answered_early) return false;
   // A policy that was in force at the delivery cut the lease short, also when another one is by now.
   const Publish& publish = publishes_[messages_[held.message].publish];
+  if (publish.sent.mono <= topics_[publish.topic].droppable) return false;
   for (const Topic::Policy& policy : topics_[publish.topic].policies)
     if (policy.until + settings_.transit_ns >= held.at && expires(publish, policy.ttl_ns) <= now) return false;
   return now < held.at + (consumer.lease_ns - settings_.transit_ns);
@@ -144,8 +145,9 @@ void Ledger::check_copy(ConsumerRef ref, MessageRef message, std::uint16_t attem
          now);
   // Under TTL_DISCARD nothing moves.
   const Topic& topic = topics_[channel.topic];
-  const bool moves = settings_.attempts_max > 0 && !topic.letters && topic.policies.empty();
-  if (moves && attempts >= settings_.attempts_max)
+  const std::uint16_t attempts_max = channel.attempts_max.value_or(settings_.attempts_max);
+  const bool moves = attempts_max > 0 && !topic.letters && topic.policies.empty();
+  if (moves && attempts >= attempts_max)
     find("L12", fmt::format("{} shows attempts {}, which nobody may see", describe(channel, message), attempts), now);
   const bool settled = !settings_.moves_may_wait || run_ == 0;  // no crash so far, or the start has finished the move
   if (copy.moved && settled && consumer.opened.mono > copy.moved_at && untouched(channel))

@@ -31,6 +31,7 @@ PublishRef Ledger::publish_sent(std::string_view topic, std::span<const std::str
     messages_.push_back(std::move(record));
   }
   publishes_.push_back(publish);
+  note_droppable(publish.topic);
   ++totals_.publishes;
   totals_.messages += bodies.size();
   return ref;

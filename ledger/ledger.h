@@ -19,6 +19,8 @@
 //      the finish that L4 asks for
 //  L13 a FIN within its lease is taken, and one for what another connection holds by now is refused
 //  L14 a paused Topic delivers nothing
+//  L15 a declared Channel is owed every message of its Topic, and only `drop_oldest` excuses a loss, once enough has followed
+//  L16 a rewind owes its range again, and brings nothing older back
 //
 // The owner reports events in the order of time. Bodies must be unique over the whole history.
 #pragma once
@@ -124,6 +126,18 @@ class Ledger {
   // Without an answer it may come into force at any time, so nothing more is said of that Topic.
   void pause_ended(std::string_view topic, std::optional<bool> paused, bool answered, Now now);
 
+  // --- the topics file, before the first publish
+  void declare_channel(std::string_view topic, std::string_view channel, std::optional<std::uint16_t> max_deliveries = {});
+  void declare_drop_oldest(std::string_view topic, std::uint64_t limit_bytes) {
+    topics_[topic_ref(topic)].drop_bytes = limit_bytes;
+  }
+  std::uint64_t acknowledged_bytes(std::string_view topic);  // of the bodies
+
+  // --- rewinds, one at a time for each Channel. Times are the Broker's timestamps.
+  void rewind_sent(std::string_view topic, std::string_view channel, std::int64_t since_ns, Now now);
+  // With `owed_from_ns` it has succeeded. Without, it may or may not happen, or have happened.
+  void rewind_ended(std::string_view topic, std::string_view channel, std::optional<std::int64_t> owed_from_ns, Now now);
+
   // --- the Broker and the clock
   // `served`: it had opened its directory, which makes durable what an earlier run left.
   void broker_stopped(Stop how, Now now, bool served = true);
@@ -174,6 +188,9 @@ class Ledger {
     Instant finished_at;
     bool moved = false;  // its dead letter was seen
     Instant moved_at;
+    Instant settled_at{-1};  // its latest FIN was sent, or its latest letter was seen
+    Instant rewound_at{-1};  // a rewind that brought it back was sent
+    bool settled() const { return (fins_open > 0 || moved) && settled_at >= rewound_at; }
   };
   struct Topic {
     std::string name;
@@ -195,6 +212,8 @@ class Ledger {
     std::optional<Policy> certain;  // in force since `sent`
     std::optional<Now> paused;      // certainly, since then
     bool pause_doubtful = false;    // one was never answered
+    std::uint64_t drop_bytes = 0;   // its size limit, if it drops the oldest
+    Instant droppable{-1};          // what was sent until then may be dropped
   };
   struct Channel {
     std::uint32_t topic = 0;
@@ -206,6 +225,12 @@ class Ledger {
     Instant trust_from;          // a removal may be under way until then
     std::optional<Now> emptied;  // last answered Empty: nothing acknowledged before `emptied_sent` may come
     Instant emptied_sent;
+    std::optional<std::uint16_t> attempts_max;  // in place of the setting
+    struct Rewind {
+      Instant sent, trust_from;  // the Channel's, before
+      std::int64_t since_ns = 0;
+    } rewind;
+    Instant rewind_until;      // one without an answer may still happen
     std::uint64_t hidden = 0;  // deliveries that closed connections may have swallowed, per message
     std::vector<ConsumerRef> open;
     std::map<MessageRef, Copy> copies;
@@ -250,6 +275,8 @@ class Ledger {
   void suspect(Consumer& consumer, const char* rule, std::string text, Now now);
   std::vector<ChannelRef> affected(const RemovalRecord& removal);
   void distrust(Channel& channel, Instant until);
+  void doubt_rewound(Channel& channel, Instant until);
+  void note_droppable(std::uint32_t topic);
   void doubt_unsynced(Now now);
   std::uint64_t hidden_deliveries(std::int64_t age_ns, std::int64_t lease_ns) const;
   Instant expires(const Publish& publish, std::int64_t ttl_ns) const;

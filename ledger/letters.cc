@@ -20,6 +20,7 @@ void Ledger::check_letter(const Channel& channel, MessageRef source, Now now) {
     if (copy.finished && untouched(from)) find("L12", describe(from, source) + " was finished and is a dead letter", now);
     if (!copy.moved) copy.moved_at = now.mono;
     copy.moved = true;
+    copy.settled_at = now.mono;
     return;
   }
   find("L1", describe(channel, source) + " was published on " + topic.name, now);

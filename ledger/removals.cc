@@ -31,7 +31,7 @@ void Ledger::distrust(Channel& channel, Instant until) {
   }
   for (ConsumerRef open : channel.open) consumers_[open].doubtful = true;
   channel.hidden += kAttemptsMax;
-  channel.trust_from = until;
+  channel.trust_from = std::max(until, channel.rewind_until);
   channel.emptied.reset();
 }
 
@@ -48,7 +48,7 @@ void Ledger::removal_ended(RemovalRef ref, bool succeeded, Now now) {
     distrust(channel, until);
     channel.removed = until;
     if (removal.what == Removal::empty_channel) {
-      if (succeeded) {
+      if (succeeded && removal.sent.mono >= channel.rewind_until) {
         channel.emptied = now;
         channel.emptied_sent = removal.sent.mono;
       }

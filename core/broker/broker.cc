@@ -113,6 +113,7 @@ Broker::~Broker() = default;
 void Broker::start(Now) {
   RQ_CHECK(impl_->phase == Impl::Phase::idle);
   impl_->phase = Impl::Phase::binding;
+  impl_->topics_file.begin();
   impl_->listener.listen(impl_->config.network.tcp_address);
   impl_->http_server.listen(impl_->config.network.http_address);
 }
@@ -127,6 +128,7 @@ void Broker::set_drain(bool enabled, bool freeze) {
   impl_->gates.draining = enabled;
   impl_->gates.frozen = enabled && freeze;
   impl_->engine.set_frozen(frozen());
+  impl_->engine.set_draining(enabled, frozen());
   if (!enabled && !io::planted(impl_->host, "stay_handed_over")) impl_->gates.handed_over = false;
   impl_->gates_changed();
 }
@@ -174,6 +176,7 @@ void Broker::settle(Now now) {
   } while (m.step(now));
   if (m.guard.ready(now)) m.guard.settle(now, m.engine.metrics().appended_bytes, m.engine.reserve_missing());
   m.tokens.settle(now);
+  m.topics_file.settle(now);
   m.listener.settle(now);
   m.engine.submit(now);
 }
@@ -190,6 +193,7 @@ Instant Broker::next_deadline() const {
   earliest = std::min(earliest, m.feeds.next_deadline());
   earliest = std::min(earliest, m.guard.next_deadline());
   earliest = std::min(earliest, m.tokens.next_deadline());
+  earliest = std::min(earliest, m.topics_file.next_deadline());
   earliest = std::min(earliest, m.listener.next_deadline());
   earliest = std::min(earliest, m.fault_exit_at);
   return std::min(earliest, std::min(m.cut_at, m.grace_at));

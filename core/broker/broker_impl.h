@@ -15,6 +15,7 @@
 #include "core/broker/lookup_registration.h"
 #include "core/broker/owner_follower.h"
 #include "core/broker/session_table.h"
+#include "core/broker/topics_file.h"
 #include "core/io/listener.h"
 
 namespace rq::broker {
@@ -27,6 +28,7 @@ struct Broker::Impl {
         config(std::move(config_)),
         node_budget(config.limits.node_publish_inflight_bytes),
         engine(host, engine_options(config, process)),
+        topics_file(host, config.queue.topics_file, process.topics_parser, engine),
         guard(host, config.storage),
         tokens(host, config.security),
         listener(host),
@@ -36,7 +38,7 @@ struct Broker::Impl {
         env{host, turn, config, engine, pool, node_budget, counters, gates, auth, dirty, identify_limits(config)},
         sessions(env),
         feeds(host, config, engine, pool, counters, gates, auth),
-        api({host, config, engine, node_budget, counters, gates, guard, tokens, lookups, sessions, feeds, broker,
+        api({host, config, engine, node_budget, counters, gates, guard, topics_file, tokens, lookups, sessions, feeds, broker,
              host.clock.wall().ns / kSecond}) {}
 
   // --- life
@@ -65,6 +67,7 @@ struct Broker::Impl {
   BrokerCounters counters;
   ByteBudget node_budget;
   queue::Engine engine;
+  TopicsFile topics_file;
   DiskGuard guard;
   TokenClasses tokens;
   io::Listener listener;

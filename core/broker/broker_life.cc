@@ -20,6 +20,7 @@ void Broker::Impl::end(int status, std::string why) {
   ended = io::End{status, std::move(why)};
   guard.end();
   tokens.end();
+  topics_file.end();
   lookups.end();
   owners.end();
   listener.close();
@@ -44,6 +45,7 @@ void Broker::Impl::begin_stop(Now at) {
   phase = Phase::stopping;
   RQ_SOMETIMES(sessions.size() > 0, "broker.stopped_with_connections");
   gates.stopping = true;
+  topics_file.end();
   listener.close();
   lookups.end();
   owners.end();
@@ -87,7 +89,9 @@ bool Broker::Impl::step(Now at) {
         end(1, http_server.failure());
       } else if (stop_requested) {
         end(0, "");
-      } else if (listener.listening() && http_server.listening()) {
+      } else if (!topics_file.error().empty()) {
+        end(1, topics_file.error());
+      } else if (listener.listening() && http_server.listening() && topics_file.known()) {
         phase = Phase::opening;
         if (config.network.advertised_tcp_port == 0) config.network.advertised_tcp_port = listener.port();
         if (config.network.advertised_http_port == 0) config.network.advertised_http_port = http_server.port();
@@ -159,6 +163,8 @@ void Broker::Impl::look_at_volume(Now at) {
   const bool disk_short = guard.pressure() || used_percent(guard.usage()) >= config.storage.disk_low_watermark_percent;
   owners.on_volume(disk_short, gates.draining && !gates.frozen, at);
   if (!guard.failed()) engine.hold_reserve(at, guard.usage().available, guard.room_for_reserve(queue::kReserveBytes));
+  // A failed reading says nothing about the space, and what a frozen Broker has on disk may be being copied.
+  if (disk_short && !guard.failed() && !gates.frozen) engine.release_history(bytes_short(guard.usage(), config.storage), at);
   if (guard.eviction_due(at)) engine.evict_oldest(at);
 }
 

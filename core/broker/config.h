@@ -101,6 +101,7 @@ struct Config {
     std::uint64_t message_retention_seconds = 0;
     std::uint64_t max_delivery_attempts = 16;
     std::string dead_letter_suffix = ".DLQ";
+    std::optional<std::string> topics_file;
     std::uint64_t ephemeral_queue_messages = 10'000;  // then the newest is dropped
   } queue;
 

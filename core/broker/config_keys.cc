@@ -79,6 +79,7 @@ constexpr ConfigKey kTable[] = {
     RQ_INT(queue.message_retention_seconds, kU64, "RUSTQUEUE_MESSAGE_RETENTION_SECONDS"),
     RQ_INT(queue.max_delivery_attempts, kU16, "RUSTQUEUE_MAX_DELIVERY_ATTEMPTS"),
     RQ_VAL(queue.dead_letter_suffix, "RUSTQUEUE_DEAD_LETTER_SUFFIX"),
+    RQ_VAL(queue.topics_file, "RUSTQUEUE_TOPICS_FILE"),
     RQ_INT(queue.ephemeral_queue_messages, kU64, ""),
 
     RQ_VAL(security.auth_http_addresses, ""),

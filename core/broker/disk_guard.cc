@@ -35,6 +35,11 @@ std::uint64_t bytes_until_pressure(const io::DiskUsage& usage, const Config::Sto
   return used >= most ? 0 : std::min(free, most - used);
 }
 
+std::uint64_t bytes_short(const io::DiskUsage& usage, const Config::Storage& storage) {
+  const std::uint64_t wanted = std::max(storage.min_free_bytes, usage.total / 100 * (100 - storage.disk_low_watermark_percent));
+  return wanted - std::min(wanted, usage.available) + 1;
+}
+
 DiskGuard::DiskGuard(io::Host& host, const Config::Storage& storage) : host_(host), storage_(storage) {
   io::bind<&DiskGuard::on_usage>(op_, this);
 }

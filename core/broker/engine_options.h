@@ -4,14 +4,16 @@
 #include <cstdint>
 
 #include "core/broker/config.h"
+#include "core/declared/document.h"
 #include "core/queue/engine.h"
 
 namespace rq::broker {
 
 // What the engine has to know of the process that it runs in.
 struct Process {
-  std::int64_t id = 0;              // stands in the lock file
-  std::uint64_t file_limit = 1024;  // descriptors that it may have open
+  std::int64_t id = 0;                           // stands in the lock file
+  std::uint64_t file_limit = 1024;               // descriptors that it may have open
+  declared::FileParser topics_parser = nullptr;  // for queue.topics_file
 };
 
 // At most half of the descriptors are logs being written, and no more than this: the rest is for connections and reads.

@@ -13,6 +13,7 @@
 #include "core/broker/live_handshake.h"
 #include "core/broker/native_json.h"
 #include "core/wire/narrowing.h"
+#include "core/wire/tables.h"
 #include "core/ws/handshake.h"
 
 namespace rq::broker {
@@ -66,6 +67,8 @@ void HttpApi::act(Exchange& exchange) {
     case Route::letters_purge:
     case Route::letters_move:
       return act_transfer(exchange);
+    case Route::channel_rewind:
+      return act_rewind(exchange);
     case Route::topic_policy:
       return act_policy(exchange);
     case Route::storage_scrub:  // no time limit: a large volume takes its time
@@ -172,6 +175,8 @@ void HttpApi::on_done(const queue::AdminDone& done) {
   Exchange* exchange = find_alive(waiter.exchange);
   if (exchange == nullptr) return;
   if (exchange->routed->route == Route::topic_policy) return answer_policy(*exchange, done);
+  if (exchange->routed->route == Route::channel_rewind && done.outcome.ok())
+    return respond(*exchange, http::json_response(wire::json_of(done.rewound)));
   if (exchange->routed->route == Route::fences_sync)
     return respond(*exchange, done.outcome.ok() ? http::json_response(R"({"status":"ok"})") : native_outcome(done.outcome));
   respond(*exchange, done.outcome.ok() ? http::empty_response() : outcome_response(done.outcome));

@@ -28,6 +28,7 @@
 #include "core/broker/session_table.h"
 #include "core/broker/stats_view.h"
 #include "core/broker/token_classes.h"
+#include "core/broker/topics_file.h"
 #include "core/broker/waiter.h"
 #include "core/http/server.h"
 
@@ -42,6 +43,7 @@ struct HttpApiEnv {
   BrokerCounters& counters;
   const Gates& gates;
   const DiskGuard& guard;
+  const TopicsFile& topics_file;
   TokenClasses& tokens;
   LookupRegistration& lookups;
   const SessionTable& sessions;
@@ -134,9 +136,10 @@ class HttpApi {
   Waiter take_waiter(queue::WaiterId id);
   void note_removal(const Waiter& waiter, const queue::Outcome& outcome);
 
-  // http_backlog.cc: peek, dead letters and policies
+  // http_backlog.cc: peek, dead letters, rewinds and policies
   void act_peek(Exchange& exchange);
   void act_transfer(Exchange& exchange);
+  void act_rewind(Exchange& exchange);
   void act_policy(Exchange& exchange);
   void answer_policy(Exchange& exchange, const queue::AdminDone& done);
 

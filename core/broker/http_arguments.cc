@@ -167,6 +167,23 @@ tl::expected<queue::TransferRequest, http::Response> parse_transfer(Route route,
   return arguments.result(std::move(request));
 }
 
+tl::expected<RewindArguments, http::Response> parse_rewind(std::string_view query) {
+  // Every time in seconds lies below the least time in milliseconds, and would rewind to the oldest message without a word.
+  constexpr std::uint64_t kLeastMs = 100'000'000'000, kMostMs = INT64_MAX / kMillisecond;
+  Arguments arguments(query);
+  RewindArguments parsed;
+  parsed.topic = arguments.topic();
+  parsed.channel = arguments.channel();
+  const std::uint64_t since_ms = arguments.number("since_ms", 0, kMostMs, 1);
+  if (since_ms > 0 && since_ms < kLeastMs)
+    arguments.refuse("E_BAD_ARGUMENT", "since_ms must be a Unix time in milliseconds, or 0 for the oldest message");
+  parsed.request.since_ms = static_cast<std::int64_t>(since_ms);
+  parsed.request.create = arguments.choice<bool>("create", {{"true", true}, {"false", false}}).value_or(false);
+  parsed.request.dry_run = arguments.choice<bool>("dry_run", {{"true", true}, {"false", false}}).value_or(false);
+  arguments.take_only({"topic", "channel", "since_ms", "create", "dry_run"});
+  return arguments.result(std::move(parsed));
+}
+
 tl::expected<PolicyRequest, http::Response> parse_policy(std::string_view query) {
   Arguments arguments(query);
   PolicyRequest request;

@@ -20,6 +20,11 @@ struct PolicyRequest {
   bool create = false;
 };
 
+struct RewindArguments {
+  std::string topic, channel;
+  queue::RewindRequest request;
+};
+
 // The first argument that would narrow a destructive route and is not among those that it implements. An empty one names nothing.
 std::optional<std::string_view> narrowing_argument(const http::Query& query, std::initializer_list<std::string_view> implemented);
 // For a redrive and a purge, which would ignore what `curl -d id=ID` sends.
@@ -28,6 +33,7 @@ std::optional<http::Response> refuse_arguments_in_body(std::string_view body);
 // The error is the refusal.
 tl::expected<queue::PeekRequest, http::Response> parse_peek(Route route, std::string_view query);
 tl::expected<queue::TransferRequest, http::Response> parse_transfer(Route route, std::string_view query);
+tl::expected<RewindArguments, http::Response> parse_rewind(std::string_view query);
 tl::expected<PolicyRequest, http::Response> parse_policy(std::string_view query);
 
 }  // namespace rq::broker

@@ -1,4 +1,4 @@
-// The routes for the engineer on call: peek, dead letters and a Topic's policy.
+// The routes for the engineer on call: peek, dead letters, rewinds and a Topic's policy.
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -74,6 +74,17 @@ void HttpApi::on_done(const queue::TransferDone& done) {
   json.key(exchange->routed->route == Route::letters_purge ? "purged" : "moved").value(done.count);
   json.key("remaining").value(done.remaining).end_object();
   respond(*exchange, http::json_response(std::move(body)));
+}
+
+// A drain may already have found the Channel empty, and would then delete it with the messages that the rewind brought back.
+void HttpApi::act_rewind(Exchange& exchange) {
+  auto parsed = parse_rewind(exchange.routed->target.query);
+  if (!parsed) return respond(exchange, std::move(parsed.error()));
+  const Slice body = server_.body(exchange.id);
+  if (auto refusal = refuse_arguments_in_body(text_of(body.bytes()))) return respond(exchange, std::move(*refusal));
+  if (!env_.gates.accepting())
+    return respond(exchange, http::error_response(503, "E_DRAINING", "a draining Broker rewinds nothing"));
+  env_.engine.rewind(parsed->topic, parsed->channel, parsed->request, wait(exchange), now_);
 }
 
 void HttpApi::act_policy(Exchange& exchange) {

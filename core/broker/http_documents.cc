@@ -47,6 +47,8 @@ http::Response too_many_unread() { return http::error_response(429, "E_THROTTLED
 NodeView HttpApi::node() const {
   NodeView node{env_.config, env_.engine, env_.gates, env_.counters};
   node.disk = env_.guard.usage();
+  node.topics_crc32c = env_.topics_file.crc32c();
+  node.topics_error = env_.topics_file.error();
   node.tcp_connections = env_.sessions.size();
   node.websocket_connections = env_.feeds.connections();
   node.publish_bytes_in_flight = env_.node_budget.used_by_publishes();
@@ -179,6 +181,7 @@ std::unique_ptr<http::Rendering> HttpApi::metrics(std::vector<queue::TopicStats>
   input.detailed = env_.config.metrics.detailed_queue_metrics;
   input.max_detailed_series = env_.config.metrics.max_detailed_series;
   input.extension_ended = env_.engine.extension_ended();
+  input.topics_file_invalid = !figures.topics_error.empty();
   input.counters = env_.counters;
   input.engine = env_.engine.metrics();
   input.topics = std::move(topics);

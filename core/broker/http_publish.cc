@@ -123,6 +123,7 @@ http::Response outcome_response(const queue::Outcome& outcome) {
     case Code::channel_limit:
     case Code::worker_limit:
     case Code::consumer_limit:
+    case Code::topic_full:
     case Code::busy:
       return http::error_response(429, "E_THROTTLED", outcome.detail);
     case Code::topic_retiring:
@@ -151,6 +152,8 @@ http::Response outcome_response(const queue::Outcome& outcome) {
       return http::error_response(409, "E_OPERATION_CONFLICT", outcome.detail);
     case Code::invalid_tombstone:
       return http::error_response(400, "E_BAD_TOMBSTONE", outcome.detail);
+    case Code::declared:
+      return http::error_response(409, "E_DECLARED", outcome.detail);
     case Code::bad_tail:
       return http::error_response(409, "E_BAD_TAIL", outcome.detail);
     case Code::via_required:

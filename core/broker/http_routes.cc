@@ -53,6 +53,7 @@ constexpr Entry kRoutes[] = {
     {"/v1/dead-letters/purge", "POST", Route::letters_purge},
     {"/v1/dead-letters/move", "POST", Route::letters_move},
     {"/v1/topics/policy", "POST", Route::topic_policy},
+    {"/v1/channels/rewind", "POST", Route::channel_rewind},
 };
 constexpr std::string_view kConfigPrefix = "/config/";
 constexpr std::string_view kTopicsPrefix = "/v1/manage/topics/";
@@ -212,7 +213,8 @@ bool is_lookup(Route route) {
   return route == Route::lookup || route == Route::topics || route == Route::channels || route == Route::nodes;
 }
 bool is_json(Route route) {
-  return is_management(route) || route == Route::drain_post || route == Route::letters_redrive || route == Route::letters_purge;
+  return is_management(route) || route == Route::drain_post || route == Route::letters_redrive || route == Route::letters_purge ||
+         route == Route::channel_rewind;
 }
 bool takes_body(Route route) { return is_publish(route) || is_json(route) || route == Route::config_put; }
 bool serves_while_opening(Route route) { return route == Route::ping || route == Route::health; }
@@ -245,6 +247,7 @@ TokenClass token_class(Route route) {
     case Route::letters_purge:
     case Route::letters_move:
     case Route::topic_policy:
+    case Route::channel_rewind:
       return TokenClass::admin;
     case Route::observe:
     case Route::observe_head:

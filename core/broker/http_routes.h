@@ -58,6 +58,7 @@ enum class Route : std::uint8_t {
   letters_purge,
   letters_move,
   topic_policy,
+  channel_rewind,
 };
 
 struct Routed {

@@ -6,6 +6,7 @@
 
 #include "core/broker/disk_guard.h"
 #include "core/broker/metrics_backlog.h"
+#include "core/broker/metrics_declared.h"
 #include "core/broker/metrics_series.h"
 #include "core/broker/queue_totals.h"
 
@@ -155,6 +156,7 @@ class Metrics final : public http::Rendering {
     put_level_3(out_, input_.engine);
     put_aggregates(out_, input_);
     put_backlog_metrics(out_, input_.topics, input_.disk.total);
+    put_declared_metrics(out_, input_.topics, input_.topics_file_invalid);
     series_.emplace(out_, input_.topics, input_.detailed ? input_.max_detailed_series : 0);
     return true;
   }

@@ -104,6 +104,8 @@ std::string binary_capabilities_json() { return wire::json_of(binary_capabilitie
 std::string capabilities_json(const NodeView& node, bool previous_token_in_use) {
   wire::BrokerCapabilities capabilities = capabilities_of(node.engine.identity());
   capabilities.process = {previous_token_in_use, node.config.file_crc32c};
+  capabilities.process->topics_crc32c = node.topics_crc32c;
+  capabilities.process->topics_error = node.topics_error;
   return wire::json_of(capabilities);
 }
 

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
+#include <string_view>
 
 #include "core/broker/admission.h"
 #include "core/broker/config.h"
@@ -18,6 +20,8 @@ struct NodeView {
   const BrokerCounters& counters;
   io::DiskUsage disk{};  // of the latest good reading
   std::uint64_t tcp_connections = 0, websocket_connections = 0, publish_bytes_in_flight = 0;
+  std::optional<std::int64_t> topics_crc32c{};
+  std::string_view topics_error{};
 };
 
 }  // namespace rq::broker

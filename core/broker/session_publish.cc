@@ -282,6 +282,11 @@ void Session::settle_publish(Answer& answer, const queue::Outcome& outcome, bool
   }
   const std::string_view name = name_of(answer.kind);
   const std::string reason = reason_text(outcome);
+  if (outcome.code == Code::topic_full) {  // Released proxies retry only the codes that they know.
+    reject(answer, fmt::format("E_THROTTLED {} {}", name, reason));
+    if (answer.fatal) ++env_.counters.protocol_errors;
+    return;
+  }
   bool retriable = false;
   answer.fatal = true;
   switch (outcome.code) {

@@ -20,6 +20,10 @@ inline bool is_rejection(std::string_view error) {
   return is_departure(error) || error.starts_with("E_THROTTLED") || error.starts_with("E_PUB_RETRY");
 }
 
+// The Topic has reached its size limit on this Broker, which still accepts every other Topic. It ends an E_THROTTLED frame, and
+// is the detail of an HTTP 429.
+inline constexpr std::string_view kTopicFull = "topic is full";
+
 // The Topic is fenced. The publish is not stored either, but every other Broker would refuse it too.
 inline constexpr std::string_view kTopicFenced = "topic is tombstoned";
 inline bool is_fence(std::string_view error) {

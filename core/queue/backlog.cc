@@ -13,6 +13,7 @@ tl::expected<Backlog, Outcome> Backlog::find(const Shared& shared, const TopicMa
   if (channel.empty()) return Backlog(owner, nullptr, owner.manifest->unrouted_from.value_or(owner.log()->next_position()) - 1);
   if (const std::optional<Position> start = owner.provisional.start_of(channel)) return of_provisional(owner, *start);
   ChannelLane* lane = owner.lane(channel);
+  if (lane != nullptr && lane->rewinding) return tl::unexpected(Outcome{Code::busy, "the Channel is being rewound"});
   if (lane == nullptr || lane->removing) return tl::unexpected(Outcome{Code::channel_not_found, {}});
   return Backlog(owner, lane, lane->channel().ack_floor());
 }

@@ -140,6 +140,7 @@ class Channel {
   std::vector<Position> take_finished();
 
   // --- numbers
+  Position barrier() const;  // It started behind this position.
   Position ack_floor() const;
   Position cursor() const;
   // Every message up to here is finished, or was overtaken by one that is. Caches need not keep what lies below.

@@ -6,6 +6,7 @@
 
 namespace rq::queue {
 
+Position Channel::barrier() const { return state_->barrier; }
 Position Channel::ack_floor() const { return state_->floor; }
 Position Channel::cursor() const { return state_->cursor; }
 

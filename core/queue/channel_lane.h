@@ -74,6 +74,8 @@ class ChannelLane {
   bool window_full = false;
   std::uint64_t timeouts_since_finish = 0;  // It tells hung consumers from slow ones.
 
+  std::optional<std::uint64_t> max_deliveries;  // as declared
+
   struct LetterBackoff {
     std::int64_t ns = 0;          // doubles with each refusal of a retry; 0 before the first
     Instant until{};              // refused dead letters wait for this
@@ -105,8 +107,10 @@ class ChannelLane {
   bool changed() const { return changes_ != checkpointed_changes_; }
 
   // --- life
-  bool idle() const;      // nothing in flight on disk
-  bool removing = false;  // being deleted: nothing is delivered or accepted any more
+  bool idle() const;       // nothing in flight on disk
+  bool removing = false;   // being deleted: nothing is delivered or accepted any more
+  bool rewinding = false;  // It is `removing` only to be replaced, so nobody is told that it is gone.
+  bool exists() const { return !removing || rewinding; }
   // Adds the steps of a clean stop: a checkpoint and an empty WAL, when anything changed since the last one. The journal
   // must have no entries for the WAL by then.
   void add_checkpoint(storage::Script& script);

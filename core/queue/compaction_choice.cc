@@ -68,7 +68,7 @@ std::optional<storage::LogIndex> Compaction::choose_in(Topic& topic, storage::Lo
 // I1. Without a durable Channel, every message belongs to the first one that comes.
 Position Compaction::protected_from(const Topic& topic, Now now) const {
   if (topic.manifest->unrouted_from) return 0;
-  Position limit = std::max(topic.collection.bootstrap_start(now), topic.manifest->expired_through + 1);
+  Position limit = std::max(topic.collection.kept_from(now), topic.manifest->expired_through + 1);
   for (const auto& [name, lane] : topic.lanes())
     if (!lane->ephemeral()) limit = std::min(limit, lane->channel().furthest() + 1);
   if (topic.provisional.empty() || io::planted(shared_.host, "compact_past_a_provisional_channel")) return limit;

@@ -6,8 +6,9 @@
 namespace rq::queue {
 
 DeadLetterCause dead_letter_cause(const DeadLetterSettings& settings, std::string_view topic, std::uint16_t attempts,
-                                  std::int64_t timestamp_ns, WallTime now) {
-  const bool many = settings.max_delivery_attempts > 0 && attempts >= settings.max_delivery_attempts;
+                                  std::int64_t timestamp_ns, WallTime now, std::optional<std::uint64_t> max_deliveries) {
+  const bool many = max_deliveries ? *max_deliveries > 0 && attempts > *max_deliveries
+                                   : settings.max_delivery_attempts > 0 && attempts >= settings.max_delivery_attempts;
   bool old = false;
   if (settings.message_retention_seconds > 0) {
     const std::int64_t age_ns = now.ns - timestamp_ns;

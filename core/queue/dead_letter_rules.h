@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -19,9 +20,10 @@ struct DeadLetterSettings {
 enum class DeadLetterCause : std::uint8_t { none, attempts, age };
 
 // For a message at its hand-over: `attempts` of this reservation, timestamp in nanoseconds of the wall clock. A Topic whose name
-// ends in the suffix has no dead letters; that of a TTL Topic is the caller's to know (R49).
+// ends in the suffix has no dead letters; that of a TTL Topic is the caller's to know (R49). The Channel's own
+// `max_deliveries` replaces the setting for attempts, and 0 is no limit.
 DeadLetterCause dead_letter_cause(const DeadLetterSettings& settings, std::string_view topic, std::uint16_t attempts,
-                                  std::int64_t timestamp_ns, WallTime now);
+                                  std::int64_t timestamp_ns, WallTime now, std::optional<std::uint64_t> max_deliveries = {});
 
 using nsq::dead_letter_target;
 

@@ -27,9 +27,11 @@ DeadLetters::~DeadLetters() = default;
 
 // --- triggers
 
-DeadLetterCause DeadLetters::cause(const Topic& topic, const Reservation& reservation, Now now) const {
+DeadLetterCause DeadLetters::cause(ChannelLane& lane, const Reservation& reservation, Now now) const {
+  const Topic& topic = lane.topic();
   if (topic.policy().ttl_discard) return DeadLetterCause::none;
-  return dead_letter_cause(settings_, topic.name(), reservation.attempts, reservation.message.timestamp_ns, now.wall);
+  return dead_letter_cause(settings_, topic.name(), reservation.attempts, reservation.message.timestamp_ns, now.wall,
+                           lane.max_deliveries);
 }
 
 void DeadLetters::want(ChannelLane& lane, ConsumerId consumer, const Reservation& reservation, DeadLetterCause cause, Now now) {

@@ -56,7 +56,7 @@ class DeadLetters {
   DeadLetters& operator=(const DeadLetters&) = delete;
 
   // --- at the hand-over of a reservation
-  DeadLetterCause cause(const Topic& topic, const Reservation& reservation, Now now) const;
+  DeadLetterCause cause(ChannelLane& lane, const Reservation& reservation, Now now) const;
   // The consumer keeps the reservation and its slot until the move is over.
   void want(ChannelLane& lane, ConsumerId consumer, const Reservation& reservation, DeadLetterCause cause, Now now);
   void forget(ConsumerId consumer);  // it is gone; what already moves goes on

@@ -15,6 +15,8 @@ std::string_view reason_of(Code code) {
       return "the dead-letter Topic is over the limit of Topics";
     case Code::topic_tombstoned:
       return "the dead-letter Topic is tombstoned";
+    case Code::topic_full:
+      return "the dead-letter Topic has reached its size limit";
     case Code::topic_retiring:
       return "the dead-letter Topic is being deleted";
     case Code::management_unavailable:

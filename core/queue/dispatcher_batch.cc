@@ -149,7 +149,7 @@ void Dispatcher::note_fetch(std::uint64_t messages, std::uint64_t bytes, bool re
 
 // A message that has been tried too often or is too old goes to the dead letters instead.
 bool Dispatcher::moved_away(ChannelLane& lane, Consumer& consumer, const Reservation& reservation, Now now) {
-  const DeadLetterCause cause = shared_.dead_letters->cause(topic_, reservation, now);
+  const DeadLetterCause cause = shared_.dead_letters->cause(lane, reservation, now);
   if (cause == DeadLetterCause::none) return false;
   RQ_SOMETIMES(cause == DeadLetterCause::attempts, "dead letters: attempts are used up");
   RQ_SOMETIMES(cause == DeadLetterCause::age, "dead letters: a message is too old");

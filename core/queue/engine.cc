@@ -85,7 +85,7 @@ bool Engine::has_channel(std::string_view topic, std::string_view channel) const
   Topic* found = impl_->live(topic);
   if (found == nullptr) return false;
   ChannelLane* lane = found->lane(channel);
-  return lane != nullptr ? !lane->removing : found->provisional.contains(channel);
+  return lane != nullptr ? lane->exists() : found->provisional.contains(channel);
 }
 
 bool Engine::is_changing(std::string_view topic, std::string_view channel) const {

@@ -15,6 +15,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/declared/declarations.h"
 #include "core/io/ports.h"
 #include "core/queue/engine_options.h"
 #include "core/queue/events.h"
@@ -73,6 +74,17 @@ class Engine {
   // Deletes a Channel that other Brokers keep. It is provisional again with the next answer of discovery, so it misses nothing if
   // this Broker returns to service.
   void hand_over(std::string_view topic, std::string_view channel, WaiterId waiter, Now now);
+
+  // Makes every stored message since a time unfinished in one durable Channel, and closes its consumers.
+  void rewind(std::string_view topic, std::string_view channel, const RewindRequest& request, WaiterId waiter, Now now);
+
+  // --- declared Topics. The first call comes before open(), so that no history is collected in between.
+  void declare(declared::Declarations declarations);
+  // While the Broker drains, no declared name is created. History goes once deliveries have run for kDrainHistoryNs of it.
+  static constexpr std::int64_t kDrainHistoryNs = 300 * kSecond;
+  void set_draining(bool draining, bool frozen);
+  // The volume lacks so many bytes. Like collection, this waits for the maintenance delay after a start.
+  void release_history(std::uint64_t bytes, Now now);
 
   // The newest message id that was given out. Ids are never reused, so it divides old from new messages in every Topic, also
   // after a restart and in a Topic that is created again.

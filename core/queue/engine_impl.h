@@ -11,6 +11,7 @@
 
 #include "core/queue/compaction.h"
 #include "core/queue/dead_letters.h"
+#include "core/queue/declared_sweep.h"
 #include "core/queue/deferred_count.h"
 #include "core/queue/management.h"
 #include "core/queue/other_owners.h"
@@ -48,6 +49,7 @@ struct Engine::Impl final : TopicBook {
   Peeks peeks{shared, topics};
   Transfers transfers{shared, topics, *this};
   OtherOwners other_owners{shared, topics};
+  DeclaredSweep sweep{shared, topics, *this};
   std::map<std::uint64_t, Topic*> by_owner;
   Compaction compaction{shared, by_owner};
   std::unique_ptr<Management> management;
@@ -89,6 +91,7 @@ struct Engine::Impl final : TopicBook {
   Instant last_wall_look{};
   // Collection: the next tick, and where it goes on.
   Instant collect_at = Instant::never();
+  bool collecting = false;  // The first tick has come.
   std::string collect_after;
   void collect(Now now);
   // Expiry: the next pass, and the Topics that are not settled yet while the Engine opens.

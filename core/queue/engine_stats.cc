@@ -53,6 +53,7 @@ bool Engine::Impl::advance_job(StatsQueue& queue, Now now) {
     queue.looks += 1 + topic.lanes().size() + topic.provisional.entries().size();
     job.done.push_back(topic_stats(topic, job, now));
     other_owners.add_stats(topic, job.channel, job.done.back());
+    topic.declared.add_stats(job.done.back());
     if (queue.counts_deferred) {
       count_deferred(job.done.back(), topic, job.deferred, now);
       measure_backlog(topic, job.done.back(), now);
@@ -98,7 +99,7 @@ TopicStats Engine::Impl::topic_stats(Topic& topic, const StatsJob& job, Now now)
   if (log.oldest_unsynced() != Instant::never())
     stats.sync_lag_ms = static_cast<std::uint64_t>(std::max<std::int64_t>(0, now.mono - log.oldest_unsynced()) / kMillisecond);
   for (const auto& [name, lane] : topic.lanes()) {
-    if (lane->removing || (!job.channel.empty() && name != job.channel)) continue;
+    if (!lane->exists() || (!job.channel.empty() && name != job.channel)) continue;
     const Channel& channel = lane->channel();
     ChannelStats row;
     row.name = name;

@@ -5,6 +5,7 @@
 #include "core/base/json_writer.h"
 #include "core/base/probe.h"
 #include "core/queue/engine_impl.h"
+#include "core/queue/history_release.h"
 
 namespace rq::queue {
 namespace {
@@ -79,6 +80,7 @@ void Engine::advance(Now now) {
     }
   }
   impl.run_topics(now);
+  if (impl.state == EngineState::open && !impl.shared.fault) impl.sweep.advance(now);
   impl.dead_letters.advance(now);
   impl.run_topics(now);
   if (impl.state == EngineState::opening) impl.settle_opening(now);
@@ -101,7 +103,7 @@ void Engine::evict_oldest(Now now) {
   Impl& impl = *impl_;
   if (impl.state != EngineState::open || impl.shared.fault) return;
   if (now.mono >= impl.collect_at) impl.collect(now);  // what nobody needs goes first
-  if (impl.compaction.may_gain_space()) return;
+  if (queue::release_history(impl.shared, impl.topics, 1, now) > 0 || impl.compaction.may_gain_space()) return;
   Topic* oldest = nullptr;
   std::int64_t timestamp_ns = std::numeric_limits<std::int64_t>::max();
   for (const auto& [name, topic] : impl.topics) {
@@ -132,11 +134,13 @@ std::uint64_t Engine::reserve_held() const { return impl_->shared.reserve.held()
 std::uint64_t Engine::reserve_missing() const { return impl_->shared.reserve.missing(); }
 
 void Engine::Impl::collect(Now now) {
+  collecting = true;
   while (retire_committer(now)) continue;
   auto at = topics.upper_bound(collect_after);
   for (std::size_t i = 0; i < kCollectTopicsMax && at != topics.end(); ++i, ++at) {
     other_owners.release_unclaimed(*at->second, now);
     at->second->collection.start(now);
+    at->second->limit.log_drops(now);
     compaction.look_at(*at->second);
     collect_after = at->first;
   }
@@ -271,6 +275,7 @@ void Engine::Impl::remove_gone(Topic& topic, Now now) {
   topics.erase(name);
   bool first = true;  // the deletion itself was answered and removed
   for (Operation& operation : rest) {
+    if (operation.declared) continue;
     if (first && operation.action == Admin::delete_topic && operation.waiter == WaiterId::none) continue;
     first = false;
     const bool create_missing = operation.creates_topic();
@@ -336,7 +341,7 @@ Instant Engine::next_deadline(Now now) const {
   Instant next =
       std::min({impl.shared.committer.next_deadline(), impl.scrub.next_deadline(now), impl.compaction.next_deadline(now)});
   if (!impl.shared.retries.empty() || impl.shared.reads.starved()) next = std::min(next, std::max(impl.retry_at, now.mono + 1));
-  if (impl.state == EngineState::open) next = std::min(next, impl.collect_at);
+  if (impl.state == EngineState::open) next = std::min({next, impl.collect_at, std::max(impl.sweep.next_deadline(), now.mono)});
   if (impl.state == EngineState::open && !impl.shared.deadlines.empty()) {
     next = std::min(next, Instant{impl.shared.deadlines.begin()->first});
     next = std::min(next, impl.last_wall_look + kWallLookNs);

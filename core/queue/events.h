@@ -45,8 +45,10 @@ enum class Code : std::uint8_t {
   ttl_topic,
   no_dead_letters,
   message_not_found,
-  busy,     // retryable
-  storage,  // fault; `detail` has the reason
+  topic_full,  // retryable
+  declared,    // The topics file says otherwise.
+  busy,        // retryable
+  storage,     // fault; `detail` has the reason
 };
 
 struct Outcome {
@@ -103,6 +105,7 @@ struct AdminDone {
   WaiterId waiter;
   Outcome outcome;
   bool changed = false;  // configure(): the Topic was created or its policy differs from before
+  wire::Rewound rewound{};
 };
 
 struct ManagedDone {

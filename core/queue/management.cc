@@ -105,12 +105,18 @@ bool Management::exists(const ManagedRequest& request) const {
   if (!request.on_channel) return true;
   const ChannelLane* lane = topic->second->lane(request.channel);
   if (lane == nullptr) return request.action != ManagedAction::create && topic->second->provisional.contains(request.channel);
-  return !lane->removing;
+  return lane->exists();
 }
 
 std::optional<Outcome> Management::precondition(const ManagedRequest& request, Now now) const {
   if (request.sets_fence() && request.tombstone_until_ms.value_or(INT64_MIN) <= now.wall.ms())
     return Outcome{Code::invalid_tombstone, "tombstone_until_ms must lie in the future"};
+  const declared::Entry* entry = shared_.entry_of(request.topic);
+  const bool sets_policy =
+      !request.on_channel && (request.action == ManagedAction::create || request.action == ManagedAction::configure);
+  if ((request.sets_fence() && declares_name(entry, request.on_channel ? std::string_view(request.channel) : "")) ||
+      (sets_policy && contradicts_ttl(entry, request.policy.value_or(DeliveryPolicy{}))))
+    return Outcome{Code::declared, kDeclaredDetail};
   if (needs_target(request.action) && !exists(request))
     return Outcome{request.on_channel && topics_.contains(request.topic) ? Code::channel_not_found : Code::topic_not_found, {}};
   if (request.on_channel && request.action == ManagedAction::create && shared_.access.fenced(request.topic, now.wall))

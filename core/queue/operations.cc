@@ -1,5 +1,6 @@
 #include "core/queue/operations.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/probe.h"
@@ -17,8 +18,18 @@ void Operations::add(Operation operation) {
   // These must survive a restart, so the Channel needs its files.
   if (action == Admin::empty_channel || operation.action == Admin::pause_channel || action == Admin::unpause_channel)
     make_ordinary(operation.channel);
+  if (action == Admin::rewind_channel && !operation.rewind->request.dry_run && !operation.rewind->request.create)
+    make_ordinary(operation.channel);
   queue_.push_back(std::move(operation));
+  topic_.declared.want_channels();
   topic_.mark();
+}
+
+bool Operations::idle() const { return !running() && queue_.empty() && !topic_.declared.due(); }
+
+bool Operations::configuring() const {
+  const auto configures = [](const Operation& operation) { return operation.action == Admin::configure_topic; };
+  return (running_ && configures(*running_)) || std::ranges::any_of(queue_, configures);
 }
 
 void Operations::make_ordinary(const std::string& channel) {
@@ -31,7 +42,11 @@ void Operations::pump(Now now) {
     Operation operation = *std::exchange(running_, std::nullopt);
     if (finish(operation, now) == Progress::waits) return queue_.push_front(std::move(operation));
   }
-  while (!queue_.empty() && topic_.work.may_start(Work::operation)) {
+  while (!idle() && topic_.work.may_start(Work::operation)) {
+    if (topic_.declared.due()) {
+      if (begin_declared_channels(now)) return;
+      continue;
+    }
     const Progress progress = begin(queue_.front(), now);
     if (progress == Progress::waits) return;
     if (progress == Progress::writes) running_ = std::move(queue_.front());
@@ -45,6 +60,10 @@ Operations::Progress Operations::begin(Operation& operation, Now now) {
     RQ_SOMETIMES(true, "access: an operation that waited meets a fence");
     return answer(operation, {code, {}});
   }
+  // A deletion that has begun goes on, and a managed operation was checked before its record was written.
+  const ChannelLane* lane = topic_.lane(operation.channel);
+  const bool begun = !topic_.live() || (lane != nullptr && lane->removing) || operation.waiter == kManagedWaiter;
+  if (!begun && topic_.declared.forbids(operation)) return answer(operation, {Code::declared, kDeclaredDetail});
   switch (operation.action) {
     case Admin::create_topic:
       break;
@@ -66,6 +85,8 @@ Operations::Progress Operations::begin(Operation& operation, Now now) {
     case Admin::pause_channel:
     case Admin::unpause_channel:
       return pause_channel(operation, now);
+    case Admin::rewind_channel:
+      return begin_rewind(operation, now);
   }
   return answer(operation);
 }
@@ -80,7 +101,9 @@ Operations::Progress Operations::finish(Operation& operation, Now now) {
     case Admin::configure_topic:
       return finish_configure(operation, now);
     case Admin::create_channel:
-      return finish_create_channel(operation);
+      return operation.declared ? finish_declared_channels() : finish_create_channel(operation);
+    case Admin::rewind_channel:
+      return finish_rewind(operation);
     case Admin::delete_channel:
       return finish_delete_channel(operation, now);
     default:

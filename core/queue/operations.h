@@ -3,10 +3,13 @@
 #pragma once
 
 #include <deque>
+#include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "core/queue/id_search.h"
+#include "core/queue/rewind.h"
 #include "core/queue/shared.h"
 #include "core/storage/script.h"
 
@@ -27,6 +30,8 @@ struct Operation {
   bool takes_letters = false;         // empty_topic: for a redrive or a purge, which provisional Channels do not stop
   std::optional<IdSearch> tail = {};  // empty_topic, empty_channel: newer messages stay
   bool inherited = false;             // pause_topic, pause_channel: only if the pause is still pending by then
+  bool declared = false;              // The topics file asks for it. As create_channel, it stands for all declared Channels.
+  std::unique_ptr<Rewind> rewind{};   // rewind_channel
 
   bool creates_topic() const {  // if that is missing
     return subscribe ? !options.live_feed : create_missing || action == Admin::create_topic || action == Admin::create_channel;
@@ -41,7 +46,8 @@ class Operations {
   void make_ordinary(const std::string& channel);  // if it is provisional
   void pump(Now now);
   bool running() const { return running_.has_value(); }
-  bool idle() const { return !running() && queue_.empty(); }
+  bool idle() const;
+  bool configuring() const;  // A change of the policy waits or runs.
   void fail_all(const Outcome& outcome);
   // Those that came after the deletion. They go to a new Topic of the same name.
   std::deque<Operation> take_waiting() { return std::move(queue_); }
@@ -74,7 +80,11 @@ class Operations {
   // --- operations_channel.cc
   Progress begin_create_channel(const Operation& operation, Now now);
   Progress finish_create_channel(const Operation& operation);
-  storage::ChannelImage new_channel(const std::string& name, Now now);
+  bool begin_declared_channels(Now now);
+  Progress finish_declared_channels();
+  storage::ChannelImage new_channel(const std::string& name, Position start);
+  Progress write_channels(const std::vector<storage::ChannelImage>& images);
+  bool room_for_channel(const std::string& name) const;
   Progress enter_channel(const Operation& operation, ChannelLane& lane);
   Progress begin_delete_channel(const Operation& operation, Now now);
   Progress finish_delete_channel(const Operation& operation, Now now);
@@ -85,10 +95,17 @@ class Operations {
   Progress commit(const Operation& operation, ChannelLane& lane, const std::optional<storage::WalCommand>& command, bool early,
                   Now now);
 
+  // --- operations_rewind.cc
+  Progress begin_rewind(Operation& operation, Now now);
+  Progress create_rewound(Operation& operation, Now now);
+  Progress finish_rewind(const Operation& operation);
+  Progress answer_rewind(const Operation& operation);
+
   Shared& shared_;
   Topic& topic_;
   std::optional<Operation> running_;  // between its begin and its finish
   std::deque<Operation> queue_;
+  std::vector<std::string> creating_;  // the declared Channels whose files are being written
 };
 
 }  // namespace rq::queue

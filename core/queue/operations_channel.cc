@@ -11,27 +11,50 @@ namespace rq::queue {
 Operations::Progress Operations::begin_create_channel(const Operation& operation, Now now) {
   const std::string& name = operation.channel;
   if (ChannelLane* existing = topic_.lane(name)) return enter_channel(operation, *existing);
-  const bool provisional = topic_.provisional.contains(name);
-  if (operation.if_provisional && !provisional) return answer(operation, {Code::channel_not_found, {}});
-  if (!provisional && topic_.lanes().size() + topic_.provisional.entries().size() >= storage::kChannelsMax)
-    return answer(operation, {Code::channel_limit, "the Topic has 1024 Channels"});
-  const storage::ChannelImage image = new_channel(name, now);
-  if (nsq::ephemeral_name(name) || topic_.memory.in_use()) {
-    ChannelLane& lane = topic_.add_lane(image, true);
-    topic_.memory.hold_for(lane);
-    shared_.meta->bump_revision();
-    return enter_channel(operation, lane);
-  }
-  if (shared_.options.follows_owners) topic_.inheritance.add_channel(name, provisional);
-  // The WAL comes first, empty and durable. Only the checkpoint makes the Channel exist.
+  if (operation.if_provisional && !topic_.provisional.contains(name)) return answer(operation, {Code::channel_not_found, {}});
+  if (!room_for_channel(name)) return answer(operation, {Code::channel_limit, "the Topic has 1024 Channels"});
+  const Position start = topic_.channel_start(nsq::ephemeral_name(name), now);
+  if (!nsq::ephemeral_name(name) && !topic_.memory.in_use()) return write_channels({new_channel(name, start)});
+  ChannelLane& lane = topic_.add_lane(new_channel(name, start), true);
+  topic_.memory.hold_for(lane);
+  shared_.meta->bump_revision();
+  return enter_channel(operation, lane);
+}
+
+bool Operations::room_for_channel(const std::string& name) const {
+  return topic_.provisional.contains(name) || topic_.lanes().size() + topic_.provisional.entries().size() < storage::kChannelsMax;
+}
+
+Operations::Progress Operations::write_channels(const std::vector<storage::ChannelImage>& images) {
+  // The WALs come first, empty and durable. Only its checkpoint makes a Channel exist.
   storage::Script& script = topic_.work.new_script(Work::operation);
-  const std::string wal = shared_.paths.wal(topic_.name(), name);
-  script.write_new(wal, {});
-  script.sync_dir(storage::parent_of(wal));
-  script.replace_file(shared_.paths.checkpoint(topic_.name(), name), storage::encode_checkpoint(image));
+  for (const storage::ChannelImage& image : images) script.write_new(shared_.paths.wal(topic_.name(), image.name), {});
+  script.sync_dir(shared_.paths.channels(topic_.name()));
+  for (const storage::ChannelImage& image : images) {
+    script.replace_file(shared_.paths.checkpoint(topic_.name(), image.name), storage::encode_checkpoint(image));
+    topic_.add_lane(image, false).removing = true;  // not usable before it is durable
+  }
   if (topic_.manifest->unrouted_from) topic_.manifest.write_then_apply(script, {.routed = true});
-  topic_.add_lane(image, false).removing = true;  // not usable before it is durable
   return start(script);
+}
+
+// False if there is none to create now.
+bool Operations::begin_declared_channels(Now now) {
+  creating_ = topic_.declared.take_missing(now);
+  if (creating_.empty()) return false;
+  const Position usual = topic_.channel_start(false, now);
+  const Position start = std::min(usual, topic_.declared.interrupted_start().value_or(usual));
+  std::vector<storage::ChannelImage> images;
+  for (const std::string& name : creating_) images.push_back(new_channel(name, start));
+  write_channels(images);
+  running_ = Operation{.action = Admin::create_channel, .declared = true};
+  return true;
+}
+
+Operations::Progress Operations::finish_declared_channels() {
+  for (std::string& name : std::exchange(creating_, {})) finish_create_channel({.channel = std::move(name)});
+  topic_.declared.created();
+  return Progress::done;
 }
 
 Operations::Progress Operations::finish_create_channel(const Operation& operation) {
@@ -44,10 +67,12 @@ Operations::Progress Operations::finish_create_channel(const Operation& operatio
 }
 
 // It replaces the provisional Channel of that name, and gets what that one held.
-storage::ChannelImage Operations::new_channel(const std::string& name, Now now) {
+storage::ChannelImage Operations::new_channel(const std::string& name, Position start) {
+  if (shared_.options.follows_owners && !nsq::ephemeral_name(name) && !topic_.memory.in_use())
+    topic_.inheritance.add_channel(name, topic_.provisional.contains(name));
   storage::ChannelImage image;
   image.name = name;
-  image.barrier = topic_.channel_start(nsq::ephemeral_name(name), now);
+  image.barrier = start;
   if (const std::optional<Position> held = topic_.provisional.start_of(name)) {
     image.barrier = std::min(image.barrier, topic_.provisional_floor(*held));
     topic_.provisional.remove(name);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/probe.h"
+#include "core/nsq/rejections.h"
 #include "core/queue/compaction.h"
 #include "core/queue/dead_letters.h"
 #include "core/queue/topic.h"
@@ -30,6 +31,7 @@ Publisher::~Publisher() {
 void Publisher::add(Publish request) {
   RQ_CHECK(topic_.phase() != Topic::Phase::gone);
   queue_.push_back(std::move(request));
+  topic_.declared.want_channels();
   topic_.mark();
 }
 
@@ -52,8 +54,12 @@ bool Publisher::can_go_on() const {
   const storage::Committer& committer = shared_.committer;
   const storage::Committer::LogId log = topic_.disk()->active_log();
   return !queue_.empty() && !topic_.work.rotating() && !out_of_ids_ && !topic_.metadata.waiting && !topic_.metadata.sealing &&
-         group_requests_ > 0 && committer.barrier_started(log) == committer.appended(log) &&
-         !topic_.disk()->needs_rotation(queue_.front().bytes);
+         group_requests_ > 0 && committer.barrier_started(log) == committer.appended(log) && !needs_rotation(queue_.front()) &&
+         !topic_.declared.holds_publishes();
+}
+
+bool Publisher::needs_rotation(const Publish& request) const {
+  return topic_.disk()->needs_rotation(request.bytes) || topic_.limit.needs_rotation(request.bytes);
 }
 
 // False: the request has to wait, and so has everything behind it.
@@ -68,6 +74,13 @@ bool Publisher::publish_one(Publish& request, Now now) {
     if (!take_ids(request, first_id)) return !out_of_ids_;
     publish_in_memory(request, first_id, now);
     return true;
+  }
+  if (topic_.declared.holds_publishes()) return false;
+  if (topic_.limit.refuse_publish()) {
+    refuse(request, {Code::topic_full, std::string(nsq::kTopicFull)});
+    if (!io::planted(shared_.host, "store_what_a_full_topic_refuses") || request.waiter == kTransferWaiter || request.dead_letter)
+      return true;
+    request.waiter = WaiterId::none;
   }
   if (!has_place(request) || !shared_.metadata.admit(topic_, request.bodies.size())) return false;
   if (!take_ids(request, first_id)) return !out_of_ids_;
@@ -104,7 +117,7 @@ bool Publisher::has_place(const Publish& request) {
     RQ_SOMETIMES(group_requests_ < kGroupRequestsMax, "publish: a group of 8 MiB is full");
     return false;
   }
-  if (!topic_.disk()->needs_rotation(request.bytes)) return true;
+  if (!needs_rotation(request)) return true;
   rotate_when_idle();
   return false;
 }
@@ -202,7 +215,7 @@ bool Publisher::take_ids(const Publish& request, MessageId& first_id) {
 
 void Publisher::refuse(const Publish& request, const Outcome& outcome) {
   if (request.dead_letter) return shared_.dead_letters->on_published(outcome);
-  shared_.events.published.push_back({request.waiter, outcome});
+  if (request.waiter != WaiterId::none) shared_.events.published.push_back({request.waiter, outcome});
 }
 
 void Publisher::refuse_queued(const Outcome& outcome) {

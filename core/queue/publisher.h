@@ -68,6 +68,7 @@ class Publisher {
   bool publish_one(Publish& request, Now now);
   void publish_in_memory(const Publish& request, MessageId first_id, Now now);
   void refuse(const Publish& request, const Outcome& outcome);
+  bool needs_rotation(const Publish& request) const;
   bool has_place(const Publish& request);
   bool take_ids(const Publish& request, MessageId& first_id);
   storage::TopicLog::Appended append(const Publish& request, MessageId first_id, Now now);

@@ -33,6 +33,13 @@ enum class Admin : std::uint8_t {
   empty_channel,
   pause_channel,
   unpause_channel,
+  rewind_channel,  // through rewind()
+};
+
+struct RewindRequest {
+  std::int64_t since_ms = 0;  // Unix ms; 0 for the oldest stored message
+  bool create = false;        // A missing Channel is created there.
+  bool dry_run = false;       // It only reports.
 };
 
 // What a managed operation does.

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "core/declared/declarations.h"
 #include "core/queue/access.h"
 #include "core/queue/bootstrap_window.h"
 #include "core/queue/byte_holds.h"
@@ -111,6 +112,9 @@ struct Shared {
   Compaction* compaction = nullptr;     // likewise
   BootstrapWindow window{options.bootstrap_retention_seconds, options.follows_owners};
   PausesElsewhere pauses_elsewhere;
+  declared::Declarations declarations;
+  bool draining = false;
+  Instant history_ends_at = Instant::never();  // A drain that goes on for so long would wait for the history.
   EngineMetrics metrics;
   Token tokens = 0;                // last delivery token given out
   std::uint64_t slots_in_use = 0;  // messages that consumers hold
@@ -142,6 +146,7 @@ struct Shared {
     const auto hold = read_holds.lower_bound({owner, 0});
     return hold != read_holds.end() && hold->first == owner ? std::optional(hold->second) : std::nullopt;
   }
+  const declared::Entry* entry_of(std::string_view topic) const { return declarations.find(topic, options.dead_letters.suffix); }
   void set_fault(const storage::Fault& why) {
     if (!fault) fault = why;
   }

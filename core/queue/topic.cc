@@ -22,13 +22,15 @@ Topic::Topic(Shared& shared, storage::TopicImage image)
       owner_(shared.next_serial++),
       name_(image.name),
       paused_at_(image.next_position - 1),
-      manifest(*this, shared.paths, manifest_of(image, shared.host), true) {
+      manifest(*this, shared.paths, manifest_of(image, shared.host), true),
+      declared(shared, *this, true) {
   std::vector<storage::ChannelImage> channels = std::move(image.channels);
   use_disk(image);
   for (storage::ChannelImage& channel : channels) add_lane(std::exchange(channel, {}), false);
   deferred.unread = {1, log_->written()};
   publisher.note_tail();
   expiry.schedule();
+  declared.adopt();
   dispatcher.mark_all();
 }
 
@@ -36,13 +38,17 @@ Topic::Topic(Shared& shared, std::string name)
     : shared_(shared),
       owner_(shared.next_serial++),
       name_(std::move(name)),
-      manifest(*this, shared.paths, {.name = name_, .unrouted_from = 1}, !nsq::ephemeral_name(name_)) {
+      manifest(*this, shared.paths, {.name = name_, .unrouted_from = 1}, !nsq::ephemeral_name(name_)),
+      declared(shared, *this, false) {
   if (nsq::ephemeral_name(name_)) {
     log_ = memory.make_log();
     shared_.meta->bump_revision();
   } else {
     inheritance.policy_pending = inheritance.pause_pending = shared_.options.follows_owners;
     start_creation();
+    declared.adopt();
+    declared.want_channels();
+    declared.want_policy();
   }
 }
 
@@ -116,6 +122,8 @@ void Topic::advance(Now now) {
   operations.pump(now);
   if (phase_ == Phase::gone) return;
   expiry.pump(now);  // an operation may have wanted a pass, or kept one waiting
+  collection.pump(now);
+  limit.pump(now);
   publisher.pump(now);
   dispatcher.run(now);
 }
@@ -128,8 +136,17 @@ ChannelLane* Topic::lane(std::string_view channel) {
 ChannelLane& Topic::add_lane(const storage::ChannelImage& image, bool in_memory) {
   const auto [at, added] = lanes_.emplace(image.name, std::make_unique<ChannelLane>(shared_, *this, image, in_memory));
   RQ_CHECK(added);
+  if (const auto* listed = declared.channel(image.name)) at->second->max_deliveries = listed->max_deliveries;
   publisher.on_new_channel();
   return *at->second;
+}
+
+ChannelLane& Topic::replace_lane(const storage::ChannelImage& image) {
+  ChannelLane& old = *lane(image.name);
+  dispatcher.drop_fetches(old);
+  dispatcher.unmark(old);
+  lanes_.erase(image.name);
+  return add_lane(image, false);
 }
 
 void Topic::remove_lane(std::string_view channel) {
@@ -144,6 +161,7 @@ void Topic::remove_lane(std::string_view channel) {
   dispatcher.unmark(lane);
   inheritance.channels.erase(found->first);
   lanes_.erase(found);
+  declared.note_removal();
   if (!live() || !nsq::ephemeral_name(name_) || !lanes_.empty()) return;
   RQ_SOMETIMES(true, "ephemeral: a Topic goes with its last Channel");
   if (memory.in_use()) manifest.apply_in_memory({.unrouted_from = log_->next_position()});

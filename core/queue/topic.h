@@ -13,6 +13,7 @@
 
 #include "core/queue/channel_lane.h"
 #include "core/queue/collection.h"
+#include "core/queue/declared_topic.h"
 #include "core/queue/deferred_tally.h"
 #include "core/queue/dispatcher.h"
 #include "core/queue/eviction.h"
@@ -24,6 +25,7 @@
 #include "core/queue/provisional_channels.h"
 #include "core/queue/publisher.h"
 #include "core/queue/redriven_copies.h"
+#include "core/queue/size_limit.h"
 #include "core/queue/topic_work.h"
 #include "core/storage/image.h"
 
@@ -58,6 +60,7 @@ class Topic {
   const Lanes& lanes() const { return lanes_; }
   ChannelLane* lane(std::string_view channel);
   ChannelLane& add_lane(const storage::ChannelImage& image, bool in_memory);
+  ChannelLane& replace_lane(const storage::ChannelImage& image);  // The old one has no consumers and nothing on its way.
   void remove_lane(std::string_view channel);
   std::size_t durable_lanes() const;
   // The Channel, or the Topic if `channel` is empty, is new here and delivers nothing because other owners have paused it.
@@ -73,8 +76,8 @@ class Topic {
   std::uint64_t unrouted_depth() const;
   // The position behind which a Channel starts that is created now.
   Position channel_start(bool ephemeral, Now now) const;
-  // The position behind which a provisional Channel holds messages: its start, unless that has expired, or was evicted or
-  // compacted.
+  // The position behind which a provisional Channel holds messages: its start, unless that has expired, or was evicted,
+  // dropped or compacted. No rewind goes below provisional_floor(0).
   Position provisional_floor(Position start) const;
   void note_pause() { paused_at_ = log_->written(); }
   void note_deferred(storage::Range positions, Now now);  // they have just been appended, and share their due time
@@ -121,6 +124,8 @@ class Topic {
   ProvisionalChannels provisional;
   Inheritance inheritance;
   ManifestStore manifest;
+  DeclaredTopic declared;
+  SizeLimit limit{shared_, *this};
   TopicWork work{shared_, *this};
   MemoryMessages memory{shared_, *this};
   Publisher publisher{shared_, *this};

@@ -37,11 +37,12 @@ Position Topic::channel_start(bool ephemeral, Now now) const {
   Position start = ephemeral ? log_->written() : routed;
   if (!ephemeral && !manifest->unrouted_from && !io::planted(shared_.host, "late_channel_starts_empty"))
     start = disk_->first_not_older(shared_.window.for_new_channel(now)) - 1;
-  return std::max({start, manifest->expired_through, manifest->holes_through});
+  return std::max({start, manifest->expired_through, manifest->holes_through, limit.dropped_through()});
 }
 
 Position Topic::provisional_floor(Position start) const {
-  return std::max({start, manifest->expired_through, manifest->holes_through, disk_->earliest_position() - 1});
+  return std::max(
+      {start, manifest->expired_through, manifest->holes_through, limit.dropped_through(), disk_->earliest_position() - 1});
 }
 
 }  // namespace rq::queue

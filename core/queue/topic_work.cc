@@ -16,6 +16,7 @@ bool TopicWork::may_start(Work work) const {
     case Work::rotation:  // Publishes wait for it, so it waits for nothing else.
       return true;
     case Work::expiry:
+    case Work::drop:
     case Work::compaction:
       return topic.live() && !topic.removes_prefix() && !topic.operations.running();
     case Work::operation:  // A stream of operations must not starve expiry or publishes.
@@ -49,6 +50,7 @@ void TopicWork::on_done(void* self, storage::Script& script) {
       return work.topic_.disk()->finish_late_sidecar();
     case Work::expiry:
       return work.topic_.expiry.on_written();
+    case Work::drop:
     case Work::operation:  // It finishes when the Topic advances.
       return;
     case Work::eviction:

@@ -11,7 +11,7 @@
 
 namespace rq::queue {
 
-enum class Work : std::uint8_t { creation, rotation, sidecar, expiry, operation, eviction, collection, compaction };
+enum class Work : std::uint8_t { creation, rotation, sidecar, expiry, operation, eviction, drop, collection, compaction };
 
 class TopicWork {
  public:

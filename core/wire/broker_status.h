@@ -29,6 +29,8 @@ struct StoredLevels {
 struct ProcessState {
   bool previous_token_in_use = false;           // Discovery has not got the current registry token yet.
   std::optional<std::int64_t> config_crc32c{};  // of the file that the process started with
+  std::optional<std::int64_t> topics_crc32c{};  // of the topics file in force, if one is configured; a missing one is empty
+  std::string topics_error{};                   // why the current content of that file is ignored
 };
 
 // The response to GET /v1/capabilities. The registry has it too, without `process`.

@@ -21,8 +21,37 @@ constexpr Field<ChannelCounts> kChannelCountsFields[] = {
     field<&ChannelCounts::timeouts_since_finish>("timeouts_since_finish", kAdded),
     field<&ChannelCounts::blocked_by_ack_window>("blocked_by_ack_window", kAdded),
     field<&ChannelCounts::oldest_unfinished_ms>("oldest_unfinished_at_ms", kAdded),
+    field<&ChannelCounts::declared>("declared", kIfSet),
+    field<&ChannelCounts::max_deliveries>("max_deliveries", kIfSet),
 };
 Fields<ChannelCounts> fields_of(const ChannelCounts&) { return kChannelCountsFields; }
+
+constexpr Field<DeclaredFigures> kDeclaredFiguresFields[] = {
+    field<&DeclaredFigures::entry>("entry"),
+    field<&DeclaredFigures::max_backlog_bytes>("max_backlog_bytes"),
+    field<&DeclaredFigures::backlog_bytes>("backlog_bytes"),
+    field<&DeclaredFigures::drop_oldest>("drop_oldest"),
+    field<&DeclaredFigures::refused_publishes>("refused_publishes"),
+    field<&DeclaredFigures::dropped_messages>("dropped_messages"),
+    field<&DeclaredFigures::keep_finished_seconds>("keep_finished_seconds"),
+    field<&DeclaredFigures::ttl_seconds>("ttl_seconds"),
+    field<&DeclaredFigures::rewindable_since_ms>("rewindable_since_ms"),
+};
+Fields<DeclaredFigures> fields_of(const DeclaredFigures&) { return kDeclaredFiguresFields; }
+
+constexpr Field<Rewound> kRewoundFields[] = {
+    field<&Rewound::messages>("messages", kRequired),
+    field<&Rewound::finished>("finished"),
+    field<&Rewound::depth>("depth"),
+    field<&Rewound::reached_ms>("reached_ms", kRequired),
+    field<&Rewound::complete>("complete"),
+    field<&Rewound::created>("created"),
+    field<&Rewound::backlog_bytes>("backlog_bytes"),
+    field<&Rewound::max_backlog_bytes>("max_backlog_bytes"),
+    field<&Rewound::drop_oldest>("drop_oldest"),
+    field<&Rewound::beyond_retention>("beyond_retention"),
+};
+Fields<Rewound> fields_of(const Rewound&) { return kRewoundFields; }
 
 constexpr Field<TopicFigures> kTopicFiguresFields[] = {
     field<&TopicFigures::name>("name", kRequired),
@@ -41,6 +70,7 @@ constexpr Field<TopicFigures> kTopicFiguresFields[] = {
     field<&TopicFigures::sync_lag_ms>("sync_lag_ms"),
     field<&TopicFigures::unrouted_depth>("unrouted_depth", kAdded),
     field<&TopicFigures::oldest_unrouted_ms>("oldest_unrouted_at_ms", kAdded),
+    field<&TopicFigures::declared>("declared", kIfSet),
 };
 Fields<TopicFigures> fields_of(const TopicFigures&) { return kTopicFiguresFields; }
 
@@ -129,6 +159,8 @@ Fields<StoredLevels> fields_of(const StoredLevels&) { return kStoredLevelsFields
 constexpr Field<ProcessState> kProcessStateFields[] = {
     field<&ProcessState::previous_token_in_use>("previous_registry_token_in_use", kAdded),
     field<&ProcessState::config_crc32c>("config_crc32c", kAdded),
+    field<&ProcessState::topics_crc32c>("topics_crc32c", kIfSet),
+    field<&ProcessState::topics_error>("topics_error", kIfSet),
 };
 Fields<ProcessState> fields_of(const ProcessState&) { return kProcessStateFields; }
 

@@ -9,6 +9,8 @@
 namespace rq::wire {
 
 Fields<ChannelCounts> fields_of(const ChannelCounts&);
+Fields<DeclaredFigures> fields_of(const DeclaredFigures&);
+Fields<Rewound> fields_of(const Rewound&);
 Fields<TopicFigures> fields_of(const TopicFigures&);
 Fields<TopicCounts> fields_of(const TopicCounts&);
 Fields<Statistics> fields_of(const Statistics&);

@@ -35,9 +35,23 @@ struct ChannelCounts {
   std::optional<std::uint64_t> oldest_unfinished_ms{};  // the wall time since which there is an unfinished message, at least
   std::optional<std::uint64_t> waiting_seconds{};       // for so long, at least, a message that is not in flight has been due
   std::optional<std::uint64_t> client_count{};
-  std::optional<ChannelRates> rates{};  // set by set_rates()
+  bool declared = false;                          // The topics file lists it.
+  std::optional<std::uint64_t> max_deliveries{};  // as declared; 0 means no limit
+  std::optional<ChannelRates> rates{};            // set by set_rates()
 
   std::uint64_t waiting() const { return depth - std::min(depth, in_flight_count + deferred_count); }
+};
+
+// The entry of the topics file that matches a Topic, and what it has done on this Broker since the start.
+struct DeclaredFigures {
+  std::string entry;                    // its name, which ends in "*" for a prefix
+  std::uint64_t max_backlog_bytes = 0;  // 0 means no limit.
+  std::uint64_t backlog_bytes = 0;      // what counts against the limit
+  bool drop_oldest = false;
+  std::uint64_t refused_publishes = 0, dropped_messages = 0;
+  std::uint64_t keep_finished_seconds = 0;
+  std::optional<std::uint64_t> ttl_seconds{};
+  std::optional<std::uint64_t> rewindable_since_ms{};  // the wall time of the oldest message that a rewind reaches
 };
 
 struct TopicFigures {
@@ -50,6 +64,7 @@ struct TopicFigures {
   std::uint64_t ttl_discarded_messages = 0, segment_count = 0, segment_bytes = 0, last_durable_position = 0;
   std::uint64_t unsynced_messages = 0, unsynced_bytes = 0, sync_lag_ms = 0;
   std::optional<std::uint64_t> unrouted_depth{}, oldest_unrouted_ms{};  // of the messages that no Channel holds
+  std::optional<DeclaredFigures> declared{};
 };
 
 struct TopicCounts : TopicFigures {
@@ -67,6 +82,19 @@ struct Statistics {
   std::int64_t collected_at_ms = 0;
   std::string tail{}, start_id{};
   std::vector<TopicCounts> topics{};
+};
+
+// The response to POST /v1/channels/rewind.
+struct Rewound {
+  std::uint64_t messages = 0;    // stored since `reached_ms`; the Channel gets all of them
+  std::uint64_t finished = 0;    // those of them that it did not hold any more
+  std::uint64_t depth = 0;       // afterwards, with the older unfinished messages
+  std::uint64_t reached_ms = 0;  // the time that was asked for, or that of the oldest stored message
+  bool complete = false;         // No message since the time that was asked for is gone.
+  bool created = false;
+  std::uint64_t backlog_bytes = 0, max_backlog_bytes = 0;  // afterwards; 0 means no limit
+  bool drop_oldest = false;
+  bool beyond_retention = false;  // Some are older than queue.message_retention_seconds, and will become dead letters.
 };
 
 // The error says what is wrong with the document.

@@ -9,6 +9,7 @@
 #include <cstring>
 
 #include "io/real/process.h"
+#include "services/program/topics_file.h"
 #include "services/rustqueued/options.h"
 
 namespace rq::service {
@@ -16,20 +17,21 @@ namespace {
 
 constexpr std::size_t kFileBytesMax = 1 << 20;
 
-tl::expected<std::string, std::string> read_text(const std::string& path) {
-  const auto fail = [&](const char* why) { return tl::unexpected(fmt::format("cannot read configuration {}: {}", path, why)); };
+tl::expected<std::string, std::string> read_text(const std::string& path, const char* what = "configuration",
+                                                 std::size_t bytes_max = kFileBytesMax) {
+  const auto fail = [&](const std::string& why) { return tl::unexpected(fmt::format("cannot read {} {}: {}", what, path, why)); };
   const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (fd < 0) return fail(std::strerror(errno));
   std::string text;
   char buffer[16 * 1024];
   ssize_t got = 0;
-  while ((got = ::read(fd, buffer, sizeof buffer)) > 0 && text.size() <= kFileBytesMax) {
+  while ((got = ::read(fd, buffer, sizeof buffer)) > 0 && text.size() <= bytes_max) {
     text.append(buffer, static_cast<std::size_t>(got));
   }
   const int os = errno;
   ::close(fd);
   if (got < 0) return fail(std::strerror(os));
-  if (text.size() > kFileBytesMax) return fail("it is larger than 1 MiB");
+  if (text.size() > bytes_max) return fail(fmt::format("it is larger than {} MiB", bytes_max >> 20));
   return text;
 }
 
@@ -41,6 +43,18 @@ tl::expected<Loaded, std::string> load(const std::string& path, const broker::En
   const auto config = path.empty() ? broker::load_config({}, environment) : load_text(path, *text, environment);
   if (!config) return tl::unexpected(config.error());
   return Loaded{*config, broker::overrides(load_text(path, *text, {}).value(), *config, environment)};
+}
+
+tl::expected<std::vector<std::string>, std::string> check_topics_file(const broker::Config& config) {
+  const std::string path = config.queue.topics_file.value_or("");
+  if (path.empty()) return {};
+  if (!FileProbe().exists(path)) return std::vector{fmt::format("topics file {} does not exist, and counts as empty", path)};
+  const auto text = read_text(path, "topics file", declared::kFileBytesMax);
+  if (!text) return tl::unexpected(text.error());
+  declared::Parsed parsed = parse_topics_file(*text);
+  if (!parsed) return tl::unexpected(fmt::format("topics file {}: {}", path, parsed.error()));
+  for (std::string& warning : parsed->warnings) warning = fmt::format("topics file {}: {}", path, warning);
+  return std::move(parsed->warnings);
 }
 
 broker::Environment config_environment() {

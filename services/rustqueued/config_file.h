@@ -27,4 +27,7 @@ struct FileProbe final : broker::PathProbe {
   bool regular_file(const std::string& path) const override;
 };
 
+// Returns the warnings about the topics file of a configuration, or the error for which a start would be refused.
+tl::expected<std::vector<std::string>, std::string> check_topics_file(const broker::Config& config);
+
 }  // namespace rq::service

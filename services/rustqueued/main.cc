@@ -32,6 +32,9 @@ int write_capabilities(const std::string& path) {
 }
 
 int approve(const rq::service::Loaded& loaded) {
+  const auto warnings = rq::service::check_topics_file(loaded.config);
+  if (!warnings) return fail(warnings.error());
+  for (const std::string& warning : *warnings) fmt::print(stderr, "Warning: {}\n", warning);
   for (const std::string& doubt : rq::broker::doubts(loaded.config)) fmt::print(stderr, "Warning: {}\n", doubt);
   for (const rq::broker::Override& each : loaded.overrides)
     if (each.of_file) fmt::print(stderr, "Warning: {} overrides {} of the file\n", each.variable, each.key);

@@ -13,6 +13,7 @@
 #include "core/broker/token_classes.h"
 #include "io/real/process.h"
 #include "services/program/run.h"
+#include "services/program/topics_file.h"
 #include "services/rustqueued/data_directory.h"
 
 namespace rq::service {
@@ -102,7 +103,7 @@ void log_volume(real::StdoutLog& log, const broker::Config::Storage& storage) {
 int serve(const Loaded& loaded, std::string_view rust_log) {
   const broker::Config& config = loaded.config;
   const std::optional<std::string> owner_lost = keep_owner(config.storage.data_path);
-  const broker::Process process{real::process_id(), real::raise_file_limit()};
+  const broker::Process process{real::process_id(), real::raise_file_limit(), &parse_topics_file};
   real::RuntimeOptions options;
   options.disk = {strategy_of(config.storage.barrier), config.storage.data_path,
                   config.storage.feature_level >= storage::kJournalLevel};

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
+#include "sim/broker/declared_topics.h"
 #include "sim/kit/http_text.h"
 
 namespace rq::sim {
@@ -27,7 +28,9 @@ std::optional<Pause> pause_of(std::string_view target) {
 }  // namespace
 
 Administrator::Administrator(Stage& stage, io::Host& host, std::string address)
-    : Actor(stage, host, std::move(address)), ambush_draws_(host.random.split("ambush")) {}
+    : Actor(stage, host, std::move(address)),
+      ambush_draws_(host.random.split("ambush")),
+      rewind_draws_(host.random.split("rewind")) {}
 
 void Administrator::on_time(Now now) {
   if (!target_.empty() || now.mono < next_) return;
@@ -54,27 +57,8 @@ void Administrator::choose(Now now) {
   channel_ = "channel" + std::to_string(random_.below(static_cast<std::uint64_t>(stage_.swarm.channels)));
   const std::string of_topic = "?topic=" + topic_, of_channel = of_topic + "&channel=" + channel_;
   method_ = "POST";
-  if (random_.chance(static_cast<std::uint32_t>(stage_.swarm.removals))) {
-    switch (random_.below(8)) {
-      case 0:
-        what_ = ledger::Removal::delete_topic;
-        target_ = "/topic/delete" + of_topic;
-        return;
-      case 1:
-        what_ = ledger::Removal::empty_topic;
-        target_ = "/topic/empty" + of_topic;
-        return;
-      case 2:
-      case 3:
-        what_ = ledger::Removal::delete_channel;
-        target_ = "/channel/delete" + of_channel;
-        return;
-      default:
-        what_ = ledger::Removal::empty_channel;
-        target_ = "/channel/empty" + of_channel;
-        return;
-    }
-  }
+  if (rewind_draws_.chance(static_cast<std::uint32_t>(stage_.swarm.rewinds))) return choose_rewind(now);
+  if (random_.chance(static_cast<std::uint32_t>(stage_.swarm.removals))) return choose_removal();
   const bool unpause = !paused_.empty() && random_.chance(700);
   if (unpause) {
     target_ = *paused_.begin();
@@ -106,6 +90,27 @@ void Administrator::choose(Now now) {
   }
 }
 
+void Administrator::choose_removal() {
+  using ledger::Removal;
+  const std::uint64_t which = random_.below(8);
+  what_ = which == 0   ? Removal::delete_topic
+          : which == 1 ? Removal::empty_topic
+          : which < 4  ? Removal::delete_channel
+                       : Removal::empty_channel;
+  target_ = std::string(which < 2 ? "/topic/" : "/channel/") + (deletes(*what_) ? "delete" : "empty") + "?topic=" + topic_;
+  if (which >= 2) target_ += "&channel=" + channel_;
+  // The ledger is not told of what must be refused, so any effect of it is a finding.
+  must_refuse_ = (what_ == Removal::delete_channel && stage_.swarm.declared != 0) ||
+                 (what_ == Removal::delete_topic && stage_.swarm.declared == 1);
+  if (must_refuse_) what_.reset();
+}
+
+void Administrator::choose_rewind(Now now) {
+  constexpr std::uint64_t kBackMs = 8'000;
+  rewind_ms_ = rewind_draws_.chance(200) ? 0 : now.wall.ms() - static_cast<std::int64_t>(rewind_draws_.below(kBackMs));
+  target_ = "/v1/channels/rewind?topic=" + topic_ + "&channel=" + channel_ + "&since_ms=" + std::to_string(*rewind_ms_);
+}
+
 void Administrator::choose_calm() {
   what_.reset();
   method_ = paused_.empty() ? "GET" : "POST";
@@ -114,6 +119,8 @@ void Administrator::choose_calm() {
 
 void Administrator::on_connected(Now now) {
   run_asked_ = stage_.broker_ends;
+  if (rewind_ms_ && !std::exchange(rewind_sent_, true))
+    stage_.ledger.rewind_sent(topic_, channel_, *rewind_ms_ * kMillisecond, now);
   if (what_ && !removal_) {
     removal_ = stage_.ledger.removal_sent(*what_, topic_, channel_, now);
     if (deletes(*what_)) watch_.removal_sent(topic_, removed_channel());
@@ -142,6 +149,12 @@ void Administrator::finished(int status, const std::string& body, Now now) {
   if (removal_) stage_.ledger.removal_ended(*removal_, status == 200, now);
   if (removal_ && deletes(*what_)) watch_.removal_ended(topic_, removed_channel(), status == 200 || status == 404);
   removal_.reset();
+  if (std::exchange(rewind_sent_, false))
+    stage_.ledger.rewind_ended(topic_, channel_,
+                               status == 200 ? std::optional(owed_by_rewind(stage_, *rewind_ms_, body)) : std::nullopt, now);
+  rewind_ms_.reset();
+  const bool must_refuse = std::exchange(must_refuse_, false);
+  if (must_refuse && status == 200) stage_.complain(target_ + " deleted a declared name");
   if (const auto pause = pause_of(target_)) {
     const std::optional<bool> paused = status == 200 ? std::optional(pause->paused) : std::nullopt;
     watch_.pause_ended(pause->topic, pause->channel, paused, status != 0);
@@ -150,7 +163,7 @@ void Administrator::finished(int status, const std::string& body, Now now) {
   }
   // 404: the Topic or Channel is gone, with its pause. 503 and 429: not now.
   if (status == 200 || status == 404) paused_.erase(target_);
-  if (status != 0 && status != 200 && status != 404 && status != 503 && status != 429)
+  if (status != 0 && status != 200 && status != 404 && status != 503 && status != 429 && !(must_refuse && status == 409))
     stage_.complain(target_ + " answered " + std::to_string(status) + " " + body);
   if (status == 200 && target_ == "/stats?format=json") read_stats(body, now);
   target_.clear();

@@ -1,6 +1,6 @@
 // The administrator: one HTTP request at a time, each on a connection of its own. In the safety phase it pauses, unpauses,
-// empties, deletes and looks at statistics, the first time right after the Broker has come back; in the calm phase it unpauses
-// everything and reads how much is left.
+// empties, deletes, rewinds and looks at statistics, the first time right after the Broker has come back; in the calm phase it
+// unpauses everything and reads how much is left.
 #pragma once
 
 #include <optional>
@@ -35,6 +35,8 @@ class Administrator final : public Actor {
   bool wants_connection() const override { return !target_.empty(); }
   std::int64_t silence_ns() const override { return 20 * kSecond; }
   void choose(Now now);
+  void choose_removal();
+  void choose_rewind(Now now);
   void choose_calm();
   void finished(int status, const std::string& body, Now now);
   void outlast(Now now);
@@ -45,11 +47,14 @@ class Administrator final : public Actor {
   std::string method_, target_;  // the request under way
   std::optional<ledger::Removal> what_;
   std::optional<ledger::RemovalRef> removal_;
+  std::optional<std::int64_t> rewind_ms_;  // of the rewind under way
+  bool rewind_sent_ = false;
+  bool must_refuse_ = false;  // It would delete a declared name.
   std::string topic_, channel_;
   std::set<std::string> paused_;  // query strings of what may be paused
   std::optional<Backlog> backlog_;
   StatsWatch watch_;
-  Random ambush_draws_;
+  Random ambush_draws_, rewind_draws_;
   Instant next_{};
   std::uint64_t run_asked_ = 0, run_seen_ = 0;  // of the Broker: whose /stats is under way, and was read
 };

@@ -2,11 +2,15 @@
 
 #include <utility>
 
+#include "services/program/topics_file.h"
+
 namespace rq::sim {
+
+declared::Parsed parse_small_topics(std::string_view text) { return service::parse_topics_text(text, {.backlog_bytes_min = 1}); }
 
 BrokerProcess::BrokerProcess(World& world, std::string_view name, SimDisk& disk, broker::Config initial)
     : config(std::move(initial)), program_(world, name, disk, [this](io::Host& host, io::Turn& turn) {
-        return std::make_unique<broker::Broker>(host, turn, config);
+        return std::make_unique<broker::Broker>(host, turn, config, broker::Process{.topics_parser = &parse_small_topics});
       }) {
   program_.after_turn = [this](Now now) { after_turn(now); };
   program_.on_end = [this](const io::End& end) {

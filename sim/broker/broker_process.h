@@ -10,6 +10,9 @@
 
 namespace rq::sim {
 
+// A simulation has few messages, so its size limits may be of any size.
+declared::Parsed parse_small_topics(std::string_view text);
+
 class BrokerProcess {
  public:
   BrokerProcess(World& world, std::string_view name, SimDisk& disk, broker::Config config);

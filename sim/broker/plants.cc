@@ -90,6 +90,19 @@ const std::vector<Plant>& plants() {
        "journal=1 raise_ms=0 bootstrap_s=1 collect_s=0 channels=2 req=300 req_ms=3000", 200},
       {"compact_only_empty_segments", "a segment with a live message is never rewritten",
        "journal=1 raise_ms=0 bootstrap_s=1 collect_s=0", 200},
+      {"store_what_a_full_topic_refuses", "a publish that a full Topic refuses is stored all the same",
+       "declared=1 unread=1 limit_bytes=3000 drop_oldest=0", 40},
+      {"ignore_the_size_limit", "a full Topic accepts publishes",
+       "declared=1 unread=1 limit_bytes=3000 drop_oldest=0 policy_gap_ms=0 feeds=0", 40},
+      {"drop_instead_of_refusing", "a Topic that should refuse drops its oldest messages",
+       "declared=1 unread=1 limit_bytes=3000 drop_oldest=0 policy_gap_ms=0 feeds=0 removals=1", 40},
+      {"ignore_declared_channels", "a declared Channel is created only by its first consumer",
+       "declared=2 unread=1 bootstrap_s=1 limit_bytes=0 drop_oldest=0", 40},
+      {"rewind_over_a_full_wal", "a rewind leaves the WAL as it is, so a restart finishes its range again",
+       "declared=1 rewinds=1000 admin_gap_ms=2000 kill_ms=2000 think_ms=400 rdy=1 limit_bytes=0 drop_oldest=0", 100},
+      {"collect_the_history", "collection ignores keep_finished_seconds",
+       "declared=1 keep_s=600 rewinds=1000 admin_gap_ms=2000 bootstrap_s=1 collect_s=0 unread=0 pressure_ms=0 clock_step_ms=0",
+       100},
   };
   return all;
 }

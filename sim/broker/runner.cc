@@ -9,6 +9,7 @@
 #include "sim/broker/broker_life.h"
 #include "sim/broker/cast.h"
 #include "sim/broker/damage_trials.h"
+#include "sim/broker/declared_topics.h"
 #include "sim/broker/disk_bound.h"
 #include "sim/broker/lookups.h"
 #include "sim/broker/manager.h"
@@ -91,6 +92,7 @@ class Run {
   void safety() {
     trouble_->set_rates();
     if (swarm_.manage_gap_ms > 0) disk_.put(Manager::kTokenFile, stage_.token);
+    declare_topics(stage_, disk_);
     lookups_->start();
     life_->boot();
     cast_->populate();
@@ -159,10 +161,11 @@ class Run {
     return life_->serving() && life_->broker().engine().has_channel(topic, Lookups::channel(server));
   }
 
-  // The Channels that lookup servers know: whoever made them, somebody consumes them now.
+  // The Channels that only lookup servers or the topics file know: whoever made them, somebody consumes them now.
   void consume_known() {
     for (std::int64_t t = 0; t < swarm_.topics; ++t) {
       const std::string topic = "topic" + std::to_string(t);
+      if (swarm_.declared != 0 && swarm_.unread != 0) cast_->subscribe(topic, kUnreadChannel, 1);
       for (std::size_t i = 0; i < lookups_->count(); ++i) {
         if (has_known(topic, i)) ++channels_learned_;
         cast_->subscribe(topic, Lookups::channel(i), 1);
@@ -229,7 +232,9 @@ class Run {
     stage_.publish = false;
     cast_->poke_all();
     if (!life_->running()) life_->boot();
-    if (swarm_.journal != 0 && !compact()) return;
+    check_size_limits(stage_);
+    // A long history holds finished messages back from compaction.
+    if (swarm_.journal != 0 && swarm_.keep_s < 60 && !compact()) return;
     if (swarm_.crowded != 0 && !crowd()) return;
     consume_known();
     if (!converge("liveness")) return;

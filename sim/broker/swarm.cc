@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sim/broker/declared_topics.h"
 #include "sim/broker/lookups.h"
 #include "sim/broker/manager.h"
 #include "sim/kit/plan_draws.h"
@@ -33,6 +34,13 @@ constexpr Swarm::Key kKeys[] = {
     {"scrub_rate", &Swarm::scrub_rate},
     {"timeout_ms", &Swarm::timeout_ms},
     {"heartbeat_ms", &Swarm::heartbeat_ms},
+    {"declared", &Swarm::declared},
+    {"unread", &Swarm::unread},
+    {"limit_bytes", &Swarm::limit_bytes},
+    {"drop_oldest", &Swarm::drop_oldest},
+    {"keep_s", &Swarm::keep_s},
+    {"first_attempts", &Swarm::first_attempts},
+    {"rewinds", &Swarm::rewinds},
     {"safety_ms", &Swarm::safety_ms},
     {"topics", &Swarm::topics},
     {"channels", &Swarm::channels},
@@ -114,6 +122,16 @@ void lean_to_compaction(Swarm& s, const PlanDraws& draws) {
   s.think_ms = std::min<std::int64_t>(s.think_ms, 50);
   s.dpub = draws.one_of("sparse dpub", {50, 150, 300});
   s.dpub_ms = draws.one_of("sparse dpub_ms", {8'000, 20'000, 40'000});
+}
+
+void draw_declarations(Swarm& s, const PlanDraws& draws) {
+  s.unread = draws.one_of("unread", {0, 1});
+  s.limit_bytes = draws.one_of("limit_bytes", {0, 0, 3'000, 12'000});
+  s.drop_oldest = s.limit_bytes > 0 ? draws.one_of("drop_oldest", {0, 1}) : 0;
+  s.keep_s = draws.one_of("keep_s", {0, 3, 600});
+  s.first_attempts = draws.maybe("first_attempts", 4, 1, 4);
+  s.rewinds = draws.maybe("rewinds", 5, 200, 800);
+  if (s.rewinds > 0) s.admin_gap_ms = draws.one_of("rewind admin_gap_ms", {300, 1'000, 2'000});
 }
 
 }  // namespace
@@ -220,8 +238,10 @@ Swarm Swarm::draw(const Random& random, std::string_view overrides) {
   s.journal = draws.one_of("journal", {0, 1});
   s.raise_ms = draws.maybe("raise_ms", 2, 500, s.safety_ms);
   s.journal_bytes = draws.one_of("journal_bytes", {65'536, 65'536, 131'072, 524'288});
+  s.declared = draws.maybe("declared", 2, 1, 2);
   std::string error;
   RQ_CHECK(s.apply(overrides, error));
+  if (s.declared != 0) draw_declarations(s, draws);
   if (s.journal != 0 && draws.maybe("sparse", 7, 1, 1) != 0) lean_to_compaction(s, draws);
   RQ_CHECK(s.apply(overrides, error));
   return s;
@@ -258,6 +278,7 @@ broker::Config Swarm::config() const {
   config.limits.node_delivery_inflight_messages = positive(slots);
   if (feature_level >= 2) config.limits.connection_delivery_inflight_bytes = 104'857'600;  // the largest message must fit
   config.shutdown.grace_seconds = 5;
+  if (declared != 0) config.queue.topics_file = kTopicsFile;
   if (feeds > 0) {
     config.websocket.enabled = true;
     config.websocket.max_connections_per_topic = 2;

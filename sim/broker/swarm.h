@@ -41,6 +41,11 @@ struct Swarm {
   std::int64_t scrub_rate = 1 << 26;
   std::int64_t timeout_ms = 60'000;  // message timeout that consumers ask for
   std::int64_t heartbeat_ms = 30'000;
+  // The topics file
+  std::int64_t declared = 0;  // 1: every Topic and its Channels are declared; 2: by a prefix
+  std::int64_t unread = 0;    // 1: a further declared Channel has no consumer until the faults have ended
+  std::int64_t limit_bytes = 0, drop_oldest = 0, keep_s = 0;
+  std::int64_t first_attempts = 0;  // the first Channel's `max_deliveries` + 1, if there are dead letters; 0: not declared
   // Workload
   std::int64_t safety_ms = 10'000;
   std::int64_t topics = 1, channels = 1, producers = 1, consumers = 1;  // channels per Topic, consumers per Channel
@@ -60,6 +65,7 @@ struct Swarm {
   std::int64_t req_ms = 500;
   std::int64_t admin_gap_ms = 0;   // mean pause between administrative calls; 0: none
   std::int64_t removals = 0;       // per 1024 of them: empty or delete
+  std::int64_t rewinds = 0;        // per 1024 of them
   std::int64_t policy_gap_ms = 0;  // mean pause between changes of a Topic's policy; 0: none
   std::int64_t ttl_s = 2;          // longest TTL drawn then
   std::int64_t layers = 0;         // per 1024 introductions: TLS, a compression, or both

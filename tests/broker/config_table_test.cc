@@ -68,6 +68,7 @@ constexpr Row kRows[] = {
     {"queue.message_retention_seconds", "0", "RUSTQUEUE_MESSAGE_RETENTION_SECONDS"},
     {"queue.max_delivery_attempts", "16", "RUSTQUEUE_MAX_DELIVERY_ATTEMPTS"},
     {"queue.dead_letter_suffix", ".DLQ", "RUSTQUEUE_DEAD_LETTER_SUFFIX"},
+    {"queue.topics_file", "", "RUSTQUEUE_TOPICS_FILE"},
     {"security.auth_http_addresses", "[]", ""},
     {"security.admin_token_file", "", ""},
     {"security.publish_token_file", "", ""},

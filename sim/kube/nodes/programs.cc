@@ -13,6 +13,7 @@
 #include "core/gateway/gateway.h"
 #include "core/operator/operator.h"
 #include "core/proxy/proxy.h"
+#include "services/program/topics_file.h"
 #include "services/rustqueue-console/command_line.h"
 #include "services/rustqueue-discovery/command_line.h"
 #include "services/rustqueue-operator/command_line.h"
@@ -115,7 +116,8 @@ std::unique_ptr<io::Program> make_broker(const Container& container, io::Host& h
   // The few messages of a simulation must still take the journal round many laps, and fill segments for compaction.
   config->storage.journal_bytes = storage::kJournalBytesMin;
   if (config->storage.feature_level >= storage::kJournalLevel) config->storage.max_segment_bytes = 1'000;
-  return std::make_unique<broker::Broker>(host, turn, std::move(*config));
+  return std::make_unique<broker::Broker>(host, turn, std::move(*config),
+                                          broker::Process{.topics_parser = &service::parse_topics_file});
 }
 
 std::unique_ptr<io::Program> make_discovery(const Container& container, io::Host& host, io::Turn&) {

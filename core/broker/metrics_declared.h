@@ -1,0 +1,17 @@
+// The metrics of the topics file and of the size limits that it declares.
+#pragma once
+
+#include <cstddef>
+#include <vector>
+
+#include "core/base/metrics_text.h"
+#include "core/queue/stats.h"
+
+namespace rq::broker {
+
+// One entry can give thousands of Topics a limit, so only so many have series: those that use most of theirs.
+inline constexpr std::size_t kLimitSeriesTopicsMax = 256;
+
+void put_declared_metrics(MetricsText& out, const std::vector<queue::TopicStats>& topics, bool file_invalid);
+
+}  // namespace rq::broker

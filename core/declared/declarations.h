@@ -1,0 +1,52 @@
+// Topics and Channels as the topics file declares them. They are configuration and not state: only a declared TTL is stored.
+//
+//  I1 The entry with a Topic's exact name wins, and then the one with the longest prefix. Entries never merge.
+//  I2 No entry matches an ephemeral name, and no prefix matches a dead-letter Topic.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace rq::declared {
+
+struct Channel {
+  std::string name;
+  std::optional<std::uint64_t> max_deliveries{};  // 0 means no limit, and without a value the Broker's own limit applies.
+  bool operator==(const Channel&) const = default;
+};
+
+enum class Overflow : std::uint8_t { refuse, drop_oldest };
+
+struct Entry {
+  std::string name;                     // a Topic's name, or a prefix and "*"
+  std::uint64_t max_backlog_bytes = 0;  // 0 means no limit.
+  Overflow overflow = Overflow::refuse;
+  std::uint64_t keep_finished_seconds = 0;
+  std::optional<std::uint64_t> ttl_seconds{};  // 0 declares RELIABLE, and without a value nothing is declared.
+  std::vector<Channel> channels{};             // sorted by name
+  bool operator==(const Entry&) const = default;
+
+  bool exact() const { return !name.ends_with('*'); }
+  const Channel* channel(std::string_view channel_name) const;
+};
+
+class Declarations {
+ public:
+  Declarations() = default;
+  explicit Declarations(std::vector<Entry> entries);  // Their names are valid and differ.
+
+  const std::vector<Entry>& entries() const { return entries_; }  // sorted by name
+  const Entry* find(std::string_view topic, std::string_view dead_letter_suffix) const;
+  bool operator==(const Declarations&) const = default;
+
+ private:
+  const Entry* named(std::string_view name) const;
+
+  std::vector<Entry> entries_;
+  bool has_prefixes_ = false;
+};
+
+}  // namespace rq::declared

@@ -1,0 +1,201 @@
+#include "core/declared/document.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <boost/json/serialize.hpp>
+#include <boost/json/value.hpp>
+#include <set>
+#include <type_traits>
+#include <utility>
+
+#include "core/base/delivery_policy.h"
+#include "core/base/json_writer.h"
+#include "core/declared/quantities.h"
+#include "core/nsq/names.h"
+
+namespace rq::declared {
+namespace {
+
+using Defect = std::optional<std::string>;
+using Value = boost::json::value;
+
+// A value as a message shows it: escaped, and short.
+std::string shown_value(const Value& value) {
+  constexpr std::size_t kShownBytesMax = 80;
+  if (value.is_structured()) return value.is_array() ? "a list" : "a table";
+  if (value.is_double()) return fmt::format("{}", value.get_double());
+  return value.is_string() ? quoted(std::string_view(value.get_string()).substr(0, kShownBytesMax))
+                           : boost::json::serialize(value);
+}
+
+// Helm hands large integers over as floating-point numbers, so a whole one counts.
+std::optional<std::uint64_t> number_in(const Value& value, Kind kind) {
+  if (const auto* text = value.if_string()) {
+    if (kind == Kind::size) return parse_bytes(*text);
+    if (kind == Kind::count && text->find_first_not_of("0123456789") != boost::json::string::npos) return std::nullopt;
+    return parse_seconds(*text);
+  }
+  boost::json::error_code error;
+  const auto number = value.to_number<std::int64_t>(error);
+  return error || number < 0 ? std::nullopt : std::optional(static_cast<std::uint64_t>(number));
+}
+
+Defect defect_of_name(std::string_view name, bool may_be_prefix) {
+  if (nsq::ephemeral_name(name)) return "an ephemeral name cannot be declared";
+  const bool prefix = may_be_prefix && name.ends_with('*');
+  if (prefix) name.remove_suffix(1);
+  if ((prefix && name.empty()) || (nsq::valid_name(name) && !nsq::ephemeral_name(name))) return std::nullopt;
+  return fmt::format("expected 1 to 64 of A-Z a-z 0-9 . _ -{}", may_be_prefix ? ", with * only at the end" : "");
+}
+
+class EntryReader {
+ public:
+  EntryReader(const Reading& reading, std::vector<std::string>& warnings) : reading_(reading), warnings_(warnings) {}
+
+  // `label` says where the list stands.
+  template <class Owner>
+  Defect read_list(const Value& list, const std::string& label, std::span<const Setting<Owner>> settings,
+                   std::vector<Owner>& out) {
+    if (list.is_null()) return std::nullopt;
+    if (!list.is_array()) return fmt::format("{}: expected a list, found {}", label, shown_value(list));
+    std::set<std::string> names;
+    for (const Value& item : list.get_array()) {
+      std::string place = fmt::format("{}[{}]", label, out.size());
+      const Value* name = item.is_object() ? item.get_object().if_contains("name") : &item;
+      if (name == nullptr) return place + ": name is missing";
+      if (!name->is_string()) return fmt::format("{}: name: expected text in quotes, found {}", place, shown_value(*name));
+      place += " " + shown_value(*name);
+      Owner& owner = out.emplace_back();
+      owner.name = std::string_view(name->get_string());
+      if (const Defect defect = defect_of_name(owner.name, std::is_same_v<Owner, Entry>)) return place + ": name: " + *defect;
+      if (!names.insert(owner.name).second) return place + ": name: an earlier entry has the same name";
+      if (!item.is_object()) continue;  // A name alone is an entry without settings.
+      if (Defect defect = read_table(item.get_object(), place, settings, owner)) return defect;
+    }
+    return std::nullopt;
+  }
+
+  void warn(std::string warning) {
+    if (warnings_.size() < Document::kWarningsMax) warnings_.push_back(std::move(warning));
+  }
+
+ private:
+  template <class Owner>
+  std::string_view spelled(const Setting<Owner>& setting) const {
+    return reading_.spelling == Reading::Spelling::file ? setting.key : setting.field;
+  }
+
+  template <class Owner>
+  Defect read_table(const boost::json::object& table, const std::string& place, std::span<const Setting<Owner>> settings,
+                    Owner& owner) {
+    for (const auto& member : table) {
+      const std::string_view key = member.key();
+      const auto setting =
+          std::ranges::find_if(settings, [key](const auto& each) { return each.key == key || each.field == key; });
+      if (setting == settings.end()) {
+        warn(fmt::format("{}: unknown key {} is ignored", place, shown_value(Value(member.key()))));
+      } else if (spelled(*setting) != key) {
+        return fmt::format("{}: {}: this key is spelled {} here", place, key, spelled(*setting));
+      } else if (setting->kind != Kind::name && !member.value().is_null()) {
+        if (Defect defect = read_value(*setting, member.value(), fmt::format("{}: {}", place, key), owner)) return defect;
+      }
+    }
+    if constexpr (std::is_same_v<Owner, Entry>)
+      if (owner.overflow != Overflow::refuse && owner.max_backlog_bytes == 0)
+        warn(place + ": overflow has no effect without a size limit");
+    return std::nullopt;
+  }
+
+  Defect read_value(const Setting<Channel>& setting, const Value& value, const std::string& place, Channel& channel) const {
+    return read_number(setting, value, place, channel);
+  }
+
+  Defect read_value(const Setting<Entry>& setting, const Value& value, const std::string& place, Entry& entry) {
+    if (setting.kind == Kind::channels) {
+      if (value.is_array() && value.get_array().size() > kEntryChannelsMax)
+        return fmt::format("{}: a Topic has at most {} Channels", place, kEntryChannelsMax);
+      return read_list(value, place, channel_settings(), entry.channels);
+    }
+    if (setting.kind == Kind::overflow) {
+      const auto* name = std::ranges::find(kOverflowNames, value.is_string() ? std::string_view(value.get_string()) : "");
+      if (name == std::end(kOverflowNames))
+        return fmt::format("{}: expected {} or {}, found {}", place, kOverflowNames[0], kOverflowNames[1], shown_value(value));
+      entry.overflow = static_cast<Overflow>(name - std::begin(kOverflowNames));
+      return std::nullopt;
+    }
+    if (Defect defect = read_number(setting, value, place, entry)) return defect;
+    if (entry.ttl_seconds && !entry.exact()) return place + ": only an exact name can have a TTL";
+    return std::nullopt;
+  }
+
+  template <class Owner>
+  Defect read_number(const Setting<Owner>& setting, const Value& value, const std::string& place, Owner& owner) const {
+    const std::optional<std::uint64_t> number = number_in(value, setting.kind);
+    const auto expected = [&](const std::string& what) {
+      return fmt::format("{}: expected {}, found {}", place, what, shown_value(value));
+    };
+    if (setting.kind == Kind::size && (!number || (*number > 0 && *number < reading_.backlog_bytes_min)))
+      return expected(R"(a size of at least 8MiB, such as "10GiB")");
+    if (setting.kind == Kind::duration && (!number || *number > DeliveryPolicy::kTtlSecondsMax))
+      return expected(R"(whole seconds or a duration such as "90s", "24h" or "7d")");
+    if (setting.kind == Kind::count && (!number || *number > kDeliveriesMax))
+      return expected(fmt::format("a number from 0 to {}", kDeliveriesMax));
+    setting.set(owner, number.value_or(0));
+    return std::nullopt;
+  }
+
+  const Reading& reading_;
+  std::vector<std::string>& warnings_;
+};
+
+}  // namespace
+
+Parsed read_entries(const boost::json::value& list, const Reading& reading) {
+  Document document;
+  std::vector<Entry> entries;
+  if (Defect defect = EntryReader(reading, document.warnings).read_list(list, "topics", entry_settings(), entries))
+    return tl::unexpected(std::move(*defect));
+  document.declarations = Declarations(std::move(entries));
+  return document;
+}
+
+Parsed read_file_root(const boost::json::value& root, const Reading& reading) {
+  if (!root.is_object()) return tl::unexpected("expected a table, found " + shown_value(root));
+  const Value none;
+  const Value* topics = root.get_object().if_contains("topics");
+  if (topics != nullptr && topics->is_object())
+    return tl::unexpected(std::string("topics: each entry begins with [[topics]], not [topics]"));
+  Parsed parsed = read_entries(topics != nullptr ? *topics : none, reading);
+  if (!parsed) return parsed;
+  for (const auto& member : root.get_object())
+    if (member.key() != "topics")
+      EntryReader(reading, parsed->warnings).warn(fmt::format("unknown key {} is ignored", shown_value(Value(member.key()))));
+  return parsed;
+}
+
+// Valid names need no escapes.
+std::string file_text(const Declarations& declarations) {
+  std::string text;
+  for (const Entry& entry : declarations.entries()) {
+    text += fmt::format("[[topics]]\nname = \"{}\"\n", entry.name);
+    for (const Setting<Entry>& setting : entry_settings())
+      if (const auto value = setting.get != nullptr ? setting.get(entry) : std::nullopt)
+        text += fmt::format("{} = {}\n", setting.key, *value);
+    if (entry.overflow != Overflow::refuse)
+      text += fmt::format("overflow = \"{}\"\n", kOverflowNames[static_cast<std::size_t>(entry.overflow)]);
+    if (entry.channels.empty()) continue;
+    text += "channels = [";
+    for (const Channel& channel : entry.channels) {
+      text += fmt::format("{}{{ name = \"{}\"", &channel == &entry.channels.front() ? "" : ", ", channel.name);
+      for (const Setting<Channel>& setting : channel_settings())
+        if (const auto value = setting.get != nullptr ? setting.get(channel) : std::nullopt)
+          text += fmt::format(", {} = {}", setting.key, *value);
+      text += " }";
+    }
+    text += "]\n";
+  }
+  return text;
+}
+
+}  // namespace rq::declared

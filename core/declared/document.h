@@ -1,0 +1,42 @@
+// Reads and checks declarations, and writes them as a topics file. The Broker and the operator use the same reader: both turn
+// their input into a JSON value first.
+#pragma once
+
+#include <boost/json/fwd.hpp>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <tl/expected.hpp>
+#include <vector>
+
+#include "core/declared/declarations.h"
+#include "core/declared/settings.h"
+
+namespace rq::declared {
+
+inline constexpr std::uint64_t kFileBytesMax = 4ull << 20;
+
+struct Reading {
+  enum class Spelling : std::uint8_t { file, object };  // Setting::key, or Setting::field
+  Spelling spelling = Spelling::file;
+  std::uint64_t backlog_bytes_min = kBacklogBytesMin;
+};
+
+struct Document {
+  static constexpr std::size_t kWarningsMax = 20;
+  Declarations declarations;
+  std::vector<std::string> warnings;  // about unknown keys, which a newer version may know, and keys without effect
+};
+// An error names the entry and the key.
+using Parsed = tl::expected<Document, std::string>;
+
+Parsed read_entries(const boost::json::value& list, const Reading& reading = {});
+Parsed read_file_root(const boost::json::value& root, const Reading& reading = {});  // a table with the list `topics`
+
+// TOML from which the Broker reads the same declarations.
+std::string file_text(const Declarations& declarations);
+
+// The TOML library reaches for streams and locales, so a program hands its parser to core/. It runs on a worker thread.
+using FileParser = Parsed (*)(std::string_view text);
+
+}  // namespace rq::declared

@@ -1,0 +1,50 @@
+#include "core/declared/settings.h"
+
+namespace rq::declared {
+namespace {
+
+template <class Owner, auto kMember>
+constexpr Setting<Owner> numeric_setting(std::string_view key, std::string_view field, Kind kind, std::string_view about) {
+  return {key,
+          field,
+          kind,
+          about,
+          [](const Owner& owner) -> std::optional<std::uint64_t> {
+            if (owner.*kMember == Owner{}.*kMember) return std::nullopt;
+            return owner.*kMember;
+          },
+          [](Owner& owner, std::uint64_t value) { owner.*kMember = value; }};
+}
+
+constexpr Setting<Entry> kEntrySettings[] = {
+    {"name", "name", Kind::name,
+     "The Topic's name, or a prefix that ends in *. The exact name wins, and then the longest prefix. Entries do not merge."},
+    numeric_setting<Entry, &Entry::max_backlog_bytes>(
+        "max_backlog_bytes", "maxBacklogBytes", Kind::size,
+        "The most disk space that the Topic's backlog may take on each Broker, such as 10GiB. It is at least 8MiB. Without it "
+        "there is no limit."),
+    {"overflow", "overflow", Kind::overflow,
+     "What happens at that limit: refuse (the default) refuses publishes, and drop_oldest discards the oldest messages."},
+    numeric_setting<Entry, &Entry::keep_finished_seconds>(
+        "keep_finished_seconds", "keepFinishedSeconds", Kind::duration,
+        "How long after their publish finished messages are kept for a rewind, such as 86400 or 24h."),
+    numeric_setting<Entry, &Entry::ttl_seconds>(
+        "ttl_seconds", "ttlSeconds", Kind::duration,
+        "Messages are discarded at this age, finished or not. 0 declares that the Topic has no TTL. A prefix cannot have it."),
+    {"channels", "channels", Kind::channels, "The Channels that every Broker creates with the Topic."},
+};
+
+constexpr Setting<Channel> kChannelSettings[] = {
+    {"name", "name", Kind::name, "The Channel's name."},
+    numeric_setting<Channel, &Channel::max_deliveries>(
+        "max_deliveries", "maxDeliveries", Kind::count,
+        "How often a message is delivered before it becomes a dead letter. 0 means no limit. Without it the Broker's limit "
+        "applies."),
+};
+
+}  // namespace
+
+std::span<const Setting<Entry>> entry_settings() { return kEntrySettings; }
+std::span<const Setting<Channel>> channel_settings() { return kChannelSettings; }
+
+}  // namespace rq::declared

@@ -1,0 +1,38 @@
+// The Engine's calls for declared Topics, their history and rewinds.
+#include <utility>
+
+#include "core/nsq/names.h"
+#include "core/queue/engine_impl.h"
+#include "core/queue/history_release.h"
+
+namespace rq::queue {
+
+void Engine::declare(declared::Declarations declarations) {
+  impl_->shared.declarations = std::move(declarations);
+  for (const auto& [name, topic] : impl_->topics) topic->declared.adopt();
+  impl_->sweep.restart();
+}
+
+void Engine::set_draining(bool draining, bool frozen) {
+  Shared& shared = impl_->shared;
+  if (std::exchange(shared.draining, draining) && !draining) impl_->sweep.restart();
+  const Instant ends_at = impl_->host.clock.now() + kDrainHistoryNs;
+  const bool ends = draining && !frozen && !io::planted(impl_->host, "keep_history_in_a_drain");
+  shared.history_ends_at = ends ? std::min(shared.history_ends_at, ends_at) : Instant::never();
+}
+
+void Engine::release_history(std::uint64_t bytes, Now now) {
+  if (impl_->state == EngineState::open && !impl_->shared.fault && impl_->collecting)
+    queue::release_history(impl_->shared, impl_->topics, bytes, now);
+}
+
+void Engine::rewind(std::string_view topic, std::string_view channel, const RewindRequest& request, WaiterId waiter, Now now) {
+  Operation operation{.action = Admin::rewind_channel, .channel = std::string(channel), .waiter = waiter};
+  if (nsq::ephemeral_name(topic)) return impl_->refuse(operation, Code::bad_topic_name, "an ephemeral Topic keeps no history");
+  if (nsq::ephemeral_name(channel))
+    return impl_->refuse(operation, Code::bad_channel_name, "an ephemeral Channel cannot be rewound");
+  operation.rewind = std::make_unique<Rewind>(Rewind{.request = request});
+  impl_->request(topic, std::move(operation), now);
+}
+
+}  // namespace rq::queue

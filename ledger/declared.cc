@@ -1,0 +1,75 @@
+// What the topics file and rewinds mean to the ledger: L15 and L16.
+#include <algorithm>
+#include <utility>
+
+#include "ledger/ledger.h"
+
+namespace rq::ledger {
+
+void Ledger::declare_channel(std::string_view topic, std::string_view name, std::optional<std::uint16_t> max_deliveries) {
+  Channel& channel = channels_[channel_ref(topic, name)];
+  channel.created = Now{};
+  topics_[channel.topic].had_durable = true;
+  if (max_deliveries) channel.attempts_max = *max_deliveries == 0 ? 0 : *max_deliveries + 1;
+}
+
+std::uint64_t Ledger::acknowledged_bytes(std::string_view name) {
+  const std::uint32_t topic = topic_ref(name);
+  std::uint64_t bytes = 0;
+  for (const Record& record : messages_)
+    if (publishes_[record.publish].topic == topic && publishes_[record.publish].answer == Answer::ok) bytes += record.bytes;
+  return bytes;
+}
+
+// A segment is dropped only while it and those behind it exceed the limit, and it has an eighth of the limit or one record. So
+// a message is safe while what may be stored from it on, with generous framing, stays within seven eighths.
+void Ledger::note_droppable(std::uint32_t ref) {
+  constexpr std::uint64_t kFramingBytes = 128;
+  Topic& topic = topics_[ref];
+  if (topic.drop_bytes == 0) return;
+  std::vector<std::pair<Instant, std::uint64_t>> stored;  // the latest time of the append, and the bytes
+  for (const Record& record : messages_) {
+    const Publish& publish = publishes_[record.publish];
+    if (publish.topic == ref && publish.answer != Answer::refused)
+      stored.emplace_back(publish.answer == Answer::ok ? publish.ended.mono : Instant::never(), record.bytes + kFramingBytes);
+  }
+  std::sort(stored.rbegin(), stored.rend());
+  std::uint64_t bytes = 0;
+  for (const auto& [latest, size] : stored) {
+    bytes += size;
+    if (bytes <= topic.drop_bytes / 8 * 7) continue;
+    // What is sent from now on is judged by the call that follows its own publish_sent().
+    topic.droppable = std::max(topic.droppable, std::min(latest, publishes_.back().sent.mono));
+    return;
+  }
+}
+
+// Within the range nothing is final any more, and attempts may start again. Older messages keep what is known of them.
+void Ledger::doubt_rewound(Channel& channel, Instant until) {
+  for (auto& [ref, copy] : channel.copies) {
+    if (messages_[ref].timestamp_ns < channel.rewind.since_ns) continue;
+    copy.finished = false;
+    copy.seen.clear();
+    copy.highest = copy.run_start_floor = copy.requeued = 0;
+  }
+  for (const ConsumerRef open : channel.open) consumers_[open].doubtful = true;
+  channel.trust_from = until;
+  channel.emptied.reset();
+}
+
+void Ledger::rewind_sent(std::string_view topic, std::string_view name, std::int64_t since_ns, Now now) {
+  Channel& channel = channels_[channel_ref(topic, name)];
+  channel.rewind = {now.mono, channel.trust_from, since_ns};
+  doubt_rewound(channel, Instant::never());
+}
+
+void Ledger::rewind_ended(std::string_view topic, std::string_view name, std::optional<std::int64_t> owed_from_ns, Now now) {
+  Channel& channel = channels_[channel_ref(topic, name)];
+  if (!owed_from_ns) channel.rewind_until = now.mono + settings_.zombie_ns;
+  doubt_rewound(channel, std::max({now.mono + 1, channel.rewind.trust_from, channel.rewind_until}));
+  if (!owed_from_ns) return;
+  for (auto& [ref, copy] : channel.copies)
+    if (!messages_[ref].id.empty() && messages_[ref].timestamp_ns >= *owed_from_ns) copy.rewound_at = channel.rewind.sent;
+}
+
+}  // namespace rq::ledger

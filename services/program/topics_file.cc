@@ -1,0 +1,57 @@
+#include "services/program/topics_file.h"
+
+#include <fmt/core.h>
+#include <toml++/toml.h>
+
+#include <boost/json/value.hpp>
+
+namespace rq::service {
+namespace {
+
+boost::json::value json_of_toml(const toml::node& node) {
+  if (const toml::table* table = node.as_table()) {
+    boost::json::object object;
+    for (const auto& [key, member] : *table) object.emplace(key.str(), json_of_toml(member));
+    return object;
+  }
+  if (const toml::array* list = node.as_array()) {
+    boost::json::array array;
+    for (const toml::node& item : *list) array.push_back(json_of_toml(item));
+    return array;
+  }
+  if (const auto* text = node.as_string()) return boost::json::string(text->get());
+  if (const auto* integer = node.as_integer()) return integer->get();
+  if (const auto* number = node.as_floating_point()) return number->get();
+  if (const auto* flag = node.as_boolean()) return flag->get();
+  return "a date or time";
+}
+
+// The line of a syntax error is shown, because the parser does not know the entry and the key yet.
+std::string syntax_error(std::string_view text, const toml::parse_error& error) {
+  constexpr std::size_t kShownBytesMax = 100;
+  const toml::source_position at = error.source().begin;
+  for (toml::source_index line = 1; line < at.line && text.find('\n') != std::string_view::npos; ++line)
+    text.remove_prefix(text.find('\n') + 1);
+  std::string line(text.substr(0, std::min(kShownBytesMax, text.find_first_of("\r\n"))));
+  for (char& c : line)
+    if (c < ' ' || c > '~') c = '?';
+  const bool unquoted = line.find('=') != std::string::npos && line.find_first_of("\"'") == std::string::npos;
+  return fmt::format("line {}, column {}: {}: {}{}", at.line, at.column, line, error.description(),
+                     unquoted ? " (names, and values with a unit, need quotes)" : "");
+}
+
+}  // namespace
+
+declared::Parsed parse_topics_text(std::string_view text, const declared::Reading& reading) {
+  if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff"))
+    return tl::unexpected(std::string("it is UTF-16; save it as UTF-8"));
+  try {
+    return declared::read_file_root(json_of_toml(toml::parse(text)), reading);
+  } catch (const toml::parse_error& error) {
+    return tl::unexpected(syntax_error(text, error));
+  }
+}
+
+declared::Parsed parse_topics_file(std::string_view text) { return parse_topics_text(text, {}); }
+
+}  // namespace rq::service

@@ -1,0 +1,23 @@
+// The topics file of a plan, what the ledger is told of it, and the rewinds of the administrator.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "sim/broker/actor.h"
+
+namespace rq::sim {
+
+inline constexpr const char* kTopicsFile = "topics.toml";
+inline constexpr const char* kUnreadChannel = "unread";
+
+void declare_topics(Stage& stage, SimDisk& disk);
+
+// Until the unread Channel has a consumer, a Topic that refuses has accepted its limit and one publish at most.
+void check_size_limits(Stage& stage);
+
+// From which timestamp on a rewind owes every message: from where it says it has reached, and wherever the history must be.
+std::int64_t owed_by_rewind(const Stage& stage, std::int64_t since_ms, const std::string& answer);
+
+}  // namespace rq::sim

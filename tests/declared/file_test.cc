@@ -1,0 +1,113 @@
+// The topics file as people write it, and what its entries match.
+#include <gtest/gtest.h>
+#include <rapidcheck/gtest.h>
+
+#include <boost/json.hpp>
+#include <map>
+
+#include "core/declared/quantities.h"
+#include "services/program/topics_file.h"
+
+namespace rq::declared {
+namespace {
+
+using service::parse_topics_file;
+
+std::string error_of(std::string_view text) {
+  const Parsed parsed = parse_topics_file(text);
+  return parsed ? "" : parsed.error();
+}
+
+TEST(Quantities, SizesAndDurationsAreReadAsPeopleWriteThem) {
+  for (const char* text : {"10GiB", "10Gi", "10 gib", " 10737418240 ", "10_737_418_240", "10240MiB", "10.0 GiB"})
+    EXPECT_EQ(parse_bytes(text), 10ull << 30) << text;
+  for (const char* text : {"1.5G", "1.5 GB", "1500mb", "1500000000 bytes"}) EXPECT_EQ(parse_bytes(text), 1'500'000'000u) << text;
+  for (const char* text : {"", "GiB", "-1", "1,5G", "1.2.3", "10 GiB each", "1e9", "99999999999TiB", "10g b", "."})
+    EXPECT_EQ(parse_bytes(text), std::nullopt) << text;
+  for (const char* text : {"5400", "90m", "1h30m", "1h 30m", "1.5h", "1.5 Hours", "1h30m0s"})
+    EXPECT_EQ(parse_seconds(text), 5'400u) << text;
+  for (const char* text : {"", "h", "500ms", "0.5s", "1h30", "-1h", "1 month", "9999999999999999999w"})
+    EXPECT_EQ(parse_seconds(text), std::nullopt) << text;
+}
+
+TEST(TopicsText, EveryKeyIsReadAlsoAsWindowsSavesIt) {
+  const Parsed parsed = parse_topics_file(
+      "\xef\xbb\xbf# ours\r\n[[topics]]\r\nname = 'orders'\r\nmax_backlog_bytes = \"10GiB\"\r\noverflow = \"drop_oldest\"\r\n"
+      "keep_finished_seconds = \"1d\"\r\nttl_seconds = 0\r\nchannels = [{ name = \"billing\", max_deliveries = 5 }, "
+      "\"audit\"]\r\n");
+  ASSERT_TRUE(parsed) << parsed.error();
+  const Entry expected{"orders", 10ull << 30, Overflow::drop_oldest, 86'400, 0, {{"audit"}, {"billing", 5}}};
+  EXPECT_EQ(parsed->declarations.entries(), std::vector{expected});
+  EXPECT_TRUE(parsed->warnings.empty());
+  EXPECT_TRUE(parse_topics_file("")->declarations.entries().empty());
+}
+
+TEST(TopicsText, AnErrorNamesTheEntryAndTheKey) {
+  const auto second = [](const std::string& lines) { return error_of("[[topics]]\nname = \"a\"\n[[topics]]\n" + lines); };
+  const std::pair<const char*, const char*> cases[] = {
+      {"name = 'b'\nmax_backlog_bytes = '1MiB'", R"(topics[1] "b": max_backlog_bytes: expected a size of at least 8MiB)"},
+      {"name = 'b'\nmax_backlog_bytes = -1", "max_backlog_bytes: expected a size"},
+      {"name = 'b'\nmax_backlog_bytes = 10GiB", "line 5, column 23: max_backlog_bytes = 10GiB: "},
+      {"name = 'b'\nmax_backlog_bytes = 10GiB", "need quotes"},
+      {"name = 'b'\noverflow = 'drop'", R"(topics[1] "b": overflow: expected refuse or drop_oldest, found "drop")"},
+      {"name = 'b'\nkeep_finished_seconds = '500ms'", "keep_finished_seconds: expected whole seconds"},
+      {"name = 'b'\nmaxBacklogBytes = '1GiB'", "maxBacklogBytes: this key is spelled max_backlog_bytes here"},
+      {"name = 'b*'\nttl_seconds = 5", R"(topics[1] "b*": ttl_seconds: only an exact name)"},
+      {"name = 'a'", R"(topics[1] "a": name: an earlier entry has the same name)"},
+      {"name = 'b*c'", "with * only at the end"},
+      {"name = 'b#ephemeral'", "an ephemeral name cannot be declared"},
+      {"ttl_seconds = 1", "topics[1]: name is missing"},
+      {"name = 'b'\nchannels = 'c'", R"(topics[1] "b": channels: expected a list)"},
+      {"name = 'b'\nchannels = [{name = 'c', max_deliveries = 65535}]", R"(channels[0] "c": max_deliveries: expected a number)"},
+      {"name = 'b'\nchannels = ['c', 'c']", "the same name"},
+  };
+  for (const auto& [lines, part] : cases)
+    EXPECT_NE(second(lines).find(part), std::string::npos) << lines << "\n" << second(lines);
+  EXPECT_EQ(error_of("[topics]\nname = 'a'"), "topics: each entry begins with [[topics]], not [topics]");
+  EXPECT_EQ(error_of("\xff\xfe["), "it is UTF-16; save it as UTF-8");
+}
+
+TEST(TopicsText, UnknownKeysOnlyWarn) {
+  const Parsed parsed = parse_topics_file("[[topic]]\n[[topics]]\nname = 'a'\nlater = 1\noverflow = 'drop_oldest'");
+  ASSERT_TRUE(parsed);
+  EXPECT_EQ(parsed->warnings, (std::vector<std::string>{R"(topics[0] "a": unknown key "later" is ignored)",
+                                                        R"(topics[0] "a": overflow has no effect without a size limit)",
+                                                        R"(unknown key "topic" is ignored)"}));
+}
+
+TEST(TopicsText, AnObjectHasCamelCaseAndTheNumbersOfHelm) {
+  const Parsed parsed = read_entries(boost::json::parse(R"([{"name":"a","maxBacklogBytes":1.073741824e9,"ttlSeconds":null}])"),
+                                     {.spelling = Reading::Spelling::object});
+  ASSERT_TRUE(parsed) << parsed.error();
+  EXPECT_EQ(parsed->declarations.entries(), (std::vector{Entry{"a", 1 << 30}}));
+}
+
+TEST(Matching, TheExactNameWinsAndThenTheLongestPrefix) {
+  const Declarations all({{"*"}, {"logs.*"}, {"logs.web*"}, {"logs.web"}, {"a.b.DLQ"}});
+  const std::pair<const char*, const char*> cases[] = {
+      {"logs.web", "logs.web"}, {"logs.web2", "logs.web*"}, {"logs.", "logs.*"},     {"logs", "*"},
+      {"a.b.DLQ", "a.b.DLQ"},   {"logs.c.DLQ", ""},         {"logs.x#ephemeral", ""}};
+  for (const auto& [topic, name] : cases) {
+    const Entry* entry = all.find(topic, ".DLQ");
+    EXPECT_EQ(entry != nullptr ? entry->name : "", name) << topic;
+  }
+}
+
+RC_GTEST_PROP(TopicsText, WhatIsWrittenIsReadAgain, (const std::map<std::uint8_t, std::uint32_t>& numbers)) {
+  std::vector<Entry> entries;
+  for (const auto& [key, number] : numbers) {
+    Entry& entry = entries.emplace_back(Entry{"t" + std::to_string(key) + (number & 1 ? "*" : "")});
+    if (number & 2) entry.max_backlog_bytes = kBacklogBytesMin + number;
+    if (number & 4) entry.overflow = Overflow::drop_oldest;
+    if (number & 8) entry.keep_finished_seconds = number;
+    if (number & 16 && entry.exact()) entry.ttl_seconds = number & 32 ? number : 0;
+    for (std::uint32_t i = 0; i < number % 3; ++i)
+      entry.channels.push_back({"c" + std::to_string(i), number & 64 ? std::optional<std::uint64_t>(i) : std::nullopt});
+  }
+  const Declarations written(std::move(entries));
+  const Parsed read = parse_topics_file(file_text(written));
+  RC_ASSERT(read && read->declarations == written);
+}
+
+}  // namespace
+}  // namespace rq::declared

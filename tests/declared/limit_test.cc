@@ -1,0 +1,96 @@
+// The size limit of a Topic, with every operation that meets it.
+#include "tests/declared/declared_broker.h"
+
+namespace rq::sim {
+namespace {
+
+constexpr const char* kFull = "E_THROTTLED PUB topic is full";
+
+std::string limited(const char* more) { return std::string("[[topics]]\nname = 't'\nmax_backlog_bytes = 8000\n") + more; }
+
+int fill(DeclaredBroker& b, const char* topic = "t") {
+  int count = 0;
+  while (count < 100 && b.h.publish(topic, DeclaredBroker::body(count + 1)) == "OK") ++count;
+  return count;
+}
+
+class SizeLimit : public testing::TestWithParam<std::uint64_t> {};
+
+TEST_P(SizeLimit, AFullTopicRefusesUntilItsSlowestChannelGoesOnAndOthersAreNotAffected) {
+  DeclaredBroker b(limited("channels = ['fast', 'slow']"), GetParam());
+  const int count = fill(b);
+  EXPECT_GE(b.topic("t").declared->backlog_bytes, 8'000u);
+  EXPECT_LT(b.topic("t").declared->backlog_bytes, 8'400u);
+  EXPECT_EQ(b.consume("t", "fast"), "1-" + std::to_string(count));
+  ASSERT_TRUE(b.h.restart());
+  b.h.run_for(100);
+  Client& producer = b.h.connect();
+  producer.pub("t", "refused");
+  producer.pub("other", "1");
+  EXPECT_EQ(producer.answer().payload, kFull);
+  EXPECT_EQ(producer.answer().payload, "OK");
+  EXPECT_EQ(result_of(b.h.http("POST", "/pub?topic=t", "refused")), "429 E_THROTTLED");
+  EXPECT_EQ(b.h.http("GET", "/v1/health").status, 200);
+  EXPECT_NE(b.h.http("GET", "/metrics").body.find("rustqueue_topic_limit_refused_total{topic=\"t\"} 2\n"), std::string::npos);
+  EXPECT_EQ(b.consume("t", "slow"), "1-" + std::to_string(count));
+  EXPECT_EQ(b.topic("t").declared->backlog_bytes, 0u);
+  EXPECT_EQ(fill(b), count);
+}
+
+TEST_P(SizeLimit, EmptyingOrARaisedLimitMakesRoomAndOneLargeMessageFits) {
+  DeclaredBroker b(limited(""), GetParam());
+  EXPECT_EQ(b.h.publish("t", std::string(20'000, 'x')), "OK");
+  EXPECT_EQ(b.h.publish("t", "1"), kFull);
+  EXPECT_EQ(b.post("/topic/empty?topic=t"), "200");
+  EXPECT_GT(fill(b), 20);
+  b.rewrite("[[topics]]\nname = 't'\nmax_backlog_bytes = 16000");
+  EXPECT_GT(fill(b), 20);
+}
+
+TEST_P(SizeLimit, DropOldestBoundsTheDiskAndKeepsTheNewestWithAndWithoutAChannel) {
+  for (const char* more :
+       {"overflow = 'drop_oldest'\nkeep_finished_seconds = 3600", "overflow = 'drop_oldest'\nchannels = ['c']"}) {
+    DeclaredBroker b(limited(more), GetParam(), [](broker::Config& c) { c.queue.bootstrap_retention_seconds = 90; });
+    EXPECT_EQ(b.post("/topic/create?topic=t"), "200");
+    EXPECT_EQ(b.post("/topic/pause?topic=t"), "200");
+    b.publish("t", 1, 300);
+    b.h.run_for(100);
+    const wire::TopicCounts row = b.topic("t");
+    EXPECT_LE(row.segment_bytes, 8'000u) << more;
+    EXPECT_GT(row.segment_bytes, 6'500u) << more;
+    EXPECT_EQ(row.declared->dropped_messages + row.message_count, 300u);
+    EXPECT_EQ(b.logged("topic_overflow"), 1u);
+    b.h.power_loss();
+    ASSERT_TRUE(b.h.start());
+    EXPECT_EQ(b.logged("storage_damage"), 0u);
+    EXPECT_EQ(b.post("/topic/unpause?topic=t"), "200");
+    EXPECT_EQ(b.consume("t", "c"), std::to_string(301 - row.message_count) + "-300");
+  }
+}
+
+TEST_P(SizeLimit, TheNewestSegmentIsNeverDropped) {
+  DeclaredBroker b(limited("overflow = 'drop_oldest'\nchannels = ['c']"), GetParam());
+  for (const char* number : {"1", "2"}) EXPECT_EQ(b.h.publish("t", number + std::string(20'000, '.')), "OK");
+  EXPECT_EQ(b.consume("t", "c"), "2");
+}
+
+TEST_P(SizeLimit, AFullTargetKeepsDeadLettersAndRedrivenMessagesWhereTheyAre) {
+  DeclaredBroker b(
+      limited("channels = [{name = 'c', max_deliveries = 1}]\n[[topics]]\nname = 't.c.DLQ'\nmax_backlog_bytes = 100"),
+      GetParam());
+  b.publish("t", 1, 2);
+  Client& consumer = b.h.consumer("t", "c");
+  while (const std::optional<Message> message = consumer.message(1'000)) consumer.req(message->id, 0);
+  consumer.close();
+  EXPECT_EQ(b.topic("t.c.DLQ").message_count, 1u);
+  EXPECT_EQ(b.topic("t").channels.at(0).depth, 1u);
+  EXPECT_GE(b.logged("has reached its size limit"), 1u);
+  fill(b);
+  EXPECT_EQ(b.post("/v1/dead-letters/redrive?topic=t&channel=c"), "429 E_THROTTLED");
+  EXPECT_EQ(b.topic("t.c.DLQ").unrouted(), 1u);
+}
+
+INSTANTIATE_TEST_SUITE_P(Levels, SizeLimit, testing::Values(1, 2, 3));
+
+}  // namespace
+}  // namespace rq::sim
