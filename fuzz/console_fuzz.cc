@@ -25,7 +25,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   answers[0].broker = "a:1";
   answers[0].body = Slice::copy_of(text);
   answers[1].error = "silent";
-  check_json(console::clients_json("t", "c", 0, answers).json);
+  check_json(console::clients_json("t", "c", 0, 60, answers).json);
 
   const auto head = console::read_head(text);
   const auto catalog = console::read_catalog(text);

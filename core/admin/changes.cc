@@ -38,6 +38,11 @@ std::string redrive_target(const Letters& letters, std::uint64_t limit) {
                    {{"topic", topic}, {"channel", channel}, {"via", via}, {"tail", tail}, {"limit", std::to_string(limit)}});
 }
 
+std::string redrive_one_target(const Letters& letters, std::string_view id) {
+  return target_of("/v1/dead-letters/redrive-one",
+                   {{"topic", letters.topic}, {"channel", letters.channel}, {"via", letters.via}, {"id", id}});
+}
+
 std::string purge_target(const Letters& letters) {
   const auto& [topic, channel, via, tail] = letters;
   return target_of("/v1/dead-letters/purge", {{"topic", topic}, {"channel", channel}, {"via", via}, {"tail", tail}});

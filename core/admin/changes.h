@@ -27,6 +27,7 @@ struct Letters {
   std::string_view topic, channel, via, tail;
 };
 std::string redrive_target(const Letters& letters, std::uint64_t limit);
+std::string redrive_one_target(const Letters& letters, std::string_view id);
 std::string purge_target(const Letters& letters);
 std::string move_target(std::string_view topic, std::string_view channel, std::string_view id);
 

@@ -49,6 +49,7 @@ struct Broker::Impl {
   void check_fault(Now now);
   void look_at_volume(Now now);
   void tell_dead_letters();
+  void tell_discards(Now at);
   void end(int status, std::string why);
   // --- the turn
   void accept_connections(Now now);
@@ -83,8 +84,10 @@ struct Broker::Impl {
 
   Phase phase = Phase::idle;
   std::optional<io::End> ended;
-  std::uint64_t released = 0;      // messages that were in flight when the flush began
-  std::uint64_t letters_told = 0;  // dead letters of which the log knows
+  std::uint64_t released = 0;       // messages that were in flight when the flush began
+  std::uint64_t letters_told = 0;   // dead letters of which the log knows
+  std::uint64_t discards_told = 0;  // likewise, messages that a TTL has discarded
+  Instant tell_discards_at{};
   bool stop_requested = false;
   bool at_limit = false;  // the connection limit was reached and logged
   Instant cut_at = Instant::never(), grace_at = Instant::never(), fault_exit_at = Instant::never();

@@ -123,8 +123,6 @@ bool Broker::Impl::step(Now at) {
         listener.enable();
         lookups.begin(config.network.advertised_tcp_port, config.network.advertised_http_port);
         owners.begin();
-        if (config.queue.max_ack_gap == kAckGapUnset)
-          host.log.log(io::Level::info, "ack_window_unset", R"(reason="queue.max_ack_gap = 65536 counts as unset")");
         host.log.log(io::Level::info, "serving",
                      fmt::format("node_id={} tcp={} http={} format=7 topics={}", config.node.id, listener.port(),
                                  http_server.port(), engine.recovered_topics()));
@@ -158,8 +156,18 @@ void Broker::Impl::tell_dead_letters() {
   letters_told = moved;
 }
 
+// Discards are normal for a TTL Topic, so they get one line a minute.
+void Broker::Impl::tell_discards(Now at) {
+  const std::uint64_t discarded = engine.metrics().ttl_discarded_messages;
+  if (discarded == discards_told || at.mono < tell_discards_at) return;
+  host.log.log(io::Level::info, "ttl_discard", fmt::format("messages={} since_start={}", discarded - discards_told, discarded));
+  discards_told = discarded;
+  tell_discards_at = at.mono + 60 * kSecond;
+}
+
 void Broker::Impl::look_at_volume(Now at) {
   tell_dead_letters();
+  tell_discards(at);
   const bool disk_short = guard.pressure() || used_percent(guard.usage()) >= config.storage.disk_low_watermark_percent;
   owners.on_volume(disk_short, gates.draining && !gates.frozen, at);
   if (!guard.failed()) engine.hold_reserve(at, guard.usage().available, guard.room_for_reserve(queue::kReserveBytes));

@@ -82,6 +82,7 @@ struct Config {
     bool protective_eviction_enabled = false;
     std::uint64_t disk_pressure_grace_seconds = 60;
     BarrierStrategy barrier = BarrierStrategy::automatic;
+    std::string volume_id;  // No key sets it: the program finds it out (wire::Volume).
   } storage;
 
   struct Queue {

@@ -64,6 +64,7 @@ void HttpApi::act(Exchange& exchange) {
     case Route::dead_letters:
       return act_peek(exchange);
     case Route::letters_redrive:
+    case Route::letters_redrive_one:
     case Route::letters_purge:
     case Route::letters_move:
       return act_transfer(exchange);

@@ -147,12 +147,17 @@ tl::expected<queue::TransferRequest, http::Response> parse_transfer(Route route,
   using Kind = queue::TransferRequest::Kind;
   Arguments arguments(query);
   queue::TransferRequest request;
-  request.kind = route == Route::letters_redrive ? Kind::redrive : route == Route::letters_purge ? Kind::purge : Kind::move;
+  request.kind = route == Route::letters_move ? Kind::move : route == Route::letters_purge ? Kind::purge : Kind::redrive;
   request.topic = arguments.topic();
   request.channel = arguments.channel();
   if (request.kind == Kind::move) {
     request.id = arguments.id("id").value_or(0);
     if (request.id == 0) arguments.refuse("E_BAD_ARGUMENT", "id must name the message to move");
+  } else if (route == Route::letters_redrive_one) {
+    request.via = arguments.optional_channel("via");
+    request.id = arguments.id("id").value_or(0);
+    if (request.id == 0) arguments.refuse("E_BAD_ARGUMENT", "id must name the dead letter to redrive");
+    arguments.take_only({"topic", "channel", "via", "id"});
   } else {
     request.via = arguments.optional_channel("via");
     if (const std::optional<wire::Tail> tail = arguments.tail()) {
@@ -160,8 +165,8 @@ tl::expected<queue::TransferRequest, http::Response> parse_transfer(Route route,
       request.tail_start = tail->start;
     }
   }
-  if (request.kind == Kind::redrive) request.limit = arguments.number("limit", 1, kRedriveMessagesMax, request.limit);
-  if (request.kind == Kind::redrive) arguments.take_only({"topic", "channel", "via", "tail", "limit"});
+  if (route == Route::letters_redrive) request.limit = arguments.number("limit", 1, kRedriveMessagesMax, request.limit);
+  if (route == Route::letters_redrive) arguments.take_only({"topic", "channel", "via", "tail", "limit"});
   if (request.kind == Kind::purge) arguments.take_only({"topic", "channel", "via", "tail"});
   if (request.kind == Kind::move) arguments.take_only({"topic", "channel", "id"});
   return arguments.result(std::move(request));

@@ -72,7 +72,9 @@ void HttpApi::on_done(const queue::TransferDone& done) {
   JsonWriter json(body);
   json.begin_object().key("dead_letter_topic").value(done.dead_letter_topic).key("tail").value(hex16(done.tail));
   json.key(exchange->routed->route == Route::letters_purge ? "purged" : "moved").value(done.count);
-  json.key("remaining").value(done.remaining).end_object();
+  json.key("remaining").value(done.remaining);
+  if (done.behind_others) json.key("behind_others").value(true);
+  json.end_object();
   respond(*exchange, http::json_response(std::move(body)));
 }
 

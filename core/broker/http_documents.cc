@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/hex.h"
 #include "core/base/json_writer.h"
 #include "core/broker/drain_json.h"
 #include "core/broker/http_api.h"
@@ -38,6 +39,16 @@ void put_lookups(JsonWriter& json, const LookupRegistration& lookups) {
   for (const std::string& address : lookups.addresses())
     json.begin_object().key("address").value(address).key("registered").value(lookups.registered(address)).end_object();
   json.end_array();
+}
+
+wire::Statistics statistics_head(const NodeView& node, WallTime now) {
+  return {.node_id = node.config.node.id,
+          .collected_at_ms = now.ms(),
+          .tail = hex16(node.engine.tail()),
+          .start_id = hex16(node.engine.start_id()),
+          .disk_total_bytes = node.disk.total,
+          .disk_available_bytes = node.disk.available,
+          .dead_letter_suffix = node.config.queue.dead_letter_suffix};
 }
 
 http::Response too_many_unread() { return http::error_response(429, "E_THROTTLED", "too many unread answers"); }
@@ -96,10 +107,7 @@ void HttpApi::on_done(queue::StatsDone& done) {
   if (token_class(route) != TokenClass::none) return answer_native(*exchange, std::move(done.topics), bytes);
   if (server_.output_bytes() > kOutputBytesMax) return respond(*exchange, too_many_unread());  // many may have asked at once
   if (route == Route::native_stats)
-    return respond(
-        *exchange,
-        native_stats_json(env_.config.node.id, env_.engine.start_id(), env_.engine.tail(), now_.wall, std::move(done.topics)),
-        http::kJson, bytes);
+    return respond(*exchange, native_stats_json(statistics_head(node(), now_.wall), std::move(done.topics)), http::kJson, bytes);
   if (route == Route::metrics) return respond(*exchange, metrics(std::move(done.topics)), "text/plain; version=0.0.4", bytes);
   if (is_lookup(route)) {
     const auto& network = env_.config.network;
@@ -139,7 +147,8 @@ void HttpApi::answer_native(Exchange& exchange, std::vector<queue::TopicStats> t
 }
 
 http::Response HttpApi::native_head(Route route) const {
-  return http::json_response(route == Route::registry_head ? registry_head_json(node()) : observe_head_json(node(), now_.wall));
+  if (route == Route::registry_head) return http::json_response(registry_head_json(node()));
+  return http::json_response(observe_head_json(node(), now_.wall, env_.engine.backlog_totals(now_)));
 }
 
 // --- what the documents are made from

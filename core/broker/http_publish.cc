@@ -88,7 +88,9 @@ PublishParse parse_pub(std::string_view query, const Slice& body, const PublishL
   PublishRequest request{std::move(topic.topic), {}, 0};
   if (const std::string* defer = topic.query.find("defer")) {
     const auto value = parse_defer(*defer, limits.defer_ms_max);
-    if (!value) return publish_refused(400, "INVALID_DEFER");
+    if (!value)
+      return publish_refused(400, "INVALID_DEFER",
+                             "the delay must be 0 to " + std::to_string(limits.defer_ms_max) + " ms (queue.max_defer_ms)");
     request.defer_ms = *value;
   }
   request.bodies.push_back(body);

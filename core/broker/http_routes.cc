@@ -50,6 +50,8 @@ constexpr Entry kRoutes[] = {
     {"/v1/peek", "GET", Route::peek},
     {"/v1/dead-letters", "GET", Route::dead_letters},
     {"/v1/dead-letters/redrive", "POST", Route::letters_redrive},
+    // A route of its own, because a released Broker would ignore an id and redrive everything.
+    {"/v1/dead-letters/redrive-one", "POST", Route::letters_redrive_one},
     {"/v1/dead-letters/purge", "POST", Route::letters_purge},
     {"/v1/dead-letters/move", "POST", Route::letters_move},
     {"/v1/topics/policy", "POST", Route::topic_policy},
@@ -244,6 +246,7 @@ TokenClass token_class(Route route) {
     case Route::peek:
     case Route::dead_letters:
     case Route::letters_redrive:
+    case Route::letters_redrive_one:
     case Route::letters_purge:
     case Route::letters_move:
     case Route::topic_policy:

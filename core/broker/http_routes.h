@@ -55,6 +55,7 @@ enum class Route : std::uint8_t {
   peek,
   dead_letters,
   letters_redrive,
+  letters_redrive_one,
   letters_purge,
   letters_move,
   topic_policy,

@@ -1,6 +1,5 @@
 #include "core/broker/native_topics.h"
 
-#include "core/base/hex.h"
 #include "core/wire/tables.h"
 
 namespace rq::broker {
@@ -28,10 +27,8 @@ void NativeTopics::begin_channel(const queue::TopicStats&, const queue::ChannelS
 
 void NativeTopics::end_topic(const queue::TopicStats&) { json_.end_array().end_object(); }
 
-std::unique_ptr<http::Rendering> native_stats_json(std::uint64_t node_id, std::uint64_t start_id, storage::MessageId tail,
-                                                   WallTime now, std::vector<queue::TopicStats> topics) {
-  return std::make_unique<NativeStats>(wire::Statistics{true, node_id, now.ms(), hex16(tail), hex16(start_id)},
-                                       std::move(topics));
+std::unique_ptr<http::Rendering> native_stats_json(wire::Statistics head, std::vector<queue::TopicStats> topics) {
+  return std::make_unique<NativeStats>(std::move(head), std::move(topics));
 }
 
 }  // namespace rq::broker

@@ -20,7 +20,6 @@ class NativeTopics : public StatsWalk {
 };
 
 // GET /v1/stats.
-std::unique_ptr<http::Rendering> native_stats_json(std::uint64_t node_id, std::uint64_t start_id, storage::MessageId tail,
-                                                   WallTime now, std::vector<queue::TopicStats> topics);
+std::unique_ptr<http::Rendering> native_stats_json(wire::Statistics head, std::vector<queue::TopicStats> topics);
 
 }  // namespace rq::broker

@@ -6,6 +6,7 @@
 #include "core/broker/native_json.h"
 #include "core/broker/native_topics.h"
 #include "core/broker/queue_totals.h"
+#include "core/wire/tables.h"
 
 namespace rq::broker {
 namespace {
@@ -38,6 +39,7 @@ void put_disk(JsonWriter& json, const NodeView& node) {
   json.key("high_watermark_percent").value(storage.disk_high_watermark_percent);
   json.key("low_watermark_percent").value(storage.disk_low_watermark_percent);
   json.key("min_free_bytes").value(storage.min_free_bytes);
+  if (!storage.volume_id.empty()) json.key("volume_id").value(storage.volume_id);
   json.key("protective_eviction_enabled").value(storage.protective_eviction_enabled).end_object();
 }
 
@@ -102,6 +104,7 @@ void put_limits(JsonWriter& json, const Config& config) {
   json.key("relaxed_sync_interval_ms").value(config.queue.relaxed_sync_interval_ms);
   json.key("message_index_cache_bytes").value(config.storage.message_index_cache_bytes);
   json.key("dead_letter_suffix").value(config.queue.dead_letter_suffix);
+  json.key("bootstrap_retention_seconds").value(config.queue.bootstrap_retention_seconds);
   json.key("max_connections").value(config.limits.max_connections).end_object();
 }
 
@@ -208,11 +211,12 @@ class Observe final : public NativeTopics {
 
 }  // namespace
 
-std::string observe_head_json(const NodeView& node, WallTime now) {
+std::string observe_head_json(const NodeView& node, WallTime now, const std::optional<wire::BacklogTotals>& backlog) {
   std::string out;
   JsonWriter json(out);
   json.begin_object();
   put_head(json, node, now);
+  if (backlog) wire::put_value(json.key("backlog"), *backlog);
   json.end_object();
   return out;
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -10,7 +11,7 @@
 
 namespace rq::broker {
 
-std::string observe_head_json(const NodeView& node, WallTime now);
+std::string observe_head_json(const NodeView& node, WallTime now, const std::optional<wire::BacklogTotals>& backlog = {});
 std::unique_ptr<http::Rendering> observe_json(const NodeView& node, WallTime now, std::vector<queue::TopicStats> topics);
 
 }  // namespace rq::broker

@@ -12,6 +12,7 @@ namespace rq::broker {
 namespace {
 
 constexpr std::string_view kMessageStates[] = {"waiting", "in_flight", "deferred"};
+constexpr std::string_view kLetterCauses[] = {"", "attempts", "age", "moved"};
 
 class PeekText final : public http::Rendering {
  public:
@@ -50,6 +51,10 @@ class PeekText final : public http::Rendering {
     json_.key("timestamp_ns").value(message.timestamp_ns);
     json_.key("state").value(view_.whole_log ? "stored" : kMessageStates[static_cast<std::size_t>(message.state)]);
     json_.key("attempts").value(std::uint32_t{message.attempts}).key("size").value(message.size);
+    if (message.letter) {
+      json_.key("cause").value(kLetterCauses[static_cast<std::size_t>(message.letter->cause)]);
+      json_.key("deliveries").value(std::uint32_t{message.letter->deliveries});
+    }
     if (message.due_at_ms) json_.key("due_at_ms").value(*message.due_at_ms);
     if (const ClientRow* holder = holders_.find(message.holder)) {
       json_.key("holder").begin_object().key("client_id").value(holder->client_id).key("hostname").value(holder->hostname);

@@ -392,6 +392,7 @@ ClientRow Session::row() const {
   if (consumer_ != queue::ConsumerId::none) {
     row.ready_count = env_.engine.ready_of(consumer_);
     row.in_flight_count = env_.engine.in_flight_of(consumer_);
+    row.progress = env_.engine.progress_of(consumer_);
   }
   row.message_count = messages_sent_;
   row.finish_count = finished_;

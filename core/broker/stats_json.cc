@@ -34,6 +34,8 @@ void put_client(JsonWriter& json, const ClientRow& row, const std::string& topic
   if (counts) json.end_array();
   json.key("tls").value(row.tls).key("tls_cipher_suite").value(row.tls_cipher_suite).key("tls_version").value(row.tls_version);
   json.key("tls_negotiated_protocol").value("").key("tls_negotiated_protocol_is_mutual").value(row.tls);
+  if (row.progress.finished_at) json.key("last_finish_ts").value(row.progress.finished_at->ns / kSecond);
+  if (row.progress.unanswered_seconds > 0) json.key("unanswered_seconds").value(row.progress.unanswered_seconds);
   json.end_object();
 }
 
@@ -71,6 +73,8 @@ class StatsJson final : public StatsWalk {
     json_.key("name").value(channel.name).key("memory_depth").value(0);
     json_.key("blocked_by_ack_window").value(channel.blocked_by_ack_window);
     json_.key("timeouts_since_finish").value(channel.timeouts_since_finish);
+    if (channel.requeues_since_finish > 0) json_.key("requeues_since_finish").value(channel.requeues_since_finish);
+    if (channel.requeuing_seconds > 0) json_.key("requeuing_seconds").value(channel.requeuing_seconds);
     json_.end_object();
   }
   void end_topic(const queue::TopicStats& topic) override {

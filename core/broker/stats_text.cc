@@ -2,6 +2,7 @@
 #include <fmt/core.h>
 
 #include "core/base/utc.h"
+#include "core/base/utf8.h"
 #include "core/broker/stats_walk.h"
 
 namespace rq::broker {
@@ -16,7 +17,7 @@ std::string_view port_of(std::string_view address) {
 
 void put_client(Out out, const StatsView& view, const ClientRow& row, bool under_channel) {
   const std::int64_t connected_s = view.now.wall.ns / kSecond - row.connect_ts;
-  const std::string name = fmt::format("{}:{} {}", row.hostname, port_of(row.remote_address), row.user_agent);
+  const std::string name = escaped_controls(fmt::format("{}:{} {}", row.hostname, port_of(row.remote_address), row.user_agent));
   const std::string connected = duration_text(connected_s * kSecond);
   const std::string_view indent = under_channel ? "        " : "   ";
   // As nsqd: a filter leaves only its Topic of what a client published.

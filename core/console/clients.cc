@@ -7,6 +7,7 @@
 
 #include "core/base/json_reader.h"
 #include "core/base/json_writer.h"
+#include "core/diagnosis/diagnosis.h"
 
 namespace rq::console {
 namespace {
@@ -16,6 +17,7 @@ constexpr auto kOptional = JsonObject::Need::optional;
 struct Client {
   std::string client_id, hostname, remote_address, user_agent;
   std::uint64_t in_flight = 0, ready = 0, messages = 0, finished = 0, requeued = 0, connected_s = 0;
+  std::uint64_t finished_s = 0, unanswered_seconds = 0;
   std::string_view broker;
 };
 
@@ -30,11 +32,14 @@ void add_members(JsonObject& object, Client& out) {
   object.add("finish_count", out.finished, kOptional);
   object.add("requeue_count", out.requeued, kOptional);
   object.add("connect_ts", out.connected_s, kOptional);
+  object.add("last_finish_ts", out.finished_s, kOptional);
+  object.add("unanswered_seconds", out.unanswered_seconds, kOptional);
 }
 
 struct Holding {
   std::string name;
-  std::uint64_t depth = 0, in_flight = 0, deferred = 0, timeouts_since_finish = 0;
+  std::uint64_t depth = 0, in_flight = 0, deferred = 0, timeouts_since_finish = 0, requeues_since_finish = 0,
+                requeuing_seconds = 0;
   bool paused = false, blocked = false;
   std::vector<Client> clients;
 };
@@ -45,6 +50,8 @@ void add_members(JsonObject& object, Holding& out) {
   object.add("in_flight_count", out.in_flight, kOptional);
   object.add("deferred_count", out.deferred, kOptional);
   object.add("timeouts_since_finish", out.timeouts_since_finish, kOptional);
+  object.add("requeues_since_finish", out.requeues_since_finish, kOptional);
+  object.add("requeuing_seconds", out.requeuing_seconds, kOptional);
   object.add("paused", out.paused, kOptional);
   object.add("blocked_by_ack_window", out.blocked, kOptional);
   object.add("clients", out.clients, kOptional);
@@ -68,6 +75,7 @@ struct Owner {
   std::string_view broker;
   std::string error;
   std::uint64_t waiting = 0, in_flight = 0, deferred = 0, clients = 0;
+  std::uint64_t unanswered_seconds = 0, requeues_since_finish = 0, requeuing_seconds = 0;
   bool paused = false;
   std::string_view why = "unknown";
 };
@@ -109,7 +117,12 @@ std::optional<Owner> read_owner(const StatsAnswer& answer, std::string_view topi
       owner.clients = channel.clients.size();
       owner.paused = channel.paused || topic.paused;
       owner.why = reason_of(topic, channel, owner.waiting);
+      if (!owner.paused && owner.clients > 0) {
+        owner.requeues_since_finish = channel.requeues_since_finish;
+        owner.requeuing_seconds = channel.requeuing_seconds;
+      }
       for (Client& client : channel.clients) {
+        owner.unanswered_seconds = std::max(owner.unanswered_seconds, client.unanswered_seconds);
         client.broker = answer.broker;
         clients.push_back(std::move(client));
       }
@@ -123,17 +136,26 @@ std::uint64_t paused_of(const std::vector<Owner>& owners) {
   return static_cast<std::uint64_t>(std::ranges::count_if(owners, &Owner::paused));
 }
 
-// A silent Broker may hold any backlog. Otherwise timeouts decide, and then the owner with the most unfinished messages.
-std::string_view reason_of_all(const std::vector<Owner>& owners) {
+// A silent Broker may hold any backlog. Otherwise consumers that fail decide, and then the owner with the most unfinished
+// messages.
+std::string_view reason_of_all(const std::vector<Owner>& owners, std::uint64_t grace_seconds) {
   if (owners.empty() || !std::ranges::all_of(owners, &std::string::empty, &Owner::error)) return "unknown";
   if (std::ranges::count(owners, std::string_view("timing_out"), &Owner::why) > 0) return "timing_out";
+  if (std::ranges::max(owners, {}, &Owner::unanswered_seconds).unanswered_seconds >= grace_seconds) return "unanswered";
+  std::uint64_t requeues = 0;
+  for (const Owner& owner : owners) requeues += owner.requeues_since_finish;
+  if (requeues >= diagnosis::kRequeuesMin &&
+      std::ranges::max(owners, {}, &Owner::requeuing_seconds).requeuing_seconds >= grace_seconds)
+    return "requeuing";
   if (const std::uint64_t paused = paused_of(owners); paused > 0 && paused < owners.size()) return "partly_paused";
   const auto backlog_of = [](const Owner& owner) { return std::tuple(owner.waiting, owner.in_flight, owner.deferred); };
   return std::ranges::max_element(owners, {}, backlog_of)->why;
 }
 
 void keep_busiest(std::vector<Client>& clients) {
-  std::stable_sort(clients.begin(), clients.end(), [](const Client& a, const Client& b) { return a.in_flight > b.in_flight; });
+  std::stable_sort(clients.begin(), clients.end(), [](const Client& a, const Client& b) {
+    return std::tie(a.unanswered_seconds, a.in_flight) > std::tie(b.unanswered_seconds, b.in_flight);
+  });
   if (clients.size() > kRowsMax) clients.erase(clients.begin() + kRowsMax, clients.end());
 }
 
@@ -143,6 +165,8 @@ void put_client(JsonWriter& json, const Client& client) {
   json.key("user_agent").value(client.user_agent).key("in_flight").value(client.in_flight);
   json.key("ready_count").value(client.ready).key("message_count").value(client.messages);
   json.key("finish_count").value(client.finished).key("requeue_count").value(client.requeued);
+  json.key("unanswered_seconds").value(client.unanswered_seconds);
+  json.key("last_finish_at_ms").or_null(client.finished_s == 0 ? std::nullopt : std::optional(client.finished_s * 1'000));
   json.key("connected_at_ms").value(client.connected_s * 1'000).end_object();
 }
 
@@ -155,7 +179,7 @@ void put_owner(JsonWriter& json, const Owner& owner) {
 
 }  // namespace
 
-ClientsText clients_json(std::string_view topic, std::string_view channel, std::int64_t now_ms,
+ClientsText clients_json(std::string_view topic, std::string_view channel, std::int64_t now_ms, std::uint64_t grace_seconds,
                          const std::vector<StatsAnswer>& answers) {
   std::vector<Owner> owners;
   std::vector<Client> clients;
@@ -181,7 +205,7 @@ ClientsText clients_json(std::string_view topic, std::string_view channel, std::
     if (!owner.error.empty()) json.value(std::string(owner.broker) + ": " + owner.error);
   json.end_array()
       .key("why")
-      .value(reason_of_all(owners))
+      .value(reason_of_all(owners, grace_seconds))
       .key("paused_owners")
       .value(paused_of(owners))
       .key("waiting")

@@ -1,6 +1,7 @@
 // Who consumes one Channel, and why its messages wait, from what its Brokers answer to /stats.
 //
-//  I1 However many clients there are, at most kRowsMax are told: those that hold most. Totals count them all.
+//  I1 However many clients there are, at most kRowsMax are told: those that have held messages for longest. Totals count
+//     them all.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +26,7 @@ struct ClientsText {
   std::string json;
 };
 inline constexpr std::size_t kRowsMax = 200;
-ClientsText clients_json(std::string_view topic, std::string_view channel, std::int64_t now_ms,
+ClientsText clients_json(std::string_view topic, std::string_view channel, std::int64_t now_ms, std::uint64_t grace_seconds,
                          const std::vector<StatsAnswer>& answers);
 
 }  // namespace rq::console

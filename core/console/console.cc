@@ -26,7 +26,7 @@ Console::Console(io::Host& host, Options options)
       poller_(host, options_.refresh_ns),
       pages_(host, samples_of(options_), fmt::format("{:x}", host.random.next()), options_.grace_seconds),
       files_(host, options_.folder),
-      inquiries_(host) {
+      inquiries_(host, options_.grace_seconds) {
   if (options_.token_file) token_.emplace(*options_.token_file);
   if (options_.management && options_.queue)
     management_.emplace(host, *options_.management,
@@ -37,6 +37,7 @@ Console::Console(io::Host& host, Options options)
 void Console::start(Now now) {
   server_.listen(options_.address);
   next_round_ = now.mono;
+  files_.ask(kPageCheck, "/");
   if (management_) management_->manager().start(now);
   if (options_.management_wanted && !management_)
     host_.log.log(io::Level::warn, "management_unavailable",

@@ -60,6 +60,8 @@ class Console final : public io::Program {
   std::uint16_t port() const { return server_.port(); }
 
  private:
+  static constexpr std::uint64_t kPageCheck = UINT64_MAX;  // the id of the Console's own request for its page, at the start
+
   enum class Step : std::uint8_t { waiting, looking, reading_token, token_read, polling, drawing };
   struct Waiting {
     enum class For : std::uint8_t { snapshot, file, clients, change } what = For::snapshot;

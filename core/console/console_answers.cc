@@ -22,6 +22,11 @@ http::Response collecting(std::string_view trouble) {
   return plain_json(503, std::move(out));
 }
 
+std::string missing_page_text(const std::string& folder) {
+  return "cannot read " + folder +
+         "/index.html; run `scripts/ui build` in a source tree, or name the page's folder with --static-dir";
+}
+
 }  // namespace
 
 void Console::serve(Now now) {
@@ -119,6 +124,11 @@ void Console::answer_snapshots() {
 
 void Console::answer_files() {
   while (auto found = files_.next()) {
+    if (found->id == kPageCheck) {
+      if (!found->file.found)
+        host_.log.log(io::Level::warn, "page_missing", "reason=" + quoted(missing_page_text(options_.folder)));
+      continue;
+    }
     const auto id = static_cast<http::ExchangeId>(found->id);
     const auto at = waiting_.find(id);
     if (at == waiting_.end()) continue;
@@ -126,8 +136,12 @@ void Console::answer_files() {
     waiting_.erase(at);
     const File& file = found->file;
     if (file.type.empty()) {
-      server_.answer(
-          id, refusal(404, "E_NOT_FOUND", "there is no such file, and no index.html: is the folder of the web page right?"));
+      http::Response missing = http::text_response("The RustQueue Console runs, but its web page is missing: it " +
+                                                   missing_page_text(options_.folder) + ".\n");
+      missing.status = 404;
+      missing.headers.add("Cache-Control", "no-store");
+      secure(missing);
+      server_.answer(id, std::move(missing));
       continue;
     }
     http::Response head;

@@ -19,8 +19,10 @@ std::string escaped(std::string_view name) {
 
 }  // namespace
 
-Inquiries::Inquiries(io::Host& host)
-    : host_(host), client_(host, {.in_flight_max = 256, .connections_max = 256, .connections_per_broker_max = 4}) {
+Inquiries::Inquiries(io::Host& host, std::uint64_t grace_seconds)
+    : host_(host),
+      grace_seconds_(grace_seconds),
+      client_(host, {.in_flight_max = 256, .connections_max = 256, .connections_per_broker_max = 4}) {
   op_.done = [](io::Op&) noexcept {};  // settle() comes next and looks
 }
 
@@ -34,6 +36,7 @@ bool Inquiries::ask(std::uint64_t id, std::string_view topic, std::string_view c
   inquiry.topic = topic;
   inquiry.channel = channel;
   inquiry.at_ms = now.wall.ms();
+  inquiry.grace_seconds = grace_seconds_;
   inquiry.left = places.size();
   const admin::Request request{
       .tag = id,
@@ -76,7 +79,7 @@ void Inquiries::settle(Now now) {
       op_,
       [](void* given) noexcept {
         auto& one = *static_cast<Inquiry*>(given);
-        one.text = clients_json(one.topic, one.channel, one.at_ms, one.answers);
+        one.text = clients_json(one.topic, one.channel, one.at_ms, one.grace_seconds, one.answers);
       },
       writing_);
 }

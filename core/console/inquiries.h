@@ -23,7 +23,7 @@ class Inquiries {
   static constexpr std::size_t kInquiriesMax = 16;
   static constexpr std::int64_t kConnectNs = 500 * kMillisecond, kRequestNs = 1'500 * kMillisecond;
 
-  explicit Inquiries(io::Host& host);
+  Inquiries(io::Host& host, std::uint64_t grace_seconds);
   ~Inquiries();  // at_rest()
 
   bool ask(std::uint64_t id, std::string_view topic, std::string_view channel, const std::vector<Place>& places, Now now);
@@ -46,6 +46,7 @@ class Inquiries {
     std::uint64_t id;
     std::string topic, channel;
     std::int64_t at_ms = 0;
+    std::uint64_t grace_seconds = 0;
     std::vector<StatsAnswer> answers;  // one for each Broker
     std::size_t left = 0;              // that have not answered
     ClientsText text;
@@ -53,6 +54,7 @@ class Inquiries {
   void serve();
 
   io::Host& host_;
+  const std::uint64_t grace_seconds_;
   admin::BrokerClient client_;
   std::deque<std::unique_ptr<Inquiry>> open_;
   Inquiry* writing_ = nullptr;  // with the worker

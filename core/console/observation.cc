@@ -157,6 +157,9 @@ tl::expected<Head, std::string> read_head(ConstBuf json) {
   head.health = std::move(*health);
   head.revision = count_at(*members, {"registry_revision"});
   head.version = kube::text_at(*members, {"node", "version"});
+  if (const Json* backlog = kube::find(document, {"backlog"}); backlog != nullptr && backlog->is_object())
+    head.backlog = {count_at(*backlog, {"stored_messages"}), count_at(*backlog, {"waiting"}), count_at(*backlog, {"in_flight"}),
+                    count_at(*backlog, {"deferred"})};
   head.members = std::move(*members);
   return head;
 }

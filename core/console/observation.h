@@ -26,6 +26,7 @@ struct Head {
   std::uint64_t revision = 0;
   std::string version;
   wire::Health health;
+  std::optional<wire::BacklogTotals> backlog{};  // Older Brokers, and those with very many Topics, report none.
 };
 
 using wire::ChannelCounts, wire::ChannelRates, wire::TopicCounts;

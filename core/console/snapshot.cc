@@ -34,6 +34,22 @@ std::uint64_t redeliveries_of(const kube::Json& head) {
   return count_at(head, {"runtime", "requeued_messages"}) + count_at(head, {"runtime", "timed_out_messages"});
 }
 
+// The head is of this round, while the catalog may be half a minute old.
+wire::BacklogTotals backlog_of(const Snapshot::Broker& broker) {
+  if (broker.head->backlog || !broker.catalog) return broker.head->backlog.value_or(wire::BacklogTotals{});
+  wire::BacklogTotals out;
+  for (const TopicCounts& topic : broker.catalog->topics) {
+    out.stored += topic.message_count;
+    out.waiting += topic.unrouted();
+    for (const ChannelCounts& channel : topic.channels) {
+      out.waiting += channel.waiting();
+      out.in_flight += channel.in_flight_count;
+      out.deferred += channel.deferred_count;
+    }
+  }
+  return out;
+}
+
 manage::SeenBroker seen_broker(const std::string& name, const Snapshot::Broker& broker) {
   manage::SeenBroker out{.name = name, .address = broker.place.address};
   out.trouble = trouble_of(broker);
@@ -115,6 +131,7 @@ void Snapshot::add_up() {
   std::vector<wire::Part> parts;
   errors_.clear();
   sums_ = {};
+  std::set<std::pair<std::string_view, std::uint64_t>> volumes;  // A quota gives a part of a file system a size of its own.
   for (const auto& [name, broker] : brokers_) {
     parts.push_back({name, broker.catalog ? &broker.catalog->topics : nullptr, broker.seen_at_ms,
                      broker.answers || (io::kFaultInjection && planted_)});
@@ -127,20 +144,22 @@ void Snapshot::add_up() {
     sums_.retries += redeliveries_of(head);
     sums_.dead_letters += count_at(head, {"runtime", "dead_letter_messages"});
     sums_.throttled += count_at(head, {"runtime", "publish_throttled_requests"});
-    sums_.disk_total += count_at(head, {"disk", "total_bytes"});
-    sums_.disk_available += count_at(head, {"disk", "available_bytes"});
+    if (const wire::Volume& volume = broker.head->health.volume;
+        volume.id.empty() || volumes.emplace(volume.id, volume.total_bytes).second) {
+      sums_.disk_total += volume.total_bytes;
+      sums_.disk_available += volume.available_bytes;
+    }
+    const wire::BacklogTotals backlog = backlog_of(broker);
+    sums_.stored += backlog.stored;
+    sums_.depth += backlog.waiting + backlog.in_flight + backlog.deferred;
+    sums_.waiting += backlog.waiting;
+    sums_.in_flight += backlog.in_flight;
+    sums_.deferred += backlog.deferred;
     if (!broker.catalog) continue;
     sums_.segments += count_at(broker.catalog->storage, {"segment_count"});
     sums_.segment_bytes += count_at(broker.catalog->storage, {"segment_bytes"});
   }
   topics_ = wire::merge_by_topic(parts);
-  for (const Topic& topic : topics_) {
-    sums_.stored += topic.stored;
-    sums_.depth += topic.depth;
-    sums_.waiting += topic.waiting;
-    sums_.in_flight += topic.in_flight;
-    sums_.deferred += topic.deferred;
-  }
   complete_ = !brokers_.empty() && errors_.empty() && brokers_.size() >= site_.desired_brokers;
 }
 

@@ -157,7 +157,8 @@ void put_anomalies(JsonWriter& json, const View& view) {
     json.key("topic").text_or_null(anomaly.topic);
     json.key("channel").text_or_null(anomaly.channel);
     json.key("fix").text_or_null(anomaly.fix);
-    json.key("count").value(anomaly.count).end_object();
+    json.key("last_resort").text_or_null(anomaly.last_resort);
+    json.key("count").value(anomaly.count).key("seconds").value(anomaly.seconds).end_object();
   }
   json.end_array();
 }

@@ -37,6 +37,7 @@ std::string sums_text(std::span<const Answer> answers) {
                               {"CHANNELS", true},
                               {"STORED", true},
                               {"MIB ON DISK", true},
+                              {"FREE", true},
                               {"WAITING", true},
                               {"IN FLIGHT", true},
                               {"DEFERRED", true}});
@@ -45,9 +46,10 @@ std::string sums_text(std::span<const Answer> answers) {
     Backlog one;
     one.add(answer.broker, answer.document);
     const Backlog::Sums sums = one.sums();
+    const auto free = kube::number_at(answer.document, {"disk_available_bytes"});
     table.add({answer.broker, grouped(one.topics()), grouped(sums.channels), grouped(sums.stored),
-               grouped((sums.segment_bytes + (1 << 20) - 1) >> 20), grouped(sums.waiting), grouped(sums.in_flight),
-               grouped(sums.deferred)});
+               grouped((sums.segment_bytes + (1 << 20) - 1) >> 20), free ? table.bytes(static_cast<std::uint64_t>(*free)) : "",
+               grouped(sums.waiting), grouped(sums.in_flight), grouped(sums.deferred)});
   }
   return table.text();
 }

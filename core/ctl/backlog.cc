@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/base/time.h"
+#include "core/base/utc.h"
 #include "core/ctl/json_text.h"
 
 namespace rq::ctl {
@@ -44,20 +45,25 @@ Counts counts_of(const wire::MergedTopic& from) {
 struct Share {
   std::string_view channel, broker;
   Counts counts;
+  const wire::TopicCounts* topic;  // on that Broker
+  std::optional<std::uint64_t> consumers{};
 };
 
 std::vector<Share> shares_of(const wire::MergedTopic& topic) {
   std::vector<Share> out;
   for (std::size_t i = 0; i < topic.owners.size(); ++i)
     if (const wire::TopicCounts& share = *topic.shares[i]; share.channels.empty() || share.unrouted() > 0)
-      out.push_back({{}, topic.owners[i], {.waiting = share.unrouted(), .oldest_ms = share.oldest_unrouted_ms}});
+      out.push_back({{}, topic.owners[i], {.waiting = share.unrouted(), .oldest_ms = share.oldest_unrouted_ms}, &share});
   for (const wire::MergedChannel& channel : topic.channels)
-    for (std::size_t i = 0; i < channel.owners.size(); ++i)
-      out.push_back({channel.name, channel.owners[i], counts_of(*channel.shares[i])});
+    for (std::size_t i = 0; i < channel.owners.size(); ++i) {
+      const auto owner = static_cast<std::size_t>(std::ranges::find(topic.owners, channel.owners[i]) - topic.owners.begin());
+      out.push_back(
+          {channel.name, channel.owners[i], counts_of(*channel.shares[i]), topic.shares[owner], channel.shares[i]->client_count});
+    }
   return out;
 }
 
-std::uint64_t rank_of(const Counts& counts, std::uint64_t stored, SortBy by) {
+std::uint64_t rank_of(const Counts& counts, std::uint64_t stored, std::uint64_t bytes, SortBy by) {
   switch (by) {
     case SortBy::waiting:
       return counts.waiting;
@@ -67,6 +73,8 @@ std::uint64_t rank_of(const Counts& counts, std::uint64_t stored, SortBy by) {
       return counts.deferred;
     case SortBy::stored:
       return stored;
+    case SortBy::disk:
+      return bytes;
     case SortBy::age:
       return UINT64_MAX - counts.oldest_ms.value_or(UINT64_MAX);
     case SortBy::name:
@@ -77,10 +85,8 @@ std::uint64_t rank_of(const Counts& counts, std::uint64_t stored, SortBy by) {
 
 std::string age_of(const Counts& counts, std::int64_t now_ms) {
   if (!counts.oldest_ms) return {};
-  const std::int64_t seconds = std::max<std::int64_t>(0, now_ms - static_cast<std::int64_t>(*counts.oldest_ms)) / 1'000;
-  if (seconds < 120) return fmt::format("{}s", seconds);
-  if (seconds < 120 * 60) return fmt::format("{}m", seconds / 60);
-  return seconds < 48 * 3'600 ? fmt::format("{}h", seconds / 3'600) : fmt::format("{}d", seconds / 86'400);
+  return Table::age(static_cast<std::uint64_t>(std::max<std::int64_t>(0, now_ms - static_cast<std::int64_t>(*counts.oldest_ms))) /
+                    1'000);
 }
 
 void put_counts(boost::json::object& out, const Counts& counts) {
@@ -121,6 +127,9 @@ boost::json::object channel_json(std::string_view name, const Counts& sum, std::
     boost::json::object part;
     part["name"] = std::string(shares.front().broker);
     put_counts(part, shares.front().counts);
+    part["topic_paused"] = shares.front().topic->paused;
+    if (const DeliveryPolicy& policy = shares.front().topic->policy; policy.ttl_discard) part["ttl_seconds"] = policy.ttl_seconds;
+    if (shares.front().consumers) part["consumers"] = *shares.front().consumers;
     parts.push_back(std::move(part));
   }
   boost::json::object out;
@@ -135,6 +144,7 @@ boost::json::object channel_json(std::string_view name, const Counts& sum, std::
 bool Backlog::add(std::string_view broker, const Json& stats) {
   auto topics = wire::read_topic_stats(bytes_of(compact(stats)));
   if (!topics) return false;
+  if (const std::string_view suffix = kube::text_at(stats, {"dead_letter_suffix"}); !suffix.empty()) dead_letter_suffix_ = suffix;
   merged_.reset();
   stats_[std::string(broker)] = std::move(*topics);
   return true;
@@ -171,8 +181,9 @@ std::vector<const Backlog::Topic*> Backlog::chosen(const Command& command) const
     if (!command.argument.empty() && topic.name != command.argument) continue;
     if (!command.backlog_only || topic.waiting > 0) out.push_back(&topic);
   }
-  std::ranges::stable_sort(out, std::greater(),
-                           [&](const Topic* topic) { return rank_of(counts_of(*topic), topic->stored, command.sort); });
+  std::ranges::stable_sort(out, std::greater(), [&](const Topic* topic) {
+    return rank_of(counts_of(*topic), topic->stored, topic->segment_bytes, command.sort);
+  });
   return out;
 }
 
@@ -198,7 +209,8 @@ std::string Backlog::overview(const Command& command, std::int64_t now_ms, const
   std::vector<Table::Column> columns{{"TOPIC"}, {"WAITING", true}};
   if (trends) columns.push_back({"CHANGE/S", true});
   if (ages) columns.push_back({"OLDEST", true});
-  columns.insert(columns.end(), {{"IN FLIGHT", true}, {"DEFERRED", true}, {"STORED", true}, {"MOST IN"}, {"BROKERS"}});
+  columns.insert(columns.end(),
+                 {{"IN FLIGHT", true}, {"DEFERRED", true}, {"STORED", true}, {"ON DISK", true, true}, {"MOST IN"}, {"BROKERS"}});
   Table table(command.format, columns);
   std::size_t behind = 0;
   for (const Topic* entry : chosen(command)) {
@@ -209,7 +221,7 @@ std::string Backlog::overview(const Command& command, std::int64_t now_ms, const
     if (trends) cells.push_back(change_of(topic, earlier));
     if (ages) cells.push_back(age_of(counts_of(topic), now_ms));
     cells.insert(cells.end(), {table.number(topic.in_flight), table.number(topic.deferred), table.number(topic.stored),
-                               worst_channel_of(topic), places_of(topic, command.format)});
+                               table.bytes(topic.segment_bytes), worst_channel_of(topic), places_of(topic, command.format)});
     table.add(std::move(cells));
   }
   std::string out = table.text();
@@ -222,19 +234,33 @@ std::string Backlog::detail(const Command& command, std::int64_t now_ms) const {
   const bool ages = tells_ages();
   std::vector<Table::Column> columns{{"CHANNEL"}, {"BROKER"}, {"WAITING", true}};
   if (ages) columns.push_back({"OLDEST", true});
-  columns.insert(columns.end(), {{"IN FLIGHT", true}, {"DEFERRED", true}, {"REQUEUED", true}, {"TIMED OUT", true}, {"PAUSED"}});
+  columns.insert(columns.end(), {{"IN FLIGHT", true},
+                                 {"DEFERRED", true},
+                                 {"REQUEUED", true},
+                                 {"TIMED OUT", true},
+                                 {"CONSUMERS", true, true},
+                                 {"PAUSED"},
+                                 {"TTL", false, true}});
   Table table(command.format, columns);
   std::vector<Share> rows;
   for (const Topic* topic : chosen(command))
     for (const Share& share : shares_of(*topic))
       if (!command.backlog_only || share.counts.waiting > 0) rows.push_back(share);
-  std::ranges::stable_sort(rows, std::greater(), [&](const Share& row) { return rank_of(row.counts, 0, command.sort); });
-  for (const auto& [channel, broker, counts] : rows) {
+  std::ranges::stable_sort(rows, std::greater(), [&](const Share& row) {
+    return rank_of(row.counts, row.topic->message_count, row.topic->segment_bytes, command.sort);
+  });
+  for (const auto& [channel, broker, counts, topic, consumers] : rows) {
     std::vector<std::string> cells{channel.empty() ? "(no Channel)" : std::string(channel), std::string(broker),
                                    table.number(counts.waiting)};
     if (ages) cells.push_back(age_of(counts, now_ms));
-    cells.insert(cells.end(), {table.number(counts.in_flight), table.number(counts.deferred), table.number(counts.requeued),
-                               table.number(counts.timed_out), counts.paused ? "true" : "false"});
+    cells.insert(
+        cells.end(),
+        {table.number(counts.in_flight), table.number(counts.deferred), table.number(counts.requeued),
+         table.number(counts.timed_out), consumers ? table.number(*consumers) : "",
+         counts.paused   ? "true"
+         : topic->paused ? "topic"
+                         : "false",
+         topic->policy.ttl_discard ? duration_text(static_cast<std::int64_t>(topic->policy.ttl_seconds) * kSecond) : ""});
     table.add(std::move(cells));
   }
   return table.text();
@@ -247,6 +273,8 @@ std::string Backlog::json(const Command& command) const {
     boost::json::object out;
     out["name"] = std::string(topic.name);
     out["stored"] = topic.stored;
+    out["disk_bytes"] = topic.segment_bytes;
+    if (topic.policy.ttl_discard) out["ttl_seconds"] = topic.policy.ttl_seconds;
     put_counts(out, counts_of(topic));
     const std::vector<Share> all = shares_of(topic);
     std::span<const Share> shares = all;
@@ -264,8 +292,11 @@ std::string Backlog::json(const Command& command) const {
 }
 
 std::string Backlog::text(const Command& command, std::int64_t now_ms, const Earlier& earlier) const {
-  if (command.format == Format::json) return json(command);
-  std::string out = command.argument.empty() ? overview(command, now_ms, earlier) : detail(command, now_ms);
+  const bool of_letters = command.action == Action::letters_overview;
+  if (command.format == Format::json && !of_letters) return json(command);
+  std::string out = of_letters                 ? letters(command, now_ms)
+                    : command.argument.empty() ? overview(command, now_ms, earlier)
+                                               : detail(command, now_ms);
   if (command.format == Format::table && !missing_.empty()) {
     out += "At least: without ";
     for (const std::string& broker : missing_) out.append(&broker == missing_.data() ? "" : ", ").append(broker);

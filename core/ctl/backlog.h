@@ -53,10 +53,12 @@ class Backlog {
   bool tells_ages() const;
   std::string change_of(const Topic& topic, const Earlier& earlier) const;
   std::string json(const Command& command) const;
+  std::string letters(const Command& command, std::int64_t now_ms) const;  // backlog_letters.cc
 
   std::map<std::string, std::vector<wire::TopicCounts>> stats_;  // by Broker
   mutable std::optional<std::vector<Topic>> merged_;             // points into stats_; made when it is first needed
   std::vector<std::string> missing_;
+  std::string dead_letter_suffix_ = ".DLQ";
 };
 
 }  // namespace rq::ctl

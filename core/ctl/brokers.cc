@@ -65,15 +65,19 @@ std::string brokers_text(std::span<const Broker> brokers, Format format) {
                      {"state", text(broker.state)},
                      {"node", text(broker.node)},
                      {"ip", text(broker.ip)},
-                     {"revision", text(broker.revision)}});
+                     {"revision", text(broker.revision)},
+                     {"disk_available_bytes", broker.free_bytes ? kube::Json(*broker.free_bytes) : kube::Json()}});
     }
     return pretty(out);
   }
   std::vector<Table::Column> columns{{"BROKER"}, {"READY"}, {"NODE"}, {"IP"}, {"REVISION"}};
+  const bool disks = std::ranges::any_of(brokers, [](const Broker& broker) { return broker.free_bytes.has_value(); });
+  if (disks) columns.push_back({"FREE", true});
   if (format == Format::table) columns.push_back({"STATE"});
   Table table(format, columns);
   for (const Broker& broker : brokers) {
     std::vector<std::string> cells{broker.name, broker.ready ? "true" : "false", broker.node, broker.ip, broker.revision};
+    if (disks) cells.push_back(broker.free_bytes ? table.bytes(static_cast<std::uint64_t>(*broker.free_bytes)) : "");
     if (format == Format::table) cells.push_back(broker.state);
     table.add(std::move(cells));
   }

@@ -1,6 +1,7 @@
 // The Brokers of a cluster: the Pods of a RustQueue object, or addresses.
 #pragma once
 
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -20,9 +21,10 @@ struct Broker {
   std::string name{}, node{}, ip{}, revision{};  // empty: it has none yet
   std::string state{};                           // "Running", or what keeps it from that: "ImagePullBackOff"
   bool ready = false;
-  std::string address{};      // "host:port" of its HTTP port
-  std::string absence{};      // why it has no address
-  std::uint64_t node_id = 0;  // that discovery lists; 0 if it is unknown
+  std::string address{};                     // "host:port" of its HTTP port
+  std::string absence{};                     // why it has no address
+  std::uint64_t node_id = 0;                 // that discovery lists; 0 if it is unknown
+  std::optional<std::int64_t> free_bytes{};  // on its volume, where `brokers` asks it
 };
 
 std::string labels_of_brokers(std::string_view queue);  // a selector

@@ -100,7 +100,8 @@ std::string check(Command& command) {
       return fmt::format("{} \"{}\": Kubernetes names may contain only lower-case letters, digits and -", what, printable(*name));
   }
   if (std::string wrong = check_place(command); !wrong.empty()) return wrong;
-  if (names_topic(command.action)) return check_target(command);
+  const bool may_name_topic = command.action == Action::clients || command.action == Action::letters_overview;
+  if (names_topic(command.action) || (may_name_topic && !command.argument.empty())) return check_target(command);
   std::string& argument = command.argument;
   argument = trimmed(argument, kBlanks);
   switch (command.action) {

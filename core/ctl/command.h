@@ -21,6 +21,8 @@ enum class Action : std::uint8_t {
   topics,  // `argument`: one Topic, in detail
   stats,
   scrub,
+  letters_overview,  // `argument`: of one Topic
+  clients,           // `argument` and `channel` narrow it
   doctor,
   drain_begin,  // `broker`
   drain_end,
@@ -62,7 +64,7 @@ enum class Format : std::uint8_t {
 // The way to a Broker's HTTP port.
 enum class Route : std::uint8_t { either, direct, proxied };
 
-enum class SortBy : std::uint8_t { waiting, in_flight, deferred, stored, age, name };
+enum class SortBy : std::uint8_t { waiting, in_flight, deferred, stored, disk, age, name };
 
 inline constexpr std::uint64_t kMessageBytesMax = 100 << 20;  // that any Broker accepts
 

@@ -8,12 +8,14 @@
 #include "core/base/base64.h"
 #include "core/base/host_port.h"
 #include "core/base/text.h"
+#include "core/ctl/consumers.h"
 #include "core/ctl/ctl.h"
 #include "core/ctl/doctor.h"
 #include "core/ctl/drain.h"
 #include "core/ctl/operation.h"
 #include "core/ctl/peek.h"
 #include "core/ctl/publish.h"
+#include "core/ctl/roster.h"
 #include "core/ctl/survey.h"
 #include "core/ctl/tail.h"
 
@@ -22,7 +24,9 @@ namespace {
 
 std::unique_ptr<Task> make_task(Session& session) {
   const Action action = session.command.action;
-  if (is_survey(action)) return std::make_unique<Survey>(session);
+  if (action == Action::brokers) return std::make_unique<Roster>(session);
+  if (action == Action::clients) return std::make_unique<Consumers>(session);
+  if (is_survey(action) || action == Action::letters_overview) return std::make_unique<Survey>(session);
   if (is_operation(action)) return std::make_unique<Operation>(session);
   if (action == Action::peek || action == Action::letters_list) return std::make_unique<Peek>(session);
   if (action == Action::publish) return std::make_unique<Publish>(session);
@@ -35,7 +39,8 @@ std::unique_ptr<Task> make_task(Session& session) {
 std::string_view secret_key_for(Action action, const kube::Json& queue) {
   // Under the Kodo profile, the admin token is also the Brokers' publish token.
   if (action == Action::publish) return kube::flag_at(queue, {"spec", "kodoCompatibility", "enabled"}) ? "admin-token" : "";
-  if (action == Action::brokers || action == Action::topics) return {};
+  if (action == Action::brokers || action == Action::topics || action == Action::clients || action == Action::letters_overview)
+    return {};
   return action == Action::stats ? "registry-token" : action == Action::doctor ? "console-token" : "admin-token";
 }
 
@@ -95,7 +100,8 @@ void Ctl::on_lookup(Lookup::Result result, Now now) {
   const bool waits = !task_ && command_.wait_ns && now.mono < wait_until_;
   if (!result && !task_ && !waits) return end(1, result.error());
   if (!result || (result->missing > 0 && waits)) {
-    complain_once(result ? "waiting: " + result->brokers.back().absence : result.error());
+    complain_once(result ? fmt::format("waiting for {}: {}", result->brokers.back().name, result->brokers.back().absence)
+                         : result.error());
     session_.find_brokers_at = now.mono + kLookNs;
     return;
   }

@@ -22,7 +22,8 @@ std::string findings_json(const std::vector<diagnosis::Finding>& findings, std::
                     {"channel", or_null(each.channel)},
                     {"messages", each.count},
                     {"detail", each.detail},
-                    {"fix", or_null(each.fix)}});
+                    {"fix", or_null(each.fix)},
+                    {"last_resort", or_null(each.last_resort)}});
   }
   return pretty(boost::json::object{{"healthy", findings.empty()}, {"brokers", brokers}, {"findings", std::move(rows)}});
 }
@@ -65,16 +66,20 @@ std::string Doctor::progress(Now) const {
 std::string Doctor::text(const std::vector<diagnosis::Finding>& findings) const {
   if (command_.format == Format::json) return findings_json(findings, session_.brokers.size());
   if (command_.format == Format::plain) {
-    Table table(Format::plain, {{"SEVERITY"}, {"CODE"}, {"SUBJECT"}, {"DETAIL"}, {"FIX"}});
+    Table table(Format::plain, {{"SEVERITY"}, {"CODE"}, {"SUBJECT"}, {"DETAIL"}, {"FIX"}, {"LAST RESORT"}});
     for (const diagnosis::Finding& each : findings)
-      table.add({std::string(each.severity), std::string(each.code), each.subject, each.detail, each.fix});
+      table.add({std::string(each.severity), std::string(each.code), each.subject, each.detail, each.fix, each.last_resort});
     return table.text();
   }
   if (findings.empty()) return fmt::format("No problems found on {}.\n", count_of(session_.brokers.size(), "Broker"));
   std::string out;
   for (const diagnosis::Finding& each : findings) {
     out += fmt::format("{}: {} ({})\n  {}\n", each.severity, printable(each.subject), each.code, printable(each.detail));
-    out += each.fix.empty() ? "\n" : fmt::format("  $ {}\n\n", printable(each.fix));
+    if (!each.fix.empty()) out += fmt::format("  $ {}\n", printable(each.fix));
+    if (!each.last_resort.empty())
+      out +=
+          fmt::format("  Only if nobody needs these messages, because it discards them:\n  $ {}\n", printable(each.last_resort));
+    out += '\n';
   }
   return out;
 }

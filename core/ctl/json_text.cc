@@ -4,7 +4,7 @@
 
 #include <boost/json/serialize.hpp>
 
-#include "core/ctl/utf8.h"
+#include "core/base/utf8.h"
 
 namespace rq::ctl {
 namespace {

@@ -73,6 +73,13 @@ Lookup::Result Lookup::read(const http::CallEvent& event) {
   }
   const std::size_t listed = found.brokers.size(), expected = std::min<std::uint64_t>(count_at(document, "expected"), 65'535);
   found.counted = expected > 0;
+  for (const kube::Json& endpoint : kube::list_at(document, {"unreachable"})) {
+    const std::string name(kube::text_at(endpoint, {}));
+    if (found.brokers.size() >= expected || !is_host_port(name) || std::ranges::count(found.brokers, name, &Broker::name) > 0)
+      continue;
+    found.brokers.push_back({.name = name, .absence = "discovery cannot reach it"});
+    ++found.missing;
+  }
   while (found.brokers.size() < expected)
     found.brokers.push_back(
         {.name = fmt::format("unlisted-{}", ++found.missing),

@@ -1,7 +1,7 @@
 // Finds the Brokers for --lookup. It asks the given servers in turn, until one lists as many Brokers as it expects.
 //
 //  I1 Discovery forgets a Broker that stops responding. For each Broker that it misses, the result has one without an address,
-//     so that every command reports it.
+//     so that every command reports it. It is named by the address that discovery tries, if discovery says which.
 //  I2 A server without GET /v1/brokers, such as nsqlookupd, is asked for /nodes. It cannot tell whether a Broker is missing.
 #pragma once
 

@@ -1,13 +1,11 @@
 #include "core/ctl/message.h"
 
-#include <fmt/format.h>
-
 #include <boost/json/value.hpp>
 
 #include "core/base/base64.h"
+#include "core/base/utf8.h"
 #include "core/ctl/holding.h"
 #include "core/ctl/json_text.h"
-#include "core/ctl/utf8.h"
 
 namespace rq::ctl {
 
@@ -20,6 +18,8 @@ Message message_of(std::string_view broker, const kube::Json& row) {
               .timestamp_ns = kube::number_at(row, {"timestamp_ns"}).value_or(0),
               .state = std::string(kube::text_at(row, {"state"})),
               .due_at_ms = kube::number_at(row, {"due_at_ms"})};
+  out.cause = kube::text_at(row, {"cause"});
+  out.deliveries = count_at(row, "deliveries");
   if (const kube::Json* holder = kube::find(row, {"holder"})) out.holder = *holder;
   if (kube::find(row, {"body_base64"}) != nullptr) out.body = from_base64(kube::text_at(row, {"body_base64"}));
   return out;
@@ -36,6 +36,10 @@ std::string message_json(const Message& message) {
     out["holder"] = message.holder;
     out["due_at_ms"] = message.due_at_ms ? kube::Json(*message.due_at_ms) : kube::Json();
   }
+  if (!message.cause.empty()) {
+    out["cause"] = message.cause;
+    out["deliveries"] = message.deliveries;
+  }
   out["size"] = message.size;
   if (message.body) {
     out["truncated"] = message.body->size() < message.size;
@@ -43,22 +47,6 @@ std::string message_json(const Message& message) {
     out["body_base64"] = to_base64(*message.body);
   }
   return compact(out);
-}
-
-std::string escaped(std::string_view bytes) {
-  std::string out;
-  while (!bytes.empty()) {
-    const Character next = first_character(bytes);
-    const std::string_view part = bytes.substr(0, next.bytes);
-    bytes.remove_prefix(next.bytes);
-    if (next.valid && !is_control(next.code)) {
-      out += part;
-      continue;
-    }
-    for (const char c : part)
-      out += c == '\n' ? "\\n" : c == '\t' ? "\\t" : c == '\r' ? "\\r" : fmt::format("\\x{:02x}", static_cast<unsigned char>(c));
-  }
-  return out;
 }
 
 }  // namespace rq::ctl

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/base/utf8.h"
 #include "core/kube/json.h"
 
 namespace rq::ctl {
@@ -19,13 +20,12 @@ struct Message {
   std::string state{};
   std::optional<std::int64_t> due_at_ms{};
   kube::Json holder{};                // null unless a client has it in flight
+  std::string cause{};                // of a dead letter; empty if its Broker does not know it
+  std::uint64_t deliveries = 0;       // by the Channel that it has left, known with the cause
   std::optional<std::string> body{};  // may be only the start of it; nothing if the Broker withholds bodies
 };
 
 Message message_of(std::string_view broker, const kube::Json& row);  // of a peek response
 std::string message_json(const Message& message);                    // one line
-
-// UTF-8 text stays as it is. Control characters, direction overrides and bytes that are not UTF-8 become \n, \t, \r or \xNN.
-std::string escaped(std::string_view bytes);
 
 }  // namespace rq::ctl

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <boost/json/value.hpp>
+#include <set>
 
 #include "core/base/text.h"
 #include "core/base/utc.h"
@@ -11,6 +12,14 @@
 #include "core/ctl/table.h"
 
 namespace rq::ctl {
+namespace {
+
+std::string delivery_text(const DeliveryPolicy& policy) {
+  return policy.ttl_discard ? "a TTL of " + duration_text(static_cast<std::int64_t>(policy.ttl_seconds) * kSecond)
+                            : "reliable delivery";
+}
+
+}  // namespace
 
 void Operation::start(Now now) {
   wait_until_ = now.mono + command_.wait_ns.value_or(0);
@@ -49,8 +58,8 @@ void Operation::fail(Share& share, std::string why) {
 
 void Operation::take_holding(Share& share, const Answer& answer, Now now) {
   if (share.counting) {
-    share.holding.messages = command_.action == Action::letters_move ? kube::list_at(answer.document, {"messages"}).size()
-                                                                     : count_at(answer.document, "depth");
+    share.holding.messages =
+        takes_one_message(command_) ? kube::list_at(answer.document, {"messages"}).size() : count_at(answer.document, "depth");
     const bool nothing_here = answer.target_missing() && command_.action == Action::letters_move;
     if (!answer.failure.empty() && !nothing_here) fail(share, answer.failure);
     return;
@@ -94,7 +103,9 @@ void Operation::settle(Now now) {
 void Operation::begin_changes(Now now) {
   step_ = Step::changing;
   // A process that is killed cannot print this later.
-  if (needs_tail(command_.action)) session_.terminal.complain("If this is interrupted, resume it with: " + resume_command());
+  const bool changes_any = std::ranges::any_of(shares_, [](const Share& share) { return !share.requests.empty(); });
+  if (needs_tail(command_) && changes_any)
+    session_.terminal.complain("If this is interrupted, resume it with: " + resume_command());
   for (const Share& share : shares_)
     if (!share.requests.empty()) send(share, share.requests.front(), now);
   if (busy_ == 0) finish();
@@ -107,6 +118,11 @@ void Operation::take_result(Share& share, const Answer& answer, Now now) {
   const std::uint64_t moved = count_at(answer.document, "moved") + count_at(answer.document, "purged");
   const std::uint64_t remaining = count_at(answer.document, "remaining");
   share.moved += moved;
+  if (kube::flag_at(answer.document, {"behind_others"}))
+    session_.terminal.complain(
+        fmt::format("{} keeps this letter on disk until the older ones are redriven or purged. If it restarts before that, it "
+                    "lists the letter again.",
+                    answer.broker));
   if (remaining > 0 && moved == 0) return fail(share, count_of(remaining, "dead letter") + " could not be moved");
   if (remaining == 0) ++share.done;
   if (share.done < share.requests.size()) send(share, share.requests[share.done], now);
@@ -135,7 +151,7 @@ void Operation::interrupt() {
 std::string Operation::resume_command() const {
   std::string tails;
   for (const Share& share : shares_)
-    if (needs_tail(command_.action) && !share.holding.tail.empty() && !io::planted(session_.host, "ctl_resume_forgets_tails"))
+    if (needs_tail(command_) && !share.holding.tail.empty() && !io::planted(session_.host, "ctl_resume_forgets_tails"))
       tails += fmt::format("{}{}={}", tails.empty() ? "" : ",", share.holding.broker, share.holding.tail);
   return tails.empty() ? command_.invocation : command_.invocation + " --up-to " + shell_word(tails);
 }
@@ -144,6 +160,28 @@ std::string Operation::resume_command() const {
 std::uint64_t Operation::messages_of(const Share& share) const {
   if (command_.action != Action::empty && command_.action != Action::remove) return share.moved;
   return share.failed() ? 0 : share.holding.messages;
+}
+
+// Empty unless the command has replaced the policy of an existing Topic.
+std::string Operation::replaced_policies() const {
+  std::set<std::string> before;
+  for (const Share& share : shares_)
+    if (command_.policy && share.done > 0 && share.holding.has_topic && share.holding.policy != *command_.policy)
+      before.insert(delivery_text(share.holding.policy));
+  return before.empty() ? "" : fmt::format(", in place of {}", fmt::join(before, " or "));
+}
+
+std::string Operation::creation_summary() const {
+  std::size_t created = 0, existed = 0;
+  for (const Share& share : shares_)
+    if (!share.failed()) ++(share.holding.has_target ? existed : created);
+  const std::string target = target_text(command_), brokers = count_of(shares_.size(), "Broker");
+  const std::string with = command_.policy && command_.policy->ttl_discard ? " with " + delivery_text(*command_.policy) : "";
+  std::string out = created == 0 && existed > 0 ? fmt::format("{} already exists on {} of {}", target, existed, brokers)
+                                                : fmt::format("created {}{} on {} of {}", target, with, created, brokers);
+  if (created > 0 && existed > 0) out += fmt::format("; it already existed on {}", existed);
+  const std::string replaced = replaced_policies();
+  return replaced.empty() ? out : fmt::format("{}; set {}{}", out, delivery_text(*command_.policy), replaced);
 }
 
 std::string Operation::summary() const {
@@ -155,14 +193,13 @@ std::string Operation::summary() const {
   }
   const std::string target = target_text(command_),
                     where = fmt::format("on {} of {}", changed, count_of(shares_.size(), "Broker"));
-  const std::uint64_t ttl = command_.policy.value_or(DeliveryPolicy{}).ttl_seconds;
-  const std::string policy =
-      ttl > 0 ? "a TTL of " + duration_text(static_cast<std::int64_t>(ttl) * kSecond) : "reliable delivery";
+  const bool of_letters = command_.action == Action::letters_redrive || command_.action == Action::letters_purge;
+  if (of_letters && changed == 0 && std::ranges::none_of(shares_, &Share::failed)) return target + " has no dead letters";
   switch (command_.action) {
     case Action::create:
-      return fmt::format("created {}{} {}", target, ttl > 0 ? " with " + policy : "", where);
+      return creation_summary();
     case Action::configure:
-      return fmt::format("set {} for {} {}", policy, target, where);
+      return fmt::format("set {} for {} {}", delivery_text(*command_.policy), target, where) + replaced_policies();
     case Action::pause:
       return fmt::format("paused {} {}", target, where);
     case Action::unpause:
@@ -190,6 +227,8 @@ std::string Operation::json() const {
     row["broker"] = share.holding.broker;
     row["result"] = share.failed() ? "failed" : share.requests.empty() ? "nothing_to_do" : "done";
     row["messages"] = messages_of(share);
+    if (command_.action == Action::create && !share.failed()) row["existed"] = share.holding.has_target;
+    if (command_.policy && share.holding.policy.ttl_discard) row["previous_ttl_seconds"] = share.holding.policy.ttl_seconds;
     if (share.failed()) row["error"] = share.holding.failure;
     brokers.push_back(std::move(row));
     messages += messages_of(share);
@@ -211,13 +250,19 @@ void Operation::finish() {
   const bool deleted =
       command_.action == Action::remove && std::ranges::any_of(shares_, [](const Share& share) { return share.done > 0; });
   if (deleted) terminal.complain("A client that still uses this name creates it again. Stop such clients first.");
+  const bool discards = command_.action == Action::empty || command_.action == Action::letters_purge ||
+                        (command_.action == Action::remove && !command_.channel.empty());
+  if (discards && std::ranges::any_of(shares_, [this](const Share& share) { return messages_of(share) > 0; }))
+    terminal.complain(
+        "Their disk space returns when no other Channel needs them and they are older than the bootstrap window (90 s by "
+        "default) and any declared history.");
   std::vector<std::string_view> failed, without_tail;
   for (const Share& share : shares_) {
     if (share.failed()) failed.push_back(share.holding.broker);
     if (share.failed() && share.holding.tail.empty()) without_tail.push_back(share.holding.broker);
   }
   if (failed.empty() || io::planted(session_.host, "ctl_skips_silent_owner")) return session_.end(0);
-  if (needs_tail(command_.action) && !without_tail.empty())
+  if (needs_tail(command_) && !without_tail.empty())
     terminal.complain(
         fmt::format("On {}, the resumed command also affects messages that arrive until then.", fmt::join(without_tail, ", ")));
   session_.end(1, fmt::format("not done on {}; resume with: {}", fmt::join(failed, ", "), resume_command()));

@@ -48,6 +48,8 @@ class Operation final : public Task {
   void fail(Share& share, std::string why);
   void finish();
   std::uint64_t messages_of(const Share& share) const;
+  std::string replaced_policies() const;
+  std::string creation_summary() const;
   std::string summary() const;
   std::string json() const;
   std::string resume_command() const;

@@ -17,7 +17,7 @@ std::string holder_text(const kube::Json& holder) {
   const std::string_view address = kube::text_at(holder, {"remote_address"});
   std::string_view name = kube::text_at(holder, {"hostname"});
   if (name.empty()) name = kube::text_at(holder, {"client_id"});
-  return name.empty() ? escaped(address) : fmt::format("{} ({})", escaped(name), escaped(address));
+  return name.empty() ? escaped_controls(address) : fmt::format("{} ({})", escaped_controls(name), escaped_controls(address));
 }
 
 // People read "5m3s ago", and scripts get the time itself.
@@ -143,13 +143,26 @@ void Peek::print(Message message, Now now) {
 
 void Peek::print_rows(Now now) {
   const Format format = command_.format;
-  Table table(format,
-              {{"ID"}, {"BROKER"}, {"STATE"}, {"ATTEMPTS", true}, {"PUBLISHED"}, {"DUE"}, {"HOLDER"}, {"SIZE", true}, {"BODY"}});
+  const bool letters = command_.action == Action::letters_list;
+  std::vector<Table::Column> columns{{"ID"},     {"BROKER"},     {"STATE"}, {"ATTEMPTS", true}, {"PUBLISHED"}, {"DUE"},
+                                     {"HOLDER"}, {"SIZE", true}, {"BODY"}};
+  constexpr std::ptrdiff_t kCauseColumn = 3;
+  if (letters) columns.insert(columns.begin() + kCauseColumn, {"CAUSE", false, true});
+  Table table(format, std::move(columns));
   for (const Message& row : rows_) {
-    table.add({row.id, row.broker, row.state, table.number(row.attempts),
-               time_text(row.timestamp_ns / kMillisecond, now.wall, format),
-               row.due_at_ms ? time_text(*row.due_at_ms, now.wall, format) : "", holder_text(row.holder), table.number(row.size),
-               row.body ? escaped(*row.body) + (row.body->size() < row.size ? "..." : "") : ""});
+    // A letter's own attempts are those in the dead-letter Topic. What counts is how often its Channel had tried it.
+    const std::string attempts = !letters ? table.number(row.attempts) : row.cause.empty() ? "" : table.number(row.deliveries);
+    std::vector<std::string> cells{row.id,
+                                   row.broker,
+                                   row.state,
+                                   attempts,
+                                   time_text(row.timestamp_ns / kMillisecond, now.wall, format),
+                                   row.due_at_ms ? time_text(*row.due_at_ms, now.wall, format) : "",
+                                   holder_text(row.holder),
+                                   table.number(row.size),
+                                   row.body ? escaped_controls(*row.body) + (row.body->size() < row.size ? "..." : "") : ""};
+    if (letters) cells.insert(cells.begin() + kCauseColumn, row.cause.empty() ? "unknown" : row.cause);
+    table.add(std::move(cells));
   }
   rows_.clear();
   const std::string text = table.text();
@@ -179,7 +192,10 @@ void Peek::finish(Now now) {
   if (command_.channel.empty() && depth_ == 0)
     terminal.complain(fmt::format("No messages wait for a first Channel. To see those of a Channel, run `peek {} CHANNEL`.",
                                   command_.argument));
-  if (bodies_withheld_) terminal.complain("A Broker shows bodies only if it has an admin token (security.admin_token_file).");
+  if (bodies_withheld_)
+    terminal.complain(
+        "A Broker shows bodies only if it has an admin token (security.admin_token_file), because anybody who reaches its port "
+        "could read them otherwise. `tail` shows new messages without one.");
   if (!command_.id.empty() && printed_ == 0) return session_.end(1, fmt::format("message {} was not found", command_.id));
   session_.end(failed_.empty() && !(command_.raw && bodies_withheld_) ? 0 : 1);
 }

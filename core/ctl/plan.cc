@@ -97,7 +97,8 @@ std::vector<Question> requests_for(const Command& command, const Holding& holdin
     case Action::remove:
       return when(holding.has_target, only_once(post_to_target(command, Change::remove)));
     case Action::letters_redrive:
-      return when(holding.messages > 0, post(redrive_target(letters, kRedriveBatch)));
+      return when(holding.messages > 0, takes_one_message(command) ? only_once(post(redrive_one_target(letters, command.id)))
+                                                                   : post(redrive_target(letters, kRedriveBatch)));
     case Action::letters_purge:
       return when(holding.messages > 0, post(purge_target(letters)));
     case Action::letters_move:
@@ -123,11 +124,14 @@ std::string objection(const Command& command, const Owners& owners) {
     case Action::remove:  // a repeated delete has nothing left to do
       return {};
     case Action::letters_move:
+    case Action::letters_redrive:
+      if (!takes_one_message(command)) break;
       if (owners.with_messages > 1)
         return fmt::format("several Brokers have a message {}, because they share a node id; choose one with --broker",
                            command.id);
       if (owners.with_messages == 0 && owners.of_target > 0)
-        return fmt::format("no Broker{} has an unfinished message {} in the {}", all_answered ? "" : " that answered", command.id,
+        return fmt::format("no Broker{} has {} {} in the {}", all_answered ? "" : " that answered",
+                           command.action == Action::letters_move ? "an unfinished message" : "a dead letter", command.id,
                            target_text(command));
       break;
     default:
@@ -192,7 +196,7 @@ tl::expected<Plan, std::string> plan_of(const Command& command, std::span<const 
     if (const auto earlier = command.up_to.find(holding.broker); earlier != command.up_to.end())
       holding.tail = wire::tail_for(holding.tail, earlier->second);
     if (holding.failure.empty()) part.requests = requests_for(command, holding, owners);
-    if (needs_tail(command.action) && !part.requests.empty() && !reports_tail) {
+    if (needs_tail(command) && !part.requests.empty() && !reports_tail) {
       holding.failure = "this Broker's version would discard newer messages too; upgrade it, or use its HTTP API";
       part.requests.clear();
     }

@@ -33,8 +33,10 @@ std::optional<Question> count_request(const Command& command);
 // The failure says why the command cannot be carried out at all.
 tl::expected<Plan, std::string> plan_of(const Command& command, std::span<const Holding> holdings);
 
-constexpr bool needs_tail(Action action) {
-  return action == Action::empty || action == Action::letters_redrive || action == Action::letters_purge;
+inline bool takes_one_message(const Command& command) { return !command.id.empty(); }
+inline bool needs_tail(const Command& command) {
+  return command.action == Action::empty || command.action == Action::letters_purge ||
+         (command.action == Action::letters_redrive && !takes_one_message(command));
 }
 
 }  // namespace rq::ctl

@@ -51,12 +51,12 @@ void Subscription::take_frame(nsq::FrameType type, std::string_view payload) {
   } else if (type == nsq::FrameType::message && payload.size() >= nsq::kMessageHeaderBytes) {
     const std::string_view id = payload.substr(10, nsq::kMessageIdBytes), body = payload.substr(nsq::kMessageHeaderBytes);
     output_ += fmt::format("FIN {}\n", id);
-    messages_.push_back({.id = escaped(id),
+    messages_.push_back({.id = escaped_controls(id),
                          .size = body.size(),
                          .timestamp_ns = static_cast<std::int64_t>(load64(bytes_of(payload).data())),
                          .body = std::string(body)});
   } else if (!payload.starts_with("E_FIN_FAILED")) {
-    fail("refused: " + escaped(payload.substr(0, 200)));
+    fail("refused: " + escaped_controls(payload.substr(0, 200)));
   }
 }
 

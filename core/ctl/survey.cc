@@ -14,8 +14,8 @@ Question Survey::question() const {
     case Action::scrub:  // a large volume takes its time
       return {
           .method = "POST", .target = "/v1/storage/scrub", .token = session_.tokens.admin, .limit_ns = http::CallLimits::kNone};
-    case Action::brokers:
-      return {.target = "/v1/health", .limit_ns = kReadNs};
+    case Action::letters_overview:
+      return {.target = "/v1/stats"};
     default:
       return {.target = target_of("/v1/stats", {{"topic", command_.argument}}), .token = session_.tokens.registry};
   }
@@ -31,7 +31,7 @@ void Survey::start(Now now) {
 }
 
 void Survey::on_answer(Answer answer, Now now) {
-  if (!answer.failure.empty() && command_.action != Action::brokers) session_.report(answer);
+  if (!answer.failure.empty()) session_.report(answer);
   answers_.push_back(std::move(answer));
   if (command_.action == Action::scrub && command_.format == Format::table)
     session_.terminal.complain(
@@ -47,24 +47,9 @@ std::string Survey::progress(Now now) const {
 
 void Survey::finish(Now now) {
   std::ranges::sort(answers_, {}, [](const Answer& answer) { return std::pair(answer.broker.size(), answer.broker); });
-  if (command_.action == Action::topics) return print_topics(now);
-  if (command_.action == Action::brokers) return print_brokers();
+  if (command_.action == Action::topics || command_.action == Action::letters_overview) return print_topics(now);
   if (!answers_.empty() || command_.format == Format::json) session_.terminal.print(answers_text(answers_, command_));
   session_.end(std::ranges::all_of(answers_, &std::string::empty, &Answer::failure) ? 0 : 1);
-}
-
-void Survey::print_brokers() {
-  std::vector<Broker> rows;
-  for (const Answer& answer : answers_) {
-    const std::string_view reason = kube::text_at(answer.document, {"reason"});
-    rows.push_back({.name = answer.broker,
-                    .state = answer.failure.empty() ? "ready"
-                             : reason.empty()       ? answer.failure
-                                                    : std::string(reason),
-                    .ready = answer.failure.empty()});
-  }
-  session_.terminal.print(brokers_text(rows, command_.format));
-  session_.end(0);
 }
 
 void Survey::print_topics(Now now) {

@@ -1,4 +1,5 @@
-// The commands that send one request to each Broker and print the responses: topics, stats, scrub, and brokers off Kubernetes.
+// The commands that send one request to each Broker and print the responses: topics, stats, scrub, and the overview of dead
+// letters.
 #pragma once
 
 #include <optional>
@@ -23,7 +24,6 @@ class Survey final : public Task {
 
   Question question() const;
   void finish(Now now);
-  void print_brokers();
   void print_topics(Now now);
 
   Instant begun_{};

@@ -1,10 +1,11 @@
 #include "core/ctl/table.h"
 
 #include <algorithm>
+#include <numeric>
 #include <utility>
 
 #include "core/base/check.h"
-#include "core/ctl/utf8.h"
+#include "core/base/utf8.h"
 
 namespace rq::ctl {
 namespace {
@@ -17,12 +18,6 @@ std::size_t width_of(std::string_view text) {
 
 }  // namespace
 
-std::string grouped(std::uint64_t value) {
-  std::string out = std::to_string(value);
-  for (std::size_t at = out.size(); at > 3;) out.insert(at -= 3, ",");
-  return out;
-}
-
 std::string printable(std::string_view text) {
   std::string out;
   while (!text.empty()) {
@@ -33,10 +28,6 @@ std::string printable(std::string_view text) {
   return out;
 }
 
-std::string count_of(std::uint64_t count, std::string_view what) {
-  return grouped(count).append(" ").append(what).append(count == 1 ? "" : "s");
-}
-
 void Table::add(std::vector<std::string> cells) {
   RQ_CHECK(cells.size() == columns_.size());
   for (std::string& cell : cells) cell = cell.empty() ? "-" : printable(cell);
@@ -45,7 +36,20 @@ void Table::add(std::vector<std::string> cells) {
 
 std::string Table::number(std::uint64_t value) const { return format_ == Format::table ? grouped(value) : std::to_string(value); }
 
+std::string Table::bytes(std::uint64_t value) const {
+  return format_ == Format::table ? diagnosis::bytes_text(value) : std::to_string(value);
+}
+
+std::string Table::age(std::uint64_t seconds) {
+  if (seconds < 120) return std::to_string(seconds) + "s";
+  if (seconds < 7'200) return std::to_string(seconds / 60) + "m";
+  return seconds < 172'800 ? std::to_string(seconds / 3'600) + "h" : std::to_string(seconds / 86'400) + "d";
+}
+
 std::string Table::text() const {
+  std::vector<std::size_t> order(columns_.size());
+  std::iota(order.begin(), order.end(), 0);
+  if (format_ != Format::table) std::ranges::stable_partition(order, [&](std::size_t i) { return !columns_[i].added; });
   std::vector<std::size_t> widths;
   for (std::size_t i = 0; i < columns_.size(); ++i) {
     widths.push_back(columns_[i].heading.size());
@@ -54,7 +58,7 @@ std::string Table::text() const {
   std::string out;
   const auto put = [&](std::size_t i, std::string_view cell) {
     if (format_ != Format::table) {
-      out.append(i > 0 ? "\t" : "").append(cell);
+      out.append(i != order.front() ? "\t" : "").append(cell);
       return;
     }
     const std::string blanks(widths[i] - width_of(cell), ' ');
@@ -62,10 +66,10 @@ std::string Table::text() const {
     out.append(i > 0 ? "  " : "").append(columns_[i].number ? blanks : "").append(cell);
     out.append(columns_[i].number || last ? "" : blanks);
   };
-  for (std::size_t i = 0; i < columns_.size(); ++i) put(i, columns_[i].heading);
+  for (const std::size_t i : order) put(i, columns_[i].heading);
   out += '\n';
   for (const auto& row : rows_) {
-    for (std::size_t i = 0; i < columns_.size(); ++i) put(i, row[i]);
+    for (const std::size_t i : order) put(i, row[i]);
     out += '\n';
   }
   return out;

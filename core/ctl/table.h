@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/ctl/command.h"
+#include "core/diagnosis/words.h"
 
 namespace rq::ctl {
 
@@ -17,11 +18,14 @@ class Table {
   struct Column {
     std::string_view heading;  // a literal
     bool number = false;       // to the right
+    bool added = false;        // Scripts count columns, so plain output has it behind those of earlier releases.
   };
   Table(Format format, std::vector<Column> columns) : format_(format), columns_(std::move(columns)) {}
 
   void add(std::vector<std::string> cells);  // as many as columns
   std::string number(std::uint64_t value) const;
+  std::string bytes(std::uint64_t value) const;
+  static std::string age(std::uint64_t seconds);  // 88s, 15m, 3h or 2d
   std::string text() const;
 
  private:
@@ -30,8 +34,8 @@ class Table {
   std::vector<std::vector<std::string>> rows_;
 };
 
-std::string grouped(std::uint64_t value);                          // 1,234,567
-std::string printable(std::string_view text);                      // without control characters, which a terminal would obey
-std::string count_of(std::uint64_t count, std::string_view what);  // "1 Broker", "2 Brokers"
+using diagnosis::count_of, diagnosis::grouped;
+
+std::string printable(std::string_view text);  // without control characters, which a terminal would obey
 
 }  // namespace rq::ctl

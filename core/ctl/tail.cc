@@ -174,7 +174,7 @@ void Tail::print(const Message& message) {
   if (session_.ended || !message.body) return;
   session_.terminal.say(command_.format == Format::json ? message_json(message)
                         : command_.raw                  ? *message.body
-                                                        : escaped(*message.body));
+                                                        : escaped_controls(*message.body));
   if (++printed_ == command_.limit) session_.end(0);
 }
 

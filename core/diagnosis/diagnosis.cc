@@ -6,7 +6,7 @@
 #include <iterator>
 
 #include "core/diagnosis/diagnoser.h"
-#include "core/nsq/dead_letter_name.h"
+#include "core/diagnosis/words.h"
 #include "core/nsq/names.h"
 
 namespace rq::diagnosis {
@@ -38,11 +38,7 @@ std::vector<Finding> Diagnoser::run() {
     for (std::optional<Finding> finding : {judge_broker(broker), judge_level(broker)})
       if (finding) out.push_back(std::move(*finding));
   for (const Topic& topic : topics_) {
-    if (topic.owners.empty()) continue;
-    if (topic.name.ends_with(dead_letter_suffix_)) {
-      judge_dead_letters(topic);
-      continue;
-    }
+    if (topic.owners.empty() || topic.name.ends_with(dead_letter_suffix_)) continue;
     judge_topic(topic);
     for (const Channel& channel : topic.channels) {
       if (channel.owners.empty()) continue;
@@ -50,6 +46,7 @@ std::vector<Finding> Diagnoser::run() {
       judge_delivery(topic, channel);
     }
   }
+  for (const DeadLetters& letters : find_dead_letters(topics_, dead_letter_suffix_)) judge_dead_letters(letters);
   for (auto& [code, findings] : by_code_) {
     std::ranges::stable_sort(findings, std::greater(), &Finding::count);
     findings.resize(std::min(findings.size(), kFindingsPerCodeMax));
@@ -65,8 +62,7 @@ std::optional<Finding> Diagnoser::judge_broker(const BrokerReport& broker) const
   const std::string show_pods = options_.kubernetes ? "brokers" : "";
   if (broker.health == nullptr) return finding("critical", "broker_unreachable", broker.error, show_pods);
   const wire::Health& health = *broker.health;
-  if (health.disk_pressure)
-    return finding("critical", "disk_pressure", "it refuses publishes until disk space is freed", "topics --sort stored");
+  if (health.disk_pressure) return judge_disk(broker);
   if (!health.storage_healthy)
     return finding("critical", "storage_unhealthy", "its storage has failed; its log says how", show_pods);
   const std::string undrain = fmt::format("{} {} disable", options_.kubernetes ? "maintenance" : "drain", broker.name);
@@ -88,7 +84,7 @@ std::optional<Finding> Diagnoser::judge_broker(const BrokerReport& broker) const
         "it has had no complete answer from discovery for too long, so a Channel that exists only on other Brokers may "
         "miss messages",
         show_pods);
-  return std::nullopt;
+  return judge_disk(broker);
 }
 
 std::optional<Finding> Diagnoser::judge_level(const BrokerReport& broker) const {
@@ -102,29 +98,18 @@ std::optional<Finding> Diagnoser::judge_level(const BrokerReport& broker) const 
                              options_.kubernetes ? "queue.storageFeatureLevel" : "storage.feature_level")};
 }
 
-// Letters are those that no Channel holds, or the backlog of a durable Channel that nobody consumes.
-void Diagnoser::judge_dead_letters(const Topic& letters) {
-  std::uint64_t count = letters.unrouted;
-  std::string via;
-  for (const Channel& channel : letters.channels) {
-    if (channel.ephemeral || channel.clients.value_or(0) > 0 || channel.depth <= count) continue;
-    count = channel.depth;
-    via = fmt::format(" --via {}", channel.name);
-  }
-  if (count == 0) return;
-  if (sources_.empty())
-    for (const Topic& topic : topics_)
-      for (const Channel& channel : topic.channels)
-        sources_.try_emplace(nsq::dead_letter_target(topic.name, channel.name, dead_letter_suffix_), topic.name, channel.name);
-  const auto source = sources_.find(letters.name);
-  if (source == sources_.end())
-    return report("dead_letters", letters.name, {}, count,
-                  fmt::format("it holds {} dead letters of a Channel that no longer exists", count),
-                  fmt::format("topic delete {}", letters.name));
-  const auto [topic, channel] = source->second;
-  report("dead_letters", topic, channel, count,
-         fmt::format("{} dead letters wait in {}; fix the consumer, then redrive them", count, letters.name),
-         fmt::format("dead-letters redrive {} {}{}", topic, channel, via));
+void Diagnoser::judge_dead_letters(const DeadLetters& letters) {
+  const std::string count = count_of(letters.count, "dead letter");
+  const bool via = !letters.via.empty();
+  if (letters.topic.empty())
+    return report("dead_letters", letters.stored_in, {}, letters.count,
+                  fmt::format("it holds {} of a Channel that no longer exists", count),
+                  {fmt::format("peek {}{}{}", letters.stored_in, via ? " " : "", letters.via),
+                   fmt::format("topic delete {}", letters.stored_in)});
+  report(
+      "dead_letters", letters.topic, letters.channel, letters.count,
+      fmt::format("it has {} in {}; `dead-letters list` shows why; fix the consumer before a redrive", count, letters.stored_in),
+      {fmt::format("dead-letters redrive {} {}{}{}", letters.topic, letters.channel, via ? " --via " : "", letters.via)});
 }
 
 void Diagnoser::judge_topic(const Topic& topic) {
@@ -133,7 +118,7 @@ void Diagnoser::judge_topic(const Topic& topic) {
   const auto runs = [](const wire::TopicCounts* share) { return !share->paused && !share->pause_pending; };
   if (paused > 0 && std::ranges::any_of(topic.shares, runs))
     report("owners_differ", topic.name, {}, topic.waiting, partly_paused_text(paused, topic.shares.size()),
-           fmt::format("topic pause {}", topic.name));
+           {fmt::format("topic pause {}", topic.name)});
   // A TTL Topic may have live feeds instead of Channels, and an ephemeral Topic is bounded.
   if (topic.policy.ttl_discard || nsq::ephemeral_name(topic.name) || !topic.missing.owners.empty()) return;
   if (topic.unrouted == 0 || !std::ranges::all_of(topic.channels, &Channel::ephemeral)) return;
@@ -142,10 +127,10 @@ void Diagnoser::judge_topic(const Topic& topic) {
     age = std::max(age, age_seconds(topic.owners[i], topic.shares[i]->oldest_unrouted_ms));
   if (age < options_.grace_seconds) return;
   report("no_channel", topic.name, {}, topic.unrouted,
-         fmt::format("it has no durable Channel, and {} messages have waited for up to {}; subscribe to it, or delete it if its "
+         fmt::format("it has no durable Channel, and has kept {} for up to {}; subscribe to it, or correct the producer if the "
                      "name is a mistake",
-                     topic.unrouted, duration_text(age)),
-         fmt::format("topic delete {}", topic.name));
+                     count_of(topic.unrouted, "message"), age_text(age)),
+         {fmt::format("peek {}", topic.name), fmt::format("topic delete {}", topic.name), age});
 }
 
 void Diagnoser::judge_policies(const Topic& topic) {
@@ -157,18 +142,19 @@ void Diagnoser::judge_policies(const Topic& topic) {
   std::uint64_t longest = 0;  // The longest TTL discards the least.
   for (const wire::TopicCounts* share : topic.shares) longest = std::max(longest, share->policy.ttl_seconds);
   report("owners_differ", topic.name, {}, topic.stored,
-         fmt::format("it has {} on {} but {} on {}; set the TTL everywhere, or remove it with --reliable", policy_text(first),
-                     topic.owners[one], policy_text(*topic.shares[other]), topic.owners[other]),
-         fmt::format("topic configure {} --ttl {}s", topic.name, longest));
+         fmt::format("it has {} on {} but {} on {}; remove the TTL with `topic configure --reliable`, or set it everywhere",
+                     policy_text(first), topic.owners[one], policy_text(*topic.shares[other]), topic.owners[other]),
+         {fmt::format("topics {}", topic.name), fmt::format("topic configure {} --ttl {}s", topic.name, longest)});
 }
 
 void Diagnoser::report(std::string_view code, std::string_view topic, std::string_view channel, std::uint64_t count,
-                       std::string detail, const std::string& arguments) {
+                       std::string detail, const Advice& advice) {
   // People paste the command into a shell, so it never contains a name that a Broker could not have accepted.
   const bool safe = nsq::valid_name(topic) && (channel.empty() || nsq::valid_name(channel)) && !topic.starts_with('-') &&
                     !channel.starts_with('-');
   by_code_[code].push_back({"warning", code, channel.empty() ? std::string(topic) : fmt::format("{}/{}", topic, channel),
-                            std::move(detail), std::string(topic), std::string(channel), safe ? command(arguments) : "", count});
+                            std::move(detail), std::string(topic), std::string(channel), safe ? command(advice.fix) : "", count,
+                            advice.seconds, safe ? command(advice.last_resort) : ""});
 }
 
 std::string Diagnoser::command(const std::string& arguments) const {
@@ -186,11 +172,6 @@ std::uint64_t Diagnoser::age_seconds(std::string_view broker, std::optional<std:
 std::string Diagnoser::partly_paused_text(std::size_t paused, std::size_t owners) {
   return fmt::format("it is paused on {} of {} owners, and the others deliver; pause it everywhere, or unpause it", paused,
                      owners);
-}
-
-std::string Diagnoser::duration_text(std::uint64_t seconds) {
-  if (seconds < 120) return fmt::format("{} s", seconds);
-  return seconds < 7'200 ? fmt::format("{} min", seconds / 60) : fmt::format("{} h", seconds / 3'600);
 }
 
 }  // namespace rq::diagnosis

@@ -3,6 +3,7 @@
 //
 //  I1 A Broker that does not respond is a finding of its own. Nothing is concluded from what it reported earlier.
 //  I2 A Channel has at most one finding about its delivery, which names the first cause that applies.
+//  I3 A finding's `fix` never discards a message. A command that does is its `last_resort`, and comes after a harmless one.
 #pragma once
 
 #include <cstdint>
@@ -36,8 +37,12 @@ struct Finding {
   std::string topic{}, channel{};   // of the subject, if it has them
   std::string fix{};                // the command that fixes it, or that shows whom to fix; empty if rustqueuectl cannot help
   std::uint64_t count = 0;          // the messages concerned
+  std::uint64_t seconds = 0;        // for how long it has been so, where the detail says that
+  std::string last_resort{};
 };
 
+// So many requeues without a finish are more than the retries of one or two bad messages.
+inline constexpr std::uint64_t kRequeuesMin = 10;
 inline constexpr std::size_t kFindingsPerCodeMax = 20;  // about Topics and Channels; those with the most messages are kept
 
 // Findings about Brokers come first. `topics` is the merge of the same Brokers' statistics.

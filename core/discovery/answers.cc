@@ -85,11 +85,25 @@ http::Response health(const View& view) {
   return response;
 }
 
-std::string producers_json(const Catalog& catalog, Who who, std::optional<std::size_t> expected = {}) {
+// Without its closing brace.
+std::string open_producers_json(const Catalog& catalog, Who who) {
   std::string out = R"({"revision":)" + std::to_string(catalog.revision()) + R"(,"producers":)";
   catalog.put_producers(out, who);
-  if (expected) out += R"(,"expected":)" + std::to_string(*expected);
-  return out + "}";
+  return out;
+}
+
+std::string brokers_json(const View& view) {
+  std::string out = open_producers_json(view.catalog, Who::all);
+  if (view.owners != nullptr && view.owners->expected()) out += R"(,"expected":)" + std::to_string(*view.owners->expected());
+  bool begun = false;
+  if (view.endpoints != nullptr) {
+    for (const std::string& endpoint : *view.endpoints) {
+      if (view.catalog.knows(endpoint)) continue;
+      out += std::exchange(begun, true) ? "," : R"(,"unreachable":[)";
+      put_json_string(out, endpoint);
+    }
+  }
+  return out + (begun ? "]}" : "}");
 }
 
 std::string head_json(const Catalog& catalog) {
@@ -163,11 +177,9 @@ Answer answer_of(Path path, const std::string* topic, const View& view) {
     case Path::head:
       return {http::json_response(head_json(catalog)), nullptr};
     case Path::publishers:
-      return {http::json_response(producers_json(catalog, Who::publishers)), nullptr};
+      return {http::json_response(open_producers_json(catalog, Who::publishers) + "}"), nullptr};
     case Path::brokers:
-      return {
-          http::json_response(producers_json(catalog, Who::all, view.owners != nullptr ? view.owners->expected() : std::nullopt)),
-          nullptr};
+      return {http::json_response(brokers_json(view)), nullptr};
     default:
       return {http::json_response(lookup_json(catalog, *topic, path == Path::lookup)), nullptr};
   }

@@ -35,6 +35,7 @@ struct View {
   bool stopping = false;      // after SIGTERM: unready, but still serving
   const Owners* owners = nullptr;
   Instant now{};
+  const Endpoints* endpoints = nullptr;  // where Brokers should be
 };
 
 // All that producers of the Kodo profile count on is there: each of the three Gateways has a Broker behind it, and the

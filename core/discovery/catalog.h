@@ -74,6 +74,7 @@ class Catalog {
   }
   std::uint64_t changes() const { return changes_; }  // rises whenever for_each_topic() may give something else
   Instant oldest_poll() const;                        // never() without a Broker
+  bool knows(std::string_view endpoint) const { return brokers_.contains(endpoint); }
   std::size_t endpoints() const { return brokers_.size(); }
   std::size_t topics() const { return topics_.size(); }  // known
   void check_invariants() const;

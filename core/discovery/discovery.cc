@@ -192,6 +192,7 @@ void Discovery::serve(Now now) {
     View known = view();
     known.owners = &owners_;
     known.now = now.mono;
+    known.endpoints = &source_.endpoints();
     outbox_.give(arrived->id, answer(server_.request(arrived->id), known), now);
   }
 }

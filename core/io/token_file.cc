@@ -25,8 +25,8 @@ tl::expected<std::string_view, const char*> parse_token(std::string_view content
   const std::string_view token = trimmed(without_byte_order_mark(content), " \t\r\n\v\f");
   if (token.empty()) return Defect("cannot be read or is empty");
   if (token.find_first_of("\r\n") != std::string_view::npos) return Defect("has a second line; it must hold only the token");
-  const auto is_control = [](char c) { return (static_cast<unsigned char>(c) < ' ' && c != '\t') || c == '\x7f'; };
-  if (std::ranges::any_of(token, is_control)) return Defect("has a control character, which no HTTP header can carry");
+  const auto breaks_a_header = [](char c) { return (static_cast<unsigned char>(c) < ' ' && c != '\t') || c == '\x7f'; };
+  if (std::ranges::any_of(token, breaks_a_header)) return Defect("has a control character, which no HTTP header can carry");
   return token;
 }
 

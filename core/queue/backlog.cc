@@ -39,7 +39,7 @@ Backlog Backlog::of_provisional(Topic& topic, Position start) {
 Position Backlog::next(Position from) const {
   Position position = log().next_present(std::max(from, floor_ + 1));
   const storage::PositionSet& redriven = topic_->redriven.positions();
-  while (provisional_ && position <= log().deliverable() && redriven.contains(position))
+  while (skips_redriven_ && position <= log().deliverable() && redriven.contains(position))
     position = log().next_present(redriven.next_clear(position));
   while (lane_ != nullptr && position <= log().deliverable() && lane_->channel().is_finished(position))
     position = log().next_present(lane_->channel().next_unfinished(position));
@@ -51,7 +51,7 @@ std::uint64_t Backlog::count_through(Position last) const {
   if (lane_ != nullptr) return lane_->channel().unfinished_through(log(), last);
   if (last <= floor_) return 0;
   return log().stored_after(floor_) - log().stored_after(last) -
-         (provisional_ ? topic_->redriven.count_between(floor_, last) : 0);
+         (skips_redriven_ ? topic_->redriven.count_between(floor_, last) : 0);
 }
 
 }  // namespace rq::queue

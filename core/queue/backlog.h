@@ -24,7 +24,11 @@ class Backlog {
                                                      std::string_view via, Now now);
   static Backlog of_provisional(Topic& topic, Position start);
   // Every stored message, finished or not.
-  static Backlog whole_log(Topic& topic) { return {topic, nullptr, topic.manifest->expired_through}; }
+  static Backlog whole_log(Topic& topic) {
+    Backlog backlog(topic, nullptr, topic.manifest->expired_through);
+    backlog.skips_redriven_ = false;
+    return backlog;
+  }
 
   Topic& topic() const { return *topic_; }
   storage::MessageLog& log() const { return *topic_->log(); }
@@ -44,6 +48,7 @@ class Backlog {
   ChannelLane* lane_;
   Position floor_;  // it begins behind this position
   bool provisional_ = false;
+  bool skips_redriven_ = lane_ == nullptr;  // An ordinary Channel has finished them itself.
 };
 
 }  // namespace rq::queue

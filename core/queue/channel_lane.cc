@@ -254,11 +254,18 @@ void ChannelLane::report(const Done& done, Instant since, Now now) {
   Consumer* consumer = shared_.consumers.find(done.consumer);
   if (consumer == nullptr) return;
   shared_.give_back_slot(*consumer, done.count);
+  consumer->answered_at = now.mono;
   if (!dispatch_marked) topic_.dispatcher.mark(*this);
   if (done.silent) return;
   shared_.metrics.channel_ack_us.add_us(microseconds_since(since, now), done.count);
   (done.requeue ? shared_.metrics.requeued_messages : shared_.metrics.finished_messages) += done.count;
-  if (!done.requeue) timeouts_since_finish = 0;
+  if (done.requeue) {
+    if (requeues_since_finish.count++ == 0) requeues_since_finish.first = now.mono;
+    requeues_since_finish.last = now.mono;
+  } else {
+    timeouts_since_finish = requeues_since_finish.count = 0;
+    consumer->finished_at = now.wall;
+  }
   shared_.events.commands.push_back({done.consumer, done.id, done.requeue, {}, done.count});
 }
 

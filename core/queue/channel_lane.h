@@ -73,6 +73,11 @@ class ChannelLane {
   Instant window_said = Instant::never();  // when a full ack window was last logged; never: not yet
   bool window_full = false;
   std::uint64_t timeouts_since_finish = 0;  // It tells hung consumers from slow ones.
+  struct Requeues {
+    std::uint64_t count = 0;
+    Instant first{}, last{};
+  };
+  Requeues requeues_since_finish;
 
   std::optional<std::uint64_t> max_deliveries;  // as declared
 

@@ -35,7 +35,8 @@ DeadLetterCause DeadLetters::cause(ChannelLane& lane, const Reservation& reserva
 }
 
 void DeadLetters::want(ChannelLane& lane, ConsumerId consumer, const Reservation& reservation, DeadLetterCause cause, Now now) {
-  const Wanted wanted{lane.serial(), consumer, reservation.message, reservation.token, cause};
+  const auto deliveries = static_cast<std::uint16_t>(reservation.attempts - 1);  // This attempt reaches no consumer.
+  const Wanted wanted{lane.serial(), consumer, reservation.message, reservation.token, cause, deliveries};
   if (lane.letter_backoff.target_refused && now.mono < lane.letter_backoff.until) return postpone(lane, wanted, now);
   wanted_[wanted.lane].push_back(wanted);
 }

@@ -82,6 +82,7 @@ class DeadLetters {
 
   // --- the turn
   void advance(Now now);
+  LetterCause moving() const { return {move_.cause, move_.deliveries}; }
   void on_published(const Outcome& outcome);  // the internal publish: durable, or refused
   void on_finished();                         // the source's finish is durable
   bool quiet() const { return idle() && wanted_.empty() && files_.empty(); }
@@ -94,6 +95,7 @@ class DeadLetters {
     MessageMeta message;
     Token token = 0;
     DeadLetterCause cause = DeadLetterCause::none;
+    std::uint16_t deliveries = 0;
   };
   struct Move : Wanted {
     bool copied = false;      // the copy is durable

@@ -113,7 +113,7 @@ Dispatcher::Taken Dispatcher::take_one(ChannelLane& lane, Consumer& consumer, Ba
 void Dispatcher::admit(ChannelLane& lane, Consumer& consumer, Batch& batch, const Reservation& reservation, Slice body, Now now) {
   batch.bytes += reservation.message.body_bytes;
   ++batch.messages;
-  ++consumer.outstanding;
+  if (consumer.outstanding++ == 0) consumer.answered_at = now.mono;
   ++shared_.slots_in_use;
   if (!moved_away(lane, consumer, reservation, now) && !sampled_out(lane, consumer, reservation, now))
     pass_on(lane, consumer, batch, reservation, std::move(body));

@@ -68,6 +68,9 @@ class Engine {
   void cancel(ConsumerId consumer, MessageId id, Token token);  // a Delivery that was never written
   std::uint32_t ready_of(ConsumerId consumer) const;
   std::uint64_t in_flight_of(ConsumerId consumer) const;  // counts until FIN/REQ is durable or it timed out
+  ConsumerProgress progress_of(ConsumerId consumer) const;
+  // The sums of a statistics snapshot, at once. Nothing if there are more Topics and Channels than one turn may look at.
+  std::optional<wire::BacklogTotals> backlog_totals(Now now);
 
   // --- administration; AdminDone follows always.
   void admin(Admin action, std::string_view topic, std::string_view channel, WaiterId waiter, Now now);

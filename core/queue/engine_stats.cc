@@ -6,6 +6,7 @@
 
 #include "core/queue/backlog_cost.h"
 #include "core/queue/engine_impl.h"
+#include "core/queue/progress.h"
 
 namespace rq::queue {
 
@@ -69,6 +70,7 @@ void Engine::Impl::count_deferred(TopicStats& stats, Topic& topic, const Deferre
     if (ChannelLane* lane = topic.lane(row.name)) {
       lane->channel().wake_requeued(now);  // or each snapshot of a Channel without consumers would walk those that are due
       requeued = lane->channel().requeued_future_count(now);
+      measure_progress(shared, *lane, requeued, row, now);
     }
     const DeferredCount::Figures figures = count.of(row.name);
     const std::uint64_t not_in_flight = row.depth - std::min(row.depth, row.in_flight_count);

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/io/ports.h"
+#include "core/queue/letter_causes.h"
 #include "core/queue/requests.h"
 #include "core/queue/stats.h"
 
@@ -130,6 +131,7 @@ struct PeekedMessage {
   std::optional<std::int64_t> due_at_ms;  // when it is delivered, or in flight, when it times out; Unix ms
   std::uint32_t size = 0;                 // of the whole body
   Slice body;
+  std::optional<LetterCause> letter;  // of a dead letter, if it is known
 };
 struct PeekDone {
   WaiterId waiter = WaiterId::none;
@@ -149,6 +151,7 @@ struct TransferDone {
   MessageId tail = 0;
   std::uint64_t count = 0;      // moved or purged
   std::uint64_t remaining = 0;  // letters up to the tail
+  bool behind_others = false;   // The one letter stays on disk until the older ones are gone (transfers.h).
 };
 
 struct StatsDone {

@@ -94,7 +94,7 @@ void Expiry::on_written() {
   topic_.manifest.confirm();
   topic_.memory.drop_unheld(prefix_.through);
   shared_.metrics.ttl_discarded_messages += prefix_.count;
-  shared_.host.log.log(io::Level::info, "ttl_discard",
+  shared_.host.log.log(io::Level::debug, "ttl_pass",
                        "topic=" + topic_.name() + " through_position=" + std::to_string(prefix_.through) +
                            " messages=" + std::to_string(prefix_.count));
   end();

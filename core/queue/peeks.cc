@@ -17,6 +17,7 @@ PeekedMessage describe_message(const Backlog& backlog, const MessageMeta& messag
   const Channel::Standing standing =
       backlog.lane() != nullptr ? backlog.lane()->channel().standing(message.position) : Channel::Standing{};
   row.attempts = standing.attempts;
+  row.letter = backlog.topic().letter_causes.at(message.position);
   if (standing.holder != ConsumerId::none) {
     row.state = MessageState::in_flight;
     row.holder = standing.holder;

@@ -127,6 +127,7 @@ storage::TopicLog::Appended Publisher::append(const Publish& request, MessageId 
   look_for_readers(request, now);
   const storage::TopicLog::Appended appended = topic_.disk()->append(request.bodies, first_id, request.delay_ms, now);
   if (request.waiter == kTransferWaiter) shared_.transfers->on_appended(topic_, {appended.first, appended.last}, first_id);
+  if (request.dead_letter) topic_.letter_causes.add(appended.first, shared_.dead_letters->moving());
   if (request.delay_ms > 0) topic_.note_deferred({appended.first, appended.last}, now);
   note_tail();
   shared_.metadata.after_append(topic_);

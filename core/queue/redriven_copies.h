@@ -1,5 +1,6 @@
 // The positions of a Topic's log that a redrive has written for one Channel. A Channel that had no state of its own at that time,
-// because it was provisional or is created later, treats them as finished.
+// because it was provisional or is created later, treats them as finished. In a dead-letter Topic they are the
+// letters that were redriven ahead of older ones.
 //
 // They are kept in memory only. Forgetting one, in a restart or beyond kRangesMax, costs a duplicate and loses nothing.
 #pragma once

@@ -93,7 +93,7 @@ struct TransferRequest {
   std::string via = {};                          // the Channel of the dead-letter Topic that holds the letters, if it has any
   std::optional<MessageId> tail = {};            // newer letters stay; the default is Engine::tail()
   std::uint64_t limit = 10'000;                  // letters that a redrive moves; at least 1
-  MessageId id = 0;                              // of the message to move
+  MessageId id = 0;                              // of the message to move, or of the only letter to redrive
   std::optional<std::uint64_t> tail_start = {};  // as in ManagedRequest
 };
 // What discovery says about the Topics of all Brokers. A setting is present only if every owner that counts has the same.

@@ -56,9 +56,14 @@ struct Consumer {
   std::uint64_t finishing = 0;    // of them: FIN or REQ is on its way to the disk
   std::uint64_t held_bytes = 0;   // of the node's byte budget: handed over, not written yet
   std::uint32_t sample_turn = 0;  // cycles 0..99
+  Instant answered_at{};          // its last FIN or REQ, or when it got a message while it held none
+  std::optional<WallTime> finished_at;
   bool writable = true;
   bool fetching = false;  // a batch is being read for it
   bool full = false;      // its next message did not fit beside held_bytes
+  std::uint64_t unanswered_seconds(Instant now) const {
+    return outstanding > finishing ? microseconds_between(answered_at, now) / 1'000'000 : 0;
+  }
   std::int64_t lease_ns() const { return options.message_timeout_ms * kMillisecond; }
   bool ready() const { return rdy > outstanding && writable && !fetching && !(full && held_bytes > 0); }
 };

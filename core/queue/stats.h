@@ -30,6 +30,10 @@ struct TopicStats : wire::TopicFigures {
   std::uint64_t visible_unsynced = 0;        // deliverable and not durable yet (nsq_relaxed); unrouted_depth holds them, too
   std::vector<ChannelStats> channels;        // by name
 };
+struct ConsumerProgress {
+  std::optional<WallTime> finished_at;   // of its last FIN
+  std::uint64_t unanswered_seconds = 0;  // as in wire::ChannelCounts
+};
 struct EngineMetrics {
   std::uint64_t publish_commits = 0, publish_requests = 0, publish_group_max = 0;
   std::uint64_t channel_commits = 0, channel_requests = 0, channel_group_max = 0;

@@ -121,6 +121,7 @@ class Topic {
   // By base, the sealed segments that compaction has measured: each can halve only with at most so many live messages.
   std::map<storage::LogIndex, std::uint64_t> compact_at;
   RedrivenCopies redriven;
+  LetterCauses letter_causes;
   ProvisionalChannels provisional;
   Inheritance inheritance;
   ManifestStore manifest;

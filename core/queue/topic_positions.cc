@@ -28,7 +28,8 @@ std::uint64_t Topic::unrouted_depth() const {
   if (memory.in_use() && manifest->unrouted_from) return log_->stored_messages();
   const Position deliverable = log_->deliverable(), after = routed_through();
   if (after >= deliverable) return 0;
-  return deliverable - after - log_->absent_count(after + 1, deliverable);
+  const std::uint64_t stored = deliverable - after - log_->absent_count(after + 1, deliverable);
+  return stored - (manifest->unrouted_from ? std::min(stored, redriven.count_between(after, deliverable)) : 0);
 }
 
 Position Topic::channel_start(bool ephemeral, Now now) const {

@@ -39,7 +39,7 @@ void Transfers::begin(Queued queued) {
   job.done.waiter = queued.waiter;
   job.done.dead_letter_topic = dead_letter_target(job.request.topic, job.request.channel, shared_.options.dead_letters.suffix);
   job.done.tail = job.request.tail.value_or(shared_.meta->newest_id());
-  job.search.emplace(is(TransferRequest::Kind::move) ? job.request.id : job.done.tail);
+  job.search.emplace(takes_one() ? job.request.id : job.done.tail);
 }
 
 bool Transfers::step(Now now, bool stopping) {
@@ -60,6 +60,7 @@ bool Transfers::step(Now now, bool stopping) {
       if (is(TransferRequest::Kind::move)) ++shared_.metrics.dead_letter_messages;
       if (!is(TransferRequest::Kind::redrive)) return end({});
       shared_.metrics.redriven_messages += job.removing;
+      if (takes_one()) return end({});
       job.step = Step::selecting;
       return true;
   }
@@ -85,15 +86,20 @@ bool Transfers::select(Now now) {
   Job& job = *job_;
   const bool move = is(TransferRequest::Kind::move);
   const tl::expected<Backlog, Outcome> from = source(now);
-  if (!from) return end(!move && from.error().code == Code::topic_not_found ? Outcome{} : from.error());
+  const auto nothing = [&] {
+    if (!takes_one()) return Outcome{};
+    return Outcome{Code::message_not_found, move ? "the Channel has no unfinished message with this id on this Broker"
+                                                 : "the Channel has no dead letter with this id on this Broker"};
+  };
+  if (!from) return end(!move && from.error().code == Code::topic_not_found ? nothing() : from.error());
   if (job.search) {
     const std::optional<Position> found = job.search->advance(from->log());
     if (!found) return false;
     job.last = *found;
-    if (move) job.position = *found;
+    if (takes_one()) job.position = *found;
     job.search.reset();
   }
-  if (!move && from->next(1) > std::min(job.last, from->log().deliverable())) return end({});
+  if (!move && from->next(1) > std::min(job.last, from->log().deliverable())) return end(nothing());
   if (from->provisional()) return make_ordinary(from->topic(), move ? job.request.channel : job.request.via);
   if (Topic* target = book_.source_topic(job.request.topic);
       is(TransferRequest::Kind::redrive) && target != nullptr && target->provisional.contains(job.request.channel))
@@ -101,8 +107,8 @@ bool Transfers::select(Now now) {
   if (Outcome refused = refusal(now); !refused.ok()) return end(std::move(refused));
   if (is(TransferRequest::Kind::purge)) return purge(*from);
   if (!fill_batch(*from)) return false;
-  if (move && (job.batch.empty() || job.batch.front().id != job.request.id))
-    return end({Code::message_not_found, "the Channel has no unfinished message with this id on this Broker"});
+  if (takes_one() && (job.batch.empty() || job.batch.front().id != job.request.id)) return end(nothing());
+  if (move) job.deliveries = from->lane()->channel().standing(job.batch.front().position).attempts;
   if (job.batch.empty()) {
     job.done.remaining = from->count_through(job.last);
     return end({});
@@ -173,7 +179,9 @@ bool Transfers::copy(Now now) {
   return true;
 }
 
-void Transfers::on_appended(const Topic& topic, storage::Range positions, MessageId first_id) {
+void Transfers::on_appended(Topic& topic, storage::Range positions, MessageId first_id) {
+  if (is(TransferRequest::Kind::move))
+    topic.letter_causes.add(positions.first, {DeadLetterCause::administrator, job_->deliveries});
   job_->copies = {topic.owner(), positions, first_id, is(TransferRequest::Kind::move)};
 }
 
@@ -225,8 +233,17 @@ bool Transfers::sync(Now now) {
 void Transfers::remove_from(const Backlog& from, Now now) {
   if (from.lane() != nullptr) return finish_in(*from.lane(), reader_.messages(), now);
   Operation operation{.action = Admin::empty_topic, .waiter = kTransferWaiter, .takes_letters = true};
+  const MessageMeta& last = reader_.messages().back();
+  if (takes_one() && from.next(1) < last.position) {  // I5
+    from.topic().redriven.add({last.position, last.position});
+    job_->done.behind_others = true;
+    return;
+  }
+  // The letters right behind them that were redriven alone go too.
+  const Position through = from.topic().redriven.positions().next_clear(last.position + 1) - 1;
   if (!io::planted(shared_.host, "redrive_empties_newer_letters"))
-    operation.tail.emplace(reader_.messages().back().id, reader_.messages().back().position);
+    operation.tail =
+        through == last.position ? IdSearch(last.id, through) : IdSearch(UINT64_MAX, storage::Range{through, through});
   ++job_->awaited;
   from.topic().operations.add(std::move(operation));
 }

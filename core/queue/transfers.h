@@ -10,6 +10,8 @@
 //     delivery. No WAL therefore names a position earlier than a consumer's FIN could. Provisional and later Channels
 //     learn of them through redriven_copies.h.
 //  I4 Memory holds one batch: kBatchMessagesMax messages and kBatchBytesMax of bodies, or one message.
+//  I5 Without a Channel, a dead-letter Topic can only lose its oldest letters. A letter that is redriven from behind others is
+//     skipped in memory until they are gone. A restart before that lists it again, which costs a duplicate at most.
 #pragma once
 
 #include <deque>
@@ -36,7 +38,7 @@ class Transfers {
 
   void request(TransferRequest request, WaiterId waiter);
   // The batch was appended to `topic`, with ids from `first_id` on.
-  void on_appended(const Topic& topic, storage::Range positions, MessageId first_id);
+  void on_appended(Topic& topic, storage::Range positions, MessageId first_id);
   // Call after watermarks have moved and before any delivery (I3).
   void finish_in_other_channels(Now now);
   // `stopping`: no further batch begins.
@@ -61,7 +63,8 @@ class Transfers {
     Position position = 1, last = 0;  // what is left to select
     std::vector<MessageMeta> batch;
     std::uint64_t batch_bytes = 0;
-    std::uint64_t removing = 0;  // messages that the running removal takes
+    std::uint64_t removing = 0;    // messages that the running removal takes
+    std::uint16_t deliveries = 0;  // of the message that is moved
     std::optional<Copies> copies;
     std::uint32_t awaited = 0;  // answers to kTransferWaiter
   };
@@ -70,6 +73,7 @@ class Transfers {
     WaiterId waiter;
   };
   bool is(TransferRequest::Kind kind) const { return job_->request.kind == kind; }
+  bool takes_one() const { return is(TransferRequest::Kind::move) || job_->request.id != 0; }
 
   void take_answers();
   void begin(Queued queued);

@@ -98,6 +98,13 @@ std::optional<Health> read_health(ConstBuf json) {
   readiness.add("delivery_frozen", out.frozen, JsonObject::Need::optional);
   readiness.add("management_fences_ready", out.fences_ready, JsonObject::Need::optional);
   disk.add("pressure", out.disk_pressure);
+  disk.add("total_bytes", out.volume.total_bytes, JsonObject::Need::optional);
+  disk.add("available_bytes", out.volume.available_bytes, JsonObject::Need::optional);
+  disk.add("high_watermark_percent", out.volume.high_watermark_percent, JsonObject::Need::optional);
+  disk.add("low_watermark_percent", out.volume.low_watermark_percent, JsonObject::Need::optional);
+  disk.add("min_free_bytes", out.volume.min_free_bytes, JsonObject::Need::optional);
+  disk.add("volume_id", out.volume.id, JsonObject::Need::optional);
+  limits.add("bootstrap_retention_seconds", out.bootstrap_retention_seconds, JsonObject::Need::optional);
   runtime.add("finished_messages", out.finished_messages);
   limits.add("dead_letter_suffix", out.dead_letter_suffix, JsonObject::Need::optional);
   document.add("collected_at_ms", out.collected_at_ms);

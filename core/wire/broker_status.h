@@ -79,6 +79,13 @@ struct Readiness {
 };
 Readiness read_readiness(std::string_view json);
 
+// A Broker's volume, and the limits at which it refuses publishes.
+struct Volume {
+  std::uint64_t total_bytes = 0, available_bytes = 0;
+  std::uint64_t high_watermark_percent = 100, low_watermark_percent = 100, min_free_bytes = 0;
+  std::string id{};  // Brokers on one file system report the same one. It is empty if it is unknown.
+};
+
 // The part of GET /v1/observe/head that tells whether the Broker serves.
 struct Health {
   std::uint64_t collected_at_ms = 0;  // by the Broker's clock
@@ -87,6 +94,8 @@ struct Health {
   bool draining = false, frozen = false, fences_ready = true;
   bool bootstrap_extension_ended = false;
   bool needs_journal = false, needs_compaction = false;  // Feature level 3 would cure slow commits, or space held by delays.
+  Volume volume{};
+  std::optional<std::uint64_t> bootstrap_retention_seconds{};
   std::string dead_letter_suffix = ".DLQ";
   std::string tail{};      // its newest message id, up to which an empty removes; empty from a Broker that predates it
   std::string start_id{};  // counters and revisions compare only within one start; likewise

@@ -19,6 +19,9 @@ constexpr Field<ChannelCounts> kChannelCountsFields[] = {
     field<&ChannelCounts::client_count>("client_count", kAdded),
     field<&ChannelCounts::waiting_seconds>("waiting_seconds", kAdded),
     field<&ChannelCounts::timeouts_since_finish>("timeouts_since_finish", kAdded),
+    field<&ChannelCounts::unanswered_seconds>("unanswered_seconds", kIfSet),
+    field<&ChannelCounts::requeues_since_finish>("requeues_since_finish", kIfSet),
+    field<&ChannelCounts::requeuing_seconds>("requeuing_seconds", kIfSet),
     field<&ChannelCounts::blocked_by_ack_window>("blocked_by_ack_window", kAdded),
     field<&ChannelCounts::oldest_unfinished_ms>("oldest_unfinished_at_ms", kAdded),
     field<&ChannelCounts::declared>("declared", kIfSet),
@@ -87,8 +90,19 @@ constexpr Field<Statistics> kStatisticsFields[] = {
     field<&Statistics::tail>("tail", kAdded),
     field<&Statistics::start_id>("start_id", kAdded),
     field<&Statistics::topics>("topics", kRequired),
+    field<&Statistics::disk_total_bytes>("disk_total_bytes", kAdded),
+    field<&Statistics::disk_available_bytes>("disk_available_bytes", kAdded),
+    field<&Statistics::dead_letter_suffix>("dead_letter_suffix", kAdded),
 };
 Fields<Statistics> fields_of(const Statistics&) { return kStatisticsFields; }
+
+constexpr Field<BacklogTotals> kBacklogTotalsFields[] = {
+    field<&BacklogTotals::stored>("stored_messages"),
+    field<&BacklogTotals::waiting>("waiting"),
+    field<&BacklogTotals::in_flight>("in_flight"),
+    field<&BacklogTotals::deferred>("deferred"),
+};
+Fields<BacklogTotals> fields_of(const BacklogTotals&) { return kBacklogTotalsFields; }
 
 constexpr Field<RegistryHead> kRegistryHeadFields[] = {
     field<&RegistryHead::format>("format", kRequired),    field<&RegistryHead::revision>("revision", kRequired),

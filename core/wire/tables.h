@@ -14,6 +14,7 @@ Fields<Rewound> fields_of(const Rewound&);
 Fields<TopicFigures> fields_of(const TopicFigures&);
 Fields<TopicCounts> fields_of(const TopicCounts&);
 Fields<Statistics> fields_of(const Statistics&);
+Fields<BacklogTotals> fields_of(const BacklogTotals&);
 
 Fields<RegistryHead> fields_of(const RegistryHead&);
 Fields<RegistryTopic> fields_of(const RegistryTopic&);

@@ -27,6 +27,11 @@ struct ChannelCounts {
   std::uint64_t depth = 0;  // all unfinished messages, including those in flight and deferred
   std::uint64_t message_count = 0, in_flight_count = 0, deferred_count = 0, requeue_count = 0, timeout_count = 0;
   std::uint64_t timeouts_since_finish = 0;  // timeouts since a consumer last finished a message; not stored
+  // The longest time for which a consumer has held messages without finishing or requeuing one.
+  std::uint64_t unanswered_seconds = 0;
+  // The requeues since a consumer last finished a message, and the time since the first of them. Both are 0 once nothing is left
+  // of them.
+  std::uint64_t requeues_since_finish = 0, requeuing_seconds = 0;
   bool paused = false, ephemeral = false;
   bool provisional = false;            // The Broker holds messages for it because another owner has it.
   bool pause_pending = false;          // It is new here. If it is `paused`, that is because other owners have paused it.
@@ -82,6 +87,13 @@ struct Statistics {
   std::int64_t collected_at_ms = 0;
   std::string tail{}, start_id{};
   std::vector<TopicCounts> topics{};
+  std::optional<std::uint64_t> disk_total_bytes{}, disk_available_bytes{};
+  std::string dead_letter_suffix = ".DLQ";
+};
+
+// Sums over all Topics of one Broker. As in a MergedTopic, messages that no Channel holds count as waiting.
+struct BacklogTotals {
+  std::uint64_t stored = 0, waiting = 0, in_flight = 0, deferred = 0;
 };
 
 // The response to POST /v1/channels/rewind.

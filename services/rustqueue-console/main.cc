@@ -9,13 +9,17 @@
 
 namespace {
 
-// An archive or `cmake --install` puts the page beside the program's directory. That page belongs to this program, so it goes
-// before the one in the default directory.
+// An archive or `cmake --install` puts the page beside the program's directory, and `scripts/ui build` beside its build
+// directory. That page belongs to this program, so it goes before the one in the default directory.
 std::string installed_page(const std::string& otherwise) {
   std::error_code ignored;
   const std::filesystem::path prefix = std::filesystem::read_symlink("/proc/self/exe", ignored).parent_path().parent_path();
   for (const char* folder : {"console-ui", "share/rustqueue-console"})
     if (!prefix.empty() && std::filesystem::exists(prefix / folder / "index.html", ignored)) return prefix / folder;
+  const bool in_build_tree = !prefix.empty() && std::filesystem::exists(prefix / "CMakeCache.txt", ignored);
+  const std::filesystem::path built = prefix.parent_path() / "ui";
+  if (in_build_tree && (std::filesystem::exists(built / "index.html", ignored) || !std::filesystem::exists(otherwise, ignored)))
+    return built;
   return otherwise;
 }
 

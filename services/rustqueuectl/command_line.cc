@@ -91,6 +91,7 @@ ctl::SortBy sort_of(std::string_view text) {
   if (text == "in-flight") return SortBy::in_flight;
   if (text == "deferred") return SortBy::deferred;
   if (text == "stored") return SortBy::stored;
+  if (text == "disk") return SortBy::disk;
   if (text == "age") return SortBy::age;
   return text == "name" ? SortBy::name : SortBy::waiting;
 }
@@ -149,21 +150,25 @@ int refuse(std::string_view why, int status) {
 }  // namespace
 
 std::optional<std::int64_t> read_duration(std::string_view text) {
-  constexpr std::int64_t kSecondsMax = 366 * 86'400;
+  constexpr std::int64_t kMillisecondsMax = std::int64_t{366} * 86'400'000;
+  constexpr std::pair<std::string_view, std::int64_t> kUnits[] = {
+      {"ms", 1}, {"s", 1'000}, {"m", 60'000}, {"h", 3'600'000}, {"d", 86'400'000}};
   text = trimmed(text, kBlanks);
   if (text.empty()) return std::nullopt;
-  std::int64_t seconds = 0;
+  const bool bare = text.find_first_not_of("0123456789") == text.npos;
+  std::int64_t ms = 0;
   while (!text.empty()) {
-    const std::size_t end = std::min(text.find_first_not_of("0123456789"), text.size());
-    const auto count = parse_decimal(text.substr(0, end));
-    if (!count || *count > static_cast<std::uint64_t>(kSecondsMax)) return std::nullopt;
-    const char unit = end < text.size() ? lower(text[end]) : seconds == 0 ? 's' : '?';
-    const std::int64_t factor = unit == 's' ? 1 : unit == 'm' ? 60 : unit == 'h' ? 3'600 : unit == 'd' ? 86'400 : 0;
-    if (factor == 0) return std::nullopt;
-    seconds += static_cast<std::int64_t>(*count) * factor;
-    text.remove_prefix(std::min(end + 1, text.size()));
+    const std::size_t digits = std::min(text.find_first_not_of("0123456789"), text.size());
+    const std::size_t end = std::min(text.find_first_of("0123456789", digits), text.size());
+    const auto count = parse_decimal(text.substr(0, digits));
+    const std::string name = bare ? "s" : lower(text.substr(digits, end - digits));
+    const auto* unit = std::ranges::find(kUnits, name, &std::pair<std::string_view, std::int64_t>::first);
+    if (!count || unit == std::end(kUnits) || *count > static_cast<std::uint64_t>((kMillisecondsMax - ms) / unit->second))
+      return std::nullopt;
+    ms += static_cast<std::int64_t>(*count) * unit->second;
+    text.remove_prefix(end);
   }
-  return seconds <= kSecondsMax ? std::optional(seconds * kSecond) : std::nullopt;
+  return ms * kMillisecond;
 }
 
 std::variant<CtlLine, int> parse_ctl_line(std::string_view program, std::vector<std::string> arguments, bool terminal) {
@@ -190,6 +195,7 @@ std::variant<CtlLine, int> parse_ctl_line(std::string_view program, std::vector<
     return 0;
   }
   CtlLine line;
+  if (const std::string wrong = take_environment(words); !wrong.empty()) return refuse(wrong, 2);
   if (const std::string wrong = take(words, terminal, line); !wrong.empty()) return refuse(wrong, 2);
   if (const std::string wrong = ctl::check(line.command); !wrong.empty()) return refuse(wrong, 1);
   return line;

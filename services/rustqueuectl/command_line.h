@@ -25,7 +25,7 @@ struct CtlLine {
 // `arguments` are those behind the program's name; `terminal`: somebody reads standard output as it comes.
 std::variant<CtlLine, int> parse_ctl_line(std::string_view program, std::vector<std::string> arguments, bool terminal);
 
-// "90s", "10m", "1h30m"; a number alone is seconds. Nothing: it is no time, or more than a year.
+// "500ms", "90s", "10m", "1h30m"; a number alone is seconds. Nothing: it is no time, or more than a year.
 std::optional<std::int64_t> read_duration(std::string_view text);
 
 }  // namespace rq::service

@@ -43,7 +43,7 @@ using Choices = std::vector<std::pair<const char*, std::vector<const char*>>>;
 // Of flags and arguments that take one of a few words.
 const Choices& choices() {
   static const Choices all{{"--output", {"table", "plain", "json"}},
-                           {"--sort", {"waiting", "in-flight", "deferred", "stored", "age", "name"}},
+                           {"--sort", {"waiting", "in-flight", "deferred", "stored", "disk", "age", "name"}},
                            {"--state", {"waiting", "in-flight", "deferred"}},
                            {"enable|disable", {"enable", "disable"}},
                            {"SHELL", {"bash", "zsh", "fish"}}};

@@ -70,8 +70,9 @@ tl::expected<ctl::Ctl*, std::string> make(const service::CtlLine& line) {
   if (ctl::on_kubernetes(command)) {
     auto found = find_cluster(line);
     if (!found)
-      return tl::unexpected(
-          found.error() + (found.error().starts_with("no Kubernetes") ? "; without Kubernetes, use --brokers or --lookup" : ""));
+      return tl::unexpected(found.error() + (found.error().starts_with("no Kubernetes")
+                                                 ? "; without Kubernetes, use --brokers, --lookup or RUSTQUEUE_LOOKUP"
+                                                 : ""));
     config = std::move(*found);
     if (!line.name_space_given) command.name_space = config.name_space;
     if (const std::string wrong = ctl::check(command); !wrong.empty()) return tl::unexpected("the kubeconfig's " + wrong);

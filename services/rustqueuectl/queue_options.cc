@@ -3,10 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdlib>
 
 #include "core/base/hex.h"
 #include "core/base/host_port.h"
 #include "core/base/text.h"
+#include "core/base/utc.h"
 #include "core/ctl/table.h"
 #include "core/wire/tail.h"
 #include "services/rustqueuectl/command_line.h"
@@ -51,7 +53,9 @@ struct Values {
     const auto read = read_duration(text);
     if (read && *read >= least_ns) return read;
     if (wrong.empty())
-      wrong = fmt::format("{}: \"{}\" is not a duration such as 30s or 1h30m, of at most a year", flag, ctl::printable(text));
+      wrong =
+          read ? fmt::format("{} must be at least {}", flag, duration_text(least_ns))
+               : fmt::format("{}: \"{}\" is not a duration such as 30s or 1h30m, of at most a year", flag, ctl::printable(text));
     return std::nullopt;
   }
   std::optional<std::uint64_t> number(std::string_view flag, const std::string& text, std::uint64_t least) {
@@ -64,6 +68,26 @@ struct Values {
 };
 
 }  // namespace
+
+std::string take_environment(CtlWords& words) {
+  const auto variable = [](const char* name) {
+    const char* value = std::getenv(name);
+    return std::string(trimmed(value == nullptr ? "" : value, " \t\r\n"));
+  };
+  const bool named =
+      !(words.brokers + words.lookup + words.name_space + words.name + words.kubeconfig + words.context + words.server).empty();
+  if (words.name_space.empty()) words.name_space = variable("RUSTQUEUE_NAMESPACE");
+  if (words.name.empty()) words.name = variable("RUSTQUEUE_NAME");
+  if (!named && !words.direct && !words.proxied && ctl::asks_brokers(words.command.action)) {
+    words.lookup = variable("RUSTQUEUE_LOOKUP");
+    // A guess could send a delete to the wrong cluster.
+    if (!words.lookup.empty() && !(words.name_space + words.name).empty())
+      return fmt::format("RUSTQUEUE_LOOKUP and {} name two clusters; unset one, or choose with --lookup or -n",
+                         words.name_space.empty() ? "RUSTQUEUE_NAME" : "RUSTQUEUE_NAMESPACE");
+  }
+  if (words.name.empty()) words.name = "rustqueue";
+  return {};
+}
 
 std::string take_cluster_options(const CtlWords& words, ctl::Command& command) {
   command.cluster_flags = flags_of(words);
@@ -91,6 +115,11 @@ std::string take_queue_options(const CtlWords& words, bool terminal, ctl::Comman
   if (command.action == Action::drain_begin && lower(words.switched) == "disable") command.action = Action::drain_end;
   if (command.action == Action::drain_end && command.freeze) return "--freeze applies only to enable";
   if (command.action == Action::configure && words.ttl.empty() && !words.reliable) return "--ttl or --reliable is required";
+  if (command.action == Action::letters_list && command.channel.empty()) {
+    if (command.raw || words.all || !(command.id + command.via + words.limit + words.body_bytes).empty())
+      return "name a TOPIC and a CHANNEL to see their dead letters";
+    command.action = Action::letters_overview;
+  }
   if (command.raw && terminal) return "--raw would write control characters to the terminal; redirect the output";
   if (command.raw && command.format == ctl::Format::json) return "--raw cannot be combined with -o json";
   command.state = lower(command.state) == "in-flight" ? "in_flight" : lower(command.state);
@@ -98,8 +127,10 @@ std::string take_queue_options(const CtlWords& words, bool terminal, ctl::Comman
 
   Values values;
   if (words.reliable) command.policy = DeliveryPolicy{};
-  if (const auto ttl = values.duration_ns("--ttl", words.ttl))
+  if (const auto ttl = values.duration_ns("--ttl", words.ttl)) {
+    if (*ttl % kSecond != 0) return "--ttl must be a whole number of seconds";
     command.policy = DeliveryPolicy::of_ttl(static_cast<std::uint64_t>(*ttl / kSecond));
+  }
   if (const auto grace = values.duration_ns("--grace", words.grace, 0))
     command.grace_seconds = static_cast<std::uint64_t>(*grace / kSecond);
   command.interval_ns = values.duration_ns("--interval", words.interval).value_or(command.interval_ns);

@@ -9,6 +9,8 @@
 
 namespace rq::service {
 
+// Fills in what the environment says about the cluster, unless a flag has named one.
+std::string take_environment(CtlWords& words);
 std::string take_cluster_options(const CtlWords& words, ctl::Command& command);  // --brokers and --lookup
 std::string take_queue_options(const CtlWords& words, bool terminal, ctl::Command& command);
 

@@ -22,6 +22,13 @@ class QueueUsage {
     usage_.add_route(doctor);
   }
 
+  void add_clients() {
+    CLI::App* clients = usage_.command(
+        &app_, "clients", Action::clients, "List consumers, with what they hold and when they last finished a message",
+        "clients                  # the one that has held messages for longest comes first\nclients orders billing");
+    add_filter(clients);
+  }
+
   void add_messages() {
     CLI::App* pub = on_topic(&app_, "pub", Action::publish, "Publish a message, or each line of standard input",
                              "pub orders '{\"id\": 7}'\npub orders < lines.txt\npub images --whole < photo.jpg");
@@ -41,7 +48,7 @@ class QueueUsage {
                               "peek orders billing\npeek orders billing --state in-flight   # who holds what\n"
                               "peek orders                             # messages that wait for a first Channel");
     value(peek, "CHANNEL", command_.channel, "Name of the Channel", "");
-    value(peek, "--state", command_.state, "Show only messages in this state", "STATE")
+    value(peek, "--state", command_.state, "Show only waiting, in-flight or deferred messages", "STATE")
         ->check(CLI::IsMember({"waiting", "in-flight", "deferred"}, CLI::ignore_case));
     add_listing(peek);
   }
@@ -76,16 +83,19 @@ class QueueUsage {
   void add_dead_letters() {
     CLI::App* letters = group("dead-letters", "List, redrive or purge a Channel's dead letters",
                               "dead-letters list orders billing\ndead-letters redrive orders billing");
-    CLI::App* list =
-        with_channel(on_topic(letters, "list", Action::letters_list, "Show dead letters, oldest first, without consuming them",
-                              "dead-letters list orders billing\ndead-letters list orders billing --all -o json > letters.json"));
-    CLI::App* redrive =
-        with_channel(change(letters, "redrive", Action::letters_redrive,
-                            "Move the present dead letters back, to this Channel only", "dead-letters redrive orders billing"));
+    CLI::App* list = usage_.command(
+        letters, "list", Action::letters_list, "Show dead letters and their cause, oldest first, without consuming them",
+        "dead-letters list                  # the Channels that have dead letters\n"
+        "dead-letters list orders billing\ndead-letters list orders billing --all -o json > letters.json");
+    add_filter(list);
+    CLI::App* redrive = with_channel(
+        change(letters, "redrive", Action::letters_redrive, "Move the present dead letters back, to this Channel only",
+               "dead-letters redrive orders billing\ndead-letters redrive orders billing --id 0001000000000038"));
     CLI::App* purge = with_channel(
         change(letters, "purge", Action::letters_purge, "Discard the present dead letters", "dead-letters purge orders billing"));
     add_listing(list);
     add_up_to(redrive);
+    value(redrive, "--id", command_.id, "Redrive only the letter with this id, as list shows it", "ID")->excludes("--up-to");
     add_up_to(purge);
     for (CLI::App* each : {list, redrive, purge})
       value(each, "--via", command_.via, "Channel of the dead-letter Topic that holds the letters, if it has Channels", "NAME");
@@ -121,6 +131,12 @@ class QueueUsage {
     value(out, "--broker", command_.broker, "Use only this Broker", "NAME");
     usage_.add_route(out);
     return out;
+  }
+  void add_filter(CLI::App* to) {
+    value(to, "TOPIC", command_.argument, "Name of the Topic (default: all)", "");
+    value(to, "CHANNEL", command_.channel, "Name of the Channel (default: all)", "");
+    value(to, "--broker", command_.broker, "Use only this Broker", "NAME");
+    usage_.add_route(to);
   }
   CLI::App* with_channel(CLI::App* to) {
     value(to, "CHANNEL", command_.channel, "Name of the Channel", "")->required();
@@ -162,6 +178,7 @@ class QueueUsage {
 
 void add_queue_commands(UsageBuilder& usage, CLI::App& app, CtlWords& words) {
   QueueUsage queue(usage, app, words);
+  queue.add_clients();
   queue.add_doctor();
   queue.add_messages();
   queue.add_topic();

@@ -1,5 +1,6 @@
 #include "services/rustqueuectl/usage.h"
 
+#include "services/rustqueuectl/help_format.h"
 #include "services/rustqueuectl/usage_builder.h"
 
 namespace rq::service {
@@ -44,10 +45,10 @@ void add_global(CLI::App& app, CtlWords& words) {
   const auto text = [&](const char* flag, std::string& value, const char* what, const char* type) {
     return app.add_option(flag, value, what)->type_name(type)->take_last();
   };
-  text("-n,--namespace", words.name_space, "Namespace of the RustQueue object (default: that of the context, then \"default\")",
-       "NAME")
-      ->envname("RUSTQUEUE_NAMESPACE");
-  text("--name", words.name, "Name of the RustQueue object", "NAME")->envname("RUSTQUEUE_NAME")->capture_default_str();
+  text("-n,--namespace", words.name_space,
+       "Namespace of the RustQueue object (default: RUSTQUEUE_NAMESPACE, then that of the context)", "NAME");
+  text("--name", words.name, "Name of the RustQueue object (default: RUSTQUEUE_NAME, then rustqueue)", "NAME")
+      ->check(not_blank());
   text("--context", words.context, "Kubeconfig context (default: the current context)", "NAME");
   text("--kubeconfig", words.kubeconfig,
        "Kubeconfig file (default: KUBECONFIG, then ~/.kube/config, then the Pod's service account)", "PATH");
@@ -55,11 +56,12 @@ void add_global(CLI::App& app, CtlWords& words) {
        "API server URL to use without a kubeconfig, such as http://127.0.0.1:8001 for `kubectl proxy`", "URL");
   text("--brokers", words.brokers, "HTTP addresses of the Brokers, separated by commas, instead of Kubernetes", "LIST")
       ->check(not_blank());
-  text("--lookup", words.lookup, "HTTP addresses of discovery or nsqlookupd, separated by commas, instead of Kubernetes", "LIST")
+  text("--lookup", words.lookup, "HTTP addresses of discovery or nsqlookupd, separated by commas (default: RUSTQUEUE_LOOKUP)",
+       "LIST")
       ->check(not_blank());
   text("--token-file", words.token_file,
        "File with the admin token (default: the Secret, or the token of scripts/run and scripts/cluster)", "PATH");
-  text("-o,--output", words.output, "Output format (default: table on a terminal, otherwise plain)", "FORMAT")
+  text("-o,--output", words.output, "Output as table, plain or json (default: table on a terminal, otherwise plain)", "FORMAT")
       ->check(CLI::IsMember({"table", "plain", "json"}, CLI::ignore_case));
 }
 
@@ -71,6 +73,7 @@ void describe_usage(CLI::App& app, CtlWords& words) {
   app.set_version_flag("-V,--version", "rustqueuectl " RQ_VERSION, "Print the version and exit");
   app.fallthrough();
   app.require_subcommand(1);
+  app.formatter(std::make_shared<HelpFormat>());
   app.get_formatter()->column_width(32);
   app.get_formatter()->label("SUBCOMMAND", "COMMAND");
   add_global(app, words);
@@ -82,14 +85,16 @@ void describe_usage(CLI::App& app, CtlWords& words) {
   CLI::App* topics = usage.command(&app, "topics", Action::topics, "List Topics and their backlogs",
                                    "topics                 # all Topics, largest backlog first\n"
                                    "topics --backlog -w    # watch the Topics that have a backlog\n"
+                                   "topics --sort disk     # what takes the disk space\n"
                                    "topics orders          # one Topic, by Channel and Broker");
   topics->add_option("TOPIC", words.command.argument, "Show this Topic by Channel and Broker")->type_name("");
-  topics->add_option("--sort", words.sort, "Sort by waiting, in-flight, deferred, stored, age or name")
+  topics->add_option("--sort", words.sort, "Sort by waiting, in-flight, deferred, stored, disk, age or name")
       ->type_name("COLUMN")
       ->capture_default_str()
-      ->check(CLI::IsMember({"waiting", "in-flight", "deferred", "stored", "age", "name"}, CLI::ignore_case));
+      ->check(CLI::IsMember({"waiting", "in-flight", "deferred", "stored", "disk", "age", "name"}, CLI::ignore_case));
   topics->add_flag("--backlog", words.command.backlog_only, "Show only Topics with waiting messages");
   topics->add_flag("-w{2s},--watch{2s}", words.every, "Refresh every 2s, or every --watch=TIME");
+  topics->add_option("--broker", words.command.broker, "Use only this Broker")->type_name("NAME")->check(not_blank());
   usage.add_route(topics);
   usage.add_route(usage.command(&app, "stats", Action::stats, "Show each Broker's statistics",
                                 "stats\nstats -o json | jq '.[].stats.topics'"));
@@ -113,7 +118,7 @@ void describe_usage(CLI::App& app, CtlWords& words) {
 
   CLI::App* completion = app.add_subcommand("completion", "Print a shell completion script");
   completion->group("Commands");
-  completion->add_option("SHELL", words.shell, "Shell to print the script for")
+  completion->add_option("SHELL", words.shell, "Shell to print the script for: bash, zsh or fish")
       ->type_name("")
       ->required()
       ->check(CLI::IsMember({"bash", "zsh", "fish"}));

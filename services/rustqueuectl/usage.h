@@ -14,7 +14,7 @@ namespace rq::service {
 // What stands on a command line, as text.
 struct CtlWords {
   ctl::Command command;  // its action and argument
-  std::string name_space{}, name = "rustqueue", kubeconfig{}, context{}, server{}, output{}, sort = "waiting";
+  std::string name_space{}, name{}, kubeconfig{}, context{}, server{}, output{}, sort = "waiting";
   std::string wait{}, every{};  // durations; empty: not given
   std::string switched{};       // enable or disable
   std::string shell{};          // of `completion`

@@ -15,6 +15,7 @@
 #include "services/program/run.h"
 #include "services/program/topics_file.h"
 #include "services/rustqueued/data_directory.h"
+#include "services/rustqueued/volume_id.h"
 
 namespace rq::service {
 namespace {
@@ -137,7 +138,9 @@ int serve(const Loaded& loaded, std::string_view rust_log) {
   const std::filesystem::path parent = std::filesystem::path(config.storage.data_path).parent_path();
   if (!parent.empty()) std::filesystem::create_directories(parent, ignored);
 
-  auto* broker = new broker::Broker(ports.host(), ports.turn(), config, process);  // never destroyed, see run()
+  broker::Config located = config;
+  located.storage.volume_id = volume_id_of(config.storage.data_path);
+  auto* broker = new broker::Broker(ports.host(), ports.turn(), located, process);  // never destroyed, see run()
   const io::End& end = run(ports, *broker);
   return end.status == 0 ? 0 : fail(end.reason, end.status);
 }

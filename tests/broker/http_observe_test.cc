@@ -68,7 +68,9 @@ TEST(HttpObserve, TheHeadHasItsKeys) {
   ASSERT_TRUE(h.start());
   h.publish("t", "hello");
   const boost::json::value head = json_of(h.http("GET", "/v1/observe/head"));
-  EXPECT_EQ(keys_of(head), kHead);
+  Keys wanted = kHead;
+  wanted.emplace_back("backlog");
+  EXPECT_EQ(keys_of(head), wanted);
   EXPECT_EQ(head.at("schema_version").as_int64(), 1);
   const boost::json::value registry = json_of(h.http("GET", "/v1/registry/head"));
   EXPECT_EQ(head.at("registry_revision"), registry.at("revision"));
@@ -83,9 +85,9 @@ TEST(HttpObserve, TheHeadHasItsKeys) {
   for (const auto& row : head.at("runtime").as_object()) EXPECT_TRUE(row.value().is_int64()) << row.key();
   EXPECT_EQ(head.at("runtime").at("publish_bytes").as_int64(), 5);
   EXPECT_EQ(keys_of(head.at("delivery_budget")), (Keys{"in_flight_bytes", "in_flight_messages", "waiters", "waits_total"}));
-  EXPECT_EQ(keys_of(head.at("limits")),
-            (Keys{"max_message_bytes", "publish_ack_mode", "relaxed_sync_messages", "relaxed_sync_bytes",
-                  "relaxed_sync_interval_ms", "message_index_cache_bytes", "dead_letter_suffix", "max_connections"}));
+  EXPECT_EQ(keys_of(head.at("limits")), (Keys{"max_message_bytes", "publish_ack_mode", "relaxed_sync_messages",
+                                              "relaxed_sync_bytes", "relaxed_sync_interval_ms", "message_index_cache_bytes",
+                                              "dead_letter_suffix", "bootstrap_retention_seconds", "max_connections"}));
   EXPECT_EQ(head.at("limits").at("publish_ack_mode").as_string(), "durable");
 }
 

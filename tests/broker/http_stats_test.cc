@@ -182,7 +182,8 @@ TEST(HttpStats, NativeStatisticsHaveTheirKeys) {
   h.publish("t", "x");
   const boost::json::value stats = json_of(h.http("GET", "/v1/stats"));
   EXPECT_EQ(keys_of(stats.as_object()),
-            (std::vector<std::string>{"complete", "node_id", "collected_at_ms", "tail", "start_id", "topics"}));
+            (std::vector<std::string>{"complete", "node_id", "collected_at_ms", "tail", "start_id", "topics", "disk_total_bytes",
+                                      "disk_available_bytes", "dead_letter_suffix"}));
   EXPECT_TRUE(stats.at("complete").as_bool());
   EXPECT_EQ(
       keys_of(first_topic(stats)),
@@ -230,6 +231,31 @@ TEST(HttpStats, HealthIsReadyWithItsKeys) {
   const HttpReply reply = h.http("GET", "/v1/health");
   EXPECT_EQ(reply.status, 200);
   EXPECT_EQ(reply.body, R"({"status":"ready","node_id":1,"storage":"healthy","mode":"share-nothing","data_format":7})");
+}
+
+TEST(HttpStats, TextHasNoControlCharacterOfAClient) {
+  BrokerHarness h;
+  ASSERT_TRUE(h.start());
+  h.consumer("t", "c", 1, R"({"hostname":"a\u001b[2J\nb","user_agent":"caf\u00e9\u009b"})");
+  const std::string text = h.http("GET", "/stats").body;
+  EXPECT_NE(text.find(R"([V2 a\x1b[2J\nb:)"), std::string::npos) << text;
+  EXPECT_NE(text.find(" caf\u00e9\\xc2\\x9b"), std::string::npos) << text;
+}
+
+TEST(HttpStats, TheLogSumsUpDiscardsOnceAMinute) {
+  BrokerHarness h;
+  ASSERT_TRUE(h.start());
+  h.http("POST", "/v1/topics/policy?topic=t&delivery_mode=TTL_DISCARD&message_ttl_seconds=1&create=true");
+  for (int i = 0; i < 30; ++i) {
+    h.publish("t", "brief");
+    h.run_for(1'000);
+  }
+  h.run_for(100'000);
+  std::vector<std::string> lines;
+  for (const std::string& line : h.log)
+    if (line.starts_with("info ttl_")) lines.push_back(line);
+  ASSERT_EQ(lines.size(), 2u);
+  EXPECT_TRUE(lines.back().ends_with(" since_start=30")) << lines.back();
 }
 
 TEST(HttpStats, TextIsLaidOutInColumns) {

@@ -59,6 +59,9 @@ TEST(HttpToken, B_54_EveryClassOpensItsRoutesAndNoOthers) {
       EXPECT_EQ(g.h.http(row.method, row.target, row.body, bearer(name)).status, opens ? 200 : 401) << row.target << " " << name;
     }
   }
+  const char* one = "/v1/dead-letters/redrive-one?topic=t&channel=c&id=0001000000000001";
+  EXPECT_EQ(g.h.http("POST", one, "", bearer("console")).status, 401);
+  EXPECT_EQ(result_of(g.h.http("POST", one, "", bearer("admin"))), "404 E_MESSAGE_NOT_FOUND");
   for (const char* open : {"/ping", "/info", "/stats", "/metrics", "/v1/health", "/v1/stats"})
     EXPECT_EQ(g.h.http("GET", open).status, 200) << open;
 }

@@ -47,7 +47,7 @@ constexpr int kForms = 8;
 std::unique_ptr<http::Rendering> make(int form, const std::vector<std::uint8_t>& channels) {
   if (form == 0) return stats_json(view_of(channels));
   if (form == 1) return stats_text(view_of(channels));
-  if (form == 2) return native_stats_json(7, 1, 0, WallTime{}, topics_of(channels));
+  if (form == 2) return native_stats_json({.node_id = 7}, topics_of(channels));
   if (form >= 4)
     return lookup_answer(kLookups[form - 4], {"127.0.0.1", 4150, 4151, channels.size() % 5 != 1}, topics_of(channels));
   MetricsInput input;

@@ -60,6 +60,18 @@ TEST_F(Stage, AProxyMayLeaveItsPathInTheAddress) {
   EXPECT_EQ(get("/queuehealthz").status, 404);
 }
 
+TEST_F(Stage, AMissingPageIsNamedInTheBrowser) {
+  begin(1);
+  options.folder = "elsewhere";
+  boot();
+  const sim::HttpReply reply = get("/");
+  EXPECT_EQ(reply.status, 404);
+  EXPECT_TRUE(reply.header("content-type").starts_with("text/plain"));
+  EXPECT_NE(reply.body.find("cannot read elsewhere/index.html"), std::string::npos) << reply.body;
+  disk->put("elsewhere/index.html", "<title>Built since</title>");
+  EXPECT_EQ(get("/").status, 200);
+}
+
 TEST_F(Stage, AFileThatTheBrowserHasIsNotSentAgain) {
   begin(1);
   boot();

@@ -11,9 +11,9 @@ namespace {
 class Incidents : public Stage {
  protected:
   void SetUp() override {
-    adapt = [](broker::Config& config, sim::SimDisk&) {
+    adapt = [this](broker::Config& config, sim::SimDisk&) {
       config.queue.max_delivery_attempts = 5;
-      config.queue.max_ack_gap = 8;
+      config.queue.max_ack_gap = ack_window;
     };
     begin(3);
     options.refresh_ns = 4 * kSecond;
@@ -25,9 +25,10 @@ class Incidents : public Stage {
   }
 
   // A consumer on the first Broker. It answers a message with "FIN", with "REQ", or not at all.
-  void subscribe(int ready) {
+  void subscribe(int ready, std::string_view identity = {}) {
     consumer = std::make_unique<sim::Client>(*world, *disk, "consumer");
     ASSERT_TRUE(consumer->connect("b1:4150"));
+    if (!identity.empty()) consumer->identify(identity);
     consumer->send(fmt::format("SUB orders billing\nRDY {}\n", ready));
   }
   void pass(int seconds) {
@@ -70,6 +71,7 @@ class Incidents : public Stage {
     return std::string(kube::text_at(boost::json::parse(get("/api/v1/clients?topic=orders&channel=billing").body), {"why"}));
   }
 
+  std::uint64_t ack_window = 8;
   std::unique_ptr<sim::Client> consumer;
   std::function<std::string(const std::string& id)> answer;
   std::function<void()> each_second;
@@ -93,6 +95,108 @@ TEST_F(Incidents, ConsumersThatHangAreNotToldToRaiseTheirRdy) {
   answer = [](const std::string& id) { return "FIN " + id + "\n"; };
   pass(70);
   EXPECT_EQ(findings(), "");
+}
+
+TEST_F(Incidents, AConsumerThatHangsIsFoundBeforeItsFirstTimeout) {
+  subscribe(200, R"({"msg_timeout":900000})");
+  pass(100);
+  publish(0, "orders", 3);
+  pass(40);
+  EXPECT_EQ(findings(), "");
+  EXPECT_EQ(why(), "flowing");
+  pass(20);
+  EXPECT_EQ(findings(), "consumers_hung orders/billing: rustqueuectl clients orders billing\n");
+  EXPECT_EQ(why(), "unanswered");
+  post(1, "/channel/empty?topic=orders&channel=billing");
+  publish(0, "orders", 1);
+  EXPECT_EQ(findings(), "");
+}
+
+class FailingHandler : public Incidents {
+ protected:
+  FailingHandler() { ack_window = 100; }
+};
+
+TEST_F(FailingHandler, RequeuingEverythingIsFoundButOneRetryIsNot) {
+  subscribe(20);
+  answer = [](const std::string& id) { return "REQ " + id + " 600000\n"; };
+  publish(0, "orders", 1);
+  pass(70);
+  EXPECT_EQ(findings(), "");
+  publish(0, "orders", 12);
+  pass(2);
+  EXPECT_EQ(findings(), "consumers_requeue orders/billing: rustqueuectl clients orders billing\n");
+  EXPECT_EQ(why(), "requeuing");
+  post(1, "/channel/empty?topic=orders&channel=billing");
+  post(1, "/pub?topic=orders&defer=600000", "later");
+  pass(5);
+  EXPECT_EQ(findings(), "");
+}
+
+TEST_F(Incidents, TheTotalsFollowEveryPollAndAgreeWithTheTopics) {
+  process->kill();
+  options.refresh_ns = 30 * kSecond;
+  publish(1, "unrouted", 1);
+  make_channel(0, "orders", "audit");
+  boot();
+  publish(0, "orders", 5);
+  publish(1, "unrouted", 2);
+  post(1, "/pub?topic=orders&defer=600000", "later");
+  subscribe(2);
+  pass(3);
+  const kube::Json early = snapshot();
+  EXPECT_EQ(kube::number_at(kube::list_at(early, {"topics"}).at(0), {"depth"}), 0);
+  pass(30);
+  const kube::Json late = snapshot();
+  for (const auto& [key, expected] :
+       {std::pair{"waiting", 11}, {"in_flight", 2}, {"deferred", 2}, {"depth", 15}, {"stored_messages", 9}}) {
+    std::int64_t sum = 0;
+    for (const kube::Json& topic : kube::list_at(late, {"topics"})) sum += kube::number_at(topic, {key}).value_or(0);
+    EXPECT_EQ(sum, expected) << key;
+    EXPECT_EQ(kube::number_at(early, {"summary", key}), expected) << key;
+  }
+}
+
+TEST_F(Stage, BrokersOnOneFileSystemCountItOnce) {
+  adapt = [](broker::Config& config, sim::SimDisk& own) {
+    config.storage.volume_id = config.node.id < 3 ? "shared" : "own";
+    own.capacity = 1 << 30;
+  };
+  begin(3);
+  boot();
+  EXPECT_EQ(kube::number_at(snapshot(), {"storage", "total_bytes"}), std::int64_t{2} << 30);
+}
+
+TEST(Diagnosis, AFullDiskNamesTheLargestTopicAndWhatKeepsIt) {
+  constexpr std::uint64_t kMiB = 1 << 20;
+  wire::Health health{.disk_pressure = true, .volume = {200 * kMiB, 30 * kMiB, 85, 75, 0}, .bootstrap_retention_seconds = 90};
+  std::vector<TopicCounts> topics{
+      {{.name = "blobs", .message_count = 33, .segment_bytes = 157 * kMiB, .last_durable_position = 33},
+       {{.name = "audit", .depth = 3, .ack_cursor = 30}, {.name = "resize", .depth = 33, .client_count = 0}}},
+      {{.name = "orders", .message_count = 9'000, .segment_bytes = kMiB}}};
+  const auto said = [&] {
+    const wire::Part parts[] = {{"b", &topics}};
+    const diagnosis::BrokerReport reports[] = {{"b", &health}};
+    const auto found = diagnosis::diagnose(reports, wire::merge_by_topic(parts), {.grace_seconds = 3'600});
+    return found.empty() ? "" : fmt::format("{}: {}", found[0].code, found[0].detail);
+  };
+  EXPECT_EQ(
+      said(),
+      "disk_pressure: it refuses publishes for lack of disk space (30 MiB of 200 MiB free); the Topic blobs takes 157 MiB of "
+      "the 158 MiB that all Topics take; its Channel resize keeps that space with 33 unfinished messages, and has no consumer");
+  topics[0].channels.pop_back();
+  EXPECT_TRUE(said().ends_with(
+      "most of its messages are finished, and their space returns when they are older than the bootstrap window of 90 s"))
+      << said();
+  topics[0].declared.emplace().keep_finished_seconds = 3'600;
+  EXPECT_NE(said().find("it keeps finished messages for a rewind"), std::string::npos) << said();
+  health.disk_pressure = false;
+  health.volume.available_bytes = 35 * kMiB;
+  EXPECT_TRUE(said().starts_with("disk_filling: it will refuse publishes after another 5.0 MiB")) << said();
+  health.volume = {2'000 * kMiB, 1'010 * kMiB, 85, 75, 1'000 * kMiB};
+  EXPECT_TRUE(said().starts_with("disk_filling") && said().ends_with("; other files take 832 MiB")) << said();
+  health.volume.min_free_bytes = 100 * kMiB;
+  EXPECT_EQ(said(), "");
 }
 
 TEST_F(Incidents, DeadLettersNameTheChannelThatFailed) {
@@ -153,14 +257,14 @@ TEST_F(Incidents, ABacklogGrowsOrStalls) {
   EXPECT_EQ(findings(), "backlog_growing orders/billing: rustqueuectl topics orders\n");
   consumer->send("RDY 0\n");
   pass(3);
-  EXPECT_EQ(findings(), "backlog_stalled orders/billing: rustqueuectl topics orders\n");
+  EXPECT_EQ(findings(), "backlog_stalled orders/billing: rustqueuectl clients orders billing\n");
 }
 
 TEST_F(Incidents, AMisspeltTopicIsReportedAfterTheGracePeriod) {
   publish(1, "odrers", 4);
   EXPECT_EQ(findings(), "");
   pass(60);
-  EXPECT_EQ(findings(), "no_channel odrers: rustqueuectl topic delete odrers\n");
+  EXPECT_EQ(findings(), "no_channel odrers: rustqueuectl peek odrers\n");
 }
 
 TEST_F(Incidents, OwnersDifferInAPauseOrAChannel) {
@@ -194,7 +298,7 @@ TEST(Diagnosis, OwnersWithDifferentPoliciesAreNamedAndTheFixKeepsTheLongestTtl) 
   const auto found = diagnosis::diagnose({}, wire::merge_by_topic(parts), {});
   ASSERT_EQ(found.size(), 1u);
   EXPECT_TRUE(found[0].detail.starts_with("it has a TTL of 30 s on a but no TTL on b")) << found[0].detail;
-  EXPECT_EQ(found[0].fix, "rustqueuectl topic configure live --ttl 60s");
+  EXPECT_EQ(found[0].last_resort, "rustqueuectl topic configure live --ttl 60s");
 }
 
 }  // namespace

@@ -195,10 +195,11 @@ TEST_F(Fleet, TopicsSayWhatWaitsAndWhere) {
   publish(second, "orders", 5);
   const Result all = run("topics");
   EXPECT_EQ(all.status, 0);
-  EXPECT_EQ(all.out,
-            "TOPIC\tWAITING\tOLDEST\tIN FLIGHT\tDEFERRED\tSTORED\tMOST IN\tBROKERS\n"
-            "orders\t9\t0s\t0\t0\t7\tbilling\trustqueue-1,rustqueue-0\n"
-            "quiet\t0\t-\t0\t0\t0\t-\t-\n");
+  EXPECT_TRUE(
+      all.out.starts_with("TOPIC\tWAITING\tOLDEST\tIN FLIGHT\tDEFERRED\tSTORED\tMOST IN\tBROKERS\tON DISK\n"
+                          "orders\t9\t0s\t0\t0\t7\tbilling\trustqueue-1,rustqueue-0\t"))
+      << all.out;
+  EXPECT_TRUE(all.out.ends_with("\nquiet\t0\t-\t0\t0\t0\t-\t-\t0\n")) << all.out;
   EXPECT_EQ(lines_of(run("topics --backlog").out), 2u);
   const Result one = run("topics orders");
   EXPECT_TRUE(one.out.starts_with("CHANNEL\tBROKER\tWAITING\t")) << one.out;

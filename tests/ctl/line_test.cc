@@ -38,10 +38,11 @@ TEST(CtlLine, HelpAndVersionNeedNoCluster) {
     EXPECT_EQ(asked.err, "");
   }
   for (const char* command : {"status", "brokers", "topics", "stats", "scrub", "maintenance", "rollout", "storage", "completion",
-                              "doctor", "pub", "tail", "peek", "topic", "channel", "dead-letters", "drain"})
+                              "clients", "doctor", "pub", "tail", "peek", "topic", "channel", "dead-letters", "drain"})
     EXPECT_NE(parse({command, "--help"}).out.find("\nExamples:\n  rustqueuectl " + std::string(command)), std::string::npos)
         << command;
-  EXPECT_NE(parse({"topics", "--help"}).out.find("Sort by waiting, in-flight, deferred, stored, age or name"), std::string::npos);
+  EXPECT_NE(parse({"topics", "--help"}).out.find("Sort by waiting, in-flight, deferred, stored, disk, age or name"),
+            std::string::npos);
   EXPECT_NE(parse({"storage", "--help"}, "/opt/kubectl-rustqueue").out.find("\n  kubectl rustqueue storage 500Gi"),
             std::string::npos);
 }
@@ -83,6 +84,28 @@ TEST(CtlLine, FlagsComeBeforeTheEnvironment) {
   ::unsetenv("RUSTQUEUE_NAME");
 }
 
+TEST(CtlLine, TheEnvironmentNamesDiscoveryUnlessAFlagNamesACluster) {
+  ::setenv("RUSTQUEUE_LOOKUP", " discovery\r\n", 1);
+  EXPECT_EQ(parse({"doctor"}).command().lookups.at(0).address(), "discovery:4161");
+  for (const char* flag : {"-nprod", "--name=orders", "--context=east", "--proxied", "--brokers=a"})
+    EXPECT_TRUE(parse({"topic", "delete", "orders", flag}).command().lookups.empty()) << flag;
+  EXPECT_TRUE(parse({"status"}).command().lookups.empty());
+  ::setenv("RUSTQUEUE_NAMESPACE", "prod", 1);
+  EXPECT_NE(parse({"topic", "delete", "orders"}).err.find("name two clusters"), std::string::npos);
+  ::unsetenv("RUSTQUEUE_NAMESPACE");
+  ::unsetenv("RUSTQUEUE_LOOKUP");
+}
+
+TEST(CtlLine, HelpHasNoNotationOfTheParser) {
+  for (std::vector<std::string> command : std::vector<std::vector<std::string>>{
+           {}, {"topics"}, {"peek"}, {"drain"}, {"maintenance"}, {"completion"}, {"topic", "create"}, {"rollout", "status"}}) {
+    command.emplace_back("--help");
+    const std::string help = parse(command).out, options = help.substr(0, help.find("Examples:"));
+    for (const char* notation : {"{", "REQUIRED", "Excludes", "Env:"}) EXPECT_EQ(options.find(notation), options.npos) << options;
+  }
+  EXPECT_NE(parse({"topic", "create", "--help"}).out.find("  --wait[=TIME]  "), std::string::npos);
+}
+
 TEST(CtlLine, FlagsStandOnEitherSideAsKubectlTakesThem) {
   for (const std::vector<std::string>& arguments :
        std::vector<std::vector<std::string>>{{"-n", "prod", "--context", "east", "rollout", "retry"},
@@ -111,6 +134,9 @@ TEST(CtlLine, AServerTakesThePlaceOfAKubeconfig) {
 TEST(CtlLine, TimesAreWrittenInSeveralWays) {
   EXPECT_EQ(read_duration("90"), 90 * kSecond);
   EXPECT_EQ(read_duration(" 1H30m "), 5'400 * kSecond);
+  EXPECT_EQ(read_duration("1s500ms"), 1'500 * kMillisecond);
+  EXPECT_EQ(parse({"topic", "create", "t", "--ttl", "500ms"}).err, "Error: --ttl must be at least 1s\n");
+  EXPECT_EQ(parse({"topic", "create", "t", "--ttl", "1500ms"}).err, "Error: --ttl must be a whole number of seconds\n");
   for (const char* wrong : {"", "m", "5x", "1m30", "-5m", "99999999999999999999s", "10000h"})
     EXPECT_FALSE(read_duration(wrong)) << wrong;
   EXPECT_EQ(parse({"storage", "--wait", "5Gi"}).command().wait_ns, 600 * kSecond);
@@ -127,6 +153,8 @@ TEST(CtlLine, AnUnsetShellVariableDoesNotChangeTheCommand) {
                                              {"topic", "delete", "orders", "--lookup", ","},
                                              {"topic", "empty", "orders", "--broker", ""},
                                              {"topic", "empty", "orders", "billing"},
+                                             {"topic", "empty", "orders", "--name", ""},
+                                             {"dead-letters", "redrive", "orders", "billing", "--id", ""},
                                              {"pub", "orders", ""}})
     EXPECT_EQ(parse(arguments).status(), 2) << arguments[0] << " " << arguments.back();
 }
@@ -159,7 +187,7 @@ TEST(Completion, OffersWhatMayComeNext) {
   EXPECT_EQ(words({"st"}), (Words{"status", "stats", "storage"}));
   EXPECT_EQ(words({"-n", "rollout", "rollout", "re"}), (Words{"resume", "retry", "restart"}));
   EXPECT_EQ(words({"topics", "--so"}), Words{"--sort"});
-  EXPECT_EQ(words({"topics", "--sort", ""}).size(), 6u);
+  EXPECT_EQ(words({"topics", "--sort", ""}).size(), 7u);
   EXPECT_EQ(words({"topics", "--sort", "=", "na"}), Words{"name"});  // as bash takes it apart
   EXPECT_EQ(words({"topics", "--sort=na"}), Words{"--sort=name"});
   EXPECT_EQ(words({"maintenance", "q-1", "e"}), Words{"enable"});

@@ -77,10 +77,10 @@ TEST_F(Messages, PeekNamesTheHolderAndPrintsNoControlCharacters) {
 }
 
 TEST(MessageText, BytesThatAreNotUtf8AreEscaped) {
-  EXPECT_EQ(escaped("\xff\xc0\x9b\xed\xa0\x80\xe2\x80"), R"(\xff\xc0\x9b\xed\xa0\x80\xe2\x80)");
-  EXPECT_EQ(escaped("\xe2\x80\xae"
-                    R"({"a":"\""} )"
-                    "\U0001f600"),
+  EXPECT_EQ(escaped_controls("\xff\xc0\x9b\xed\xa0\x80\xe2\x80"), R"(\xff\xc0\x9b\xed\xa0\x80\xe2\x80)");
+  EXPECT_EQ(escaped_controls("\xe2\x80\xae"
+                             R"({"a":"\""} )"
+                             "\U0001f600"),
             R"(\xe2\x80\xae{"a":"\""} )"
             "\U0001f600");
   EXPECT_TRUE(has(message_json({.size = 1, .body = "\xff"}), R"("body":null,"body_base64":"/w==")"));

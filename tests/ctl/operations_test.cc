@@ -13,7 +13,7 @@ TEST_F(Operations, PauseReachesEveryOwnerOnEveryWay) {
     EXPECT_EQ(must("channel pause orders billing" + way), "paused Channel orders/billing on 3 of 3 Brokers\n");
     const std::string paused = must("topics orders");
     for (const char* name : {"rustqueue-0", "rustqueue-1", "rustqueue-2"})
-      EXPECT_TRUE(has(paused, std::string("billing\t") + name + "\t0\t0\t0\t0\t0\ttrue\n")) << paused;
+      EXPECT_TRUE(has(paused, std::string("billing\t") + name + "\t0\t0\t0\t0\t0\ttrue\t0\t-\n")) << paused;
     must("channel unpause orders billing" + way);
     EXPECT_FALSE(has(must("topics orders"), "true"));
   }
@@ -59,9 +59,9 @@ TEST_F(Operations, AResumedCommandLeavesTheNewMessagesOfARestoredBrokerAlone) {
   const auto publish_both = [&](int count) {
     for (const char* topic : {"orders", "orders.billing.DLQ"}) publish(broker, topic, count);
   };
-  publish_both(3);
   std::vector<std::string> resumes;
   for (const std::string command : {"channel empty", "dead-letters redrive", "dead-letters purge"}) {
+    publish_both(2);
     const std::string line = command + " orders billing --yes", said = run(line).err;
     const std::size_t at = said.find(" --up-to ");
     ASSERT_NE(at, said.npos) << said;

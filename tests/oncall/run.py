@@ -20,8 +20,21 @@ def findings(stage, grace="2s"):
     return {(each["code"], each["subject"]): each for each in report["findings"]}
 
 
-def apply_fix(stage, finding):
-    return stage.ctl(*shlex.split(finding["fix"])[1:])
+def finding(stage, key, grace="2s"):
+    """Waits until `doctor` reports it."""
+    found = {}
+    until("doctor reports %s of %s" % key, lambda: found.update(findings(stage, grace)) or key in found)
+    return found[key]
+
+
+def apply_fix(stage, finding, which="fix"):
+    return stage.ctl(*shlex.split(finding[which])[1:])
+
+
+def table(done):
+    """Plain output as one dictionary for each row."""
+    heading, *lines = (line.split("\t") for line in done.stdout.decode().splitlines())
+    return [dict(zip(heading, line)) for line in lines]
 
 
 def on_terminal(stage, arguments, typed, stdin):
@@ -155,6 +168,11 @@ def put_dead_letters_back(stage):
     until("they fail again", lambda: len(rows(stage, "dead-letters", "list", "redriven", "billing", "--all")) == 30 and sum(stage.depths("redriven", "billing")) == 0)
     for consumer in failing:
         consumer.stop()
+    letters = table(stage.ctl("dead-letters", "list", "redriven", "billing", "--all"))
+    need({(row["CAUSE"], row["ATTEMPTS"]) for row in letters} == {("attempts", str(incidents.ATTEMPTS - 1))}, letters)
+    stage.ctl("dead-letters", "redrive", "redriven", "billing", "--id", letters[-1]["ID"])
+    need([row["body"] for row in rows(stage, "peek", "redriven", "billing")] == [letters[-1]["BODY"]], "the one letter")
+    need([(row["CHANNEL"], row["LETTERS"]) for row in table(stage.ctl("dead-letters", "list", "redriven"))] == [("billing", "29")], "the others")
     fixed = stage.consume("redriven", "billing", finish)
     stage.ctl("dead-letters", "redrive", "redriven", "billing", "--lookup", stage.lookup)
     until("the fixed consumers finish them", lambda: sum(stage.depths("redriven", "billing")) == 0)
@@ -194,10 +212,27 @@ def each_incident_gets_its_diagnosis(stage):
     need(sum(topic["channels"][0]["deferred_count"] for topic in observed if topic["name"] == "delayed") == 1, "/v1/observe counts no deferred messages")
     need(b"worker-host" in apply_fix(stage, found["consumers_hung", "hung-backlog/billing"]).stdout, "the fix does not name the consumer")
     need(b"poison" in apply_fix(stage, found["channel_blocked", "blocked/billing"]).stdout.splitlines()[1], "the fix does not show the message")
-    fixable = [("dead_letters", "failing/billing"), ("owners_differ", "half-paused/billing"), ("owners_differ", "half-ttl")]
+    for subject, held in (("silent/billing", "10"), ("silent-backlog/billing", "2")):
+        clients = table(apply_fix(stage, found["consumers_hung", subject]))
+        need([(row["CLIENT"], row["IN FLIGHT"], row["LAST FINISH"]) for row in clients] == [("worker-host", held, "never")] * 3, clients)
+    need([row["PAUSED"] for row in table(stage.ctl("topics", "paused"))] == ["topic"] * 3, "the paused Topic does not show")
+    for key, body in ((("no_consumer", "abandoned/billing"), b"\t0\n"), (("no_channel", "ordres"), b"\tordres-0\n")):
+        need(body in apply_fix(stage, found[key]).stdout and " delete " in found[key]["last_resort"], found[key])
+    fixable = [("dead_letters", "failing/billing"), ("owners_differ", "half-paused/billing"), ("owners_differ", "half-ttl"), ("paused", "paused/billing")]
     for key in fixable:
-        apply_fix(stage, found[key])
+        apply_fix(stage, found[key], "last_resort" if found[key]["last_resort"] else "fix")
     need(not set(fixable) & set(findings(stage)), "a fix did not help")
+
+
+def a_filling_disk_is_reported_with_the_channel_that_holds_it(stage):
+    need("Topic blobs takes 34 MiB" in finding(stage, incidents.filling_disk(stage), grace="1h")["detail"], "the warning does not name the Topic")
+    key = incidents.full_disk(stage)
+    full = finding(stage, key)
+    need("its Channel resize keeps" in full["detail"] and table(apply_fix(stage, full))[0]["TOPIC"] == "blobs", full)
+    free = {row["BROKER"]: int(row["FREE"]) for row in table(stage.ctl("brokers"))}
+    need(0 < free[key[1]] < 10 << 20, free)
+    need(b"bootstrap window" in stage.ctl("channel", "empty", "blobs", "resize", "--yes").stderr, "the empty does not say when space returns")
+    need("all of its messages are finished" in finding(stage, key)["detail"], "the remaining pressure is not explained")
 
 
 def each_broker_incident_gets_its_diagnosis(stage):
@@ -207,14 +242,17 @@ def each_broker_incident_gets_its_diagnosis(stage):
     apply_fix(stage, found[expected[0]])
     need(request(expected[0][1], "GET", "/v1/health")[0] == 200, "the frozen Broker is not back")
     until("discovery drops the dead Broker", lambda: len(request(stage.lookup, "GET", "/v1/brokers")[1].get("producers", [0] * 3)) < 3)
-    need(b"discovery expects 3 Brokers" in stage.ctl("topic", "pause", "stranded", "--lookup", stage.lookup, status=1).stderr, "it was skipped silently")
+    for command in ("topic pause stranded", "topics", "brokers", "clients", "doctor --interval 1s"):
+        done = stage.ctl(*command.split(), "--lookup", stage.lookup, status=1)
+        need(expected[1][1].encode() in done.stdout + done.stderr and b"unlisted" not in done.stdout + done.stderr, done)
 
 
 # Each list shares one cluster.
 SESSIONS = [[publish_and_tail, binary_messages_survive_a_pipe, pause_empty_and_delete_everywhere,
              a_question_goes_to_the_terminal_and_leaves_standard_input_alone, an_interrupted_empty_resumes_without_taking_newer_messages,
              see_and_release_the_blocking_message, see_who_holds_a_message, put_dead_letters_back, a_ttl_is_set_on_an_existing_topic],
-            [a_healthy_busy_cluster_gets_no_diagnosis, each_incident_gets_its_diagnosis, each_broker_incident_gets_its_diagnosis]]
+            [a_healthy_busy_cluster_gets_no_diagnosis, each_incident_gets_its_diagnosis,
+             a_filling_disk_is_reported_with_the_channel_that_holds_it, each_broker_incident_gets_its_diagnosis]]
 
 
 def main():
@@ -222,20 +260,24 @@ def main():
     parser.add_argument("--programs", default=str(ROOT / "build" / "dev" / "bin"))
     parser.add_argument("--only", nargs="+")
     args = parser.parse_args()
-    passed = failed = 0
+    passed = failed = skipped = 0
     for cases in filter(None, ([case for case in session if not args.only or case.__name__ in args.only] for session in SESSIONS)):
         with Stage(args.programs) as stage:
             for case in cases:
                 name = case.__name__.replace("_", " ")
                 try:
                     case(stage)
+                except incidents.Skipped as why:
+                    print("skipped: %s: %s" % (name, why), flush=True)
+                    skipped += 1
+                    continue
                 except (check.Mismatch, OSError, ValueError, LookupError, subprocess.SubprocessError) as error:
                     print("FAIL %s: %s" % (name, " ".join(repr(error).split())[:1200]), flush=True)
                     failed, stage.keep_logs = failed + 1, True
                     continue
                 print("ok   " + name, flush=True)
                 passed += 1
-    print("%d passed, %d failed" % (passed, failed))
+    print("%d passed, %d failed%s" % (passed, failed, ", %d skipped" % skipped if skipped else ""))
     return 1 if failed else 0
 
 

@@ -17,6 +17,7 @@ from programs import Program, need, request, until
 
 TOKEN, CONSOLE_TOKEN = "the admin", "the console"
 ATTEMPTS, ACK_WINDOW = 16, 500
+OWN_MOUNTS = ["unshare", "--map-root-user", "--mount"]
 
 
 def answers(address, path="/v1/health"):
@@ -36,9 +37,9 @@ class Broker:
             "queue": {"max_delivery_attempts": ATTEMPTS, "max_ack_gap": ACK_WINDOW}}), config)
         self.program = None
 
-    def start(self):
+    def start(self, wrapper=()):
         (self.stage.directory / (self.label + ".toml")).write_text(check.toml(self.config))
-        self.program = self.stage.start(self.label, "rustqueued", "--config", self.label + ".toml")
+        self.program = self.stage.start(self.label, "rustqueued", "--config", self.label + ".toml", wrapper=wrapper)
 
     def wait(self):
         until(self.label + " serves", lambda: answers(self.name, "/v1/stats"))
@@ -140,13 +141,13 @@ class Stage:
         else:
             shutil.rmtree(self.directory, ignore_errors=True)
 
-    def start(self, label, program, *arguments):
-        self.running.append(Program(self.directory, label, [str(self.programs / program), *arguments]))
+    def start(self, label, program, *arguments, wrapper=()):
+        self.running.append(Program(self.directory, label, [*wrapper, str(self.programs / program), *arguments]))
         return self.running[-1]
 
-    def start_console(self, *arguments):
+    def start_console(self, *arguments, label="console"):
         address = "127.0.0.1:%d" % check.free_port(None)
-        self.start("console", "rustqueue-console", "--brokers", self.broker_list, "--address", address, "--token-file", "console.token", *arguments)
+        self.start(label, "rustqueue-console", "--brokers", self.broker_list, "--address", address, "--token-file", "console.token", *arguments)
         until("the Console serves", lambda: listens(address))
         return "http://" + address
 
@@ -241,6 +242,35 @@ def hung_consumer_with_backlog(stage):
     return hung_consumer(stage, "hung-backlog", ready=5)
 
 
+def silent_consumer(stage, topic="silent", ready=200):
+    """A consumer that never answers, and whose first timeout is 15 minutes away."""
+    stage.create(topic, "billing")
+    stage.publish(topic, 30)
+    stage.consume(topic, "billing", hang, ready=ready, timeout_ms=900000)
+    return "consumers_hung", topic + "/billing"
+
+
+def silent_consumer_with_backlog(stage):
+    return silent_consumer(stage, "silent-backlog", ready=2)
+
+
+def failing_handler(stage):
+    """Every message is requeued for ten minutes."""
+    stage.create("requeued", "billing")
+    stage.publish("requeued", 30)
+    stage.consume("requeued", "billing", lambda message_id, body: b"REQ %s 600000\n" % message_id)
+    return "consumers_requeue", "requeued/billing"
+
+
+def paused_topic(stage):
+    stage.create("paused", "billing")
+    stage.consume("paused", "billing", finish)
+    for broker in stage.brokers:
+        broker.post("/topic/pause?topic=paused")
+    stage.publish("paused", 30)
+    return "paused", "paused/billing"
+
+
 def dead_letters(stage, topic="failing", count=30):
     """The Channel billing fails on every message until all are dead letters. The Channel shipping finishes them."""
     stage.create(topic, "billing", "shipping")
@@ -297,10 +327,46 @@ def abandoned_channel(stage):
 
 
 CHANNEL_INCIDENTS = [dead_letters, blocked_channel, misspelt_topic, paused_on_one_broker, ttl_on_one_broker, growing_backlog, abandoned_channel,
-                     hung_consumer, hung_consumer_with_backlog]
+                     silent_consumer, silent_consumer_with_backlog, failing_handler, paused_topic, hung_consumer, hung_consumer_with_backlog]
 
 
 # ---- incidents of Brokers, which disturb the others: stage them last
+
+class Skipped(Exception):
+    """This machine cannot stage the incident."""
+
+
+def restart_on_small_volume(stage, broker, config):
+    """The Broker starts anew on a volume of 64 MiB, which only it sees."""
+    volume = stage.directory / "volume"
+    volume.mkdir()
+    mounted = [*OWN_MOUNTS, "sh", "-c", 'mount -t tmpfs -o size=64m tmpfs "$0" && exec "$@"', str(volume)]
+    if not shutil.which("unshare") or subprocess.run([*mounted, "true"], stderr=subprocess.DEVNULL).returncode != 0:
+        raise Skipped("this machine does not permit user and mount namespaces")
+    broker.program.kill()
+    broker.config = check.merge(check.merge(broker.config, {"storage": {"data_path": "volume/data"}}), config)
+    broker.start(mounted)
+    broker.wait()
+
+
+def filling_disk(stage):
+    """The Topic blobs fills three quarters of a small volume with a few messages, and `tiny` has many."""
+    broker = stage.brokers[0]
+    restart_on_small_volume(stage, broker, {"storage": {"disk_high_watermark_percent": 85, "disk_low_watermark_percent": 75}, "queue": {"bootstrap_retention_seconds": 90}})
+    until("it has its reserve of 16 MiB", lambda: request(broker.name, "GET", "/v1/stats")[1]["disk_available_bytes"] <= 48 << 20)
+    stage.create("blobs", "resize")
+    broker.publish("tiny", ["x"] * 1000)
+    for _ in range(34):
+        broker.post("/pub?topic=blobs", bytes(1 << 20))
+    return "disk_filling", broker.name
+
+
+def full_disk(stage):
+    """It follows filling_disk."""
+    broker = stage.brokers[0]
+    until("it refuses publishes", lambda: request(broker.name, "POST", "/pub?topic=blobs", bytes(1 << 20))[0] == 429)
+    return "disk_pressure", broker.name
+
 
 def frozen_broker(stage):
     broker = stage.brokers[1]

@@ -74,8 +74,9 @@ void check_tables(unsigned seed) {
 
 TEST(Tables, EveryRowIsWrittenAsItWasRead) {
   for (unsigned seed = 0; seed < 50 && !HasFailure(); ++seed)
-    check_tables<ChannelCounts, DeclaredFigures, Rewound, TopicFigures, TopicCounts, Statistics, Capabilities, StoredLevels,
-                 ProcessState, BrokerCapabilities, RegistryHead, RegistryTopic, Registry, Owners, Holding, DrainState>(seed);
+    check_tables<ChannelCounts, DeclaredFigures, Rewound, TopicFigures, TopicCounts, Statistics, BacklogTotals, Capabilities,
+                 StoredLevels, ProcessState, BrokerCapabilities, RegistryHead, RegistryTopic, Registry, Owners, Holding,
+                 DrainState>(seed);
 }
 
 TEST(Tables, AnElementInheritsNothingFromTheOneBefore) {

@@ -3,9 +3,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <string_view>
 
-namespace rq::ctl {
+namespace rq {
 
 struct Character {
   std::uint32_t code = 0;
@@ -45,4 +46,27 @@ constexpr bool is_control(std::uint32_t code) {
          (code >= 0x2066 && code <= 0x2069);
 }
 
-}  // namespace rq::ctl
+// UTF-8 text stays as it is. Control characters, direction overrides and bytes that are not UTF-8 become \n, \t, \r or \xNN.
+inline std::string escaped_controls(std::string_view bytes) {
+  constexpr std::string_view kDigits = "0123456789abcdef";
+  std::string out;
+  while (!bytes.empty()) {
+    const Character next = first_character(bytes);
+    const std::string_view part = bytes.substr(0, next.bytes);
+    bytes.remove_prefix(next.bytes);
+    if (next.valid && !is_control(next.code)) {
+      out += part;
+      continue;
+    }
+    for (const char c : part) {
+      const auto byte = static_cast<unsigned char>(c);
+      out += c == '\n'   ? "\\n"
+             : c == '\t' ? "\\t"
+             : c == '\r' ? "\\r"
+                         : std::string{'\\', 'x', kDigits[byte >> 4], kDigits[byte & 15]};
+    }
+  }
+  return out;
+}
+
+}  // namespace rq
