@@ -9,6 +9,8 @@
 //  I3 A declared body length is charged before the body is read, and a chunked body as it arrives. A response is charged from its
 //     first byte until it is written. Large responses get half of the budget, so that slow readers cannot stop publishing.
 //  I4 At most kAttemptsPerBrokerMax requests are in flight to one Broker. Further ones wait, the oldest first, for any Broker.
+//  I5 A Topic at its size limit counts against that pair of Broker and Topic, never against the Broker. If it is full everywhere,
+//     a publish asks one Broker, so a flood costs no more than it did before the limit.
 #pragma once
 
 #include <cstdint>
@@ -24,6 +26,7 @@
 #include "core/http/client.h"
 #include "core/http/server.h"
 #include "core/proxy/backoff.h"
+#include "core/proxy/full_topics.h"
 #include "core/proxy/http_rules.h"
 #include "core/proxy/inventory.h"
 
@@ -86,6 +89,7 @@ class Forwarder {
     Instant began{};           // when the request was complete
     Instant paused_until{};
     bool worth_waiting = true;  // no Broker has refused it for a lasting reason
+    bool met_full_topic = false;
     std::vector<http::CallId> calls;
     std::vector<wire::Producer> tried;
     std::uint32_t unanswered = 0;             // Brokers that received a safe request and did not respond
@@ -118,6 +122,7 @@ class Forwarder {
   // forwarder_attempts.cc
   const Inventory::Brokers& pool_of(const Exchange& exchange) const;
   std::uint32_t load_of(const wire::Producer& broker) const;
+  std::vector<wire::Producer> candidates_for(const Exchange& exchange, Instant now) const;
   bool dispatch(Exchange& exchange, Now now);
   void pause_or_give_up(Exchange& exchange, Now now);
   void dispatch_or_wait(Exchange& exchange, Now now);
@@ -137,6 +142,7 @@ class Forwarder {
   http::Server server_;
   http::Client client_;
   Backoff backoff_;
+  FullTopics full_topics_;
   Random choice_;
   const std::string via_;            // this process in a Via header, by which it recognises its own requests
   std::vector<Exchange> exchanges_;  // by slot

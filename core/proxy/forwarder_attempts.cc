@@ -8,6 +8,7 @@
 #include "core/base/host_port.h"
 #include "core/base/probe.h"
 #include "core/base/text.h"
+#include "core/nsq/rejections.h"
 #include "core/proxy/forwarder.h"
 
 namespace rq::proxy {
@@ -31,6 +32,16 @@ std::uint32_t Forwarder::load_of(const wire::Producer& broker) const {
   return at == loads_.end() ? 0 : at->second;
 }
 
+std::vector<wire::Producer> Forwarder::candidates_for(const Exchange& exchange, Instant now) const {
+  const Inventory::Brokers& pool = pool_of(exchange);
+  if (exchange.route == HttpRoute::publish && full_topics_.any(now)) {
+    auto with_room = backoff_.candidates(pool, full_topics_.with_full(exchange.tried, topic_of(exchange.target), now), now);
+    const bool usable = !with_room.empty() && !backoff_.avoided(with_room.front(), now);
+    if (usable || exchange.met_full_topic) return with_room;
+  }
+  return backoff_.candidates(pool, exchange.tried, now);
+}
+
 // Starts the next attempt at the least loaded Broker, or responds if there is none left. Requests pile up at a frozen Broker, so
 // it gets no further ones. False: every candidate is at its limit.
 bool Forwarder::dispatch(Exchange& exchange, Now now) {
@@ -38,8 +49,7 @@ bool Forwarder::dispatch(Exchange& exchange, Now now) {
     end(exchange);
     return true;
   }
-  const Inventory::Brokers& pool = pool_of(exchange);
-  const std::vector<wire::Producer> candidates = backoff_.candidates(pool, exchange.tried, now.mono);
+  const std::vector<wire::Producer> candidates = candidates_for(exchange, now.mono);
   const bool too_late = exchange.tried.size() > 1 && now.mono - exchange.began >= kRequestNs;
   if (candidates.empty() || too_late) {
     pause_or_give_up(exchange, now);
@@ -193,7 +203,12 @@ void Forwarder::on_response(Exchange& exchange, std::size_t number, http::Respon
     if (response.status == 200) backoff_.succeed(broker);
     return respond(exchange, std::move(response));
   }
-  backoff_.fail(broker, rejection, now.mono);
+  if (rejection == nsq::kTopicFull) {
+    full_topics_.note(topic_of(exchange.target), broker, now.mono);
+    exchange.met_full_topic = true;
+  } else {
+    backoff_.fail(broker, rejection, now.mono);
+  }
   if (response.status != 503) exchange.worth_waiting = false;
   exchange.last_word = std::move(response);
   dispatch_or_wait(exchange, now);

@@ -53,7 +53,8 @@ std::string failure_text(const BrokerResult& result) {
 
 HttpRoute route_of(std::string_view method, std::string_view path) {
   if (is_own_path(path)) return HttpRoute::own;
-  if (path == "/v1/peek" || path.starts_with("/v1/dead-letters") || path == "/v1/topics/policy") return HttpRoute::only_broker;
+  if (path == "/v1/peek" || path.starts_with("/v1/dead-letters") || path == "/v1/topics/policy" || path == "/v1/channels/rewind")
+    return HttpRoute::only_broker;
   if (method != "POST") return HttpRoute::any_broker;
   if (path == "/pub" || path == "/mpub") return HttpRoute::publish;
   if (path.starts_with("/topic/") || path.starts_with("/channel/")) return HttpRoute::every_broker;
@@ -92,10 +93,16 @@ bool has_long_message(const http::Target& target, ConstBuf body, std::uint64_t b
   return lines ? has_long_line(text_of(body), bytes_max) : has_long_entry(body, bytes_max);
 }
 
+std::string topic_of(const http::Target& target) {
+  const auto query = http::Query::parse(target.query);
+  const std::string* topic = query ? query->find("topic") : nullptr;
+  return topic != nullptr ? *topic : std::string();
+}
+
 std::string_view rejection_of(const http::Response& response) {
   if (response.status == 404 || response.status == 405 || response.status == 501) return "the server there is not a Broker";
   if (response.status == 508) return "its advertised address leads back to this proxy";
-  if (response.status == 429) return "E_THROTTLED";
+  if (response.status == 429) return response.body.find(nsq::kTopicFull) != std::string::npos ? nsq::kTopicFull : "E_THROTTLED";
   if (response.status != 503) return {};
   // Other 503s, such as a plain E_STORAGE, can follow a write.
   for (const std::string_view text :

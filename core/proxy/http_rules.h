@@ -35,8 +35,10 @@ http::Headers end_to_end(const http::Headers& headers);  // without those that a
 // Whether the body of POST /pub or /mpub holds a message longer than `bytes_max`. The Broker judges malformed bodies.
 bool has_long_message(const http::Target& target, ConstBuf body, std::uint64_t bytes_max);
 
+std::string topic_of(const http::Target& target);  // of a publish; empty if it names none
+
 // Non-empty if this response to a publish proves that nothing was stored and that another Broker may accept it. The text is the
-// cause for the log.
+// cause for the log, or nsq::kTopicFull.
 std::string_view rejection_of(const http::Response& response);
 
 http::Response proxy_error(int status, std::string_view text);  // plain text, with Retry-After where waiting helps

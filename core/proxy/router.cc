@@ -24,6 +24,13 @@ void Router::identify(nsq::Identify wish) {
 
 // --- publishes
 
+std::string_view Router::Publish::topic() const {
+  if (pieces.empty()) return {};
+  std::string_view line = text_of(pieces.front().bytes());
+  line.remove_prefix(line.find(' ') + 1);
+  return line.substr(0, line.find_first_of(" \r\n"));
+}
+
 void Router::add(Slice head, Slice body, std::uint64_t charge, Instant now) {
   RQ_CHECK(identified() && !halted_ && !receiving());
   Publish& publish = queue_.emplace_back();

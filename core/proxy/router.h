@@ -8,6 +8,7 @@
 //  I3 Only the current Broker connection has publishes outstanding, and they are in the client's order. A move prepares the next
 //     connection, waits for those responses, and then continues there.
 //  I4 A publish holds its share of the budget until it leaves the queue.
+//  I5 A Topic at its size limit counts against that pair of Broker and Topic, never against the Broker.
 #pragma once
 
 #include <cstdint>
@@ -104,6 +105,8 @@ class Router {
     Instant since;
     std::vector<wire::Producer> tried;
     Outcome outcome;  // until it is answered: the last rejection
+
+    std::string_view topic() const;  // empty once its pieces are gone
   };
   // What is known about the outstanding publishes when their connection is given up.
   enum class Loss : std::uint8_t { unknown, rejected, unread };

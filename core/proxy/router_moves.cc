@@ -131,8 +131,8 @@ bool Router::search(Publish* publish, Instant now) {
   // When all Brokers are overloaded, trying each of them for every publish would open connections without bound.
   const std::string& rejection = publish->outcome.text;
   const bool overload = !rejection.empty() && !nsq::is_departure(rejection);
-  if (dial(publish->tried, overload ? BrokerPool::Pick::healthy : BrokerPool::Pick::any, now)) return true;
-  if (!overload) return wait_for_broker(publish, now);
+  if (!overload) return dial(publish->tried, BrokerPool::Pick::any, now) || wait_for_broker(publish, now);
+  if (dial(context_.full_topics.with_full(publish->tried, publish->topic(), now), BrokerPool::Pick::healthy, now)) return true;
   unreachable_.clear();
   return false;
 }

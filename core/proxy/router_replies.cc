@@ -20,6 +20,11 @@ std::string_view code_of(std::string_view error) { return error.substr(0, error.
 // A Broker reads nothing beyond a command that it cannot parse. After any other fatal error, it may have taken later publishes.
 bool stops_the_parser(std::string_view error) { return error.starts_with("E_BAD_") || error.starts_with("E_INVALID"); }
 
+bool is_full_topic(std::string_view rejection) {
+  if (rejection.ends_with(nsq::kDisconnectSuffix)) rejection.remove_suffix(nsq::kDisconnectSuffix.size());
+  return rejection.ends_with(nsq::kTopicFull);
+}
+
 }  // namespace
 
 void Router::take_replies(Instant now) {
@@ -69,7 +74,11 @@ bool Router::take_error(Publish& publish, std::string text, Instant now) {
     lose(unread ? Loss::unread : Loss::unknown, kConnectionFailed);
     return false;
   }
-  context_.brokers.fail(current_->broker(), code_of(text), now);
+  if (!is_full_topic(text)) {
+    context_.brokers.fail(current_->broker(), code_of(text), now);
+  } else if (publish.kept) {
+    context_.full_topics.note(publish.topic(), current_->broker(), now);
+  }
   publish.outcome.text = std::move(text);
   retry(publish, current_->broker());
   if (!whole) lose(Loss::unread, {});  // the Broker would take the next command for the rest of the body

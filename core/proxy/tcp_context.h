@@ -6,6 +6,7 @@
 #include "core/base/byte_budget.h"
 #include "core/base/histogram.h"
 #include "core/proxy/broker_pool.h"
+#include "core/proxy/full_topics.h"
 
 namespace rq::proxy {
 
@@ -44,6 +45,7 @@ struct TcpContext {
   ByteBudget& budget;  // for the bodies of publishes
   ChunkPool chunks;
   BrokerPool brokers;
+  FullTopics full_topics;
   Random ages;
   TcpCounters counters;
   bool auth_required = false;  // by the latest reply of a Broker to IDENTIFY

@@ -45,8 +45,8 @@ SUITE = (
     Stage("unit", Load.WAITS, ("scripts/suite/unit",), prepare="build dev"),
     # Four clients start at once for each transport, and nsqjs gives up a handshake after 5 s.
     Stage("compat", Load.WAITS, ("scripts/compat",), urgent=True),
-    Stage("cluster", Load.WAITS, tuple(f"python3 tests/cluster/{name}.py --programs {DEV}" for name in ("run", "refusals")),
-          prepare=COMPAT_PACKAGES + " && build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-ledger"),
+    Stage("cluster", Load.WAITS, tuple(f"python3 tests/cluster/{name}.py --programs {DEV}" for name in ("run", "refusals", "flood")),
+          prepare=COMPAT_PACKAGES + " && build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-ledger rustqueue-bench"),
     Stage("oncall", Load.WAITS,
           tuple(f"python3 tests/oncall/{name}.py --programs {DEV}" for name in ("run", "local_cluster", "kubeconfigs")),
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-console rustqueuectl"),

@@ -1,0 +1,136 @@
+// A Topic at its size limit, on the TCP ports of the proxy and the Gateway and on the HTTP port.
+#include <algorithm>
+
+#include "core/gateway/session.h"
+#include "core/proxy/session.h"
+#include "tests/proxy/http_front.h"
+#include "tests/proxy/tcp_stage.h"
+
+namespace rq::proxy {
+namespace {
+
+constexpr const char* kFullFrame = "E_THROTTLED PUB topic is full";
+
+template <class SessionType>
+class FullOverTcp : public testing::Test, public test::TcpStage<SessionType> {
+ protected:
+  // The first `full` of three Brokers refuse the Topic `flood`, whose messages all have the body "flood".
+  void start(std::size_t full, const std::string& refusal = kFullFrame) {
+    this->add_scripted(3);
+    for (std::size_t i = 0; i < full; ++i)
+      this->scripted[i].answer = [refusal](const std::string& body) {
+        return test::ScriptedBroker::Answer{test::frame_of(body == "flood" ? refusal : "OK")};
+      };
+    this->begin({.age_seconds = 0, .message_bytes_max = 1 << 20, .body_bytes_max = 1 << 20, .command_ns = 60 * kSecond}, 1 << 24);
+  }
+  static std::string flood(sim::Client& client) {
+    client.pub("flood", "flood");
+    return client.answer().payload;
+  }
+  std::uint64_t avoided_brokers() { return this->front().port.brokers().failures(); }
+  std::size_t dialled() { return this->scripted[0].connections + this->scripted[1].connections + this->scripted[2].connections; }
+};
+using FullAtTheProxy = FullOverTcp<Session>;
+using FullAtTheGateway = FullOverTcp<gateway::Session>;
+
+TEST_F(FullAtTheProxy, ThePublishGoesToABrokerWithRoomAndNoBrokerIsAvoided) {
+  start(2);
+  EXPECT_EQ(flood(connect()), "OK");
+  EXPECT_EQ(scripted[2].bodies, std::vector<std::string>{"flood"});
+  EXPECT_EQ(avoided_brokers(), 0u);
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(publish(connect(), "other"), "OK");
+  for (std::size_t i = 0; i < 2; ++i) EXPECT_EQ(std::ranges::count(scripted[i].bodies, "other"), 1) << i;
+}
+
+TEST_F(FullAtTheProxy, ARefusalThatAsksForACloseCountsToo) {
+  start(2, std::string(kFullFrame) + " [disconnect]");
+  EXPECT_EQ(flood(connect()), "OK");
+  EXPECT_EQ(avoided_brokers(), 0u);
+}
+
+TEST_F(FullAtTheProxy, AFloodOpensNoConnectionsUntilTheBrokersAreAskedAgain) {
+  start(3);
+  sim::Client& client = connect();
+  for (int i = 0; i < 20; ++i) {
+    EXPECT_EQ(flood(client), kFullFrame);
+    EXPECT_EQ(publish(client, "other"), "OK");
+  }
+  EXPECT_EQ(dialled(), 3u);
+  scripted[0].answer = test::ScriptedBroker::always("OK");
+  world.run_for(FullTopics::kAvoidNs);
+  EXPECT_EQ(flood(client), "OK");
+  EXPECT_EQ(avoided_brokers(), 0u);
+}
+
+// The other Topic needs a second Broker at the moment at which all of them are full for the flood.
+TEST_F(FullAtTheProxy, AnotherTopicStillFindsASecondBroker) {
+  start(3);
+  EXPECT_EQ(flood(connect()), kFullFrame);
+  int asked = 0;
+  for (auto& broker : scripted)
+    broker.answer = [&asked](const std::string&) {
+      return test::ScriptedBroker::Answer{test::frame_of(asked++ == 0 ? "E_THROTTLED PUB publish budget" : "OK")};
+    };
+  EXPECT_EQ(publish(connect(), "other"), "OK");
+  EXPECT_EQ(avoided_brokers(), 1u);
+}
+
+TEST_F(FullAtTheGateway, ThePublishGoesToABrokerWithRoomAndNoBrokerIsAvoided) {
+  start(2);
+  EXPECT_EQ(flood(connect()), "OK");
+  EXPECT_EQ(scripted[2].bodies, std::vector<std::string>{"flood"});
+  EXPECT_EQ(avoided_brokers(), 0u);
+}
+
+class FullOverHttp : public test::Forwarding {
+ protected:
+  void start(std::size_t full) {
+    begin(3, [](std::size_t) { return ""; });
+    for (std::size_t i = 0; i < servers.size(); ++i) refuse_on(i, i < full);
+  }
+  void refuse_on(std::size_t broker, bool full) {
+    servers[broker]->answer = [full](const std::string& head) -> std::string {
+      if (!full || head.find("topic=other") != head.npos) return "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nOK";
+      const std::string body = R"({"message":"E_THROTTLED","detail":"topic is full"})";
+      return "HTTP/1.1 429 Too Many Requests\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body;
+    };
+  }
+};
+
+TEST_F(FullOverHttp, OnlyThePairOfBrokerAndTopicIsAvoided) {
+  start(2);
+  for (int i = 0; i < 20; ++i) EXPECT_EQ(post(i % 2 == 0 ? "/pub?topic=flood" : "/mpub?topic=%66lood", "x").status, 200);
+  EXPECT_EQ(forwarder().retries(), 2u);
+  for (int i = 0; i < 30; ++i) EXPECT_EQ(post("/pub?topic=other", "x").status, 200);
+  for (const auto& server : servers) EXPECT_GT(server->heads.size(), 1u);
+  EXPECT_EQ(forwarder().backoff().failures(), 0u);
+}
+
+TEST_F(FullOverHttp, AFloodAsksOneBrokerForEachPublishAndFindsRoomAgain) {
+  start(3);
+  for (int i = 0; i < 10; ++i) {
+    const sim::HttpReply reply = post("/pub?topic=flood", "x");
+    EXPECT_EQ(reply.status, 429);
+    EXPECT_NE(reply.body.find("topic is full"), std::string::npos);
+  }
+  EXPECT_EQ(asked(), 3u + 9u);
+  refuse_on(1, false);
+  world.run_for(FullTopics::kAvoidNs);
+  EXPECT_EQ(post("/pub?topic=flood", "x").status, 200);
+}
+
+TEST(FullTopicsMemory, IsBoundedAndFreesWhatHasExpired) {
+  FullTopics full;
+  const wire::Producer broker{"b", 4150, 4151, 1};
+  for (std::size_t i = 0; i <= FullTopics::kTopicsMax; ++i) full.note(std::to_string(i), broker, Instant{1});
+  const std::string last = std::to_string(FullTopics::kTopicsMax);
+  EXPECT_EQ(full.with_full({}, "0", Instant{2}).size(), 1u);
+  EXPECT_TRUE(full.with_full({}, last, Instant{2}).empty());
+  const Instant later = Instant{1} + FullTopics::kAvoidNs;
+  full.note(last, broker, later);
+  EXPECT_EQ(full.with_full({}, last, later).size(), 1u);
+  EXPECT_TRUE(full.with_full({}, "0", later).empty());
+}
+
+}  // namespace
+}  // namespace rq::proxy
