@@ -82,7 +82,11 @@ void ChannelLane::append_group(Now now) {
     if (at->command) append_frames(*at->command);
   }
   append_finishes(run, end);
-  shared_.committer.want_barrier(wal_, urgent ? Instant{} : answered_ + hold_ns());
+  if (urgent) return shared_.committer.want_barrier(wal_);
+  // With many Channels, some hold ends all the time. Each of them would take an fsync that the next publish has anyway.
+  const Instant held_until = answered_ + hold_ns();
+  const std::int64_t patience_ns = std::min(hold_ns() - kHoldNs, kPatienceMaxNs);
+  shared_.committer.want_barrier(wal_, held_until, std::max(held_until, now.mono) + patience_ns);
 }
 
 std::int64_t ChannelLane::hold_ns() const {

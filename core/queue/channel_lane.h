@@ -32,6 +32,7 @@ class ChannelLane {
   // How long after a barrier the next one waits for more commands, unless that holds somebody up. With the journal, each file
   // in a group costs a system call and little else, so the wait grows with the number of files.
   static constexpr std::int64_t kHoldNs = kMillisecond, kHoldPerFileNs = 200 * kMicrosecond, kHoldMaxNs = 250 * kMillisecond;
+  static constexpr std::int64_t kPatienceMaxNs = 5 * kMillisecond;  // after a long hold, for a group that starts anyway
   // What comes while a checkpoint is due and not begun still fits into the WAL.
   static constexpr std::uint32_t kFramesMax = storage::kWalCheckpointCommands + 2 * kGroupMax;
   static_assert(kFramesMax <= storage::kWalCommandsMax, "every released reader refuses a longer WAL");

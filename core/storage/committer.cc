@@ -83,10 +83,11 @@ void Committer::append(LogId id, Slice bytes) {
 void Committer::keep_room(LogId id) { logs_[id].room_until = logs_[id].appended; }
 void Committer::report_writes(LogId id) { logs_[id].reports_writes = true; }
 
-void Committer::want_barrier(LogId id, Instant not_before) {
+void Committer::want_barrier(LogId id, Instant not_before, Instant patient_until) {
   Log& log = logs_[id];
   log.wanted = log.appended;
   log.not_before = log.wants ? std::min(log.not_before, not_before) : not_before;
+  log.patient_until = log.wants ? std::min(log.patient_until, patient_until) : patient_until;
   if (!log.wants && log.durable < log.wanted) {
     log.wants = true;
     waiting_.push_back(id);

@@ -62,8 +62,8 @@ class Committer {
   void close(LogId log);
   void append(LogId log, Slice bytes);  // queued until settle()
   // Everything appended so far is to become durable. A barrier that holds nobody up may start later, so that more comes along; of
-  // several wishes the earliest counts.
-  void want_barrier(LogId log, Instant not_before = {});
+  // several wishes the earliest counts. Until `patient_until`, the log joins a group of the journal but does not start one.
+  void want_barrier(LogId log, Instant not_before = {}, Instant patient_until = {});
   void keep_room(LogId log);      // what was appended so far may draw on the reserve (I5)
   void report_writes(LogId log);  // advances() also tells when an append has reached the file, before any barrier
   void reset(LogId log);          // the file was truncated to nothing; requires idle()
@@ -136,6 +136,7 @@ class Committer {
     std::uint64_t durable = 0;
     std::uint64_t wanted = 0;   // highest offset somebody waits for
     Instant not_before;         // of the next barrier, while `wants`
+    Instant patient_until;      // likewise
     std::vector<Slice> pieces;  // queued
     // I5: from the first failed append until it is repeated.
     bool no_space = false, mending = false;  // mending: it is being cut back

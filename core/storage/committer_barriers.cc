@@ -154,7 +154,8 @@ Instant Committer::next_deadline() const {
   const Instant segments = earliest_start(Role::segment), wals = earliest_start(Role::wal);
   for (const LogId id : waiting_) {
     const Log& log = logs_[id];
-    const Instant start = std::max(log.not_before, takes_journal(log) ? group : log.role == Role::wal ? wals : segments);
+    const Instant own = log.role == Role::wal ? wals : segments;
+    const Instant start = std::max(log.not_before, takes_journal(log) ? std::max(group, log.patient_until) : own);
     if (!log.in_barrier && start > now_) next = std::min(next, start);
   }
   return next;

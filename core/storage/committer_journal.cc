@@ -112,10 +112,14 @@ void Committer::start_group(Now now) {
     log.in_barrier = true;
     group.retirements.push_back(id);
   }
+  const auto may_join = [&](const Log& log) {
+    return !log.retired && log.durable < log.wanted && may_start(log, now) && takes_journal(log);
+  };
+  const auto starts_one = [&](LogId id) { return now.mono >= logs_[id].patient_until && may_join(logs_[id]); };
+  if (bytes == 0 && std::ranges::none_of(waiting_, starts_one)) return;
   std::erase_if(waiting_, [&](LogId id) {
     Log& log = logs_[id];
-    if (log.retired || log.durable >= log.wanted || !may_start(log, now) || !takes_journal(log)) return false;
-    if (!fits(log, log.appended - log.covered)) return false;
+    if (!may_join(log) || !fits(log, log.appended - log.covered)) return false;
     Group::Part& part =
         group.parts.emplace_back(Group::Part{id, log.covered, log.appended, group.pieces.size(), log.copy.size()});
     if (io::planted(host_, "journal_only_the_last_append")) part.from = part.covered - log.copy.back().size();

@@ -110,6 +110,25 @@ TEST(Journal, AHeldFinDoesNotHoldUpItsConsumer) {
   EXPECT_TRUE(w.wait([&] { return w.shard().deliveries.size() == 3; }, 10 * kMillisecond));
 }
 
+TEST(Journal, AmongManyFilesAFinWaitsBrieflyForTheGroupOfAPublish) {
+  EngineOptions options = journaled();
+  options.journal_bytes = 4 << 20;  // so that the files stay unsynced
+  EngineWorld w(1, options);
+  for (int topic = 0; topic < 100; ++topic) w.publish_and_wait("t" + std::to_string(topic), {"m"});
+  w.subscribe("t", "c", 10);
+  w.publish_and_wait("t", {"m", "m"});
+  ASSERT_TRUE(w.wait_deliveries(2));
+  const std::vector<Delivery> deliveries = w.shard().deliveries;
+  const std::uint64_t groups = w.engine().metrics().journal.groups;
+  w.engine().finish(deliveries[0].consumer, deliveries[0].id, w.now());
+  pass(w, 3 * kMillisecond);
+  w.publish_and_wait("t0", {"m"});
+  EXPECT_EQ(w.shard().commands.size(), 1u);
+  EXPECT_EQ(w.engine().metrics().journal.groups, groups + 1);
+  w.engine().finish(deliveries[1].consumer, deliveries[1].id, w.now());
+  EXPECT_TRUE(w.wait([&] { return w.shard().commands.size() == 2; }, 40 * kMillisecond));
+}
+
 // --- Each story returns what is wrong after a power loss at its step `crash_at`, or an empty string.
 
 struct Story {
