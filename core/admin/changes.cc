@@ -28,6 +28,14 @@ std::string hand_over_target(std::string_view topic, std::string_view channel, s
   return target_of("/channel/delete", {{"topic", topic}, {"channel", channel}, {"if_tail", tail}});
 }
 
+std::string rewind_target(std::string_view topic, std::string_view channel, const RewindTo& to) {
+  return target_of("/v1/channels/rewind", {{"topic", topic},
+                                           {"channel", channel},
+                                           {"since_ms", std::to_string(to.since_ms)},
+                                           {"create", to.create ? "true" : ""},
+                                           {"dry_run", to.dry_run ? "true" : ""}});
+}
+
 std::string managed_target(bool of_channel, std::string_view action) {
   return fmt::format("/v1/manage/{}/{}", of_channel ? "channels" : "topics", action);
 }

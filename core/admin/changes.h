@@ -20,6 +20,11 @@ std::string change_target(Change change, std::string_view topic, std::string_vie
 std::string policy_target(std::string_view topic, const DeliveryPolicy& policy);  // creates the Topic if it is missing
 // Deletes a Channel that other Brokers have taken over, unless a message newer than `tail` has arrived.
 std::string hand_over_target(std::string_view topic, std::string_view channel, std::string_view tail);
+struct RewindTo {
+  std::int64_t since_ms = 0;  // 0 means the oldest message.
+  bool create = false, dry_run = false;
+};
+std::string rewind_target(std::string_view topic, std::string_view channel, const RewindTo& to);
 std::string managed_target(bool of_channel, std::string_view action);  // its arguments are in the body
 
 // The dead letters of a Channel. `via` is the Channel of the dead-letter Topic that holds them, if that has any.

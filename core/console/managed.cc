@@ -77,6 +77,8 @@ manage::SeenTopics seen_topics(std::span<const Topic> topics) {
     to.paused = topic.paused;
     to.policy = topic.policy;
     to.policies_differ = topic.policies_differ;
+    to.declared = topic.declared && topic.declared->exact();
+    if (topic.declared && topic.declared->ttl_seconds) to.declared_policy = DeliveryPolicy::of_ttl(*topic.declared->ttl_seconds);
     to.stored = topic.stored;
     to.depth = topic.depth;
     to.in_flight = topic.in_flight;
@@ -89,7 +91,8 @@ manage::SeenTopics seen_topics(std::span<const Topic> topics) {
                              .in_flight = channel.in_flight,
                              .deferred = channel.deferred,
                              .paused = channel.paused,
-                             .ephemeral = channel.ephemeral});
+                             .ephemeral = channel.ephemeral,
+                             .declared = channel.declared});
     }
   }
   return out;

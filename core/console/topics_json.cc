@@ -86,6 +86,8 @@ void put_channel(JsonWriter& json, std::string& out, const Channel& channel, con
   }
   json.key("empty_in_seconds").or_null(seconds_until_empty(channel));
   json.key("oldest_unfinished_at_ms").or_null(channel.oldest_ms);
+  if (channel.declared) json.key("declared").value(true);
+  if (channel.max_deliveries) json.key("max_deliveries").value(*channel.max_deliveries);
   put_missing(json, channel.missing);
   json.end_object();
 }
@@ -111,6 +113,10 @@ void put_topic(JsonWriter& json, std::string& out, const Topic& topic, const man
   json.key("unrouted").value(topic.unrouted).key("policies_differ").value(topic.policies_differ);
   put_rate(json.key("published_per_second"), out, topic.publish_rate);
   json.key("oldest_unfinished_at_ms").or_null(topic.oldest_ms);
+  if (topic.declared) {
+    json.key("fullest_owner").value(topic.fullest).key("declared");
+    wire::put_value(json, *topic.declared, wire::kStandard);
+  }
   put_missing(json, topic.missing);
   json.end_object();
 }

@@ -263,7 +263,9 @@ std::string Backlog::detail(const Command& command, std::int64_t now_ms) const {
          topic->policy.ttl_discard ? duration_text(static_cast<std::int64_t>(topic->policy.ttl_seconds) * kSecond) : ""});
     table.add(std::move(cells));
   }
-  return table.text();
+  // Plain output has one kind of row, on which scripts rely.
+  const Topic* named = find(command.argument);
+  return table.text() + (command.format == Format::table && named != nullptr && named->declared ? declared_table(*named) : "");
 }
 
 std::string Backlog::json(const Command& command) const {
@@ -275,13 +277,18 @@ std::string Backlog::json(const Command& command) const {
     out["stored"] = topic.stored;
     out["disk_bytes"] = topic.segment_bytes;
     if (topic.policy.ttl_discard) out["ttl_seconds"] = topic.policy.ttl_seconds;
+    if (topic.declared) out["declared"] = declared_json(topic);
     put_counts(out, counts_of(topic));
     const std::vector<Share> all = shares_of(topic);
     std::span<const Share> shares = all;
     boost::json::array channels;
     if (!all.empty() && all.front().channel.empty()) channels.push_back(channel_json({}, {.waiting = topic.unrouted}, shares));
-    for (const wire::MergedChannel& channel : topic.channels)
-      channels.push_back(channel_json(channel.name, counts_of(channel), shares));
+    for (const wire::MergedChannel& channel : topic.channels) {
+      boost::json::object row = channel_json(channel.name, counts_of(channel), shares);
+      if (channel.declared) row["declared"] = true;
+      if (channel.max_deliveries) row["max_deliveries"] = *channel.max_deliveries;
+      channels.push_back(std::move(row));
+    }
     out["channels"] = std::move(channels);
     topics.push_back(std::move(out));
   }

@@ -38,6 +38,7 @@ enum class Action : std::uint8_t {
   unpause,
   empty,
   remove,
+  rewind,  // `since`
   letters_redrive,
   letters_purge,
   letters_move,
@@ -68,6 +69,12 @@ enum class SortBy : std::uint8_t { waiting, in_flight, deferred, stored, disk, a
 
 inline constexpr std::uint64_t kMessageBytesMax = 100 << 20;  // that any Broker accepts
 
+// A time in the past as the user gave it.
+struct Since {
+  std::int64_t ms = 0;  // a Unix time, where 0 means the oldest message
+  bool ago = false;     // `ms` counts back from the start of the command instead.
+};
+
 struct Tokens {
   std::string admin{}, publish{}, registry{}, console{};
   std::string local_admin{};  // of scripts/run and scripts/cluster; used only if all Brokers are on this machine
@@ -97,6 +104,7 @@ struct Command {
   // Of changes.
   std::string channel{};  // empty: the command is about the Topic
   std::optional<DeliveryPolicy> policy{};
+  std::optional<Since> since{};                // of a rewind, or of a Channel that is created in the past
   std::map<std::string, std::string> up_to{};  // each Broker's tail, as an interrupted run has read it
   std::string via{};                           // the Channel of the dead-letter Topic that holds the letters
   bool yes = false, can_ask = false;           // confirmed in advance; somebody is at a terminal

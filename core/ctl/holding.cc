@@ -7,7 +7,6 @@
 
 #include "core/ctl/json_text.h"
 #include "core/wire/tail.h"
-#include "core/wire/topic_stats.h"
 
 namespace rq::ctl {
 
@@ -29,11 +28,17 @@ Holding holding_of(const Command& command, std::string broker, const kube::Json&
   out.pause_pending = topic->pause_pending;
   out.policy = topic->policy;
   if (command.channel.empty()) out.messages = topic->unrouted();
+  out.declared = command.channel.empty() && topic->declared && topic->declared->exact();
+  if (topic->declared && topic->declared->ttl_seconds)
+    out.declared_policy = DeliveryPolicy::of_ttl(*topic->declared->ttl_seconds);
   for (const wire::ChannelCounts& channel : topic->channels) {
     if (!command.channel.empty() && channel.name != command.channel) continue;
     out.channels.push_back(channel.name);
     out.messages += channel.depth;
     out.consumers += channel.client_count.value_or(0);
+    if (command.channel.empty()) continue;
+    out.provisional = channel.provisional;
+    out.declared = channel.declared;
   }
   out.has_target = command.channel.empty() || !out.channels.empty();
   return out;

@@ -7,6 +7,7 @@
 
 #include "core/ctl/command.h"
 #include "core/kube/json.h"
+#include "core/wire/topic_stats.h"
 
 namespace rq::ctl {
 
@@ -24,6 +25,10 @@ struct Holding {
   // affect.
   std::uint64_t messages = 0;
   std::uint64_t consumers = 0;
+  bool provisional = false;  // The Channel only holds messages here, because other owners have it.
+  bool declared = false;     // The topics file names the target.
+  std::optional<DeliveryPolicy> declared_policy{};
+  std::optional<wire::Rewound> rewound{};  // what a rewind would do here, and later what it has done
 };
 
 Holding holding_of(const Command& command, std::string broker, const kube::Json& stats);

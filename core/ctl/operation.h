@@ -42,6 +42,7 @@ class Operation final : public Task {
 
   void send(const Share& share, Question request, Now now);
   void take_holding(Share& share, const Answer& answer, Now now);
+  void take_rewound(Share& share, const Answer& answer);
   void make_plan(Now now);
   void begin_changes(Now now);
   void take_result(Share& share, const Answer& answer, Now now);
@@ -50,12 +51,14 @@ class Operation final : public Task {
   std::uint64_t messages_of(const Share& share) const;
   std::string replaced_policies() const;
   std::string creation_summary() const;
+  std::string rewind_summary() const;
   std::string summary() const;
   std::string json() const;
   std::string resume_command() const;
 
   Step step_ = Step::reading;
   Instant wait_until_{};
+  std::int64_t since_ms_ = 0;  // of a rewind
   std::vector<Share> shares_;
   std::size_t busy_ = 0;  // shares with a request in flight
 };

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/base/utc.h"
+#include "core/ctl/rewind.h"
 #include "core/ctl/table.h"
 #include "core/wire/tail.h"
 
@@ -31,7 +32,8 @@ struct Owners {
   std::uint64_t expiring = 0;            // messages on Brokers whose TTL the command shortens
   std::vector<DeliveryPolicy> policies;  // that are final on some owner, each once
   std::set<std::string> channels;
-  std::set<bool> pauses;  // of the Topic, on the owners whose pause is final
+  bool declared = false, declared_otherwise = false;  // The topics file names the target, or sets another policy.
+  std::set<bool> pauses;                              // of the Topic, on the owners whose pause is final
 
   Owners(const Command& command, std::span<const Holding> holdings) {
     for (const Holding& each : holdings) {
@@ -42,6 +44,8 @@ struct Owners {
       ++of_topic;
       if (each.has_target) ++of_target;
       if (command.policy && command.policy->expires_sooner_than(each.policy)) expiring += each.messages;
+      declared = declared || each.declared;
+      if (command.policy && each.declared_policy && *each.declared_policy != *command.policy) declared_otherwise = true;
       consumers += each.consumers;
       channels.insert(each.channels.begin(), each.channels.end());
       if (!each.policy_pending && std::ranges::count(policies, each.policy) == 0) policies.push_back(each.policy);
@@ -70,6 +74,10 @@ std::vector<Question> emptying(const Command& command, const Holding& holding) {
   for (const std::string& channel : holding.channels)
     out.push_back(post(change_target(Change::empty, command.argument, channel, holding.tail)));
   return out;
+}
+
+Question rewinding(const Command& command, std::int64_t since_ms, bool dry_run) {
+  return post(admin::rewind_target(command.argument, command.channel, {since_ms, command.action == Action::create, dry_run}));
 }
 
 // A repeat could hit what a client has created since, or report a success as a failure.
@@ -111,6 +119,12 @@ std::vector<Question> requests_for(const Command& command, const Holding& holdin
 // Empty if the command makes sense for what the Brokers hold.
 std::string objection(const Command& command, const Owners& owners) {
   const bool all_answered = owners.silent == 0;
+  if (owners.declared_otherwise)
+    return fmt::format("the topics file sets the TTL of Topic {}; change it there (on Kubernetes, in spec.topics)",
+                       command.argument);
+  if (owners.declared && command.action == Action::remove)
+    return fmt::format("the topics file declares the {}; remove it there first (on Kubernetes, in spec.topics)",
+                       target_text(command));
   switch (command.action) {
     case Action::create:
       if (owners.of_topic == 0 && !command.channel.empty())
@@ -169,7 +183,8 @@ std::string impact_of(const Command& command, const Owners& owners) {
 
 }  // namespace
 
-std::optional<Question> count_request(const Command& command) {
+std::optional<Question> count_request(const Command& command, std::int64_t since_ms, const Holding& holding) {
+  if (rewinds_on(command, holding)) return rewinding(command, since_ms, true);
   const bool one = command.action == Action::letters_move;
   if (!one && command.action != Action::letters_redrive && command.action != Action::letters_purge) return std::nullopt;
   return Question{.target = target_of(one ? "/v1/peek" : "/v1/dead-letters", {{"topic", command.argument},
@@ -180,7 +195,7 @@ std::optional<Question> count_request(const Command& command) {
                                                                               {"body_bytes", "0"}})};
 }
 
-tl::expected<Plan, std::string> plan_of(const Command& command, std::span<const Holding> holdings) {
+tl::expected<Plan, std::string> plan_of(const Command& command, std::int64_t since_ms, std::span<const Holding> holdings) {
   const Owners owners(command, holdings);
   if (owners.silent == holdings.size()) return tl::unexpected<std::string>("no Broker could be asked, so nothing was changed");
   // Tails under other names would bound nothing, and the command would reach newer messages.
@@ -188,14 +203,15 @@ tl::expected<Plan, std::string> plan_of(const Command& command, std::span<const 
   if (!command.up_to.empty() && std::ranges::none_of(holdings, has_tail))
     return tl::unexpected<std::string>("--up-to names none of these Brokers; resume with the flags of the interrupted command");
   if (std::string why = objection(command, owners); !why.empty()) return tl::unexpected(std::move(why));
-  Plan plan{.parts = {}, .impact = impact_of(command, owners)};
+  Plan plan{.parts = {}, .impact = command.since ? rewind_impact(command, since_ms, holdings) : impact_of(command, owners)};
   for (const Holding& each : holdings) {
     Plan::Part& part = plan.parts.emplace_back(Plan::Part{each});
     Holding& holding = part.holding;
     const bool reports_tail = !holding.tail.empty();
     if (const auto earlier = command.up_to.find(holding.broker); earlier != command.up_to.end())
       holding.tail = wire::tail_for(holding.tail, earlier->second);
-    if (holding.failure.empty()) part.requests = requests_for(command, holding, owners);
+    if (holding.failure.empty())
+      part.requests = holding.rewound ? std::vector{rewinding(command, since_ms, false)} : requests_for(command, holding, owners);
     if (needs_tail(command) && !part.requests.empty() && !reports_tail) {
       holding.failure = "this Broker's version would discard newer messages too; upgrade it, or use its HTTP API";
       part.requests.clear();

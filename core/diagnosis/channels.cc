@@ -110,7 +110,7 @@ void Diagnoser::judge_delivery(const Topic& topic, const Channel& channel) {
   if (channel.clients == std::uint64_t{0}) {
     if (rates.depth <= 0 && is.waiting_seconds / kIdleGraces < grace) return;
     return tell("no_consumer", channel.waiting, backlog + ", and no consumer; start one",
-                {"peek " + names, "channel delete " + names, is.waiting_seconds});
+                {"peek " + names, (channel.declared ? "channel empty " : "channel delete ") + names, is.waiting_seconds});
   }
   if (channel.rates && rates.finished == 0)
     return tell("backlog_stalled", channel.waiting, backlog + ", and its consumers finish nothing",

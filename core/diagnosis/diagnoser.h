@@ -1,4 +1,5 @@
-// The state of one call of diagnose(). diagnosis.cc judges Brokers and Topics, disks.cc volumes, and channels.cc Channels.
+// The state of one call of diagnose(). diagnosis.cc judges Brokers and Topics, disks.cc volumes, channels.cc Channels, and
+// declarations.cc the topics file.
 #pragma once
 
 #include <map>
@@ -24,6 +25,8 @@ class Diagnoser {
   std::optional<Finding> judge_broker(const BrokerReport& broker) const;
   std::optional<Finding> judge_level(const BrokerReport& broker) const;
   std::optional<Finding> judge_disk(const BrokerReport& broker) const;  // which has responded
+  std::optional<Finding> judge_topics_file(const BrokerReport& broker) const;
+  void judge_limit(const Topic& topic);
   void judge_dead_letters(const DeadLetters& letters);
   void judge_topic(const Topic& topic);
   void judge_policies(const Topic& topic);

@@ -35,9 +35,10 @@ Diagnoser::Diagnoser(std::span<const BrokerReport> brokers, std::span<const Topi
 std::vector<Finding> Diagnoser::run() {
   std::vector<Finding> out;
   for (const BrokerReport& broker : brokers_)
-    for (std::optional<Finding> finding : {judge_broker(broker), judge_level(broker)})
+    for (std::optional<Finding> finding : {judge_broker(broker), judge_level(broker), judge_topics_file(broker)})
       if (finding) out.push_back(std::move(*finding));
   for (const Topic& topic : topics_) {
+    judge_limit(topic);
     if (topic.owners.empty() || topic.name.ends_with(dead_letter_suffix_)) continue;
     judge_topic(topic);
     for (const Channel& channel : topic.channels) {
@@ -130,7 +131,8 @@ void Diagnoser::judge_topic(const Topic& topic) {
          fmt::format("it has no durable Channel, and has kept {} for up to {}; subscribe to it, or correct the producer if the "
                      "name is a mistake",
                      count_of(topic.unrouted, "message"), age_text(age)),
-         {fmt::format("peek {}", topic.name), fmt::format("topic delete {}", topic.name), age});
+         {fmt::format("peek {}", topic.name),
+          fmt::format("topic {} {}", topic.declared && topic.declared->exact() ? "empty" : "delete", topic.name), age});
 }
 
 void Diagnoser::judge_policies(const Topic& topic) {

@@ -53,9 +53,7 @@ bool nearly_full(const wire::Volume& volume, const Space& space) {
 
 // A log is removed from its start, so the Channel that is furthest behind keeps all of it from there on.
 std::string keeper_of(const wire::TopicCounts& topic, const wire::Health& health) {
-  const wire::ChannelCounts* last = nullptr;
-  for (const wire::ChannelCounts& channel : topic.channels)
-    if (!channel.ephemeral && channel.depth > 0 && (last == nullptr || channel.ack_cursor < last->ack_cursor)) last = &channel;
+  const wire::ChannelCounts* last = topic.furthest_behind();
   const std::uint64_t needed =
       last == nullptr ? topic.unrouted() : topic.last_durable_position - std::min(topic.last_durable_position, last->ack_cursor);
   const bool finished = needed == 0 || needed < topic.message_count / 2;

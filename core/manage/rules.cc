@@ -123,6 +123,18 @@ bool may_discard(const ChangeRequest& request, const Row& row, const SeenTopic* 
   return request.policy->expires_sooner_than(row ? row->policy : topic->policy);
 }
 
+// The Brokers would refuse these too, but only after the Console had written its record and fenced the name.
+std::string declared_obstacle(const ChangeRequest& request, const Seen& seen) {
+  const SeenTopic* topic = seen.topic(request.target.topic);
+  if (topic == nullptr || request.again) return {};
+  const SeenChannel* channel = seen.channel(request.target);
+  if (request.act == Act::remove && (request.target.is_channel() ? channel != nullptr && channel->declared : topic->declared))
+    return fmt::format("the topics file declares {}; remove it there first", request.target.text());
+  if (request.policy && topic->declared_policy && *request.policy != *topic->declared_policy)
+    return fmt::format("the topics file sets the TTL of {}; change it there", request.target.topic);
+  return {};
+}
+
 Impact impact_of(const Target& target, const Seen& seen) {
   Impact out;
   if (target.is_channel()) {
@@ -145,6 +157,7 @@ Impact impact_of(const Target& target, const Seen& seen) {
 
 tl::expected<Preview, Refusal> look_ahead(const ChangeRequest& request, const Records& records, const Seen& seen,
                                           const std::vector<std::string>& promised) {
+  if (std::string why = declared_obstacle(request, seen); !why.empty()) return conflict("E_DECLARED", std::move(why));
   const Row row = records.find(request.target);
   auto owners = request.target.is_channel() ? resolve_channel(request, row, records, seen)
                                             : resolve_topic(request, row, records, seen, promised);

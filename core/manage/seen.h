@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,6 +18,7 @@ struct SeenChannel {
   std::vector<std::string> owners;
   std::uint64_t depth = 0, in_flight = 0, deferred = 0;
   bool paused = false, ephemeral = false;
+  bool declared = false;  // by the topics file
 };
 
 struct SeenTopic {
@@ -25,6 +27,8 @@ struct SeenTopic {
   bool paused = false;
   DeliveryPolicy policy{};
   bool policies_differ = false;  // among its owners
+  bool declared = false;         // by its exact name in the topics file
+  std::optional<DeliveryPolicy> declared_policy{};
   std::uint64_t stored = 0, depth = 0, in_flight = 0, deferred = 0;
   std::vector<SeenChannel> channels;  // in the order of their names
 };

@@ -94,6 +94,8 @@ struct Health {
   bool draining = false, frozen = false, fences_ready = true;
   bool bootstrap_extension_ended = false;
   bool needs_journal = false, needs_compaction = false;  // Feature level 3 would cure slow commits, or space held by delays.
+  std::optional<std::uint64_t> topics_crc32c{};          // as in ProcessState
+  std::string topics_error{};
   Volume volume{};
   std::optional<std::uint64_t> bootstrap_retention_seconds{};
   std::string dead_letter_suffix = ".DLQ";

@@ -60,7 +60,21 @@ void add_channel(MergedChannel& to, const ChannelCounts& from, const Part& part)
   add_up(to.timed_out, from.timeout_count);
   to.paused = to.paused || from.paused;
   to.ephemeral = to.ephemeral || from.ephemeral;
+  to.declared = to.declared || from.declared;
+  if (!to.max_deliveries) to.max_deliveries = from.max_deliveries;
   add_earliest(to.oldest_ms, from.oldest_unfinished_ms);
+}
+
+void add_declared(MergedTopic& to, const DeclaredFigures& from, const Part& part) {
+  DeclaredFigures other = from;
+  if (!to.declared || from.backlog_bytes > to.declared->backlog_bytes) {
+    other = to.declared.value_or(DeclaredFigures{});
+    to.declared = from;
+    to.fullest = part.broker;
+  }
+  add_up(to.declared->refused_publishes, other.refused_publishes);
+  add_up(to.declared->dropped_messages, other.dropped_messages);
+  add_earliest(to.declared->rewindable_since_ms, other.rewindable_since_ms);
 }
 
 void add_topic(MergedTopic& to, const TopicCounts& from, const Part& part) {
@@ -89,6 +103,7 @@ void add_topic(MergedTopic& to, const TopicCounts& from, const Part& part) {
   add_up(to.stored, from.message_count);
   add_up(to.segments, from.segment_count);
   add_up(to.segment_bytes, from.segment_bytes);
+  if (from.declared) add_declared(to, *from.declared, part);
   if (from.unrouted() == 0) return;
   for (std::uint64_t* sum : {&to.unrouted, &to.depth, &to.waiting}) add_up(*sum, from.unrouted());
   add_earliest(to.oldest_ms, from.oldest_unrouted_ms);

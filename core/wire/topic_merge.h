@@ -35,6 +35,8 @@ struct MergedChannel {
   bool paused = false, ephemeral = false;  // on at least one owner
   std::optional<std::uint64_t> oldest_ms{}, clients{};
   std::optional<ChannelRates> rates{};  // if every owner has them
+  bool declared = false;                // on at least one owner
+  std::optional<std::uint64_t> max_deliveries{};
   Missing missing;
 };
 
@@ -49,6 +51,9 @@ struct MergedTopic {
   std::uint64_t unrouted = 0;                                         // on owners without a durable Channel
   std::uint64_t depth = 0, waiting = 0, in_flight = 0, deferred = 0;  // of its Channels; `unrouted` counts as waiting
   std::optional<std::uint64_t> oldest_ms{}, publish_rate{};
+  // Of the owner `fullest`, because a limit applies on each Broker. The counters are sums, and the rewind time is the earliest.
+  std::optional<DeclaredFigures> declared{};
+  std::string_view fullest{};
   std::vector<MergedChannel> channels;
   Missing missing;
 };

@@ -74,4 +74,11 @@ void set_rates(std::vector<TopicCounts>& now, const std::vector<TopicCounts>& be
   }
 }
 
+const ChannelCounts* TopicCounts::furthest_behind() const {
+  const ChannelCounts* last = nullptr;
+  for (const ChannelCounts& channel : channels)
+    if (!channel.ephemeral && channel.depth > 0 && (last == nullptr || channel.ack_cursor < last->ack_cursor)) last = &channel;
+  return last;
+}
+
 }  // namespace rq::wire

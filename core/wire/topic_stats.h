@@ -57,6 +57,8 @@ struct DeclaredFigures {
   std::uint64_t keep_finished_seconds = 0;
   std::optional<std::uint64_t> ttl_seconds{};
   std::optional<std::uint64_t> rewindable_since_ms{};  // the wall time of the oldest message that a rewind reaches
+
+  bool exact() const { return !entry.ends_with('*'); }  // Only then is the Topic itself a declared name.
 };
 
 struct TopicFigures {
@@ -73,6 +75,8 @@ struct TopicFigures {
 };
 
 struct TopicCounts : TopicFigures {
+  const ChannelCounts* furthest_behind() const;  // of the durable Channels; null if none has an unfinished message
+
   std::vector<ChannelCounts> channels{};
   std::optional<std::uint64_t> publish_rate{};  // set by set_rates()
 

@@ -12,6 +12,7 @@
 #include "core/ctl/table.h"
 #include "core/wire/tail.h"
 #include "services/rustqueuectl/command_line.h"
+#include "services/rustqueuectl/since.h"
 
 namespace rq::service {
 namespace {
@@ -124,6 +125,10 @@ std::string take_queue_options(const CtlWords& words, bool terminal, ctl::Comman
   if (command.raw && command.format == ctl::Format::json) return "--raw cannot be combined with -o json";
   command.state = lower(command.state) == "in-flight" ? "in_flight" : lower(command.state);
   if (!words.message.empty()) command.message = words.message;
+  if (!words.since.empty()) command.since = read_since(words.since);
+  if (!words.since.empty() && !command.since)
+    return fmt::format("{}: \"{}\" is not a duration such as 2h, a time such as 2026-03-01T14:30:00Z, or oldest",
+                       command.action == Action::rewind ? "--to" : "--from", ctl::printable(words.since));
 
   Values values;
   if (words.reliable) command.policy = DeliveryPolicy{};

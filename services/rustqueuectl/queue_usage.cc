@@ -68,12 +68,18 @@ class QueueUsage {
   }
 
   void add_channel() {
-    CLI::App* channel = group("channel", "Create, pause, empty or delete a Channel on all Brokers",
+    CLI::App* channel = group("channel", "Create, pause, rewind, empty or delete a Channel on all Brokers",
                               "channel create orders billing\nchannel pause orders billing\nchannel empty orders billing --yes");
     const auto add = [&](const char* name, Action action, const char* what) {
       return with_channel(change(channel, name, action, what, std::string("channel ") + name + " orders billing"));
     };
-    add("create", Action::create, "Create a Channel of an existing Topic on every Broker");
+    constexpr const char* kWhen = "2h|TIME|oldest";
+    value(add("create", Action::create, "Create a Channel of an existing Topic on every Broker"), "--from", words_.since,
+          "Start with the stored messages since then, as for rewind --to", kWhen);
+    value(with_channel(change(channel, "rewind", Action::rewind, "Deliver the stored messages since a time to this Channel again",
+                              "channel rewind orders billing --to 2h\nchannel rewind orders billing --to 2026-03-01T14:30:00Z")),
+          "--to", words_.since, "So long ago, or a date and time, which is local unless it has a zone", kWhen)
+        ->required();
     add("pause", Action::pause, "Stop delivery on a Channel; it keeps collecting messages");
     add("unpause", Action::unpause, "Resume delivery on a Channel");
     add_up_to(add("empty", Action::empty, "Discard a Channel's unfinished messages"));
@@ -144,7 +150,7 @@ class QueueUsage {
   }
   CLI::App* change(CLI::App* parent, const char* name, Action action, const char* what, const std::string& examples) {
     CLI::App* out = on_topic(parent, name, action, what, examples);
-    out->add_flag("-y,--yes", command_.yes, "Do not ask before messages are discarded");
+    out->add_flag("-y,--yes", command_.yes, "Do not ask before messages are discarded or delivered again");
     out->add_flag("--wait{10m}", words_.wait, "Wait for unreachable Brokers, up to 10m or --wait=TIME");
     return out;
   }

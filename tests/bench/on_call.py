@@ -1,17 +1,18 @@
 #!/usr/bin/env python3
-"""Measures peek in a large backlog and a large redrive, while another Topic is published to.
+"""Measures peek in a large backlog, its rewind, a large redrive and a large topics file, while another Topic is published to.
 
-    on_call.py [--backlog 10000000] [--letters 100000]
+    on_call.py [--backlog 10000000] [--letters 100000] [--entries 10000]
 
 For each action it prints the time, the growth of the Broker's peak resident memory, and the latency of the other Topic's publishes
 meanwhile. The backlog has messages of 100 B, and the letters 1 KiB. It fails if a result is wrong.
 """
-import argparse, http.client, json, os, statistics, sys, tempfile, threading, time
+import argparse, http.client, json, os, pathlib, statistics, subprocess, sys, tempfile, threading, time
 from typing import Any, Callable
 
 import host, run
 
 TOKEN = "on-call"
+HISTORY = '[[topics]]\nname = "deep"\nkeep_finished_seconds = "24h"\n'
 
 
 class Api:
@@ -87,12 +88,38 @@ def measure_all(server: run.Process, backlog: int, letters: int) -> None:
     measure(server, "Peek by ID", lambda: len(peek("id=%016x" % (first_id + places.pop()))) == 1, 20)
     measure(server, "Peek for messages in flight", lambda: not peek("state=in_flight"), 20)
     measure(server, "Redrive", redrive)
+    api.call("POST", "/channel/empty?topic=deep&channel=c")
+    measure(server, "Rewind", lambda: api.call("POST", "/v1/channels/rewind?topic=deep&channel=c&since_ms=0")["finished"] == backlog)
+
+
+def measure_topics_file(server: run.Process, program: str, file: pathlib.Path, entries: int) -> None:
+    """The Broker looks at the file once a second and applies it after two equal readings, so a change takes up to two seconds more."""
+    api = Api(server.http)
+
+    def in_force() -> int:
+        return int(api.call("GET", "/v1/capabilities")["process"]["topics_crc32c"])
+
+    def wait(done: Callable[[], bool]) -> bool:
+        deadline = time.monotonic() + 300
+        while not done() and time.monotonic() < deadline:
+            time.sleep(0.05)
+        return done()
+
+    before = in_force()
+    entry = '[[topics]]\nname = "t%d.*"\nmax_backlog_bytes = "1GiB"\nchannels = [{ name = "c", max_deliveries = 5 }]\n'
+    file.write_text(HISTORY + "".join(entry % i for i in range(entries)))
+    measure(server, "Change the topics file to %d prefixes" % entries, lambda: wait(lambda: in_force() != before))
+    measure(server, "Nothing, with that file", lambda: time.sleep(3) is None)
+    check = [program, "--check-config"]
+    environment = dict(os.environ, RUSTQUEUE_TOPICS_FILE=str(file))
+    measure(server, "Load it with --check-config", lambda: subprocess.run(check, env=environment, capture_output=True).returncode == 0)
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(prog="scripts/bench on-call", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--backlog", type=int, default=10_000_000, help="messages to peek into, at least 1,000 (%(default)s)")
     parser.add_argument("--letters", type=int, default=100_000, help="dead letters to redrive (%(default)s)")
+    parser.add_argument("--entries", type=int, default=10_000, help="of the topics file (%(default)s)")
     parser.add_argument("--server", default=str(run.ROOT / "build/release/bin/rustqueued"))
     parser.add_argument("--dir", default=str(run.OUT), help="where the data directory is made; it needs 2 GB (%(default)s)")
     args = parser.parse_args()
@@ -104,9 +131,13 @@ def main() -> None:
         token_file = os.path.join(root, "admin.token")
         with open(token_file, "w") as token:
             token.write(TOKEN)
-        server = run.Process("rustqueued", args, os.path.join(root, "broker"), config={"security": {"admin_token_file": token_file}})
+        topics_file = pathlib.Path(root, "topics.toml").resolve()
+        topics_file.write_text(HISTORY)
+        config = {"security": {"admin_token_file": token_file}, "queue": {"topics_file": str(topics_file)}}
+        server = run.Process("rustqueued", args, os.path.join(root, "broker"), config=config)
         try:
             measure_all(server, args.backlog, args.letters)
+            measure_topics_file(server, args.server, topics_file, args.entries)
         finally:
             server.stop()
 

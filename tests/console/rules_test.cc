@@ -138,6 +138,25 @@ TEST_F(Decisions, ANewTopicGoesWhereFewestAreThenWhereMostRoomIs) {
 }
 
 // M-39
+TEST_F(Decisions, WhatTheTopicsFileDeclaresIsRefusedBeforeAnyRecordIsWritten) {
+  SeenTopic orders = seen_topic("orders", {"a"});
+  orders.declared = true;
+  orders.declared_policy = DeliveryPolicy::of_ttl(30);
+  orders.channels = {{.name = "billing", .owners = {"a"}, .declared = true}, {.name = "trial", .owners = {"a"}}};
+  sees({orders});
+  const auto configure = [&](std::uint64_t ttl) {
+    const auto answer =
+        look_ahead({.target = {"orders", {}}, .act = Act::configure, .policy = DeliveryPolicy::of_ttl(ttl)}, *records, seen);
+    return answer ? "" : std::string(answer.error().code);
+  };
+  EXPECT_EQ(code(Act::remove, {"orders", {}}), "E_DECLARED");
+  EXPECT_EQ(code(Act::remove, {"orders", "billing"}), "E_DECLARED");
+  EXPECT_EQ(configure(0), "E_DECLARED");
+  EXPECT_NE(configure(30), "E_DECLARED");
+  EXPECT_NE(code(Act::remove, {"orders", "trial"}), "E_DECLARED");
+  EXPECT_NE(code(Act::empty, {"orders", "billing"}), "E_DECLARED");
+}
+
 TEST_F(Decisions, ATopicAndItsChannelsWaitForEachOther) {
   seen.brokers = {broker("a", 1, 1)};
   has(topic("orders", {"a"}));

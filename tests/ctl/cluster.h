@@ -122,6 +122,10 @@ class Cluster : public testing::Test {
     if (with_token) config.security.admin_token_file = "tokens/admin";
     sim::SimDisk& disk = world.make_disk(name);
     disk.put("tokens/admin", "the admin\n");
+    if (topics_file) {
+      config.queue.topics_file = "topics.toml";
+      disk.put("topics.toml", *topics_file);
+    }
     brokers.push_back(std::make_unique<sim::BrokerProcess>(world, name, disk, config));
     brokers.back()->boot();
     EXPECT_TRUE(world.run_until([&] { return brokers.back()->serving(); }, 10 * kSecond));
@@ -202,7 +206,8 @@ class Cluster : public testing::Test {
   kube::Json first_spec;
   std::vector<std::unique_ptr<sim::BrokerProcess>> brokers;
   std::vector<std::unique_ptr<sim::WebServer>> webs;
-  std::vector<std::string> out_of_reach;  // Brokers whose addresses lead nowhere from where the program runs
+  std::vector<std::string> out_of_reach;   // Brokers whose addresses lead nowhere from where the program runs
+  std::optional<std::string> topics_file;  // of the Brokers that are added from now on
   bool in_pod = false;
   Tokens tokens;
   std::string typed, input;  // at the terminal, and on standard input; the program takes from the front
@@ -214,7 +219,8 @@ class Cluster : public testing::Test {
 // Three Brokers, each with the Channels billing and shipping of the Topic orders.
 class ThreeBrokers : public Cluster {
  protected:
-  ThreeBrokers() {
+  explicit ThreeBrokers(std::optional<std::string> file = {}) {
+    topics_file = std::move(file);
     for (const char* name : {"rustqueue-0", "rustqueue-1", "rustqueue-2"}) add_broker(name);
     create("orders");
   }

@@ -3,7 +3,7 @@
 
     run.py [--programs build/dev/bin] [--only NAME...]        one line a case, and a last line `N passed, N failed`
 """
-import argparse, json, os, pty, select, shlex, signal, subprocess, sys
+import argparse, json, os, pty, select, shlex, signal, subprocess, sys, time
 
 import stage as incidents
 from stage import ROOT, Stage, check, finish, hang, need, request, until
@@ -247,10 +247,35 @@ def each_broker_incident_gets_its_diagnosis(stage):
         need(expected[1][1].encode() in done.stdout + done.stderr and b"unlisted" not in done.stdout + done.stderr, done)
 
 
+def a_rewind_by_time_delivers_exactly_its_range_to_one_channel(stage):
+    stage.declare("ledger", 'keep_finished_seconds = "1h"\nchannels = [{ name = "billing" }, { name = "shipping" }]')
+
+    def received(channel):
+        consumers = stage.consume("ledger", channel, finish)
+        until(channel + " is consumed", lambda: not any(stage.depths("ledger", channel)))
+        for consumer in consumers:
+            consumer.stop()
+        return sorted(body.decode() for consumer in consumers for body in consumer.bodies)
+
+    older = stage.publish("ledger", 300)
+    since_ms = time.time_ns() // 10**6 + 1
+    until("the next millisecond", lambda: time.time_ns() // 10**6 > since_ms)
+    newer = ["newer-%03d" % i for i in range(90)]
+    for i, broker in enumerate(stage.brokers):
+        broker.publish("ledger", newer[i::3])
+    need(received("billing") == received("shipping") == sorted(older + newer), "the first delivery")
+    status, screen, _ = on_terminal(stage, ["channel", "rewind", "ledger", "billing", "--to", str(since_ms)], b"y\n", b"")
+    need(status == 0 and b"This delivers 90 messages since" in screen, screen)
+    need((received("billing"), received("shipping")) == (newer, []), "after the rewind")
+    stage.ctl("channel", "create", "ledger", "audit", "--from", "oldest", "--yes")
+    need(received("audit") == sorted(older + newer), "create --from")
+
+
 # Each list shares one cluster.
 SESSIONS = [[publish_and_tail, binary_messages_survive_a_pipe, pause_empty_and_delete_everywhere,
              a_question_goes_to_the_terminal_and_leaves_standard_input_alone, an_interrupted_empty_resumes_without_taking_newer_messages,
-             see_and_release_the_blocking_message, see_who_holds_a_message, put_dead_letters_back, a_ttl_is_set_on_an_existing_topic],
+             see_and_release_the_blocking_message, see_who_holds_a_message, put_dead_letters_back, a_ttl_is_set_on_an_existing_topic,
+             a_rewind_by_time_delivers_exactly_its_range_to_one_channel],
             [a_healthy_busy_cluster_gets_no_diagnosis, each_incident_gets_its_diagnosis,
              a_filling_disk_is_reported_with_the_channel_that_holds_it, each_broker_incident_gets_its_diagnosis]]
 

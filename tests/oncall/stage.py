@@ -34,7 +34,7 @@ class Broker:
         self.config = check.merge(check.merge(check.BASE_CONFIG, {
             "node": {"id": number}, "storage": {"data_path": self.label}, "security": {"admin_token_file": "admin.token"},
             "network": {"tcp_address": "127.0.0.1:%d" % self.tcp, "http_address": self.name},
-            "queue": {"max_delivery_attempts": ATTEMPTS, "max_ack_gap": ACK_WINDOW}}), config)
+            "queue": {"topics_file": "topics.toml", "max_delivery_attempts": ATTEMPTS, "max_ack_gap": ACK_WINDOW}}), config)
         self.program = None
 
     def start(self, wrapper=()):
@@ -169,6 +169,12 @@ class Stage:
             broker.post("/topic/create?topic=" + topic)
             for channel in channels:
                 broker.post("/channel/create?topic=%s&channel=%s" % (topic, channel))
+
+    def declare(self, topic, settings):
+        """Adds an entry to the topics file of all Brokers, and waits until it is in force."""
+        with open(self.directory / "topics.toml", "a") as file:
+            file.write('[[topics]]\nname = "%s"\n%s\n' % (topic, settings))
+        until("the Brokers have " + topic, lambda: all((broker.topic(topic) or {}).get("channels") for broker in self.brokers))
 
     def publish(self, topic, count):
         """Spreads messages over the Brokers, and returns their bodies."""

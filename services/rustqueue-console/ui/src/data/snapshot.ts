@@ -50,6 +50,22 @@ export interface Channel extends Counts, Managed {
   timed_out_per_second: number | null;
   depth_change_per_second: number | null;
   empty_in_seconds: number | null;
+  /** The topics file lists it. */
+  declared?: boolean;
+  /** As declared; 0 means no limit. */
+  max_deliveries?: number;
+}
+
+/** The entry of the topics file that matches a Topic. A limit applies on each Broker, so its use is that of the fullest owner. */
+export interface Declared {
+  entry: string;
+  max_backlog_bytes: number;
+  backlog_bytes: number;
+  drop_oldest: boolean;
+  refused_publishes: number;
+  dropped_messages: number;
+  keep_finished_seconds: number;
+  rewindable_since_ms?: number | null;
 }
 
 export interface Topic extends Counts, Managed {
@@ -68,6 +84,8 @@ export interface Topic extends Counts, Managed {
   published_count: number;
   published_per_second: number | null;
   channels: Channel[];
+  declared?: Declared;
+  fullest_owner?: string;
 }
 
 export interface Observation {

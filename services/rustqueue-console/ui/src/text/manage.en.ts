@@ -82,6 +82,7 @@ export const manage = {
   error_E_NOT_FOUND: "It is not there any more.",
   error_E_OPERATION_IN_PROGRESS: "It is being changed already. Wait until that is over.",
   error_E_ORIGIN: "The Console does not recognise this page as its own. A proxy in front of it has to keep the header Host.",
+  error_E_DECLARED: "The topics file declares this. Change it there.",
   error_E_RESOURCE_CHANGED: "It has changed meanwhile. Look at the figures again and confirm once more.",
   error_E_TOPIC_OPERATION_IN_PROGRESS: "Its Topic is being changed. Wait until that is over.",
   noAnswerToChange: "No answer came, so the change may have been accepted. Its phase tells.",

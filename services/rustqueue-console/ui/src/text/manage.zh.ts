@@ -83,6 +83,7 @@ export const manage: Record<keyof typeof en, string> = {
   error_E_NOT_FOUND: "它已不存在。",
   error_E_OPERATION_IN_PROGRESS: "它正在更改，请等待其结束。",
   error_E_ORIGIN: "Console 无法确认此页面属于自己。其前面的代理必须保留 Host 请求头。",
+  error_E_DECLARED: "此项由 Topic 配置文件声明，请在该文件中修改。",
   error_E_RESOURCE_CHANGED: "它已发生变化。请重新查看数据并再次确认。",
   error_E_TOPIC_OPERATION_IN_PROGRESS: "它的 Topic 正在更改，请等待其结束。",
   noAnswerToChange: "没有收到应答，更改可能已被接受。请查看其阶段。",

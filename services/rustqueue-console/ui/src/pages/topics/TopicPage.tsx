@@ -15,6 +15,7 @@ import { Tile, Tiles } from "../../parts/Tile";
 import { Time } from "../../parts/Time";
 import { Title } from "../../parts/Title";
 import { useSay } from "../../text/text";
+import { Declaration } from "./Declaration";
 import { LettersLink } from "./Letters";
 import { ChannelLink, useLinks } from "./links";
 
@@ -55,6 +56,7 @@ export function TopicPage({ topic, topics }: { topic: Topic; topics: Topic[] }) 
         <Tile label={say("stored")} value={short(topic.stored_messages)} exact={count(topic.stored_messages)} sub={bytes(topic.segment_bytes)} />
       </Tiles>
       <Table title={say("channels")} columns={columns} rows={topic.channels} id={(c) => c.name} sort="-waiting" question={topic.name} hold={desk.opened !== null} empty={say("noChannels")} />
+      {topic.declared !== undefined && <Declaration topic={topic} declared={topic.declared} />}
       <Panel title={say("about", { name: topic.name })}>
         <Facts
           of={[

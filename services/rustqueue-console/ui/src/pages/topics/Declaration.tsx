@@ -1,0 +1,35 @@
+import type { Declared, Topic } from "../../data/snapshot";
+import { useFormat } from "../../lib/useFormat";
+import { Meter } from "../../parts/Meter";
+import { Facts, Panel } from "../../parts/Panel";
+import { Time } from "../../parts/Time";
+import { useSay } from "../../text/text";
+
+/** The settings that the topics file gives a Topic, the use of its limit, and how far back a rewind can go. */
+export function Declaration({ topic, declared }: { topic: Topic; declared: Declared }) {
+  const say = useSay();
+  const { count, bytes, duration } = useFormat();
+  const limited = declared.max_backlog_bytes > 0;
+  const percent = limited ? (100 * declared.backlog_bytes) / declared.max_backlog_bytes : 0;
+  const used = (
+    <>
+      <Meter percent={percent} alarm={percent >= 80} /> {say("usedOn", { bytes: bytes(declared.backlog_bytes), broker: topic.fullest_owner ?? "" })}
+    </>
+  );
+  const deliveries = topic.channels.flatMap(({ name, max_deliveries: most }) => (most === undefined ? [] : [`${name}: ${most === 0 ? say("unlimited") : count(most)}`]));
+  return (
+    <Panel title={say("declaredBy", { entry: declared.entry })}>
+      <Facts
+        of={[
+          [say("sizeLimit"), limited ? say(declared.drop_oldest ? "limitDrops" : "limitRefuses", { bytes: bytes(declared.max_backlog_bytes) }) : say("unlimited")],
+          [say("limitUse"), limited ? used : null],
+          [say("limitRefused"), declared.refused_publishes > 0 ? count(declared.refused_publishes) : null],
+          [say("limitDropped"), declared.dropped_messages > 0 ? count(declared.dropped_messages) : null],
+          [say("maxDeliveries"), deliveries.join(", ")],
+          [say("keepsFinished"), declared.keep_finished_seconds > 0 ? duration(declared.keep_finished_seconds) : null],
+          [say("rewindReaches"), <Time key="rewind" at={declared.rewindable_since_ms} />],
+        ]}
+      />
+    </Panel>
+  );
+}

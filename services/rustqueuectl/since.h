@@ -1,0 +1,15 @@
+// The time of --to and --from as people write it.
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+#include "core/ctl/command.h"
+
+namespace rq::service {
+
+// "oldest"; a duration such as "2h" or "1.5 days ago"; a Unix time in seconds or milliseconds; or a date with an optional time
+// and zone, such as "2026-03-01 14:30" or "2026-03-01T14:30:00.250+01:00". Without a zone it is this machine's local time.
+std::optional<ctl::Since> read_since(std::string_view text);
+
+}  // namespace rq::service

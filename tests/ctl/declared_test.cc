@@ -1,0 +1,178 @@
+// Rewinds, and what the commands show and refuse for declared Topics.
+#include <algorithm>
+#include <cstdlib>
+
+#include "core/ctl/rewind.h"
+#include "services/rustqueuectl/since.h"
+#include "tests/ctl/cluster.h"
+
+namespace rq::ctl::test {
+namespace {
+
+constexpr const char* kOrdersFile = R"(
+[[topics]]
+name = "orders"
+keep_finished_seconds = "24h"
+channels = [{ name = "billing", max_deliveries = 5 }, { name = "shipping", max_deliveries = 0 }]
+[[topics]]
+name = "small*"
+max_backlog_bytes = 3000
+keep_finished_seconds = "1h"
+[[topics]]
+name = "prices"
+ttl_seconds = 30
+)";
+
+class Declared : public ThreeBrokers {
+ protected:
+  Declared() : ThreeBrokers(kOrdersFile) {}
+
+  // Finishes all that the Channel has on every Broker, and returns the first byte of each body, sorted.
+  std::string consume_all(std::string_view channel, std::string_view topic = "orders") {
+    std::string bodies;
+    for (const auto& broker : brokers) {
+      sim::Client client(world, world.make_disk("consumer"), "consumer-" + std::to_string(++processes));
+      EXPECT_TRUE(client.connect(broker->process().ip() + ":4150"));
+      client.sub(topic, channel);
+      client.rdy(100);
+      while (const auto message = client.message(1'000)) {
+        bodies += message->body.front();
+        client.fin(message->id);
+      }
+    }
+    std::ranges::sort(bodies);
+    return bodies;
+  }
+  // Each Broker gets "a" an hour ago and "b" twice just now, and both Channels finish them.
+  void make_history() {
+    publish_everywhere("orders", 1, "a");
+    world.run_for(3'600 * kSecond);
+    publish_everywhere("orders", 2, "b");
+    ASSERT_EQ(consume_all("billing"), "aaabbbbbb");
+    ASSERT_EQ(consume_all("shipping"), "aaabbbbbb");
+  }
+  void rewrite(std::size_t broker, const std::string& file) {
+    brokers[broker]->process().disk().put("topics.toml", file);
+    world.run_for(5 * kSecond);
+  }
+};
+
+TEST_F(Declared, ARewindShowsItsCountAsksAndDeliversExactlyItsRangeToOneChannel) {
+  make_history();
+  const Result unattended = run("channel rewind orders billing --to 30m");
+  EXPECT_TRUE(unattended.err.starts_with("This delivers 6 messages since ") &&
+              has(unattended.err,
+                  " to the Channel orders/billing on 3 Brokers, 6 of them again, and disconnects 0 consumers.\n"
+                  "Error: nothing was changed"))
+      << unattended.err;
+  EXPECT_EQ(depth("orders billing"), 0);
+  typed = "y\n";
+  EXPECT_TRUE(
+      must("channel rewind orders billing --to 30m").starts_with("rewound Channel orders/billing on 3 of 3 Brokers; it gets 6 "));
+  EXPECT_EQ(consume_all("billing"), "bbbbbb");
+  EXPECT_EQ(consume_all("shipping"), "");
+  must("channel rewind orders billing --to oldest --yes");
+  EXPECT_EQ(consume_all("billing"), "aaabbbbbb");
+  EXPECT_EQ(run("channel rewind orders biling --to 1h").err, "Error: no Broker has the Channel orders/biling\n");
+  EXPECT_TRUE(has(run("channel rewind orders billing --to 2200-01-01T00:00Z --yes").err, "is in the future"));
+  EXPECT_EQ(run("channel rewind orders billing --to yesterday").status, 2);
+}
+
+TEST_F(Declared, AResumedRewindKeepsItsTimeAndLeavesTheOtherBrokersAlone) {
+  make_history();
+  brokers[1]->kill();
+  const Result partly = run("channel rewind orders billing --to 30m --yes");
+  ASSERT_EQ(partly.status, 1);
+  restart(*brokers[1]);
+  EXPECT_EQ(consume_all("billing"), "bbbb");
+  world.run_for(3'600 * kSecond);
+  const std::size_t at = partly.err.rfind(": rustqueuectl ");
+  ASSERT_NE(at, std::string::npos) << partly.err;
+  must(partly.err.substr(at + 15));
+  EXPECT_EQ(consume_all("billing"), "bb");
+}
+
+TEST_F(Declared, CreateFromStartsInThePastAndNeverRewindsAChannelThatExists) {
+  make_history();
+  EXPECT_TRUE(has(run("channel create orders audit --from 30m").err, "This delivers 6 messages since "));
+  EXPECT_EQ(run("peek orders audit").status, 1);
+  EXPECT_TRUE(must("channel create orders audit --from 30m --yes")
+                  .starts_with("created Channel orders/audit on 3 of 3 Brokers; it gets 6 "));
+  EXPECT_EQ(consume_all("audit"), "bbbbbb");
+  EXPECT_EQ(must("channel create orders audit --from oldest"),
+            "Channel orders/audit already exists on 3 of 3 Brokers; where it existed, only `channel rewind` moves it back\n");
+  EXPECT_EQ(consume_all("audit"), "");
+}
+
+TEST_F(Declared, ARewindWarnsOfAShortHistoryAndOfTheLimit) {
+  create("small");
+  for (int round = 0; round < 4; ++round) {
+    publish(*brokers[0], "small", 1, std::string(1'000, 'x'));
+    consume_all("billing", "small");
+    consume_all("shipping", "small");
+  }
+  EXPECT_TRUE(has(run("channel rewind small billing --to oldest").err, "\nWarning: on rustqueue-0 the backlog of "));
+  world.run_for(2 * 3'600 * kSecond);
+  EXPECT_TRUE(has(run("channel rewind small billing --to 3h --yes").err, "\nWarning: rustqueue-0 keeps nothing from before "));
+}
+
+TEST_F(Declared, DeclaredNamesAndTtlsAreRefusedBeforeAnyBrokerChanges) {
+  rewrite(0, "");
+  for (const char* line : {"topic delete orders --yes", "channel delete orders billing --yes"})
+    EXPECT_TRUE(run(line).err.starts_with("Error: the topics file declares the ")) << line;
+  EXPECT_TRUE(has(must("topics orders"), "billing\trustqueue-0\t"));
+  EXPECT_TRUE(run("topic configure prices --reliable").err.starts_with("Error: the topics file sets the TTL of Topic prices"));
+  must("topic configure prices --ttl 30s");
+  create("small");
+  must("topic delete small --yes");  // A prefix declares no name.
+}
+
+TEST_F(Declared, TopicsAndDoctorShowTheSettingsAndTheUseOfTheLimit) {
+  EXPECT_EQ(run("doctor").status, 0);
+  EXPECT_TRUE(has(run_words({"topics", "orders"}, true).out,
+                  "\nDeclared Channels: billing (deliveries: 5), shipping (deliveries: no limit)\n"));
+  create("small");
+  publish(*brokers[1], "small", 1, std::string(2'500, 'x'));
+  EXPECT_TRUE(has(run("doctor").out, "topic_filling\tsmall\t"));
+  publish(*brokers[1], "small", 1, std::string(500, 'x'));
+  publish(*brokers[1], "small", 1);
+  const std::string findings = run("doctor").out, table = run_words({"topics", "small"}, true).out;
+  EXPECT_TRUE(has(findings, "topic_full\tsmall\t") && has(findings, " on rustqueue-1, and refuses publishes there")) << findings;
+  EXPECT_TRUE(has(table, "REWINDS TO") && has(table, "refuses (1 so far)")) << table;
+  const kube::Json topic = kube::list_at(boost::json::parse(must("topics small -o json")), {"topics"}).at(0);
+  EXPECT_GE(kube::number_at(topic, {"declared", "rustqueue-1", "backlog_bytes"}), 3'000);
+  EXPECT_TRUE(kube::number_at(topic, {"declared", "rustqueue-1", "rewindable_since_ms"}));
+}
+
+TEST_F(Declared, DoctorNamesTheBrokersWhoseFileDiffersIsInvalidOrIsMissing) {
+  rewrite(0, "");
+  topics_file.reset();
+  add_broker("rustqueue-3");
+  std::string findings = run("doctor").out;
+  EXPECT_TRUE(has(findings, "topics_file_differs\trustqueue-0\tits topics file differs from that of rustqueue-1")) << findings;
+  EXPECT_TRUE(has(findings, "topics_file_differs\trustqueue-3\tit applies no topics file")) << findings;
+  rewrite(2, "[[topics]]\nname = 'orders'\noverflow = 'never'\n");
+  findings = run("doctor").out;
+  EXPECT_TRUE(has(findings, "topics_file_invalid\trustqueue-2\t") && has(findings, "overflow")) << findings;
+}
+
+TEST(RewindTimes, AreReadAsPeopleWriteThem) {
+  const auto read = [](const char* text) {
+    const std::optional<Since> since = service::read_since(text);
+    return since ? since_text(resolve(*since, WallTime{1'772'375'400 * kSecond})) : "refused";
+  };
+  for (const char* text : {"2h", " 2H ", "120m", "7200", "2 hours ago", "2026-03-01T12:30:00Z", "2026-03-01 12:30 UTC",
+                           "2026-03-01t13:30+01", "2026-03-01 07:00:00 -0530", "1772368200", "1772368200000"})
+    EXPECT_EQ(read(text), "2026-03-01T12:30:00Z") << text;
+  EXPECT_EQ(read("2026-03-01T12:30:00.25Z"), "2026-03-01T12:30:00.250Z");
+  EXPECT_EQ(read("Oldest"), "oldest");
+  for (const char* text : {"0", "-2h", "12:30", "2026-02-30", "1970-01-01T00:00Z", "01.03.2026", "1772368200000000", "99999999d"})
+    EXPECT_EQ(read(text), "refused") << text;
+  const std::string zone = std::getenv("TZ") == nullptr ? "" : std::getenv("TZ");
+  setenv("TZ", "CET-1", 1);
+  EXPECT_EQ(read("2026-03-01 13:30"), "2026-03-01T12:30:00Z");
+  zone.empty() ? unsetenv("TZ") : setenv("TZ", zone.c_str(), 1);
+}
+
+}  // namespace
+}  // namespace rq::ctl::test
