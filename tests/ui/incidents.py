@@ -1,7 +1,7 @@
 """What the page says during real incidents. The cases run in order on one cluster, and each incident stays while the later ones happen."""
-import re, sys
+import os, re, sys
 
-from page import ROOT, findings, opened
+from page import PATIENCE_MS, ROOT, findings, opened
 from world import PAGE
 
 sys.path.insert(0, str(ROOT / "tests" / "oncall"))
@@ -10,14 +10,19 @@ from programs import request, until
 
 TITLES = {"consumers_hung": "Consumers hang", "dead_letters": "Dead letters", "channel_blocked": "The Channel is blocked", "no_channel": "The Topic has no Channel",
           "owners_differ": "Owners differ", "backlog_growing": "The backlog is growing", "no_consumer": "The Channel has no consumer",
-          "broker_frozen": "A Broker is frozen", "broker_unreachable": "A Broker does not answer", "broker_fences_stale": "A Broker waits for the Console"}
+          "broker_frozen": "A Broker is frozen", "broker_unreachable": "A Broker does not answer", "broker_fences_stale": "A Broker waits for the Console",
+          "consumers_requeue": "Consumers requeue every message", "paused": "Messages wait in a paused Channel", "disk_filling": "A disk is nearly full",
+          "disk_pressure": "A full disk stops publishes"}
 
 
 class World:
-    def __init__(self, programs):
+    def __init__(self, programs, *flags):
         self.stage = oncall.Stage(programs).__enter__()
         try:
-            self.url = self.stage.start_console("--static-dir", str(PAGE), "--poll-seconds", "1", "--catalog-refresh-seconds", "2", "--grace-seconds", "3") + "/"
+            in_build_tree = self.stage.programs.parents[1] == PAGE.parent
+            self.url = self.stage.start_console(*([] if in_build_tree else ["--static-dir", str(PAGE)]),
+                                                "--poll-seconds", "1", "--catalog-refresh-seconds", "2", "--grace-seconds", "3", *flags) + "/"
+            self.console = self.stage.running[-1]
         except BaseException:
             self.stage.__exit__(True)
             raise
@@ -42,18 +47,20 @@ def why(browser, world, topic, text):
 
 
 def healthy(browser, world, _):
-    """a healthy busy cluster has no anomaly"""
+    """a healthy busy cluster has no anomaly, and its one file system counts once"""
     oncall.healthy_traffic(world.stage)
     until("the Console has rates", lambda: any(channel["finished_per_second"] for topic in world.snapshot().get("topics", []) for channel in topic["channels"]))
     with opened(browser, world.url, "#overview") as page:
         page.get_by_text("No anomalies.").wait_for()
+    volume = os.statvfs(world.stage.directory)
+    assert world.snapshot()["storage"]["total_bytes"] == volume.f_frsize * volume.f_blocks
 
 
 def of_channels(browser, world, _):
     """each incident of a Topic or Channel gets its diagnosis and a command, and the healthy Topic gets none"""
     with opened(browser, world.url, "#overview") as page:
         for code, subject in reversed([incident(world.stage) for incident in oncall.CHANNEL_INCIDENTS]):
-            assert anomaly(page, code, subject).locator("code").text_content().startswith("rustqueuectl ")
+            assert anomaly(page, code, subject).locator("code").first.text_content().startswith("rustqueuectl ")
         page.wait_for_function("() => ![...document.querySelectorAll('.anomaly a')].some(a => a.textContent.startsWith('healthy'))")
         assert findings(page) == []
 
@@ -70,6 +77,43 @@ def channel_pages(browser, world, _):
         why(browser, world, topic, "Messages time out")
 
 
+def said_once(browser, world, _):
+    """a Channel's page names a stopped consumer once, offers peek before delete, and finds a hung one before its first timeout"""
+    with opened(browser, world.url, "#topics?topic=abandoned&channel=billing", choices={"language": "zh"}) as page:
+        page.locator(".advice").wait_for()
+        assert [line.split(" --")[0] for line in page.locator(".advice code").all_text_contents()] == [
+            "rustqueuectl peek abandoned billing", "rustqueuectl channel delete abandoned billing"]
+        assert page.locator(".anomaly, main [lang=en]").count() == 0 and page.get_by_text("没有客户端连接").count() == 1
+        for topic, text in (("silent", "它已卡住"), ("silent-backlog", "它已卡住"), ("requeued", "没有完成任何一条"), ("paused", "Topic 已暂停")):
+            page.goto("%s#topics?topic=%s&channel=billing" % (world.url, topic))
+            page.locator(".advice code", has_text=" %s " % topic).wait_for()
+            page.locator(".why", has_text=text).wait_for()
+
+
+def of_disks(browser, world, _):
+    """a disk that fills is an anomaly before publishes stop, which names the largest Topic and its Channel"""
+    with opened(browser, world.url, "#overview") as page:
+        for incident in (oncall.filling_disk, oncall.full_disk):
+            anomaly(page, *incident(world.stage)).get_by_text(re.compile("Topic blobs takes .* its Channel resize")).wait_for()
+        page.goto(world.url + "#storage")
+        assert page.get_by_role("table", name="Largest Topics").locator("tbody th").first.text_content() == "blobs"
+
+
+def without_its_page(browser, world, _):
+    """a Console without its page says so in the log and in the browser, and one in a build tree finds the page by itself"""
+    url = world.stage.start_console("--static-dir", "nowhere", label="console-without-page")
+    until("it logs that", lambda: "page_missing" in world.stage.running[-1].output())
+    context = browser.new_context()
+    try:
+        page = context.new_page()
+        page.goto(url, timeout=PATIENCE_MS)
+        assert "cannot read nowhere/index.html" in page.locator("body").inner_text()
+    finally:
+        context.close()
+        world.stage.running[-1].kill()
+    assert "page_missing" not in world.console.output()
+
+
 def of_brokers(browser, world, _):
     """a frozen, a killed and an unready Broker are anomalies, and a Channel of the killed one is unknown"""
     with opened(browser, world.url, "#overview") as page:
@@ -81,4 +125,4 @@ def of_brokers(browser, world, _):
         assert row.locator("td").first.text_content() == "unknown"
 
 
-CASES = [healthy, of_channels, channel_pages, of_brokers]
+CASES = [healthy, of_channels, channel_pages, said_once, of_disks, without_its_page, of_brokers]

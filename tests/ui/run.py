@@ -28,16 +28,17 @@ def main():
     skipped = len(wanted) - len(cases)
     if skipped:
         print("skipped: " + why, flush=True)
-    passed = run(cases, args) if cases else 0
-    print("%d passed, %d failed%s" % (passed, len(cases) - passed, ", %d skipped" % skipped if skipped else ""))
-    return passed < len(cases)
+    passed, unstaged = run(cases, args) if cases else (0, 0)
+    failed, skipped = len(cases) - passed - unstaged, skipped + unstaged
+    print("%d passed, %d failed%s" % (passed, failed, ", %d skipped" % skipped if skipped else ""))
+    return failed > 0
 
 
 def run(cases, args):
-    """How many passed."""
+    """How many passed, and how many this machine cannot stage."""
     if shutil.which(BROWSER) is None:
         sys.exit("Error: no " + BROWSER)
-    passed, worlds = 0, {}
+    passed, unstaged, worlds = 0, 0, {}
     try:
         with sync_playwright() as playwright:
             browser = playwright.chromium.launch(executable_path=shutil.which(BROWSER), args=["--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage"])
@@ -49,13 +50,16 @@ def run(cases, args):
                     case(browser, worlds[make], args.pictures)
                     passed += 1
                     print("ok   " + name, flush=True)
+                except incidents.oncall.Skipped as why:
+                    unstaged += 1
+                    print("skipped: %s: %s" % (name, why), flush=True)
                 except (AssertionError, Error, OSError, check.Mismatch) as e:
                     print("FAIL %s: %s" % (name, " ".join(str(e).split())[:1500]), flush=True)
             browser.close()
     finally:
         for world in worlds.values():
             world.end()
-    return passed
+    return passed, unstaged
 
 
 if __name__ == "__main__":

@@ -11,6 +11,8 @@ export interface Client {
   finish_count: number;
   requeue_count: number;
   connected_at_ms: number;
+  unanswered_seconds: number;
+  last_finish_at_ms: number | null;
 }
 
 export interface Owner {

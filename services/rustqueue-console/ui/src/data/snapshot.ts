@@ -152,8 +152,12 @@ export interface KubeEvent {
 }
 
 export interface Anomaly {
-  /** The rustqueuectl command that fixes it. */
+  /** The rustqueuectl command that fixes it or shows its cause. It discards nothing. */
   fix?: string | null;
+  /** The command that ends it by discarding messages. */
+  last_resort?: string | null;
+  count: number;
+  seconds: number;
   severity: "critical" | "warning";
   code: string;
   subject: string;

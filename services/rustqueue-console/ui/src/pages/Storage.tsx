@@ -1,5 +1,6 @@
 import { useSnapshot } from "../data/cluster";
-import type { Broker } from "../data/snapshot";
+import type { Broker, Topic } from "../data/snapshot";
+import { format } from "../lib/address";
 import { latency, p95 } from "../lib/format";
 import { useFormat } from "../lib/useFormat";
 import { Meter } from "../parts/Meter";
@@ -18,21 +19,28 @@ const state = ({ observation: there }: Broker) =>
 export function Storage() {
   const say = useSay();
   const { count, bytes, percent } = useFormat();
-  const { storage, brokers, cluster } = useSnapshot();
+  const { storage, brokers, cluster, topics } = useSnapshot();
   const limits = brokers.find((b) => b.observation !== null)?.observation;
   const claims: Column<Broker>[] = [
     { key: "claim", title: "claim", from: "wide", by: (b) => b.pvc?.name ?? null, cell: (b) => (b.pvc === null ? "–" : `${b.pvc.name} (${b.pvc.capacity || b.pvc.requested})`) },
   ];
   const disk = (b: Broker) => b.observation?.disk ?? null;
+  const size = (value: number | undefined) => (value === undefined ? "–" : bytes(value));
   const columns: Column<Broker>[] = [
     { key: "name", title: "broker", by: (b) => b.name, cell: (b) => b.name },
     { key: "state", title: "state", by: state, cell: (b) => <State word={state(b)} /> },
     { key: "disk", title: "disk", number: true, by: (b) => disk(b)?.used_percent ?? null, cell: (b) => (b.observation === null ? "–" : <Meter percent={b.observation.disk.used_percent} alarm={b.observation.disk.pressure} />) },
-    { key: "free", title: "free", number: true, from: "medium", by: (b) => disk(b)?.available_bytes ?? null, cell: (b) => bytes(disk(b)?.available_bytes ?? 0) },
-    { key: "capacity", title: "capacity", number: true, from: "medium", by: (b) => disk(b)?.total_bytes ?? null, cell: (b) => bytes(disk(b)?.total_bytes ?? 0) },
-    { key: "segments", title: "segments", number: true, from: "wide", by: (b) => b.observation?.storage.segment_bytes ?? null, cell: (b) => bytes(b.observation?.storage.segment_bytes ?? 0) },
+    { key: "free", title: "free", number: true, from: "medium", by: (b) => disk(b)?.available_bytes ?? null, cell: (b) => size(disk(b)?.available_bytes) },
+    { key: "capacity", title: "capacity", number: true, from: "medium", by: (b) => disk(b)?.total_bytes ?? null, cell: (b) => size(disk(b)?.total_bytes) },
+    { key: "segments", title: "segments", number: true, from: "wide", by: (b) => b.observation?.storage.segment_bytes ?? null, cell: (b) => size(b.observation?.storage.segment_bytes) },
     ...(cluster.source === "kubernetes" ? claims : []),
   ];
+  const space: Column<Topic>[] = [
+    { key: "topic", title: "topic", by: (t) => t.name, cell: (t) => <a href={format("topics", { topic: t.name })}>{t.name}</a> },
+    { key: "bytes", title: "onDisk", number: true, by: (t) => t.segment_bytes, cell: (t) => bytes(t.segment_bytes) },
+    { key: "stored", title: "stored", tip: "storedTip", number: true, from: "medium", by: (t) => t.stored_messages, cell: (t) => count(t.stored_messages) },
+  ];
+  const largest = [...topics].sort((a, b) => b.segment_bytes - a.segment_bytes).slice(0, 10);
   return (
     <>
       <Title title={say("storage")} />
@@ -42,6 +50,7 @@ export function Storage() {
         <Tile label={say("segments")} value={bytes(storage.segment_bytes)} sub={say("files", { count: count(storage.segment_count) })} />
       </Tiles>
       <Table title={say("brokers")} columns={columns} rows={brokers} id={(b) => b.name} sort="-disk" empty={say("noBrokers")} />
+      <Table title={say("largest")} columns={space} rows={largest} id={(t) => t.name} sort="-bytes" empty={say("noTopics")} />
       <Panel title={say("latencies")}>
         <Tiles>
           {LATENCIES.map((name) => (

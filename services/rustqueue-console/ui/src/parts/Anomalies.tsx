@@ -1,29 +1,48 @@
 import type { Anomaly } from "../data/snapshot";
 import { format } from "../lib/address";
+import { useFormat } from "../lib/useFormat";
 import { known, useSay } from "../text/text";
 import { Command } from "./Command";
 
-export function Anomalies({ of }: { of: readonly Anomaly[] }) {
+/** Their title and their figures say everything, so the page can do without the Console's English sentence. */
+const OF_WAITING = ["no_consumer", "no_channel", "paused", "backlog_stalled", "backlog_growing"];
+
+/** `brief`: the page has the figures itself, and newer ones. */
+export function Anomalies({ of, brief = false }: { of: readonly Anomaly[]; brief?: boolean }) {
   return (
     <ul className="anomalies">
       {of.map((anomaly) => (
-        <Found key={`${anomaly.code} ${anomaly.subject} ${anomaly.fix ?? ""}`} anomaly={anomaly} />
+        <Found key={`${anomaly.code} ${anomaly.subject} ${anomaly.fix ?? ""}`} anomaly={anomaly} brief={brief} />
       ))}
     </ul>
   );
 }
 
-function Found({ anomaly }: { anomaly: Anomaly }) {
+function Found({ anomaly, brief }: { anomaly: Anomaly; brief: boolean }) {
   const say = useSay();
-  const { topic, channel, code, subject, fix } = anomaly;
+  const { count, duration } = useFormat();
+  const { topic, channel, code, subject, detail } = anomaly;
   const key = `anomaly_${code}`;
-  const next = `next_${code}`;
   const about = topic != null ? format("topics", { topic, channel: channel ?? "" }) : code === "cluster_not_ready" ? null : format("brokers", { broker: subject });
+  const waits = OF_WAITING.includes(code);
   return (
     <li className={`anomaly anomaly--${anomaly.severity}`}>
       <strong>{known(key) ? say(key) : code}</strong> {about === null ? subject : <a href={about}>{subject}</a>}
-      <p lang="en">{anomaly.detail}</p>
-      {fix != null ? <Command about={known(next) ? say(next) : ""} line={fix} /> : known(next) && <p>{say(next)}</p>}
+      {waits && !brief && <p>{say("waitFor", { count: count(anomaly.count), time: duration(anomaly.seconds) })}</p>}
+      {!waits && <p lang="en">{detail.charAt(0).toUpperCase() + detail.slice(1)}</p>}
+      <Advice anomaly={anomaly} />
     </li>
+  );
+}
+
+/** What to do, the harmless step first. */
+export function Advice({ anomaly: { code, fix, last_resort } }: { anomaly: Anomaly }) {
+  const say = useSay();
+  const next = `next_${code}`;
+  return (
+    <>
+      {fix != null ? <Command about={known(next) ? say(next) : ""} line={fix} /> : known(next) && <p>{say(next)}</p>}
+      {last_resort != null && <Command about={say("lastResort")} line={last_resort} />}
+    </>
   );
 }

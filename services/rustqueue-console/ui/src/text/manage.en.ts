@@ -42,7 +42,7 @@ export const manage = {
   act_retry: "Retry",
   createAgain: "Create again",
   actOn: "{act} {kind} {name}",
-  actOnCount: "{act} {name}, {count} messages",
+  actOnCount: "{act} {name}, {count} {count?message|messages}",
   actOnName: "{act} {name}",
   about_pause: "Nothing is delivered from it until it is unpaused. Publishes go on.",
   about_unpause: "Its messages are delivered again.",

@@ -17,6 +17,10 @@ test("no text is hidden behind another one of its name", () => {
   expect(en).toMatchObject(manage);
 });
 
+test("one of something has its singular", () => {
+  expect(["1", "0", "1,000"].map((count) => say("en", "deadLettersOf", { count }))).toEqual(["1 dead letter", "0 dead letters", "1,000 dead letters"]);
+});
+
 test("values stand where the text wants them", () => {
   expect(say("en", "matches", { count: "12", all: "4,031" })).toBe("12 of 4,031 Topics");
 });

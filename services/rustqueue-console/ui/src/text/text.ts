@@ -7,8 +7,10 @@ export type Key = keyof typeof en;
 export type Say = (key: Key, values?: Record<string, string | number>) => string;
 const TEXTS: Record<Language, Record<Key, string>> = { en, zh };
 
+/** A text has `{count}` for a value, and `{count?message|messages}` for the words that follow from whether it is 1. */
 export function say(language: Language, key: Key, values: Record<string, string | number> = {}): string {
-  return TEXTS[language][key].replace(/\{(\w+)\}/g, (all, name: string) => String(values[name] ?? all));
+  const text = TEXTS[language][key].replace(/\{(\w+)\?([^|]*)\|([^}]*)\}/g, (_, name: string, one: string, more: string) => (String(values[name]) === "1" ? one : more));
+  return text.replace(/\{(\w+)\}/g, (all, name: string) => String(values[name] ?? all));
 }
 
 /** A code that the Console sent: its text, or the code itself when it is newer than this page. */

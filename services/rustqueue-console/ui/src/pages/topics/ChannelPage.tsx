@@ -3,12 +3,13 @@ import type { Client, Clients, Owner } from "../../data/clients";
 import { useSnapshot } from "../../data/cluster";
 import type { Channel, Topic } from "../../data/snapshot";
 import { usePoller } from "../../data/usePoller";
+import { beside } from "../../lib/diagnoses";
 import { lettersLeft, lettersOf } from "../../lib/letters";
 import { useFormat } from "../../lib/useFormat";
 import { Actions } from "../../manage/Actions";
 import { PhaseNote, PhaseTag } from "../../manage/Phase";
 import { Strip } from "../../manage/Strip";
-import { Anomalies } from "../../parts/Anomalies";
+import { Advice, Anomalies } from "../../parts/Anomalies";
 import { Unseen } from "../../parts/Count";
 import { Outlook } from "../../parts/Outlook";
 import { Table, type Column } from "../../parts/Table";
@@ -33,12 +34,15 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
   const sum = (value: number) => (live?.complete === false ? say("atLeast", { value: short(value) }) : short(value));
   const ofOwner = (owner: Owner, value: number) => (owner.error === null ? count(value) : say("state_unknown"));
   const anomalies = useSnapshot().anomalies.filter((a) => a.topic === topic.name && (a.channel ?? channel.name) === channel.name && a.code !== "dead_letters");
+  const { advised, others } = beside(live?.why ?? null, anomalies);
   const clients: Column<Client>[] = [
     { key: "client", title: "client", by: (c) => c.client_id, cell: (c) => c.client_id || c.hostname || c.remote_address },
     { key: "inFlight", title: "inFlight", tip: "inFlightTip", number: true, by: (c) => c.in_flight, cell: (c) => count(c.in_flight) },
     { key: "ready", title: "ready", tip: "readyTip", number: true, by: (c) => c.ready_count, cell: (c) => count(c.ready_count) },
-    { key: "finished", title: "finished", number: true, from: "medium", by: (c) => c.finish_count, cell: (c) => count(c.finish_count) },
-    { key: "again", title: "requeued", number: true, from: "medium", by: (c) => c.requeue_count, cell: (c) => count(c.requeue_count) },
+    { key: "held", title: "heldFor", tip: "heldForTip", number: true, from: "medium", by: (c) => c.unanswered_seconds, cell: (c) => (c.unanswered_seconds === 0 ? "–" : duration(c.unanswered_seconds)) },
+    { key: "last", title: "lastFinish", number: true, from: "medium", by: (c) => c.last_finish_at_ms, cell: (c) => (c.finish_count === 0 ? say("never") : <Time at={c.last_finish_at_ms} />) },
+    { key: "finished", title: "finished", number: true, from: "wide", by: (c) => c.finish_count, cell: (c) => count(c.finish_count) },
+    { key: "again", title: "requeued", number: true, from: "wide", by: (c) => c.requeue_count, cell: (c) => count(c.requeue_count) },
     { key: "address", title: "address", from: "medium", by: (c) => c.remote_address, cell: (c) => c.remote_address },
     { key: "agent", title: "agent", from: "wide", by: (c) => c.user_agent, cell: (c) => c.user_agent },
     { key: "broker", title: "broker", from: "wide", by: (c) => c.broker, cell: (c) => c.broker },
@@ -63,7 +67,7 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
         ]}
         actions={<Actions topic={topic} channel={channel} />}
       >
-        {(channel.paused || topic.paused) && <Tag>{say("paused")}</Tag>}
+        {(channel.paused || topic.paused) && <Tag>{say(channel.paused ? "paused" : "topicPaused")}</Tag>}
         {channel.ephemeral && <Tag>{say("ephemeral")}</Tag>} <PhaseTag of={channel} />
       </Title>
       <PhaseNote of={channel} />
@@ -71,7 +75,12 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
       <Unseen missing={channel.missing} />
       {error !== null && <InlineNotification kind="warning" lowContrast hideCloseButton title={say("noClients")} subtitle={error} />}
       {live !== null && <Why live={live} letters={lettersOf(topic.name, channel.name, topics)} />}
-      {anomalies.length > 0 && <Anomalies of={anomalies} />}
+      {advised.map((anomaly) => (
+        <div className="advice" key={anomaly.code}>
+          <Advice anomaly={anomaly} />
+        </div>
+      ))}
+      {others.length > 0 && (live !== null || error !== null) && <Anomalies of={others} brief />}
       <Tiles>
         <Tile label={say("waiting")} value={sum(waiting)} exact={count(waiting)} sub={<Outlook of={channel} />} />
         <Tile label={say("inFlight")} value={sum(in_flight)} exact={count(in_flight)} sub={say("deferredSub", { count: count(deferred) })} />
@@ -80,7 +89,7 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
       </Tiles>
       {live !== null && (
         <>
-          <Table title={say("clients") + held} columns={clients} rows={live.clients} id={(c) => `${c.broker} ${c.remote_address} ${c.client_id}`} sort="-inFlight" empty={say("nobody")} />
+          {live.clients.length > 0 && <Table title={say("clients") + held} columns={clients} rows={live.clients} id={(c) => `${c.broker} ${c.remote_address} ${c.client_id}`} sort="-inFlight" empty={say("none")} />}
           <Table title={say("brokers")} columns={owners} rows={live.owners} id={(o) => o.broker} sort="-waiting" empty={say("noBrokers")} />
         </>
       )}
@@ -91,10 +100,11 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
 
 function Why({ live, letters }: { live: Clients; letters: Topic | undefined }) {
   const say = useSay();
-  const { count } = useFormat();
+  const { count, duration } = useFormat();
+  const time = duration(Math.max(0, ...live.clients.map((c) => c.unanswered_seconds)));
   const left = letters === undefined ? 0 : lettersLeft(letters);
   const why = live.why === "empty" && left > 0 ? "why_dead_letters" : `why_${live.why}`;
-  return <p className="why">{say(known(why) ? why : "why_unknown", { count: count(left), paused: count(live.paused_owners), owners: count(live.owners.length) })}</p>;
+  return <p className="why">{say(known(why) ? why : "why_unknown", { count: count(left), time, paused: count(live.paused_owners), owners: count(live.owners.length) })}</p>;
 }
 
 const age = (since: number | null, now: number | undefined, duration: (seconds: number) => string) =>

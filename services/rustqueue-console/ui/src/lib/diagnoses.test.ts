@@ -1,0 +1,13 @@
+import { expect, test } from "vitest";
+import { beside } from "./diagnoses";
+
+const [stopped, growing] = [{ code: "no_consumer" }, { code: "backlog_growing" }];
+
+test("an anomaly that the live reason names leaves only its advice", () => {
+  expect(beside("no_clients", [stopped])).toEqual({ advised: [stopped], others: [] });
+});
+
+test("one that it contradicts is over, and one that it cannot judge stays", () => {
+  expect(beside("clients_busy", [stopped, growing])).toEqual({ advised: [], others: [growing] });
+  for (const why of [null, "unknown"]) expect(beside(why, [stopped]).others).toEqual([stopped]);
+});

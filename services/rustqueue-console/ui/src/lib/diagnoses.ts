@@ -1,0 +1,18 @@
+// A Channel's page has two sources: what its Brokers say at this moment, and the anomalies of the last count. It says each thing once.
+import type { Anomaly } from "../data/snapshot";
+
+/** For each anomaly that the live reason can stand for, the reasons that say the same. */
+const SAME: Record<string, readonly string[]> = {
+  no_consumer: ["no_clients"],
+  paused: ["topic_paused", "channel_paused", "partly_paused"],
+  consumers_hung: ["timing_out", "unanswered"],
+  consumers_requeue: ["requeuing"],
+  channel_blocked: ["ack_window"],
+};
+
+/** `advised` are those that the live reason has named, so only their advice is left. Those that it contradicts are over. */
+export function beside<A extends Pick<Anomaly, "code">>(why: string | null, anomalies: readonly A[]): { advised: A[]; others: A[] } {
+  if (why === null || why === "unknown") return { advised: [], others: [...anomalies] };
+  const same = ({ code }: A) => SAME[code]?.includes(why) === true || (code === "messages_time_out" && why === "timing_out");
+  return { advised: anomalies.filter(same), others: anomalies.filter((anomaly) => !same(anomaly) && !(anomaly.code in SAME)) };
+}
