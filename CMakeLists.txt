@@ -196,6 +196,7 @@ endif()
 install(TARGETS rustqueued rustqueue-discovery rustqueue-proxy rustqueue-console rustqueue-operator rustqueuectl rustqueue-bench
         rustqueue-ledger)
 install(FILES rustqueued.example.toml docs/operations/rustqueued.service DESTINATION share/rustqueue)
+install(FILES helm/rustqueue/dashboards/rustqueue.json DESTINATION share/rustqueue RENAME grafana-dashboard.json)
 install(DIRECTORY build/ui/ DESTINATION share/rustqueue-console OPTIONAL)
 install(CODE [[if(NOT EXISTS "$ENV{DESTDIR}${CMAKE_INSTALL_PREFIX}/share/rustqueue-console/index.html")
   message(WARNING "The Console's page is not built. Run `scripts/ui build`, and install again.")

@@ -55,6 +55,8 @@ SUITE = (
            f"python3 tests/kill/points.py --server {BROKER} --worker {BROKER}-crash --seed $(commit_seed)"),
           prepare="build dev rustqueued rustqueued-crash"),
     Stage("observe", Load.WAITS, ("scripts/observe",)),
+    Stage("dashboard", Load.WAITS, (f"python3 tests/observe/dashboard.py --programs {DEV}",),
+          prepare="install_packages $OBSERVE_PACKAGES $(k8s_packages) && build dev", after=("k8s-tools",)),
     Stage("fixtures", Load.WAITS, (f"{FIXTURES} --server '{BROKER} --config {{config}}'",), prepare="build dev rustqueued"),
     Stage("roundtrip", Load.WAITS,
           (f"{FIXTURES} --server '{BROKER} --config {{config}}' --round-trip --skip ttl,dead-letters-pending,outbox-pending",),

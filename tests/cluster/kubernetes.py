@@ -67,6 +67,22 @@ class Api:
     def create(self, path, name, **members):
         return self.ask("POST", path, dict(members, metadata=dict(members.get("metadata", {}), name=name)))
 
+    def define_kinds(self):
+        """Installs the CRDs, and waits until they are served."""
+        for path in sorted((ROOT / "k8s" / "crds").glob("*.yaml")):
+            connection = http.client.HTTPSConnection(self.address, timeout=60, context=self.tls)
+            connection.request("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", path.read_bytes(), {"Content-Type": "application/yaml"})
+            answer = connection.getresponse()
+            need(answer.status == 201, "%s: %d %s" % (path.name, answer.status, answer.read()[:300]))
+            connection.close()
+        until("the API server knows the kinds", lambda: all(self.is_served(kind) for kind in ("rustqueues", "rustqueuetopics", "rustqueuechannels")))
+
+    def is_served(self, kind):
+        try:
+            return self.ask("GET", "/apis/rustqueue.io/v1alpha1/" + kind, None)["items"] == []
+        except check.Mismatch:
+            return False
+
     def set_slice(self, name, endpoints, new=False):
         """`endpoints`: number of a Broker -> what is said of its state."""
         members = {"endpoints": [{"addresses": [address(n)], "conditions": state} for n, state in endpoints.items()]}

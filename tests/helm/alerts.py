@@ -135,7 +135,7 @@ def promtool(folder: pathlib.Path, *arguments: str) -> str | None:
 def queries() -> chart.Object:
     """What the dashboard asks Prometheus, as rules."""
     panels = json.loads((chart.CHART / "dashboards" / "rustqueue.json").read_text())["panels"]
-    asked = [target["expr"].replace("$__rate_interval", "5m") for panel in panels for target in panel["targets"]]
+    asked = [target["expr"].replace("$__rate_interval", "5m").replace("$__range", "1h") for panel in panels for target in panel["targets"]]
     return {"groups": [{"name": "dashboard", "rules": [{"record": "query:%d" % number, "expr": expr} for number, expr in enumerate(asked)]}]}
 
 

@@ -4,12 +4,6 @@ import json, os, re, subprocess, time, urllib.parse, urllib.request
 # Names that are contract although promtool dislikes them: gauges that end in _total.
 KNOWN = {"rustqueue_topic_messages_total", "rustqueue_channel_depth_total", "rustqueue_channel_in_flight_total",
          "rustqueue_channel_deferred_total", "rustqueue_channel_ack_gap_total"}
-CONFIG = """global:
-  scrape_interval: 1s
-scrape_configs:
-  - job_name: rustqueue
-    static_configs: [{targets: ["%s"]}]
-"""
 SERIES = ["rustqueue_publish_messages_total", "rustqueue_finished_messages_total", "rustqueue_topics",
           'rustqueue_storage_fsync_duration_seconds_bucket{le="+Inf"}', 'rustqueue_channel_depth{topic="watched",channel="c"}',
           "rustqueue_websocket_messages_total", "rustqueue_disk_available_bytes"]
@@ -23,11 +17,13 @@ def lint(text):
 
 
 class Prometheus:
-    def __init__(self, directory, target, port):
+    def __init__(self, directory, targets, port):
+        """`targets`: the address and the labels of each."""
         self.url = "http://127.0.0.1:%d" % port
         path = os.path.join(directory, "prometheus.yml")
         with open(path, "w") as file:
-            file.write(CONFIG % target)
+            job = {"job_name": "rustqueue", "static_configs": [{"targets": [address], "labels": labels} for address, labels in targets]}
+            json.dump({"global": {"scrape_interval": "1s"}, "scrape_configs": [job]}, file)
         self.log = os.path.join(directory, "prometheus.log")
         with open(self.log, "wb") as log:
             self.process = subprocess.Popen(["prometheus", "--config.file=" + path, "--storage.tsdb.path=" + os.path.join(directory, "tsdb"),
@@ -70,7 +66,7 @@ def cases(directory, server, port):
     yield "promtool check metrics", "; ".join(said[:8]) or None
     broken = re.sub(rb"# TYPE rustqueue_topics gauge", b"# TYPE rustqueue_topics nonsense", text)
     yield "promtool notices a broken scrape", None if lint(broken) else "it said nothing"
-    prometheus = Prometheus(directory, "127.0.0.1:%d" % server.http, port)
+    prometheus = Prometheus(directory, [("127.0.0.1:%d" % server.http, {})], port)
     try:
         up = prometheus.wait_for('up{job="rustqueue"} == 1')
         yield "prometheus scrapes", None if up == 1 else prometheus.tail()

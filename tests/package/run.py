@@ -91,7 +91,7 @@ def l24_the_assets(bench):
             need(sorted(name for name in files if name.startswith("bin/")) == sorted("bin/" + name for name in PROGRAMS), "programs: %s" % sorted(files))
             need({entry.mode for name, entry in files.items() if name.startswith("bin/")} == {0o755}, "programs are executable")
             rest = {name for name in files if not name.startswith(("bin/", "lib/rustqueue/", "console-ui/"))}
-            need(rest == {"README.md", "rustqueue.example.toml"} and "console-ui/index.html" in files, "beside the programs: %s" % sorted(rest))
+            need(rest == {"README.md", "rustqueue.example.toml", "grafana-dashboard.json"} and "console-ui/index.html" in files, "beside the programs: %s" % sorted(rest))
             need({files[name].mode for name in (*rest, "console-ui/index.html")} == {0o644}, "other files are not")
             heads = {struct.unpack("<H", tar.extractfile(files["bin/" + name]).read(20)[18:])[0] for name in PROGRAMS}
             need(heads == {MACHINES[processor]}, "%s: %s" % (archive, heads))

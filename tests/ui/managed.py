@@ -1,6 +1,6 @@
 """A queue that people may change: a real kube-apiserver has the objects of three Pods, whose Brokers, discovery and Console run here. The API server takes loopback addresses for Pods, so
 each Broker has one of its own, and all have one port."""
-import http.client, json, os, pathlib, shutil, sys, tempfile
+import json, os, pathlib, shutil, sys, tempfile
 
 from world import PAGE, ROOT, TOKEN, Console, check
 
@@ -50,23 +50,11 @@ class World:
     # --- Kubernetes
 
     def define(self):
-        for path in sorted((ROOT / "k8s" / "crds").glob("*.yaml")):
-            connection = http.client.HTTPSConnection(self.api.address, timeout=60, context=self.api.tls)
-            connection.request("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", path.read_bytes(), {"Content-Type": "application/yaml"})
-            answer = connection.getresponse()
-            need(answer.status == 201, "%s: %d %s" % (path.name, answer.status, answer.read()[:300]))
-            connection.close()
+        self.api.define_kinds()
         self.api.create(CORE, SPACE)
-        until("the API server knows the kinds", lambda: all(self.is_served(kind) for kind in ("rustqueues", "rustqueuetopics", "rustqueuechannels")))
         self.api.create(OBJECTS + "/rustqueues", QUEUE, apiVersion="rustqueue.io/v1alpha1", kind="RustQueue", spec={"image": "rustqueue:1"})
         status = {"phase": "Ready", "desiredBrokers": len(BROKERS), "readyBrokers": len(BROKERS)}
         self.api.ask("PATCH", "%s/rustqueues/%s/status" % (OBJECTS, QUEUE), {"status": status}, MERGE)
-
-    def is_served(self, kind):
-        try:
-            return self.api.ask("GET", "%s/%s" % (OBJECTS, kind), None)["items"] == []
-        except check.Mismatch:
-            return False
 
     def create_pod(self, number):
         pods, name = "%s/%s/pods" % (CORE, SPACE), "%s-%d" % (QUEUE, number)
