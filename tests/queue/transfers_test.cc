@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <set>
 
 #include "sim/kit/chaos.h"
@@ -88,6 +89,54 @@ TEST(Redrive, ItsPlantedBugsAreCaught) {
   for (const char* plant : {"remove_letters_before_their_copy", "redrive_empties_newer_letters", "empty_ignores_its_tail"}) {
     std::uint64_t seed = 1;
     while (seed <= 200 && redrive_under_crashes(seed, {plant}).empty()) ++seed;
+    EXPECT_LE(seed, 200u) << plant;
+  }
+}
+
+// Redrives single letters from random places, and loses power at random moments. Returns what went wrong.
+std::string redrive_singly_under_crashes(std::uint64_t seed, const std::set<std::string>& plants) {
+  constexpr std::size_t kLetters = 12;
+  Random random(seed);
+  EngineOptions options;
+  options.ack_mode = static_cast<AckMode>(seed % 3);
+  options.max_segment_bytes = 300;
+  options.entry_cache_bytes = seed % 2 == 0 ? 1 : 1 << 20;
+  options.bootstrap_retention_seconds = options.maintenance_startup_delay_seconds = 0;
+  sim::SimChaos chaos(plants, Random(seed), 0);
+  EngineWorld w(seed, options);
+  w.world.set_chaos(&chaos);
+  const std::string via = seed % 4 == 3 ? "keep" : "";
+  w.admin(Admin::create_channel, "t", "c");
+  if (!via.empty()) w.admin(Admin::create_channel, "t.c.DLQ", via);
+  for (std::size_t i = 0; i < kLetters; ++i) w.publish_and_wait("t.c.DLQ", {std::to_string(i)});
+  w.restart();
+
+  std::multiset<std::string> asked;
+  for (std::size_t round = 0; round < kLetters; ++round) {
+    const PeekDone before = peek_page(w, {.topic = "t.c.DLQ", .channel = via, .body_bytes = 100});
+    const PeekedMessage& letter = before.messages.at(random.below(before.messages.size()));
+    const std::string body(text_of(letter.body.bytes()));
+    asked.insert(body);
+    w.shard().transferred.clear();
+    w.engine().transfer({.topic = "t", .channel = "c", .via = via, .id = letter.id}, kOnCall);
+    std::uint64_t events_left = random.below(4) == 0 ? random.below(20) : UINT64_MAX;
+    w.wait([&] { return !w.shard().transferred.empty() || events_left-- == 0; });
+    const bool crashed = w.shard().transferred.empty();
+    if (crashed) w.restart(true);
+    const std::multiset<std::string> copies = backlog_bodies(w, "t", "c"), left = backlog_bodies(w, "t.c.DLQ", via);
+    if (!crashed && (left.contains(body) || left.size() != before.messages.size() - 1)) return "not exactly that letter left";
+    if (!std::ranges::includes(asked, copies)) return "the Channel has a copy that nobody asked for";
+    for (std::size_t i = 0; i < kLetters; ++i)
+      if (!copies.contains(std::to_string(i)) && !left.contains(std::to_string(i))) return "a letter is lost";
+  }
+  return "";
+}
+
+TEST(Redrive, OfSingleLettersLosesNothingAcrossCrashes) {
+  for (std::uint64_t seed = 1; seed <= 24; ++seed) EXPECT_EQ(redrive_singly_under_crashes(seed, {}), "") << "seed " << seed;
+  for (const char* plant : {"remove_letters_before_their_copy", "redrive_empties_newer_letters"}) {
+    std::uint64_t seed = 1;
+    while (seed <= 200 && redrive_singly_under_crashes(seed, {plant}).empty()) ++seed;
     EXPECT_LE(seed, 200u) << plant;
   }
 }
