@@ -12,12 +12,18 @@
 
 namespace rq::http {
 
-Server::Server(io::Host& host, const ServerLimits& limits) : listener_(host), shared_(std::make_unique<Shared>(host, limits)) {}
+Server::Server(io::Host& host, const ServerLimits& limits)
+    : listener_(host), tls_listener_(host), shared_(std::make_unique<Shared>(host, limits)) {}
 Server::~Server() = default;
 
 void Server::listen(std::string_view address) {
   listener_.listen(address);
   listener_.enable();
+}
+
+void Server::listen_with_tls(std::string_view address) {
+  tls_listener_.listen(address);
+  tls_listener_.enable();
 }
 
 // --- the turn
@@ -47,7 +53,8 @@ std::optional<Arrived> Server::next() {
     if (auto arrived = connection.expired()) return tell(connection, arrived);
   }
   due_ = false;
-  take_accepted();
+  take_accepted(listener_);
+  take_accepted(tls_listener_);
   while (resumed_ < slots_.bound()) {
     Connection* connection = slots_.at(resumed_++);
     if (connection == nullptr || !connection->held()) continue;
@@ -90,13 +97,14 @@ void Server::settle(Now now) {
   RQ_CHECK(now.mono == shared_->now.mono);
   render();
   listener_.settle(now);
+  tls_listener_.settle(now);
 }
 
 Instant Server::next_deadline() const {
   const Shared& s = *shared_;
   const bool work = told_ != nullptr || batch_at_ < batch_.size() || !s.dirty.empty() || resumed_ != kNoSlot;
   if (work || !s.renderings.empty() || !s.urgent_renderings.empty()) return s.now.mono;
-  return std::min(listener_.next_deadline(), s.deadlines.earliest());
+  return std::min({listener_.next_deadline(), tls_listener_.next_deadline(), s.deadlines.earliest()});
 }
 
 // One answer after the other. A slot whose connection has gone, or renders nothing any more, has nothing to say.
@@ -113,9 +121,9 @@ void Server::render() {
 
 // --- connections come
 
-void Server::take_accepted() {
+void Server::take_accepted(io::Listener& listener) {
   Shared& s = *shared_;
-  for (const io::StreamId stream : listener_.take_accepted()) {
+  for (const io::StreamId stream : listener.take_accepted()) {
     const bool full = slots_.size() - s.reserved >= s.limits.connections_max;
     const bool over = !s.closing && full && !make_room();
     if (over) note_limit(stream);
@@ -125,7 +133,8 @@ void Server::take_accepted() {
     }
     if (over) make_reserved_room();
     if (!full) at_limit_ = false;
-    slots_.add([&](std::uint32_t slot) { return std::make_unique<Connection>(s, slot, stream, over); }).start();
+    const bool tls = &listener == &tls_listener_;
+    slots_.add([&](std::uint32_t slot) { return std::make_unique<Connection>(s, slot, stream, over); }).start(tls);
   }
 }
 
@@ -184,6 +193,7 @@ bool Server::alive(ExchangeId id) const { return find(id) != nullptr; }
 const Request& Server::request(ExchangeId id) const { return open(id).request(); }
 std::string Server::peer(ExchangeId id) const { return shared_->host.net.info(open(id).stream()).address; }
 bool Server::reserved(ExchangeId id) const { return open(id).reserved(); }
+bool Server::has_tls(ExchangeId id) const { return open(id).has_tls(); }
 Slice Server::body(ExchangeId id) { return open(id).body(); }
 HandedOver Server::hand_over(ExchangeId id) { return open(id).hand_over(); }
 
@@ -242,6 +252,7 @@ void Server::cut(ExchangeId id) {
 void Server::stop_accepting() {
   shared_->closing = true;
   listener_.close();
+  tls_listener_.close();
   slots_.for_each([](Connection& connection) { connection.stop(); });
 }
 

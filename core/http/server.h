@@ -1,4 +1,5 @@
-// A whole HTTP/1.1 server on one port. Its owner drives it with the turn and takes from it what arrived, one thing after another:
+// A whole HTTP/1.1 server on one port, and with TLS on a second one if asked. Its owner drives it with the turn and takes from it
+// what arrived, one thing after another:
 //
 //   http::Server server(host, {});
 //   server.listen("0.0.0.0:4161");
@@ -90,6 +91,9 @@ class Server {
   bool failed() const { return listener_.failed(); }
   const std::string& failure() const { return listener_.failure(); }
   std::uint16_t port() const { return listener_.port(); }
+  const io::Listener& listener() const { return listener_; }
+  void listen_with_tls(std::string_view address);  // Both ports share the limits.
+  const io::Listener& tls_listener() const { return tls_listener_; }
 
   // --- the turn
   void expire(Now now);
@@ -102,7 +106,8 @@ class Server {
   const Request& request(ExchangeId id) const;  // behind its head
   std::string peer(ExchangeId id) const;        // "ip:port" of who asks
   bool reserved(ExchangeId id) const;           // it came on a reserved connection
-  Slice body(ExchangeId id);                    // once, after `request`
+  bool has_tls(ExchangeId id) const;
+  Slice body(ExchangeId id);       // once, after `request`
   Slice take_part(ExchangeId id);  // after `part`; the next one is read from then on. Empty: there is none, or no more
   // After `request` when its body was not taken, or the head of one without a body: the stream is the caller's, as it is.
   HandedOver hand_over(ExchangeId id);
@@ -157,7 +162,7 @@ class Server {
   std::optional<Arrived> work();
   void end_work(Connection& connection);
   void render();
-  void take_accepted();
+  void take_accepted(io::Listener& listener);
   bool make_room();  // true: an idle connection was closed
   void make_reserved_room();
   void note_limit(io::StreamId stream);
@@ -165,7 +170,7 @@ class Server {
   Connection& open(ExchangeId id) const;     // which is alive
   Connection& current(ExchangeId id) const;  // which was told last
 
-  io::Listener listener_;
+  io::Listener listener_, tls_listener_;
   std::unique_ptr<Shared> shared_;
   Slots<Connection> slots_;
   bool at_limit_ = false;  // the limit was reached and logged

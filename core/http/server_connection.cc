@@ -14,6 +14,7 @@ Server::Connection::Connection(Shared& shared, std::uint32_t slot, io::StreamId 
   if (reserved_) ++shared_.reserved;
   io::bind<&Connection::on_read>(read_, this);
   io::bind<&Connection::on_write>(write_, this);
+  io::bind<&Connection::on_handshake>(handshake_, this);
 }
 
 Server::Connection::~Connection() {
@@ -21,8 +22,10 @@ Server::Connection::~Connection() {
   if (armed()) shared_.deadlines.disarm(*this);
 }
 
-void Server::Connection::start() {
+void Server::Connection::start(bool tls) {
+  tls_ = tls;
   arm(reserved_ ? kReservedHeadTimeoutNs : kHeadTimeoutNs);
+  if (tls_) shared_.host.net.start_tls(handshake_, stream_, {}, shared_.now.mono + kHeadTimeoutNs);
   read_more();
 }
 
@@ -54,6 +57,11 @@ void Server::Connection::on_write(io::Op& op) {
     }
     write_done_ = true;
   }
+  mark_dirty();
+}
+
+void Server::Connection::on_handshake(io::Op& op) {
+  if (op.error) lost_ = true;
   mark_dirty();
 }
 
@@ -137,7 +145,7 @@ void Server::Connection::disarm() {
 // --- input
 
 void Server::Connection::read_more() {
-  if (read_.in_flight || peer_done_) return;
+  if (read_.in_flight || handshake_.in_flight || peer_done_) return;
   shared_.host.net.read_some(read_, stream_, shared_.pool);
 }
 

@@ -71,7 +71,7 @@ class Server::Connection final : public DeadlineNode {
   ~Connection();
   Connection(const Connection&) = delete;
 
-  void start();
+  void start(bool tls);  // A handshake counts as part of the first head.
   // Each goes on until the owner is to be told something, or nothing is left to do.
   std::optional<Arrived> work();     // what its input and finished writes allow; called once a turn when dirty
   std::optional<Arrived> proceed();  // the owner has seen what it was told
@@ -87,11 +87,14 @@ class Server::Connection final : public DeadlineNode {
   io::StreamId stream() const { return stream_; }
   std::uint64_t number() const { return number_; }  // in the order of accepting
   bool reserved() const { return reserved_; }
+  bool has_tls() const { return tls_; }
   bool closed() const { return phase_ == Phase::closed; }
   bool serving() const { return phase_ == Phase::held || phase_ == Phase::whole || phase_ == Phase::writing; }
   bool held() const { return phase_ == Phase::held; }
   bool between_requests() const { return phase_ == Phase::head && served_ && !parser_.started() && input_.empty(); }
-  bool dead() const { return phase_ == Phase::closed && gone_ == ExchangeId::none && !read_.in_flight && !write_.in_flight; }
+  bool dead() const {
+    return closed() && gone_ == ExchangeId::none && !read_.in_flight && !write_.in_flight && !handshake_.in_flight;
+  }
 
   // --- as Server has them
   ExchangeId exchange() const { return exchange_; }
@@ -124,6 +127,7 @@ class Server::Connection final : public DeadlineNode {
 
   void on_read(io::Op& op);
   void on_write(io::Op& op);
+  void on_handshake(io::Op& op);
   void mark_dirty();
   void arm(std::int64_t timeout_ns);
   void arm_write();
@@ -172,6 +176,7 @@ class Server::Connection final : public DeadlineNode {
   Phase phase_ = Phase::head;
   What asked_ = What::head;  // of Phase::asked
   bool dirty_ = false;
+  bool tls_ = false;
   bool served_ = false;  // at least one request was answered here
   bool close_after_ = false;
   bool owes_farewell_ = false;
@@ -181,6 +186,7 @@ class Server::Connection final : public DeadlineNode {
   ExchangeId exchange_ = ExchangeId::none;  // open for the owner
   ExchangeId gone_ = ExchangeId::none;      // ended without it, which it does not know yet
 
+  io::Op handshake_;
   io::ReadOp read_;
   Slice input_;  // not yet parsed
   RequestParser parser_{kHeadBytesMax};

@@ -6,6 +6,7 @@
 
 #include "core/base/host_port.h"
 #include "core/base/probe.h"
+#include "core/io/address_forms.h"
 
 namespace rq::io {
 
@@ -23,8 +24,9 @@ void Listener::on_listen(Op& op) {
   if (op.error) {
     failed_ = true;
     const bool unusable = op.error.code == Errc::bad_address;
-    failure_ = fmt::format("cannot listen on {}: {}", address_,
-                           unusable ? "it is in use, or no address of this machine" : errc_name(op.error.code));
+    const char* why = address_.starts_with(kUnixForm) ? "it is in use, or another file has that name"
+                                                      : "it is in use, or no address of this machine";
+    failure_ = fmt::format("cannot listen on {}: {}", address_, unusable ? why : errc_name(op.error.code));
     return;
   }
   if (closed_) {
@@ -32,8 +34,8 @@ void Listener::on_listen(Op& op) {
     return;
   }
   stream_ = op.stream();
-  const std::string local = host_.net.local_address(stream_);
-  if (const auto parts = split_host_port(local)) port_ = parts->port;
+  local_ = host_.net.local_address(stream_);
+  if (const auto parts = split_host_port(local_); parts && !address_.starts_with(kUnixForm)) port_ = parts->port;
 }
 
 void Listener::on_accept(Op& op) {

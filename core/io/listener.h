@@ -1,4 +1,4 @@
-// A listening TCP port: binds, then accepts one connection after another once it is enabled. A failed accept pauses and is
+// A listening socket: binds, then accepts one connection after another once it is enabled. A failed accept pauses and is
 // tried again; it never ends the process and never spins.
 #pragma once
 
@@ -21,7 +21,8 @@ class Listener {
   bool listening() const { return stream_ != StreamId::none; }
   bool failed() const { return failed_; }
   const std::string& failure() const { return failure_; }
-  std::uint16_t port() const { return port_; }
+  std::uint16_t port() const { return port_; }  // 0 for a Unix socket
+  const std::string& local_address() const { return local_; }
 
   void enable() { enabled_ = true; }
   std::vector<StreamId> take_accepted() { return std::move(accepted_); }
@@ -36,7 +37,7 @@ class Listener {
   Host& host_;
   Op listen_, accept_;
   StreamId stream_ = StreamId::none;
-  std::string address_, failure_;
+  std::string address_, local_, failure_;
   std::uint16_t port_ = 0;
   bool failed_ = false, enabled_ = false, closed_ = false;
   bool failing_ = false;  // since the last connection

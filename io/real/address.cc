@@ -6,6 +6,7 @@
 #include <cstring>
 
 #include "core/base/host_port.h"
+#include "io/real/unix_socket.h"
 
 namespace rq::real {
 namespace {
@@ -50,6 +51,7 @@ std::optional<SocketAddress> parse_address(std::string_view text) {
 }
 
 std::string format_address(const SocketAddress& address) {
+  if (address.storage.ss_family == AF_UNIX) return unix_path(address);
   char text[INET6_ADDRSTRLEN] = {};
   if (address.storage.ss_family == AF_INET) {
     sockaddr_in v4{};

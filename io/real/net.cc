@@ -9,6 +9,7 @@
 
 #include "io/real/errors.h"
 #include "io/real/net_thread.h"
+#include "io/real/unix_socket.h"
 
 namespace rq::real {
 namespace {
@@ -24,6 +25,9 @@ io::StreamId make_id(std::uint32_t generation, std::uint32_t index) {
 
 void RealNet::stop() {
   for (const auto& thread : threads_) thread->stop();
+  if (std::exchange(stopped_, true)) return;
+  for (const Slot& slot : slots_)
+    if (slot.kind == Kind::listener) remove_socket_file(slot.fd);
 }
 
 // ---- handles
@@ -164,6 +168,7 @@ void RealNet::close(io::StreamId id) {
   if (slot->kind == Kind::connecting) return finish_connect(*slot, {io::Errc::cancelled, 0, "connect"});
   if (slot->kind == Kind::listener) {
     if (slot->entry != nullptr) turn_.complete(*std::exchange(slot->entry, nullptr), {io::Errc::cancelled, 0, "close"});
+    remove_socket_file(slot->fd);
     return drop(*slot);
   }
   slot->kind = Kind::closing;

@@ -1,4 +1,4 @@
-// The Net port on non-blocking TCP sockets. The loop listens, accepts and connects; what moves bytes on a stream is its Endpoint,
+// The Net port on non-blocking sockets. The loop listens, accepts and connects; what moves bytes on a stream is its Endpoint,
 // on the loop or, with NetOptions::threads, on one of that many network threads (net_thread.h).
 //
 //  I1 A call is tried at once when its socket may be ready, and otherwise when the socket becomes ready; either way it completes
@@ -156,6 +156,7 @@ class RealNet final : public io::Net, private EndpointOwner {
   // net_entry.cc
   io::Error begin_listen(const std::optional<SocketAddress>& address, bool both_families, io::StreamId& id);
   void try_accept(Slot& listener);
+  void open_datagrams(io::Op& op, std::string_view address);
   void go_on(std::unique_ptr<Dial> dial);  // with its next address, or completes it
   io::Error begin_connect(const SocketAddress& address, io::StreamId& id);
   void on_connect(Slot& slot);
@@ -175,6 +176,7 @@ class RealNet final : public io::Net, private EndpointOwner {
   Lookups lookups_;
   Pool* pool_ = nullptr;
   std::vector<std::unique_ptr<NetThread>> threads_;
+  bool stopped_ = false;
   NetCounters counters_;
 };
 

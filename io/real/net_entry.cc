@@ -9,11 +9,13 @@
 #include <cstring>
 #include <utility>
 
+#include "core/io/address_forms.h"
 #include "io/real/clock.h"
 #include "io/real/errors.h"
 #include "io/real/look_up.h"
 #include "io/real/net.h"
 #include "io/real/net_thread.h"
+#include "io/real/unix_socket.h"
 
 namespace rq::real {
 namespace {
@@ -76,7 +78,10 @@ void RealNet::listen(io::Op& op, std::string_view text) {
   const bool everywhere = text.starts_with(':');
   const std::string port(text);
   io::StreamId id = io::StreamId::none;
-  io::Error error = begin_listen(parse_address(everywhere ? "[::]" + port : port), everywhere, id);
+  const bool local = text.starts_with(io::kUnixForm);
+  const auto address = local ? unix_address(text.substr(io::kUnixForm.size())) : parse_address(everywhere ? "[::]" + port : port);
+  if (local && address) remove_stale_socket(*address);
+  io::Error error = begin_listen(address, everywhere, id);
   // A kernel, a container or a supervisor without IPv6.
   if (everywhere && (error.os == EAFNOSUPPORT || error.os == EADDRNOTAVAIL))
     error = begin_listen(parse_address("0.0.0.0" + port), false, id);
@@ -137,12 +142,24 @@ void RealNet::try_accept(Slot& listener) {
 
 void RealNet::connect(io::Op& op, std::string_view text, Instant deadline) {
   io::submit(op);
+  if (text.starts_with(io::kUdpForm) && !parse_host_port(text)) return open_datagrams(op, text.substr(io::kUdpForm.size()));
   if (const std::optional<SocketAddress> address = parse_address(text)) {
     return go_on(std::make_unique<Dial>(op, std::vector{*address}, deadline));
   }
   const std::optional<HostPort> name = parse_host_port(text);
   if (!name || !lookups_.usable()) return turn_.complete(op, {io::Errc::bad_address, 0, "connect"});
   lookups_.add(*name, op, deadline);
+}
+
+void RealNet::open_datagrams(io::Op& op, std::string_view text) {
+  const std::optional<SocketAddress> address = parse_address(text);
+  if (!address) return turn_.complete(op, {io::Errc::bad_address, 0, "connect"});
+  const int fd = ::socket(address->storage.ss_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+  if (fd < 0) return turn_.complete(op, error_from(errno, "socket"));
+  const io::StreamId id = ::connect(fd, address->get(), address->length) == 0 ? add(fd, Kind::stream) : io::StreamId::none;
+  if (id != io::StreamId::none) return turn_.complete(op, {}, static_cast<std::uint64_t>(id));
+  turn_.complete(op, error_from(errno, "connect"));
+  ::close(fd);
 }
 
 void RealNet::look_up(io::Op& op, std::string_view text, Instant deadline, std::vector<std::string>& out) {

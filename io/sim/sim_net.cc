@@ -5,6 +5,7 @@
 
 #include "core/base/check.h"
 #include "core/base/host_port.h"
+#include "core/io/address_forms.h"
 #include "core/io/turn.h"
 
 namespace rq::sim {
@@ -191,6 +192,7 @@ bool SimNet::pick_address(std::string_view address, SocketAddress& out) {
 
 void SimNet::connect(Station station, io::Op& op, std::string_view address, Instant deadline) {
   io::submit(op);
+  if (address.starts_with(io::kUdpForm)) address.remove_prefix(io::kUdpForm.size());
   SocketAddress to;
   if (!pick_address(address, to) || to.port == 0) return complete(station, op, io::Errc::bad_address, "connect");
   if (free_connects_.empty()) {
