@@ -21,6 +21,7 @@
 
 #include "core/queue/channel.h"
 #include "core/queue/checkpoint_encoder.h"
+#include "core/queue/latency_window.h"
 #include "core/queue/shared.h"
 #include "core/storage/script.h"
 
@@ -79,6 +80,7 @@ class ChannelLane {
     Instant first{}, last{};
   };
   Requeues requeues_since_finish;
+  std::unique_ptr<LatencyWindow> latency;  // from the first FIN on, if latency is measured
 
   std::optional<std::uint64_t> max_deliveries;  // as declared
 

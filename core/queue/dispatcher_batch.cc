@@ -203,7 +203,8 @@ void Dispatcher::fetch_done(Fetch& fetch, Now now) {
       if (lane.channel().cancel(item.reservation.message.id, item.reservation.token)) shared_.give_back_slot(*consumer);
     return mark(lane);
   }
-  const std::int64_t max_timeout_ns = shared_.options.max_message_timeout_ms * kMillisecond;
+  // The maximum limits TOUCH. It never shortens the first lease.
+  const std::int64_t max_timeout_ns = std::max(shared_.options.max_message_timeout_ms * kMillisecond, consumer->lease_ns());
   const std::size_t handed_before = shared_.events.deliveries.size();
   std::uint64_t not_handed = 0;
   Token touched_below = 0;  // tokens rise along the items

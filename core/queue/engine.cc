@@ -317,8 +317,15 @@ Engine::Finished Engine::finish(ConsumerId id, std::span<const MessageId> messag
     if (impl_->held_too_long(*consumer, first, now)) return {done, Code::not_in_flight};  // the rest of a run is no older
     std::optional<storage::WalCommand> command;
     const ConsumerId holder = io::planted(impl_->host, "finish_for_others") ? channel.holder(first) : id;
+    // Asking for the timestamp takes the message out of its batch, so each FIN is then a run of its own.
+    const auto timestamp_ns = impl_->options.latency_quantiles.empty() ? std::nullopt : channel.timestamp_in_flight(first);
     const auto [held, count] = channel.finish_run(holder, messages.subspan(done), command);
     if (held != Held::ok) return {done, code_of(held)};
+    if (timestamp_ns) {
+      std::unique_ptr<LatencyWindow>& latency = consumer->lane->latency;
+      if (!latency) latency = std::make_unique<LatencyWindow>(impl_->options.latency_window_ms * kMillisecond);
+      latency->add(*timestamp_ns, now);
+    }
     const bool silent = consumer->options.live_feed || holder != id;
     consumer->lane->commit(command, {.consumer = holder, .id = first, .count = count, .silent = silent}, now);
     done += count;

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "core/queue/channel.h"
 #include "core/queue/dead_letter_rules.h"
@@ -50,6 +51,8 @@ struct EngineOptions {
   std::uint64_t relaxed_sync_messages = 2'500;
   std::uint64_t relaxed_sync_bytes = 8ull << 20;
   std::int64_t relaxed_sync_interval_ms = 10;
+  std::vector<std::uint64_t> latency_quantiles;  // as in latency_window.h; without any, no latency is measured
+  std::int64_t latency_window_ms = 600'000;
 };
 
 }  // namespace rq::queue

@@ -9,6 +9,25 @@
 #include "core/queue/progress.h"
 
 namespace rq::queue {
+namespace {
+
+// A Topic's figures cover all its Channels, also those that the request leaves out. Returns the work done, in looks.
+std::uint64_t measure_latency(Topic& topic, TopicStats& stats, std::span<const std::uint64_t> quantiles, Now now) {
+  LatencySamples all;
+  std::uint64_t buckets = 0;
+  for (const auto& [name, lane] : topic.lanes()) {
+    if (!lane->exists() || !lane->latency) continue;
+    const LatencySamples own = lane->latency->recent(now.mono);
+    all.add(own);
+    buckets += own.buckets();
+    const auto row = std::ranges::lower_bound(stats.channels, name, {}, &ChannelStats::name);
+    if (row != stats.channels.end() && row->name == name) row->latency = own.figures(quantiles);
+  }
+  stats.latency = all.figures(quantiles);
+  return buckets / 8;
+}
+
+}  // namespace
 
 void Engine::Impl::advance_stats(Now now) {
   advance_queue(summaries, now);
@@ -58,6 +77,7 @@ bool Engine::Impl::advance_job(StatsQueue& queue, Now now) {
     if (queue.counts_deferred) {
       count_deferred(job.done.back(), topic, job.deferred, now);
       measure_backlog(topic, job.done.back(), now);
+      queue.looks += measure_latency(topic, job.done.back(), options.latency_quantiles, now);
     }
     other_owners.add_pauses(topic, job.done.back());
   }

@@ -9,6 +9,7 @@
 #include "core/base/delivery_policy.h"
 #include "core/base/histogram.h"
 #include "core/queue/channel.h"
+#include "core/queue/latency_window.h"
 #include "core/storage/journal_metrics.h"
 #include "core/wire/topic_stats.h"
 
@@ -22,6 +23,7 @@ struct ChannelStats : wire::ChannelCounts {
   std::uint64_t retained_bytes = 0;          // of the sealed segments from the oldest unfinished message on
   std::uint64_t delayed_retained_bytes = 0;  // of those of them that come before every message in flight or waiting
   std::vector<ConsumerId> consumers;
+  LatencyFigures latency;
 };
 struct TopicStats : wire::TopicFigures {
   TopicStats() { unrouted_depth = 0; }
@@ -29,6 +31,7 @@ struct TopicStats : wire::TopicFigures {
   std::uint64_t delayed_retained_bytes = 0;  // what collection could remove if no message were delayed
   std::uint64_t visible_unsynced = 0;        // deliverable and not durable yet (nsq_relaxed); unrouted_depth holds them, too
   std::vector<ChannelStats> channels;        // by name
+  LatencyFigures latency;                    // of all its Channels
 };
 struct ConsumerProgress {
   std::optional<WallTime> finished_at;   // of its last FIN
