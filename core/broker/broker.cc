@@ -67,6 +67,8 @@ void Broker::Impl::route(Now at) {
     if (waiter_kind(done.waiter) == WaiterKind::lookup) {
       drop_provisional(done.topics);
       lookups.on_stats(done, at);
+    } else if (waiter_kind(done.waiter) == WaiterKind::statsd) {
+      statsd.on_stats(done, at);
     } else {
       api.on_done(done);
     }
@@ -98,6 +100,7 @@ void Broker::Impl::run_machines(Now at) {
     feeds.flush(at);
     lookups.settle(at, engine);
     owners.settle(at);
+    statsd.settle(at);
     engine.advance(at);
     auth.settle(at);
   } while (!dirty.empty() || feeds.has_work() || !engine.events().empty() || auth.has_answers());
@@ -114,8 +117,10 @@ void Broker::start(Now) {
   RQ_CHECK(impl_->phase == Impl::Phase::idle);
   impl_->phase = Impl::Phase::binding;
   impl_->topics_file.begin();
-  impl_->listener.listen(impl_->config.network.tcp_address);
-  impl_->http_server.listen(impl_->config.network.http_address);
+  const Config::Network& network = impl_->config.network;
+  impl_->listener.listen(network.tcp_address);
+  if (network.http_address != kNoListener) impl_->http_server.listen(network.http_address);
+  if (network.https_address) impl_->http_server.listen_with_tls(*network.https_address);
 }
 
 void Broker::request_stop() { impl_->stop_requested = true; }
@@ -190,6 +195,7 @@ Instant Broker::next_deadline() const {
   earliest = std::min(earliest, m.auth.next_deadline());
   earliest = std::min(earliest, m.lookups.next_deadline());
   earliest = std::min(earliest, m.owners.next_deadline());
+  earliest = std::min(earliest, m.statsd.next_deadline());
   earliest = std::min(earliest, m.feeds.next_deadline());
   earliest = std::min(earliest, m.guard.next_deadline());
   earliest = std::min(earliest, m.tokens.next_deadline());

@@ -15,6 +15,7 @@
 #include "core/broker/lookup_registration.h"
 #include "core/broker/owner_follower.h"
 #include "core/broker/session_table.h"
+#include "core/broker/statsd_pusher.h"
 #include "core/broker/topics_file.h"
 #include "core/io/listener.h"
 
@@ -35,6 +36,7 @@ struct Broker::Impl {
         auth(host, config, pool),
         lookups(host, config, pool),
         owners(host, config, pool, engine),
+        statsd(host, config, engine),
         env{host, turn, config, engine, pool, node_budget, counters, gates, auth, dirty, identify_limits(config)},
         sessions(env),
         feeds(host, config, engine, pool, counters, gates, auth),
@@ -44,6 +46,7 @@ struct Broker::Impl {
   // --- life
   bool step(Now now);  // true when the phase changed
   void begin_stop(Now now);
+  std::vector<std::pair<const char*, const io::Listener*>> listeners() const;  // those in use, with their protocols
   void step_stop(Now now);
   std::int64_t grace_ns() const { return static_cast<std::int64_t>(config.shutdown.grace_seconds) * kSecond; }
   void check_fault(Now now);
@@ -75,6 +78,7 @@ struct Broker::Impl {
   AuthService auth;
   LookupRegistration lookups;
   OwnerFollower owners;
+  StatsdPusher statsd;
   std::vector<std::uint32_t> dirty;
   SessionEnv env;
   SessionTable sessions;

@@ -12,6 +12,12 @@ namespace rq::broker {
 namespace {
 constexpr std::int64_t kFaultExitNs = 200 * kMillisecond;  // I2: well before 250 ms, and long enough to answer who waits
 constexpr std::int64_t kCutBeforeGraceNs = 250 * kMillisecond;
+
+const io::Listener* first_failed(const std::vector<std::pair<const char*, const io::Listener*>>& listeners) {
+  for (const auto& [protocol, listener] : listeners)
+    if (listener->failed()) return listener;
+  return nullptr;
+}
 }  // namespace
 
 void Broker::Impl::end(int status, std::string why) {
@@ -23,6 +29,7 @@ void Broker::Impl::end(int status, std::string why) {
   topics_file.end();
   lookups.end();
   owners.end();
+  statsd.end();
   listener.close();
   std::string fields = fmt::format("released={}", released);
   if (!ended->reason.empty()) fields += " reason=" + quoted(ended->reason);
@@ -49,6 +56,7 @@ void Broker::Impl::begin_stop(Now at) {
   listener.close();
   lookups.end();
   owners.end();
+  statsd.end();
   http_server.set_farewell(http::error_response(503, "E_DRAINING", "closing"));
   http_server.stop_accepting();
   engine.end_scrub();
@@ -76,6 +84,13 @@ void Broker::Impl::step_stop(Now at) {
   engine.stop();
 }
 
+std::vector<std::pair<const char*, const io::Listener*>> Broker::Impl::listeners() const {
+  std::vector<std::pair<const char*, const io::Listener*>> out{{"TCP", &listener}};
+  if (config.network.http_address != kNoListener) out.emplace_back("HTTP", &http_server.listener());
+  if (config.network.https_address) out.emplace_back("HTTPS", &http_server.tls_listener());
+  return out;
+}
+
 bool Broker::Impl::step(Now at) {
   const Phase before = phase;
   if (phase == Phase::ended || phase == Phase::idle) return false;
@@ -83,15 +98,13 @@ bool Broker::Impl::step(Now at) {
   check_fault(at);
   switch (phase) {
     case Phase::binding:
-      if (listener.failed()) {
-        end(1, listener.failure());
-      } else if (http_server.failed()) {
-        end(1, http_server.failure());
+      if (const auto all = listeners(); const io::Listener* failed = first_failed(all)) {
+        end(1, failed->failure());
       } else if (stop_requested) {
         end(0, "");
       } else if (!topics_file.error().empty()) {
         end(1, topics_file.error());
-      } else if (listener.listening() && http_server.listening() && topics_file.known()) {
+      } else if (std::ranges::all_of(all, [](const auto& each) { return each.second->listening(); }) && topics_file.known()) {
         phase = Phase::opening;
         if (config.network.advertised_tcp_port == 0) config.network.advertised_tcp_port = listener.port();
         if (config.network.advertised_http_port == 0) config.network.advertised_http_port = http_server.port();
@@ -105,6 +118,7 @@ bool Broker::Impl::step(Now at) {
         grace_at = Instant::never();
         guard.begin();
         tokens.begin();
+        statsd.begin();
       } else if (at.mono >= grace_at) {
         // An opening that a stop finds under way may end within the grace, so that the directory is closed as usual. Otherwise
         // nothing was answered yet, and what an opening has changed a later one finds as after a crash.
@@ -118,7 +132,7 @@ bool Broker::Impl::step(Now at) {
         end(1, tokens.failure());
       } else if (stop_requested) {
         begin_stop(at);
-      } else if (guard.known() && tokens.known()) {
+      } else if (guard.known() && tokens.known() && !statsd.starting()) {
         phase = Phase::serving;
         listener.enable();
         lookups.begin(config.network.advertised_tcp_port, config.network.advertised_http_port);
@@ -126,6 +140,10 @@ bool Broker::Impl::step(Now at) {
         host.log.log(io::Level::info, "serving",
                      fmt::format("node_id={} tcp={} http={} format=7 topics={}", config.node.id, listener.port(),
                                  http_server.port(), engine.recovered_topics()));
+        for (const auto& [protocol, each] : listeners())
+          if (config.logs_listeners)
+            host.log.log(io::Level::info, "listening",
+                         fmt::format("protocol={} address={}", protocol, rq::quoted(each->local_address())));
         if (!engine.fences_ready())
           host.log.log(io::Level::info, "waiting_for_console",
                        R"(reason="management is enabled, so the Broker is not ready until the Console has sent its fences")");

@@ -8,8 +8,10 @@
 #include "core/broker/auth_query.h"
 #include "core/broker/config_keys.h"
 #include "core/broker/config_notes.h"
+#include "core/broker/latency_text.h"
 #include "core/broker/lookup_registration.h"
 #include "core/broker/owner_follower.h"
+#include "core/io/address_forms.h"
 
 namespace rq::broker {
 namespace {
@@ -75,8 +77,11 @@ Failure set_enum(Enum& out, std::string_view text) {
 }
 
 Failure check_text(const ConfigKey& key, std::string_view text) {
+  if (key.name == "network.http_address" && text == kNoListener) return std::nullopt;
   if (key.form == ConfigKey::Form::address && !is_listen_address(text))
-    return "must be an IP:port literal, or \":port\" for every address of this machine";
+    return "must be an IP:port literal, \":port\" for every address of this machine, or \"unix:PATH\" with a path of up to " +
+           std::to_string(io::kUnixPathBytesMax) + " bytes";
+  if (key.name == "metrics.statsd_address" && !is_host_port(text)) return "must be host:port";
   if (key.name == "storage.data_path" && text.empty()) return "must not be empty";
   return std::nullopt;
 }
@@ -89,6 +94,11 @@ Failure check_list(const ConfigKey& key, const std::vector<std::string>& items) 
   if (key.name == "node.discovery_urls") {
     for (const std::string& item : items)
       if (!parse_discovery_url(item)) return "must be host:port or an http:// or https:// URL, found \"" + item + "\"";
+  }
+  if (key.name == "metrics.latency_quantiles") {
+    if (items.size() > kQuantilesMax) return "has too many items, at most " + std::to_string(kQuantilesMax);
+    for (const std::string& item : items)
+      if (!parse_quantile(item)) return "must be numbers above 0 and at most 1, found " + item;
   }
   if (key.name != "network.nsqlookupd_tcp_addresses") return std::nullopt;
   if (items.size() > LookupRegistration::kServersMax)
@@ -220,6 +230,8 @@ bool is_socket_address(std::string_view text) {
 }
 
 bool is_listen_address(std::string_view text) {
+  if (text.starts_with(io::kUnixForm))
+    return text.size() > io::kUnixForm.size() && text.size() <= io::kUnixForm.size() + io::kUnixPathBytesMax;
   return is_socket_address(text.starts_with(':') ? "0.0.0.0" + std::string(text) : std::string(text));
 }
 

@@ -26,6 +26,9 @@ inline constexpr std::uint64_t kMessageBytesCeiling = 104'857'600;  // 100 MiB, 
 inline constexpr std::uint64_t kBatchBytesCeiling = 134'217'728;    // 128 MiB
 inline constexpr std::uint64_t kWriterLevelMax = 3;
 inline constexpr std::uint64_t kIoThreadsMax = 64;
+inline constexpr std::uint64_t kStatsdPacketBytesMax = 65'507;  // of a UDP datagram
+inline constexpr std::uint64_t kStatsdIntervalMsMin = 10;
+inline constexpr std::string_view kNoListener = "off";  // as network.http_address
 
 enum class BarrierStrategy : std::uint8_t { automatic, fdatasync, syncfs };
 enum class ClientAuth : std::uint8_t { none, request, require, require_verify };
@@ -40,12 +43,15 @@ struct Config {
   struct Node {
     std::uint64_t id = 1;
     std::string broadcast_address = "127.0.0.1";
+    std::optional<std::string> hostname;
     std::vector<std::string> discovery_urls;  // where it learns what the other owners of its Topics have
+    const std::string& shown_hostname() const { return hostname ? *hostname : broadcast_address; }
   } node;
 
   struct Network {
     std::string tcp_address = ":4150";  // every address of this machine, of both families
     std::string http_address = ":4151";
+    std::optional<std::string> https_address;
     std::optional<std::string> kodo_http_address;
     std::uint64_t advertised_tcp_port = 0;  // 0: the one it listens on, which stands here once it does
     std::uint64_t advertised_http_port = 0;
@@ -113,6 +119,7 @@ struct Config {
     std::optional<std::string> client_ca_file;
     bool require_client_certificate = false;
     bool required = false;
+    bool required_for_http = false;
     TlsVersion min_version = TlsVersion::tls1_2;
     ClientAuth client_auth = ClientAuth::none;  // read it through effective_client_auth()
     ClientAuth effective_client_auth() const { return require_client_certificate ? ClientAuth::require_verify : client_auth; }
@@ -158,11 +165,21 @@ struct Config {
     std::uint64_t auth_memory_bytes = 268'435'456;
     std::uint64_t http_body_timeout_ms = 30'000;
     bool disconnect_on_retriable_publish_error = false;
+    bool close_after_publish_error = false;
+    bool independent = false;  // A default may exceed its maximum, and a message the largest batch.
   } limits;
 
   struct Metrics {
     bool detailed_queue_metrics = false;
     std::uint64_t max_detailed_series = 1'000;
+    std::vector<std::string> latency_quantiles;  // as parse_quantile() reads them
+    std::uint64_t latency_window_ms = 600'000;
+    std::optional<std::string> statsd_address;
+    std::string statsd_prefix = "nsq.%s";
+    std::uint64_t statsd_interval_ms = 60'000;
+    std::uint64_t statsd_packet_bytes = 508;
+    bool statsd_exclude_ephemeral = false;
+    bool statsd_memory = true;
   } metrics;
 
   struct Shutdown {
@@ -170,6 +187,14 @@ struct Config {
   } shutdown;
 
   std::optional<std::uint32_t> file_crc32c;  // of the text that these values were read from; no key sets it
+
+  // No key sets these either. They hold when the Broker was started with the command line of nsqd.
+  bool logs_listeners = false;
+  struct GivenOption {
+    std::string name, value;
+    bool json = false;
+  };
+  std::vector<GivenOption> given_options;  // GET /config/<name> answers with these.
 };
 
 // A value of the file. A table is std::monostate under its dotted name ("security.tls", "bogus"), given for every table, so that
@@ -199,8 +224,11 @@ std::vector<std::string> without_effect(const Config& config);
 
 // "1.2.3.4:80" or "[::1]:80"; no host names.
 bool is_socket_address(std::string_view text);
-// These, or ":80".
+// These, ":80", or "unix:PATH".
 bool is_listen_address(std::string_view text);
+
+// The largest publish as it is charged against limits.connection_publish_inflight_bytes.
+std::uint64_t publish_working_set(const Config& config);
 
 // Dotted names of all keys, in table order, and the value of one as the file would write it.
 std::vector<std::string_view> config_keys();

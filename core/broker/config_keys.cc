@@ -26,10 +26,12 @@ constexpr ConfigKey kTable[] = {
 
     RQ_INT(node.id, kU64, "RUSTQUEUE_NODE_ID"),
     RQ_VAL(node.broadcast_address, "RUSTQUEUE_BROADCAST_ADDRESS"),
+    RQ_VAL(node.hostname, ""),
     RQ_VAL(node.discovery_urls, "RUSTQUEUE_BROKER_DISCOVERY_URLS"),
 
     RQ_ADDR(network.tcp_address, "RUSTQUEUE_TCP_ADDRESS"),
     RQ_ADDR(network.http_address, "RUSTQUEUE_HTTP_ADDRESS"),
+    RQ_ADDR(network.https_address, ""),
     RQ_ADDR(network.kodo_http_address, "RUSTQUEUE_KODO_HTTP_ADDRESS"),
     RQ_INT(network.advertised_tcp_port, kU16, ""),
     RQ_INT(network.advertised_http_port, kU16, ""),
@@ -95,6 +97,7 @@ constexpr ConfigKey kTable[] = {
     RQ_VAL(security.tls.client_ca_file, ""),
     RQ_VAL(security.tls.require_client_certificate, ""),
     RQ_VAL(security.tls.required, ""),
+    RQ_VAL(security.tls.required_for_http, ""),
     RQ_VAL(security.tls.min_version, ""),
     RQ_VAL(security.tls.client_auth, ""),
 
@@ -126,9 +129,19 @@ constexpr ConfigKey kTable[] = {
     RQ_INT(limits.auth_memory_bytes, kU64, ""),
     RQ_INT(limits.http_body_timeout_ms, kU64, "RUSTQUEUE_HTTP_BODY_TIMEOUT_MS"),
     RQ_VAL(limits.disconnect_on_retriable_publish_error, "RUSTQUEUE_DISCONNECT_ON_RETRIABLE_PUBLISH_ERROR"),
+    RQ_VAL(limits.close_after_publish_error, ""),
+    RQ_VAL(limits.independent, ""),
 
     RQ_VAL(metrics.detailed_queue_metrics, "RUSTQUEUE_DETAILED_QUEUE_METRICS"),
     RQ_INT(metrics.max_detailed_series, kU64, "RUSTQUEUE_MAX_DETAILED_METRIC_SERIES"),
+    RQ_VAL(metrics.latency_quantiles, ""),
+    RQ_INT(metrics.latency_window_ms, kU64, ""),
+    RQ_VAL(metrics.statsd_address, ""),
+    RQ_VAL(metrics.statsd_prefix, ""),
+    RQ_INT(metrics.statsd_interval_ms, kU64, ""),
+    RQ_INT(metrics.statsd_packet_bytes, kU64, ""),
+    RQ_VAL(metrics.statsd_exclude_ephemeral, ""),
+    RQ_VAL(metrics.statsd_memory, ""),
 
     RQ_INT(shutdown.grace_seconds, kU64, ""),
 };

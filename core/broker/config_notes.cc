@@ -22,6 +22,8 @@ std::vector<std::string> doubts(const Config& config) {
     out.emplace_back(
         "queue.max_delivery_attempts is 1, so every message becomes a dead letter without being delivered; "
         "2 allows one delivery, and 0 any number");
+  if (config.security.tls.required_for_http && !config.network.https_address)
+    out.emplace_back("security.tls.required_for_http is true and there is no HTTPS listener, so no HTTP route can be reached");
   return out;
 }
 

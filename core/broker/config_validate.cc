@@ -41,6 +41,11 @@ Failure ordered(const char* key, std::uint64_t value, const char* other_key, std
   return std::string(key) + " (" + std::to_string(value) + ") must be at most " + other_key + " (" + std::to_string(other) + ")";
 }
 
+// The same between limits that each hold where they apply.
+Failure in_order(const Config& c, const char* key, std::uint64_t value, const char* other_key, std::uint64_t other) {
+  return c.limits.independent ? std::nullopt : ordered(key, value, other_key, other);
+}
+
 Failure first_of(std::initializer_list<Failure> failures) {
   for (const Failure& failure : failures)
     if (failure) return failure;
@@ -60,11 +65,11 @@ Failure queue_rules(const Config& c) {
   const bool relaxed = q.publish_ack_mode != rq::queue::AckMode::durable;
   return first_of({
       between("queue.max_message_bytes", q.max_message_bytes, 1, kMessageBytesCeiling),
-      ordered("queue.max_message_bytes", q.max_message_bytes, "limits.max_body_bytes", c.limits.max_body_bytes),
+      in_order(c, "queue.max_message_bytes", q.max_message_bytes, "limits.max_body_bytes", c.limits.max_body_bytes),
       at_least("queue.bootstrap_retention_seconds", q.bootstrap_retention_seconds, 1),
       at_least("queue.message_timeout_ms", q.message_timeout_ms, 1),
       between("queue.max_message_timeout_ms", q.max_message_timeout_ms, 1'000, kI64Max),
-      ordered("queue.message_timeout_ms", q.message_timeout_ms, "queue.max_message_timeout_ms", q.max_message_timeout_ms),
+      in_order(c, "queue.message_timeout_ms", q.message_timeout_ms, "queue.max_message_timeout_ms", q.max_message_timeout_ms),
       at_most("queue.max_defer_ms", q.max_defer_ms, kI64Max),
       at_least("queue.max_ack_gap", q.max_ack_gap, 1),
       at_least("queue.max_topics", q.max_topics, 1),
@@ -75,12 +80,6 @@ Failure queue_rules(const Config& c) {
       at_least("queue.relaxed_sync_interval_ms", q.relaxed_sync_interval_ms, relaxed ? 1 : 0),
       at_least("queue.ephemeral_queue_messages", q.ephemeral_queue_messages, 1),
   });
-}
-
-// The largest publish as it is charged, in bytes.
-std::uint64_t publish_working_set(const Config& c) {
-  return std::max(publish_working_bytes(c.limits.max_body_bytes, storage::kBatchMessagesMax),
-                  publish_working_bytes(c.queue.max_message_bytes, 1));
 }
 
 Failure budget_rules(const Config& c) {
@@ -119,7 +118,8 @@ Failure storage_rules(const Config& c) {
           at_least("storage.entry_cache_bytes", s.entry_cache_bytes, 1),
           at_least("storage.message_index_cache_bytes", s.message_index_cache_bytes, kIndexCacheBytesMin),
           suffix_rule(c),
-          at_least("storage.max_segment_bytes", s.max_segment_bytes, c.limits.max_body_bytes + 64),
+          at_least("storage.max_segment_bytes", s.max_segment_bytes,
+                   std::max(c.limits.max_body_bytes, c.queue.max_message_bytes) + 64),
           between("storage.feature_level", s.feature_level, 1, kWriterLevelMax),
           between("storage.journal_bytes", s.journal_bytes, storage::kJournalBytesMin, storage::kJournalBytesMax),
           at_least("storage.scrub_interval_seconds", s.scrub_interval_seconds, 1),
@@ -150,6 +150,9 @@ Failure positive_rules(const Config& c) {
       at_least("limits.node_gap_bytes", l.node_gap_bytes, 1),
       at_least("shutdown.grace_seconds", c.shutdown.grace_seconds, 1),
       at_least("metrics.max_detailed_series", c.metrics.max_detailed_series, 1),
+      at_least("metrics.latency_window_ms", c.metrics.latency_window_ms, 1),
+      at_least("metrics.statsd_interval_ms", c.metrics.statsd_interval_ms, kStatsdIntervalMsMin),
+      between("metrics.statsd_packet_bytes", c.metrics.statsd_packet_bytes, 1, kStatsdPacketBytesMax),
       between("network.max_deflate_level", c.network.max_deflate_level, 1, 9),
       at_most("network.io_threads", c.network.io_threads, kIoThreadsMax),
   });
@@ -181,17 +184,17 @@ Failure session_rules(const Config& c) {
   const auto& l = c.limits;
   return first_of({
       at_least("limits.heartbeat_interval_ms", l.heartbeat_interval_ms, 1'000),
-      ordered("limits.heartbeat_interval_ms", l.heartbeat_interval_ms, "limits.max_heartbeat_interval_ms",
-              l.max_heartbeat_interval_ms),
+      in_order(c, "limits.heartbeat_interval_ms", l.heartbeat_interval_ms, "limits.max_heartbeat_interval_ms",
+               l.max_heartbeat_interval_ms),
       at_most("limits.max_heartbeat_interval_ms", l.max_heartbeat_interval_ms, kI64Max),
       at_least("limits.output_buffer_size", l.output_buffer_size, 64),
-      ordered("limits.output_buffer_size", l.output_buffer_size, "limits.max_output_buffer_size", l.max_output_buffer_size),
+      in_order(c, "limits.output_buffer_size", l.output_buffer_size, "limits.max_output_buffer_size", l.max_output_buffer_size),
       at_most("limits.max_output_buffer_size", l.max_output_buffer_size, kI64Max),
       at_least("limits.min_output_buffer_timeout_ms", l.min_output_buffer_timeout_ms, 1),
-      ordered("limits.min_output_buffer_timeout_ms", l.min_output_buffer_timeout_ms, "limits.output_buffer_timeout_ms",
-              l.output_buffer_timeout_ms),
-      ordered("limits.output_buffer_timeout_ms", l.output_buffer_timeout_ms, "limits.max_output_buffer_timeout_ms",
-              l.max_output_buffer_timeout_ms),
+      in_order(c, "limits.min_output_buffer_timeout_ms", l.min_output_buffer_timeout_ms, "limits.output_buffer_timeout_ms",
+               l.output_buffer_timeout_ms),
+      in_order(c, "limits.output_buffer_timeout_ms", l.output_buffer_timeout_ms, "limits.max_output_buffer_timeout_ms",
+               l.max_output_buffer_timeout_ms),
       at_most("limits.max_output_buffer_timeout_ms", l.max_output_buffer_timeout_ms, kI64Max),
       at_most("limits.max_connections", l.max_connections, kSemaphoreMax),
       at_most("limits.max_http_connections", l.max_http_connections, kSemaphoreMax),
@@ -210,6 +213,11 @@ Failure timer_rules(const Config& c) {
       {"limits.max_output_buffer_timeout_ms", l.max_output_buffer_timeout_ms},
       {"limits.auth_timeout_ms", l.auth_timeout_ms},
       {"limits.http_body_timeout_ms", l.http_body_timeout_ms},
+      {"queue.message_timeout_ms", c.queue.message_timeout_ms},
+      {"limits.output_buffer_timeout_ms", l.output_buffer_timeout_ms},
+      {"limits.min_output_buffer_timeout_ms", l.min_output_buffer_timeout_ms},
+      {"metrics.latency_window_ms", c.metrics.latency_window_ms},
+      {"metrics.statsd_interval_ms", c.metrics.statsd_interval_ms},
   };
   for (const auto& [key, value] : millis)
     if (Failure failure = at_most(key, value, kTimerMsMax)) return failure;
@@ -227,6 +235,7 @@ Failure timer_rules(const Config& c) {
     if (Failure failure = at_most(key, value, kTimerMsMax / 1'000)) return failure;
   if (Failure failure = at_most("limits.max_heartbeat_interval_ms", l.max_heartbeat_interval_ms, kTimerMsMax / 128))
     return failure;
+  if (Failure failure = at_most("limits.heartbeat_interval_ms", l.heartbeat_interval_ms, kTimerMsMax / 128)) return failure;
   if (c.queue.max_message_timeout_ms <= kTimerMsMax - l.max_output_buffer_timeout_ms) return std::nullopt;
   return "queue.max_message_timeout_ms plus limits.max_output_buffer_timeout_ms is too large for a timer";
 }
@@ -255,6 +264,7 @@ Failure file_rules(const Config& c, const PathProbe* paths) {
 }
 
 Failure last_rules(const Config& c) {
+  if (c.network.https_address && !c.security.tls.present) return "network.https_address needs a certificate in [security.tls]";
   if (c.security.console_management_enabled && !c.security.console_token_file)
     return "security.console_management_enabled needs security.console_token_file";
   const std::uint64_t record = std::max(c.queue.max_message_bytes + 24, c.limits.max_body_bytes + kBatchOverheadBytes);
@@ -265,6 +275,11 @@ Failure last_rules(const Config& c) {
 }
 
 }  // namespace
+
+std::uint64_t publish_working_set(const Config& c) {
+  return std::max(publish_working_bytes(c.limits.max_body_bytes, storage::kBatchMessagesMax),
+                  publish_working_bytes(c.queue.max_message_bytes, 1));
+}
 
 std::optional<std::string> validate(const Config& config, const PathProbe* paths) {
   // One after the other: later rules compute with values that earlier ones have bounded.

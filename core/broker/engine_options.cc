@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/broker/latency_text.h"
+
 namespace rq::broker {
 
 queue::EngineOptions engine_options(const Config& config, const Process& process) {
@@ -43,6 +45,8 @@ queue::EngineOptions engine_options(const Config& config, const Process& process
   o.relaxed_sync_messages = config.queue.relaxed_sync_messages;
   o.relaxed_sync_bytes = config.queue.relaxed_sync_bytes;
   o.relaxed_sync_interval_ms = static_cast<std::int64_t>(config.queue.relaxed_sync_interval_ms);
+  o.latency_quantiles = parse_quantiles(config.metrics.latency_quantiles);
+  o.latency_window_ms = static_cast<std::int64_t>(config.metrics.latency_window_ms);
   return o;
 }
 

@@ -124,6 +124,7 @@ AdminParse parse_admin(Route route, std::string_view text, const queue::Engine& 
 }
 
 http::Response config_option(const Config& c, const LookupRegistration& lookups, std::string_view option) {
+  if (auto answer = given_option(c, option)) return std::move(*answer);
   const std::pair<std::string_view, const std::string*> texts[] = {
       {"tcp_address", &c.network.tcp_address},
       {"http_address", &c.network.http_address},

@@ -1,6 +1,8 @@
 // The way of a request through the API: its head, its body, its answer. What the routes do stands in http_actions.cc.
 #include "core/broker/http_api.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -25,6 +27,13 @@ http::Response still_opening() {
 http::Response no_connection_left() {
   http::Response response = http::error_response(503, "E_CONNECTION_LIMIT", "limits.max_http_connections is reached");
   response.headers.add("Retry-After", "1");
+  return response;
+}
+
+// The text is that of nsqd, blanks included.
+http::Response tls_required(std::uint16_t https_port) {
+  http::Response response = http::error_response(403, "TLS_REQUIRED");
+  response.body = fmt::format(R"({{"message": "TLS_REQUIRED", "https_port": {}}})", https_port);
   return response;
 }
 
@@ -123,6 +132,11 @@ void HttpApi::on_head(http::ExchangeId id) {
   exchange.id = id;
   // The proxy keeps connections, and must not take a publish that crosses their end for a crash.
   if (server_.request(id).header("Via").find("rustqueue-proxy") != std::string_view::npos) server_.promise_farewell(id);
+  if (env_.config.security.tls.required_for_http && !server_.has_tls(id)) {
+    exchange.refusal = tls_required(server_.tls_listener().port());
+    if (server_.reserved(id)) respond_closing(exchange, std::move(*exchange.refusal));
+    return;
+  }
   RouteResult result = find_route(server_.request(id));
   exchange.routed = std::move(result.routed);
   if (server_.reserved(id) && (!exchange.routed || !is_probe(exchange.routed->route) || server_.request(id).has_body()))

@@ -9,6 +9,7 @@
 #include "core/broker/http_api.h"
 #include "core/broker/http_lookup.h"
 #include "core/broker/http_publish.h"
+#include "core/broker/latency_text.h"
 #include "core/broker/metrics.h"
 #include "core/broker/native_json.h"
 #include "core/broker/native_topics.h"
@@ -50,6 +51,9 @@ wire::Statistics statistics_head(const NodeView& node, WallTime now) {
           .disk_available_bytes = node.disk.available,
           .dead_letter_suffix = node.config.queue.dead_letter_suffix};
 }
+
+// A Unix socket has no port, for which nsqd says -1.
+std::int64_t port_or_none(std::uint64_t port) { return port == 0 ? -1 : static_cast<std::int64_t>(port); }
 
 http::Response too_many_unread() { return http::error_response(429, "E_THROTTLED", "too many unread answers"); }
 
@@ -165,6 +169,7 @@ StatsView HttpApi::stats_view(const Exchange& exchange, std::vector<queue::Topic
   stats.version = nsq::server_version();
   stats.start_time_unix = env_.start_time_unix;
   stats.now = now_;
+  stats.quantiles = parse_quantiles(env_.config.metrics.latency_quantiles);
   stats.topics = std::move(topics);
   // A Topic that is not there has no producers either.
   if (!stats.query.topic.empty() && stats.topics.empty()) stats.query.include_clients = false;
@@ -241,9 +246,9 @@ http::Response HttpApi::info() const {
   JsonWriter json(body);
   json.begin_object();
   json.key("version").value(nsq::server_version());
-  json.key("broadcast_address").value(config.node.broadcast_address).key("hostname").value(config.node.broadcast_address);
-  json.key("http_port").value(config.network.advertised_http_port);
-  json.key("tcp_port").value(config.network.advertised_tcp_port);
+  json.key("broadcast_address").value(config.node.broadcast_address).key("hostname").value(config.node.shown_hostname());
+  json.key("http_port").value(port_or_none(config.network.advertised_http_port));
+  json.key("tcp_port").value(port_or_none(config.network.advertised_tcp_port));
   json.key("start_time").value(env_.start_time_unix);
   json.key("max_heartbeat_interval").value(config.limits.max_heartbeat_interval_ms * 1'000'000);
   json.key("max_output_buffer_size").value(config.limits.max_output_buffer_size);

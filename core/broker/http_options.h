@@ -16,6 +16,8 @@ struct LogLevel {
   bool operator==(const LogLevel&) const = default;
 };
 
+// Nothing: it is not among Config::given_options.
+std::optional<http::Response> given_option(const Config& config, std::string_view option);
 // Nothing: not an option that this Broker has.
 std::optional<http::Response> further_option(const Config& config, std::string_view option);
 

@@ -35,7 +35,8 @@ void LiveFeed::ask(std::string secret, Now now) {
   if (phase_ != Phase::live) phase_ = Phase::asking;
   asking_ = true;
   secret_ = std::move(secret);
-  env_.auth.ask(kAuthSlots | slot_, {std::string(host_of(remote_)), false, "", secret_}, now);
+  const io::PeerInfo peer = env_.host.net.info(stream_);
+  env_.auth.ask(kAuthSlots | slot_, {std::string(host_of(remote_)), peer.tls, peer.common_name, secret_}, now);
 }
 
 void LiveFeed::on_auth(AuthAnswer answer, Now now) {

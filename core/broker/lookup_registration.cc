@@ -22,7 +22,7 @@ std::string identity_text(const Config& config, std::uint64_t tcp_port, std::uin
   std::string out;
   JsonWriter json(out);
   json.begin_object();
-  json.key("broadcast_address").value(config.node.broadcast_address).key("hostname").value(config.node.broadcast_address);
+  json.key("broadcast_address").value(config.node.broadcast_address).key("hostname").value(config.node.shown_hostname());
   json.key("http_port").value(http_port).key("tcp_port").value(tcp_port);
   json.key("version").value(nsq::server_version());
   json.end_object();

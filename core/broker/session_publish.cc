@@ -333,7 +333,8 @@ void Session::refuse(std::string text, Now now) {
 
 // A proxy that reads the responses ends its client's connection itself, and needs an answer to every publish until then.
 bool Session::ends_at_publish_error() const {
-  return fails_all_ && !proxied_ && !io::planted(env_.host, "broker_answers_pynsq_after_an_error");
+  const bool wanted = fails_all_ || env_.config.limits.close_after_publish_error;
+  return wanted && !proxied_ && !io::planted(env_.host, "broker_answers_pynsq_after_an_error");
 }
 
 // A proxy needs the frame to know that nothing was stored, so it is asked to disconnect its client instead.

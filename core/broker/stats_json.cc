@@ -1,16 +1,10 @@
 // /stats as nsqd prints it in JSON. Keys stand in its order; keys of our own follow.
 #include "core/base/json_writer.h"
+#include "core/broker/latency_text.h"
 #include "core/broker/stats_walk.h"
 
 namespace rq::broker {
 namespace {
-
-// nsqadmin stops working on a Topic or Channel without this object.
-void put_latency(JsonWriter& json) {
-  json.key("e2e_processing_latency").begin_object();
-  json.key("count").value(0).key("percentiles").null();
-  json.end_object();
-}
 
 void put_client(JsonWriter& json, const ClientRow& row, const std::string& topic_filter) {
   json.begin_object();
@@ -69,7 +63,7 @@ class StatsJson final : public StatsWalk {
     json_.end_array();
     json_.key("paused").value(channel.paused);
     if (channel.provisional) json_.key("provisional").value(true);
-    put_latency(json_);
+    put_latency(view_.quantiles, channel.latency);
     json_.key("name").value(channel.name).key("memory_depth").value(0);
     json_.key("blocked_by_ack_window").value(channel.blocked_by_ack_window);
     json_.key("timeouts_since_finish").value(channel.timeouts_since_finish);
@@ -82,7 +76,7 @@ class StatsJson final : public StatsWalk {
     json_.key("depth").value(*topic.unrouted_depth).key("backend_depth").value(*topic.unrouted_depth);
     json_.key("message_count").value(topic.published_count).key("message_bytes").value(topic.published_bytes);
     json_.key("paused").value(topic.paused);
-    put_latency(json_);
+    put_latency(topic_quantiles(view_, topic), topic.latency);
     json_.key("name").value(topic.name).key("memory_depth").value(0);
     json_.end_object();
   }
@@ -97,6 +91,19 @@ class StatsJson final : public StatsWalk {
   }
   void producer(const ClientRow& row) override { put_client(json_, row, view_.query.topic); }
   void end() override { json_.end_array().end_object(); }
+
+  // nsqadmin stops working on a Topic or Channel without this object.
+  void put_latency(std::span<const std::uint64_t> quantiles, const queue::LatencyFigures& figures) {
+    json_.key("e2e_processing_latency").begin_object().key("count").value(figures.count).key("percentiles");
+    if (quantiles.empty()) {
+      json_.null();
+    } else {
+      json_.begin_array();
+      text_ += latency_json_elements(quantiles, figures);
+      json_.end_array();
+    }
+    json_.end_object();
+  }
 
   JsonWriter json_{text_};
 };

@@ -3,6 +3,7 @@
 
 #include "core/base/utc.h"
 #include "core/base/utf8.h"
+#include "core/broker/latency_text.h"
 #include "core/broker/stats_walk.h"
 
 namespace rq::broker {
@@ -54,17 +55,18 @@ class StatsText final : public StatsWalk {
     fmt::format_to(out_, "\nTopics:{}", view_.topics.empty() ? " None\n" : "");
   }
   void begin_topic(const queue::TopicStats& topic) override {
-    fmt::format_to(out_, "\n{}[{:<15}] depth: {:<5} be-depth: {:<5} msgs: {:<8} e2e%: \n", topic.paused ? "*P " : "   ",
-                   topic.name, *topic.unrouted_depth, *topic.unrouted_depth, topic.published_count);
+    fmt::format_to(out_, "\n{}[{:<15}] depth: {:<5} be-depth: {:<5} msgs: {:<8} e2e%: {}\n", topic.paused ? "*P " : "   ",
+                   topic.name, *topic.unrouted_depth, *topic.unrouted_depth, topic.published_count,
+                   latency_column(topic_quantiles(view_, topic), topic.latency));
   }
   void begin_channel(const queue::TopicStats& topic, const queue::ChannelStats& channel) override {
     const std::uint64_t depth = waiting_depth(topic, channel);
     fmt::format_to(out_,
                    "   {}[{:<25}] depth: {:<5} be-depth: {:<5} inflt: {:<4} def: {:<4} re-q: {:<5} timeout: {:<5} msgs: {:<8} "
-                   "e2e%: \n",
+                   "e2e%: {}\n",
                    channel.paused ? "*P " : "   ", channel.name, depth, depth, channel.in_flight_count,
                    channel.deferred_count - channel.held_deferred, channel.requeue_count, channel.timeout_count,
-                   routed_count(topic, channel));
+                   routed_count(topic, channel), latency_column(view_.quantiles, channel.latency));
   }
   void consumer(const ClientRow& row) override { put_client(out_, view_, row, true); }
   void producer(const ClientRow& row) override {

@@ -4,6 +4,7 @@
 #include <array>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -34,6 +35,7 @@ struct StatsView {
   Now now;
   std::vector<queue::TopicStats> topics;  // by name
   std::vector<ClientRow> clients;         // every NSQ connection
+  std::vector<std::uint64_t> quantiles;   // of latency
 };
 
 // Messages a consumer could still be handed: outstanding, without those in flight and deferred, and without those that a paused
@@ -41,6 +43,11 @@ struct StatsView {
 std::uint64_t waiting_depth(const queue::TopicStats& topic, const queue::ChannelStats& channel);
 // Messages that the Topic has let through to the Channel.
 std::uint64_t routed_count(const queue::TopicStats& topic, const queue::ChannelStats& channel);
+
+// A Topic without Channels has no percentiles.
+inline std::span<const std::uint64_t> topic_quantiles(const StatsView& view, const queue::TopicStats& topic) {
+  return std::span(view.quantiles).first(topic.channels.empty() ? 0 : view.quantiles.size());
+}
 
 // For what tells others which Channels exist: a provisional Channel must not spread.
 void drop_provisional(std::vector<queue::TopicStats>& topics);

@@ -121,6 +121,19 @@ constexpr Row kRows[] = {
     {"limits.max_channel_consumers", "0", ""},
     {"limits.node_ephemeral_bytes", "67108864", ""},
     {"limits.node_gap_bytes", "268435456", ""},
+    {"node.hostname", "", ""},
+    {"network.https_address", "", ""},
+    {"security.tls.required_for_http", "false", ""},
+    {"limits.close_after_publish_error", "false", ""},
+    {"limits.independent", "false", ""},
+    {"metrics.latency_quantiles", "[]", ""},
+    {"metrics.latency_window_ms", "600000", ""},
+    {"metrics.statsd_address", "", ""},
+    {"metrics.statsd_prefix", "nsq.%s", ""},
+    {"metrics.statsd_interval_ms", "60000", ""},
+    {"metrics.statsd_packet_bytes", "508", ""},
+    {"metrics.statsd_exclude_ephemeral", "false", ""},
+    {"metrics.statsd_memory", "true", ""},
 };
 // clang-format on
 

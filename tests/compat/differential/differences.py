@@ -78,15 +78,12 @@ PROBES = {
     "config: id": ("rule", "the node id is configured, not made of the host name", json_answer("200 OK", "1")),
     "config: tls_min_version": ("rule", "TLS 1.2 at least", json_answer("200 OK", "771")),
     "config: sync_timeout": ("rule", "10 ms in a relaxed mode", json_answer("200 OK", "10000000")),
-    "config: https_address": ("rule", "no HTTPS listener", NO_OPTION),
-    "config: statsd_prefix": ("rule", "metrics are scraped", NO_OPTION),
-    **{"config: statsd_" + option: ("rule", "the same", NO_OPTION) for option in ("address", "interval", "mem_stats", "udp_packet_size", "exclude_ephemeral")},
+    "config: https_address": ("rule", "HTTPS has no default address", NO_OPTION),
     **{"config: queue_scan_" + option: ("rule", "timers are punctual, nothing is scanned", NO_OPTION) for option in ("selection_count", "worker_pool_max")},
     **{"own: " + path: ("rule", "an endpoint of this Broker's own", ["HTTP/1.1 200 OK", "allow: " + allow, "connection: close", "date: now"])
        for allow, paths in OWN_PATHS.items() for path in paths},
     "own: /lookup, unknown Topic": ("rule", "the same", json_answer("404 Not Found", '{"message": "TOPIC_NOT_FOUND"}')),
     **{"debug: " + path: ("rule", "profiling of nsqd's own", json_answer("404 Not Found", '{"message": "NOT_FOUND"}')) for path in ("/debug/pprof/", "/debug/freememory", "/debug/setblockrate")},
-    "config: e2e_processing_latency_window_time": ("rule", "latency is in the metrics", NO_OPTION),
     "config: log_prefix": ("rule", "log lines have no prefix", NO_OPTION),
     "auth: wrong": ("rule", "401 and 403 of the auth server are a denial, not a failure", ["error E_UNAUTHORIZED AUTH no authorizations found", "closed"]),
     **{server + ": what is asked": ("rule", "the secret is also sent as auth_secret, which auth servers written for RustQueue read", [

@@ -77,7 +77,7 @@ VOLATILE = [(r'"(start_time|connect_ts)": [0-9]+', r'"\1": T'), (r"start_time \S
 
 def clean(line, server):
     for port, name in ((server.tcp, "TCP"), (server.http, "HTTP")):
-        line = re.sub(r"\b%d\b" % port, name, line)
+        line = re.sub(r"(?:\b|(?<=_))%d\b" % port, name, line)
     line = line.replace(server.data, "DATA")
     for pattern, by in VOLATILE:
         line = re.sub(pattern, by, line)
