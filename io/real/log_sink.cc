@@ -111,6 +111,15 @@ void append_text(std::string& out, std::string_view text) {
   }
 }
 
+// Test containers wait for the words "TCP: listening on".
+std::string nsqd_text(std::string_view event, std::string_view fields) {
+  std::string_view key;
+  std::string protocol, address;
+  if (event == "listening" && next_field(fields, key, protocol) && next_field(fields, key, address))
+    return protocol + ": listening on " + address;
+  return fmt::format("{}{}{}", event, fields.empty() ? "" : " ", fields);
+}
+
 // rustqueue_operator is rustqueue-operator, too.
 bool names_program(std::string_view part, std::string_view program) {
   return std::equal(part.begin(), part.end(), program.begin(), program.end(),
@@ -140,8 +149,21 @@ LogFilter LogFilter::parse(std::string_view text, std::string_view program) {
   return own_set ? own : general;
 }
 
+std::string nsqd_line(std::string_view prefix, WallTime at, std::string_view level, std::string_view text) {
+  const time_t seconds = static_cast<time_t>(at.ns / kSecond);
+  tm local{};
+  ::localtime_r(&seconds, &local);
+  std::string line =
+      fmt::format("{}{:04}/{:02}/{:02} {:02}:{:02}:{:02}.{:06} {}: ", prefix, local.tm_year + 1900, local.tm_mon + 1,
+                  local.tm_mday, local.tm_hour, local.tm_min, local.tm_sec, at.ns % kSecond / kMicrosecond, level);
+  append_text(line, text);
+  return line + '\n';
+}
+
 std::string format_line(const LogOptions& options, WallTime at, io::Level level, std::string_view event,
                         std::string_view fields) {
+  if (options.format == LogFormat::nsqd)
+    return nsqd_line(options.prefix, at, level == io::Level::warn ? "WARNING" : name_of(level), nsqd_text(event, fields));
   if (options.format == LogFormat::text) {
     std::string line = fmt::format("{} {:>5} {}: ", timestamp(at), name_of(level), options.program);
     append_text(line, event);

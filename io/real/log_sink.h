@@ -14,7 +14,7 @@
 
 namespace rq::real {
 
-enum class LogFormat : std::uint8_t { text, json };
+enum class LogFormat : std::uint8_t { text, json, nsqd };  // The last begins with LogOptions::prefix and the local time.
 
 // RUST_LOG: "level" or "program=level,..."; the last part that concerns this program wins. Missing or malformed: info. "off" and
 // other programs: see the cases in tests/io/log_sink_test.cc.
@@ -29,10 +29,14 @@ struct LogOptions {
   LogFilter filter{};
   LogFormat format = LogFormat::text;
   int fd = 1;
+  std::string prefix{};
 };
 
 // One line with its line feed. `fields` is "key=value key=\"quoted value\"".
 std::string format_line(const LogOptions& options, WallTime at, io::Level level, std::string_view event, std::string_view fields);
+
+// A line as nsqd writes it, where `level` is one of its words, such as FATAL.
+std::string nsqd_line(std::string_view prefix, WallTime at, std::string_view level, std::string_view text);
 
 // Belongs to one thread, but for emergency().
 class StdoutLog final : public io::LogSink {

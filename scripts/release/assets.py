@@ -67,6 +67,7 @@ def binaries(version: str, processor: str, programs: pathlib.Path, ui: pathlib.P
     layer, top = archive.Layer(), "rustqueue-%s/" % version
     for name in PROGRAMS:
         layer.add(top + "bin/" + name, tarfile.REGTYPE, 0o755, program(programs / name, version, processor))
+    layer.add(top + "bin/rustqueue-nsqd", tarfile.SYMTYPE, 0o777, target="rustqueued")
     if libraries.root_for(processor).is_dir():
         for name, content in libraries.bundle([programs / name for name in PROGRAMS], processor).items():
             layer.add(top + name, tarfile.REGTYPE, 0o644, content)

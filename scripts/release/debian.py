@@ -29,6 +29,7 @@ def package(version: str, architecture: str, programs: dict[str, bytes], ui: dic
             (tree / name).write_bytes(content)
         for path in (tree, *tree.rglob("*")):
             path.chmod(0o755 if path.is_dir() or path.parent.name == "bin" or path.name in SCRIPTS else 0o644)
+        (tree / "usr/bin/rustqueue-nsqd").symlink_to("rustqueued")
         subprocess.run(["dpkg-deb", "--root-owner-group", "-Zgzip", "-z6", "--build", str(tree), str(out)], stdout=subprocess.DEVNULL, check=True,
                        env={**os.environ, "SOURCE_DATE_EPOCH": commit_time})
         return out.read_bytes()

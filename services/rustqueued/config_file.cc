@@ -13,12 +13,8 @@
 #include "services/rustqueued/options.h"
 
 namespace rq::service {
-namespace {
 
-constexpr std::size_t kFileBytesMax = 1 << 20;
-
-tl::expected<std::string, std::string> read_text(const std::string& path, const char* what = "configuration",
-                                                 std::size_t bytes_max = kFileBytesMax) {
+tl::expected<std::string, std::string> read_text(const std::string& path, const char* what, std::size_t bytes_max) {
   const auto fail = [&](const std::string& why) { return tl::unexpected(fmt::format("cannot read {} {}: {}", what, path, why)); };
   const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (fd < 0) return fail(std::strerror(errno));
@@ -34,8 +30,6 @@ tl::expected<std::string, std::string> read_text(const std::string& path, const 
   if (text.size() > bytes_max) return fail(fmt::format("it is larger than {} MiB", bytes_max >> 20));
   return text;
 }
-
-}  // namespace
 
 tl::expected<Loaded, std::string> load(const std::string& path, const broker::Environment& environment) {
   const auto text = path.empty() ? std::string() : read_text(path);

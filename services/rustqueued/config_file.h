@@ -13,7 +13,12 @@ namespace rq::service {
 struct Loaded {
   broker::Config config;
   std::vector<broker::Override> overrides;
+  std::vector<std::string> warnings{};  // about the options of nsqd
 };
+
+// The content of a file. An error calls it `what`.
+tl::expected<std::string, std::string> read_text(const std::string& path, const char* what = "configuration",
+                                                 std::size_t bytes_max = 1 << 20);
 
 // Defaults, then the file (none when the path is empty), then the environment.
 tl::expected<Loaded, std::string> load(const std::string& path, const broker::Environment& environment);

@@ -4,11 +4,15 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
+#include <string>
+#include <vector>
 
 #include "core/broker/config.h"
 #include "core/broker/native_json.h"
+#include "core/flags/table.h"
 #include "io/real/process.h"
 #include "services/program/run.h"
+#include "services/rustqueued/as_nsqd.h"
 #include "services/rustqueued/command_line.h"
 #include "services/rustqueued/config_file.h"
 #include "services/rustqueued/data_directory.h"
@@ -44,6 +48,10 @@ int approve(const rq::service::Loaded& loaded) {
 
 int run(int argc, char** argv) {
   using namespace rq;
+  const std::vector<std::string> words(argv + (argc > 0 ? 1 : 0), argv + argc);
+  if (argc > 0 && service::is_nsqd_name(argv[0])) return service::run_as_nsqd(argv[0], words);
+  for (const std::string& word : words)
+    if (const auto hint = flags::hint_for_word(word)) return fail(*hint, 2);
   const service::CommandLine line = service::parse_command_line(argc, argv);
   if (line.exit_status) return *line.exit_status;
   if (!line.capabilities_output.empty()) return write_capabilities(line.capabilities_output);
@@ -57,7 +65,9 @@ int run(int argc, char** argv) {
   if (const auto violated = broker::validate(loaded->config, &files)) return fail("invalid configuration: " + *violated);
   if (line.check_config) return approve(*loaded);
   if (const auto wrong = service::wrong_directory(loaded->config.storage.data_path, environment)) return fail(*wrong);
-  return service::serve(*loaded, real::environment_value("RUST_LOG"));
+  const auto filter = real::LogFilter::parse(real::environment_value("RUST_LOG"), "rustqueued");
+  const io::End end = service::serve(*loaded, {.program = "rustqueued", .filter = filter});
+  return end.status == 0 ? 0 : fail(end.reason, end.status);
 }
 
 }  // namespace

@@ -1,11 +1,14 @@
 #include "services/rustqueued/options.h"
 
 #include <fmt/core.h>
+// toml++ 3.3 asserts on some malformed table headers, such as "[#", before it reports them as errors.
+#define TOML_ASSERT(expression) static_cast<void>(0)
 #include <toml++/toml.h>
 
 #include <optional>
 
 #include "core/base/crc32c.h"
+#include "core/broker/latency_text.h"
 
 namespace rq::service {
 namespace {
@@ -17,6 +20,36 @@ const char* kind_of(const toml::node& node) {
   if (node.is_boolean()) return "a boolean";
   if (node.is_table()) return "a table";
   return "a list";
+}
+
+std::optional<std::string> number_text(const toml::node& node) {
+  if (const auto* number = node.as_integer()) return std::to_string(number->get());
+  if (const auto* number = node.as_floating_point()) return fmt::format("{}", number->get());
+  return std::nullopt;
+}
+
+tl::expected<toml::table, std::string> parse_toml(const std::string& path, std::string_view text) {
+  try {
+    return toml::parse(text, path);
+  } catch (const toml::parse_error& error) {
+    const toml::source_position at = error.source().begin;
+    return tl::unexpected(fmt::format("{}: line {}, column {}: {}", path, at.line, at.column, error.description()));
+  }
+}
+
+flags::FileEntry nsqd_entry(std::string key, const toml::node& node) {
+  using Kind = flags::FileEntry::Kind;
+  if (const auto* text = node.as_string()) return {std::move(key), Kind::text, text->get()};
+  if (const auto* flag = node.as_boolean()) return {std::move(key), Kind::scalar, flag->get() ? "true" : "false"};
+  if (const auto number = number_text(node)) return {std::move(key), node.is_integer() ? Kind::integer : Kind::scalar, *number};
+  if (!node.is_array()) return {std::move(key)};
+  std::vector<std::string> items;
+  for (const toml::node& item : *node.as_array()) {
+    const std::optional<std::string> text = item.is_string() ? item.as_string()->get() : number_text(item);
+    if (!text) return {std::move(key)};
+    items.push_back(*text);
+  }
+  return {std::move(key), Kind::list, "", std::move(items)};
 }
 
 // Adds one table under its dotted name; an error message, or nothing.
@@ -35,6 +68,11 @@ std::optional<std::string> flatten(const toml::table& table, const std::string& 
     } else if (const toml::array* list = node.as_array()) {
       std::vector<std::string> items;
       for (const toml::node& item : *list) {
+        if (const auto quantile = number_text(item); quantile && name == "metrics.latency_quantiles") {
+          const auto valid = broker::parse_quantile(*quantile);
+          items.push_back(valid ? broker::quantile_text(*valid) : *quantile);
+          continue;
+        }
         const auto* element = item.as_string();
         if (element == nullptr) return fmt::format("{}: expected a list of strings, found {} in it", name, kind_of(item));
         items.push_back(element->get());
@@ -51,18 +89,26 @@ std::optional<std::string> flatten(const toml::table& table, const std::string& 
 
 tl::expected<broker::Config, std::string> load_text(const std::string& path, std::string_view text,
                                                     const broker::Environment& environment) {
+  const auto table = parse_toml(path, text);
+  if (!table) return tl::unexpected(table.error());
+  for (const auto& [key, node] : *table)
+    if (const auto hint = flags::hint_for_key(key.str())) return tl::unexpected(fmt::format("{}: {}", path, *hint));
   broker::ConfigFile file;
-  try {
-    if (auto error = flatten(toml::parse(text, path), "", file)) return tl::unexpected(fmt::format("{}: {}", path, *error));
-  } catch (const toml::parse_error& error) {
-    const toml::source_position at = error.source().begin;
-    return tl::unexpected(fmt::format("{}: line {}, column {}: {}", path, at.line, at.column, error.description()));
-  }
+  if (auto error = flatten(*table, "", file)) return tl::unexpected(fmt::format("{}: {}", path, *error));
   // By itself first, so that what is wrong with the file is reported as the file's.
   if (auto alone = broker::load_config(file, {}); !alone) return tl::unexpected(fmt::format("{}: {}", path, alone.error()));
   auto config = broker::load_config(file, environment);
   if (config) config->file_crc32c = crc32c(bytes_of(text));
   return config;
+}
+
+std::optional<std::string> add_nsqd_text(flags::Options& options, const std::string& path, std::string_view text) {
+  const auto table = parse_toml(path, text);
+  if (!table) return table.error();
+  std::vector<flags::FileEntry> file;
+  for (const auto& [key, node] : *table) file.push_back(nsqd_entry(std::string(key.str()), node));
+  const auto wrong = flags::add_file(options, file);
+  return wrong ? std::optional(fmt::format("{}: {}", path, *wrong)) : std::nullopt;
 }
 
 }  // namespace rq::service

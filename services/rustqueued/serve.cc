@@ -86,6 +86,7 @@ void log_notes(real::StdoutLog& log, const Loaded& loaded) {
   for (const broker::Override& each : loaded.overrides)
     log.log(each.of_file ? io::Level::warn : io::Level::info, "configuration_overridden",
             fmt::format("key={} variable={}", each.key, each.variable));
+  for (const std::string& warning : loaded.warnings) log.log(io::Level::warn, "nsqd_options", "reason=" + rq::quoted(warning));
   for (const std::string& doubt : broker::doubts(loaded.config))
     log.log(io::Level::warn, "configuration_doubtful", "reason=" + rq::quoted(doubt));
 }
@@ -101,16 +102,15 @@ void log_volume(real::StdoutLog& log, const broker::Config::Storage& storage) {
 
 }  // namespace
 
-int serve(const Loaded& loaded, std::string_view rust_log) {
+io::End serve(const Loaded& loaded, real::LogOptions log) {
   const broker::Config& config = loaded.config;
   const std::optional<std::string> owner_lost = keep_owner(config.storage.data_path);
   const broker::Process process{real::process_id(), real::raise_file_limit(), &parse_topics_file};
   real::RuntimeOptions options;
   options.disk = {strategy_of(config.storage.barrier), config.storage.data_path,
                   config.storage.feature_level >= storage::kJournalLevel};
-  options.log.program = "rustqueued";
-  options.log.filter = real::LogFilter::parse(rust_log, options.log.program);
-  options.log.format = config.log_format == "json" ? real::LogFormat::json : real::LogFormat::text;
+  options.log = std::move(log);
+  if (config.log_format == "json") options.log.format = real::LogFormat::json;
   options.net.threads = static_cast<unsigned>(config.network.io_threads);
   // Threads beside those that may wait for a device: reads and whatever else is quick. 0 keeps what suits any machine.
   if (config.storage.payload_read_workers > 0)
@@ -124,13 +124,13 @@ int serve(const Loaded& loaded, std::string_view rust_log) {
 
   const auto& tls = config.security.tls;
   if (tls.present) {
-    if (const auto read = ports.certificates().serve(tls_options(tls)); !read) return fail("security.tls: " + read.error());
+    if (const auto read = ports.certificates().serve(tls_options(tls)); !read) return {1, "security.tls: " + read.error()};
   }
   if (asks_over_tls(config)) {
     real::TlsOptions asked;
     asked.ca.file = tls.client_ca_file.value_or("");
     asked.tls1_3_only = tls.min_version == broker::TlsVersion::tls1_3;
-    if (const auto read = ports.certificates().trust(asked); !read) return fail("security.tls: " + read.error());
+    if (const auto read = ports.certificates().trust(asked); !read) return {1, "security.tls: " + read.error()};
   }
 
   // The Broker makes the directory itself; missing parents are made here.
@@ -141,8 +141,7 @@ int serve(const Loaded& loaded, std::string_view rust_log) {
   broker::Config located = config;
   located.storage.volume_id = volume_id_of(config.storage.data_path);
   auto* broker = new broker::Broker(ports.host(), ports.turn(), located, process);  // never destroyed, see run()
-  const io::End& end = run(ports, *broker);
-  return end.status == 0 ? 0 : fail(end.reason, end.status);
+  return run(ports, *broker);
 }
 
 }  // namespace rq::service

@@ -1,13 +1,13 @@
 // Runs a Broker on the real ports until it ends.
 #pragma once
 
-#include <string_view>
-
+#include "core/io/program.h"
+#include "io/real/log_sink.h"
 #include "services/rustqueued/config_file.h"
 
 namespace rq::service {
 
-// The exit status. `rust_log`: which events are logged (real::LogFilter).
-int serve(const Loaded& loaded, std::string_view rust_log);
+// `log` holds except that log_format = "json" replaces its format.
+io::End serve(const Loaded& loaded, real::LogOptions log);
 
 }  // namespace rq::service

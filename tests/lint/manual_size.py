@@ -8,7 +8,7 @@ from common import ROOT, Report, tracked
 
 MANUAL_BYTES, README_BYTES = 190_000, 8_000
 # A page, and the line below which a script writes it. tests/lint/reference.py fails on any other text there.
-GENERATED = {"docs/reference/configuration.md": b"<!-- The rest is generated"}
+GENERATED = dict.fromkeys(("docs/reference/configuration.md", "docs/reference/nsqd-flags.md"), b"<!-- The rest is generated")
 
 
 def written_bytes(page):
@@ -26,7 +26,7 @@ def excess(pages, limit):
 
 manual = [n for n in tracked() if n.startswith("docs/") and n.endswith(".md") and not n.startswith("docs/contributing/")]
 report = Report()
-report.check("the manual is under %d bytes, without docs/contributing/ and the generated table of settings" % MANUAL_BYTES,
+report.check("the manual is under %d bytes, without docs/contributing/ and the generated tables" % MANUAL_BYTES,
              excess(manual, MANUAL_BYTES))
 report.check("the README is under %d bytes" % README_BYTES, excess(["README.md"], README_BYTES))
 report.end()

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Checks the reference pages and the runbook against the tables in the code: settings, routes, error codes, metrics and alerts.
 
-    reference.py --fix    first regenerates the tables of docs/reference/configuration.md from rustqueued.example.toml
+    reference.py --fix    first regenerates the tables of docs/reference/configuration.md from rustqueued.example.toml,
+                          and that of docs/reference/nsqd-flags.md from core/flags/table.cc
 
 Names are compared here, without a build. tests/broker/config_table_test.cc checks the example's defaults, and
 tests/docs/run.py checks the tokens of routes and the types of metrics against running programs.
@@ -13,6 +14,8 @@ EXAMPLE, CONFIGURATION = "rustqueued.example.toml", "docs/reference/configuratio
 HTTP_API, METRICS, RUNBOOK = "docs/reference/http-api.md", "docs/reference/metrics.md", "docs/operations/runbook.md"
 INTERNAL_API = "docs/contributing/internal-api.md"
 GENERATED = "<!-- The rest is generated from rustqueued.example.toml by `python3 tests/lint/reference.py --fix`. -->\n"
+FLAGS = "docs/reference/nsqd-flags.md"
+FLAGS_GENERATED = "<!-- The rest is generated from core/flags/table.cc by `python3 tests/lint/reference.py --fix`. -->\n"
 NOT_METRICS = {"rustqueue_console_session"}  # a cookie
 LIVE_FEED_CODES = {"E_AUTH_FAILED", "E_WS_CAPACITY"}  # described with the live feed
 
@@ -70,6 +73,29 @@ def http_pages():
     return text(HTTP_API) + text(INTERNAL_API)
 
 
+def flag_rows():
+    """(name, default, effect, key, meaning) of each flag of nsqd."""
+    return re.findall(r'\{"([a-z0-9-]+)", Type::\w+, "([^"]*)", Effect::(\w+), "([\w.]*)",\s+"([^"]*)"\}', text("core/flags/table.cc"))
+
+
+def flags_page():
+    odd = dict(re.findall(r'^ +\{"([a-z0-9-]+)", "(\w+)"\},', text("core/flags/table.cc"), re.M))
+    page = text(FLAGS).split(FLAGS_GENERATED)[0] + FLAGS_GENERATED
+    page += "\n| Flag | Default | Key of `rustqueued` | Description |\n| --- | --- | --- | --- |\n"
+    for name, default, effect, key, meaning in flag_rows():
+        ours = "`%s`" % key if key else "No effect" if effect == "none" else ""
+        in_file = " The file calls it `%s`." % odd[name] if name in odd else ""
+        page += "| `-%s` | %s | %s | %s%s |\n" % (name, "`%s`" % default if default else "", ours, meaning, in_file)
+    return page
+
+
+def flags():
+    if len(flag_rows()) != len(re.findall(r'", Type::', text("core/flags/table.cc"))):
+        yield "core/flags/table.cc has a row that this script cannot read"
+    if text(FLAGS) != flags_page():
+        yield "%s is out of date: run python3 tests/lint/reference.py --fix" % FLAGS
+
+
 def routes():
     """A route with an argument in its path is compared by its prefix, since the code has no table of its methods."""
     source = text("core/broker/http_routes.cc")
@@ -107,8 +133,10 @@ def alerts():
 
 if "--fix" in sys.argv[1:]:
     (ROOT / CONFIGURATION).write_text(configuration_page())
+    (ROOT / FLAGS).write_text(flags_page())
 report, exported = Report(), exported_metrics()
 report.check("the configuration reference describes every key", settings())
+report.check("the reference of nsqd's flags describes every flag", flags())
 report.check("the HTTP reference lists every route", routes())
 report.check("the HTTP reference lists every error code", error_codes())
 report.check("the metrics reference lists every metric", differences(METRICS, re.findall(r"^\| `(rustqueue_\w+)` \|", text(METRICS), re.M), exported))

@@ -100,6 +100,7 @@ def l24_the_assets(bench):
     unpacked = bench.folder / "unpacked" / top
     for name in PROGRAMS:
         need(good([unpacked / "bin" / name, "--version"], unpacked).split() == [name, VERSION], "%s --version" % name)
+    need(os.readlink(unpacked / "bin" / "rustqueue-nsqd") == "rustqueued", "the Broker's second name")
     loaded = good(["ldd", unpacked / "bin" / "rustqueuectl", unpacked / "bin" / "rustqueued"], unpacked)
     from_host = {name for name, path in re.findall(r"(\S+) => (\S+)", loaded) if not path.startswith(str(unpacked))}
     need(from_host <= {"libc.so.6", "libm.so.6"}, "the archive lacks %s" % from_host)
