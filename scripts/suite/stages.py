@@ -102,6 +102,7 @@ GATE = (
            "python3 tests/cluster/refusals.py --programs build/release/bin --older build/released/7302b03"),
           prepare=COMPAT_PACKAGES + " && build release rustqueued rustqueue-discovery rustqueue-proxy && build_released e37f51d"
           " && build_released 7302b03"),
+    Stage("as-nsqd", Load.WAITS, ("scripts/compat --as-nsqd",), after=("compat",)),
     Stage("oncall-scale", Load.WAITS, ("python3 tests/oncall/scale.py --programs build/release/bin",),
           prepare="build release rustqueued rustqueue-discovery rustqueue-proxy rustqueuectl"),
     Stage("upgrade", Load.WAITS, ("scripts/upgrade 87843ac", "scripts/upgrade e37f51d",

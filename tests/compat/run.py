@@ -2,7 +2,8 @@
 """Real clients and tools against the real process, on loopback ports that the system chooses: go-nsq 1.1.0, pynsq 0.9.1, nsqjs 0.13.0,
 nsq-j 1.2, and the programs of NSQ 1.3.0.
 
-    run.py --server build/dev/bin/rustqueued [--only go,python,node,java,kill,lookup,tools,matrix,differential,random] [--cases NAME,...]
+    run.py --server build/dev/bin/rustqueued [--only go,python,node,java,kill,lookup,tools,flags,matrix,differential,random] [--cases NAME,...]
+    run.py --server build/dev/bin/rustqueued --as-nsqd      the clients' cases against rustqueue-nsqd with the flags that nsqd gets, and all of flags.py
     run.py --nsqd PATH        the same cases against nsqd, which shows that they are right about the wire
 
 One line per case, a last line `N passed, N failed`. What they need is built under build/compat/ (build.py).
@@ -12,7 +13,7 @@ import argparse, os, pathlib, re, shutil, subprocess, sys, tempfile, time
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 sys.path.insert(0, str(ROOT / "tests" / "fixtures"))
-import build, check, lookup, matrix, tools
+import build, check, flags, lookup, matrix, tools
 from nsqd import Nsqd
 
 CONFIG = {"queue": {"bootstrap_retention_seconds": 90}}
@@ -115,9 +116,9 @@ class Run:
 
     def cases(self, parts):
         """One Broker, or nsqd, for the cases of all clients."""
-        if self.args.nsqd:
+        if self.args.nsqd or self.args.as_nsqd:
             sizes = ("-max-msg-size", "20971520", "-max-body-size", "20971520")      # this Broker's
-            server = Nsqd(self.args.nsqd, os.path.join(self.directory, "nsqd"), sizes)
+            server = Nsqd(self.args.nsqd or self.second_name(), os.path.join(self.directory, "nsqd"), sizes)
         else:
             server = check.Server(self.command, os.path.join(self.directory, "data"), 1, 1, CONFIG)
         try:
@@ -141,6 +142,13 @@ class Run:
 
     def tools(self):
         tools.run_tools(self.results, build.nsq_programs(), self.command, os.path.join(self.directory, "tools"), CONFIG, self.args.cases)
+
+    def second_name(self):
+        return os.path.join(os.path.dirname(os.path.abspath(self.args.server)), "rustqueue-nsqd")
+
+    def flags(self):
+        flags.run_flags(self.results, build.nsq_programs(), self.second_name(), os.path.join(self.directory, "flags"),
+                        self.args.cases or ("" if self.args.as_nsqd else flags.QUICK))
 
     def matrix(self):
         clients = {"go-nsq": (self.client("go"), matrix.GO_CASES), "pynsq": (self.client("python"), matrix.PYTHON_CASES),
@@ -173,7 +181,8 @@ def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--server")
     parser.add_argument("--nsqd")
-    parser.add_argument("--only", default=",".join(CLIENTS + ("kill", "lookup", "tools", "matrix", "differential", "random")))
+    parser.add_argument("--as-nsqd", action="store_true")
+    parser.add_argument("--only", default=",".join(CLIENTS + ("kill", "lookup", "tools", "flags", "matrix", "differential", "random")))
     parser.add_argument("--cases", default="")
     parser.add_argument("--keep", action="store_true")
     args = parser.parse_args()
@@ -187,7 +196,7 @@ def main():
         cases = [name for name in CLIENTS if name in parts]
         if cases:
             run.part("cases", run.cases, cases)
-        others = [] if args.nsqd else ["tools"] if args.cases else ["kill", "lookup", "tools", "matrix", "differential", "random"]
+        others = [] if args.nsqd else ["flags"] if args.as_nsqd else ["tools", "flags"] if args.cases else ["kill", "lookup", "tools", "flags", "matrix", "differential", "random"]
         for name in others:
             if name in parts:
                 run.part(name, getattr(run, name))
