@@ -1,9 +1,10 @@
 #include "services/program/topics_file.h"
 
 #include <fmt/core.h>
-#include <toml++/toml.h>
 
 #include <boost/json/value.hpp>
+
+#include "services/program/toml.h"
 
 namespace rq::service {
 namespace {

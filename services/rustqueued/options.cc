@@ -1,14 +1,12 @@
 #include "services/rustqueued/options.h"
 
 #include <fmt/core.h>
-// toml++ 3.3 asserts on some malformed table headers, such as "[#", before it reports them as errors.
-#define TOML_ASSERT(expression) static_cast<void>(0)
-#include <toml++/toml.h>
 
 #include <optional>
 
 #include "core/base/crc32c.h"
 #include "core/broker/latency_text.h"
+#include "services/program/toml.h"
 
 namespace rq::service {
 namespace {
