@@ -55,7 +55,7 @@ void open_file(PathCall& call, int flags) {
   struct stat facts {};
   if (fd < 0 || ::fstat(fd, &facts) != 0) {
     call.error = error_from(errno, "open");
-  } else if (S_ISDIR(facts.st_mode)) {
+  } else if (S_ISDIR(facts.st_mode) && (flags & O_DIRECTORY) == 0) {
     call.error = error_from(EISDIR, "open");
   } else if (call.kind == PathKind::lock && ::flock(fd, (call.mode == io::OpenMode::read ? LOCK_SH : LOCK_EX) | LOCK_NB) != 0) {
     call.error = error_from(errno, "lock");
@@ -150,6 +150,7 @@ void execute_path(PathCall& call) noexcept {
     case PathKind::open:
       return open_file(call, flags_of(call.mode));
     case PathKind::lock:
+      if (call.path.ends_with('/')) return open_file(call, O_RDONLY | O_DIRECTORY);  // It locks the directory itself.
       return open_file(call, call.mode == io::OpenMode::read ? O_RDONLY : O_RDWR | O_CREAT);
     case PathKind::rename:
       if (::rename(call.path.c_str(), call.to.c_str()) != 0) call.error = error_from(errno, "rename");

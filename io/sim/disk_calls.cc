@@ -110,7 +110,10 @@ DiskPort::Outcome DiskPort::do_open(Call& call) {
     return {{io::Errc::no_handles, EMFILE, name}};
   }
   FileTree::Place place = disk_.tree.find(call.path);
-  if (place.node != nullptr && place.node->kind == io::FileKind::directory) return {{io::Errc::io, EISDIR, name}};
+  const bool is_directory = place.node != nullptr && place.node->kind == io::FileKind::directory;
+  const bool locks_directory = call.kind == Kind::lock && call.path.ends_with('/');
+  if (locks_directory && !is_directory) return {not_found(name)};
+  if (is_directory && !locks_directory) return {{io::Errc::io, EISDIR, name}};
   const bool exclusive = call.kind == Kind::lock && call.mode == io::OpenMode::rewrite;
   const bool creates = exclusive || (call.mode != io::OpenMode::read && call.mode != io::OpenMode::rewrite);
   if (place.node == nullptr) {

@@ -429,6 +429,18 @@ TEST_P(DiskPorts, ALockHasOneHolderUntilItIsClosed) {
   EXPECT_EQ(wait(third).error.code, Errc::ok);
 }
 
+TEST_P(DiskPorts, APathThatEndsInASlashLocksTheDirectory) {
+  WaitOp missing, made, first, second;
+  disk().lock(missing, path("held") + "/", io::LockKind::exclusive);
+  EXPECT_EQ(wait(missing).error.code, Errc::not_found);
+  disk().make_dir(made, path("held"));
+  ASSERT_EQ(wait(made).error.code, Errc::ok);
+  disk().lock(first, path("held") + "/", io::LockKind::exclusive);
+  ASSERT_EQ(wait(first).error.code, Errc::ok);
+  disk().lock(second, path("held") + "/", io::LockKind::exclusive);
+  EXPECT_EQ(wait(second).error.code, Errc::locked);
+}
+
 TEST_P(DiskPorts, ASharedLockHasAnyNumberOfHoldersAndExcludesTheOther) {
   WaitOp missing, first, second, refused, exclusive, late;
   disk().lock(missing, path("lock"), io::LockKind::shared);
