@@ -60,6 +60,14 @@ void Broker::Impl::route(Now at) {
     for (auto& done : list)
       if (waiter_kind(done.waiter) == WaiterKind::http) api.on_done(done);
   };
+  const auto answer_migration = [this](const auto& list) {
+    for (const auto& done : list)
+      if (waiter_kind(done.waiter) == WaiterKind::migration) from_nsqd->on_answer(done.outcome);
+  };
+  if (phase == Phase::catching_up) {
+    answer_migration(routing.published);
+    answer_migration(routing.admin);
+  }
   answer(routing.published);
   answer(routing.admin);
   answer(routing.managed);
@@ -101,6 +109,7 @@ void Broker::Impl::run_machines(Now at) {
     lookups.settle(at, engine);
     owners.settle(at);
     statsd.settle(at);
+    if (phase == Phase::catching_up) from_nsqd->settle(at);
     engine.advance(at);
     auth.settle(at);
   } while (!dirty.empty() || feeds.has_work() || !engine.events().empty() || auth.has_answers());

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -18,11 +19,23 @@
 #include "core/broker/statsd_pusher.h"
 #include "core/broker/topics_file.h"
 #include "core/io/listener.h"
+#include "core/migration/migration.h"
 
 namespace rq::broker {
 
 struct Broker::Impl {
-  enum class Phase : std::uint8_t { idle, binding, opening, measuring, serving, stopping, flushing, ended };
+  enum class Phase : std::uint8_t {
+    idle,
+    binding,
+    importing,
+    opening,
+    catching_up,
+    measuring,
+    serving,
+    stopping,
+    flushing,
+    ended
+  };
 
   Impl(io::Host& host_, io::Turn& turn, Config config_, const Process& process, ServerView& broker)
       : host(host_),
@@ -45,6 +58,9 @@ struct Broker::Impl {
 
   // --- life
   bool step(Now now);  // true when the phase changed
+  void step_import(Now now);
+  void step_catch_up(Now now);
+  void begin_measuring();
   void begin_stop(Now now);
   std::vector<std::pair<const char*, const io::Listener*>> listeners() const;  // those in use, with their protocols
   void step_stop(Now now);
@@ -72,6 +88,7 @@ struct Broker::Impl {
   ByteBudget node_budget;
   queue::Engine engine;
   TopicsFile topics_file;
+  std::optional<migration::Migration> from_nsqd;  // with storage.nsqd_data_path
   DiskGuard guard;
   TokenClasses tokens;
   io::Listener listener;

@@ -7,9 +7,11 @@
 #include "core/base/json_writer.h"
 #include "core/base/probe.h"
 #include "core/broker/broker_impl.h"
+#include "core/broker/migration_options.h"
 
 namespace rq::broker {
 namespace {
+using MigrationState = migration::Migration::State;
 constexpr std::int64_t kFaultExitNs = 200 * kMillisecond;  // I2: well before 250 ms, and long enough to answer who waits
 constexpr std::int64_t kCutBeforeGraceNs = 250 * kMillisecond;
 
@@ -39,13 +41,40 @@ void Broker::Impl::end(int status, std::string why) {
 void Broker::Impl::check_fault(Now at) {
   const storage::Fault* fault = engine.fault();
   if (fault == nullptr) return;
-  if (phase == Phase::opening || phase == Phase::flushing) return end(1, fault->message());
+  if (phase == Phase::opening || phase == Phase::catching_up || phase == Phase::flushing) return end(1, fault->message());
   if (fault_exit_at == Instant::never()) {
     RQ_SOMETIMES(true, "broker.storage_fault");
     fault_exit_at = at.mono + kFaultExitNs;
     feeds.end_all(live_end::kShutdown, at);
   }
   if (at.mono >= fault_exit_at) end(1, "storage fault: " + fault->message());
+}
+
+// A stop gives the import the grace period to remove what it has written.
+void Broker::Impl::step_import(Now at) {
+  if (from_nsqd) {
+    if (stop_requested && grace_at == Instant::never()) grace_at = at.mono + grace_ns();
+    if (stop_requested) from_nsqd->interrupt();
+    from_nsqd->settle(at);
+    const MigrationState state = from_nsqd->state();
+    if (state == MigrationState::failed) return end(1, from_nsqd->failure());
+    if (state == MigrationState::interrupted || at.mono >= grace_at) return end(0, "the import was interrupted");
+    if (state == MigrationState::working) return;
+  }
+  phase = Phase::opening;
+  engine.open();
+}
+
+void Broker::Impl::step_catch_up(Now at) {
+  if (stop_requested) return begin_stop(at);
+  if (from_nsqd->state() != MigrationState::working) begin_measuring();
+}
+
+void Broker::Impl::begin_measuring() {
+  phase = Phase::measuring;
+  guard.begin();
+  tokens.begin();
+  statsd.begin();
 }
 
 void Broker::Impl::begin_stop(Now at) {
@@ -105,25 +134,33 @@ bool Broker::Impl::step(Now at) {
       } else if (!topics_file.error().empty()) {
         end(1, topics_file.error());
       } else if (std::ranges::all_of(all, [](const auto& each) { return each.second->listening(); }) && topics_file.known()) {
-        phase = Phase::opening;
+        phase = Phase::importing;
         if (config.network.advertised_tcp_port == 0) config.network.advertised_tcp_port = listener.port();
         if (config.network.advertised_http_port == 0) config.network.advertised_http_port = http_server.port();
-        engine.open();
+        if (config.storage.nsqd_data_path) from_nsqd.emplace(host, migration_options(config, *config.storage.nsqd_data_path));
       }
+      break;
+    case Phase::importing:
+      step_import(at);
       break;
     case Phase::opening:
       if (stop_requested && grace_at == Instant::never()) grace_at = at.mono + grace_ns();
       if (engine.state() == queue::EngineState::open) {
-        phase = Phase::measuring;
+        phase = Phase::catching_up;
         grace_at = Instant::never();
-        guard.begin();
-        tokens.begin();
-        statsd.begin();
+        if (!from_nsqd || from_nsqd->state() != MigrationState::behind) {
+          begin_measuring();
+        } else {
+          from_nsqd->catch_up(engine, make_waiter(WaiterKind::migration, 0));
+        }
       } else if (at.mono >= grace_at) {
         // An opening that a stop finds under way may end within the grace, so that the directory is closed as usual. Otherwise
         // nothing was answered yet, and what an opening has changed a later one finds as after a crash.
         end(0, "the opening was cut short");
       }
+      break;
+    case Phase::catching_up:
+      step_catch_up(at);
       break;
     case Phase::measuring:
       if (guard.known() && guard.failed()) {

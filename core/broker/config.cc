@@ -82,7 +82,7 @@ Failure check_text(const ConfigKey& key, std::string_view text) {
     return "must be an IP:port literal, \":port\" for every address of this machine, or \"unix:PATH\" with a path of up to " +
            std::to_string(io::kUnixPathBytesMax) + " bytes";
   if (key.name == "metrics.statsd_address" && !is_host_port(text)) return "must be host:port";
-  if (key.name == "storage.data_path" && text.empty()) return "must not be empty";
+  if (key.name.ends_with("data_path") && text.empty()) return "must not be empty";
   return std::nullopt;
 }
 

@@ -72,6 +72,7 @@ struct Config {
 
   struct Storage {
     std::string data_path = "data";
+    std::optional<std::string> nsqd_data_path;  // locked, and imported into data_path
     std::uint64_t feature_level = 1;
     std::uint64_t journal_bytes = 67'108'864;
     std::uint64_t max_segment_bytes = 104'857'600;

@@ -48,6 +48,7 @@ constexpr ConfigKey kTable[] = {
     RQ_VAL(websocket.allowed_origins, "RUSTQUEUE_WEBSOCKET_ALLOWED_ORIGINS"),
 
     RQ_VAL(storage.data_path, "RUSTQUEUE_DATA_PATH"),
+    RQ_VAL(storage.nsqd_data_path, "RUSTQUEUE_NSQD_DATA_PATH"),
     RQ_INT(storage.feature_level, kU32, "RUSTQUEUE_STORAGE_FEATURE_LEVEL"),
     RQ_INT(storage.journal_bytes, kU64, ""),
     RQ_INT(storage.max_segment_bytes, kU64, ""),

@@ -23,6 +23,9 @@ CommandLine parse_command_line(int argc, char** argv) {
          "--salvage", line.salvage_path,
          "Repair the data directory PATH: truncate files at corrupt records, save the removed bytes and report what was lost")
       ->type_name("PATH");
+  app.add_option("--import-nsqd", line.import_path,
+                 "Import the data directory PATH of a stopped nsqd into the empty storage.data_path and exit")
+      ->type_name("PATH");
   line.exit_status = parse(app, argc, argv);
   return line;
 }

@@ -57,12 +57,13 @@ bool create_files_as(uid_t user, gid_t group) {
 
 }  // namespace
 
+bool holds_nsqd_data(const std::string& path) { return storage::nsqd_file(names_in(path)).has_value(); }
+
 std::optional<std::string> wrong_directory(const std::string& path, const broker::Environment& environment) {
   if (const auto file = storage::nsqd_file(names_in(path)))
     return fmt::format(
-        "{} holds the data of nsqd ({}), which the Broker does not read. To migrate, start the Broker on another directory and "
-        "other ports, register it with nsqlookupd, point the producers at it, and stop nsqd once its Channels are empty "
-        "(docs/from-nsqd.md)",
+        "{} holds the data of nsqd ({}), which needs an import. Start rustqueue-nsqd with nsqd's command line, or set "
+        "storage.nsqd_data_path to this directory and storage.data_path to another one (docs/from-nsqd.md)",
         path, *file);
   return left_behind(path, environment);
 }

@@ -16,6 +16,7 @@
 #include "services/rustqueued/command_line.h"
 #include "services/rustqueued/config_file.h"
 #include "services/rustqueued/data_directory.h"
+#include "services/rustqueued/import_nsqd.h"
 #include "services/rustqueued/salvage.h"
 #include "services/rustqueued/serve.h"
 #include "services/rustqueued/verify.h"
@@ -65,6 +66,7 @@ int run(int argc, char** argv) {
   if (const auto violated = broker::validate(loaded->config, &files)) return fail("invalid configuration: " + *violated);
   if (line.check_config) return approve(*loaded);
   if (const auto wrong = service::wrong_directory(loaded->config.storage.data_path, environment)) return fail(*wrong);
+  if (!line.import_path.empty()) return service::import_nsqd(loaded->config, line.import_path);
   const auto filter = real::LogFilter::parse(real::environment_value("RUST_LOG"), "rustqueued");
   const io::End end = service::serve(*loaded, {.program = "rustqueued", .filter = filter});
   return end.status == 0 ? 0 : fail(end.reason, end.status);

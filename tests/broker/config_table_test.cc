@@ -114,6 +114,7 @@ constexpr Row kRows[] = {
     {"network.nsqlookupd_tcp_addresses", "[]", "RUSTQUEUE_NSQLOOKUPD_TCP_ADDRESSES"},
     {"network.io_threads", "0", "RUSTQUEUE_IO_THREADS"},
     {"storage.barrier", "auto", ""},
+    {"storage.nsqd_data_path", "", "RUSTQUEUE_NSQD_DATA_PATH"},
     {"queue.ephemeral_queue_messages", "10000", ""},
     {"security.tls.min_version", "tls1.2", ""},
     {"security.tls.client_auth", "none", ""},

@@ -7,7 +7,7 @@ import check
 class Nsqd:
     def __init__(self, program, directory, flags=()):
         self.tcp, self.http = check.free_port(None), check.free_port(None)
-        os.makedirs(directory)
+        os.makedirs(directory, exist_ok=True)
         self.log = directory + ".log"
         with open(self.log, "wb") as log:
             self.process = subprocess.Popen([program, "-data-path", directory, "-tcp-address", "127.0.0.1:%d" % self.tcp, "-http-address", "127.0.0.1:%d" % self.http,
