@@ -17,7 +17,7 @@ constexpr Flag kFlags[] = {
     {"log-level", Type::log_level, "info", Effect::logs, "", "One of debug, info, warn, error and fatal."},
     {"log-prefix", Type::text, "[nsqd] ", Effect::logs, "", "The text before each line of the log."},
     {"data-path", Type::text, "", Effect::derives, "storage.data_path",
-     "An existing directory, by default the working directory. The Broker uses its subdirectory rustqueue-data."},
+     "An existing directory, by default the working directory. The Broker imports nsqd's files into its subdirectory rustqueue-data."},
     {"node-id", Type::integer, "", Effect::derives, "node.id",
      "0 to 1023, by default a hash of the host name. New data gets this number plus 1 as its ID, and keeps it."},
 

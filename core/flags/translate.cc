@@ -68,6 +68,7 @@ class Translator {
 
   void set_storage(const std::string& folder) {
     set("data-path", fmt::format("{}{}{}", folder, folder.ends_with('/') ? "" : "/", kDataFolder));
+    file_.emplace_back("storage.nsqd_data_path", folder);
     for (const char* flag : {"mem-queue-size", "max-bytes-per-file"}) set(flag, std::max<std::int64_t>(1, options_.number(flag)));
   }
 

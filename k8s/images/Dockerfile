@@ -2,9 +2,10 @@
 #   docker build -f k8s/images/Dockerfile --output build/images .
 FROM debian:bookworm-slim AS build
 ARG TAG=
+ARG NSQD=
 WORKDIR /src
 COPY . .
-RUN k8s/images/build --here --into /out ${TAG:+--tag "$TAG"}
+RUN k8s/images/build --here --into /out ${TAG:+--tag "$TAG"} ${NSQD:+--nsqd}
 
 FROM scratch
 COPY --from=build /out/ /

@@ -90,7 +90,8 @@ def images(version: str, processor: str, programs: pathlib.Path) -> dict[str, by
     for name in PROGRAMS:
         program(programs / name, version, processor)
     with tempfile.TemporaryDirectory() as folder:
-        built(folder, "k8s/images/build", "--programs", str(programs.resolve()), "--into", folder)
+        for which in ((), ("--nsqd",)):
+            built(folder, "k8s/images/build", "--programs", str(programs.resolve()), "--into", folder, *which)
         return {"%s-%s-image-%s.tar" % (path.stem, version, processor): path.read_bytes() for path in sorted(pathlib.Path(folder).iterdir())}
 
 

@@ -137,8 +137,12 @@ int run_as_nsqd(std::string_view program, std::span<const std::string> words) {
 
   if (std::error_code error; !std::filesystem::is_directory(translated->folder, error))
     return fatal(*options, fmt::format("-data-path {} is not a directory", translated->folder));
-  for (const std::string& path : {translated->folder, loaded.config.storage.data_path})
-    if (const auto wrong = wrong_directory(path, {})) return fatal(*options, *wrong);
+  const std::string& data_path = loaded.config.storage.data_path;
+  if (holds_broker_data(translated->folder) && !holds_broker_data(data_path))
+    return fatal(*options, fmt::format("-data-path {0} holds a Broker's data, which would be left behind. "
+                                       "Set RUSTQUEUE_DATA_PATH to {0}, or move that data to {1}",
+                                       translated->folder, data_path));
+  if (const auto wrong = wrong_directory(data_path, {})) return fatal(*options, *wrong);
   const io::End end = serve(loaded, nsqd_log(*options));
   return end.status == 0 ? 0 : fatal(*options, end.reason, end.status);
 }

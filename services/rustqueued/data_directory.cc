@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/broker/config_notes.h"
+#include "core/flags/translate.h"
 #include "core/storage/foreign_data.h"
 
 namespace rq::service {
@@ -31,8 +32,7 @@ std::optional<std::string> left_behind(const std::string& path, const broker::En
   const auto usual = environment.find(broker::kDefaultDataPathVariable);
   if (usual == environment.end() || environment.contains("RUSTQUEUE_DATA_PATH")) return std::nullopt;
   std::error_code error;
-  if (!std::filesystem::exists(usual->second + "/FORMAT", error) || std::filesystem::equivalent(usual->second, path, error))
-    return std::nullopt;
+  if (!holds_broker_data(usual->second) || std::filesystem::equivalent(usual->second, path, error)) return std::nullopt;
   return fmt::format(
       "storage.data_path is {0}, but {1} holds a Broker's data, which would be left behind. "
       "Set storage.data_path to {1}, or move everything from there to {0}. If it is an old copy, move it elsewhere",
@@ -59,7 +59,15 @@ bool create_files_as(uid_t user, gid_t group) {
 
 bool holds_nsqd_data(const std::string& path) { return storage::nsqd_file(names_in(path)).has_value(); }
 
+bool holds_broker_data(const std::string& path) {
+  std::error_code error;
+  return std::filesystem::exists(path + "/FORMAT", error);
+}
+
 std::optional<std::string> wrong_directory(const std::string& path, const broker::Environment& environment) {
+  const std::string below = fmt::format("{}/{}", path, flags::kDataFolder);
+  if (holds_broker_data(below) && !holds_broker_data(path))
+    return fmt::format("{0} holds the data of rustqueue-nsqd, which would be left behind. Set storage.data_path to {0}", below);
   if (const auto file = storage::nsqd_file(names_in(path)))
     return fmt::format(
         "{} holds the data of nsqd ({}), which needs an import. Start rustqueue-nsqd with nsqd's command line, or set "

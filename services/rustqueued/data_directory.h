@@ -9,6 +9,7 @@
 namespace rq::service {
 
 bool holds_nsqd_data(const std::string& path);
+bool holds_broker_data(const std::string& path);
 
 // Why a Broker must not start there: it would be ready, and without the messages that its user expects.
 std::optional<std::string> wrong_directory(const std::string& path, const broker::Environment& environment);

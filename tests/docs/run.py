@@ -1,14 +1,14 @@
 #!/usr/bin/env python3
-"""Pastes the command blocks of the README and of the HTTP reference into a shell, and checks the references against running programs.
+"""Pastes the command blocks of the README, the migration page and the HTTP reference into a shell, and checks the references against running programs.
 
     run.py [--programs build/dev/bin]
 
-It needs rustqueued, rustqueue-discovery, rustqueue-proxy and rustqueue-console, already built, and curl, jq and openssl.
-Two blocks of the README cannot run here and are only checked for what they name: the tests themselves, and the Helm install.
+It needs rustqueued, rustqueue-discovery, rustqueue-proxy and rustqueue-console, already built, and curl, jq, openssl and Go.
+Three blocks cannot run here and are only checked for what they name: the tests themselves, the Helm install and the change of an image.
 """
 import argparse, contextlib, http.client, json, os, re, subprocess, sys
 
-import sandbox
+import migration, sandbox
 from sandbox import ROOT, need
 
 TOKENS = {name: name + "-secret" for name in ("admin", "publish", "registry", "console")}
@@ -58,7 +58,7 @@ def readme(tree):
                 running.close()
                 running.enter_context(sandbox.terminal(command, tree, READY[command]))
                 seen.append(command)
-            elif "scripts/test" in block or "helm install" in block:
+            elif "scripts/test" in block or "helm install" in block or "rustqueue-nsqd" in block:  # migration.py runs the last.
                 names_what_exists(block)
             else:
                 promised, printed = re.findall(r"# prints (.*)", block), sandbox.paste(block, tree).splitlines()
@@ -69,6 +69,10 @@ def readme(tree):
                 for port in (4151, 4161, 4180) if cluster else ():
                     has_documented_metric_types(port)
     need(seen == ["scripts/run", "hello", "scripts/cluster", "hello"], "the README no longer reads a message back in both setups: %s" % seen)
+
+
+def image_change(_):
+    names_what_exists(next(block for block in sandbox.blocks(migration.PAGE) if "kubectl" in block))
 
 
 def production_limits(tree):
@@ -147,7 +151,9 @@ def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--programs", default=str(ROOT / "build" / "dev" / "bin"))
     os.environ["PROGRAMS"] = os.path.abspath(parser.parse_args().programs)
-    checks, failed = (readme, production_limits, http_reference, example_consumer_over_tls, cluster_under_systemd), 0
+    checks, failed = (migration.readme_swap, migration.migration_page, image_change, readme, production_limits, http_reference,
+                      example_consumer_over_tls, cluster_under_systemd), 0
+    migration.put_programs_on_path()
     tree = sandbox.enter()
     if tree is None:
         print("skipped: this machine does not permit user, network and mount namespaces\n0 passed, 0 failed, %d skipped" % len(checks))

@@ -26,14 +26,21 @@ class Place:
         self.stack.callback(nsqd.kill)
         return nsqd
 
-    def broker(self, **storage):
-        config = {"storage": {"nsqd_data_path": str(self.data), **storage}, "queue": {"max_delivery_attempts": 0}}
+    def in_its_place(self, *flags):
+        """The Broker under nsqd's name."""
+        broker = Nsqd(os.path.join(os.path.dirname(self.server), "rustqueue-nsqd"), str(self.data), flags)
+        self.stack.callback(broker.kill)
+        until("it listens or ends", lambda: "HTTP: listening on" in broker.output() or broker.process.poll() is not None)
+        return broker
+
+    def broker(self):
+        config = {"storage": {"nsqd_data_path": str(self.data)}, "queue": {"max_delivery_attempts": 0}}
         broker = check.Server(self.server + " --config {config}", self.folder / "imported", 1, 3, config)
         self.stack.callback(broker.kill)
         return broker
 
     def files(self):
-        return {path.name: (path.read_bytes(), path.stat().st_mtime_ns) for path in self.data.iterdir()}
+        return {path.name: (path.read_bytes(), path.stat().st_mtime_ns) for path in self.data.iterdir() if path.is_file()}
 
     def of_a_copy(self):
         shutil.copytree(self.data, self.folder / "copy")
@@ -137,7 +144,7 @@ def same_as_nsqd(flags, count, killed=False):
     def run(place):
         written(place, flags, count, killed)
         before, wanted = place.files(), place.of_a_copy()
-        broker = place.broker().wait_ready()
+        broker = place.in_its_place(*flags).wait_ready()
         compare(wanted, backlogs(broker))
         need(place.files() == before, "nsqd's files have changed")
         need(killed or "nsqd_file_damaged" not in broker.output(), broker.output())
@@ -199,13 +206,24 @@ def back_and_forward(place):
     need(got == [b"before", b"to the Broker", b"to nsqd again"], got)
 
 
+def no_data_is_left_behind(place):
+    """Each name of the Broker refuses a directory in which only the other would find the messages."""
+    need(place.in_its_place().wait_ready().terminate() == 0, "the stop failed")
+    above = check.Server(place.server + " --config {config}", place.data, 1, 3)
+    place.stack.callback(above.kill)
+    need(above.process.wait(check.REFUSE_SECONDS) == 1 and "holds the data of rustqueue-nsqd" in above.output(), above.tail())
+    place.data /= "rustqueue-data"
+    inside = place.in_its_place()
+    need(inside.process.poll() == 1 and "holds a Broker's data" in inside.output(), inside.tail())
+
+
 CHECKS = {
     "no_memory_queue": same_as_nsqd(ON_DISK, 1500),
     "memory_queue_of_10000": same_as_nsqd((), 12_000),
     "small_files": same_as_nsqd(("-mem-queue-size=100", *SMALL_FILES), 1500),
     "killed": same_as_nsqd((*ON_DISK, "-sync-every=130"), 1500, killed=True),
     "killed_with_small_files": same_as_nsqd(("-mem-queue-size=100", *SMALL_FILES), 1500, killed=True),
-    **{run.__name__: run for run in (damaged_file, without_a_broker, back_and_forward)},
+    **{run.__name__: run for run in (damaged_file, without_a_broker, back_and_forward, no_data_is_left_behind)},
 }
 
 
