@@ -4,6 +4,7 @@
 #include "core/base/json_reader.h"
 #include "core/broker/http_arguments.h"
 #include "core/broker/http_options.h"
+#include "core/http/url_secrets.h"
 #include "core/nsq/names.h"
 #include "core/wire/fields.h"
 #include "core/wire/narrowing.h"
@@ -157,7 +158,11 @@ http::Response config_option(const Config& c, const LookupRegistration& lookups,
   if (option == "deflate") return json_bool(c.network.deflate_enabled);
   if (option == "snappy") return json_bool(c.network.snappy_enabled);
   if (option == "nsqlookupd_tcp_addresses") return json_list(lookups.addresses());
-  if (option == "auth_http_addresses") return json_list(c.security.auth_http_addresses);
+  if (option == "auth_http_addresses") {
+    std::vector<std::string> shown;
+    for (const std::string& address : c.security.auth_http_addresses) shown.push_back(http::without_secrets(address));
+    return json_list(shown);
+  }
   if (auto answer = further_option(c, option)) return std::move(*answer);
   return http::error_response(400, "INVALID_OPTION");
 }

@@ -2,6 +2,7 @@
 #include "core/base/json_writer.h"
 #include "core/broker/latency_text.h"
 #include "core/broker/stats_walk.h"
+#include "core/http/url_secrets.h"
 
 namespace rq::broker {
 namespace {
@@ -17,7 +18,7 @@ void put_client(JsonWriter& json, const ClientRow& row, const std::string& topic
   json.key("user_agent").value(row.user_agent);
   if (row.authed) json.key("authed").value(true);
   if (!row.auth_identity.empty()) json.key("auth_identity").value(row.auth_identity);
-  if (!row.auth_identity_url.empty()) json.key("auth_identity_url").value(row.auth_identity_url);
+  if (!row.auth_identity_url.empty()) json.key("auth_identity_url").value(http::without_secrets(row.auth_identity_url));
   bool counts = false;
   for (const auto& [topic, count] : row.pub_counts) {
     if (!topic_filter.empty() && topic != topic_filter) continue;

@@ -5,6 +5,7 @@
 
 #include "core/base/host_port.h"
 #include "core/console/pick.h"
+#include "core/http/url_secrets.h"
 
 namespace rq::console {
 namespace {
@@ -42,6 +43,18 @@ Json list_of(const array& from, std::span<const std::string_view> names) {
   return out;
 }
 
+// The Console has no login, and an auth server's address or a URL in a Pod's environment can hold a password.
+Json without_url_secrets(Json value, bool is_address = false) {
+  if (value.is_object())
+    for (auto& member : value.get_object())
+      member.value() = without_url_secrets(std::move(member.value()), member.key() == "addresses");
+  if (value.is_array())
+    for (Json& item : value.get_array()) item = without_url_secrets(std::move(item), is_address);
+  const std::string_view shown = kube::text_at(value, {});
+  if (!value.is_string() || (!is_address && shown.find("://") == shown.npos)) return value;
+  return text(http::without_secrets(shown));
+}
+
 Json cluster_of(const Json& queue) {
   const Json* status = kube::find(queue, {"status"});
   const Json none;
@@ -55,7 +68,7 @@ Json cluster_of(const Json& queue) {
   out["active_storage_feature_level"] = number_or(kube::number_at(from, {"activeStorageFeatureLevel"}), 0);
   out["observed_generation"] = number_or(kube::number_at(from, {"observedGeneration"}), nullptr);
   out["generation"] = number_or(kube::number_at(queue, {"metadata", "generation"}), nullptr);
-  out["spec"] = spec == nullptr ? Json(object()) : *spec;
+  out["spec"] = spec == nullptr ? Json(object()) : without_url_secrets(*spec);
   return out;
 }
 

@@ -25,6 +25,18 @@ TEST_F(InKubernetes, PodsAndVolumesStandBesideWhatBrokersSay) {
   EXPECT_EQ(boost::json::serialize(now).find(uid), std::string::npos);
 }
 
+TEST_F(InKubernetes, TheSpecIsShownWithoutTheSecretsOfItsUrls) {
+  begin_cluster(1);
+  const kube::Json change = boost::json::parse(R"({"spec":{"image":"rq@sha256:1","auth":{"addresses":["me:s3cret@auth:80"]},
+      "podTemplate":{"broker":{"env":[{"name":"HTTPS_PROXY","value":"http://proxy/?key=s3cret"}]}}}})");
+  ASSERT_EQ(api->store().merge(place("rustqueues", "rustqueue"), change, {}).status, 200);
+  boot();
+  const std::string shown = boost::json::serialize(snapshot());
+  EXPECT_EQ(shown.find("s3cret"), std::string::npos) << shown;
+  for (const char* kept : {"xxxxx@auth:80", "http://proxy/?key=xxxxx", "rq@sha256:1"})
+    EXPECT_NE(shown.find(kept), std::string::npos) << kept;
+}
+
 TEST_F(InKubernetes, EventsAreReadNowAndThenAndStay) {
   begin_cluster(1);
   boot();

@@ -5,6 +5,7 @@
 #include <rapidcheck/gtest.h>
 
 #include "core/base/host_port.h"
+#include "core/http/url_secrets.h"
 
 namespace rq::http {
 namespace {
@@ -14,6 +15,16 @@ std::string read(std::string_view text) {
   const auto url = parse_url(text);
   if (!url) return url.error();
   return std::string(url->https ? "https " : "http ") + url->address() + " " + url->authority + " " + url->target;
+}
+
+TEST(Url, IsShownWithoutItsSecrets) {
+  for (const char* plain : {"", "auth:4181", "[::1]:80", "https://auth.example/v1/check", "http://who/a@b"})
+    EXPECT_EQ(without_secrets(plain), plain);
+  EXPECT_EQ(without_secrets("https://me:p@ss@auth/check?key=s3&tenant=a=b#s4"),
+            "https://xxxxx@auth/check?key=xxxxx&tenant=xxxxx#xxxxx");
+  EXPECT_EQ(without_secrets("me:pass@auth:4181"), "xxxxx@auth:4181");
+  EXPECT_EQ(without_secrets("http://auth?czNjcmV0&czM=&cw=="), "http://auth?xxxxx&xxxxx&xxxxx");
+  EXPECT_EQ(without_secrets("auth/?next=http://me:pass@other"), "auth/?next=xxxxx");
 }
 
 TEST(Url, TellsWhereToConnectAndWhatToAsk) {
