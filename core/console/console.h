@@ -27,7 +27,7 @@
 namespace rq::console {
 
 struct Options {
-  std::string address = "0.0.0.0:4180";
+  std::string address = ":4180";
   std::string name = "rustqueue";    // of the RustQueue object
   std::vector<std::string> brokers;  // "host:port"
   std::optional<KubeQueue> queue;    // instead of `brokers`

@@ -23,7 +23,7 @@ std::variant<ConsoleLine, int> parse_console_line(int argc, char** argv) {
   add("--kubeconfig", "", line.kubeconfig,
       "Kubeconfig file (default: KUBECONFIG, then ~/.kube/config, then the Pod's service account)", "PATH");
   add("--context", "", line.context, "Kubeconfig context (default: the current context)", "NAME");
-  add("--address", "RUSTQUEUE_CONSOLE_ADDRESS", line.address, "Listen address, IP:PORT", "ADDRESS");
+  add("--address", "RUSTQUEUE_CONSOLE_ADDRESS", line.address, "Listen address: IP:PORT, or :PORT for IPv4 and IPv6", "ADDRESS");
   add("--token-file", "RUSTQUEUE_CONSOLE_TOKEN_FILE", line.token_file,
       "File with the Brokers' console token (default on Kubernetes: /run/secrets/rustqueue/console-token)", "PATH");
   add("--static-dir", "RUSTQUEUE_CONSOLE_STATIC_DIR", line.folder, "Directory with the web UI's files", "PATH");
