@@ -26,6 +26,12 @@ void Link::send_command(ConstBuf command) {
   mark();
 }
 
+void Link::start_tls(const io::TlsClientOptions& options, Instant deadline) {
+  tls_ = &options;
+  tls_by_ = deadline;
+  mark();
+}
+
 void Link::shutdown_write() {
   half_close_ = true;
   mark();
@@ -44,7 +50,12 @@ void Link::end(io::Error why) {
 }
 
 void Link::submit() {
-  if (!connected_ || ended_) return;
+  if (!connected_ || ended_ || connect_.in_flight) return;
+  if (tls_ != nullptr) {
+    if (write_.in_flight) return;
+    io::bind<&Link::on_tls>(connect_, this);
+    return host_.net.start_tls_client(connect_, stream_, *std::exchange(tls_, nullptr), tls_by_);
+  }
   if (!write_.in_flight && busy_text_.size() + busy_command_ == 0) {
     busy_text_.swap(text_);
     busy_command_bytes_ = std::exchange(command_, {});
@@ -70,6 +81,11 @@ void Link::on_connect(io::Op& op) {
   if (ended_) return host_.net.close(stream_);
   connected_ = true;
   text_.insert(0, "  V2");
+  mark();
+}
+
+void Link::on_tls(io::Op& op) {
+  if (op.error) return end(op.error);
   mark();
 }
 

@@ -25,6 +25,8 @@ class Link {
   }
   void send_command(ConstBuf command);
   bool command_pending() const { return !command_.empty() || busy_command_ > 0; }
+  // Call it between take() and submit(), when the server waits for the handshake. `options` must outlive the Link.
+  void start_tls(const io::TlsClientOptions& options, Instant deadline);
   void shutdown_write();  // after everything sent so far
   void close();
   void submit();  // starts what can be started
@@ -41,6 +43,7 @@ class Link {
   void mark();
   void end(io::Error why);
   void on_connect(io::Op& op);
+  void on_tls(io::Op& op);
   void on_read(io::ReadOp& op);
   void on_write(io::Op& op);
 
@@ -48,7 +51,9 @@ class Link {
   ChunkPool& pool_;
   std::vector<Link*>& active_;
   std::uint32_t index_;
-  io::Op connect_;
+  io::Op connect_;                             // also the TLS handshake
+  const io::TlsClientOptions* tls_ = nullptr;  // of a handshake that has not begun
+  Instant tls_by_{};
   io::ReadOp read_;
   io::Op write_;
   io::StreamId stream_ = io::StreamId::none;

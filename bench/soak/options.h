@@ -11,6 +11,12 @@
 
 namespace rq::soak {
 
+struct Credentials {
+  std::string ca_file{};                       // empty: no TLS
+  std::string certificate_file{}, key_file{};  // of the client; empty: none
+  std::string secret{};                        // for AUTH; empty: none
+};
+
 struct SoakOptions {
   std::string lookup;                // "host:port" of discovery, or of any nsqlookupd
   std::vector<std::string> tcp;      // Brokers: published to and consumed from
@@ -20,6 +26,7 @@ struct SoakOptions {
   std::int64_t rate = 1'000;  // messages a second in all; 0: as fast as acknowledgements allow
   std::string ready_file{};   // empty: none
   std::string state_file{};   // empty: the run ends with its process
+  Credentials credentials{};
 
   // Those that are published to, in the order in which a message tries them.
   std::vector<std::string> publishers() const;

@@ -1,4 +1,4 @@
-// One address of the run, connected to again and again: IDENTIFY, heartbeats, rest between attempts.
+// One address of the run, connected to again and again: IDENTIFY, TLS, AUTH, heartbeats, rest between attempts.
 //
 //  I1 A name is looked up for each connection, since in Kubernetes the address behind it changes.
 //  I2 Who says nothing for kSilenceNs, heartbeats included, is gone: a machine that lost its power closes no connection.
@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "bench/load/link.h"
+#include "bench/soak/options.h"
 #include "core/nsq/frame_reader.h"
 #include "core/nsq/frames.h"
 
@@ -19,7 +20,7 @@ class Peer {
   static constexpr std::int64_t kConnectNs = 5 * kSecond, kSilenceNs = 15 * kSecond;
   static constexpr std::int64_t kRestNs = 100 * kMillisecond, kRestNsMax = kSecond;
 
-  Peer(io::Host& host, ChunkPool& pool, std::string address) : host_(host), pool_(pool), address_(std::move(address)) {}
+  Peer(io::Host& host, ChunkPool& pool, std::string address, const Credentials& credentials);
   Peer(const Peer&) = delete;
 
   void connect(Now now);  // can_connect()
@@ -54,13 +55,18 @@ class Peer {
 
  private:
   enum class State : std::uint8_t { down, connecting, up };
+  enum class Reply : std::uint8_t { identify, tls, auth };  // that a new connection waits for
   void greet(Now now);
+  void go_on(std::string_view reply);
   bool answer(const nsq::Frame& frame);  // false: it is the owner's
   void fall(Now now);
 
   io::Host& host_;
   ChunkPool& pool_;
-  const std::string address_;
+  const std::string address_, secret_;
+  const io::TlsClientOptions tls_;  // without roots: no TLS
+  Reply awaited_ = Reply::identify;
+  bool auth_required_ = false;
   std::vector<load::Link*> active_;
   std::unique_ptr<load::Link> link_;
   nsq::FrameReader frames_;

@@ -27,8 +27,9 @@ class Publisher {
  public:
   static constexpr std::int64_t kAnswerNs = 30 * kSecond;
 
-  Publisher(io::Host& host, ChunkPool& pool, std::string address, const std::string& topic, bool front)
-      : topic_(topic), front_(front), peer_(host, pool, std::move(address)) {}
+  Publisher(io::Host& host, ChunkPool& pool, std::string address, const Credentials& credentials, const std::string& topic,
+            bool front)
+      : topic_(topic), front_(front), peer_(host, pool, std::move(address), credentials) {}
 
   // False: it is down and rests.
   bool takes(Now now) const { return peer_.down() ? peer_.can_connect(now) : !leaving_; }

@@ -19,7 +19,7 @@ Publishing::Publishing(io::Host& host, ChunkPool& pool, const SoakOptions& optio
       schedule_(static_cast<std::uint64_t>(std::max<std::int64_t>(options.rate, 1)), 1) {
   for (const std::string& address : options.publishers()) {
     const bool front = std::ranges::find(options.publish, address) != options.publish.end();
-    publishers_.push_back(std::make_unique<Publisher>(host, pool, address, record.topic(), front));
+    publishers_.push_back(std::make_unique<Publisher>(host, pool, address, options.credentials, record.topic(), front));
   }
 }
 

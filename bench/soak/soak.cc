@@ -16,7 +16,8 @@ Soak::Soak(io::Host& host, SoakOptions options, const std::string& run)
       finder_(host, options_.lookup, record_.topic()),
       publishing_(host, pool_, options_, record_) {
   for (const std::string& address : options_.tcp)
-    subscribers_.emplace(address, std::make_unique<Subscriber>(host, pool_, address, record_.topic(), true));
+    subscribers_.emplace(address,
+                         std::make_unique<Subscriber>(host, pool_, address, options_.credentials, record_.topic(), true));
   ready_op_.done = [](io::Op&) noexcept {};  // the next settle() looks
   if (!options_.state_file.empty()) journal_.emplace(host.disk, options_.state_file);
 }
@@ -95,7 +96,8 @@ void Soak::take(std::string_view body, Now now) {
 void Soak::follow_brokers() {
   for (const std::string& address : finder_.brokers()) {
     if (!subscribers_.contains(address))
-      subscribers_.emplace(address, std::make_unique<Subscriber>(host_, pool_, address, record_.topic(), false));
+      subscribers_.emplace(address,
+                           std::make_unique<Subscriber>(host_, pool_, address, options_.credentials, record_.topic(), false));
   }
 }
 

@@ -17,8 +17,9 @@ inline constexpr std::string_view kChannel = "ledger";
 
 class Subscriber {
  public:
-  Subscriber(io::Host& host, ChunkPool& pool, std::string address, const std::string& topic, bool direct)
-      : topic_(topic), direct_(direct), peer_(host, pool, std::move(address)) {}
+  Subscriber(io::Host& host, ChunkPool& pool, std::string address, const Credentials& credentials, const std::string& topic,
+             bool direct)
+      : topic_(topic), direct_(direct), peer_(host, pool, std::move(address), credentials) {}
 
   void expire(Now now);
   // Gives the body of each message to `take(std::string_view)`.

@@ -4,6 +4,7 @@
 #include <boost/json.hpp>
 
 #include "bench/soak/soak.h"
+#include "sim/broker/auth_server.h"
 #include "sim/broker/harness.h"
 #include "sim/kit/chaos.h"
 #include "sim/kit/program_process.h"
@@ -69,6 +70,56 @@ TEST_F(SoakRun, ACleanRunProvesItself) {
   EXPECT_EQ(report.unique, report.acknowledged);
   EXPECT_EQ(report.duplicates + report.unconfirmed + report.publish_errors + report.first_attempt_errors, 0u);
   EXPECT_LE(process->idle_turns_max, 2u);
+}
+
+class SecuredSoakRun : public SoakRun {
+ protected:
+  void SetUp() override {
+    broker::Config::Security& security = broker.config().security;
+    security.tls.present = security.tls.required = broker.world().net().tls_name_needed = true;
+    security.auth_http_addresses = {"127.0.0.1:4181"};
+    server.answer = [](const std::string& head) {
+      return head.find("common_name=own.pem&remote_ip=") == std::string::npos || head.find("&secret=right&") == std::string::npos
+                 ? sim::WebServer::status(403)
+                 : sim::AuthServer::grant(R"(["subscribe","publish"])", ".*", R"([".*"])");
+    };
+    server.start();
+    SoakRun::SetUp();
+  }
+  std::string failure_with(Credentials credentials) {
+    SoakOptions o = small();
+    o.credentials = std::move(credentials);
+    begin(o);
+    return wait() ? process->ended->reason : "it did not end";
+  }
+
+  sim::AuthServer server{broker.world(), broker.world().make_disk("auth"), "auth", "127.0.0.1:4181"};
+};
+
+TEST_F(SecuredSoakRun, CredentialsGetItThroughARestart) {
+  SoakOptions o = small();
+  o.credentials = {"ca.pem", "own.pem", "own.key", "right"};
+  begin(o);
+  ASSERT_TRUE(publishing(100));
+  ASSERT_TRUE(broker.restart());
+  ASSERT_TRUE(wait());
+  EXPECT_TRUE(report.proves()) << report.json();
+  EXPECT_GT(report.acknowledged, 500u);
+}
+
+TEST_F(SecuredSoakRun, AWrongSecretIsNamed) {
+  EXPECT_NE(failure_with({"ca.pem", "own.pem", "own.key", "wrong"}).find("it answers AUTH with E_UNAUTHORIZED"),
+            std::string::npos);
+}
+
+TEST_F(SecuredSoakRun, SoIsTheLackOfTls) { EXPECT_NE(failure_with({}).find("TLS required"), std::string::npos); }
+
+TEST_F(SoakRun, ItNeverFallsBackToClearText) {
+  SoakOptions o = small();
+  o.credentials.ca_file = "ca.pem";
+  begin(o);
+  ASSERT_TRUE(wait());
+  EXPECT_TRUE(process->ended->reason.ends_with("it does not offer TLS")) << process->ended->reason;
 }
 
 TEST_F(SoakRun, WithoutDirectBrokersTheFirstMessageMakesTheTopic) {
