@@ -22,6 +22,10 @@ void add_settings(const Blueprint& from, std::string_view component, const PodSe
       }
     }
   }
+  for (const auto& [label, value] : settings.nodes) {
+    kube::Json& selector = pod["nodeSelector"];
+    (selector.is_object() ? selector.get_object() : selector.emplace_object())[label] = value;
+  }
   if (!settings.priority_class.empty()) pod["priorityClassName"] = to_json(settings.priority_class);
   if (!settings.tolerations.empty()) {
     Array& all = pod["tolerations"].is_array() ? pod["tolerations"].get_array() : pod["tolerations"].emplace_array();

@@ -81,7 +81,8 @@ void put_security(Toml& out, const Spec& spec) {
   out.section("security");
   for (const std::string_view who : {"admin", "registry", "console"})
     out.put(fmt::format("{}_token_file", who), fmt::format("{}{}-token", kTokenFolder, who));
-  if (spec.kodo.enabled) out.put("publish_token_file", fmt::format("{}admin-token", kTokenFolder));
+  if (spec.kodo.enabled || spec.requires_credentials)
+    out.put("publish_token_file", fmt::format("{}{}-token", kTokenFolder, spec.kodo.enabled ? "admin" : "publish"));
   out.put("console_management_enabled", spec.management);
   out.put("kodo_cleanup_enabled", false);
   if (!spec.auth_addresses.empty()) out.put("auth_http_addresses", spec.auth_addresses);
@@ -91,7 +92,7 @@ void put_security(Toml& out, const Spec& spec) {
   out.put("private_key_file", fmt::format("{}tls.key", kTlsFolder));
   out.put("client_ca_file", fmt::format("{}ca.crt", kTlsFolder));
   out.put("require_client_certificate", false);
-  out.put("required", false);
+  out.put("required", spec.tls_required);
   if (spec.tls_client_auth != "none") out.put("client_auth", spec.tls_client_auth);
 }
 

@@ -23,6 +23,7 @@ std::string contract_of(const Blueprint& from) {
   // A Pod that could not be placed gets a successor when that is mended.
   if (!spec.probe.empty() || !spec.pull_secrets.empty())
     text += boost::json::serialize(Array{spec.probe.tolerations, spec.probe.labels, spec.probe.resources, spec.pull_secrets});
+  if (!spec.probe.nodes.empty()) text += boost::json::serialize(spec.probe.nodes);
   if (spec.platform_user) text += "\nPlatform";
   return fingerprint(text);
 }

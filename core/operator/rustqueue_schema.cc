@@ -172,6 +172,11 @@ constexpr Field kSpec[] = {
      .about = "Who decides which Topics a client may use.",
      .preset = "{}",
      .members = parts::kAuth},
+    {.name = "requireCredentials",
+     .type = Type::flag,
+     .about = "Nobody can publish, consume or change anything without credentials: NSQ clients must use TLS, and HTTP producers "
+              "the Secret's publish-token. It needs clientTlsSecretName, and auth.addresses or clientAuth require-verify.",
+     .preset = "false"},
     {.name = "proxyNodeSelector",
      .type = Type::map,
      .about = "Labels of the Nodes that get a proxy; empty means all.",

@@ -171,6 +171,10 @@ inline constexpr Field kClientTls[] = {
      .about = "What Brokers want of client certificates. All but none need ca.crt in the Secret of clientTlsSecretName.",
      .preset = R"("none")",
      .limits = {.choices = kClientAuths}},
+    {.name = "required",
+     .type = Type::flag,
+     .about = "Refuses NSQ clients that do not use TLS. Without it they can skip clientAuth.",
+     .preset = "false"},
 };
 
 inline constexpr Field kProxyService[] = {

@@ -55,6 +55,10 @@ inline constexpr Field kResources[] = {
 inline constexpr Field kPodSettings[] = {
     {.name = "labels", .type = Type::map, .about = "Further labels of these Pods.", .items = Type::text},
     {.name = "annotations", .type = Type::map, .about = "Further annotations of these Pods.", .items = Type::text},
+    {.name = "nodeSelector",
+     .type = Type::map,
+     .about = "Labels of the Nodes that these Pods may run on. Brokers take eligibleNodeSelector instead.",
+     .items = Type::text},
     {.name = "tolerations",
      .type = Type::list,
      .about = "Taints that these Pods tolerate.",

@@ -24,6 +24,8 @@ tl::expected<Secrets, std::string> look_at_secrets(const Observation& seen, cons
 std::set<std::string> older_secrets(const Observation& seen, const std::string& current);
 // Some discovery Pod that serves does not mount the Secret which a replaced Broker would get.
 bool discovery_lacks_secret(const Observation& seen, const Blueprint& blueprint);
+// The Brokers' template has to keep its Secret, so that discovery can read a Broker whose Pod somebody deletes now.
+bool template_awaits_discovery(const Observation& seen, const Blueprint& blueprint);
 // Some discovery Pod could not read the registry of a Broker that restarted now.
 bool discovery_lacks_token(const Observation& seen, const Blueprint& blueprint);
 

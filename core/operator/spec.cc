@@ -35,6 +35,7 @@ class Members {
 PodSettings settings_of(const Members& from) {
   return {.labels = from["labels"].object(),
           .annotations = from["annotations"].object(),
+          .nodes = from["nodeSelector"].object(),
           .resources = from["resources"].object(),
           .tolerations = from["tolerations"].list(),
           .spread = from["topologySpreadConstraints"].list(),
@@ -75,6 +76,8 @@ void read_access(Spec& out, const Members& from) {
   out.secret = from["registrySecretName"].text();
   out.tls_secret = from["clientTlsSecretName"].text();
   out.tls_client_auth = from["clientTls"]["clientAuth"].text();
+  out.requires_credentials = from["requireCredentials"].flag();
+  out.tls_required = from["clientTls"]["required"].flag() || out.requires_credentials;
   out.follows_owners = from["followOwners"].flag() && !from["kodoCompatibility"]["enabled"].flag();
   out.management = from["consoleManagementEnabled"].flag();
   out.auth_addresses = from["auth"]["addresses"].texts();
@@ -123,8 +126,8 @@ void read_pods(Spec& out, const Members& from) {
 }  // namespace
 
 bool PodSettings::empty() const {
-  return labels.empty() && annotations.empty() && resources.empty() && tolerations.empty() && spread.empty() && env.empty() &&
-         priority_class.empty();
+  return labels.empty() && annotations.empty() && nodes.empty() && resources.empty() && tolerations.empty() && spread.empty() &&
+         env.empty() && priority_class.empty();
 }
 
 Spec read_spec(const Json& object) {

@@ -13,7 +13,7 @@ namespace rq::op {
 
 // Further settings of one component's Pods, as their specification has them.
 struct PodSettings {
-  boost::json::object labels, annotations, resources;
+  boost::json::object labels, annotations, nodes, resources;
   boost::json::array tolerations, spread, env;
   std::string priority_class;
   bool empty() const;
@@ -35,7 +35,8 @@ struct Spec {
   std::int64_t sync_messages = 0, sync_bytes = 0, sync_interval_ms = 0;
   bool detailed_metrics = false;
   std::int64_t metric_series = 0;
-  std::string secret, tls_secret, tls_client_auth;  // names; empty: none
+  std::string secret, tls_secret, tls_client_auth;          // names; empty: none
+  bool tls_required = false, requires_credentials = false;  // The second implies the first.
   bool management = false;
   bool follows_owners = false;  // never under the Kodo profile
   std::vector<std::string> auth_addresses;

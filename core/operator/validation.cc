@@ -111,7 +111,27 @@ std::string defect_of_level(const Spec& spec, std::int64_t level) {
                      71 * kMiB, spec.feature_level);
 }
 
+// The switch is refused where it could not keep its promise.
+std::string defect_of_credentials(const Spec& spec) {
+  if (!spec.requires_credentials) return {};
+  if (spec.tls_secret.empty()) return "spec.requireCredentials is true: it needs spec.clientTlsSecretName";
+  if (spec.auth_addresses.empty() && spec.tls_client_auth != "require-verify")
+    return "spec.requireCredentials is true: it needs spec.auth.addresses, or spec.clientTls.clientAuth require-verify";
+  if (spec.auth_addresses.empty() && spec.websocket.enabled)
+    return "spec.requireCredentials is true: spec.websocket.enabled needs spec.auth.addresses, because a live feed has no client "
+           "certificate";
+  if (spec.management && !spec.has_policies)
+    return "spec.requireCredentials is true: spec.consoleManagementEnabled needs spec.networkPolicy.enabled, because the Console "
+           "has no login";
+  return {};
+}
+
 std::string defect_of_access(const Spec& spec) {
+  if (spec.kodo.enabled && spec.tls_required)
+    return fmt::format("spec.{} is true: the Kodo profile requires false, because a Gateway has no TLS",
+                       spec.requires_credentials ? "requireCredentials" : "clientTls.required");
+  if (std::string defect = defect_of_credentials(spec); !defect.empty()) return defect;
+  if (spec.tls_required && spec.tls_secret.empty()) return "spec.clientTls.required is true: it needs spec.clientTlsSecretName";
   if (spec.tls_client_auth != "none" && spec.tls_secret.empty())
     return fmt::format("spec.clientTls.clientAuth is {}: it needs spec.clientTlsSecretName", spec.tls_client_auth);
   for (const std::string& address : spec.auth_addresses)
@@ -171,6 +191,9 @@ std::string defect_of_rollout(const Spec& spec) {
 
 std::string defect_of_resources(const Spec& spec) {
   if (blank(spec.topology_key)) return "spec.brokerScheduling.topologyKey is blank: it must be a Node label";
+  if (!spec.broker.nodes.empty())
+    return "spec.podTemplate.broker.nodeSelector is set: it must be absent, because each Node with the label of "
+           "spec.eligibleNodeSelector gets a Broker";
   const auto defect = [](std::string_view name, const std::string& text, auto read, std::string_view such) -> std::string {
     if (read(text)) return {};
     return fmt::format("spec.brokerResources.{} is \"{}\": it must be a quantity, such as {}", name, text, such);

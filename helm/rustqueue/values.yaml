@@ -6,6 +6,8 @@ fullnameOverride: ""
 imagePullSecrets: []
 # Fixed runs every Pod as user 65532; Platform leaves user and group to the cluster, as OpenShift wants it.
 podSecurity: Fixed
+# Labels of the Nodes for every Pod but the Brokers, such as {kubernetes.io/arch: amd64} for an image with one processor type.
+nodeSelector: {}
 
 operator:
   # One leads; another takes over within 30 s.
@@ -79,7 +81,7 @@ queue:
     cpuLimit: ""
     # Memory that it may use at most; empty means no limit.
     memoryLimit: ""
-  # Labels, annotations, tolerations, topologySpreadConstraints, priorityClassName, resources and env of the Pods of
+  # Labels, annotations, nodeSelector, tolerations, topologySpreadConstraints, priorityClassName, resources and env of the Pods of
   # broker, discovery, proxy, gateway and probe, such as {proxy: {tolerations: [{operator: Exists}]}}.
   podTemplate: {}
 
@@ -154,13 +156,19 @@ queue:
   # IPv4 and IPv6, the preferred one first; empty leaves it to the cluster.
   ipFamilies: []
 
+  # Nobody can publish, consume or change anything without credentials (docs/security.md). It needs clientTlsSecretName, and
+  # auth.addresses or clientTls.clientAuth: require-verify. Changing it restarts the Brokers.
+  requireCredentials: false
   # A Secret of yours with admin-token, registry-token and console-token, instead of one that the operator makes.
+  # With requireCredentials it also needs publish-token.
   registrySecretName: ""
   # A Secret with tls.crt and tls.key: Brokers offer TLS on the NSQ port.
   clientTlsSecretName: ""
   clientTls:
     # What they want of client certificates: none, request, require or require-verify, with ca.crt in that Secret.
     clientAuth: none
+    # Refuses NSQ clients that do not use TLS. Without it they can skip clientAuth. requireCredentials implies it.
+    required: false
   auth:
     # HTTP addresses of the server that clients' AUTH is checked with; empty means no AUTH.
     addresses: []
@@ -245,7 +253,7 @@ console:
   # Where a proxy shows it, such as /queue.
   basePath: ""
   # The only NetworkPolicy peers that may connect, such as your login proxy: [{podSelector: {matchLabels: {app: oauth2-proxy}}}].
-  # Empty means every Pod of the cluster and queue.networkPolicy.extraFrom.
+  # Empty means every Pod of the cluster and queue.networkPolicy.extraFrom, but no Pod with management and queue.requireCredentials.
   allowedFrom: []
   # Changes of Topics and Channels: create, pause, empty, delete and more.
   management:

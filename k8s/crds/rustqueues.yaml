@@ -255,6 +255,10 @@ spec:
                         - require
                         - require-verify
                       default: none
+                    required:
+                      type: boolean
+                      description: Refuses NSQ clients that do not use TLS. Without it they can skip clientAuth.
+                      default: false
                 auth:
                   type: object
                   description: Who decides which Topics a client may use.
@@ -273,6 +277,10 @@ spec:
                       minimum: 1
                       maximum: 60000
                       default: 5000
+                requireCredentials:
+                  type: boolean
+                  description: "Nobody can publish, consume or change anything without credentials: NSQ clients must use TLS, and HTTP producers the Secret's publish-token. It needs clientTlsSecretName, and auth.addresses or clientAuth require-verify."
+                  default: false
                 proxyNodeSelector:
                   type: object
                   description: "Labels of the Nodes that get a proxy; empty means all."
@@ -682,6 +690,11 @@ spec:
                           description: Further annotations of these Pods.
                           additionalProperties:
                             type: string
+                        nodeSelector:
+                          type: object
+                          description: Labels of the Nodes that these Pods may run on. Brokers take eligibleNodeSelector instead.
+                          additionalProperties:
+                            type: string
                         tolerations:
                           type: array
                           description: Taints that these Pods tolerate.
@@ -776,6 +789,11 @@ spec:
                         annotations:
                           type: object
                           description: Further annotations of these Pods.
+                          additionalProperties:
+                            type: string
+                        nodeSelector:
+                          type: object
+                          description: Labels of the Nodes that these Pods may run on. Brokers take eligibleNodeSelector instead.
                           additionalProperties:
                             type: string
                         tolerations:
@@ -874,6 +892,11 @@ spec:
                           description: Further annotations of these Pods.
                           additionalProperties:
                             type: string
+                        nodeSelector:
+                          type: object
+                          description: Labels of the Nodes that these Pods may run on. Brokers take eligibleNodeSelector instead.
+                          additionalProperties:
+                            type: string
                         tolerations:
                           type: array
                           description: Taints that these Pods tolerate.
@@ -970,6 +993,11 @@ spec:
                           description: Further annotations of these Pods.
                           additionalProperties:
                             type: string
+                        nodeSelector:
+                          type: object
+                          description: Labels of the Nodes that these Pods may run on. Brokers take eligibleNodeSelector instead.
+                          additionalProperties:
+                            type: string
                         tolerations:
                           type: array
                           description: Taints that these Pods tolerate.
@@ -1064,6 +1092,11 @@ spec:
                         annotations:
                           type: object
                           description: Further annotations of these Pods.
+                          additionalProperties:
+                            type: string
+                        nodeSelector:
+                          type: object
+                          description: Labels of the Nodes that these Pods may run on. Brokers take eligibleNodeSelector instead.
                           additionalProperties:
                             type: string
                         tolerations:

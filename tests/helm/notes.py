@@ -13,6 +13,9 @@ READS = "It changes nothing. console.management.enabled=true"
 ALLOW = "only with queue.rollout.allowLoneBrokerRestart=true."
 RESTART = "takes part once it is restarted."
 LONE = "A single Broker is not restarted"
+OPEN, DELETE = "WARNING: without queue.requireCredentials=true", "- delete Topics through the Console"
+TLS = {"clientTlsSecretName": "tls"}
+VERIFIED = {**TLS, "clientTls": {"clientAuth": "require-verify"}}
 
 # Values, what the notes say then, and what they do not.
 CASES: list[tuple[str, chart.Object, list[str], list[str]]] = [
@@ -37,7 +40,14 @@ CASES: list[tuple[str, chart.Object, list[str], list[str]]] = [
      ["WARNING: without queue.networkPolicy.enabled"], []),
     ("a login proxy that every Pod can bypass", {"console": {"management": {"enabled": True, "userHeader": "X-User"}}}, ["WARNING: every Pod can reach the Console"], []),
     ("a login proxy that is the only peer", {"console": {"management": {"enabled": True, "userHeader": "X-User"}, "allowedFrom": [{"podSelector": {"matchLabels": {"app": "login"}}}]}},
-     [], ["WARNING"]),
+     [], ["WARNING: every Pod can reach the Console", DELETE]),
+    ("TLS alone", {"queue": TLS}, [OPEN, "- publish over HTTP\n  - publish and consume over NSQ without credentials\n\n"], [DELETE]),
+    ("certificates that can be skipped", {"queue": {**VERIFIED, "websocket": {"enabled": True}}}, [OPEN, "- skip its client certificate", "- read live feeds"], []),
+    ("certificates that cannot", {"queue": {**TLS, "clientTls": {"clientAuth": "require-verify", "required": True}}}, ["can\n  - publish over HTTP\n\n"], []),
+    ("AUTH alone", {"queue": {"auth": {"addresses": ["auth:80"]}, "websocket": {"enabled": True}}}, [OPEN, "- send its AUTH secret in clear text"], ["- read live feeds"]),
+    ("management alone", {"console": {"management": {"enabled": True}}}, [OPEN, DELETE], []),
+    ("credentials are required", {"queue": {**VERIFIED, "requireCredentials": True}, "console": {"management": {"enabled": True, "userHeader": "X-User"}}},
+     ["secret/rustqueue-auth -o jsonpath='{.data.publish-token}' | base64 -d)\n  curl ", '-H "Authorization: Bearer $TOKEN" -d hello', "It admits no Pod"], ["WARNING"]),
     ("a Job for the definitions", {"crds": {"upgradeJob": {"enabled": True}}}, [], ["Before an upgrade"]),
 ]
 

@@ -10,6 +10,8 @@ CLEANUP = "queue.kodoCompatibility.cleanupEnabled is disabled until cluster-wide
 PINNED = "queue.kodoCompatibility.enabled requires queue.image pinned by @sha256, or queue.imagePullPolicy=Never for a preloaded local image"
 DURABLE = "queue.kodoCompatibility.enabled requires queue.publishAckMode=durable"
 NAMELESS = "console.management.users requires console.management.userHeader, the header in which a proxy names them"
+SWITCH = {"requireCredentials": True, "clientTlsSecretName": "tls"}
+VERIFIED = {**SWITCH, "clientTls": {"clientAuth": "require-verify"}}
 
 # OP-99: the texts about queues are promised word for word.
 TEMPLATES: list[tuple[chart.Object, str]] = [
@@ -20,6 +22,16 @@ TEMPLATES: list[tuple[chart.Object, str]] = [
     ({"queue": {"kodoCompatibility": KODO, "image": DIGEST + "0"}}, PINNED),
     ({"queue": {"kodoCompatibility": KODO, "image": DIGEST, "publishAckMode": "nsq_relaxed"}}, DURABLE),
     ({"console": {"management": {"enabled": True, "users": ["operations"]}}}, NAMELESS),
+    ({"queue": {"clientTls": {"required": True}}}, "queue.clientTls.required requires queue.clientTlsSecretName"),
+    ({"queue": {"requireCredentials": True, "auth": {"addresses": ["auth:80"]}}}, "queue.requireCredentials requires queue.clientTlsSecretName"),
+    ({"queue": {**SWITCH, "clientTls": {"clientAuth": "require"}}}, "queue.requireCredentials requires queue.auth.addresses or queue.clientTls.clientAuth=require-verify"),
+    ({"queue": {**VERIFIED, "websocket": {"enabled": True}}},
+     "queue.requireCredentials with queue.websocket.enabled requires queue.auth.addresses, because a live feed has no client certificate"),
+    ({"queue": {**VERIFIED, "networkPolicy": {"enabled": False}}, "console": {"management": {"enabled": True}}},
+     "queue.requireCredentials with console.management.enabled requires queue.networkPolicy.enabled, because the Console has no login"),
+    ({"queue": {**VERIFIED, "kodoCompatibility": KODO}}, "queue.requireCredentials cannot be used with queue.kodoCompatibility.enabled, because a Gateway has no TLS"),
+    ({"queue": {"clientTls": {"required": True}, "kodoCompatibility": KODO}},
+     "queue.clientTls.required cannot be used with queue.kodoCompatibility.enabled, because a Gateway has no TLS"),
 ]
 SCHEMA: list[tuple[chart.Object, str]] = [
     ({"queue": {"storagSize": "1Gi"}}, "at '/queue': additional properties 'storagSize' not allowed"),

@@ -63,6 +63,9 @@ MANAGED = {SPEC + ".consoleManagementEnabled": True, "Role/rustqueue-console.rul
     {"apiGroups": ["rustqueue.io"], "resources": ["rustqueuetopics", "rustqueuechannels"], "verbs": [*READS, "create", "update", "patch", "delete"]},
     {"apiGroups": [""], "resources": ["events"], "verbs": ["create", "patch"]},
 ]}
+AMD64 = {"kubernetes.io/arch": "amd64"}
+SECURED = {"requireCredentials": True, "clientTlsSecretName": "tls", "auth": {"addresses": ["auth:80"]}}
+SECURED_AND_MANAGED = {**MANAGED, CONSOLE_CONTAINER + ".env[7].value": "true", **{"%s.%s" % (SPEC, name): value for name, value in SECURED.items()}}
 
 SWITCHES = [
     Switch("OP-100: one operator has no disruption budget", {"operator": {"replicas": 1}}, {DEPLOYMENT + ".spec.replicas": 1, "PodDisruptionBudget/" + OPERATOR: GONE}),
@@ -136,6 +139,18 @@ SWITCHES = [
           rollout__paused=True, rollout__timeoutSeconds=601, rollout__approvedRevision="f00", rollout__rollbackToImage="rustqueue:0"),
     queue("Secrets", {"registrySecretName": "tokens", "clientTlsSecretName": "tls", "clientTls": {"clientAuth": "require-verify"}, "auth": {"addresses": ["http://auth:8080"], "timeoutMs": 100}},
           registrySecretName="tokens", clientTlsSecretName="tls", clientTls={"clientAuth": "require-verify"}, auth={"addresses": ["http://auth:8080"], "timeoutMs": 100}),
+    queue("TLS is required", {"clientTlsSecretName": "tls", "clientTls": {"required": True}}, clientTlsSecretName="tls", clientTls={"required": True}),
+    queue("credentials are required, and a Console that only reads stays open", SECURED, **SECURED),
+    Switch("a managing Console then admits nobody", {"queue": SECURED, "console": {"management": {"enabled": True}}},
+           {**SECURED_AND_MANAGED, CONSOLE[0] + ".spec.ingress": GONE}),
+    Switch("but its own peers", {"queue": SECURED, "console": {"management": {"enabled": True}, "allowedFrom": [PEER]}},
+           {**SECURED_AND_MANAGED, CONSOLE[0] + ".spec.ingress[0].from[0].namespaceSelector.matchExpressions": PEER["namespaceSelector"]["matchExpressions"],
+            CONSOLE[0] + ".spec.ingress[0].from[0].podSelector": PEER["podSelector"]}),
+    Switch("one processor type for every Pod", {"nodeSelector": AMD64, "console": {"nodeSelector": {"pool": "system"}}, "crds": {"upgradeJob": {"enabled": True}},
+                                                "queue": {"podTemplate": {"proxy": {"labels": {"a": "b"}, "nodeSelector": {"pool": "apps"}}}}},
+           {POD + ".nodeSelector": AMD64, CONSOLE_POD + ".nodeSelector": {**AMD64, "pool": "system"}, CRDS[1] + ".spec.template.spec.nodeSelector": AMD64,
+            SPEC + ".podTemplate": {**dict.fromkeys(("discovery", "gateway", "probe"), {"nodeSelector": AMD64}),
+                                    "proxy": {"labels": {"a": "b"}, "nodeSelector": {**AMD64, "pool": "apps"}}}}, more=CRDS),
     queue("where Brokers run", {"brokerScheduling": {"priorityClassName": "high", "tolerations": [TOLERATION]}, "proxyNodeSelector": {"pool": "apps"}},
           brokerScheduling__priorityClassName="high", brokerScheduling__tolerations=[TOLERATION], proxyNodeSelector__pool="apps"),
     queue("a template for Pods", {"podTemplate": {"probe": {"tolerations": [TOLERATION]}, "proxy": {"labels": {"a": "b"}, "resources": {"requests": {"cpu": 0.5, "memory": "1Gi"}}}}},

@@ -99,7 +99,7 @@ def whole() -> Schema:
         dashboards=switch(namespace=text(), labels=LABELS))
     secrets = {"type": "array", "items": fields("name", name={"type": "string", "minLength": 1})}
     out = fields("operator rbac crds queue console monitoring", nameOverride=text(), fullnameOverride=text(), imagePullSecrets=secrets, podSecurity=text("Fixed", "Platform"),
-                 operator=operator, rbac=fields("clusterRead", clusterRead=FLAG), crds=fields("upgradeJob", upgradeJob=switch()), queue=queue(), console=console(),
+                 nodeSelector=LABELS, operator=operator, rbac=fields("clusterRead", clusterRead=FLAG), crds=fields("upgradeJob", upgradeJob=switch()), queue=queue(), console=console(),
                  monitoring=monitoring)
     # What Helm itself passes to a chart that another one depends on, and the usual condition for doing so.
     out["properties"].update({"global": {"type": ["object", "null"]}, "enabled": FLAG})

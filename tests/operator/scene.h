@@ -153,7 +153,7 @@ class Scene {
     out.answers = answers;
     history.recall(out.brokers, out.answers, Instant{wall.ns});
     for (const auto& [resource, name] : children_of("q")) out.looked_up.insert({resource.plural, name});
-    out.new_tokens = {"token-a", "token-b", "token-c"};
+    out.new_tokens = new_tokens;
     out.definitions = &definitions;
     for (const Json& pod : discoveries) out.discoveries.push_back(&pod);
     for (const Json& pod : gateways) out.gateways.push_back(&pod);
@@ -172,6 +172,7 @@ class Scene {
   std::set<std::string> lost_nodes;
   std::int64_t nodes = 3, level = 1;
   std::string refusal, proxy_refusal;
+  std::vector<std::string> new_tokens{"token-a", "token-b", "token-c"};
   Definitions definitions;
   BrokerHistory history;
   bool probes_end = true, whole_cluster = true;

@@ -112,6 +112,61 @@ TEST(Tokens, a_Broker_that_cannot_start_waits_for_discovery_unless_its_Secret_is
   EXPECT_EQ(scene.done, Texts{"delete pods/q-1"});
 }
 
+class Credentials : public testing::Test {
+ protected:
+  Credentials() {
+    scene.objects[{"secrets", "tls"}] = Json{{"metadata", {{"name", "tls"}, {"resourceVersion", "5"}}},
+                                             {"data", {{"tls.crt", base64("c")}, {"tls.key", base64("k")}}}};
+    scene.settle();
+    scene.new_tokens = {"token-d", "token-e", "token-f"};
+  }
+  bool configures(std::string_view line) {
+    return kube::text_at(scene.object(kube::kConfigMaps, "q-config"), {"data", "rustqueue.toml"}).find(line) != line.npos;
+  }
+  Object& tokens(const std::string& name = "q-auth") { return scene.object(kSecrets, name).at("data").as_object(); }
+
+  Scene scene{R"({"clientTlsSecretName":"tls","auth":{"addresses":["auth:80"]},"rollout":{"secretRevision":"Content"}})"};
+};
+
+TEST_F(Credentials, TLS_can_be_required_by_itself) {
+  EXPECT_TRUE(configures("\nrequired = false\n"));
+  scene.set("clientTls", Object{{"required", true}});
+  scene.settle();
+  EXPECT_TRUE(configures("\nrequired = true\n"));
+  EXPECT_FALSE(configures("publish_token_file"));
+  EXPECT_FALSE(tokens().contains("publish-token"));
+}
+
+TEST_F(Credentials, the_switch_requires_TLS_and_a_publish_token_that_outlasts_it) {
+  for (const bool on : {true, false, true}) {
+    const std::string pod = scene.brokers.at(0).uid;
+    scene.set("requireCredentials", on);
+    scene.settle();
+    ASSERT_EQ(scene.phase(), "Ready") << scene.message();
+    EXPECT_NE(scene.brokers.at(0).uid, pod);
+    EXPECT_EQ(configures("\nrequired = true\n"), on);
+    EXPECT_EQ(configures("\npublish_token_file = \"/run/secrets/rustqueue/publish-token\"\n"), on);
+    EXPECT_EQ(tokens().at("publish-token"), base64("token-d"));
+    EXPECT_EQ(tokens().at("admin-token"), base64("token-a"));
+    scene.new_tokens = {"token-g", "token-h", "token-i"};
+  }
+}
+
+TEST_F(Credentials, a_Secret_of_the_user_needs_a_publish_token_that_opens_nothing_else) {
+  scene.objects[{"secrets", "mine"}] = scene.object(kSecrets, "q-auth");
+  scene.set("registrySecretName", "mine");
+  scene.set("requireCredentials", true);
+  scene.pass();
+  EXPECT_EQ(scene.message(), "Secret mine has no publish-token");
+  EXPECT_EQ(scene.done, Texts{});
+  tokens("mine")["publish-token"] = base64("token-a");
+  scene.pass();
+  EXPECT_EQ(scene.message(), "admin-token and publish-token of Secret mine are equal: the tokens must differ");
+  tokens("mine")["publish-token"] = base64("own");
+  scene.settle();
+  EXPECT_EQ(scene.phase(), "Ready") << scene.message();
+}
+
 TEST(Origins, OP45_are_refused_by_name_or_known_to_Brokers_and_discovery) {
   const auto feed = [](Array origins) { return Object{{"enabled", true}, {"allowedOrigins", std::move(origins)}}; };
   for (const char* bad : {"*", "https://a/b", "ftp://x", "https://a,b"}) {

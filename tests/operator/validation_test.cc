@@ -55,6 +55,21 @@ TEST(Validation, names_the_field_its_value_and_what_is_allowed) {
       {R"("networkPolicy":{"extraFrom":[{"ipBlock":{"cidr":"10.0.0.256/8"}}]})", "extraFrom[0].ipBlock.cidr", "10.0.0.256/8",
        "203.0.113.0/24"},
       {R"("clientTls":{"clientAuth":"require"})", "spec.clientTls.clientAuth", "require", "spec.clientTlsSecretName"},
+      {R"("clientTls":{"required":true})", "spec.clientTls.required", "true", "spec.clientTlsSecretName"},
+      {R"("requireCredentials":true,"auth":{"addresses":["a:1"]})", "spec.requireCredentials", "true",
+       "spec.clientTlsSecretName"},
+      {R"("requireCredentials":true,"clientTlsSecretName":"t","clientTls":{"clientAuth":"require"})", "spec.requireCredentials",
+       "spec.auth.addresses", "require-verify"},
+      {R"("requireCredentials":true,"clientTlsSecretName":"t","clientTls":{"clientAuth":"require-verify"},
+          "websocket":{"enabled":true})",
+       "spec.requireCredentials", "spec.websocket.enabled", "spec.auth.addresses"},
+      {R"("requireCredentials":true,"clientTlsSecretName":"t","auth":{"addresses":["a:1"]},"consoleManagementEnabled":true,
+          "networkPolicy":{"enabled":false})",
+       "spec.requireCredentials", "spec.consoleManagementEnabled", "spec.networkPolicy.enabled"},
+      {R"("requireCredentials":true,"kodoCompatibility":{"enabled":true})", "spec.requireCredentials", "Kodo", "false"},
+      {R"("clientTls":{"required":true},"kodoCompatibility":{"enabled":true})", "spec.clientTls.required", "Kodo", "false"},
+      {R"("podTemplate":{"broker":{"nodeSelector":{"a":"b"}}})", "spec.podTemplate.broker.nodeSelector", "absent",
+       "spec.eligibleNodeSelector"},
   };
   for (const auto& [members, field, value, allowed] : wrong) {
     const std::string defect = defect_of(spec_of(members), 1);

@@ -77,6 +77,14 @@ which is not what the definition does without that field. */ -}}
 {{- if or (kindIs "invalid" $queue.minFreeBytes) (kindIs "string" $queue.minFreeBytes) -}}
   {{- $_ := set $all "minFreeBytes" (include "rustqueue.minFreeBytes" $queue.storageSize | int64) -}}
 {{- end -}}
+{{- with .Values.nodeSelector -}}
+  {{- $pods := default dict $all.podTemplate -}}
+  {{- range $component := list "discovery" "proxy" "gateway" "probe" -}}
+    {{- $pod := default dict (get $pods $component) -}}
+    {{- $_ := set $pods $component (set $pod "nodeSelector" (merge (default dict $pod.nodeSelector) $.Values.nodeSelector)) -}}
+  {{- end -}}
+  {{- $_ := set $all "podTemplate" $pods -}}
+{{- end -}}
 {{- toJson $all -}}
 {{- end -}}
 
@@ -85,7 +93,7 @@ which is not what the definition does without that field. */ -}}
 {{- $fields := (index $definition.spec.versions 0).schema.openAPIV3Schema.properties.spec.properties -}}
 {{- $values := include "rustqueue.values" . | fromJson -}}
 {{- /* What the command line sets as well, or an older definition does not know, is written only where it says something. */ -}}
-{{- $sparse := list "auth" "brokerDisruptionBudget" "clientTls" "consoleManagementEnabled" "followOwners" "imagePullSecrets" "ipFamilies" "ipFamilyPolicy" "kodoCompatibility" "networkPolicy" "podSecurity" "podTemplate" "proxyService" "rollout" -}}
+{{- $sparse := list "auth" "brokerDisruptionBudget" "clientTls" "consoleManagementEnabled" "followOwners" "imagePullSecrets" "ipFamilies" "ipFamilyPolicy" "kodoCompatibility" "networkPolicy" "podSecurity" "podTemplate" "proxyService" "requireCredentials" "rollout" -}}
 {{- /* Were rollout to go when its last value does, Helm would take with it what the command line has set there. */ -}}
 {{- $spec := dict "rollout" dict -}}
 {{- range $name, $schema := omit $fields "maintenance" -}}
@@ -104,6 +112,7 @@ which is not what the definition does without that field. */ -}}
 {{- if $kodo.cleanupEnabled -}}
   {{- fail "queue.kodoCompatibility.cleanupEnabled is disabled until cluster-wide atomic deletion is available" -}}
 {{- end -}}
+{{- include "rustqueue.accessRefusals" . -}}
 {{- if $kodo.enabled -}}
   {{- if not (or (eq .Values.queue.imagePullPolicy "Never") (regexMatch "@sha256:[0-9a-f]{64}$" .Values.queue.image)) -}}
     {{- fail "queue.kodoCompatibility.enabled requires queue.image pinned by @sha256, or queue.imagePullPolicy=Never for a preloaded local image" -}}

@@ -10,7 +10,9 @@ spec:
   podSelector:
     matchLabels: {{- include "rustqueue.consoleSelector" . | nindent 6 }}
   policyTypes: [Ingress]
+  {{- if or .Values.console.allowedFrom (not (and .Values.queue.requireCredentials (include "rustqueue.managed" .))) }}
   ingress:
     - from: {{- default (prepend (default list $policies.extraFrom) (dict "namespaceSelector" dict)) .Values.console.allowedFrom | toYaml | nindent 8 }}
       ports: [{protocol: TCP, port: 4180}]
+  {{- end }}
 {{- end }}

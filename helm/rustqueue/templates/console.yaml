@@ -71,7 +71,7 @@ spec:
       {{- with .Values.imagePullSecrets }}
       imagePullSecrets: {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- with .Values.console.nodeSelector }}
+      {{- with merge (dict) (default dict .Values.console.nodeSelector) (default dict .Values.nodeSelector) }}
       nodeSelector: {{- toYaml . | nindent 8 }}
       {{- end }}
       {{- with .Values.console.tolerations }}

@@ -56,7 +56,7 @@ spec:
       {{- with .Values.imagePullSecrets }}
       imagePullSecrets: {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- with .Values.operator.nodeSelector }}
+      {{- with merge (dict) (default dict .Values.operator.nodeSelector) (default dict .Values.nodeSelector) }}
       nodeSelector: {{- toYaml . | nindent 8 }}
       {{- end }}
       {{- with .Values.operator.tolerations }}

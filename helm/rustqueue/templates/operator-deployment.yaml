@@ -30,7 +30,7 @@ spec:
       {{- with .Values.operator.priorityClassName }}
       priorityClassName: {{ quote . }}
       {{- end }}
-      {{- with .Values.operator.nodeSelector }}
+      {{- with merge (dict) (default dict .Values.operator.nodeSelector) (default dict .Values.nodeSelector) }}
       nodeSelector: {{- toYaml . | nindent 8 }}
       {{- end }}
       {{- with .Values.operator.tolerations }}

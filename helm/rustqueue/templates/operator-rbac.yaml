@@ -36,7 +36,7 @@ rules:
     verbs: [get, list, watch, create, patch, update, delete]
   - apiGroups: [""]
     resources: [pods]
-    verbs: [get, list, watch, create, delete]
+    verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [""]
     resources: [events]
     verbs: [list, create, patch]

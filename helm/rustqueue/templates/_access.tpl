@@ -1,0 +1,64 @@
+{{- /* Settings that could not keep their promise. The operator refuses the same, but Helm would already have reported success. */ -}}
+{{- define "rustqueue.accessRefusals" -}}
+{{- $queue := .Values.queue -}}
+{{- if or $queue.requireCredentials ($queue.clientTls).required -}}
+  {{- $setting := ternary "queue.requireCredentials" "queue.clientTls.required" (not (not $queue.requireCredentials)) -}}
+  {{- if ($queue.kodoCompatibility).enabled -}}
+    {{- fail (printf "%s cannot be used with queue.kodoCompatibility.enabled, because a Gateway has no TLS" $setting) -}}
+  {{- end -}}
+  {{- if not $queue.clientTlsSecretName -}}
+    {{- fail (printf "%s requires queue.clientTlsSecretName" $setting) -}}
+  {{- end -}}
+  {{- /* The API server drops a field that its CRD lacks, and the cluster would stay open. */ -}}
+  {{- if and .Values.rbac.clusterRead (not (and .Release.IsUpgrade .Values.crds.upgradeJob.enabled)) -}}
+    {{- range ((lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" "rustqueues.rustqueue.io").spec).versions -}}
+      {{- if not .schema.openAPIV3Schema.properties.spec.properties.requireCredentials -}}
+        {{- fail (printf "%s requires the CRDs of this chart: kubectl apply --server-side --force-conflicts -f helm/rustqueue/crds" $setting) -}}
+      {{- end -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+{{- if $queue.requireCredentials -}}
+  {{- if not (or ($queue.auth).addresses (eq (toString ($queue.clientTls).clientAuth) "require-verify")) -}}
+    {{- fail "queue.requireCredentials requires queue.auth.addresses or queue.clientTls.clientAuth=require-verify" -}}
+  {{- end -}}
+  {{- if and ($queue.websocket).enabled (not ($queue.auth).addresses) -}}
+    {{- fail "queue.requireCredentials with queue.websocket.enabled requires queue.auth.addresses, because a live feed has no client certificate" -}}
+  {{- end -}}
+  {{- if and (include "rustqueue.managed" .) (eq (toString ($queue.networkPolicy).enabled) "false") -}}
+    {{- fail "queue.requireCredentials with console.management.enabled requires queue.networkPolicy.enabled, because the Console has no login" -}}
+  {{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{- /* For the notes: what stays open although TLS, AUTH or Console management is on. */ -}}
+{{- define "rustqueue.openWays" -}}
+{{- $queue := .Values.queue -}}
+{{- $managed := include "rustqueue.managed" . -}}
+{{- $auth := ($queue.auth).addresses -}}
+{{- $verifies := eq (toString ($queue.clientTls).clientAuth) "require-verify" -}}
+{{- $required := ($queue.clientTls).required -}}
+{{- $kodo := ($queue.kodoCompatibility).enabled -}}
+{{- $console := and $managed (or (not .Values.console.allowedFrom) (eq (toString ($queue.networkPolicy).enabled) "false")) -}}
+{{- $feeds := and ($queue.websocket).enabled (not $auth) -}}
+{{- if and (not $queue.requireCredentials) (or $queue.clientTlsSecretName $auth $managed) (or (not $kodo) $console $feeds) }}
+
+WARNING: {{ if not $kodo }}without queue.requireCredentials=true (docs/security.md), {{ end }}every Pod that reaches the queue can
+{{- if not $kodo }}
+  - publish over HTTP
+{{- if not (or $auth $verifies) }}
+  - publish and consume over NSQ without credentials
+{{- else if and $verifies (not $required) }}
+  - skip its client certificate by not using TLS
+{{- else if not $required }}
+  - send its AUTH secret in clear text
+{{- end }}
+{{- end }}
+{{- if $feeds }}
+  - read live feeds
+{{- end }}
+{{- if $console }}
+  - delete Topics through the Console, which has no login; console.allowedFrom limits who reaches it
+{{- end }}
+{{- end }}
+{{- end -}}
