@@ -35,7 +35,7 @@ void trim_node(Json& node) {
   trim_to(node, {"unschedulable", "taints"}, Object{{"conditions", std::move(conditions)}});
 }
 
-void trim_volume(Json& volume) { trim_to(volume, {"nodeAffinity"}, {}); }
+void trim_volume(Json& volume) { trim_to(volume, {"nodeAffinity", "hostPath"}, {}); }
 
 template <std::size_t... I>
 std::array<kube::Informer, sizeof...(I)> informers(kube::Client& client, const std::string& name_space,
@@ -183,6 +183,7 @@ Observation Cache::look_at(const Json& queue) const {
     if (is_own(object, kBroker)) out.brokers.push_back(pod_of(object));
     if (is_own(object, kProbe)) out.probes.push_back(&object);
     if (is_own(object, kDiscovery)) out.discoveries.push_back(&object);
+    if (is_own(object, kProxy)) out.proxies.push_back(&object);
     if (is_own(object, kGateway)) out.gateways.push_back(&object);
   }
   std::ranges::sort(out.brokers, {}, &Pod::ordinal);

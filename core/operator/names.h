@@ -29,6 +29,7 @@ inline constexpr std::string_view kImageAnnotation = "rustqueue.io/image";      
 inline constexpr std::string_view kLevelAnnotation = "rustqueue.io/storage-level";  // that the Brokers were last told to write
 inline constexpr std::string_view kContractAnnotation = "rustqueue.io/preflight-contract";
 inline constexpr std::string_view kRestartedAnnotation = "kubectl.kubernetes.io/restartedAt";  // kubectl rollout restart
+inline constexpr std::string_view kGuardAnnotation = "karpenter.sh/do-not-disrupt";
 inline constexpr std::string_view kModeLabel = "rustqueue.io/discovery-publisher-mode";
 
 inline constexpr std::string_view kGateway = "kodo-gateway", kRuntime = "runtime", kProbe = "capability-preflight";

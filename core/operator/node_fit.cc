@@ -1,6 +1,7 @@
 #include "core/operator/node_fit.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace rq::op {
 namespace {
@@ -36,6 +37,20 @@ std::string_view repelling_taint(const kube::Json& node, const boost::json::arra
     if (effect != "PreferNoSchedule" && !is_tolerated(key, kube::text_at(taint, {"value"}), effect, tolerations)) return key;
   }
   return {};
+}
+
+// Drivers of local disks name the Node under a label of their own, so the volume is tried on a Node that differs only in its
+// names.
+bool volume_is_on(const kube::Json& volume, const kube::Json& node) {
+  if (kube::find(volume, {"spec", "hostPath"}) != nullptr) return true;
+  const std::string_view name = kube::name_of(node), host = kube::text_at(node, {"metadata", "labels", "kubernetes.io/hostname"});
+  boost::json::object labels;
+  if (const kube::Json* own = kube::find(node, {"metadata", "labels"}); own != nullptr && own->is_object())
+    labels = own->get_object();
+  for (auto& label : labels)
+    if (const std::string_view value = kube::text_at(label.value(), {}); value == name || (value == host && !host.empty()))
+      label.value() = "another-node";
+  return !volume_fits(volume, boost::json::object{{"metadata", {{"name", "another-node"}, {"labels", std::move(labels)}}}});
 }
 
 bool volume_fits(const kube::Json& volume, const kube::Json& node) {

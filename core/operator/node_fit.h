@@ -11,5 +11,7 @@ std::string_view repelling_taint(const kube::Json& node, const boost::json::arra
 
 // Whether the node affinity of a PersistentVolume admits the Node.
 bool volume_fits(const kube::Json& volume, const kube::Json& node);
+// No other Node can use it, so its data goes with this one.
+bool volume_is_on(const kube::Json& volume, const kube::Json& node);
 
 }  // namespace rq::op

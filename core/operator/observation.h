@@ -32,6 +32,7 @@ struct Pod {
   bool unschedulable = false;        // The scheduler has found no Node for it.
   bool sidecar_stuck = false;        // `trouble` is that of a container which admission added.
   boost::json::array tolerations{};  // with those that admission added
+  bool guards_node = false;          // It has Karpenter's annotation, with any value.
 };
 Pod pod_of(const Json& object);
 std::string secret_of_pod(const Json& object);
@@ -84,9 +85,9 @@ struct Observation {
   WallTime wall{};
   bool fresh = false;  // Pods, PVCs and StatefulSet were read a moment ago, not remembered from a watch
   std::map<ObjectKey, const Json*> objects{};
-  std::vector<Pod> brokers{};                          // by ordinal
-  std::vector<const Json*> probes{};                   // Pods that ask an image what it can do
-  std::vector<const Json*> discoveries{}, gateways{};  // their Pods
+  std::vector<Pod> brokers{};                                     // by ordinal
+  std::vector<const Json*> probes{};                              // Pods that ask an image what it can do
+  std::vector<const Json*> discoveries{}, proxies{}, gateways{};  // their Pods
   std::vector<Claim> claims{};
   std::vector<Claim> unlabelled_claims{};  // They have the name of a Broker's PVC, but somebody else created them.
   // The watches show only objects with the operator's label. These were read by name, so `objects` has them if they exist.

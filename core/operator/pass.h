@@ -67,6 +67,7 @@ class Pass {
   void apply_brokers();
   void apply_front(const Blueprint& from);
   bool repair_front();
+  void wait_for_front();
   void apply(const kube::Resource& resource, Object wanted);
   void apply_if(bool wanted, const kube::Resource& resource, Object object);
   void add(std::vector<Step> steps);
@@ -116,6 +117,7 @@ class Pass {
   VolumesVerdict volumes_;
   std::optional<CutoverWait> cutover_;  // set when this pass has advanced the Kodo cutover
   bool held_ = false;                   // the cutover lets no Broker be disrupted
+  bool waits_for_front_ = false;        // The Brokers are ready, but discovery or the proxy is stuck.
   Choice choice_;
   std::optional<Step> disruption_;  // at the end of all steps
   std::string error_;

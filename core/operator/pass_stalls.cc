@@ -63,6 +63,7 @@ std::optional<Stall> Pass::lasting_wait() const {
       return Stall{"BrokerUnavailable", availability().message};
   }
   const Phase phase = *report_.phase;
+  if (waits_for_front_ && time_in_phase_ns(seen_, phase) >= kPatienceNs) return Stall{"NoProgress", report_.message};
   const bool has_no_deadline = phase == Phase::preflight || phase == Phase::scaling || phase == Phase::storage_resizing ||
                                (phase == Phase::draining && choice_.outcome == Outcome::waiting);
   if (!has_no_deadline && phase != Phase::reconcile_error) return std::nullopt;

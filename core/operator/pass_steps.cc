@@ -6,9 +6,12 @@
 #include <utility>
 
 #include "core/operator/config_text.h"
+#include "core/operator/front_rollout.h"
 #include "core/operator/live.h"
+#include "core/operator/node_guard.h"
 #include "core/operator/pass.h"
 #include "core/operator/reconcile.h"
+#include "core/operator/secrets.h"
 #include "core/operator/validation.h"
 
 namespace rq::op {
@@ -74,15 +77,20 @@ void Pass::note_level() {
 
 void Pass::apply_brokers() {
   const Json* config = seen_.object(kube::kConfigMaps, config_name(blueprint_.queue));
-  if (config != nullptr) {
+  // The configuration waits with the template, since it may name files that only the new one mounts.
+  const bool waits = config != nullptr && template_awaits_discovery(seen_, blueprint_);
+  if (config != nullptr && !waits) {
     const std::string keys = changed_keys(kube::text_at(*config, {"data", "rustqueue.toml"}), blueprint_.config);
     if (!keys.empty()) plan_.events.push_back({"ConfigurationChanged", "changed for all Brokers: " + keys});
   }
   refuse_foreign_claims();
-  note_level();
-  apply(kube::kConfigMaps, config_map(blueprint_));
+  if (!waits) {
+    note_level();
+    apply(kube::kConfigMaps, config_map(blueprint_));
+  }
   apply_if(blueprint_.spec.has_policies, kPolicies, broker_policy(blueprint_));
-  apply(kStatefulSets, broker_set(blueprint_));
+  if (!waits) apply(kStatefulSets, broker_set(blueprint_));
+  if (waits && growth_.brokers > current_) add({scale_to(growth_.brokers)});
   apply_if(has_broker_budget(blueprint_), kBudgets, broker_budget(blueprint_));
 }
 
@@ -137,6 +145,7 @@ Step Pass::scale_to(std::int64_t brokers) const {
 
 // Returns every Broker to service that has no reason to be out, and ends the plan with the step that was chosen.
 void Pass::add_choice() {
+  add(guard_nodes(seen_));
   // A Broker in maintenance that has restarted is drained again, whatever else this pass is about.
   const bool may_drain = cutover_ || !blueprint_.topology.profile;  // The Kodo gates are known only where a pass reaches them.
   if (const std::string maintained = maintained_broker(); !maintained.empty() && choice_.target == nullptr && may_drain)
@@ -161,6 +170,16 @@ void Pass::add_choice() {
       }
 }
 
+// A cluster is not Ready while discovery or the proxy cannot get the Pods that the spec asks for.
+void Pass::wait_for_front() {
+  if (report_.phase != Phase::ready && report_.phase != Phase::rolling) return;
+  const std::string trouble = front_trouble(seen_);
+  if (trouble.empty()) return;
+  waits_for_front_ = report_.phase == Phase::ready;
+  report_.message = waits_for_front_ ? trouble : fmt::format("{}; {}", report_.message, trouble);
+  report_.phase = Phase::rolling;
+}
+
 Plan Pass::finish() {
   if (!error_.empty()) return fail(error_, "InvalidSpec");
   apply_brokers();
@@ -171,6 +190,7 @@ Plan Pass::finish() {
   apply_front(blueprint_);
   add_choice();
   wait_for_cutover();
+  wait_for_front();
   report_.desired = desired_;
   report_.ready = count_ready();
   report_.level = floor_;

@@ -132,6 +132,41 @@ TEST_F(CrashingWithAnOldSecret, a_planted_bug_replaces_it_sooner) {
   EXPECT_GT(blind_discoveries({"replace_before_discovery"}), 0);
 }
 
+class DeletedWithAnOldSecret : private OutlivesTheWorld, public Stuck {
+ protected:
+  // For how many seconds a ready discovery Pod lacked the Secret of a ready Broker.
+  int blind_seconds(std::set<std::string> plants) {
+    world.set_chaos(&chaos.emplace(std::move(plants), world.random("chaos"), 0));
+    start_operator("op-1");
+    create(R"({"image":"rq:1"})");
+    EXPECT_TRUE(settles());
+    world.run_for(60 * kSecond);
+    add_secret("mine", "another");
+    change(R"({"registrySecretName":"mine"})");
+    world.run_for(2 * kSecond);
+    remove("Pod", "q-1");
+    int blind = 0;
+    for (int second = 0; second < 60; ++second) {
+      world.run_for(kSecond);
+      if (!k8s.ready("q-1")) continue;
+      const std::string mounted = fmt::format(R"("secretName":"{}")", pod_of(*k8s.find("Pod", "q-1")).secret);
+      blind += std::ranges::any_of(k8s.store().all(sim::kind_named("Pod")), [&](const auto& pod) {
+        return kube::name_of(*pod).starts_with("q-discovery") && pod_of(*pod).ready &&
+               boost::json::serialize(*pod).find(mounted) == std::string::npos;
+      });
+    }
+    EXPECT_TRUE(settles()) << story();
+    for (const char* pod : kPods) EXPECT_EQ(pod_of(*k8s.find("Pod", pod)).secret, "mine");
+    return blind;
+  }
+};
+
+TEST_F(DeletedWithAnOldSecret, it_comes_back_with_a_Secret_that_discovery_has) { EXPECT_EQ(blind_seconds({}), 0); }
+
+TEST_F(DeletedWithAnOldSecret, a_planted_bug_hides_it_from_discovery) {
+  EXPECT_GT(blind_seconds({"replace_before_discovery"}), 0);
+}
+
 TEST_F(Stuck, no_Node_that_fits) {
   start_operator("op-1");
   create(R"({"image":"rq:1"})");

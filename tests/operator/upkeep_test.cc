@@ -310,7 +310,8 @@ TEST(Reconcile, says_why_Pods_are_refused) {
   scene.object(kDeployments, "q-discovery").as_object()["status"] =
       boost::json::parse(R"({"conditions":[{"type":"ReplicaFailure","status":"True","message":"must specify limits.cpu"}]})");
   scene.pass();
-  EXPECT_EQ(scene.message(), "all Brokers are on the desired revision; discovery: must specify limits.cpu");
+  EXPECT_EQ(scene.message(), "the rollout of discovery is stuck: its new Pods are refused; discovery: must specify limits.cpu");
+  EXPECT_EQ(scene.condition("Ready"), "False Rolling");
   scene.proxy_refusal = R"(Error creating: pods "q-proxy-4x2lp" is forbidden: exceeded quota)";
   scene.pass();
   EXPECT_TRUE(scene.message().ends_with("; discovery: must specify limits.cpu; proxy: exceeded quota")) << scene.message();

@@ -1,0 +1,17 @@
+// Karpenter takes a Pod with a local volume for movable, and deletes its Node to save money. An annotation on the Pod forbids
+// that.
+//
+//  I1 It is added to the running Pod, so no Broker restarts for it. A value that the user has set stays.
+//  I2 Only Brokers on Karpenter's Nodes get it, and only where the volume is on that Node or cannot be read.
+#pragma once
+
+#include <vector>
+
+#include "core/operator/observation.h"
+#include "core/operator/plan.h"
+
+namespace rq::op {
+
+std::vector<Step> guard_nodes(const Observation& seen);
+
+}  // namespace rq::op
