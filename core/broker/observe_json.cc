@@ -108,6 +108,17 @@ void put_limits(JsonWriter& json, const Config& config) {
   json.key("max_connections").value(config.limits.max_connections).end_object();
 }
 
+// What the Broker asks of its clients, for `rustqueuectl doctor`. Without TLS and AUTH it asks nothing of them.
+void put_access(JsonWriter& json, const Config& config) {
+  const Config::Security& security = config.security;
+  if (!security.tls.present && security.auth_http_addresses.empty()) return;
+  json.key("access").begin_object().key("tls").value(security.tls.present).key("tls_required").value(security.tls.required);
+  json.key("verifies_certificates").value(security.tls.effective_client_auth() == ClientAuth::require_verify);
+  json.key("auth").value(!security.auth_http_addresses.empty()).key("live_feed").value(config.websocket.enabled);
+  json.key("publish_token").value(security.publish_token_file.has_value());
+  json.key("admin_token").value(security.admin_token_file.has_value()).end_object();
+}
+
 // What feature level 3 would cure. A slow disk alone stays well below this mean, which takes a queue in front of the device.
 void put_level_3_remedies(JsonWriter& json, const NodeView& node) {
   constexpr std::uint64_t kCommitsMin = 2'000, kSlowCommitUs = 15'000, kVolumeParts = 10;
@@ -132,6 +143,7 @@ void put_head(JsonWriter& json, const NodeView& node, WallTime now) {
   put_runtime(json, node);
   put_delivery_budget(json, node.engine.metrics());
   put_limits(json, node.config);
+  put_access(json, node.config);
 }
 
 struct Committers {

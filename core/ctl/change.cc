@@ -57,6 +57,7 @@ Change growth(const std::string& size, const Json& queue) {
       size);
   if (!before.empty() && before != size) note += fmt::format(": otherwise the next sync reverts it to {}", before);
   out.notes.push_back(std::move(note));
+  out.notes.emplace_back("With Helm 4, add --force-conflicts to later upgrades and rollbacks, or they fail on this field.");
   return out;
 }
 

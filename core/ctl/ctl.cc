@@ -22,7 +22,9 @@ Ctl::Ctl(io::Host& host, kube::Config config, Command command)
       api_(host, std::move(config), {.object_bytes_max = 256 << 20}),
       lookup_(host, command_.lookups),
       calls_(host, api_, command_),
-      session_{.host = host, .command = command_, .terminal = terminal_, .calls = calls_, .tokens = command_.tokens} {}
+      session_{
+          .host = host, .command = command_, .terminal = terminal_, .calls = calls_, .queue = queue_, .tokens = command_.tokens} {
+}
 
 void Ctl::start(Now now) {
   if (command_.wait_ns) wait_until_ = now.mono + *command_.wait_ns;

@@ -37,6 +37,7 @@ std::unique_ptr<Task> make_task(Session& session) {
 
 // Each command reads the least powerful token that will do.
 std::string_view secret_key_for(Action action, const kube::Json& queue) {
+  if (action == Action::publish && kube::flag_at(queue, {"spec", "requireCredentials"})) return "publish-token";
   // Under the Kodo profile, the admin token is also the Brokers' publish token.
   if (action == Action::publish) return kube::flag_at(queue, {"spec", "kodoCompatibility", "enabled"}) ? "admin-token" : "";
   if (action == Action::brokers || action == Action::topics || action == Action::clients || action == Action::letters_overview)

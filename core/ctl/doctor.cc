@@ -43,6 +43,7 @@ void Doctor::on_answer(Answer answer, Now now) {
   // A wrong token says nothing about the cluster.
   if (answer.status == 401) return session_.end(1, answer.broker + ": " + answer.failure);
   if (answer.failure.empty()) {
+    exposure_.add(answer.broker, answer.document);
     examination_.add(answer.broker, bytes_of(compact(answer.document)));
   } else {
     examination_.add_failure(answer.broker, answer.failure);
@@ -88,6 +89,7 @@ void Doctor::finish() {
   const std::vector<diagnosis::Finding> findings = examination_.findings(
       {.grace_seconds = command_.grace_seconds, .kubernetes = on_kubernetes(command_), .flags = command_.cluster_flags});
   session_.terminal.print(text(findings));
+  for (const std::string& warning : exposure_.warnings(session_.queue)) session_.terminal.complain("warning: " + warning);
   session_.end(findings.empty() ? 0 : 1, findings.empty() ? "" : "found " + count_of(findings.size(), "problem"));
 }
 

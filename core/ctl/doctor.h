@@ -4,6 +4,7 @@
 
 #include <vector>
 
+#include "core/ctl/exposure.h"
 #include "core/ctl/task.h"
 #include "core/diagnosis/examination.h"
 
@@ -25,6 +26,7 @@ class Doctor final : public Task {
   std::string text(const std::vector<diagnosis::Finding>& findings) const;
 
   diagnosis::Examination examination_;
+  Exposure exposure_;
   std::size_t unanswered_ = 0, readings_ = 0;
   Instant second_reading_at_ = Instant::never();
 };

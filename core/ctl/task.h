@@ -20,6 +20,7 @@ struct Session {
   const Command& command;
   Terminal& terminal;
   BrokerCalls& calls;
+  const kube::Json& queue;        // the RustQueue; null without Kubernetes
   std::vector<Broker> brokers{};  // every Broker that should exist, reachable or not
   Tokens tokens{};
   Instant find_brokers_at = Instant::never();  // a Task sets this to have `brokers` refreshed

@@ -61,6 +61,27 @@ TEST_F(TcpAuth, C_78_WithoutAuthEveryCommandThatNeedsItIsRefused) {
   EXPECT_TRUE(first.heads.empty());
 }
 
+TEST_F(TcpAuth, RoutesWithoutATokenShowNoSecretOfAUrl) {
+  h.config().security.auth_http_addresses = {fmt::format("http://me:s3cret@{}/auth?key=s3cret", kFirst)};
+  reply.replace(reply.find("http://who"), 10, "w?k=s3cret");
+  start();
+  Client& client = h.connect();
+  client.send(auth("s"));
+  EXPECT_NE(client.answer().payload.find("w?k=s3cret"), std::string::npos);
+  client.sub("t", "c");
+  EXPECT_RESPONSE(client, "OK");
+  EXPECT_NE(stats(h, "t").find(R"("auth_identity_url":"w?k=xxxxx")"), std::string::npos);
+  EXPECT_EQ(h.http("GET", "/config/auth_http_addresses").body, R"(["http://xxxxx@127.0.0.1:4181/auth?key=xxxxx"])");
+}
+
+TEST_F(TcpAuth, ItsObservationSaysWhatItAsksOfClients) {
+  start();
+  EXPECT_NE(h.http("GET", "/v1/observe/head")
+                .body.find(R"("access":{"tls":false,"tls_required":false,"verifies_certificates":false,"auth":true,)"
+                           R"("live_feed":false,"publish_token":false,"admin_token":false})"),
+            std::string::npos);
+}
+
 TEST_F(TcpAuth, C_79_AValidAuthIsAnsweredOnceAndASecondOneRefused) {
   start();
   Client& client = authed();

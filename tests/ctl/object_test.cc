@@ -95,6 +95,7 @@ TEST_F(Objects, StorageTakesTheSizeAndSaysWhereElseItStands) {
   EXPECT_EQ(kube::text_at(queue(), {"spec", "storageSize"}), "500Gi");
   EXPECT_NE(grown.err.find("queue.storageSize"), std::string::npos);
   EXPECT_NE(grown.err.find("reverts it to 100Gi"), std::string::npos);
+  EXPECT_NE(grown.err.find("--force-conflicts"), std::string::npos);
   EXPECT_EQ(grown.err.find("warning"), std::string::npos);
   EXPECT_EQ(run_words({"storage", " 1.5 tib\n"}).status, 0);
   EXPECT_EQ(kube::text_at(queue(), {"spec", "storageSize"}), "1.5Ti");

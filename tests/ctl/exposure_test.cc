@@ -1,0 +1,69 @@
+// What `doctor` says about the ways that stay open, and how `pub` gets through when they are closed.
+#include "core/ctl/exposure.h"
+
+#include "tests/ctl/cluster.h"
+
+namespace rq::ctl::test {
+namespace {
+
+using Warnings = std::vector<std::string>;
+
+// `access`: the members that are true. `spec` is empty without Kubernetes.
+Warnings warnings_for(std::initializer_list<const char*> access, const std::string& spec = "") {
+  boost::json::object flags, observation;
+  for (const char* name : access) flags[name] = true;
+  if (!flags.empty()) observation["access"] = flags;
+  Exposure exposure;
+  exposure.add("b", observation);
+  return exposure.warnings(spec.empty() ? kube::Json() : boost::json::parse(R"({"spec":)" + spec + "}"));
+}
+
+TEST(Exposures, NothingIsSaidOfAClusterThatIsClosedOrDoesNotTryToBe) {
+  EXPECT_EQ(warnings_for({}), Warnings{});
+  EXPECT_EQ(warnings_for({}, "{}"), Warnings{});
+  EXPECT_EQ(warnings_for({"tls", "tls_required", "verifies_certificates", "publish_token", "admin_token"}), Warnings{});
+  EXPECT_EQ(warnings_for({"tls", "tls_required", "auth", "live_feed", "publish_token", "admin_token"},
+                         R"({"requireCredentials":true,"consoleManagementEnabled":true})"),
+            Warnings{});
+}
+
+TEST(Exposures, EachOpenWayIsNamedWithItsSetting) {
+  EXPECT_EQ(warnings_for({"tls", "verifies_certificates", "live_feed"}),
+            (Warnings{"NSQ clients can skip their certificate by not using TLS on 1 of 1 Brokers; set security.tls.required",
+                      "anyone can publish over HTTP on 1 of 1 Brokers; set security.publish_token_file",
+                      "anyone can empty and delete Topics over HTTP on 1 of 1 Brokers; set security.admin_token_file",
+                      "anyone can read live feeds on 1 of 1 Brokers; set security.auth_http_addresses"}));
+  EXPECT_EQ(warnings_for({"auth", "publish_token", "admin_token"}, "{}"),
+            Warnings{"NSQ clients can send their AUTH secret in clear text on 1 of 1 Brokers; set queue.requireCredentials"});
+  EXPECT_EQ(warnings_for({"tls", "tls_required", "publish_token", "admin_token"}, "{}"),
+            Warnings{"NSQ clients can publish and consume without credentials on 1 of 1 Brokers; set queue.requireCredentials"});
+  EXPECT_TRUE(warnings_for({}, R"({"consoleManagementEnabled":true})").at(0).ends_with("unless console.allowedFrom is set"));
+}
+
+TEST(Exposures, ASwitchThatHasNotReachedABrokerIsNoProtection) {
+  const std::string spec = R"({"requireCredentials":true})";
+  EXPECT_TRUE(warnings_for({}, spec).at(0).starts_with("1 of 1 Brokers do not confirm"));
+  EXPECT_TRUE(warnings_for({"tls", "auth", "admin_token"}, spec).at(0).ends_with("when the rollout has replaced them"));
+}
+
+using Secured = Cluster;
+
+TEST_F(Secured, DoctorWarnsAndStillSucceeds) {
+  add_broker("rustqueue-0");
+  put("rustqueues", "rustqueue", R"({"spec":{"image":"i","consoleManagementEnabled":true}})");
+  const Result result = run("doctor");
+  EXPECT_EQ(result.status, 0) << result.out << result.err;
+  EXPECT_NE(result.err.find("warning: every Pod can delete Topics through the Console"), std::string::npos) << result.err;
+}
+
+TEST_F(Secured, PubShowsThePublishToken) {
+  sim::WebServer& pod = add_web_pod("rustqueue-0", sim::WebServer::document("OK"));
+  put("rustqueues", "rustqueue", R"({"spec":{"image":"i","requireCredentials":true}})");
+  put_secret("rustqueue-auth", {{"admin-token", "the admin"}, {"publish-token", "the producer"}});
+  EXPECT_EQ(run("pub orders hello").status, 0);
+  ASSERT_FALSE(pod.heads.empty());
+  EXPECT_NE(pod.heads.back().find("X-RustQueue-Token: the producer\r\n"), std::string::npos);
+}
+
+}  // namespace
+}  // namespace rq::ctl::test
