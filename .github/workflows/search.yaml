@@ -18,9 +18,9 @@ jobs:
     container: debian:12
     steps:
       - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/cache/restore@v4
+      - uses: actions/cache/restore@v5
         with:
           path: build/search
           key: search-${{ github.run_id }}-${{ github.run_attempt }}
@@ -29,12 +29,12 @@ jobs:
         timeout-minutes: 340  # Before the job's own limit, so that the state is still saved.
         env:
           MINUTES: ${{ inputs.minutes || '180' }}
-      - uses: actions/cache/save@v4
+      - uses: actions/cache/save@v5
         if: always()
         with:
           path: build/search
           key: search-${{ github.run_id }}-${{ github.run_attempt }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         if: always()
         with:
           name: failures-${{ github.run_attempt }}

@@ -16,7 +16,16 @@ export RUN
 NODES=${NODES:-$(cat "$RUN/nodes.txt" 2>/dev/null || echo n1 n2)}
 export NODES
 CONTROL=k8s$CLUSTER-control          # the network namespace of the control plane
-NET=10.89.0 PODS=10.244 SERVICES=10.96   # addresses that exist only inside the namespaces
+# Addresses that exist only inside the namespaces. Node N has ${NET}1N, and its Pods are in $(pods_of N). IPV6=1 gives them no IPv4 address.
+IPV6=${IPV6:-$(cat "$RUN/ipv6.txt" 2>/dev/null || echo 0)}
+export IPV6
+if [ "$IPV6" = 1 ]; then
+  NET=fd00:89:: NET_BITS=64 PODS=fd00:244::/32 SERVICES=fd00:96::/112 API_SERVICE=fd00:96::1 ANY=:: CONTROL_HOST="[${NET}1]"
+  pods_of() { echo "fd00:244:$1::/64"; }
+else
+  NET=10.89.0. NET_BITS=24 PODS=10.244.0.0/16 SERVICES=10.96.0.0/16 API_SERVICE=10.96.0.1 ANY=0.0.0.0 CONTROL_HOST=${NET}1
+  pods_of() { echo "10.244.$1.0/24"; }
+fi
 API_PORT=${API_PORT:-$((6442 + ${CLUSTER:-1}))} # inside the namespace, and relayed to 127.0.0.1 of the machine
 NODE_GRACE=${NODE_GRACE:-20s}        # until a silent node counts as gone; Kubernetes' own default is 50s
 TOLERATE=${TOLERATE:-15}             # seconds that a Pod stays bound to such a node; its default is 300
@@ -37,6 +46,14 @@ number_of() {
 }
 
 in_control() { nsenter --net="/run/netns/$CONTROL" "$@"; }
+
+# make_router NAMESPACE: a new network namespace that forwards packets. Its IPv6 addresses are usable at once.
+make_router() {
+  ip netns add "$1"
+  nsenter --net="/run/netns/$1" ip link set lo up
+  nsenter --net="/run/netns/$1" sysctl -qw net.ipv4.ip_forward=1
+  [ "$IPV6" != 1 ] || nsenter --net="/run/netns/$1" sysctl -qw net.ipv6.conf.all.forwarding=1 net.ipv6.conf.{all,default}.accept_dad=0
+}
 
 # A zombie is gone: who should reap it may take seconds.
 gone() { ! grep -qE '^State:[[:space:]]+[^ZX[:space:]]' "/proc/$1/status" 2>/dev/null; }

@@ -1,5 +1,5 @@
 # Gives the archives of k8s/images/build, made by that script in a Debian 12:
-#   docker build -f k8s/images/Dockerfile --output build/images .
+#   docker buildx build -f k8s/images/Dockerfile --output build/images .
 FROM debian:bookworm-slim AS build
 ARG TAG=
 ARG NSQD=

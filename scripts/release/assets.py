@@ -95,6 +95,20 @@ def images(version: str, processor: str, programs: pathlib.Path) -> dict[str, by
         return {"%s-%s-image-%s.tar" % (path.stem, version, processor): path.read_bytes() for path in sorted(pathlib.Path(folder).iterdir())}
 
 
+def joined_images(out: pathlib.Path, version: str) -> dict[str, bytes]:
+    """Each image that `out` holds for every processor, as one archive from which a Node takes its own."""
+    made = {}
+    for name in sorted({path.name.rpartition("-")[0] for path in out.glob("rustqueue*-%s-image-*.tar" % version)}):
+        parts = [out / ("%s-%s.tar" % (name, processor)) for processor in PROCESSORS]
+        if missing := [part.name for part in parts if not part.is_file()]:
+            print("%s.tar is not made without %s" % (name, ", ".join(missing)), file=sys.stderr)
+            continue
+        with tempfile.TemporaryDirectory() as folder:
+            archive.join(pathlib.Path(folder) / "joined.tar", parts)
+            made[name + ".tar"] = (pathlib.Path(folder) / "joined.tar").read_bytes()
+    return made
+
+
 def chart() -> bytes:
     layer = archive.Layer()
     for name in git("ls-files", "-z", CHART).decode().split("\0")[:-1]:
@@ -106,7 +120,7 @@ def chart() -> bytes:
 def sums(out: pathlib.Path, version: str) -> None:
     wanted = ["rustqueue-%s%s" % (version, end) for end in ("-linux-x86_64.tar.gz", "-linux-aarch64.tar.gz", "-source.tar.gz", ".tgz")]
     there = [name for name in wanted if (out / name).is_file()]
-    further = sorted(path.name for pattern in ("rustqueue_%s_*.deb", "rustqueue*-%s-image-*.tar") for path in out.glob(pattern % version))
+    further = sorted(path.name for pattern in ("rustqueue_%s_*.deb", "rustqueue*-%s-image*.tar") for path in out.glob(pattern % version))
     write(out, "SHA256SUMS-" + version, "".join("%s  %s\n" % (hashlib.sha256((out / name).read_bytes()).hexdigest(), name) for name in there + further).encode())
     if there != wanted:
         print("still missing: " + ", ".join(name for name in wanted if name not in there), file=sys.stderr)
@@ -140,7 +154,8 @@ def command_line() -> argparse.Namespace:
 def assets(line: argparse.Namespace) -> dict[str, bytes]:
     if line.mode == "common":
         source = git("-c", "tar.umask=0022", "archive", "--format=tar", "--prefix=rustqueue-%s/" % line.version, "HEAD")
-        return {"rustqueue-%s-source.tar.gz" % line.version: packed(source), "rustqueue-%s.tgz" % line.version: packed(chart())}
+        return {"rustqueue-%s-source.tar.gz" % line.version: packed(source), "rustqueue-%s.tgz" % line.version: packed(chart()),
+                **joined_images(line.out, line.version)}
     cross = platform.machine() != line.processor
     if line.programs is None and cross and line.processor != "aarch64":
         fail("programs for %s are built on such a machine, not on %s; --programs takes them from a folder" % (line.processor, platform.machine()))

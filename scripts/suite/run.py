@@ -7,6 +7,7 @@ import dataclasses
 import os
 import pathlib
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -22,6 +23,7 @@ COUNT = re.compile(r"^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$", re.M)
 FAILURE = re.compile(r"^ *FAIL|\[  FAILED  \]|Failure$|error:|^Error:")
 SLOTS = {Load.ALONE: 1, Load.WAITS: 3, Load.UNBLOCKS: 1, Load.COMPUTES: 1}
 NICENESS = {Load.ALONE: 0, Load.WAITS: 0, Load.UNBLOCKS: 5, Load.COMPUTES: 19}
+DISK_LOOK_SECONDS = 5
 URGENT_NICENESS = -5    # three times the CPU share of niceness 0
 
 
@@ -74,6 +76,7 @@ class Run:
         self.cpu_seconds: dict[str, float] = collections.defaultdict(float)
         self.processes: set[subprocess.Popen[bytes]] = set()
         logs.mkdir(parents=True, exist_ok=True)
+        self.disk_before = self.disk_peak = shutil.disk_usage(logs).used
 
     def interrupt(self, *_: object) -> None:
         self.stopped = True
@@ -134,8 +137,9 @@ class Run:
                     if not self.stopped and may_start(stage, waiting, list(running.values())):
                         waiting.remove(stage)
                         running[pool.submit(self.stage, stage)] = stage
-                for ended in concurrent.futures.wait(running, return_when=concurrent.futures.FIRST_COMPLETED).done:
+                for ended in concurrent.futures.wait(running, DISK_LOOK_SECONDS, concurrent.futures.FIRST_COMPLETED).done:
                     self.report(running.pop(ended), *ended.result())
+                self.disk_peak = max(self.disk_peak, shutil.disk_usage(self.logs).used)
 
 
 def phases_of(names: Sequence[str], acceptance: bool, kodo: bool = False, kodo_source: bool = False) -> list[Sequence[Stage]]:
@@ -168,7 +172,8 @@ def main() -> int:
         if not run.stopped:
             print("== stages: " + " ".join(stage.name for stage in phase), flush=True)
             run.all(phase)
-            print(f"== {minutes(time.monotonic() - began)} so far, {run.total.passed} tests passed", flush=True)
+            print(f"== {minutes(time.monotonic() - began)} so far, {run.total.passed} tests passed, "
+                  f"{(run.disk_peak - run.disk_before) / 1e9:.1f} GB of disk added at the peak", flush=True)
     if acceptance and run.total.skipped:
         print("FAIL K8S_ACCEPTANCE=1 permits no skipped test")
         run.total += Count(failed=1)

@@ -1,7 +1,8 @@
 """One Broker, from `helm install` to `helm uninstall`."""
 import json, pathlib
 
-from images import NEWER, OLDER
+from cluster_under_test import HELM_4
+from images import NEWER, RENAMED
 from kube import Failed, at, need, until
 from manager import HEADER, NAME, Manager, forgetful, kill, reached, record, topics_of
 from rows import row
@@ -18,7 +19,9 @@ def install(test):
     test.kube.run("apply", "--server-side", "-f", str(test.chart / "crds"))
     test.kube.run("wait", "--for=condition=Established", "--timeout=60s", "-f", str(test.chart / "crds"))
     test.label(test.nodes[0], "rustqueue.io/eligible=true")
-    test.queue.helm("install", {"queue": {**SMALL, "image": NEWER, "minBrokers": 1, "maxBrokers": 1}, "operator": {"image": {"tag": "newer"}}}, "--skip-crds")
+    test.queue.helm("install", {"queue": {**SMALL, "image": NEWER, "minBrokers": 1, "maxBrokers": 1}, "operator": {"image": {"tag": "newer"}}}, "--skip-crds",
+                    *["--wait"] * HELM_4)
+    need(not HELM_4 or test.queue.condition("Ready").get("status") == "True", "Helm 4 did not wait for the Broker")
     test.queue.settled(1)
 
 
@@ -38,6 +41,10 @@ def first_message(test):
 def everything_runs(test):
     test.rolled_out()
     need(test.queue.broker_ready("rustqueue-0"), "rustqueue-0 is not ready")
+    if test.machine and test.machine.ipv6:
+        addresses = [each["ip"] for pod in test.kube.list("pods") for each in at(pod, "status", "podIPs", default=[])]
+        need(addresses and all(":" in address for address in addresses), "Pods have the addresses %s" % addresses)
+        test.note("%d Pods, with IPv6 only" % len(addresses))
     claims = test.kube.list("pvc", "app.kubernetes.io/component=broker")
     need([at(c, "status", "phase") for c in claims] == ["Bound"], "claims: %s" % [c["metadata"]["name"] for c in claims])
 
@@ -221,7 +228,10 @@ def pod_deleted(test):
 @row("A9", "a lone Broker is not restarted for another image")
 def lone_broker(test):
     before = test.queue.uids()
-    test.queue.helm("upgrade", {"queue": {"image": OLDER}})
+    if HELM_4:      # It reads the condition Stalled.
+        test.note(test.queue.refusal("upgrade", {"queue": {"image": RENAMED}}, "--wait", "--timeout=60s"))
+    else:
+        test.queue.helm("upgrade", {"queue": {"image": RENAMED}})
     status = test.queue.wait("RolloutBlocked")
     need("rolling replacement needs at least two brokers" in status["message"], status["message"])
     need(test.queue.uids() == before, "it was replaced")
@@ -239,13 +249,33 @@ def back(test):
 def allowed(test):
     bodies = backlog(test, "rolled")
     test.queue.helm("upgrade", {"queue": {"rollout": {"allowLoneBrokerRestart": True}}})
-    test.queue.helm("upgrade", {"queue": {"image": OLDER}})
+    test.queue.helm("upgrade", {"queue": {"image": RENAMED}})
     test.queue.settled(1)
-    need(test.queue.images_in_use() == {OLDER}, str(test.queue.images_in_use()))
+    need(test.queue.images_in_use() == {RENAMED}, str(test.queue.images_in_use()))
     consume(test, "rolled", bodies)
     test.queue.roll_back({"queue": {"image": NEWER}})
     test.queue.settled(1)
     need(test.queue.images_in_use() == {NEWER}, str(test.queue.images_in_use()))
+
+
+@row("A11b", "upgrade and rollback work after rustqueuectl has changed the object")
+def changed_by_hand(test):
+    def retry_nonce():
+        return at(test.queue.object(), "spec", "rollout", "retryNonce")
+    forced = ["--force-conflicts"] * HELM_4
+    test.queue.helm("upgrade", {"queue": {"rollout": {"retryNonce": "first"}}})
+    for number, change in enumerate((("rollout", "retry"), ("storage", "1024Mi"))):
+        test.queue.ctl(*change)
+        values = {"queue": {"rollout": {"retryNonce": "upgrade-%d" % number}}}
+        if HELM_4:
+            need('conflict with "rustqueuectl"' in test.queue.refusal("upgrade", values), "it failed for another reason")
+        test.queue.helm("upgrade", values, *forced)
+        need(retry_nonce() == "upgrade-%d" % number, "retryNonce is %s" % retry_nonce())
+    test.queue.helm("upgrade", {"queue": {"rollout": {"retryNonce": "last"}}})
+    test.queue.ctl("rollout", "retry")
+    test.queue.roll_back({"queue": {"rollout": {"retryNonce": "upgrade-1"}}}, *forced)
+    need(retry_nonce() == "upgrade-1", "retryNonce is %s" % retry_nonce())
+    test.queue.settled(1)
 
 
 @row("A12", "kubectl drain moves a lone Broker's Pod off its node, and it returns with its messages", machine=True)

@@ -1,9 +1,11 @@
 """A RustQueue cluster that the chart installed."""
 import base64, json, os, subprocess, time
 
-from kube import at, need, ready, until
+from kube import Failed, at, need, ready, until
 
 QUEUE = "rustqueue"
+HELM = os.environ.get("HELM", "helm")
+HELM_4 = HELM == "helm4"
 
 
 class Queue:
@@ -18,20 +20,28 @@ class Queue:
         merge(self.values, values or {})
         return self.run_helm(command, QUEUE, self.chart, "-f", self.values_file(), *more)
 
+    def refusal(self, command, values, *more):
+        """What Helm says when it fails, as it has to."""
+        try:
+            self.helm(command, values, *more)
+        except Failed as failure:
+            return str(failure).partition("Error: ")[2] or str(failure)
+        raise Failed("helm %s %s succeeded" % (command, values))
+
     def values_file(self):
         file = os.path.join(self.folder, "values-%s.json" % self.kube.namespace)
         with open(file, "w") as out:
             json.dump(self.values, out)
         return file
 
-    def roll_back(self, values):
+    def roll_back(self, values, *more):
         """helm rollback; values are what the revision before had."""
         merge(self.values, values)
-        self.run_helm("rollback", QUEUE)
+        self.run_helm("rollback", QUEUE, *more)
 
     def run_helm(self, *arguments):
         context = ["--kube-context", self.kube.context] if self.kube.context else []
-        done = subprocess.run(["helm", *context, "-n", self.kube.namespace, *arguments], capture_output=True, text=True, stdin=subprocess.DEVNULL)
+        done = subprocess.run([HELM, *context, "-n", self.kube.namespace, *arguments], capture_output=True, text=True, stdin=subprocess.DEVNULL)
         need(done.returncode == 0, "helm %s: %s" % (" ".join(arguments), done.stderr.strip()[-600:]))
         return done.stdout
 
@@ -63,7 +73,7 @@ class Queue:
             for name, value in status.items():
                 need(now.get(name) == value, "%s is %s, not %s" % (name, now.get(name), value))
             return now
-        return until("phase %s" % phase, there, seconds)
+        return until("phase %s" % phase, there, seconds, 1)
 
     def settled(self, brokers, seconds=300):
         return self.wait("Ready", seconds, readyBrokers=brokers, desiredBrokers=brokers)
@@ -98,7 +108,7 @@ class Queue:
         return {at(pod, "metadata", "annotations", "rustqueue.io/revision") for pod in self.brokers()}
 
     def token(self, name):
-        secret = self.kube.get("secret", QUEUE + "-auth")
+        secret = self.kube.get("secret", at(self.values, "queue", "registrySecretName") or QUEUE + "-auth")
         return base64.b64decode(secret["data"][name]).decode()
 
 

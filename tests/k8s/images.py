@@ -1,19 +1,15 @@
-"""The images of the tests: the product's two, an older one that writes storage level 1 only, and one with clients."""
-import pathlib, subprocess, tempfile
+"""The images of the tests: the product's two, those of earlier releases, and one with clients."""
+import pathlib, platform, struct, subprocess, tempfile
 
 from kube import need
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 ARCHIVE = ROOT / "k8s" / "images" / "archive.py"
-OLDER, NEWER, CLIENTS = "rustqueue:older", "rustqueue:newer", "localhost/clients:test"
+NEWER, CLIENTS = "rustqueue:newer", "localhost/clients:test"
+RENAMED = "rustqueue:renamed"   # the programs of NEWER
 MIRROR = "mirror.example/"      # in front of the name of an image
 RELEASE, RELEASED = "e37f51d", "rustqueue:released"
-
-# What an image can do is asked of its program. This one says what a release said that could not write level 2 yet.
-OLDER_PROGRAM = """#!/bin/busybox sh
-[ "$1" = --capabilities-output ] || exec rustqueued-itself "$@"
-rustqueued-itself "$1" /dev/stdout | /bin/busybox sed 's/"maximum_\\(reader\\|writer\\)_feature_level":3/"maximum_\\1_feature_level":1/g' >"$2"
-"""
+OLDER_RELEASE, OLDER = "7302b03", "rustqueue:older"     # It writes storage level 2 at most.
 
 
 def run(*command):
@@ -35,19 +31,24 @@ class Images:
     def make(self):
         """Archives for the nodes."""
         run(ROOT / "k8s" / "images" / "build", "--programs", self.programs, "--into", self.folder, "--tag", "newer")
-        newer, older, clients = (self.folder / name for name in ("rustqueue.tar", "older.tar", "clients.tar"))
-        program, itself = self.folder / "older-rustqueued", self.folder / "rustqueued"
-        program.write_text(OLDER_PROGRAM)
-        run("strip", "-o", itself, self.programs / "rustqueued")
-        run(ARCHIVE, older, OLDER, "--base", newer, "/bin/busybox=/bin/busybox", "%s=/usr/local/bin/rustqueued" % program, "%s=/usr/local/bin/rustqueued-itself" % itself)
+        newer, renamed, clients = (self.folder / name for name in ("rustqueue.tar", "renamed.tar", "clients.tar"))
+        self.for_two_processors(renamed, newer)
         tools = [pathlib.Path("/usr/bin/curl"), *self.clients, self.programs / "rustqueue-ledger"]
         run(ARCHIVE, clients, CLIENTS, "--base", self.folder.parent / "busybox.tar", *with_libraries(*tools), *("%s=/usr/local/bin/%s" % (tool, tool.name) for tool in tools))
         run(ARCHIVE, self.folder / "mirrored.tar", MIRROR + NEWER, "--base", newer)
-        return [newer, self.folder / "rustqueue-operator.tar", older, clients, self.folder / "mirrored.tar"]
+        return [newer, self.folder / "rustqueue-operator.tar", renamed, clients, self.folder / "mirrored.tar"]
 
-    def released(self):
-        """Archives with the programs of RELEASE, which build_released of scripts/lib.sh makes."""
-        folder, built = self.folder / RELEASE, ROOT / "build" / "released" / RELEASE
+    def for_two_processors(self, out, base):
+        """RENAMED as a release joins it. The other processor comes first, with a program that cannot run here, so a Node has to choose."""
+        own, other, program = (self.folder / name for name in ("own.tar", "other.tar", "other-program"))
+        program.write_bytes(b"\x7fELF\x02\x01\x01" + bytes(9) + struct.pack("<HH", 2, 183 if platform.machine() == "x86_64" else 62) + bytes(100))
+        run(ARCHIVE, own, RENAMED, "--base", base)
+        run(ARCHIVE, other, RENAMED, "%s=/usr/local/bin/rustqueued" % program)
+        run(ARCHIVE, "--join", out, other, own)
+
+    def released(self, commit=RELEASE, image=RELEASED):
+        """Archives with the programs of a release, which build_released of scripts/lib.sh makes."""
+        folder, built = self.folder / commit, ROOT / "build" / "released" / commit
         archives = [folder / "rustqueue.tar", folder / "rustqueue-operator.tar"]
         if not all(archive.exists() for archive in archives):
             need((built / "rustqueue-operator").exists(), "%s has no programs; scripts/k8s-multi-acceptance builds them" % built)
@@ -56,5 +57,5 @@ class Images:
                 for program in (*self.programs.glob("rustqueue*"), *built.glob("rustqueue*")):
                     (pathlib.Path(programs) / program.name).unlink(missing_ok=True)
                     (pathlib.Path(programs) / program.name).symlink_to(program)
-                run(ROOT / "k8s" / "images" / "build", "--programs", programs, "--into", folder, "--tag", "released")
+                run(ROOT / "k8s" / "images" / "build", "--programs", programs, "--into", folder, "--tag", image.partition(":")[2])
         return archives

@@ -1,6 +1,7 @@
 """The cluster that k8s/cluster starts on this machine: its nodes, their disks and their images."""
-import os, pathlib, subprocess, time
+import os, pathlib, shutil, subprocess, time
 
+from cluster_under_test import HELM, HELM_4
 from kube import Kube, need, until
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -18,8 +19,8 @@ def tool(name, *arguments, check=True):
 class Machine:
     def __init__(self, nodes, policies=False):
         """policies: the nodes enforce NetworkPolicies."""
-        self.nodes, self.policies = nodes, policies
-        os.environ["POLICIES"] = str(int(policies))
+        self.nodes, self.policies, self.ipv6 = nodes, policies, os.environ.get("IPV6") == "1"
+        os.environ.update(POLICIES=str(int(policies)), IPV6=str(int(self.ipv6)))
         folder = pathlib.Path(os.environ.get("K8S_DIR") or pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "k8s")
         self.state, self.images = folder / ("run" + CLUSTER), folder / ("images" + CLUSTER)
         os.environ.update(NODES=" ".join(nodes), KUBECONFIG=str(self.state / "admin.kubeconfig"), PATH="%s:%s" % (folder / "bin", os.environ["PATH"]))
@@ -27,13 +28,19 @@ class Machine:
     def up(self, again):
         """again: what runs already is taken if it has these nodes."""
         running = self.state / "nodes.txt"
-        if not again or running.exists() and running.read_text().split() != self.nodes:
+        if not again or running.exists() and running.read_text().split() != self.nodes or self.ran_with_ipv6() != self.ipv6:
             tool("down")
         tool("build")
         if self.policies:
             tool("build", "policies")
+        if HELM_4 and not shutil.which(HELM):
+            tool("build", "helm4")
         tool("images")
         tool("up")
+
+    def ran_with_ipv6(self):
+        told = self.state / "ipv6.txt"
+        return told.exists() and told.read_text().strip() == "1"
 
     def down(self):
         tool("down")

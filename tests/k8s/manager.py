@@ -93,7 +93,8 @@ def topics_of(test, broker):
 @contextlib.contextmanager
 def forgetful(test):
     """Within this the Console can begin to make a Topic or Channel and cannot write down how far it is, however fast it works."""
-    rules = test.kube.get("role", CONSOLE)["rules"]
+    role = json.loads(test.kube.run("get", "role", CONSOLE, "-o", "json", "--show-managed-fields"))
+    rules = role["rules"]
     account = "system:serviceaccount:%s:%s" % (test.kube.namespace, CONSOLE)
 
     def may(verb):
@@ -105,6 +106,7 @@ def forgetful(test):
         yield
     finally:
         test.kube.patch("role", CONSOLE, {"rules": rules})
+        test.kube.patch("role", CONSOLE, {"metadata": {"managedFields": role["metadata"]["managedFields"]}})     # Helm 4 must own the rules again.
 
 
 def kill(test):

@@ -3,7 +3,7 @@ import base64, json, pathlib, subprocess, time
 
 import producers
 from base import SMALL, backlog, consume, healthy
-from images import NEWER, OLDER
+from images import NEWER, OLDER, OLDER_RELEASE
 from kube import Failed, at, need, ready, until
 from manager import Manager, forgetful, kill, reached, record, topics_of
 from rows import row
@@ -146,23 +146,26 @@ def rotation(test):
     test.queue.set(proxyTcpMaxConnectionAgeSeconds=300)
 
 
-@row("M10", "a storage level that the image cannot write is refused, and nobody is touched")
+@row("M10", "a storage level that %s cannot write is refused, and nobody is touched" % OLDER_RELEASE)
 def level_refused(test):
     before = test.queue.uids()
-    test.queue.set(storageFeatureLevel=2)
-    test.queue.wait("PreflightBlocked")
+    test.queue.set(storageFeatureLevel=3)
+    test.note(test.queue.wait("PreflightBlocked")["message"])
     need(test.queue.uids() == before, "Brokers were replaced")
     test.queue.set(storageFeatureLevel=1)
     test.queue.settled(3)
 
 
-@row("M11", "another image reaches one Broker and waits there for approval")
+@row("M11", "this tree reaches one Broker beside two of %s, and waits there for approval" % OLDER_RELEASE)
 def canary(test):
     bodies = backlog(test, "canary")
     test.queue.helm("upgrade", {"queue": {"image": NEWER, "rollout": {"requireCanaryApproval": True}}})
     test.queue.wait("RolloutAwaitingApproval")
     images = sorted(pod["spec"]["containers"][0]["image"] for pod in test.queue.brokers())
     need(images == [NEWER, OLDER, OLDER], str(images))
+    token = test.queue.token("registry-token")
+    levels = [test.clients.ask(url(broker, "/v1/capabilities"), token=token)[1]["binary"]["maximum_writer_feature_level"] for broker in BROKERS]
+    need(levels == [2, 2, 3], "the programs do not differ: they write up to the levels %s" % levels)
     consume(test, "canary", bodies)
 
 
@@ -188,17 +191,17 @@ def approved(test):
     test.queue.settled(3)
 
 
-@row("M14", "storage level 2 is switched on")
+@row("M14", "storage level 3 is switched on")
 def level(test):
-    test.queue.helm("upgrade", {"queue": {"storageFeatureLevel": 2}})
-    test.queue.wait("Ready", activeStorageFeatureLevel=2, readyBrokers=3)
+    test.queue.helm("upgrade", {"queue": {"storageFeatureLevel": 3}})
+    test.queue.wait("Ready", activeStorageFeatureLevel=3, readyBrokers=3)
 
 
 @row("M15", "a rollback to an image that cannot read what is stored is refused")
 def rollback_refused(test):
     before = test.queue.uids()
     test.queue.ctl("rollout", "rollback", OLDER)
-    test.queue.wait("PreflightBlocked")
+    test.note(test.queue.wait("PreflightBlocked")["message"])
     need(test.queue.uids() == before, "Brokers were replaced")
     test.queue.ctl("rollout", "forward")
     test.queue.settled(3)

@@ -7,15 +7,19 @@ from kube import Failed, at, need, until
 RESTRICTED = {"allowPrivilegeEscalation": False, "readOnlyRootFilesystem": True, "capabilities": {"drop": ["ALL"]}}
 
 
-def pod(name, command, node=None):
-    """On a node that the rows leave alone, where they break others."""
-    return {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name, "labels": {"app": name}}, "spec": {
+def pod(name, command, node=None, secret=None):
+    """On a node that the rows leave alone, where they break others. A Secret is mounted at /secret."""
+    made = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name, "labels": {"app": name}}, "spec": {
         "restartPolicy": "Never", "terminationGracePeriodSeconds": 1,
         "securityContext": {"runAsNonRoot": True, "runAsUser": 65532, "runAsGroup": 65532, "seccompProfile": {"type": "RuntimeDefault"}},
         "volumes": [{"name": "tmp", "emptyDir": {}}],
         "nodeSelector": {"kubernetes.io/hostname": node} if node else {},
         "containers": [{"name": "it", "image": CLIENTS, "command": command, "workingDir": "/tmp", "securityContext": RESTRICTED,
                         "volumeMounts": [{"name": "tmp", "mountPath": "/tmp"}]}]}}
+    if secret:
+        made["spec"]["volumes"].append({"name": "secret", "secret": {"secretName": secret}})
+        made["spec"]["containers"][0]["volumeMounts"].append({"name": "secret", "mountPath": "/secret"})
+    return made
 
 
 class Clients:
@@ -49,9 +53,9 @@ class Ledger:
     def __init__(self, kube, name="ledger", rate=1000):
         self.kube, self.name, self.rate = kube, name, rate
 
-    def start(self, node=None):
+    def start(self, node=None, secret=None, flags=()):
         self.kube.apply(pod(self.name, ["rustqueue-ledger", "--lookup", "rustqueue-discovery:4161", "--publish", "rustqueue-proxy:4150", "--duration", "24h",
-                                        "--grace", "2m", "--rate", str(self.rate), "--ready-file", "/tmp/ready"], node))
+                                        "--grace", "2m", "--rate", str(self.rate), "--ready-file", "/tmp/ready", *flags], node, secret))
         until("the ledger publishes", lambda: self.kube.run("exec", self.name, "--", "cat", "/tmp/ready", check=False), 120)
 
     def finish(self):

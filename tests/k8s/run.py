@@ -5,17 +5,18 @@
     run.py base|multi --context NAME                                             on one that is there, which has the images of images.py and a default storage class
 
 base has one Broker and multi three; kodo, which runs like them, takes the Kodo profile through its life on six Nodes that enforce NetworkPolicies.
+secure tries queue.requireCredentials on three such Nodes. IPV6=1 starts a cluster without IPv4, and HELM=helm4 uses Helm 4.
 The rows N1 to N8 of multi (incidents.py) can each run alone. `--part incidents` runs only those, and `--part main` only the others.
 One line a row; logs and objects of what failed are kept; a last line `N passed, N failed`.
 """
 import argparse, os, pathlib, shutil, subprocess, sys, time
 
 sys.path += [str(pathlib.Path(__file__).resolve().parents[1] / folder) for folder in ("compat", "support")]
-import base, build, incidents, kodo, multi     # noqa: F401  some hold the rows
+import base, build, incidents, kodo, multi, secure     # noqa: F401  some hold the rows
 from cluster_under_test import Queue
-from images import ROOT, Images
+from images import OLDER, OLDER_RELEASE, ROOT, Images
 from kube import Kube, until
-from machine import Machine
+from machine import TOOLS, Machine
 from pods import Clients, Ledger
 from rows import Runner
 
@@ -56,12 +57,13 @@ def refused():
     if os.geteuid() != 0:
         return "nodes need root"
     tried = subprocess.run(["unshare", "--mount", "--net", "--pid", "--fork", "mount", "-t", "tmpfs", "tmpfs", "/mnt"], capture_output=True, text=True)
-    return tried.stderr.strip()
+    groups = subprocess.run([TOOLS / "cgroups", "check"], capture_output=True, text=True)
+    return tried.stderr.strip() or groups.stderr.strip().removeprefix("Error: ")
 
 
 def main():
     parser = argparse.ArgumentParser(usage=__doc__)
-    parser.add_argument("which", choices=("base", "multi", "kodo"))
+    parser.add_argument("which", choices=("base", "multi", "kodo", "secure"))
     parser.add_argument("--only", default="")
     parser.add_argument("--part", choices=("main", "incidents"))
     parser.add_argument("--context")
@@ -76,15 +78,17 @@ def main():
     if not line.context and refused():
         print("skipped: %s\n0 passed, 0 failed, 1 skipped" % refused())
         return
-    machine = None if line.context else Machine(nodes, policies=line.which == "kodo")
+    machine = None if line.context else Machine(nodes, policies=line.which in ("kodo", "secure"))
     name = "acceptance-%d" % (time.time() % 1e6)
     kube = Kube(line.context, name)
     try:
         if machine:
             machine.up(line.keep)
-            clients = build.go_client() + (build.kodo_standin() if line.which == "kodo" else [])
+            clients = build.go_client() + (build.kodo_standin() if machine.policies else [])
             images = Images(machine.images / "test", line.programs, clients)
             archives = images.make()
+            if line.which == "multi" and line.part != "incidents":
+                archives.append(images.released(OLDER_RELEASE, OLDER)[0])
             for node in nodes:
                 machine.load(node, *archives)
             machine.disks(name, megabytes=multi.DISK_MEGABYTES if line.which == "multi" else None)

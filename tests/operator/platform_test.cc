@@ -60,11 +60,13 @@ TEST_F(Platform, the_cluster_is_not_Ready_while_the_rollout_of_discovery_is_stuc
 TEST_F(Platform, nor_while_that_of_the_proxy_is) {
   install();
   world.run_for(60 * kSecond);
+  testing::internal::CaptureStderr();  // Each start of such a proxy prints its usage.
   change(R"({"podTemplate":{"proxy":{"env":[{"name":"RUSTQUEUE_PROXY_MAX_BODY_BYTES","value":"much"}]}}})");
-  ASSERT_TRUE(says("the rollout of the proxy is stuck: q-proxy-", 150)) << story();
+  EXPECT_TRUE(says("the rollout of the proxy is stuck: q-proxy-", 150)) << story();
   EXPECT_EQ(condition("Ready", "status"), "False");
   change(R"({"podTemplate":null})");
   EXPECT_TRUE(settles(60)) << story();
+  EXPECT_NE(testing::internal::GetCapturedStderr().find("much"), std::string::npos);
 }
 
 TEST_F(Platform, a_rollout_of_discovery_that_makes_progress_leaves_the_cluster_Ready) {

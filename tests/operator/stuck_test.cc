@@ -191,6 +191,9 @@ TEST_F(Stuck, no_Node_that_fits_from_the_beginning) {
       << story();
   world.run_for(60 * kSecond);
   change(fmt::format(R"({{"brokerScheduling":{{"tolerations":{}}}}})", kTolerations));
+  ASSERT_TRUE(world.run_until([&] { return status("message").starts_with("the rollout of discovery is stuck"); }, 600 * kSecond))
+      << story();
+  change(fmt::format(R"({{"podTemplate":{{"discovery":{{"tolerations":{}}}}}}})", kTolerations));
   ASSERT_TRUE(settles()) << story();
 }
 

@@ -109,7 +109,7 @@ TEST(Tokens, a_Broker_that_cannot_start_waits_for_discovery_unless_its_Secret_is
   EXPECT_EQ(scene.message(), "waiting for every discovery Pod to get the new registry token");
   scene.objects.erase({"secrets", "q-auth"});
   scene.pass();
-  EXPECT_EQ(scene.done, Texts{"delete pods/q-1"});
+  EXPECT_EQ(scene.done, (Texts{"apply configmaps/q-config", "apply statefulsets/q", "delete pods/q-1"}));
 }
 
 class Credentials : public testing::Test {

@@ -170,7 +170,9 @@ TEST_F(Whole, a_quota_that_keeps_a_proxy_away_is_named) {
     k8s.store().refuses_pods = "exceeded quota: small";
     if (node) k8s.add_node("n4");
     if (!node) change(R"({"proxyTcpMaxConnectionAgeSeconds":10})");
-    ASSERT_TRUE(says(settled + "; proxy: exceeded quota: small")) << story();
+    const std::string state = node ? settled : "the rollout of the proxy is stuck: its new Pods are refused";
+    ASSERT_TRUE(says(state + "; proxy: exceeded quota: small")) << story();
+    EXPECT_EQ(status("phase"), node ? "Ready" : "Rolling");
     k8s.store().refuses_pods.clear();
     ASSERT_TRUE(says(settled)) << story();
   }

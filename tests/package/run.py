@@ -183,6 +183,22 @@ def refusals(bench):
     need(status == 1 and "README.md" in said and not none.exists(), said)
 
 
+def one_image_for_both_processors(bench):
+    out = bench.folder / "images"
+    out.mkdir()
+    for name, processors in (("rustqueue", MACHINES), ("rustqueue-operator", [OTHER])):
+        for processor in processors:
+            good([sys.executable, ROOT / "k8s/images/archive.py", out / ("%s-%s-image-%s.tar" % (name, VERSION, processor)), "%s:%s" % (name, VERSION),
+                  "%s=/usr/local/bin/rustqueue-bench" % (bench.programs[processor] / "rustqueue-bench")], ROOT)
+    status, said = bench.package("common", VERSION, out)
+    joined = "rustqueue-%s-image.tar" % VERSION
+    need(status == 0 and "rustqueue-operator-%s-image.tar is not made without" % VERSION in said, said)
+    need(joined in (out / ("SHA256SUMS-" + VERSION)).read_text(), "it has no checksum")
+    for processor in ("amd64", "arm64"):
+        seen = json.loads(good(["skopeo", "--override-arch", processor, "inspect", "--config", "oci-archive:" + joined], out))
+        need(seen["architecture"] == processor, seen)
+
+
 def l26_the_memory_gate(bench):
     """L-26: a Broker that grows by more than the limit after the warm half fails the gate. One with its messages on disk stays below it, one that keeps them in memory does not."""
     programs, limit = bench.programs[platform.machine()], 2 << 20
@@ -207,7 +223,7 @@ def main():
     passed = failed = 0
     with tempfile.TemporaryDirectory() as name:
         bench = Bench(pathlib.Path(name), args)
-        for check in (l24_the_assets, same_bytes, l25_a_version_out_of_step, refusals, l26_the_memory_gate):
+        for check in (l24_the_assets, same_bytes, one_image_for_both_processors, l25_a_version_out_of_step, refusals, l26_the_memory_gate):
             try:
                 check(bench)
                 passed += 1

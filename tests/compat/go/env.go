@@ -70,11 +70,7 @@ func (e *env) config() *nsq.Config {
 	c.MaxAttempts = 0
 	c.DefaultRequeueDelay = 100 * time.Millisecond
 	c.WriteTimeout = patience
-	c.Snappy, c.Deflate, c.AuthSecret = over.snappy, over.deflate, over.secret
-	if over.tls != nil {
-		c.TlsV1, c.TlsConfig = true, over.tls
-	}
-	return c
+	return over.applyTo(c)
 }
 
 // transport is what lies between the clients and the server in this run.
@@ -85,6 +81,14 @@ type transport struct {
 }
 
 var over transport
+
+func (t *transport) applyTo(c *nsq.Config) *nsq.Config {
+	c.Snappy, c.Deflate, c.AuthSecret = t.snappy, t.deflate, t.secret
+	if t.tls != nil {
+		c.TlsV1, c.TlsConfig = true, t.tls
+	}
+	return c
+}
 
 func (t *transport) load(ca, cert, key string) error {
 	if ca == "" {

@@ -10,7 +10,7 @@ import (
 // consumeByLookup asks a nsqlookupd for the Topic's producers every second and prints what comes, a body a line, until `count`
 // different ones did; the line before them says that it has asked. With a count of 0 it goes on until it is ended.
 func consumeByLookup(lookup, topic string, count int) int {
-	c := nsq.NewConfig()
+	c := over.applyTo(nsq.NewConfig())
 	c.LookupdPollInterval = time.Second
 	c.MaxInFlight = 10
 	consumer, err := nsq.NewConsumer(topic, "go", c)
