@@ -12,7 +12,7 @@ TITLES = {"consumers_hung": "Consumers hang", "dead_letters": "Dead letters", "c
           "owners_differ": "Owners differ", "backlog_growing": "The backlog is growing", "no_consumer": "The Channel has no consumer",
           "broker_frozen": "A Broker is frozen", "broker_unreachable": "A Broker does not answer", "broker_fences_stale": "A Broker waits for the Console",
           "consumers_requeue": "Consumers requeue every message", "paused": "Messages wait in a paused Channel", "disk_filling": "A disk is nearly full",
-          "disk_pressure": "A full disk stops publishes"}
+          "disk_pressure": "A full disk stops publishes", "topic_full": "The Topic is full"}
 
 
 class World:
@@ -99,6 +99,21 @@ def of_disks(browser, world, _):
         assert page.get_by_role("table", name="Largest Topics").locator("tbody th").first.text_content() == "blobs"
 
 
+def of_limits(browser, world, _):
+    """a full Topic is an anomaly, and its page shows the declared settings, the use of the limit and the reach of a rewind"""
+    world.stage.declare("limited", 'max_backlog_bytes = "8MiB"\nkeep_finished_seconds = "2h"\nchannels = [{ name = "billing", max_deliveries = 0 }]')
+    broker = world.stage.brokers[1]
+    while broker.topic("limited")["declared"]["backlog_bytes"] < 8 << 20:
+        broker.publish("limited", ["x" * 100_000] * 5)
+    with opened(browser, world.url, "#overview") as page:
+        anomaly(page, "topic_full", "limited").get_by_role("link").click()
+        panel = page.get_by_role("region", name="Declared by the entry limited")
+        panel.get_by_text("then publishes are refused").wait_for()
+        assert all(text in panel.inner_text() for text in ("on " + broker.name, "billing: no limit", "Finished messages are kept for")), panel.inner_text()
+        assert panel.locator(".meter--alarm").count() == 1 and panel.locator("time").count() == 1
+        assert findings(page) == []
+
+
 def without_its_page(browser, world, _):
     """a Console without its page says so in the log and in the browser, and one in a build tree finds the page by itself"""
     url = world.stage.start_console("--static-dir", "nowhere", label="console-without-page")
@@ -125,4 +140,4 @@ def of_brokers(browser, world, _):
         assert row.locator("td").first.text_content() == "unknown"
 
 
-CASES = [healthy, of_channels, channel_pages, said_once, of_disks, without_its_page, of_brokers]
+CASES = [healthy, of_channels, channel_pages, said_once, of_limits, of_disks, without_its_page, of_brokers]
