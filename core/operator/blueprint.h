@@ -4,6 +4,7 @@
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -25,6 +26,7 @@ struct Blueprint {
   std::string secret;                   // with the tokens
   std::set<std::string> older_secrets;  // that Brokers mount until they are replaced
   std::string config;                   // of the Brokers
+  std::optional<std::string> topics;    // their topics file, if they read one
   std::string revision, inputs;
   std::int64_t brokers = 0;             // replicas
   std::string claim_size, claim_class;  // of a new Broker's volume; no class: the default one

@@ -34,9 +34,10 @@ Object broker_container(const Blueprint& from) {
   Array env{field_variable("POD_NAME", "metadata.name"), field_variable("POD_NAMESPACE", "metadata.namespace"),
             variable("RUSTQUEUE_BROADCAST_ADDRESS", address), variable("RUSTQUEUE_DATA_PATH", "/data"),
             variable("RUSTQUEUE_MESSAGE_INDEX_CACHE_BYTES", fmt::format("{}", from.spec.index_cache_bytes))};
-  // A variable and not a key of the configuration, which released Brokers would refuse.
+  // Variables and not keys of the configuration, which released Brokers would refuse.
   if (from.spec.follows_owners)
     env.push_back(variable("RUSTQUEUE_BROKER_DISCOVERY_URLS", fmt::format("http://{}:4161", discovery_name(from.queue))));
+  if (from.topics) env.push_back(variable("RUSTQUEUE_TOPICS_FILE", fmt::format("/etc/rustqueue/{}", kTopicsKey)));
   return {{"name", "broker"},
           {"image", to_json(from.image)},
           {"command", Array{"rustqueued"}},
@@ -87,6 +88,7 @@ Object claim_template(const Blueprint& from) {
 Object config_map(const Blueprint& from) {
   Object out = head_of(from, "v1", "ConfigMap", config_name(from.queue), kBroker);
   out["data"] = Object{{"rustqueue.toml", to_json(from.config)}};
+  if (from.topics) out["data"].as_object()[to_json(kTopicsKey)] = to_json(*from.topics);
   return out;
 }
 

@@ -48,6 +48,7 @@ void set_revision(Blueprint& blueprint, std::string_view secrets, std::string_vi
   // What a later release added counts only when it is used.
   if (!spec.broker.empty()) inputs[kPodTemplateInput] = setting_inputs(spec.broker);
   if (spec.follows_owners) inputs["followOwners"] = true;
+  if (blueprint.topics) inputs[kTopicsInput] = true;
   if (spec.platform_user) inputs["podSecurity"] = "Platform";
   if (!spec.rollout.restart.empty() || !restarted.empty())
     inputs["restart request"] = Array{to_json(spec.rollout.restart), to_json(restarted)};

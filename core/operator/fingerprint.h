@@ -14,6 +14,7 @@ void set_revision(Blueprint& blueprint, std::string_view secrets, std::string_vi
 
 // The names of the inputs that differ between two revisions; none if either is unknown. A Pod's annotation stores these names.
 std::vector<std::string> changed_inputs(std::string_view before, std::string_view after);
-inline constexpr std::string_view kConfigurationInput = "configuration", kPodTemplateInput = "podTemplate";
+inline constexpr std::string_view kConfigurationInput = "configuration", kPodTemplateInput = "podTemplate",
+                                  kTopicsInput = "topics file";
 
 }  // namespace rq::op

@@ -30,7 +30,9 @@ inline constexpr std::string_view kLevelAnnotation = "rustqueue.io/storage-level
 inline constexpr std::string_view kContractAnnotation = "rustqueue.io/preflight-contract";
 inline constexpr std::string_view kRestartedAnnotation = "kubectl.kubernetes.io/restartedAt";  // kubectl rollout restart
 inline constexpr std::string_view kGuardAnnotation = "karpenter.sh/do-not-disrupt";
+inline constexpr std::string_view kTopicsAnnotation = "rustqueue.io/topics";  // on a Pod: the topics file that it should have
 inline constexpr std::string_view kModeLabel = "rustqueue.io/discovery-publisher-mode";
+inline constexpr std::string_view kTopicsKey = "topics.toml";  // in the Brokers' ConfigMap
 
 inline constexpr std::string_view kGateway = "kodo-gateway", kRuntime = "runtime", kProbe = "capability-preflight";
 

@@ -33,6 +33,7 @@ struct Pod {
   bool sidecar_stuck = false;        // `trouble` is that of a container which admission added.
   boost::json::array tolerations{};  // with those that admission added
   bool guards_node = false;          // It has Karpenter's annotation, with any value.
+  std::string topics_mark{};         // its annotation rustqueue.io/topics
 };
 Pod pod_of(const Json& object);
 std::string secret_of_pod(const Json& object);
@@ -62,7 +63,8 @@ struct Answer {
   wire::Capabilities binary;
   std::int64_t format = 0, level = 0, least_reader = 0;  // of its data
   std::optional<Drain> drain;
-  std::optional<std::int64_t> config_crc32c{};
+  std::optional<std::int64_t> config_crc32c{}, topics_crc32c{};
+  std::string topics_error{};
   bool previous_token_in_use = false;
   std::optional<wire::Registry> registry{};  // only for a hand-over
   std::optional<wire::Readiness> health{};   // asked only while its Pod is not ready

@@ -13,6 +13,7 @@
 #include "core/operator/preflight.h"
 #include "core/operator/report.h"
 #include "core/operator/rollout.h"
+#include "core/operator/topics_file.h"
 
 namespace rq::op {
 
@@ -111,6 +112,7 @@ class Pass {
   std::int64_t floor_ = 1, current_ = 0, desired_ = 0;
   std::int64_t eligible_ = 0;  // Nodes; where they cannot be counted, as many as have to be there
   std::optional<Placement> placement_;
+  std::optional<TopicsFile> topics_;
   Growth growth_;
   std::vector<std::string> foreign_;  // objects that it would write, and that belong to somebody else
   bool needs_fresh_ = false;          // The plan must not be made from the cache.

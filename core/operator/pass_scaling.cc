@@ -61,6 +61,8 @@ void Pass::scale_down() {
   take(choose_removal(seen_, *placement_, current_, blueprint_.spec.rollout.restarts_lone));
   const auto leaving = std::ranges::find_if(seen_.brokers, [this](const Pod& pod) { return pod.ordinal == current_ - 1; });
   if (!choice_.act && leaving != seen_.brokers.end()) note_missing_node(*leaving);
+  if (choice_.outcome == Outcome::draining && topics_->keeps_history())
+    report_.message = choice_.message += ". History for rewinds stays for the first five minutes of the drain";
   // Brokers that are all waiting for the leaving one's Node can take nothing over, and would wait for ever.
   const bool has_heirs =
       std::ranges::any_of(seen_.brokers, [&](const Pod& pod) { return &pod != choice_.target && !pod.unschedulable; });

@@ -146,6 +146,8 @@ Step Pass::scale_to(std::int64_t brokers) const {
 // Returns every Broker to service that has no reason to be out, and ends the plan with the step that was chosen.
 void Pass::add_choice() {
   add(guard_nodes(seen_));
+  add(topics_->steps(
+      std::ranges::any_of(plan_.steps, [](const Step& step) { return step.request.resource == kube::kConfigMaps; })));
   // A Broker in maintenance that has restarted is drained again, whatever else this pass is about.
   const bool may_drain = cutover_ || !blueprint_.topology.profile;  // The Kodo gates are known only where a pass reaches them.
   if (const std::string maintained = maintained_broker(); !maintained.empty() && choice_.target == nullptr && may_drain)
@@ -216,6 +218,7 @@ Plan Pass::conclude() {
         "NameConflict");
   const std::int64_t generation = kube::number_at(seen_.queue, {"metadata", "generation"}).value_or(0);
   note_definitions();
+  if (auto applied = topics_->condition(current_)) report_.conditions.push_back(std::move(*applied));
   note_refusals();
   note_stalls();
   warn_of_memory();

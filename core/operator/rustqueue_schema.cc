@@ -108,6 +108,13 @@ constexpr Field kSpec[] = {
      .type = Type::flag,
      .about = "Brokers learn from discovery which Channels and settings the other owners of their Topics have.",
      .preset = "false"},
+    {.name = "topics",
+     .type = Type::list,
+     .about = "Topics and Channels with their limits. The first use replaces the Brokers one after another, and later changes "
+              "restart nothing. The condition TopicsApplied says when a change is in force.",
+     .preset = "[]",
+     .items = Type::object,
+     .make_members = &declared_topic_fields},
     {.name = "maxMessageBytes",
      .type = Type::int64,
      .about = "The longest message.",

@@ -66,7 +66,7 @@ json::object schema_of(const Field& field);
 void put_members(json::object& out, const Field& field) {
   json::array required;
   json::object& members = out["properties"].emplace_object();
-  for (const Field& member : field.members) {
+  for (const Field& member : field.all_members()) {
     members[to_json(member.name)] = schema_of(member);
     if (member.limits.required) required.emplace_back(to_json(member.name));
   }
@@ -98,11 +98,11 @@ json::object schema_of(const Field& field) {
 
 void complete_members(const Field& field, json::object& object) {
   const auto known = [&](std::string_view name) {
-    return std::ranges::any_of(field.members, [&](const Field& member) { return member.name == name; });
+    return std::ranges::any_of(field.all_members(), [&](const Field& member) { return member.name == name; });
   };
   for (auto at = object.begin(); at != object.end();)
     at = known({at->key().data(), at->key().size()}) ? at + 1 : object.erase(at);
-  for (const Field& member : field.members) {
+  for (const Field& member : field.all_members()) {
     const auto at = object.find(to_json(member.name));
     const bool absent = at == object.end() || (at->value().is_null() && !member.limits.nullable);
     if (absent && member.preset.empty()) {
@@ -141,7 +141,7 @@ bool has_type(Type type, const Json& value) {
 std::string defect_of(const Field& field, const Json& value, const std::string& path);
 
 std::string defect_of_members(const Field& field, const json::object& object, const std::string& path) {
-  for (const Field& member : field.members) {
+  for (const Field& member : field.all_members()) {
     const auto at = object.find(to_json(member.name));
     const std::string inner = fmt::format("{}.{}", path, member.name);
     if (at == object.end()) {

@@ -49,6 +49,9 @@ struct Field {
   std::span<const Field> members{};
   Type items = Type::text;
   std::span<const Rule> rules{};
+  std::span<const Field> (*make_members)() = nullptr;  // instead of `members`, where another table defines them
+
+  std::span<const Field> all_members() const { return make_members != nullptr ? make_members() : members; }
 };
 
 struct Column {
@@ -66,6 +69,7 @@ struct CustomKind {
 using api::kGroup, api::kVersion;
 
 extern const CustomKind kRustQueue, kRustQueueTopic, kRustQueueChannel;
+std::span<const Field> declared_topic_fields();  // of an entry of spec.topics
 
 kube::Json definition_of(const CustomKind& kind);  // a CustomResourceDefinition
 

@@ -62,6 +62,7 @@ void read_queue(Spec& out, const Members& from) {
   out.bootstrap_seconds = from["bootstrapRetentionSeconds"].number();
   out.message_bytes = from["maxMessageBytes"].number();
   out.topics = from["maxTopics"].number();
+  out.declared_topics = from["topics"].list();
   out.workers = from["maxPublishWorkers"].number();
   out.worker_idle_seconds = from["publishWorkerIdleSeconds"].number();
   out.ack_mode = from["publishAckMode"].text();

@@ -120,6 +120,10 @@ queue:
   # A Channel whose consumers are away misses nothing on a new Broker, and a Topic's TTL and pause follow it there (docs/owners.md).
   # Changing it restarts the Brokers. The Kodo profile ignores it.
   followOwners: true
+  # Topics and Channels with their limits (docs/operations/topics.md). The first use restarts the Brokers, and later changes do not.
+  #   - {name: orders, maxBacklogBytes: 10GiB, keepFinishedSeconds: 24h, channels: [{name: billing, maxDeliveries: 5}, audit]}
+  #   - {name: "logs.*", maxBacklogBytes: 1GiB, overflow: drop_oldest}
+  topics: []
   # Topics of one Broker.
   maxTopics: 10000
   # How many of them may store at the same time.

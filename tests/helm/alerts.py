@@ -13,6 +13,7 @@ WHEN = "20m"
 FSYNC = "rustqueue_storage_fsync_duration_seconds_bucket"
 READY, PHASE = "rustqueue_operator_queue_ready", "rustqueue_operator_queue_phase"
 RETAINED = "rustqueue_channel_retained_bytes"
+USED, DROPPED, ORDERS = "rustqueue_topic_limit_used_bytes", "rustqueue_topic_limit_dropped_messages_total", ',topic="orders"'
 
 
 def series(metric: str, service: str, pod: str, extra: str = "", namespace: str = chart.NAMESPACE) -> str:
@@ -26,6 +27,9 @@ def cluster(namespace: str = chart.NAMESPACE) -> dict[str, str]:
         out[series("rustqueue_disk_pressure", BROKERS, pod)] = "0"
         out[series("rustqueue_disk_total_bytes", BROKERS, pod)] = "1000"
         out[series(RETAINED, BROKERS, pod, ',topic="orders",channel="audit"')] = "250"
+        out[series("rustqueue_topics_file_invalid", BROKERS, pod)] = "0"
+        for metric, value in (("rustqueue_topic_limit_bytes", "1000"), (USED, "799"), (DROPPED, "7")):
+            out[series(metric, BROKERS, pod, ORDERS)] = value
         for counter in ("rustqueue_storage_errors_total", "rustqueue_protective_evicted_messages_total", "rustqueue_publish_throttled_requests_total"):
             out[series(counter, BROKERS, pod)] = "7"
         for bound in ("0.1", "1", "5", "+Inf"):
@@ -78,6 +82,9 @@ TROUBLES = [
     Trouble("dead letters", broker("rustqueue_dead_letter_messages_total", "0+1"), (("RustQueueDeadLetters", ONE),)),
     Trouble("a full disk", broker("rustqueue_disk_pressure", "1"), (("RustQueueBrokerDiskPressure", ONE),)),
     Trouble("a Channel that holds the disk", broker(RETAINED, "251", MAIL), (("RustQueueChannelHoldsDisk", MAIL_OF_ONE),)),
+    Trouble("a Topic near its limit", broker(USED, "800", ORDERS), (("RustQueueTopicNearLimit", {**ONE, "topic": "orders"}),)),
+    Trouble("a Topic that drops", broker(DROPPED, "0+1", ORDERS), (("RustQueueTopicDropsMessages", {**ONE, "topic": "orders"}),)),
+    Trouble("an invalid topics file", broker("rustqueue_topics_file_invalid", "1"), (("RustQueueTopicsFileInvalid", ONE),)),
     Trouble("owners that differ", {series("rustqueue_discovery_topics_owners_differ", DISCOVERY, "d-0"): "2"}, (("RustQueueOwnersDiffer", {}),)),
     Trouble("the extension has ended", broker("rustqueue_bootstrap_extension_ended", "1"), (("RustQueueBootstrapExtensionEnded", ONE),)),
     Trouble("a blocked Channel", broker("rustqueue_channel_blocked", "1", MAIL), (("RustQueueChannelBlocked", MAIL_OF_ONE),)),

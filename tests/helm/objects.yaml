@@ -526,6 +526,29 @@ spec:
         summary: Channel {{ $labels.topic }}/{{ $labels.channel }} holds more than a quarter of the disk of {{ $labels.pod }}
         description: Everything from its oldest unfinished message on stays on disk. If rustqueue_channel_delayed_retained_bytes is about as large, set queue.storageFeatureLevel
           to 3, which compacts the log, or shorten its delays. Otherwise add consumers, or delete the Channel if nobody reads it.
+    - alert: RustQueueTopicNearLimit
+      expr: rustqueue_topic_limit_used_bytes{namespace="prod",service="rustqueue-brokers"} >= 0.8 * rustqueue_topic_limit_bytes{namespace="prod",service="rustqueue-brokers"}
+      for: 1m
+      labels:
+        severity: warning
+      annotations:
+        summary: Topic {{ $labels.topic }} uses 80 % of its size limit on {{ $labels.pod }}
+        description: At the limit it refuses publishes or drops its oldest messages. Find its slowest Channel with rustqueuectl topics, or raise maxBacklogBytes.
+    - alert: RustQueueTopicDropsMessages
+      expr: increase(rustqueue_topic_limit_dropped_messages_total{namespace="prod",service="rustqueue-brokers"}[5m]) > 0
+      labels:
+        severity: warning
+      annotations:
+        summary: Topic {{ $labels.topic }} drops unfinished messages on {{ $labels.pod }}
+        description: It is at its size limit, and its overflow is drop_oldest. Find its slowest Channel with rustqueuectl topics, or raise maxBacklogBytes.
+    - alert: RustQueueTopicsFileInvalid
+      expr: rustqueue_topics_file_invalid{namespace="prod",service="rustqueue-brokers"} == 1
+      for: 1m
+      labels:
+        severity: critical
+      annotations:
+        summary: '{{ $labels.pod }} ignores its topics file'
+        description: The last valid file stays in force, but the Broker would not start again. The condition TopicsApplied gives the cause.
     - alert: RustQueueOwnersDiffer
       expr: max(rustqueue_discovery_topics_owners_differ{namespace="prod",service="rustqueue-discovery"}) > 0
       for: 5m

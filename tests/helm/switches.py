@@ -53,6 +53,7 @@ def queue(name: str, values: Object, **fields: object) -> Switch:
 
 TOLERATION = {"key": "dedicated", "operator": "Exists", "effect": "NoSchedule"}
 PEER = {"namespaceSelector": {"matchExpressions": [{"key": "team", "operator": "In", "values": ["a", "b"]}]}, "podSelector": {"matchLabels": {"app": "x"}}}
+ORDERS = {"name": "orders", "maxBacklogBytes": 10 << 30, "overflow": "drop_oldest", "keepFinishedSeconds": "24h", "ttlSeconds": 0, "channels": [{"name": "billing", "maxDeliveries": 0}]}
 SECRETS = [{"name": "my-registry"}]
 RELABELING = {"action": "labeldrop", "regex": "endpoint"}
 
@@ -156,6 +157,9 @@ SWITCHES = [
     queue("a template for Pods", {"podTemplate": {"probe": {"tolerations": [TOLERATION]}, "proxy": {"labels": {"a": "b"}, "resources": {"requests": {"cpu": 0.5, "memory": "1Gi"}}}}},
           podTemplate={"probe": {"tolerations": [TOLERATION]}, "proxy": {"labels": {"a": "b"}, "resources": {"requests": {"cpu": "0.5", "memory": "1Gi"}}}}),
     queue("Brokers that do not follow other owners", {"followOwners": False}, followOwners=GONE),
+    queue("declared Topics", {"topics": [ORDERS, "events", {"name": "logs.*", "maxBacklogBytes": "1 GB", "channels": ["archive"]}]},
+          topics=[ORDERS, {"name": "events"}, {"name": "logs.*", "maxBacklogBytes": "1 GB", "channels": [{"name": "archive"}]}]),
+    queue("no declared Topics", {"topics": None}),
     queue("both IP families", {"ipFamilyPolicy": "PreferDualStack", "ipFamilies": ["IPv6", "IPv4"]}, ipFamilyPolicy="PreferDualStack", ipFamilies=["IPv6", "IPv4"]),
     queue("producers outside the cluster", {"proxyService": {"type": "LoadBalancer", "annotations": {"a": "b"}, "sourceRanges": ["203.0.113.0/24"]}},
           proxyService={"type": "LoadBalancer", "annotations": {"a": "b"}, "sourceRanges": ["203.0.113.0/24"]}),

@@ -67,6 +67,8 @@ def of_field(name: str, definition: Schema) -> Schema:
 def queue() -> Schema:
     spec = {n: of_field(n, d) for n, d in chart.definition("rustqueues")["spec"]["properties"].items() if n not in ELSEWHERE}
     spec["image"].pop("minLength")
+    for entry in (spec["topics"]["items"], spec["topics"]["items"]["properties"]["channels"]["items"]):
+        entry["type"] = ["object", "string"]    # The chart makes an object of a name alone.
     spec["imagePullPolicy"] = PULL
     spec["minFreeBytes"].update(type=["integer", "string", "null"], maxLength=0)
     spec["kodoCompatibility"]["properties"].update(brokerMemoryRequest={"type": ["string", "number"]}, brokerCpuRequest={"type": ["string", "number"]})

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Checks the reference pages and the runbook against the tables in the code: settings, routes, error codes, metrics and alerts.
 
-    reference.py --fix    first regenerates the tables of docs/reference/configuration.md from rustqueued.example.toml,
+    reference.py --fix    first regenerates the tables of docs/reference/configuration.md from rustqueued.example.toml and core/declared/settings.cc,
                           and that of docs/reference/nsqd-flags.md from core/flags/table.cc
 
 Names are compared here, without a build. tests/broker/config_table_test.cc checks the example's defaults, and
@@ -54,6 +54,17 @@ def configuration_page():
         default = defaults.get((section + "." + key).lstrip("."), value.strip('"'))
         shown = "unset" if not default else '`"%s"`' % default if value.startswith('"') else "`%s`" % default
         page += "| `%s` | %s | %s%s |\n" % (key, shown, description, " Environment: `%s`." % variable if variable else "")
+    return page + topics_file_tables()
+
+
+def topics_file_tables():
+    page = "\n## Topics file\n\nThe keys of an entry of the [topics file](../operations/topics.md), and then those of a Channel in it.\n"
+    for table in re.findall(r"k\w+Settings\[\] = \{(.*?)^\};", text("core/declared/settings.cc"), re.S | re.M):
+        page += "\n| Key | On Kubernetes | Description |\n| --- | --- | --- |\n"
+        rows = re.findall(r'"(\w+)",\s+"(\w+)",\s+Kind::\w+,((?:\s*"[^"]*")+)', table)
+        assert len(rows) == table.count("Kind::"), "a row of core/declared/settings.cc is not understood"
+        for key, field, about in rows:
+            page += "| `%s` | `%s` | %s |\n" % (key, field, "".join(re.findall(r'"([^"]*)"', about)).replace("*", "`*`"))
     return page
 
 

@@ -168,6 +168,53 @@ spec:
                   type: boolean
                   description: Brokers learn from discovery which Channels and settings the other owners of their Topics have.
                   default: false
+                topics:
+                  type: array
+                  description: "Topics and Channels with their limits. The first use replaces the Brokers one after another, and later changes restart nothing. The condition TopicsApplied says when a change is in force."
+                  default: []
+                  items:
+                    type: object
+                    properties:
+                      name:
+                        type: string
+                        description: "The Topic's name, or a prefix that ends in *. The exact name wins, and then the longest prefix. Entries do not merge."
+                        minLength: 1
+                      maxBacklogBytes:
+                        x-kubernetes-int-or-string: true
+                        description: "The most disk space that the Topic's backlog may take on each Broker, such as 10GiB. It is at least 8MiB. Without it there is no limit."
+                      overflow:
+                        type: string
+                        description: "What happens at that limit: refuse (the default) refuses publishes, and drop_oldest discards the oldest messages."
+                        enum:
+                          - refuse
+                          - drop_oldest
+                      keepFinishedSeconds:
+                        x-kubernetes-int-or-string: true
+                        description: "How long after their publish finished messages are kept for a rewind, such as 86400 or 24h."
+                      ttlSeconds:
+                        x-kubernetes-int-or-string: true
+                        description: "Messages are discarded at this age, finished or not. 0 declares that the Topic has no TTL. A prefix cannot have it."
+                      channels:
+                        type: array
+                        description: The Channels that every Broker creates with the Topic.
+                        maxItems: 1024
+                        items:
+                          type: object
+                          properties:
+                            name:
+                              type: string
+                              description: "The Channel's name."
+                              minLength: 1
+                            maxDeliveries:
+                              type: integer
+                              format: int32
+                              description: "How often a message is delivered before it becomes a dead letter. 0 means no limit. Without it the Broker's limit applies."
+                              minimum: 0
+                              maximum: 65534
+                          required:
+                            - name
+                    required:
+                      - name
                 maxMessageBytes:
                   type: integer
                   format: int64

@@ -10,6 +10,7 @@
 {{- $gateways := printf `{%s="%s-kodo-publish"}` $in $queue -}}
 {{- $publishers := printf `{%s=~"%s-proxy|%s-kodo-publish"}` $in $queue $queue -}}
 {{- $pod := "{{ $labels.pod }}" -}}
+{{- $topic := "{{ $labels.topic }}" -}}
 {{- $channel := "{{ $labels.topic }}/{{ $labels.channel }}" -}}
 - alert: RustQueueOperatorHasNoLeader
   expr: (sum(rustqueue_operator_leader{{ $operator }}) or vector(0)) < 1
@@ -86,6 +87,26 @@
   annotations:
     summary: "Channel {{ $channel }} holds more than a quarter of the disk of {{ $pod }}"
     description: Everything from its oldest unfinished message on stays on disk. If rustqueue_channel_delayed_retained_bytes is about as large, set queue.storageFeatureLevel to 3, which compacts the log, or shorten its delays. Otherwise add consumers, or delete the Channel if nobody reads it.
+- alert: RustQueueTopicNearLimit
+  expr: rustqueue_topic_limit_used_bytes{{ $brokers }} >= 0.8 * rustqueue_topic_limit_bytes{{ $brokers }}
+  for: 1m
+  labels: {severity: warning}
+  annotations:
+    summary: "Topic {{ $topic }} uses 80 % of its size limit on {{ $pod }}"
+    description: At the limit it refuses publishes or drops its oldest messages. Find its slowest Channel with rustqueuectl topics, or raise maxBacklogBytes.
+- alert: RustQueueTopicDropsMessages
+  expr: increase(rustqueue_topic_limit_dropped_messages_total{{ $brokers }}[5m]) > 0
+  labels: {severity: warning}
+  annotations:
+    summary: "Topic {{ $topic }} drops unfinished messages on {{ $pod }}"
+    description: It is at its size limit, and its overflow is drop_oldest. Find its slowest Channel with rustqueuectl topics, or raise maxBacklogBytes.
+- alert: RustQueueTopicsFileInvalid
+  expr: rustqueue_topics_file_invalid{{ $brokers }} == 1
+  for: 1m
+  labels: {severity: critical}
+  annotations:
+    summary: "{{ $pod }} ignores its topics file"
+    description: The last valid file stays in force, but the Broker would not start again. The condition TopicsApplied gives the cause.
 - alert: RustQueueOwnersDiffer
   expr: max(rustqueue_discovery_topics_owners_differ{{ $discovery }}) > 0
   for: 5m

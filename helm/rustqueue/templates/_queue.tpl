@@ -50,6 +50,20 @@ Numbers pass through JSON, which writes those that are valid here without an exp
 {{- end -}}
 {{- end -}}
 
+{{- /* Declared Topics or Channels as objects. As in a topics file, a name alone is an entry without settings. */ -}}
+{{- define "rustqueue.entries" -}}
+{{- $entries := list -}}
+{{- range $entry := . -}}
+  {{- if kindIs "string" $entry -}}
+    {{- $entry = dict "name" $entry -}}
+  {{- else if $entry.channels -}}
+    {{- $entry = set (deepCopy $entry) "channels" (include "rustqueue.entries" $entry.channels | fromJsonArray) -}}
+  {{- end -}}
+  {{- $entries = append $entries $entry -}}
+{{- end -}}
+{{- toJson $entries -}}
+{{- end -}}
+
 {{- /* The values of the object: those below queue, what holds for every Pod, what the Console needs, and what the Kodo profile fixes. No storage class is the default one,
 which is not what the definition does without that field. */ -}}
 {{- define "rustqueue.values" -}}
@@ -85,6 +99,7 @@ which is not what the definition does without that field. */ -}}
   {{- end -}}
   {{- $_ := set $all "podTemplate" $pods -}}
 {{- end -}}
+{{- $_ := set $all "topics" (include "rustqueue.entries" $queue.topics | fromJsonArray) -}}
 {{- toJson $all -}}
 {{- end -}}
 
@@ -93,7 +108,7 @@ which is not what the definition does without that field. */ -}}
 {{- $fields := (index $definition.spec.versions 0).schema.openAPIV3Schema.properties.spec.properties -}}
 {{- $values := include "rustqueue.values" . | fromJson -}}
 {{- /* What the command line sets as well, or an older definition does not know, is written only where it says something. */ -}}
-{{- $sparse := list "auth" "brokerDisruptionBudget" "clientTls" "consoleManagementEnabled" "followOwners" "imagePullSecrets" "ipFamilies" "ipFamilyPolicy" "kodoCompatibility" "networkPolicy" "podSecurity" "podTemplate" "proxyService" "requireCredentials" "rollout" -}}
+{{- $sparse := list "auth" "brokerDisruptionBudget" "clientTls" "consoleManagementEnabled" "followOwners" "imagePullSecrets" "ipFamilies" "ipFamilyPolicy" "kodoCompatibility" "networkPolicy" "podSecurity" "podTemplate" "proxyService" "requireCredentials" "rollout" "topics" -}}
 {{- /* Were rollout to go when its last value does, Helm would take with it what the command line has set there. */ -}}
 {{- $spec := dict "rollout" dict -}}
 {{- range $name, $schema := omit $fields "maintenance" -}}
