@@ -31,8 +31,27 @@ std::optional<Mark> mark_at(std::string_view text) {
 }  // namespace
 
 ClusterLedger::Broker& ClusterLedger::broker_named(const std::string& name) {
-  const auto found = brokers_.find(name);
-  return found != brokers_.end() ? found->second : brokers_.emplace(name, Broker{name, ledger::Ledger(settings_)}).first->second;
+  if (const auto found = brokers_.find(name); found != brokers_.end()) return found->second;
+  Broker& broker = brokers_.emplace(name, Broker{name, ledger::Ledger(settings_)}).first->second;
+  for (const auto& [topic, known] : topics_) {
+    if (known.drop_bytes > 0) broker.ledger.declare_drop_oldest(topic, known.drop_bytes);
+    for (const std::string& channel : known.declared) {
+      broker.ledger.declare_channel(topic, channel);
+      broker.channels[topic].try_emplace(bit_of(topic, channel));
+    }
+  }
+  return broker;
+}
+
+void ClusterLedger::declare_channel(const std::string& topic, const std::string& channel) {
+  RQ_CHECK(brokers_.empty());
+  topics_[topic].declared.push_back(channel);
+}
+
+void ClusterLedger::declare_drop_oldest(const std::string& topic, std::uint64_t limit_bytes) {
+  RQ_CHECK(brokers_.empty());
+  topics_[topic].drop_bytes = limit_bytes;
+  exempt(topic, Instant::never());
 }
 
 ClusterLedger::ChannelSet ClusterLedger::bit_of(const std::string& topic, const std::string& channel) {

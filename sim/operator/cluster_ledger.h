@@ -2,8 +2,8 @@
 //
 //  C1 An acknowledged publish has been written to some Broker's volume.
 //  C2 At most one Broker delivers a publish, and none delivers one that was refused.
-//  C3 An acknowledged message is finished by at least one Channel, and by every Channel that its Broker had when it was sent.
-//     This also holds for a Broker that a scale-down removes.
+//  C3 An acknowledged message is finished by at least one Channel, and by every Channel that is declared or that its Broker had
+//     when it was sent. This also holds for a Broker that a scale-down removes.
 //
 // A producer behind the proxy cannot know which Broker took its publish. Every body therefore carries the number of its publish,
 // and the publish enters the ledger of a Broker when that number is appended to the Broker's volume. No body is sent twice.
@@ -57,6 +57,10 @@ class ClusterLedger {
   // --- management. C3 exempts what was sent to the Topic before `until`; never() while a removal is under way.
   void exempt(const std::string& topic, Instant until) { topics_[topic].exempt_until = until; }
 
+  // --- spec.topics, before any Broker starts. Only the Brokers' own ledgers judge a Topic that drops.
+  void declare_channel(const std::string& topic, const std::string& channel);
+  void declare_drop_oldest(const std::string& topic, std::uint64_t limit_bytes);
+
   // --- verdicts. Each names the first message that it finds; empty: none.
   std::string finding() const;                            // a rule that has been broken
   std::string stranded(const std::string& broker) const;  // what C3 still asks of this Broker
@@ -88,6 +92,8 @@ class ClusterLedger {
     std::vector<std::string> channels;
     Creations created;  // on any Broker
     Instant exempt_until{};
+    std::vector<std::string> declared{};  // Channels
+    std::uint64_t drop_bytes = 0;
   };
   struct Copy {
     Broker* broker;

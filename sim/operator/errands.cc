@@ -43,8 +43,10 @@ void Errands::take(const HttpReply& reply) {
   if (script_.empty()) return next(kSecond);  // it was abandoned meanwhile
   const std::string& target = script_.front().target;
   const bool may_arrive_late = reply.status == 0 && (target.starts_with("/pub") || target.starts_with("/channel/create"));
-  if (may_arrive_late || reply.body.find("E_DRAINING") != std::string::npos) abandon();
-  if (reply.status != 200 && reply.status != 404 && reply.status != 409) return next(kSecond);
+  if (!script_.front().once) {
+    if (may_arrive_late || reply.body.find("E_DRAINING") != std::string::npos) abandon();
+    if (reply.status != 200 && reply.status != 404 && reply.status != 409) return next(kSecond);
+  }
   const Errand errand = std::move(script_.front());
   script_.pop_front();
   if (errand.then) {

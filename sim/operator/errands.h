@@ -18,6 +18,7 @@ class Errands {
     std::function<void(const HttpReply&)> then{};
     std::string body{};
     std::int64_t delay_ns = 0;  // before it is first sent
+    bool once = false;          // It is never repeated, and `then` gets every outcome; status 0: no response.
   };
 
   explicit Errands(Site& site);

@@ -47,7 +47,8 @@ std::pair<std::string, std::uint64_t> Gates::life_of(const Deed& deed) const {
 }
 
 bool Gates::is_for_brokers(const Deed& deed) {
-  if (deed.kind() == "ConfigMap") return !deed.pass.misses_config;
+  // The topics file alone restarts nobody, and must get through while a Broker is down.
+  if (deed.kind() == "ConfigMap") return !deed.pass.misses_config && kube::find(deed.body, {"data", "rustqueue.toml"}) != nullptr;
   if (deed.kind() == "PodDisruptionBudget") return deed.name() == op::brokers_name(kQueueName);
   return (deed.kind() == "StatefulSet" && deed.name() == kQueueName) || deed.name() == op::broker_policy_name(kQueueName);
 }

@@ -25,6 +25,7 @@ MakePart api_outage;
 MakePart rest_state;
 MakePart shrink_drill;
 MakePart slips;
+MakePart spec_topics;
 
 Parts make_parts(Site& site, Traffic& traffic) {
   Parts parts;
@@ -51,6 +52,7 @@ Parts make_parts(Site& site, Traffic& traffic) {
            rest_state,
            shrink_drill,
            slips,
+           spec_topics,
        })
     parts.push_back(make(site, traffic));
   // clang-format on

@@ -8,6 +8,7 @@ namespace rq::sim::ops {
   "publishes=20 defer_ms=0 bare=0 console=0 drill=0 lost=0 outage_s=0 spec_ms=0 scale_ms=0 blunder_ms=0 slip_ms=0 surge_ms=0 " \
   "collide_ms=0 halt_ms=0 rotate_ms=0 node_ms=0 pod_ms=0 child_ms=0 disk_ms=0 crash_ms=0 sync_ms=0 blackout_ms=0 api_ms=0 "    \
   "operator_ms=0 absent_ms=0 hang_ms=0 dns_lag_ms=0 quiet_topic=0 shrink=0 ctl=0 "
+#define RQ_DECLARED RQ_SMALL_AND_CALM "follow=0 declared=1 keep_s=40 safety_ms=60000 "
 #define RQ_CALM_KODO                                                                                                          \
   "kodo=1 kodo_early_ms=0 kodo_crash_ms=0 kodo_accidents=0 kodo_ambushes=0 kodo_edit_s=0 operators=1 channels=1 consumers=1 " \
   "lookup_ms=10000 fragment=0 api_trouble=0 operator_ms=0 pod_ms=0 disk_ms=0 sync_ms=0 "
@@ -177,6 +178,13 @@ const std::vector<Plant>& plants() {
        RQ_SMALL_AND_CALM "shrink=2 safety_ms=15000", 20},
       {"empty_a_frozen_broker", "a Broker that a rollout has frozen stays frozen in a scale-down",
        RQ_SMALL_AND_CALM "shrink=3 safety_ms=15000", 20},
+      {"store_what_a_full_topic_refuses", "a publish that a full Topic refuses is stored all the same", RQ_DECLARED, 20},
+      {"drop_instead_of_refusing", "a Topic that should refuse drops its oldest messages", RQ_DECLARED, 20},
+      {"ignore_declared_channels", "a declared Channel is created only by its first consumer", RQ_DECLARED, 20},
+      {"rewind_over_a_full_wal", "a crash undoes a rewind", RQ_DECLARED "declared=2 keep_s=3600", 20},
+      {"keep_history_in_a_drain", "a scale-down waits for the history of a Topic",
+       RQ_DECLARED "follow=1 shrink=1 keep_s=3600 safety_ms=25000", 20},
+      {"trust_the_written_topics", "TopicsApplied follows the ConfigMap and not the Brokers", RQ_DECLARED, 20},
       {"disrupt_without_a_gateway", "a Broker is replaced while a Gateway is down", RQ_CALM_KODO "kodo_ambushes=2", 20},
       {"forget_an_edited_selector", "the grace period goes on although the Service led to the Brokers meanwhile",
        RQ_CALM_KODO "kodo_edit_s=10", 20},
@@ -186,6 +194,7 @@ const std::vector<Plant>& plants() {
 }
 
 #undef RQ_SMALL_AND_CALM
+#undef RQ_DECLARED
 #undef RQ_CALM_KODO
 
 }  // namespace rq::sim::ops

@@ -138,7 +138,7 @@ void Producer::answered(ledger::Answer answer, Now now) {
   sent_at_.pop_front();
   give_up_at_ = outstanding_.empty() ? Instant::never() : now.mono + kResponseNs;
   if (answer != ledger::Answer::ok) return failed(now);
-  has_published_ = true;
+  has_published_ = !role_.floods;
   if (const auto since = std::exchange(failing_since_, std::nullopt))
     site_.peak("publish outage (ms)", (now.mono - *since) / kMillisecond);
 }

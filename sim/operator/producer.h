@@ -21,6 +21,7 @@ class Producer final : public io::Shard {
     bool http = false;
     std::int64_t pause_ms = 0;  // the mean between publishes outside bursts; 0: it publishes only in bursts
     std::int64_t defer_ms = 0;  // at most; 0: it defers nothing
+    bool floods = false;        // Its Topics run full, so its errors say nothing about the cluster.
   };
 
   Producer(io::Host& host, Site& site, Role role);

@@ -27,6 +27,7 @@ Plan plan_of(const World& world, const cluster::Options& options) {
   // Overrides tell a story of their own. Planned changes would switch off its faults, and it asks for the level that it wants.
   const bool only_the_level = options.overrides == "journal=0" || options.overrides == "journal=1";
   if (!options.overrides.empty() && !only_the_level) plan.planned = plan.journal = 0;
+  if (!options.overrides.empty() && options.overrides != "journal=1") plan.declared = 0;
   std::string error;
   RQ_CHECK(plan.apply(options.overrides, error));
   if (plan.kodo != 0) plan.fit_kodo();
@@ -39,6 +40,7 @@ Plan plan_of(const World& world, const cluster::Options& options) {
     plan.spec_ms = plan.scale_ms = plan.blunder_ms = plan.node_ms = plan.pod_ms = plan.child_ms = plan.disk_ms = 0;
     plan.crash_ms = plan.sync_ms = plan.blackout_ms = plan.lost = plan.slip_ms = plan.surge_ms = plan.collide_ms = 0;
     plan.raise_ms = 0;
+    plan.declared = std::min<std::int64_t>(plan.declared, 1);
     plan.quiet_topic = std::min<std::int64_t>(plan.quiet_topic, 1);
   }
   if (plan.walk > 0) plan.lost = plan.bare = 0;  // either would block scale-downs for the rest of the walk

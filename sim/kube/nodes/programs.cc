@@ -101,6 +101,15 @@ struct SimPaths final : broker::PathProbe {
   const SimDisk& disk;
 };
 
+declared::Parsed parse_with_small_limits(std::string_view text) {
+  declared::Parsed parsed = service::parse_topics_file(text);
+  if (!parsed) return parsed;
+  std::vector<declared::Entry> entries = parsed->declarations.entries();
+  for (declared::Entry& entry : entries) entry.max_backlog_bytes /= kSmallLimitsDivisor;
+  parsed->declarations = declared::Declarations(std::move(entries));
+  return parsed;
+}
+
 std::unique_ptr<io::Program> make_broker(const Container& container, io::Host& host, io::Turn& turn) {
   const service::CommandLine line = Invocation(container).parse(service::parse_command_line);
   if (line.exit_status) return wrong_use();
@@ -116,8 +125,8 @@ std::unique_ptr<io::Program> make_broker(const Container& container, io::Host& h
   // The few messages of a simulation must still take the journal round many laps, and fill segments for compaction.
   config->storage.journal_bytes = storage::kJournalBytesMin;
   if (config->storage.feature_level >= storage::kJournalLevel) config->storage.max_segment_bytes = 1'000;
-  return std::make_unique<broker::Broker>(host, turn, std::move(*config),
-                                          broker::Process{.topics_parser = &service::parse_topics_file});
+  const auto parser = container.variable(kSmallLimitsVariable).empty() ? &service::parse_topics_file : &parse_with_small_limits;
+  return std::make_unique<broker::Broker>(host, turn, std::move(*config), broker::Process{.topics_parser = parser});
 }
 
 std::unique_ptr<io::Program> make_discovery(const Container& container, io::Host& host, io::Turn&) {

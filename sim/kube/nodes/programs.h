@@ -15,6 +15,10 @@ namespace rq::sim {
 
 using MakeProgram = std::function<std::unique_ptr<io::Program>(const Container& container, io::Host& host, io::Turn& turn)>;
 
+// A Broker with this variable divides its Topics' size limits, so that the few messages of a simulation reach them.
+inline constexpr const char* kSmallLimitsVariable = "SIM_SMALL_LIMITS";
+inline constexpr std::uint64_t kSmallLimitsDivisor = 2'048;
+
 class Programs {
  public:
   Programs();
