@@ -127,6 +127,7 @@ K8S_ACCEPTANCE = (
     Stage("acceptance", Load.WAITS,
           ("K8S_CLUSTER=2 scripts/k8s-multi-acceptance --part incidents", "K8S_CLUSTER=2 IPV6=1 HELM=helm4 scripts/k8s-acceptance")),
     Stage("k8s-secure", Load.WAITS, ("HELM=helm4 scripts/k8s-secure-acceptance",), after=("k8s-multi",)),
+    Stage("k8s-declared", Load.WAITS, ("scripts/k8s-declared-acceptance",), after=("k8s-secure",)),
 )
 
 KODO = Stage("kodo", Load.WAITS,

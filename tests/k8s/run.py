@@ -5,14 +5,14 @@
     run.py base|multi --context NAME                                             on one that is there, which has the images of images.py and a default storage class
 
 base has one Broker and multi three; kodo, which runs like them, takes the Kodo profile through its life on six Nodes that enforce NetworkPolicies.
-secure tries queue.requireCredentials on three such Nodes. IPV6=1 starts a cluster without IPv4, and HELM=helm4 uses Helm 4.
+secure tries queue.requireCredentials on three such Nodes, and declared tries queue.topics. IPV6=1 starts a cluster without IPv4, and HELM=helm4 uses Helm 4.
 The rows N1 to N8 of multi (incidents.py) can each run alone. `--part incidents` runs only those, and `--part main` only the others.
 One line a row; logs and objects of what failed are kept; a last line `N passed, N failed`.
 """
 import argparse, os, pathlib, shutil, subprocess, sys, time
 
 sys.path += [str(pathlib.Path(__file__).resolve().parents[1] / folder) for folder in ("compat", "support")]
-import base, build, incidents, kodo, multi, secure     # noqa: F401  some hold the rows
+import base, build, declared, incidents, kodo, multi, secure     # noqa: F401  some hold the rows
 from cluster_under_test import Queue
 from images import OLDER, OLDER_RELEASE, ROOT, Images
 from kube import Kube, until
@@ -63,7 +63,7 @@ def refused():
 
 def main():
     parser = argparse.ArgumentParser(usage=__doc__)
-    parser.add_argument("which", choices=("base", "multi", "kodo", "secure"))
+    parser.add_argument("which", choices=("base", "multi", "kodo", "secure", "declared"))
     parser.add_argument("--only", default="")
     parser.add_argument("--part", choices=("main", "incidents"))
     parser.add_argument("--context")
@@ -87,7 +87,7 @@ def main():
             clients = build.go_client() + (build.kodo_standin() if machine.policies else [])
             images = Images(machine.images / "test", line.programs, clients)
             archives = images.make()
-            if line.which == "multi" and line.part != "incidents":
+            if line.which in ("multi", "declared") and line.part != "incidents":
                 archives.append(images.released(OLDER_RELEASE, OLDER)[0])
             for node in nodes:
                 machine.load(node, *archives)
