@@ -294,7 +294,7 @@ def reinstalled(test):
     test.queue.run_helm("uninstall", "rustqueue", "--wait")
     until("nothing runs", lambda: not test.kube.list("pods", "app.kubernetes.io/instance=rustqueue"), 120)
     need(test.kube.get("pvc", "data-rustqueue-0"), "the claim is gone")
-    test.queue.run_helm("install", "rustqueue", str(sorted(RELEASED.glob("*.tgz"))[0]), "-f", test.queue.values_file())
+    test.queue.run_helm("install", "rustqueue", str(sorted(RELEASED.glob("*.tgz"))[0]), "-f", test.queue.values_file(), *["--skip-crds"] * HELM_4)
     test.queue.settled(1)
     healthy(test)
     consume(test, "reinstalled", bodies)
