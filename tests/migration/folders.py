@@ -44,6 +44,10 @@ class Place:
 
     def of_a_copy(self):
         shutil.copytree(self.data, self.folder / "copy")
+        # nsqd delivers nothing from a queue without metadata, but such a leftover can make it lose what it writes there next.
+        for path in list((self.folder / "copy").glob("*.diskqueue.[0-9]*.dat")):
+            if not path.with_name(path.name.rsplit(".", 2)[0] + ".meta.dat").exists():
+                path.unlink()
         return backlogs(self.nsqd(*ON_DISK, data=self.folder / "copy").wait_ready())
 
 
