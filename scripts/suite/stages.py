@@ -123,7 +123,7 @@ GATE = (
 
 # The acceptances mostly wait, so they run on two clusters side by side.
 K8S_ACCEPTANCE = (
-    Stage("k8s-multi", Load.WAITS, ("scripts/k8s-multi-acceptance --part main",), after=("kubernetes",)),
+    Stage("k8s-multi", Load.WAITS, ("scripts/k8s-multi-acceptance --part main", "python3 tests/k8s/swap.py"), after=("kubernetes",)),
     Stage("acceptance", Load.WAITS,
           ("K8S_CLUSTER=2 scripts/k8s-multi-acceptance --part incidents", "K8S_CLUSTER=2 IPV6=1 HELM=helm4 scripts/k8s-acceptance")),
     Stage("k8s-secure", Load.WAITS, ("HELM=helm4 scripts/k8s-secure-acceptance",), after=("k8s-multi",)),
