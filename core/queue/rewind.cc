@@ -20,6 +20,16 @@ storage::PositionSet finished_copies_behind(const Topic& topic, const Channel& c
   return finished;
 }
 
+// The expired prefix ends at the durable position, but the relaxed ack modes deliver beyond it. That tail is in memory.
+void add_unsynced(storage::TopicLog& log, std::int64_t since_ns, storage::MessageLog::Prefix& older) {
+  MessageMeta next;
+  for (Position at = log.next_present(older.through + 1); at > log.durable_position() && at <= log.deliverable(); ++at) {
+    if (log.find(at, next) != Lookup::found || next.timestamp_ns >= since_ns) return;
+    older.through = at;
+    ++older.count;
+  }
+}
+
 }  // namespace
 
 bool Rewind::locate(const Shared& shared, Topic& topic, Now now) {
@@ -30,6 +40,7 @@ bool Rewind::locate(const Shared& shared, Topic& topic, Now now) {
   if (!after) {
     storage::MessageLog::Prefix older;
     if (!log.expired_prefix(lowest, since_ns - 1, kAnyCount, older)) return false;
+    add_unsynced(log, since_ns, older);
     after = older.through;
     result.complete = older.count > 0 || lowest == 0;
   }

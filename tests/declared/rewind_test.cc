@@ -46,6 +46,21 @@ TEST_P(Rewinding, OneChannelGetsExactlyTheMessagesSinceThenAndItsConsumersAreClo
   EXPECT_EQ(b.consume("t", "other"), "");
 }
 
+TEST_P(Rewinding, OlderMessagesStayFinishedAlthoughTheyAreNotSyncedYet) {
+  DeclaredBroker b(kHistory, GetParam(), [](broker::Config& config) {
+    config.queue.publish_ack_mode = queue::AckMode::nsq_relaxed;
+    config.queue.relaxed_sync_interval_ms = 60'000;
+    config.storage.max_segment_bytes = 1'000'000;
+  });
+  b.publish("t", 1, 3);
+  b.h.run_for(100);
+  const std::int64_t middle_ms = b.wall_ms();
+  b.publish("t", 4, 6);
+  EXPECT_EQ(b.consume("t", "c"), "1-6");
+  EXPECT_EQ(b.h.http("POST", History::target(middle_ms)).status, 200);
+  EXPECT_EQ(b.consume("t", "c"), "4-6");
+}
+
 TEST_P(Rewinding, OlderUnfinishedMessagesAndAPauseStay) {
   History b(GetParam());
   b.rewind(0);
