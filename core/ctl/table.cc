@@ -49,7 +49,8 @@ std::string Table::age(std::uint64_t seconds) {
 std::string Table::text() const {
   std::vector<std::size_t> order(columns_.size());
   std::iota(order.begin(), order.end(), 0);
-  if (format_ != Format::table) std::stable_partition(order.begin(), order.end(), [&](std::size_t i) { return !columns_[i].added; });
+  if (format_ != Format::table)
+    std::stable_partition(order.begin(), order.end(), [&](std::size_t i) { return !columns_[i].added; });
   std::vector<std::size_t> widths;
   for (std::size_t i = 0; i < columns_.size(); ++i) {
     widths.push_back(columns_[i].heading.size());

@@ -31,7 +31,7 @@ TEST_F(Translate, AnEmptyLineHasTheDefaultsOfNsqd) {
                                                           {"network.https_address", ""},
                                                           {"node.broadcast_address", "queue-1"},
                                                           {"storage.data_path", "/srv/rustqueue-data"},
-                                                          {"storage.nsqd_data_path", "/srv"},
+                                                          {"storage.nsqd_data_path", "/srv/"},
                                                           {"storage.feature_level", "3"},
                                                           {"storage.min_free_bytes", "67108864"},
                                                           {"storage.disk_high_watermark_percent", "100"},
