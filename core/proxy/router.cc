@@ -144,6 +144,7 @@ void Router::forward(Instant now) {
     } else if (next_ != nullptr || search(&publish, now)) {
       return;
     } else {
+      slow_a_flood(publish, now);
       give_up(publish);
     }
   }

@@ -9,6 +9,8 @@
 //     connection, waits for those responses, and then continues there.
 //  I4 A publish holds its share of the budget until it leaves the queue.
 //  I5 A Topic at its size limit counts against that pair of Broker and Topic, never against the Broker.
+//  I6 A client that has got nothing but "topic is full" for kFloodNs waits kFloodPauseNs after each further refusal. A refusal
+//     needs no fsync, so a producer that retries at once would otherwise take more CPU than it did while it succeeded.
 #pragma once
 
 #include <cstdint>
@@ -51,6 +53,7 @@ class Router {
  public:
   static constexpr std::int64_t kRoundNs = 500 * kMillisecond;  // between attempts while no Broker is usable
   static constexpr std::int64_t kDepartedNs = 10 * kSecond;     // replaces longer timeouts once the Broker has left the list
+  static constexpr std::int64_t kFloodNs = kSecond, kFloodPauseNs = 10 * kMillisecond;
 
   Router(TcpContext& context, Wakeup& wakeup, const RoutePolicy& policy);
   ~Router();
@@ -123,6 +126,7 @@ class Router {
   void take_replies(Instant now);
   bool take_error(Publish& publish, std::string text, Instant now);
   void retry(Publish& publish, const wire::Producer& broker);
+  void slow_a_flood(const Publish& refused, Instant now);
   void lose(Loss loss, std::string_view text);
   void fail_current(std::string_view cause, std::string_view ambiguity, Instant now);
   void note_progress(Instant now);
@@ -156,7 +160,7 @@ class Router {
   std::vector<wire::Producer> unreachable_;  // in the running search
   std::optional<wire::Producer> leaving_;    // the current Broker, while a voluntary move runs
   Instant move_at_ = Instant::never();
-  std::optional<Instant> stranded_since_, paused_until_;
+  std::optional<Instant> stranded_since_, flooding_since_, paused_until_;
   bool departed_ = false;   // the current Broker has left the list
   bool poisoned_ = false;   // the current connection ends in an abandoned publish
   bool voluntary_ = false;  // next_ is for a move by age or by the list

@@ -49,6 +49,7 @@ void Router::take_replies(Instant now) {
     answer(*oldest, Outcome::Kind::stored, {});
     context_.brokers.succeed(current_->broker(), now);
     stranded_since_.reset();
+    flooding_since_.reset();
   }
   current_->replies.clear();
   if (current_->ended()) return fail_current(current_->cause(), current_->garbled() ? kInvalidResponse : kConnectionFailed, now);
@@ -94,6 +95,12 @@ void Router::retry(Publish& publish, const wire::Producer& broker) {
   --outstanding_;
   publish.state = State::waiting;
   publish.tried.push_back(broker);
+}
+
+void Router::slow_a_flood(const Publish& refused, Instant now) {
+  if (!is_full_topic(refused.outcome.text)) return;
+  if (!flooding_since_) flooding_since_ = now;
+  if (now - *flooding_since_ >= kFloodNs) paused_until_ = now + kFloodPauseNs;
 }
 
 // An idle connection can end for harmless reasons. If the Broker is really gone, the next connect shows it.

@@ -4,7 +4,7 @@
     flood.py --programs build/dev/bin                    one line a check, and a last line `N passed, N failed`
     flood.py --programs build/release/bin --rounds 5     also the other Topic's rate beside the flood, as a share of its rate without it
 """
-import argparse, contextlib, json, os, pathlib, shutil, socket, statistics, struct, subprocess, sys, tempfile, threading, time
+import argparse, concurrent.futures, contextlib, json, os, pathlib, shutil, socket, statistics, struct, subprocess, sys, tempfile, threading, time
 from typing import Callable, Iterator
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -16,6 +16,7 @@ from run import Cluster
 LIMIT, FILLER = 8 << 20, 64 << 10
 FULL = b"E_THROTTLED PUB topic is full"
 TARGET = 0.9
+SLICES, SLICE_SECONDS = 10, 0.25  # of a round, both with and without the flood
 
 
 class Flooder:
@@ -105,22 +106,36 @@ def finds_room_again(cluster: Cluster, flooder: Flooder) -> None:
 
 
 def keeps_its_rate(cluster: Cluster, flooder: Flooder, rounds: int, rate: int) -> None:
-    ratios, seconds, refused = [], ("--duration-seconds", "2"), flooder.refused
-    for _ in range(rounds):
-        alone = publish_steadily(cluster, *seconds)
-        with flooder.flooding(rate):
-            beside = publish_steadily(cluster, *seconds)
-        ratios.append(beside / alone)
-        print("     %.0f messages/s alone, and %.0f beside the flood" % (alone, beside))
-    print("     median ratio %.2f (target %.1f), with about %d refusals a second" % (statistics.median(ratios), TARGET, (flooder.refused - refused) / rounds / 2))
+    """The flood starts and stops while the same producers go on, so that both rates see the same placement and the same machine."""
+    def slice_rate() -> float:
+        began, before = time.monotonic(), sum(stored(cluster, "steady"))
+        time.sleep(SLICE_SECONDS)
+        return (sum(stored(cluster, "steady")) - before) / (time.monotonic() - began)
+
+    ratios, refused, before = [], flooder.refused, stored(cluster, "steady")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        steady = pool.submit(publish_steadily, cluster, "--duration-seconds", str(int(rounds * SLICES * 2.4 * SLICE_SECONDS) + 2))
+        until("the producers run", lambda: stored(cluster, "steady") != before)
+        for _ in range(rounds):
+            alone = beside = 0.0
+            for _ in range(SLICES):
+                alone += slice_rate() / SLICES
+                with flooder.flooding(rate):
+                    beside += slice_rate() / SLICES
+            ratios.append(beside / alone)
+            print("     %.0f messages/s alone, and %.0f beside the flood: %.2f" % (alone, beside, ratios[-1]))
+        need(not steady.done(), "the producers ended before the measurement did")
+        steady.result()
+    refusals = (flooder.refused - refused) / (rounds * SLICES * SLICE_SECONDS)
+    print("     median ratio %.2f (target %.1f), with about %d refusals a second" % (statistics.median(ratios), TARGET, refusals))
     need(statistics.median(ratios) >= TARGET and not flooder.others, "%s %s" % (ratios, flooder.others))
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(usage=__doc__)
     parser.add_argument("--programs", required=True)
-    parser.add_argument("--rounds", type=int, default=0, help="pairs of two-second measurements")
-    parser.add_argument("--flood-rate", type=int, default=1000, help="publishes a second; 0 sends each as soon as the last is refused")
+    parser.add_argument("--rounds", type=int, default=0, help="measurements of five seconds each")
+    parser.add_argument("--flood-rate", type=int, default=0, help="publishes a second; 0, the default, sends each as soon as the last is refused")
     args = parser.parse_args()
     directory, failed = pathlib.Path(tempfile.mkdtemp(prefix="rustqueue-flood-")), 0
     (directory / "topics.toml").write_text('[[topics]]\nname = "flood"\nmax_backlog_bytes = "8MiB"\nchannels = ["nobody"]\n')

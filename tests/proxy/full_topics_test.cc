@@ -27,6 +27,13 @@ class FullOverTcp : public testing::Test, public test::TcpStage<SessionType> {
     client.pub("flood", "flood");
     return client.answer().payload;
   }
+  // How often `turn` runs in a second of simulated time.
+  template <class Turn>
+  std::int64_t turns_in_a_second(Turn&& turn) {
+    std::int64_t turns = 0;
+    for (const Instant end = this->world.now() + kSecond; this->world.now() < end; ++turns) turn();
+    return turns;
+  }
   std::uint64_t avoided_brokers() { return this->front().port.brokers().failures(); }
   std::size_t dialled() { return this->scripted[0].connections + this->scripted[1].connections + this->scripted[2].connections; }
 };
@@ -60,6 +67,42 @@ TEST_F(FullAtTheProxy, AFloodOpensNoConnectionsUntilTheBrokersAreAskedAgain) {
   world.run_for(FullTopics::kAvoidNs);
   EXPECT_EQ(flood(client), "OK");
   EXPECT_EQ(avoided_brokers(), 0u);
+}
+
+constexpr std::int64_t kPacedRefusals = kSecond / Router::kFloodPauseNs;
+
+TEST_F(FullAtTheProxy, AClientThatOnlyFloodsIsSlowedUntilAPublishIsStored) {
+  start(3);
+  sim::Client& client = connect();
+  const auto refused = [&] { EXPECT_EQ(flood(client), kFullFrame); };
+  EXPECT_GT(turns_in_a_second(refused), 2 * kPacedRefusals);
+  turns_in_a_second(refused);
+  EXPECT_LE(turns_in_a_second(refused), kPacedRefusals);
+  EXPECT_EQ(publish(client, "other", 2 * Router::kFloodPauseNs / kMillisecond), "OK");
+  EXPECT_GT(turns_in_a_second(refused), 2 * kPacedRefusals);
+}
+
+TEST_F(FullAtTheProxy, AFloodSlowsNoClientWhosePublishesAreStoredToo) {
+  start(3);
+  sim::Client &flooder = connect(), &mixed = connect();
+  const auto mixed_turn = [&] {
+    flooder.pub("flood", "flood");
+    EXPECT_EQ(flood(mixed), kFullFrame);
+    EXPECT_EQ(publish(mixed, "other"), "OK");
+  };
+  for (int second = 0; second < 3; ++second) EXPECT_GT(turns_in_a_second(mixed_turn), kPacedRefusals);
+}
+
+TEST_F(FullAtTheProxy, ASlowedFloodGetsEachAnswerInOrderAndFindsRoomAgain) {
+  start(3);
+  sim::Client& client = connect();
+  for (int second = 0; second < 2; ++second) turns_in_a_second([&] { flood(client); });
+  for (const char* body : {"flood", "flood", "other", "flood"}) client.pub(body, body);
+  for (const char* answer : {kFullFrame, kFullFrame, "OK", kFullFrame}) EXPECT_EQ(client.answer().payload, answer);
+  for (int second = 0; second < 2; ++second) turns_in_a_second([&] { flood(client); });
+  scripted[1].answer = test::ScriptedBroker::always("OK");
+  world.run_for(FullTopics::kAvoidNs);
+  EXPECT_EQ(flood(client), "OK");
 }
 
 // The other Topic needs a second Broker at the moment at which all of them are full for the flood.
