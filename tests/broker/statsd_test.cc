@@ -2,6 +2,7 @@
 #include <rapidcheck/gtest.h>
 
 #include "core/broker/statsd_lines.h"
+#include "sim/kit/chaos.h"
 #include "sim/kit/scripted_server.h"
 #include "tests/broker/tcp_support.h"
 
@@ -88,6 +89,50 @@ TEST_F(Statsd, PacketsAreSpreadOverTheIntervalAndAStopDoesNotWaitForThem) {
   EXPECT_LT(server.arrivals.back() - server.arrivals.front(), 10 * kSecond);
   h.run_for(5'000);
   EXPECT_TRUE(h.stop(1'000));
+}
+
+// Publishes while the Broker loses power and the server comes and goes. A counter may miss what a crash or a lost packet cost,
+// but it never counts a message twice, and it is exact again once the faults have ended. Returns what went wrong.
+std::string statsd_under_faults(std::uint64_t seed, std::set<std::string> plants) {
+  sim::SimChaos chaos(std::move(plants), Random(seed), 0);
+  BrokerHarness h(seed);
+  h.world().set_chaos(&chaos);
+  h.config().metrics.statsd_address = "127.0.0.1:8125";
+  h.config().metrics.statsd_interval_ms = 1'000;
+  h.config().metrics.statsd_prefix = "";
+  StatsdServer server(h);
+  const std::int64_t& counted = server.figures["topic.t.message_count|c"];
+  std::int64_t published = 0;
+  const auto publish = [&] { published += h.http("POST", "/pub?topic=t", "body").status == 200; };
+  Random random = h.world().random("steps");
+  bool server_runs = false;
+  if (!h.start()) return "the Broker does not start";
+  for (int step = 0; step < 40; ++step) {
+    publish();
+    h.run_for(static_cast<std::int64_t>(random.below(1'200)));
+    if (random.chance(200)) (server_runs = !server_runs) ? server.start() : server.stop();
+    if (random.chance(150)) {
+      random.chance(512) ? h.power_loss() : h.kill();
+      if (!h.start()) return "the Broker does not start again";
+    }
+    if (counted > published) return "a message is counted twice";
+  }
+  if (!server_runs) server.start();
+  h.run_for(3'000);
+  const std::int64_t missed = published - counted;
+  publish();
+  h.run_for(3'000);
+  if (published != 41) return "a publish has failed";
+  if (server.figures["topic.t.depth|g"] != published) return "the depth is wrong";
+  return published - counted == missed && missed >= 0 ? "" : "the counter does not follow the publishes";
+}
+
+TEST(StatsdSeeds, CountNothingTwiceAndRecoverAfterFaults) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) EXPECT_EQ(statsd_under_faults(seed, {}), "") << "seed " << seed;
+}
+
+TEST(StatsdSeeds, CatchABrokerThatPushesItsStoredCountersAgain) {
+  EXPECT_EQ(statsd_under_faults(1, {"push_stored_counters_again"}), "a message is counted twice");
 }
 
 TEST(StatsdPrefix, HoldsTheBroadcastAddressAndEndsInADot) {
