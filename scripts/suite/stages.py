@@ -112,6 +112,7 @@ GATE = (
     Stage("upgrade", Load.WAITS, ("scripts/upgrade 87843ac", "scripts/upgrade e37f51d",
                                   "scripts/upgrade 7302b03 --only data_directories directories_of_seeds level_3_is_refused",
                                   "python3 tests/upgrade/ctl_output.py build/released/e37f51d/rustqueuectl"), after=("k8s-tools",)),
+    Stage("screenshots", Load.WAITS, ("scripts/ui screenshots --into build/screenshots",), after=("k8s-tools",)),
     Stage("workflows", Load.WAITS, ("cd tests/workflows && go run github.com/rhysd/actionlint/cmd/actionlint",)),
     # scripts/sim counts its seeds up from the commit's seed times 65,536, so these are others.
     Stage("sim-long", Load.COMPUTES, (f"{DEV}/rustqueue-sim --seed $(commit_seed) --seconds 240",), prepare="build dev rustqueue-sim"),

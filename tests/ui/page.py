@@ -1,5 +1,5 @@
 """The page as a person has it open: at an address, with what they chose, and with an ear for everything that goes wrong in it."""
-import contextlib, json, pathlib, re
+import contextlib, json, pathlib, re, shutil
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 UI = ROOT / "services" / "rustqueue-console" / "ui"
@@ -7,6 +7,11 @@ AXE = UI / "node_modules" / "axe-core" / "axe.min.js"
 PATIENCE_MS = 60_000       # only ends what hangs: others use this machine as well
 # The page must also work where a proxy allows less than the Console does.
 POLICY = "default-src 'self'"
+BROWSER = "chromium-headless-shell"
+
+
+def launch(playwright):
+    return playwright.chromium.launch(executable_path=shutil.which(BROWSER), args=["--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage"])
 
 
 @contextlib.contextmanager

@@ -10,9 +10,9 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE))
 from playwright.sync_api import Error, sync_playwright
 import incidents, looks, manage, managed, use
+from page import BROWSER, launch
 from world import World, check
 
-BROWSER = "chromium-headless-shell"
 PARTS = {"looks": (World, looks.CASES), "use": (World, use.CASES), "incidents": (incidents.World, incidents.CASES), "manage": (managed.World, manage.CASES)}
 
 
@@ -41,7 +41,7 @@ def run(cases, args):
     passed, unstaged, worlds = 0, 0, {}
     try:
         with sync_playwright() as playwright:
-            browser = playwright.chromium.launch(executable_path=shutil.which(BROWSER), args=["--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage"])
+            browser = launch(playwright)
             for make, case in cases:
                 name = case.__doc__.strip()
                 if make not in worlds:

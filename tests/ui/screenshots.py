@@ -3,15 +3,14 @@
 
     screenshots.py --programs build/dev/bin [--into docs/images]        the picture of the delete dialog needs `k8s/cluster/build kubernetes`
 """
-import argparse, pathlib, shutil, sys
+import argparse, pathlib, sys
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE))
 from playwright.sync_api import sync_playwright
 import incidents, manage, managed
 from incidents import oncall
-from page import ROOT, opened
-from run import BROWSER
+from page import ROOT, launch, opened
 
 WIDTH = 1200
 PLACE = {"timezone_id": "UTC", "locale": "en-US"}
@@ -46,7 +45,6 @@ def of_backlogs(browser, programs, into):
             oncall.until("the rates are steady", lambda: len(world.snapshot()["history"]) >= 20)
             take(page, into, "console-overview", 800)
         with opened(browser, world.url, "#topics?topic=orders&channel=billing", WIDTH, {"theme": "dark"}, **PLACE) as page:
-            page.locator(".advice").wait_for()
             page.get_by_text("worker").first.wait_for()
             take(page, into, "console-channel", 700)
     finally:
@@ -73,7 +71,7 @@ def main():
     if managed.missing():
         sys.exit("Error: " + managed.missing())
     with sync_playwright() as playwright:
-        browser = playwright.chromium.launch(executable_path=shutil.which(BROWSER), args=["--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage"])
+        browser = launch(playwright)
         of_backlogs(browser, args.programs, args.into)
         of_a_change(browser, args.programs, args.into)
         browser.close()
