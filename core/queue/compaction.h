@@ -28,7 +28,8 @@ class Compaction {
   using Topics = std::map<std::uint64_t, Topic*>;  // by owner
   Compaction(Shared& shared, const Topics& topics) : shared_(shared), topics_(topics), reader_(shared) {}
 
-  void look_at(const Topic& topic);  // from the first call on, the end of each rotation does this as well
+  void begin() { begun_ = true; }  // From now on, the end of each rotation looks at its Topic.
+  void look_at(const Topic& topic);
   void on_rotated(const Topic& topic);
   void set_allowed(bool allowed);  // Forbidding it abandons what runs.
   void advance(Now now);

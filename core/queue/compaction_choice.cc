@@ -12,7 +12,6 @@ constexpr std::uint64_t kRunCostBytes = 16;
 }  // namespace
 
 void Compaction::look_at(const Topic& topic) {
-  begun_ = true;
   if (!allowed_ || shared_.options.feature_level < storage::kJournalLevel) return;
   if (topic.disk() != nullptr && topic.disk()->sealed().size() > 1) wanted_.emplace(topic.owner(), 0);
 }

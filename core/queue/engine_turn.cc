@@ -135,6 +135,7 @@ std::uint64_t Engine::reserve_missing() const { return impl_->shared.reserve.mis
 
 void Engine::Impl::collect(Now now) {
   collecting = true;
+  compaction.begin();
   while (retire_committer(now)) continue;
   auto at = topics.upper_bound(collect_after);
   for (std::size_t i = 0; i < kCollectTopicsMax && at != topics.end(); ++i, ++at) {

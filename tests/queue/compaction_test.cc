@@ -97,6 +97,17 @@ class Compacting : public testing::Test {
   EngineWorld w{1, options()};
 };
 
+// A burst can fill a small volume in less than the five seconds between two rounds of collection.
+TEST_F(Compacting, TheFirstTopicOfABrokerIsCompactedAtItsRotations) {
+  w.set_options([](EngineOptions& changed) { changed.bootstrap_retention_seconds = 0; });
+  restart();
+  const Instant opened = w.now().mono;
+  run(1);
+  fill(12'000);
+  ASSERT_LT(w.now().mono - opened, 4 * kSecond);
+  EXPECT_GE(w.engine().metrics().compactions, 1u);
+}
+
 TEST_F(Compacting, LiveMessagesKeepTheirIdsBodiesAndCountsAcrossAPowerLossAndAScrub) {
   fill();
   const std::uint64_t before = row().segment_bytes;
