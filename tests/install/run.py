@@ -102,7 +102,9 @@ def aarch64(assets, folder):
     emulator = "" if platform.machine() == "aarch64" else "qemu-aarch64 -L /usr/aarch64-linux-gnu "
     programs = folder / ("rustqueue-" + VERSION) / "bin"
     for program in programs.iterdir():
-        need(chroot.run([*emulator.split(), program, "--version"]).split() == [program.name, VERSION], program.name)
+        printed = chroot.run([*emulator.split(), program, "--version"])
+        expected = ["nsqd", "v1.3.0+rustqueue." + VERSION] if program.name == "rustqueue-nsqd" else [program.name, VERSION]
+        need(printed.split(" (built")[0].split() == expected, "%s --version printed %r" % (program.name, printed))
     survives_sigkill("%s%s/rustqueued" % (emulator, programs), folder)
     finds_its_page("%s%s/rustqueue-console" % (emulator, programs))
 
