@@ -30,6 +30,14 @@ TEST(Quantities, SizesAndDurationsAreReadAsPeopleWriteThem) {
     EXPECT_EQ(parse_seconds(text), std::nullopt) << text;
 }
 
+TEST(TopicsText, ALetterBeyondAsciiIsASyntaxErrorOnlyOutsideStringsAndComments) {
+  for (const std::string letter : {"\u00e9", "\u044f", "\u3042", "\ufe8d"}) {
+    EXPECT_TRUE(error_of(letter + " = 1").starts_with("line 1, column 1: ")) << letter;
+    EXPECT_TRUE(error_of("[[topics]]\nname = " + letter).starts_with("line 2, column 8: ")) << letter;
+    EXPECT_EQ(error_of("[[topics]] # " + letter + "\nname = 'orders'"), "") << letter;
+  }
+}
+
 TEST(TopicsText, EveryKeyIsReadAlsoAsWindowsSavesIt) {
   const Parsed parsed = parse_topics_file(
       "\xef\xbb\xbf# ours\r\n[[topics]]\r\nname = 'orders'\r\nmax_backlog_bytes = \"10GiB\"\r\noverflow = \"drop_oldest\"\r\n"
