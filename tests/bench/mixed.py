@@ -11,6 +11,7 @@ replaces it after the last publish. A run counts only if every Channel got every
 Delivery latency runs from the scheduled publish to the start of the handler, for messages without a delay, outside the stalled Channel and after the first tenth of
 the run. CPU is the server's user and system time until the last delivery, divided by the messages published. This Broker is durable. `relaxed` is this Broker
 with publish_ack_mode = "nsq_relaxed". nsqd has its defaults: it keeps messages in memory, and holds output back for up to the 250 ms that go-nsq asks for.
+With `nsqd-unbuffered` the consumers turn that buffer off, so that nsqd sends each delivery at once, as this Broker does.
 With --mem-queue-size=0 it delivers deferred messages at once, so it cannot run this on disk. Everything is bounded and on loopback. The exit status is 1 when a run failed.
 """
 import argparse, json, os, subprocess, sys, tempfile
@@ -18,7 +19,8 @@ import argparse, json, os, subprocess, sys, tempfile
 import host, run
 
 # Name -> arguments of run.Process.
-SERVERS = {"rustqueued": {"kind": "rustqueued"}, "relaxed": {"kind": "rustqueued", "relaxed": True}, "baseline": {"kind": "baseline"}, "nsqd": {"kind": "nsqd"}}
+SERVERS = {"rustqueued": {"kind": "rustqueued"}, "relaxed": {"kind": "rustqueued", "relaxed": True}, "baseline": {"kind": "baseline"}, "nsqd": {"kind": "nsqd"},
+           "nsqd-unbuffered": {"kind": "nsqd"}}
 CPU, P99 = "server_cpu_us_per_message", "delivery_p99_us"
 DRAIN_SECONDS = 30
 MESSAGES_MAX = 400_000  # 4 GB of bodies
@@ -28,13 +30,14 @@ SECONDS_MAX = 50        # the stalled consumer is replaced before it has missed 
 def build(names):
     run.OUT.mkdir(parents=True, exist_ok=True)
     run.go_install("mixed", ".")
-    if "nsqd" in names:
+    if any(SERVERS[name]["kind"] == "nsqd" for name in names):
         run.go_install("nsqd", "github.com/nsqio/nsq/apps/nsqd")
 
 
-def load(server, args):
+def load(server, args, unbuffered):
     argv = [str(run.OUT / "mixed"), "--tcp", "127.0.0.1:%d" % server.tcp, "--http", "127.0.0.1:%d" % server.http, "--pid", str(server.process.pid),
-            "--rate", str(args.rate), "--for", "%gs" % args.seconds, "--delay", "%gs" % args.delay, "--drain", "%ds" % DRAIN_SECONDS]
+            "--rate", str(args.rate), "--for", "%gs" % args.seconds, "--delay", "%gs" % args.delay, "--drain", "%ds" % DRAIN_SECONDS,
+            "--unbuffered=%s" % unbuffered]
     with host.pinned("generator"):
         return subprocess.run(argv, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=args.seconds + 2 * args.delay + DRAIN_SECONDS + 60)
 
@@ -48,7 +51,7 @@ def measure(name, args):
         try:
             if args.perf and name == "rustqueued":
                 recorder = subprocess.Popen(["perf", "record", "-q", "-g", "-o", args.perf, "-p", str(server.process.pid)], stdin=subprocess.DEVNULL)
-            done = load(server, args)
+            done = load(server, args, unbuffered=name == "nsqd-unbuffered")
             if done.returncode != 0:
                 sys.exit("Error: mixed against %s: %s; the server said: %s" % (name, done.stderr.strip()[-500:].removeprefix("Error: "), server.tail()))
             report = json.loads(done.stdout)
@@ -94,7 +97,7 @@ def arguments(argv=None):
     parser = argparse.ArgumentParser(prog="scripts/bench mixed", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--server", default=str(run.ROOT / "build" / "release" / "bin" / "rustqueued"))
     parser.add_argument("--baseline", help="another build of rustqueued, measured in turn with the rest")
-    parser.add_argument("--servers", default="rustqueued,nsqd", help="of rustqueued, relaxed and nsqd (%(default)s)")
+    parser.add_argument("--servers", default="rustqueued,nsqd", help="of rustqueued, relaxed, nsqd and nsqd-unbuffered (%(default)s)")
     parser.add_argument("--level", type=int, default=1, choices=(1, 3), help="feature level of --server; the baseline has 1")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--rate", type=int, default=2000, help="messages published a second (%(default)s)")
@@ -106,7 +109,7 @@ def arguments(argv=None):
     args = parser.parse_args(argv)
     args.servers = args.servers.split(",")
     if unknown := [name for name in args.servers if name not in SERVERS or name == "baseline"]:
-        parser.error("no server %s; there are rustqueued, relaxed and nsqd" % ", ".join(unknown))
+        parser.error("no server %s; there are rustqueued, relaxed, nsqd and nsqd-unbuffered" % ", ".join(unknown))
     args.servers = list(dict.fromkeys(args.servers)) + (["baseline"] if args.baseline else [])
     if args.rounds < 1 or not 0 < args.seconds <= SECONDS_MAX or not 0 < args.delay <= 90:
         parser.error("--rounds is at least 1, --seconds above 0 and at most %d, --delay above 0 and at most 90" % SECONDS_MAX)

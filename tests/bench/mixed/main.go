@@ -52,10 +52,17 @@ func post(url string) {
 	}
 }
 
-// Apart from MaxInFlight, consumers keep the defaults of go-nsq.
-func consume(address string, topic, channel int, l *ledger) {
+// Apart from MaxInFlight and --unbuffered, consumers keep the defaults of go-nsq.
+func consumerConfig(unbuffered bool) *nsq.Config {
 	config := nsq.NewConfig()
 	config.MaxInFlight = inFlight
+	if unbuffered {
+		config.OutputBufferSize = -1
+	}
+	return config
+}
+
+func consume(address string, config *nsq.Config, topic, channel int, l *ledger) {
 	consumer, err := nsq.NewConsumer(topicName(topic), channelName(channel), config)
 	need(err)
 	consumer.SetLogger(logger, nsq.LogLevelError)
@@ -132,8 +139,10 @@ func main() {
 	length := flag.Duration("for", 10*time.Second, "how long to publish")
 	delay := flag.Duration("delay", 2*time.Second, "of DPUB and REQ")
 	drain := flag.Duration("drain", 30*time.Second, "how long to wait for the rest")
+	unbuffered := flag.Bool("unbuffered", false, "consumers ask the server to send each message at once")
 	flag.Parse()
 
+	config := consumerConfig(*unbuffered)
 	l := newLedger(plan(*rate, *length), *length/10, *delay)
 	var recoverStalled func()
 	for t := 0; t < topics; t++ {
@@ -141,13 +150,13 @@ func main() {
 		for c := 0; c < channels; c++ {
 			post(fmt.Sprintf("http://%s/channel/create?topic=%s&channel=%s", *web, topicName(t), channelName(c)))
 			if !isStalled(t, c) {
-				consume(*address, t, c, l)
+				consume(*address, config, t, c, l)
 				continue
 			}
 			topic, channel, stalled := t, c, stall(*address, t, c, time.Second+*length/2)
 			recoverStalled = func() {
 				stalled.Close()
-				consume(*address, topic, channel, l)
+				consume(*address, config, topic, channel, l)
 			}
 		}
 	}
