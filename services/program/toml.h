@@ -22,3 +22,10 @@
 #pragma pop_macro("TOML_UNREACHABLE")
 
 #include <toml++/toml.h>
+
+namespace rq::service {
+
+// Reads a document as toml::parse does, and throws toml::parse_error too for a key that is nested too deeply.
+toml::table parse_toml_text(std::string_view text);
+
+}  // namespace rq::service

@@ -47,7 +47,7 @@ declared::Parsed parse_topics_text(std::string_view text, const declared::Readin
   if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff"))
     return tl::unexpected(std::string("it is UTF-16; save it as UTF-8"));
   try {
-    return declared::read_file_root(json_of_toml(toml::parse(text)), reading);
+    return declared::read_file_root(json_of_toml(parse_toml_text(text)), reading);
   } catch (const toml::parse_error& error) {
     return tl::unexpected(syntax_error(text, error));
   }

@@ -28,7 +28,7 @@ std::optional<std::string> number_text(const toml::node& node) {
 
 tl::expected<toml::table, std::string> parse_toml(const std::string& path, std::string_view text) {
   try {
-    return toml::parse(text, path);
+    return parse_toml_text(text);
   } catch (const toml::parse_error& error) {
     const toml::source_position at = error.source().begin;
     return tl::unexpected(fmt::format("{}: line {}, column {}: {}", path, at.line, at.column, error.description()));

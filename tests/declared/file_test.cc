@@ -38,6 +38,20 @@ TEST(TopicsText, ALetterBeyondAsciiIsASyntaxErrorOnlyOutsideStringsAndComments) 
   }
 }
 
+TEST(TopicsText, AKeyOfEndlessPartsIsRefusedButDotsInStringsAndCommentsDoNotCount) {
+  for (const char* part : {"a.", "'a=' . ", R"("\",#".)"}) {
+    std::string key;
+    for (int i = 0; i < 200'000; ++i) key += part;
+    for (const std::string& line : {key + "a = 1", "[" + key + "a]", R"(t = { s = """x"""", )" + key + "a = 1 }"}) {
+      const std::string error = error_of("# it's\n" + line);
+      EXPECT_TRUE(error.starts_with("line 2, ") && error.find("too many dots") != error.npos) << error;
+    }
+  }
+  const std::string name = "a" + std::string(40, '.');
+  for (const std::string quote : {"'", "\"", "'''", R"(""")"})
+    EXPECT_EQ(error_of("[[topics]] # " + name + "\nname = " + quote + name + quote), "") << quote;
+}
+
 TEST(TopicsText, EveryKeyIsReadAlsoAsWindowsSavesIt) {
   const Parsed parsed = parse_topics_file(
       "\xef\xbb\xbf# ours\r\n[[topics]]\r\nname = 'orders'\r\nmax_backlog_bytes = \"10GiB\"\r\noverflow = \"drop_oldest\"\r\n"

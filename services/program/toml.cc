@@ -1,0 +1,55 @@
+#include "services/program/toml.h"
+
+#include <algorithm>
+
+namespace rq::service {
+namespace {
+
+// toml++ limits how deeply values nest, but not the parts of a dotted key, and it recurses once for each part.
+constexpr int kKeyPartsMax = 16;
+
+// The offset behind the string that opens at `start`, or the end of the text.
+std::size_t end_of_string(std::string_view text, std::size_t start) {
+  const char quote = text[start];
+  const std::string_view triple = quote == '"' ? R"(""")" : "'''";
+  const bool multi_line = text.substr(start).starts_with(triple);
+  for (std::size_t at = start + (multi_line ? triple.size() : 1); at < text.size(); ++at) {
+    if (quote == '"' && text[at] == '\\') {
+      ++at;
+    } else if (!multi_line && text[at] == quote) {
+      return at + 1;
+    } else if (multi_line && text.substr(at).starts_with(triple)) {
+      return text.find_first_not_of(quote, at);  // The string itself may end in quotes.
+    }
+  }
+  return text.size();
+}
+
+// The offset of the first dot too many in a key, or npos.
+std::size_t find_deep_key(std::string_view text) {
+  int parts = 1;
+  for (std::size_t at = 0; at < text.size();) {
+    const char c = text[at];
+    if (c == '=' || c == ',' || c == '\n') parts = 1;
+    if (c == '.' && ++parts > kKeyPartsMax) return at;
+    if (c == '"' || c == '\'') {
+      at = end_of_string(text, at);
+    } else {
+      at = c == '#' ? text.find('\n', at) : at + 1;
+    }
+  }
+  return std::string_view::npos;
+}
+
+}  // namespace
+
+toml::table parse_toml_text(std::string_view text) {
+  const std::size_t dot = find_deep_key(text);
+  if (dot == std::string_view::npos) return toml::parse(text);
+  const std::string_view before = text.substr(0, dot);
+  const toml::source_position at{static_cast<toml::source_index>(std::ranges::count(before, '\n') + 1),
+                                 static_cast<toml::source_index>(dot - (before.rfind('\n') + 1) + 1)};
+  throw toml::parse_error("a key has too many dots", at);
+}
+
+}  // namespace rq::service
