@@ -10,7 +10,6 @@ namespace rq::proxy {
 namespace {
 
 constexpr const char* kFullFrame = "E_THROTTLED PUB topic is full";
-constexpr std::int64_t kPacedRefusals = kSecond / Router::kFloodPauseNs;
 
 template <class SessionType>
 class FullOverTcp : public testing::Test, public test::TcpStage<SessionType> {
@@ -34,16 +33,6 @@ class FullOverTcp : public testing::Test, public test::TcpStage<SessionType> {
     std::int64_t turns = 0;
     for (const Instant end = this->world.now() + kSecond; this->world.now() < end; ++turns) turn();
     return turns;
-  }
-  void expect_a_flood_to_be_slowed() {
-    start(3);
-    sim::Client& client = this->connect();
-    const auto refused = [&] { EXPECT_EQ(flood(client), kFullFrame); };
-    EXPECT_GT(turns_in_a_second(refused), 2 * kPacedRefusals);
-    turns_in_a_second(refused);
-    EXPECT_LE(turns_in_a_second(refused), kPacedRefusals);
-    EXPECT_EQ(this->publish(client, "other", 2 * Router::kFloodPauseNs / kMillisecond), "OK");
-    EXPECT_GT(turns_in_a_second(refused), 2 * kPacedRefusals);
   }
   std::uint64_t avoided_brokers() { return this->front().port.brokers().failures(); }
   std::size_t dialled() { return this->scripted[0].connections + this->scripted[1].connections + this->scripted[2].connections; }
@@ -80,7 +69,18 @@ TEST_F(FullAtTheProxy, AFloodOpensNoConnectionsUntilTheBrokersAreAskedAgain) {
   EXPECT_EQ(avoided_brokers(), 0u);
 }
 
-TEST_F(FullAtTheProxy, AClientThatOnlyFloodsIsSlowedUntilAPublishIsStored) { expect_a_flood_to_be_slowed(); }
+constexpr std::int64_t kPacedRefusals = kSecond / Router::kFloodPauseNs;
+
+TEST_F(FullAtTheProxy, AClientThatOnlyFloodsIsSlowedUntilAPublishIsStored) {
+  start(3);
+  sim::Client& client = connect();
+  const auto refused = [&] { EXPECT_EQ(flood(client), kFullFrame); };
+  EXPECT_GT(turns_in_a_second(refused), 2 * kPacedRefusals);
+  turns_in_a_second(refused);
+  EXPECT_LE(turns_in_a_second(refused), kPacedRefusals);
+  EXPECT_EQ(publish(client, "other", 2 * Router::kFloodPauseNs / kMillisecond), "OK");
+  EXPECT_GT(turns_in_a_second(refused), 2 * kPacedRefusals);
+}
 
 TEST_F(FullAtTheProxy, AFloodSlowsNoClientWhosePublishesAreStoredToo) {
   start(3);
@@ -125,7 +125,14 @@ TEST_F(FullAtTheGateway, ThePublishGoesToABrokerWithRoomAndNoBrokerIsAvoided) {
   EXPECT_EQ(avoided_brokers(), 0u);
 }
 
-TEST_F(FullAtTheGateway, AClientThatOnlyFloodsIsSlowedUntilAPublishIsStored) { expect_a_flood_to_be_slowed(); }
+TEST_F(FullAtTheGateway, WithoutRoomTheConnectionClosesSoThatKodoFailsOver) {
+  start(3);
+  sim::Client& client = connect();
+  EXPECT_EQ(flood(client), "");
+  EXPECT_TRUE(client.closed());
+  EXPECT_EQ(publish(connect(), "other"), "OK");
+  EXPECT_EQ(avoided_brokers(), 0u);
+}
 
 class FullOverHttp : public test::Forwarding {
  protected:
