@@ -1,6 +1,9 @@
 // toml++, which every reader of TOML includes through this header, so that all of them link the same inline functions.
 #pragma once
 
+#include <cstdint>
+#include <string_view>
+
 // Version 3.3 asserts on some malformed table headers, such as "[#", before it reports them as errors.
 #define TOML_ASSERT(expression) static_cast<void>(0)
 
