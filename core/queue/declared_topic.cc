@@ -50,8 +50,9 @@ void DeclaredTopic::want_policy() {
 std::vector<std::string> DeclaredTopic::take_missing(Now now) {
   due_ = false;
   std::vector<std::string> names;
-  if (entry_ == nullptr || !topic_.live() || shared_.draining || io::planted(shared_.host, "ignore_declared_channels"))
-    return names;
+  // A publish that was admitted before a drain began is still stored, so its Channels are created during the drain too (I1).
+  const bool held_back = shared_.draining && topic_.publisher.queued() == 0;
+  if (entry_ == nullptr || !topic_.live() || held_back || io::planted(shared_.host, "ignore_declared_channels")) return names;
   incomplete_ = false;
   std::size_t count = topic_.lanes().size() + topic_.provisional.entries().size();
   for (const declared::Channel& each : entry_->channels) {
