@@ -15,9 +15,9 @@ void Opener::Impl::read_journal() {
     compatibility_ = {kJournalLevel, kJournalLevel};
   }
   if (journal_->missing() && !clean_)
-    add_fault(
-        {paths_.journal(), std::nullopt,
-         "missing, and the last stop was not clean: acknowledged messages may have been in it. Restore it, or run --salvage"});
+    add_fault({paths_.journal(), std::nullopt,
+               "missing, and the last stop was not clean: acknowledged messages may have been in it, because COMPATIBILITY has a "
+               "feature level with a journal. Restore it, or run --salvage"});
   if (journal_->damage()) add_fault(*journal_->damage());
   for (const Fault& fault : journal_->misfits()) add_fault(fault);
   if (!faults_.empty() && !options_.read_only) return go_on(Phase::done);
