@@ -1,9 +1,9 @@
 // What the topics file declares for one Topic: its entry, and the Channels and the TTL that the Topic still lacks.
 //
 //  I1 No publish is appended and no operation begins while a declared Channel is missing and may be created.
-//  I2 Nothing is created against a fence. During a drain, which it would hold up, a Channel is created only for a waiting
-//  publish. I3 Channels that are created together start together. If a crash comes between their checkpoints, those that exist
-//  have
+//  I2 Nothing is created against a fence. A Channel would hold up a drain, so during one it is created only for a waiting
+//     publish.
+//  I3 Channels that are created together start together. If a crash comes between their checkpoints, those that exist have
 //     finished nothing (I1), and the others start where they stand.
 #pragma once
 
