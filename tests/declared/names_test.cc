@@ -85,6 +85,32 @@ TEST(DeclaredNames, TheHandOverDeletesAChannelAndItReturnsWhenTheDrainEnds) {
   EXPECT_EQ(b.topic("new").name, "new");
 }
 
+TEST(DeclaredNames, ADeadLetterOfADrainingBrokerBringsAHandedOverChannelBackUntilTheNextHandOver) {
+  DeclaredBroker b(
+      "[[topics]]\nname = 't'\nchannels = [{name = 'c', max_deliveries = 1}]\n"
+      "[[topics]]\nname = 't.c.DLQ'\nchannels = ['review']");
+  const auto hand_over = [&] {
+    const std::string tail(json_of(b.h.http("GET", "/v1/stats")).at("tail").as_string());
+    EXPECT_EQ(b.post("/channel/delete?topic=t.c.DLQ&channel=review&if_tail=" + tail), "200");
+    b.h.run_for(10'000);
+    EXPECT_EQ(b.channels("t.c.DLQ"), Bodies{});
+  };
+  b.h.run_for(1'000);
+  b.publish("t", 1, 1);
+  Client& consumer = b.h.consumer("t", "c");
+  const std::optional<Message> held = consumer.message(1'000);
+  ASSERT_TRUE(held);
+  ASSERT_EQ(b.post("/v1/drain", R"({"enabled":true})"), "200");
+  hand_over();
+
+  consumer.req(held->id, 0);
+  b.h.run_for(10'000);
+  ASSERT_EQ(b.channels("t.c.DLQ"), Bodies{"review"});
+  EXPECT_EQ(b.topic("t.c.DLQ").channels.at(0).depth, 1u);
+  EXPECT_EQ(b.post("/channel/empty?topic=t.c.DLQ&channel=review"), "200");
+  hand_over();
+}
+
 // Returns whether both Channels have the whole backlog after a power loss at every step of their creation.
 bool start_together(std::uint64_t level, const char* bug) {
   for (int steps = 1;; ++steps) {
