@@ -47,7 +47,8 @@ bool Rewind::locate(const Shared& shared, Topic& topic, Now now) {
   if (*after < lowest) result.complete = false;
   after = std::max(*after, lowest);
   MessageMeta first;
-  first.timestamp_ns = now.wall.ns;
+  // With no message left, the history begins at the next timestamp, which does not follow a wall clock that went back.
+  first.timestamp_ns = std::max(now.wall.ns, log.last_timestamp_ns());
   const Position position = log.next_present(*after + 1);
   if (position <= log.deliverable() && log.find(position, first) == Lookup::loading) return false;
   const bool as_asked = result.complete && request.since_ms > 0;

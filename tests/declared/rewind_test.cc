@@ -114,6 +114,16 @@ TEST_P(Rewinding, ItSaysHowFarItReachedAndATtlWins) {
   EXPECT_EQ(b.consume("t", "c"), "21-40");
 }
 
+TEST_P(Rewinding, AClockThatWentBackDoesNotMakeItReachMessagesThatAreGone) {
+  History b(GetParam());
+  b.h.process().wall_offset_ns += 3'600 * kSecond;
+  b.h.run_for(16'000);
+  b.h.process().wall_offset_ns -= 7'200 * kSecond;
+  const wire::Rewound result = b.rewind(b.wall_ms() - 1'000);
+  EXPECT_EQ(std::tuple(result.messages, result.complete), std::tuple(0, false));
+  EXPECT_GE(result.reached_ms, static_cast<std::uint64_t>(b.middle_ms));
+}
+
 TEST_P(Rewinding, HistoryEndsWithItsTimeAndAfterFiveMinutesOfADrainWithoutAFreeze) {
   History aged(GetParam());
   aged.h.process().wall_offset_ns += 3'600 * kSecond;
