@@ -48,6 +48,8 @@ void put_data_files(SimDisk& disk, const DataFiles& files) {
   disk.remove(marker);
 }
 
+void remove_data_file(SimDisk& disk, const std::string& path) { disk.remove(std::string(kDataRoot) + path); }
+
 Damage Damage::draw(const DataFiles& files, Random& draws) {
   std::map<std::string_view, std::vector<const std::string*>> by_type;
   for (const auto& [path, content] : files) by_type[file_type(path)].push_back(&path);

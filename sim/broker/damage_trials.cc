@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <optional>
 
 #include "core/base/hex.h"
 #include "core/storage/journal_format.h"
@@ -38,7 +39,7 @@ class DamageTrial {
     std::set<DamageSite::Channel> channels = site_.channels();
     std::erase_if(channels, [](const DamageSite::Channel& channel) { return channel.second == DamageSite::kFirstChannel; });
     for (const auto& [channel, bodies] : expected) channels.insert(channel);
-    DamageSite::Drained drained = site_.drain(channels);
+    DamageSite::Drained drained = drain_with_rescued(channels);
     // Salvage may restore a Channel whose deletion was interrupted, and the first Channel of a Topic takes its backlog.
     for (const auto& [channel, bodies] : drained) {
       const auto first = drained.find({channel.first, std::string(DamageSite::kFirstChannel)});
@@ -59,11 +60,29 @@ class DamageTrial {
     reported_ = needs_salvage || site_.logged("storage_repair", damage_.path);
     if (!needs_salvage) return "";
     site_.kill();
+    // The Broker itself creates a Topic again when it moves a dead letter.
+    const bool lost_manifest = damage_.kind == Damage::Kind::deleted && damage_.path.ends_with("/manifest");
+    if (lost_manifest && site_.rescue(directory)) rescued_topic_ = from_hex(directory.substr(directory.rfind('/') + 1));
     if (const DamageSite::Report first = site_.salvage(); !first.ok) return "D2 salvage fails: " + first.text;
     if (const DamageSite::Report again = site_.salvage(); !again.text.starts_with("ok: 0 repairs"))
       return "D2 a second salvage finds more: " + again.text;
     if (const std::string again = site_.start(); !again.empty()) return "D2 the Broker ends after a salvage: " + again;
     return "";
+  }
+
+  // What a Channel of the rescued files delivers counts for the same Channel of the Topic that they came from.
+  DamageSite::Drained drain_with_rescued(std::set<DamageSite::Channel> channels) {
+    const std::string rescue(DamageSite::kRescueTopic);
+    for (const auto& [topic, channel] : std::set(channels))
+      if (topic == rescued_topic_) channels.emplace(rescue, channel);
+    DamageSite::Drained drained = site_.drain(channels);
+    for (auto& [channel, bodies] : drained) {
+      if (channel.first != rescued_topic_) continue;
+      std::set<std::string>& old = drained.at({rescue, channel.second});
+      old.erase(std::string(DamageSite::kFreshBody));
+      bodies.merge(old);
+    }
+    return drained;
   }
 
   // Dead letters that were on their way are in the outbox or in their source Topic.
@@ -118,6 +137,7 @@ class DamageTrial {
   const Damage& damage_;
   DamageSite site_;
   bool reported_ = false;
+  std::optional<std::string> rescued_topic_;
 };
 
 }  // namespace
