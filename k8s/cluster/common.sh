@@ -34,6 +34,11 @@ export KUBECONFIG=$RUN/admin.kubeconfig PATH=$BIN:$PATH
 
 say() { printf '%s %s\n' "$(date +%T)" "$*" >&2; }
 die() { printf 'Error: %s\n' "$*" >&2; exit 1; }
+# Under set -e, a command that fails without a message would end the script without one.
+name_failures() {
+  set -E
+  trap 'say "${BASH_SOURCE[0]##*/}, line $LINENO: status $? from: $BASH_COMMAND"' ERR
+}
 
 # number_of NODE: 1 to 9, part of its addresses.
 number_of() {
