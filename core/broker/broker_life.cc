@@ -65,9 +65,15 @@ void Broker::Impl::step_import(Now at) {
   engine.open();
 }
 
+// The next start repeats a catch-up that was cut short, which doubles messages. So a stop gives it the grace period to finish.
 void Broker::Impl::step_catch_up(Now at) {
-  if (stop_requested) return begin_stop(at);
-  if (from_nsqd->state() != MigrationState::working) begin_measuring();
+  const bool working = from_nsqd->state() == MigrationState::working;
+  if (!stop_requested) {
+    if (!working) begin_measuring();
+    return;
+  }
+  if (grace_at == Instant::never()) grace_at = at.mono + grace_ns();
+  if (!working || at.mono >= grace_at || io::planted(host, "stop_cuts_the_catch_up")) begin_stop(at);
 }
 
 void Broker::Impl::begin_measuring() {
@@ -148,7 +154,7 @@ bool Broker::Impl::step(Now at) {
       if (engine.state() == queue::EngineState::open) {
         phase = Phase::catching_up;
         grace_at = Instant::never();
-        if (!from_nsqd || from_nsqd->state() != MigrationState::behind) {
+        if (stop_requested || !from_nsqd || from_nsqd->state() != MigrationState::behind) {
           begin_measuring();
         } else {
           from_nsqd->catch_up(engine, make_waiter(WaiterKind::migration, 0));

@@ -61,20 +61,51 @@ TEST(CatchUp, PublishesMoreThanOneBatch) {
   EXPECT_TRUE(says(w.http("GET", "/stats?format=json").body, R"("channel_name":"c","depth":9000,)"));
 }
 
-TEST(CatchUp, RefusesClientsUntilItHasEndedAndCanBeStopped) {
+TEST(CatchUp, RefusesClientsUntilItHasEndedAndIsCutShortAfterTheGracePeriod) {
   NsqdWorld w;
+  w.config().shutdown.grace_seconds = 1;
   ASSERT_EQ(w.import_alone(), "");
   for (const char* queue : {"a:c", "b:c", "c:c"}) w.put_queue(queue, numbered(1, 3));
-  w.disk().faults.latency_ns_min = w.disk().faults.latency_ns_max = 50 * kMillisecond;
+  w.disk().faults.latency_ns_min = w.disk().faults.latency_ns_max = 150 * kMillisecond;
   w.boot();
   ASSERT_TRUE(
       w.run_until([&] { return w.logged("state=catching_up") > 0 && w.broker().engine().has_channel("b", "c"); }, 60'000));
   EXPECT_EQ(w.http("GET", "/ping").status, 200);
   EXPECT_EQ(w.http("POST", "/topic/delete?topic=a").status, 503);
   EXPECT_TRUE(w.stop()) << w.last_exit_reason();
+  EXPECT_EQ(w.logged("nsqd_files_kept"), 0u);
   w.disk().faults = {};
   ASSERT_TRUE(w.start());
   EXPECT_EQ(w.bodies("c", "c"), bodies_of(numbered(1, 3)));
+}
+
+// Stops the Broker at every third millisecond of a start that catches up, and counts the stops that double or lose a message.
+int stops_that_double(const std::set<std::string>& plants) {
+  int doubling = 0;
+  bool served = false;
+  for (int stop_at_ms = 1; !served && stop_at_ms < 1'000; stop_at_ms += 3) {
+    SCOPED_TRACE(stop_at_ms);
+    sim::SimChaos chaos(plants, Random(1), 0);
+    NsqdWorld w;
+    w.world().set_chaos(&chaos);
+    EXPECT_EQ(w.import_alone(), "");
+    for (const char* queue : {"a:c", "b:c"}) w.put_queue(queue, numbered(1, 3));
+    w.disk().faults.latency_ns_min = w.disk().faults.latency_ns_max = kMillisecond;
+    w.boot();
+    w.run_for(stop_at_ms);
+    served = w.logged("serving") > 0;
+    EXPECT_TRUE(w.stop()) << w.last_exit_reason();
+    w.disk().faults = {};
+    EXPECT_TRUE(w.start());
+    if (w.bodies("a", "c") != bodies_of(numbered(1, 3)) || w.bodies("b", "c") != bodies_of(numbered(1, 3))) ++doubling;
+  }
+  EXPECT_TRUE(served);
+  return doubling;
+}
+
+TEST(CatchUp, AStopAtAnyMomentDoublesNoMessage) {
+  EXPECT_EQ(stops_that_double({}), 0);
+  EXPECT_GT(stops_that_double({"stop_cuts_the_catch_up"}), 0);
 }
 
 TEST(CatchUp, TheFilesOfNsqdMayBeDeletedOrDamagedAfterTheImport) {
