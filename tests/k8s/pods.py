@@ -36,6 +36,13 @@ class Clients:
     def run(self, *command, check=True, seconds=300):
         return self.kube.run("exec", "clients", "--", *command, check=check, seconds=seconds)
 
+    # Scripts and files travel as arguments, because `kubectl exec -i` on a busy node has lost its input without an error.
+    def shell(self, script):
+        return self.run("sh", "-c", script)
+
+    def write(self, name, text):
+        self.run("sh", "-c", 'printf %s "$1" >"$0"', name, text)
+
     def ask(self, url, method="GET", token=None, body=None, more=()):
         """(status, JSON or text). more: further arguments of curl."""
         more = [*more, *["-H", "Authorization: Bearer %s" % token] * bool(token), *["-H", "Content-Type: application/json", "--data-binary", body] * (body is not None)]

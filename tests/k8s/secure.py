@@ -100,7 +100,7 @@ def install(test):
     put_secret(test, "rustqueue-tls", {name: files[name] for name in ("tls.crt", "tls.key", "ca.crt")})
     put_secret(test, "member", {"secret": SECRET + "\n", **{name: files[name] for name in ("member.crt", "member.key", "ca.crt")}})
     for name in ("ca.crt", "forged.crt", "forged.key", "member.crt", "member.key"):
-        test.kube.run("exec", "-i", "clients", "--", "sh", "-c", "cat >" + name, stdin=files[name])
+        test.clients.write(name, files[name])
     test.kube.apply(pod("auth", ["sh", "-c", AUTH_SERVER]),
                     {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "auth"}, "spec": {"selector": {"app": "auth"}, "ports": [{"port": 8080}]}})
     test.notes_of_helm = test.queue.helm("install", {

@@ -61,11 +61,8 @@ class Stranger:
     """It uses the Pod `clients`, which has the CA's certificate and a self-signed one of its own. `secrets` must not appear in an answer."""
 
     def __init__(self, test, secrets):
-        self.test, self.tried, self.closed = test, 0, []
+        self.test, self.shell, self.tried, self.closed = test, test.clients.shell, 0, []
         self.secrets = [*secrets, BODY, base64.b64encode(BODY.encode()).decode()[:16], BODY.encode().hex()]
-
-    def shell(self, script):
-        return self.test.kube.run("exec", "-i", "clients", "--", "sh", stdin=script)
 
     def ports(self):
         """(component, address) of each listener that this Pod can connect to."""
@@ -92,7 +89,7 @@ class Stranger:
         # Each method's requests share one connection. The body is the one that unlocks a Console.
         config = "next\n".join('request = %s\nmax-time = 20\nwrite-out = "\\n=== %%{http_code}\\n"\nheader = "Origin: http://%s"\n%s%s' % (
             method, address, 'header = "Content-Type: application/json"\ndata = "%s"\n' % unlock if method != "GET" else "",
-            "".join('url = "http://%s%s%s"\n' % (address, path, QUERY * (component != "operator")) for path in paths())) for method in METHODS)
+            'url = "http://%s{%s}%s"\n' % (address, ",".join(paths()), QUERY * (component != "operator"))) for method in METHODS)
         parts = re.split(r"\n=== (\d{3})\n", self.shell("curl -s -K - <<'END' | tr -cd '\\n -~'\n%sEND\n" % config))
         need(len(parts) == 2 * len(asked) + 1, "%s gave %d answers to %d requests" % (component, len(parts) // 2, len(asked)))
         found = set()
@@ -121,7 +118,7 @@ class Stranger:
     def as_a_client(self, name, flags):
         """go-nsq publishes through the proxy and to a Broker, and consumes what discovery leads it to."""
         targets = ("rustqueue-proxy", "rustqueue-0.rustqueue-brokers.%s.svc" % self.test.kube.namespace)
-        script = "".join("timeout 3 go-client steady --tcp %s:4150 --topic %s %s >go.%d &\n" % (target, TOPIC, flags, number) for number, target in enumerate(targets))
+        script = "exec 2>&1\n" + "".join("timeout 3 go-client steady --tcp %s:4150 --topic %s %s >go.%d &\n" % (target, TOPIC, flags, number) for number, target in enumerate(targets))
         said = self.shell(script + "timeout 3 go-client lookup --lookup rustqueue-discovery:4161 --topic %s %s >go.read\nwait; head -n 3 go.0 go.1 go.read\n" % (TOPIC, flags))
         need("asking" in said and ("error: " in said or TOPIC + ".0" in said), "go-nsq did not try: " + said)
         self.tried += len(targets) + 1
