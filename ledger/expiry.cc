@@ -21,7 +21,8 @@ void Ledger::policy_in_force(std::string_view name, std::int64_t ttl_ns, Now now
     const bool newest = ttl_ns > 0 && i + 1 == topic.policies.size();
     if (!newest) topic.policies[i].until = std::min(topic.policies[i].until, now.mono);
   }
-  if (ttl_ns > 0) topic.certain = Topic::Policy{ttl_ns, now.mono, Instant::never()};
+  // A deletion that is still under way takes the policy with it.
+  if (ttl_ns > 0 && !topic.may_be_deleted(now.mono)) topic.certain = Topic::Policy{ttl_ns, now.mono, Instant::never()};
 }
 
 // Not before then: the clock may have jumped forward since, and a timestamp is never before the publish was sent.

@@ -209,11 +209,15 @@ class Ledger {
       Instant sent, until;  // it may be in force
     };
     std::vector<Policy> policies;
-    std::optional<Policy> certain;  // in force since `sent`
-    std::optional<Now> paused;      // certainly, since then
-    bool pause_doubtful = false;    // one was never answered
-    std::uint64_t drop_bytes = 0;   // its size limit, if it drops the oldest
-    Instant droppable{-1};          // what was sent until then may be dropped
+    std::optional<Policy> certain;   // in force since `sent`
+    std::uint32_t deletes_open = 0;  // requests to delete it that have not ended
+    Instant deletable_until;         // one that was given up may take effect until then
+    std::optional<Now> paused;       // certainly, since then
+    bool pause_doubtful = false;     // one was never answered
+    std::uint64_t drop_bytes = 0;    // its size limit, if it drops the oldest
+    Instant droppable{-1};           // what was sent until then may be dropped
+
+    bool may_be_deleted(Instant now) const { return deletes_open > 0 || now < deletable_until; }
   };
   struct Channel {
     std::uint32_t topic = 0;

@@ -10,7 +10,7 @@ void Ledger::pause_sent(std::string_view topic) { topics_[topic_ref(topic)].paus
 void Ledger::pause_ended(std::string_view name, std::optional<bool> paused, bool answered, Now now) {
   Topic& topic = topics_[topic_ref(name)];
   if (!answered) topic.pause_doubtful = true;
-  if (paused.value_or(false) && !topic.pause_doubtful) topic.paused = now;
+  if (paused.value_or(false) && !topic.pause_doubtful && !topic.may_be_deleted(now.mono)) topic.paused = now;
 }
 
 // What was published after the pause certainly waits; what was on its way then has arrived soon after.

@@ -9,6 +9,7 @@ RemovalRef Ledger::removal_sent(Removal what, std::string_view topic, std::strin
   if (what == Removal::delete_topic) {  // a new one is RELIABLE and not paused
     topics_[topic_ref(topic)].certain.reset();
     topics_[topic_ref(topic)].paused.reset();
+    ++topics_[topic_ref(topic)].deletes_open;
   }
   for (ChannelRef ref : affected(removals_.back())) distrust(channels_[ref], Instant::never());
   if (what == Removal::delete_channel) topics_[topic_ref(topic)].deletions.push_back({removal, now.mono, Instant::never()});
@@ -58,7 +59,11 @@ void Ledger::removal_ended(RemovalRef ref, bool succeeded, Now now) {
     channel.first = false;
   }
   if (removal.what != Removal::delete_topic && removal.what != Removal::empty_topic) return;
-  if (removal.what == Removal::delete_topic && !succeeded) topic.pause_doubtful = true;
+  if (removal.what == Removal::delete_topic) {
+    --topic.deletes_open;
+    topic.deletable_until = std::max(topic.deletable_until, until);
+    if (!succeeded) topic.pause_doubtful = true;
+  }
   topic.removed = until;
   topic.had_durable = true;  // which Channel is the first one now cannot be known
 }

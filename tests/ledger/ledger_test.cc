@@ -418,6 +418,33 @@ TEST_F(Story, L14_APausedTopicDeliversNothingAlsoAfterACrash) {
   EXPECT_EQ(broken(), "L14");
 }
 
+TEST_F(Story, L11_ATtlHoldsUnlessItsTopicWasBeingDeleted) {
+  ledger.policy_sent("t", kSecond, at(1));
+  const RemovalRef deletion = ledger.removal_sent(Removal::delete_topic, "t", "", at(2));
+  ledger.policy_in_force("t", kSecond, at(3));
+  ledger.removal_ended(deletion, true, at(4));
+  const ConsumerRef c = consumer(5, 2);
+  published(10, "a");
+  published(10, "b");
+  delivered(c, 20'000, 1, "a");
+  EXPECT_EQ(broken(), "");
+  ledger.policy_sent("t", kSecond, at(20'001));
+  ledger.policy_in_force("t", kSecond, at(20'002));
+  delivered(c, 40'000, 2, "b");
+  EXPECT_EQ(broken(), "L11");
+}
+
+TEST_F(Story, L14_APauseDuringADeletionSaysNothing) {
+  const RemovalRef deletion = ledger.removal_sent(Removal::delete_topic, "t", "", at(1));
+  ledger.pause_sent("t");
+  ledger.pause_ended("t", true, true, at(2));
+  ledger.removal_ended(deletion, true, at(3));
+  const ConsumerRef c = consumer(5);
+  published(10, "a");
+  delivered(c, 20, 1, "a");
+  EXPECT_EQ(broken(), "");
+}
+
 TEST_F(Story, L14_APauseWithoutAnAnswerOrOfADeletedTopicSaysNothing) {
   const ConsumerRef c = consumer(1, 2);
   ledger.pause_sent("t");
