@@ -168,6 +168,7 @@ class Opener::Impl {
   bool parents_ = false;
   std::vector<std::string> temporaries_;
   bool fresh_ = false;  // no FORMAT yet
+  bool topics_missing_ = false;
   Compatibility compatibility_;
   bool compatibility_changes_ = false;
   std::unique_ptr<JournalRecovery> journal_;

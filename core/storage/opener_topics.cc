@@ -12,6 +12,7 @@ void Opener::Impl::take_topic_list() {
     add_fault({paths_.topics(), std::nullopt, describe(op_.error)});
     return go_on(Phase::topics);
   }
+  topics_missing_ = static_cast<bool>(op_.error);
   // The directory is made before any message id is given out, and never removed.
   if (op_.error && options_.read_only && meta_.next_sequence > 1)
     add_fault({paths_.topics(), std::nullopt, "missing, although this Broker has stored messages: the copy is incomplete"});

@@ -71,6 +71,11 @@ class Machine {
     world.run_for(kill_after_ns);
     process.kill();
   }
+  void begin_until_it_has(const std::string& path) {
+    sim::Process& process = start();
+    for (int step = 0; step < 10'000 && !disk.exists(path); ++step) world.run_for(5 * kMicrosecond);
+    process.kill();
+  }
   Opened verify() {
     options.read_only = true;
     Opened out = open();

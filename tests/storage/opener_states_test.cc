@@ -127,6 +127,20 @@ TEST(States, ADeepDataDirectorySurvivesAPowerLossBehindAKilledFirstStart) {
   }
 }
 
+// Each start is killed as soon as it has made one more name, before it can sync the directory.
+TEST(States, ANewDirectoryOpensAfterThreeKilledStartsAndAPowerLoss) {
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    Machine machine(seed);
+    for (const std::string& path : {kPaths.format(), kPaths.compatibility(), kPaths.topics()}) {
+      machine.begin_until_it_has(path);
+      ASSERT_TRUE(machine.disk.exists(path)) << seed << ": " << path;
+    }
+    machine.disk.power_loss();
+    const Opened opened = machine.open();
+    ASSERT_TRUE(opened.ok()) << seed << ": " << opened.faults[0].message();
+  }
+}
+
 TEST(States, ADirectoryNamedLikeATemporaryFileIsNobodys) {
   Machine machine;
   put_g1(machine);
