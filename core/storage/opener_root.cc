@@ -227,9 +227,10 @@ void Opener::Impl::write_root_files() {
   script_ = std::make_unique<Script>(host_, this, &Impl::on_script, rewrites ? nullptr : &retries_);
   Script& script = *script_;
   if (fresh_) add_marker(script, paths_.format(), encode_format());
-  // A killed start may have left FORMAT without a sync. No other name may outlive it, or the directory would be refused for good.
-  if (!fresh_ && topics_missing_) script.sync_dir(paths_.root());
   if (compatibility_changes_ || rewrites) add_marker(script, paths_.compatibility(), encode_compatibility(compatibility_));
+  // A killed start may have left FORMAT without a sync, and topics/ without FORMAT is refused for good.
+  // A marker that was written above has synced the directory already.
+  if (topics_missing_ && !fresh_ && !compatibility_changes_) script.sync_dir(paths_.root());
   script.make_dir(paths_.topics());
   script.make_dir(paths_.outbox());
   script.make_dir(paths_.audit());
