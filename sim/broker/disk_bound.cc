@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/storage/checkpoint.h"
+#include "core/storage/manifest.h"
 #include "core/storage/paths.h"
 #include "core/storage/record.h"
 #include "core/storage/replay.h"
@@ -43,15 +44,26 @@ std::vector<BatchItem> messages_of(const std::string& segment) {
   return messages;
 }
 
+// A relaxed FIN can outlive its message in a power loss. Such a position is neither stored nor a hole, and shows no progress.
+Position furthest(const ChannelImage& channel, const std::vector<Position>& stored, Position holes_through) {
+  Position reached = std::max(channel.ack_floor, std::min(channel.acknowledged.highest(), holes_through));
+  for (const Position position : stored)
+    if (channel.acknowledged.contains(position)) reached = std::max(reached, position);
+  return reached;
+}
+
 std::string check_topic(const DataFiles& files, const std::string& dir) {
   std::vector<ChannelImage> channels;
   for (const std::string& path : files_in(files, dir + "/channels/", kCheckpointSuffix))
     channels.push_back(channel_of(files, path));
   const std::vector<std::string> segments = files_in(files, dir + "/segments/", ".rqlog");
+  std::vector<Position> stored;
+  for (const std::string& path : segments)
+    for (const BatchItem& message : messages_of(files.at(path))) stored.push_back(message.position);
+  const Position holes_through = decode_manifest(bytes_of(files.at(dir + "/manifest"))).value_or(Manifest{}).holes_through;
   for (std::size_t i = 0; i + 2 < segments.size() && !channels.empty(); ++i) {
     const Position next = messages_of(files.at(segments[i + 1])).at(0).position;
-    if (std::ranges::any_of(
-            channels, [next](const ChannelImage& each) { return std::max(each.ack_floor, each.acknowledged.highest()) < next; }))
+    if (std::ranges::any_of(channels, [&](const ChannelImage& each) { return furthest(each, stored, holes_through) < next; }))
       break;
     std::uint64_t live = 0;
     for (const BatchItem& message : messages_of(files.at(segments[i]))) {
