@@ -41,7 +41,7 @@ Position Collection::retain_from(Position kept) const {
 
 void Collection::start(Now now) {
   topic_.deferred.forget_due(now);
-  if (topic_.work.may_start(Work::collection)) remove_below(retain_from(kept_from(now)), now);
+  if (topic_.work.may_start(Work::collection)) remove_below(needed_from(now), now);
 }
 
 void Collection::give_up_through(Position through) {
@@ -52,7 +52,7 @@ void Collection::give_up_through(Position through) {
 void Collection::pump(Now now) {
   if (given_up_through_ == 0 || !topic_.work.may_start(Work::collection)) return;
   if (topic_.disk()->earliest_position() > given_up_through_) return;
-  remove_below(std::min(retain_from(kept_from(now)), given_up_through_ + 1), now);
+  remove_below(std::min(needed_from(now), given_up_through_ + 1), now);
 }
 
 void Collection::remove_below(Position retain, Now now) {

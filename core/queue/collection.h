@@ -15,8 +15,9 @@ class Collection {
   // Finished messages up to this position are no history any more. pump() removes them without waiting for the next start().
   void give_up_through(Position through);
   void pump(Now now);
-  Position kept_from(Now now) const;        // the first position that stays although it is finished
-  Position removable_below(Now now) const;  // what could go if there were no history
+  Position kept_from(Now now) const;  // the first position that stays although it is finished
+  Position needed_from(Now now) const { return retain_from(kept_from(now)); }  // Segments that end below it can go.
+  Position removable_below(Now now) const;                                     // what could go if there were no history
   Position bootstrap_start(Now now) const;  // the first position that the bootstrap window keeps
   Position lowest_read() const;             // of the bodies and metadata pages on their way; beyond every position without any
 

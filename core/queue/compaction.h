@@ -36,6 +36,9 @@ class Compaction {
   void on_written();  // the Topic's script has ended
   Instant next_deadline(Now now) const;
   bool idle() const { return !job_; }
+  bool waits_to_replace(const Topic& topic, storage::LogIndex base) const {
+    return job_ && job_->step == Step::waiting && job_->topic == &topic && job_->segment.base == base;
+  }
   bool may_gain_space() const;  // soon, by itself
 
  private:

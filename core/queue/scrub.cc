@@ -1,19 +1,22 @@
 #include "core/queue/scrub.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/probe.h"
+#include "core/queue/compaction.h"
 #include "core/queue/topic.h"
 
 namespace rq::queue {
 namespace {
 
 constexpr std::uint64_t kIntervalSecondsMax = 1ull << 33;
-constexpr std::uint64_t kRateMax = 1ull << 40;
 
 }  // namespace
 
-Scrub::Scrub(Shared& shared) : shared_(shared) { io::bind<&Scrub::on_op>(op_, this); }
+Scrub::Scrub(Shared& shared) : shared_(shared), pace_(shared.options.scrub_bytes_per_second) {
+  io::bind<&Scrub::on_op>(op_, this);
+}
 
 void Scrub::request(WaiterId waiter) {
   waiting_.push_back(waiter);
@@ -34,13 +37,14 @@ void Scrub::end(const Outcome& outcome) {
 
 Instant Scrub::next_deadline(Now now) const {
   if (op_.in_flight) return Instant::never();
-  if (running_) return ended_ ? now.mono : std::max(ready_at_, now.mono);
+  if (running_) return ended_ ? now.mono : std::max(pace_.ready_at(), now.mono);
   return ended_ ? Instant::never() : next_pass_;
 }
 
 void Scrub::begin_pass(Now now) {
   running_ = true;
-  began_ = ready_at_ = now.mono;
+  began_ = now.mono;
+  pace_ = ScrubPace(shared_.options.scrub_bytes_per_second);
   records_ = 0;
   topic_.clear();
   serving_.swap(waiting_);
@@ -76,18 +80,24 @@ bool Scrub::next_segment(const Topics& topics) {
   return true;
 }
 
+// Collection's boundary costs a look at every Channel, so it is only found when a read is due.
+bool Scrub::delays_removal(const Topic& topic, Now now) const {
+  if (!pace_.yielded() || io::planted(shared_.host, "scrub_keeps_finished_segments")) return false;
+  const storage::SegmentInfo& segment = *topic.disk()->leased();
+  return shared_.compaction->waits_to_replace(topic, segment.base) ||
+         (now.mono >= pace_.ready_at() && segment.last_position < topic.collection.needed_from(now));
+}
+
 void Scrub::end_segment(Topic& topic, Now now) {
   checking_ = false;
+  const bool skipped = std::exchange(skipping_, false);
   if (ended_ || !topic.live()) {
     RQ_SOMETIMES(!ended_, "scrub: a Topic is deleted while its segments are read");
     topic.disk()->release_leases();
     topic.mark();
     return;
   }
-  if (check_.out_of_handles()) {
-    ready_at_ = now.mono + storage::ScriptRetries::kAfterNs;
-    return;
-  }
+  if (check_.out_of_handles()) return pace_.pause_until(now.mono + storage::ScriptRetries::kAfterNs);
   if (check_.fault()) {
     storage::Fault fault = *check_.fault();
     fault.file = shared_.paths.relative(fault.file);
@@ -95,12 +105,15 @@ void Scrub::end_segment(Topic& topic, Now now) {
     shared_.set_fault(fault);
     return;
   }
-  records_ += check_.records();
+  RQ_SOMETIMES(skipped, "scrub: a segment is skipped because its removal waits");
+  if (!skipped) records_ += check_.records();
   topic.disk()->release_leased();
   if (topic.removes_prefix()) topic.mark();  // an eviction may wait for it
 }
 
 void Scrub::advance(Now now, const Topics& topics) {
+  const std::uint64_t slow = shared_.committer.slow_bytes() - std::exchange(slow_bytes_, shared_.committer.slow_bytes());
+  if (running_ && !io::planted(shared_.host, "scrub_ignores_slow_commits")) pace_.note_slow_commits(slow, now.mono);
   while (!op_.in_flight && !shared_.fault) {
     if (!running_) {
       if (ended_ || (waiting_.empty() && now.mono < next_pass_)) return;
@@ -114,24 +127,22 @@ void Scrub::advance(Now now, const Topics& topics) {
         end_segment(*at->second, now);
         continue;
       }
-      if (!ended_ && now.mono < ready_at_) return;
+      if (!ended_ && now.mono < pace_.ready_at()) return;
       if (ended_ || !next_segment(topics)) {
         end_pass(now);
         continue;
       }
-      if (!checking_) return void(ready_at_ = now.mono + storage::ScriptRetries::kAfterNs);
+      if (!checking_) return pace_.pause_until(now.mono + storage::ScriptRetries::kAfterNs);
     }
     Topic& topic = *topics.at(topic_);  // its deletion waits for the lease
-    if (ended_ || !topic.live()) {
+    skipping_ = skipping_ || (topic.live() && delays_removal(topic, now));
+    if (ended_ || !topic.live() || skipping_) {
       check_.give_up();
-    } else if (now.mono < ready_at_) {
+    } else if (now.mono < pace_.ready_at()) {
       return;
     }
     if (check_.poll({shared_.host.disk, op_})) end_segment(topic, now);
-    const std::uint64_t rate = std::min(shared_.options.scrub_bytes_per_second, kRateMax);
-    const std::uint64_t piece = check_.bytes_read() - counted_;  // at most 1 MiB
-    counted_ += piece;
-    ready_at_ = std::max(ready_at_, now.mono) + static_cast<std::int64_t>(piece * 1'000'000'000ull / rate);
+    pace_.note_read(check_.bytes_read() - std::exchange(counted_, check_.bytes_read()), now.mono);
   }
 }
 

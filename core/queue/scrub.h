@@ -5,6 +5,8 @@
 //  I2 The sealed segments of a Topic are leased when the pass reaches it, and given back one by one: collection, eviction and the
 //     deletion of the Topic wait for what is leased. A Topic that is being deleted gets its leases back at the next completion.
 //  I3 Whatever does not match is a storage fault that names file, offset and position.
+//  I4 A pass that has yielded to commits (scrub_pace.h) skips the segments that collection or compaction is about to remove.
+//     Otherwise its leases would fill the disk of a busy Broker.
 #pragma once
 
 #include <map>
@@ -12,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "core/queue/scrub_pace.h"
 #include "core/queue/shared.h"
 #include "core/storage/segment_check.h"
 
@@ -37,10 +40,10 @@ class Scrub {
   void on_op(io::Op&) {}
   void begin_pass(Now now);
   bool next_segment(const Topics& topics);
+  bool delays_removal(const Topic& topic, Now now) const;
   void end_segment(Topic& topic, Now now);
   void end_pass(Now now);
   void answer(std::vector<WaiterId>& waiters, const Outcome& outcome);
-  Instant due(std::int64_t after_ns, Now now) const { return now.mono + after_ns; }
 
   Shared& shared_;
   io::Op op_;
@@ -49,13 +52,15 @@ class Scrub {
   Instant next_pass_ = Instant::never();
   bool running_ = false;
   bool checking_ = false;  // check_ has a segment
+  bool skipping_ = false;  // that segment
   bool ended_ = false;
   Instant began_{};
-  Instant ready_at_{};         // the rate allows the next piece then
-  std::uint64_t counted_ = 0;  // of check_.bytes_read(): already in ready_at_
-  std::uint64_t records_ = 0;  // of this pass
-  std::string topic_;          // where the pass is; the segment's Topic while checking_
-  std::uint64_t owner_ = 0;    // of that Topic: another one may have its name by now
+  ScrubPace pace_;
+  std::uint64_t slow_bytes_ = 0;  // of the Committer's count: already in pace_
+  std::uint64_t counted_ = 0;     // of check_.bytes_read(): already in pace_
+  std::uint64_t records_ = 0;     // of this pass
+  std::string topic_;             // where the pass is; the segment's Topic while checking_
+  std::uint64_t owner_ = 0;       // of that Topic: another one may have its name by now
 };
 
 }  // namespace rq::queue

@@ -41,6 +41,8 @@ class Committer {
   static constexpr std::int64_t kNextBarrierAfterNs = 2 * kMillisecond;
   static constexpr std::uint64_t kLargeSetBytes = 8ull << 20;
   static constexpr std::uint64_t kEarlyAppendBytes = 1ull << 20;  // so much is written while its barrier has to wait
+  // A barrier on a cloud volume with bandwidth to spare takes 1 to 3 ms. A longer one has probably waited in the device's queue.
+  static constexpr std::uint64_t kSlowBarrierUs = 5'000;
   // How long a barrier waits for publishers that were just answered: their way there and back, and what it takes to send to each
   // and to read from it.
   static constexpr std::int64_t hold_ns(std::uint32_t answered) {
@@ -111,6 +113,8 @@ class Committer {
   std::uint64_t barriers() const { return barriers_; }
   std::uint64_t appends() const { return appends_; }
   std::uint64_t appended_bytes() const { return appended_bytes_; }
+  // What slow barriers have made durable. The bytes of a journal's group count twice, because they are written twice.
+  std::uint64_t slow_bytes() const { return slow_bytes_; }
   const Histogram& segment_barrier_us() const { return segment_barrier_us_; }
   const Histogram& wal_barrier_us() const { return wal_barrier_us_; }
 
@@ -227,7 +231,7 @@ class Committer {
   bool retry_opens_ = false;
   std::vector<Advance> advances_;
   std::optional<Fault> fault_;
-  std::uint64_t barriers_ = 0, appends_ = 0, appended_bytes_ = 0;
+  std::uint64_t barriers_ = 0, appends_ = 0, appended_bytes_ = 0, slow_bytes_ = 0;
   Histogram segment_barrier_us_, wal_barrier_us_;
 };
 

@@ -137,6 +137,7 @@ void Committer::on_barrier(io::Op& op) noexcept {
       c.fault_->what += " (a barrier over " + std::to_string(job.parts.size()) + " files)";
   }
   for (const BarrierJob::Part& part : job.parts) {
+    if (took_us >= kSlowBarrierUs) c.slow_bytes_ += part.covered - c.logs_[part.log].durable;
     if (!op.error) c.note_synced(c.logs_[part.log]);
     c.leave_barrier(c.logs_[part.log], again ? std::nullopt : std::optional(part.covered));
   }

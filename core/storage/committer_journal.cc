@@ -178,7 +178,10 @@ void Committer::on_journal(void* self) {
     if (has(Role::segment)) c.segment_barrier_us_.add_us(took_us);
     if (has(Role::wal)) c.wal_barrier_us_.add_us(took_us);
     j.metrics.wait_us.add_us(took_us, static_cast<std::uint32_t>(group.parts.size()));
-    for (const Group::Part& part : group.parts) c.leave_barrier(c.logs_[part.log], part.covered);
+    for (const Group::Part& part : group.parts) {
+      if (took_us >= kSlowBarrierUs) c.slow_bytes_ += 2 * (part.covered - part.from);
+      c.leave_barrier(c.logs_[part.log], part.covered);
+    }
     for (const LogId id : group.retirements) {
       c.logs_[id].last_entry = 0;
       c.leave_barrier(c.logs_[id], std::nullopt);

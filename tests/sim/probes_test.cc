@@ -131,6 +131,7 @@ constexpr Row kRows[] = {
     {"script: a step fails", "seeds"},
     {"script: out of file handles, tried again", "seeds"},
     {"scrub: a Topic is deleted while its segments are read", "deleted_while_it_is_scrubbed"},
+    {"scrub: a segment is skipped because its removal waits", "seeds"},
     {"topic: deleted", "seeds"},
     {"topic: messages expire", "seeds"},
 };
