@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { Sample } from "../data/snapshot";
 import { flat } from "./flat";
 import { outlook } from "./outlook";
-import { points } from "./trend";
+import { points, tickLabel } from "./trend";
 
 test("settings are lines with dotted names, and objects in lists stay readable", () => {
   expect(flat({ a: { b: 1, c: [] }, d: ["x", "y"], e: [{ key: "k" }], f: null, g: {} })).toEqual([
@@ -35,4 +35,10 @@ test("a line has a gap where samples do not compare, and sums without a Broker a
     ["Waiting+", null],
     ["Waiting+", 1],
   ]);
+});
+
+test("an axis of small counts does not repeat its labels", () => {
+  const ticks = [0, 0.25, 0.5, 0.75, 1];
+  expect(ticks.map((value) => tickLabel(value, (count) => count.toFixed(0)))).toEqual(["0", "", "", "", "1"]);
+  expect(ticks.map((value) => tickLabel(value, String))).toEqual(["0", "0.25", "0.5", "0.75", "1"]);
 });

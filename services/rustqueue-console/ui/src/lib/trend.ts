@@ -24,6 +24,11 @@ export function points(history: readonly Sample[], series: Series, atLeast: (nam
   return series.flatMap(([group, key]) => [...line(group, key, false), ...(some ? line(atLeast(group), key, true) : [])]);
 }
 
+/** A tick between two whole numbers has no label if it would read as one of them. */
+export function tickLabel(value: number, write: (value: number) => string): string {
+  return Number.isInteger(value) || write(value) !== write(Math.round(value)) ? write(value) : "";
+}
+
 /** The same as a table: a line a sample, the newest first. */
 export function rows(history: readonly Sample[], series: Series): [number, ...(number | null)[]][] {
   return history.map((s): [number, ...(number | null)[]] => [s.at_ms, ...series.map(([, key]) => (s.gap ? null : s[key]))]).reverse();

@@ -3,7 +3,7 @@ import "@carbon/charts/styles.css";
 import { useEffect, useRef, useState } from "react";
 import { LOCALE } from "../lib/format";
 import { usePreferences } from "../lib/preferences";
-import type { Point } from "../lib/trend";
+import { tickLabel, type Point } from "../lib/trend";
 
 interface Props {
   title: string;
@@ -58,7 +58,7 @@ function options(title: string, locale: string, dark: boolean, utc: boolean, wri
     curve: "curveMonotoneX",
     points: { enabled: false },
     axes: {
-      left: { mapsTo: "value", includeZero: true, ticks: { number: 4, formatter: (value: number | Date) => write(Number(value)) } },
+      left: { mapsTo: "value", includeZero: true, ticks: { number: 4, formatter: (value: number | Date) => tickLabel(Number(value), write) } },
       bottom: { mapsTo: "date", scaleType: ScaleTypes.TIME, ticks: { number: 5, formatter: (value: number | Date) => clock.format(Number(value)) } },
     },
     tooltip: { valueFormatter: (value: unknown) => (value instanceof Date ? clock.format(value) : write(Number(value))) },

@@ -114,7 +114,7 @@ export const en = {
   anomaly_consumers_requeue: "Consumers requeue every message",
   anomaly_messages_time_out: "Messages time out",
   anomaly_channel_blocked: "The Channel is blocked",
-  anomaly_paused: "Messages wait in a paused Channel",
+  anomaly_paused: "Messages wait in a paused Topic or Channel",
   anomaly_backlog_stalled: "The backlog is not moving",
   anomaly_backlog_growing: "The backlog is growing",
   waitFor: "{count} {count?message|messages} {count?has|have} waited for up to {time}.",
