@@ -271,7 +271,7 @@ void Engine::Impl::remove_gone(Topic& topic, Now now) {
     committers.erase({held->second, topic.owner()});
     committer_use.erase(held);
   }
-  std::erase(held_back, &topic);
+  for (std::vector<Topic*>* list : {&held_back, &to_flush, &unsettled}) std::erase(*list, &topic);
   by_owner.erase(topic.owner());
   topics.erase(name);
   bool first = true;  // the deletion itself was answered and removed

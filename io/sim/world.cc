@@ -1,5 +1,7 @@
 #include "io/sim/world.h"
 
+#include <malloc.h>
+
 #include <deque>
 #include <utility>
 
@@ -44,7 +46,11 @@ struct World::Impl final : EventTarget {
   std::vector<std::uint32_t> free_actions;
 };
 
-World::World(std::uint64_t seed, WorldOptions options) : impl_(std::make_unique<Impl>(seed, options)) {}
+World::World(std::uint64_t seed, WorldOptions options) : impl_(std::make_unique<Impl>(seed, options)) {
+  // The allocator then overwrites what is freed, except the small blocks that it caches. A use after free usually crashes at
+  // once, instead of reading the old values.
+  mallopt(M_PERTURB, 0xa5);
+}
 World::~World() = default;
 
 std::uint64_t World::seed() const { return impl_->kernel.seed; }

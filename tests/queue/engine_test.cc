@@ -161,5 +161,23 @@ TEST(Engine, AFailedBarrierFailsEveryWaiterAndIsolatesTheStorage) {
   EXPECT_EQ(w.engine().state(), EngineState::open);
 }
 
+TEST(Engine, AStopEndsCleanlyAtEachStepOfATopicsDeletion) {
+  for (std::uint64_t seed = 0; seed < 80; ++seed) {
+    EngineOptions options;
+    options.feature_level = seed % 2 == 0 ? 1 : 3;
+    options.journal_bytes = 1 << 20;
+    EngineWorld w(seed, options);
+    for (const char* topic : {"deleted", "kept"}) ASSERT_EQ(w.publish_and_wait(topic, {"m"}), Code::ok);
+    const ConsumerId last = w.subscribe("brief#ephemeral", "c#ephemeral", 1);
+    w.ask(Admin::delete_topic, "deleted");
+    w.world.run_for(static_cast<std::int64_t>(seed) * 50 * kMicrosecond);
+    w.engine().unsubscribe(last, w.now());
+    ASSERT_TRUE(w.stop()) << seed;
+    w.engine().check_invariants();
+    w.restart(true);
+    EXPECT_EQ(w.stats().back().message_count, 1u) << seed;
+  }
+}
+
 }  // namespace
 }  // namespace rq::queue
