@@ -12,7 +12,7 @@ namespace {
 using namespace rq;
 
 void check_json(const std::string& text) {
-  boost::json::error_code error;
+  boost::system::error_code error;
   boost::json::parse(text, error);
   RQ_CHECK(!error);
 }

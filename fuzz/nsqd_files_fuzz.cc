@@ -1,5 +1,5 @@
 // The files of nsqd: every decoder sees the whole input. What it accepts lies inside the input and satisfies its promises.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <cstdlib>
 #include <string>

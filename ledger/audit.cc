@@ -1,5 +1,5 @@
 // The rules that can only be judged at the end: everything owed was delivered, requests are whole, ids ascend.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <charconv>

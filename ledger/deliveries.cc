@@ -1,5 +1,5 @@
 // A delivery against everything known about its message and its Channel: L1 to L3, L5 to L7, L9, L10, L12, L14.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

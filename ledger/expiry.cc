@@ -1,5 +1,5 @@
 // What TTL_DISCARD means to the ledger: what was removed on purpose (R58), and L11.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

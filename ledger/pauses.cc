@@ -1,5 +1,5 @@
 // L14: what a paused Topic may not do.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "ledger/ledger.h"
 

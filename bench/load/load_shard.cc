@@ -1,6 +1,6 @@
 #include "bench/load/load_shard.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 namespace rq::load {
 

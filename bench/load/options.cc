@@ -1,6 +1,6 @@
 #include "bench/load/options.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

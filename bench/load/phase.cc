@@ -1,6 +1,6 @@
 #include "bench/load/phase.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #include "bench/load/report.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "core/base/json_writer.h"
 

@@ -1,6 +1,6 @@
 #include "bench/qualify/document.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <map>
@@ -99,7 +99,7 @@ void check_coverage(Fields& f, const Document& document) {
 }  // namespace
 
 tl::expected<Document, std::string> read_document(std::string_view text) {
-  boost::json::error_code failed;
+  boost::system::error_code failed;
   boost::json::value json = boost::json::parse({text.data(), text.size()}, failed);
   if (failed) return tl::unexpected("the input is no JSON: " + failed.message());
   if (!json.is_object()) return tl::unexpected(std::string("the input is no JSON object"));

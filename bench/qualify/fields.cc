@@ -1,6 +1,6 @@
 #include "bench/qualify/fields.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <cmath>
 
@@ -25,7 +25,7 @@ const boost::json::value* Fields::find(const boost::json::object& json, const ch
 std::uint64_t Fields::count(const boost::json::object& json, const char* key, std::uint64_t least) {
   const boost::json::value* value = find(json, key);
   if (value == nullptr) return 0;
-  boost::json::error_code failed;
+  boost::system::error_code failed;
   const auto number = value->is_number() ? value->to_number<std::uint64_t>(failed) : 0;
   if (!value->is_number() || failed) {
     wrong(key, "no whole number from 0 on");

@@ -1,6 +1,6 @@
 #include "bench/soak/finder.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

@@ -1,6 +1,6 @@
 #include "bench/soak/journal.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

@@ -1,6 +1,6 @@
 #include "bench/soak/number_set.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <bit>
 #include <iterator>

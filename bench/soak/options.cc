@@ -1,6 +1,6 @@
 #include "bench/soak/options.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "core/base/host_port.h"
 

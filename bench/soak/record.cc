@@ -1,6 +1,6 @@
 #include "bench/soak/record.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

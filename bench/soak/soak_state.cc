@@ -1,5 +1,5 @@
 // What Soak does with its state file.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

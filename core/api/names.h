@@ -1,7 +1,7 @@
 // The labels, annotations and names by which one program finds what another one created.
 #pragma once
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <cstdint>
 #include <string>

@@ -23,27 +23,27 @@ class Handler {
   const char* reason() const { return reason_; }
   const std::string& path() const { return path_; }
 
-  bool on_document_begin(json::error_code&) { return true; }
-  bool on_document_end(json::error_code&) { return true; }
+  bool on_document_begin(boost::system::error_code&) { return true; }
+  bool on_document_end(boost::system::error_code&) { return true; }
 
-  bool on_object_begin(json::error_code& ec) {
+  bool on_object_begin(boost::system::error_code& ec) {
     JsonTarget* target = next();
     stack_.push_back({target, true});
     return check(target == nullptr ? nullptr : target->on_object_begin(), ec);
   }
-  bool on_object_end(std::size_t, json::error_code& ec) { return close(ec); }
-  bool on_array_begin(json::error_code& ec) {
+  bool on_object_end(std::size_t, boost::system::error_code& ec) { return close(ec); }
+  bool on_array_begin(boost::system::error_code& ec) {
     JsonTarget* target = next();
     stack_.push_back({target, false});
     return check(target == nullptr ? nullptr : target->on_array_begin(), ec);
   }
-  bool on_array_end(std::size_t, json::error_code& ec) { return close(ec); }
+  bool on_array_end(std::size_t, boost::system::error_code& ec) { return close(ec); }
 
-  bool on_key_part(json::string_view part, std::size_t, json::error_code&) {
+  bool on_key_part(json::string_view part, std::size_t, boost::system::error_code&) {
     text_.append(part.data(), part.size());
     return true;
   }
-  bool on_key(json::string_view part, std::size_t, json::error_code& ec) {
+  bool on_key(json::string_view part, std::size_t, boost::system::error_code& ec) {
     text_.append(part.data(), part.size());
     value_ = nullptr;
     JsonTarget* object = stack_.back().target;
@@ -52,40 +52,40 @@ class Handler {
     text_.clear();
     return check(wrong, ec);
   }
-  bool on_string_part(json::string_view part, std::size_t, json::error_code&) {
+  bool on_string_part(json::string_view part, std::size_t, boost::system::error_code&) {
     text_.append(part.data(), part.size());
     return true;
   }
-  bool on_string(json::string_view part, std::size_t, json::error_code& ec) {
+  bool on_string(json::string_view part, std::size_t, boost::system::error_code& ec) {
     text_.append(part.data(), part.size());
     JsonTarget* target = next();
     const char* wrong = target == nullptr ? nullptr : target->on_text(text_);
     text_.clear();
     return check(wrong, ec);
   }
-  bool on_number_part(json::string_view, json::error_code&) { return true; }
-  bool on_int64(std::int64_t number, json::string_view, json::error_code& ec) {
+  bool on_number_part(json::string_view, boost::system::error_code&) { return true; }
+  bool on_int64(std::int64_t number, json::string_view, boost::system::error_code& ec) {
     JsonTarget* target = next();
     if (target == nullptr) return true;
     return check(number < 0 ? target->on_negative(number) : target->on_unsigned(static_cast<std::uint64_t>(number)), ec);
   }
-  bool on_uint64(std::uint64_t number, json::string_view, json::error_code& ec) {
+  bool on_uint64(std::uint64_t number, json::string_view, boost::system::error_code& ec) {
     JsonTarget* target = next();
     return check(target == nullptr ? nullptr : target->on_unsigned(number), ec);
   }
-  bool on_double(double, json::string_view, json::error_code& ec) {
+  bool on_double(double, json::string_view, boost::system::error_code& ec) {
     return check(next() == nullptr ? nullptr : "number that is not a plain integer in range", ec);
   }
-  bool on_bool(bool flag, json::error_code& ec) {
+  bool on_bool(bool flag, boost::system::error_code& ec) {
     JsonTarget* target = next();
     return check(target == nullptr ? nullptr : target->on_bool(flag), ec);
   }
-  bool on_null(json::error_code& ec) {
+  bool on_null(boost::system::error_code& ec) {
     JsonTarget* target = next();
     return check(target == nullptr ? nullptr : target->on_null(), ec);
   }
-  bool on_comment_part(json::string_view, json::error_code&) { return true; }
-  bool on_comment(json::string_view, json::error_code&) { return true; }
+  bool on_comment_part(json::string_view, boost::system::error_code&) { return true; }
+  bool on_comment(json::string_view, boost::system::error_code&) { return true; }
 
  private:
   struct Level {
@@ -97,13 +97,13 @@ class Handler {
     if (stack_.empty() || stack_.back().object) return value_;
     return stack_.back().target == nullptr ? nullptr : stack_.back().target->element();
   }
-  bool close(json::error_code& ec) {
+  bool close(boost::system::error_code& ec) {
     const Level level = stack_.back();
     stack_.pop_back();
     if (stack_.size() == 0) path_.clear();
     return level.target == nullptr || check(level.object ? level.target->on_object_end() : level.target->on_array_end(), ec);
   }
-  bool check(const char* wrong, json::error_code& ec) {
+  bool check(const char* wrong, boost::system::error_code& ec) {
     if (wrong == nullptr) return true;
     reason_ = wrong;
     ec = json::error::exception;  // any code: reason_ tells
@@ -126,7 +126,7 @@ JsonDefect read_json(ConstBuf text, JsonTarget& document) {
   options.max_depth = kDepthMax;
   json::basic_parser<Handler> parser(options, document);
   const std::string_view characters = text_of(text);
-  json::error_code ec;
+  boost::system::error_code ec;
   std::size_t used = parser.write_some(false, characters.data(), characters.size(), ec);
   const Handler& handler = parser.handler();
   if (handler.reason() != nullptr)

@@ -15,7 +15,7 @@ void put_number(std::string& out, Number number) {
 
 }  // namespace
 
-std::string quoted(std::string_view text) {
+std::string json_quoted(std::string_view text) {
   std::string out;
   put_json_string(out, text);
   return out;

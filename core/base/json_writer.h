@@ -44,6 +44,6 @@ class JsonWriter {
 
 // Appends the text in quotes; control characters, quote and backslash escaped, everything else as it is.
 void put_json_string(std::string& out, std::string_view text);
-std::string quoted(std::string_view text);  // the same by itself, as a field of a log line has texts from elsewhere
+std::string json_quoted(std::string_view text);  // the same by itself, as a field of a log line has texts from elsewhere
 
 }  // namespace rq

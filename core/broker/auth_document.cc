@@ -125,9 +125,9 @@ struct Handler {
     next = Slot::unknown;
   }
 
-  bool on_document_begin(json::error_code&) { return true; }
-  bool on_document_end(json::error_code&) { return true; }
-  bool on_object_begin(json::error_code&) {
+  bool on_document_begin(boost::system::error_code&) { return true; }
+  bool on_document_end(boost::system::error_code&) { return true; }
+  bool on_object_begin(boost::system::error_code&) {
     const Slot at = wrong.empty() ? slot() : Slot::unknown;
     const bool wanted = at == Slot::document || at == Slot::entry;
     if (at == Slot::entry) add_entry();
@@ -135,11 +135,11 @@ struct Handler {
     enter(wanted ? at : Slot::unknown);
     return true;
   }
-  bool on_object_end(std::size_t, json::error_code&) {
+  bool on_object_end(std::size_t, boost::system::error_code&) {
     leave();
     return true;
   }
-  bool on_array_begin(json::error_code&) {
+  bool on_array_begin(boost::system::error_code&) {
     const Slot at = wrong.empty() ? slot() : Slot::unknown;
     const bool wanted = at == Slot::entries || at == Slot::channels || at == Slot::permissions;
     if (at == Slot::entries) clear_entries();
@@ -149,26 +149,26 @@ struct Handler {
     enter(wanted ? at : Slot::unknown);
     return true;
   }
-  bool on_array_end(std::size_t, json::error_code&) {
+  bool on_array_end(std::size_t, boost::system::error_code&) {
     leave();
     return true;
   }
-  bool on_key_part(json::string_view part, std::size_t, json::error_code&) {
+  bool on_key_part(json::string_view part, std::size_t, boost::system::error_code&) {
     if (key.size() <= nsq::kJsonKeyBytesMax) key.append(part.substr(0, nsq::kJsonKeyBytesMax + 1));
     return true;
   }
-  bool on_key(json::string_view part, std::size_t, json::error_code& error) {
+  bool on_key(json::string_view part, std::size_t, boost::system::error_code& error) {
     on_key_part(part, 0, error);
     const Slot in = open[depth - 1];
     next = in == Slot::document ? slot_of(kDocumentKeys, key) : in == Slot::entry ? slot_of(kEntryKeys, key) : Slot::unknown;
     key.clear();
     return true;
   }
-  bool on_string_part(json::string_view part, std::size_t, json::error_code&) {
+  bool on_string_part(json::string_view part, std::size_t, boost::system::error_code&) {
     if (wrong.empty() && slot() != Slot::unknown) text.append(part.data(), part.size());
     return true;
   }
-  bool on_string(json::string_view part, std::size_t, json::error_code& error) {
+  bool on_string(json::string_view part, std::size_t, boost::system::error_code& error) {
     on_string_part(part, 0, error);
     if (wrong.empty()) take_text(slot(), nsq::clean_utf8(text, std::max(text.size(), kTextBytesLeast)));
     text.clear();
@@ -195,17 +195,17 @@ struct Handler {
         wrong_type(at);
     }
   }
-  bool on_number_part(json::string_view, json::error_code&) { return true; }
-  bool on_int64(std::int64_t value, json::string_view, json::error_code&) {
+  bool on_number_part(json::string_view, boost::system::error_code&) { return true; }
+  bool on_int64(std::int64_t value, json::string_view, boost::system::error_code&) {
     if (!wrong.empty() || slot() != Slot::ttl) return other();
     out.ttl_seconds = value;
     return true;
   }
-  bool on_uint64(std::uint64_t, json::string_view, json::error_code&) { return other(); }  // beyond int64
-  bool on_double(double, json::string_view, json::error_code&) { return other(); }         // 60.0, 6e1
-  bool on_bool(bool, json::error_code&) { return other(); }
+  bool on_uint64(std::uint64_t, json::string_view, boost::system::error_code&) { return other(); }  // beyond int64
+  bool on_double(double, json::string_view, boost::system::error_code&) { return other(); }         // 60.0, 6e1
+  bool on_bool(bool, boost::system::error_code&) { return other(); }
   bool other() { return wrong_type(wrong.empty() ? slot() : Slot::unknown); }
-  bool on_null(json::error_code&) {
+  bool on_null(boost::system::error_code&) {
     if (!wrong.empty()) return true;
     const Slot at = slot();
     if (at == Slot::entries) clear_entries();
@@ -216,8 +216,8 @@ struct Handler {
     if (at == Slot::permission) add_permission({});
     return true;
   }
-  bool on_comment_part(json::string_view, json::error_code&) { return true; }
-  bool on_comment(json::string_view, json::error_code&) { return true; }
+  bool on_comment_part(json::string_view, boost::system::error_code&) { return true; }
+  bool on_comment(json::string_view, boost::system::error_code&) { return true; }
 };
 
 }  // namespace
@@ -227,7 +227,7 @@ tl::expected<AuthDocument, std::string> decode_auth_document(std::string_view te
   options.max_depth = nsq::kJsonDepthMax;
   options.allow_invalid_utf8 = true;  // replaced where it is kept
   json::basic_parser<Handler> parser(options);
-  json::error_code error;
+  boost::system::error_code error;
   std::string storage;
   text = nsq::whole_pairs(text, storage);
   const std::size_t used = parser.write_some(false, text.data(), text.size(), error);

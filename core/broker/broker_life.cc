@@ -1,5 +1,5 @@
 // The phases of a Broker, from binding its ports to its end.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>
@@ -34,7 +34,7 @@ void Broker::Impl::end(int status, std::string why) {
   statsd.end();
   listener.close();
   std::string fields = fmt::format("released={}", released);
-  if (!ended->reason.empty()) fields += " reason=" + quoted(ended->reason);
+  if (!ended->reason.empty()) fields += " reason=" + json_quoted(ended->reason);
   host.log.log(status == 0 ? io::Level::info : io::Level::error, "stopped", fields);
 }
 
@@ -186,7 +186,7 @@ bool Broker::Impl::step(Now at) {
         for (const auto& [protocol, each] : listeners())
           if (config.logs_listeners)
             host.log.log(io::Level::info, "listening",
-                         fmt::format("protocol={} address={}", protocol, rq::quoted(each->local_address())));
+                         fmt::format("protocol={} address={}", protocol, rq::json_quoted(each->local_address())));
         if (!engine.fences_ready())
           host.log.log(io::Level::info, "waiting_for_console",
                        R"(reason="management is enabled, so the Broker is not ready until the Console has sent its fences")");

@@ -1,6 +1,6 @@
 #include "core/broker/disk_guard.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

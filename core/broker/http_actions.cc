@@ -1,5 +1,5 @@
 // What the routes do once the request is whole, and what becomes of the engine's answers.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

@@ -1,7 +1,7 @@
 // The way of a request through the API: its head, its body, its answer. What the routes do stands in http_actions.cc.
 #include "core/broker/http_api.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

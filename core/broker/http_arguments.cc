@@ -1,6 +1,6 @@
 #include "core/broker/http_arguments.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <initializer_list>

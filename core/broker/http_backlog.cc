@@ -1,5 +1,5 @@
 // The routes for the engineer on call: peek, dead letters, rewinds and a Topic's policy.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

@@ -1,5 +1,5 @@
 // A live feed until it is live: the 101 or a refusal, AUTH, the subscription.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

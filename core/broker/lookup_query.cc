@@ -1,6 +1,6 @@
 #include "core/broker/lookup_query.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

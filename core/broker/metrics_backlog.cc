@@ -1,6 +1,6 @@
 #include "core/broker/metrics_backlog.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <string>

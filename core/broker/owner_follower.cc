@@ -1,6 +1,6 @@
 #include "core/broker/owner_follower.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>
@@ -107,13 +107,13 @@ void OwnerFollower::take(Reading reading, Now now) {
 
 // A trouble is logged when it is new, and so is its end.
 void OwnerFollower::report(std::string trouble) {
-  const std::string address = "address=" + quoted(urls_[url_].address());
+  const std::string address = "address=" + json_quoted(urls_[url_].address());
   if (!trouble.empty()) url_ = (url_ + 1) % urls_.size();
   if (trouble.empty() == trouble_.empty() && (trouble == trouble_ || urls_.size() > 1)) return;
   if (trouble.empty()) {
     host_.log.log(io::Level::info, "owners_known", address);
   } else {
-    host_.log.log(io::Level::warn, "owners_unknown", address + " reason=" + quoted(trouble));
+    host_.log.log(io::Level::warn, "owners_unknown", address + " reason=" + json_quoted(trouble));
   }
   trouble_ = std::move(trouble);
 }

@@ -1,6 +1,6 @@
 // AUTH and what it allows: the question runs beside the connection, which takes no further commands until its answer is there.
 // Grants that have expired are asked for again by the next command that needs them.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

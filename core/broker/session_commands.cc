@@ -1,5 +1,5 @@
 // The command lines, with nsqd's order of checks and its texts, which clients match on.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>

@@ -1,6 +1,6 @@
 // PUB, MPUB and DPUB, and every body: sizes, admission, bodies that are thrown away so that a throttled connection goes on, and
 // the answers of the engine.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

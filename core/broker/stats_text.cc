@@ -1,5 +1,5 @@
 // /stats as text: the columns of nsqd.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "core/base/utc.h"
 #include "core/base/utf8.h"

@@ -1,6 +1,6 @@
 #include "core/broker/statsd_lines.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <iterator>

@@ -1,6 +1,6 @@
 #include "core/broker/statsd_pusher.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>
@@ -59,7 +59,7 @@ void StatsdPusher::on_done(io::Op& op) {
   if (!std::exchange(warned_, true))
     host_.log.log(
         io::Level::warn, "statsd_failed",
-        fmt::format("address={} reason=\"{}\"", rq::quoted(*config_.metrics.statsd_address), io::errc_name(op.error.code)));
+        fmt::format("address={} reason=\"{}\"", rq::json_quoted(*config_.metrics.statsd_address), io::errc_name(op.error.code)));
   if (phase_ != Phase::sending) rest();
 }
 

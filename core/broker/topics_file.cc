@@ -1,6 +1,6 @@
 #include "core/broker/topics_file.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 
@@ -57,10 +57,10 @@ void TopicsFile::parse(void* self) noexcept {
 
 void TopicsFile::take_parsed() {
   if (!parsed_) return reject(parsed_.error());
-  const std::string file = "file=" + quoted(path_.value_or(""));
+  const std::string file = "file=" + json_quoted(path_.value_or(""));
   if (latest_.missing) host_.log.log(io::Level::warn, "topics_file_missing", file + R"( reason="it counts as empty")");
   for (const std::string& warning : parsed_->warnings)
-    host_.log.log(io::Level::warn, "topics_file_doubtful", file + " reason=" + quoted(warning));
+    host_.log.log(io::Level::warn, "topics_file_doubtful", file + " reason=" + json_quoted(warning));
   host_.log.log(io::Level::info, "topics_file_applied",
                 fmt::format("{} entries={}", file, parsed_->declarations.entries().size()));
   if (next_at_ != Instant::never()) engine_.declare(std::move(parsed_->declarations));
@@ -71,7 +71,7 @@ void TopicsFile::take_parsed() {
 
 void TopicsFile::reject(const std::string& reason) {
   error_ = fmt::format("topics file {}: {}", path_.value_or(""), reason);
-  if (std::exchange(judged_, true)) host_.log.log(io::Level::error, "topics_file_invalid", "reason=" + quoted(error_));
+  if (std::exchange(judged_, true)) host_.log.log(io::Level::error, "topics_file_invalid", "reason=" + json_quoted(error_));
 }
 
 }  // namespace rq::broker

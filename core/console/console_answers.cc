@@ -126,7 +126,7 @@ void Console::answer_files() {
   while (auto found = files_.next()) {
     if (found->id == kPageCheck) {
       if (!found->file.found)
-        host_.log.log(io::Level::warn, "page_missing", "reason=" + quoted(missing_page_text(options_.folder)));
+        host_.log.log(io::Level::warn, "page_missing", "reason=" + json_quoted(missing_page_text(options_.folder)));
       continue;
     }
     const auto id = static_cast<http::ExchangeId>(found->id);

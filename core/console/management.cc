@@ -133,7 +133,7 @@ std::optional<http::Response> Management::ask(std::uint64_t id, ManageRoute rout
   if (route != ManageRoute::lock) {
     if (type != "application/json" && !(type.starts_with("application/") && type.ends_with("+json")))
       return refusal(415, "E_CONTENT_TYPE", "the body has to be application/json");
-    boost::json::error_code error;
+    boost::system::error_code error;
     document = boost::json::parse({reinterpret_cast<const char*>(body.bytes().data()), body.size()}, error);
     if (error) return refusal(400, "E_BAD_BODY", "the body is no JSON document: " + error.message());
     if (route == ManageRoute::unlock) {

@@ -146,7 +146,7 @@ class Queue final : public JsonTarget {
 
 tl::expected<Head, std::string> read_head(ConstBuf json) {
   if (json.size() > kHeadBytesMax) return tl::unexpected<std::string>("longer than 256 KiB");
-  boost::json::error_code error;
+  boost::system::error_code error;
   const Json document = boost::json::parse({reinterpret_cast<const char*>(json.data()), json.size()}, error);
   if (error) return tl::unexpected<std::string>("not a JSON document");
   auto members = pick(document, kHead);

@@ -1,5 +1,6 @@
 // The settings that the topics file gives one Topic, as each owner applies them.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <boost/json/parse.hpp>
 

@@ -57,7 +57,7 @@ Lookup::Result Lookup::read(const http::CallEvent& event) {
   const std::string_view text = text_of(body.bytes());
   if (const int status = http_.head(event.id).status; status != 200)
     return tl::unexpected(fmt::format("{} {}", status, printable(text.substr(0, std::min<std::size_t>(text.find('\n'), 200)))));
-  boost::json::error_code ec;
+  boost::system::error_code ec;
   const kube::Json document = boost::json::parse({text.data(), text.size()}, ec);
   if (kube::find(document, {"producers"}) == nullptr) return tl::unexpected<std::string>("the response is not a list of Brokers");
   Found found;

@@ -1,5 +1,6 @@
 // What an Operation prints when it has ended.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <boost/json/value.hpp>

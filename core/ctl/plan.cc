@@ -1,6 +1,7 @@
 #include "core/ctl/plan.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <set>

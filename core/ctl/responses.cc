@@ -35,7 +35,7 @@ std::string_view advice_for(const Answer& answer, const Command& command) {
 
 Answer response_of(const Broker& broker, const Command& command, int status, std::string_view body) {
   Answer out{.broker = broker.name, .status = status};
-  boost::json::error_code ec;
+  boost::system::error_code ec;
   out.document = boost::json::parse({body.data(), body.size()}, ec);
   if (status / 100 == 2) {
     if (!out.document.is_object() && !body.empty() && body != "OK") out.failure = "the response is not a JSON object";

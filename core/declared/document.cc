@@ -1,6 +1,6 @@
 #include "core/declared/document.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <boost/json/serialize.hpp>
@@ -25,7 +25,7 @@ std::string shown_value(const Value& value) {
   constexpr std::size_t kShownBytesMax = 80;
   if (value.is_structured()) return value.is_array() ? "a list" : "a table";
   if (value.is_double()) return fmt::format("{}", value.get_double());
-  return value.is_string() ? quoted(std::string_view(value.get_string()).substr(0, kShownBytesMax))
+  return value.is_string() ? json_quoted(std::string_view(value.get_string()).substr(0, kShownBytesMax))
                            : boost::json::serialize(value);
 }
 
@@ -36,7 +36,7 @@ std::optional<std::uint64_t> number_in(const Value& value, Kind kind) {
     if (kind == Kind::count && text->find_first_not_of("0123456789") != boost::json::string::npos) return std::nullopt;
     return parse_seconds(*text);
   }
-  boost::json::error_code error;
+  boost::system::error_code error;
   const auto number = value.to_number<std::int64_t>(error);
   return error || number < 0 ? std::nullopt : std::optional(static_cast<std::uint64_t>(number));
 }

@@ -1,6 +1,6 @@
 #include "core/discovery/identities.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

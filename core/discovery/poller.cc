@@ -1,6 +1,6 @@
 #include "core/discovery/poller.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <tl/expected.hpp>

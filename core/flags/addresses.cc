@@ -1,6 +1,6 @@
 #include "core/flags/addresses.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "core/base/host_port.h"
 #include "core/flags/literals.h"

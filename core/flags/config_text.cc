@@ -1,6 +1,6 @@
 #include "core/flags/config_text.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "core/base/json_writer.h"
 #include "core/broker/config_keys.h"
@@ -11,7 +11,7 @@ namespace {
 // TOML has the escapes of JSON, and also forbids a bare DEL.
 std::string toml_string(std::string_view text) {
   std::string out;
-  for (const char c : rq::quoted(text)) out += c == '\x7f' ? std::string("\\u007f") : std::string(1, c);
+  for (const char c : rq::json_quoted(text)) out += c == '\x7f' ? std::string("\\u007f") : std::string(1, c);
   return out;
 }
 

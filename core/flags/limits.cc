@@ -1,6 +1,6 @@
 #include "core/flags/limits.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <limits>

@@ -1,6 +1,6 @@
 #include "core/flags/options.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <functional>
@@ -150,7 +150,7 @@ tl::expected<Options, Refusal> read_command_line(std::span<const std::string> wo
     std::optional<Value> value = typed_value(flag->type, text);
     if (!value)
       return refuse(flag->type == Type::quantiles ? 1 : 2, fmt::format("invalid value {} for the flag -{}: expected {}",
-                                                                       rq::quoted(text), name, expected_form(flag->type)));
+                                                                       rq::json_quoted(text), name, expected_form(flag->type)));
     store(options, *flag, std::move(*value));
   }
   // The URL of an auth server can hold a password.

@@ -1,6 +1,6 @@
 #include "core/flags/translate.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>
@@ -91,7 +91,7 @@ class Translator {
   // nsqd starts with a peer that it can never reach, and logs each failure.
   bool reachable(std::string_view flag, const std::string& address) {
     if (is_host_port(address)) return true;
-    warnings_.push_back(fmt::format("-{} {} is not host:port, and is left out", flag, rq::quoted(address)));
+    warnings_.push_back(fmt::format("-{} {} is not host:port, and is left out", flag, rq::json_quoted(address)));
     return false;
   }
 
@@ -151,9 +151,9 @@ class Translator {
       if (flag == "https-address" && (text.empty() || !has_certificate())) continue;
       const auto address =
           flag == "http-address" && text.empty() ? std::string(broker::kNoListener) : listen_address(text, machine_);
-      if (!address) return fmt::format("-{} {}: {}", flag, rq::quoted(text), address.error());
+      if (!address) return fmt::format("-{} {}: {}", flag, rq::json_quoted(text), address.error());
       if (flag == "https-address" && address->starts_with(io::kUnixForm))
-        return fmt::format("-{} {}: expected host:port", flag, rq::quoted(text));
+        return fmt::format("-{} {}: expected host:port", flag, rq::json_quoted(text));
       set(flag, *address);
     }
     return std::nullopt;

@@ -1,5 +1,5 @@
 // The commands that the Gateway accepts, with their limits and their charges.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

@@ -221,7 +221,7 @@ void StatsShards::ask_next(Collection& collection, Now now) {
 
 void StatsShards::on_reply(Collection& collection, admin::Reply reply, Now now) {
   if (!reply.done()) {
-    host_.log.log(io::Level::warn, "stats_failed", "broker=" + reply.broker + " reason=" + rq::quoted(reply.failure()));
+    host_.log.log(io::Level::warn, "stats_failed", "broker=" + reply.broker + " reason=" + rq::json_quoted(reply.failure()));
     const bool too_long = reply.reason == http::kAnswerTooLong;
     return collection.finish(too_long ? stats_too_large() : proxy::proxy_error(503, "broker stats are unavailable"));
   }

@@ -112,7 +112,8 @@ void add_channel(StatsSum::Channel& sum, const StatsRow& row) {
 void open_row(std::string& out, std::string_view name_key, const std::string& name, std::span<const std::string_view> keys,
               std::span<const std::uint64_t> counters, bool paused) {
   const auto to = std::back_inserter(out);
-  fmt::format_to(to, R"({}{{"{}":{},"name":{})", out.back() == '[' ? "" : ",", name_key, rq::quoted(name), rq::quoted(name));
+  fmt::format_to(to, R"({}{{"{}":{},"name":{})", out.back() == '[' ? "" : ",", name_key, rq::json_quoted(name),
+                 rq::json_quoted(name));
   for (std::size_t i = 0; i < keys.size(); ++i) fmt::format_to(to, R"(,"{}":{})", keys[i], counters[i]);
   fmt::format_to(to, R"(,"paused":{},"e2e_processing_latency":{{"count":0,"percentiles":null}})", paused);
 }
@@ -152,7 +153,7 @@ bool StatsSum::add(ConstBuf json) {
 std::string StatsSum::json(WallTime now) const {
   const std::uint64_t start = start_time_ > 0 ? start_time_ : static_cast<std::uint64_t>(now.ns / kSecond);
   std::string out =
-      fmt::format(R"({{"version":{},"health":"OK","start_time":{},"topics":[)", rq::quoted(nsq::server_version()), start);
+      fmt::format(R"({{"version":{},"health":"OK","start_time":{},"topics":[)", rq::json_quoted(nsq::server_version()), start);
   for (const auto& [topic_name, topic] : topics_) {
     open_row(out, "topic_name", topic_name, kTopicCounters, topic.counters, topic.paused);
     out += R"(,"channels":[)";

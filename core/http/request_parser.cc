@@ -93,6 +93,8 @@ class Parser final : public beast::http::basic_parser<true> {
   std::size_t on_body_impl(beast::string_view bytes, Code&) override { return bytes.size(); }
   void on_chunk_header_impl(std::uint64_t, beast::string_view, Code&) override {}
   std::size_t on_chunk_body_impl(std::uint64_t, beast::string_view bytes, Code&) override { return bytes.size(); }
+  // Only newer versions of Beast declare this function, so it cannot be marked as an override.
+  [[maybe_unused]] void on_trailer_field_impl(beast::http::field, beast::string_view, beast::string_view, Code&) {}
   void on_finish_impl(Code&) override {}
 
   void refuse(int status, Code& code) {

@@ -1,5 +1,5 @@
 // How a connection of the server writes its answers: whole, rendered over several turns, or as the owner gives them.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

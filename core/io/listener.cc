@@ -1,6 +1,6 @@
 #include "core/io/listener.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

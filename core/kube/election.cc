@@ -71,7 +71,8 @@ void Election::note_failure(const Failure& failure) {
     return;
   if (trouble_ == failure.text()) return;
   trouble_ = failure.text();
-  client_.host().log.log(io::Level::warn, "lease_failed", fmt::format("lease={} reason={}", options_.lease, quoted(trouble_)));
+  client_.host().log.log(io::Level::warn, "lease_failed",
+                         fmt::format("lease={} reason={}", options_.lease, json_quoted(trouble_)));
 }
 
 void Election::take_lease(const Json& lease, Now now) {

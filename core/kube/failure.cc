@@ -81,7 +81,7 @@ Failure failure_of(const http::CallFailure& why, bool changes) {
 Failure failure_of(const http::ResponseHead& head, std::string_view body, bool changes) {
   Failure out;
   out.status = head.status;
-  boost::json::error_code ec;
+  boost::system::error_code ec;
   const Json status = boost::json::parse({body.data(), body.size()}, ec);
   if (!ec && text_at(status, {"kind"}) == "Status") {
     take_status(out, status);

@@ -35,7 +35,7 @@ std::size_t JsonStream::feed(std::string_view input) {
   bool ended = false;
   while (to < end && !ended) ended = ends_object(input[to++]);
   object_bytes_ += to - from;
-  boost::json::error_code ec;
+  boost::system::error_code ec;
   parser_.write(input.data() + from, to - from, ec);
   if (!ec && ended) parser_.finish(ec);
   if (ec) {

@@ -43,7 +43,7 @@ tl::expected<void, Refusal> read_policy(const Json& from, ChangeRequest& request
   if (mode != nullptr && !mode->is_string()) return misplaced("delivery_mode", "a text");
   std::optional<std::uint64_t> seconds;
   if (ttl != nullptr) {
-    boost::json::error_code error;
+    boost::system::error_code error;
     seconds = ttl->to_number<std::uint64_t>(error);
     if (error) return misplaced("message_ttl_seconds", "a whole number above 0");
   }

@@ -66,7 +66,7 @@ void Manager::on_written(kube::Event& event, Now now) {
   if (std::exchange(moves_, false) && done) hurries_ = true;
   if (!done) {
     host_.log.log(io::Level::warn, "management_not_recorded",
-                  fmt::format("target={} reason={}", target.text(), quoted(event.failure.text())));
+                  fmt::format("target={} reason={}", target.text(), json_quoted(event.failure.text())));
     return;
   }
   if (resource.phase == Phase::failed) tell("ConsoleManagementFailed", resource, resource.error, now);
@@ -275,7 +275,7 @@ void Manager::end_adopted(kube::Event& event, const Target& target) {
   if (!adoption_failure_.empty()) {
     to_adopt_ = false;  // until the next round
     if (adoption_trouble_ != adoption_failure_)
-      host_.log.log(io::Level::warn, "management_takeover_failed", "reason=" + quoted(adoption_failure_));
+      host_.log.log(io::Level::warn, "management_takeover_failed", "reason=" + json_quoted(adoption_failure_));
     adoption_trouble_ = adoption_failure_;
   } else if (!to_adopt_ || !adopted) {  // another attempt would be the same
     to_adopt_ = false;

@@ -1,6 +1,6 @@
 #include "core/migration/catch_up.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

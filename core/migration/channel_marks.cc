@@ -1,6 +1,6 @@
 #include "core/migration/channel_marks.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #include "core/migration/first_import.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>

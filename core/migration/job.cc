@@ -1,6 +1,6 @@
 #include "core/migration/job.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>
@@ -15,7 +15,7 @@ Job::Job(io::Host& host_, Options options_)
 std::int64_t Job::clamped(std::int64_t timestamp_ns) const { return std::max<std::int64_t>(1, std::min(timestamp_ns, begun.ns)); }
 
 void Job::tell(const Omission& omission) {
-  const std::string file = rq::quoted(nsqd_file(omission.file)), reason = rq::quoted(omission.reason);
+  const std::string file = rq::json_quoted(nsqd_file(omission.file)), reason = rq::json_quoted(omission.reason);
   if (!omission.offset)
     return host.log.log(io::Level::warn, "nsqd_file_left_out", fmt::format("file={} reason={}", file, reason));
   ++tally.damaged_files;
@@ -29,7 +29,9 @@ void Job::tell_state(std::string_view state) {
                            tally.written_bytes, tally.damaged_files, (host.clock.now() - begun_mono) / kMillisecond));
 }
 
-void Job::warn(std::string_view reason) { host.log.log(io::Level::warn, "nsqd_import_warning", "reason=" + rq::quoted(reason)); }
+void Job::warn(std::string_view reason) {
+  host.log.log(io::Level::warn, "nsqd_import_warning", "reason=" + rq::json_quoted(reason));
+}
 
 bool Job::fits(std::uint64_t bytes, const io::DiskUsage& usage, std::string_view what) {
   const std::uint64_t needed = bytes + options.bounds.spare_bytes;

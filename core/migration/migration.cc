@@ -1,6 +1,6 @@
 #include "core/migration/migration.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>
@@ -201,7 +201,7 @@ void Migration::Impl::finish() {
       io::Level::info, "nsqd_files_kept",
       fmt::format("path={} files={} bytes={} reason=\"they are imported, except what was logged as damaged or left out. "
                   "Delete nsqd.dat and *.diskqueue.* once you will not go back to nsqd\"",
-                  rq::quoted(job_.nsqd.root()), source.files, source.bytes));
+                  rq::json_quoted(job_.nsqd.root()), source.files, source.bytes));
 }
 
 Migration::Migration(io::Host& host, Options options) : impl_(std::make_unique<Impl>(host, std::move(options))) {}

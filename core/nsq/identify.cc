@@ -1,6 +1,6 @@
 #include "core/nsq/identify.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <limits>

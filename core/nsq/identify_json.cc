@@ -66,31 +66,31 @@ struct Handler {
     return true;
   }
 
-  bool on_document_begin(json::error_code&) { return true; }
-  bool on_document_end(json::error_code&) { return true; }
-  bool on_array_begin(json::error_code&) {
+  bool on_document_begin(boost::system::error_code&) { return true; }
+  bool on_document_end(boost::system::error_code&) { return true; }
+  bool on_array_begin(boost::system::error_code&) {
     wrong_type();
     ++depth;
     return true;
   }
-  bool on_array_end(std::size_t, json::error_code&) {
+  bool on_array_end(std::size_t, boost::system::error_code&) {
     --depth;
     return true;
   }
-  bool on_object_begin(json::error_code&) {
+  bool on_object_begin(boost::system::error_code&) {
     if (at_field()) failed = true;
     ++depth;
     return true;
   }
-  bool on_object_end(std::size_t, json::error_code&) {
+  bool on_object_end(std::size_t, boost::system::error_code&) {
     --depth;
     return true;
   }
-  bool on_key_part(json::string_view part, std::size_t, json::error_code&) {
+  bool on_key_part(json::string_view part, std::size_t, boost::system::error_code&) {
     if (depth == 1 && key.size() <= kJsonKeyBytesMax) key.append(part.substr(0, kJsonKeyBytesMax + 1));
     return true;
   }
-  bool on_key(json::string_view part, std::size_t, json::error_code& error) {
+  bool on_key(json::string_view part, std::size_t, boost::system::error_code& error) {
     if (depth != 1) return true;
     on_key_part(part, 0, error);
     field = nullptr;
@@ -101,11 +101,11 @@ struct Handler {
     key.clear();
     return true;
   }
-  bool on_string_part(json::string_view part, std::size_t, json::error_code&) {
+  bool on_string_part(json::string_view part, std::size_t, boost::system::error_code&) {
     if (at_field() && text.size() <= kIdentifyTextBytesMax) text.append(part.substr(0, kIdentifyTextBytesMax + 1));
     return true;
   }
-  bool on_string(json::string_view part, std::size_t, json::error_code& error) {
+  bool on_string(json::string_view part, std::size_t, boost::system::error_code& error) {
     on_string_part(part, 0, error);
     if (at_field() && field->kind == Kind::text) {
       out.*(field->text) = clean_utf8(text, kIdentifyTextBytesMax);
@@ -115,8 +115,8 @@ struct Handler {
     text.clear();
     return true;
   }
-  bool on_number_part(json::string_view, json::error_code&) { return true; }
-  bool on_int64(std::int64_t value, json::string_view, json::error_code&) {
+  bool on_number_part(json::string_view, boost::system::error_code&) { return true; }
+  bool on_int64(std::int64_t value, json::string_view, boost::system::error_code&) {
     if (at_field() && field->kind == Kind::integer) {
       out.*(field->integer) = value;
       return true;
@@ -128,16 +128,16 @@ struct Handler {
     }
     return wrong_type();
   }
-  bool on_uint64(std::uint64_t, json::string_view, json::error_code&) { return wrong_type(); }  // beyond int64
-  bool on_double(double, json::string_view, json::error_code&) { return wrong_type(); }         // 1000.0, 1e3
-  bool on_bool(bool value, json::error_code&) {
+  bool on_uint64(std::uint64_t, json::string_view, boost::system::error_code&) { return wrong_type(); }  // beyond int64
+  bool on_double(double, json::string_view, boost::system::error_code&) { return wrong_type(); }         // 1000.0, 1e3
+  bool on_bool(bool value, boost::system::error_code&) {
     if (!at_field() || field->kind != Kind::flag) return wrong_type();
     out.*(field->flag) = value;
     return true;
   }
-  bool on_null(json::error_code&) { return true; }
-  bool on_comment_part(json::string_view, json::error_code&) { return true; }
-  bool on_comment(json::string_view, json::error_code&) { return true; }
+  bool on_null(boost::system::error_code&) { return true; }
+  bool on_comment_part(json::string_view, boost::system::error_code&) { return true; }
+  bool on_comment(json::string_view, boost::system::error_code&) { return true; }
 };
 
 // An application can replace pynsq's user agent, but not the order of its keys. Other clients send `short_id` further back.
@@ -150,7 +150,7 @@ bool decode_identify(std::string_view text, Identify& out) {
   options.max_depth = kJsonDepthMax;
   options.allow_invalid_utf8 = true;  // replaced where it is kept
   json::basic_parser<Handler> parser(options);
-  json::error_code error;
+  boost::system::error_code error;
   std::string storage;
   text = whole_pairs(text, storage);
   const std::size_t used = parser.write_some(false, text.data(), text.size(), error);

@@ -1,6 +1,7 @@
 #include "core/operator/config_text.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <boost/json/serialize.hpp>
@@ -22,18 +23,18 @@ class Toml {
   void comment(std::string_view text) { out_ += fmt::format("# {}\n", text); }
   void put(std::string_view key, std::int64_t value) { out_ += fmt::format("{} = {}\n", key, value); }
   void put(std::string_view key, bool value) { out_ += fmt::format("{} = {}\n", key, value); }
-  void put(std::string_view key, std::string_view value) { out_ += fmt::format("{} = {}\n", key, quoted(value)); }
+  void put(std::string_view key, std::string_view value) { out_ += fmt::format("{} = {}\n", key, toml_string(value)); }
   void put(std::string_view key, const char* value) { put(key, std::string_view(value)); }
   void put(std::string_view key, const std::vector<std::string>& values) {
     std::string list;
-    for (const std::string& value : values) list += (list.empty() ? "" : ", ") + quoted(value);
+    for (const std::string& value : values) list += (list.empty() ? "" : ", ") + toml_string(value);
     out_ += fmt::format("{} = [{}]\n", key, list);
   }
   std::string take() { return std::move(out_); }
 
  private:
   // A basic string of TOML is written as one of JSON.
-  static std::string quoted(std::string_view text) {
+  static std::string toml_string(std::string_view text) {
     return boost::json::serialize(boost::json::string(text.data(), text.size()));
   }
   std::string out_;

@@ -108,7 +108,7 @@ void Controller::step_ended(const std::string& trouble, Now now) {
   if (!trouble.empty()) {
     const std::string why = fmt::format("{}: {}", text_of_step(step), trouble);
     if (!step.best_effort) return fail(why, now);
-    host_.log.log(io::Level::warn, "step_failed", fmt::format("queue={} reason={}", queue_, quoted(why)));
+    host_.log.log(io::Level::warn, "step_failed", fmt::format("queue={} reason={}", queue_, json_quoted(why)));
   }
   ++next_step_;
   this->step(now);
@@ -116,7 +116,7 @@ void Controller::step_ended(const std::string& trouble, Now now) {
 
 void Controller::fail(const std::string& why, Now now) {
   ++failures_;
-  host_.log.log(io::Level::warn, "pass_failed", fmt::format("queue={} reason={}", queue_, quoted(why)));
+  host_.log.log(io::Level::warn, "pass_failed", fmt::format("queue={} reason={}", queue_, json_quoted(why)));
   const bool again = std::exchange(failing_, true);
   adopt(after_failure(look(now), why));
   if (again) plan_.steps.clear();  // only the status is left to try
@@ -146,7 +146,8 @@ void Controller::tell(Now now) {
 
 void Controller::on_told(kube::Event& event, Now now) {
   if (event.what != kube::Event::What::done) {
-    host_.log.log(io::Level::warn, "status_not_written", fmt::format("queue={} reason={}", queue_, quoted(event.failure.text())));
+    host_.log.log(io::Level::warn, "status_not_written",
+                  fmt::format("queue={} reason={}", queue_, json_quoted(event.failure.text())));
   } else if (asked_ == Asked::status) {
     cache_.learn(kRustQueues, std::move(event.object));
   }

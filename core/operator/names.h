@@ -1,7 +1,7 @@
 // The names, labels and annotations that only the operator uses. Those that other programs know as well are in core/api.
 #pragma once
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <cstdint>
 #include <string>

@@ -1,6 +1,6 @@
 #include "core/operator/operator.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>
@@ -110,7 +110,7 @@ void Operator::tell_changes(Now now) {
   if (trouble.empty()) {
     host_.log.log(io::Level::info, "watching", fmt::format("queues={}", cache_.queues().size()));
   } else {
-    host_.log.log(io::Level::warn, "not_watching", "reason=" + quoted(trouble));
+    host_.log.log(io::Level::warn, "not_watching", "reason=" + json_quoted(trouble));
   }
   trouble_ = std::move(trouble);
 }

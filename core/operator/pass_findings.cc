@@ -1,5 +1,6 @@
 // What a pass finds out for the status and for people.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <utility>

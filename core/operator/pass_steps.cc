@@ -1,5 +1,6 @@
 // What a pass is made of: the objects that it writes, and the status.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <iterator>

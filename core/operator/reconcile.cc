@@ -1,6 +1,7 @@
 #include "core/operator/reconcile.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <utility>

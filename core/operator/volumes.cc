@@ -1,5 +1,6 @@
 // The Brokers' volumes: their class, and the way to their size.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <utility>

@@ -1,6 +1,6 @@
 #include "core/proxy/backoff.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

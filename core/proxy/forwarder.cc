@@ -1,7 +1,7 @@
 // The client side of the forwarder: admission, the byte budget and responses.
 #include "core/proxy/forwarder.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

@@ -1,5 +1,5 @@
 // The Broker side of the forwarder: choosing a Broker, one attempt there, and what follows from its outcome.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

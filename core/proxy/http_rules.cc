@@ -1,6 +1,7 @@
 #include "core/proxy/http_rules.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <vector>

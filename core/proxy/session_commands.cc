@@ -1,5 +1,5 @@
 // The commands that a session follows. Its own errors use the Broker's texts, which clients match on.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

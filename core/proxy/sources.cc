@@ -1,6 +1,6 @@
 #include "core/proxy/sources.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>
@@ -140,7 +140,7 @@ void Sources::succeed(std::size_t number) {
 void Sources::fail(std::size_t number, std::string why) {
   Source& source = sources_[number];
   if (source.trouble == why) return;
-  host_.log.log(io::Level::warn, "discovery_failed", fmt::format("url={} reason={}", source.url.text(), quoted(why)));
+  host_.log.log(io::Level::warn, "discovery_failed", fmt::format("url={} reason={}", source.url.text(), json_quoted(why)));
   source.trouble = std::move(why);
 }
 

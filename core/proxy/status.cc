@@ -1,6 +1,6 @@
 #include "core/proxy/status.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 namespace rq::proxy {
 

@@ -1,6 +1,6 @@
 #include "core/proxy/upstream.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

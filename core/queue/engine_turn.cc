@@ -299,7 +299,8 @@ void Engine::Impl::fault_now() {
   peeks.fail_all(outcome);
   transfers.fail_all(outcome);
   scrub.end(outcome);
-  if (state != EngineState::faulted) host.log.log(io::Level::error, "storage_fault", "reason=" + quoted(shared.fault->message()));
+  if (state != EngineState::faulted)
+    host.log.log(io::Level::error, "storage_fault", "reason=" + json_quoted(shared.fault->message()));
   state = EngineState::faulted;
 }
 

@@ -4,7 +4,7 @@
 //     again. A crash therefore leaves the old state or the new one.
 //  I2 The range is fixed in the step that starts the script. While an operation runs, nothing is collected, expired or dropped,
 //     and no compaction records its holes; afterwards the new lane's floor protects the range.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

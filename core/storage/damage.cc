@@ -1,6 +1,6 @@
 #include "core/storage/damage.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <optional>

@@ -1,6 +1,6 @@
 #include "core/storage/journal_recovery.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

@@ -1,5 +1,5 @@
 // The part of the opener that handles the journal: reading it, replaying it, a new epoch or a new file, and feature level 3.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "core/base/probe.h"
 #include "core/storage/journal.h"

@@ -1,5 +1,5 @@
 // What --salvage does with the journal, before it looks at any Topic: it replays what it can, and leaves an empty journal.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "core/storage/journal.h"
 #include "core/storage/salvage.h"

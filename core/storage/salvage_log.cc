@@ -1,6 +1,6 @@
 #include "core/storage/salvage_log.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

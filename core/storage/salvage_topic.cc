@@ -1,6 +1,6 @@
 #include "core/storage/salvage_topic.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

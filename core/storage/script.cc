@@ -1,6 +1,6 @@
 #include "core/storage/script.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "core/base/probe.h"
 #include "core/storage/committer.h"

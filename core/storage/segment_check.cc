@@ -1,6 +1,6 @@
 #include "core/storage/segment_check.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #include "core/storage/space_reserve.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>
@@ -182,7 +182,7 @@ void SpaceReserve::answer(bool given) {
 void SpaceReserve::unavailable(const io::Error& error) {
   if (std::exchange(said_unavailable_, true)) return;
   const std::string reason = error ? describe(error) : "not supported by the file system";
-  host_.log.log(io::Level::warn, "reserve_unavailable", fmt::format("reason={}", quoted(reason)));
+  host_.log.log(io::Level::warn, "reserve_unavailable", fmt::format("reason={}", json_quoted(reason)));
 }
 
 }  // namespace rq::storage

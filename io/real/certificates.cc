@@ -82,7 +82,8 @@ void Certificates::finish(Reading& reading) {
   side.latest = std::move(reading.fresh);
   loop_.poke();  // a turn, after which the log is written
   if (!failure.empty()) {
-    if (!told) log_.log(io::Level::warn, "certificates_unusable", fmt::format("side={} reason={}", side.name, quoted(failure)));
+    if (!told)
+      log_.log(io::Level::warn, "certificates_unusable", fmt::format("side={} reason={}", side.name, json_quoted(failure)));
     return;
   }
   const std::optional<WallTime> expiry = certificate_expiry(**reading.made);

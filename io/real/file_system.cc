@@ -1,6 +1,6 @@
 #include "io/real/file_system.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <linux/magic.h>
 #include <sys/vfs.h>
 

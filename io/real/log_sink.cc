@@ -1,6 +1,6 @@
 #include "io/real/log_sink.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <time.h>
 
 #include <algorithm>

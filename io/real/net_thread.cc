@@ -23,7 +23,7 @@ Endpoint& endpoint_of(std::uint64_t tag) { return *reinterpret_cast<Endpoint*>(t
 template <class T>
 void move_all(std::vector<T>& from, std::vector<T>& to) {
   if (to.empty()) return std::swap(from, to);
-  to.insert(to.end(), std::make_move_iterator(from.begin()), std::make_move_iterator(from.end()));
+  for (T& one : from) to.push_back(std::move(one));
   from.clear();
 }
 

@@ -1,6 +1,6 @@
 #include "io/sim/kernel.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 namespace rq::sim {
 

@@ -127,7 +127,8 @@ kube::Config from_files(const KubeFiles& files, const KubeSources& sources) {
   if (context == files.contexts.end()) refuse("{}: there is no context \"{}\"", files.names, name);
   const Entry& chosen = context->second;
   kube::Config config;
-  const Entry& cluster = look_up(files.clusters, chosen.text("cluster"), "cluster", chosen);
+  const std::string cluster_name = chosen.text("cluster");
+  const Entry& cluster = look_up(files.clusters, cluster_name, "cluster", chosen);
   take_cluster(config, cluster, sources.proxies);
   if (const std::string user = chosen.text("user"); !user.empty())
     take_user(config, look_up(files.users, user, "user", chosen), cluster);

@@ -122,7 +122,7 @@ tl::expected<ExecPlugin::Issued, std::string> ExecPlugin::run(const Spec& spec, 
   };
   const auto output = plugin_output(spec, interactive);
   if (!output) return wrong(output.error());
-  boost::json::error_code ec;
+  boost::system::error_code ec;
   const kube::Json document = boost::json::parse(*output, ec);
   if (ec || kube::text_at(document, {"kind"}) != "ExecCredential") return wrong("did not print an ExecCredential as JSON");
   if (kube::text_at(document, {"apiVersion"}) != spec.api_version)

@@ -47,7 +47,7 @@ void refuse_odd_blanks(const fs::path& file, std::string_view text) {
 
 // yaml-cpp rejects two forms that kubectl reads: JSON with surrogate pairs, and lines that end in CR alone.
 std::string for_yaml_parser(std::string text) {
-  boost::json::error_code ec;
+  boost::system::error_code ec;
   if (const kube::Json document = boost::json::parse(text, ec); !ec && text.find("\\u") != text.npos)
     return boost::json::serialize(document);
   if (text.find('\n') == text.npos) std::ranges::replace(text, '\r', '\n');

@@ -1,6 +1,6 @@
 #include "services/program/run.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <cstdio>
@@ -35,7 +35,7 @@ real::Runtime& real_ports(real::RuntimeOptions options) {
   return *g_ports;
 }
 
-const io::End& run(real::Runtime& ports, io::Program& program, const RunOptions& options) {
+io::End run(real::Runtime& ports, io::Program& program, const RunOptions& options) {
   io::ProgramShard shard(program);
   if (options.server) {
     // Never destroyed: another SIGTERM does not cut off the last lines.

@@ -4,7 +4,7 @@
 //     ...                                                              // configuration in
 //     real::Runtime& ports = service::real_ports({.log = {.program = "rustqueue-discovery"}});
 //     auto* program = new discovery::Discovery(ports.host(), options);
-//     const io::End& end = service::run(ports, *program);
+//     const io::End end = service::run(ports, *program);
 //     return end.status == 0 ? 0 : service::fail(end.reason, end.status);
 //   }
 //   int main(int argc, char** argv) { service::leave(run(argc, argv)); }
@@ -32,7 +32,7 @@ struct RunOptions {
 };
 
 // Until the program has ended. What it called may still be on its way then, so it is only destroyed by who knows better.
-const io::End& run(real::Runtime& ports, io::Program& program, const RunOptions& options = {});
+io::End run(real::Runtime& ports, io::Program& program, const RunOptions& options = {});
 
 // Ends the process: what was printed and logged is written, nothing is destroyed.
 [[noreturn]] void leave(int status);

@@ -14,7 +14,7 @@ int serve(const ServerOptions& options, const std::function<io::Program*(io::Hos
   ports.log.filter = real::LogFilter::parse(real::environment_value("RUST_LOG"), options.program);
   ports.log.format = options.log_format == "json" ? real::LogFormat::json : real::LogFormat::text;
   real::Runtime& runtime = real_ports(std::move(ports));
-  const io::End& end = run(runtime, *make(runtime.host()));
+  const io::End end = run(runtime, *make(runtime.host()));
   return end.status == 0 ? 0 : fail(end.reason, end.status);
 }
 

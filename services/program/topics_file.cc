@@ -1,6 +1,6 @@
 #include "services/program/topics_file.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <boost/json/value.hpp>
 

@@ -1,5 +1,5 @@
 // rustqueue-bench: reads options, puts the load generator on the real ports, runs it, prints the report.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <cstdio>
@@ -70,7 +70,7 @@ int run(int argc, char** argv) {
   Progress progress;
   service::RunOptions options{.server = false};
   if (progress.on()) options.each_second = [&] { progress.show(*shard); };
-  const io::End& end = service::run(ports, *shard, options);
+  const io::End end = service::run(ports, *shard, options);
   progress.clear();
   if (end.status != 0) return fail(end.reason, end.status);
   const load::Report report{line.options, shard->phase()->names(), shard->phase()->result(), shard->phase()->latency()};

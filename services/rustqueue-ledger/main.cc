@@ -1,5 +1,5 @@
 // rustqueue-ledger: reads options, puts the run on the real ports, says how it goes, prints the report.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <sys/stat.h>
 
 #include <cstdio>
@@ -63,7 +63,7 @@ int run(int argc, char** argv) {
   auto* soak =
       new soak::Soak(ports.host(), options, base36(static_cast<std::uint64_t>(ports.loop().wall().ns)));  // never destroyed
   Reporter reporter(*soak, ports.loop().now());
-  const io::End& end = service::run(ports, *soak, {.each_second = [&] { reporter.tick(ports.loop().now()); }});
+  const io::End end = service::run(ports, *soak, {.each_second = [&] { reporter.tick(ports.loop().now()); }});
   if (end.status != 0) return fail(end.reason, end.status);
   return bench::print_report(soak->report().json() + "\n", soak->report().proves() ? 0 : 1);
 }

@@ -1,5 +1,5 @@
 // rustqueue-operator: prints the definitions of its custom resources, or runs Operator on the real ports.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <cstdio>
@@ -40,7 +40,7 @@ int apply_definitions(const rq::kube::Config& config) {
     fmt::print("{}", program->take_output());
     std::fflush(stdout);
   };
-  const io::End& end = service::run(ports, *program, {.server = false, .each_second = show});
+  const io::End end = service::run(ports, *program, {.server = false, .each_second = show});
   show();
   return end.status == 0 ? 0 : service::fail(end.reason, end.status);
 }

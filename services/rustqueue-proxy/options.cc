@@ -1,5 +1,5 @@
 // What a command line of rustqueue-proxy means, and what is wrong with it.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

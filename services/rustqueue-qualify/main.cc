@@ -1,6 +1,6 @@
 // rustqueue-qualify: judges a comparison of two builds. Exit status: 0 pass; 1 fail, which is printed, or a broken rule, which
 // leaves stdout empty; 2 wrong use.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <CLI/CLI.hpp>
 #include <cerrno>

@@ -1,6 +1,6 @@
 #include "services/rustqueue-sim/cluster.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <cstdio>

@@ -1,6 +1,6 @@
 // rustqueue-sim: runs the simulated Broker under seeds and judges each by the ledger (docs/contributing/simulation.md).
 // Exit status: 0 no finding, 1 a finding, 2 wrong use.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <CLI/CLI.hpp>
 #include <algorithm>

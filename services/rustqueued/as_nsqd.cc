@@ -1,6 +1,6 @@
 #include "services/rustqueued/as_nsqd.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <array>

@@ -1,6 +1,6 @@
 #include "services/rustqueued/data_directory.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <linux/capability.h>
 #include <sys/fsuid.h>
 #include <sys/stat.h>

@@ -21,12 +21,12 @@ int import_nsqd(const broker::Config& config, const std::string& nsqd_path) {
   options.log.program = "rustqueued";
   options.log.format = config.log_format == "json" ? real::LogFormat::json : real::LogFormat::text;
   real::Runtime& ports = real_ports(std::move(options));
-  if (owner_lost) ports.log().log(io::Level::warn, "data_owner_not_kept", "reason=" + rq::quoted(*owner_lost));
+  if (owner_lost) ports.log().log(io::Level::warn, "data_owner_not_kept", "reason=" + rq::json_quoted(*owner_lost));
 
   std::error_code ignored;
   std::filesystem::create_directories(storage::parent_of(storage::DataPaths(config.storage.data_path).root()), ignored);
   auto* program = new migration::ImportProgram(ports.host(), broker::migration_options(config, nsqd_path));  // see run()
-  const io::End& end = run(ports, *program);
+  const io::End end = run(ports, *program);
   return end.status == 0 ? 0 : fail(end.reason, end.status);
 }
 

@@ -1,5 +1,5 @@
 // rustqueued: reads configuration, puts a Broker on the real ports, runs it.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <cerrno>
 #include <cstdio>

@@ -1,6 +1,6 @@
 #include "services/rustqueued/salvage.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <cstdio>
 

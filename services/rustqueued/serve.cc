@@ -1,6 +1,6 @@
 #include "services/rustqueued/serve.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -86,15 +86,16 @@ void log_notes(real::StdoutLog& log, const Loaded& loaded) {
   for (const broker::Override& each : loaded.overrides)
     log.log(each.of_file ? io::Level::warn : io::Level::info, "configuration_overridden",
             fmt::format("key={} variable={}", each.key, each.variable));
-  for (const std::string& warning : loaded.warnings) log.log(io::Level::warn, "nsqd_options", "reason=" + rq::quoted(warning));
+  for (const std::string& warning : loaded.warnings)
+    log.log(io::Level::warn, "nsqd_options", "reason=" + rq::json_quoted(warning));
   for (const std::string& doubt : broker::doubts(loaded.config))
-    log.log(io::Level::warn, "configuration_doubtful", "reason=" + rq::quoted(doubt));
+    log.log(io::Level::warn, "configuration_doubtful", "reason=" + rq::json_quoted(doubt));
 }
 
 void log_volume(real::StdoutLog& log, const broker::Config::Storage& storage) {
   const real::FileSystem volume = real::file_system_at(storage.data_path);
   const std::string refusal = real::syncfs_refusal(strategy_of(storage.barrier), real::kernel_release(), volume);
-  if (!refusal.empty()) log.log(io::Level::warn, "storage_barrier_fdatasync", "reason=" + rq::quoted(refusal));
+  if (!refusal.empty()) log.log(io::Level::warn, "storage_barrier_fdatasync", "reason=" + rq::json_quoted(refusal));
   if (volume.copies_on_write)
     log.log(io::Level::warn, "reserve_unavailable",
             fmt::format("reason=\"{} copies on write, so a completely full volume cannot be opened or consumed\"", volume.name));
@@ -120,7 +121,7 @@ io::End serve(const Loaded& loaded, real::LogOptions log) {
   log_start(ports.log(), config, process);
   log_notes(ports.log(), loaded);
   log_volume(ports.log(), config.storage);
-  if (owner_lost) ports.log().log(io::Level::warn, "data_owner_not_kept", "reason=" + rq::quoted(*owner_lost));
+  if (owner_lost) ports.log().log(io::Level::warn, "data_owner_not_kept", "reason=" + rq::json_quoted(*owner_lost));
 
   const auto& tls = config.security.tls;
   if (tls.present) {

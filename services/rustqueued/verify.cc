@@ -1,6 +1,6 @@
 #include "services/rustqueued/verify.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <cstdio>
 

@@ -1,6 +1,6 @@
 #include "sim/broker/auth_server.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 namespace rq::sim {
 

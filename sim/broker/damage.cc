@@ -1,6 +1,6 @@
 #include "sim/broker/damage.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>

@@ -1,6 +1,6 @@
 #include "sim/broker/damage_trials.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <optional>

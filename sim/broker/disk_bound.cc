@@ -1,6 +1,6 @@
 #include "sim/broker/disk_bound.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <vector>

@@ -1,6 +1,6 @@
 #include "sim/broker/liveness_oracle.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

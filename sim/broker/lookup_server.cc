@@ -1,6 +1,6 @@
 #include "sim/broker/lookup_server.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "core/base/bytes.h"
 

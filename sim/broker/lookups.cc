@@ -1,6 +1,6 @@
 #include "sim/broker/lookups.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 namespace rq::sim {
 namespace {

@@ -16,7 +16,7 @@ std::string operation_id(std::uint64_t number) {
   return text;
 }
 
-std::string quoted(const char* key, const std::string& value) { return std::string("\"") + key + "\":\"" + value + "\""; }
+std::string json_member(const char* key, const std::string& value) { return std::string("\"") + key + "\":\"" + value + "\""; }
 
 }  // namespace
 
@@ -72,15 +72,15 @@ void Manager::draw_operation(Now now) {
   path_ = std::string("/v1/manage/") + (on_channel ? "channels/" : "topics/") + action;
   id_ = operation_id(++number_);
   renamed_ = false;
-  fields_ = quoted("topic", topic_);
-  if (on_channel) fields_ += "," + quoted("channel", "workers");
+  fields_ = json_member("topic", topic_);
+  if (on_channel) fields_ += "," + json_member("channel", "workers");
   const auto ahead_ms = static_cast<std::int64_t>(random_.below(20'000));
   if (action == "delete" || action == "tombstone")
     fields_ += ",\"tombstone_until_ms\":" + std::to_string(now.wall.ms() + 1'000 + ahead_ms);
 }
 
 void Manager::send_operation() {
-  request_ = "{" + quoted("operation_id", id_) + "," + fields_ + ",\"expected_revision\":" + revision_ + "}";
+  request_ = "{" + json_member("operation_id", id_) + "," + fields_ + ",\"expected_revision\":" + revision_ + "}";
   pending_ = true;
   begin(Doing::operation, "POST", path_, request_);
 }
@@ -190,7 +190,7 @@ void Manager::operation_answered(const HttpReply& reply) {
 void Manager::registry_answered(const HttpReply& reply) {
   if (reply.status != 200) return;
   for (const auto& [topic, exists] : exists_) {
-    const bool listed = reply.body.find(quoted("name", topic)) != std::string::npos;
+    const bool listed = reply.body.find(json_member("name", topic)) != std::string::npos;
     if (listed != exists)
       stage_.complain(topic + (exists ? " was created but is not in the registry" : " was deleted but is in the registry"));
   }

@@ -1,6 +1,6 @@
 #include "sim/broker/runner.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <functional>

@@ -1,6 +1,6 @@
 #include "sim/broker/stats_watch.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <boost/json.hpp>
 

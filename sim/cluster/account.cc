@@ -1,6 +1,6 @@
 #include "sim/cluster/account.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "core/base/check.h"
 

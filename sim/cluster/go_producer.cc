@@ -1,6 +1,6 @@
 #include "sim/cluster/go_producer.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

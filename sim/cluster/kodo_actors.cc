@@ -1,6 +1,6 @@
 #include "sim/cluster/kodo_actors.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <boost/json/parse.hpp>
@@ -64,7 +64,7 @@ void KodoPublisher::account(const KodoClient::Result& result, Instant now) {
 // --- the monitor
 
 bool add_channel_stats(const HttpReply& reply, std::string_view topic, std::string_view channel, ChannelSums& sums) {
-  boost::json::error_code error;
+  boost::system::error_code error;
   const boost::json::value document = boost::json::parse(reply.body, error);
   if (reply.status != 200 || error) return false;
   for (const boost::json::value& its_topic : document.at("topics").as_array()) {

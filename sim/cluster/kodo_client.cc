@@ -32,7 +32,7 @@ std::optional<HttpReply> KodoRequest::run(Instant now) {
 }
 
 std::optional<std::vector<KodoNode>> read_kodo_nodes(const HttpReply& reply) {
-  boost::json::error_code error;
+  boost::system::error_code error;
   const boost::json::value document = boost::json::parse(reply.body, error);
   if (reply.status != 200 || error) return std::nullopt;
   std::vector<KodoNode> nodes;

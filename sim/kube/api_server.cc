@@ -154,7 +154,7 @@ class ApiServer::Shard final : public io::Shard {
     const auto asked = read_api_request(request.target);
     if (!asked) return refusal(404, "NotFound", "the server could not find the requested resource");
     const std::string text(text_of(server_.body(id).bytes()));
-    boost::json::error_code ec;
+    boost::system::error_code ec;
     const kube::Json body = text.empty() ? kube::Json() : boost::json::parse(text, ec);
     if (ec) return refusal(400, "BadRequest", "the body is no JSON");
     if (owner_.on_ask) owner_.on_ask(request.header("User-Agent"), request.method, *asked, body);

@@ -44,7 +44,7 @@ void CtlShell::run_all(std::deque<ctl::Command> commands, Then then) {
 }
 
 void CtlShell::on_end(const io::End& end) {
-  boost::json::error_code error;
+  boost::system::error_code error;
   const Result result{end.status == 0, boost::json::parse(output_, error)};
   if (result.ok && error) site_.fail("rustqueuectl has succeeded and printed no JSON: " + output_);
   std::exchange(then_, {})(result);

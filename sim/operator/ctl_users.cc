@@ -2,6 +2,7 @@
 // Brokers as consumers would create them, so that they are provisional on the others. The administrator publishes, deletes,
 // empties, pauses, moves and redrives, and holds every peek against the book (channel_book.h).
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <boost/json/parse.hpp>

@@ -8,6 +8,7 @@
 //  W4 A redrive loses no letter across crashes, and moves none that arrived after it began.
 //  W5 A Channel and a TTL that only one Broker has outlive that Broker's removal.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <boost/json/parse.hpp>

@@ -1,6 +1,7 @@
 #include "sim/operator/producer.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <utility>

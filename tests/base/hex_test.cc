@@ -1,6 +1,6 @@
 #include "core/base/hex.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 namespace rq {

@@ -1,6 +1,6 @@
 // What a pass of the operator over a large settled cluster costs: operator_pass [BROKERS] [PASSES]. The requests come on top: one
 // to the API server, and two to each Broker, 32 at a time.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <sys/resource.h>
 
 #include <chrono>

@@ -12,7 +12,7 @@
 namespace rq::sim {
 
 inline boost::json::value json_of(const HttpReply& reply) {
-  boost::json::error_code code;
+  boost::system::error_code code;
   boost::json::value value = boost::json::parse(reply.body, code);
   EXPECT_FALSE(code.failed()) << reply.status << " " << reply.body;
   return value;

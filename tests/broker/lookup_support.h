@@ -1,7 +1,7 @@
 // A Broker with two nsqlookupd servers beside it, neither of them started.
 #pragma once
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <set>

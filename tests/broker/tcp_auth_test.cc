@@ -1,5 +1,5 @@
 // AUTH over a connection, with auth servers in the simulated world.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "core/broker/auth_query.h"
 #include "sim/broker/auth_server.h"

@@ -64,7 +64,7 @@ class Managing : public InKubernetes {
   }
 
   static std::string text(const sim::HttpReply& reply, std::string_view key) {
-    boost::json::error_code error;
+    boost::system::error_code error;
     return std::string(kube::text_at(boost::json::parse(reply.body, error), {key}));
   }
   // "200", or a status with its code.

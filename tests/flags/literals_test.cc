@@ -1,7 +1,7 @@
 // Integers, durations and booleans as the flags of nsqd accept them.
 #include "core/flags/literals.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 

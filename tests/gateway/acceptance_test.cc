@@ -1,5 +1,5 @@
 // Whole Gateways between real Brokers and the Kodo stand-in.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "core/gateway/gateway.h"
 #include "sim/cluster/kodo_actors.h"

@@ -1,7 +1,7 @@
 // The Gateway's HTTP ports in front of scripted Brokers, and the sum of their statistics.
 #include "core/gateway/http_ports.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <boost/json/parse.hpp>
 

@@ -1,6 +1,6 @@
 // All of it at once: whatever the owner does about each request, and however the network cuts the bytes, the answers are those of
 // the requests, in their order.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 

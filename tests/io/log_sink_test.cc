@@ -60,7 +60,7 @@ TEST(LogLine, EveryJsonLineParsesAndHasTheFourKeys) {
     const std::string line = real::format_line(kJson, kAt, Level::error, event, fields);
     ASSERT_TRUE(line.ends_with('\n'));
     EXPECT_EQ(line.find('\n'), line.size() - 1);
-    boost::json::error_code failed;
+    boost::system::error_code failed;
     const boost::json::value value = boost::json::parse(line, failed);
     ASSERT_FALSE(failed) << line;
     EXPECT_EQ(value.at("timestamp").as_string(), "2023-11-14T22:13:20.123456Z");

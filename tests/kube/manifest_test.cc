@@ -21,7 +21,7 @@ Json json_of(const YAML::Node& node) {
     return out;
   }
   if (!node.IsScalar()) return nullptr;
-  boost::json::error_code ec;
+  boost::system::error_code ec;
   const Json plain = boost::json::parse(node.Scalar(), ec);  // "!" marks a text in quotes
   return node.Tag() != "!" && !ec && !plain.is_object() && !plain.is_array() ? plain : Json(node.Scalar());
 }

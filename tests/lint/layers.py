@@ -27,7 +27,7 @@ def layers():
 MAY_INCLUDE, MAP_FAULTS = layers()
 
 # Third-party headers that core/ may include; everything else in <> must be on the list of standard headers.
-LIBRARIES = re.compile(r"fmt/(core|format|compile)\.h|boost/(json|beast/http|beast/core|intrusive|container|unordered|system|utility|asio/buffer)[/.].*"
+LIBRARIES = re.compile(r"fmt/(format|ranges|compile)\.h|boost/(json|beast/http|beast/core|intrusive|container|unordered|system|utility|asio/buffer)[/.].*"
                        r"|tl/expected\.hpp|isa-l(/crc)?\.h|immintrin\.h|re2/re2\.h|snappy\.h|zlib\.h|openssl/(evp|sha|crypto|rand)\.h")
 STANDARD = set("""algorithm array bit cassert charconv cinttypes climits cmath compare concepts cstddef cstdint cstdio cstdlib cstring deque
     functional initializer_list iterator limits list map memory new numeric optional queue ratio set span stack stdexcept string

@@ -1,7 +1,7 @@
 // A directory of nsqd on a simulated disk, written without the decoders under test, and a Broker that takes it over.
 #pragma once
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>

@@ -98,7 +98,7 @@ TEST(BenchScripted, L_16_AfterADuplicateTheReportIsPrintedAndTheStatusIsOne) {
   { const Peer gone = std::move(consumer); }
   EXPECT_EQ(run.wait(), 1);
   EXPECT_EQ(run.err(), "");
-  boost::json::error_code failed;
+  boost::system::error_code failed;
   const boost::json::value report = boost::json::parse(run.out(), failed);
   ASSERT_FALSE(failed) << run.out();
   EXPECT_EQ(report.at("messages").as_int64(), 1);

@@ -56,7 +56,7 @@ class Bench : public testing::Test {
     return std::make_unique<Program>(arguments, std::map<std::string, std::string>{}, RQ_BENCH);
   }
   static boost::json::object report(const Program& program) {
-    boost::json::error_code failed;
+    boost::system::error_code failed;
     const boost::json::value value = boost::json::parse(program.out(), failed);
     EXPECT_FALSE(failed) << program.out();
     return value.is_object() ? value.get_object() : boost::json::object();
@@ -245,7 +245,7 @@ class Qualify : public testing::Test {
 TEST_F(Qualify, TwoBuildsAreMeasuredInPairsAndJudged) {
   const auto run = compare({"--calibration-pairs", "0", "--baseline-commit", "one", "--candidate-commit", "two"});
   const int status = run->wait();
-  boost::json::error_code failed;
+  boost::system::error_code failed;
   const boost::json::value out = boost::json::parse(run->out(), failed);
   ASSERT_FALSE(failed) << run->out() << run->err();
   // Which verdict is chance here; that there is one says that no rule was broken.

@@ -205,7 +205,7 @@ TEST_P(Served, B_14_EveryLineOfAJsonLogParses) {
   bool without_effect = false;
   while (std::getline(lines, line)) {
     ++count;
-    boost::json::error_code failed;
+    boost::system::error_code failed;
     const boost::json::value value = boost::json::parse(line, failed);
     ASSERT_FALSE(failed) << line;
     for (const char* key : {"timestamp", "level", "fields", "target"}) EXPECT_TRUE(value.as_object().contains(key)) << line;

@@ -1,6 +1,7 @@
 #include "core/wire/tables.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <gtest/gtest.h>
 
 #include <random>
@@ -17,7 +18,8 @@ class Documents {
   template <class Row>
   void check() {
     std::vector<std::string> members;
-    for (const Field<Row>& one : fields_of(Row{})) {
+    const Fields<Row> fields = fields_of(Row{});
+    for (const Field<Row>& one : fields) {
       const std::vector<std::string> all = candidates(one.name);
       const auto found = std::ranges::find_if(all, [&](const std::string& text) { return round_trip(one, text) == text; });
       ASSERT_NE(found, all.end()) << "no value of the row '" << one.name << "' is written as it was read";
