@@ -1,11 +1,24 @@
 cmake_minimum_required(VERSION 3.25)
-project(rustqueue VERSION 0.10.1 LANGUAGES CXX)
+file(STRINGS version.txt version)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS version.txt)
+project(rustqueue VERSION ${version} LANGUAGES CXX)
 
+if(NOT CMAKE_SYSTEM_NAME STREQUAL "Linux")
+  message(FATAL_ERROR "RustQueue builds only on Linux. Elsewhere, use `docker compose up -d` and `make test`.")
+endif()
+if(NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
+  set(CMAKE_BUILD_TYPE Release CACHE STRING "Debug, Release, RelWithDebInfo, or None for CMAKE_CXX_FLAGS alone" FORCE)
+endif()
+option(CMAKE_UNITY_BUILD "Compile the files of a folder together" ON)
+
+option(RQ_WERROR "Treat warnings as errors, as CI does" OFF)
 option(RQ_FUZZ "Build the libFuzzer targets (clang only)" OFF)
-option(RQ_EXPENSIVE_CHECKS "RQ_VERIFY checks, for simulator, tests and fuzzers" ON)
+option(RQ_EXPENSIVE_CHECKS "RQ_VERIFY checks, for simulator, tests and fuzzers" OFF)
 option(RQ_FAULT_INJECTION "Planted bugs and forced rare paths, and with them the simulator and the tests; never in a packaged program" OFF)
 option(RQ_PCH "Precompile the headers of libraries; the fuzz preset does without, which shows that each file includes what it uses" ON)
 option(RQ_CRASH_INJECTION "Also build rustqueued-crash, the worker of the SIGKILL tests; nothing else gets its crash points" OFF)
+include(CMakeDependentOption)
+cmake_dependent_option(RQ_TESTS "Build the unit and property tests" ON "RQ_FAULT_INJECTION;NOT RQ_FUZZ" OFF)
 set(RQ_SANITIZE "" CACHE STRING "Sanitizers, for example address,undefined")
 
 set(CMAKE_CXX_STANDARD 20)
@@ -22,12 +35,16 @@ endif()
 # the tree include <source_dir.h>.
 add_compile_options(-fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)
 file(CONFIGURE OUTPUT generated/source_dir.h CONTENT "#define RQ_SOURCE_DIR \"${CMAKE_SOURCE_DIR}\"\n")
-find_program(MOLD mold)
-if(MOLD AND NOT CMAKE_CROSSCOMPILING)
+include(CheckLinkerFlag)
+check_linker_flag(CXX -fuse-ld=mold RQ_HAS_MOLD)
+if(RQ_HAS_MOLD AND NOT CMAKE_CROSSCOMPILING)
   add_link_options(-fuse-ld=mold)
 endif()
 
-add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual -Werror)
+add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual)
+if(RQ_WERROR)
+  add_compile_options(-Werror)
+endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
   add_compile_options(-Wno-restrict -Wno-array-bounds -Wno-stringop-overflow -Wno-stringop-overread)  # false alarms in std::string from -O2 on (GCC bug 105651)
 endif()
@@ -54,13 +71,12 @@ endif()
 add_compile_definitions(RQ_VERSION="${PROJECT_VERSION}")
 include_directories(${CMAKE_SOURCE_DIR})
 
-find_package(Threads REQUIRED)
-find_package(fmt REQUIRED)
+include(cmake/libraries.cmake)
 
 # rq_precompile(TARGET OWNER): TARGET takes the precompiled headers of OWNER, or makes them when it is the owner. Only what comes from
 # outside the tree is in them, so a change here never makes everything else be compiled again.
 set(RQ_PRECOMPILED <algorithm> <array> <cstdint> <deque> <functional> <limits> <map> <memory> <optional> <set> <span> <string> <string_view> <utility> <vector>
-    <fmt/core.h> <tl/expected.hpp>)
+    <fmt/format.h> <tl/expected.hpp>)
 function(rq_precompile target owner)
   if(NOT RQ_PCH)
     return()
@@ -117,15 +133,15 @@ foreach(line ${lines})
   endif()
 endforeach()
 add_library(rq_core STATIC ${RQ_CORE_OBJECTS})
-target_link_libraries(rq_base PUBLIC isal boost_json fmt crypto)
-target_link_libraries(rq_codec PUBLIC snappy z)
-target_link_libraries(rq_broker PUBLIC re2)
-target_link_libraries(rq_operator PUBLIC re2)
+target_link_libraries(rq_base PUBLIC ISAL::ISAL OpenSSL::Crypto)
+target_link_libraries(rq_codec PUBLIC Snappy::snappy ZLIB::ZLIB)
+target_link_libraries(rq_broker PUBLIC RE2::RE2)
+target_link_libraries(rq_operator PUBLIC RE2::RE2)
 
 # The two worlds, and what runs in them.
 rq_part(real io/real/*.cc io)
 target_compile_definitions(rq_real PUBLIC ASIO_STANDALONE ASIO_NO_DEPRECATED)
-target_link_libraries(rq_real PUBLIC ssl crypto Threads::Threads)
+target_link_libraries(rq_real PUBLIC OpenSSL::SSL Threads::Threads)
 rq_part(ledger ledger/*.cc base)
 rq_part(bench "bench/*.cc;bench/*/*.cc" nsq http)
 # What main() of any program needs.
@@ -137,7 +153,7 @@ rq_part(topics_file "services/program/topics_file.cc;services/program/toml.cc" d
 # Where a program finds its API server. Only those that ask one are linked with it, and so with a reader of YAML.
 rq_part(kubeconfig "services/program/kube_config.cc;services/program/kube_exec.cc;services/program/kube_file.cc;services/program/kube_proxy.cc"
         kube)
-target_link_libraries(rq_kubeconfig PUBLIC yaml-cpp Threads::Threads)
+target_link_libraries(rq_kubeconfig PUBLIC yaml-cpp::yaml-cpp Threads::Threads)
 
 rq_part(server services/program/server.cc run command_line lists)
 target_compile_definitions(rq_server PRIVATE ASIO_STANDALONE ASIO_NO_DEPRECATED)
@@ -177,7 +193,8 @@ function(rq_program name)
   rq_link(${name} ${ARGN})
   rq_precompile(${name} rq_base)
   # An archive carries its libraries there. Unlike RUNPATH, RPATH also applies to the libraries that these load.
-  set_target_properties(${name} PROPERTIES INSTALL_RPATH "$ORIGIN/../lib/rustqueue" BUILD_WITH_INSTALL_RPATH ON)
+  set_target_properties(${name} PROPERTIES INSTALL_RPATH "$ORIGIN/../lib/rustqueue" BUILD_WITH_INSTALL_RPATH ON
+                        INSTALL_RPATH_USE_LINK_PATH ON)
   target_link_options(${name} PRIVATE -Wl,--disable-new-dtags)
 endfunction()
 rq_program(rustqueued rustqueued_options run)
@@ -219,7 +236,7 @@ if(RQ_CRASH_INJECTION)
                  $<FILTER:$<TARGET_OBJECTS:rq_real>,EXCLUDE,file_calls|path_calls|crash_points>)
   target_compile_definitions(rustqueued-crash PRIVATE ASIO_STANDALONE ASIO_NO_DEPRECATED RQ_CRASH_INJECTION)
   rq_link(rustqueued-crash rustqueued_options)
-  target_link_libraries(rustqueued-crash PRIVATE ssl crypto Threads::Threads)
+  target_link_libraries(rustqueued-crash PRIVATE OpenSSL::SSL Threads::Threads)
 endif()
 
 # Measures the barrier strategies (docs/contributing/storage.md); built on request only.
@@ -240,10 +257,11 @@ endif()
 
 # Tests: tests/<name>/*_test.cc becomes bin/test_<name>, linked with the layers it may use. The files of a folder are compiled together, like
 # those of core/, so their helpers need names that are unique in the folder.
-find_package(GTest)
-if(GTest_FOUND AND RQ_FAULT_INJECTION AND NOT RQ_FUZZ)
-  enable_testing()
-  include(GoogleTest)
+enable_testing()
+if(NOT RQ_TESTS)
+  message(STATUS "This build has no unit tests. For those: cmake --preset dev && cmake --build --preset dev && ctest --preset dev")
+  add_test(NAME only-the-example-configuration COMMAND rustqueued --check-config --config ${CMAKE_SOURCE_DIR}/rustqueued.example.toml)
+else()
   function(rq_test name)
     file(GLOB sources CONFIGURE_DEPENDS tests/${name}/*.cc)
     if(NOT sources)
@@ -290,7 +308,7 @@ if(GTest_FOUND AND RQ_FAULT_INJECTION AND NOT RQ_FUZZ)
   set_tests_properties(operator sim queue console PROPERTIES COST 100)  # The longest start first.
   if(TARGET test_process AND TARGET rustqueued)
     add_dependencies(test_process rustqueued rustqueue-bench rustqueue-qualify)
-    target_link_libraries(test_process PRIVATE ssl)  # for its clients
+    target_link_libraries(test_process PRIVATE OpenSSL::SSL)  # for its clients
     target_compile_definitions(test_process PRIVATE RQ_PROGRAM="$<TARGET_FILE:rustqueued>"
                                RQ_BENCH="$<TARGET_FILE:rustqueue-bench>" RQ_QUALIFY="$<TARGET_FILE:rustqueue-qualify>")
   endif()

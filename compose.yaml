@@ -1,5 +1,7 @@
-# Local development: `docker compose up -d`, then NSQ on port 4150 and HTTP on 4151. The data lives in a named volume,
-# which is a directory of the host's file system: `storage.barrier = "auto"` never waits there for what other programs write.
+# Local development: `docker compose up -d` starts one Broker and the Console. The data lives in a named volume.
+#
+#   4150 NSQ, 4151 HTTP   on every interface of the host, without authentication; RUSTQUEUE_BIND=127.0.0.1 keeps them on loopback
+#   4180 the Console      on loopback only
 #
 # `docker compose up -d proxy` starts a cluster instead: three Brokers, two discoveries on ports 4161 and 4163, and the producer proxy in front of the
 # Brokers on 4150 and 4151. Consumers follow discovery to the Brokers by name, so they run in containers of the same network.
@@ -11,10 +13,22 @@ x-development-disk-limits: &development-disk-limits
   RUSTQUEUE_DISK_LOW_WATERMARK_PERCENT: "99"
   RUSTQUEUE_MIN_FREE_BYTES: "67108864"
 
+# New data gets feature level 3, and keeps it. Older data has the level of the configuration, because raising it cannot be undone.
+x-broker-entrypoint: &broker-entrypoint
+  - sh
+  - -c
+  - |
+    if [ ! -e /data/FORMAT ] || grep -qs '"active_writer_feature_level": *3' /data/COMPATIBILITY; then
+      export RUSTQUEUE_STORAGE_FEATURE_LEVEL="$${RUSTQUEUE_STORAGE_FEATURE_LEVEL:-3}"
+    fi
+    exec /usr/local/bin/rustqueued "$$@"
+  - rustqueued
+
 x-broker: &broker
   image: rustqueue:dev
   pull_policy: never
   profiles: [cluster]
+  entrypoint: *broker-entrypoint
   command: ["--config", "/etc/rustqueue/rustqueue.toml"]
   restart: unless-stopped
   stop_grace_period: 45s
@@ -23,13 +37,15 @@ services:
   rustqueue:
     image: rustqueue:dev
     build: .
+    pull_policy: build  # so that a newer clone does not run an older image
+    entrypoint: *broker-entrypoint
     command: ["--config", "/etc/rustqueue/rustqueue.toml"]
     environment:
       <<: *development-disk-limits
       RUST_LOG: ${RUST_LOG:-info}
     ports:
-      - "4150:4150"
-      - "4151:4151"
+      - "${RUSTQUEUE_BIND:-}:4150:4150"
+      - "${RUSTQUEUE_BIND:-}:4151:4151"
     volumes:
       - rustqueue-data:/data
       - ./rustqueued.example.toml:/etc/rustqueue/rustqueue.toml:ro
@@ -45,12 +61,23 @@ services:
     security_opt: ["no-new-privileges:true"]
     ulimits:
       nofile: 65536
+  console:
+    image: rustqueue:dev
+    pull_policy: never
+    depends_on: [rustqueue]
+    entrypoint: ["/usr/local/bin/rustqueue-console"]
+    command: ["--brokers", "rustqueue:4151", "--address", ":4180"]
+    ports: ["127.0.0.1:4180:4180"]
+    restart: unless-stopped
+    read_only: true
+    cap_drop: [ALL]
+    security_opt: ["no-new-privileges:true"]
 
   # Only broker-1 builds the image, because services that build one tag at the same time can fail with "already exists".
   broker-1:
     <<: *broker
     build: .
-    pull_policy: missing
+    pull_policy: build
     environment: {<<: *development-disk-limits, RUSTQUEUE_NODE_ID: "1", RUSTQUEUE_BROADCAST_ADDRESS: broker-1}
     volumes: ["broker-1:/data"]
   broker-2:
@@ -68,12 +95,12 @@ services:
     depends_on: [broker-1, broker-2, broker-3]
     entrypoint: ["/usr/local/bin/rustqueue-discovery"]
     command: ["--brokers", "broker-1:4151,broker-2:4151,broker-3:4151"]
-    ports: ["4161:4161"]
+    ports: ["${RUSTQUEUE_BIND:-}:4161:4161"]
     restart: unless-stopped
     stop_grace_period: 15s
   discovery-2:
     <<: *discovery
-    ports: ["4163:4161"]
+    ports: ["${RUSTQUEUE_BIND:-}:4163:4161"]
   proxy:
     image: rustqueue:dev
     pull_policy: never
@@ -81,7 +108,7 @@ services:
     depends_on: [discovery, discovery-2]
     entrypoint: ["/usr/local/bin/rustqueue-proxy"]
     command: ["--discovery-urls", "http://discovery:4161,http://discovery-2:4161"]
-    ports: ["4150:4150", "4151:4151"]
+    ports: ["${RUSTQUEUE_BIND:-}:4150:4150", "${RUSTQUEUE_BIND:-}:4151:4151"]
     restart: unless-stopped
     stop_grace_period: 45s
 

@@ -1,10 +1,16 @@
-# Shared by every script here: where things are, the packages, small helpers. Sourced, not run.
+# Shared by every script here: where things are, the toolchain, small helpers. Sourced, not run.
 # shellcheck shell=bash
 set -euo pipefail
 ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 cd "$ROOT"
 
-JOBS=${JOBS:-$(nproc)}
+say() { printf '== %s\n' "$*" >&2; }
+die() { printf 'Error: %s\n' "$*" >&2; exit 1; }
+
+[ "$(uname -s)" = Linux ] || die "RustQueue runs only on Linux. Here, \`docker compose up -d\` starts it in a container, and \`make test\` tests it in one."
+
+# One job for each core, as long as each has the 1.5 GB that a compiler may take.
+JOBS=${JOBS:-$(awk -v cores="$(nproc)" '/^MemTotal/ { fit = int($2 / 1500000); print (fit < 1 ? 1 : fit < cores ? fit : cores) }' /proc/meminfo)}
 export CCACHE_DIR=${CCACHE_DIR:-${HOME:+$HOME/.cache/ccache}}
 export CCACHE_DIR=${CCACHE_DIR:-$ROOT/build/.ccache}
 # Precompiled headers are only cached when ccache may trust them.
@@ -12,15 +18,9 @@ export CCACHE_DIR=${CCACHE_DIR:-$ROOT/build/.ccache}
 export CCACHE_BASEDIR=$ROOT CCACHE_NOHASHDIR=1
 export CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime
 
-# What a program of ours needs to be built, and what the tests need beside it (Debian 12).
-BUILD_PACKAGES="g++ cmake ninja-build ccache mold libasio-dev libboost1.81-dev libboost-json1.81-dev libssl-dev libfmt-dev libexpected-dev
-  libisal-dev libsnappy-dev zlib1g-dev libre2-dev libtomlplusplus-dev libcli11-dev libyaml-cpp-dev"
-TEST_PACKAGES="libgtest-dev librapidcheck-dev clang-14 libclang-rt-14-dev llvm-14 clang-format-14 clang-tidy-14 shellcheck ca-certificates git"
-MICRO_PACKAGES="libbenchmark-dev"  # scripts/bench micro and smoke only
-OBSERVE_PACKAGES="chromium-headless-shell prometheus"  # scripts/observe only
-
-say() { printf '== %s\n' "$*" >&2; }
-die() { printf 'Error: %s\n' "$*" >&2; exit 1; }
+. scripts/machine/packages.sh
+. scripts/machine/apt.sh
+. scripts/machine/toolchain.sh
 
 # development_config DATA >CONFIG: the example configuration for a developer's machine. New data gets feature level 3, and existing data
 # keeps its own.
@@ -50,65 +50,19 @@ commit_seed() {
   printf '%d\n' $((16#${commit:0:8}))
 }
 
-# Prints those of its arguments that are not installed.
-missing_packages() {
-  local installed name
-  installed=$(dpkg-query -W -f='${Package} ${db:Status-Status}\n' 2>/dev/null | awk '$2 == "installed" {print $1}')
-  for name in "$@"; do
-    grep -qxF -- "$name" <<<"$installed" || printf '%s\n' "$name"
-  done
-}
-
-# install_packages NAME...: one apt-get command, and only when something is missing.
-install_packages() {
-  local missing sudo=() log
-  mapfile -t missing < <(missing_packages "$@")
-  [ ${#missing[@]} -eq 0 ] && return 0
-  command -v apt-get >/dev/null || die "needs Debian packages: ${missing[*]}"
-  if [ "$(id -u)" != 0 ]; then
-    command -v sudo >/dev/null || die "run as root or install sudo; missing packages: ${missing[*]}"
-    sudo=(sudo)
-  fi
-  say "installing ${missing[*]}"
-  mkdir -p build
-  log=build/setup.log
-  # Stages that run side by side take turns at apt.
-  if ! { flock 8 && "${sudo[@]}" apt-get -o Acquire::Retries=5 update -q && "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive \
-      apt-get -o Acquire::Retries=5 install -y -q --no-install-recommends "${missing[@]}"; } 8>build/setup.lock >"$log" 2>&1 </dev/null; then
-    tail -n 20 "$log" >&2
-    die "apt-get failed (whole output in $log)"
-  fi
-}
-
-# A python3 that can make virtual environments, and a go, are taken as they are; otherwise Debian's are installed.
-tool_packages() {
-  command -v go >/dev/null || printf 'golang-go\n'
-  if ! command -v python3 >/dev/null; then
-    printf 'python3\npython3-venv\n'
-  elif ! python3 -c 'import ensurepip, venv' 2>/dev/null; then
-    printf 'python3-venv\n'
-  fi
-}
-
-# For a Kubernetes on this machine (k8s/cluster) and its images.
-k8s_packages() {
-  printf '%s\n' containerd runc containernetworking-plugins busybox-static iptables conntrack ipset socat kmod procps iproute2 openssl curl e2fsprogs
-}
-
-# For the clients and tools of scripts/compat; what is there is taken as it is.
-compat_packages() {
-  tool_packages
-  { command -v node && command -v npm; } >/dev/null || printf 'nodejs\nnpm\n'
-  command -v javac >/dev/null || printf 'default-jdk-headless\n'
-  command -v mvn >/dev/null || printf 'maven\n'
-  command -v openssl >/dev/null || printf 'openssl\n'
-}
-
-# configure PRESET: runs CMake the first time and when the presets have changed. Ninja notices every other change by itself.
+# configure PRESET: runs CMake the first time, and again when the presets, the toolchain, CXX or RQ_WERROR have changed. Ninja notices
+# every other change by itself.
 configure() {
-  if [ -f "build/$1/build.ninja" ] && cmp -s CMakePresets.json "build/$1/presets.json"; then return 0; fi
-  cmake --preset "$1" >"build/$1/configure.log" 2>&1 || { tail -n 30 "build/$1/configure.log" >&2; die "cmake --preset $1 failed"; }
-  cp CMakePresets.json "build/$1/presets.json"
+  local settings log=build/$1/configure.log
+  settings="$RQ_TOOLCHAIN ${CMAKE_PREFIX_PATH:-} ${CXX:-} ${RQ_WERROR:-OFF} $(<CMakePresets.json)"
+  if [ -f "build/$1/build.ninja" ] && [ "$(cat "build/$1/settings" 2>/dev/null)" = "$settings" ]; then return 0; fi
+  rm -f "build/$1/settings"
+  if ! cmake --preset "$1" --fresh -DRQ_WERROR="${RQ_WERROR:-OFF}" >"$log" 2>&1; then
+    tail -n 30 "$log" >&2
+    [ "$RQ_TOOLCHAIN" != system ] || without_toolchain "CMake did not find what it needs"
+    die "cmake --preset $1 failed"
+  fi
+  printf '%s\n' "$settings" >"build/$1/settings"
 }
 
 # progress: passes ninja's output on and says how far it is, on the terminal in one line, elsewhere once in 30 seconds. PROGRESS_FD is
@@ -143,6 +97,8 @@ build() (
     grep -E -A 30 '^FAILED|error:|^ninja: error' "$log" | head -n 120 >&2
     die "build $preset failed (whole output in $log)"
   fi
+  # The next build overwrites the log.
+  grep -F ' warning: ' "$log" | tee -a "build/$preset/warnings.log" >&2 || true
 )
 
 # build_released COMMIT [PROGRAM...]: optimised programs of a released commit of this repository, in build/released/COMMIT. Without names: Broker, discovery and proxy.

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# What a commit must pass before it is released: scripts/test, and then the checks that take long and rarely fail.
-#   scripts/release-gate.sh                     needs no Kubernetes beyond what scripts/test tries
+# What a commit must pass before it is released: `scripts/test all`, and then the checks that take long and rarely fail.
+#   scripts/release-gate.sh                     needs no Kubernetes beyond what that tries
 #   K8S_ACCEPTANCE=1 scripts/release-gate.sh    also runs the Kubernetes acceptances with the optimised programs, and skips nothing
 #   KODO_ACCEPTANCE=1 scripts/release-gate.sh   also tests the Kodo profile: on Kubernetes if K8S_ACCEPTANCE=1, and with Kodo's own code if
 #                                               KODO_SOURCE_DIR names its source
@@ -10,4 +10,5 @@
 [ $# = 0 ] || die "scripts/release-gate.sh takes no arguments; scripts/test STAGE runs one of its stages"
 [[ ${K8S_ACCEPTANCE:-0} == [01] ]] || die "K8S_ACCEPTANCE must be 0 or 1, not \"$K8S_ACCEPTANCE\""
 [[ ${KODO_ACCEPTANCE:-0} == [01] ]] || die "KODO_ACCEPTANCE must be 0 or 1, not \"$KODO_ACCEPTANCE\""
+export RQ_WERROR=${RQ_WERROR:-ON}
 exec scripts/test gate

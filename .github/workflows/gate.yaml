@@ -24,6 +24,9 @@ jobs:
       # The runner promises 14 GB of disk, which is less than the gate needs. Its preinstalled toolchains make the room.
       - run: find /unused -mindepth 2 -delete && df -h .
       - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git
+      - uses: mamba-org/setup-micromamba@v2  # for the stage `conda`
+        with:
+          init-shell: none
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0  # The upgrade tests build the released commits.

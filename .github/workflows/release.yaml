@@ -47,5 +47,6 @@ jobs:
           scripts/package common "${GITHUB_REF_NAME#v}"
           ls build/assets/rustqueue{,-operator}-"${GITHUB_REF_NAME#v}"-image.tar
           (cd build/assets && sha256sum --check --strict "SHA256SUMS-${GITHUB_REF_NAME#v}")
-          gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes-file "docs/releases/$GITHUB_REF_NAME.md" build/assets/*
+          awk '/^## / { sections++; next } sections == 1' CHANGELOG.md >build/notes.md
+          gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes-file build/notes.md build/assets/*
           gh release edit "$GITHUB_REF_NAME" --draft=false

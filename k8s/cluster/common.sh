@@ -2,6 +2,9 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034  # used by those that source it
 HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+# `scripts/setup nodes` puts containerd, runc, the network plugins and busybox there.
+UNPACKED=${HERE%/k8s/cluster}/build/unpacked
+PATH=$UNPACKED/usr/bin:$UNPACKED/usr/sbin:$PATH
 export K8S_DIR=${K8S_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/k8s}
 # Clusters run side by side if each has its own K8S_CLUSTER: nothing for the first one, or a digit from 2 to 9.
 CLUSTER=${K8S_CLUSTER:-}

@@ -1,19 +1,22 @@
-"""Every place that names the product's version. CMakeLists.txt decides; the others follow it."""
-import json, pathlib, re
+#!/usr/bin/env python3
+"""version.txt holds the product's version. This script checks the copies in files that cannot read it, and with --fix writes them."""
+import pathlib, re, sys
 from collections.abc import Iterator
 
 NUMBER = r"[0-9]+\.[0-9]+\.[0-9]+"
-RELEASES = "docs/releases"
 UI = "services/rustqueue-console/ui/"
 # File, what the field is called, and where it stands; every occurrence counts.
 FIELDS = (
-    ("CMakeLists.txt", "project version", r"^project\(rustqueue VERSION ([^ )]+)"),
+    ("version.txt", "version", r"\A(\S+)"),
     ("helm/rustqueue/Chart.yaml", "version", r"^version: *(\S+)"),
     ("helm/rustqueue/Chart.yaml", "appVersion", r"^appVersion: *(\S+)"),
     ("k8s/operator.yaml", "image of the operator", r"image: *\S*rustqueue-operator:(\S+)"),
     ("docs/operations/kubernetes.md", "images", r"rustqueue(?:-operator)?:(%s)" % NUMBER),
     ("docs/install.md", "version in the commands", r"^V=(\S+)"),
-    ("README.md", "current release", r"^- \*\*Release\*\*: \[([^]]+)\]"),
+    ("docs/from-nsqd.md", "images", r"rustqueue-nsqd:(%s)" % NUMBER),
+    (UI + "package.json", "version", r'^  "version": "([^"]+)'),
+    (UI + "package-lock.json", "version", r'^  "version": "([^"]+)'),
+    (UI + "package-lock.json", "its package", r'^    "": {\n.*\n      "version": "([^"]+)'),
 )
 # Empty in the chart's values means the version of the chart.
 VALUES = (
@@ -36,14 +39,27 @@ def found(root: pathlib.Path) -> Iterator[tuple[str, str | None]]:
         text = match and match[1].strip("\"'")
         if text != "":
             yield "helm/rustqueue/values.yaml, %s" % field, text and text.rpartition(":")[2]
-    package, lock = (json.loads((root / UI / name).read_text()) for name in ("package.json", "package-lock.json"))
-    yield UI + "package.json", package.get("version")
-    yield UI + "package-lock.json", lock.get("version")
-    yield UI + "package-lock.json, its package", lock.get("packages", {}).get("", {}).get("version")
+    section = re.search(r"^## (\S+)", (root / "CHANGELOG.md").read_text(), re.M)
+    yield "CHANGELOG.md, newest section", section[1] if section else None
 
 
 def out_of_step(root: pathlib.Path, version: str) -> list[str]:
     """A line for each place that does not say `version`."""
-    lines = ["%s: %s" % (field, value or "missing") for field, value in found(root) if value != version]
-    notes = "%s/v%s.md" % (RELEASES, version)
-    return lines + ([] if (root / notes).is_file() else [notes + ": missing"])
+    return ["%s: %s" % (field, value or "missing") for field, value in found(root) if value != version]
+
+
+def main() -> int:
+    root = pathlib.Path(__file__).resolve().parents[2]
+    version = (root / "version.txt").read_text().strip()
+    for name, _, pattern in FIELDS if sys.argv[1:] == ["--fix"] else ():
+        path = root / name
+        path.write_text(re.sub(pattern, lambda match: match[0].removesuffix(match[1]) + version, path.read_text(), flags=re.M))
+    wrong = out_of_step(root, version)
+    for line in wrong:
+        print("FAIL version.txt says %s, unlike %s" % (version, line))
+    print("%d passed, %d failed" % (not wrong, bool(wrong)))
+    return int(bool(wrong))
+
+
+if __name__ == "__main__":
+    sys.exit(main())

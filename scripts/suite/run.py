@@ -14,6 +14,7 @@ import sys
 import time
 from collections.abc import Sequence
 
+import machine
 import stages
 from stages import Load, Stage
 
@@ -144,19 +145,38 @@ class Run:
 
 def phases_of(names: Sequence[str], acceptance: bool, kodo: bool = False, kodo_source: bool = False) -> list[Sequence[Stage]]:
     """What the command line asks for. A phase starts when the one before it has ended."""
-    if not names:
-        return [stages.SUITE]
     if list(names) == ["gate"]:
         profile = (stages.KODO,) * kodo + (stages.KODO_REPLAY,) * (kodo and kodo_source) + (stages.KODO_K8S,) * (kodo and acceptance)
         return [stages.SUITE, (stages.K8S_ACCEPTANCE if acceptance else ()) + profile + stages.GATE]
     optional = (*stages.K8S_ACCEPTANCE, stages.KODO, stages.KODO_REPLAY, stages.KODO_K8S)
     known = {stage.name: stage for stage in stages.SUITE + optional + stages.GATE}
-    wanted = {each for name in names for each in (stages.QUICK if name == "quick" else (name,))}
+    suite = tuple(stage.name for stage in stages.SUITE)
+    rest = ("build", *(name for name in suite if name not in (*stages.DEFAULT, "check")))
+    groups = {"quick": stages.QUICK, "all": suite, "rest": rest, "setup": ()}
+    wanted = {each for name in names or stages.DEFAULT for each in groups.get(name, (name,))}
     for name in sorted(wanted - known.keys()):
-        sys.exit(f"Error: there is no stage \"{name}\". The stages are: {' '.join(known)}. `quick` stands for: {' '.join(stages.QUICK)}.")
-    # Some stages need only a few of the packages of a whole run, and install those themselves.
-    setup = dataclasses.replace(known["setup"], commands=("scripts/setup",))
-    return [[known["setup"] if "setup" in wanted else setup, *(known[name] for name in known if name in wanted - {"setup"})]]
+        sys.exit(f"Error: there is no stage \"{name}\". The stages are: {' '.join(known)}. `quick` stands for: {' '.join(stages.QUICK)}. "
+                 "`all` is the whole suite.")
+    return [tuple(known[name] for name in known if name in wanted)]
+
+
+def impossible(chosen: Sequence[Stage], may_skip: bool) -> list[Stage]:
+    """Names the stages that this machine cannot run. Unless they may be skipped, that ends the run."""
+    by_obstacle = collections.defaultdict(list)
+    for stage in chosen:
+        if obstacle := machine.obstacle(stage.needs):
+            by_obstacle[obstacle].append(stage)
+    lines = [f"{' '.join(stage.name for stage in group)}: {obstacle}" for obstacle, group in by_obstacle.items()]
+    if lines and not may_skip:
+        sys.exit("\n".join("Error: cannot run " + line for line in lines))
+    print("".join(f"== skipping {line}\n" for line in lines), end="", flush=True)
+    return [stage for group in by_obstacle.values() for stage in group]
+
+
+def set_up(chosen: Sequence[Stage]) -> bool:
+    """Installs for all stages at once. A stage has no terminal, so only here can sudo ask for its password."""
+    groups = {need for stage in chosen for need in stage.needs.split()} - machine.CONDITIONS.keys()
+    return subprocess.run([ROOT / "scripts" / "setup", "test", *sorted(groups)]).returncode == 0
 
 
 def main() -> int:
@@ -164,16 +184,25 @@ def main() -> int:
     kodo, kodo_source = sys.argv[1:] == ["gate"] and os.environ.get("KODO_ACCEPTANCE") == "1", bool(os.environ.get("KODO_SOURCE_DIR"))
     phases = phases_of(sys.argv[1:], acceptance, kodo, kodo_source)
     run, began = Run(ROOT / "build" / "test"), time.monotonic()
+    chosen = [stage for phase in phases for stage in phase] + list(stages.SUITE if "setup" in sys.argv[1:] else ())
+    skipped = impossible(chosen, may_skip=sys.argv[1:] in (["all"], ["rest"], ["setup"]) and not os.environ.get("CI"))
+    phases = [[stage for stage in phase if stage not in skipped] for phase in phases]
+    run.total += Count(skipped=len(skipped))
+    signal.signal(signal.SIGINT, signal.SIG_DFL)
+    if not set_up([stage for stage in chosen if stage not in skipped]):
+        print(Count(failed=1))
+        return 1
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, run.interrupt)
-    if phases[0] is stages.SUITE:
-        print("== On two cores scripts/test takes about 50 minutes the first time, and 20 after that.", flush=True)
     for phase in phases:
         if not run.stopped:
             print("== stages: " + " ".join(stage.name for stage in phase), flush=True)
             run.all(phase)
             print(f"== {minutes(time.monotonic() - began)} so far, {run.total.passed} tests passed, "
                   f"{(run.disk_peak - run.disk_before) / 1e9:.1f} GB of disk added at the peak", flush=True)
+    if not sys.argv[1:]:
+        print("== Left out: the linters, the other clients, clusters, real volumes, the browser and Kubernetes. `scripts/test all` adds:\n   "
+              + " ".join(stage.name for stage in stages.SUITE if stage.name not in stages.DEFAULT))
     if acceptance and run.total.skipped:
         print("FAIL K8S_ACCEPTANCE=1 permits no skipped test")
         run.total += Count(failed=1)

@@ -18,10 +18,12 @@ class Stage:
     load: Load
     # Bash commands, with scripts/lib.sh loaded. Each counts what its last line `N passed, N failed` says, or else as one test.
     commands: tuple[str, ...]
-    # A command that builds or installs what the others need. It does nothing when an earlier stage has done that.
+    # A command that builds what the others need. It does nothing when an earlier stage has done that.
     prepare: str = ""
     # Stages that must have ended first, if they are part of the run.
     after: tuple[str, ...] = ()
+    # What it needs beyond scripts/setup, as words of machine.py. The runner checks and installs this before anything is built.
+    needs: str = ""
     essential: bool = False
     # It has time limits that the tests cannot raise, so it gets more CPU than the stages beside it where the machine permits that.
     urgent: bool = False
@@ -30,35 +32,34 @@ class Stage:
 DEV = "build/dev/bin"
 BROKER = DEV + "/rustqueued"
 FIXTURES = "python3 tests/fixtures/check.py --jobs 4"
-COMPAT_PACKAGES = "install_packages $(compat_packages)"
 
 SUITE = (
-    Stage("setup", Load.ALONE, ("scripts/setup suite",), essential=True),
-    Stage("check", Load.ALONE, ("scripts/check --static",)),
+    Stage("check", Load.ALONE, ("scripts/check --static",), needs="lint"),
     Stage("build", Load.ALONE, ("build dev",), essential=True),
-    Stage("k8s-tools", Load.UNBLOCKS, ("k8s/cluster/build",)),
+    Stage("k8s-tools", Load.UNBLOCKS, ("k8s/cluster/build",), needs="go"),
     # A real API server, changes through the Console's page over one, and then a whole cluster with the chart installed.
     Stage("kubernetes", Load.WAITS,
           ("scripts/kube-conformance", "scripts/ui manage", f"python3 tests/k8s/run.py base --programs {DEV}"),
-          prepare="install_packages $(k8s_packages) && build dev", after=("k8s-tools",)),
-    Stage("ui", Load.WAITS, ("scripts/ui",)),
+          prepare="build dev", after=("k8s-tools",), needs="nodes browser"),
+    Stage("ui", Load.WAITS, ("scripts/ui",), needs="browser"),
     Stage("unit", Load.WAITS, ("scripts/suite/unit",), prepare="build dev"),
+    Stage("client", Load.WAITS, (f"python3 tests/compat/run.py --server {BROKER} --only python",), prepare="build dev rustqueued"),
     # Four clients start at once for each transport, and nsqjs gives up a handshake after 5 s.
-    Stage("compat", Load.WAITS, ("scripts/compat",), urgent=True),
+    Stage("compat", Load.WAITS, ("scripts/compat",), urgent=True, needs="clients debian-12"),
     Stage("cluster", Load.WAITS, tuple(f"python3 tests/cluster/{name}.py --programs {DEV}" for name in ("run", "refusals", "flood")),
-          prepare=COMPAT_PACKAGES + " && build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-ledger rustqueue-bench"),
+          prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-ledger rustqueue-bench", needs="clients"),
     Stage("oncall", Load.WAITS,
           tuple(f"python3 tests/oncall/{name}.py --programs {DEV}" for name in ("run", "local_cluster", "kubeconfigs")),
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-console rustqueuectl"),
     Stage("migration", Load.WAITS, (f"python3 tests/migration/folders.py --server {BROKER}",),
-          prepare="install_packages $(tool_packages) && build dev rustqueued"),
+          prepare="build dev rustqueued", needs="go"),
     Stage("kill", Load.WAITS,
           (f"python3 tests/kill/kill.py --server {BROKER} --seed $(commit_seed)",
            f"python3 tests/kill/points.py --server {BROKER} --worker {BROKER}-crash --seed $(commit_seed)"),
           prepare="build dev rustqueued rustqueued-crash"),
-    Stage("observe", Load.WAITS, ("scripts/observe",)),
+    Stage("observe", Load.WAITS, ("scripts/observe",), needs="browser prometheus"),
     Stage("dashboard", Load.WAITS, (f"python3 tests/observe/dashboard.py --programs {DEV}",),
-          prepare="install_packages $OBSERVE_PACKAGES $(k8s_packages) && build dev", after=("k8s-tools",)),
+          prepare="build dev", after=("k8s-tools",), needs="api-server prometheus namespaces"),
     Stage("fixtures", Load.WAITS, (f"{FIXTURES} --server '{BROKER} --config {{config}}'",), prepare="build dev rustqueued"),
     Stage("roundtrip", Load.WAITS,
           (f"{FIXTURES} --server '{BROKER} --config {{config}}' --round-trip --skip ttl,dead-letters-pending,outbox-pending",),
@@ -67,72 +68,84 @@ SUITE = (
     Stage("disks", Load.WAITS, (f"python3 tests/sim/directories.py --program {DEV}/rustqueue-sim",), prepare="build dev rustqueue-sim"),
     Stage("search", Load.WAITS, (f"python3 tests/sim/search_test.py {DEV}/rustqueue-sim",), prepare="build dev rustqueue-sim"),
     Stage("volume", Load.WAITS, tuple(f"python3 tests/volume/{name}.py --server {BROKER}" for name in ("volume", "fuse", "service", "power_loss")),
-          prepare="install_packages bindfs btrfs-progs e2fsprogs xfsprogs && build dev rustqueued"),
+          prepare="build dev rustqueued", needs="volumes"),
     Stage("gaps", Load.WAITS, (f"python3 tests/gaps/run.py --server {BROKER} --only one_deferred many_requeued requeue_until_paused",),
           prepare="build dev rustqueued"),
-    Stage("bench", Load.WAITS, ("scripts/bench smoke",)),
+    Stage("bench", Load.WAITS, ("scripts/bench smoke",), needs="bench go"),
     Stage("docs", Load.WAITS, (f"python3 tests/docs/run.py --programs {DEV}",),
-          prepare="install_packages curl jq openssl $(tool_packages) && build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-console"),
+          prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-console", needs="docs"),
     Stage("corpus", Load.WAITS, ("scripts/fuzz-smoke --replay",)),
-    Stage("runner", Load.WAITS, ("python3 tests/suite/run.py",)),
-    Stage("chart", Load.WAITS, ("scripts/helm-lint",), after=("k8s-tools",)),
+    Stage("runner", Load.WAITS, ("python3 tests/suite/run.py", "python3 tests/suite/toolchains.py")),
+    Stage("chart", Load.WAITS, ("scripts/helm-lint",), after=("k8s-tools",), needs="go prometheus"),
     Stage("release", Load.COMPUTES, (f"python3 tests/lint/fault_injection.py build/release/bin --control {DEV}",),
           prepare="build dev rustqueue-sim rustqueuectl rustqueued-crash && build release"),
     Stage("image", Load.WAITS,
           ("python3 tests/image/verify.py --program build/release/bin/rustqueued",
            "python3 tests/package/run.py --programs build/release/bin"),
-          prepare="install_packages skopeo && build release", after=("release", "ui")),
-    Stage("built", Load.COMPUTES, ("scripts/check --built",)),
+          prepare="build release", after=("release", "ui"), needs="images"),
+    Stage("built", Load.COMPUTES, ("scripts/check --built",), needs="llvm go"),
     Stage("plants", Load.COMPUTES, ("scripts/suite/plants",), prepare="build dev test_operator"),
     Stage("sim", Load.COMPUTES, ("scripts/sim",)),
 )
 
+# What plain scripts/test runs. These stages need no more than scripts/setup gives an ordinary user on any Linux.
+DEFAULT = ("build", "unit", "client", "kill", "fixtures", "roundtrip", "verify", "disks", "sim")
 QUICK = ("check", "build", "unit", "fixtures", "verify")
 
 GATE = (
-    Stage("install", Load.WAITS, ("scripts/release/rehearse",), after=("ui",)),
-    Stage("fuzz-build", Load.COMPUTES, ("build_fuzzers",)),
+    Stage("install", Load.WAITS, ("scripts/release/rehearse",), after=("ui",), needs="chroots images node go"),
+    Stage("fuzz-build", Load.COMPUTES, ("build_fuzzers",), needs="llvm"),
     # The fuzzers stop by the wall clock, so they must not be left with the CPU that nothing else wants.
-    Stage("fuzz", Load.WAITS, ("scripts/fuzz-smoke",), after=("fuzz-build",)),
+    Stage("fuzz", Load.WAITS, ("scripts/fuzz-smoke",), after=("fuzz-build",), needs="llvm"),
     Stage("soak", Load.WAITS, ("scripts/soak --minutes ${SOAK_MINUTES:-10}",)),
     Stage("gaps-full", Load.WAITS,
           ("python3 tests/gaps/run.py --server build/release/bin/rustqueued --full --older build/released/e37f51d/rustqueued",),
-          prepare="build release rustqueued && build_released e37f51d"),
+          prepare="build release rustqueued && build_released e37f51d", needs="debian-12"),
     Stage("producers", Load.WAITS,
           ("python3 tests/cluster/steady.py --programs build/release/bin",
            "python3 tests/cluster/steady.py --programs build/release/bin --older build/released/e37f51d",
            "python3 tests/cluster/refusals.py --programs build/release/bin --older build/released/7302b03"),
-          prepare=COMPAT_PACKAGES + " && build release rustqueued rustqueue-discovery rustqueue-proxy && build_released e37f51d"
-          " && build_released 7302b03"),
-    Stage("as-nsqd", Load.WAITS, ("scripts/compat --as-nsqd",), after=("compat",)),
+          prepare="build release rustqueued rustqueue-discovery rustqueue-proxy && build_released e37f51d"
+          " && build_released 7302b03", needs="clients debian-12"),
+    Stage("as-nsqd", Load.WAITS, ("scripts/compat --as-nsqd",), after=("compat",), needs="clients"),
     Stage("oncall-scale", Load.WAITS, ("python3 tests/oncall/scale.py --programs build/release/bin",),
           prepare="build release rustqueued rustqueue-discovery rustqueue-proxy rustqueuectl"),
     Stage("migration-scale", Load.WAITS, ("python3 tests/migration/scale.py --server build/release/bin/rustqueued",),
-          prepare="build release rustqueued"),
+          prepare="build release rustqueued", needs="go"),
     Stage("upgrade", Load.WAITS, ("scripts/upgrade 87843ac", "scripts/upgrade e37f51d", "scripts/upgrade 7302b03",
-                                  "python3 tests/upgrade/ctl_output.py build/released/e37f51d/rustqueuectl"), after=("k8s-tools",)),
-    Stage("screenshots", Load.WAITS, ("scripts/ui screenshots --into build/screenshots",), after=("k8s-tools",)),
-    Stage("workflows", Load.WAITS, ("cd tests/workflows && go run github.com/rhysd/actionlint/cmd/actionlint",)),
+                                  "scripts/upgrade 2c634736",
+                                  "python3 tests/upgrade/ctl_output.py build/released/e37f51d/rustqueuectl"), after=("k8s-tools",),
+          needs="api-server namespaces debian-12"),
+    Stage("screenshots", Load.WAITS, ("scripts/ui screenshots --into build/screenshots",), after=("k8s-tools",),
+          needs="browser api-server"),
+    Stage("workflows", Load.WAITS, ("cd tests/workflows && go run github.com/rhysd/actionlint/cmd/actionlint",), needs="go"),
     # scripts/sim counts its seeds up from the commit's seed times 65,536, so these are others.
     Stage("sim-long", Load.COMPUTES, (f"{DEV}/rustqueue-sim --seed $(commit_seed) --seconds 240",), prepare="build dev rustqueue-sim"),
-    Stage("hashes", Load.COMPUTES, ("scripts/hashes",)),
+    Stage("hashes", Load.COMPUTES, ("scripts/hashes",), needs="llvm"),
     Stage("headers", Load.COMPUTES, ("python3 tests/lint/headers.py build/dev",)),
     Stage("package", Load.COMPUTES, (f"python3 tests/lint/fault_injection.py build/package/bin --control {DEV}",),
-          prepare="build dev rustqueue-sim rustqueuectl rustqueued-crash && scripts/release/programs"),
+          prepare="build dev rustqueue-sim rustqueuectl rustqueued-crash && scripts/release/programs", needs="debian-12"),
+    Stage("harmless", Load.WAITS, ("python3 tests/install/harmless.py",), needs="chroots"),
+    Stage("containers", Load.ALONE, ("python3 tests/image/build.py",), needs="chroots builder"),
+    # Each of these runs the README's commands in a bare system, and uses the whole machine for them.
+    *(Stage(name, Load.ALONE, (f"python3 tests/install/newcomer.py {name}",), prepare="build dev rustqueue-sim", needs=needs)
+      for name, needs in (("debian-12", "chroots"), ("debian-13", "chroots"), ("conda", "chroots micromamba"))),
 )
 
 # The acceptances mostly wait, so they run on two clusters side by side.
 K8S_ACCEPTANCE = (
-    Stage("k8s-multi", Load.WAITS, ("scripts/k8s-multi-acceptance --part main", "python3 tests/k8s/swap.py"), after=("kubernetes",)),
+    Stage("k8s-multi", Load.WAITS, ("scripts/k8s-multi-acceptance --part main", "python3 tests/k8s/swap.py"), after=("kubernetes",),
+          needs="nodes prometheus"),
     Stage("acceptance", Load.WAITS,
-          ("K8S_CLUSTER=2 scripts/k8s-multi-acceptance --part incidents", "K8S_CLUSTER=2 IPV6=1 HELM=helm4 scripts/k8s-acceptance")),
-    Stage("k8s-secure", Load.WAITS, ("HELM=helm4 scripts/k8s-secure-acceptance",), after=("k8s-multi",)),
-    Stage("k8s-declared", Load.WAITS, ("scripts/k8s-declared-acceptance",), after=("k8s-secure",)),
+          ("K8S_CLUSTER=2 scripts/k8s-multi-acceptance --part incidents", "K8S_CLUSTER=2 IPV6=1 HELM=helm4 scripts/k8s-acceptance"),
+          needs="nodes prometheus"),
+    Stage("k8s-secure", Load.WAITS, ("HELM=helm4 scripts/k8s-secure-acceptance",), after=("k8s-multi",), needs="nodes"),
+    Stage("k8s-declared", Load.WAITS, ("scripts/k8s-declared-acceptance",), after=("k8s-secure",), needs="nodes"),
 )
 
 KODO = Stage("kodo", Load.WAITS,
              ("scripts/kodo-replay --self-test", f"python3 tests/cluster/gateway.py --programs {DEV} --write-timeout 50",
               f"{DEV}/rustqueue-sim --operator --seed $(commit_seed) --seconds 300 --set kodo=1"),
-             prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-sim")
-KODO_REPLAY = Stage("kodo-replay", Load.WAITS, ("scripts/kodo-replay",), after=("kodo",))
-KODO_K8S = Stage("kodo-k8s", Load.WAITS, ("K8S_CLUSTER=2 scripts/k8s-kodo-acceptance",), after=("acceptance",))
+             prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-sim", needs="go")
+KODO_REPLAY = Stage("kodo-replay", Load.WAITS, ("scripts/kodo-replay",), after=("kodo",), needs="go")
+KODO_K8S = Stage("kodo-k8s", Load.WAITS, ("K8S_CLUSTER=2 scripts/k8s-kodo-acceptance",), after=("acceptance",), needs="nodes")

@@ -13,7 +13,7 @@ import run
 from run import check
 
 SYNCED, WRITTEN, MEMORY = "synced", "written", "in memory"
-RABBITMQ = "/usr/lib/rabbitmq/bin/rabbitmq-server"      # the one on PATH takes the system's user and directories
+RABBITMQ = "rabbitmq-server"      # scripts/bench puts it on PATH ahead of Debian's wrapper, which takes the system's user and directories
 
 
 class Place:

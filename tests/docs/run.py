@@ -44,7 +44,7 @@ def names_what_exists(block):
         for part in value.split("."):
             need(part in schema.get("properties", {}), "the chart has no value %s" % value)
             schema = schema["properties"][part]
-    version = re.search(r"^project\(rustqueue VERSION ([^ )]+)", (ROOT / "CMakeLists.txt").read_text(), re.M)[1]
+    version = (ROOT / "version.txt").read_text().strip()
     need(set(re.findall(r":(\d+\.\d+\.\d+)\b", block)) <= {version}, "an image tag is not %s" % version)
 
 

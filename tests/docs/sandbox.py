@@ -28,7 +28,7 @@ def enter():
         fcntl.ioctl(handle, set_flags, struct.pack("16sH22x", b"lo", up))
     for name in [name for name in os.environ if name.lower().endswith("_proxy") or name.startswith("RUSTQUEUE_") or name == "RUST_LOG"]:
         del os.environ[name]
-    for folder in ("scripts", "examples"):
+    for folder in ("scripts", "examples", "packaging"):
         shutil.copytree(ROOT / folder, tree / folder)
     shutil.copy(ROOT / "rustqueued.example.toml", tree)
     # scripts/cluster would build a missing web page with npm. No command here opens it.

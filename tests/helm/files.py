@@ -71,8 +71,8 @@ def cases() -> Iterator[tuple[str, str | None]]:
     yield "values.schema.json is that of the definitions", None if (chart.CHART / "values.schema.json").read_text() == values_schema.written() else "run scripts/helm-lint --fix"
 
     about = yaml.safe_load((chart.CHART / "Chart.yaml").read_text())
-    version = re.search(r"project\(rustqueue VERSION (\S+)", (chart.ROOT / "CMakeLists.txt").read_text())
-    yield "the chart has the version of the programs", None if version and about["version"] == about["appVersion"] == version[1] else "%s, %s" % (about["version"], about["appVersion"])
+    version = (chart.ROOT / "version.txt").read_text().strip()
+    yield "the chart has the version of the programs", None if about["version"] == about["appVersion"] == version else "%s, %s" % (about["version"], about["appVersion"])
 
     text = (chart.CHART / "values.yaml").read_text()
     given = set(paths(yaml.safe_load(text)))

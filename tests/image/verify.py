@@ -22,23 +22,16 @@ def need(condition, what):
 
 
 def lint(_):
-    done = subprocess.run([str(VENV / "bin" / "hadolint"), "--failure-threshold", "style", str(ROOT / "Dockerfile"), str(ROOT / "k8s" / "images" / "Dockerfile")],
+    done = subprocess.run([str(VENV / "bin" / "hadolint"), "--failure-threshold", "style", str(ROOT / "Dockerfile"), str(ROOT / "k8s" / "images" / "Dockerfile"),
+                           str(ROOT / "packaging" / "toolchain.Dockerfile")],
                           stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     need(done.returncode == 0, done.stdout)
-
-
-def build_packages(_):
-    """The build stage installs what scripts/setup does, but for the compiler's cache, which an image has no use for."""
-    text = (ROOT / "scripts" / "lib.sh").read_text()
-    wanted = set(re.search(r'^BUILD_PACKAGES="([^"]*)"', text, re.M).group(1).split()) - {"ccache"}
-    have = set(dockerfile.packages(dockerfile.stages()[0][2]))
-    need(have == wanted, "differ from scripts/lib.sh: %s" % sorted(have ^ wanted))
 
 
 def runtime_packages(args):
     """Every shared library that a program of the last stage is linked with comes from a package that it names, or that is always there."""
     copied = [word for name, argument in dockerfile.stages()[-1][2] if name == "COPY" for word in argument.split()]
-    beside = [pathlib.Path(args.program).parent / pathlib.Path(word).name for word in copied if word.startswith("/src/build/")]
+    beside = [pathlib.Path(args.program).parent / pathlib.Path(word).name for word in copied if word.startswith("/src/build/release/")]
     need(pathlib.Path(args.program) in beside, "%s is not in the image" % args.program)
     linked = subprocess.run(["ldd", *(str(path) for path in beside if path.exists())], stdout=subprocess.PIPE, text=True, check=True).stdout
     named, always = set(dockerfile.packages(dockerfile.stages()[-1][2])), {"libc6"}
@@ -61,20 +54,27 @@ def image(_):
     need("curl" in dockerfile.packages(dockerfile.stages()[-1][2]), "curl")
 
 
-def compose(_):
-    """What people rely on who start it with `docker compose up`, key by key."""
+def compose_file():
+    modules.environment(VENV, HERE / "requirements.txt")
     script = "import json, sys, yaml; print(json.dumps(yaml.safe_load(open(sys.argv[1]))))"
     text = subprocess.run([str(VENV / "bin" / "python"), "-c", script, str(ROOT / "compose.yaml")], stdout=subprocess.PIPE, check=True).stdout
-    document = json.loads(text)
+    return json.loads(text)
+
+
+def compose(_):
+    """What people rely on who start it with `docker compose up`, key by key."""
+    document = compose_file()
     service = document["services"]["rustqueue"]
     wanted = {
-        "image": "rustqueue:dev", "build": ".", "command": ["--config", "/etc/rustqueue/rustqueue.toml"], "ports": ["4150:4150", "4151:4151"],
+        "image": "rustqueue:dev", "build": ".", "command": ["--config", "/etc/rustqueue/rustqueue.toml"],
+        "ports": ["${RUSTQUEUE_BIND:-}:4150:4150", "${RUSTQUEUE_BIND:-}:4151:4151"],
         "volumes": ["rustqueue-data:/data", "./rustqueued.example.toml:/etc/rustqueue/rustqueue.toml:ro"],
         "environment": {"RUST_LOG": "${RUST_LOG:-info}", **DEVELOPMENT_DISK_LIMITS}, "restart": "unless-stopped", "read_only": True,
         "healthcheck": {"test": ["CMD", "curl", "-fsS", "http://127.0.0.1:4151/v1/health"], "interval": "2s", "timeout": "1s", "retries": 20},
     }
     for key, value in wanted.items():
         need(service.get(key) == value, "%s: %s" % (key, service.get(key)))
+    need(document["services"]["console"]["ports"] == ["127.0.0.1:4180:4180"], "the Console is not on loopback alone")
     need("rustqueue-data" in document["volumes"], "volumes")
     cluster = {name: one for name, one in document["services"].items() if one.get("profiles") == ["cluster"]}
     for name in ("broker-1", "broker-2", "broker-3"):
@@ -95,8 +95,6 @@ def context(_):
 
 def unit(_):
     """docs/operations/rustqueued.service, with a program that is there."""
-    if not shutil.which("systemd-analyze"):
-        return
     text = re.sub(r"^ExecStart=.*$", "ExecStart=/bin/true", (ROOT / "docs/operations/rustqueued.service").read_text(), flags=re.M)
     path = ROOT / "build" / "image" / "rustqueued.service"
     path.write_text(text)
@@ -112,7 +110,7 @@ def archives(_):
     need(done.returncode == 0, done.stdout)
 
 
-CHECKS = (archives, lint, build_packages, runtime_packages, image, compose, context, unit)
+CHECKS = (archives, lint, runtime_packages, image, compose, context, unit)
 
 
 def main():
@@ -120,8 +118,12 @@ def main():
     parser.add_argument("--program", default=str(ROOT / "build" / "dev" / "bin" / "rustqueued"))
     args = parser.parse_args()
     modules.environment(VENV, HERE / "requirements.txt")
-    passed = failed = 0
+    passed = failed = skipped = 0
     for check in CHECKS:
+        if check is unit and not shutil.which("systemd-analyze"):
+            print("skipped: the unit's check needs systemd-analyze")
+            skipped += 1
+            continue
         try:
             check(args)
             print("ok   %s" % check.__name__.replace("_", " "))
@@ -129,7 +131,7 @@ def main():
         except (AssertionError, KeyError, subprocess.CalledProcessError) as e:
             print("FAIL %s: %s" % (check.__name__.replace("_", " "), e))
             failed += 1
-    print("%d passed, %d failed" % (passed, failed))
+    print("%d passed, %d failed, %d skipped" % (passed, failed, skipped))
     return 1 if failed else 0
 
 

@@ -1,11 +1,11 @@
 """Bare Debian systems in chroots. The caller must be root in a mount namespace of its own."""
-import os, pathlib, re, shutil, subprocess
+import fcntl, os, pathlib, re, shutil, subprocess, sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BASES = ROOT / "build" / "install"
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 SECONDS = 3600
-TRUSTED = "/etc/host-certificates.crt"     # npm trusts what this machine trusts, such as the certificate of a mirror
+TRUSTED = "/etc/host-certificates.crt"     # npm, pip and conda trust what this machine trusts, such as the certificate of a mirror
 
 
 def need(condition, what):
@@ -19,14 +19,49 @@ def run(argv, **more):
     return done.stdout
 
 
+def enter_own_namespaces():
+    """Runs this program again, so that its mounts and processes end with it."""
+    if os.geteuid() != 0:
+        sys.exit("Error: chroots need root")
+    if "RUSTQUEUE_OWN_NAMESPACES" not in os.environ:
+        # The shell stays the first process, and reaps the orphans.
+        os.execvpe("unshare", ["unshare", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc", "bash", "-c", '"$@"; exit', "-",
+                               sys.executable, *sys.argv], {**os.environ, "RUSTQUEUE_OWN_NAMESPACES": "1"})
+
+
+def report(checks, *arguments):
+    """Runs each check, prints the figure that it returns, and returns the exit status."""
+    failed = 0
+    for check in checks:
+        name = check.__name__.replace("_", " ")
+        try:
+            figure = check(*arguments)
+            print("ok   " + name + (": " + figure if figure else ""), flush=True)
+        except AssertionError as error:
+            failed += 1
+            print("FAIL %s: %s" % (name, error), flush=True)
+    print("%d passed, %d failed" % (len(checks) - failed, failed))
+    return 1 if failed else 0
+
+
+def use_host_mirrors(root):
+    """The packages come from where this machine gets them."""
+    shutil.copytree("/etc/apt/apt.conf.d", root / "etc/apt/apt.conf.d", dirs_exist_ok=True)
+    for name in ("etc/resolv.conf", "etc/hosts"):
+        shutil.copy("/" + name, root / name)
+    shutil.copy("/etc/ssl/certs/ca-certificates.crt", root / TRUSTED.lstrip("/"))
+
+
 def base(suite):
     """Debian's minimal system, which is made once."""
     folder = BASES / suite
-    if not (folder / "made").exists():
-        shutil.rmtree(folder, ignore_errors=True)
-        folder.mkdir(parents=True)
-        run(["debootstrap", "--variant=minbase", suite, folder])
-        (folder / "made").touch()
+    BASES.mkdir(parents=True, exist_ok=True)
+    with open(BASES / (suite + ".lock"), "w") as lock:  # Stages that run side by side take turns.
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not (folder / "made").exists():
+            shutil.rmtree(folder, ignore_errors=True)
+            run(["debootstrap", "--variant=minbase", suite, folder])
+            (folder / "made").touch()
     return folder
 
 
@@ -40,16 +75,18 @@ class Chroot:
         for name in ("root", "changes", "overlay"):
             (folder / name).mkdir()
         run(["mount", "-t", "overlay", "-o", "lowerdir=%s,upperdir=%s,workdir=%s" % (base(suite), folder / "changes", folder / "overlay"), "overlay", self.root])
-        for name in ("/proc", "/dev"):
+        for name in ("/proc", "/dev", "/dev/pts"):
             self.share(pathlib.Path(name))
-        # The packages come from where this machine gets them.
-        shutil.copytree("/etc/apt/apt.conf.d", self.root / "etc/apt/apt.conf.d", dirs_exist_ok=True)
-        for name in ("etc/resolv.conf", "etc/hosts"):
-            shutil.copy("/" + name, self.root / name)
-        shutil.copy("/etc/ssl/certs/ca-certificates.crt", self.root / TRUSTED.lstrip("/"))
+        use_host_mirrors(self.root)
 
-    def share(self, folder):
-        inside = self.root / folder.relative_to("/")
+    @staticmethod
+    def environment(offline=False):
+        proxies = {name: value for name, value in os.environ.items() if re.fullmatch(r"(?i).*_proxy|npm_config_.*", name) and not offline}
+        trust = dict.fromkeys(("NODE_EXTRA_CA_CERTS", "PIP_CERT", "CONDA_SSL_VERIFY", "MAMBA_SSL_VERIFY"), TRUSTED)
+        return {**proxies, **trust, "PATH": PATH, "HOME": "/root", "DEBIAN_FRONTEND": "noninteractive"}
+
+    def share(self, folder, place=None):
+        inside = self.root / str(place or folder).lstrip("/")
         inside.mkdir(parents=True, exist_ok=True)
         run(["mount", "--bind", folder, inside])
 
@@ -58,7 +95,6 @@ class Chroot:
 
     def paste(self, block, folder="/", offline=False, **variables):
         """Runs a block of the manual whole. Offline, it has only a loopback interface of its own."""
-        environment = {name: value for name, value in os.environ.items() if re.fullmatch(r"(?i).*_proxy|npm_config_.*", name) and not offline}
-        environment |= {"PATH": PATH, "HOME": "/root", "DEBIAN_FRONTEND": "noninteractive", "NODE_EXTRA_CA_CERTS": TRUSTED, **variables}
+        environment = self.environment(offline) | variables
         apart = ["unshare", "--net", "--pid", "--fork", "--kill-child", "sh", "-c", 'ip link set lo up && exec timeout 120 "$@"', "-"] if offline else []
         return run([*apart, "chroot", self.root, "bash", "-e", "-o", "pipefail", "-c", "cd %s\n%s" % (folder, block)], env=environment)

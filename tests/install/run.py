@@ -13,7 +13,7 @@ from chroot import ROOT, need
 sys.path.insert(0, str(ROOT / "tests" / "fixtures"))
 import check
 
-VERSION = re.search(r"project\(rustqueue VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[1]
+VERSION = (ROOT / "version.txt").read_text().strip()
 BLOCKS = dict(re.findall(r"^## (.*?)\n.*?^```sh\n(.*?)^```$", (ROOT / "docs/install.md").read_text(), re.M | re.S))
 INSIDE = "RUSTQUEUE_INSTALL_TEST"
 

@@ -1,5 +1,5 @@
 """What the lint scripts share: the sources of the project, and how a script reports."""
-import pathlib, re, subprocess, sys
+import os, pathlib, re, shutil, subprocess, sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 CODE = ("core", "io", "services", "sim", "ledger", "bench", "fuzz", "tests")
@@ -39,7 +39,18 @@ class Report:
     """Named checks, each with its findings; the last line counts them."""
 
     def __init__(self):
-        self.failed, self.passed = 0, 0
+        self.failed, self.passed, self.skipped = 0, 0, 0
+
+    def has(self, tool):
+        """Without the tool, its check is skipped. In CI it fails."""
+        if shutil.which(tool):
+            return True
+        if os.environ.get("CI"):
+            self.check(tool, ["it is not installed"])
+        else:
+            self.skipped += 1
+            print("skipped: %s is not installed; `make check CONTAINER=1` has it" % tool)
+        return False
 
     def check(self, name, findings):
         findings = list(findings)
@@ -55,5 +66,5 @@ class Report:
             print("ok %s" % name)
 
     def end(self):
-        print("%d passed, %d failed" % (self.passed, self.failed))
+        print("%d passed, %d failed" % (self.passed, self.failed) + (", %d skipped" % self.skipped if self.skipped else ""))
         sys.exit(1 if self.failed else 0)

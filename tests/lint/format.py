@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
 """Every C++ source is formatted as .clang-format says (clang-format 14; other versions differ).  format.py [--fix]"""
-import concurrent.futures, os, re, shutil, subprocess, sys
+import concurrent.futures, os, re, subprocess, sys
 from common import ROOT, Report, cpp
 
-tool = shutil.which("clang-format-14")
-if tool is None:
-    sys.exit("Error: no clang-format-14")
+tool, report = "clang-format-14", Report()
+if not report.has(tool):
+    report.end()
 names = cpp()
 chunks = [names[i:i + 16] for i in range(0, len(names), 16)]
 mode = ["-i"] if "--fix" in sys.argv else ["--dry-run", "-Werror"]
@@ -20,6 +20,5 @@ with concurrent.futures.ThreadPoolExecutor(int(os.environ.get("JOBS", os.cpu_cou
 places = {}
 for m in re.finditer(r"^([^\s:]+):(\d+):\d+: error", found, re.M):
     places.setdefault(m[1], m[2])
-report = Report()
 report.check("%d sources are formatted" % len(names), ("%s:%s: clang-format-14 -i %s" % (n, line, n) for n, line in places.items()))
 report.end()

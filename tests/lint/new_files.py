@@ -25,7 +25,7 @@ def new_files():
 def findings(command, folder=ROOT):
     """What a linter prints when it is not content."""
     if shutil.which(command[0]) is None:
-        return ["no %s: scripts/setup installs it" % command[0]]
+        return ["no %s: `scripts/setup all` installs it" % command[0]]
     done = subprocess.run(command, cwd=folder, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     return [] if done.returncode == 0 else done.stdout.strip().splitlines() or ["exit status %d" % done.returncode]
 
@@ -107,7 +107,8 @@ report = Report()
 if len(sys.argv) == 1:
     shell, python = [n for n in new if is_shell(n)], [n for n in new if n.endswith(".py")]
     typed = [n for n in python if not n.startswith("tests/")]
-    report.check("shellcheck: %d new scripts" % len(shell), findings(["shellcheck", "-x", "-P", "scripts", "-f", "gcc", *shell]) if shell else [])
+    if report.has("shellcheck"):
+        report.check("shellcheck: %d new scripts" % len(shell), findings(["shellcheck", "-x", "-P", "scripts", "-f", "gcc", *shell]) if shell else [])
     if python:
         tools = modules.environment(ROOT / "build" / "lint" / "venv", HERE / "requirements.txt")
         report.check("ruff: %d new Python files" % len(python), findings([str(tools / "ruff"), "check", "--quiet", "--output-format", "concise", "--config", str(HERE / "ruff.toml"), *python]))

@@ -10,10 +10,10 @@ import argparse, json, os, pathlib, platform, re, shutil, struct, subprocess, sy
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 UI = "services/rustqueue-console/ui"
-READ = ("CMakeLists.txt", "README.md", "rustqueued.example.toml", "helm", "k8s/operator.yaml", "k8s/images/archive.py", "docs/operations/kubernetes.md", "docs/releases", "scripts", "packaging",
-        "docs/operations/rustqueued.service", "docs/install.md",
+READ = ("CMakeLists.txt", "README.md", "rustqueued.example.toml", "helm", "k8s/operator.yaml", "k8s/images/archive.py", "docs/operations/kubernetes.md", "CHANGELOG.md", "scripts", "packaging",
+        "docs/operations/rustqueued.service", "docs/install.md", "docs/from-nsqd.md", "version.txt",
         UI + "/package.json", UI + "/package-lock.json")
-VERSION = re.search(r"project\(rustqueue VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[1]
+VERSION = (ROOT / "version.txt").read_text().strip()
 SEVEN = ("rustqueued", "rustqueue-discovery", "rustqueue-proxy", "rustqueue-bench", "rustqueuectl", "rustqueue-console", "rustqueue-operator")
 PROGRAMS = (*SEVEN, "rustqueue-ledger")
 MACHINES = {"x86_64": 62, "aarch64": 183}  # in the header of an ELF file
@@ -125,9 +125,9 @@ def same_bytes(bench):
 def l25_a_version_out_of_step(bench):
     """L-25: whichever place names another version, nothing is packaged, and the refusal names that place alone."""
     other = "9.9.9"
-    places = [("CMakeLists.txt", "VERSION " + VERSION, "CMakeLists.txt, project version"), ("helm/rustqueue/Chart.yaml", "\nversion: " + VERSION, "Chart.yaml, version"),
+    places = [("version.txt", VERSION, "version.txt"), ("helm/rustqueue/Chart.yaml", "\nversion: " + VERSION, "Chart.yaml, version"),
               ("helm/rustqueue/Chart.yaml", "appVersion: " + VERSION, "Chart.yaml, appVersion"), ("k8s/operator.yaml", "rustqueue-operator:" + VERSION, "k8s/operator.yaml"),
-              ("docs/operations/kubernetes.md", "rustqueue:" + VERSION, "kubernetes.md"), ("README.md", "**: [" + VERSION, "README.md, current release"),
+              ("docs/operations/kubernetes.md", "rustqueue:" + VERSION, "kubernetes.md"), ("CHANGELOG.md", "## " + VERSION, "CHANGELOG.md"),
               (UI + "/package.json", '"version": "%s"' % VERSION, "package.json"), (UI + "/package-lock.json", '"version": "%s"' % VERSION, "package-lock.json")]
     for name, text, field in places:
         path = bench.tree / name
@@ -148,7 +148,7 @@ def l25_a_version_out_of_step(bench):
         need(status == 1 and said.count("values.yaml") == 1 and said.strip().endswith(field + ": 9.9.9"), "%s: %d, %s" % (new, status, said))
     values.write_text(before)
     status, said = bench.package("binaries", other, bench.folder / "none", OTHER)
-    need(status == 1 and "/v9.9.9.md: missing" in said and "CMakeLists.txt, project version: " + VERSION in said, said)
+    need(status == 1 and "CHANGELOG.md, newest section: " + VERSION in said and "version.txt, version: " + VERSION in said, said)
     need(not (bench.folder / "none").exists(), "something was written")
 
 

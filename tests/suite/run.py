@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 """The runner behind scripts/test, on stages that are made up: what it counts, in which order it runs them, and what it leaves behind."""
-import contextlib, io, os, pathlib, subprocess, sys, tempfile, threading, time, unittest
+import contextlib, io, os, pathlib, subprocess, sys, tempfile, threading, time, unittest, unittest.mock
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "scripts" / "suite"))
-import stages
-from run import Count, Run, phases_of
+import machine, stages
+from run import Count, Run, impossible, phases_of
 from stages import Load, Stage
 
 
@@ -63,7 +63,7 @@ class Runner(unittest.TestCase):
 
     def test_the_gate_runs_the_whole_suite_first_and_every_stage_once(self):
         suite, rest = phases_of(["gate"], acceptance=True)
-        self.assertEqual(suite, phases_of([], acceptance=False)[0])
+        self.assertEqual(suite, phases_of(["all"], acceptance=False)[0])
         names = [stage.name for stage in (*suite, *rest)]
         self.assertEqual(len(names), len(set(names)))
         self.assertEqual(set(rest).difference(phases_of(["gate"], acceptance=False)[1]), set(stages.K8S_ACCEPTANCE))
@@ -75,6 +75,28 @@ class Runner(unittest.TestCase):
         self.assertEqual(chosen(True, False, True), [])
         self.assertEqual(chosen(False, True, False), ["kodo"])
         self.assertEqual(chosen(True, True, True), ["kodo", "kodo-replay", "kodo-k8s"])
+
+    def test_the_three_runs_of_CI_cover_the_suite_and_share_only_the_build(self):
+        names = [stage.name for words in (["check"], [], ["rest"]) for stage in phases_of(words, acceptance=False)[0]]
+        self.assertCountEqual(names, ["build", *(stage.name for stage in stages.SUITE)])
+
+    def test_the_default_stages_and_quick_need_no_apt(self):
+        self.enterContext(unittest.mock.patch.dict(os.environ, RQ_TOOLCHAIN="conda"))
+        self.assertEqual([stage.name for stage in phases_of([], acceptance=False)[0] if stage.needs], [])
+        self.assertEqual(impossible(phases_of(["quick"], acceptance=False)[0], may_skip=False), [])
+        self.assertIn("ui", [stage.name for stage in impossible(stages.SUITE, may_skip=True)])
+
+    def test_a_clone_under_var_is_refused_before_any_stage_runs(self):
+        self.enterContext(unittest.mock.patch.object(machine, "ROOT", pathlib.Path("/var/tmp/clone")))
+        self.enterContext(unittest.mock.patch("os.geteuid", return_value=0))
+        self.assertIn("/var/tmp/clone is under /var", machine.nodes())
+        with self.assertRaisesRegex(SystemExit, "cannot run .*kubernetes"):
+            impossible(stages.SUITE, may_skip=False)
+
+    def test_every_need_of_a_stage_is_known(self):
+        groups = {need for phase in phases_of(["gate"], True, True, True) for stage in phase for need in stage.needs.split()}
+        commands = tuple("packages_of " + group for group in groups - machine.CONDITIONS.keys())
+        self.assertEqual(self.total_of(Stage("a", Load.WAITS, commands)), Count(len(commands)))
 
     def test_an_unknown_stage_is_named(self):
         with self.assertRaisesRegex(SystemExit, 'no stage "unti"'):

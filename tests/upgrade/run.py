@@ -25,6 +25,7 @@ def main():
     programs = args.programs.resolve()
     versions = Versions(args.commit, (args.released or ROOT / "build" / "released" / args.commit).resolve(), programs, programs / "rustqueue-sim")
     names = [name for name in args.only if name != "chart" or versions.had("rustqueue-operator")]
+    names = [name for name in names if name != "level_3_is_refused" or 3 not in versions.levels]
     failed = 0
     for name in names:
         with tempfile.TemporaryDirectory(prefix="rustqueue-upgrade-") as folder:

@@ -68,7 +68,7 @@ def carried(first, second, folder, level, clean):
 
 def data_directories(versions, folder):
     old, new = versions.old / "rustqueued", versions.new / "rustqueued"
-    for number, (order, level, clean) in enumerate((order, level, clean) for order in ((old, new), (new, old)) for level in (1, 2) for clean in (True, False)):
+    for number, (order, level, clean) in enumerate((order, level, clean) for order in ((old, new), (new, old)) for level in versions.levels for clean in (True, False)):
         (folder / str(number)).mkdir()
         carried(*order, folder / str(number), level, clean)
 
@@ -111,13 +111,18 @@ def contents(program, data):
 
 def directories_of_seeds(versions, folder):
     """Both versions read the same Topics and Channels from what a crash in the simulator left, also after each has repaired it."""
+    for level in versions.levels[1:]:
+        seeds_at(level, versions, folder / str(level))
+
+
+def seeds_at(level, versions, folder):
     old, new = versions.old / "rustqueued", versions.new / "rustqueued"
-    plan = "rot_ms=0 damages=0 policy_gap_ms=0 feature_level=2 journal=0"
+    plan = "rot_ms=0 damages=0 policy_gap_ms=0 feature_level=2 journal=%d" % (level == 3)
     subprocess.run([versions.simulator, "--seeds", "1..20", "--set", plan, "--export", folder], stdout=subprocess.DEVNULL, check=True)
     directories = sorted(pathlib.Path(folder).glob("*/data"))
     need(len(directories) == 40, "the simulator exported %d directories" % len(directories))
     for number, data in enumerate(directories):
         for program in (old, new) if number % 4 < 2 else (new, old):
             need(contents(old, data) == contents(new, data), "%s: the versions read different contents" % data.parent.name)
-            start(program, data, 2).kill()
+            start(program, data, level).kill()
         need(contents(old, data) == contents(new, data), "%s: the versions read different contents in the end" % data.parent.name)

@@ -14,6 +14,11 @@ class Versions:
     def old_file(self, name):
         return output("git", "-C", ROOT, "show", "%s:%s" % (self.commit, name))
 
+    @property
+    def levels(self):
+        """The feature levels that the old version writes."""
+        return (1, 2, 3) if output("git", "-C", ROOT, "ls-tree", self.commit, "core/storage/journal.h") else (1, 2)
+
     def had(self, program):
         return (self.old / program).exists()
 

@@ -1,0 +1,16 @@
+# Finds the standalone Asio, which installs no CMake package, and defines Asio::Asio.
+find_path(Asio_INCLUDE_DIR asio/version.hpp)
+if(Asio_INCLUDE_DIR)
+  file(STRINGS ${Asio_INCLUDE_DIR}/asio/version.hpp line REGEX "^#define ASIO_VERSION ")
+  string(REGEX MATCH "[0-9]+" number "${line}")
+  math(EXPR major "${number} / 100000")
+  math(EXPR minor "${number} / 100 % 1000")
+  set(Asio_VERSION ${major}.${minor})
+endif()
+
+include(FindPackageHandleStandardArgs)
+find_package_handle_standard_args(Asio REQUIRED_VARS Asio_INCLUDE_DIR VERSION_VAR Asio_VERSION)
+if(Asio_FOUND AND NOT TARGET Asio::Asio)
+  add_library(Asio::Asio INTERFACE IMPORTED)
+  target_include_directories(Asio::Asio INTERFACE ${Asio_INCLUDE_DIR})
+endif()

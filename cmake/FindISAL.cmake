@@ -1,0 +1,16 @@
+# Finds Intel's ISA-L, which installs no CMake package, and defines ISAL::ISAL.
+find_path(ISAL_INCLUDE_DIR isa-l.h)
+find_library(ISAL_LIBRARY isal)
+if(ISAL_INCLUDE_DIR)
+  file(STRINGS ${ISAL_INCLUDE_DIR}/isa-l.h lines REGEX "^#define ISAL_(MAJOR|MINOR)_VERSION")
+  string(REGEX MATCHALL "[0-9]+" numbers "${lines}")
+  list(JOIN numbers . ISAL_VERSION)
+endif()
+
+include(FindPackageHandleStandardArgs)
+find_package_handle_standard_args(ISAL REQUIRED_VARS ISAL_LIBRARY ISAL_INCLUDE_DIR VERSION_VAR ISAL_VERSION)
+if(ISAL_FOUND AND NOT TARGET ISAL::ISAL)
+  add_library(ISAL::ISAL INTERFACE IMPORTED)
+  target_include_directories(ISAL::ISAL INTERFACE ${ISAL_INCLUDE_DIR})
+  target_link_libraries(ISAL::ISAL INTERFACE ${ISAL_LIBRARY})
+endif()
