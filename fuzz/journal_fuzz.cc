@@ -22,7 +22,8 @@ void put_group(std::string& file, Sequence& head, ConstBuf group) {
 void read_anything(const std::string& file) {
   const JournalHeader header = decode_journal_header(bytes_of(file), file.size()).value_or(kHeader);
   for (const auto& [path, run] : read_journal(bytes_of(file), header).runs)
-    if (!is_log_path(path) || path.find("..") != path.npos || run.bytes.empty() || run.end() < run.offset) std::abort();
+    if (!is_log_path(path) || path.find("..") != path.npos || bytes_of_run(bytes_of(file), run).empty() || run.end() < run.offset)
+      std::abort();
 }
 
 }  // namespace
@@ -53,10 +54,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     put_group(file, head, group.finish(kHeader.epoch, head, head));
   }
   JournalContent content = read_journal(bytes_of(file), kHeader);
-  if (content.fault || content.runs[std::string(kPath)].bytes != text_of(input)) std::abort();
+  if (content.fault || bytes_of_run(bytes_of(file), content.runs[std::string(kPath)]) != text_of(input)) std::abort();
   file[kHeader.offset_of(kHeader.start + data[0] % (head - kHeader.start)) + load16(input.data() + 1) % kJournalBlockBytes] ^= 1;
   content = read_journal(bytes_of(file), kHeader);
-  const std::string& replayed = content.runs[std::string(kPath)].bytes;
+  const std::string replayed = bytes_of_run(bytes_of(file), content.runs[std::string(kPath)]);
   if (!content.fault && (replayed.size() < input.size() * 2 / 3 || !text_of(input).starts_with(replayed))) std::abort();
   return 0;
 }

@@ -7,10 +7,26 @@
 
 namespace rq {
 
+// The simulator hears of each hit, to aim faults at these moments. Builds without planted bugs never call it.
+struct ProbeWatcher {
+  virtual void on_hit(const char* probe) = 0;
+  static inline ProbeWatcher* current = nullptr;
+
+ protected:
+  ~ProbeWatcher() = default;
+};
+
 struct Probe {
   const char* name;
   std::uint64_t hits = 0;
   Probe* next = nullptr;
+
+  void hit() {
+    ++hits;
+#ifdef RQ_FAULT_INJECTION
+    if (ProbeWatcher::current != nullptr) ProbeWatcher::current->on_hit(name);
+#endif
+  }
 };
 
 // Head of the list of all probes in this program; order is unspecified, sort by name before printing.
@@ -36,5 +52,5 @@ struct ProbeAt {
     };                                                           \
     using ProbeHere = ::rq::ProbeAt<ProbeSite>;                  \
     (void)&ProbeHere::linked;                                    \
-    if (condition) ++ProbeHere::probe.hits;                      \
+    if (condition) ProbeHere::probe.hit();                       \
   } while (false)

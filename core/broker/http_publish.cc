@@ -128,6 +128,8 @@ http::Response outcome_response(const queue::Outcome& outcome) {
     case Code::topic_full:
     case Code::busy:
       return http::error_response(429, "E_THROTTLED", outcome.detail);
+    case Code::manifest_lost:
+      return http::error_response(429, "E_THROTTLED", queue::kManifestLost);
     case Code::topic_retiring:
       return http::error_response(409, "E_TOPIC_RETIRING", outcome.detail);
     case Code::exiting:

@@ -292,6 +292,7 @@ void Session::settle_publish(Answer& answer, const queue::Outcome& outcome, bool
   switch (outcome.code) {
     case Code::topic_limit:
     case Code::worker_limit:
+    case Code::manifest_lost:
     case Code::topic_retiring:
     case Code::sequence_exhausted:
     case Code::management_unavailable:

@@ -55,11 +55,12 @@ enum class FileId : std::uint64_t { none = 0 };
 enum class StreamId : std::uint64_t { none = 0 };
 
 enum class OpenMode : std::uint8_t {
-  read,        // existing file, positioned reads only
-  append,      // write at the end; created if missing
-  append_new,  // as append, but Errc::exists when the name is taken (O_EXCL)
-  rewrite,     // existing file: read, rewrite and truncate at any offset
-  create,      // created or truncated to empty, append afterwards (for temporary files)
+  read,               // existing file, positioned reads only
+  append,             // write at the end; created if missing
+  append_new,         // as append, but Errc::exists when the name is taken (O_EXCL)
+  rewrite,            // existing file: read, rewrite and truncate at any offset
+  rewrite_allocated,  // as rewrite, but a sparse or cloned file first gets blocks of its own, or Errc::no_space
+  create,             // created or truncated to empty, append afterwards (for temporary files)
 };
 enum class Durability : std::uint8_t { data, full };  // fdatasync or fsync
 struct BarrierFile {

@@ -15,6 +15,8 @@ std::string_view reason_of(Code code) {
       return "the dead-letter Topic is over the limit of Topics";
     case Code::topic_tombstoned:
       return "the dead-letter Topic is tombstoned";
+    case Code::manifest_lost:
+      return "the dead-letter Topic has lost its manifest, and waits for salvage";
     case Code::topic_full:
       return "the dead-letter Topic has reached its size limit";
     case Code::topic_retiring:

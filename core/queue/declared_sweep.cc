@@ -52,8 +52,8 @@ bool DeclaredSweep::create_next(Now now) {
     topic->operations.add({.declared = true});  // It ends once the Topic and its Channels are durable.
     waits_for_ = entry.name;
   } else if (!std::exchange(told_limit_, true)) {
-    shared_.host.log.log(io::Level::warn, "declared_topic_not_created",
-                         "topic=" + entry.name + " reason=\"the Broker has queue.max_topics Topics\"");
+    const char* reason = why == Code::manifest_lost ? kManifestLost : "the Broker has queue.max_topics Topics";
+    shared_.host.log.log(io::Level::warn, "declared_topic_not_created", "topic=" + entry.name + " reason=\"" + reason + "\"");
   }
   return true;
 }

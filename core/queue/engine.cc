@@ -111,8 +111,9 @@ Outcome Engine::publish(std::string_view topic, std::vector<Slice> bodies, std::
   if (encoded - storage::kRecordHeaderBytes > payload_max) return {Code::batch_too_large, "record payload over the limit"};
   if (defer_ms < 0 || defer_ms > impl.options.max_defer_ms) return {Code::batch_too_large, "delay out of range"};
   Topic* found = impl.find(topic);
-  if (found == nullptr && impl.topics.size() >= impl.options.max_topics)
-    return {Code::topic_limit, "the Broker has queue.max_topics Topics"};
+  if (found == nullptr) {
+    if (Outcome allowed = impl.check_creation(topic, true); !allowed.ok()) return allowed;
+  }
   if (found != nullptr && !found->live() && found->phase() != Topic::Phase::creating)
     return {Code::topic_retiring, "the Topic is being deleted"};
   if (!impl.take_committer(found, now)) return {Code::worker_limit, "all publish workers are busy"};
@@ -163,7 +164,16 @@ bool Engine::Impl::retire_committer(Now now) {
   return true;
 }
 
+// A creation sets aside the files that have no manifest. Only a client may cause that, and only for a Topic that is not declared.
+Outcome Engine::Impl::check_creation(std::string_view name, bool by_client) const {
+  if (topics.size() >= options.max_topics) return {Code::topic_limit, "the Broker has queue.max_topics Topics"};
+  if (std::ranges::find(identity.without_manifest, name) == identity.without_manifest.end()) return {};
+  if (by_client && shared.entry_of(name) == nullptr) return {};
+  return {Code::manifest_lost, kManifestLost};
+}
+
 Topic& Engine::Impl::create(std::string name) {
+  std::erase(identity.without_manifest, name);
   auto topic = std::make_unique<Topic>(shared, name);
   Topic& created = *topic;
   by_owner[created.owner()] = &created;
@@ -182,8 +192,8 @@ Topic* Engine::Impl::target_topic(std::string_view name, Code& why) {
     why = Code::topic_retiring;
     return nullptr;
   }
-  if (topics.size() >= options.max_topics) {
-    why = Code::topic_limit;
+  if (const Outcome allowed = check_creation(name, false); !allowed.ok()) {
+    why = allowed.code;
     return nullptr;
   }
   return &create(std::string(name));
@@ -209,8 +219,8 @@ void Engine::Impl::operate(std::string_view topic, Operation operation, bool cre
   Topic* found = find(topic);
   if (found == nullptr) {
     if (!create_missing) return refuse(operation, Code::topic_not_found);
-    if (topics.size() >= options.max_topics)
-      return refuse(operation, Code::topic_limit, "the Broker has queue.max_topics Topics");
+    if (const Outcome allowed = check_creation(topic, true); !allowed.ok())
+      return refuse(operation, allowed.code, allowed.detail);
     found = &create(std::string(topic));
     operation.changed = true;
   } else if (found->phase() == Topic::Phase::deleting && !create_missing && !removal) {

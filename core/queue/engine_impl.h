@@ -110,6 +110,7 @@ struct Engine::Impl final : TopicBook {
     Topic* topic = find(name);
     return topic != nullptr && topic->live() ? topic : nullptr;
   }
+  Outcome check_creation(std::string_view name, bool by_client) const;
   Topic& create(std::string name);
   Topic* source_topic(std::string_view name) override { return live(name); }
   Topic* target_topic(std::string_view name, Code& why) override;

@@ -186,6 +186,7 @@ void Engine::Impl::recovered() {
   storage::Result<storage::BrokerImage>& result = opener->result();
   lock = opener->lock_file();
   if (!result) {
+    result.error().what += ". " + opener->next_step();
     shared.set_fault(result.error());
     state = EngineState::faulted;
     return;
@@ -193,8 +194,9 @@ void Engine::Impl::recovered() {
   storage::BrokerImage image = std::move(*result);
   options.feature_level = shared.channel_settings.feature_level = image.active_writer_level;
   if (image.journal) shared.committer.use_journal(shared.retries, shared.paths, *image.journal);
-  shared.meta = std::make_unique<storage::MetaStore>(host, shared.retries, shared.paths.broker_meta(), image.node_id,
-                                                     image.next_sequence, image.registry_revision);
+  const storage::BrokerMeta meta{image.node_id, image.next_sequence, image.registry_revision,
+                                 image.journal ? image.journal->epoch : 0};
+  shared.meta = std::make_unique<storage::MetaStore>(host, shared.retries, shared.paths.broker_meta(), meta);
   for (storage::TopicImage& topic_image : image.topics) {
     std::string name = topic_image.name;
     auto topic = std::make_unique<Topic>(shared, std::move(topic_image));

@@ -14,6 +14,8 @@
 
 namespace rq::queue {
 
+inline constexpr const char* kManifestLost = "the Topic's data has lost its manifest; run rustqueued --salvage";
+
 enum class Code : std::uint8_t {
   ok,
   bad_topic_name,
@@ -24,6 +26,7 @@ enum class Code : std::uint8_t {
   channel_limit,
   worker_limit,
   topic_retiring,  // being deleted: retryable
+  manifest_lost,   // the Topic has data that waits for salvage
   exiting,         // deleted while the request waited
   sequence_exhausted,
   batch_too_large,

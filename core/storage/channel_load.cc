@@ -1,12 +1,13 @@
 #include "core/storage/channel_load.h"
 
+#include <algorithm>
+
 #include "core/base/hex.h"
 #include "core/nsq/names.h"
 #include "core/storage/checkpoint.h"
 #include "core/storage/frame.h"
 #include "core/storage/replay.h"
 #include "core/storage/script.h"
-#include "core/storage/unwritten_end.h"
 #include "core/storage/wal.h"
 
 namespace rq::storage {
@@ -30,11 +31,20 @@ const char* wal_text(WalRead read) {
   }
 }
 
+bool has_intact_frame(ConstBuf rest) {
+  WalCommand command;
+  std::uint32_t consumed = 0;
+  for (; !rest.empty(); rest = rest.subspan(1))
+    if (read_wal_frame(rest.first(std::min<std::size_t>(rest.size(), kWalFrameBytesMax)), command, consumed) == WalRead::command)
+      return true;
+  return false;
+}
+
 }  // namespace
 
-void ChannelLoad::begin(std::string dir, std::string stem, const JournalRuns* replayed) {
+void ChannelLoad::begin(std::string dir, std::string stem, const UncleanStop* unclean) {
   *this = ChannelLoad();
-  replayed_ = replayed;
+  unclean_ = unclean;
   checkpoint_path_ = dir + "/" + stem + ".checkpoint";
   wal_path_ = dir + "/" + stem + ".wal";
   stem_ = std::move(stem);
@@ -87,11 +97,12 @@ bool ChannelLoad::replay() {
     std::uint32_t consumed = 0;
     const WalRead read = read_wal_frame(rest, command, consumed);
     if (read == WalRead::end) return true;
-    const bool unwritten = read != WalRead::command &&
-                           may_be_unwritten(replayed_, wal_path_, image.wal_bytes, file_.file_bytes()) &&
+    const bool unwritten = read != WalRead::command && unclean_ != nullptr &&
+                           unclean_->may_be_unsynced(wal_path_, image.wal_bytes, file_.file_bytes()) &&
                            has_unwritten_sector(rest, image.wal_bytes, kWalFrameBytesMax);
     if (read == WalRead::torn || unwritten) {
       found_.wal_torn = true;
+      if (has_intact_frame(rest)) found_.wal_bytes_to_save = file_.file_bytes() - image.wal_bytes;
       return true;
     }
     if (read != WalRead::command) return fail(wal_path_, image.wal_bytes, wal_text(read));

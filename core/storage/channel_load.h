@@ -6,8 +6,8 @@
 
 #include "core/io/file_read.h"
 #include "core/storage/image.h"
-#include "core/storage/journal_format.h"
 #include "core/storage/paths.h"
+#include "core/storage/unwritten_end.h"
 
 namespace rq::storage {
 
@@ -15,13 +15,14 @@ struct ChannelFound {
   ChannelImage image;      // after replay, before gaps are applied
   bool ephemeral = false;  // both files are to be deleted
   bool wal_missing = false;
-  bool wal_torn = false;  // the WAL is longer than image.wal_bytes and is to be cut there
+  bool wal_torn = false;                // the WAL is longer than image.wal_bytes and is to be cut there
+  std::uint64_t wal_bytes_to_save = 0;  // the length of what is cut, if that has intact frames
 };
 
 class ChannelLoad {
  public:
-  // `stem` is the file name without its suffix; `dir` the Topic's channels directory. `replayed` is as in unwritten_end.h.
-  void begin(std::string dir, std::string stem, const JournalRuns* replayed = nullptr);
+  // `stem` is the file name without its suffix; `dir` the Topic's channels directory. `unclean` is null after a clean stop.
+  void begin(std::string dir, std::string stem, const UncleanStop* unclean = nullptr);
   bool poll(io::DiskCall call);
 
   // After the end.
@@ -39,7 +40,7 @@ class ChannelLoad {
   std::string stem_;
   std::string checkpoint_path_;
   std::string wal_path_;
-  const JournalRuns* replayed_ = nullptr;
+  const UncleanStop* unclean_ = nullptr;
   io::FileRead file_;
   ChannelFound found_;
   std::optional<Fault> fault_;

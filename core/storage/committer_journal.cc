@@ -9,7 +9,6 @@
 namespace rq::storage {
 namespace {
 
-constexpr std::uint64_t kGroupBlocksMax = 256;
 // From here on, writing the bytes twice costs more than the writes of metadata that the file's own fsync needs.
 constexpr std::uint64_t kLargeAppendBytes = 128 << 10;
 constexpr std::uint64_t kStartSteps = 16;  // The start moves about so many times in a lap.
@@ -19,7 +18,7 @@ constexpr std::uint64_t kStartSteps = 16;  // The start moves about so many time
 void Committer::use_journal(ScriptRetries& retries, const DataPaths& paths, const JournalHeader& header) {
   journaling_ = std::make_unique<Journaling>(host_, retries, paths, header, this);
   Journaling& j = *journaling_;
-  j.group_blocks_max = std::min(kGroupBlocksMax, header.blocks / 4);
+  j.group_blocks_max = std::min(kJournalGroupBlocksMax, header.blocks / 4);
   j.large_bytes = std::min(kLargeAppendBytes, j.group_blocks_max * kJournalBlockBytes / 2);
   io::bind<&Committer::on_synced>(j.sync_op, this);
 }

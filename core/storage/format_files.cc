@@ -76,6 +76,7 @@ std::string encode_broker_meta(const BrokerMeta& meta) {
   json.key("node_id").value(meta.node_id);
   json.key("next_sequence").value(meta.next_sequence);
   json.key("registry_revision").value(meta.registry_revision);
+  if (meta.journal_epoch != 0) json.key("journal_epoch").value(meta.journal_epoch);
   json.end_object();
   return out;
 }
@@ -88,6 +89,7 @@ Decoded<BrokerMeta> decode_broker_meta(ConstBuf content) {
   document.add("node_id", meta.node_id);
   document.add("next_sequence", meta.next_sequence);
   document.add("registry_revision", meta.registry_revision, JsonObject::Need::optional);
+  document.add("journal_epoch", meta.journal_epoch, JsonObject::Need::optional);
   if (JsonDefect defect = read_json(content, document)) return tl::unexpected(*defect);
   if (format != kDataFormat) return tl::unexpected(wrong_version("format", format));
   if (meta.next_sequence > kSequenceEnd) return tl::unexpected(std::string("next_sequence is above 2^48"));

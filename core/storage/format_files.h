@@ -40,6 +40,7 @@ struct BrokerMeta {
   std::uint64_t node_id = 0;
   std::uint64_t next_sequence = 1;
   std::uint64_t registry_revision = 0;
+  std::uint64_t journal_epoch = 0;  // of the last start; 0 if that had no journal, or a version before 0.11.0
   bool operator==(const BrokerMeta&) const = default;
 };
 std::string encode_broker_meta(const BrokerMeta& meta);

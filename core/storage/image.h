@@ -87,8 +87,9 @@ struct BrokerImage {
   std::optional<JournalHeader> journal;  // at feature level 3
   ManagementFences fences;
   ManagementOperations operations;
-  std::vector<TopicImage> topics;   // by name
-  std::vector<std::string> outbox;  // names of dead-letter intents, in byte order
+  std::vector<TopicImage> topics;             // by name
+  std::vector<std::string> without_manifest;  // names of Topics that do not exist, although they have data
+  std::vector<std::string> outbox;            // names of dead-letter intents, in byte order
 };
 
 }  // namespace rq::storage

@@ -60,12 +60,12 @@ void Journal::open(Instant now) {
     open_at_ = now + kSecond;
     io::bind<&Journal::on_opened>(writer.ops[0], this);
     writer.ops[0].tag = i;
-    host_.disk.open(writer.ops[0], path_, io::OpenMode::rewrite);
+    host_.disk.open(writer.ops[0], path_, io::OpenMode::rewrite_allocated);
   }
 }
 
 void Journal::on_opened(io::Op& op) {
-  if (op.error.code == io::Errc::no_handles) return;
+  if (op.error.code == io::Errc::no_handles || op.error.code == io::Errc::no_space) return;
   if (op.error) return fail({path_, std::nullopt, describe(op.error)});
   Writer& writer = writers_[op.tag];
   writer.file = op.file();
@@ -102,7 +102,7 @@ void Journal::write_group() {
 }
 
 void Journal::on_written(io::Op& op) {
-  if (op.error) return fail({path_, op.tag, describe(op.error)});
+  if (op.error && !io::planted(host_, "ignore_a_failed_journal_write")) return fail({path_, op.tag, describe(op.error)});
   const Sequence before = durable_;
   while (!fault_ && groups_durable_ < groups_written_ && !writers_[groups_durable_ % kWritersMax].busy())
     durable_ = writers_[groups_durable_++ % kWritersMax].end;

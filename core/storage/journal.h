@@ -39,7 +39,7 @@ class Journal {
           void (*changed)(void*));
   Journal(const Journal&) = delete;
 
-  void open(Instant now);  // opens the handles that are missing; after a lack of handles it waits a second
+  void open(Instant now);  // opens the handles that are missing; after a lack of handles or space it waits a second
   bool is_open() const;
 
   Sequence start() const { return header_.start; }

@@ -25,99 +25,6 @@ std::optional<JournalHeader> decode_copy(ConstBuf block, std::uint64_t file_byte
   return fits && header.start > 0 && header.start < kNumberMax ? std::optional(header) : std::nullopt;
 }
 
-class Reader {
- public:
-  Reader(ConstBuf file, const JournalHeader& header, bool any_lap) : file_(file), header_(header), any_lap_(any_lap) {}
-
-  // Groups that were still being written when the Broker ended may be there in any order, and none of them was acknowledged. So
-  // the search goes on behind the first bad block, but only to find out whether that block had been durable.
-  JournalContent read() {
-    const Sequence end = header_.start + header_.blocks;
-    std::optional<Sequence> bad;
-    for (Sequence at = header_.start; at < end;) {
-      const std::optional<Group> group = group_at(at, end - at);
-      if (!group) {
-        bad = bad.value_or(at);
-        ++at;
-        continue;
-      }
-      if (bad && group->durable > *bad)
-        fail(*std::exchange(bad, std::nullopt), "a group is damaged, and a later one says that it was durable");
-      if (!bad && !take_entries()) fail(at, "a group has an entry that does not decode");
-      at += group->blocks;
-    }
-    return std::move(content_);
-  }
-
- private:
-  struct Group {
-    std::uint64_t blocks;
-    Sequence durable;
-  };
-
-  ConstBuf block(Sequence at) const { return file_.subspan(header_.offset_of(at), kJournalBlockBytes); }
-
-  void fail(Sequence at, const char* what) {
-    if (!content_.fault) content_.fault = Fault{{}, header_.offset_of(at), what};
-  }
-
-  // Leaves the entries of a good group in entries_.
-  std::optional<Group> group_at(Sequence at, std::uint64_t blocks_max) {
-    const ConstBuf first = block(at);
-    const std::byte* head = first.data();
-    if (text_of(first.first(4)) != kGroupMagic || load64(head + 4) != header_.epoch) return std::nullopt;
-    if (load64(head + 12) != at && !any_lap_) return std::nullopt;
-    const std::uint32_t length = load32(head + 28);
-    const Group group{JournalGroup::blocks_for(length), load64(head + 20)};
-    if (group.blocks > blocks_max) return std::nullopt;
-    entries_.assign(text_of(first.subspan(kGroupHeadBytes)));
-    for (Sequence next = at + 1; next < at + group.blocks; ++next) {
-      if (block(next)[0] != std::byte{0}) return std::nullopt;
-      entries_.append(text_of(block(next).subspan(1)));
-    }
-    entries_.resize(length);
-    if (crc32c(bytes_of(entries_), crc32c(first.first(kGroupCrcOffset))) != load32(head + kGroupCrcOffset)) return std::nullopt;
-    return group;
-  }
-
-  bool take_entries() {
-    for (ConstBuf rest = bytes_of(entries_); !rest.empty();) {
-      if (rest.size() < 3 || rest.size() - 3 < load16(rest.data() + 1)) return false;
-      const auto tag = static_cast<std::uint8_t>(rest[0]);
-      const std::string path(text_of(rest.subspan(3, load16(rest.data() + 1))));
-      rest = rest.subspan(3 + path.size());
-      if (!is_log_path(path)) return false;
-      if (tag == kRetirementTag) {
-        content_.runs.erase(path);
-        content_.interrupted.erase(path);
-        continue;
-      }
-      if (tag != kAppendTag || rest.size() < 12 || rest.size() - 12 < load32(rest.data() + 8)) return false;
-      const std::uint64_t offset = load64(rest.data());
-      const ConstBuf bytes = rest.subspan(12, load32(rest.data() + 8));
-      rest = rest.subspan(12 + bytes.size());
-      if (bytes.empty() || offset >= kNumberMax) return false;
-      add(path, offset, bytes);
-    }
-    return true;
-  }
-
-  void add(const std::string& path, std::uint64_t offset, ConstBuf bytes) {
-    JournalRun& run = content_.runs[path];
-    if (run.end() != offset) {
-      if (content_.fault && !run.bytes.empty()) content_.interrupted.try_emplace(path, std::move(run));
-      run = {offset, {}};
-    }
-    run.bytes.append(text_of(bytes));
-  }
-
-  const ConstBuf file_;
-  const JournalHeader header_;
-  const bool any_lap_;
-  std::string entries_;
-  JournalContent content_;
-};
-
 }  // namespace
 
 std::string encode_journal_header(const JournalHeader& header) {
@@ -188,9 +95,118 @@ ConstBuf JournalGroup::finish(std::uint64_t epoch, Sequence sequence, Sequence d
   return bytes_of(blocks_);
 }
 
-JournalContent read_journal(ConstBuf file, const JournalHeader& header, bool any_lap) {
+void JournalRun::extend(const JournalRun& other) {
+  RQ_CHECK(other.offset <= end());
+  for (Extent extent : other.extents) {
+    if (other.offset + extent.end <= end()) continue;
+    extent.end = static_cast<std::uint32_t>(other.offset + extent.end - offset);
+    extents.push_back(extent);
+  }
+}
+
+std::uint64_t JournalReader::wanted_bytes() const {
+  return std::min((header_.start + header_.blocks - next_) * kJournalBlockBytes, header_.file_bytes() - wanted_offset());
+}
+
+void JournalReader::take(ConstBuf blocks) {
+  RQ_CHECK(blocks.size() % kJournalBlockBytes == 0 && blocks.size() <= wanted_bytes());
+  for (; !blocks.empty(); blocks = blocks.subspan(kJournalBlockBytes)) take_block(blocks.first(kJournalBlockBytes));
+}
+
+void JournalReader::take_block(ConstBuf block) {
+  if (next_ < group_.end && block[0] == std::byte{0}) {
+    entries_.append(text_of(block.subspan(1)));
+  } else {
+    if (next_ < group_.end) bad_ = bad_.value_or(group_.first);
+    begin_group(block);
+  }
+  if (++next_ == group_.end) end_group();
+}
+
+void JournalReader::begin_group(ConstBuf block) {
+  const std::byte* head = block.data();
+  const std::uint32_t length = load32(head + 28);
+  const std::uint64_t blocks = JournalGroup::blocks_for(length);
+  const bool expected =
+      text_of(block.first(4)) == kGroupMagic && load64(head + 4) == header_.epoch && (load64(head + 12) == next_ || any_lap_);
+  if (!expected || blocks > std::min(kJournalGroupBlocksMax, header_.start + header_.blocks - next_)) {
+    bad_ = bad_.value_or(next_);
+    group_ = {};
+    return;
+  }
+  group_ = {
+      next_, next_ + blocks, load64(head + 20), length, crc32c(block.first(kGroupCrcOffset)), load32(head + kGroupCrcOffset)};
+  entries_.assign(text_of(block.subspan(kGroupHeadBytes)));
+}
+
+void JournalReader::end_group() {
+  entries_.resize(group_.length);
+  if (crc32c(bytes_of(entries_), group_.head_crc) != group_.crc) {
+    bad_ = bad_.value_or(group_.first);
+    return;
+  }
+  if (bad_ && group_.durable > *bad_)
+    fail(*std::exchange(bad_, std::nullopt), "a group is damaged, and a later one says that it was durable");
+  if (!bad_ && !take_entries()) fail(group_.first, "a group has an entry that does not decode");
+}
+
+bool JournalReader::take_entries() {
+  for (ConstBuf rest = bytes_of(entries_); !rest.empty();) {
+    if (rest.size() < 3 || rest.size() - 3 < load16(rest.data() + 1)) return false;
+    const auto tag = static_cast<std::uint8_t>(rest[0]);
+    const std::string path(text_of(rest.subspan(3, load16(rest.data() + 1))));
+    rest = rest.subspan(3 + path.size());
+    if (!is_log_path(path)) return false;
+    if (tag == kRetirementTag) {
+      content_.runs.erase(path);
+      content_.interrupted.erase(path);
+      continue;
+    }
+    if (tag != kAppendTag || rest.size() < 12 || rest.size() - 12 < load32(rest.data() + 8)) return false;
+    const std::uint64_t offset = load64(rest.data());
+    const ConstBuf bytes = rest.subspan(12, load32(rest.data() + 8));
+    rest = rest.subspan(12 + bytes.size());
+    if (bytes.empty() || offset >= kNumberMax) return false;
+    add(path, offset, bytes);
+  }
+  return true;
+}
+
+// `bytes` lie in entries_.
+void JournalReader::add(const std::string& path, std::uint64_t offset, ConstBuf bytes) {
+  constexpr std::uint64_t kRoom = kJournalBlockBytes - 1;  // behind the first byte of a block
+  JournalRun& run = content_.runs[path];
+  if (run.end() != offset) {
+    if (content_.fault && run.bytes() > 0) content_.interrupted.try_emplace(path, std::move(run));
+    run = {offset, {}};
+  }
+  while (!bytes.empty()) {
+    const std::uint64_t place = kGroupHeadBytes - 1 + static_cast<std::uint64_t>(bytes.data() - bytes_of(entries_).data());
+    const ConstBuf part = bytes.first(std::min<std::uint64_t>(bytes.size(), kRoom - place % kRoom));
+    run.extents.push_back({.end = static_cast<std::uint32_t>(run.bytes() + part.size()),
+                           .bytes = static_cast<std::uint32_t>(part.size()),
+                           .at = static_cast<std::uint32_t>(header_.offset_of(group_.first + place / kRoom) + 1 + place % kRoom),
+                           .crc = crc32c(part)});
+    bytes = bytes.subspan(part.size());
+  }
+}
+
+void JournalReader::fail(Sequence at, const char* what) {
+  if (!content_.fault) content_.fault = Fault{{}, header_.offset_of(at), what};
+}
+
+JournalContent read_journal(ConstBuf file, const JournalHeader& header) {
   RQ_CHECK(file.size() == header.file_bytes());
-  return Reader(file, header, any_lap).read();
+  JournalReader reader(header);
+  while (reader.wanted_bytes() > 0) reader.take(file.subspan(reader.wanted_offset(), reader.wanted_bytes()));
+  return std::move(reader.content());
+}
+
+std::string bytes_of_run(ConstBuf file, const JournalRun& run) {
+  std::string out;
+  for (const JournalRun::Extent& extent : run.extents)
+    put_bytes(out, file.subspan(extent.at, extent.bytes).last(extent.end - out.size()));
+  return out;
 }
 
 }  // namespace rq::storage

@@ -18,6 +18,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/base/bytes.h"
 #include "core/storage/types.h"
@@ -28,6 +29,7 @@ using Sequence = std::uint64_t;
 
 inline constexpr std::uint64_t kJournalBlockBytes = 4'096;
 inline constexpr std::uint64_t kJournalHeaderCopies = 2;
+inline constexpr std::uint64_t kJournalGroupBlocksMax = 256;
 inline constexpr std::uint64_t kJournalBytesMin = 64 << 10, kJournalBytesMax = 1 << 30;
 
 struct JournalHeader {
@@ -67,9 +69,19 @@ class JournalGroup {
 // What a replay has to write. The entries of a file follow each other, except where the file was synced in between, which makes
 // the earlier ones needless. So each file has one run.
 struct JournalRun {
+  // The bytes stay in the journal. An extent is what one of its blocks has of one entry.
+  struct Extent {
+    std::uint32_t end;  // in the run; the extent may begin before the end of the one before
+    std::uint32_t bytes;
+    std::uint32_t at;   // in the journal's file
+    std::uint32_t crc;  // After a failed fsync, a second read need not give what the first one gave.
+  };
   std::uint64_t offset = 0;
-  std::string bytes;
-  std::uint64_t end() const { return offset + bytes.size(); }
+  std::vector<Extent> extents = {};
+
+  std::uint64_t bytes() const { return extents.empty() ? 0 : extents.back().end; }
+  std::uint64_t end() const { return offset + bytes(); }
+  void extend(const JournalRun& other);  // by what `other` has behind end(), which must leave no hole
 };
 using JournalRuns = std::map<std::string, JournalRun, std::less<>>;  // by path
 
@@ -79,7 +91,45 @@ struct JournalContent {
   std::optional<Fault> fault;
   JournalRuns interrupted;  // runs that the damage may have separated from the next one of their file
 };
-// Only a planted bug accepts `any_lap`.
-JournalContent read_journal(ConstBuf file, const JournalHeader& header, bool any_lap = false);
+
+// Reads one lap of the ring from its start, and holds one group at a time. Groups that were still being written when the Broker
+// ended may be there in any order, and none of them was acknowledged. So the search goes on behind the first bad block, but only
+// to find out whether that block had been durable.
+class JournalReader {
+ public:
+  // Only a planted bug accepts `any_lap`.
+  explicit JournalReader(const JournalHeader& header, bool any_lap = false)
+      : header_(header), any_lap_(any_lap), next_(header.start) {}
+
+  // The part of the file that comes next. It has no bytes when the lap is complete.
+  std::uint64_t wanted_offset() const { return header_.offset_of(next_); }
+  std::uint64_t wanted_bytes() const;
+  void take(ConstBuf blocks);  // whole blocks from its beginning
+  JournalContent& content() { return content_; }
+
+ private:
+  struct Group {
+    Sequence first, end, durable;
+    std::uint32_t length, head_crc, crc;
+  };
+  void take_block(ConstBuf block);
+  void begin_group(ConstBuf block);
+  void end_group();
+  bool take_entries();
+  void add(const std::string& path, std::uint64_t offset, ConstBuf bytes);
+  void fail(Sequence at, const char* what);
+
+  JournalHeader header_;
+  bool any_lap_;
+  Sequence next_;
+  std::optional<Sequence> bad_;
+  Group group_{};  // It is being read while next_ is below its end.
+  std::string entries_;
+  JournalContent content_;
+};
+
+// For a journal that is in memory as a whole.
+JournalContent read_journal(ConstBuf file, const JournalHeader& header);
+std::string bytes_of_run(ConstBuf file, const JournalRun& run);
 
 }  // namespace rq::storage

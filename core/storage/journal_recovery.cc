@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/probe.h"
@@ -10,16 +11,33 @@
 namespace rq::storage {
 
 bool JournalRecovery::poll(io::DiskCall call) {
-  if (state_ == State::start) {
-    state_ = State::read;
-    file_.begin(paths_.journal(), clean_ ? kJournalHeaderCopies * kJournalBlockBytes : kJournalBytesMax, true);
-  }
-  if (state_ == State::stat) {
-    take_stat(call.op.error);
-  } else if (!file_.poll(call)) {
-    return false;
-  } else if (!take_file()) {
-    return true;
+  switch (state_) {
+    case State::start:
+      state_ = State::header;
+      file_.begin(paths_.journal(), kJournalHeaderCopies * kJournalBlockBytes, true);
+      [[fallthrough]];
+    case State::header:
+      if (!file_.poll(call)) return false;
+      if (take_header()) return true;
+      state_ = State::open;
+      call.disk.open(call.op, paths_.journal(), io::OpenMode::read);
+      return false;
+    case State::open:
+      if (call.op.error) return fail(describe(call.op.error));
+      ring_ = call.op.file();
+      return read_piece(call);
+    case State::read:
+      if (call.op.error || call.op.value != piece_.size())
+        fail(call.op.error ? describe(call.op.error) : "file became shorter while it was read");
+      else
+        reader_->take(piece_);
+      return read_piece(call);
+    case State::close:
+      take_content();
+      break;
+    case State::stat:
+      take_stat(call.op.error);
+      break;
   }
   if (content_.runs.empty()) return true;
   state_ = State::stat;
@@ -27,33 +45,54 @@ bool JournalRecovery::poll(io::DiskCall call) {
   return false;
 }
 
-// False if there is nothing to replay.
-bool JournalRecovery::take_file() {
-  const std::string file = std::move(file_.content());
+bool JournalRecovery::fail(std::string what) {
+  damage_ = Fault{paths_.journal(), std::nullopt, std::move(what)};
+  return true;
+}
+
+// True if there is nothing to replay.
+bool JournalRecovery::take_header() {
   missing_ = file_.result() == io::FileRead::Result::missing;
-  if (missing_) return false;
-  const bool read = file_.result() == io::FileRead::Result::ok;
-  if (read) header_ = decode_journal_header(bytes_of(file), file_.file_bytes());
-  if (!header_ || (!clean_ && file.size() != header_->file_bytes())) {
-    header_.reset();
-    damage_ = Fault{paths_.journal(), std::nullopt,
-                    read ? "no copy of its header is valid and fits its length" : describe(file_.error())};
+  if (missing_) return true;
+  if (file_.result() != io::FileRead::Result::ok) return fail(describe(file_.error()));
+  header_ = decode_journal_header(bytes_of(file_.content()), file_.file_bytes());
+  if (!header_) return fail("no copy of its header is valid and fits its length");
+  reader_.emplace(*header_, io::planted(host_, "replay_an_older_lap"));
+  return clean_;
+}
+
+bool JournalRecovery::read_piece(io::DiskCall call) {
+  if (damage_ || reader_->wanted_bytes() == 0) {
+    state_ = State::close;
+    call.disk.close(call.op, ring_);
+    return false;
   }
-  if (!header_ || clean_) return false;
-  content_ = read_journal(bytes_of(file), *header_, io::planted(host_, "replay_an_older_lap"));
+  state_ = State::read;
+  piece_.resize(std::min(reader_->wanted_bytes(), kJournalGroupBlocksMax * kJournalBlockBytes));
+  call.disk.read(call.op, ring_, reader_->wanted_offset(), piece_);
+  return false;
+}
+
+void JournalRecovery::take_content() {
+  if (damage_) return;
+  // Paths are reused, so its entries would overwrite newer files.
+  if (!reader_->content().runs.empty() && header_->epoch < last_epoch_ && !io::planted(host_, "replay_a_restored_journal")) {
+    fail(fmt::format("it is older than the other files: it has epoch {}, and broker.meta has {}", header_->epoch, last_epoch_));
+    return;
+  }
+  content_ = std::move(reader_->content());
   RQ_SOMETIMES(!content_.runs.empty(), "journal: a start has entries to replay");
   damage_ = std::move(content_.fault);
   if (damage_) damage_->file = paths_.journal();
-  return true;
 }
 
 void JournalRecovery::take_stat(const io::Error& error) {
   auto entry = content_.runs.extract(content_.runs.begin());
   const std::string path = paths_.in_root(entry.key());
   if (error || stat_.kind != io::FileKind::file) {
-    misfits_.push_back({path, std::nullopt,
-                        fmt::format("{}, but the journal has {} bytes for it", error ? describe(error) : "not a file",
-                                    entry.mapped().bytes.size())});
+    misfits_.push_back(
+        {path, std::nullopt,
+         fmt::format("{}, but the journal has {} bytes for it", error ? describe(error) : "not a file", entry.mapped().bytes())});
     return;
   }
   std::uint64_t bytes = stat_.bytes;
@@ -65,12 +104,11 @@ void JournalRecovery::take_stat(const io::Error& error) {
 void JournalRecovery::fit(const std::string& path, JournalRun run, std::uint64_t& bytes) {
   if (run.offset > bytes) {
     misfits_.push_back(
-        {path, bytes,
-         fmt::format("the file ends here, but the journal has {} bytes for offset {}", run.bytes.size(), run.offset)});
+        {path, bytes, fmt::format("the file ends here, but the journal has {} bytes for offset {}", run.bytes(), run.offset)});
   } else if (!damage_) {
     runs_.emplace(path, std::move(run));
   } else if (run.end() > bytes) {
-    runs_.try_emplace(path, JournalRun{bytes, {}}).first->second.bytes.append(run.bytes, bytes - run.offset);
+    runs_.try_emplace(path, JournalRun{bytes, {}}).first->second.extend(run);
     bytes = run.end();
   }
 }

@@ -1,5 +1,5 @@
-// The read half of a replay: reads the journal, and checks that each of its runs continues a file. It changes nothing. Polled as
-// in file_read.h.
+// The read half of a replay: reads the journal in pieces, and checks that each of its runs continues a file. It changes nothing.
+// Polled as in file_read.h.
 #pragma once
 
 #include <optional>
@@ -14,8 +14,9 @@ namespace rq::storage {
 
 class JournalRecovery {
  public:
-  // After a `clean` stop there is nothing to replay, and only the header is read.
-  JournalRecovery(const io::Host& host, const DataPaths& paths, bool clean) : host_(host), paths_(paths), clean_(clean) {}
+  // After a `clean` stop there is nothing to replay, and only the header is read. `last_epoch` is that of broker.meta.
+  JournalRecovery(const io::Host& host, const DataPaths& paths, bool clean, std::uint64_t last_epoch)
+      : host_(host), paths_(paths), clean_(clean), last_epoch_(last_epoch) {}
   bool poll(io::DiskCall call);
 
   // After the end.
@@ -27,15 +28,22 @@ class JournalRecovery {
   JournalRuns& runs() { return runs_; }
 
  private:
-  bool take_file();
+  bool take_header();
+  bool read_piece(io::DiskCall call);
+  void take_content();
+  bool fail(std::string what);
   void take_stat(const io::Error& error);
   void fit(const std::string& path, JournalRun run, std::uint64_t& bytes);
 
   const io::Host& host_;
   const DataPaths& paths_;
   const bool clean_;
-  enum class State : std::uint8_t { start, read, stat } state_ = State::start;
+  const std::uint64_t last_epoch_;
+  enum class State : std::uint8_t { start, header, open, read, close, stat } state_ = State::start;
   io::FileRead file_;
+  io::FileId ring_ = io::FileId::none;
+  std::optional<JournalReader> reader_;
+  std::vector<std::byte> piece_;
   io::Stat stat_;
   JournalContent content_;  // what is left to check
   bool missing_ = false;

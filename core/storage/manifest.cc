@@ -38,6 +38,11 @@ std::string encode_manifest(const Manifest& manifest) {
   json.key("expired_through_position").value(manifest.expired_through);
   json.key("ttl_discarded_messages").value(manifest.ttl_discarded_messages);
   if (manifest.holes_through != 0) json.key("holes_through_position").value(manifest.holes_through);
+  if (!manifest.lost.empty()) {
+    json.key("lost_ranges").begin_array();
+    for (const Range& range : manifest.lost) json.value(range.first).value(range.last);
+    json.end_array();
+  }
   json.end_object();
   return out;
 }
@@ -48,6 +53,7 @@ Decoded<Manifest> decode_manifest(ConstBuf content) {
   std::uint8_t format = 0;
   std::string mode(DeliveryPolicy::kReliable);
   std::optional<std::uint64_t> ttl;
+  std::vector<Position> lost;
   JsonObject document;
   document.add("format", format);
   document.add("name", manifest.name);
@@ -60,12 +66,18 @@ Decoded<Manifest> decode_manifest(ConstBuf content) {
   document.add("expired_through_position", manifest.expired_through, Need::optional);
   document.add("ttl_discarded_messages", manifest.ttl_discarded_messages, Need::optional);
   document.add("holes_through_position", manifest.holes_through, Need::optional);
+  document.add("lost_ranges", lost, Need::optional);
   if (JsonDefect defect = read_json(content, document)) return tl::unexpected(*defect);
   if (format != kDataFormat) return tl::unexpected("format " + std::to_string(format) + ", this program reads 7");
   if (!nsq::valid_name(manifest.name)) return tl::unexpected(std::string("invalid Topic name"));
   const std::optional<DeliveryPolicy> policy = DeliveryPolicy::parse(mode, ttl);
   if (!policy) return tl::unexpected(std::string("unknown delivery_mode"));
   manifest.policy = *policy;
+  for (std::size_t at = 0; at < lost.size(); at += 2) {
+    if (at + 1 == lost.size() || lost[at] == 0 || lost[at] > lost[at + 1] || lost[at + 1] == UINT64_MAX)
+      return tl::unexpected(std::string("lost_ranges does not consist of first and last positions"));
+    manifest.lost.push_back({lost[at], lost[at + 1]});
+  }
   if (manifest.deleted) return manifest;
   if (std::optional<std::string> defect = defect_of(manifest)) return tl::unexpected(*defect);
   return manifest;

@@ -3,6 +3,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "core/base/delivery_policy.h"
 #include "core/storage/format_files.h"
@@ -21,6 +22,7 @@ struct Manifest {
   std::uint64_t ttl_discarded_messages = 0;
   // Compaction may have removed messages up to here. Every Channel has finished those, and no Channel starts below it.
   Position holes_through = 0;
+  std::vector<Range> lost = {};  // at feature level 3, see segment_gaps.h
   bool operator==(const Manifest&) const = default;
 };
 

@@ -2,22 +2,20 @@
 
 #include <algorithm>
 
-#include "core/storage/format_files.h"
-
 namespace rq::storage {
 
-MetaStore::MetaStore(io::Host& host, ScriptRetries& retries, std::string path, std::uint64_t node_id, std::uint64_t next_sequence,
-                     std::uint64_t revision)
+MetaStore::MetaStore(io::Host& host, ScriptRetries& retries, std::string path, const BrokerMeta& stored)
     : host_(host),
       retries_(retries),
       path_(std::move(path)),
-      node_id_(node_id),
-      first_(next_sequence),
-      next_(next_sequence),
-      reserved_(next_sequence),
-      reserve_wanted_(next_sequence),
-      revision_stored_(revision),
-      revision_wanted_(revision) {}
+      node_id_(stored.node_id),
+      journal_epoch_(stored.journal_epoch),
+      first_(stored.next_sequence),
+      next_(stored.next_sequence),
+      reserved_(stored.next_sequence),
+      reserve_wanted_(stored.next_sequence),
+      revision_stored_(stored.registry_revision),
+      revision_wanted_(stored.registry_revision) {}
 
 MetaStore::Ids MetaStore::take(std::uint64_t count, MessageId& first) {
   const std::uint64_t need = next_ + count;
@@ -41,6 +39,7 @@ void MetaStore::settle() {
   script_ = std::make_unique<Script>(host_, this, &MetaStore::on_done, &retries_);
   BrokerMeta meta;
   meta.node_id = node_id_;
+  meta.journal_epoch = journal_epoch_;
   meta.next_sequence = io::planted(host_, "reuse_id_after_crash") ? first_ : reserve_writing_;
   meta.registry_revision = revision_writing_;
   script_->replace_file(path_, encode_broker_meta(meta));

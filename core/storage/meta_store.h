@@ -8,14 +8,14 @@
 #include <memory>
 #include <optional>
 
+#include "core/storage/format_files.h"
 #include "core/storage/script.h"
 
 namespace rq::storage {
 
 class MetaStore {
  public:
-  MetaStore(io::Host& host, ScriptRetries& retries, std::string path, std::uint64_t node_id, std::uint64_t next_sequence,
-            std::uint64_t revision);
+  MetaStore(io::Host& host, ScriptRetries& retries, std::string path, const BrokerMeta& stored);
 
   enum class Ids { ok, wait, exhausted };
   // Takes `count` consecutive ids; `first` is the first one. wait: a block is being reserved, try again when moved().
@@ -37,7 +37,7 @@ class MetaStore {
   io::Host& host_;
   ScriptRetries& retries_;
   std::string path_;
-  std::uint64_t node_id_;
+  std::uint64_t node_id_, journal_epoch_;
   std::uint64_t first_;           // as found at start
   std::uint64_t next_;            // next sequence to give out
   std::uint64_t reserved_;        // durable exclusive end

@@ -21,6 +21,15 @@ bool Opener::was_clean() const { return impl_->clean_; }
 std::uint64_t Opener::topics_done() const { return impl_->topics_done_; }
 std::uint64_t Opener::topics_total() const { return impl_->topics_total_; }
 
+std::string Opener::next_step() const {
+  if (impl_->next_step_ != nullptr) return impl_->next_step_;
+  if (!impl_->faults_.empty() && describes_an_error(impl_->faults_.front().what))
+    return "Check the path, its permissions, the free space and the device, and try again. For a bad sector, run rustqueued "
+           "--salvage";
+  return std::string(impl_->options_.read_only ? "" : "rustqueued --verify lists all damage. ") +
+         "Put a sealed segment back from a backup, or give up what is damaged with rustqueued --salvage " + impl_->paths_.root();
+}
+
 Opener::Impl::Impl(io::Host& host, OpenOptions options)
     : host_(host), options_(std::move(options)), paths_(options_.data_path), retries_(options_.reserve, false) {
   io::bind<&Impl::on_op>(op_, this);
@@ -42,6 +51,7 @@ void Opener::Impl::enter(Phase phase) {
       text_.assign(64, '\0');
       return host_.disk.read(op_, lock_, 0, std::as_writable_bytes(std::span(text_.data(), text_.size())));
     case Phase::lock_cut:
+      if (options_.locked) return enter(Phase::root_files);
       // What is left is no clean marker, and the file keeps the block that the next one needs.
       return host_.disk.truncate(op_, lock_, std::min<std::uint64_t>(text_.size(), 1));
     case Phase::lock_write:
@@ -91,8 +101,7 @@ void Opener::Impl::enter(Phase phase) {
       return sync_parent();
     case Phase::replay:
       if (options_.feature_level < kJournalLevel) return enter(Phase::removals);
-      make_lanes(8);
-      return pump();
+      return replay();
     case Phase::epoch:
       return start_epoch();
     case Phase::journal_room:
@@ -103,6 +112,11 @@ void Opener::Impl::enter(Phase phase) {
     case Phase::removals:
       removal_plan_ = 0;
       return next_removal();
+    case Phase::copies:
+      return save_ends();
+    case Phase::tails_on_reserve:
+      make_lanes(1);
+      return pump();
     case Phase::tails:
       make_tails();
       make_lanes(std::min<std::size_t>(8, 1 + tails_.size() / 64));
@@ -130,8 +144,14 @@ void Opener::Impl::resume(Phase phase) {
       if (error && error.code != io::Errc::eof) return refuse(paths_.lock(), std::nullopt, describe(error));
       text_.resize(error ? 0 : op_.value);
       clean_ = is_clean_lock(text_);
-      return enter(options_.read_only ? Phase::format : Phase::lock_cut);
+      return enter(Phase::format);
     case Phase::lock_cut:
+      if (error.code == io::Errc::no_space) {  // It shares its block with a copy.
+        script_ = std::make_unique<Script>(host_, this, &Impl::on_script, &retries_);
+        script_->truncate(paths_.lock(), 1);
+        return run_script();
+      }
+      [[fallthrough]];
     case Phase::lock_write:
     case Phase::lock_sync:
       if (error) return refuse(paths_.lock(), std::nullopt, describe(error));
@@ -182,6 +202,10 @@ void Opener::Impl::add_fault(Fault fault) {
   faults_.push_back(std::move(fault));
 }
 
+void Opener::Impl::advise(const char* next_step) {
+  if (faults_.empty()) next_step_ = next_step;
+}
+
 void Opener::Impl::refuse(Fault fault) {
   add_fault(std::move(fault));
   enter(lock_ != io::FileId::none ? Phase::unlock : Phase::done);
@@ -211,6 +235,7 @@ void Opener::Impl::run_script() { script_->start(); }
 void Opener::Impl::on_script(void* self, Script& script) {
   Impl& impl = *static_cast<Impl*>(self);
   impl.finished_ = std::move(impl.script_);
+  impl.used_lanes_.clear();
   if (impl.phase_ == Phase::journal_file) return impl.take_journal_file(script);
   if (script.failed()) return impl.refuse(script.fault());
   impl.enter(impl.phase_ == Phase::finish ? Phase::done : static_cast<Phase>(static_cast<int>(impl.phase_) + 1));

@@ -1,7 +1,7 @@
 // Opens a data directory: lock, FORMAT, COMPATIBILITY, the journal, broker.meta, every Topic with its segments and Channels,
 // self-heal or refusal. An asynchronous machine over io::Disk: it only runs in turns.
 //
-//  I1 A start refused for what it read has changed nothing but the lock file; its Fault names the file and any known offset.
+//  I1 A start refused for what it read has at most created the lock file; its Fault names the file and any known offset.
 //  I2 When it succeeded, everything in the image is durable, and every leftover of a crash is gone. Only Topic directories
 //     without a manifest stay as they are: whoever creates the Topic sets their files aside first.
 #pragma once
@@ -37,6 +37,7 @@ class Opener {
   // After done(): the image, or why not. In read-only mode the first fault; all of them are in faults().
   Result<BrokerImage>& result();
   const std::vector<Fault>& faults() const;
+  std::string next_step() const;  // what a user does about them, as a sentence
   // What was found: in read-only mode also beside faults, without the Topics that have one. Empty once result() was taken from.
   const BrokerImage& image() const;
   // What opening changes, or in read-only mode would change: one line each, file first.

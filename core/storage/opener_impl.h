@@ -1,9 +1,10 @@
-// The opener's machine. Phases run in the order of the enum; most are one call at a time, four are spread over lanes:
+// The opener's machine. Phases run in the order of the enum; most are one call at a time, some are spread over lanes:
 //
 //   read    lock, root files, journal, outbox, then every Topic as the replay will leave it (lanes)
-//   write   root files, replay (lanes), journal, removals, ends of logs (lanes), repairs (lanes), directories, broker.meta
+//   write   lock, root files, replay (lanes), journal, removals, ends of logs (lanes), repairs (lanes), directories, broker.meta
 //
-// A fault in the first half leaves the directory as it was, but for the lock file.
+// A fault in the first half leaves the directory as it was. That includes the clean marker, without which the next start would
+// take zeros at the end of a log for the work of a power loss.
 #pragma once
 
 #include <deque>
@@ -14,6 +15,7 @@
 
 #include "core/storage/format_files.h"
 #include "core/storage/journal_recovery.h"
+#include "core/storage/log_rewrite.h"
 #include "core/storage/opener.h"
 #include "core/storage/paths.h"
 #include "core/storage/replayed_disk.h"
@@ -39,6 +41,7 @@ class Opener::Impl {
   bool clean_ = false;
   io::FileId lock_ = io::FileId::none;
   std::vector<Fault> faults_;
+  const char* next_step_ = nullptr;  // unless it is the one for damage
   std::vector<std::string> repairs_, damage_;
   Result<BrokerImage> result_ = BrokerImage();
   BrokerImage partial_;  // read-only, beside faults
@@ -50,14 +53,11 @@ class Opener::Impl {
     make_root,
     lock,
     lock_read,
-    lock_cut,
-    lock_write,
-    lock_sync,
     format,
     older_formats,
     compatibility,
-    journal,
     broker_meta,
+    journal,
     fences,
     operations,
     list_outbox,
@@ -65,6 +65,9 @@ class Opener::Impl {
     list_audit,
     list_topics,
     topics,
+    lock_cut,
+    lock_write,
+    lock_sync,
     root_files,
     parent,
     replay,
@@ -73,22 +76,27 @@ class Opener::Impl {
     journal_file,
     level,
     removals,
+    copies,
     tails,
+    tails_on_reserve,
     topic_repairs,
     finish,
     unlock,
     done,
   };
   struct Lane {
-    explicit Lane(Impl& owner) : impl(&owner), replayed(owner.host_.disk, owner.runs_) {}
+    explicit Lane(Impl& owner)
+        : impl(&owner),
+          replayed(owner.host_.disk, owner.paths_.journal(), owner.runs_),
+          rewrite(owner.host_, replayed, &owner.retries_, this, &Impl::on_rewritten) {}
     Impl* impl;
     ReplayedDisk replayed;
+    LogRewrite rewrite;
     io::Op op;
     bool busy = false;
     bool retired = false;  // there are not enough file handles for so many lanes
     std::size_t plan = 0;
     std::unique_ptr<TopicRecovery> recovery;
-    std::unique_ptr<Script> script, finished;
     std::unique_ptr<TailSync> tail;
     std::unique_ptr<TopicRepair> repair;
   };
@@ -99,6 +107,7 @@ class Opener::Impl {
   void resume(Phase phase);  // its call completed
   void refuse(std::string path, std::optional<std::uint64_t> offset, std::string what);
   void refuse(Fault fault);
+  void advise(const char* next_step);  // for the fault that follows, if that is the first
   // Where a check goes on after a fault in read-only mode; otherwise the end.
   void go_on(Phase phase);
   void end();
@@ -124,8 +133,8 @@ class Opener::Impl {
 
   // opener_journal.cc
   void read_journal();
-  bool replay_next(Lane& lane);
-  static void on_replayed(void* self, Script& script);
+  void replay();
+  JournalHeader next_header(std::uint64_t bytes) const;
   void start_epoch();
   void make_journal();
   void take_journal_file(const Script& script);
@@ -137,7 +146,9 @@ class Opener::Impl {
   void take_topic_list();
   void make_lanes(std::size_t count);
   void pump();
-  bool may_have_unwritten_ends() const;
+  TopicRecovery::Circumstances circumstances();
+  static void on_rewritten(void* self);
+  void save_ends();
   bool give_work(Lane& lane);
   void on_lane(io::Op& op);
   void end_recovery(Lane& lane);
@@ -174,6 +185,7 @@ class Opener::Impl {
   std::unique_ptr<JournalRecovery> journal_;
   std::optional<JournalHeader> journal_header_;  // of the file as it is now
   JournalRuns runs_;                             // not replayed yet
+  UncleanStop unclean_{runs_};
   io::DiskUsage usage_;
   bool meta_missing_ = false;
   BrokerMeta meta_;
@@ -185,9 +197,10 @@ class Opener::Impl {
   std::vector<std::string> topic_dirs_;
   std::vector<TopicPlan> plans_;
   std::vector<bool> readable_;  // its plan is complete
-  std::vector<std::unique_ptr<Lane>> lanes_;
+  std::vector<std::unique_ptr<Lane>> lanes_, used_lanes_;
   std::size_t next_ = 0;  // of the work that the lanes share
   std::deque<LogTail> tails_;
+  std::deque<LogRewrite::Job> rewrites_;
   TreeRemoval removal_;
   bool removing_ = false;
   std::size_t removal_plan_ = 0;

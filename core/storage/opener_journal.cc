@@ -1,6 +1,8 @@
 // The part of the opener that handles the journal: reading it, replaying it, a new epoch or a new file, and feature level 3.
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "core/base/probe.h"
 #include "core/storage/journal.h"
 #include "core/storage/opener_impl.h"
@@ -8,52 +10,52 @@
 namespace rq::storage {
 
 void Opener::Impl::read_journal() {
-  if (!journal_) journal_ = std::make_unique<JournalRecovery>(host_, paths_, clean_);
+  if (!compatibility_.has_journal() && (!compatibility_changes_ || fresh_)) return settle_level();
+  if (!journal_) journal_ = std::make_unique<JournalRecovery>(host_, paths_, clean_, meta_.journal_epoch);
   if (!journal_->poll(call())) return;
   if (!compatibility_.has_journal()) {  // COMPATIBILITY is lost, and only the journal tells the level.
     if (journal_->missing()) return settle_level();
     compatibility_ = {kJournalLevel, kJournalLevel};
   }
+  if ((journal_->missing() && !clean_) || (journal_->damage() && !describes_an_error(journal_->damage()->what)))
+    advise("Run rustqueued --salvage on the directory, or restore all of it. Never restore the journal alone");
   if (journal_->missing() && !clean_)
     add_fault({paths_.journal(), std::nullopt,
                "missing, and the last stop was not clean: acknowledged messages may have been in it, because COMPATIBILITY has a "
-               "feature level with a journal. Restore it, or run --salvage"});
+               "feature level with a journal"});
   if (journal_->damage()) add_fault(*journal_->damage());
   for (const Fault& fault : journal_->misfits()) add_fault(fault);
   if (!faults_.empty() && !options_.read_only) return go_on(Phase::done);
   journal_header_ = journal_->header();
   if (!io::planted(host_, "skip_the_replay")) runs_ = std::move(journal_->runs());
+  journal_.reset();
   std::uint64_t bytes = 0;
-  for (const auto& [path, run] : runs_) bytes += run.bytes.size();
+  for (const auto& [path, run] : runs_) bytes += run.bytes();
   if (bytes > 0)
     repairs_.push_back(fmt::format("{}: replay {} bytes into {} files", paths_.relative(paths_.journal()), bytes, runs_.size()));
   settle_level();
 }
 
 // Every byte is written, also where the file seems to have it: a failed fsync leaves pages that are readable and not on disk.
-bool Opener::Impl::replay_next(Lane& lane) {
-  if (runs_.empty()) return false;
-  auto run = runs_.extract(runs_.begin());
-  lane.finished = std::move(lane.script);  // This may run in its callback.
-  lane.script = std::make_unique<Script>(host_, &lane, &Impl::on_replayed, &retries_);
-  lane.script->write_at(std::move(run.key()), run.mapped().offset, std::move(run.mapped().bytes));
-  lane.busy = true;
-  lane.script->start();
-  return true;
+void Opener::Impl::replay() {
+  for (const auto& [path, run] : runs_) rewrites_.push_back({.path = path, .from = run.offset, .end = run.end()});
+  make_lanes(8);
+  pump();
 }
 
-void Opener::Impl::on_replayed(void* self, Script& script) {
-  Lane& lane = *static_cast<Lane*>(self);
-  if (script.failed()) lane.impl->add_fault(script.fault());
-  lane.busy = false;
-  lane.impl->pump();
+// Epochs also rise from one file to the next, so that an older copy of the journal is recognised.
+JournalHeader Opener::Impl::next_header(std::uint64_t bytes) const {
+  JournalHeader header = JournalHeader::of_new_file(bytes);
+  header.epoch = std::max(meta_.journal_epoch, journal_header_ ? journal_header_->epoch : 0) + 1;
+  return header;
 }
 
 // Until this is durable, nothing but the replay has changed a Topic's files.
 void Opener::Impl::start_epoch() {
+  runs_.clear();
   if (!journal_header_) return enter(Phase::journal_room);
   script_ = std::make_unique<Script>(host_, this, &Impl::on_script, &retries_);
-  if (!io::planted(host_, "keep_the_epoch")) journal_header_ = journal_header_->next_epoch();
+  if (!io::planted(host_, "keep_the_epoch")) journal_header_ = next_header(journal_header_->file_bytes());
   add_journal_header(*script_, paths_.journal(), *journal_header_);
   run_script();
 }
@@ -61,7 +63,7 @@ void Opener::Impl::start_epoch() {
 // The file is made if it is missing or has another size. It may take half of what is free, and nothing of the reserve.
 void Opener::Impl::make_journal() {
   if (op_.error) return refuse(paths_.root(), std::nullopt, describe(op_.error));
-  const JournalHeader wanted = JournalHeader::of_new_file(options_.journal_bytes);
+  const JournalHeader wanted = next_header(options_.journal_bytes);
   if (journal_header_ && journal_header_->blocks == wanted.blocks) return enter(Phase::level);
   if (usage_.available / 2 < wanted.file_bytes()) return go_without_room();
   phase_ = Phase::journal_file;
@@ -74,7 +76,7 @@ void Opener::Impl::make_journal() {
 void Opener::Impl::take_journal_file(const Script& script) {
   if (script.error().code == io::Errc::no_space) return go_without_room();
   if (script.failed()) return refuse(script.fault());
-  journal_header_ = JournalHeader::of_new_file(options_.journal_bytes);
+  journal_header_ = next_header(options_.journal_bytes);
   enter(Phase::level);
 }
 
@@ -85,7 +87,7 @@ void Opener::Impl::go_without_room() {
   script_ = std::make_unique<Script>(host_, this, &Impl::on_script, &retries_);
   script_->unlink(temporary_of(paths_.journal()));
   if (compatibility_.has_journal() && !journal_header_) {
-    journal_header_ = JournalHeader::of_new_file(kJournalBytesMin);
+    journal_header_ = next_header(kJournalBytesMin);
     add_journal_creation(*script_, paths_.journal(), *journal_header_);
   }
   host_.log.log(

@@ -5,6 +5,9 @@
 #include "core/storage/outbox.h"
 
 namespace rq::storage {
+namespace {
+constexpr const char* kCheckThePath = "Name the directory that storage.data_path points to";
+}  // namespace
 
 std::vector<std::string> Opener::Impl::with_parents(const std::string& path) {
   std::vector<std::string> out;
@@ -30,8 +33,9 @@ void Opener::Impl::take_root() {
   const io::Error error = op_.error;
   if (options_.read_only) {
     if (error) return refuse(paths_.root(), std::nullopt, describe(error));
-    if (stat_.kind != io::FileKind::directory) return refuse(paths_.root(), std::nullopt, "not a directory");
-    return enter(Phase::lock);
+    if (stat_.kind == io::FileKind::directory) return enter(Phase::lock);
+    advise(kCheckThePath);
+    return refuse(paths_.root(), std::nullopt, "not a directory");
   }
   if (error.code == io::Errc::not_found && !parents_) {
     parents_ = true;
@@ -46,6 +50,7 @@ void Opener::Impl::take_root() {
 
 void Opener::Impl::take_lock() {
   in_use_ = op_.error.code == io::Errc::locked;
+  if (in_use_) advise("Stop that process, or use another directory");
   if (in_use_) return refuse(paths_.lock(), std::nullopt, "another process holds the lock of this data directory");
   // A copy may be without the file. It is not made here, and no Broker serves a directory without it.
   if (options_.read_only && op_.error.code == io::Errc::not_found) return enter(Phase::format);
@@ -83,8 +88,9 @@ void Opener::Impl::take_older_format() {
   if (op_.error.code != io::Errc::not_found) return refuse(paths_.in_root(work_[work_at_]), std::nullopt, describe(op_.error));
   if (++work_at_ < work_.size()) return host_.disk.stat(op_, paths_.in_root(work_[work_at_]), true, stat_);
   // A Broker would start here, with no messages. That must not pass for a usable copy.
-  if (options_.read_only) return refuse(paths_.format(), std::nullopt, "missing: this is not the data directory of a Broker");
-  enter(Phase::compatibility);
+  if (!options_.read_only) return enter(Phase::compatibility);
+  advise(kCheckThePath);
+  refuse(paths_.format(), std::nullopt, "missing: this is not the data directory of a Broker");
 }
 
 void Opener::Impl::take_compatibility() {
@@ -103,25 +109,29 @@ void Opener::Impl::take_compatibility() {
       compatibility_ = *stored;
     }
   }
-  if (const auto fence = check_reader_level(compatibility_)) return refuse(path, std::nullopt, *fence);
+  if (const auto fence = check_reader_level(compatibility_)) {
+    advise("Run the version that wrote this data, or a newer one");
+    return refuse(path, std::nullopt, *fence);
+  }
   compatibility_changes_ = file_.result() == io::FileRead::Result::missing;
-  if (compatibility_.has_journal() || (compatibility_changes_ && !fresh_)) return enter(Phase::journal);
-  settle_level();
+  enter(Phase::broker_meta);
 }
 
 // Level 3 is stored only once the journal is there.
 void Opener::Impl::settle_level() {
   if (!options_.read_only) {
     const Decoded<Compatibility> raised = raise_level(compatibility_, options_.feature_level);
-    if (!raised) return refuse(paths_.compatibility(), std::nullopt, raised.error());
-    if (compatibility_.has_journal() && raised->active_writer_level < kJournalLevel)
-      return refuse(paths_.compatibility(), std::nullopt, "the data has feature level 3, which cannot be lowered");
+    if (!raised || (compatibility_.has_journal() && raised->active_writer_level < kJournalLevel)) {
+      advise("Set storage.feature_level to the level of the data");
+      return refuse(paths_.compatibility(), std::nullopt,
+                    raised ? "the data has feature level 3, which cannot be lowered" : raised.error());
+    }
     if (raised->has_journal() == compatibility_.has_journal()) {
       compatibility_changes_ = compatibility_changes_ || !(*raised == compatibility_);
       compatibility_ = *raised;
     }
   }
-  enter(Phase::broker_meta);
+  enter(Phase::fences);
 }
 
 void Opener::Impl::take_broker_meta() {
@@ -132,7 +142,7 @@ void Opener::Impl::take_broker_meta() {
     meta_missing_ = true;
     meta_.next_sequence = 1;
     meta_.registry_revision = 1;
-    return enter(Phase::fences);
+    return enter(Phase::journal);
   }
   if (file_.result() == io::FileRead::Result::too_large) {
     add_fault({path, std::nullopt, "above 64 MiB"});
@@ -141,12 +151,13 @@ void Opener::Impl::take_broker_meta() {
   } else if (const Decoded<BrokerMeta> meta = decode_broker_meta(bytes_of(file_.content())); !meta) {
     add_fault({path, std::nullopt, meta.error()});
   } else if (meta->node_id != options_.node_id && !options_.read_only) {
+    advise("Set node.id to that of the data, or use this node's own directory");
     add_fault({path, std::nullopt,
                "belongs to node " + std::to_string(meta->node_id) + ", configured is node " + std::to_string(options_.node_id)});
   } else {
     meta_ = *meta;
   }
-  go_on(Phase::fences);
+  go_on(Phase::journal);
 }
 
 void Opener::Impl::take_management(bool fences) {

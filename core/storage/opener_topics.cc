@@ -1,6 +1,8 @@
 // The part of the opener that handles Topics: eight at a time are read, then repaired.
 #include <algorithm>
+#include <iterator>
 
+#include "core/base/hex.h"
 #include "core/base/probe.h"
 #include "core/storage/opener_impl.h"
 #include "core/storage/recovery.h"
@@ -27,6 +29,8 @@ void Opener::Impl::take_topic_list() {
 
 void Opener::Impl::make_lanes(std::size_t count) {
   next_ = 0;
+  // This runs in the callback of a lane, which must outlive it.
+  std::ranges::move(lanes_, std::back_inserter(used_lanes_));
   lanes_.clear();
   for (std::size_t i = 0; i < count; ++i) {
     auto lane = std::make_unique<Lane>(*this);
@@ -47,7 +51,11 @@ void Opener::Impl::pump() {
       return check_topic_count();
     case Phase::replay:
       return go_on(Phase::epoch);
+    case Phase::copies:
+      return go_on(Phase::tails);
     case Phase::tails:
+      return go_on(Phase::tails_on_reserve);
+    case Phase::tails_on_reserve:
       return go_on(Phase::topic_repairs);
     case Phase::topic_repairs:
       return go_on(Phase::finish);
@@ -56,8 +64,12 @@ void Opener::Impl::pump() {
   }
 }
 
-bool Opener::Impl::may_have_unwritten_ends() const {
-  return compatibility_.has_journal() && !clean_ && !io::planted(host_, "refuse_unwritten_ends");
+TopicRecovery::Circumstances Opener::Impl::circumstances() {
+  unclean_.has_journal = compatibility_.has_journal();
+  unclean_.ignores_later_records = io::planted(host_, "cut_durable_records");
+  return {.unclean = clean_ || io::planted(host_, "refuse_unwritten_ends") ? nullptr : &unclean_,
+          .compacts = options_.feature_level >= kJournalLevel,
+          .lost_is_complete = meta_.journal_epoch != 0};
 }
 
 // False when there is nothing left to give.
@@ -67,12 +79,18 @@ bool Opener::Impl::give_work(Lane& lane) {
     case Phase::topics:
       if (next_ == topic_dirs_.size()) return false;
       lane.plan = next_++;
-      lane.recovery = std::make_unique<TopicRecovery>(topic_dirs_[lane.plan], may_have_unwritten_ends() ? &runs_ : nullptr);
+      lane.recovery = std::make_unique<TopicRecovery>(topic_dirs_[lane.plan], circumstances());
       lane.busy = true;
       RQ_CHECK(!lane.recovery->poll({lane.replayed, lane.op}));
       return true;
     case Phase::replay:
-      return replay_next(lane);
+    case Phase::copies:
+    case Phase::tails_on_reserve:
+      if (rewrites_.empty()) return false;
+      lane.busy = true;
+      lane.rewrite.start(std::move(rewrites_.front()));
+      rewrites_.pop_front();
+      return true;
     case Phase::tails:
       if (next_ == tails_.size() || lane.retired) return false;
       lane.tail = std::make_unique<TailSync>(tails_, next_);
@@ -101,10 +119,19 @@ void Opener::Impl::on_lane(io::Op& op) {
     if (!lane.tail->poll({host_.disk, op})) return;
     if (lane.tail->fault()) add_fault(*lane.tail->fault());
     if (lane.tail->starved()) retire(lane);
+    for (const LogTail& tail : lane.tail->without_space())
+      rewrites_.push_back({.path = tail.path, .from = tail.rewrite_from, .end = tail.bytes, .cut = tail.cut});
     lane.tail.reset();
   }
   lane.busy = false;
   pump();
+}
+
+void Opener::Impl::on_rewritten(void* self) {
+  Lane& lane = *static_cast<Lane*>(self);
+  if (lane.rewrite.fault()) lane.impl->add_fault(*lane.rewrite.fault());
+  lane.busy = false;
+  lane.impl->pump();
 }
 
 // The lanes that hold the file handles go on with its share.
@@ -145,9 +172,11 @@ void Opener::Impl::check_topic_count() {
       repairs_.push_back(path + ": " + line.why);
     }
   }
-  if (topics > options_.max_topics && !options_.read_only)
+  if (topics > options_.max_topics && !options_.read_only) {
+    advise("Raise queue.max_topics");
     add_fault({paths_.topics(), std::nullopt,
                std::to_string(topics) + " Topics, configured are at most " + std::to_string(options_.max_topics)});
+  }
   check_ids();
   if (!io::planted(host_, "keep_quiet_about_damage")) note_damage();
   if (options_.read_only || !faults_.empty()) return go_on(Phase::done);
@@ -155,7 +184,7 @@ void Opener::Impl::check_topic_count() {
   RQ_SOMETIMES(!clean_ && topics > 0, "opener: the last stop was not clean");
   for (const std::string& line : repairs_) host_.log.log(io::Level::info, "storage_repair", line);
   for (const std::string& line : damage_) host_.log.log(io::Level::error, "storage_damage", line);
-  enter(Phase::root_files);
+  enter(Phase::lock_cut);
 }
 
 void Opener::Impl::note_damage() {
@@ -177,10 +206,11 @@ void Opener::Impl::check_ids() {
     const bool in_active = active.message_count > 0;
     if (!in_active && plan.image.sealed.empty()) continue;
     const SegmentInfo& last = in_active ? active : plan.image.sealed.back();
-    if (last.last_id >> 48 > meta_.node_id)
-      add_fault({plan.dir + "/segments/" + segment_file_name(last.base), std::nullopt,
-                 "holds messages of node " + std::to_string(last.last_id >> 48) + ", this is node " +
-                     std::to_string(meta_.node_id) + ": its ids cannot follow"});
+    if (last.last_id >> 48 <= meta_.node_id) continue;
+    advise("Open this Topic with the node.id that wrote it, or move its directory away");
+    add_fault({plan.dir + "/segments/" + segment_file_name(last.base), std::nullopt,
+               "holds messages of node " + std::to_string(last.last_id >> 48) + ", this is node " +
+                   std::to_string(meta_.node_id) + ": its ids cannot follow"});
   }
 }
 
@@ -193,7 +223,13 @@ void Opener::Impl::next_removal() {
     removing_ = false;
     if (removal_.error()) return refuse(removal_.error_path(), std::nullopt, describe(removal_.error()));
   }
-  enter(Phase::tails);
+  enter(Phase::copies);
+}
+
+void Opener::Impl::save_ends() {
+  for (const TopicPlan& plan : plans_) rewrites_.insert(rewrites_.end(), plan.copies.begin(), plan.copies.end());
+  make_lanes(8);
+  pump();
 }
 
 void Opener::Impl::make_tails() {
@@ -203,8 +239,7 @@ void Opener::Impl::make_tails() {
     const bool cut = plan.cut_active.has_value();
     if (plan.tail_base != 0 && (cut || (!clean_ && plan.tail_bytes > 0))) {
       LogTail tail{plan.dir + "/segments/" + segment_file_name(plan.tail_base), plan.tail_bytes, cut, plan.tail_bytes};
-      const std::uint64_t last_bytes = plan.tail_bytes - std::min(plan.tail_bytes, kTailBytes);
-      if (!clean_ && !io::planted(host_, "skip_tail_rewrite")) tail.rewrite_from = std::min(last_bytes, plan.tail_records_offset);
+      if (!clean_ && !io::planted(host_, "skip_tail_rewrite")) tail.rewrite_from = plan.tail_synced_bytes;
       tails_.push_back(std::move(tail));
     }
     for (const TopicPlan::ChannelRepair& channel : plan.channels) {
@@ -236,6 +271,7 @@ void Opener::Impl::finish_directory() {
   }
   RQ_SOMETIMES(meta_missing_ && meta_.next_sequence > 1, "opener: broker.meta was lost beside messages");
   if (meta_.registry_revision != UINT64_MAX) ++meta_.registry_revision;
+  meta_.journal_epoch = journal_header_ ? journal_header_->epoch : 0;
   script_->replace_file(paths_.broker_meta(), encode_broker_meta(meta_));
   run_script();
 }
@@ -252,8 +288,11 @@ void Opener::Impl::make_image(BrokerImage& image) {
   image.fences = std::move(fences_);
   image.operations = std::move(operations_);
   image.topics.clear();
-  for (TopicPlan& plan : plans_)
+  for (TopicPlan& plan : plans_) {
     if (plan.kind == TopicPlan::Kind::open) image.topics.push_back(std::move(plan.image));
+    if (plan.kind == TopicPlan::Kind::ignore && !plan.damage.empty())
+      image.without_manifest.push_back(from_hex(last_part(plan.dir)).value());
+  }
 }
 
 }  // namespace rq::storage

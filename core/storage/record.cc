@@ -5,7 +5,7 @@
 namespace rq::storage {
 namespace {
 
-constexpr std::string_view kRecordMagic = "RQV7";
+constexpr std::uint64_t kUnsyncedFieldMax = 0x7fff;
 constexpr std::uint32_t kRecordCrcOffset = 44;
 // From here on one CRC pass over the body and a combination beat a second pass.
 constexpr std::uint32_t kCombineBytesMin = 1'024;
@@ -26,6 +26,16 @@ void put_header(std::string& out, const RecordHeader& header) {
 std::byte* at(std::string& text, std::size_t offset) { return reinterpret_cast<std::byte*>(text.data()) + offset; }
 
 }  // namespace
+
+std::uint16_t flags_of_unsynced(std::uint64_t records) {
+  return static_cast<std::uint16_t>(std::min(records + 1, kUnsyncedFieldMax) << 1);
+}
+
+std::optional<std::uint64_t> unsynced_before(std::uint16_t flags) {
+  const std::uint64_t field = flags >> 1;
+  if (field == 0) return std::nullopt;
+  return field == kUnsyncedFieldMax ? UINT64_MAX : field - 1;
+}
 
 std::uint64_t batch_payload_bytes(std::span<const Slice> bodies) {
   std::uint64_t bytes = 4;

@@ -1,14 +1,17 @@
 // Records of a segment file. One record holds all messages of one publish request.
 //
-//   header  | 0 magic "RQV7" | 4 version 7 | 5 kind u8 | 6 flags u16, unknown bits are ignored | 8 record index u64
+//   header  | 0 magic "RQV7" | 4 version 7 | 5 kind u8 | 6 flags u16 | 8 record index u64
 //           | 16 timestamp ns i64 | 24 first message id u64 | 32 available-at ms i64 | 40 payload length u32
 //           | 44 CRC-32C over bytes 0..43 and the payload u32 | 48 payload |
 //   payload | 0 message count u32 | then for each: position u64 | id u64 | body length u32 | body |
+//   flags   | bit 0: compacted | bits 1..15: 1 + the number of earlier records that were not durable yet, or 0 for unknown |
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/base/bytes.h"
@@ -20,7 +23,13 @@ namespace rq::storage {
 
 enum class RecordKind : std::uint8_t { publish_batch = 1, eviction_gap = 2, noop = 3 };
 
+inline constexpr std::string_view kRecordMagic = "RQV7";
 inline constexpr std::uint16_t kRecordCompacted = 1;  // a flag: positions may be missing before this record
+
+// The flags of a record that is appended while so many before it are not durable.
+std::uint16_t flags_of_unsynced(std::uint64_t records);
+// That number, or UINT64_MAX if it was too large for the flags. Versions before 0.11.0 did not write it.
+std::optional<std::uint64_t> unsynced_before(std::uint16_t flags);
 
 struct RecordHeader {
   RecordKind kind = RecordKind::publish_batch;

@@ -7,6 +7,7 @@
 #include "core/storage/damage.h"
 #include "core/storage/paths.h"
 #include "core/storage/replay.h"
+#include "core/storage/segment_gaps.h"
 
 namespace rq::storage {
 namespace {
@@ -202,19 +203,21 @@ void settle_channel(ChannelImage& channel, const std::vector<Range>& absent) {
   forget(channel.attempts);
 }
 
-std::optional<Fault> settle_topic(TopicPlan& plan) {
+std::optional<Fault> settle_topic(TopicPlan& plan, bool compacts) {
   TopicImage& topic = plan.image;
   if (std::optional<Fault> fault = raise_next_position(plan)) return fault;
   const std::vector<Range> between = absent_ranges(topic);
   topic.absent.clear();
   std::ranges::merge(between, std::exchange(plan.holes, {}), std::back_inserter(topic.absent), {}, &Range::first, &Range::first);
   for (const std::string& line : missing_messages(topic)) plan.damage.push_back("segments: " + line);
+  if (compacts) topic.lost = lost_ranges(topic, between);
   finish_holes(topic);
   for (ChannelImage& channel : topic.channels) settle_channel(channel, topic.absent);
   if (std::optional<Fault> fault = seal_before_gap(plan)) return fault;
   evict_expired(plan);
   set_boundary(topic);
   plan.wanted = plan.stored;
+  plan.wanted.lost = topic.lost;
   plan.wanted.next_position = topic.next_position;
   plan.wanted.unrouted_from = topic.unrouted_from;
   return std::nullopt;

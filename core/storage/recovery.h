@@ -20,7 +20,7 @@ void settle_channel(ChannelImage& channel, const std::vector<Range>& absent);
 
 std::string evict_frame(Position through);
 
-// The other rules, once `plan.image` holds log, manifest values and replayed Channels.
-std::optional<Fault> settle_topic(TopicPlan& plan);
+// The other rules, once `plan.image` holds log, manifest values and replayed Channels. `compacts` means feature level 3.
+std::optional<Fault> settle_topic(TopicPlan& plan, bool compacts);
 
 }  // namespace rq::storage

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/base/crc32c.h"
+
 namespace rq::storage {
 
 const JournalRun* ReplayedDisk::run_of(std::string_view path) const {
@@ -20,7 +22,7 @@ void ReplayedDisk::on_done(io::Op& op) {
   op.done = done_;
   op.self = self_;
   (this->*correction_)(op);
-  op.done(op);
+  if (!op.in_flight) op.done(op);
 }
 
 void ReplayedDisk::open(io::Op& op, std::string_view path, io::OpenMode mode) {
@@ -32,17 +34,60 @@ void ReplayedDisk::open(io::Op& op, std::string_view path, io::OpenMode mode) {
 void ReplayedDisk::read(io::Op& op, io::FileId file, std::uint64_t at, MutBuf into) {
   at_ = at;
   into_ = into;
-  if (open_ != nullptr) intercept(op, &ReplayedDisk::correct_read);
+  next_ = open_ != nullptr ? std::max(at, open_->offset) : 0;
+  end_ = open_ != nullptr ? std::min(at + into.size(), open_->end()) : 0;
+  if (next_ >= end_) return disk_.read(op, file, at, into);
+  bytes_read_ = end_ - at;
+  if (end_ - next_ == into.size()) return open_journal(op);
+  intercept(op, &ReplayedDisk::correct_read);
   disk_.read(op, file, at, into);
 }
 
 // A run never begins behind the end of its file, so the two leave no hole.
 void ReplayedDisk::correct_read(io::Op& op) {
-  const std::uint64_t first = std::max(at_, open_->offset), end = std::min(at_ + into_.size(), open_->end());
-  if (first >= end || (op.error && op.error.code != io::Errc::eof)) return;
-  std::memcpy(into_.data() + (first - at_), open_->bytes.data() + (first - open_->offset), end - first);
-  op.error = {};
-  op.value = std::max(op.value, end - at_);
+  if (op.error && op.error.code != io::Errc::eof) return;
+  bytes_read_ = std::max(bytes_read_, op.value);
+  open_journal(op);
+}
+
+void ReplayedDisk::open_journal(io::Op& op) {
+  error_ = {};
+  intercept(op, &ReplayedDisk::on_journal_open);
+  disk_.open(op, journal_path_, io::OpenMode::read);
+}
+
+void ReplayedDisk::on_journal_open(io::Op& op) {
+  if (op.error) return;
+  journal_ = op.file();
+  read_extent(op);
+}
+
+void ReplayedDisk::read_extent(io::Op& op) {
+  if (error_ || next_ == end_) {
+    intercept(op, &ReplayedDisk::end_read);
+    return disk_.close(op, journal_);
+  }
+  extent_ = *std::ranges::upper_bound(open_->extents, next_ - open_->offset, {}, &JournalRun::Extent::end);
+  intercept(op, &ReplayedDisk::on_extent);
+  disk_.read(op, journal_, extent_.at, MutBuf(block_).first(extent_.bytes));
+}
+
+void ReplayedDisk::on_extent(io::Op& op) {
+  const ConstBuf bytes = ConstBuf(block_).first(extent_.bytes);
+  if (op.error || crc32c(bytes) != extent_.crc) {
+    error_ = {io::Errc::io, op.error.os, "read of its bytes in the journal"};
+  } else {
+    const ConstBuf rest = bytes.last(open_->offset + extent_.end - next_);
+    const std::size_t wanted = std::min<std::uint64_t>(rest.size(), end_ - next_);
+    std::memcpy(into_.data() + (next_ - at_), rest.data(), wanted);
+    next_ += wanted;
+  }
+  read_extent(op);
+}
+
+void ReplayedDisk::end_read(io::Op& op) {
+  op.error = error_;
+  op.value = bytes_read_;
 }
 
 void ReplayedDisk::stat(io::Op& op, std::string_view path, bool follow, io::Stat& out) {

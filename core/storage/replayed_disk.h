@@ -2,7 +2,9 @@
 // its first write, and --verify sees what a start would see. It serves one reader, who has one call in flight and one file open.
 #pragma once
 
+#include <array>
 #include <string>
+#include <utility>
 
 #include "core/io/ports.h"
 #include "core/storage/journal_format.h"
@@ -11,7 +13,9 @@ namespace rq::storage {
 
 class ReplayedDisk final : public io::Disk {
  public:
-  ReplayedDisk(io::Disk& disk, const JournalRuns& runs) : disk_(disk), runs_(runs) {}  // by full path
+  // `runs` are by full path, and `journal` is the path of the file that has their bytes.
+  ReplayedDisk(io::Disk& disk, std::string journal, const JournalRuns& runs)
+      : disk_(disk), journal_path_(std::move(journal)), runs_(runs) {}
 
   void open(io::Op& op, std::string_view path, io::OpenMode mode) override;
   void close(io::Op& op, io::FileId file) override { disk_.close(op, file); }
@@ -35,15 +39,22 @@ class ReplayedDisk final : public io::Disk {
   void hand_over(io::Op&, io::FileId, io::FileId, std::uint64_t) override { RQ_CHECK(false); }
   void usage(io::Op&, std::string_view, io::DiskUsage&) override { RQ_CHECK(false); }
 
+  // A correction may submit a further call with the same Op. The reader hears only of the last one.
   using Correction = void (ReplayedDisk::*)(io::Op&);
   const JournalRun* run_of(std::string_view path) const;
   void intercept(io::Op& op, Correction correction);
   void on_done(io::Op& op);
   void correct_read(io::Op& op);
+  void open_journal(io::Op& op);
+  void on_journal_open(io::Op& op);
+  void read_extent(io::Op& op);
+  void on_extent(io::Op& op);
+  void end_read(io::Op& op);
   void correct_stat(io::Op& op);
   void correct_list(io::Op& op);
 
   io::Disk& disk_;
+  const std::string journal_path_;
   const JournalRuns& runs_;
   const JournalRun* open_ = nullptr;  // of the open file
 
@@ -56,6 +67,13 @@ class ReplayedDisk final : public io::Disk {
   MutBuf into_;
   io::Stat* stat_ = nullptr;
   std::vector<io::DirEntry>* entries_ = nullptr;
+
+  // A read that needs the journal for the bytes from next_ to end_, and its result.
+  std::uint64_t next_ = 0, end_ = 0, bytes_read_ = 0;
+  io::Error error_;
+  io::FileId journal_ = io::FileId::none;
+  JournalRun::Extent extent_{};
+  std::array<std::byte, kJournalBlockBytes> block_{};
 };
 
 }  // namespace rq::storage

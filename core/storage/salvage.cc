@@ -123,7 +123,7 @@ bool Salvage::read_next() {
   if (file_at_ == files_.size()) {
     if (!stored_has_journal_.value_or(true)) return list_topics();
     state_ = State::journal;
-    journal_ = std::make_unique<JournalRecovery>(host_, paths_, false);
+    journal_ = std::make_unique<JournalRecovery>(host_, paths_, false, journal_epoch_);
     return true;
   }
   state_ = State::file;
@@ -143,6 +143,7 @@ std::string Salvage::root_defect() {
     case RootFile::broker_meta: {
       const auto meta = decode_broker_meta(content);
       meta_good_ = meta.has_value();
+      if (meta) journal_epoch_ = meta->journal_epoch;
       return meta ? "" : meta.error();
     }
     case RootFile::format:

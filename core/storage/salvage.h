@@ -14,6 +14,7 @@
 
 #include "core/storage/file_copy.h"
 #include "core/storage/journal_recovery.h"
+#include "core/storage/log_rewrite.h"
 #include "core/storage/opener.h"
 #include "core/storage/paths.h"
 #include "core/storage/salvage_topic.h"
@@ -67,6 +68,9 @@ class Salvage {
   bool take_file();
   std::string root_defect();
   bool take_journal();
+  bool replay_next();
+  static void on_replayed(void* self);
+  bool renew_journal();
   bool list_topics();
   bool next_topic();
   bool take_topic();
@@ -89,7 +93,12 @@ class Salvage {
   io::FileRead file_;
   bool meta_good_ = false;
   std::optional<bool> stored_has_journal_;  // empty without a valid COMPATIBILITY
+  std::uint64_t journal_epoch_ = 0;         // of broker.meta
   std::unique_ptr<JournalRecovery> journal_;
+  JournalRuns runs_;
+  JournalRuns::const_iterator next_run_;
+  ReplayedDisk replayed_{host_.disk, paths_.journal(), runs_};
+  LogRewrite rewrite_{host_, replayed_, nullptr, this, &Salvage::on_replayed};
 
   std::vector<std::string> topics_;
   std::size_t topic_at_ = 0;

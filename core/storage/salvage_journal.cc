@@ -7,12 +7,29 @@
 namespace rq::storage {
 
 bool Salvage::take_journal() {
-  const std::string path = paths_.journal();
   if (journal_->missing() && !stored_has_journal_.value_or(false)) return list_topics();
   stored_has_journal_ = true;
+  runs_ = std::move(journal_->runs());
+  next_run_ = runs_.begin();
+  return replay_next();
+}
+
+bool Salvage::replay_next() {
+  if (next_run_ == runs_.end()) return renew_journal();
+  const auto& [path, run] = *next_run_++;
+  rewrite_.start({.path = path, .from = run.offset, .end = run.end()});
+  return false;
+}
+
+void Salvage::on_replayed(void* self) {
+  Salvage& salvage = *static_cast<Salvage*>(self);
+  salvage.rewrite_.fault() ? salvage.give_up(salvage.rewrite_.fault()->message()) : salvage.replay_next();
+}
+
+bool Salvage::renew_journal() {
+  const std::string path = paths_.journal();
   script_ = std::make_unique<Script>(host_, this, &Salvage::on_script);
-  const bool has_entries = !journal_->runs().empty() || !journal_->misfits().empty();
-  for (auto& [file, run] : journal_->runs()) script_->write_at(file, run.offset, std::move(run.bytes));
+  const bool has_entries = !runs_.empty() || !journal_->misfits().empty();
   for (const Fault& misfit : journal_->misfits()) line(misfit.file, misfit.what + "; these bytes are lost");
   repaired_ += journal_->misfits().size();
   if (journal_->missing() || journal_->damage()) {
@@ -22,7 +39,7 @@ bool Salvage::take_journal() {
       const std::string aside = salvage_name(path, taken_);
       line(path, fmt::format("{}{}: set aside as {}, and made again; its good groups have extended {} files; {}", damage->what,
                              damage->offset ? fmt::format(" (offset {})", *damage->offset) : "", paths_.relative(aside),
-                             journal_->runs().size(), kCost));
+                             runs_.size(), kCost));
       script_->rename(path, aside);
     } else {
       line(path, fmt::format("missing, made again; {}", kCost));

@@ -11,7 +11,6 @@
 namespace rq::storage {
 namespace {
 
-constexpr std::uint64_t kMessageBytesMin = 21;  // in a batch: item header and one byte
 constexpr std::size_t kSearchBytes = 1 << 20;
 
 // Walks the files in order and remembers the last one that stays.
@@ -53,9 +52,8 @@ class Planner {
       remedy.cut = file.good_bytes;
       remedy.saved_as = salvage_name(name, file.good_bytes, taken_);
       remedy.drop_sidecar = file.sidecar_exists;
-      out_.lines.push_back(fmt::format("{}: cut at offset {} of {}: {}; positions from {} on are lost{}; what was cut is in {}",
-                                       name, file.good_bytes, file.bytes, why, next_position(file),
-                                       last ? "" : " up to the next file", remedy.saved_as));
+      out_.lines.push_back(fmt::format("{}: cut at offset {} of {}: {}; {}; what was cut is in {}", name, file.good_bytes,
+                                       file.bytes, why, loss_of_cut(file, last), remedy.saved_as));
       if (last) raise_next(file);
     } else if (file.sidecar_bad) {
       remedy.drop_sidecar = true;
@@ -109,10 +107,17 @@ class Planner {
     return fmt::format(" (positions {} to {} are lost)", file.first_position, file.last_position);
   }
 
-  // No more messages than this can have stood behind the damage.
+  std::string loss_of_cut(const ScannedSegment& file, bool last) const {
+    if (!last) return fmt::format("positions from {} on are lost up to the next file", next_position(file));
+    if (file.last_cut_position == 0 && file.bad_messages > 0)
+      return fmt::format("the {} messages of that record are lost", file.bad_messages);
+    if (file.last_cut_position == 0)
+      return "no intact record follows, so it is not known whether an acknowledged message was there";
+    return fmt::format("the messages from there up to position {} are lost", file.last_cut_position);
+  }
+
   void raise_next(const ScannedSegment& file) {
-    const std::uint64_t rest = file.bytes - (file.fault ? file.good_bytes : file.bytes);
-    out_.next_position_min = next_position(file) + rest / kMessageBytesMin;
+    out_.next_position_min = std::max(next_position(file) + file.bad_messages, file.last_cut_position + 1);
   }
 
   const std::vector<ScannedSegment>& files_;

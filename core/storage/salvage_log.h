@@ -12,7 +12,8 @@
 // for holes is raised over every compacted file, and over a gap instead of filling it.
 //
 //  I1 Messages are only lost behind the first bad record of a file, up to the next file.
-//  I2 A lost position is not used again: behind a cut last file the manifest is raised past everything that can have stood there.
+//  I2 A position that is known to be lost is not used again: the manifest is raised past those that the cut records name. It is
+//     raised no further, because the counters of Topics and Channels follow the positions.
 #pragma once
 
 #include <optional>
@@ -34,7 +35,9 @@ struct ScannedSegment {
   std::uint64_t records = 0;
   Position first_position = 0, last_position = 0;  // of good messages, 0: none
   std::int64_t last_timestamp_ns = 0;
-  std::optional<Fault> fault;  // at good_bytes
+  std::optional<Fault> fault;      // at good_bytes
+  Position last_cut_position = 0;  // of the intact records behind the fault, 0: none
+  std::uint32_t bad_messages = 0;  // of the record at the fault, if it was written whole and its header says so
   bool sidecar_bad = false;
   bool sidecar_exists = false;
   bool compacted = false;

@@ -9,6 +9,7 @@
 #include "core/storage/checkpoint.h"
 #include "core/storage/damage.h"
 #include "core/storage/paths.h"
+#include "core/storage/segment_gaps.h"
 
 namespace rq::storage {
 
@@ -60,6 +61,7 @@ bool TopicSalvage::poll(io::DiskCall call) {
       [[fallthrough]];
     case State::scan:
     case State::sidecar:
+    case State::behind_fault:
       return next_segment(call);
     case State::segments_without_manifest:
     case State::channels_without_manifest:
@@ -134,6 +136,7 @@ void TopicSalvage::restore_channel(const std::string& stem, const std::string& w
 
 void TopicSalvage::take_channel() {
   const std::optional<Fault>& fault = load_.fault();
+  if (!fault && !load_.found().ephemeral) channels_.push_back(std::move(load_.found().image));
   if (!fault) return;
   const std::string name = "channels/" + last_part(fault->file);
   if (load_.unreadable()) {
@@ -188,6 +191,12 @@ bool TopicSalvage::next_segment(io::DiskCall call) {
       if (!scan_.poll(call)) return false;
       take_scan();
       const ScannedSegment& segment = segments_[segment_];
+      if (segment.fault && segment_ + 1 == segments_.size()) {
+        end_.emplace(dir_ + "/segments/" + segment_file_name(segment.base), segment.good_bytes, segment.bytes,
+                     scan_.next_index());
+        state_ = State::behind_fault;
+        continue;
+      }
       if (segment.fault || segment_ + 1 == segments_.size() || !segment.sidecar_exists) {
         ++segment_;
         state_ = State::list_segments;
@@ -203,6 +212,12 @@ bool TopicSalvage::next_segment(io::DiskCall call) {
       ++segment_;
       state_ = State::list_segments;
       continue;
+    }
+    if (state_ == State::behind_fault) {
+      if (!end_->poll(call)) return false;
+      ScannedSegment& segment = segments_[segment_++];
+      segment.last_cut_position = end_->found().last_position;
+      if (!end_->found().zeroed) segment.bad_messages = end_->found().messages;
     }
     if (segment_ == segments_.size()) {
       decide();
@@ -236,6 +251,7 @@ void TopicSalvage::on_record(const RecordIndex& record) {
 }
 
 void TopicSalvage::take_scan() {
+  summaries_.push_back(scan_.info());
   segments_[segment_].compacted = compacts_ && scan_.compacted();
   if (scan_.fault()) segments_[segment_].fault = scan_.fault();
 }
@@ -258,6 +274,17 @@ void TopicSalvage::decide() {
   if (manifest_->next_position < log_.next_position_min) {
     manifest_->next_position = log_.next_position_min;
     replace_manifest_ = true;
+  }
+  if (clean()) give_up_gaps();
+}
+
+// This comes last, because the other repairs make gaps and take back FINs.
+void TopicSalvage::give_up_gaps() {
+  for (const UnfinishedGap& gap : unfinished_gaps(*manifest_, summaries_, channels_)) {
+    manifest_->lost.push_back(gap.positions);
+    replace_manifest_ = true;
+    lines_.push_back(fmt::format("manifest: no segment has positions {} to {}, so they now count as finished in every Channel",
+                                 gap.positions.first, gap.positions.last));
   }
 }
 

@@ -46,6 +46,7 @@ class TopicSalvage final : private SegmentVisitor {
     list_segments,
     scan,
     sidecar,
+    behind_fault,
     end
   };
   bool list(io::DiskCall call, State state, const std::string& dir);
@@ -59,6 +60,7 @@ class TopicSalvage final : private SegmentVisitor {
   bool next_segment(io::DiskCall call);
   void take_scan();
   void decide();
+  void give_up_gaps();
   void on_record(const RecordIndex& record) override;
   void on_message(const MessageMeta& message) override;
 
@@ -73,6 +75,7 @@ class TopicSalvage final : private SegmentVisitor {
   std::vector<std::string> stems_;
   std::size_t channel_ = 0;
   ChannelLoad load_;
+  std::vector<ChannelImage> channels_;
   struct WalCut {
     std::string path;
     std::uint64_t bytes;
@@ -86,6 +89,8 @@ class TopicSalvage final : private SegmentVisitor {
   std::vector<std::string> segments_aside_;     // with names that nobody reads
   std::size_t segment_ = 0;
   SegmentScan scan_;
+  std::vector<SegmentInfo> summaries_;
+  std::optional<SegmentEndRead> end_;
   SidecarLoad sidecar_;
   Position pending_first_ = 0, pending_last_ = 0;
   std::int64_t pending_timestamp_ns_ = 0;

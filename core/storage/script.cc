@@ -14,6 +14,10 @@ std::string describe(const io::Error& error) {
   return fmt::format("{}: {}", error.op, io::errc_name(error.code));
 }
 
+bool describes_an_error(std::string_view what) {
+  return what.find("(errno ") != std::string_view::npos || what.ends_with(io::errc_name(io::Errc::no_space));
+}
+
 Script::Script(io::Host& host, void* self, Done done, ScriptRetries* retries)
     : host_(host), self_(self), done_(done), retries_(retries) {
   for (io::Op& op : ops_) io::bind<&Script::on_done>(op, this);
@@ -308,6 +312,10 @@ void Script::ask_for_space() {
   error_ = {};
   if (opened_at_ == kNotOpen) return retries_->reserve()->ask(space_, std::exchange(wanted_, 0));
   at_ = std::exchange(opened_at_, kNotOpen);
+  // Space behind the end of a file is of no use for changing a block that it shares with a copy. So every second try frees some.
+  const Kind failed = steps_[failed_at_].kind;
+  if ((failed == Kind::rewrite_own || failed == Kind::truncate) && repeats_ % 2 == 0)
+    return retries_->reserve()->ask(space_, std::exchange(wanted_, 0));
   if (steps_[at_ + 1].kind == Kind::pieces) contents_[steps_[at_ + 1].number]->begin_again();
   next();
 }

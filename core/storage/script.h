@@ -189,5 +189,6 @@ class Script {
 
 // Text for a Fault: "<call>: <reason>", with errno where there is one.
 std::string describe(const io::Error& error);
+bool describes_an_error(std::string_view what);  // of the system, and not of a file's content
 
 }  // namespace rq::storage

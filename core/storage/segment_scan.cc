@@ -164,6 +164,7 @@ void SegmentScan::end_record() {
   ++info_.record_count;
   compacted_ = compacted_ || (header_.flags & kRecordCompacted) != 0;
   if (visitor_ != nullptr) visitor_->on_record({header_.index, record_offset_, header_.encoded_bytes()});
+  last_flags_ = header_.flags;
   previous_record_ = last_record_;
   last_record_ = record_offset_;
   record_offset_ += header_.encoded_bytes();

@@ -40,8 +40,10 @@ class SegmentScan {
   bool torn() const { return torn_; }
   bool compacted() const { return compacted_; }
   std::uint64_t last_records_offset() const { return previous_record_; }  // where the last two records start
-  const std::optional<Fault>& fault() const { return fault_; }            // `file` is empty: the caller knows it
-  bool out_of_handles() const { return out_of_handles_; }                 // that is the fault
+  std::uint16_t last_flags() const { return last_flags_; }                // of the last good record
+  LogIndex next_index() const { return info_.record_count == 0 ? info_.base : info_.first_index + info_.record_count; }
+  const std::optional<Fault>& fault() const { return fault_; }  // `file` is empty: the caller knows it
+  bool out_of_handles() const { return out_of_handles_; }       // that is the fault
 
  private:
   enum class State : std::uint8_t { start, open, read, close };
@@ -72,6 +74,7 @@ class SegmentScan {
   Position position_before_ = 0;
   std::uint64_t previous_record_ = 0;
   std::uint64_t last_record_ = 0;
+  std::uint16_t last_flags_ = 0;
   std::uint32_t record_crc_ = 0;
   std::uint32_t segment_crc_ = 0;
 

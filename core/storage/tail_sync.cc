@@ -1,6 +1,7 @@
 #include "core/storage/tail_sync.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/storage/script.h"
 
@@ -19,6 +20,7 @@ bool TailSync::poll(io::DiskCall call) {
   const io::Error error = state_ == State::idle ? io::Error{} : call.op.error;
   switch (state_) {
     case State::idle:
+    case State::give_up:
       return open_next(call);
     case State::open:
       if (error.code == io::Errc::no_handles && !files_.empty()) return flush(call);  // tail_ is tried again
@@ -45,6 +47,12 @@ bool TailSync::poll(io::DiskCall call) {
       return false;
     case State::cut:
     case State::rewrite:
+      if (error.code == io::Errc::no_space) {
+        without_space_.push_back(*std::exchange(tail_, nullptr));
+        close_one(call);
+        state_ = State::give_up;
+        return false;
+      }
       if (error) {
         fail(error);
         return flush(call);

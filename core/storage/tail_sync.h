@@ -32,9 +32,11 @@ class TailSync {
   const std::optional<Fault>& fault() const { return fault_; }  // with the full path
   // It ended because there was no file handle for a first file, which went back to the end of the list: others hold them all.
   const std::optional<Fault>& starved() const { return starved_; }
+  // These found no space, which a file needs that shares its blocks with a copy. They are left to the caller.
+  const std::vector<LogTail>& without_space() const { return without_space_; }
 
  private:
-  enum class State : std::uint8_t { idle, open, cut, read, rewrite, barrier, close };
+  enum class State : std::uint8_t { idle, open, cut, read, rewrite, barrier, close, give_up };
   bool open_next(io::DiskCall call);
   bool go_on(io::DiskCall call);
   bool flush(io::DiskCall call);
@@ -49,6 +51,7 @@ class TailSync {
   std::vector<std::byte> buffer_;
   std::uint64_t piece_ = 0;
   std::vector<io::BarrierFile> files_;
+  std::vector<LogTail> without_space_;
   std::string batch_path_;  // its first file, which a failed barrier names
   std::optional<Fault> fault_, starved_;
 };

@@ -66,8 +66,9 @@ TopicLog::Appended TopicLog::append(const std::vector<Slice>& bodies, MessageId 
   }
   shared_.frame.clear();
   shared_.metas.clear();
-  const EncodedBatch encoded =
-      put_batch_frame(shared_.frame, {next_index_, timestamp, first_id, available_at, first}, bodies, offset, &shared_.metas);
+  const std::uint16_t flags = flags_of_unsynced(io::planted(shared_.host, "call_earlier_records_durable") ? 0 : marks_.size());
+  const EncodedBatch encoded = put_batch_frame(shared_.frame, {next_index_, timestamp, first_id, available_at, first, flags},
+                                               bodies, offset, &shared_.metas);
   RQ_CHECK(encoded.encoded_bytes == bytes);
   for (const MessageMeta& meta : shared_.metas)
     index_.messages.push_back({static_cast<std::uint32_t>(meta.body_offset - offset), meta.body_bytes, meta.body_crc});

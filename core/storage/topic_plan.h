@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/storage/channel_load.h"
+#include "core/storage/log_rewrite.h"
 #include "core/storage/manifest.h"
 
 namespace rq::storage {
@@ -28,8 +29,8 @@ struct TopicPlan {
   std::optional<std::uint64_t> cut_active;  // a torn tail starts there
   LogIndex tail_base = 0;                   // the segment that is active on disk now, 0 if there is none
   std::uint64_t tail_bytes = 0;
-  std::uint64_t tail_records_offset = 0;  // where its last two records start
-  bool create_active = false;             // image.active.info.base: a first segment, or the one behind a sealed gap
+  std::uint64_t tail_synced_bytes = 0;  // so much of it had been durable
+  bool create_active = false;           // image.active.info.base: a first segment, or the one behind a sealed gap
 
   struct ChannelRepair {
     std::string stem;
@@ -42,7 +43,8 @@ struct TopicPlan {
   };
   std::vector<ChannelRepair> channels;  // one for every checkpoint, in the order of image.channels but for removed ones
 
-  std::vector<std::string> leftovers;  // temporaries and orphan sidecars to unlink
+  std::vector<LogRewrite::Job> copies;  // of unwritten ends that have intact entries, before they are cut
+  std::vector<std::string> leftovers;   // temporaries and orphan sidecars to unlink
   std::vector<std::string> missing_dirs;
   std::vector<std::string> damage;  // see damage.h; each line starts with a path below `dir`
 

@@ -1,5 +1,7 @@
 #include "core/storage/topic_recovery.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -8,12 +10,14 @@
 #include "core/storage/damage.h"
 #include "core/storage/paths.h"
 #include "core/storage/recovery.h"
+#include "core/storage/salvage_log.h"
 #include "core/storage/script.h"
+#include "core/storage/segment_gaps.h"
 
 namespace rq::storage {
 
-TopicRecovery::TopicRecovery(std::string dir, const JournalRuns* replayed)
-    : replayed_(replayed), segments_dir_(dir + "/segments"), channels_dir_(dir + "/channels") {
+TopicRecovery::TopicRecovery(std::string dir, const Circumstances& circumstances)
+    : circumstances_(circumstances), segments_dir_(dir + "/segments"), channels_dir_(dir + "/channels") {
   plan_.dir = std::move(dir);
 }
 
@@ -54,7 +58,7 @@ bool TopicRecovery::poll(io::DiskCall call) {
       if (take_channel_list()) return true;
       if (stems_.empty()) return next_segment(call);
       state_ = State::channel;
-      load_.begin(channels_dir_, stems_[0], replayed_);
+      load_.begin(channels_dir_, stems_[0], circumstances_.unclean);
       [[fallthrough]];
     case State::channel:
       while (load_.poll(call)) {
@@ -63,7 +67,7 @@ bool TopicRecovery::poll(io::DiskCall call) {
           add_candidates();
           return next_segment(call);
         }
-        load_.begin(channels_dir_, stems_[channel_], replayed_);
+        load_.begin(channels_dir_, stems_[channel_], circumstances_.unclean);
       }
       return false;
     case State::segments_without_manifest:
@@ -132,6 +136,7 @@ bool TopicRecovery::take_segment_list() {
         break;
       case SegmentName::other:
         if (const auto sidecar = parse_sidecar_name(entry.name)) sidecar_bytes_[*sidecar] = entry.bytes;
+        if (entry.name.find(".salvage") != std::string::npos) saved_.insert(path);
         if (entry.name.ends_with(".rqidx.tmp") || entry.name.ends_with(".rqlog.tmp")) plan_.leftovers.push_back(path);
         break;
     }
@@ -150,6 +155,8 @@ bool TopicRecovery::take_channel_list() {
   for (const io::DirEntry& entry : entries_) {
     if (entry.name.ends_with(kCheckpointSuffix))
       stems_.push_back(entry.name.substr(0, entry.name.size() - kCheckpointSuffix.size()));
+    else if (entry.name.find(".salvage") != std::string::npos)
+      saved_.insert(channels_dir_ + "/" + entry.name);
     else if (entry.name.ends_with(".checkpoint.tmp"))
       plan_.leftovers.push_back(channels_dir_ + "/" + entry.name);
   }
@@ -172,6 +179,8 @@ bool TopicRecovery::take_channel() {
   repair.create_wal = found.wal_missing;
   repair.cut_wal = found.wal_torn;
   repair.wal_bytes = found.image.wal_bytes;
+  if (found.wal_bytes_to_save > 0)
+    save_end(channels_dir_ + "/" + repair.stem + ".wal", repair.wal_bytes, repair.wal_bytes + found.wal_bytes_to_save);
   plan_.channels.push_back(std::move(repair));
   if (found.ephemeral) return false;
   plan_.image.channels.push_back(std::move(found.image));
@@ -219,9 +228,8 @@ bool TopicRecovery::next_segment(io::DiskCall call) {
       continue;
     }
     if (state_ == State::unwritten) {
-      if (!unwritten_.poll(call)) return false;
-      if (!unwritten_.unwritten()) return take_scan();
-      plan_.cut_active = files_.back().bytes = scan_.fault()->offset.value();
+      if (!end_->poll(call)) return false;
+      if (take_end()) return true;
       begin_scan(file_at_);  // The first one has collected a part of that record.
     }
     if (state_ == State::scan) {
@@ -256,11 +264,38 @@ bool TopicRecovery::doubts_scan() {
   const File& file = files_[file_at_];
   const std::string path = segments_dir_ + "/" + segment_file_name(file.base);
   if (!scan_.fault() || scan_.fault()->offset != scan_.info().bytes || file_at_ + 1 < files_.size() || plan_.cut_active ||
-      !may_be_unwritten(replayed_, path, scan_.info().bytes, file.bytes))
+      circumstances_.unclean == nullptr || !circumstances_.unclean->may_be_unsynced(path, scan_.info().bytes, file.bytes))
     return false;
-  unwritten_.begin(path, scan_.info().bytes, file.bytes);
+  end_.emplace(path, scan_.info().bytes, file.bytes, scan_.next_index());
   state_ = State::unwritten;
   return true;
+}
+
+// True if the record is damaged.
+bool TopicRecovery::take_end() {
+  File& file = files_.back();
+  const std::string path = segments_dir_ + "/" + segment_file_name(file.base);
+  if (end_->error()) return fail(path, scan_.info().bytes, describe(end_->error()));
+  if (!circumstances_.unclean->explains(end_->found())) return take_scan();
+  RQ_SOMETIMES(true, "recovery: a segment has an unwritten end");
+  if (end_->found().intact_records > 0) save_end(path, scan_.info().bytes, file.bytes);
+  plan_.cut_active = file.bytes = scan_.info().bytes;
+  end_.reset();
+  return false;
+}
+
+void TopicRecovery::save_end(const std::string& path, std::uint64_t from, std::uint64_t end) {
+  RQ_SOMETIMES(true, "recovery: an unwritten end has intact entries");
+  plan_.copies.push_back({.path = path, .from = from, .end = end, .save_as = salvage_name(path + ".end", from, saved_)});
+}
+
+// The last record of the active segment says so. If it does not, this assumes all but the last kTailBytes and the last two
+// records.
+std::uint64_t TopicRecovery::synced_bytes() const {
+  const std::vector<RecordIndex>& records = active_.records;
+  if (const std::optional<std::uint64_t> unsynced = unsynced_before(scan_.last_flags()))
+    return *unsynced < records.size() ? records[records.size() - 1 - *unsynced].offset : 0;
+  return std::min(scan_.info().bytes - std::min(scan_.info().bytes, kTailBytes), scan_.last_records_offset());
 }
 
 bool TopicRecovery::take_scan() {
@@ -280,7 +315,7 @@ bool TopicRecovery::take_scan() {
   if (scan_.torn()) plan_.cut_active = file.info.bytes;
   plan_.tail_base = file.base;
   plan_.tail_bytes = file.info.bytes;
-  plan_.tail_records_offset = scan_.last_records_offset();
+  plan_.tail_synced_bytes = synced_bytes();
   active_.info = file.info;
   return false;
 }
@@ -328,8 +363,31 @@ bool TopicRecovery::join() {
   }
   drop_residue();
   for (const File& file : files_) plan_.holes.insert(plan_.holes.end(), file.holes.begin(), file.holes.end());
-  fault_ = settle_topic(plan_);
+  fault_ = check_gaps();
+  if (!fault_) fault_ = settle_topic(plan_, circumstances_.compacts);
   return true;
+}
+
+// Versions before 0.11.0 did not list lost positions. In their data, only the index file that stays behind shows a lost segment,
+// and a file that their salvage has saved explains a gap.
+std::optional<Fault> TopicRecovery::check_gaps() const {
+  if (plan_.stored.holes_through == 0) return std::nullopt;  // check_segments() has permitted no gap.
+  std::vector<SegmentInfo> segments = plan_.image.sealed;
+  segments.push_back(plan_.image.active.info);
+  const auto path_of = [this](LogIndex base) { return segments_dir_ + "/" + segment_file_name(base); };
+  const auto of_salvage = [](const std::string& path) { return path.find(".rqlog.salvage") != std::string::npos; };
+  for (const UnfinishedGap& gap : unfinished_gaps(plan_.stored, segments, plan_.image.channels)) {
+    const bool has_sidecar = sidecar_bytes_.upper_bound(gap.before) != sidecar_bytes_.lower_bound(gap.after);
+    if (!circumstances_.lost_is_complete && !has_sidecar) continue;
+    if (std::any_of(saved_.lower_bound(path_of(gap.before)), saved_.lower_bound(path_of(gap.after)), of_salvage)) continue;
+    return Fault{
+        path_of(gap.after), 0,
+        fmt::format(
+            "positions {} to {} are missing before it, and Channel {} has not finished all of them: either a segment is lost or "
+            "cut, or topics/{}/channels/{}.wal is",
+            gap.positions.first, gap.positions.last, gap.channel->name, last_part(plan_.dir), to_hex(gap.channel->name))};
+  }
+  return std::nullopt;
 }
 
 // Releases up to 0.10.0 kept deadlines of deferred messages that a consumer had looked past among the requeue targets.

@@ -5,6 +5,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -17,8 +18,12 @@ namespace rq::storage {
 
 class TopicRecovery final : private SegmentVisitor {
  public:
-  // `dir` is the path of a directory below topics/, and `replayed` is as in unwritten_end.h.
-  TopicRecovery(std::string dir, const JournalRuns* replayed);
+  struct Circumstances {
+    const UncleanStop* unclean = nullptr;  // null after a clean stop
+    bool compacts = false;                 // The Broker will run at feature level 3.
+    bool lost_is_complete = false;         // The last start has kept Manifest::lost up to date.
+  };
+  TopicRecovery(std::string dir, const Circumstances& circumstances);  // `dir` is the path of a directory below topics/
   bool poll(io::DiskCall call);
 
   // After the end.
@@ -67,7 +72,11 @@ class TopicRecovery final : private SegmentVisitor {
   bool next_segment(io::DiskCall call);
   void begin_scan(std::size_t file);
   bool doubts_scan();
+  bool take_end();
+  void save_end(const std::string& path, std::uint64_t from, std::uint64_t end);
   bool take_scan();
+  std::uint64_t synced_bytes() const;
+  std::optional<Fault> check_gaps() const;
   bool join();
   std::optional<Fault> build_log();
   void drop_residue();
@@ -76,12 +85,13 @@ class TopicRecovery final : private SegmentVisitor {
   void on_message(const MessageMeta& message) override;
 
   State state_ = State::start;
-  const JournalRuns* replayed_;
+  const Circumstances circumstances_;
   TopicPlan plan_;
   std::optional<Fault> fault_;
   std::string segments_dir_;
   std::string channels_dir_;
   std::vector<io::DirEntry> entries_;
+  std::set<std::string> saved_;  // paths with .salvage in their names
   io::Error error_;
   io::FileRead file_;
 
@@ -98,7 +108,7 @@ class TopicRecovery final : private SegmentVisitor {
   bool rescanned_ = false;   // sidecars were distrusted once
   SidecarLoad sidecar_;
   SegmentScan scan_;
-  UnwrittenRecordCheck unwritten_;
+  std::optional<SegmentEndRead> end_;
   ActiveSegment active_;
 };
 

@@ -29,6 +29,8 @@ std::vector<RepairLine> repair_lines(const TopicPlan& plan) {
   }
   const auto below = [&plan](const std::string& path) { return path.substr(plan.dir.size() + 1); };
   for (const std::string& dir : plan.missing_dirs) lines.push_back({below(dir), "create"});
+  for (const LogRewrite::Job& copy : plan.copies)
+    lines.push_back({below(copy.path), "save its unwritten end as " + last_part(copy.save_as)});
   if (plan.cut_active)
     lines.push_back({"segments/" + segment_file_name(plan.tail_base), "truncate to " + std::to_string(*plan.cut_active)});
   for (const LogIndex base : plan.sidecars) lines.push_back({"segments/" + sidecar_file_name(base), "rewrite"});

@@ -29,6 +29,7 @@ int flags_of(io::OpenMode mode) {
     case io::OpenMode::append_new:
       return O_WRONLY | O_APPEND | O_CREAT | O_EXCL;
     case io::OpenMode::rewrite:
+    case io::OpenMode::rewrite_allocated:
       return O_RDWR;
     case io::OpenMode::create:
       return O_WRONLY | O_APPEND | O_CREAT | O_TRUNC;
@@ -50,10 +51,20 @@ io::FileKind kind_of(mode_t mode) {
   return io::FileKind::other;
 }
 
+// Overwriting takes space where `cp` has left holes, or blocks that are shared with the copy. False only for lack of that space:
+// most file systems cannot unshare, and some cannot allocate.
+bool allocate_own_blocks(int fd, const struct stat& facts) {
+  constexpr off_t kBytesOfStatBlock = 512;
+  if (::fallocate(fd, FALLOC_FL_UNSHARE_RANGE, 0, facts.st_size) == 0) return true;
+  if (errno != ENOSPC && facts.st_blocks * kBytesOfStatBlock < facts.st_size && ::fallocate(fd, 0, 0, facts.st_size) == 0)
+    return true;
+  return errno != ENOSPC;
+}
+
 void open_file(PathCall& call, int flags) {
   const int fd = open_retried(call.path.c_str(), flags);
   struct stat facts {};
-  if (fd < 0 || ::fstat(fd, &facts) != 0) {
+  if (fd < 0 || ::fstat(fd, &facts) != 0 || (call.mode == io::OpenMode::rewrite_allocated && !allocate_own_blocks(fd, facts))) {
     call.error = error_from(errno, "open");
   } else if (S_ISDIR(facts.st_mode) && (flags & O_DIRECTORY) == 0) {
     call.error = error_from(EISDIR, "open");

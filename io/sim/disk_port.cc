@@ -222,7 +222,7 @@ void DiskPort::barrier(io::Op& op, std::span<const io::BarrierFile> files) {
 void DiskPort::open(io::Op& op, std::string_view path, io::OpenMode mode) {
   Call* call = path_call(Kind::open, op, path);
   if (call == nullptr) return;
-  call->mode = mode;
+  call->mode = mode == io::OpenMode::rewrite_allocated ? io::OpenMode::rewrite : mode;  // No file here is sparse or cloned.
   schedule(newest_);
 }
 

@@ -150,14 +150,14 @@ FileData::Loss FileData::power_loss(Random& draws, bool hostile) {
     if (kept < bytes.size()) ++loss.cut;
     overlay(disk_, at, bytes.substr(0, kept));
   };
-  const auto appends = [this](const Extent& e) { return !e.truncation && e.at >= disk_.size(); };
-  if (hostile && doubtful_.empty() && !extents_.empty() && std::ranges::all_of(extents_, appends) && draws.below(2) == 0) {
+  if (hostile && disk_.size() < cache_.size() && std::ranges::none_of(extents_, &Extent::truncation) && draws.below(2) == 0) {
     constexpr std::size_t kSectorBytes = 512;
     while (disk_.size() < cache_.size()) {
       const std::size_t bytes = std::min(kSectorBytes - disk_.size() % kSectorBytes, cache_.size() - disk_.size());
       disk_ += draws.below(2) == 0 ? cache_.substr(disk_.size(), bytes) : std::string(bytes, '\0');
     }
     ++loss.cut;
+    doubtful_.clear();
     extents_.clear();
   }
   for (const Doubtful& d : doubtful_) apply(d.at, d.bytes);

@@ -31,8 +31,8 @@ struct DiskFaults {
   std::int64_t latency_ns_max = 300'000;
   std::uint32_t stall = 0;  // a call takes stall_ns_max instead
   std::int64_t stall_ns_max = 2 * kSecond;
-  // Power loss may keep the length of unsynced appends with zeros in some sectors, as ext4 does. Only level 3 opens after that.
-  bool hostile = false;
+  // Power loss may keep the length of unsynced appends with zeros in some sectors, as ext4 does.
+  bool hostile = true;
 };
 struct NetFaults {
   bool fragment = true;                          // reads get random pieces, down to one byte

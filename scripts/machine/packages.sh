@@ -26,7 +26,7 @@ packages_of() {
     browser) packages_of node && echo chromium-headless-shell ;;
     api-server) packages_of go && echo iproute2 openssl curl ;;
     # Only root can start the Nodes of k8s/cluster.
-    nodes) packages_of api-server && { [ "$(id -u)" != 0 ] || echo iptables conntrack ipset socat kmod procps e2fsprogs libseccomp2; } ;;
+    nodes) packages_of api-server && { [ "$(id -u)" != 0 ] || echo iptables conntrack ipset socat kmod procps e2fsprogs libseccomp2 jq; } ;;
     volumes) echo bindfs btrfs-progs e2fsprogs xfsprogs ;;
     bench) echo libbenchmark-dev faketime ;;
     docs) packages_of go && echo jq iproute2 ;;

@@ -31,6 +31,8 @@ class Simulation:
 
 SIMULATIONS = {
     "broker": Simulation((), 4),
+    "busy": Simulation(("--set", "busy=1"), 2),
+    "life": Simulation(("--set", "life=1"), 2),
     "liveness": Simulation(("--liveness",), 1),
     "cluster": Simulation(("--cluster",), 2),
     "cluster-kodo": Simulation(("--cluster", "--set", "kodo=1"), 1),

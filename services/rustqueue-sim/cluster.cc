@@ -42,8 +42,8 @@ std::string defect_of(std::string_view pairs) {
 }
 
 sim::cluster::Result run_liveness(std::uint64_t seed, const sim::cluster::Options& options) {
-  const sim::liveness::Result run =
-      sim::liveness::run_seed(seed, {.plants = options.plants, .overrides = options.overrides, .trace = options.trace});
+  const sim::liveness::Result run = sim::liveness::run_seed(
+      seed, {.plants = options.plants, .plain = options.plain, .overrides = options.overrides, .trace = options.trace});
   sim::cluster::Result out;
   out.failure = run.failure;
   out.plan = run.plan;
@@ -89,7 +89,8 @@ int run_cluster(ClusterSeeds seeds) {
     fmt::print(stderr, "Error: {}\n", error);
     return 2;
   }
-  if (!seeds.options.overrides.empty()) g_cluster_options = " --set \"" + seeds.options.overrides + "\"";
+  if (!seeds.options.overrides.empty())
+    g_cluster_options = (seeds.options.plain ? " --plan \"" : " --set \"") + seeds.options.overrides + "\"";
   if (!seeds.plant.empty()) {
     const auto& all = mode.plants();
     const auto found = std::find_if(all.begin(), all.end(), [&](const sim::Plant& each) { return seeds.plant == each.name; });
@@ -110,6 +111,7 @@ int run_cluster(ClusterSeeds seeds) {
     g_cluster_seed = seed;
     const sim::cluster::Result run = mode.run(seed, seeds.options);
     if (seeds.hashes) fmt::print("seed {} hash {:016x} events {}\n", seed, run.trace_hash, run.events);
+    if (run.failure.empty() && seeds.seconds == 0 && seeds.first == seeds.last) fmt::print("plan: {}\n", run.plan);
     if (!run.failure.empty()) {
       fmt::print("seed {}: FAILED: {}\nplan: {}\nreplay: {}\n", seed, run.failure, run.plan, replay(seed));
       std::fflush(stdout);

@@ -154,7 +154,7 @@ int main(int argc, char** argv) {
   app.add_flag("--trace", trace, "Print every event");
   app.add_flag("--hashes", hashes, "Print each seed's trace hash");
   app.add_flag("--figures", figures, "Print what each --operator seed measured, such as publish errors and the delivery gap");
-  app.add_flag("--keep-going", keep_going, "With a mode flag such as --operator, run the remaining seeds after one has failed");
+  app.add_flag("--keep-going", keep_going, "Run the remaining seeds after one has failed");
   app.add_flag("--probes", probes, "Print how often each probe was hit");
   app.add_flag("--minimise", minimise, "After a failure, search for a smaller plan that reproduces it");
   app.add_option("--export", g_export, "Export each seed's final data directory under this directory");
@@ -185,8 +185,13 @@ int main(int argc, char** argv) {
     }
   }
 
-  if (several)
-    return rq::service::run_cluster({seed, last, seconds, plant, hashes, scene, {{}, set, trace}, figures, keep_going});
+  if (several) {
+    const bool plain = app.count("--plan") > 0;
+    const rq::sim::cluster::Options options{{}, plain ? plan + " " + set : set, trace, plain};
+    const int status = rq::service::run_cluster({seed, last, seconds, plant, hashes, scene, options, figures, keep_going});
+    if (probes) print_probes();
+    return status;
+  }
 
   RunOptions options;
   options.trace = trace;
@@ -218,9 +223,10 @@ int main(int argc, char** argv) {
   const bool many = seconds > 0 || !range.empty();
   Sums sums;
   bool good = true;
-  for (std::uint64_t each = seed; good; ++each) {
+  for (std::uint64_t each = seed; good || keep_going; ++each) {
     if (seconds > 0 ? rq::service::cpu_seconds() >= static_cast<double>(seconds) : each > last) break;
-    good = run(each, options, !many || each % 16 == 0, !many, hashes, minimise, sums);
+    good = run(each, options, !many || each % 16 == 0, !many, hashes, minimise, sums) && good;
+    std::fflush(stdout);
   }
   if (many) sums.print(rq::service::cpu_seconds());
   if (probes) print_probes();

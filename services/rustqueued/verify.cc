@@ -45,6 +45,7 @@ int verify_directory(const std::string& path) {
   const storage::VerifyReport report = storage::verify_report(program.opener);
   if (!program.opener.in_use()) std::fputs(report.text.c_str(), stdout);
   for (const storage::Fault& fault : program.opener.faults()) fmt::print(stderr, "Error: {}\n", fault.message());
+  if (!report.ok) fmt::print(stderr, "{}\n", program.opener.next_step());
   std::fflush(stdout);
   return report.ok ? 0 : 1;
 }

@@ -23,7 +23,10 @@ class Administrator final : public Actor {
     Instant at;
   };
   const std::optional<Backlog>& backlog() const { return backlog_; }
-  void forget_backlog() { backlog_.reset(); }
+  void forget_backlog() {  // and asks again at once
+    backlog_.reset();
+    next_ = {};
+  }
 
  private:
   void on_connected(Now now) override;

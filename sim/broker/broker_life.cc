@@ -2,20 +2,7 @@
 
 #include <algorithm>
 
-#include "core/storage/format_files.h"
-#include "core/storage/paths.h"
-
 namespace rq::sim {
-namespace {
-
-bool is_below_level_3(const SimDisk& disk) {
-  const std::string path = storage::DataPaths("data").compatibility();
-  const std::string file = disk.exists(path) ? disk.content(path) : "";
-  const auto stored = storage::decode_compatibility(bytes_of(file));
-  return stored && !stored->has_journal();
-}
-
-}  // namespace
 
 BrokerLife::BrokerLife(Stage& stage, SimDisk& disk)
     : stage_(stage),
@@ -40,17 +27,14 @@ void BrokerLife::boot() {
   process_.boot();
 }
 
-void BrokerLife::gone(bool served) {
-  // Levels 1 and 2 must refuse a tail of zeros as damage. A Broker that found no room for its journal has written at such a
-  // level.
-  if (served && is_below_level_3(disk_)) disk_.faults.hostile = false;
+void BrokerLife::gone() {
   stage_.quiesced_at = Instant::never();
   ++stage_.broker_ends;
 }
 
 void BrokerLife::on_end(const io::End& end) {
   const bool clean = end.status == 0, served = process_.served();
-  gone(served);
+  gone();
   ++(clean ? ends_.clean_exits : ends_.failed_exits);
   stage_.ledger.broker_stopped(clean && served ? ledger::Stop::clean : ledger::Stop::crash, stage_.now(), served);
   stage_.world.note(end.reason);
@@ -81,7 +65,7 @@ void BrokerLife::kill(bool power) {
   const bool served = process_.served();
   if (!served) ++ends_.while_opening;
   process_.kill();
-  gone(served);
+  gone();
   stopping_ = false;
   stage_.ledger.broker_stopped(power ? ledger::Stop::power_loss : ledger::Stop::crash, stage_.now(), served);
   if (power) disk_.power_loss();

@@ -38,7 +38,7 @@ class BrokerLife {
 
  private:
   static constexpr std::uint64_t kAwayMs = 1'500;
-  void gone(bool served);
+  void gone();
   void on_end(const io::End& end);
   void restart_later(std::uint64_t within_ms = kAwayMs);
   std::uint64_t injected() const;

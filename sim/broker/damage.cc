@@ -48,8 +48,6 @@ void put_data_files(SimDisk& disk, const DataFiles& files) {
   disk.remove(marker);
 }
 
-void remove_data_file(SimDisk& disk, const std::string& path) { disk.remove(std::string(kDataRoot) + path); }
-
 Damage Damage::draw(const DataFiles& files, Random& draws) {
   std::map<std::string_view, std::vector<const std::string*>> by_type;
   for (const auto& [path, content] : files) by_type[file_type(path)].push_back(&path);
@@ -63,6 +61,11 @@ Damage Damage::draw(const DataFiles& files, Random& draws) {
   if (damage.kind == Kind::truncated && draws.below(2) == 0) {
     const std::size_t entry = content.rfind(damage.hits_segment() ? "RQV7" : "RCW7", damage.at);
     if (entry != std::string::npos) damage.at = entry;
+  }
+  if (damage.kind == Kind::zeroed && draws.below(2) == 0) {  // A whole sector looks most like the work of a power loss.
+    damage.at -= damage.at % 512;
+    damage.bytes = std::min<std::size_t>(512, content.size() - damage.at);
+    return damage;
   }
   const std::size_t rest = content.size() - damage.at;
   damage.bytes = draws.below(2) == 0 ? rest : 1 + draws.below(std::min<std::size_t>(rest, 64));

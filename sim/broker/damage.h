@@ -14,7 +14,6 @@ using DataFiles = std::map<std::string, std::string>;  // the content of each fi
 
 DataFiles data_files(const SimDisk& disk);
 void put_data_files(SimDisk& disk, const DataFiles& files);
-void remove_data_file(SimDisk& disk, const std::string& path);
 
 struct Damage {
   enum class Kind : std::uint8_t { deleted, truncated, zeroed, overwritten, bit_flipped };

@@ -6,7 +6,6 @@
 #include <optional>
 #include <vector>
 
-#include "core/base/hex.h"
 #include "core/storage/salvage.h"
 #include "core/storage/verify.h"
 
@@ -77,19 +76,6 @@ DamageSite::Report DamageSite::run_offline() {
 
 DamageSite::Report DamageSite::verify() { return run_offline<VerifyTool>(); }
 DamageSite::Report DamageSite::salvage() { return run_offline<SalvageTool>(); }
-
-bool DamageSite::rescue(const std::string& directory) {
-  constexpr std::string_view kSuffix = ".salvage";
-  DataFiles moved;
-  for (const auto& [path, content] : files()) {
-    if (!path.starts_with(directory + "/") || !path.ends_with(kSuffix)) continue;
-    const std::string inside = path.substr(directory.size(), path.size() - directory.size() - kSuffix.size());
-    moved["topics/" + to_hex(kRescueTopic) + inside] = content;
-    remove_data_file(broker_.disk(), path);
-  }
-  put_data_files(broker_.disk(), moved);
-  return !moved.empty();
-}
 
 std::string DamageSite::start() {
   if (broker_.start() && broker_.http("POST", "/v1/storage/scrub").status == 200) return "";

@@ -22,15 +22,11 @@ class DamageSite {
   };
   static constexpr std::string_view kFirstChannel = "first";
   static constexpr std::string_view kFreshBody = "published after the damage";
-  static constexpr std::string_view kRescueTopic = "rescued";
 
   DamageSite(const DataFiles& files, const DamageSetting& setting);
 
   Report verify();
   Report salvage();
-  // Moves the files that a new Topic has set aside in `directory` to that of kRescueTopic, without their suffix, as the manual
-  // says for a lost manifest. Returns whether there were any.
-  bool rescue(const std::string& directory);
   // Starts the Broker and scrubs. Returns why the Broker ended, or an empty string when it serves.
   std::string start();
   bool stop() { return broker_.stop(); }

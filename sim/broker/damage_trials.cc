@@ -5,8 +5,10 @@
 #include <algorithm>
 #include <optional>
 
+#include "core/base/crc32c.h"
 #include "core/base/hex.h"
 #include "core/storage/journal_format.h"
+#include "core/storage/record.h"
 #include "sim/broker/damage_site.h"
 
 namespace rq::sim {
@@ -17,11 +19,60 @@ constexpr std::string_view kJournalName = "rustqueue.journal";
 bool has_text(std::string_view text, std::string_view part) { return text.find(part) != std::string_view::npos; }
 
 // After a power loss, the journal may be the only place that has the end of a file.
-storage::JournalRuns runs_of(const DataFiles& files) {
+struct Journaled {
+  std::uint64_t offset;
+  std::string bytes;
+  std::uint64_t end() const { return offset + bytes.size(); }
+};
+using JournaledFiles = std::map<std::string, Journaled>;
+
+JournaledFiles runs_of(const DataFiles& files) {
   const auto journal = files.find(std::string(kJournalName));
   if (journal == files.end()) return {};
-  const auto header = storage::decode_journal_header(bytes_of(journal->second), journal->second.size());
-  return header ? storage::read_journal(bytes_of(journal->second), *header).runs : storage::JournalRuns{};
+  const ConstBuf file = bytes_of(journal->second);
+  JournaledFiles runs;
+  if (const auto header = storage::decode_journal_header(file, file.size()))
+    for (const auto& [path, run] : storage::read_journal(file, *header).runs)
+      runs[path] = {run.offset, storage::bytes_of_run(file, run)};
+  return runs;
+}
+
+// How many groups the damage has left intact behind the first one that it has changed. The layout is that of journal_format.h.
+std::uint64_t groups_behind_damage(std::string_view before, std::string_view after) {
+  const storage::JournalHeader header = storage::decode_journal_header(bytes_of(before), before.size()).value();
+  const auto block = [&](std::string_view file, storage::Sequence at) {
+    return file.substr(header.offset_of(at), storage::kJournalBlockBytes);
+  };
+  std::uint64_t intact = 0;
+  bool damaged = false;
+  for (storage::Sequence at = header.start;;) {
+    const std::byte* head = bytes_of(block(before, at)).data();
+    if (load64(head + 4) != header.epoch || load64(head + 12) != at) return intact;
+    const storage::Sequence end = at + std::min(header.blocks, storage::JournalGroup::blocks_for(load32(head + 28)));
+    std::string entries;
+    bool changed = false;
+    for (std::size_t skip = 36; at < end; ++at, skip = 1) {
+      entries += block(before, at).substr(skip);
+      changed = changed || block(after, at) != block(before, at);
+    }
+    if (crc32c(bytes_of(entries.substr(0, load32(head + 28))), crc32c({head, 32})) != load32(head + 32)) return intact;
+    intact += damaged && !changed ? 1 : 0;
+    damaged = damaged || changed;
+  }
+}
+
+// The Broker runs on and finishes everything, and then a person puts the older journal back.
+std::string restore_the_journal(const DataFiles& files, DamageSite& newer, const DamageSetting& setting) {
+  if (runs_of(files).empty() || !newer.stop()) return "";
+  DataFiles mixed = newer.files();
+  for (const std::string name : {"rustqueue.journal", ".rustqueue.lock"}) mixed[name] = files.at(name);
+  DamageSite site(mixed, setting);
+  if (site.verify().ok || !has_text(site.start(), kJournalName)) return "D7 a journal from before the last start is not refused";
+  if (const DamageSite::Report report = site.salvage(); !report.ok) return "D7 salvage fails: " + report.text;
+  DataFiles salvaged = site.files();
+  for (const auto& [path, content] : mixed)
+    if (path.starts_with("topics/") && salvaged[path] != content) return "D7 an older journal has changed " + path;
+  return "";
 }
 
 class DamageTrial {
@@ -35,11 +86,12 @@ class DamageTrial {
     // A valid file with another node id or feature level is for a person to correct.
     const bool identity = damage_.path == "broker.meta" || damage_.path == "COMPATIBILITY";
     if (identity && damage_.changes_plain_json() && has_text(ended, damage_.path)) return "";
+    if (std::string finding = check_cut(); !finding.empty()) return finding;
     if (std::string finding = follow_the_manual(verified, ended); !finding.empty()) return finding;
     std::set<DamageSite::Channel> channels = site_.channels();
     std::erase_if(channels, [](const DamageSite::Channel& channel) { return channel.second == DamageSite::kFirstChannel; });
     for (const auto& [channel, bodies] : expected) channels.insert(channel);
-    DamageSite::Drained drained = drain_with_rescued(channels);
+    DamageSite::Drained drained = site_.drain(channels);
     // Salvage may restore a Channel whose deletion was interrupted, and the first Channel of a Topic takes its backlog.
     for (const auto& [channel, bodies] : drained) {
       const auto first = drained.find({channel.first, std::string(DamageSite::kFirstChannel)});
@@ -60,9 +112,6 @@ class DamageTrial {
     reported_ = needs_salvage || site_.logged("storage_repair", damage_.path);
     if (!needs_salvage) return "";
     site_.kill();
-    // The Broker itself creates a Topic again when it moves a dead letter.
-    const bool lost_manifest = damage_.kind == Damage::Kind::deleted && damage_.path.ends_with("/manifest");
-    if (lost_manifest && site_.rescue(directory)) rescued_topic_ = from_hex(directory.substr(directory.rfind('/') + 1));
     if (const DamageSite::Report first = site_.salvage(); !first.ok) return "D2 salvage fails: " + first.text;
     if (const DamageSite::Report again = site_.salvage(); !again.text.starts_with("ok: 0 repairs"))
       return "D2 a second salvage finds more: " + again.text;
@@ -70,19 +119,26 @@ class DamageTrial {
     return "";
   }
 
-  // What a Channel of the rescued files delivers counts for the same Channel of the Topic that they came from.
-  DamageSite::Drained drain_with_rescued(std::set<DamageSite::Channel> channels) {
-    const std::string rescue(DamageSite::kRescueTopic);
-    for (const auto& [topic, channel] : std::set(channels))
-      if (topic == rescued_topic_) channels.emplace(rescue, channel);
-    DamageSite::Drained drained = site_.drain(channels);
-    for (auto& [channel, bodies] : drained) {
-      if (channel.first != rescued_topic_) continue;
-      std::set<std::string>& old = drained.at({rescue, channel.second});
-      old.erase(std::string(DamageSite::kFreshBody));
-      bodies.merge(old);
+  // Looks at the intact records that a start has taken from the damaged segment.
+  std::string check_cut() {
+    if (!damage_.hits_segment() || damage_.kind == Damage::Kind::deleted) return "";
+    const DataFiles now = site_.files();
+    const std::string damaged = damage_.applied_to(files_).at(damage_.path);
+    const std::string_view before = files_.at(damage_.path);
+    std::uint64_t cut = 0;  // records so far
+    storage::RecordHeader header;
+    ConstBuf payload;
+    for (std::size_t at = now.contains(damage_.path) ? now.at(damage_.path).size() : SIZE_MAX;
+         at < damaged.size() && storage::scan_record(bytes_of(before.substr(at)), header, payload) == storage::RecordScan::record;
+         at += header.encoded_bytes(), ++cut) {
+      const std::string_view record = before.substr(at, header.encoded_bytes());
+      if (damaged.compare(at, record.size(), record) != 0) continue;
+      if (storage::unsynced_before(header.flags) < cut)
+        return "D8 a start has cut a record that a later one shows to have been durable";
+      const auto saves = [&](const auto& file) { return has_text(file.first, ".salvage") && has_text(file.second, record); };
+      if (std::ranges::none_of(now, saves)) return "D8 a start has cut an intact record without a copy";
     }
-    return drained;
+    return "";
   }
 
   // Dead letters that were on their way are in the outbox or in their source Topic.
@@ -97,14 +153,17 @@ class DamageTrial {
     return has_text(files_.at(path), body) || (run != runs_.end() && has_text(run->second.bytes, body));
   }
 
-  // A damaged journal costs what it has and the files lack. Damage to its last groups looks like a torn write.
+  // A damaged journal costs what it has and the files lack. The damage looks like a torn write only if fewer than two
+  // intact groups follow it.
   bool journal_excuses(bool has_entry) const {
     const bool obvious = damage_.kind == Damage::Kind::deleted || damage_.kind == Damage::Kind::truncated;
     const auto lacks = [this](const auto& run) {
       const std::string& file = files_.at(run.first);
       return file.size() < run.second.end() || file.compare(run.second.offset, run.second.bytes.size(), run.second.bytes) != 0;
     };
-    return damage_.path == kJournalName && has_entry && std::ranges::any_of(runs_, lacks) && (reported_ || !obvious);
+    if (damage_.path != kJournalName || !has_entry || std::ranges::none_of(runs_, lacks)) return false;
+    return reported_ ||
+           (!obvious && groups_behind_damage(files_.at(damage_.path), damage_.applied_to(files_).at(damage_.path)) < 2);
   }
 
   // Without its intent a dead letter stays in its Channel, from which it is moved again.
@@ -133,11 +192,10 @@ class DamageTrial {
   }
 
   const DataFiles& files_;
-  const storage::JournalRuns runs_;
+  const JournaledFiles runs_;
   const Damage& damage_;
   DamageSite site_;
   bool reported_ = false;
-  std::optional<std::string> rescued_topic_;
 };
 
 }  // namespace
@@ -159,7 +217,7 @@ std::string run_damage_trials(const DataFiles& files, const DamageSetting& setti
     const std::string finding = DamageTrial(original, damage, setting).run(expected);
     if (!finding.empty()) return damage.text() + ": " + finding;
   }
-  return "";
+  return restore_the_journal(original, reference, setting);
 }
 
 }  // namespace rq::sim

@@ -7,6 +7,8 @@
 //  D4 Only damage to a segment loses messages, and only those in that segment.
 //  D5 A loss or a redelivery is reported, except in the cases that docs/storage.md lists as undetectable.
 //  D6 A message that is published afterwards reaches every Channel.
+//  D7 A journal from before the last start is refused, and salvage does not replay it.
+//  D8 A start cuts no record that is known to have been durable, and saves the intact ones that it cuts.
 #pragma once
 
 #include <cstdint>

@@ -1,9 +1,6 @@
 #include "sim/broker/producer.h"
 
 namespace rq::sim {
-namespace {
-constexpr std::uint64_t kBatchMax = 8;
-}
 
 Producer::Producer(Stage& stage, io::Host& host, std::string address, std::uint32_t number)
     : Actor(stage, host, std::move(address)), number_(number) {}
@@ -26,6 +23,13 @@ void Producer::on_connected(Now now) {
 std::string Producer::body() {
   std::string text = "p" + std::to_string(number_) + "-" + std::to_string(++bodies_) + "-";
   const auto longest = static_cast<std::uint64_t>(stage_.swarm.body_bytes_max);
+  if (stage_.swarm.mixed_sizes != 0) {
+    std::uint64_t size = 20 + random_.below(100);
+    while (size < longest && random_.chance(400)) size = size * 5 / 2;
+    // Padding of zeros looks like what a power loss leaves.
+    text.resize(std::min(size, longest), random_.chance(256) ? '\0' : static_cast<char>(bodies_));
+    return text;
+  }
   const std::uint64_t size = random_.chance(100) ? longest : text.size() + random_.below(longest);
   while (text.size() < std::min(size, longest)) text.push_back(static_cast<char>(random_.below(256)));
   return text;
@@ -36,7 +40,7 @@ void Producer::on_time(Now now) {
   if (outstanding_.size() >= static_cast<std::size_t>(stage_.swarm.pipeline)) return;
   publish(now);
   const std::uint64_t mean_us = static_cast<std::uint64_t>(stage_.swarm.publish_gap_ms) * 1'000;
-  const bool burst = stage_.swarm.pipeline > 1 && random_.chance(700);
+  const bool burst = stage_.swarm.pipeline > 1 && random_.chance(static_cast<std::uint32_t>(stage_.swarm.burst));
   next_publish_ = now.mono + static_cast<std::int64_t>(burst ? 0 : random_.below(2 * mean_us + 1)) * kMicrosecond;
 }
 
@@ -50,7 +54,7 @@ void Producer::publish(Now now) {
   const auto batch_bytes = static_cast<std::size_t>(stage_.swarm.body_bytes);
   if (random_.chance(static_cast<std::uint32_t>(stage_.swarm.mpub))) {
     std::size_t bytes = 4 + 4 + bodies[0].size();
-    const std::uint64_t count = 1 + random_.below(kBatchMax);
+    const std::uint64_t count = 1 + random_.below(static_cast<std::uint64_t>(stage_.swarm.batch));
     while (bodies.size() < count) {
       std::string more_bytes = body();
       bytes += 4 + more_bytes.size();
@@ -100,6 +104,8 @@ void Producer::on_frame(Frame& frame, Now now) {
 void Producer::on_closed(Now now) {
   for (const ledger::PublishRef publish : outstanding_)
     if (publish != ~ledger::PublishRef{0}) stage_.ledger.publish_answered(publish, ledger::Answer::ambiguous, now);
+  // One crash would otherwise use up most requests of a long pipeline.
+  if (stage_.swarm.busy != 0) sent_ -= std::min<std::uint64_t>(sent_, outstanding_.size());
   outstanding_.clear();
 }
 

@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 
+#include "sim/broker/aimed_faults.h"
 #include "sim/broker/broker_life.h"
 #include "sim/broker/cast.h"
 #include "sim/broker/damage_trials.h"
@@ -58,6 +59,7 @@ class Run {
     cast_ = std::make_unique<Cast>(stage_, client_disk_);
     lookups_ = std::make_unique<Lookups>(stage_, client_disk_);
     trouble_ = std::make_unique<Trouble>(stage_, disk_, chaos_);
+    aimed_ = std::make_unique<AimedFaults>(stage_, *life_, disk_);
   }
 
   RunResult go() {
@@ -98,6 +100,7 @@ class Run {
     cast_->populate();
     trouble_->crashes(*life_);
     trouble_->raise_level(*life_);
+    trouble_->retunes(*life_);
     trouble_->ambushes(*life_);
     trouble_->clocks(*life_);
     trouble_->policies(*policies_);
@@ -347,6 +350,7 @@ class Run {
   std::unique_ptr<Cast> cast_;
   std::unique_ptr<Lookups> lookups_;
   std::unique_ptr<Trouble> trouble_;
+  std::unique_ptr<AimedFaults> aimed_;
   std::uint64_t channels_learned_ = 0;
   const std::set<std::string> plants_;
   DataFiles crashed_;  // for the damage trials

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sim/broker/declared_topics.h"
+#include "sim/broker/large_plans.h"
 #include "sim/broker/lookups.h"
 #include "sim/broker/manager.h"
 #include "sim/kit/plan_draws.h"
@@ -12,6 +13,8 @@ namespace rq::sim {
 namespace {
 
 constexpr Swarm::Key kKeys[] = {
+    {"busy", &Swarm::busy},
+    {"life", &Swarm::life},
     {"feature_level", &Swarm::feature_level},
     {"journal", &Swarm::journal},
     {"raise_ms", &Swarm::raise_ms},
@@ -53,6 +56,9 @@ constexpr Swarm::Key kKeys[] = {
     {"publish_gap_ms", &Swarm::publish_gap_ms},
     {"pipeline", &Swarm::pipeline},
     {"body_bytes_max", &Swarm::body_bytes_max},
+    {"mixed_sizes", &Swarm::mixed_sizes},
+    {"burst", &Swarm::burst},
+    {"batch", &Swarm::batch},
     {"mpub", &Swarm::mpub},
     {"dpub", &Swarm::dpub},
     {"dpub_ms", &Swarm::dpub_ms},
@@ -92,6 +98,8 @@ constexpr Swarm::Key kKeys[] = {
     {"damages", &Swarm::damages},
     {"crash_step", &Swarm::crash_step},
     {"ambush", &Swarm::ambush},
+    {"aimed", &Swarm::aimed},
+    {"retune_ms", &Swarm::retune_ms},
     {"disk_us", &Swarm::disk_us},
     {"reset", &Swarm::reset},
     {"half_open", &Swarm::half_open},
@@ -222,7 +230,10 @@ Swarm Swarm::draw(const Random& random, std::string_view overrides) {
   s.crash_step = draws.maybe("crash_step", 2, 1, 60);
   s.ambush = draws.maybe("ambush", 3, 300, 1'024);
   if (s.ambush > 0) s.mpub = std::max<std::int64_t>(s.mpub, 500);  // batches are what most of them wait for
-  if (s.late > 0) s.kill_ms = s.power_loss_ms = s.stop_ms = s.crash_step = s.ambush = 0;  // no lease outlives the Broker
+  s.aimed = draws.maybe("aimed", 3, 1, 4);
+  s.retune_ms = draws.maybe("retune_ms", 2, 2'000, 8'000);
+  // No lease outlives the Broker.
+  if (s.late > 0) s.kill_ms = s.power_loss_ms = s.stop_ms = s.crash_step = s.ambush = s.aimed = s.retune_ms = 0;
   s.disk_us = draws.one_of("disk_us", {50, 300, 5'000, 30'000});
   s.reset = draws.maybe("reset", 2, 1, 8);
   s.half_open = draws.maybe("half_open", 1, 30, 500);
@@ -243,6 +254,8 @@ Swarm Swarm::draw(const Random& random, std::string_view overrides) {
   RQ_CHECK(s.apply(overrides, error));
   if (s.declared != 0) draw_declarations(s, draws);
   if (s.journal != 0 && draws.maybe("sparse", 7, 1, 1) != 0) lean_to_compaction(s, draws);
+  if (s.busy != 0) make_busy(s, draws);
+  if (s.life != 0) make_life(s, draws);
   RQ_CHECK(s.apply(overrides, error));
   return s;
 }

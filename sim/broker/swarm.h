@@ -20,6 +20,7 @@ namespace rq::sim {
 inline constexpr std::string_view kEphemeralTopic = "brief#ephemeral";
 
 struct Swarm {
+  std::int64_t busy = 0, life = 0;  // 1 as an override: draw() makes such a plan of large_plans.h
   // Broker
   std::int64_t feature_level = 1;  // 1 or 2, unless or until `journal` makes it 3
   std::int64_t journal = 0;        // 1: feature level 3
@@ -56,6 +57,9 @@ struct Swarm {
   std::int64_t publish_gap_ms = 20;       // mean pause between requests
   std::int64_t pipeline = 1;              // publishes outstanding on one connection
   std::int64_t body_bytes_max = 200;
+  std::int64_t mixed_sizes = 0;     // 1: most bodies are small, and a few have any size up to that
+  std::int64_t burst = 700;         // per 1024 pipelined publishes: the next one follows at once
+  std::int64_t batch = 8;           // messages of an MPUB at most
   std::int64_t mpub = 0, dpub = 0;  // per 1024 publishes
   std::int64_t dpub_ms = 1'000;
   std::int64_t rdy = 1;
@@ -83,6 +87,8 @@ struct Swarm {
   std::int64_t damages = 0;      // trials on a copy of the data directory, in each of which one file is damaged
   std::int64_t crash_step = 0;   // per 1024 disk steps (rename, unlink, truncation, sync): the Broker dies right after it
   std::int64_t ambush = 0;       // per 1024 batches and pauses of a Topic: the Broker dies or stops at that moment
+  std::int64_t aimed = 0;        // faults at most that fire when a probe is hit
+  std::int64_t retune_ms = 0;    // mean pause between restarts with other sizes and limits
   std::int64_t disk_us = 300;    // slowest normal call
   std::int64_t reset = 0, half_open = 0, refuse = 0;  // per 1024 calls
   std::int64_t net_us = 200;

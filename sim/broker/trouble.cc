@@ -33,7 +33,6 @@ void Trouble::set_rates() {
   disk.write_io_error = rate(swarm.write_error);
   disk.read_io_error = rate(swarm.read_error);
   disk.no_handles = rate(swarm.no_handles);
-  disk.hostile = swarm.journal != 0 && swarm.raise_ms == 0;
   disk.stall = rate(swarm.stall);
   disk.latency_ns_max = std::max(disk.latency_ns_min, swarm.disk_us * kMicrosecond);
   NetFaults& net = stage_.world.net();
@@ -56,6 +55,25 @@ void Trouble::raise_level(BrokerLife& life) {
   stage_.world.at(std::min(stage_.swarm.raise_ms, stage_.swarm.safety_ms - 1) * kMillisecond, [this, &life] {
     life.process().config.storage.feature_level = 3;
     const std::uint64_t how = draws_.split("raise").below(3);
+    how == 0 ? life.request_stop() : life.crash(how == 1);
+  });
+}
+
+// The stored files then have other sizes than the configuration says, as after an operator's edit.
+void Trouble::retunes(BrokerLife& life) {
+  every("retune", stage_.swarm.retune_ms, [this, &life](Random& draws) {
+    const broker::Config planned = stage_.swarm.config();
+    broker::Config next = life.process().config;
+    const auto around = [&](std::uint64_t value, std::uint64_t least) { return std::max(least, (value << draws.below(4)) / 4); };
+    next.storage.max_segment_bytes = around(planned.storage.max_segment_bytes, planned.limits.max_body_bytes + 64);
+    next.storage.journal_bytes = around(planned.storage.journal_bytes, 65'536);
+    next.storage.entry_cache_bytes = around(planned.storage.entry_cache_bytes, 1);
+    next.storage.message_index_cache_bytes = around(planned.storage.message_index_cache_bytes, 65'536);
+    next.limits.node_delivery_inflight_messages = around(planned.limits.node_delivery_inflight_messages, 1);
+    next.queue.max_ack_gap = around(planned.queue.max_ack_gap, 1);
+    RQ_CHECK(!broker::validate(next));
+    life.process().config = next;
+    const std::uint64_t how = draws.below(3);
     how == 0 ? life.request_stop() : life.crash(how == 1);
   });
 }

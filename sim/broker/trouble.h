@@ -29,6 +29,7 @@ class Trouble {
   void set_rates();
   void crashes(BrokerLife& life);  // kills, power losses, stops
   void raise_level(BrokerLife& life);
+  void retunes(BrokerLife& life);
   void ambushes(BrokerLife& life);  // crashes at the moments that clients name
   void clocks(BrokerLife& life);
   void policies(Policies& policies);

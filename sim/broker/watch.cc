@@ -1,5 +1,7 @@
 #include "sim/broker/watch.h"
 
+#include <algorithm>
+
 #include "core/broker/disk_guard.h"
 #include "core/storage/journal_format.h"
 #include "core/storage/paths.h"
@@ -7,6 +9,7 @@
 namespace rq::sim {
 namespace {
 constexpr std::int64_t kLookPause = 20 * kMillisecond;
+constexpr std::int64_t kLooksMax = 2'000;  // of a long run
 
 bool has_entries_to_replay(const SimDisk& disk) {
   const std::string path = storage::DataPaths("data").journal();
@@ -28,7 +31,7 @@ void Watch::look_inside() {
     watch_quiesced();
     watch_pressure();
   }
-  stage_.world.at(kLookPause, [this] { look_inside(); });
+  stage_.world.at(std::max(kLookPause, stage_.swarm.safety_ms * kMillisecond / kLooksMax), [this] { look_inside(); });
 }
 
 // R52: nothing is answered OK and nothing handed over while the Broker is known to be quiesced.

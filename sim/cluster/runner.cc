@@ -49,7 +49,7 @@ class ClusterRun {
 
  private:
   static Plan draw(const World& world, const Options& options) {
-    Plan plan = Plan::draw(world.random("cluster"));
+    Plan plan = options.plain ? Plan() : Plan::draw(world.random("cluster"));
     std::string error;
     RQ_CHECK(plan.apply(options.overrides, error));
     if (plan.kodo > 0) {

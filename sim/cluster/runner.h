@@ -16,6 +16,7 @@ struct Options {
   std::set<std::string> plants;  // bugs switched on, see plants.h
   std::string overrides;         // of the drawn plan, "key=value ..."
   bool trace = false;
+  bool plain = false;  // start from the default plan instead of drawing one
 };
 
 // What a seed measured, by name. Over several seeds, counts add up and peaks keep their maximum.

@@ -60,7 +60,7 @@ class DeskRun {
 
  private:
   static Plan draw(const World& world, const cluster::Options& options) {
-    Plan plan = Plan::draw(world.random("console"));
+    Plan plan = options.plain ? Plan() : Plan::draw(world.random("console"));
     std::string error;
     RQ_CHECK(plan.apply(options.overrides, error));
     return plan;

@@ -23,10 +23,10 @@ constexpr std::int64_t kQuietNs = 12 * kSecond;   // more than two reconcile pas
 constexpr std::int64_t kAftermathNs = 120 * kSecond;
 
 Plan plan_of(const World& world, const cluster::Options& options) {
-  Plan plan = Plan::draw(world.random("operator"));
+  Plan plan = options.plain ? Plan() : Plan::draw(world.random("operator"));
   // Overrides tell a story of their own. Planned changes would switch off its faults, and it asks for the level that it wants.
   const bool only_the_level = options.overrides == "journal=0" || options.overrides == "journal=1";
-  if (!options.overrides.empty() && !only_the_level) plan.planned = plan.journal = 0;
+  if (!options.plain && !options.overrides.empty() && !only_the_level) plan.planned = plan.journal = 0;
   if (!options.overrides.empty() && options.overrides != "journal=1") plan.declared = 0;
   std::string error;
   RQ_CHECK(plan.apply(options.overrides, error));

@@ -1,5 +1,5 @@
 """One Broker, from `helm install` to `helm uninstall`."""
-import json, pathlib
+import json, pathlib, re, shlex, subprocess, tempfile
 
 from cluster_under_test import HELM_4
 from images import NEWER, RENAMED
@@ -88,6 +88,19 @@ def console_token(test):
     token = test.queue.token("console-token")
     need(test.clients.ask(BROKER + "/v1/observe", token=token)[0] == 200, "it may not observe")
     need(test.clients.ask(BROKER + "/v1/drain", "POST", token, "{}")[0] == 401, "it may drain")
+
+
+@row("A6b", "the runbook's commands verify and salvage the Broker's volume")
+def repaired(test):
+    page = (RELEASED.parents[2] / "docs/operations/runbook.md").read_text().partition("### A Broker's Pod refuses")[2]
+    begin, end = re.findall(r"^```sh\n(.*?)^```$", page, re.M | re.S)[:2]
+    begin = begin.replace("=prod", "=" + test.kube.namespace).replace("kubectl", shlex.join(["kubectl", *test.kube.flags()]))
+    with tempfile.TemporaryDirectory() as folder:
+        done = subprocess.run(["timeout", "400", "bash", "-eo", "pipefail", "-c", begin + "on_volume salvage\n" + end], cwd=folder,
+                              stdin=subprocess.DEVNULL, capture_output=True, text=True)
+    need(done.returncode == 0 and "topic greetings" in done.stdout and "ok: 0 repairs" in done.stdout, (done.stdout + done.stderr)[-800:])
+    until("the Broker is back", lambda: test.queue.broker_ready("rustqueue-0"), 120)
+    test.queue.settled(1)
 
 
 def refused(answer, status, code):

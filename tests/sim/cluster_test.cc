@@ -4,6 +4,7 @@
 #include "sim/cluster/plants.h"
 #include "sim/cluster/runner.h"
 #include "tests/sim/probe_scenarios.h"
+#include "tests/support/regressions.h"
 
 namespace rq::sim::cluster {
 namespace {
@@ -17,14 +18,7 @@ void run_seeds(std::uint64_t count) {
 
 TEST(Cluster, SeedsHaveNoFinding) { run_seeds(100); }
 
-// The workloads with which the next two seeds reach their cases.
-const Options kFewerFaults{{}, "py_producers=0 fenced=0 budget_kib=0 retry_bytes=0 freeze_ms=0 sync_error_ms=0"};
-
-// The only Broker's Pod is deleted for a while: its Service has no endpoints.
-TEST(Cluster, AServiceWithoutEndpointsIsAnAnswer) { EXPECT_EQ(run_seed(277868381667474, kFewerFaults).failure, ""); }
-
-// The only discovery dies while a Broker leaves: connections outlive it.
-TEST(Cluster, AProxyThatNobodyTellsKeepsItsTunnels) { EXPECT_EQ(run_seed(174462675714573, kFewerFaults).failure, ""); }
+TEST(Cluster, EveryRegressionStaysFixed) { expect_regressions_fixed("sim/cluster/regressions", &cluster::run_seed); }
 
 TEST(Cluster, BrokersThatComeBackElsewhereAreFoundThere) {
   for (const std::string moves : {"moves=1", "moves=2"}) {

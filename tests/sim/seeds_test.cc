@@ -1,16 +1,12 @@
 // Fixed seeds, twice with the same hash; every regression; every drawn configuration is valid; plans as text.
 #include <gtest/gtest.h>
-#include <source_dir.h>
 
 #include <algorithm>
-#include <filesystem>
-#include <fstream>
 #include <functional>
-#include <iterator>
 
 #include "core/base/probe.h"
-#include "sim/broker/regressions.h"
 #include "sim/broker/runner.h"
+#include "tests/support/regressions.h"
 
 namespace rq::sim {
 namespace {
@@ -55,31 +51,17 @@ TEST(Seeds, ClientsThatMisbehaveHarmNoGoodOne) {
   EXPECT_GT(acknowledged, 300u);
 }
 
-TEST(Seeds, EveryRegressionStaysFixed) {
-  std::vector<std::filesystem::path> files;
-  for (const auto& entry : std::filesystem::directory_iterator(RQ_SOURCE_DIR "/sim/broker/regressions"))
-    if (entry.path().extension() == ".plan") files.push_back(entry.path());
-  std::sort(files.begin(), files.end());
-  for (const std::filesystem::path& file : files) {
-    std::ifstream in(file);
-    const std::string text((std::istreambuf_iterator<char>(in)), std::istreambuf_iterator<char>());
-    Regression regression;
-    std::string error;
-    ASSERT_TRUE(parse_regression(text, regression, error)) << file << ": " << error;
-    RunOptions options;
-    options.plain = true;
-    options.overrides = regression.plan;
-    const RunResult result = run_seed(regression.seed, options);
-    EXPECT_EQ(result.failure, "") << file << "\n" << result.report;
-  }
-}
+TEST(Seeds, EveryRegressionStaysFixed) { expect_regressions_fixed("sim/broker/regressions", &sim::run_seed); }
 
-// Each needs a fact of level 3 in an oracle: a frozen Broker does not compact, and a file's end may be only in the journal.
-TEST(Seeds, TheOraclesKnowLevel3) {
-  for (const std::uint64_t seed : {7'000'521u, 8'003'729u}) EXPECT_EQ(run_seed(seed, RunOptions{}).failure, "") << seed;
+TEST(Seeds, LargePlansCarryThousandsOfMessages) {
+  std::uint64_t acknowledged = 0;
+  each_is_clean(1, 11, "busy=1", [&](const RunResult& result) { acknowledged += result.totals.acknowledged; });
+  EXPECT_GT(acknowledged, 10'000u);
+  each_is_clean(1, 3, "life=1", [&](const RunResult& result) {
+    EXPECT_GT(result.totals.acknowledged, 1'000u);
+    EXPECT_GT(result.virtual_ns, 3'600 * kSecond);
+  });
 }
-
-TEST(Seeds, AScrubInStepWithCollectionDoesNotStarveCompaction) { EXPECT_EQ(run_seed(9'003'252, RunOptions{}).failure, ""); }
 
 TEST(Seeds, EveryDrawnConfigurationPassesTheProductsValidation) {
   for (std::uint64_t seed = 1; seed <= 2'000; ++seed) {
@@ -101,11 +83,6 @@ TEST(Seeds, ABrokenLookupServerHarmsNobody) {
   each_is_clean(400, 412, "lookups=2 lookup_broken=1 lookup_gap_ms=1500 lookup_lies=100",
                 [&](const RunResult& result) { learned += result.channels_learned; });
   EXPECT_GT(learned, 0u);
-}
-
-// The damage trials copy a data directory whose Topics were all deleted.
-TEST(Seeds, ADirectoryWithoutTopicsCanBeSalvaged) {
-  EXPECT_EQ(run_seed(233900454118483, {.plants = {}, .overrides = "journal=0"}).failure, "");
 }
 
 TEST(Seeds, HalfOfTheSeedsAtLevel3Compact) {

@@ -31,6 +31,7 @@ struct Ring {
     return at;
   }
   JournalContent read() const { return read_journal(bytes_of(file), header); }
+  std::string bytes_for(const std::string& path) const { return bytes_of_run(bytes_of(file), read().runs[path]); }
 
   JournalHeader header = JournalHeader::of_new_file(kJournalBytesMin);
   std::string file = std::string(kJournalBytesMin, '\0');
@@ -43,7 +44,7 @@ TEST(JournalFormat, EveryLengthAroundTheEndsOfBlocksComesBackAlsoRoundTheEndOfTh
       Ring ring(14);
       ring.add(kSomeWal, 7, std::string(length, 'a'));
       ring.add(kSomeWal, 7 + length, "b");
-      EXPECT_EQ(ring.read().runs[kSomeWal].bytes, std::string(length, 'a') + "b") << length;
+      EXPECT_EQ(ring.bytes_for(kSomeWal), std::string(length, 'a') + "b") << length;
     }
 }
 
@@ -55,9 +56,9 @@ TEST(JournalFormat, ARetirementEndsARunAndSoDoesAGap) {
   ring.add(kSomeWal, 0, "new");
   ring.add(kSomeSegment, 500, "later");
   JournalRuns runs = ring.read().runs;
-  EXPECT_EQ(runs[kSomeWal].bytes, "new");
+  EXPECT_EQ(ring.bytes_for(kSomeWal), "new");
   EXPECT_EQ(runs[kSomeSegment].offset, 500u);
-  EXPECT_EQ(runs[kSomeSegment].bytes, "later");
+  EXPECT_EQ(ring.bytes_for(kSomeSegment), "later");
 }
 
 TEST(JournalFormat, ABadGroupIsDamageOnlyIfALaterOneNamesIt) {
@@ -67,7 +68,7 @@ TEST(JournalFormat, ABadGroupIsDamageOnlyIfALaterOneNamesIt) {
   ring.add(kSomeWal, 2, "c", 2);  // written while the second was on its way
   ring.file[bad + 40] ^= 1;
   EXPECT_FALSE(ring.read().fault);
-  EXPECT_EQ(ring.read().runs[kSomeWal].bytes, "a");
+  EXPECT_EQ(ring.bytes_for(kSomeWal), "a");
   ring.add(kSomeWal, 3, "d", 3);
   ASSERT_TRUE(ring.read().fault);
   EXPECT_EQ(ring.read().fault->offset, bad);
@@ -160,11 +161,12 @@ TEST_F(JournalOpening, TheReplayOverwritesWhatAPowerLossLeftInTheFile) {
 // What ext4 leaves when it has committed a file's length before its data.
 TEST_F(JournalOpening, ZerosBehindWhatTheJournalHasAreCutOff) {
   put_journal_with_the_message();
-  const std::string acknowledged = log.bytes;
+  const std::string acknowledged = log.bytes, meta = m.content(kPaths.broker_meta());
   log.add(2, 2, std::string(2'000, 'u'));
   log.add(3, 3, "later");
   for (const std::size_t from : {acknowledged.size(), std::size_t{512}, std::size_t{1'536}}) {
     const std::size_t bytes = 512 - from % 512;
+    m.put(kPaths.broker_meta(), meta);
     m.put(kPaths.journal(), ring.file);
     m.put(kPaths.segment("t", 1), std::string(log.bytes).replace(from, bytes, bytes, '\0'));
     EXPECT_EQ(m.verify().topic("t").active.messages.size(), 1u);
@@ -191,6 +193,33 @@ TEST_F(JournalOpening, ZerosAreDamageBeforeAnEntryOfTheJournalOrAfterACleanStop)
   EXPECT_TRUE(m.verify().ok());
   m.put(kPaths.segment("t", 1), std::string(log.bytes).replace(512, 511, 511, '\0'));
   EXPECT_EQ(m.verify().faults.at(0).offset, first);
+}
+
+TEST_F(JournalOpening, AJournalFromBeforeTheLastStartIsRefusedAlsoAfterItsSizeHasChanged) {
+  put_journal_with_the_message();
+  m.options.journal_bytes *= 2;
+  ASSERT_TRUE(m.open().ok());
+  m.put(kPaths.journal(), ring.file);
+  expect_refused(m, "rustqueue.journal");
+  m.put(kPaths.broker_meta(), encode_broker_meta({.node_id = 1}));  // as 0.10.1 writes it
+  EXPECT_TRUE(m.open().ok());
+}
+
+TEST_F(JournalOpening, ARunOfSeveralPiecesIsReplayedWhole) {
+  ASSERT_TRUE(m.open().ok());
+  ring.header = JournalHeader::of_new_file(4 << 20);
+  ring.head = ring.header.start = 900;  // The run goes round the end of the ring.
+  ring.file = encode_journal_header(ring.header) + encode_journal_header(ring.header);
+  ring.file.resize(ring.header.file_bytes());
+  m.put(kPaths.segment("t", 1), log.bytes);
+  for (Position position = 2; position <= 26; ++position) {
+    const std::size_t from = log.bytes.size();
+    log.add(position, position, std::string(100'003, static_cast<char>(position)));
+    ring.add(kSomeSegment, from, std::string_view(log.bytes).substr(from));
+  }
+  m.put(kPaths.journal(), ring.file);
+  EXPECT_EQ(m.open().topic("t").active.messages.size(), 26u);
+  EXPECT_TRUE(m.disk.durable_content(kPaths.segment("t", 1)) == log.bytes);
 }
 
 TEST_F(JournalOpening, AMissingJournalRefusesOnlyAfterAnUncleanStop) {

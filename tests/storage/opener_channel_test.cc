@@ -131,6 +131,7 @@ TEST(WalFile, S_53_EverythingElseIsRefused) {
         framed(std::string(frame(finish(2)).substr(12)) + "x"), framed("\x03\x02"), framed(""), "RCW7\x00\x10\x00\x01zzzz"s}) {
     Machine machine;
     put_active(machine);
+    machine.put(kPaths.lock(), lock_content(1, tail.front() == '\0'));  // Zeros are damage only after a clean stop.
     machine.put(kWal, good + tail);
     expect_refused(machine, kWalName, good.size());
   }

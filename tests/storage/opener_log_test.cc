@@ -46,8 +46,9 @@ TEST(Recovery, S_17_ARecordWithACutPayloadIsCutOff) {
   expect_tail_cut(record_of_kind(9, 3).substr(0, 50));
 }
 
-TEST(Recovery, S_18_ATailOfZerosIsRefused) {
+TEST(Recovery, S_18_ATailOfZerosIsRefusedAfterACleanStop) {
   Machine machine;
+  machine.put(kPaths.lock(), lock_content(1, true));
   put_active(machine, std::string(4'096, '\0'));
   expect_refused(machine, kSegmentName, kEx1.size() + kEx2.size());
 }

@@ -151,6 +151,75 @@ TEST(Salvage, APositionBehindACutTailIsNotUsedAgain) {
   EXPECT_GT(opened.topic("events").next_position, 11u);
 }
 
+TEST(Salvage, ZerosAtTheEndCostNoPositions) {
+  Machine machine;
+  put_active(machine, std::string(100'000, '\0'));
+  const Salvaged done = salvage(machine);
+  EXPECT_EQ(done.report.find("are lost"), std::string::npos) << done.report;
+  const Opened opened = machine.open();
+  EXPECT_EQ(opened.topic("events").next_position, 4u);
+  EXPECT_TRUE(opened.damage.empty());
+}
+
+TEST(Salvage, TheIntactRecordsThatAreCutSayWhichPositionsAreLost) {
+  Machine machine;
+  put_log(machine);
+  put_manifest(machine, events_manifest(1));
+  const std::string path = kPaths.segment("events", 10);
+  machine.put(path, flipped(machine.content(path), 75, 0));
+  EXPECT_NE(salvage(machine).report.find("up to position 11 are lost"), std::string::npos);
+  EXPECT_EQ(machine.open().topic("events").next_position, 12u);
+}
+
+class CompactedLog : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    put_log(machine);
+    Manifest manifest = events_manifest(12);
+    manifest.holes_through = 6;
+    put_manifest(machine, manifest);
+    machine.options.feature_level = 3;
+    machine.options.journal_bytes = kJournalBytesMin;
+  }
+  void remove_the_middle() {
+    machine.disk.remove(kPaths.segment("events", 4));
+    machine.disk.remove(kPaths.sidecar("events", 4));
+  }
+  Machine machine;
+};
+
+TEST_F(CompactedLog, ALostSegmentRefusesTheStartUntilSalvageGivesItUp) {
+  ASSERT_TRUE(machine.open().ok());
+  remove_the_middle();
+  expect_refused(machine, kPaths.relative(kPaths.segment("events", 7)), 0);
+  EXPECT_NE(salvage(machine).report.find("positions 4 to 6"), std::string::npos);
+  for (int start = 0; start < 2; ++start) {
+    const Opened opened = machine.open();
+    ASSERT_TRUE(opened.ok());
+    EXPECT_EQ(opened.topic("events").channels[0].acknowledged.front(), (Range{4, 6}));
+  }
+}
+
+TEST_F(CompactedLog, AGapThatIsFinishedOrThatAnOlderSalvageLeftOpens) {
+  ASSERT_TRUE(machine.open().ok());
+  remove_the_middle();
+  machine.put(kWal, frame(finish(4)) + frame(finish(5)) + frame(finish(6)));
+  EXPECT_TRUE(machine.verify().ok());
+  machine.put(kWal, frame(finish(4)) + frame(finish(5)));
+  machine.put(kPaths.segment("events", 1) + ".end.salvage-100", "of a power loss");
+  EXPECT_FALSE(machine.verify().ok());
+  machine.put(kPaths.segment("events", 4) + ".salvage", "damaged");
+  EXPECT_TRUE(machine.verify().ok());
+}
+
+TEST_F(CompactedLog, InOlderDataOnlyTheIndexFileShowsALostSegment) {
+  machine.disk.remove(kPaths.segment("events", 4));
+  EXPECT_FALSE(machine.verify().ok());
+  remove_the_middle();
+  EXPECT_TRUE(machine.open().ok());
+  EXPECT_TRUE(machine.open().ok());
+}
+
 TEST(Salvage, ADamagedWalIsCutAndADamagedCheckpointStartsAgainUnderItsWal) {
   Machine machine;
   put_log(machine);

@@ -7,6 +7,7 @@
 //   cut      the power fails: nothing is answered any more, and whatever is written from now on will be lost
 //   free     everything is answered at once, which is also the state at the start
 //   restore  loses what came after the cut, and loses or tears some of the writes that were not durable; answers how many
+//   snapshot loses only what came after the cut
 #include <fcntl.h>
 #include <linux/fuse.h>
 #include <poll.h>
@@ -59,13 +60,13 @@ class Cache {
     while (!cut_ && !writes_.empty() && writes_.front().due <= now()) writes_.pop_front();
   }
   void cut() { cut_ = true; }
-  long restore() {
+  long restore(bool whole) {
     constexpr std::size_t kSectorBytes = 512;
     for (auto write = writes_.rbegin(); write != writes_.rend(); ++write) write->before.copy(write->at, write->before.size());
     long lost = 0;
     for (const Write& write : writes_) {
       if (write.after_the_cut) break;
-      const auto fate = random_() % 3;
+      const auto fate = whole ? 0 : random_() % 3;
       lost += fate != 0 ? 1 : 0;
       for (std::size_t at = 0; at < write.after.size() && fate != 2; at += kSectorBytes)
         if (fate == 0 || random_() % 2 == 0) write.after.copy(write.at + at, kSectorBytes, at);
@@ -96,7 +97,8 @@ void obey(Mode& mode, Cache& cache) {
   const std::string command(line, got - 1);
   mode = command == "limit" ? Mode::limited : command == "cut" ? Mode::cut : Mode::free;
   if (mode == Mode::cut) cache.cut();
-  std::printf("%ld\n", command == "restore" ? cache.restore() : 0), std::fflush(stdout);
+  std::printf("%ld\n", command == "restore" || command == "snapshot" ? cache.restore(command == "snapshot") : 0),
+      std::fflush(stdout);
 }
 
 void reply(std::uint64_t unique, const void* body = nullptr, std::size_t bytes = 0, int error = 0) {

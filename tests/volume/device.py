@@ -77,11 +77,11 @@ class Device:
         print(command, file=self.store.stdin, flush=True)
         return self.store.stdout.readline().strip()
 
-    def power_on(self):
+    def power_on(self, snapshot=False):
         """After "cut" and "free", once nobody uses the file system: mounts it from what had reached the store. Returns the lost writes."""
         run("umount", self.root)
         run("blockdev", "--flushbufs", self.path)
-        lost = int(self.tell("restore"))
+        lost = int(self.tell("snapshot" if snapshot else "restore"))
         run("mount", self.path, self.root)
         return lost
 

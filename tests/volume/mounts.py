@@ -23,9 +23,9 @@ class Case(unittest.TestCase):
             self.skipTest("this machine refuses the mount: " + done.stderr.strip().splitlines()[0])
         self.addCleanup(subprocess.run, ["umount", "--lazy", at], check=True)
 
-    def start(self, data, config=None, before="", env=None):
+    def start(self, data, config=None, before="", env=None, level=1):
         """The configuration and the log lie beside `data`."""
-        server = check.Server("%s %s --config {config}" % (before, self.program), str(data), 1, 1, config, env=env)
+        server = check.Server("%s %s --config {config}" % (before, self.program), str(data), 1, level, config, env=env)
         self.addCleanup(server.kill)
         return server
 

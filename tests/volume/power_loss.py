@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""Cuts the power of a real file system under load at feature level 3, again and again, and restarts the Broker from what is left.
+"""Cuts the power of a real file system under load, again and again, and restarts the Broker from what is left.
 
-    power_loss.py --server build/dev/bin/rustqueued [--rounds 3] [--level 3] [--seed 1]
+    power_loss.py --server build/dev/bin/rustqueued [--rounds 3] [--level 3] [--seed 1] [--snapshots]
 
 The device stops answering, so nothing is acknowledged after the cut. It then forgets or tears each write that no flush had covered.
+With --snapshots it keeps all those writes, as an atomic snapshot of the volume does.
 The journal and the segments are small and some messages are deferred, so cuts also meet laps, rotations and compactions.
 No acknowledged message may be missing, no durably finished one may return, and every start must open.
 """
@@ -22,8 +23,9 @@ import time
 import device
 from mounts import ROOT, check
 
-TOPICS, CHANNELS, PIPELINE, RDY = 3, 2, 8, 6
-CONFIG = {"queue": {"max_message_bytes": 200_000, "max_delivery_attempts": 65535}, "limits": {"max_body_bytes": 200_000},
+TOPICS, CHANNELS, PIPELINE, RDY = 8, 2, 8, 6
+CONFIG = {"queue": {"max_message_bytes": 200_000, "max_delivery_attempts": 65535},
+          "limits": {"max_body_bytes": 200_000, "connection_delivery_inflight_bytes": 100 << 20},
           "storage": {"journal_bytes": 1 << 20, "max_segment_bytes": 1 << 18, "maintenance_startup_delay_seconds": 0}}
 
 
@@ -138,8 +140,14 @@ def drain(server, book):
             raise check.Mismatch(f"{book.missing()} acknowledged messages are missing, and the Channels hold {depth}")
 
 
+def has_zeroed_sector(data):
+    """No body has zeros, and no header has so many."""
+    active = [max(folder.glob("*.rqlog")) for folder in data.glob("topics/*/segments")]
+    return any(bytes(24) in path.read_bytes() for path in (*active, *data.glob("topics/*/channels/*.wal")))
+
+
 def trial(args, folder, file_system):
-    draws, book, lost, replays, compactions = random.Random(args.seed), Book(), 0, 0, 0
+    draws, book, lost, replays, compactions, zeroed = random.Random(args.seed), Book(), 0, 0, 0, 0
     with device.Device(device.build(ROOT / "build" / "bench"), folder, 4 << 30, (1e5, 1e9, 200), True, file_system) as disk:
         (disk.root / "data").mkdir()
         (folder / "data").symlink_to(disk.root / "data")    # The configuration and the log stay outside.
@@ -163,7 +171,8 @@ def trial(args, folder, file_system):
                 server.kill()
                 for each in connections:
                     each.nsq.close()
-                lost += disk.power_on()
+                lost += disk.power_on(args.snapshots)
+                zeroed += has_zeroed_sector(disk.root / "data")
                 server = start(args, folder)
                 replays += "replay" in server.output()
             drain(server, book)
@@ -176,7 +185,7 @@ def trial(args, folder, file_system):
             disk.tell("free")
             server.kill()
         subprocess.run([args.server, "--verify", folder / "data"], check=True, stdout=subprocess.DEVNULL)
-    return (f"{args.rounds} cuts lost {lost} device writes; {replays} replays, {compactions} compactions, "
+    return (f"{args.rounds} cuts lost {lost} device writes, and {zeroed} left zeros in a log; {replays} replays, {compactions} compactions, "
             f"{sum(map(len, book.acknowledged.values()))} acknowledged messages, {sum(map(len, book.durable.values()))} durable FINs")
 
 
@@ -187,6 +196,7 @@ def main():
     parser.add_argument("--file-systems", nargs="+", choices=device.MKFS, default=device.MKFS)
     parser.add_argument("--level", type=int, default=3)
     parser.add_argument("--seed", type=int, default=1)
+    parser.add_argument("--snapshots", action="store_true")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
     args = parser.parse_args()
     obstacle = device.obstacle() or subprocess.run(["unshare", "--mount", "true"], stderr=subprocess.PIPE, text=True).stderr.strip()

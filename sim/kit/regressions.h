@@ -1,4 +1,4 @@
-// Minimised plans of bugs that were found once: sim/broker/regressions/*.plan, always run. A file holds comment lines that say
+// The plans of bugs that were found once: sim/*/regressions/*.plan, always run. A file holds comment lines that say
 // what went wrong, then "seed N" and "plan key=value ..." over the default plan.
 #pragma once
 

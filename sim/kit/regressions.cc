@@ -1,8 +1,7 @@
-#include "sim/broker/regressions.h"
+#include "sim/kit/regressions.h"
 
+#include <algorithm>
 #include <charconv>
-
-#include "sim/broker/swarm.h"
 
 namespace rq::sim {
 
@@ -18,8 +17,6 @@ bool parse_regression(std::string_view text, Regression& out, std::string& error
       const auto [stop, code] = std::from_chars(digits.data(), digits.data() + digits.size(), out.seed);
       seeded = code == std::errc() && stop == digits.data() + digits.size();
     } else if (line.starts_with("plan ")) {
-      Swarm scratch;
-      if (!scratch.apply(line.substr(5), error)) return false;
       out.plan.append(" ").append(line.substr(5));
     } else {
       error = "neither a comment, a seed nor a plan line: " + std::string(line);

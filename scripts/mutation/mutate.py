@@ -1,0 +1,132 @@
+"""Samples mechanical changes of the given sources, builds them once behind a switch, and reports which of them the seeds catch.
+
+  caught      an oracle or a check failed, or the run crashed or hung
+  survived    a seed's trace changed, and nothing failed
+  no effect   seeds reached the change, and all traces stayed the same
+  unreached   no seed reached it
+"""
+import argparse
+import collections
+import concurrent.futures
+import dataclasses
+import os
+import random
+import re
+import subprocess
+import sys
+import tempfile
+from collections.abc import Sequence
+
+import scratch
+import sites
+
+SIMULATIONS = {"broker": (), "busy": ("--set", "busy=1"), "life": ("--set", "life=1"), "liveness": ("--liveness",),
+               "cluster": ("--cluster",), "console": ("--console",), "joint": ("--operator",)}
+MEMORY_BYTES = 6 << 30
+
+
+@dataclasses.dataclass(frozen=True)
+class Outcome:
+    arguments: tuple[str, ...]
+    failed: bool
+    trace: list[str]
+    reached: set[int]
+    seconds: float
+
+
+def simulate(arguments: tuple[str, ...], mutant: int | None = None, seconds_max: float = 600) -> Outcome:
+    limits = ("prlimit", f"--cpu={seconds_max:.0f}", f"--as={MEMORY_BYTES}", "--core=0")
+    with tempfile.TemporaryFile("w+", errors="replace") as output:
+        process = subprocess.Popen([*limits, scratch.SIMULATOR, "--hashes", *arguments], stdout=output, stderr=output,
+                                   env=os.environ | ({} if mutant is None else {"RQ_MUTANT": str(mutant)}))
+        _, process.returncode, usage = os.wait4(process.pid, 0)
+        output.seek(0)
+        text = output.read()
+    return Outcome(arguments, process.returncode != 0, re.findall(r"^seed \d+ hash \w+", text, re.M),
+                   set(map(int, re.findall(r"^reached (\d+)", text, re.M))), usage.ru_utime + usage.ru_stime)
+
+
+def baseline(name: str, first: int, seconds: float) -> list[tuple[float, Outcome]]:
+    """Seeds without a mutation, each with the share of the time at which it ended."""
+    runs: list[tuple[float, Outcome]] = []
+    spent = 0.0
+    while spent < seconds:
+        seed = first + len(runs)
+        outcome = simulate((*SIMULATIONS[name], "--seeds", f"{seed}..{seed}"))
+        if outcome.failed:
+            sys.exit("Error: this fails without a mutation: rustqueue-sim " + " ".join(outcome.arguments))
+        spent += outcome.seconds
+        runs.append((spent / seconds, outcome))
+    return runs
+
+
+def verdict_on(number: int, runs: Sequence[Outcome], seconds: float) -> str:
+    verdict = "unreached"
+    for healthy in (run for run in runs if number in run.reached):
+        outcome = simulate(healthy.arguments, number, 10 + 20 * healthy.seconds)
+        if outcome.failed:
+            return "caught"
+        verdict = "survived" if outcome.trace != healthy.trace or verdict == "survived" else "no effect"
+        seconds -= outcome.seconds
+        if seconds <= 0:
+            break
+    return verdict
+
+
+def plant_sample(paths: Sequence[str], count: int, seed: int) -> list[sites.Site]:
+    texts = {path: (scratch.TREE / path).read_text() for path in paths}
+    candidates = [site for path, text in texts.items() for site in sites.sites_of(path, text)]
+    random.Random(seed).shuffle(candidates)
+    sample: list[sites.Site] = []
+    for site in candidates:
+        if len(sample) < count and not any(map(site.overlaps, sample)):
+            sample.append(site)
+    sample.sort(key=lambda site: (site.path, site.begin))
+    for path in {site.path for site in sample}:
+        (scratch.TREE / path).write_text(sites.with_switches(texts[path], [each for each in enumerate(sample) if each[1].path == path]))
+    print(f"{len(sample)} of {len(candidates)} mutations in {len(paths)} files, with --seed {seed}", flush=True)
+    return sample
+
+
+def seconds_by_simulation(text: str) -> dict[str, float]:
+    shares = [part.strip().partition("=") for part in text.split(",")]
+    if not all(name in SIMULATIONS and seconds.isdecimal() for name, _, seconds in shares):
+        raise argparse.ArgumentTypeError("must be NAME=SECONDS,... with these names: " + " ".join(SIMULATIONS))
+    return {name: float(seconds) for name, _, seconds in shares}
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(prog="scripts/mutate", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("sources", nargs="+", help="folders, files or patterns, such as core/proxy or 'core/storage/journal*'")
+    parser.add_argument("--count", type=int, default=50, help="mutations to sample (%(default)s)")
+    parser.add_argument("--seed", type=int, default=random.randrange(1 << 20), help="decides the sample and the seeds (a new one)")
+    parser.add_argument("--simulations", type=seconds_by_simulation, help="CPU seconds of each (those of CI on two cores: %(default)s)",
+                        default="broker=120,busy=30,life=30,liveness=30,cluster=60,console=60,joint=60")
+    parser.add_argument("--give-up", type=float, default=float("inf"), metavar="SECONDS", help="CPU time for one mutation at most")
+    parser.add_argument("--commit", default="HEAD", help="the code to measure; uncommitted changes are never part of it (%(default)s)")
+    parser.add_argument("--coverage", action="store_true", help="mutate nothing, and report the lines that the seeds reach")
+    args = parser.parse_args()
+    scratch.check_out(args.commit)
+    paths = scratch.sources(args.sources)
+    if args.coverage:
+        scratch.count_lines_of(paths)
+    sample = [] if args.coverage else plant_sample(paths, args.count, args.seed)
+    scratch.build()
+    counts: collections.Counter[str] = collections.Counter()
+    with concurrent.futures.ThreadPoolExecutor(int(os.environ.get("JOBS", 2))) as pool:
+        baselines = pool.map(lambda name: baseline(name, (args.seed << 16) + 1, args.simulations[name]), args.simulations)
+        # The simulations take turns, so that each has had its share whenever a mutation's time is up.
+        runs = [run for _, run in sorted((each for one in baselines for each in one), key=lambda each: each[0])]
+        print(f"{len(runs)} seeds pass without a mutation", flush=True)
+        for number, verdict in enumerate(pool.map(lambda number: verdict_on(number, runs, args.give_up), range(len(sample)))):
+            counts[verdict] += 1
+            print(f"{verdict:9} {number:3} {sample[number]}", flush=True)
+    for folder, lines in scratch.covered_lines(paths).items():
+        print(f"{folder}: {sum(lines)} of {len(lines)} lines, {100 * sum(lines) / len(lines):.1f} %")
+    if sample:
+        print(", ".join(f"{counts[verdict]} {verdict}" for verdict in ("caught", "survived", "no effect", "unreached")))
+        print(f"To look at one: RQ_MUTANT=NUMBER {scratch.SIMULATOR.relative_to(scratch.ROOT)} --seeds 1..100")
+
+
+if __name__ == "__main__":
+    main()

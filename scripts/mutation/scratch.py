@@ -1,0 +1,59 @@
+"""A copy of a commit in build/mutate, in which the simulator is built. The compiler's cache has whatever is not changed there."""
+import collections
+import json
+import pathlib
+import shutil
+import subprocess
+import sys
+from collections.abc import Sequence
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+TREE = ROOT / "build" / "mutate"
+SIMULATOR = TREE / "build" / "dev" / "bin" / "rustqueue-sim"
+
+
+def check_out(commit: str) -> None:
+    shutil.rmtree(TREE, ignore_errors=True)
+    TREE.mkdir(parents=True)
+    archive = subprocess.run(["git", "archive", commit], cwd=ROOT, stdout=subprocess.PIPE)
+    if archive.returncode != 0:
+        sys.exit(f"Error: there is no commit {commit}")
+    subprocess.run(["tar", "-x"], input=archive.stdout, cwd=TREE, check=True)
+
+
+def sources(patterns: Sequence[str]) -> list[str]:
+    found: set[str] = set()
+    for pattern in patterns:
+        paths = [] if pattern.startswith(("/", "..")) else TREE.glob(pattern.rstrip("/") + "/*" * (TREE / pattern).is_dir())
+        matched = {str(path.relative_to(TREE)) for path in paths if path.suffix == ".cc" and path.parent.parent == TREE / "core"}
+        if not matched:
+            sys.exit(f"Error: {pattern} names no .cc file of core/, as seen from the top of the tree")
+        found |= matched
+    return sorted(found)
+
+
+def build() -> None:
+    if subprocess.run(["bash", "-c", ". scripts/lib.sh && build dev rustqueue-sim"], cwd=TREE).returncode != 0:
+        sys.exit(1)
+
+
+def count_lines_of(paths: Sequence[str]) -> None:
+    with open(TREE / "CMakeLists.txt", "a") as file:
+        print("target_link_options(rustqueue-sim PRIVATE --coverage)", file=file)
+        for layer in sorted({path.split("/")[1] for path in paths}):
+            print(f"target_compile_options(rq_{layer} PRIVATE --coverage -w)\n"
+                  f'set_target_properties(rq_{layer} PROPERTIES DISABLE_PRECOMPILE_HEADERS ON CXX_COMPILER_LAUNCHER "")', file=file)
+
+
+def covered_lines(paths: Sequence[str]) -> dict[str, list[bool]]:
+    """For each folder, whether each of its lines has run."""
+    lines: dict[tuple[str, int], bool] = collections.defaultdict(bool)
+    for counts in TREE.glob("build/**/*.gcda"):
+        for file in json.loads(subprocess.check_output(["gcov", "--json-format", "--stdout", counts], cwd=TREE))["files"]:
+            for line in file["lines"]:
+                lines[file["file"].removeprefix(f"{TREE}/"), line["line_number"]] |= line["count"] > 0
+    folders = collections.defaultdict(list)
+    for (path, _), has_run in sorted(lines.items()):
+        if path in paths:
+            folders[path.rpartition("/")[0]].append(has_run)
+    return folders
