@@ -24,10 +24,12 @@ std::uint64_t Opener::topics_total() const { return impl_->topics_total_; }
 std::string Opener::next_step() const {
   if (impl_->next_step_ != nullptr) return impl_->next_step_;
   if (!impl_->faults_.empty() && describes_an_error(impl_->faults_.front().what))
-    return "Check the path, its permissions, the free space and the device, and try again. For a bad sector, run rustqueued "
+    return "Check the path, its permissions, the free space and the device. For a lost file or a bad sector, run rustqueued "
            "--salvage";
+  const bool of_segment = !impl_->faults_.empty() && impl_->faults_.front().file.ends_with(".rqlog");
   return std::string(impl_->options_.read_only ? "" : "rustqueued --verify lists all damage. ") +
-         "Put a sealed segment back from a backup, or give up what is damaged with rustqueued --salvage " + impl_->paths_.root();
+         (of_segment ? "A sealed segment can be put back from a backup. " : "") +
+         "To give up what is damaged, run rustqueued --salvage " + impl_->paths_.root();
 }
 
 Opener::Impl::Impl(io::Host& host, OpenOptions options)

@@ -278,14 +278,17 @@ bool TopicRecovery::take_end() {
   if (end_->error()) return fail(path, scan_.info().bytes, describe(end_->error()));
   if (!circumstances_.unclean->explains(end_->found())) return take_scan();
   RQ_SOMETIMES(true, "recovery: a segment has an unwritten end");
-  if (end_->found().intact_records > 0) save_end(path, scan_.info().bytes, file.bytes);
+  // A flipped bit in a last record that is padded with zeros looks the same, so that is saved too if any reserve can pay for it.
+  constexpr std::uint64_t kDoubtfulBytesMax = 8 << 20;
+  const bool doubtful = end_->found().messages > 0 && file.bytes - scan_.info().bytes <= kDoubtfulBytesMax;
+  if (end_->found().intact_records > 0 || doubtful) save_end(path, scan_.info().bytes, file.bytes);
   plan_.cut_active = file.bytes = scan_.info().bytes;
   end_.reset();
   return false;
 }
 
 void TopicRecovery::save_end(const std::string& path, std::uint64_t from, std::uint64_t end) {
-  RQ_SOMETIMES(true, "recovery: an unwritten end has intact entries");
+  RQ_SOMETIMES(true, "recovery: an unwritten end is saved");
   plan_.copies.push_back({.path = path, .from = from, .end = end, .save_as = salvage_name(path + ".end", from, saved_)});
 }
 

@@ -28,7 +28,7 @@ constexpr Row kRows[] = {
     {"journal: a group goes round the end of the ring", "seeds_with_long_groups"},
     {"journal: it is full, and commits sync their own files", "seeds"},
     {"recovery: a segment has an unwritten end", "seeds"},
-    {"recovery: an unwritten end has intact entries", "seeds"},
+    {"recovery: an unwritten end is saved", "seeds"},
     {"journal: a file is retired", "seeds"},
     {"journal: a start has entries to replay", "seeds"},
     {"opener: there is no room for the journal", "seeds"},

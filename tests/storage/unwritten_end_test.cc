@@ -77,6 +77,13 @@ TEST_P(UnwrittenEnd, ALaterRecordOfAnOlderVersionRefusesOnlyWithoutAJournal) {
   EXPECT_EQ(machine.open().ok(), GetParam() == 3);
 }
 
+TEST_P(UnwrittenEnd, ALastRecordWithAFlippedBitIsNotDestroyed) {
+  log.bytes[100] ^= 1;
+  machine.put(kSegment1, log.bytes);
+  ASSERT_TRUE(machine.open().ok());
+  EXPECT_EQ(machine.disk.durable_content(kSegment1 + ".end.salvage-0"), log.bytes);
+}
+
 TEST_P(UnwrittenEnd, AnIntactRecordInTheWrongPlaceIsDamage) {
   machine.put(kSegment1, log.bytes + log.bytes);
   expect_refused(machine, kPaths.relative(kSegment1), good_bytes);
