@@ -1,11 +1,13 @@
 # Shared by every script here: where things are, the toolchain, small helpers. Sourced, not run.
 # shellcheck shell=bash
 set -euo pipefail
-ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd -P)
 cd "$ROOT"
 
 say() { printf '== %s\n' "$*" >&2; }
 die() { printf 'Error: %s\n' "$*" >&2; exit 1; }
+# help_if_asked SCRIPT ARGUMENT...: prints the first lines of a script of this folder, and ends it.
+help_if_asked() { [[ ${2:-} != @(-h|--help) ]] || exec sed -n '2,/^[^#]/s/^# //p' "scripts/$1"; }
 
 [ "$(uname -s)" = Linux ] || die "RustQueue runs only on Linux. Here, \`docker compose up -d\` starts it in a container, and \`make test\` tests it in one."
 
@@ -50,11 +52,11 @@ commit_seed() {
   printf '%d\n' $((16#${commit:0:8}))
 }
 
-# configure PRESET: runs CMake the first time, and again when the presets, the toolchain, CXX or RQ_WERROR have changed. Ninja notices
-# every other change by itself.
+# configure PRESET: runs CMake the first time, and again when the clone's path, the presets, the toolchain, CXX or RQ_WERROR have
+# changed. Ninja notices every other change by itself.
 configure() {
   local settings log=build/$1/configure.log
-  settings="$RQ_TOOLCHAIN ${CMAKE_PREFIX_PATH:-} ${CXX:-} ${RQ_WERROR:-OFF} $(<CMakePresets.json)"
+  settings="$ROOT $RQ_TOOLCHAIN ${CMAKE_PREFIX_PATH:-} ${CXX:-} ${RQ_WERROR:-OFF} $(<CMakePresets.json)"
   if [ -f "build/$1/build.ninja" ] && [ "$(cat "build/$1/settings" 2>/dev/null)" = "$settings" ]; then return 0; fi
   rm -f "build/$1/settings"
   if ! cmake --preset "$1" --fresh -DRQ_WERROR="${RQ_WERROR:-OFF}" >"$log" 2>&1; then

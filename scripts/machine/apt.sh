@@ -16,14 +16,15 @@ may_be_root() {
 
 # install_packages NAME...: installs those that are missing.
 install_packages() {
-  local missing sudo=() log=build/setup.log without_apt='To leave the system as it is, set RQ_TOOLCHAIN=conda.'
+  local missing sudo=() log=build/setup.log
+  local without_apt='To leave the system as it is, put micromamba, mamba or conda on PATH and set RQ_TOOLCHAIN=conda, or use a container.'
   mapfile -t missing < <(missing_packages "$@")
   [ ${#missing[@]} -gt 0 ] || return 0
   command -v apt-get >/dev/null || die "this needs apt, for the Debian packages ${missing[*]}"
   say "installing with apt, which removes nothing and starts no service: ${missing[*]}"
   if [ "$(id -u)" != 0 ]; then
     sudo=(sudo)
-    { may_be_root && sudo true; } || die "installing needs root, and sudo did not grant it. Run this in a terminal, or run as root:
+    { may_be_root && sudo true; } || die "installing needs root, and sudo did not grant it. Answer sudo in a terminal, or have root run:
   scripts/machine/install ${missing[*]}
 $without_apt"
   fi
@@ -36,6 +37,8 @@ $(sed -n '/will be REMOVED/,/^[^ ]/{/^ /p}' "$log")
 $without_apt"
     die "apt-get failed (whole output in $log)"
   fi
+  # After Ctrl-C, apt can exit with 0.
+  [ -z "$(missing_packages "$@")" ] || die "the installation is incomplete (see $log); run this again"
 }
 
 # unpack_packages NAME...: puts their files, and those of the dependencies that the machine lacks, into build/unpacked, whose programs

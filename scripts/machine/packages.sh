@@ -10,7 +10,7 @@ unless_found() { command -v "$1" >/dev/null || echo "${@:2}"; }
 packages_of() {
   case $1 in
     build)
-      echo g++ cmake ninja-build ccache mold libasio-dev libssl-dev libfmt-dev libexpected-dev libisal-dev libsnappy-dev zlib1g-dev \
+      echo g++ make cmake ninja-build ccache mold libasio-dev libssl-dev libfmt-dev libexpected-dev libisal-dev libsnappy-dev zlib1g-dev \
         libre2-dev libtomlplusplus-dev libcli11-dev libyaml-cpp-dev
       # Debian 12's default Boost is too old.
       if grep -qs '^12' /etc/debian_version; then echo libboost1.81-dev libboost-json1.81-dev; else echo libboost-dev libboost-json-dev; fi
@@ -23,7 +23,7 @@ packages_of() {
     go) packages_of python && unless_found go golang-go ;;
     node) echo ca-certificates && unless_found node nodejs && unless_found npm npm ;;
     clients) packages_of go && packages_of node && unless_found javac default-jdk-headless && unless_found mvn maven ;;
-    browser) packages_of node && echo chromium-headless-shell ;;
+    browser) packages_of node && { ! grep -qsx ID=debian /etc/os-release || echo chromium-headless-shell; } ;;
     api-server) packages_of go && echo iproute2 openssl curl ;;
     # Only root can start the Nodes of k8s/cluster.
     nodes) packages_of api-server && { [ "$(id -u)" != 0 ] || echo iptables conntrack ipset socat kmod procps e2fsprogs libseccomp2 jq; } ;;

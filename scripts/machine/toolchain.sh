@@ -17,7 +17,9 @@ apt_is_recent() {
 
 best_toolchain() {
   # shellcheck disable=SC2046
-  if apt_is_recent && { [ "$(id -u)" = 0 ] || [ -z "$(missing_packages $(packages_of test))" ] || may_be_root; }; then
+  if conda_program >/dev/null && [ -z "$(missing_packages libboost1.74-dev)" ]; then
+    echo conda  # apt would have to remove that Boost.
+  elif apt_is_recent && { [ "$(id -u)" = 0 ] || [ -z "$(missing_packages $(packages_of test))" ] || may_be_root; }; then
     echo apt
   elif conda_program >/dev/null; then
     echo conda

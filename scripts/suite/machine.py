@@ -1,4 +1,6 @@
 """What stages need of the machine and scripts/setup cannot install. Each function returns what is lacking, or nothing."""
+import functools
+import itertools
 import os
 import pathlib
 import platform
@@ -48,7 +50,8 @@ def nodes() -> str:
     cache = os.environ.get("K8S_DIR") or os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache"
     for folder in (ROOT, pathlib.Path(cache).resolve()):
         if folder.is_relative_to("/var") or folder.is_relative_to("/run"):
-            return f"{folder} is under /var or /run, which a Kubernetes Node cannot see; move the clone or set K8S_DIR"
+            remedy = "move the clone" if folder == ROOT else "set K8S_DIR"
+            return f"{folder} is under /var or /run, which a Kubernetes Node cannot see; {remedy}"
     return debian_12()
 
 
@@ -58,7 +61,15 @@ GROUPS = {"lint": (), "llvm": (debian_12,), "browser": (debian,), "images": (deb
           "nodes": (apt, namespaces, nodes)}
 
 
+@functools.cache
+def installable(group: str) -> str:
+    script = '. scripts/lib.sh; may_be_root || missing_packages $(packages_of "$0")'
+    missing = subprocess.run(["bash", "-c", script, group], cwd=ROOT, stdout=subprocess.PIPE, text=True).stdout
+    return "packages are missing, which root can install with `scripts/setup all`" if missing else ""
+
+
 def obstacle(needs: str) -> str:
     """Why this machine cannot give a stage what it needs, or nothing."""
     checks = (check for need in needs.split() for check in CONDITIONS.get(need) or GROUPS.get(need, (apt,)))
-    return next(filter(None, (check() for check in checks)), "")
+    groups = (need for need in needs.split() if need not in (*CONDITIONS, "lint"))
+    return next(filter(None, itertools.chain((check() for check in checks), map(installable, groups))), "")

@@ -183,6 +183,8 @@ def main() -> int:
     acceptance = sys.argv[1:] == ["gate"] and os.environ.get("K8S_ACCEPTANCE") == "1"
     kodo, kodo_source = sys.argv[1:] == ["gate"] and os.environ.get("KODO_ACCEPTANCE") == "1", bool(os.environ.get("KODO_SOURCE_DIR"))
     phases = phases_of(sys.argv[1:], acceptance, kodo, kodo_source)
+    if not sys.argv[1:] and not os.environ.get("CI"):
+        os.environ.setdefault("SIM_SECONDS", "60")  # a third of the fresh seeds that CI runs
     run, began = Run(ROOT / "build" / "test"), time.monotonic()
     chosen = [stage for phase in phases for stage in phase] + list(stages.SUITE if "setup" in sys.argv[1:] else ())
     skipped = impossible(chosen, may_skip=sys.argv[1:] in (["all"], ["rest"], ["setup"]) and not os.environ.get("CI"))
@@ -201,7 +203,8 @@ def main() -> int:
             print(f"== {minutes(time.monotonic() - began)} so far, {run.total.passed} tests passed, "
                   f"{(run.disk_peak - run.disk_before) / 1e9:.1f} GB of disk added at the peak", flush=True)
     if not sys.argv[1:]:
-        print("== Left out: the linters, the other clients, clusters, real volumes, the browser and Kubernetes. `scripts/test all` adds:\n   "
+        print("== Left out: the linters, the other clients, clusters, real volumes, the browser and Kubernetes.\n"
+              "   `scripts/test all` adds: "
               + " ".join(stage.name for stage in stages.SUITE if stage.name not in stages.DEFAULT))
     if acceptance and run.total.skipped:
         print("FAIL K8S_ACCEPTANCE=1 permits no skipped test")

@@ -3,10 +3,13 @@
 #include <CLI/CLI.hpp>
 #include <iostream>
 
+#include "services/program/help_text.h"
+
 namespace rq::service {
 
 std::optional<int> parse(CLI::App& app, int argc, char** argv) {
   app.set_version_flag("--version", app.get_name() + " " RQ_VERSION);
+  keep_paragraphs(*app.get_formatter());
   try {
     app.parse(argc, argv);
   } catch (const CLI::Success& asked) {

@@ -4,10 +4,14 @@
 #include <CLI/CLI.hpp>
 #include <string>
 
+#include "services/program/help_text.h"
+
 namespace rq::service {
 
 class HelpFormat final : public CLI::Formatter {
  public:
+  HelpFormat() { keep_paragraphs(*this); }
+
   std::string make_option_name(const CLI::Option* option, bool positional) const override {
     if (positional) return option->get_name(true, false);
     std::string out;

@@ -77,6 +77,7 @@ class Chroot:
         run(["mount", "-t", "overlay", "-o", "lowerdir=%s,upperdir=%s,workdir=%s" % (base(suite), folder / "changes", folder / "overlay"), "overlay", self.root])
         for name in ("/proc", "/dev", "/dev/pts"):
             self.share(pathlib.Path(name))
+        run(["mount", "-t", "tmpfs", "tmpfs", self.root / "dev/shm"])
         use_host_mirrors(self.root)
 
     @staticmethod

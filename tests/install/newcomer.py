@@ -13,7 +13,8 @@ from chroot import ROOT, need
 
 SYSTEMS = {"debian-12": "bookworm", "debian-13": "trixie", "conda": "trixie"}
 USER, PASSWORD, HOME = "newcomer", "only in this chroot", "/var/newcomer"
-HASHED = {"": "1..40", "--liveness": "1..10", "--cluster": "1..10", "--console": "1..10", "--operator": "1..5"}
+# Versions of Snappy compress the same bytes differently, so the Broker's clients use no compression here.
+HASHED = {"--set layers=0": "1..40", "--liveness": "1..10", "--cluster": "1..10", "--console": "1..10", "--operator": "1..5"}
 
 
 class Terminal:

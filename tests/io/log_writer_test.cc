@@ -62,10 +62,10 @@ TEST_F(LogOnAPipe, TheThreadTakesNoSignals) {
   std::vector<std::string> masks;
   for (const auto& task : std::filesystem::directory_iterator("/proc/self/task")) {
     std::ifstream status(task.path() / "status");
-    std::string key, value, name, mask;
-    while (status >> key >> value) {
-      if (key == "Name:") name = value;
-      if (key == "SigBlk:") mask = value;
+    std::string key, name, mask;
+    while (status >> key) {
+      if (key == "Name:") status >> name;
+      if (key == "SigBlk:") status >> mask;
     }
     if (name == "rq-log") masks.push_back(mask);
   }

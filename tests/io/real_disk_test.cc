@@ -25,10 +25,16 @@ class RealDiskTest : public testing::Test {
   RealDiskTest() {
     // A container's temporary directory is often on an overlay, where syncfs is never used.
     const std::string usual = std::filesystem::temp_directory_path();
-    const bool about_syncfs = std::strstr(testing::UnitTest::GetInstance()->current_test_info()->name(), "Syncfs") != nullptr;
-    root_ = (about_syncfs && !real::file_system_at(usual).honours_syncfs ? "/dev/shm" : usual) + "/rq_disk_XXXXXX";
+    root_ = (about_syncfs() && !real::file_system_at(usual).honours_syncfs ? "/dev/shm" : usual) + "/rq_disk_XXXXXX";
     RQ_CHECK(::mkdtemp(root_.data()) != nullptr);
     start(real::BarrierStrategy::automatic);
+  }
+  static bool about_syncfs() {
+    return std::strstr(testing::UnitTest::GetInstance()->current_test_info()->name(), "Syncfs") != nullptr;
+  }
+  void SetUp() override {
+    if (about_syncfs() && !real::kernel_reports_syncfs_errors(real::kernel_release().c_str()))
+      GTEST_SKIP() << "syncfs needs Linux 5.17";
   }
   ~RealDiskTest() override {
     runtime_.reset();

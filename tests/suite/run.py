@@ -90,8 +90,8 @@ class Runner(unittest.TestCase):
         self.enterContext(unittest.mock.patch.object(machine, "ROOT", pathlib.Path("/var/tmp/clone")))
         self.enterContext(unittest.mock.patch("os.geteuid", return_value=0))
         self.assertIn("/var/tmp/clone is under /var", machine.nodes())
-        with self.assertRaisesRegex(SystemExit, "cannot run .*kubernetes"):
-            impossible(stages.SUITE, may_skip=False)
+        with self.assertRaisesRegex(SystemExit, "cannot run kubernetes"):
+            impossible(phases_of(["kubernetes"], acceptance=False)[0], may_skip=False)
 
     def test_every_need_of_a_stage_is_known(self):
         groups = {need for phase in phases_of(["gate"], True, True, True) for stage in phase for need in stage.needs.split()}
