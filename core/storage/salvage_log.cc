@@ -110,7 +110,7 @@ class Planner {
   std::string loss_of_cut(const ScannedSegment& file, bool last) const {
     if (!last) return fmt::format("positions from {} on are lost up to the next file", next_position(file));
     if (file.last_cut_position == 0 && file.bad_messages > 0)
-      return fmt::format("the {} messages of that record are lost", file.bad_messages);
+      return fmt::format("positions from {} on are lost", next_position(file));
     if (file.last_cut_position == 0)
       return "no intact record follows, so it is not known whether an acknowledged message was there";
     return fmt::format("the messages from there up to position {} are lost", file.last_cut_position);

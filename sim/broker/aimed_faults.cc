@@ -1,6 +1,9 @@
 #include "sim/broker/aimed_faults.h"
 
 namespace rq::sim {
+namespace {
+constexpr std::uint64_t kBackWithinMs = 100;  // A longer absence would take a large part of a short run.
+}  // namespace
 
 AimedFaults::AimedFaults(Stage& stage, BrokerLife& life, SimDisk& disk)
     : stage_(stage),
@@ -32,7 +35,7 @@ void AimedFaults::fire() {
   if (stage_.calm) return;
   switch (draws_.below(6)) {
     case 0:
-      return life_.crash(false);
+      return life_.crash(false, kBackWithinMs);
     case 1:
       return life_.request_stop();
     case 2:
@@ -40,7 +43,7 @@ void AimedFaults::fire() {
     case 3:
       return fail_calls(&DiskFaults::write_io_error, stage_.swarm.write_error);
     default:
-      return life_.crash(true);
+      return life_.crash(true, kBackWithinMs);
   }
 }
 
@@ -52,7 +55,7 @@ void AimedFaults::fail_calls(std::uint32_t DiskFaults::*rate, std::int64_t usual
   });
   if (draws_.chance(256)) return;
   stage_.world.at(within_calls(40), [this] {
-    if (!stage_.calm) life_.crash(true);
+    if (!stage_.calm) life_.crash(true, kBackWithinMs);
   });
 }
 

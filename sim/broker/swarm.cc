@@ -114,14 +114,15 @@ constexpr Swarm::Key kKeys[] = {
 std::uint64_t positive(std::int64_t value) { return static_cast<std::uint64_t>(value); }
 
 void lean_to_compaction(Swarm& s, const PlanDraws& draws) {
+  s.safety_ms = 15'000;  // In a shorter run, restarts often leave no time to fill segments.
   s.bootstrap_s = 1;
   s.collect_s = draws.one_of("sparse collect_s", {0, 0, 1});
   s.body_bytes = 600;
-  s.segment_bytes = draws.one_of("sparse segment_bytes", {664, 1'000, 2'000});
-  s.body_bytes_max = draws.one_of("sparse body_bytes_max", {60, 200});
+  s.segment_bytes = draws.one_of("sparse segment_bytes", {664, 664, 1'000});
+  s.body_bytes_max = draws.one_of("sparse body_bytes_max", {120, 200});
   s.ack_gap = 65'536;
   s.gap_bytes = 1 << 28;
-  s.requests = 50 * s.topics;
+  s.requests = 60 * s.topics;
   s.late_channel_ms = std::min<std::int64_t>(s.late_channel_ms, 1'000);
   s.rdy = std::max<std::int64_t>(s.rdy, 5);
   s.disk_us = std::min<std::int64_t>(s.disk_us, 5'000);
@@ -253,7 +254,8 @@ Swarm Swarm::draw(const Random& random, std::string_view overrides) {
   std::string error;
   RQ_CHECK(s.apply(overrides, error));
   if (s.declared != 0) draw_declarations(s, draws);
-  if (s.journal != 0 && draws.maybe("sparse", 7, 1, 1) != 0) lean_to_compaction(s, draws);
+  const bool sparse = draws.maybe("sparse", 7, 1, 1) != 0 || s.aimed != 0;  // Compaction has many moments to aim at.
+  if (s.journal != 0 && sparse) lean_to_compaction(s, draws);
   if (s.busy != 0) make_busy(s, draws);
   if (s.life != 0) make_life(s, draws);
   RQ_CHECK(s.apply(overrides, error));

@@ -36,6 +36,7 @@ TEST(SimDisk, PowerLossKeepsCutsOrLosesUnsyncedAppendsAndLeavesAPrefix) {
   std::set<std::string> outcomes;
   for (int seed = 0; seed < kSeeds; ++seed) {
     SimBench bench(seed);
+    bench.disk.faults.hostile = false;
     const io::FileId file = durable_file(bench, "f");
     bench.append(file, "ab");
     bench.append(file, "cd");

@@ -249,7 +249,9 @@ TEST_P(Served, VerifyRefusesADirectoryInUseAndLeavesItsBrokerAlone) {
   ASSERT_NE(serving, "") << program.err();
   Program verify({"--verify", scratch.path("data")});
   EXPECT_EQ(verify.wait(), 1);
-  EXPECT_EQ(verify.err(), "Error: .rustqueue.lock: another process holds the lock of this data directory\n");
+  EXPECT_EQ(verify.err(),
+            "Error: .rustqueue.lock: another process holds the lock of this data directory\n"
+            "Stop that process, or use another directory\n");
   EXPECT_EQ(verify.out(), "") << "nothing is said of what was not looked at";
   Connection client(field(serving, "tcp"));
   client.send(std::string("  V2PUB t\n\0\0\0\x05hello", 19));

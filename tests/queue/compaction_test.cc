@@ -104,6 +104,7 @@ TEST_F(Compacting, TheFirstTopicOfABrokerIsCompactedAtItsRotations) {
   const Instant opened = w.now().mono;
   run(1);
   fill(12'000);
+  run(1);  // The rewrite may still be under way.
   ASSERT_LT(w.now().mono - opened, 4 * kSecond);
   EXPECT_GE(w.engine().metrics().compactions, 1u);
 }
@@ -282,8 +283,11 @@ TEST_P(CompactingWithABug, AFinThatIsNotDurableKeepsItsMessage) {
   w.disk.make_room();
   run(10);
   ASSERT_TRUE(w.shard().commands.empty());
-  restart();
-  EXPECT_EQ(drain("c").size() == 6, !GetParam());
+  w.restart(true);
+  ASSERT_EQ(w.engine().state(), GetParam() ? EngineState::faulted : EngineState::open);  // The start notices the loss.
+  if (GetParam()) return;
+  tune();
+  EXPECT_EQ(drain("c").size(), 6u);
 }
 
 INSTANTIATE_TEST_SUITE_P(WithAndWithout, CompactingWithABug, testing::Bool());

@@ -28,7 +28,7 @@ constexpr Row kRows[] = {
     {"journal: a group goes round the end of the ring", "seeds_with_long_groups"},
     {"journal: it is full, and commits sync their own files", "seeds"},
     {"recovery: a segment has an unwritten end", "seeds"},
-    {"recovery: an unwritten end is saved", "seeds"},
+    {"recovery: an unwritten end is saved", "seeds_with_long_unsynced_ends"},
     {"journal: a file is retired", "seeds"},
     {"journal: a start has entries to replay", "seeds"},
     {"opener: there is no room for the journal", "seeds"},
@@ -150,6 +150,13 @@ void run(const std::string& scenario) {
       const RunResult result = run_seed(seed);
       EXPECT_EQ(result.failure, "") << "seed " << seed;
     }
+    return;
+  }
+  if (scenario == "seeds_with_long_unsynced_ends") {
+    RunOptions options;
+    options.overrides =
+        "journal=0 power_loss_ms=1000 pipeline=16 segment_bytes=100000 ack_mode=1 relaxed_ms=500 relaxed_messages=2500";
+    for (std::uint64_t seed = 1; seed <= 20; ++seed) EXPECT_EQ(run_seed(seed, options).failure, "") << "seed " << seed;
     return;
   }
   if (scenario == "seeds_with_long_groups") {
