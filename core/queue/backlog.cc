@@ -4,12 +4,12 @@
 
 namespace rq::queue {
 
-tl::expected<Backlog, Outcome> Backlog::find(const Shared& shared, const TopicMap& topics, std::string_view topic,
+tl::expected<Backlog, Outcome> Backlog::find(const Shared& shared, const TopicTable& topics, std::string_view topic,
                                              std::string_view channel, Now now) {
   if (const Code code = shared.access.check(topic, channel, now.wall); code != Code::ok) return tl::unexpected(Outcome{code, {}});
-  const auto found = topics.find(topic);
-  if (found == topics.end() || !found->second->live()) return tl::unexpected(Outcome{Code::topic_not_found, {}});
-  Topic& owner = *found->second;
+  Topic* found = topics.live(topic);
+  if (found == nullptr) return tl::unexpected(Outcome{Code::topic_not_found, {}});
+  Topic& owner = *found;
   if (channel.empty()) return Backlog(owner, nullptr, owner.manifest->unrouted_from.value_or(owner.log()->next_position()) - 1);
   if (const std::optional<Position> start = owner.provisional.start_of(channel)) return of_provisional(owner, *start);
   ChannelLane* lane = owner.lane(channel);
@@ -18,7 +18,7 @@ tl::expected<Backlog, Outcome> Backlog::find(const Shared& shared, const TopicMa
   return Backlog(owner, lane, lane->channel().ack_floor());
 }
 
-tl::expected<Backlog, Outcome> Backlog::find_letters(const Shared& shared, const TopicMap& topics, std::string_view topic,
+tl::expected<Backlog, Outcome> Backlog::find_letters(const Shared& shared, const TopicTable& topics, std::string_view topic,
                                                      std::string_view via, Now now) {
   tl::expected<Backlog, Outcome> letters = find(shared, topics, topic, via, now);
   if (!letters) return letters;
@@ -31,7 +31,7 @@ tl::expected<Backlog, Outcome> Backlog::find_letters(const Shared& shared, const
 }
 
 Backlog Backlog::of_provisional(Topic& topic, Position start) {
-  Backlog backlog(topic, nullptr, topic.provisional_floor(start));
+  Backlog backlog(topic, nullptr, topic.retention.view_floor(start));
   backlog.provisional_ = true;
   return backlog;
 }

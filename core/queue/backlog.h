@@ -2,25 +2,21 @@
 // turn: whoever waits looks it up again, because the Topic or the Channel may be gone by then.
 #pragma once
 
-#include <map>
-#include <memory>
 #include <string>
 #include <string_view>
 #include <tl/expected.hpp>
 
-#include "core/queue/topic.h"
+#include "core/queue/topic_table.h"
 
 namespace rq::queue {
-
-using TopicMap = std::map<std::string, std::unique_ptr<Topic>, std::less<>>;
 
 class Backlog {
  public:
   // Without a Channel it is the unrouted backlog. Fails for a name that is missing or fenced.
-  static tl::expected<Backlog, Outcome> find(const Shared& shared, const TopicMap& topics, std::string_view topic,
+  static tl::expected<Backlog, Outcome> find(const Shared& shared, const TopicTable& topics, std::string_view topic,
                                              std::string_view channel, Now now);
   // The letters in a dead-letter Topic. As find(), but it refuses to ignore the durable Channels that hold them.
-  static tl::expected<Backlog, Outcome> find_letters(const Shared& shared, const TopicMap& topics, std::string_view topic,
+  static tl::expected<Backlog, Outcome> find_letters(const Shared& shared, const TopicTable& topics, std::string_view topic,
                                                      std::string_view via, Now now);
   static Backlog of_provisional(Topic& topic, Position start);
   // Every stored message, finished or not.

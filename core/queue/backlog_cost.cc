@@ -53,7 +53,7 @@ void measure_backlog(Topic& topic, TopicStats& stats, Now now) {
   }
   if (disk != nullptr)
     stats.delayed_retained_bytes =
-        disk->sealed_bytes_between(unfinished_from, std::min(needed_from, topic.collection.kept_from(now)));
+        disk->sealed_bytes_between(unfinished_from, std::min(needed_from, topic.retention.kept_from(now)));
 }
 
 }  // namespace rq::queue

@@ -19,7 +19,7 @@ void BodyReader::start(Topic& topic, std::vector<MessageMeta> messages, std::uin
   reading_end_ = 0;
   if (messages_.empty()) return;
   topic_ = &topic;
-  shared_.read_holds.emplace(topic.owner(), messages_.front().position);
+  topic.retention.reads.add(messages_.front().position);
 }
 
 bool BodyReader::advance() {
@@ -34,7 +34,7 @@ bool BodyReader::advance() {
     }
     bodies_.push_back(cached.sub(0, size_of(message)));
   }
-  shared_.read_holds.erase(shared_.read_holds.find({topic_->owner(), messages_.front().position}));
+  topic_->retention.reads.remove(messages_.front().position);
   std::exchange(topic_, nullptr)->mark();  // a deletion or an eviction may wait for the hold
   return true;
 }

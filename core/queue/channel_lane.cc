@@ -5,7 +5,6 @@
 
 #include "core/base/probe.h"
 #include "core/nsq/names.h"
-#include "core/queue/dead_letters.h"
 #include "core/queue/topic.h"
 #include "core/storage/checkpoint.h"
 #include "core/storage/paths.h"
@@ -28,7 +27,7 @@ ChannelLane::ChannelLane(Shared& shared, Topic& topic, const storage::ChannelIma
   kept_ = now_kept();
   if (!in_memory)
     wal_ = shared_.committer.add(shared_.paths.wal(topic.name(), channel_.name()), image.wal_bytes, storage::Committer::Role::wal,
-                                 topic.owner(), serial_);
+                                 static_cast<std::uint64_t>(topic.id()), serial_);
   shared_.lanes[serial_] = this;
 }
 
@@ -61,9 +60,9 @@ void ChannelLane::commit(const std::optional<storage::WalCommand>& command, cons
   if (wal_ == storage::Committer::kNoLog || (!command && pending_.empty())) return report(done, now.mono, now);
   RQ_SOMETIMES(!command, "channel: an answer without a command waits for those before it");
   RQ_SOMETIMES(checkpoint_pending_, "channel: commands wait for a checkpoint");
-  if (pending_.size() == group_) topic_.dispatcher.mark(*this);  // what holds back earlier ones does so when it ends
+  if (pending_.size() == group_) mark();  // what holds back earlier ones does so when it ends
   pending_.push_back({command, done, now.mono, command ? now_kept() : Kept{}});
-  if (io::planted(shared_.host, "credit_before_barrier") && done.waiter == WaiterId::none)
+  if (io::planted(shared_.host, "credit_before_barrier") && !done.reply)
     return report(std::exchange(pending_.back().done, {}), now.mono, now);
   if (Consumer* consumer = finishing(done)) consumer->finishing += done.count;
 }
@@ -195,7 +194,7 @@ void ChannelLane::prepare_checkpoint(Now now) {
 
 void ChannelLane::on_held(void* self, storage::Script&) {
   ChannelLane& lane = *static_cast<ChannelLane*>(self);
-  lane.topic_.dispatcher.mark(lane);
+  lane.mark();
 }
 
 void ChannelLane::begin_checkpoint() {
@@ -210,7 +209,7 @@ void ChannelLane::begin_checkpoint() {
 
 void ChannelLane::on_encoded(void* self) {
   ChannelLane& lane = *static_cast<ChannelLane*>(self);
-  lane.topic_.dispatcher.mark(lane);
+  lane.mark();
 }
 
 void ChannelLane::on_checkpoint(void* self, storage::Script& script) {
@@ -226,7 +225,7 @@ void ChannelLane::on_checkpoint(void* self, storage::Script& script) {
   }
   lane.checkpoint_pending_ = false;
   lane.finished_ = std::move(lane.script_);
-  lane.topic_.dispatcher.mark(lane);  // what waited behind the checkpoint goes on
+  lane.mark();  // what waited behind the checkpoint goes on
 }
 
 // Nothing is appended beside a barrier, so one that ends covers the whole group.
@@ -239,7 +238,7 @@ void ChannelLane::on_durable(Now now) {
   group_commands_ = 0;
   for (; group_ > 0; --group_) answer_first(now);
   while (!pending_.empty() && !pending_.front().command) answer_first(now);
-  topic_.dispatcher.mark(*this);
+  mark();
 }
 
 void ChannelLane::answer_first(Now now) {
@@ -252,14 +251,13 @@ void ChannelLane::answer_first(Now now) {
 }
 
 void ChannelLane::report(const Done& done, Instant since, Now now) {
-  if (done.waiter != WaiterId::none) shared_.events.admin.push_back({done.waiter, {}});
-  if (done.dead_letter) shared_.dead_letters->on_finished();
+  if (done.reply) done.reply.answer(shared_.events.admin);
   if (done.id == 0) return;
   Consumer* consumer = shared_.consumers.find(done.consumer);
   if (consumer == nullptr) return;
   shared_.give_back_slot(*consumer, done.count);
   consumer->answered_at = now.mono;
-  if (!dispatch_marked) topic_.dispatcher.mark(*this);
+  if (!dispatch_marked) mark();
   if (done.silent) return;
   shared_.metrics.channel_ack_us.add_us(microseconds_since(since, now), done.count);
   (done.requeue ? shared_.metrics.requeued_messages : shared_.metrics.finished_messages) += done.count;
@@ -275,7 +273,7 @@ void ChannelLane::report(const Done& done, Instant since, Now now) {
 
 void ChannelLane::fail_waiting(const Outcome& outcome) {
   const auto fail = [&](const Done& done) {
-    if (done.waiter != WaiterId::none) shared_.events.admin.push_back({done.waiter, outcome});
+    done.reply.answer(shared_.events.admin, outcome);
     if (done.id == 0) return;
     Consumer* consumer = shared_.consumers.find(done.consumer);
     if (consumer == nullptr) return;
@@ -306,6 +304,8 @@ void ChannelLane::add_checkpoint(storage::Script& script) {
 void ChannelLane::add_retirement(storage::Script& script) {
   if (!in_memory()) script.retire(shared_.committer, wal_);
 }
+
+void ChannelLane::mark() { topic_.dispatcher.mark(*this); }
 
 void ChannelLane::unschedule() {
   if (is_scheduled_) shared_.deadlines.erase({scheduled_, serial_});

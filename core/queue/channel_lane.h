@@ -22,7 +22,7 @@
 #include "core/queue/channel.h"
 #include "core/queue/checkpoint_encoder.h"
 #include "core/queue/latency_window.h"
-#include "core/queue/shared.h"
+#include "core/queue/reply_to.h"
 #include "core/storage/script.h"
 
 namespace rq::queue {
@@ -59,8 +59,7 @@ class ChannelLane {
     std::uint32_t count = 1;  // a FIN stands for so many, whose ids and positions follow each other
     bool requeue = false;
     bool silent = false;               // a finish of the Broker itself: the slot comes back, nobody is told
-    WaiterId waiter = WaiterId::none;  // pause, empty
-    bool dead_letter = false;          // the finish of a move: DeadLetters hears about it
+    ReplyTo reply{};  // of a command that no consumer has given
   };
   // The effect is in the Channel already. Without a command nothing was left to do. An ephemeral Channel reports at once.
   void commit(const std::optional<storage::WalCommand>& command, const Done& done, Now now);
@@ -92,8 +91,9 @@ class ChannelLane {
   LetterBackoff letter_backoff;
 
   // --- scheduling
+  void mark();  // It may have something to deliver or to write.
   bool dispatch_marked = false;
-  bool waits_for_slot = false, waits_for_read = false, waits_for_allowance = false;  // LaneTurns
+  LaneTurns::Link waits_for_slot{*this}, waits_for_read{*this}, waits_for_allowance{*this};
   bool waits_for_page = false;
   void unschedule();         // its deadline has come
   void reschedule(Now now);  // after anything that may have moved the next deadline

@@ -1,5 +1,4 @@
-// Garbage collection: finds the segments of a Topic that nobody needs any more, and removes them. Finished messages stay for the
-// bootstrap window, and as history for a rewind while the Topic's `keep_finished_seconds` last.
+// Garbage collection: removes the oldest segments of a Topic, as far as Retention allows.
 #pragma once
 
 #include "core/queue/shared.h"
@@ -15,14 +14,9 @@ class Collection {
   // Finished messages up to this position are no history any more. pump() removes them without waiting for the next start().
   void give_up_through(Position through);
   void pump(Now now);
-  Position kept_from(Now now) const;  // the first position that stays although it is finished
-  Position needed_from(Now now) const { return retain_from(kept_from(now)); }  // Segments that end below it can go.
-  Position removable_below(Now now) const;                                     // what could go if there were no history
-  Position bootstrap_start(Now now) const;  // the first position that the bootstrap window keeps
-  Position lowest_read() const;             // of the bodies and metadata pages on their way; beyond every position without any
+  Position given_up_through() const { return given_up_through_; }
 
  private:
-  Position retain_from(Position kept) const;
   void remove_below(Position retain, Now now);
 
   Shared& shared_;

@@ -15,36 +15,36 @@
 #include <vector>
 
 #include "core/queue/body_reader.h"
-#include "core/queue/shared.h"
+#include "core/queue/dead_letters.h"
 #include "core/storage/compacted_segment.h"
 
 namespace rq::queue {
 
-class Compaction {
+class Compaction final : public Job, public SegmentRewriter {
  public:
   static constexpr std::uint64_t kBytesPerSecond = 64ull << 20;  // read and written together
   static constexpr std::int64_t kSwapWaitNs = 10 * kSecond;
 
-  using Topics = std::map<std::uint64_t, Topic*>;  // by owner
-  Compaction(Shared& shared, const Topics& topics) : shared_(shared), topics_(topics), reader_(shared) {}
+  Compaction(Shared& shared, const TopicTable& topics, const DeadLetters& letters) : shared_(shared), topics_(topics), letters_(letters), reader_(shared) {}
 
   void begin() { begun_ = true; }  // From now on, the end of each rotation looks at its Topic.
   void look_at(const Topic& topic);
-  void on_rotated(const Topic& topic);
   void set_allowed(bool allowed);  // Forbidding it abandons what runs.
-  void advance(Now now);
-  void on_written();  // the Topic's script has ended
-  Instant next_deadline(Now now) const;
-  bool idle() const { return !job_; }
+  void on_rotated(const Topic& topic) override;
+  void on_written() override;
+  void advance(Now now) override;
+  Instant next_deadline(Now now) const override;
+  bool idle() const override { return !task_; }
+  bool asked() const override { return false; }
   bool waits_to_replace(const Topic& topic, storage::LogIndex base) const {
-    return job_ && job_->step == Step::waiting && job_->topic == &topic && job_->segment.base == base;
+    return task_ && task_->step == Step::waiting && task_->topic == &topic && task_->segment.base == base;
   }
   bool may_gain_space() const;  // soon, by itself
 
  private:
   enum class Step : std::uint8_t { measuring, recording, copying, reading, waiting, swapping, clearing };
-  struct Job {
-    Topic* topic = nullptr;
+  struct Task {
+    Topic* topic = nullptr;  // Its deletion waits for the hold.
     storage::SegmentInfo segment;
     Position holes_through = 0;
     storage::PositionSet live;
@@ -60,7 +60,6 @@ class Compaction {
   // compaction_choice.cc
   bool choose(Now now);
   std::optional<storage::LogIndex> choose_in(Topic& topic, storage::LogIndex from, Now now);
-  Position protected_from(const Topic& topic, Now now) const;
   std::optional<storage::PositionSet> live_set(const Topic& topic, const storage::SegmentInfo& segment, std::uint64_t most);
   bool worth_it();
   bool still_chosen(Now now) const;
@@ -80,13 +79,14 @@ class Compaction {
   static void on_script(void* self, storage::Script& script);
 
   Shared& shared_;
-  const Topics& topics_;
+  const TopicTable& topics_;
+  const DeadLetters& letters_;
   BodyReader reader_;
   bool begun_ = false, allowed_ = true;
-  std::map<std::uint64_t, storage::LogIndex> wanted_;  // Topics to look at, and the segment at which that goes on
-  std::uint64_t last_owner_ = 0;
+  std::map<TopicId, storage::LogIndex> wanted_;  // Topics to look at, and the segment at which that goes on
+  TopicId last_topic_ = TopicId::none;
   std::uint64_t runs_walked_ = 0;
-  std::optional<Job> job_;
+  std::optional<Task> task_;
   Instant ready_at_{};
   std::unique_ptr<storage::Script> script_, finished_;
 };

@@ -1,38 +1,21 @@
 #include "core/queue/dead_letters.h"
 
 #include <algorithm>
-#include <limits>
 #include <utility>
 
 #include "core/base/crc32c.h"
 #include "core/base/probe.h"
-#include "core/queue/topic.h"
 
 namespace rq::queue {
-namespace {
 
-constexpr storage::Position kNowhere = std::numeric_limits<storage::Position>::max();
-
-}  // namespace
-
-DeadLetters::DeadLetters(Shared& shared, TopicBook& topics, DeadLetterSettings settings)
-    : shared_(shared), topics_(topics), settings_(std::move(settings)) {
+DeadLetters::DeadLetters(Shared& shared, TopicTable& topics) : shared_(shared), topics_(topics) {
   read_.done = &DeadLetters::on_read;
   read_.self = this;
   load_op_.done = &DeadLetters::on_load;
   load_op_.self = this;
 }
 
-DeadLetters::~DeadLetters() = default;
-
 // --- triggers
-
-DeadLetterCause DeadLetters::cause(ChannelLane& lane, const Reservation& reservation, Now now) const {
-  const Topic& topic = lane.topic();
-  if (topic.policy().ttl_discard) return DeadLetterCause::none;
-  return dead_letter_cause(settings_, topic.name(), reservation.attempts, reservation.message.timestamp_ns, now.wall,
-                           lane.max_deliveries);
-}
 
 void DeadLetters::want(ChannelLane& lane, ConsumerId consumer, const Reservation& reservation, DeadLetterCause cause, Now now) {
   const auto deliveries = static_cast<std::uint16_t>(reservation.attempts - 1);  // This attempt reaches no consumer.
@@ -50,20 +33,18 @@ void DeadLetters::forget(ConsumerId consumer) {
 
 // --- policy changes
 
-bool DeadLetters::begin_policy_change(Topic& topic) {
-  if (idle()) {
+bool DeadLetters::begin_policy_change(const Topic& topic) {
+  if (!moving()) {
     ++policy_changes_;
     return true;
   }
-  if (std::find(waiting_changes_.begin(), waiting_changes_.end(), &topic) == waiting_changes_.end())
-    waiting_changes_.push_back(&topic);
+  if (std::ranges::find(waiting_changes_, topic.id()) == waiting_changes_.end())
+    waiting_changes_.push_back(topic.id());
   return false;
 }
 
 void DeadLetters::drop_intents_of(const Topic& topic, storage::Script& script) {
-  std::vector<std::string> files;
-  for (auto at = pins_.lower_bound({topic.owner(), 0, {}}); at != pins_.end() && std::get<0>(*at) == topic.owner(); ++at)
-    files.push_back(std::get<2>(*at));
+  const std::vector<std::string> files = intents_of(topic);
   for (const std::string& file : files) {
     script.unlink(path_of(file));
     drop(file);
@@ -73,45 +54,41 @@ void DeadLetters::drop_intents_of(const Topic& topic, storage::Script& script) {
 
 // --- intents that are kept
 
-void DeadLetters::keep(const std::string& file, std::uint64_t topic, storage::Position position) {
+void DeadLetters::keep(const std::string& file, TopicId topic, storage::Position position) {
   drop(file);
   intents_[file] = {topic, position};
   pins_.insert({topic, position, file});
+  topics_.at(topic).retention.intents.add(position);
 }
 
 void DeadLetters::drop(const std::string& file) {
   const auto found = intents_.find(file);
   if (found == intents_.end()) return;
   pins_.erase({found->second.topic, found->second.position, file});
+  topics_.at(found->second.topic).retention.intents.remove(found->second.position);
   intents_.erase(found);
 }
 
-storage::Position DeadLetters::lowest_intent(std::uint64_t topic_owner) const {
-  const auto at = pins_.lower_bound({topic_owner, 0, {}});
-  return at != pins_.end() && std::get<0>(*at) == topic_owner ? std::get<1>(*at) : kNowhere;
+std::vector<std::string> DeadLetters::intents_of(const Topic& topic) const {
+  std::vector<std::string> files;
+  for (auto at = pins_.lower_bound({topic.id(), 0, {}}); at != pins_.end() && std::get<0>(*at) == topic.id(); ++at)
+    files.push_back(std::get<2>(*at));
+  return files;
 }
 
-bool DeadLetters::needs(const Topic& topic, storage::Range positions) const {
+bool DeadLetters::has_offset_into(const Topic& topic, const storage::SegmentInfo& segment) const {
   const auto inside = [&](const Wanted& each) {
-    return positions.first <= each.message.position && each.message.position <= positions.last;
+    return segment.first_position <= each.message.position && each.message.position <= segment.last_position;
   };
-  const auto pin = pins_.lower_bound({topic.owner(), positions.first, {}});
-  if (pin != pins_.end() && std::get<0>(*pin) == topic.owner() && std::get<1>(*pin) <= positions.last) return true;
-  if (!idle() && move_.topic == topic.owner() && inside(move_)) return true;
+  if (moving() && move_.topic == topic.id() && inside(move_)) return true;
   return std::ranges::any_of(topic.lanes(), [&](const auto& entry) {
     const auto queued = wanted_.find(entry.second->serial());
     return queued != wanted_.end() && std::ranges::any_of(queued->second, inside);
   });
 }
 
-void DeadLetters::topic_gone(Topic& topic) {
-  std::erase(waiting_changes_, &topic);
-  while (true) {
-    const auto at = pins_.lower_bound({topic.owner(), 0, {}});
-    if (at == pins_.end() || std::get<0>(*at) != topic.owner()) return;
-    const std::string file = std::get<2>(*at);
-    drop(file);
-  }
+void DeadLetters::on_deleted(const Topic& topic) {
+  for (const std::string& file : intents_of(topic)) drop(file);
 }
 
 std::string DeadLetters::path_of(const std::string& file) const { return shared_.paths.outbox() + "/" + file; }
@@ -149,8 +126,9 @@ bool DeadLetters::step(Now now) {
 }
 
 bool DeadLetters::begin_next(Now now) {
+  std::erase_if(waiting_changes_, [this](TopicId topic) { return topics_.find(topic) == nullptr; });
   if (!waiting_changes_.empty()) {
-    for (Topic* topic : std::exchange(waiting_changes_, {})) topic->mark();
+    for (TopicId topic : std::exchange(waiting_changes_, {})) topics_.at(topic).mark();
     return false;
   }
   if (policy_changes_ > 0 || wanted_.empty()) return false;
@@ -173,10 +151,10 @@ bool DeadLetters::start(const Wanted& wanted, Now now) {
   move_ = Move{};
   static_cast<Wanted&>(move_) = wanted;
   Topic& topic = from.topic();
-  move_.topic = topic.owner();
+  move_.topic = topic.id();
   move_.entry.source_topic = topic.name();
   move_.entry.source_channel = from.channel().name();
-  move_.entry.target_topic = dead_letter_target(topic.name(), from.channel().name(), settings_.suffix);
+  move_.entry.target_topic = dead_letter_target(topic.name(), from.channel().name(), shared_.options.dead_letters.suffix);
   move_.entry.source_id = wanted.message.id;
   move_.file = storage::outbox_file_name(move_.entry);
   if (topic.policy().ttl_discard) {
@@ -184,7 +162,7 @@ bool DeadLetters::start(const Wanted& wanted, Now now) {
     return true;
   }
   Code why = Code::message_too_large;
-  const bool full = intents_.size() >= kIntentsMax && topics_.target_topic(move_.entry.target_topic, why) == nullptr;
+  const bool full = intents_.size() >= kIntentsMax && topics_.target(move_.entry.target_topic, why) == nullptr;
   if (full || wanted.message.body_bytes > dead_letter_body_max(shared_.options.feature_level)) {
     refuse(why, now);
     return true;
@@ -241,24 +219,28 @@ bool DeadLetters::store() {
 bool DeadLetters::publish(Now now) {
   Code why = Code::storage;
   const bool room = shared_.reserve.room_for(move_.body.size());  // a replay on a full volume; the intent stays
-  Topic* target = room ? topics_.target_topic(move_.entry.target_topic, why) : nullptr;
+  Topic* target = room ? topics_.target(move_.entry.target_topic, why) : nullptr;
   if (target == nullptr) {
     refuse(why, now);
     return true;
   }
   step_ = Step::publishing;
   if (io::planted(shared_.host, "letter_without_copy")) {
-    on_published({});
+    on_answer({}, false);
     return true;
   }
   std::vector<Slice> bodies{std::move(move_.body)};
   const std::uint64_t encoded = storage::TopicLog::encoded_bytes(bodies);
-  target->publisher.add({.bodies = std::move(bodies), .bytes = encoded, .since = now.mono, .dead_letter = true});
+  target->publisher.add({.reply = this, .bodies = std::move(bodies), .bytes = encoded, .since = now.mono, .always_sync = true});
   return true;
 }
 
-void DeadLetters::on_published(const Outcome& outcome) {
-  RQ_CHECK(step_ == Step::publishing);
+void DeadLetters::on_appended(Topic& topic, storage::Range positions, MessageId) {
+  topic.letter_causes.add(positions.first, {move_.cause, move_.deliveries});
+}
+
+void DeadLetters::on_answer(const Outcome& outcome, bool) {
+  RQ_CHECK(step_ == Step::publishing || step_ == Step::finishing);  // A Channel waits for its commands before it goes.
   published_ = outcome;
   arrived_ = true;
 }
@@ -277,14 +259,9 @@ bool DeadLetters::finish(Now now) {
     return true;
   }
   from->channel().finish_position(move_.message.position, move_.message.id, command);  // or it was emptied meanwhile
-  from->commit(command, {.dead_letter = true}, now);
-  from->topic().dispatcher.mark(*from);
+  from->commit(command, {.reply = this}, now);
+  from->mark();
   return true;
-}
-
-void DeadLetters::on_finished() {
-  RQ_CHECK(step_ == Step::finishing);  // a Channel waits for its commands before it goes
-  arrived_ = true;
 }
 
 bool DeadLetters::clear() {
@@ -311,7 +288,7 @@ void DeadLetters::free_slot(const Wanted& wanted) {
   if (consumer == nullptr) return;
   shared_.give_back_slot(*consumer);
   shared_.events.timed_out.push_back({wanted.consumer, wanted.message.id});
-  consumer->topic->dispatcher.mark(*consumer->lane);
+  consumer->lane->mark();
 }
 
 void DeadLetters::give_up() {
@@ -320,7 +297,7 @@ void DeadLetters::give_up() {
   ChannelLane* from = source();
   if (from != nullptr && from->channel().release(move_.message.id, move_.token)) {
     from->note_changed();
-    from->topic().dispatcher.mark(*from);
+    from->mark();
   }
   free_slot(move_);
 }

@@ -26,66 +26,37 @@
 #include "core/io/file_read.h"
 #include "core/queue/dead_letter_rules.h"
 #include "core/queue/id_search.h"
-#include "core/queue/shared.h"
+#include "core/queue/job.h"
 #include "core/storage/outbox.h"
 #include "core/storage/script.h"
 
 namespace rq::queue {
 
-// The Topics of the Broker, as a move needs them.
-class TopicBook {
- public:
-  virtual Topic* source_topic(std::string_view name) = 0;  // null unless it is live
-  // To publish into, created when it is missing. Null with the reason when it may not be touched now: topic_limit,
-  // topic_retiring.
-  virtual Topic* target_topic(std::string_view name, Code& why) = 0;
-
- protected:
-  ~TopicBook() = default;
-};
-
-class DeadLetters {
+class DeadLetters final : public Job, public LetterMover, private Requester {
  public:
   // Intents of refused targets that are kept; above it a refused move leaves none.
   static constexpr std::size_t kIntentsMax = 65'536;
   static constexpr std::int64_t kBackoffNsMin = kSecond, kBackoffNsMax = 60 * kSecond;
 
-  DeadLetters(Shared& shared, TopicBook& topics, DeadLetterSettings settings);
-  ~DeadLetters();
-  DeadLetters(const DeadLetters&) = delete;
-  DeadLetters& operator=(const DeadLetters&) = delete;
-
-  // --- at the hand-over of a reservation
-  DeadLetterCause cause(ChannelLane& lane, const Reservation& reservation, Now now) const;
-  // The consumer keeps the reservation and its slot until the move is over.
-  void want(ChannelLane& lane, ConsumerId consumer, const Reservation& reservation, DeadLetterCause cause, Now now);
-  void forget(ConsumerId consumer);  // it is gone; what already moves goes on
+  DeadLetters(Shared& shared, TopicTable& topics);
 
   // --- replay, before anything else. File names in byte order.
   void replay(std::vector<std::string> files) { files_.assign(files.begin(), files.end()); }
-  bool replayed() const { return files_.empty() && idle(); }
+  bool replayed() const { return files_.empty() && !moving(); }
   void stop_replay() { files_.clear(); }
 
-  // --- policy changes (I2)
-  bool idle() const { return step_ == Step::idle; }
-  // True when the change may begin now, end_policy_change() follows; otherwise the Topic is marked when the move is over.
-  bool begin_policy_change(Topic& topic);
-  void end_policy_change() { --policy_changes_; }
-  // Adds the removal of every intent whose source is this Topic: a TTL Topic has no dead letters.
-  void drop_intents_of(const Topic& topic, storage::Script& script);
+  void want(ChannelLane& lane, ConsumerId consumer, const Reservation& reservation, DeadLetterCause cause, Now now) override;
+  void forget(ConsumerId consumer) override;
+  bool begin_policy_change(const Topic& topic) override;
+  void end_policy_change() override { --policy_changes_; }
+  void drop_intents_of(const Topic& topic, storage::Script& script) override;
+  void on_deleted(const Topic& topic) override;
 
-  // --- collection: the lowest position of that Topic that an intent names; UINT64_MAX if none
-  storage::Position lowest_intent(std::uint64_t topic_owner) const;
-  // A move that waits or runs has an offset of one of these messages, or an intent names one.
-  bool needs(const Topic& topic, storage::Range positions) const;
-  void topic_gone(Topic& topic);  // its intents stay on disk, for the next start
+  // A move that waits or runs will read its body from this file.
+  bool has_offset_into(const Topic& topic, const storage::SegmentInfo& segment) const;
 
-  // --- the turn
-  void advance(Now now);
-  LetterCause moving() const { return {move_.cause, move_.deliveries}; }
-  void on_published(const Outcome& outcome);  // the internal publish: durable, or refused
-  void on_finished();                         // the source's finish is durable
-  bool quiet() const { return idle() && wanted_.empty() && files_.empty(); }
+  void advance(Now now) override;
+  bool idle() const override { return shared_.fault || (replayed() && wanted_.empty()); }
 
  private:
   enum class Step : std::uint8_t { idle, loading, locating, reading, storing, publishing, finishing, clearing };
@@ -99,12 +70,15 @@ class DeadLetters {
   };
   struct Move : Wanted {
     bool copied = false;      // the copy is durable
-    std::uint64_t topic = 0;  // owner number of the source Topic, 0 without one
+    TopicId topic = TopicId::none;  // the source, if it exists
     storage::OutboxEntry entry;
     std::string file;
     Slice body;
   };
 
+  bool moving() const { return step_ != Step::idle; }
+  void on_answer(const Outcome& outcome, bool changed) override;  // of the copy, or of the source's finish
+  void on_appended(Topic& topic, storage::Range positions, MessageId first_id) override;
   bool step(Now now);  // true: something changed, go on
   bool begin_next(Now now);
   bool start(const Wanted& wanted, Now now);
@@ -117,8 +91,9 @@ class DeadLetters {
   void give_up();               // without a move: the message is offered again
   ChannelLane* source() const;  // null once the Channel is gone
   void begin_script();
-  void keep(const std::string& file, std::uint64_t topic, storage::Position position);
+  void keep(const std::string& file, TopicId topic, storage::Position position);
   void drop(const std::string& file);
+  std::vector<std::string> intents_of(const Topic& topic) const;
   std::string path_of(const std::string& file) const;
   static void on_script(void* self, storage::Script& script);
   static void on_read(storage::ReadPool::Read& read);
@@ -137,8 +112,7 @@ class DeadLetters {
   static void on_load(io::Op& op) noexcept;
 
   Shared& shared_;
-  TopicBook& topics_;
-  const DeadLetterSettings settings_;
+  TopicTable& topics_;
   std::map<std::uint64_t, std::deque<Wanted>> wanted_;  // by lane; none is empty
   std::uint64_t last_lane_ = 0;                         // whose turn it was
   std::deque<std::string> files_;                       // to replay
@@ -149,18 +123,18 @@ class DeadLetters {
   storage::ReadPool::Read read_;
   std::unique_ptr<storage::Script> script_, finished_;
   int policy_changes_ = 0;
-  std::vector<Topic*> waiting_changes_;
+  std::vector<TopicId> waiting_changes_;
 
   io::Op load_op_;
   io::FileRead load_;
   std::optional<IdSearch> search_;  // for the source
 
   struct Pin {
-    std::uint64_t topic;
+    TopicId topic;
     storage::Position position;
   };
   std::map<std::string, Pin> intents_;  // by file name
-  std::set<std::tuple<std::uint64_t, storage::Position, std::string>> pins_;
+  std::set<std::tuple<TopicId, storage::Position, std::string>> pins_;
 };
 
 }  // namespace rq::queue

@@ -4,7 +4,6 @@
 
 #include "core/base/probe.h"
 #include "core/queue/dead_letters.h"
-#include "core/queue/topic.h"
 
 namespace rq::queue {
 namespace {
@@ -64,7 +63,7 @@ void DeadLetters::refuse(Code code, Now now) {
   // The slot of a move is the move's to free, also when the message was emptied meanwhile.
   from->channel().postpone(move_.message.id, move_.token, backoff.until, now);
   from->note_changed();
-  from->topic().dispatcher.mark(*from);
+  from->mark();
   ++shared_.metrics.dead_letter_refusals;
   give_up();
   if (!backoff.target_refused) return;

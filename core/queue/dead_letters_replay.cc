@@ -1,7 +1,6 @@
 // Intents that an earlier process left: each is published once more unless its source is finished already.
 #include "core/base/probe.h"
 #include "core/queue/dead_letters.h"
-#include "core/queue/topic.h"
 
 namespace rq::queue {
 
@@ -36,9 +35,9 @@ bool DeadLetters::take_file(Now now) {
   entry->body = {};
   move_.entry = std::move(*entry);
   move_.message.id = move_.entry.source_id;
-  Topic* topic = topics_.source_topic(move_.entry.source_topic);
+  Topic* topic = topics_.live(move_.entry.source_topic);
   if (topic == nullptr) return located(now);
-  move_.topic = topic->owner();
+  move_.topic = topic->id();
   if (topic->policy().ttl_discard) return clear();  // a TTL Topic has no dead letters (R49)
   ChannelLane* lane = topic->lane(move_.entry.source_channel);
   if (lane == nullptr) return located(now);
@@ -70,7 +69,7 @@ bool DeadLetters::located(Now now) {
     shared_.set_fault({shared_.paths.relative(path_of(move_.file)), std::nullopt, "the message is too large for a dead letter"});
     return false;
   }
-  if (move_.topic != 0) keep(move_.file, move_.topic, position != 0 ? position : UINT64_MAX);
+  if (move_.topic != TopicId::none) keep(move_.file, move_.topic, position != 0 ? position : UINT64_MAX);
   return publish(now);
 }
 

@@ -9,10 +9,15 @@ void DeclaredSweep::restart() {
   next_at_ = shared_.declarations.entries().empty() ? Instant::never() : Instant{};
 }
 
+Instant DeclaredSweep::next_deadline(Now now) const {
+  return shared_.serving() && waits_for_.empty() ? std::max(next_at_, now.mono) : Instant::never();
+}
+
 void DeclaredSweep::advance(Now now) {
+  if (!shared_.serving()) return;
   if (!waits_for_.empty()) {
-    const auto found = topics_.find(waits_for_);
-    if (found != topics_.end() && !found->second->operations.idle()) return;
+    const Topic* found = topics_.find(waits_for_);
+    if (found != nullptr && !found->operations.idle()) return;
     waits_for_.clear();
     if (next_at_ != Instant::never()) next_at_ = now.mono + kStepNs;
   }
@@ -46,9 +51,9 @@ bool DeclaredSweep::create_next(Now now) {
   const std::vector<declared::Entry>& entries = shared_.declarations.entries();
   if (entry_ == entries.size() || shared_.draining) return false;
   const declared::Entry& entry = entries[entry_++];
-  if (!entry.exact() || topics_.contains(entry.name) || shared_.access.check(entry.name, now.wall) != Code::ok) return true;
+  if (!entry.exact() || topics_.find(entry.name) != nullptr || shared_.access.check(entry.name, now.wall) != Code::ok) return true;
   Code why = Code::ok;
-  if (Topic* topic = book_.target_topic(entry.name, why)) {
+  if (Topic* topic = topics_.target(entry.name, why)) {
     topic->operations.add({.declared = true});  // It ends once the Topic and its Channels are durable.
     waits_for_ = entry.name;
   } else if (!std::exchange(told_limit_, true)) {

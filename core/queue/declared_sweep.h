@@ -8,30 +8,29 @@
 #include <cstdint>
 #include <string>
 
-#include "core/queue/backlog.h"
-#include "core/queue/dead_letters.h"
+#include "core/queue/job.h"
 
 namespace rq::queue {
 
-class DeclaredSweep {
+class DeclaredSweep final : public Job {
  public:
   static constexpr std::int64_t kPeriodNs = 5 * kSecond;
   static constexpr std::int64_t kStepNs = 2 * kMillisecond;  // after each Topic that needed work, and each kLooksPerStep others
   static constexpr std::size_t kLooksPerStep = 512;
 
-  DeclaredSweep(Shared& shared, const TopicMap& topics, TopicBook& book) : shared_(shared), topics_(topics), book_(book) {}
+  DeclaredSweep(Shared& shared, TopicTable& topics) : shared_(shared), topics_(topics) {}
 
   void restart();
-  void advance(Now now);
-  Instant next_deadline() const { return waits_for_.empty() ? next_at_ : Instant::never(); }
+  void advance(Now now) override;
+  Instant next_deadline(Now now) const override;
+  bool idle() const override { return true; }
 
  private:
   bool create_next(Now now);  // Each is false when it has reached its end.
   bool complete_next();
 
   Shared& shared_;
-  const TopicMap& topics_;
-  TopicBook& book_;
+  TopicTable& topics_;
   Instant next_at_ = Instant::never();
   std::size_t entry_ = 0;
   std::string after_;      // the last Topic that was completed

@@ -79,10 +79,10 @@ std::optional<Position> DeclaredTopic::interrupted_start() const {
   if (!recovered_ || io::planted(shared_.host, "declared_channels_start_apart")) return start;
   for (const auto& [name, lane] : topic_.lanes()) {
     const Channel& sibling = lane->channel();
-    if (channel(name) != nullptr && sibling.ack_floor() <= topic_.provisional_floor(sibling.barrier()))
+    if (channel(name) != nullptr && sibling.ack_floor() <= topic_.retention.view_floor(sibling.barrier()))
       start = std::min(start.value_or(sibling.ack_floor()), sibling.ack_floor());
   }
-  return start ? std::optional(topic_.provisional_floor(*start)) : std::nullopt;
+  return start ? std::optional(topic_.retention.view_floor(*start)) : std::nullopt;
 }
 
 void DeclaredTopic::add_stats(TopicStats& stats) const {
@@ -95,7 +95,7 @@ void DeclaredTopic::add_stats(TopicStats& stats) const {
                     .dropped_messages = topic_.limit.dropped_messages(),
                     .keep_finished_seconds = entry_->keep_finished_seconds,
                     .ttl_seconds = entry_->ttl_seconds};
-  const std::int64_t oldest_ns = topic_.log()->stored_since(topic_.provisional_floor(0));
+  const std::int64_t oldest_ns = topic_.log()->stored_since(topic_.retention.view_floor(0));
   if (oldest_ns != std::numeric_limits<std::int64_t>::max()) stats.declared->rewindable_since_ms = oldest_ns / kMillisecond;
   for (ChannelStats& row : stats.channels) {
     const declared::Channel* listed = channel(row.name);

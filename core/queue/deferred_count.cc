@@ -72,7 +72,7 @@ void DeferredCount::begin(Topic& topic, Now now, std::size_t& looks) {
     if (topic.paused()) row.held = sum_after(lane.get(), std::max(floor, topic.routed_through()));
   }
   for (const auto& [name, entry] : topic.provisional.entries()) {
-    const Position floor = topic.provisional_floor(entry.start);
+    const Position floor = topic.retention.view_floor(entry.start);
     Row& row = rows_[name];
     row.deferred = sum_after(nullptr, floor);
     if (topic.paused() && !topic.manifest->unrouted_from) row.held = sum_after(nullptr, std::max(floor, topic.routed_through()));

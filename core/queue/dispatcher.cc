@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "core/base/probe.h"
-#include "core/queue/dead_letters.h"
 #include "core/queue/topic.h"
 
 namespace rq::queue {
@@ -155,7 +154,7 @@ void Dispatcher::detach(Consumer& consumer) {
     fetch->consumer = ConsumerId::none;
     fetch->give_up();
   }
-  shared_.dead_letters->forget(consumer.id);
+  topic_.listeners().letters->forget(consumer.id);
   shared_.give_back_bytes(consumer, consumer.held_bytes);
   lane.channel().release_all(consumer.id);
   lane.note_changed();

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "core/base/probe.h"
-#include "core/queue/dead_letters.h"
 #include "core/queue/dispatcher.h"
 #include "core/queue/sparse_bodies.h"
 #include "core/queue/topic.h"
@@ -28,7 +27,7 @@ bool Dispatcher::fill(ChannelLane& lane, Consumer& consumer, std::uint64_t share
   const bool can_wait = !std::exchange(lane.waits_for_page, false) && !lane.in_memory();
   if (can_wait && (!shared_.allowance.left() || !shared_.allowance_turns.may_take(lane))) {
     RQ_SOMETIMES(!shared_.allowance.left(), "delivery: a Channel waits for the next turn");
-    shared_.allowance_turns.wait(lane);
+    shared_.allowance_turns.wait(lane.waits_for_allowance);
     return false;
   }
   const std::uint64_t most = std::min(consumer.rdy - consumer.outstanding, share);
@@ -81,7 +80,7 @@ std::int64_t Dispatcher::lease_of(const Consumer& consumer) const {
 Dispatcher::Taken Dispatcher::take_one(ChannelLane& lane, Consumer& consumer, Batch& batch, Now now) {
   if (!shared_.slot_left() || !shared_.slot_turns.may_take(lane)) {
     RQ_SOMETIMES(!shared_.slot_left(), "delivery: no message slot is free");
-    shared_.slot_turns.wait(lane);
+    shared_.slot_turns.wait(lane.waits_for_slot);
     return Taken::nothing;
   }
   Reservation reservation;
@@ -103,7 +102,7 @@ Dispatcher::Taken Dispatcher::take_one(ChannelLane& lane, Consumer& consumer, Ba
   }
   if (body.empty() && !batch.fetch && (!shared_.read_left() || !shared_.read_turns.may_take(lane))) {
     put_back();
-    shared_.read_turns.wait(lane);
+    shared_.read_turns.wait(lane.waits_for_read);
     return Taken::nothing;
   }
   admit(lane, consumer, batch, reservation, std::move(body), now);
@@ -149,11 +148,12 @@ void Dispatcher::note_fetch(std::uint64_t messages, std::uint64_t bytes, bool re
 
 // A message that has been tried too often or is too old goes to the dead letters instead.
 bool Dispatcher::moved_away(ChannelLane& lane, Consumer& consumer, const Reservation& reservation, Now now) {
-  const DeadLetterCause cause = shared_.dead_letters->cause(lane, reservation, now);
+  if (topic_.policy().ttl_discard) return false;
+  const DeadLetterCause cause = dead_letter_cause(shared_.options.dead_letters, topic_.name(), reservation.attempts, reservation.message.timestamp_ns, now.wall, lane.max_deliveries);
   if (cause == DeadLetterCause::none) return false;
   RQ_SOMETIMES(cause == DeadLetterCause::attempts, "dead letters: attempts are used up");
   RQ_SOMETIMES(cause == DeadLetterCause::age, "dead letters: a message is too old");
-  shared_.dead_letters->want(lane, consumer.id, reservation, cause, now);
+  topic_.listeners().letters->want(lane, consumer.id, reservation, cause, now);
   return true;
 }
 

@@ -1,4 +1,4 @@
-// The Engine's calls. The turn is in engine_turn.cc, statistics in engine_stats.cc, the stop in engine_stop.cc.
+// The Engine's calls. The turn is in engine_turn.cc, and the stop in engine_stop.cc.
 #include "core/queue/engine.h"
 
 #include <algorithm>
@@ -29,7 +29,7 @@ Engine::Engine(io::Host& host, EngineOptions options) : impl_(std::make_unique<I
 Engine::~Engine() { impl_->shared.holds.close(); }
 
 void Engine::open() {
-  RQ_CHECK(impl_->state == EngineState::closed);
+  RQ_CHECK(impl_->shared.state == EngineState::closed);
   storage::OpenOptions options;
   options.data_path = impl_->options.data_path;
   options.node_id = impl_->options.node_id;
@@ -39,11 +39,11 @@ void Engine::open() {
   options.pid = impl_->options.pid;
   options.reserve = &impl_->shared.reserve;
   impl_->opener = std::make_unique<storage::Opener>(impl_->host, std::move(options));
-  impl_->state = EngineState::opening;
+  impl_->shared.state = EngineState::opening;
   impl_->opener->start();
 }
 
-EngineState Engine::state() const { return impl_->state; }
+EngineState Engine::state() const { return impl_->shared.state; }
 const storage::Fault* Engine::fault() const { return impl_->shared.fault ? &*impl_->shared.fault : nullptr; }
 std::uint64_t Engine::recovered_topics() const { return impl_->opener ? impl_->opener->topics_done() : 0; }
 std::uint64_t Engine::recoverable_topics() const { return impl_->opener ? impl_->opener->topics_total() : 0; }
@@ -56,7 +56,7 @@ const EngineMetrics& Engine::metrics() const {
   shared.metrics.barrier_us = shared.committer.segment_barrier_us();
   shared.metrics.channel_barrier_us = shared.committer.wal_barrier_us();
   shared.metrics.journal = shared.committer.journal_metrics();
-  shared.metrics.publish_workers = impl_->committers.size();
+  shared.metrics.publish_workers = shared.publish_workers.size();
   shared.metrics.metadata_reads = shared.logs.metadata_reads;
   shared.metrics.in_flight_messages = shared.slots_in_use;
   shared.metrics.delivery_bytes = shared.holds.in_use();
@@ -67,7 +67,7 @@ const EngineMetrics& Engine::metrics() const {
 const storage::BrokerImage& Engine::identity() const { return impl_->identity; }
 std::uint64_t Engine::registry_revision() const { return impl_->shared.meta ? impl_->shared.meta->revision() : 0; }
 
-bool Engine::has_topic(std::string_view topic) const { return impl_->live(topic) != nullptr; }
+bool Engine::has_topic(std::string_view topic) const { return impl_->topics.live(topic) != nullptr; }
 void Engine::keep_for_known_channels(bool on) {
   if (impl_->shared.keep_for_channels == on) return;
   impl_->shared.keep_for_channels = on;
@@ -75,21 +75,21 @@ void Engine::keep_for_known_channels(bool on) {
   for (const auto& [name, topic] : impl_->topics) topic->memory.want_open();
 }
 bool Engine::opening(std::string_view topic) const {
-  const Topic* found = impl_->live(topic);
+  const Topic* found = impl_->topics.live(topic);
   return found != nullptr && found->memory.opening();
 }
 void Engine::open(std::string_view topic) {
-  if (Topic* found = impl_->live(topic)) found->memory.want_open();
+  if (Topic* found = impl_->topics.live(topic)) found->memory.want_open();
 }
 bool Engine::has_channel(std::string_view topic, std::string_view channel) const {
-  Topic* found = impl_->live(topic);
+  Topic* found = impl_->topics.live(topic);
   if (found == nullptr) return false;
   ChannelLane* lane = found->lane(channel);
   return lane != nullptr ? lane->exists() : found->provisional.contains(channel);
 }
 
 bool Engine::is_changing(std::string_view topic, std::string_view channel) const {
-  Topic* found = impl_->find(topic);
+  Topic* found = impl_->topics.find(topic);
   if (found == nullptr) return false;
   const ChannelLane* lane = found->lane(channel);
   return !found->live() || (lane != nullptr && lane->removing);
@@ -97,8 +97,7 @@ bool Engine::is_changing(std::string_view topic, std::string_view channel) const
 
 Outcome Engine::publish(std::string_view topic, std::vector<Slice> bodies, std::int64_t defer_ms, WaiterId waiter, Now now) {
   Impl& impl = *impl_;
-  if (impl.shared.fault) return {Code::storage, impl.shared.fault->message()};
-  if (impl.state != EngineState::open) return {Code::exiting, "exiting"};
+  if (!impl.shared.serving()) return impl.shared.check_open();
   if (!nsq::valid_name(topic)) return {Code::bad_topic_name, {}};
   if (const Code code = impl.shared.access.check(topic, now.wall); code != Code::ok) return {code, {}};
   if (bodies.empty() || bodies.size() > storage::kBatchMessagesMax) return {Code::batch_too_large, "1 to 65536 messages"};
@@ -110,134 +109,46 @@ Outcome Engine::publish(std::string_view topic, std::vector<Slice> bodies, std::
   const std::uint64_t payload_max = impl.options.feature_level >= 2 ? storage::kPayloadBytesMax : storage::kPayloadBytesMaxLevel1;
   if (encoded - storage::kRecordHeaderBytes > payload_max) return {Code::batch_too_large, "record payload over the limit"};
   if (defer_ms < 0 || defer_ms > impl.options.max_defer_ms) return {Code::batch_too_large, "delay out of range"};
-  Topic* found = impl.find(topic);
+  Topic* found = impl.topics.find(topic);
   if (found == nullptr) {
-    if (Outcome allowed = impl.check_creation(topic, true); !allowed.ok()) return allowed;
+    if (Outcome allowed = impl.topics.check_creation(topic, true); !allowed.ok()) return allowed;
   }
-  if (found != nullptr && !found->live() && found->phase() != Topic::Phase::creating)
-    return {Code::topic_retiring, "the Topic is being deleted"};
-  if (!impl.take_committer(found, now)) return {Code::worker_limit, "all publish workers are busy"};
-  if (found == nullptr) {
-    found = &impl.create(std::string(topic));
-    const bool slot = impl.take_committer(found, now);
-    RQ_CHECK(slot);
-  }
+  if (found != nullptr && found->retiring()) return {Code::topic_retiring, "the Topic is being deleted"};
+  if (!impl.has_worker_for(found, now)) return {Code::worker_limit, "all publish workers are busy"};
+  if (found == nullptr) found = &impl.topics.create(std::string(topic));
+  found->publisher.worker.set(now.mono.ns);
   found->publisher.add({waiter, std::move(bodies), defer_ms, encoded, now.mono});
   return {};
 }
 
-// With no Topic: is there room for one more? Otherwise takes or renews the Topic's slot.
-bool Engine::Impl::take_committer(Topic* topic, Now now) {
-  if (topic != nullptr) {
-    const auto held = committer_use.find(topic->owner());
-    if (held != committer_use.end()) {
-      if (held->second == now.mono.ns) return true;
-      committers.erase({held->second, topic->owner()});
-      committers.insert({now.mono.ns, topic->owner()});
-      held->second = now.mono.ns;
-      return true;
-    }
-  }
-  if (committers.size() >= options.max_publish_workers && !retire_committer(now)) {
-    ++shared.metrics.publish_workers_rejected;
-    return false;
-  }
-  if (topic != nullptr) {
-    committers.insert({now.mono.ns, topic->owner()});
-    committer_use[topic->owner()] = now.mono.ns;
-  }
-  return true;
+// `topic` is null if it has yet to be created.
+bool Engine::Impl::has_worker_for(const Topic* topic, Now now) {
+  if (topic != nullptr && topic->publisher.worker.listed()) return true;
+  if (shared.publish_workers.size() < options.max_publish_workers || retire_worker(now)) return true;
+  ++shared.metrics.publish_workers_rejected;
+  return false;
 }
 
-// The one that was used longest ago, when it is idle; false otherwise.
-bool Engine::Impl::retire_committer(Now now) {
-  if (committers.empty()) return false;
-  const auto oldest = *committers.begin();
+// Retires the worker that was used longest ago, if it is idle.
+bool Engine::Impl::retire_worker(Now now) {
+  if (shared.publish_workers.empty()) return false;
+  const auto [used_ns, oldest] = shared.publish_workers.first();
   const std::int64_t idle_ns =
       static_cast<std::int64_t>(std::min<std::uint64_t>(options.publish_worker_idle_seconds, 1u << 30)) * kSecond;
-  const auto found = by_owner.find(oldest.second);
-  const bool busy = found != by_owner.end() && !found->second->quiet();
-  if (busy || now.mono.ns - oldest.first < idle_ns) return false;
-  committers.erase(committers.begin());
-  committer_use.erase(oldest.second);
+  if (now.mono.ns - used_ns < idle_ns || !topics.at(oldest).quiet()) return false;
+  topics.at(oldest).publisher.worker.clear();
   ++shared.metrics.publish_workers_retired;
   return true;
 }
 
-// A creation sets aside the files that have no manifest. Only a client may cause that, and only for a Topic that is not declared.
-Outcome Engine::Impl::check_creation(std::string_view name, bool by_client) const {
-  if (topics.size() >= options.max_topics) return {Code::topic_limit, "the Broker has queue.max_topics Topics"};
-  if (std::ranges::find(identity.without_manifest, name) == identity.without_manifest.end()) return {};
-  if (by_client && shared.entry_of(name) == nullptr) return {};
-  return {Code::manifest_lost, kManifestLost};
-}
-
-Topic& Engine::Impl::create(std::string name) {
-  std::erase(identity.without_manifest, name);
-  auto topic = std::make_unique<Topic>(shared, name);
-  Topic& created = *topic;
-  by_owner[created.owner()] = &created;
-  topics.emplace(std::move(name), std::move(topic));
-  return created;
-}
-
-// Where a Topic is closed to the Broker's own publishes, this is the place that says so.
-Topic* Engine::Impl::target_topic(std::string_view name, Code& why) {
-  if (const Code code = shared.access.check(name, host.clock.wall()); code != Code::ok) {
-    why = code;
-    return nullptr;
-  }
-  if (Topic* found = find(name)) {
-    if (found->live() || found->phase() == Topic::Phase::creating) return found;
-    why = Code::topic_retiring;
-    return nullptr;
-  }
-  if (const Outcome allowed = check_creation(name, false); !allowed.ok()) {
-    why = allowed.code;
-    return nullptr;
-  }
-  return &create(std::string(name));
-}
-
-void Engine::Impl::refuse(const Operation& operation, Code code, std::string detail) {
-  if (operation.subscribe) {
-    shared.events.subscribed.push_back({operation.waiter, {code, std::move(detail)}, ConsumerId::none});
-  } else if (operation.waiter != WaiterId::none) {
-    shared.events.admin.push_back({operation.waiter, {code, std::move(detail)}});
-  }
-}
-
-void Engine::Impl::operate(std::string_view topic, Operation operation, bool create_missing, Now now) {
-  if (shared.fault) return refuse(operation, Code::storage, shared.fault->message());
-  if (state != EngineState::open) return refuse(operation, Code::exiting, "exiting");
-  if (operation.waiter != kManagedWaiter) {
-    const Code code = shared.access.check(topic, operation.channel, now.wall);
-    if (code != Code::ok) return refuse(operation, code);
-  }
-  // To a managed deletion "not there" is a success: it hears so when that is durable.
-  const bool removal = operation.action == Admin::delete_topic || operation.action == Admin::delete_channel;
-  Topic* found = find(topic);
-  if (found == nullptr) {
-    if (!create_missing) return refuse(operation, Code::topic_not_found);
-    if (const Outcome allowed = check_creation(topic, true); !allowed.ok())
-      return refuse(operation, allowed.code, allowed.detail);
-    found = &create(std::string(topic));
-    operation.changed = true;
-  } else if (found->phase() == Topic::Phase::deleting && !create_missing && !removal) {
-    return refuse(operation, Code::topic_not_found);
-  }
-  found->operations.add(std::move(operation));
-}
-
-// As operate(), for names and a policy that nobody has checked yet.
+// As TopicTable::operate(), for names and a policy that nobody has checked yet.
 void Engine::Impl::request(std::string_view topic, Operation operation, Now now) {
   if (!nsq::valid_name(topic)) return refuse(operation, Code::bad_topic_name);
   if (operation.action >= Admin::create_channel && !nsq::valid_name(operation.channel))
     return refuse(operation, Code::bad_channel_name);
   if (!operation.policy.valid())
     return refuse(operation, Code::invalid_policy, policy_message("{discard} needs 1 to {max} seconds"));
-  const bool create_missing = operation.creates_topic();
-  operate(topic, std::move(operation), create_missing, now);
+  topics.operate(topic, std::move(operation), now);
 }
 
 void Engine::subscribe(std::string_view topic, std::string_view channel, const SubscribeOptions& options, WaiterId waiter,
@@ -246,35 +157,35 @@ void Engine::subscribe(std::string_view topic, std::string_view channel, const S
 }
 
 void Engine::admin(Admin action, std::string_view topic, std::string_view channel, WaiterId waiter, Now now) {
-  impl_->request(topic, {.action = action, .channel = std::string(channel), .waiter = waiter}, now);
+  impl_->request(topic, {.action = action, .channel = std::string(channel), .reply = waiter}, now);
 }
 
 void Engine::hand_over(std::string_view topic, std::string_view channel, WaiterId waiter, Now now) {
   const bool kept = !io::planted(impl_->shared.host, "shun_handed_over_channels");
-  impl_->request(topic, {.action = Admin::delete_channel, .channel = std::string(channel), .waiter = waiter, .handed_over = kept},
+  impl_->request(topic, {.action = Admin::delete_channel, .channel = std::string(channel), .reply = waiter, .handed_over = kept},
                  now);
 }
 
 void Engine::configure(std::string_view topic, const DeliveryPolicy& policy, bool create_missing, WaiterId waiter, Now now) {
-  impl_->request(topic, {.action = Admin::configure_topic, .waiter = waiter, .policy = policy, .create_missing = create_missing},
+  impl_->request(topic, {.action = Admin::configure_topic, .reply = waiter, .policy = policy, .create_missing = create_missing},
                  now);
 }
 
 std::optional<DeliveryPolicy> Engine::policy_of(std::string_view topic) const {
-  const Topic* found = impl_->live(topic);
+  const Topic* found = impl_->topics.live(topic);
   if (found == nullptr) return std::nullopt;
   return found->policy();
 }
 
 std::uint64_t Engine::reliable_epoch_of(std::string_view topic) const {
-  const Topic* found = impl_->live(topic);
+  const Topic* found = impl_->topics.live(topic);
   return found == nullptr ? 0 : found->expiry.reliable_epoch();
 }
 
 void Engine::unsubscribe(ConsumerId id, Now) {
   Consumer* consumer = impl_->shared.consumers.find(id);
   if (consumer == nullptr) return;  // the Channel went first
-  consumer->topic->dispatcher.detach(*consumer);
+  consumer->lane->topic().dispatcher.detach(*consumer);
   impl_->shared.consumers.remove(id);
 }
 
@@ -282,14 +193,14 @@ void Engine::set_ready(ConsumerId id, std::uint32_t rdy) {
   Consumer* consumer = impl_->shared.consumers.find(id);
   if (consumer == nullptr || consumer->rdy == rdy) return;
   consumer->rdy = rdy;
-  consumer->topic->dispatcher.mark(*consumer->lane);
+  consumer->lane->mark();
 }
 
 void Engine::set_writable(ConsumerId id, bool writable) {
   Consumer* consumer = impl_->shared.consumers.find(id);
   if (consumer == nullptr || consumer->writable == writable) return;
   consumer->writable = writable;
-  if (writable) consumer->topic->dispatcher.mark(*consumer->lane);
+  if (writable) consumer->lane->mark();
 }
 
 namespace {
@@ -308,9 +219,9 @@ Code code_of(Held held) {
 
 // At its deadline a message is no longer in flight, also before the discard that takes it away.
 bool Engine::Impl::held_too_long(const Consumer& consumer, MessageId message, Now now) {
-  if (!consumer.topic->policy().ttl_discard) return false;
+  if (!consumer.lane->topic().policy().ttl_discard) return false;
   const std::optional<std::int64_t> timestamp_ns = consumer.lane->channel().timestamp_in_flight(message);
-  return timestamp_ns && consumer.topic->expiry.expired(*timestamp_ns, now);
+  return timestamp_ns && consumer.lane->topic().expiry.expired(*timestamp_ns, now);
 }
 
 Code Engine::finish(ConsumerId id, MessageId message, Now now) { return finish(id, std::span(&message, 1), now).code; }
@@ -354,7 +265,7 @@ Code Engine::requeue(ConsumerId id, MessageId message, std::int64_t delay_ms, No
   const Held held = consumer->lane->channel().requeue(id, message, delay, now, command);
   if (held != Held::ok) return code_of(held);
   consumer->lane->commit(command, {.consumer = id, .id = message, .requeue = true}, now);
-  consumer->topic->dispatcher.mark(*consumer->lane);
+  consumer->lane->mark();
   return Code::ok;
 }
 
@@ -367,11 +278,11 @@ Code Engine::touch(ConsumerId id, MessageId message, Now now) {
   const Held held = consumer->lane->channel().touch(id, message, now, consumer->lease_ns(),
                                                     impl_->options.max_message_timeout_ms * kMillisecond);
   if (held != Held::ok) return code_of(held);
-  if (consumer->topic->policy().ttl_discard) {
+  if (consumer->lane->topic().policy().ttl_discard) {
     if (const auto timestamp_ns = consumer->lane->channel().timestamp_in_flight(message))
-      consumer->lane->channel().cap_lease(message, consumer->topic->expiry.lease_limit(*timestamp_ns, now));
+      consumer->lane->channel().cap_lease(message, consumer->lane->topic().expiry.lease_limit(*timestamp_ns, now));
   }
-  consumer->topic->dispatcher.mark(*consumer->lane);
+  consumer->lane->mark();
   return Code::ok;
 }
 
@@ -379,7 +290,7 @@ void Engine::written(ConsumerId id, std::uint64_t body_bytes) {
   Consumer* consumer = impl_->shared.consumers.find(id);
   if (consumer == nullptr) return;
   impl_->shared.give_back_bytes(*consumer, 2 * body_bytes);
-  if (std::exchange(consumer->full, false)) consumer->topic->dispatcher.mark(*consumer->lane);
+  if (std::exchange(consumer->full, false)) consumer->lane->mark();
 }
 
 std::uint64_t Engine::keep_charge(ConsumerId id) {
@@ -399,7 +310,7 @@ void Engine::cancel(ConsumerId id, MessageId message, Token token) {
   Consumer* consumer = impl_->shared.consumers.find(id);
   if (consumer == nullptr || !consumer->lane->channel().cancel(message, token)) return;
   impl_->shared.give_back_slot(*consumer);
-  consumer->topic->dispatcher.mark(*consumer->lane);
+  consumer->lane->mark();
 }
 
 std::uint32_t Engine::ready_of(ConsumerId id) const {
@@ -412,25 +323,24 @@ std::uint64_t Engine::in_flight_of(ConsumerId id) const {
 }
 
 void Engine::stats(std::string_view topic, std::string_view channel, WaiterId waiter, Now) {
-  impl_->statistics.jobs.push_back({.waiter = waiter, .topic = std::string(topic), .channel = std::string(channel)});
+  impl_->statistics.request({.waiter = waiter, .topic = std::string(topic), .channel = std::string(channel)});
 }
 
 void Engine::summary(std::string_view topic, WaiterId waiter) {
-  impl_->summaries.jobs.push_back({.waiter = waiter, .topic = std::string(topic)});
+  impl_->summaries.request({.waiter = waiter, .topic = std::string(topic)});
 }
 
 void Engine::scrub(WaiterId waiter) {
   Impl& impl = *impl_;
-  if (impl.shared.fault) return impl.shared.events.scrubbed.push_back({waiter, {Code::storage, impl.shared.fault->message()}});
-  if (impl.state != EngineState::open) return impl.shared.events.scrubbed.push_back({waiter, {Code::exiting, "exiting"}});
+  if (!impl.shared.serving()) return impl.shared.events.scrubbed.push_back({waiter, impl.shared.check_open()});
   impl.scrub.request(waiter);
 }
 
-void Engine::end_scrub() { impl_->scrub.end({Code::exiting, "exiting"}); }
+void Engine::end_scrub() { impl_->scrub.fail_all({Code::exiting, "exiting"}); }
 
 void Engine::digest(Hasher& hasher) const {
   for (const auto& [name, topic] : impl_->topics) topic->digest(hasher);
-  if (impl_->management) impl_->management->digest(hasher);
+  if (impl_->shared.meta) impl_->management.digest(hasher);
 }
 
 void Engine::check_invariants() const {

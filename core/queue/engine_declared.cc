@@ -22,12 +22,12 @@ void Engine::set_draining(bool draining, bool frozen) {
 }
 
 void Engine::release_history(std::uint64_t bytes, Now now) {
-  if (impl_->state == EngineState::open && !impl_->shared.fault && impl_->collecting)
-    queue::release_history(impl_->shared, impl_->topics, bytes, now);
+  if (impl_->shared.serving() && impl_->collecting)
+    queue::release_history(impl_->shared, impl_->topics, impl_->compaction, bytes, now);
 }
 
 void Engine::rewind(std::string_view topic, std::string_view channel, const RewindRequest& request, WaiterId waiter, Now now) {
-  Operation operation{.action = Admin::rewind_channel, .channel = std::string(channel), .waiter = waiter};
+  Operation operation{.action = Admin::rewind_channel, .channel = std::string(channel), .reply = waiter};
   if (nsq::ephemeral_name(topic)) return impl_->refuse(operation, Code::bad_topic_name, "an ephemeral Topic keeps no history");
   if (nsq::ephemeral_name(channel))
     return impl_->refuse(operation, Code::bad_channel_name, "an ephemeral Channel cannot be rewound");

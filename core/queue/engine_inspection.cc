@@ -12,8 +12,7 @@ std::uint64_t Engine::start_id() const { return impl_->shared.start_id; }
 
 Outcome Engine::Impl::check_call(std::string_view topic, std::optional<MessageId> tail,
                                  std::optional<std::uint64_t> tail_start) const {
-  if (shared.fault) return {Code::storage, shared.fault->message()};
-  if (state != EngineState::open) return {Code::exiting, "exiting"};
+  if (!shared.serving()) return shared.check_open();
   if (!nsq::valid_name(topic)) return {Code::bad_topic_name, {}};
   const MessageId newest = shared.meta->newest_id();
   if (tail && (*tail > newest || *tail / storage::kSequenceEnd != newest / storage::kSequenceEnd))
@@ -28,11 +27,11 @@ void Engine::empty(std::string_view topic, std::string_view channel, MessageId t
                    std::optional<std::uint64_t> tail_start) {
   Operation operation{.action = channel.empty() ? Admin::empty_topic : Admin::empty_channel,
                       .channel = std::string(channel),
-                      .waiter = waiter,
+                      .reply = waiter,
                       .tail = IdSearch(tail)};
   if (Outcome refused = impl_->check_call(topic, tail, tail_start); !refused.ok())
     return impl_->refuse(operation, refused.code, std::move(refused.detail));
-  impl_->operate(topic, std::move(operation), false, now);
+  impl_->topics.operate(topic, std::move(operation), now);
 }
 
 void Engine::peek(PeekRequest request, WaiterId waiter) {
@@ -50,7 +49,7 @@ void Engine::transfer(TransferRequest request, WaiterId waiter) {
 
 void Engine::follow_owners(const OwnersAnswer& answer, Now now) {
   RQ_CHECK(impl_->options.follows_owners);
-  if (impl_->state == EngineState::open && !impl_->shared.fault) impl_->other_owners.apply(answer, now);
+  if (impl_->shared.serving()) impl_->other_owners.apply(answer, now);
 }
 
 void Engine::set_disk_short(bool is_short) { impl_->shared.window.set_disk_short(is_short); }

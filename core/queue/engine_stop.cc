@@ -10,51 +10,51 @@ constexpr std::size_t kFlushesAtOnce = 8;
 
 void Engine::stop() {
   Impl& impl = *impl_;
-  if (impl.state == EngineState::stopping || impl.state == EngineState::stopped || impl.state == EngineState::faulted) return;
-  if (impl.state == EngineState::closed) {
-    impl.state = EngineState::stopped;
+  if (impl.shared.state == EngineState::stopping || impl.shared.state == EngineState::stopped || impl.shared.state == EngineState::faulted) return;
+  if (impl.shared.state == EngineState::closed) {
+    impl.shared.state = EngineState::stopped;
     return;
   }
-  if (impl.state == EngineState::opening) {
+  if (impl.shared.state == EngineState::opening) {
     // Nothing was acknowledged yet; the next start recovers as after a kill.
     if (!impl.opener->done()) return;
     if (impl.shared.meta == nullptr) impl.recovered();
-    if (impl.state == EngineState::faulted) return;
+    if (impl.shared.state == EngineState::faulted) return;
     impl.unsettled.clear();
     impl.dead_letters.stop_replay();
   }
-  impl.state = EngineState::stopping;
+  impl.shared.state = EngineState::stopping;
   impl.shared.reserve.set_patient(false);  // a stop does not wait for somebody to make room
   end_scrub();
   set_frozen(true);
   for (const auto& [name, topic] : impl.topics) {
     if (topic->disk() != nullptr) impl.shared.committer.want_barrier(topic->disk()->active_log());
-    impl.to_flush.push_back(topic.get());
+    impl.to_flush.push_back(topic->id());
     topic->mark();
   }
 }
 
 void Engine::Impl::advance_stop() {
-  if (shared.fault || farewell || !dead_letters.quiet() || !peeks.idle() || !transfers.idle()) return;
+  if (shared.fault || farewell || !dead_letters.idle() || !peeks.idle() || !transfers.idle()) return;
   if (!shared.committer.journal_empty() && !io::planted(host, "stop_with_a_full_journal")) return;
   std::erase_if(flushes, [](const auto& script) { return !script->running(); });
   for (std::size_t i = 0; i < to_flush.size() && flushes.size() < kFlushesAtOnce;) {
-    Topic& topic = *to_flush[i];
-    if (!topic.quiet()) {
+    Topic* topic = topics.find(to_flush[i]);
+    if (topic != nullptr && !topic->quiet()) {
       // What waited behind a rotation is appended after the stop began; no timer syncs it any more in the relaxed modes.
-      if (topic.disk() != nullptr) shared.committer.want_barrier(topic.disk()->active_log());
+      if (topic->disk() != nullptr) shared.committer.want_barrier(topic->disk()->active_log());
       ++i;
       continue;
     }
     to_flush.erase(to_flush.begin() + static_cast<std::ptrdiff_t>(i));
     auto script = std::make_unique<storage::Script>(host, this, &Impl::on_flushed, &shared.retries);
-    topic.add_final_flush(*script);
+    if (topic != nullptr) topic->add_final_flush(*script);
     if (script->empty()) continue;
     script->start();
     flushes.push_back(std::move(script));
   }
   if (!to_flush.empty() || !flushes.empty() || !shared.committer.all_idle() || !shared.meta->idle() || !shared.reads.idle() ||
-      !shared.reserve.idle() || !scrub.idle() || !management->idle())
+      !shared.reserve.idle() || !scrub.idle() || !management.idle())
     return;
   farewell = std::make_unique<storage::Script>(host, this, &Impl::on_flushed, &shared.retries);
   farewell->rewrite(lock, 0, storage::lock_content(options.pid, true));
@@ -66,7 +66,7 @@ void Engine::Impl::on_flushed(void* self, storage::Script& script) {
   if (script.failed()) {
     impl.shared.set_fault(script.fault());
   } else if (&script == impl.farewell.get()) {
-    impl.state = EngineState::stopped;
+    impl.shared.state = EngineState::stopped;
   }
 }
 

@@ -34,8 +34,8 @@ void add_backlog_of(Topic& topic, wire::BacklogTotals& totals, Now now) {
 }  // namespace
 
 std::optional<wire::BacklogTotals> Engine::backlog_totals(Now now) {
-  if (impl_->state != EngineState::open || impl_->shared.fault) return std::nullopt;
-  if (impl_->topics.size() + impl_->shared.lanes.size() > Impl::kStatsLooksPerTurn) return std::nullopt;
+  if (!impl_->shared.serving()) return std::nullopt;
+  if (impl_->topics.size() + impl_->shared.lanes.size() > Snapshots::kLooksPerTurn) return std::nullopt;
   wire::BacklogTotals totals;
   for (const auto& [name, topic] : impl_->topics)
     if (topic->live()) add_backlog_of(*topic, totals, now);

@@ -22,7 +22,7 @@ void Eviction::start() {
 
 bool Eviction::oldest_is_read() const {
   const storage::SegmentInfo* oldest = topic_.disk()->oldest_sealed();
-  return topic_.disk()->leased() == oldest || topic_.collection.lowest_read() <= oldest->last_position;
+  return topic_.disk()->leased() == oldest || topic_.retention.lowest_read() <= oldest->last_position;
 }
 
 void Eviction::pump(Now now) {

@@ -11,7 +11,7 @@ namespace {
 constexpr std::uint64_t kPassMessagesMax = 65'536;
 }  // namespace
 
-Expiry::~Expiry() { shared_.expiries.erase({due_at_, topic_.owner()}); }
+Expiry::Expiry(Shared& shared, Topic& topic) : shared_(shared), topic_(topic), scheduled_(shared.expiries, topic.id()) {}
 
 std::int64_t Expiry::ttl_ns() const {
   std::int64_t ns = 0;
@@ -35,9 +35,8 @@ Instant Expiry::lease_limit(std::int64_t timestamp_ns, Now now) const {
 void Expiry::schedule() { schedule_for(topic_.log()->oldest_timestamp_after(topic_.manifest->expired_through)); }
 
 void Expiry::schedule_for(std::int64_t timestamp_ns) {
-  if (due_at_ != kNever) shared_.expiries.erase({due_at_, topic_.owner()});
   due_at_ = !topic_.live() || timestamp_ns == kNever ? kNever : time_of(timestamp_ns);
-  if (due_at_ != kNever) shared_.expiries.insert({due_at_, topic_.owner()});
+  due_at_ == kNever ? scheduled_.clear() : scheduled_.set(due_at_);
 }
 
 void Expiry::on_publish() {
@@ -67,7 +66,7 @@ void Expiry::pump(Now now) {
     wanted_ = false;
     cutoff_ns_ = now.wall.ns - ttl_ns();
     step_ = Step::searching;
-    shared_.expiries.erase({due_at_, topic_.owner()});
+    scheduled_.clear();
   }
   if (step_ == Step::searching) {
     if (!topic_.log()->expired_prefix(topic_.manifest->expired_through, cutoff_ns_, kPassMessagesMax, prefix_)) return;

@@ -11,8 +11,7 @@ namespace rq::queue {
 
 class Expiry {
  public:
-  Expiry(Shared& shared, Topic& topic) : shared_(shared), topic_(topic) {}
-  ~Expiry();
+  Expiry(Shared& shared, Topic& topic);
 
   // The wall time from which a message with this timestamp is expired; INT64_MAX without a TTL or beyond the range.
   std::int64_t time_of(std::int64_t timestamp_ns) const;
@@ -43,6 +42,7 @@ class Expiry {
 
   Shared& shared_;
   Topic& topic_;
+  TopicRanking::Entry scheduled_;  // in Shared::expiries
   Step step_ = Step::idle;
   bool wanted_ = false;
   bool ran_dry_ = false;          // the last pass found nothing durable, so none is due before something changes

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <vector>
 
-#include "core/queue/compaction.h"
-
 namespace rq::queue {
 namespace {
 
@@ -17,7 +15,7 @@ struct HistorySegment {
 
 void add_history_of(Topic& topic, Now now, std::vector<HistorySegment>& out) {
   const storage::TopicLog& log = *topic.disk();
-  const Position end = topic.collection.bootstrap_start(now), removable = topic.collection.removable_below(now);
+  const Position end = topic.retention.window_from(now), removable = topic.retention.collectable_without_history(now);
   for (const storage::SegmentInfo& segment : log.sealed()) {
     if (segment.last_position >= end) return;
     out.push_back(
@@ -29,7 +27,7 @@ void add_history_of(Topic& topic, Now now, std::vector<HistorySegment>& out) {
 
 }  // namespace
 
-std::uint64_t release_history(Shared& shared, const TopicMap& topics, std::uint64_t bytes, Now now) {
+std::uint64_t release_history(Shared& shared, const TopicTable& topics, Compaction& compaction, std::uint64_t bytes, Now now) {
   std::vector<HistorySegment> segments;
   for (const auto& [name, topic] : topics) {
     const declared::Entry* entry = topic->declared.entry();
@@ -40,13 +38,12 @@ std::uint64_t release_history(Shared& shared, const TopicMap& topics, std::uint6
   std::uint64_t leaving = 0, released = 0;
   for (const HistorySegment& segment : segments) {
     if (leaving >= bytes) break;
-    Collection& collection = segment.topic->collection;
     leaving += segment.gain;
-    if (segment.last >= collection.kept_from(now)) {
+    if (segment.last >= segment.topic->retention.kept_from(now)) {
       released += segment.gain;
-      if (segment.gain == 0) shared.compaction->look_at(*segment.topic);
+      if (segment.gain == 0) compaction.look_at(*segment.topic);
     }
-    collection.give_up_through(segment.last);
+    segment.topic->collection.give_up_through(segment.last);
   }
   if (released > 0)
     shared.host.log.log(io::Level::warn, "history_released",

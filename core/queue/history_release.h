@@ -3,11 +3,11 @@
 
 #include <cstdint>
 
-#include "core/queue/backlog.h"
+#include "core/queue/compaction.h"
 
 namespace rq::queue {
 
 // Gives up history until `bytes` of segments are on their way out, or none is left. Returns how many are.
-std::uint64_t release_history(Shared& shared, const TopicMap& topics, std::uint64_t bytes, Now now);
+std::uint64_t release_history(Shared& shared, const TopicTable& topics, Compaction& compaction, std::uint64_t bytes, Now now);
 
 }  // namespace rq::queue

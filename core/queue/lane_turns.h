@@ -5,7 +5,7 @@
 //  I2 A Channel waits at most once, and not after its turn has come.
 #pragma once
 
-#include <deque>
+#include "core/queue/work_list.h"
 
 namespace rq::queue {
 
@@ -13,20 +13,20 @@ class ChannelLane;
 
 class LaneTurns {
  public:
-  // `waits` is the Channel's mark for this queue.
-  explicit LaneTurns(bool ChannelLane::*waits) : waits_(waits) {}
+  using Link = WorkList<ChannelLane>::Link;
 
   bool empty() const { return waiting_.empty(); }
   bool may_take(const ChannelLane& lane) const { return waiting_.empty() || &lane == served_; }
-  void wait(ChannelLane& lane);
-  ChannelLane& serve_next();  // not empty; until served()
+  void wait(Link& link) { waiting_.add(link); }
+  ChannelLane& serve_next() { return *(served_ = &waiting_.pop()); }  // It is that Channel's turn until served().
   void served() { served_ = nullptr; }
-  void forget(ChannelLane& lane);
+  void forget(const ChannelLane& lane) {
+    if (served_ == &lane) served();
+  }
 
  private:
-  bool ChannelLane::*waits_;
-  std::deque<ChannelLane*> waiting_;
-  const ChannelLane* served_ = nullptr;
+  WorkList<ChannelLane> waiting_;
+  ChannelLane* served_ = nullptr;
 };
 
 }  // namespace rq::queue

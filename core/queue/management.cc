@@ -30,9 +30,8 @@ std::optional<Outcome> malformed(const ManagedRequest& request) {
 
 }  // namespace
 
-Management::Management(Shared& shared, const Topics& topics, storage::ManagementFences fences,
-                       storage::ManagementOperations operations)
-    : shared_(shared), topics_(topics), log_(std::move(operations)) {
+void Management::open(storage::ManagementFences fences, storage::ManagementOperations operations) {
+  log_ = OperationLog(std::move(operations));
   shared_.access.set_fences(std::move(fences));
   for (const auto& [topic, ids] : log_.pending()) shared_.access.block(topic);
 }
@@ -61,7 +60,8 @@ void Management::answer(WaiterId waiter, Outcome outcome, storage::ManagementRes
   shared_.events.managed.push_back({waiter, std::move(outcome), result.revision, result.changed});
 }
 
-void Management::advance(Now now, bool stopping) {
+void Management::advance(Now now) {
+  const bool stopping = shared_.state != EngineState::open;
   finished_.reset();
   if (shared_.fault) return;
   while (true) {
@@ -100,11 +100,11 @@ void Management::begin_sync(const Queued& queued, Now now) {
 // --- up to the record nothing leaves a trace
 
 bool Management::exists(const ManagedRequest& request) const {
-  const auto topic = topics_.find(request.topic);
-  if (topic == topics_.end() || !topic->second->live()) return false;
+  Topic* topic = topics_.live(request.topic);
+  if (topic == nullptr) return false;
   if (!request.on_channel) return true;
-  const ChannelLane* lane = topic->second->lane(request.channel);
-  if (lane == nullptr) return request.action != ManagedAction::create && topic->second->provisional.contains(request.channel);
+  const ChannelLane* lane = topic->lane(request.channel);
+  if (lane == nullptr) return request.action != ManagedAction::create && topic->provisional.contains(request.channel);
   return lane->exists();
 }
 
@@ -118,7 +118,7 @@ std::optional<Outcome> Management::precondition(const ManagedRequest& request, N
       (sets_policy && contradicts_ttl(entry, request.policy.value_or(DeliveryPolicy{}))))
     return Outcome{Code::declared, kDeclaredDetail};
   if (needs_target(request.action) && !exists(request))
-    return Outcome{request.on_channel && topics_.contains(request.topic) ? Code::channel_not_found : Code::topic_not_found, {}};
+    return Outcome{request.on_channel && topics_.find(request.topic) != nullptr ? Code::channel_not_found : Code::topic_not_found, {}};
   if (request.on_channel && request.action == ManagedAction::create && shared_.access.fenced(request.topic, now.wall))
     return Outcome{Code::topic_tombstoned, {}};
   if (log_.pending_on(request.topic)) return Outcome{Code::operation_conflict, "another operation is pending on the Topic"};
@@ -229,7 +229,6 @@ void Management::fail_all(const Outcome& outcome) {
   running_.reset();
   syncing_.reset();
   queue_.clear();
-  wanted.clear();
 }
 
 }  // namespace rq::queue

@@ -19,42 +19,25 @@
 #include <vector>
 
 #include "core/queue/operation_log.h"
-#include "core/queue/shared.h"
-#include "core/queue/topic.h"
+#include "core/queue/snapshots.h"
 #include "core/storage/script.h"
 
 namespace rq::queue {
 
-class Management {
+class Management final : public Job, private Requester, private Snapshots::Reader {
  public:
   static constexpr std::size_t kQueuedMax = 256;
-  using Topics = std::map<std::string, std::unique_ptr<Topic>, std::less<>>;
 
+  Management(Shared& shared, TopicTable& topics, Snapshots& statistics) : shared_(shared), topics_(topics), statistics_(statistics) {}
   // Fences and pending operations go to `shared.access`.
-  Management(Shared& shared, const Topics& topics, storage::ManagementFences fences, storage::ManagementOperations operations);
+  void open(storage::ManagementFences fences, storage::ManagementOperations operations);
 
   void request(ManagedRequest request, WaiterId waiter);
   void sync(const FenceSnapshot& snapshot, WaiterId waiter);
 
-  // The answers to what it wanted.
-  void on_acted(const AdminDone& done);
-  void on_counted(const StatsDone& done);
-  // Moves on until it has to wait. `stopping`: requests that have not begun are refused.
-  void advance(Now now, bool stopping);
-
-  // What the Engine shall do for it.
-  struct Wanted {
-    std::string topic;
-    Operation operation;
-    bool create_missing = false;
-  };
-  std::vector<Wanted> wanted;
-  bool wants_count = false;  // of topic() and channel()
-  const std::string& topic() const { return running_->request.topic; }
-  const std::string& channel() const { return running_->request.channel; }
-
-  bool idle() const { return !running_ && !syncing_ && queue_.empty(); }
-  void fail_all(const Outcome& outcome);
+  void advance(Now now) override;  // During a stop, requests that have not begun are refused.
+  bool idle() const override { return !running_ && !syncing_ && queue_.empty(); }
+  void fail_all(const Outcome& outcome) override;
   void digest(Hasher& hasher) const;
 
  private:
@@ -82,6 +65,10 @@ class Management {
     WaiterId waiter;
   };
 
+  const std::string& topic() const { return running_->request.topic; }
+  const std::string& channel() const { return running_->request.channel; }
+  void on_answer(const Outcome& outcome, bool changed) override;
+  void on_counted(const StatsDone& done) override;
   void begin(Queued queued, Now now);
   void begin_sync(const Queued& queued, Now now);
   std::optional<Outcome> precondition(const ManagedRequest& request, Now now) const;
@@ -89,10 +76,10 @@ class Management {
   bool step(Now now);  // false: it has to wait
   void recorded(Now now);
   void fence(Now now);
-  void act();
-  void act_on_topic();
-  void act_on_channel();
-  void want(Admin action, const std::string& channel, bool create_missing);
+  void act(Now now);
+  void act_on_topic(Now now);
+  void act_on_channel(Now now);
+  void want(Admin action, const std::string& channel, Now now);
   bool acted();
   void clear_fences();
   void fail(Outcome outcome);
@@ -104,8 +91,9 @@ class Management {
   static void on_written(void* self, storage::Script& script);
 
   Shared& shared_;
-  const Topics& topics_;
-  OperationLog log_;
+  TopicTable& topics_;
+  Snapshots& statistics_;
+  OperationLog log_{storage::ManagementOperations()};
   std::deque<Queued> queue_;
   std::optional<Running> running_;
   std::optional<Syncing> syncing_;

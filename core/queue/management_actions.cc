@@ -33,7 +33,7 @@ bool Management::step(Now now) {
       fence(now);
       return true;
     case Phase::fencing:
-      act();
+      act(now);
       return true;
     case Phase::acting:
       return running_->outstanding == 0 && acted();
@@ -62,8 +62,9 @@ void Management::recorded(Now now) {
   if (!running_->request.require_idle) return fence(now);
   running_->phase = Phase::counting;
   if (!exists(running_->request)) return;
-  wants_count = true;
   running_->outstanding = 1;
+  statistics_.request({.reader = this, .topic = topic(), .channel = channel()});
+  statistics_.advance(now);
 }
 
 // Publishes, FIN, REQ and SUB are closed by the record, so what was counted stays so.
@@ -97,83 +98,82 @@ void Management::fence(Now now) {
   write_fences(std::move(fences), Phase::fencing);
 }
 
-void Management::want(Admin action, const std::string& channel_name, bool create_missing) {
-  Operation operation{.action = action, .channel = channel_name, .waiter = kManagedWaiter, .create_missing = create_missing};
+void Management::want(Admin action, const std::string& channel_name, Now now) {
+  Operation operation{.action = action, .channel = channel_name, .reply = this, .managed = true};
+  operation.create_missing = running_->request.action == ManagedAction::create;
   if (action == Admin::configure_topic) operation.policy = running_->request.policy.value_or(DeliveryPolicy{});
   if (action == Admin::empty_topic || action == Admin::empty_channel)
     if (const std::optional<MessageId> tail = running_->request.tail) operation.tail.emplace(*tail);
-  wanted.push_back({topic(), std::move(operation), create_missing});
   ++running_->outstanding;
+  topics_.operate(topic(), std::move(operation), now);
 }
 
-void Management::act() {
+void Management::act(Now now) {
   running_->phase = Phase::acting;
   if (running_->request.on_channel) {
-    act_on_channel();
+    act_on_channel(now);
   } else {
-    act_on_topic();
+    act_on_topic(now);
   }
 }
 
-void Management::act_on_topic() {
+void Management::act_on_topic(Now now) {
   switch (running_->request.action) {
     case ManagedAction::create:
-      return want(Admin::configure_topic, {}, true);
     case ManagedAction::configure:
-      return want(Admin::configure_topic, {}, false);
+      return want(Admin::configure_topic, {}, now);
     case ManagedAction::pause:
-      return want(Admin::pause_topic, {}, false);
+      return want(Admin::pause_topic, {}, now);
     case ManagedAction::unpause:
-      return want(Admin::unpause_topic, {}, false);
+      return want(Admin::unpause_topic, {}, now);
     case ManagedAction::empty: {  // every Channel, and what no Channel holds
-      const auto found = topics_.find(topic());
-      if (found != topics_.end()) {
-        for (const auto& [name, lane] : found->second->lanes()) want(Admin::empty_channel, name, false);
-        for (const auto& [name, entry] : found->second->provisional.entries()) want(Admin::empty_channel, name, false);
+      if (const Topic* found = topics_.find(topic())) {
+        for (const auto& [name, lane] : found->lanes()) want(Admin::empty_channel, name, now);
+        for (const auto& [name, entry] : found->provisional.entries()) want(Admin::empty_channel, name, now);
       }
-      return want(Admin::empty_topic, {}, false);
+      return want(Admin::empty_topic, {}, now);
     }
     case ManagedAction::remove:
-      return want(Admin::delete_topic, {}, false);
+      return want(Admin::delete_topic, {}, now);
     case ManagedAction::tombstone:
       return;
   }
 }
 
-void Management::act_on_channel() {
+void Management::act_on_channel(Now now) {
   switch (running_->request.action) {
     case ManagedAction::create:
       running_->changed = running_->changed || !exists(running_->request);
-      return want(Admin::create_channel, channel(), true);
+      return want(Admin::create_channel, channel(), now);
     case ManagedAction::pause:
-      return want(Admin::pause_channel, channel(), false);
+      return want(Admin::pause_channel, channel(), now);
     case ManagedAction::unpause:
-      return want(Admin::unpause_channel, channel(), false);
+      return want(Admin::unpause_channel, channel(), now);
     case ManagedAction::empty:
-      return want(Admin::empty_channel, channel(), false);
+      return want(Admin::empty_channel, channel(), now);
     case ManagedAction::remove:
-      return want(Admin::delete_channel, channel(), false);
+      return want(Admin::delete_channel, channel(), now);
     case ManagedAction::configure:
     case ManagedAction::tombstone:
       return;
   }
 }
 
-void Management::on_acted(const AdminDone& done) {
+void Management::on_answer(const Outcome& outcome, bool changed) {
   if (!running_ || running_->phase != Phase::acting) return;
   --running_->outstanding;
   const ManagedAction action = running_->request.action;
-  const bool missing = done.outcome.code == Code::topic_not_found || done.outcome.code == Code::channel_not_found;
-  if (done.outcome.ok()) {
+  const bool missing = outcome.code == Code::topic_not_found || outcome.code == Code::channel_not_found;
+  if (outcome.ok()) {
     const bool always = action == ManagedAction::pause || action == ManagedAction::unpause || action == ManagedAction::empty ||
                         action == ManagedAction::remove;
-    running_->changed = running_->changed || always || done.changed;
+    running_->changed = running_->changed || always || changed;
   } else if (missing && action == ManagedAction::remove) {
     RQ_SOMETIMES(true, "management: what is to be deleted is not there");
   } else if (missing && action == ManagedAction::empty && !running_->request.on_channel && exists(running_->request)) {
     // An ephemeral Channel left meanwhile.
   } else if (running_->outcome.ok()) {
-    running_->outcome = done.outcome;
+    running_->outcome = outcome;
   }
 }
 
@@ -219,8 +219,7 @@ void Management::finish(Outcome outcome) {
   running_.reset();
   const std::string& name = done.request.topic;
   if (!log_.pending_on(name)) shared_.access.unblock(name);
-  const auto found = topics_.find(name);
-  if (found != topics_.end()) found->second->dispatcher.mark_all();
+  if (Topic* found = topics_.find(name)) found->dispatcher.mark_all();
   storage::ManagementResult result;
   if (outcome.ok()) result = log_.content().records.at(done.id).result.value_or(result);
   answer(done.waiter, std::move(outcome), result);

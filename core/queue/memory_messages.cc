@@ -57,7 +57,7 @@ void MemoryMessages::hold_for(ChannelLane& lane) {
   const bool first = topic_.manifest->unrouted_from.has_value();
   if (!first && !opening_) return;
   RQ_SOMETIMES(opening_ && !first && !opening_held_.empty(), "ephemeral: a later Channel of an opening Topic");
-  Position expected = topic_.channel_start(true, {}) + 1;
+  Position expected = topic_.retention.channel_start(true, {}) + 1;
   const auto take = [&](Position position) {
     log_->hold(position);
     if (position > expected) lane.channel().drop(expected, position - 1);

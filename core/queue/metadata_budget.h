@@ -7,9 +7,11 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <utility>
+
+#include "core/queue/topic_ranking.h"
+#include "core/queue/work_list.h"
 
 namespace rq::queue {
 
@@ -20,23 +22,39 @@ class MetadataBudget {
   static constexpr std::uint64_t kMessageBytes = 64;
 
   // What the budget knows of one Topic; a member of the Topic.
-  struct Tail {
-    std::uint64_t messages = 0;
-    bool sealing = false;  // was asked to seal
-    bool waiting = false;  // has a request that was not admitted
+  class Tail {
+   public:
+    // The budget marks the Topic by adding `mark` to `dirty`.
+    Tail(MetadataBudget& budget, TopicId topic, WorkList<Topic>& dirty, WorkList<Topic>::Link& mark)
+        : budget_(budget), topic_(topic), dirty_(dirty), mark_(mark) {}
+    ~Tail();
+    bool sealing() const { return sealing_; }              // It was asked to seal.
+    bool waiting() const { return waiting_.is_linked(); }  // It has a request that was not admitted.
+
+   private:
+    friend class MetadataBudget;
+    void mark() { dirty_.add(mark_); }
+
+    MetadataBudget& budget_;
+    const TopicId topic_;
+    WorkList<Topic>& dirty_;
+    WorkList<Topic>::Link& mark_;
+    WorkList<Tail>::Link waiting_{*this};
+    std::uint64_t messages_ = 0;
+    bool sealing_ = false;
   };
 
   // `bytes` is storage.message_index_cache_bytes, at least 65,536.
   explicit MetadataBudget(std::uint64_t bytes);
 
   // The active segment of the Topic holds that many messages now.
-  void set_active(Topic& topic, std::uint64_t messages);
+  void set_active(Tail& tail, std::uint64_t messages);
   // A request of so many messages wants to be appended. False: it has to wait; the Topic is marked when it should ask again.
-  bool admit(Topic& topic, std::uint64_t messages);
+  bool admit(Tail& tail, std::uint64_t messages);
   // The Topic was just appended to: it seals its segment if tails are above their share now.
-  void after_append(Topic& topic);
+  void after_append(Tail& tail);
   // Its request was dropped.
-  void leave(Topic& topic);
+  void leave(Tail& tail);
   // Seals until the tails are within their share: what was recovered may be above it.
   void shrink() { seal_for(0); }
 
@@ -47,15 +65,15 @@ class MetadataBudget {
  private:
   bool fits(std::uint64_t tails, std::uint64_t messages) const;
   void seal_for(std::uint64_t messages);
-  void seal(Topic& topic);
+  void seal(Tail& tail);
   void wake();
 
   std::uint64_t bytes_;
   std::uint64_t active_max_;                                           // messages
   std::uint64_t active_ = 0;                                           // messages
   std::uint64_t sealing_ = 0;                                          // of these, in tails that are being sealed
-  std::map<std::pair<std::uint64_t, std::uint64_t>, Topic*> by_size_;  // the other tails: messages, Topic::owner()
-  std::deque<Topic*> waiting_;
+  std::map<std::pair<std::uint64_t, TopicId>, Tail*> by_size_;  // the other tails, by their messages
+  WorkList<Tail> waiting_;
 };
 
 }  // namespace rq::queue

@@ -62,7 +62,7 @@ Operations::Progress Operations::begin(Operation& operation, Now now) {
   }
   // A deletion that has begun goes on, and a managed operation was checked before its record was written.
   const ChannelLane* lane = topic_.lane(operation.channel);
-  const bool begun = !topic_.live() || (lane != nullptr && lane->removing) || operation.waiter == kManagedWaiter;
+  const bool begun = !topic_.live() || (lane != nullptr && lane->removing) || operation.managed;
   if (!begun && topic_.declared.forbids(operation)) return answer(operation, {Code::declared, kDeclaredDetail});
   switch (operation.action) {
     case Admin::create_topic:
@@ -113,18 +113,13 @@ Operations::Progress Operations::finish(Operation& operation, Now now) {
 
 // Fences are checked again after every wait. A deletion that has begun goes on, and so does what the Broker itself wants.
 Code Operations::refusal_of(const Operation& operation, Now now) const {
-  if (operation.waiter == kManagedWaiter || operation.waiter == WaiterId::none || !topic_.live()) return Code::ok;
+  if (operation.managed || !operation.reply || !topic_.live()) return Code::ok;
   const ChannelLane* lane = topic_.lane(operation.channel);
   return lane != nullptr && lane->removing ? Code::ok : shared_.access.check(topic_.name(), operation.channel, now.wall);
 }
 
 Operations::Progress Operations::answer(const Operation& operation, const Outcome& outcome) {
-  if (operation.waiter == WaiterId::none) return Progress::done;
-  if (operation.subscribe) {
-    shared_.events.subscribed.push_back({operation.waiter, outcome, ConsumerId::none});
-  } else {
-    shared_.events.admin.push_back({operation.waiter, outcome});
-  }
+  operation.answer(shared_.events, outcome);
   return Progress::done;
 }
 
@@ -139,7 +134,7 @@ void Operations::fail_all(const Outcome& outcome) {
 }
 
 void Operations::bump_revision(const Operation& operation) {
-  if (operation.waiter != kManagedWaiter) shared_.meta->bump_revision();  // a managed operation has its own
+  if (!operation.managed) shared_.meta->bump_revision();
 }
 
 // A pause or an unpause ends the wait for the other owners when it runs, so no message slips through between a hold and the pause

@@ -10,7 +10,7 @@
 
 #include "core/queue/id_search.h"
 #include "core/queue/rewind.h"
-#include "core/queue/shared.h"
+#include "core/queue/reply_to.h"
 #include "core/storage/script.h"
 
 namespace rq::queue {
@@ -19,7 +19,7 @@ struct Operation {
   Admin action = Admin::create_topic;
   bool subscribe = false;  // create the Channel when missing, then attach
   std::string channel{};
-  WaiterId waiter = WaiterId::none;
+  ReplyTo reply{};
   SubscribeOptions options{};
   DeliveryPolicy policy{};  // configure_topic
   bool create_missing = false;
@@ -31,8 +31,12 @@ struct Operation {
   std::optional<IdSearch> tail = {};  // empty_topic, empty_channel: newer messages stay
   bool inherited = false;             // pause_topic, pause_channel: only if the pause is still pending by then
   bool declared = false;              // The topics file asks for it. As create_channel, it stands for all declared Channels.
+  bool managed = false;  // It has passed the fences and the declarations, and has a revision of its own.
   std::unique_ptr<Rewind> rewind{};   // rewind_channel
 
+  void answer(Events& events, const Outcome& outcome) const {
+    subscribe ? reply.answer(events.subscribed, outcome) : reply.answer(events.admin, outcome);
+  }
   bool creates_topic() const {  // if that is missing
     return subscribe ? !options.live_feed : create_missing || action == Admin::create_topic || action == Admin::create_channel;
   }

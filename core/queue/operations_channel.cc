@@ -13,7 +13,7 @@ Operations::Progress Operations::begin_create_channel(const Operation& operation
   if (ChannelLane* existing = topic_.lane(name)) return enter_channel(operation, *existing);
   if (operation.if_provisional && !topic_.provisional.contains(name)) return answer(operation, {Code::channel_not_found, {}});
   if (!room_for_channel(name)) return answer(operation, {Code::channel_limit, "the Topic has 1024 Channels"});
-  const Position start = topic_.channel_start(nsq::ephemeral_name(name), now);
+  const Position start = topic_.retention.channel_start(nsq::ephemeral_name(name), now);
   if (!nsq::ephemeral_name(name) && !topic_.memory.in_use()) return write_channels({new_channel(name, start)});
   ChannelLane& lane = topic_.add_lane(new_channel(name, start), true);
   topic_.memory.hold_for(lane);
@@ -42,7 +42,7 @@ Operations::Progress Operations::write_channels(const std::vector<storage::Chann
 bool Operations::begin_declared_channels(Now now) {
   creating_ = topic_.declared.take_missing(now);
   if (creating_.empty()) return false;
-  const Position usual = topic_.channel_start(false, now);
+  const Position usual = topic_.retention.channel_start(false, now);
   const Position start = std::min(usual, topic_.declared.interrupted_start().value_or(usual));
   std::vector<storage::ChannelImage> images;
   for (const std::string& name : creating_) images.push_back(new_channel(name, start));
@@ -74,7 +74,7 @@ storage::ChannelImage Operations::new_channel(const std::string& name, Position 
   image.name = name;
   image.barrier = start;
   if (const std::optional<Position> held = topic_.provisional.start_of(name)) {
-    image.barrier = std::min(image.barrier, topic_.provisional_floor(*held));
+    image.barrier = std::min(image.barrier, topic_.retention.view_floor(*held));
     topic_.provisional.remove(name);
   }
   image.ack_floor = image.message_count_origin = image.barrier;
@@ -87,11 +87,10 @@ Operations::Progress Operations::enter_channel(const Operation& operation, Chann
   const std::uint64_t limit = shared_.options.max_channel_consumers;
   if (limit > 0 && lane.consumers.size() >= limit) return answer(operation, {Code::consumer_limit, std::to_string(limit)});
   Consumer& consumer = shared_.consumers.add();
-  consumer.topic = &topic_;
   consumer.lane = &lane;
   consumer.options = operation.options;
   lane.consumers.push_back(consumer.id);
-  shared_.events.subscribed.push_back({operation.waiter, {}, consumer.id});
+  shared_.events.subscribed.push_back({operation.reply.waiter(), {}, consumer.id});
   return Progress::done;
 }
 
@@ -139,11 +138,11 @@ Position Operations::new_boundary(Now now) {
   ProvisionalChannels& provisional = topic_.provisional;
   Position boundary = topic_.log()->next_position();
   if (!provisional.empty() && !io::planted(shared_.host, "boundary_ignores_provisional_channels"))
-    boundary = topic_.redriven.positions().next_clear(topic_.provisional_floor(provisional.lowest_start()) + 1);
+    boundary = topic_.redriven.positions().next_clear(topic_.retention.view_floor(provisional.lowest_start()) + 1);
   provisional.kept_for_unknown.reset();
   if (!shared_.window.awaits_answer(now) || nsq::ephemeral_name(topic_.name())) return boundary;
   provisional.kept_for_unknown = shared_.meta->newest_id();
-  return std::min(boundary, topic_.channel_start(false, now) + 1);
+  return std::min(boundary, topic_.retention.channel_start(false, now) + 1);
 }
 
 Operations::Progress Operations::empty_channel(Operation& operation, Now now) {
@@ -172,7 +171,7 @@ Operations::Progress Operations::pause_channel(const Operation& operation, Now n
 Operations::Progress Operations::commit(const Operation& operation, ChannelLane& lane,
                                         const std::optional<storage::WalCommand>& command, bool early, Now now) {
   if (early) answer(operation);
-  lane.commit(command, {.waiter = early ? WaiterId::none : operation.waiter}, now);
+  lane.commit(command, {.reply = early ? ReplyTo() : operation.reply}, now);
   topic_.dispatcher.mark(lane);
   return Progress::done;
 }

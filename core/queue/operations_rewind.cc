@@ -43,9 +43,9 @@ Operations::Progress Operations::create_rewound(Operation& operation, Now now) {
   Rewind& rewind = *operation.rewind;
   if (!room_for_channel(operation.channel)) return answer(operation, {Code::channel_limit, "the Topic has 1024 Channels"});
   Position start = rewind.after.value_or(0);
-  if (topic_.manifest->unrouted_from) start = std::min(start, topic_.channel_start(false, now));
+  if (topic_.manifest->unrouted_from) start = std::min(start, topic_.retention.channel_start(false, now));
   if (const std::optional<Position> held = topic_.provisional.start_of(operation.channel))
-    start = std::min(start, topic_.provisional_floor(*held));
+    start = std::min(start, topic_.retention.view_floor(*held));
   rewind.count(topic_, nullptr, start);
   rewind.result.created = true;
   return rewind.request.dry_run ? answer_rewind(operation) : write_channels({new_channel(operation.channel, start)});
@@ -65,7 +65,7 @@ Operations::Progress Operations::finish_rewind(const Operation& operation) {
 }
 
 Operations::Progress Operations::answer_rewind(const Operation& operation) {
-  if (operation.waiter != WaiterId::none) shared_.events.admin.push_back({operation.waiter, {}, false, operation.rewind->result});
+  if (operation.reply) shared_.events.admin.push_back({operation.reply.waiter(), {}, false, operation.rewind->result});
   return Progress::done;
 }
 

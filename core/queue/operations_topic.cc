@@ -2,7 +2,6 @@
 #include <algorithm>
 
 #include "core/base/probe.h"
-#include "core/queue/dead_letters.h"
 #include "core/queue/operations.h"
 #include "core/queue/topic.h"
 
@@ -79,15 +78,15 @@ Operations::Progress Operations::finish_pause_topic(const Operation& operation) 
 Operations::Progress Operations::begin_configure(const Operation& operation, Now now) {
   const DeliveryPolicy policy = operation.policy;
   if (policy == topic_.policy()) return answer_configure(operation, now);
-  if (!shared_.dead_letters->begin_policy_change(topic_)) return Progress::waits;  // a dead letter is moving
+  if (!topic_.listeners().letters->begin_policy_change(topic_)) return Progress::waits;  // a dead letter is moving
   storage::Script& script = topic_.work.new_script(Work::operation);
   topic_.manifest.write_then_apply(script, {.policy = policy});
-  if (policy.ttl_discard) shared_.dead_letters->drop_intents_of(topic_, script);
+  if (policy.ttl_discard) topic_.listeners().letters->drop_intents_of(topic_, script);
   return start(script);
 }
 
 Operations::Progress Operations::finish_configure(Operation& operation, Now now) {
-  shared_.dead_letters->end_policy_change();
+  topic_.listeners().letters->end_policy_change();
   topic_.manifest.confirm();
   for (const auto& [name, lane] : topic_.lanes())
     for (ConsumerId consumer : lane->consumers)
@@ -105,7 +104,7 @@ Operations::Progress Operations::answer_configure(const Operation& operation, No
     topic_.expiry.want();
     return Progress::waits;
   }
-  if (operation.waiter != WaiterId::none) shared_.events.admin.push_back({operation.waiter, {}, operation.changed});
+  operation.reply.confirm(shared_.events.admin, operation.changed);
   return Progress::done;
 }
 

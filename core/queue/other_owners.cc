@@ -59,7 +59,7 @@ void OtherOwners::keep_channels(Topic& topic, const ListedTopic& listed, const O
     const Code access = shared_.access.check(topic.name(), name, now.wall);
     if (access == Code::topic_tombstoned || access == Code::channel_tombstoned) continue;
     if (io::planted(shared_.host, "ignore_listed_channels")) continue;
-    if (provisional.add(name, topic.channel_start(false, now), answer.dated))
+    if (provisional.add(name, topic.retention.channel_start(false, now), answer.dated))
       shared_.host.log.log(io::Level::info, "provisional_channel", "topic=" + topic.name() + " channel=" + name);
   }
   if (provisional.entries().empty()) return;

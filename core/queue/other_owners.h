@@ -14,7 +14,7 @@ namespace rq::queue {
 
 class OtherOwners {
  public:
-  OtherOwners(Shared& shared, const TopicMap& topics) : shared_(shared), topics_(topics) {}
+  OtherOwners(Shared& shared, const TopicTable& topics) : shared_(shared), topics_(topics) {}
 
   void open(Now now);  // once the Topics are recovered
   void apply(const OwnersAnswer& answer, Now now);
@@ -32,7 +32,7 @@ class OtherOwners {
   void inherit_channel_pauses(Topic& topic, Instant dated, Now now);
 
   Shared& shared_;
-  const TopicMap& topics_;
+  const TopicTable& topics_;
   std::optional<Instant> complete_;  // the date of the last complete answer
 };
 

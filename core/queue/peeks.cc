@@ -41,68 +41,68 @@ void Peeks::advance(Now now) {
     begin(std::move(queue_.front()));
     queue_.pop_front();
   }
-  if (!job_ || shared_.fault || !step(now)) return;
-  shared_.events.peeked.push_back(std::move(job_->done));
-  job_.reset();
+  if (!task_ || shared_.fault || !step(now)) return;
+  shared_.events.peeked.push_back(std::move(task_->done));
+  task_.reset();
 }
 
 void Peeks::begin(Queued queued) {
-  Job& job = job_.emplace(Job{});
-  job.request = std::move(queued.request);
-  const PeekRequest& request = job.request;
-  job.position = request.from;
-  if (request.id) job.search.emplace(*request.id);
-  job.done.waiter = queued.waiter;
-  job.done.topic = request.topic;
-  job.done.channel = request.channel;
+  Task& task = task_.emplace(Task{});
+  task.request = std::move(queued.request);
+  const PeekRequest& request = task.request;
+  task.position = request.from;
+  if (request.id) task.search.emplace(*request.id);
+  task.done.waiter = queued.waiter;
+  task.done.topic = request.topic;
+  task.done.channel = request.channel;
   if (request.scope != PeekRequest::Scope::dead_letters) return;
-  job.done.topic = dead_letter_target(request.topic, request.channel, shared_.options.dead_letters.suffix);
-  job.done.channel = request.via;
+  task.done.topic = dead_letter_target(request.topic, request.channel, shared_.options.dead_letters.suffix);
+  task.done.channel = request.via;
 }
 
 tl::expected<Backlog, Outcome> Peeks::backlog(Now now) {
-  Job& job = *job_;
-  const auto find = job.request.scope == PeekRequest::Scope::dead_letters ? &Backlog::find_letters : &Backlog::find;
-  tl::expected<Backlog, Outcome> found = find(shared_, topics_, job.done.topic, job.done.channel, now);
+  Task& task = *task_;
+  const auto find = task.request.scope == PeekRequest::Scope::dead_letters ? &Backlog::find_letters : &Backlog::find;
+  tl::expected<Backlog, Outcome> found = find(shared_, topics_, task.done.topic, task.done.channel, now);
   if (!found) return found;
-  if (job.topic != 0 && job.topic != found->topic().owner()) return tl::unexpected(Outcome{Code::topic_not_found, {}});
-  job.topic = found->topic().owner();
-  return job.request.scope == PeekRequest::Scope::log ? Backlog::whole_log(found->topic()) : *found;
+  if (task.topic != TopicId::none && task.topic != found->topic().id()) return tl::unexpected(Outcome{Code::topic_not_found, {}});
+  task.topic = found->topic().id();
+  return task.request.scope == PeekRequest::Scope::log ? Backlog::whole_log(found->topic()) : *found;
 }
 
 bool Peeks::step(Now now) {
-  Job& job = *job_;
-  if (!job.reading) {
+  Task& task = *task_;
+  if (!task.reading) {
     const tl::expected<Backlog, Outcome> found = backlog(now);
     if (!found) {
       const bool no_letters =
-          job.request.scope == PeekRequest::Scope::dead_letters && found.error().code == Code::topic_not_found;
-      if (!no_letters) job.done.outcome = found.error();
-      job.done.messages.clear();
+          task.request.scope == PeekRequest::Scope::dead_letters && found.error().code == Code::topic_not_found;
+      if (!no_letters) task.done.outcome = found.error();
+      task.done.messages.clear();
       return true;
     }
     if (!select(*found, now)) return false;
-    job.done.end = found->log().deliverable() + 1;
-    job.done.log_id = shared_.start_id + found->topic().owner();
-    job.done.depth = found->count_through(job.done.end);
+    task.done.end = found->log().deliverable() + 1;
+    task.done.log_id = shared_.start_id + static_cast<std::uint64_t>(task.topic);
+    task.done.depth = found->count_through(task.done.end);
     // The oldest ones may have been collected while the selection waited for a page.
-    while (!job.selected.empty() && found->log().next_present(job.selected.front().position) != job.selected.front().position) {
-      job.selected.erase(job.selected.begin());
-      job.done.messages.erase(job.done.messages.begin());
+    while (!task.selected.empty() && found->log().next_present(task.selected.front().position) != task.selected.front().position) {
+      task.selected.erase(task.selected.begin());
+      task.done.messages.erase(task.done.messages.begin());
     }
-    reader_.start(found->topic(), std::move(job.selected), job.request.body_bytes);
-    job.reading = true;
+    reader_.start(found->topic(), std::move(task.selected), task.request.body_bytes);
+    task.reading = true;
   }
   if (!reader_.advance()) return false;
   std::vector<Slice> bodies = reader_.take_bodies();
-  for (std::size_t i = 0; i < bodies.size(); ++i) job.done.messages[i].body = std::move(bodies[i]);
+  for (std::size_t i = 0; i < bodies.size(); ++i) task.done.messages[i].body = std::move(bodies[i]);
   return true;
 }
 
 // A message that its Channel has never met is not in flight, and is deferred only within `delayed`.
 Position Peeks::next_candidate(const Backlog& backlog, const std::vector<storage::Range>& delayed) const {
-  const Position position = backlog.next(job_->position);
-  const std::optional<MessageState> wanted = job_->request.state;
+  const Position position = backlog.next(task_->position);
+  const std::optional<MessageState> wanted = task_->request.state;
   if (!wanted || wanted == MessageState::waiting) return position;
   if (backlog.lane() != nullptr && position < backlog.lane()->channel().untouched_from()) return position;
   const auto range = std::partition_point(delayed.begin(), delayed.end(),
@@ -111,47 +111,47 @@ Position Peeks::next_candidate(const Backlog& backlog, const std::vector<storage
 }
 
 bool Peeks::select(const Backlog& backlog, Now now) {
-  Job& job = *job_;
-  const PeekRequest& request = job.request;
+  Task& task = *task_;
+  const PeekRequest& request = task.request;
   storage::MessageLog& log = backlog.log();
-  if (job.search) {
-    const std::optional<Position> found = job.search->advance(log);
+  if (task.search) {
+    const std::optional<Position> found = task.search->advance(log);
     if (!found) return false;
-    job.position = job.last = *found;
-    job.search.reset();
+    task.position = task.last = *found;
+    task.search.reset();
   }
   if (const storage::TopicLog* disk = backlog.topic().disk();
-      disk != nullptr && std::exchange(job.replacements, disk->replacements()) != disk->replacements() && !job.selected.empty()) {
-    job.position = job.selected.front().position;
-    job.selected.clear();
-    job.done.messages.clear();
-    job.bytes = 0;
+      disk != nullptr && std::exchange(task.replacements, disk->replacements()) != disk->replacements() && !task.selected.empty()) {
+    task.position = task.selected.front().position;
+    task.selected.clear();
+    task.done.messages.clear();
+    task.bytes = 0;
   }
   const std::vector<storage::Range> delayed =
       request.state == MessageState::deferred ? log.maybe_delayed(now.wall.ms()) : std::vector<storage::Range>{};
-  for (;; ++job.position, ++job.looks) {
-    job.position = next_candidate(backlog, delayed);
-    if (job.position > std::min(job.last, log.deliverable())) return true;
-    if (job.selected.size() == request.limit || job.looks == kLooksMax) break;
+  for (;; ++task.position, ++task.looks) {
+    task.position = next_candidate(backlog, delayed);
+    if (task.position > std::min(task.last, log.deliverable())) return true;
+    if (task.selected.size() == request.limit || task.looks == kLooksMax) break;
     MessageMeta message;
-    const Lookup lookup = log.find(job.position, message);
+    const Lookup lookup = log.find(task.position, message);
     if (lookup == Lookup::loading) return false;
     if (lookup == Lookup::absent || backlog.topic().expiry.expired(message.timestamp_ns, now)) continue;
     PeekedMessage row = describe_message(backlog, message, now);
     if (request.id.value_or(row.id) != row.id || request.state.value_or(row.state) != row.state) continue;
-    job.bytes += std::min(message.body_bytes, request.body_bytes);
-    if (job.bytes > kPageBytesMax && !job.selected.empty()) break;
-    job.selected.push_back(message);
-    job.done.messages.push_back(std::move(row));
+    task.bytes += std::min(message.body_bytes, request.body_bytes);
+    if (task.bytes > kPageBytesMax && !task.selected.empty()) break;
+    task.selected.push_back(message);
+    task.done.messages.push_back(std::move(row));
   }
-  job.done.next = job.position;
+  task.done.next = task.position;
   return true;
 }
 
 void Peeks::fail_all(const Outcome& outcome) {
-  if (job_) shared_.events.peeked.push_back({.waiter = job_->done.waiter, .outcome = outcome});
+  if (task_) shared_.events.peeked.push_back({.waiter = task_->done.waiter, .outcome = outcome});
   for (const Queued& queued : queue_) shared_.events.peeked.push_back({.waiter = queued.waiter, .outcome = outcome});
-  job_.reset();
+  task_.reset();
   queue_.clear();
 }
 

@@ -14,34 +14,35 @@
 
 #include "core/queue/backlog.h"
 #include "core/queue/body_reader.h"
+#include "core/queue/job.h"
 #include "core/queue/id_search.h"
 
 namespace rq::queue {
 
-class Peeks {
+class Peeks final : public Job {
  public:
   static constexpr std::size_t kQueuedMax = 64;
   static constexpr std::size_t kLooksMax = 16'384;
   static constexpr std::uint64_t kPageBytesMax = 4ull << 20;
 
-  Peeks(Shared& shared, const TopicMap& topics) : shared_(shared), topics_(topics), reader_(shared) {}
+  Peeks(Shared& shared, const TopicTable& topics) : shared_(shared), topics_(topics), reader_(shared) {}
 
   void request(PeekRequest request, WaiterId waiter);
-  void advance(Now now);
-  void end_turn() { began_in_turn_ = false; }
-  bool ready() const { return !job_ && !queue_.empty(); }  // a request waits for the next turn
-  bool idle() const { return !job_ && queue_.empty(); }
-  void fail_all(const Outcome& outcome);
+  void advance(Now now) override;
+  void end_turn() override { began_in_turn_ = false; }
+  Instant next_deadline(Now now) const override { return ready() ? now.mono : Instant::never(); }
+  bool idle() const override { return !task_ && queue_.empty(); }
+  void fail_all(const Outcome& outcome) override;
 
  private:
   struct Queued {
     PeekRequest request;
     WaiterId waiter;
   };
-  struct Job {
+  struct Task {
     PeekRequest request;
     PeekDone done;
-    std::uint64_t topic = 0;  // its owner number, once it was found
+    TopicId topic = TopicId::none;  // once it was found
     std::optional<IdSearch> search;
     Position position = 1, last = ~Position{0};  // what is left to look at
     std::size_t looks = 0;
@@ -51,6 +52,7 @@ class Peeks {
     bool reading = false;
   };
 
+  bool ready() const { return !task_ && !queue_.empty(); }  // a request waits for the next turn
   void begin(Queued queued);
   bool step(Now now);  // true when the answer is complete
   tl::expected<Backlog, Outcome> backlog(Now now);
@@ -58,10 +60,10 @@ class Peeks {
   Position next_candidate(const Backlog& backlog, const std::vector<storage::Range>& delayed) const;
 
   Shared& shared_;
-  const TopicMap& topics_;
+  const TopicTable& topics_;
   BodyReader reader_;
   std::deque<Queued> queue_;
-  std::optional<Job> job_;
+  std::optional<Task> task_;
   bool began_in_turn_ = false;
 };
 

@@ -5,10 +5,7 @@
 
 #include "core/base/probe.h"
 #include "core/nsq/rejections.h"
-#include "core/queue/compaction.h"
-#include "core/queue/dead_letters.h"
 #include "core/queue/topic.h"
-#include "core/queue/transfers.h"
 
 namespace rq::queue {
 namespace {
@@ -23,10 +20,8 @@ std::uint64_t body_bytes_of(const Publish& request) {
 
 }  // namespace
 
-Publisher::~Publisher() {
-  if (waits_for_ids) std::erase(shared_.waiting_for_ids, &topic_);
-  if (sync_scheduled_) shared_.syncs.erase({sync_at_, topic_.owner()});
-}
+Publisher::Publisher(Shared& shared, Topic& topic)
+    : worker(shared.publish_workers, topic.id()), shared_(shared), topic_(topic), sync_(shared.syncs, topic.id()) {}
 
 void Publisher::add(Publish request) {
   RQ_CHECK(topic_.phase() != Topic::Phase::gone);
@@ -40,11 +35,17 @@ void Publisher::pump(Now now) {
   if (!topic_.live() || topic_.work.rotating()) return;
   out_of_ids_ = false;
   const bool was_due = std::exchange(rotation_due_, false);  // the request that needed it may be refused by now
-  while (!topic_.metadata.sealing && !queue_.empty() && publish_one(queue_.front(), now)) queue_.pop_front();
-  if (topic_.metadata.sealing) rotate_when_idle();
-  if (queue_.empty()) shared_.metadata.leave(topic_);  // what waited for the budget was refused
+  while (!topic_.metadata.sealing() && !queue_.empty() && publish_one(queue_.front(), now)) queue_.pop_front();
+  if (topic_.metadata.sealing()) rotate_when_idle();
+  if (queue_.empty()) shared_.metadata.leave(topic_.metadata);  // what waited for the budget was refused
   more_ = !queue_.empty();
+  if (more_) shared_.held_back.add(held_back_);
   if (was_due && !rotation_due_ && !topic_.operations.idle()) topic_.mark();
+}
+
+void Publisher::end_turn() {
+  if (can_go_on()) topic_.mark();
+  if (more_) shared_.held_back.add(held_back_);
 }
 
 // A full group, a rotation or an id block holds work back. The end of a barrier, a script or a write marks the Topic again; only
@@ -53,7 +54,7 @@ bool Publisher::can_go_on() const {
   if (!topic_.live() || shared_.fault || topic_.disk() == nullptr) return false;
   const storage::Committer& committer = shared_.committer;
   const storage::Committer::LogId log = topic_.disk()->active_log();
-  return !queue_.empty() && !topic_.work.rotating() && !out_of_ids_ && !topic_.metadata.waiting && !topic_.metadata.sealing &&
+  return !queue_.empty() && !topic_.work.rotating() && !out_of_ids_ && !topic_.metadata.waiting() && !topic_.metadata.sealing() &&
          group_requests_ > 0 && committer.barrier_started(log) == committer.appended(log) && !needs_rotation(queue_.front()) &&
          !topic_.declared.holds_publishes();
 }
@@ -78,11 +79,11 @@ bool Publisher::publish_one(Publish& request, Now now) {
   if (topic_.declared.holds_publishes()) return false;
   if (topic_.limit.refuse_publish()) {
     refuse(request, {Code::topic_full, std::string(nsq::kTopicFull)});
-    if (!io::planted(shared_.host, "store_what_a_full_topic_refuses") || request.waiter == kTransferWaiter || request.dead_letter)
+    if (!io::planted(shared_.host, "store_what_a_full_topic_refuses"))
       return true;
-    request.waiter = WaiterId::none;
+    request.reply = {};
   }
-  if (!has_place(request) || !shared_.metadata.admit(topic_, request.bodies.size())) return false;
+  if (!has_place(request) || !shared_.metadata.admit(topic_.metadata, request.bodies.size())) return false;
   if (!take_ids(request, first_id)) return !out_of_ids_;
   account(request, append(request, first_id, now), now);
   return true;
@@ -95,7 +96,7 @@ void Publisher::publish_in_memory(const Publish& request, MessageId first_id, No
   ++shared_.metrics.publish_requests;
   shared_.metrics.published_messages += request.bodies.size();
   shared_.metrics.published_bytes += bytes;
-  shared_.events.published.push_back({request.waiter, {}});
+  request.reply.answer(shared_.events.published);
   topic_.expiry.on_publish();
   topic_.dispatcher.mark_all();
 }
@@ -126,11 +127,10 @@ storage::TopicLog::Appended Publisher::append(const Publish& request, MessageId 
   RQ_CHECK(topic_.manifest->unrouted_from || topic_.durable_lanes() > 0);  // otherwise nobody would ever get it (R36)
   look_for_readers(request, now);
   const storage::TopicLog::Appended appended = topic_.disk()->append(request.bodies, first_id, request.delay_ms, now);
-  if (request.waiter == kTransferWaiter) shared_.transfers->on_appended(topic_, {appended.first, appended.last}, first_id);
-  if (request.dead_letter) topic_.letter_causes.add(appended.first, shared_.dead_letters->moving());
+  if (Requester* requester = request.reply.requester()) requester->on_appended(topic_, {appended.first, appended.last}, first_id);
   if (request.delay_ms > 0) topic_.note_deferred({appended.first, appended.last}, now);
   note_tail();
-  shared_.metadata.after_append(topic_);
+  shared_.metadata.after_append(topic_.metadata);
   topic_.expiry.on_publish();
   drop_newest(appended.first, request.bodies.size());
   return appended;
@@ -163,17 +163,14 @@ void Publisher::account(Publish& request, const storage::TopicLog::Appended& app
   committer.note_publishers(1);
   ++shared_.metrics.publish_requests;
   shared_.metrics.publish_wait_us.add_us(microseconds_between(request.since, now.mono));
-  if (request.waiter != kTransferWaiter &&
-      io::planted(shared_.host, shared_.durable_mode() ? "acknowledge_before_barrier" : "answer_before_write")) {
-    shared_.events.published.push_back({request.waiter, {}});
-    request.waiter = WaiterId::none;
-  }
-  unanswered_.push_back({appended.end_offset, request.waiter, count, body_bytes, request.since});
-  if (request.dead_letter) {
-    dead_letter_end_ = appended.end_offset;
+  if (request.always_sync) {
+    unsynced_.emplace_back(appended.end_offset, std::exchange(request.reply, {}));
     committer.keep_room(log);
   }
-  if (request.dead_letter || shared_.durable_mode()) committer.want_barrier(log);
+  if (io::planted(shared_.host, shared_.durable_mode() ? "acknowledge_before_barrier" : "answer_before_write"))
+    std::exchange(request.reply, {}).answer(shared_.events.published);
+  unanswered_.push_back({appended.end_offset, request.reply, request.more_may_follow, count, body_bytes, request.since});
+  if (request.always_sync || shared_.durable_mode()) committer.want_barrier(log);
   if (shared_.durable_mode()) return;
   schedule_sync();
   sync_if_due(now);
@@ -205,7 +202,7 @@ bool Publisher::take_ids(const Publish& request, MessageId& first_id) {
       return true;
     case storage::MetaStore::Ids::wait:
       out_of_ids_ = true;
-      if (!std::exchange(waits_for_ids, true)) shared_.waiting_for_ids.push_back(&topic_);
+      shared_.waiting_for_ids.add(waits_for_ids_);
       return false;
     case storage::MetaStore::Ids::exhausted:
       refuse(request, {Code::sequence_exhausted, "message id space is used up"});
@@ -215,29 +212,25 @@ bool Publisher::take_ids(const Publish& request, MessageId& first_id) {
 }
 
 void Publisher::refuse(const Publish& request, const Outcome& outcome) {
-  if (request.dead_letter) return shared_.dead_letters->on_published(outcome);
-  if (request.waiter != WaiterId::none) shared_.events.published.push_back({request.waiter, outcome});
+  request.reply.answer(shared_.events.published, outcome);
 }
 
 void Publisher::refuse_queued(const Outcome& outcome) {
   for (const Publish& request : queue_) refuse(request, outcome);
   queue_.clear();
-  shared_.metadata.leave(topic_);
+  shared_.metadata.leave(topic_.metadata);
 }
 
 void Publisher::fail_all(const Outcome& outcome) {
-  for (const Publish& request : std::exchange(queue_, {}))
-    if (!request.dead_letter) shared_.events.published.push_back({request.waiter, outcome});
-  for (const Unanswered& entry : std::exchange(unanswered_, {}))
-    if (entry.waiter != WaiterId::none) shared_.events.published.push_back({entry.waiter, outcome});
+  for (const Publish& request : std::exchange(queue_, {})) refuse(request, outcome);
+  for (const Unanswered& entry : std::exchange(unanswered_, {})) entry.reply.answer(shared_.events.published, outcome);
+  for (const auto& [end_offset, reply] : std::exchange(unsynced_, {})) reply.answer(shared_.events.published, outcome);
 }
 
 std::uint32_t Publisher::on_advance(Now now) {
   const storage::Committer::LogId log = topic_.disk()->active_log();
-  if (dead_letter_end_ > 0 && shared_.committer.durable(log) >= dead_letter_end_) {
-    dead_letter_end_ = 0;
-    shared_.dead_letters->on_published({});
-  }
+  for (; !unsynced_.empty() && unsynced_.front().first <= shared_.committer.durable(log); unsynced_.erase(unsynced_.begin()))
+    unsynced_.front().second.answer(shared_.events.published);
   const std::uint64_t reached = shared_.durable_mode() ? shared_.committer.durable(log) : shared_.committer.written(log);
   std::uint32_t answered = 0;
   while (!unanswered_.empty() && unanswered_.front().end_offset <= reached) {
@@ -245,8 +238,8 @@ std::uint32_t Publisher::on_advance(Now now) {
     shared_.metrics.published_messages += entry.messages;
     shared_.metrics.published_bytes += entry.bytes;
     shared_.metrics.publish_ack_us.add_us(microseconds_between(entry.since, now.mono));
-    if (entry.waiter != WaiterId::none) shared_.events.published.push_back({entry.waiter, {}});
-    if (shared_.durable_mode() && entry.waiter != kTransferWaiter) ++answered;
+    entry.reply.answer(shared_.events.published);
+    if (shared_.durable_mode() && entry.more_may_follow) ++answered;
     unanswered_.pop_front();
   }
   if (topic_.disk()->on_advance()) {
@@ -272,15 +265,11 @@ void Publisher::sync_if_due(Now now) {
 }
 
 void Publisher::schedule_sync() {
-  if (sync_scheduled_) return;
-  sync_scheduled_ = true;
-  sync_at_ = sync_deadline().ns;
-  shared_.syncs.insert({sync_at_, topic_.owner()});
+  if (!sync_.listed()) sync_.set(sync_deadline().ns);
 }
 
 void Publisher::on_sync_deadline(Now now) {
-  shared_.syncs.erase({sync_at_, topic_.owner()});
-  sync_scheduled_ = false;
+  sync_.clear();
   sync_if_due(now);
   const Instant next = sync_deadline();  // of what came after a barrier for other reasons
   if (next > now.mono && next != Instant::never()) schedule_sync();
@@ -300,7 +289,7 @@ void Publisher::rotate() {
   storage::Script& script = topic_.work.new_script(Work::rotation);
   // Writing a large sidecar would stop the Topic for many commits. After a crash the start writes it, and needs room for that.
   const std::uint64_t sidecar = topic_.disk()->active_sidecar_bytes();
-  const bool later = shared_.committer.has_journal() && !topic_.metadata.sealing && sidecar <= shared_.reserve.for_replay() / 2 &&
+  const bool later = shared_.committer.has_journal() && !topic_.metadata.sealing() && sidecar <= shared_.reserve.for_replay() / 2 &&
                      (sidecar > kLateSidecarBytes || io::buggify(shared_.host, "rotation: a late sidecar", 512));
   topic_.disk()->add_rotation(script, later);
   script.start();
@@ -308,7 +297,7 @@ void Publisher::rotate() {
 
 void Publisher::on_rotated() {
   topic_.disk()->finish_rotation();
-  shared_.compaction->on_rotated(topic_);
+  topic_.listeners().segments->on_rotated(topic_);
   note_tail();
   group_requests_ = 0;
   group_bytes_ = 0;
@@ -319,7 +308,7 @@ void Publisher::on_rotated() {
 }
 
 void Publisher::note_tail() {
-  shared_.metadata.set_active(topic_, topic_.disk() != nullptr ? topic_.disk()->active_messages() : 0);
+  shared_.metadata.set_active(topic_.metadata, topic_.disk() != nullptr ? topic_.disk()->active_messages() : 0);
 }
 
 }  // namespace rq::queue

@@ -8,17 +8,18 @@
 #include <deque>
 #include <vector>
 
-#include "core/queue/shared.h"
+#include "core/queue/reply_to.h"
 
 namespace rq::queue {
 
 struct Publish {
-  WaiterId waiter = WaiterId::none;
+  ReplyTo reply{};
   std::vector<Slice> bodies;
   std::int64_t delay_ms = 0;
   std::uint64_t bytes = 0;  // encoded
   Instant since{};
-  bool dead_letter = false;  // of a move: durable in every ack mode, DeadLetters hears about it
+  bool always_sync = false;  // It is answered after its fsync in every ack mode, and may use the reserve of space.
+  bool more_may_follow = true;  // Its sender may publish again at once, so the next barrier may be held for that.
 };
 
 class Publisher {
@@ -26,8 +27,7 @@ class Publisher {
   static constexpr std::uint32_t kGroupRequestsMax = 64;
   static constexpr std::uint64_t kGroupBytesMax = 8ull << 20;
 
-  Publisher(Shared& shared, Topic& topic) : shared_(shared), topic_(topic) {}
-  ~Publisher();
+  Publisher(Shared& shared, Topic& topic);
 
   void add(Publish request);
   void pump(Now now);
@@ -40,11 +40,9 @@ class Publisher {
 
   std::size_t queued() const { return queue_.size(); }
   bool owes_answers() const { return !unanswered_.empty(); }  // to publishes that are appended
-  bool more() const { return more_; }                         // publishes are held back
-  bool can_go_on() const;                                     // ... and could go on in the next turn without any event
+  void end_turn();  // of a Topic in Shared::held_back
   std::uint64_t published_bytes() const { return published_bytes_; }
-  bool listed_as_held = false;  // the Topic is in the Engine's list of those that hold publishes back
-  bool waits_for_ids = false;   // it is in Shared::waiting_for_ids
+  TopicRanking::Entry worker;  // its slot in Shared::publish_workers
 
   // --- rotation
   bool all_durable() const;  // a rotation needs that
@@ -56,7 +54,8 @@ class Publisher {
  private:
   struct Unanswered {
     std::uint64_t end_offset;
-    WaiterId waiter;
+    ReplyTo reply;
+    bool more_may_follow;
     std::uint32_t messages;
     std::uint64_t bytes;
     Instant since;
@@ -65,6 +64,7 @@ class Publisher {
     std::uint64_t bytes_left = 0;  // until the next one, as `again`
     Instant again{};
   };
+  bool can_go_on() const;
   bool publish_one(Publish& request, Now now);
   void publish_in_memory(const Publish& request, MessageId first_id, Now now);
   void refuse(const Publish& request, const Outcome& outcome);
@@ -88,12 +88,12 @@ class Publisher {
   std::uint32_t group_requests_ = 0;
   std::uint64_t group_bytes_ = 0;
   std::uint64_t published_bytes_ = 0;
-  std::uint64_t dead_letter_end_ = 0;  // the durable offset at which the copy of a move is safe; 0 without one
-  std::int64_t sync_at_ = 0;           // in Shared::syncs, while scheduled: not later than sync_deadline()
-  bool sync_scheduled_ = false;
+  std::vector<std::pair<std::uint64_t, ReplyTo>> unsynced_;  // the end offsets of the requests that always sync
+  TopicRanking::Entry sync_;  // in Shared::syncs, not later than sync_deadline()
+  WorkList<Topic>::Link held_back_{topic_}, waits_for_ids_{topic_};
   bool rotation_due_ = false;  // it waits for the script that runs
   bool out_of_ids_ = false;    // the first request waits for an id block
-  bool more_ = false;
+  bool more_ = false;  // publishes are held back
 };
 
 }  // namespace rq::queue

@@ -35,7 +35,7 @@ void add_unsynced(storage::TopicLog& log, std::int64_t since_ns, storage::Messag
 bool Rewind::locate(const Shared& shared, Topic& topic, Now now) {
   constexpr std::uint64_t kAnyCount = 1ull << 62;
   storage::TopicLog& log = *topic.disk();
-  const Position lowest = topic.provisional_floor(0);  // I1
+  const Position lowest = topic.retention.view_floor(0);  // I1
   const std::int64_t since_ns = request.since_ms * kMillisecond;
   if (!after) {
     storage::MessageLog::Prefix older;
@@ -76,7 +76,7 @@ void Rewind::count(Topic& topic, const ChannelLane* lane, Position start) {
     result.depth = older + result.messages;
     result.finished = result.depth - std::min(result.depth, channel.unfinished_through(log, last));
   }
-  result.backlog_bytes = topic.limit.bytes_from(std::min(start + 1, topic.limit.oldest_needed()));
+  result.backlog_bytes = topic.limit.bytes_from(std::min(start + 1, topic.retention.backlog_from()));
   if (const declared::Entry* entry = topic.declared.entry()) {
     result.max_backlog_bytes = entry->max_backlog_bytes;
     result.drop_oldest = entry->overflow == declared::Overflow::drop_oldest;

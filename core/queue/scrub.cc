@@ -4,8 +4,6 @@
 #include <utility>
 
 #include "core/base/probe.h"
-#include "core/queue/compaction.h"
-#include "core/queue/topic.h"
 
 namespace rq::queue {
 namespace {
@@ -14,7 +12,7 @@ constexpr std::uint64_t kIntervalSecondsMax = 1ull << 33;
 
 }  // namespace
 
-Scrub::Scrub(Shared& shared) : shared_(shared), pace_(shared.options.scrub_bytes_per_second) {
+Scrub::Scrub(Shared& shared, const TopicTable& topics, const Compaction& compaction) : shared_(shared), topics_(topics), compaction_(compaction), pace_(shared.options.scrub_bytes_per_second) {
   io::bind<&Scrub::on_op>(op_, this);
 }
 
@@ -28,7 +26,7 @@ void Scrub::answer(std::vector<WaiterId>& waiters, const Outcome& outcome) {
   waiters.clear();
 }
 
-void Scrub::end(const Outcome& outcome) {
+void Scrub::fail_all(const Outcome& outcome) {
   ended_ = true;
   next_pass_ = Instant::never();
   answer(serving_, outcome);
@@ -60,20 +58,25 @@ void Scrub::end_pass(Now now) {
   next_pass_ = now.mono + interval * kSecond;
 }
 
+Topic* Scrub::leaseholder() const {
+  Topic* topic = topics_.find(topic_id_);
+  return topic != nullptr && topic->disk() != nullptr && topic->disk()->leased() != nullptr ? topic : nullptr;
+}
+
 // The lowest segment under lease of the Topic where the pass is, or of the next one that has any. False at the end of the pass.
 // Its check does not begin while its files change.
-bool Scrub::next_segment(const Topics& topics) {
-  auto at = topics.find(topic_);
-  if (at == topics.end() || at->second->owner() != owner_ || at->second->disk() == nullptr ||
-      at->second->disk()->leased() == nullptr) {
-    for (at = topics.upper_bound(topic_); at != topics.end(); ++at)
+bool Scrub::next_segment() {
+  if (leaseholder() == nullptr) {
+    auto at = topics_.upper_bound(topic_);
+    for (; at != topics_.end(); ++at)
       if (at->second->live() && at->second->disk() != nullptr && at->second->disk()->lease_sealed()) break;
-    if (at == topics.end()) return false;
+    if (at == topics_.end()) return false;
     topic_ = at->first;
-    owner_ = at->second->owner();
+    topic_id_ = at->second->id();
   }
-  const storage::SegmentInfo& segment = *at->second->disk()->leased();
-  if (!at->second->disk()->settled(segment.base)) return true;
+  const storage::TopicLog& log = *topics_.at(topic_id_).disk();
+  const storage::SegmentInfo& segment = *log.leased();
+  if (!log.settled(segment.base)) return true;
   check_.begin(shared_.paths.segment(topic_, segment.base), shared_.paths.sidecar(topic_, segment.base), segment);
   counted_ = 0;
   checking_ = true;
@@ -84,8 +87,8 @@ bool Scrub::next_segment(const Topics& topics) {
 bool Scrub::delays_removal(const Topic& topic, Now now) const {
   if (!pace_.yielded() || io::planted(shared_.host, "scrub_keeps_finished_segments")) return false;
   const storage::SegmentInfo& segment = *topic.disk()->leased();
-  return shared_.compaction->waits_to_replace(topic, segment.base) ||
-         (now.mono >= pace_.ready_at() && segment.last_position < topic.collection.needed_from(now));
+  return compaction_.waits_to_replace(topic, segment.base) ||
+         (now.mono >= pace_.ready_at() && segment.last_position < topic.retention.collectable_below(now));
 }
 
 void Scrub::end_segment(Topic& topic, Now now) {
@@ -111,7 +114,7 @@ void Scrub::end_segment(Topic& topic, Now now) {
   if (topic.removes_prefix()) topic.mark();  // an eviction may wait for it
 }
 
-void Scrub::advance(Now now, const Topics& topics) {
+void Scrub::advance(Now now) {
   const std::uint64_t slow = shared_.committer.slow_bytes() - std::exchange(slow_bytes_, shared_.committer.slow_bytes());
   if (running_ && !io::planted(shared_.host, "scrub_ignores_slow_commits")) pace_.note_slow_commits(slow, now.mono);
   while (!op_.in_flight && !shared_.fault) {
@@ -120,21 +123,18 @@ void Scrub::advance(Now now, const Topics& topics) {
       begin_pass(now);
     }
     if (!checking_) {
-      const auto at = topics.find(topic_);
-      const bool holds = at != topics.end() && at->second->owner() == owner_ && at->second->disk() != nullptr &&
-                         at->second->disk()->leased() != nullptr;
-      if (holds && (ended_ || !at->second->live())) {
-        end_segment(*at->second, now);
+      if (Topic* topic = leaseholder(); topic != nullptr && (ended_ || !topic->live())) {
+        end_segment(*topic, now);
         continue;
       }
       if (!ended_ && now.mono < pace_.ready_at()) return;
-      if (ended_ || !next_segment(topics)) {
+      if (ended_ || !next_segment()) {
         end_pass(now);
         continue;
       }
       if (!checking_) return pace_.pause_until(now.mono + storage::ScriptRetries::kAfterNs);
     }
-    Topic& topic = *topics.at(topic_);  // its deletion waits for the lease
+    Topic& topic = topics_.at(topic_id_);  // its deletion waits for the lease
     skipping_ = skipping_ || (topic.live() && delays_removal(topic, now));
     if (ended_ || !topic.live() || skipping_) {
       check_.give_up();

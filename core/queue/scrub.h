@@ -9,43 +9,43 @@
 //     Otherwise its leases would fill the disk of a busy Broker.
 #pragma once
 
-#include <map>
-#include <memory>
 #include <string>
 #include <vector>
 
 #include "core/queue/scrub_pace.h"
-#include "core/queue/shared.h"
+#include "core/queue/compaction.h"
 #include "core/storage/segment_check.h"
 
 namespace rq::queue {
 
-class Scrub {
+class Scrub final : public Job {
  public:
-  using Topics = std::map<std::string, std::unique_ptr<Topic>, std::less<>>;
-  explicit Scrub(Shared& shared);
+  Scrub(Shared& shared, const TopicTable& topics, const Compaction& compaction);
 
   void schedule(Instant first) { next_pass_ = first; }
   // A pass of its own for this waiter, behind the one that runs. One ScrubDone follows.
   void request(WaiterId waiter);
-  void advance(Now now, const Topics& topics);
+  void advance(Now now) override;
   // Every waiter gets the outcome; the pass ends, and no further one begins.
-  void end(const Outcome& outcome);
+  void fail_all(const Outcome& outcome) override;
 
-  Instant next_deadline(Now now) const;
-  bool idle() const { return !running_ && !op_.in_flight; }  // nothing is open
-  bool asked() const { return !waiting_.empty() || !serving_.empty(); }
+  Instant next_deadline(Now now) const override;
+  bool idle() const override { return !running_ && !op_.in_flight; }  // nothing is open
+  bool asked() const override { return !waiting_.empty() || !serving_.empty(); }
 
  private:
   void on_op(io::Op&) {}
   void begin_pass(Now now);
-  bool next_segment(const Topics& topics);
+  Topic* leaseholder() const;  // the Topic where the pass is, while it has leases
+  bool next_segment();
   bool delays_removal(const Topic& topic, Now now) const;
   void end_segment(Topic& topic, Now now);
   void end_pass(Now now);
   void answer(std::vector<WaiterId>& waiters, const Outcome& outcome);
 
   Shared& shared_;
+  const TopicTable& topics_;
+  const Compaction& compaction_;
   io::Op op_;
   storage::SegmentCheck check_;
   std::vector<WaiterId> waiting_, serving_;  // for the next pass; for this one
@@ -60,7 +60,7 @@ class Scrub {
   std::uint64_t counted_ = 0;     // of check_.bytes_read(): already in pace_
   std::uint64_t records_ = 0;     // of this pass
   std::string topic_;             // where the pass is; the segment's Topic while checking_
-  std::uint64_t owner_ = 0;       // of that Topic: another one may have its name by now
+  TopicId topic_id_ = TopicId::none;       // of that Topic: another one may have its name by now
 };
 
 }  // namespace rq::queue

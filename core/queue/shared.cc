@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "core/queue/channel_lane.h"
-
 namespace rq::queue {
 
 Shared::Shared(io::Host& host_ref, const EngineOptions& options_ref, std::size_t write_handles_max)
@@ -31,14 +29,17 @@ Shared::Shared(io::Host& host_ref, const EngineOptions& options_ref, std::size_t
            .metas = {}},
       metadata(options_ref.message_index_cache_bytes),
       ephemeral{options_ref.node_ephemeral_bytes, 0},
-      holds(options_ref.node_delivery_inflight_bytes),
-      slot_turns(&ChannelLane::waits_for_slot),
-      read_turns(&ChannelLane::waits_for_read),
-      allowance_turns(&ChannelLane::waits_for_allowance) {
+      holds(options_ref.node_delivery_inflight_bytes) {
   gap_budget.bytes_max = options.node_gap_bytes;
   channel_settings.gap_budget = &gap_budget;
   channel_settings.max_ack_gap = io::planted(host, "count_finished_in_the_window") ? 65'536 : options.max_ack_gap;
   channel_settings.feature_level = options.feature_level;
+}
+
+Outcome Shared::check_open() const {
+  if (fault) return {Code::storage, fault->message()};
+  if (state != EngineState::open) return {Code::exiting, "exiting"};
+  return {};
 }
 
 // Large batches are made only out of the first half of the node's budget. From there on each stalled connection costs little.

@@ -32,14 +32,6 @@ namespace rq::queue {
 
 class Topic;
 class ChannelLane;
-class Compaction;
-class DeadLetters;
-class Transfers;
-
-// The answer goes to the managed operation under way (management.h), not to a caller.
-inline constexpr WaiterId kManagedWaiter{UINT64_MAX};
-// The answer goes to the transfer under way (transfers.h).
-inline constexpr WaiterId kTransferWaiter{UINT64_MAX - 1};
 
 inline std::uint64_t microseconds_between(Instant from, Instant to) {
   return from < to ? static_cast<std::uint64_t>(to - from) / 1'000 : 0;
@@ -48,7 +40,6 @@ inline std::uint64_t microseconds_between(Instant from, Instant to) {
 // A subscribed connection, as the queue sees it.
 struct Consumer {
   ConsumerId id = ConsumerId::none;
-  Topic* topic = nullptr;
   ChannelLane* lane = nullptr;
   SubscribeOptions options;
   std::uint32_t rdy = 0;
@@ -95,6 +86,7 @@ struct Shared {
   io::Host& host;
   const EngineOptions& options;
   const std::uint64_t start_id = host.random.split("start id").next();
+  EngineState state = EngineState::closed;
   storage::DataPaths paths;
   storage::SpaceReserve reserve;
   storage::Committer committer;
@@ -112,9 +104,6 @@ struct Shared {
   ConsumerTable consumers;
   Access access;
   Events events;
-  DeadLetters* dead_letters = nullptr;  // the Engine's
-  Transfers* transfers = nullptr;       // likewise
-  Compaction* compaction = nullptr;     // likewise
   BootstrapWindow window{options.bootstrap_retention_seconds, options.follows_owners};
   PausesElsewhere pauses_elsewhere;
   declared::Declarations declarations;
@@ -134,23 +123,18 @@ struct Shared {
   std::uint64_t next_serial = 1;                         // of Topics and lanes
   std::array<Reservation, Channel::kBatchMax> reserved;  // room for the batch that is being taken
 
-  // Topics with something to do in this turn, in order of marking.
-  std::vector<Topic*> dirty;
-  std::vector<Topic*> waiting_for_ids;  // their publishes go on when an id block is durable
-  // Relaxed modes: Topics by the time (nanoseconds) at which a background sync may be due: (time, owner).
-  std::set<std::pair<std::int64_t, std::uint64_t>> syncs;
+  WorkList<Topic> dirty;            // They have something to do in this turn.
+  WorkList<Topic> waiting_for_ids;  // Their publishes go on when an id block is durable.
+  WorkList<Topic> held_back;        // They hold publishes back.
+  TopicRanking syncs;               // in the relaxed modes, by the steady time at which a background sync may be due
+  TopicRanking expiries;            // by the wall time of their next expiry
+  TopicRanking publish_workers;     // by their last publish, so that an idle one retires when a slot is wanted
   // Lanes by their next deadline: (nanoseconds, serial).
   std::set<std::pair<std::int64_t, std::uint64_t>> deadlines;
   std::map<std::uint64_t, ChannelLane*> lanes;  // by serial
-  // TTL Topics by the wall time (nanoseconds) of their next expiry: (time, owner).
-  std::set<std::pair<std::int64_t, std::uint64_t>> expiries;
-  // The lowest position that each BodyReader and the compaction need: (owner, position).
-  std::multiset<std::pair<std::uint64_t, Position>> read_holds;
 
-  std::optional<Position> lowest_read(std::uint64_t owner) const {
-    const auto hold = read_holds.lower_bound({owner, 0});
-    return hold != read_holds.end() && hold->first == owner ? std::optional(hold->second) : std::nullopt;
-  }
+  bool serving() const { return state == EngineState::open && !fault; }
+  Outcome check_open() const;  // why no call is accepted now
   const declared::Entry* entry_of(std::string_view topic) const { return declarations.find(topic, options.dead_letters.suffix); }
   void set_fault(const storage::Fault& why) {
     if (!fault) fault = why;

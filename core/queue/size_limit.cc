@@ -18,12 +18,7 @@ bool SizeLimit::drops() const {
          io::planted(shared_.host, "drop_instead_of_refusing");
 }
 
-Position SizeLimit::oldest_needed() const {
-  Position oldest = topic_.manifest->unrouted_from.value_or(topic_.log()->next_position());
-  for (const auto& [name, lane] : topic_.lanes())
-    if (!lane->ephemeral()) oldest = std::min(oldest, lane->channel().ack_floor() + 1);
-  return std::min(oldest, topic_.provisional_floor(topic_.provisional.lowest_start()) + 1);
-}
+std::uint64_t SizeLimit::used_bytes() const { return bytes_from(topic_.retention.backlog_from()); }
 
 std::uint64_t SizeLimit::active_bytes() const {
   return topic_.disk()->segment_bytes() - topic_.disk()->sealed_bytes_between(0, topic_.disk()->next_position());
@@ -50,7 +45,7 @@ void SizeLimit::pump(Now now) {
 }
 
 Position SizeLimit::choose_drop() const {
-  const Position oldest = oldest_needed();
+  const Position oldest = topic_.retention.backlog_from();
   if (bytes_from(oldest) <= limit()) return 0;
   const std::vector<storage::SegmentInfo>& sealed = topic_.disk()->sealed();
   const auto end = sealed.end() - (topic_.disk()->active_messages() == 0 && !sealed.empty() ? 1 : 0);  // I2

@@ -19,9 +19,8 @@ class SizeLimit {
 
   SizeLimit(Shared& shared, Topic& topic) : shared_(shared), topic_(topic) {}
 
-  Position oldest_needed() const;
   std::uint64_t bytes_from(Position position) const;
-  std::uint64_t used_bytes() const { return bytes_from(oldest_needed()); }
+  std::uint64_t used_bytes() const;
 
   bool needs_rotation(std::uint64_t encoded) const;
   bool refuse_publish();  // It counts the refusal.

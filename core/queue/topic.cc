@@ -5,7 +5,6 @@
 
 #include "core/base/probe.h"
 #include "core/nsq/names.h"
-#include "core/queue/dead_letters.h"
 
 namespace rq::queue {
 namespace {
@@ -17,9 +16,9 @@ storage::Manifest manifest_of(storage::Manifest stored, io::Host& host) {
 
 }  // namespace
 
-Topic::Topic(Shared& shared, storage::TopicImage image)
+Topic::Topic(Shared& shared, const Listeners& listeners, storage::TopicImage image)
     : shared_(shared),
-      owner_(shared.next_serial++),
+      listeners_(listeners),
       name_(image.name),
       paused_at_(image.next_position - 1),
       manifest(*this, shared.paths, manifest_of(image, shared.host), true),
@@ -34,9 +33,9 @@ Topic::Topic(Shared& shared, storage::TopicImage image)
   dispatcher.mark_all();
 }
 
-Topic::Topic(Shared& shared, std::string name)
+Topic::Topic(Shared& shared, const Listeners& listeners, std::string name)
     : shared_(shared),
-      owner_(shared.next_serial++),
+      listeners_(listeners),
       name_(std::move(name)),
       manifest(*this, shared.paths, {.name = name_, .unrouted_from = 1}, !nsq::ephemeral_name(name_)),
       declared(shared, *this, false) {
@@ -50,13 +49,6 @@ Topic::Topic(Shared& shared, std::string name)
     declared.want_channels();
     declared.want_policy();
   }
-}
-
-Topic::~Topic() {
-  shared_.dead_letters->topic_gone(*this);
-  std::erase(shared_.dirty, this);
-  shared_.metadata.leave(*this);
-  shared_.metadata.set_active(*this, 0);
 }
 
 void Topic::start_creation() {
@@ -89,7 +81,7 @@ void Topic::on_created() {
 }
 
 void Topic::use_disk(storage::TopicImage& image) {
-  auto log = std::make_unique<storage::TopicLog>(shared_.logs, owner_, image, this, &Topic::on_page);
+  auto log = std::make_unique<storage::TopicLog>(shared_.logs, static_cast<std::uint64_t>(id_), image, this, &Topic::on_page);
   disk_ = log.get();
   log_ = std::move(log);
   disk_->set_visible_when_written(shared_.options.ack_mode == AckMode::nsq_relaxed);
@@ -107,13 +99,8 @@ void Topic::on_page(void* self) {
   topic.dispatcher.mark_all();
 }
 
-void Topic::mark() {
-  if (!std::exchange(marked_, true)) shared_.dirty.push_back(this);
-}
-
 void Topic::advance(Now now) {
   work.release_finished();
-  marked_ = false;
   if (shared_.fault) return;
   if (shared_.logs.fault) return shared_.set_fault(*shared_.logs.fault);
   dispatcher.finish_fetches(now);
@@ -197,6 +184,7 @@ void Topic::begin_deletion() {
 
 void Topic::end_deletion() {
   phase_ = Phase::gone;
+  listeners_.letters->on_deleted(*this);
   for (const auto& [name, lane] : lanes_) dispatcher.unmark(*lane);
   lanes_.clear();
   log_.reset();
@@ -212,7 +200,7 @@ void Topic::fail_all(const Outcome& outcome) {
 }
 
 bool Topic::idle_on_disk() const {
-  if (work.writing() || removes_prefix() || dispatcher.fetching() || shared_.lowest_read(owner_)) return false;
+  if (work.writing() || removes_prefix() || dispatcher.fetching() || !retention.reads.empty()) return false;
   if (disk_ != nullptr && (disk_->pages_loading() || !shared_.committer.idle(disk_->active_log()))) return false;
   return std::all_of(lanes_.begin(), lanes_.end(), [](const auto& entry) { return entry.second->idle(); });
 }

@@ -26,6 +26,8 @@
 #include "core/queue/publisher.h"
 #include "core/queue/redriven_copies.h"
 #include "core/queue/size_limit.h"
+#include "core/queue/retention.h"
+#include "core/queue/listeners.h"
 #include "core/queue/topic_work.h"
 #include "core/storage/image.h"
 
@@ -37,20 +39,21 @@ class Topic {
     creating,
     live,
     deleting,  // nothing new is accepted; its files go once nothing uses them
-    gone,      // the Engine removes the object
+    gone,      // the TopicTable removes the object
   };
   using Lanes = std::map<std::string, std::unique_ptr<ChannelLane>, std::less<>>;
 
-  Topic(Shared& shared, storage::TopicImage image);  // recovered
-  Topic(Shared& shared, std::string name);           // new: creation starts at once
-  ~Topic();
+  Topic(Shared& shared, const Listeners& listeners, storage::TopicImage image);  // recovered
+  Topic(Shared& shared, const Listeners& listeners, std::string name);           // new: creation starts at once
   Topic(const Topic&) = delete;
   Topic& operator=(const Topic&) = delete;
 
   const std::string& name() const { return name_; }
-  std::uint64_t owner() const { return owner_; }
+  TopicId id() const { return id_; }
+  const Listeners& listeners() const { return listeners_; }
   Phase phase() const { return phase_; }
   bool live() const { return phase_ == Phase::live; }
+  bool retiring() const { return phase_ == Phase::deleting || phase_ == Phase::gone; }
   bool paused() const { return manifest->paused; }
   const DeliveryPolicy& policy() const { return manifest->policy; }
   storage::MessageLog* log() const { return log_.get(); }  // null while it is created
@@ -74,16 +77,11 @@ class Topic {
   Position passed_through() const;    // the same, ignoring messages that were overtaken by finished ones
   Position routed_through() const;    // what lies behind is the Topic's own
   std::uint64_t unrouted_depth() const;
-  // The position behind which a Channel starts that is created now.
-  Position channel_start(bool ephemeral, Now now) const;
-  // The position behind which a provisional Channel holds messages: its start, unless that has expired, or was evicted,
-  // dropped or compacted. No rewind goes below provisional_floor(0).
-  Position provisional_floor(Position start) const;
   void note_pause() { paused_at_ = log_->written(); }
   void note_deferred(storage::Range positions, Now now);  // they have just been appended, and share their due time
 
   // --- the turn
-  void mark();  // has something to do
+  void mark() { shared_.dirty.add(dirty_); }  // has something to do
   void advance(Now now);
   bool removes_prefix() const { return expiry.running() || eviction.running(); }  // nothing is delivered meanwhile
 
@@ -105,10 +103,11 @@ class Topic {
   static void on_page(void* self);
 
   Shared& shared_;
-  const std::uint64_t owner_;
+  const Listeners& listeners_;
+  const TopicId id_{shared_.next_serial++};
   const std::string name_;
   Phase phase_ = Phase::live;
-  bool marked_ = false;  // is in Shared::dirty
+  WorkList<Topic>::Link dirty_{*this};
   std::unique_ptr<storage::MessageLog> log_;
   storage::TopicLog* disk_ = nullptr;  // the log, when it has files
   Lanes lanes_;
@@ -116,7 +115,8 @@ class Topic {
   Position pages_passed_ = 0;  // passed_through() when pages were last dropped
 
  public:  // The parts come last, so that the log and the Channels outlive them.
-  MetadataBudget::Tail metadata;
+  MetadataBudget::Tail metadata{shared_.metadata, id_, shared_.dirty, dirty_};
+  Retention retention{shared_, *this};
   DeferredTally deferred;
   // By base, the sealed segments that compaction has measured: each can halve only with at most so many live messages.
   std::map<storage::LogIndex, std::uint64_t> compact_at;

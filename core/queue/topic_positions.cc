@@ -32,18 +32,4 @@ std::uint64_t Topic::unrouted_depth() const {
   return stored - (manifest->unrouted_from ? std::min(stored, redriven.count_between(after, deliverable)) : 0);
 }
 
-Position Topic::channel_start(bool ephemeral, Now now) const {
-  const Position routed = manifest->unrouted_from.value_or(log_->next_position()) - 1;
-  if (memory.in_use()) return memory.opening() ? 0 : routed;
-  Position start = ephemeral ? log_->written() : routed;
-  if (!ephemeral && !manifest->unrouted_from && !io::planted(shared_.host, "late_channel_starts_empty"))
-    start = disk_->first_not_older(shared_.window.for_new_channel(now)) - 1;
-  return std::max({start, manifest->expired_through, manifest->holes_through, limit.dropped_through()});
-}
-
-Position Topic::provisional_floor(Position start) const {
-  return std::max(
-      {start, manifest->expired_through, manifest->holes_through, limit.dropped_through(), disk_->earliest_position() - 1});
-}
-
 }  // namespace rq::queue

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "core/queue/compaction.h"
 #include "core/queue/topic.h"
 
 namespace rq::queue {
@@ -58,7 +57,7 @@ void TopicWork::on_done(void* self, storage::Script& script) {
     case Work::collection:
       return work.topic_.collection.on_written();
     case Work::compaction:
-      return work.shared_.compaction->on_written();
+      return work.topic_.listeners().segments->on_written();
   }
 }
 

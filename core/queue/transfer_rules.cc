@@ -5,21 +5,21 @@
 namespace rq::queue {
 
 tl::expected<Backlog, Outcome> Transfers::source(Now now) {
-  Job& job = *job_;
-  const TransferRequest& request = job.request;
+  Task& task = *task_;
+  const TransferRequest& request = task.request;
   tl::expected<Backlog, Outcome> found =
       is(TransferRequest::Kind::move) ? Backlog::find(shared_, topics_, request.topic, request.channel, now)
-                                      : Backlog::find_letters(shared_, topics_, job.done.dead_letter_topic, request.via, now);
+                                      : Backlog::find_letters(shared_, topics_, task.done.dead_letter_topic, request.via, now);
   if (!found) return found;
   // Positions mean nothing in a Topic that was deleted and created again.
-  if (job.source != 0 && job.source != found->topic().owner()) return tl::unexpected(Outcome{Code::topic_not_found, {}});
-  if (job.step != Step::selecting && found->provisional()) return tl::unexpected(Outcome{Code::channel_not_found, {}});
-  job.source = found->topic().owner();
+  if (task.source != TopicId::none && task.source != found->topic().id()) return tl::unexpected(Outcome{Code::topic_not_found, {}});
+  if (task.step != Step::selecting && found->provisional()) return tl::unexpected(Outcome{Code::channel_not_found, {}});
+  task.source = found->topic().id();
   return found;
 }
 
 Outcome Transfers::refusal(Now now) const {
-  const TransferRequest& request = job_->request;
+  const TransferRequest& request = task_->request;
   if (is(TransferRequest::Kind::purge)) return ambiguity();
   const tl::expected<Backlog, Outcome> channel = Backlog::find(shared_, topics_, request.topic, request.channel, now);
   if (!channel) return channel.error();
@@ -35,16 +35,16 @@ Outcome Transfers::refusal(Now now) const {
 
 // "a.b" with "c" and "a" with "b.c" share one dead-letter Topic, and a letter does not say where it came from.
 Outcome Transfers::ambiguity() const {
-  const TransferRequest& request = job_->request;
-  const std::string& target = job_->done.dead_letter_topic;
+  const TransferRequest& request = task_->request;
+  const std::string& target = task_->done.dead_letter_topic;
   const std::string& suffix = shared_.options.dead_letters.suffix;
   for (std::size_t dot = target.find('.'); dot != std::string::npos; dot = target.find('.', dot + 1)) {
     if (dot + suffix.size() + 1 >= target.size()) break;
     const std::string channel = target.substr(dot + 1, target.size() - suffix.size() - dot - 1);
     for (const std::string& topic : {target.substr(0, dot), target.substr(0, dot).append(nsq::kEphemeralSuffix)}) {
-      const auto found = topics_.find(topic);
-      if (found == topics_.end()) continue;
-      if (found->second->lane(channel) == nullptr && !found->second->provisional.contains(channel)) continue;
+      Topic* found = topics_.find(topic);
+      if (found == nullptr) continue;
+      if (found->lane(channel) == nullptr && !found->provisional.contains(channel)) continue;
       if (topic != request.topic || channel != request.channel)
         return {Code::ambiguous_name, target + " also holds the letters of Topic " + topic + ", Channel " + channel};
     }

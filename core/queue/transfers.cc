@@ -10,58 +10,51 @@ void Transfers::request(TransferRequest request, WaiterId waiter) {
   shared_.events.transferred.push_back({.waiter = waiter, .outcome = {Code::busy, "too many transfers wait"}});
 }
 
-void Transfers::advance(Now now, bool stopping) {
+void Transfers::advance(Now now) {
   while (!idle() && !shared_.fault) {
-    if (!job_) {
+    if (!task_) {
       begin(std::move(queue_.front()));
       queue_.pop_front();
     }
-    take_answers();
-    if (job_->awaited > 0 || !step(now, stopping)) return;
+    if (task_->awaited > 0 || !step(now)) return;
   }
 }
 
-// The answers to its own publishes and operations leave the events before anybody else sees them.
-void Transfers::take_answers() {
-  const auto take = [this](const auto& answer) {
-    if (answer.waiter != kTransferWaiter) return false;
-    --job_->awaited;
-    if (job_->done.outcome.ok()) job_->done.outcome = answer.outcome;
-    return true;
-  };
-  std::erase_if(shared_.events.published, take);
-  std::erase_if(shared_.events.admin, take);
+void Transfers::on_answer(const Outcome& outcome, bool) {
+  RQ_CHECK(task_ && task_->awaited > 0);
+  --task_->awaited;
+  if (task_->done.outcome.ok()) task_->done.outcome = outcome;
 }
 
 void Transfers::begin(Queued queued) {
-  Job& job = job_.emplace(Job{});
-  job.request = std::move(queued.request);
-  job.done.waiter = queued.waiter;
-  job.done.dead_letter_topic = dead_letter_target(job.request.topic, job.request.channel, shared_.options.dead_letters.suffix);
-  job.done.tail = job.request.tail.value_or(shared_.meta->newest_id());
-  job.search.emplace(takes_one() ? job.request.id : job.done.tail);
+  Task& task = task_.emplace(Task{});
+  task.request = std::move(queued.request);
+  task.done.waiter = queued.waiter;
+  task.done.dead_letter_topic = dead_letter_target(task.request.topic, task.request.channel, shared_.options.dead_letters.suffix);
+  task.done.tail = task.request.tail.value_or(shared_.meta->newest_id());
+  task.search.emplace(takes_one() ? task.request.id : task.done.tail);
 }
 
-bool Transfers::step(Now now, bool stopping) {
-  Job& job = *job_;
-  if (!job.done.outcome.ok()) return end(job.done.outcome);
-  switch (job.step) {
+bool Transfers::step(Now now) {
+  Task& task = *task_;
+  if (!task.done.outcome.ok()) return end(task.done.outcome);
+  switch (task.step) {
     case Step::selecting:
-      return stopping ? end({Code::exiting, "exiting"}) : select(now);
+      return shared_.state == EngineState::stopping ? end({Code::exiting, "exiting"}) : select(now);
     case Step::reading:
       return reader_.advance() && copy(now);
     case Step::copying:
-      job.step = Step::syncing;
+      task.step = Step::syncing;
       return true;
     case Step::syncing:
       return sync(now);
     case Step::removing:
-      job.done.count += job.removing;
+      task.done.count += task.removing;
       if (is(TransferRequest::Kind::move)) ++shared_.metrics.dead_letter_messages;
       if (!is(TransferRequest::Kind::redrive)) return end({});
-      shared_.metrics.redriven_messages += job.removing;
+      shared_.metrics.redriven_messages += task.removing;
       if (takes_one()) return end({});
-      job.step = Step::selecting;
+      task.step = Step::selecting;
       return true;
   }
   return false;
@@ -69,21 +62,21 @@ bool Transfers::step(Now now, bool stopping) {
 
 bool Transfers::end(Outcome outcome) {
   constexpr std::string_view kActions[] = {"redrive", "purge", "move"};
-  const TransferRequest& request = job_->request;
-  if (job_->done.count > 0)
+  const TransferRequest& request = task_->request;
+  if (task_->done.count > 0)
     shared_.host.log.log(io::Level::info, "dead_letters_transferred",
                          "action=" + std::string(kActions[static_cast<std::size_t>(request.kind)]) + " topic=" + request.topic +
-                             " channel=" + request.channel + " messages=" + std::to_string(job_->done.count));
-  job_->done.outcome = std::move(outcome);
-  shared_.events.transferred.push_back(std::move(job_->done));
-  job_.reset();
+                             " channel=" + request.channel + " messages=" + std::to_string(task_->done.count));
+  task_->done.outcome = std::move(outcome);
+  shared_.events.transferred.push_back(std::move(task_->done));
+  task_.reset();
   return true;
 }
 
 // --- selecting
 
 bool Transfers::select(Now now) {
-  Job& job = *job_;
+  Task& task = *task_;
   const bool move = is(TransferRequest::Kind::move);
   const tl::expected<Backlog, Outcome> from = source(now);
   const auto nothing = [&] {
@@ -92,69 +85,69 @@ bool Transfers::select(Now now) {
                                                  : "the Channel has no dead letter with this id on this Broker"};
   };
   if (!from) return end(!move && from.error().code == Code::topic_not_found ? nothing() : from.error());
-  if (job.search) {
-    const std::optional<Position> found = job.search->advance(from->log());
+  if (task.search) {
+    const std::optional<Position> found = task.search->advance(from->log());
     if (!found) return false;
-    job.last = *found;
-    if (takes_one()) job.position = *found;
-    job.search.reset();
+    task.last = *found;
+    if (takes_one()) task.position = *found;
+    task.search.reset();
   }
-  if (!move && from->next(1) > std::min(job.last, from->log().deliverable())) return end(nothing());
-  if (from->provisional()) return make_ordinary(from->topic(), move ? job.request.channel : job.request.via);
-  if (Topic* target = book_.source_topic(job.request.topic);
-      is(TransferRequest::Kind::redrive) && target != nullptr && target->provisional.contains(job.request.channel))
-    return make_ordinary(*target, job.request.channel);
+  if (!move && from->next(1) > std::min(task.last, from->log().deliverable())) return end(nothing());
+  if (from->provisional()) return make_ordinary(from->topic(), move ? task.request.channel : task.request.via);
+  if (Topic* target = topics_.live(task.request.topic);
+      is(TransferRequest::Kind::redrive) && target != nullptr && target->provisional.contains(task.request.channel))
+    return make_ordinary(*target, task.request.channel);
   if (Outcome refused = refusal(now); !refused.ok()) return end(std::move(refused));
   if (is(TransferRequest::Kind::purge)) return purge(*from);
   if (!fill_batch(*from)) return false;
-  if (takes_one() && (job.batch.empty() || job.batch.front().id != job.request.id)) return end(nothing());
-  if (move) job.deliveries = from->lane()->channel().standing(job.batch.front().position).attempts;
-  if (job.batch.empty()) {
-    job.done.remaining = from->count_through(job.last);
+  if (takes_one() && (task.batch.empty() || task.batch.front().id != task.request.id)) return end(nothing());
+  if (move) task.deliveries = from->lane()->channel().standing(task.batch.front().position).attempts;
+  if (task.batch.empty()) {
+    task.done.remaining = from->count_through(task.last);
     return end({});
   }
-  if (job.batch_bytes > dead_letter_body_max(shared_.options.feature_level)) return end({Code::message_too_large, {}});
-  reader_.start(from->topic(), std::exchange(job.batch, {}), UINT32_MAX);
-  job.batch_bytes = 0;
-  job.step = Step::reading;
+  if (task.batch_bytes > dead_letter_body_max(shared_.options.feature_level)) return end({Code::message_too_large, {}});
+  reader_.start(from->topic(), std::exchange(task.batch, {}), UINT32_MAX);
+  task.batch_bytes = 0;
+  task.step = Step::reading;
   return true;
 }
 
 // A Channel needs its files before a message can be finished in it, or be meant for it alone.
 bool Transfers::make_ordinary(Topic& topic, const std::string& channel) {
-  ++job_->awaited;
-  topic.operations.add({.action = Admin::create_channel, .channel = channel, .waiter = kTransferWaiter, .if_provisional = true});
+  ++task_->awaited;
+  topic.operations.add({.action = Admin::create_channel, .channel = channel, .reply = this, .if_provisional = true});
   return true;
 }
 
 // A batch ends where a metadata page is missing, so it is always selected within one turn. False: it has no message yet.
 bool Transfers::fill_batch(const Backlog& from) {
-  Job& job = *job_;
-  const std::uint64_t most = std::min<std::uint64_t>(kBatchMessagesMax, job.request.limit - job.done.count);
-  const Position last = std::min(job.last, from.log().deliverable());
-  for (job.position = from.next(job.position); job.position <= last && job.batch.size() < most;
-       job.position = from.next(job.position + 1)) {
+  Task& task = *task_;
+  const std::uint64_t most = std::min<std::uint64_t>(kBatchMessagesMax, task.request.limit - task.done.count);
+  const Position last = std::min(task.last, from.log().deliverable());
+  for (task.position = from.next(task.position); task.position <= last && task.batch.size() < most;
+       task.position = from.next(task.position + 1)) {
     MessageMeta message;
-    const Lookup lookup = from.log().find(job.position, message);
-    if (lookup == Lookup::loading) return !job.batch.empty();
+    const Lookup lookup = from.log().find(task.position, message);
+    if (lookup == Lookup::loading) return !task.batch.empty();
     RQ_CHECK(lookup == Lookup::found);
-    if (!job.batch.empty() && job.batch_bytes + message.body_bytes > kBatchBytesMax) break;
-    job.batch_bytes += message.body_bytes;
-    job.batch.push_back(message);
+    if (!task.batch.empty() && task.batch_bytes + message.body_bytes > kBatchBytesMax) break;
+    task.batch_bytes += message.body_bytes;
+    task.batch.push_back(message);
   }
   return true;
 }
 
 bool Transfers::purge(const Backlog& from) {
-  Job& job = *job_;
+  Task& task = *task_;
   Operation operation{.action = from.lane() != nullptr ? Admin::empty_channel : Admin::empty_topic,
-                      .waiter = kTransferWaiter,
+                      .reply = this,
                       .takes_letters = true};
-  if (from.lane() != nullptr) operation.channel = job.request.via;
-  operation.tail.emplace(job.done.tail, job.last);
-  job.removing = from.count_through(job.last);
-  job.step = Step::removing;
-  ++job.awaited;
+  if (from.lane() != nullptr) operation.channel = task.request.via;
+  operation.tail.emplace(task.done.tail, task.last);
+  task.removing = from.count_through(task.last);
+  task.step = Step::removing;
+  ++task.awaited;
   from.topic().operations.add(std::move(operation));
   return true;
 }
@@ -162,17 +155,17 @@ bool Transfers::purge(const Backlog& from) {
 // --- copying
 
 bool Transfers::copy(Now now) {
-  Job& job = *job_;
-  Publish publish{.waiter = kTransferWaiter, .bodies = reader_.take_bodies(), .since = now.mono};
+  Task& task = *task_;
+  Publish publish{.reply = this, .bodies = reader_.take_bodies(), .since = now.mono, .more_may_follow = false};
   if (Outcome refused = refusal(now); !refused.ok()) return end(std::move(refused));
   publish.bytes = storage::TopicLog::encoded_bytes(publish.bodies);
   if (!shared_.reserve.room_for(publish.bytes)) return end({Code::busy, "the volume has no room for the copies"});
   Code why = Code::ok;
-  Topic* target = book_.target_topic(is(TransferRequest::Kind::move) ? job.done.dead_letter_topic : job.request.topic, why);
+  Topic* target = topics_.target(is(TransferRequest::Kind::move) ? task.done.dead_letter_topic : task.request.topic, why);
   if (target == nullptr) return end({why, {}});
-  job.copies.reset();
-  job.step = Step::copying;
-  ++job.awaited;
+  task.copies.reset();
+  task.step = Step::copying;
+  ++task.awaited;
   target->publisher.add(std::move(publish));
   if (!io::planted(shared_.host, "remove_letters_before_their_copy")) return true;
   if (const tl::expected<Backlog, Outcome> from = source(now)) remove_from(*from, now);
@@ -181,22 +174,22 @@ bool Transfers::copy(Now now) {
 
 void Transfers::on_appended(Topic& topic, storage::Range positions, MessageId first_id) {
   if (is(TransferRequest::Kind::move))
-    topic.letter_causes.add(positions.first, {DeadLetterCause::administrator, job_->deliveries});
-  job_->copies = {topic.owner(), positions, first_id, is(TransferRequest::Kind::move)};
+    topic.letter_causes.add(positions.first, {DeadLetterCause::administrator, task_->deliveries});
+  task_->copies = {topic.id(), positions, first_id, is(TransferRequest::Kind::move)};
 }
 
 void Transfers::finish_in_other_channels(Now now) {
-  if (!job_ || !job_->copies || job_->copies->addressed || shared_.fault) return;
-  Copies& copies = *job_->copies;
-  Topic* topic = book_.source_topic(job_->request.topic);
-  if (topic == nullptr || topic->owner() != copies.topic || topic->log()->deliverable() < copies.positions.last) return;
+  if (!task_ || !task_->copies || task_->copies->addressed || shared_.fault) return;
+  Copies& copies = *task_->copies;
+  Topic* topic = topics_.live(task_->request.topic);
+  if (topic == nullptr || topic->id() != copies.topic || topic->log()->deliverable() < copies.positions.last) return;
   topic->redriven.add(copies.positions);
   copies.addressed = true;
   std::vector<MessageMeta> messages;
   for (Position position = copies.positions.first; position <= copies.positions.last; ++position)
     messages.push_back({.position = position, .id = copies.first_id + (position - copies.positions.first)});
   for (const auto& [name, lane] : topic->lanes()) {
-    if (name == job_->request.channel || lane->channel().is_finished(copies.positions.last)) continue;
+    if (name == task_->request.channel || lane->channel().is_finished(copies.positions.last)) continue;
     if (!lane->removing) {
       finish_in(*lane, messages, now);
     } else if (!io::planted(shared_.host, "redrive_skips_a_channel_in_creation")) {
@@ -207,23 +200,23 @@ void Transfers::finish_in_other_channels(Now now) {
 
 // In the relaxed ack modes a publish is answered before it is durable.
 bool Transfers::sync(Now now) {
-  Job& job = *job_;
-  RQ_CHECK(job.copies.has_value());
-  Topic* target = book_.source_topic(is(TransferRequest::Kind::move) ? job.done.dead_letter_topic : job.request.topic);
-  if (target == nullptr || target->owner() != job.copies->topic) return end({Code::topic_retiring, "the Topic was deleted"});
-  if (target->log()->durable_position() < job.copies->positions.last) {
+  Task& task = *task_;
+  RQ_CHECK(task.copies.has_value());
+  Topic* target = topics_.live(is(TransferRequest::Kind::move) ? task.done.dead_letter_topic : task.request.topic);
+  if (target == nullptr || target->id() != task.copies->topic) return end({Code::topic_retiring, "the Topic was deleted"});
+  if (target->log()->durable_position() < task.copies->positions.last) {
     shared_.committer.want_barrier(target->disk()->active_log());
     return false;
   }
   finish_in_other_channels(now);
-  if (!job.copies->addressed) return false;
-  if (job.awaited > 0) return true;
+  if (!task.copies->addressed) return false;
+  if (task.awaited > 0) return true;
   // If the Channel was deleted meanwhile, the letters stay.
   if (Outcome refused = refusal(now); !refused.ok()) return end(std::move(refused));
   const tl::expected<Backlog, Outcome> from = source(now);
   if (!from) return end(from.error());
-  job.removing = reader_.messages().size();
-  job.step = Step::removing;
+  task.removing = reader_.messages().size();
+  task.step = Step::removing;
   remove_from(*from, now);
   return true;
 }
@@ -232,11 +225,11 @@ bool Transfers::sync(Now now) {
 
 void Transfers::remove_from(const Backlog& from, Now now) {
   if (from.lane() != nullptr) return finish_in(*from.lane(), reader_.messages(), now);
-  Operation operation{.action = Admin::empty_topic, .waiter = kTransferWaiter, .takes_letters = true};
+  Operation operation{.action = Admin::empty_topic, .reply = this, .takes_letters = true};
   const MessageMeta& last = reader_.messages().back();
   if (takes_one() && from.next(1) < last.position) {  // I5
     from.topic().redriven.add({last.position, last.position});
-    job_->done.behind_others = true;
+    task_->done.behind_others = true;
     return;
   }
   // The letters right behind them that were redriven alone go too.
@@ -244,7 +237,7 @@ void Transfers::remove_from(const Backlog& from, Now now) {
   if (!io::planted(shared_.host, "redrive_empties_newer_letters"))
     operation.tail =
         through == last.position ? IdSearch(last.id, through) : IdSearch(UINT64_MAX, storage::Range{through, through});
-  ++job_->awaited;
+  ++task_->awaited;
   from.topic().operations.add(std::move(operation));
 }
 
@@ -269,16 +262,13 @@ void Transfers::finish_in(ChannelLane& lane, std::span<const MessageMeta> messag
       run = command;
     }
   }
-  ++job_->awaited;
-  lane.commit(run, {.count = count, .waiter = kTransferWaiter}, now);
-  lane.topic().dispatcher.mark(lane);
+  ++task_->awaited;
+  lane.commit(run, {.count = count, .reply = this}, now);
+  lane.mark();
 }
 
 void Transfers::fail_all(const Outcome& outcome) {
-  if (job_) {
-    take_answers();
-    end(outcome);
-  }
+  if (task_) end(outcome);
   for (const Queued& queued : queue_) shared_.events.transferred.push_back({.waiter = queued.waiter, .outcome = outcome});
   queue_.clear();
 }

@@ -22,43 +22,40 @@
 
 #include "core/queue/backlog.h"
 #include "core/queue/body_reader.h"
-#include "core/queue/dead_letters.h"
+#include "core/queue/job.h"
 #include "core/queue/id_search.h"
 
 namespace rq::queue {
 
-class Transfers {
+class Transfers final : public Job, private Requester {
  public:
   static constexpr std::size_t kQueuedMax = 64;
   static constexpr std::size_t kBatchMessagesMax = ChannelLane::kGroupMax;
   static constexpr std::uint64_t kBatchBytesMax = 1ull << 20;
 
-  Transfers(Shared& shared, const TopicMap& topics, TopicBook& book)
-      : shared_(shared), topics_(topics), book_(book), reader_(shared) {}
+  Transfers(Shared& shared, TopicTable& topics)
+      : shared_(shared), topics_(topics), reader_(shared) {}
 
   void request(TransferRequest request, WaiterId waiter);
-  // The batch was appended to `topic`, with ids from `first_id` on.
-  void on_appended(Topic& topic, storage::Range positions, MessageId first_id);
   // Call after watermarks have moved and before any delivery (I3).
   void finish_in_other_channels(Now now);
-  // `stopping`: no further batch begins.
-  void advance(Now now, bool stopping);
-  bool idle() const { return !job_ && queue_.empty(); }
-  void fail_all(const Outcome& outcome);
+  void advance(Now now) override;  // During a stop, no further batch begins.
+  bool idle() const override { return !task_ && queue_.empty(); }
+  void fail_all(const Outcome& outcome) override;
 
  private:
   enum class Step : std::uint8_t { selecting, reading, copying, syncing, removing };
   struct Copies {
-    std::uint64_t topic = 0;  // owner number
+    TopicId topic = TopicId::none;
     storage::Range positions;
     MessageId first_id = 0;
     bool addressed = false;  // the other Channels have finished them
   };
-  struct Job {
+  struct Task {
     TransferRequest request;
     TransferDone done;
     Step step = Step::selecting;
-    std::uint64_t source = 0;  // the source Topic's owner number, once it was found
+    TopicId source = TopicId::none;  // once it was found
     std::optional<IdSearch> search;
     Position position = 1, last = 0;  // what is left to select
     std::vector<MessageMeta> batch;
@@ -66,19 +63,20 @@ class Transfers {
     std::uint64_t removing = 0;    // messages that the running removal takes
     std::uint16_t deliveries = 0;  // of the message that is moved
     std::optional<Copies> copies;
-    std::uint32_t awaited = 0;  // answers to kTransferWaiter
+    std::uint32_t awaited = 0;  // answers to its own requests
   };
   struct Queued {
     TransferRequest request;
     WaiterId waiter;
   };
-  bool is(TransferRequest::Kind kind) const { return job_->request.kind == kind; }
-  bool takes_one() const { return is(TransferRequest::Kind::move) || job_->request.id != 0; }
+  bool is(TransferRequest::Kind kind) const { return task_->request.kind == kind; }
+  bool takes_one() const { return is(TransferRequest::Kind::move) || task_->request.id != 0; }
 
-  void take_answers();
+  void on_answer(const Outcome& outcome, bool changed) override;
+  void on_appended(Topic& topic, storage::Range positions, MessageId first_id) override;
   void begin(Queued queued);
   // Each returns false when it has to wait.
-  bool step(Now now, bool stopping);
+  bool step(Now now);
   bool select(Now now);
   bool make_ordinary(Topic& topic, const std::string& channel);
   bool fill_batch(const Backlog& from);
@@ -95,11 +93,10 @@ class Transfers {
   Outcome ambiguity() const;
 
   Shared& shared_;
-  const TopicMap& topics_;
-  TopicBook& book_;
+  TopicTable& topics_;
   BodyReader reader_;
   std::deque<Queued> queue_;
-  std::optional<Job> job_;
+  std::optional<Task> task_;
 };
 
 }  // namespace rq::queue

@@ -1,11 +1,9 @@
-// Statistics snapshots. A job goes on in the next turn when this one has looked at enough, or when it waits for a metadata page:
-// whoever asks often or for much holds up other askers, not those who publish and consume. Summaries, on which discovery and a
-// drain depend, have a queue of their own and never wait for a page.
+#include "core/queue/snapshots.h"
+
 #include <algorithm>
 #include <limits>
 
 #include "core/queue/backlog_cost.h"
-#include "core/queue/engine_impl.h"
 #include "core/queue/progress.h"
 
 namespace rq::queue {
@@ -29,68 +27,66 @@ std::uint64_t measure_latency(Topic& topic, TopicStats& stats, std::span<const s
 
 }  // namespace
 
-void Engine::Impl::advance_stats(Now now) {
-  advance_queue(summaries, now);
-  advance_queue(statistics, now);
-}
-
-void Engine::Impl::advance_queue(StatsQueue& queue, Now now) {
-  while (!queue.jobs.empty()) {
-    StatsJob& job = queue.jobs.front();
-    if (shared.fault || state == EngineState::faulted) {
-      shared.events.stats.push_back({job.waiter, {Code::storage, shared.fault ? shared.fault->message() : "storage fault"}, {}});
-    } else if (!advance_job(queue, now)) {
-      return;
-    } else {
-      if (queue.counts_deferred && job.topic.empty() && job.channel.empty()) {
-        shared.metrics.delayed_retained_bytes = 0;
-        for (const TopicStats& topic : job.done) shared.metrics.delayed_retained_bytes += topic.delayed_retained_bytes;
-      }
-      shared.events.stats.push_back({job.waiter, {}, std::move(job.done), job.begun_at});
+void Snapshots::advance(Now now) {
+  if (shared_.fault) return fail_all(shared_.check_open());
+  while (asked() && fill(queue_.front(), now)) {
+    Task& task = queue_.front();
+    if (counts_deferred_ && task.topic.empty() && task.channel.empty()) {
+      shared_.metrics.delayed_retained_bytes = 0;
+      for (const TopicStats& topic : task.done) shared_.metrics.delayed_retained_bytes += topic.delayed_retained_bytes;
     }
-    queue.jobs.pop_front();
+    answer_first({task.waiter, {}, std::move(task.done), task.begun_at});
   }
 }
 
-bool Engine::Impl::advance_job(StatsQueue& queue, Now now) {
-  StatsJob& job = queue.jobs.front();
-  if (job.revision > 0 && shared.meta->revision() < job.revision) return false;
-  if (!job.begun && shared.meta) job.begun_at = shared.meta->revision();
-  if (job.no_topics) return true;
-  auto at = topics.lower_bound(job.begun ? job.current : job.topic);
-  bool resumed = job.begun && at != topics.end() && at->first == job.current;
-  for (; at != topics.end(); ++at, resumed = false) {
+void Snapshots::fail_all(const Outcome& outcome) {
+  while (asked()) answer_first({queue_.front().waiter, outcome, {}});
+}
+
+void Snapshots::answer_first(StatsDone done) {
+  Reader* reader = queue_.front().reader;
+  queue_.pop_front();
+  reader != nullptr ? reader->on_counted(done) : shared_.events.stats.push_back(std::move(done));
+}
+
+bool Snapshots::fill(Task& task, Now now) {
+  if (task.revision > 0 && shared_.meta->revision() < task.revision) return false;
+  if (!task.begun && shared_.meta) task.begun_at = shared_.meta->revision();
+  if (task.no_topics) return true;
+  auto at = topics_.lower_bound(task.begun ? task.current : task.topic);
+  bool resumed = task.begun && at != topics_.end() && at->first == task.current;
+  for (; at != topics_.end(); ++at, resumed = false) {
     Topic& topic = *at->second;
-    if (!job.topic.empty() && at->first != job.topic) break;
+    if (!task.topic.empty() && at->first != task.topic) break;
     if (!topic.live()) continue;
     if (!resumed) {
-      job.begun = true;
-      job.current = at->first;
-      job.deferred = {};
+      task.begun = true;
+      task.current = at->first;
+      task.deferred = {};
     }
-    if (queue.looks >= kStatsLooksPerTurn) return false;
-    if (queue.counts_deferred && !job.deferred.advance(topic, now, queue.looks, kStatsLooksPerTurn)) return false;
-    queue.looks += 1 + topic.lanes().size() + topic.provisional.entries().size();
-    job.done.push_back(topic_stats(topic, job, now));
-    other_owners.add_stats(topic, job.channel, job.done.back());
-    topic.declared.add_stats(job.done.back());
-    if (queue.counts_deferred) {
-      count_deferred(job.done.back(), topic, job.deferred, now);
-      measure_backlog(topic, job.done.back(), now);
-      queue.looks += measure_latency(topic, job.done.back(), options.latency_quantiles, now);
+    if (looks_ >= kLooksPerTurn) return false;
+    if (counts_deferred_ && !task.deferred.advance(topic, now, looks_, kLooksPerTurn)) return false;
+    looks_ += 1 + topic.lanes().size() + topic.provisional.entries().size();
+    task.done.push_back(topic_stats(topic, task, now));
+    other_owners_.add_stats(topic, task.channel, task.done.back());
+    topic.declared.add_stats(task.done.back());
+    if (counts_deferred_) {
+      count_deferred(task.done.back(), topic, task.deferred, now);
+      measure_backlog(topic, task.done.back(), now);
+      looks_ += measure_latency(topic, task.done.back(), shared_.options.latency_quantiles, now);
     }
-    other_owners.add_pauses(topic, job.done.back());
+    other_owners_.add_pauses(topic, task.done.back());
   }
   return true;
 }
 
-void Engine::Impl::count_deferred(TopicStats& stats, Topic& topic, const DeferredCount& count, Now now) {
+void Snapshots::count_deferred(TopicStats& stats, Topic& topic, const DeferredCount& count, Now now) {
   for (ChannelStats& row : stats.channels) {
     std::uint64_t requeued = 0;
     if (ChannelLane* lane = topic.lane(row.name)) {
       lane->channel().wake_requeued(now);  // or each snapshot of a Channel without consumers would walk those that are due
       requeued = lane->channel().requeued_future_count(now);
-      measure_progress(shared, *lane, requeued, row, now);
+      measure_progress(shared_, *lane, requeued, row, now);
     }
     const DeferredCount::Figures figures = count.of(row.name);
     const std::uint64_t not_in_flight = row.depth - std::min(row.depth, row.in_flight_count);
@@ -99,7 +95,7 @@ void Engine::Impl::count_deferred(TopicStats& stats, Topic& topic, const Deferre
   }
 }
 
-TopicStats Engine::Impl::topic_stats(Topic& topic, const StatsJob& job, Now now) {
+TopicStats Snapshots::topic_stats(Topic& topic, const Task& task, Now now) {
   const storage::MessageLog& log = *topic.log();
   TopicStats stats;
   stats.name = topic.name();
@@ -121,17 +117,17 @@ TopicStats Engine::Impl::topic_stats(Topic& topic, const StatsJob& job, Now now)
   if (log.oldest_unsynced() != Instant::never())
     stats.sync_lag_ms = static_cast<std::uint64_t>(std::max<std::int64_t>(0, now.mono - log.oldest_unsynced()) / kMillisecond);
   for (const auto& [name, lane] : topic.lanes()) {
-    if (!lane->exists() || (!job.channel.empty() && name != job.channel)) continue;
+    if (!lane->exists() || (!task.channel.empty() && name != task.channel)) continue;
     const Channel& channel = lane->channel();
     ChannelStats row;
     row.name = name;
     row.depth = channel.depth(log);
     row.message_count = channel.message_count(log) - std::min(channel.message_count(log), stats.visible_unsynced);
     row.in_flight_count = channel.in_flight_count();
-    const bool volatile_counters = lane->in_memory() || io::planted(host, "show_counters_before_they_are_durable");
+    const bool volatile_counters = lane->in_memory() || io::planted(shared_.host, "show_counters_before_they_are_durable");
     row.requeue_count = volatile_counters ? channel.requeue_count() : lane->kept().requeues;  // kept(): what no crash takes back
     row.timeout_count = volatile_counters            ? channel.timeout_count()
-                        : options.feature_level >= 2 ? lane->kept().timeouts
+                        : shared_.options.feature_level >= 2 ? lane->kept().timeouts
                                                      : channel.stored_timeout_count();
     row.timeouts_since_finish = lane->timeouts_since_finish;
     row.paused = channel.paused();
