@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/queue/engine.h"
+#include "core/queue/api/engine.h"
 
 namespace rq::broker {
 

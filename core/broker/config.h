@@ -18,7 +18,7 @@
 #include <variant>
 #include <vector>
 
-#include "core/queue/engine.h"
+#include "core/queue/api/engine.h"
 
 namespace rq::broker {
 

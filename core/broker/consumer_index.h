@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "core/io/slot_table.h"
-#include "core/queue/engine.h"
+#include "core/queue/api/engine.h"
 
 namespace rq::broker {
 

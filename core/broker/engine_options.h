@@ -5,7 +5,7 @@
 
 #include "core/broker/config.h"
 #include "core/declared/document.h"
-#include "core/queue/engine.h"
+#include "core/queue/api/engine.h"
 
 namespace rq::broker {
 

@@ -9,7 +9,7 @@
 
 #include "core/base/slice.h"
 #include "core/http/response.h"
-#include "core/queue/engine.h"
+#include "core/queue/api/engine.h"
 
 namespace rq::broker {
 

@@ -11,7 +11,7 @@
 #include "core/http/query.h"
 #include "core/http/request_parser.h"
 #include "core/http/response.h"
-#include "core/queue/engine.h"
+#include "core/queue/api/engine.h"
 
 namespace rq::broker {
 

@@ -7,7 +7,7 @@
 
 #include "core/base/bytes.h"
 #include "core/http/response.h"
-#include "core/queue/engine.h"
+#include "core/queue/api/engine.h"
 
 namespace rq::broker {
 

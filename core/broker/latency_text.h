@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/queue/latency_window.h"
+#include "core/queue/api/stats.h"
 
 namespace rq::broker {
 

@@ -20,7 +20,7 @@
 #include "core/broker/config.h"
 #include "core/broker/lookup_peer.h"
 #include "core/broker/lookup_query.h"
-#include "core/queue/engine.h"
+#include "core/queue/api/engine.h"
 
 namespace rq::broker {
 

@@ -13,7 +13,7 @@
 #include "core/broker/counters.h"
 #include "core/http/rendering.h"
 #include "core/io/ports.h"
-#include "core/queue/engine.h"
+#include "core/queue/api/engine.h"
 
 namespace rq::broker {
 

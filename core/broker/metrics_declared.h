@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "core/base/metrics_text.h"
-#include "core/queue/stats.h"
+#include "core/queue/api/stats.h"
 
 namespace rq::broker {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/base/metrics_text.h"
-#include "core/queue/engine.h"
+#include "core/queue/api/engine.h"
 
 namespace rq::broker {
 

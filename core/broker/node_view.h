@@ -9,7 +9,7 @@
 #include "core/broker/config.h"
 #include "core/broker/counters.h"
 #include "core/io/ports.h"
-#include "core/queue/engine.h"
+#include "core/queue/api/engine.h"
 
 namespace rq::broker {
 

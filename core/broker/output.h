@@ -12,7 +12,7 @@
 
 #include "core/base/slice.h"
 #include "core/nsq/frames.h"
-#include "core/queue/engine.h"
+#include "core/queue/api/engine.h"
 
 namespace rq::broker {
 

@@ -15,7 +15,7 @@
 #include "core/broker/config.h"
 #include "core/http/fetch.h"
 #include "core/http/url.h"
-#include "core/queue/engine.h"
+#include "core/queue/api/engine.h"
 
 namespace rq::broker {
 

@@ -6,7 +6,7 @@
 
 #include "core/broker/client_row.h"
 #include "core/http/rendering.h"
-#include "core/queue/engine.h"
+#include "core/queue/api/engine.h"
 
 namespace rq::broker {
 

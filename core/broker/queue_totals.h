@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "core/queue/engine.h"
+#include "core/queue/api/engine.h"
 
 namespace rq::broker {
 

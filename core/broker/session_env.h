@@ -16,7 +16,7 @@
 #include "core/broker/waiter.h"
 #include "core/io/turn.h"
 #include "core/nsq/identify.h"
-#include "core/queue/engine.h"
+#include "core/queue/api/engine.h"
 
 namespace rq::broker {
 

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "core/broker/config.h"
-#include "core/queue/stats.h"
+#include "core/queue/api/stats.h"
 
 namespace rq::broker {
 

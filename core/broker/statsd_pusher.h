@@ -18,7 +18,7 @@
 
 #include "core/broker/config.h"
 #include "core/broker/statsd_lines.h"
-#include "core/queue/engine.h"
+#include "core/queue/api/engine.h"
 
 namespace rq::broker {
 

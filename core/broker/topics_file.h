@@ -13,7 +13,7 @@
 
 #include "core/declared/document.h"
 #include "core/io/file_read.h"
-#include "core/queue/engine.h"
+#include "core/queue/api/engine.h"
 
 namespace rq::broker {
 

@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-#include "core/queue/engine.h"
+#include "core/queue/api/engine.h"
 
 namespace rq::broker {
 

@@ -14,7 +14,7 @@
 
 #include "core/migration/import_record.h"
 #include "core/migration/topic_messages.h"
-#include "core/queue/engine.h"
+#include "core/queue/api/engine.h"
 
 namespace rq::migration {
 

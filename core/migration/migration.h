@@ -12,7 +12,7 @@
 
 #include "core/io/ports.h"
 #include "core/migration/options.h"
-#include "core/queue/engine.h"
+#include "core/queue/api/engine.h"
 
 namespace rq::migration {
 

@@ -1,5 +1,5 @@
 // The Engine's calls. The turn is in engine_turn.cc, and the stop in engine_stop.cc.
-#include "core/queue/engine.h"
+#include "core/queue/api/engine.h"
 
 #include <algorithm>
 #include <utility>

@@ -3,7 +3,7 @@
 
 #include "core/nsq/names.h"
 #include "core/queue/engine_impl.h"
-#include "core/queue/history_release.h"
+#include "core/queue/jobs/history_release.h"
 
 namespace rq::queue {
 

@@ -7,15 +7,15 @@
 #include <utility>
 #include <vector>
 
-#include "core/queue/compaction.h"
-#include "core/queue/dead_letters.h"
-#include "core/queue/declared_sweep.h"
-#include "core/queue/management.h"
-#include "core/queue/other_owners.h"
-#include "core/queue/peeks.h"
-#include "core/queue/scrub.h"
-#include "core/queue/snapshots.h"
-#include "core/queue/transfers.h"
+#include "core/queue/jobs/compaction.h"
+#include "core/queue/jobs/dead_letters.h"
+#include "core/queue/jobs/declared_sweep.h"
+#include "core/queue/jobs/management.h"
+#include "core/queue/jobs/other_owners.h"
+#include "core/queue/jobs/peeks.h"
+#include "core/queue/jobs/scrub.h"
+#include "core/queue/jobs/snapshots.h"
+#include "core/queue/jobs/transfers.h"
 #include "core/storage/opener.h"
 
 namespace rq::queue {
@@ -43,11 +43,14 @@ struct Engine::Impl {
   Snapshots summaries{shared, topics, other_owners, false}, statistics{shared, topics, other_owners, true};
   Management management{shared, topics, statistics};
   // Only Engine::advance names them again, since their order in a turn matters.
-  const std::array<Job*, 9> jobs{&sweep, &dead_letters, &peeks, &transfers, &compaction, &scrub, &summaries, &statistics, &management};
+  const std::array<Job*, 9> jobs{&sweep, &dead_letters, &peeks,      &transfers, &compaction,
+                                 &scrub, &summaries,    &statistics, &management};
 
   // --- calls
   void request(std::string_view topic, Operation operation, Now now);
-  void refuse(const Operation& operation, Code code, std::string detail = {}) { operation.answer(shared.events, {code, std::move(detail)}); }
+  void refuse(const Operation& operation, Code code, std::string detail = {}) {
+    operation.answer(shared.events, {code, std::move(detail)});
+  }
   // Why a call is refused whatever its Topic holds; ok if it is not.
   Outcome check_call(std::string_view topic, std::optional<MessageId> tail, std::optional<std::uint64_t> tail_start = {}) const;
   Code access_of(const Consumer& consumer, Now now) const {

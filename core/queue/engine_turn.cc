@@ -5,7 +5,7 @@
 #include "core/base/json_writer.h"
 #include "core/base/probe.h"
 #include "core/queue/engine_impl.h"
-#include "core/queue/history_release.h"
+#include "core/queue/jobs/history_release.h"
 
 namespace rq::queue {
 namespace {
@@ -65,9 +65,10 @@ void Engine::advance(Now now) {
     if (impl.opener->result() && !impl.shared.reserve.loaded()) return impl.shared.reserve.load();
     if (impl.shared.meta == nullptr) impl.recovered();
   }
-  if (impl.shared.state == EngineState::closed || impl.shared.state == EngineState::stopped || impl.shared.state == EngineState::faulted) {
+  if (impl.shared.state == EngineState::closed || impl.shared.state == EngineState::stopped ||
+      impl.shared.state == EngineState::faulted) {
     impl.summaries.advance(now);
-  impl.statistics.advance(now);
+    impl.statistics.advance(now);
     return;
   }
   impl.take_advances(now);

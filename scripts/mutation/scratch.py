@@ -24,8 +24,8 @@ def check_out(commit: str) -> None:
 def sources(patterns: Sequence[str]) -> list[str]:
     found: set[str] = set()
     for pattern in patterns:
-        paths = [] if pattern.startswith(("/", "..")) else TREE.glob(pattern.rstrip("/") + "/*" * (TREE / pattern).is_dir())
-        matched = {str(path.relative_to(TREE)) for path in paths if path.suffix == ".cc" and path.parent.parent == TREE / "core"}
+        paths = [] if pattern.startswith(("/", "..")) else TREE.glob(pattern.rstrip("/") + "/**/*" * (TREE / pattern).is_dir())
+        matched = {str(path.relative_to(TREE)) for path in paths if path.suffix == ".cc" and path.is_relative_to(TREE / "core")}
         if not matched:
             sys.exit(f"Error: {pattern} names no .cc file of core/, as seen from the top of the tree")
         found |= matched
@@ -55,5 +55,5 @@ def covered_lines(paths: Sequence[str]) -> dict[str, list[bool]]:
     folders = collections.defaultdict(list)
     for (path, _), has_run in sorted(lines.items()):
         if path in paths:
-            folders[path.rpartition("/")[0]].append(has_run)
+            folders["/".join(path.split("/")[:2])].append(has_run)
     return folders

@@ -1,5 +1,5 @@
 // A Topic or Channel that is new on a Broker while its other owners have paused it.
-#include "core/queue/pauses_elsewhere.h"
+#include "core/queue/node/pauses_elsewhere.h"
 #include "tests/discovery/owners_stage.h"
 
 namespace rq::sim {

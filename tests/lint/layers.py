@@ -15,7 +15,7 @@ def layers():
     for number, line in enumerate(text(MAP).splitlines(), 1):
         if line.startswith("#") or not line.strip():
             continue
-        m = re.fullmatch(r"([a-z]+):((?: [a-z]+)*)", line)
+        m = re.fullmatch(r"([a-z/]+):((?: [a-z/]+)*)", line)
         if m is None:
             wrong.append("%s:%d: not `folder: folder folder`" % (MAP, number))
             continue
@@ -53,15 +53,19 @@ def includes(name):
         yield source.count("\n", 0, m.start()) + 1, m[1], m[2]
 
 
+def folder_of(path):
+    return "/".join(path.split("/")[1:-1])
+
+
 def core_direction(name):
-    layer = name.split("/")[1]
+    layer = folder_of(name)
     for line, kind, path in includes(name):
         at = "%s:%d includes %s" % (name, line, path)
         if kind == '"':
             parts = path.split("/")
             if parts[0] != "core":
                 yield at + ": core/ includes core/ only, by its whole path"
-            elif layer in MAY_INCLUDE and parts[1] not in MAY_INCLUDE[layer]:
+            elif layer in MAY_INCLUDE and folder_of(path) not in MAY_INCLUDE[layer]:
                 yield at + ": %s does not allow it" % MAP
         elif path not in STANDARD and not LIBRARIES.fullmatch(path):
             yield at + ": not on the list of what core/ may use"
@@ -104,7 +108,9 @@ def outside(name):
             continue
         at = "%s:%d includes %s" % (name, line, path)
         to = path.split("/")
-        if top[0] == "io":
+        if path.startswith("core/queue/") and folder_of(path) != "queue/api":
+            yield at + ": the queue is used through core/queue/api"
+        elif top[0] == "io":
             if to[0] == "core" and to[1] not in ("base", "io"):
                 yield at + ": a world sees core/base and core/io only"
             elif to[0] == "io" and to[1] != top[1]:
@@ -132,7 +138,7 @@ def outside(name):
 
 report = Report()
 core = cpp("core")
-report.check("%s names every folder of core/, each behind those that it uses" % MAP, MAP_FAULTS + sorted({n.split("/")[1] for n in core} - MAY_INCLUDE.keys()))
+report.check("%s names every folder of core/, each behind those that it uses" % MAP, MAP_FAULTS + sorted(set(map(folder_of, core)) - MAY_INCLUDE.keys()))
 report.check("core/ includes what that map allows, and allowed libraries only", (f for n in core for f in core_direction(n)))
 report.check("core/ uses nothing of the outside, and no floating point where it decides", (f for n in core for f in core_tokens(n)))
 report.check("core/ does not iterate hash containers", (f for n in core for f in hash_iteration(n)))

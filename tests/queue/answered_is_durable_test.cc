@@ -6,7 +6,7 @@
 #include <map>
 #include <set>
 
-#include "core/queue/channel_lane.h"
+#include "core/queue/topic/channel_lane.h"
 #include "tests/queue/managed_requests.h"
 
 namespace rq::queue {

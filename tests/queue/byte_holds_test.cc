@@ -1,5 +1,5 @@
 // The node's budget for bodies on their way.
-#include "core/queue/byte_holds.h"
+#include "core/queue/node/byte_holds.h"
 
 #include <gtest/gtest.h>
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "core/queue/channel.h"
+#include "core/queue/channel/channel.h"
 #include "core/storage/replay.h"
 #include "tests/queue/vector_view.h"
 

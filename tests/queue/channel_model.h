@@ -7,7 +7,7 @@
 #include <set>
 #include <vector>
 
-#include "core/queue/channel.h"
+#include "core/queue/channel/channel.h"
 #include "tests/queue/vector_view.h"
 
 namespace rq::queue::test {

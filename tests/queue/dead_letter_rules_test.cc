@@ -1,5 +1,5 @@
 // Which messages become dead letters, and the names of their Topics.
-#include "core/queue/dead_letter_rules.h"
+#include "core/queue/channel/dead_letter_rules.h"
 
 #include <gtest/gtest.h>
 

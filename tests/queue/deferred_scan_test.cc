@@ -1,5 +1,5 @@
 // The memory of delayed messages that a scan stepped over.
-#include "core/queue/deferred_scan.h"
+#include "core/queue/channel/deferred_scan.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>

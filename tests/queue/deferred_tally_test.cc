@@ -1,5 +1,5 @@
 // The tally of deferred messages against a list of their due times.
-#include "core/queue/deferred_tally.h"
+#include "core/queue/channel/deferred_tally.h"
 
 #include <gtest/gtest.h>
 

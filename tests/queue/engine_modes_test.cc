@@ -3,7 +3,7 @@
 
 #include <functional>
 
-#include "core/queue/channel_lane.h"
+#include "core/queue/topic/channel_lane.h"
 #include "tests/queue/engine_world.h"
 
 namespace rq::queue {

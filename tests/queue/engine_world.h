@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/queue/engine.h"
+#include "core/queue/api/engine.h"
 #include "io/sim/world.h"
 
 namespace rq::queue {

@@ -1,7 +1,7 @@
 // When the barrier over FINs and REQs starts: at once, but right after another one only when it holds nobody up.
 #include <gtest/gtest.h>
 
-#include "core/queue/channel_lane.h"
+#include "core/queue/topic/channel_lane.h"
 #include "tests/queue/engine_world.h"
 
 namespace rq::queue {

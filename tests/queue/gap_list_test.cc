@@ -1,5 +1,5 @@
 // Ranges of absent positions: examples, and a property against std::set.
-#include "core/queue/gap_list.h"
+#include "core/queue/channel/gap_list.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>

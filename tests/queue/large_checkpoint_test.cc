@@ -1,7 +1,7 @@
 // Checkpoints of Channels with many gaps: taken over several turns, and true to the moment at which they began.
 #include <gtest/gtest.h>
 
-#include "core/queue/checkpoint_encoder.h"
+#include "core/queue/channel/checkpoint_encoder.h"
 #include "tests/queue/channel_bench.h"
 #include "tests/queue/engine_world.h"
 

@@ -1,7 +1,7 @@
 // Managed operations, fences and what they close, at the Engine.
 #include <gtest/gtest.h>
 
-#include "core/queue/operation_log.h"
+#include "core/queue/jobs/operation_log.h"
 #include "tests/queue/managed_requests.h"
 
 namespace rq::queue {

@@ -1,5 +1,5 @@
 // The scrub beside commits: what it leaves them, and what it does not hold up while it is slow.
-#include "core/queue/scrub_pace.h"
+#include "core/queue/jobs/scrub_pace.h"
 
 #include <gtest/gtest.h>
 

@@ -1,7 +1,7 @@
 // Consumers that stop reading: what each may hold, what that leaves to the others, and that it is all charged.
 #include <gtest/gtest.h>
 
-#include "core/queue/sparse_bodies.h"
+#include "core/queue/topic/sparse_bodies.h"
 #include "sim/kit/chaos.h"
 #include "tests/queue/engine_world.h"
 

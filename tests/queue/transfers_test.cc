@@ -1,5 +1,5 @@
 // A redrive under crashes, and the cost of a peek.
-#include "core/queue/transfers.h"
+#include "core/queue/jobs/transfers.h"
 
 #include <gtest/gtest.h>
 

@@ -5,7 +5,7 @@
 #include <map>
 #include <set>
 
-#include "core/queue/view.h"
+#include "core/queue/channel/view.h"
 
 namespace rq::queue::test {
 

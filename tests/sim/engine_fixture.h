@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "core/queue/engine.h"
+#include "core/queue/api/engine.h"
 #include "io/sim/world.h"
 
 namespace rq::sim {

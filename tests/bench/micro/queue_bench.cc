@@ -4,7 +4,7 @@
 #include <deque>
 
 #include "core/base/deadline_lanes.h"
-#include "core/queue/channel.h"
+#include "core/queue/channel/channel.h"
 #include "core/storage/position_set.h"
 
 namespace rq::queue {

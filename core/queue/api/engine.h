@@ -1,0 +1,179 @@
+// The queue engine: every Topic and Channel of one Broker over one data directory. Sessions and the HTTP API call it; what takes
+// time comes back as an event. It owns the committer, so a turn becomes one append per dirty file and one barrier over all of
+// them.
+//
+//  I1 Exactly one answer for every call that names a WaiterId, also when its caller is gone (the Broker drops answers for dead
+//     waiters).
+//  I2 No PublishDone ok before the barrier that covers its record (mode durable); no CommandDone before its WAL's.
+//  I3 After a storage fault no answer is ok any more and nothing is written.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "core/declared/declarations.h"
+#include "core/io/ports.h"
+#include "core/queue/api/engine_options.h"
+#include "core/queue/api/events.h"
+#include "core/storage/image.h"
+
+namespace rq::queue {
+
+enum class EngineState : std::uint8_t { closed, opening, open, faulted, stopping, stopped };
+
+class Engine {
+ public:
+  Engine(io::Host& host, EngineOptions options);
+  ~Engine();
+
+  // --- life. open() starts recovery; state() becomes open or faulted (then fault() says why; a refused opening too).
+  void open();
+  EngineState state() const;
+  const storage::Fault* fault() const;  // null unless faulted
+  std::uint64_t recovered_topics() const, recoverable_topics() const;
+  // Releases what is in flight, syncs logs, writes checkpoints and manifests, leaves the clean marker. state() becomes stopped,
+  // or faulted. Call when no consumer is left; further calls are answered with Code::exiting.
+  void stop();
+
+  // --- publish. Bodies are not empty and within limits (checked here again). Refused at once with a code other than ok: then no
+  // event follows. Otherwise exactly one PublishDone. defer_ms within 0..max_defer_ms.
+  Outcome publish(std::string_view topic, std::vector<Slice> bodies, std::int64_t defer_ms, WaiterId waiter, Now now);
+
+  // --- consume. subscribe() creates Topic and Channel when missing; SubscribeDone follows always. Deliveries may
+  // start with the first set_ready().
+  void subscribe(std::string_view topic, std::string_view channel, const SubscribeOptions& options, WaiterId waiter, Now now);
+  void unsubscribe(ConsumerId consumer, Now now);          // releases what it holds; the last one removes an ephemeral Channel
+  void set_ready(ConsumerId consumer, std::uint32_t rdy);  // RDY; 0 stops
+  void set_writable(ConsumerId consumer, bool writable);   // false while the connection's output is backed up
+  // ok: a CommandDone follows when durable. Any other code is final and changes nothing.
+  Code finish(ConsumerId consumer, MessageId id, Now now);
+  // FINs that came together, in their order, until one is refused.
+  struct Finished {
+    std::size_t count = 0;
+    Code code = Code::ok;  // of the one behind them
+  };
+  Finished finish(ConsumerId consumer, std::span<const MessageId> ids, Now now);
+  Code requeue(ConsumerId consumer, MessageId id, std::int64_t delay_ms, Now now);  // delay clamped here
+  Code touch(ConsumerId consumer, MessageId id, Now now);
+  // So many bytes of bodies delivered to this consumer left for its socket: their part of the byte budget is free again.
+  void written(ConsumerId consumer, std::uint64_t body_bytes);
+  // For a connection that leaves its Channel with messages still to write: their charge outlives unsubscribe(), until the
+  // returned amount is given to release_charge().
+  std::uint64_t keep_charge(ConsumerId consumer);
+  void release_charge(std::uint64_t charge);
+  void cancel(ConsumerId consumer, MessageId id, Token token);  // a Delivery that was never written
+  std::uint32_t ready_of(ConsumerId consumer) const;
+  std::uint64_t in_flight_of(ConsumerId consumer) const;  // counts until FIN/REQ is durable or it timed out
+  ConsumerProgress progress_of(ConsumerId consumer) const;
+  // The sums of a statistics snapshot, at once. Nothing if there are more Topics and Channels than one turn may look at.
+  std::optional<wire::BacklogTotals> backlog_totals(Now now);
+
+  // --- administration; AdminDone follows always.
+  void admin(Admin action, std::string_view topic, std::string_view channel, WaiterId waiter, Now now);
+  // Deletes a Channel that other Brokers keep. It is provisional again with the next answer of discovery, so it misses nothing if
+  // this Broker returns to service.
+  void hand_over(std::string_view topic, std::string_view channel, WaiterId waiter, Now now);
+
+  // Makes every stored message since a time unfinished in one durable Channel, and closes its consumers.
+  void rewind(std::string_view topic, std::string_view channel, const RewindRequest& request, WaiterId waiter, Now now);
+
+  // --- declared Topics. The first call comes before open(), so that no history is collected in between.
+  void declare(declared::Declarations declarations);
+  // While the Broker drains, no declared name is created. History goes once deliveries have run for kDrainHistoryNs of it.
+  static constexpr std::int64_t kDrainHistoryNs = 300 * kSecond;
+  void set_draining(bool draining, bool frozen);
+  // The volume lacks so many bytes. Like collection, this waits for the maintenance delay after a start.
+  void release_history(std::uint64_t bytes, Now now);
+
+  // The newest message id that was given out. Ids are never reused, so it divides old from new messages in every Topic, also
+  // after a restart and in a Topic that is created again.
+  MessageId tail() const;
+  // Differs between any two starts. Revisions and ids repeat when a data directory is restored or replaced, so whoever remembers
+  // one remembers this with it.
+  std::uint64_t start_id() const;
+  // As Admin::empty_channel, or Admin::empty_topic without a Channel, but messages newer than `tail` stay.
+  void empty(std::string_view topic, std::string_view channel, MessageId tail, WaiterId waiter, Now now,
+             std::optional<std::uint64_t> tail_start = {});
+  void peek(PeekRequest request, WaiterId waiter);          // PeekDone follows always
+  void transfer(TransferRequest request, WaiterId waiter);  // TransferDone follows always
+
+  // Sets the Topic's policy; AdminDone follows always, when the policy is durable and what is due under it has been discarded.
+  // With `create_missing` a missing Topic is created (managed create), otherwise it is topic_not_found.
+  void configure(std::string_view topic, const DeliveryPolicy& policy, bool create_missing, WaiterId waiter, Now now);
+  // Null for a Topic that is not there.
+  std::optional<DeliveryPolicy> policy_of(std::string_view topic) const;
+  // How often the Topic became RELIABLE in this process: a live feed sees a TTL that was removed and set again. 0 if it is not
+  // there.
+  std::uint64_t reliable_epoch_of(std::string_view topic) const;
+
+  // --- the volume. evict_oldest(): pressure has lasted; the Topic with the oldest stored message loses its oldest segment,
+  // unless that is being read or the Topic is busy: then nothing this time. hold_reserve(), once a second: so much is free, and
+  // `room`: the blocks that let a full volume be drained fit in beside everything else (storage::SpaceReserve).
+  void evict_oldest(Now now);
+  void hold_reserve(Now now, std::uint64_t free_bytes, bool room);
+  std::uint64_t reserve_held() const;
+  std::uint64_t reserve_missing() const;  // bytes that were used for draining, and are not taken again
+  // While deliveries are frozen, the Engine makes the directory ready to be copied: it empties the journal and compacts nothing.
+  void set_frozen(bool frozen);
+  bool ready_for_a_copy() const;
+
+  // --- the other owners of this Broker's Topics (other_owners.h, bootstrap_window.h)
+  void follow_owners(const OwnersAnswer& answer, Now now);
+  void set_disk_short(bool is_short);
+  bool extension_ended() const;
+
+  // --- management; ManagedDone follows always. One operation at a time, in order.
+  void manage(ManagedRequest request, WaiterId waiter);
+  // Replaces every fence but the unexpired local ones, and makes the Broker ready; AdminDone follows when it is durable.
+  void sync_fences(const FenceSnapshot& snapshot, WaiterId waiter);
+  bool fences_ready() const;
+
+  // --- statistics; StatsDone follows always. Empty filters mean everything.
+  void stats(std::string_view topic, std::string_view channel, WaiterId waiter, Now now);
+  // The same without deferred counts, which stay 0. It looks at no message and does not wait behind stats().
+  void summary(std::string_view topic, WaiterId waiter);
+  // A summary for the registry: first every change answered so far gets its revision. No Topics unless asked for.
+  void registry(bool topics, WaiterId waiter);
+
+  // --- scrub: a whole pass of its own over every sealed segment; ScrubDone follows always.
+  // A mismatch is a storage fault.
+  void scrub(WaiterId waiter);
+  // No pass goes on or begins; who waits for one hears Code::exiting.
+  void end_scrub();
+  bool has_topic(std::string_view topic) const;
+  bool has_channel(std::string_view topic, std::string_view channel) const;
+  // The Topic, or its Channel if one is named, is being created or deleted, and a crash could still undo that.
+  bool is_changing(std::string_view topic, std::string_view channel) const;
+  // While on, a new Topic in memory is opening: each Channel that it gets starts with everything it has kept, until open().
+  // Files have the bootstrap window for that.
+  void keep_for_known_channels(bool on);
+  bool opening(std::string_view topic) const;
+  void open(std::string_view topic);  // behind the operations asked for before
+  std::uint64_t registry_revision() const;
+  const EngineMetrics& metrics() const;
+  const storage::BrokerImage& identity() const;  // node id, levels, generation; no Topics
+
+  // --- the turn
+  void expire(Now now);
+  // Moves work forward and submits to the disk. New events may appear; call until events() stays empty, then submit(now).
+  void advance(Now now);
+  void submit(Now now);
+  Instant next_deadline(Now now) const;
+  Events& events();
+  // True when nothing is queued, in flight on disk or waiting: the simulator's liveness check.
+  bool quiet() const;
+
+  void digest(Hasher& hasher) const;
+  void check_invariants() const;
+  struct Impl;
+  Impl& internals() { return *impl_; }  // for tests
+
+ private:
+  std::unique_ptr<Impl> impl_;
+};
+
+}  // namespace rq::queue

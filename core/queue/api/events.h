@@ -1,0 +1,189 @@
+// What the Engine gives back: the outcomes of its calls, and deliveries.
+#pragma once
+
+#include <cstdint>
+#include <limits>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/io/ports.h"
+#include "core/queue/api/letter_causes.h"
+#include "core/queue/api/requests.h"
+#include "core/queue/api/stats.h"
+
+namespace rq::queue {
+
+inline constexpr const char* kManifestLost = "the Topic's data has lost its manifest; run rustqueued --salvage";
+
+enum class Code : std::uint8_t {
+  ok,
+  bad_topic_name,
+  bad_channel_name,
+  topic_not_found,
+  channel_not_found,
+  topic_limit,
+  channel_limit,
+  worker_limit,
+  topic_retiring,  // being deleted: retryable
+  manifest_lost,   // the Topic has data that waits for salvage
+  exiting,         // deleted while the request waited
+  sequence_exhausted,
+  batch_too_large,
+  message_too_large,
+  empty_message,
+  consumer_limit,
+  not_in_flight,
+  not_owner,
+  invalid_policy,
+  topic_tombstoned,
+  channel_tombstoned,
+  channel_not_idle,
+  management_unavailable,  // fences not known, or an operation is pending on the Topic
+  revision_conflict,
+  operation_conflict,
+  invalid_tombstone,
+  bad_tail,      // it was not read from this Broker
+  via_required,  // the dead-letter Topic has durable Channels, and the request names none
+  ambiguous_name,
+  ttl_topic,
+  no_dead_letters,
+  message_not_found,
+  topic_full,  // retryable
+  declared,    // The topics file says otherwise.
+  busy,        // retryable
+  storage,     // fault; `detail` has the reason
+};
+
+struct Outcome {
+  Code code = Code::ok;
+  std::string detail;  // free text for logs and messages
+  bool ok() const { return code == Code::ok; }
+};
+
+// Events, in the order in which they happened. The Broker drains them in every settle.
+struct PublishDone {
+  WaiterId waiter;
+  Outcome outcome;
+};
+struct SubscribeDone {
+  WaiterId waiter;
+  Outcome outcome;
+  ConsumerId consumer = ConsumerId::none;
+};
+struct Delivery {
+  // A body up to this size may keep any amount of memory alive: its receiver copies it. Larger ones are covered by their charge.
+  static constexpr std::uint32_t kCopyBytesMax = 1'024;
+  ConsumerId consumer;
+  MessageId id;
+  Token token;
+  std::int64_t timestamp_ns;
+  std::uint16_t attempts;
+  Slice body;
+  // With a TTL, no byte of it may be written from here on (R48); the end of time for all others.
+  WallTime expires{std::numeric_limits<std::int64_t>::max()};
+};
+// FIN or REQ became durable (ok: RDY room has grown), or failed.
+struct CommandDone {
+  ConsumerId consumer;
+  MessageId id;
+  bool requeue = false;
+  Outcome outcome;
+  std::uint32_t count = 1;  // ok only: FINs of so many ids from `id` on
+};
+struct TimedOut {
+  ConsumerId consumer;  // its in-flight count has fallen by one
+  MessageId id;
+};
+// The Channel or Topic is gone, or delivery failed: close the connection. `frame` is empty for a silent close.
+struct ConsumerClosed {
+  ConsumerId consumer;
+  std::string frame;
+};
+// The policy of its Topic is another one: what of it lies unwritten at the connection must not be written.
+struct PolicyChanged {
+  ConsumerId consumer;
+  std::size_t deliveries = 0;  // Events::deliveries from this index on came after the change
+};
+struct AdminDone {
+  WaiterId waiter;
+  Outcome outcome;
+  bool changed = false;  // configure(): the Topic was created or its policy differs from before
+  wire::Rewound rewound{};
+};
+
+struct ManagedDone {
+  WaiterId waiter;
+  Outcome outcome;
+  std::uint64_t revision = 0;
+  bool changed = false;
+};
+struct ScrubDone {
+  WaiterId waiter;
+  Outcome outcome;
+  std::uint64_t records = 0;  // checked
+};
+
+struct PeekedMessage {
+  MessageId id = 0;
+  Position position = 0;
+  std::int64_t timestamp_ns = 0;
+  MessageState state = MessageState::waiting;
+  std::uint16_t attempts = 0;
+  ConsumerId holder = ConsumerId::none;
+  std::optional<std::int64_t> due_at_ms;  // when it is delivered, or in flight, when it times out; Unix ms
+  std::uint32_t size = 0;                 // of the whole body
+  Slice body;
+  std::optional<LetterCause> letter;  // of a dead letter, if it is known
+};
+struct PeekDone {
+  WaiterId waiter = WaiterId::none;
+  Outcome outcome = {};
+  std::string topic = {}, channel = {};  // that were read
+  std::uint64_t depth = 0;               // of the whole backlog
+  Position end = 1;                      // behind the last deliverable message
+  std::optional<Position> next = {};     // where the next page begins
+  std::vector<PeekedMessage> messages = {};
+  std::uint64_t log_id = 0;  // changes with every start, and when the Topic is created again
+};
+
+struct TransferDone {
+  WaiterId waiter = WaiterId::none;
+  Outcome outcome = {};
+  std::string dead_letter_topic = {};
+  MessageId tail = 0;
+  std::uint64_t count = 0;      // moved or purged
+  std::uint64_t remaining = 0;  // letters up to the tail
+  bool behind_others = false;   // The one letter stays on disk until the older ones are gone (transfers.h).
+};
+
+struct StatsDone {
+  WaiterId waiter;
+  Outcome outcome;
+  std::vector<TopicStats> topics;  // by name
+  std::uint64_t revision = 0;      // of the registry; the Topics show every change up to it
+};
+
+struct Events {
+  std::vector<PublishDone> published;
+  std::vector<SubscribeDone> subscribed;
+  std::vector<Delivery> deliveries;
+  std::vector<CommandDone> commands;
+  std::vector<TimedOut> timed_out;
+  std::vector<ConsumerClosed> closed;
+  std::vector<PolicyChanged> policy_changes;
+  std::vector<AdminDone> admin;
+  std::vector<StatsDone> stats;
+  std::vector<ManagedDone> managed;
+  std::vector<ScrubDone> scrubbed;
+  std::vector<PeekDone> peeked;
+  std::vector<TransferDone> transferred;
+  bool empty() const {
+    return published.empty() && subscribed.empty() && deliveries.empty() && commands.empty() && timed_out.empty() &&
+           closed.empty() && policy_changes.empty() && admin.empty() && stats.empty() && managed.empty() && scrubbed.empty() &&
+           peeked.empty() && transferred.empty();
+  }
+  void clear();
+};
+
+}  // namespace rq::queue

@@ -1,0 +1,119 @@
+// The arguments of the Engine's calls.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/base/delivery_policy.h"
+#include "core/base/time.h"
+#include "core/queue/channel/channel.h"
+
+namespace rq::queue {
+
+enum class WaiterId : std::uint64_t { none = 0 };  // chosen by the caller
+
+struct SubscribeOptions {
+  std::int64_t message_timeout_ms = 60'000;  // all of a lease: frames do not wait in a buffer, so nothing is added for one
+  std::uint32_t sample_rate = 0;             // percent; 0 = everything
+  bool live_feed = false;  // a missing Topic is topic_not_found; finishes are neither counted nor answered by CommandDone
+};
+
+enum class Admin : std::uint8_t {
+  create_topic,
+  delete_topic,
+  empty_topic,
+  pause_topic,
+  unpause_topic,
+  configure_topic,  // through configure()
+  create_channel,
+  delete_channel,
+  empty_channel,
+  pause_channel,
+  unpause_channel,
+  rewind_channel,  // through rewind()
+};
+
+struct RewindRequest {
+  std::int64_t since_ms = 0;  // Unix ms; 0 for the oldest stored message
+  bool create = false;        // A missing Channel is created there.
+  bool dry_run = false;       // It only reports.
+};
+
+// What a managed operation does.
+enum class ManagedAction : std::uint8_t { create, configure, pause, unpause, empty, remove, tombstone };
+struct ManagedRequest {
+  std::string operation_id;
+  ManagedAction action = ManagedAction::create;
+  bool on_channel = false;
+  std::string topic, channel;
+  bool require_idle = false;  // delete of a Channel: only without consumers and backlog
+  std::uint64_t expected_revision = 0;
+  std::optional<std::int64_t> tombstone_until_ms;  // Unix ms
+  std::optional<DeliveryPolicy> policy;            // create (absent: RELIABLE) and configure of a Topic, nothing else
+  std::optional<MessageId> tail = {};              // empty: newer messages stay
+  // The Engine::start_id() at which the tail and the expected revision were read, if the caller knows it.
+  std::optional<std::uint64_t> tail_start = {}, expected_start = {};
+  bool sets_fence() const { return action == ManagedAction::remove || action == ManagedAction::tombstone; }
+};
+// The control plane's snapshot of all fences. At most kFencesMax of them.
+struct FenceSnapshot {
+  static constexpr std::size_t kFencesMax = 65'536;
+  struct Channel {
+    std::string topic, channel;
+    std::int64_t until_ms = 0;
+  };
+  std::string revision;
+  std::vector<std::pair<std::string, std::int64_t>> topics;  // until, Unix ms
+  std::vector<Channel> channels;
+};
+enum class MessageState : std::uint8_t { waiting, in_flight, deferred };
+struct PeekRequest {
+  enum class Scope : std::uint8_t {
+    backlog,       // the unfinished messages of the Channel; without a Channel, those that no Channel holds
+    log,           // every stored message of the Topic
+    dead_letters,  // the letters of the Channel
+  };
+  Scope scope = Scope::backlog;
+  std::string topic = {}, channel = {};
+  std::string via = {};  // as in TransferRequest
+  std::optional<MessageState> state = {};
+  std::optional<MessageId> id = {};
+  Position from = 1;
+  std::uint32_t limit = 20;      // messages
+  std::uint32_t body_bytes = 0;  // the most of each body
+};
+// `topic` and `channel` name the Channel whose dead letters are meant, never the dead-letter Topic.
+struct TransferRequest {
+  enum class Kind : std::uint8_t { redrive, purge, move };
+  Kind kind = Kind::redrive;
+  std::string topic = {}, channel = {};
+  std::string via = {};                          // the Channel of the dead-letter Topic that holds the letters, if it has any
+  std::optional<MessageId> tail = {};            // newer letters stay; the default is Engine::tail()
+  std::uint64_t limit = 10'000;                  // letters that a redrive moves; at least 1
+  MessageId id = 0;                              // of the message to move, or of the only letter to redrive
+  std::optional<std::uint64_t> tail_start = {};  // as in ManagedRequest
+};
+// What discovery says about the Topics of all Brokers. A setting is present only if every owner that counts has the same.
+struct AgreedSettings {
+  std::optional<DeliveryPolicy> policy;
+  std::optional<bool> paused;
+  bool operator==(const AgreedSettings&) const = default;
+};
+struct ListedTopic {
+  std::string name;
+  std::vector<std::string> channels;  // durable ones, by name
+  AgreedSettings settings;
+  bool pause_pending = false;                         // no owner has decided on the Topic's pause
+  std::vector<std::string> paused_channels{};         // by every owner that has decided; sorted
+  std::vector<std::string> pause_pending_channels{};  // no owner has decided; sorted
+};
+struct OwnersAnswer {
+  bool complete = false;            // it covers every Broker
+  Instant dated{};                  // no Broker was polled earlier
+  std::vector<ListedTopic> topics;  // by name
+};
+
+}  // namespace rq::queue

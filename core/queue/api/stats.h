@@ -1,0 +1,68 @@
+// What the Engine reports about its Topics and Channels, and its own counters.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/base/delivery_policy.h"
+#include "core/base/histogram.h"
+#include "core/queue/channel/channel.h"
+#include "core/queue/channel/latency_window.h"
+#include "core/storage/journal_metrics.h"
+#include "core/wire/topic_stats.h"
+
+namespace rq::queue {
+
+// What /v1/stats reports, and what only the Broker itself needs. The Engine always sets `unrouted_depth`, `waiting_seconds` and
+// `client_count`.
+struct ChannelStats : wire::ChannelCounts {
+  ChannelStats() { waiting_seconds = client_count = 0; }
+  std::uint64_t held_deferred = 0;           // of the deferred messages, what a paused Topic holds back and counts as its own
+  std::uint64_t retained_bytes = 0;          // of the sealed segments from the oldest unfinished message on
+  std::uint64_t delayed_retained_bytes = 0;  // of those of them that come before every message in flight or waiting
+  std::vector<ConsumerId> consumers;
+  LatencyFigures latency;
+};
+struct TopicStats : wire::TopicFigures {
+  TopicStats() { unrouted_depth = 0; }
+  std::uint64_t published_bytes = 0;         // since start
+  std::uint64_t delayed_retained_bytes = 0;  // what collection could remove if no message were delayed
+  std::uint64_t visible_unsynced = 0;        // deliverable and not durable yet (nsq_relaxed); unrouted_depth holds them, too
+  std::vector<ChannelStats> channels;        // by name
+  LatencyFigures latency;                    // of all its Channels
+};
+struct ConsumerProgress {
+  std::optional<WallTime> finished_at;   // of its last FIN
+  std::uint64_t unanswered_seconds = 0;  // as in wire::ChannelCounts
+};
+struct EngineMetrics {
+  std::uint64_t publish_commits = 0, publish_requests = 0, publish_group_max = 0;
+  std::uint64_t channel_commits = 0, channel_requests = 0, channel_group_max = 0;
+  std::uint64_t published_messages = 0, published_bytes = 0;
+  std::uint64_t dead_letter_messages = 0, retention_expired_messages = 0;  // moves; those for their age
+  std::uint64_t dead_letter_refusals = 0;                                  // retries included
+  std::uint64_t redriven_messages = 0;
+  std::uint64_t finished_messages = 0, requeued_messages = 0, timed_out_messages = 0;
+  std::uint64_t barriers = 0, appends = 0, appended_bytes = 0;
+  std::uint64_t ttl_discarded_messages = 0;
+  std::uint64_t protective_evictions = 0, protective_evicted_messages = 0;
+  std::uint64_t compactions = 0, compactions_abandoned = 0, compaction_reclaimed_bytes = 0, compaction_rewritten_bytes = 0;
+  storage::JournalMetrics journal;
+  std::uint64_t delayed_retained_bytes = 0;  // of all Topics, at the last count
+  std::uint64_t payload_reads = 0, payload_cache_hits = 0, metadata_reads = 0;
+  std::uint64_t in_flight_messages = 0;                    // slots in use
+  std::uint64_t delivery_bytes = 0;                        // of node_delivery_inflight_bytes in use
+  std::uint64_t delivery_waiters = 0, delivery_waits = 0;  // batches that wait for it now, and ever did
+  // Looks for messages for a ready consumer; those that found none; the others with what they took.
+  std::uint64_t fetch_requests = 0, fetch_empty = 0, fetch_batches = 0, fetch_messages = 0, fetch_bytes = 0;
+  // Slots of publish committers: in use, given up when idle, refused.
+  std::uint64_t publish_workers = 0, publish_workers_retired = 0, publish_workers_rejected = 0;
+  // Barriers over segments and over WALs, waits of publishes and commands until they are appended, whole publishes and commands,
+  // reads of bodies, scrub passes, removals of segments.
+  Histogram barrier_us, publish_wait_us, publish_ack_us, channel_barrier_us, channel_wait_us, channel_ack_us, payload_read_us,
+      scrub_us, gc_us;
+};
+
+}  // namespace rq::queue

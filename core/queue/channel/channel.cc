@@ -1,0 +1,332 @@
+#include "core/queue/channel/channel.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/check.h"
+#include "core/base/probe.h"
+#include "core/queue/channel/channel_state.h"
+
+namespace rq::queue {
+namespace {
+
+using Kind = storage::WalCommand::Kind;
+
+// No event tells a Channel that others have given back some of the node's gap budget.
+constexpr std::int64_t kBudgetRetryNs = 100 * kMillisecond;
+
+WallTime wall_of_ms(std::int64_t ms) {
+  std::int64_t ns = 0;
+  if (__builtin_mul_overflow(ms, kMillisecond, &ns))
+    ns = ms < 0 ? std::numeric_limits<std::int64_t>::min() : std::numeric_limits<std::int64_t>::max();
+  return {ns};
+}
+
+}  // namespace
+
+// --- steps
+
+void Channel::State::advance() {
+  while (true) {
+    if (!acks.empty() && acks.front().first <= floor + 1) {
+      floor = std::max(floor, acks.front().last);
+      acks.erase_through(floor);
+    } else if (!gaps.empty() && gaps.ranges().front().first <= floor + 1) {
+      floor = std::max(floor, gaps.ranges().front().last);
+      gaps.erase_through(floor);
+    } else {
+      break;
+    }
+  }
+  cursor = std::max(cursor, floor + 1);
+}
+
+void Channel::State::acknowledge(storage::Range positions) {
+  const Position first = std::max(positions.first, floor + 1), last = positions.last;
+  if (first > last) return;
+  for (Position position = first; reports_finished && position <= last; ++position) finished.push_back(position);
+  if (first != floor + 1) return acks.insert(storage::Range{first, last});
+  floor = last;
+  advance();
+}
+
+void Channel::State::add_gap(Position first, Position last) {
+  gaps.add(first, last);
+  advance();
+}
+
+void Channel::State::finish_through(Position through, std::vector<Released>& released) {
+  batches.single_out_through(through);
+  while (Outstanding::Entry* entry = outstanding.lowest()) {
+    if (entry->position() > through) break;
+    if (entry->state == Outstanding::State::in_flight) released.push_back({entry->owner->id, entry->id});
+    outstanding.erase(*entry);
+  }
+  floor = std::max(floor, through);
+  acks.erase_through(floor);
+  gaps.erase_through(floor);
+  deferred.erase_through(floor);
+  advance();
+}
+
+// --- life
+
+Channel::Channel(const storage::ChannelImage& image, bool ephemeral, const ChannelSettings& settings, Token& tokens)
+    : state_(std::make_unique<State>(settings, tokens)) {
+  State& s = *state_;
+  s.name = image.name;
+  s.ephemeral = ephemeral;
+  s.paused = image.paused;
+  s.barrier = image.barrier;
+  // A stored floor is never below its barrier: this is a new Channel, which counts messages from its start.
+  s.origin = image.ack_floor < image.barrier ? image.barrier : image.message_count_origin;
+  s.floor = std::max(image.ack_floor, image.barrier);
+  s.cursor = s.floor + 1;
+  s.requeue_count = image.requeue_count;
+  s.timeout_count = image.timeout_count;
+  s.stored_timeout_count = image.timeout_count;
+  s.acks = image.acknowledged;
+  s.advance();
+
+  // A recorded attempt or target makes an unfinished position one to offer again.
+  for (const auto& [position, attempts] : image.attempts)
+    if (!s.is_finished(position)) s.outstanding.add(position).attempts = attempts;
+  for (const auto& [position, target_ms] : image.requeued_until_ms) {
+    if (s.is_finished(position)) continue;
+    Outstanding::Entry* entry = s.outstanding.at(position);
+    if (entry == nullptr) entry = &s.outstanding.add(position);
+    entry->target_ms = target_ms;
+    s.outstanding.wait(*entry, {wall_of_ms(target_ms), Instant::never()});
+  }
+  charge_gaps();
+}
+
+Channel::~Channel() = default;
+
+const std::string& Channel::name() const { return state_->name; }
+bool Channel::ephemeral() const { return state_->ephemeral; }
+bool Channel::paused() const { return state_->paused; }
+
+// --- reservations that end without a command
+
+bool Channel::cancel(MessageId id, Token token) {
+  Outstanding::Entry* entry = state_->entry_of(id);
+  if (entry == nullptr || entry->token != token) return false;
+  state_->outstanding.offer(*entry);
+  if (!entry->attempts_capped) --entry->attempts;
+  return true;
+}
+
+std::size_t Channel::release_all(ConsumerId owner) {
+  state_->batches.single_out_through(state_->cursor);  // everybody's: when many leave, only the first has to look at all
+  Outstanding& outstanding = state_->outstanding;
+  const std::size_t released = outstanding.release_each(state_->release_turn(), [&] { return outstanding.first_held_by(owner); });
+  RQ_SOMETIMES(released > 0, "channel: a consumer left with messages in flight");
+  return released;
+}
+
+std::uint64_t Channel::held_by(ConsumerId owner) const {
+  return state_->outstanding.held_by(owner) + state_->batches.held_by(owner);
+}
+
+// --- consumer commands
+
+ConsumerId Channel::holder(MessageId id) const {
+  const Outstanding::Entry* entry = state_->entry_of(id);
+  return entry == nullptr ? ConsumerId::none : entry->owner->id;
+}
+
+Held Channel::finish(ConsumerId owner, MessageId id, std::optional<storage::WalCommand>& out) {
+  out.reset();
+  State& s = *state_;
+  Outstanding::Entry* entry = s.entry_of(id);
+  if (entry == nullptr) return Held::not_in_flight;
+  if (entry->owner->id != owner) return Held::not_owner;
+  const Position position = entry->position();
+  if (s.records()) out = storage::WalCommand{.kind = Kind::finish, .position = position, .id = id};
+  s.outstanding.erase(*entry);
+  s.acknowledge({position, position});
+  return Held::ok;
+}
+
+Channel::Finished Channel::finish_run(ConsumerId owner, std::span<const MessageId> ids, std::optional<storage::WalCommand>& out) {
+  State& s = *state_;
+  const std::optional<storage::Range> run = s.batches.finish(owner, ids);
+  if (!run) {
+    const Held held = finish(owner, ids.front(), out);
+    return {held, held == Held::ok ? 1u : 0u};
+  }
+  RQ_SOMETIMES(run->last > run->first, "channel: several FINs are applied as one");
+  out.reset();
+  if (s.records()) out = storage::WalCommand{.kind = Kind::finish, .position = run->first, .id = ids.front()};
+  s.acknowledge(*run);
+  return {Held::ok, static_cast<std::uint32_t>(run->last - run->first + 1)};
+}
+
+Held Channel::requeue(ConsumerId owner, MessageId id, std::int64_t delay_ms, Now now, std::optional<storage::WalCommand>& out) {
+  out.reset();
+  State& s = *state_;
+  Outstanding::Entry* entry = s.entry_of(id);
+  if (entry == nullptr) return Held::not_in_flight;
+  if (entry->owner->id != owner) return Held::not_owner;
+  delay_ms = std::max<std::int64_t>(delay_ms, 0);
+  // The stored target has milliseconds: rounded up, so that no message comes before its delay has passed.
+  const std::int64_t from_ms = now.wall.ms() + (delay_ms > 0 && now.wall.ns % kMillisecond > 0 ? 1 : 0);
+  std::int64_t target_ms = 0;
+  if (__builtin_add_overflow(from_ms, delay_ms, &target_ms)) target_ms = std::numeric_limits<std::int64_t>::max();
+  ++s.requeue_count;
+  if (s.records()) {
+    out = storage::WalCommand{.kind = s.counted() ? Kind::requeue_counted : Kind::requeue,
+                              .position = entry->position(),
+                              .id = id,
+                              .available_at_ms = target_ms,
+                              .attempts = entry->attempts};
+    if (s.counted()) out->count = s.requeue_count;
+  }
+  if (delay_ms == 0) {
+    s.outstanding.offer(*entry);
+  } else {
+    std::int64_t delay_ns = 0;
+    if (__builtin_mul_overflow(delay_ms, kMillisecond, &delay_ns)) delay_ns = std::numeric_limits<std::int64_t>::max();
+    s.outstanding.wait(*entry, {wall_of_ms(target_ms), now.mono + delay_ns});
+  }
+  entry->target_ms = target_ms;
+  return Held::ok;
+}
+
+Held Channel::touch(ConsumerId owner, MessageId id, Now now, std::int64_t timeout_ns, std::int64_t max_timeout_ns) {
+  Outstanding::Entry* entry = state_->entry_of(id);
+  if (entry == nullptr) return Held::not_in_flight;
+  if (entry->owner->id != owner) return Held::not_owner;
+  const Instant wanted = now.mono + timeout_ns;
+  const Instant limit = entry->delivered + max_timeout_ns;
+  // What has reached the limit gets a lane of its own: those deadlines follow the deliveries, not the touches.
+  if (wanted <= limit)
+    state_->outstanding.renew(*entry, wanted, timeout_ns);
+  else
+    state_->outstanding.renew(*entry, limit, ~max_timeout_ns);
+  RQ_SOMETIMES(wanted > limit, "channel: a touch was capped by the maximum message timeout");
+  return Held::ok;
+}
+
+std::size_t Channel::touch_batch(const Reservation& first, Now now, std::int64_t max_timeout_ns) {
+  return state_->batches.renew(first, now.mono, max_timeout_ns);
+}
+
+void Channel::cap_lease(MessageId id, Instant limit) {
+  constexpr std::int64_t kCappedLane = -1;  // deadlines that follow the timestamps of messages
+  Outstanding::Entry* entry = state_->entry_of(id);
+  if (entry != nullptr && limit < entry->deadline()) state_->outstanding.renew(*entry, limit, kCappedLane);
+}
+
+std::optional<std::int64_t> Channel::timestamp_in_flight(MessageId id) const {
+  const Outstanding::Entry* entry = state_->entry_of(id);
+  if (entry == nullptr) return std::nullopt;
+  return entry->timestamp_ns;
+}
+
+bool Channel::take_over(MessageId id, Token token) {
+  Outstanding::Entry* entry = state_->entry_of(id);
+  if (entry == nullptr || entry->token != token) return false;
+  state_->outstanding.hand_to(*entry, ConsumerId::broker);
+  return true;
+}
+
+bool Channel::release(MessageId id, Token token) {
+  Outstanding::Entry* entry = state_->entry_of(id);
+  if (entry == nullptr || entry->token != token) return false;
+  state_->outstanding.offer(*entry);
+  return true;
+}
+
+bool Channel::postpone(MessageId id, Token token, Instant until, Now now) {
+  Outstanding::Entry* entry = state_->entry_of(id);
+  if (entry == nullptr || entry->token != token) return false;
+  state_->outstanding.wait(*entry, {WallTime{now.wall.ns + (until - now.mono)}, until});
+  if (!entry->attempts_capped) --entry->attempts;
+  return true;
+}
+
+bool Channel::finish_position(Position position, MessageId id, std::optional<storage::WalCommand>& out) {
+  out.reset();
+  State& s = *state_;
+  if (s.is_finished(position)) return false;
+  s.batches.single_out(id);
+  if (Outstanding::Entry* entry = s.outstanding.at(position)) s.outstanding.erase(*entry);
+  if (s.records()) out = storage::WalCommand{.kind = Kind::finish, .position = position, .id = id};
+  s.acknowledge({position, position});
+  return true;
+}
+
+// --- time
+
+void Channel::expire(Now now, std::vector<Released>& released, std::optional<storage::WalCommand>& out) {
+  out.reset();
+  State& s = *state_;
+  s.scan_goes_on = false;  // the next reservation sets it again, if there is one
+  s.batches.single_out_overdue(now.mono);
+  const std::size_t count = s.outstanding.release_each(s.release_turn(), [&]() -> Outstanding::Entry* {
+    Outstanding::Entry* entry = s.outstanding.earliest_in_flight();
+    if (entry == nullptr || entry->deadline() > now.mono) return nullptr;
+    released.push_back({entry->owner->id, entry->id});
+    return entry;
+  });
+  if (count == 0) return;
+  s.timeout_count += count;
+  RQ_SOMETIMES(true, "channel: a message timed out");
+  if (s.records() && s.counted()) out = storage::WalCommand{.kind = Kind::timeout, .count = s.timeout_count};
+}
+
+void Channel::wake_requeued(Now now) { state_->outstanding.wake(now); }
+
+Instant Channel::next_deadline(Now now) const {
+  const State& s = *state_;
+  Instant at = std::min(s.outstanding.earliest_deadline(), s.batches.earliest_deadline());
+  if (s.paused) return at;
+  if (s.scan_goes_on) return now.mono;
+  if (s.limit.over_budget(s.load(), GapLimit::Place::ahead)) at = std::min(at, now.mono + kBudgetRetryNs);
+  return std::min({at, s.outstanding.next_wake(now), s.deferred.next_deadline(now)});
+}
+
+// --- administration
+
+std::optional<storage::WalCommand> Channel::set_paused(bool paused) {
+  if (state_->paused == paused) return std::nullopt;
+  state_->paused = paused;
+  if (!state_->records()) return std::nullopt;
+  return storage::WalCommand{.kind = Kind::pause, .paused = paused};
+}
+
+std::optional<storage::WalCommand> Channel::empty_through(Position through, std::vector<Released>& released) {
+  if (through <= state_->floor) return std::nullopt;
+  state_->finish_through(through, released);
+  if (!state_->records()) return std::nullopt;
+  return storage::WalCommand{.kind = Kind::empty, .position = through};
+}
+
+std::optional<storage::WalCommand> Channel::evict_through(Position through, std::vector<Released>& released) {
+  std::optional<storage::WalCommand> command = empty_through(through, released);
+  if (command) command->kind = Kind::evict;
+  return command;
+}
+
+void Channel::drop_absent(const MessageView& view) {
+  State& s = *state_;
+  std::vector<Released> none;
+  while (true) {
+    const Position next = view.next_present(s.floor + 1);
+    if (next <= s.floor + 1) return;
+    Position last = next - 1;
+    // A message in flight keeps its position until its consumer or its timeout settles it.
+    if (const std::optional<Position> held = lowest_in_flight()) last = std::min(last, *held - 1);
+    if (last <= s.floor) return;
+    s.finish_through(last, none);
+  }
+}
+
+void Channel::charge_gaps() { state_->limit.charge(state_->load()); }
+void Channel::drop(Position first, Position last) { state_->add_gap(first, last); }
+void Channel::report_finished() { state_->reports_finished = true; }
+std::vector<Position> Channel::take_finished() { return std::exchange(state_->finished, {}); }
+
+}  // namespace rq::queue

@@ -1,0 +1,210 @@
+// One Channel: a cursor over its Topic's log, and the state of every position between its ack floor and its cursor. A pure
+// machine: no disk, no sockets. Durable changes come out as WAL commands; the Topic appends them and tells the Channel how far
+// they are durable.
+//
+// Invariants: the sets are disjoint (R18), the floor never goes back (R19), nothing unfinished is lost between the sets (R20).
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/hash.h"
+#include "core/base/time.h"
+#include "core/queue/channel/gap_limit.h"
+#include "core/queue/channel/view.h"
+#include "core/storage/checkpoint.h"
+#include "core/storage/image.h"
+#include "core/storage/message_log.h"
+#include "core/storage/wal.h"  // storage::WalCommand
+
+namespace rq::queue {
+
+enum class ConsumerId : std::uint64_t { none = 0, broker = ~std::uint64_t{0} };
+using Token = std::uint64_t;  // delivery token, from a process-wide counter
+
+inline constexpr std::uint64_t kNoAckWindow = UINT64_MAX;
+
+struct ChannelSettings {
+  std::uint64_t max_ack_gap = kNoAckWindow;  // positions from the oldest unfinished message to the newest delivered one
+  std::uint64_t checkpoint_bytes = GapLimit::kCheckpointBytes;
+  GapBudget* gap_budget = nullptr;  // the node's; it outlives the Channel
+  std::uint32_t feature_level = 1;
+  std::uint32_t deferred_run = 64;  // neighbouring deferred messages that are remembered as one (R24)
+  // A message that a timeout or a disconnect released waits behind at most so many first deliveries (R22).
+  std::uint32_t released_wait = 10'000;
+};
+
+struct Reservation {
+  MessageMeta message;
+  Token token = 0;
+  std::uint16_t attempts = 0;  // after this reservation; the value on the wire
+};
+
+enum class Reserve {
+  reserved,
+  none,     // nothing may be handed out now; next_deadline() says when time alone changes that
+  loading,  // a metadata page is needed first; try again when it arrived
+};
+
+enum class Held { ok, not_in_flight, not_owner };  // what FIN, REQ or TOUCH found
+
+class Channel {
+ public:
+  static constexpr std::size_t kBatchMax = 64;
+  static constexpr std::size_t kWaitingRunsMax = 16;
+
+  // A Channel found on disk, or a new one: then image.barrier is its start and the rest is empty. Ephemeral Channels
+  // produce no WAL commands. `tokens` is the process-wide counter.
+  Channel(const storage::ChannelImage& image, bool ephemeral, const ChannelSettings& settings, Token& tokens);
+  ~Channel();
+
+  const std::string& name() const;
+  bool ephemeral() const;
+  bool paused() const;
+
+  // --- reservation. The lease ends at now.mono + lease_ns. Pausing is checked here for the Channel; the Topic checks its own
+  // pause. `owner` is the consumer that will get it.
+  Reserve reserve(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out);
+  // What as many calls of reserve() would give, for less: fresh messages that follow each other, as far as `out` (at most
+  // kBatchMax) and `bytes_max` have room. Returns how many; 0 says only that the next one, if any, is for reserve().
+  std::size_t reserve_batch(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, std::uint64_t bytes_max,
+                            std::span<Reservation> out);
+  // Starts the lease of the batch that begins with `first` anew, as touch() would for each. Returns how many it has, whose
+  // tokens follow each other; 0 when there is no such batch, or it is not whole any more.
+  std::size_t touch_batch(const Reservation& first, Now now, std::int64_t max_timeout_ns);
+  // Takes a reservation back that was never handed over: attempts -1, offered again. False if the token is not current.
+  bool cancel(MessageId id, Token token);
+  // The consumer is gone: everything it holds is released, attempts kept. Returns how many.
+  std::size_t release_all(ConsumerId owner);
+  std::uint64_t held_by(ConsumerId owner) const;
+
+  // --- consumer commands. On Held::ok the effect is applied at once (R31) and `out` holds the command to append (none for an
+  // ephemeral Channel); the answer waits for its durability, which is the Topic's business.
+  ConsumerId holder(MessageId id) const;  // none unless it is in flight
+  Held finish(ConsumerId owner, MessageId id, std::optional<storage::WalCommand>& out);
+  // The first of `ids` and, where that costs less than a call each, those that follow it in id and position. `out` is of the
+  // first.
+  struct Finished {
+    Held held = Held::ok;
+    std::uint32_t count = 0;
+  };
+  Finished finish_run(ConsumerId owner, std::span<const MessageId> ids, std::optional<storage::WalCommand>& out);
+  // delay_ms is already clamped to 0..max_defer_ms; the target is now.wall + delay, and in this process the earlier of wall and
+  // steady.
+  Held requeue(ConsumerId owner, MessageId id, std::int64_t delay_ms, Now now, std::optional<storage::WalCommand>& out);
+  // New deadline min(now + timeout_ns, delivered + max_timeout_ns).
+  Held touch(ConsumerId owner, MessageId id, Now now, std::int64_t timeout_ns, std::int64_t max_timeout_ns);
+  // The lease ends at `limit` at the latest. No effect on what is not in flight.
+  void cap_lease(MessageId id, Instant limit);
+  std::optional<std::int64_t> timestamp_in_flight(MessageId id) const;  // nanoseconds
+  // The Broker itself takes over a reservation, for a dead-letter move: no lease ends it any more, and no consumer's leaving.
+  // False if the token is not current.
+  bool take_over(MessageId id, Token token);
+  // Gives that back: offered again, attempts kept. False if it was emptied or evicted meanwhile.
+  bool release(MessageId id, Token token);
+  // Takes a reservation back as cancel() does, and offers it again at `until`. That time is not stored.
+  bool postpone(MessageId id, Token token, Instant until, Now now);
+  // Finish by position for the Broker's own finishes (sampling). False if already finished.
+  bool finish_position(Position position, MessageId id, std::optional<storage::WalCommand>& out);
+
+  // --- time. Settles every overdue in-flight entry (steady clock). `released` gets one (owner, id) per entry. At feature level
+  // >= 2 `out` holds the cumulative Timeout command when anything timed out.
+  struct Released {
+    ConsumerId owner;
+    MessageId id;
+  };
+  void expire(Now now, std::vector<Released>& released, std::optional<storage::WalCommand>& out);
+  void wake_requeued(Now now);  // those that are due are offered again; reserve() does it by itself
+  // Earliest steady instant at which expire() or reserve() can do something that it cannot do now; wall deadlines are
+  // mapped through `now`. Instant::never() if only an event can.
+  Instant next_deadline(Now now) const;
+
+  // --- administration; the returned command is appended by the Topic (none for an ephemeral Channel or no change)
+  std::optional<storage::WalCommand> set_paused(bool paused);
+  // All positions <= through are finished; tokens become void. `released` as in expire().
+  std::optional<storage::WalCommand> empty_through(Position through, std::vector<Released>& released);
+  std::optional<storage::WalCommand> evict_through(Position through, std::vector<Released>& released);
+
+  // --- watermarks of the log
+  // Positions vanished from the log (collected while this ephemeral Channel lagged, or lost): count them as finished.
+  void drop_absent(const MessageView& view);
+  // Newest positions that this Channel, being full, does not get; above all that it has met.
+  void drop(Position first, Position last);
+  // From here on finish() and finish_position() leave the position in take_finished(): a log in memory lets go of it.
+  void report_finished();
+  std::vector<Position> take_finished();
+
+  // --- numbers
+  Position barrier() const;  // It started behind this position.
+  Position ack_floor() const;
+  Position cursor() const;
+  // Every message up to here is finished, or was overtaken by one that is. Caches need not keep what lies below.
+  Position passed_through() const;
+  Position furthest() const;  // the highest position that it has met, also before a restart if it has finished that
+  std::optional<Position> lowest_in_flight() const;
+  // The lowest position that waits for a consumer, found without a walk: of released messages only the first in line counts, and
+  // one at the cursor or in a ripe run counts even if it is delayed.
+  std::optional<Position> lowest_waiting(const MessageView& view, Now now);
+  // A time from which on one of the messages that wait for a consumer is due. A delay does not count as waiting. It looks at the
+  // same messages as lowest_waiting(), at kWaitingRunsMax runs of fresh ones, and at the newest run.
+  WallTime waiting_since(const storage::MessageLog& log, Now now);
+  std::uint64_t ack_gap() const;                                         // number of sparse acks
+  std::uint64_t depth(const MessageView& view) const;                    // native: includes in-flight and deferred
+  std::uint64_t depth_to(const MessageView& view, Position last) const;  // the same with all positions <= last
+  std::uint64_t in_flight_count() const;
+  // How many messages reserve() could give now, at most: it does not look at them, so some may turn out to be deferred.
+  std::uint64_t offerable(const MessageView& view, Now now);
+  Position next_unfinished(Position from) const;  // the smallest position >= from that is not finished or dropped
+  Position next_finished(Position from) const;    // likewise, one that is; beyond every position if there is none
+  // Requeued with a target in the future (without delayed fresh ones, which a DeferredScan counts).
+  std::uint64_t requeued_future_count(Now now) const;
+  bool is_finished(Position position) const;  // or dropped
+  // True if `position` is neither finished nor in flight nor in the redelivery set.
+  bool is_fresh(Position position) const;
+  // The delivery state of an unfinished position. Looking changes nothing.
+  struct Standing {
+    std::uint16_t attempts = 0;
+    ConsumerId holder = ConsumerId::none;      // in flight
+    Instant lease_end = Instant::never();      // in flight at a consumer
+    std::optional<MessageView::Due> due = {};  // requeued with a delay
+  };
+  Standing standing(Position position) const;
+  Position untouched_from() const;  // no position from here on has been delivered
+  // As depth_to(), but exact when messages above `last` are finished. Costs as much as there are finished ranges.
+  std::uint64_t unfinished_through(const MessageView& view, Position last) const;
+  std::uint64_t message_count(const MessageView& view) const;
+  std::uint64_t requeue_count() const;
+  std::uint64_t timeout_count() const;
+  // Fresh messages are waiting, and their delivery is paused by the ack window or by the gap limit (R23).
+  bool blocked_by_ack_window(const MessageView& view) const;
+  // Brings this Channel's part of the node's gap budget up to date.
+  void charge_gaps();
+
+  // --- persistence: the state as a checkpoint, in-flight attempts included. Also the source of golden tests.
+  storage::ChannelImage image() const;
+  // The same state in slices: `into` gets the Channel as it is now, whatever happens to it until continue_snapshot(), which
+  // copies up to `most` messages, returns true. One snapshot at a time.
+  void begin_snapshot(storage::ChannelSnapshot& into);
+  bool continue_snapshot(std::size_t most);
+  // Counters changed since the last image() was stored without a WAL record.
+  bool counters_dirty() const;
+  void counters_stored();
+  // The same when the stored image is known: its timeout_count.
+  void counters_stored(std::uint64_t timeout_count);
+  // What statistics show: the part of timeout_count() that no crash takes back.
+  std::uint64_t stored_timeout_count() const;
+
+  void digest(Hasher& hasher) const;
+  void check_invariants(const MessageView& view) const;  // RQ_CHECK
+
+ private:
+  struct State;
+  std::unique_ptr<State> state_;
+};
+
+}  // namespace rq::queue

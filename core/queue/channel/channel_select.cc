@@ -1,0 +1,209 @@
+// Selection: what a Channel hands out next (R22).
+//
+//  1. Requeued messages that are due and reservations that were taken back, lowest position first.
+//  2. Messages that a timeout or a disconnect released, once they have waited for `released_wait` first deliveries.
+//  3. Deferred messages that are due, then fresh ones, lowest position first, within the ack window and the gap limit (R23).
+//  4. The other released messages.
+//
+// Released messages go in the order of their release. So a consumer that answers nothing uses up one attempt of many messages,
+// not all attempts of a few.
+#include <algorithm>
+
+#include "core/base/check.h"
+#include "core/base/probe.h"
+#include "core/queue/channel/channel_state.h"
+
+namespace rq::queue {
+namespace {
+constexpr std::size_t kScanStepsMax = 16'384;  // of the cursor in one call, over messages that it cannot deliver
+constexpr std::uint64_t kAnyTurn = UINT64_MAX;
+}  // namespace
+
+Reserve Channel::reserve(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out) {
+  State& s = *state_;
+  if (s.paused) return Reserve::none;
+  s.outstanding.wake(now);
+  Reserve result = s.take_returned(s.first_deliveries, view, now, owner, lease_ns, out);
+  if (result == Reserve::none) result = s.take_ripe(view, now, owner, lease_ns, out);
+  if (result == Reserve::none) result = s.take_fresh(view, now, owner, lease_ns, out);
+  if (result == Reserve::none) result = s.take_returned(kAnyTurn, view, now, owner, lease_ns, out);
+  return result;
+}
+
+std::size_t Channel::reserve_batch(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, std::uint64_t bytes_max,
+                                   std::span<Reservation> out) {
+  State& s = *state_;
+  if (s.paused || out.size() < 2 || s.cursor >= view.deliverable()) return 0;  // one alone is cheaper as an entry
+  s.outstanding.wake(now);
+  if (s.next_returned(s.first_deliveries) != nullptr || s.deferred.ripe(now)) return 0;
+  const Outstanding::Entry* released = s.outstanding.first_released();
+  const std::uint64_t before_its_turn = released == nullptr ? out.size() : released->turn - s.first_deliveries;
+  const Position end = s.plain_end(view, std::min<std::uint64_t>(out.size(), before_its_turn));
+  MessageId highest = s.batches.highest_id();
+  std::size_t count = 0;
+  for (; s.cursor + count < end; ++count) {
+    MessageMeta& message = out[count].message;
+    if (view.find(s.cursor + count, message) != Lookup::found) break;
+    if (message.id <= highest || message.body_bytes > bytes_max || !view.due(message).reached(now)) break;
+    highest = message.id;
+    bytes_max -= message.body_bytes;
+    out[count].token = ++s.tokens;
+    out[count].attempts = 1;
+  }
+  if (count > 0) s.batches.add(out.first(count), owner, now.mono, lease_ns);
+  s.cursor += count;
+  s.first_deliveries += count;
+  return count;
+}
+
+// From the cursor up to this one, and without it, positions are deliverable, within both limits, and new to the Channel.
+Position Channel::State::plain_end(const MessageView& view, std::size_t most) const {
+  const bool met_before = outstanding.highest() >= cursor || (!gaps.empty() && gaps.ranges().back().last >= cursor);
+  if (met_before || window_full()) return cursor;
+  const std::uint64_t window_left = settings.max_ack_gap - window_used() + 1;
+  const std::uint64_t room = limit.room(load(), GapLimit::Place::ahead);
+  const Position end = std::min(cursor + std::min<std::uint64_t>({most, window_left, room}), view.deliverable() + 1);
+  return std::min(end, acks.next_set(cursor).value_or(end));
+}
+
+std::uint64_t Channel::State::room_at(Position position) const {
+  using Place = GapLimit::Place;
+  if (position == floor + 1) return limit.room(load(), Place::oldest);
+  const bool inside = position < std::max({cursor, acks.highest(), outstanding.highest()});
+  return limit.room(load(), inside ? Place::inside : Place::ahead);
+}
+
+Outstanding::Entry* Channel::State::next_returned(std::uint64_t turn) {
+  if (Outstanding::Entry* ready = outstanding.lowest_ready()) return ready;
+  Outstanding::Entry* released = outstanding.first_released();
+  return released != nullptr && released->turn <= turn ? released : nullptr;
+}
+
+Reserve Channel::State::take_returned(std::uint64_t turn, MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns,
+                                      Reservation& out) {
+  while (Outstanding::Entry* entry = next_returned(turn)) {
+    MessageMeta meta;
+    const Position position = entry->position();
+    switch (view.find(position, meta)) {
+      case Lookup::loading:
+        return Reserve::loading;
+      case Lookup::absent:
+        outstanding.erase(*entry);
+        add_gap(position, position);
+        continue;
+      case Lookup::found:
+        break;
+    }
+    if (const MessageView::Due due = view.due(meta); !due.reached(now)) {
+      outstanding.wait(*entry, due);
+      continue;
+    }
+    outstanding.take(*entry, meta, ++tokens, owner, now.mono, now.mono + lease_ns, lease_ns);
+    out = Reservation{meta, entry->token, entry->attempts};
+    return Reserve::reserved;
+  }
+  return Reserve::none;
+}
+
+void Channel::State::reserve_fresh(const MessageMeta& meta, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out) {
+  const Token token = ++tokens;
+  ++first_deliveries;
+  outstanding.take_fresh(meta, token, owner, now.mono, now.mono + lease_ns, lease_ns);
+  out = Reservation{meta, token, 1};
+}
+
+// Deferred messages below the cursor whose time has come. Their neighbours in a ripe run may have to wait on.
+Reserve Channel::State::take_ripe(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out) {
+  while (const std::optional<Position> position = deferred.ripe(now)) {
+    MessageMeta meta;
+    const Lookup lookup = is_fresh(*position) ? view.find(*position, meta) : Lookup::found;
+    if (lookup == Lookup::loading) return Reserve::loading;
+    if (meta.position != 0 && view.due(meta).reached(now) && room_at(*position) == 0) return Reserve::none;
+    deferred.take_ripe();
+    if (lookup == Lookup::absent) {
+      add_gap(*position, *position);
+    } else if (meta.position == 0) {
+      continue;  // finished meanwhile
+    } else if (const MessageView::Due due = view.due(meta); !due.reached(now)) {
+      deferred.add(*position, due);
+    } else {
+      RQ_SOMETIMES(true, "channel: a delayed message came due");
+      reserve_fresh(meta, now, owner, lease_ns, out);
+      return Reserve::reserved;
+    }
+  }
+  return Reserve::none;
+}
+
+Reserve Channel::State::take_fresh(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out) {
+  const Position last = view.deliverable();
+  for (std::size_t steps = 0; cursor <= last; ++steps) {
+    if (steps == kScanStepsMax) {
+      scan_goes_on = true;
+      return Reserve::none;
+    }
+    if (window_full()) {
+      RQ_SOMETIMES(true, "channel: the ack window stopped fresh messages");
+      return Reserve::none;
+    }
+    if (const Position clear = acks.next_clear(cursor); clear != cursor) {
+      cursor = clear;
+      continue;
+    }
+    if (const Position clear = gaps.next_clear(cursor); clear != cursor) {
+      cursor = clear;
+      continue;
+    }
+    if (outstanding.contains(cursor)) {
+      ++cursor;
+      continue;
+    }
+    if (room_at(cursor) == 0) return Reserve::none;
+    MessageMeta meta;
+    switch (view.find(cursor, meta)) {
+      case Lookup::loading:
+        return Reserve::loading;
+      case Lookup::absent:
+        skip_absent(view);
+        continue;
+      case Lookup::found:
+        break;
+    }
+    if (const MessageView::Due due = view.due(meta); !due.reached(now)) {
+      deferred.add(cursor, due);
+      ++cursor;
+      continue;
+    }
+    reserve_fresh(meta, now, owner, lease_ns, out);
+    ++cursor;
+    return Reserve::reserved;
+  }
+  return Reserve::none;
+}
+
+// The cursor stands on an absent position: it jumps to the next one that is present, acknowledged or has an entry.
+void Channel::State::skip_absent(const MessageView& view) {
+  Position next = view.next_present(cursor);
+  RQ_CHECK(next > cursor);
+  if (const std::optional<Position> acked = acks.next_set(cursor)) next = std::min(next, *acked);
+  if (const std::optional<Position> held = outstanding.next_position(cursor)) next = std::min(next, *held);
+  const Position first = cursor;
+  cursor = next;
+  add_gap(first, next - 1);
+}
+
+std::uint64_t Channel::offerable(const MessageView& view, Now now) {
+  State& s = *state_;
+  s.outstanding.wake(now);
+  const Position end = view.deliverable() + 1;
+  const std::uint64_t fresh = blocked_by_ack_window(view) ? 0 : end - std::min(end, s.cursor);
+  return s.outstanding.returned() - s.outstanding.waiting_at(now) + s.deferred.ripe_count(now) + fresh;
+}
+
+bool Channel::blocked_by_ack_window(const MessageView& view) const {
+  const State& s = *state_;
+  if (const std::optional<Position> ripe = s.deferred.lowest_ripe(); ripe && s.room_at(*ripe) == 0) return true;
+  return (s.window_full() || s.room_at(s.cursor) == 0) && view.next_present(s.cursor) <= view.deliverable();
+}
+
+}  // namespace rq::queue

@@ -1,0 +1,91 @@
+// The state of a Channel and the small steps that its commands (channel.cc), its selection (channel_select.cc) and its audit
+// (channel_audit.cc) share. Included by those files only.
+#pragma once
+
+#include "core/queue/channel/batch_leases.h"
+#include "core/queue/channel/channel.h"
+#include "core/queue/channel/deferred_scan.h"
+#include "core/queue/channel/gap_limit.h"
+#include "core/queue/channel/gap_list.h"
+#include "core/queue/channel/outstanding.h"
+#include "core/storage/position_set.h"
+
+namespace rq::queue {
+
+struct Channel::State {
+  State(const ChannelSettings& given, Token& process_tokens)
+      : settings(given), tokens(process_tokens), deferred(given.deferred_run), limit(given.checkpoint_bytes, given.gap_budget) {}
+
+  std::string name;
+  bool ephemeral = false;
+  bool paused = false;
+  ChannelSettings settings;
+  Token& tokens;
+
+  Position barrier = 0;
+  Position origin = 0;  // base of message_count
+  Position floor = 0;
+  Position cursor = 1;
+  storage::PositionSet acks;  // finished above the floor
+  GapList gaps;
+  Outstanding outstanding;
+  BatchLeases batches{outstanding};  // all below the cursor
+  DeferredScan deferred;
+  GapLimit limit;
+  std::uint64_t first_deliveries = 0;  // by this process; the clock by which released messages wait
+  bool scan_goes_on = false;           // the cursor used up its steps for one call, and continues in the next turn
+
+  std::uint64_t requeue_count = 0;
+  std::uint64_t timeout_count = 0;
+  Position checked_floor = 0;              // by check_invariants
+  std::uint64_t stored_timeout_count = 0;  // what a crash cannot take back at feature level 1
+  bool reports_finished = false;
+  std::vector<Position> finished;
+
+  bool records() const { return !ephemeral; }
+  bool counted() const { return settings.feature_level >= 2; }
+  bool is_finished(Position position) const { return position <= floor || acks.contains(position) || gaps.contains(position); }
+  bool is_fresh(Position position) const {
+    return !is_finished(position) && !outstanding.contains(position) && !batches.contains(position);
+  }
+  // Null unless it is in flight.
+  Outstanding::Entry* entry_of(MessageId id) {
+    Outstanding::Entry* entry = outstanding.in_flight_by_id(id);
+    return entry != nullptr ? entry : batches.single_out(id);
+  }
+
+  // They have no entry (any more) and are finished from now on.
+  void acknowledge(storage::Range positions);
+  // Raises the floor over finished and absent positions, and the cursor above it.
+  void advance();
+  // [first, last] is absent and holds no acknowledged position and no entry.
+  void add_gap(Position first, Position last);
+  // Everything <= through is finished; what was in flight there goes to `released`.
+  void finish_through(Position through, std::vector<Released>& released);
+
+  storage::ChannelImage image_without_messages() const;
+
+  // Selection.
+  std::uint64_t window_used() const { return cursor - floor - gaps.positions_below(cursor); }  // with the cursor's own
+  bool window_full() const { return settings.max_ack_gap != kNoAckWindow && window_used() > settings.max_ack_gap; }
+  GapLoad load() const {
+    return {.in_flight = outstanding.in_flight() + batches.in_flight(),
+            .returned = outstanding.returned(),
+            .ranges = acks.range_count() + gaps.ranges().size(),
+            .deferred_runs = deferred.run_count()};
+  }
+  // How many first deliveries the gap limit admits, from `position` on.
+  std::uint64_t room_at(Position position) const;
+  std::uint64_t release_turn() const { return first_deliveries + settings.released_wait; }
+  Position plain_end(const MessageView& view, std::size_t most) const;
+  // Null unless a message is to be delivered again: a ready one, or a released one whose turn is at most `turn`.
+  Outstanding::Entry* next_returned(std::uint64_t turn);
+  Reserve take_returned(std::uint64_t turn, MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns,
+                        Reservation& out);
+  Reserve take_ripe(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out);
+  Reserve take_fresh(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out);
+  void reserve_fresh(const MessageMeta& meta, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out);
+  void skip_absent(const MessageView& view);
+};
+
+}  // namespace rq::queue

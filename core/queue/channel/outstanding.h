@@ -1,0 +1,237 @@
+// The positions of one Channel that carry delivery state: in flight at a consumer, ready to be offered again, waiting for a time
+// before that, or released and waiting for their turn. Everything a position needs is one entry; the containers are links inside
+// it and spare entries are kept, so that taking, finishing and releasing a message allocates nothing in a steady state.
+//
+//  I1 A position has at most one entry, and an entry is in exactly one of the four states.
+//  I2 An entry in flight has an owner, a token and an armed deadline and is found by its id; no other entry has any of them.
+//  I3 Entries in flight are put into the order of their positions when somebody asks for it. Most are finished before.
+//  I4 A snapshot gets every entry as it was when the snapshot began: a transition first copies an entry that the snapshot has not
+//     reached yet. So `attempts` and `target_ms` are changed only after a transition, never before it.
+#pragma once
+
+#include <boost/intrusive/list.hpp>
+#include <boost/intrusive/set.hpp>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "core/base/deadline_lanes.h"
+#include "core/base/time.h"
+#include "core/queue/channel/channel.h"
+#include "core/queue/channel/view.h"
+#include "core/storage/checkpoint.h"
+
+namespace rq::queue {
+
+namespace intrusive = boost::intrusive;
+
+class Outstanding {
+ public:
+  enum class State : std::uint8_t { free, in_flight, ready, waiting, released };
+  using Link = intrusive::set_member_hook<intrusive::link_mode<intrusive::normal_link>, intrusive::optimize_size<true>>;
+
+  struct Entry;
+  struct Owner {
+    ConsumerId id = ConsumerId::none;
+    Entry* first = nullptr;  // in the order of delivery
+    Entry* last = nullptr;
+    std::uint64_t count = 0;
+  };
+
+  struct Entry : DeadlineNode {
+    Position position() const { return place; }
+
+    Position place = 0;
+    MessageId id = 0;               // in flight
+    std::int64_t timestamp_ns = 0;  // in flight
+    Token token = 0;                // in flight
+    Owner* owner = nullptr;
+    Instant delivered;       // when it was taken
+    MessageView::Due due;    // the end of its latest wait
+    std::uint64_t turn = 0;  // released: the Channel's count of first deliveries at which it has waited long enough
+    // Explicit REQ target; stays until the next reservation, also when it has been reached.
+    std::optional<std::int64_t> target_ms;
+    std::uint16_t attempts = 0;    // 0: none recorded
+    bool attempts_capped = false;  // the last reservation could not count
+    State state = State::free;
+
+   private:
+    friend class Outstanding;
+    std::uint32_t snapshot_ = 0;            // the last one that has copied it, or that began before it existed
+    intrusive::list_member_hook<> listed_;  // in flight and not sorted yet, or released
+    Link by_position_, by_wall_, by_mono_;
+    Entry* owner_before_ = nullptr;
+    Entry* owner_after_ = nullptr;
+    Entry* chain_ = nullptr;  // next in its id bucket, or next free
+  };
+
+  Outstanding();
+  ~Outstanding();
+  Outstanding(const Outstanding&) = delete;
+  Outstanding& operator=(const Outstanding&) = delete;
+
+  // --- numbers
+  std::uint64_t in_flight() const { return sorted_.size() + unsorted_.size(); }
+  std::uint64_t ready() const { return ready_.size(); }
+  std::uint64_t returned() const { return ready_.size() + waiting_.size(); }  // all that are not in flight
+  std::uint64_t waiting_at(Now now) const;                                    // without those that wake() would move
+  std::uint64_t held_by(ConsumerId owner) const;
+
+  // --- lookup
+  Position highest() const { return highest_; }  // no entry is above it
+  Entry* in_flight_by_id(MessageId id);
+  Entry* at(Position position);
+  bool contains(Position position) const {
+    return position <= highest_ && const_cast<Outstanding*>(this)->at(position) != nullptr;
+  }
+  // Smallest position >= from with an entry.
+  std::optional<Position> next_position(Position from) const;
+  Entry* lowest_ready() { return ready_.empty() ? nullptr : &*ready_.begin(); }
+  Entry* first_released() { return released_.empty() ? nullptr : &released_.front(); }
+  Entry* lowest_in_flight() { return in_flight() == 0 ? nullptr : &*flying().begin(); }
+  Entry* first_held_by(ConsumerId owner);
+  Entry* earliest_in_flight() { return lanes_.first(); }
+  Entry* lowest();  // of all states
+
+  // --- transitions
+  // A new entry in state ready. The position has none yet.
+  Entry& add(Position position);
+  // ready or released -> in_flight.
+  void take(Entry& entry, const MessageMeta& meta, Token token, ConsumerId owner, Instant now, Instant deadline,
+            std::int64_t lease_ns);
+  // A position without an entry -> in_flight, attempts 1.
+  Entry& take_fresh(const MessageMeta& meta, Token token, ConsumerId owner, Instant now, Instant deadline, std::int64_t lease_ns);
+  void renew(Entry& entry, Instant deadline, std::int64_t timeout_ns);
+  // in_flight at another owner, with the same token and without a deadline.
+  void hand_to(Entry& entry, ConsumerId owner);
+  // any -> ready / waiting / gone.
+  void offer(Entry& entry);
+  void wait(Entry& entry, const MessageView::Due& due);
+  void erase(Entry& entry);
+  // in_flight -> released for every entry that `next()` gives before null. They queue behind those that were released earlier,
+  // lowest position first. Returns how many.
+  template <class Next>
+  std::size_t release_each(std::uint64_t turn, Next&& next) {
+    List together;
+    while (Entry* entry = next()) {
+      leave(*entry);
+      entry->state = State::released;
+      entry->turn = turn;
+      insert(waiting_, *entry);
+      together.push_back(*entry);
+    }
+    const std::size_t count = together.size();
+    together.sort(PositionLess{});
+    released_.splice(released_.end(), together);
+    return count;
+  }
+  // waiting -> ready for all that are due.
+  void wake(Now now);
+
+  // --- time
+  Instant earliest_deadline() const { return lanes_.earliest(); }
+  // Earliest instant after `now` at which wake() finds more.
+  Instant next_wake(Now now) const;
+
+  // --- snapshots, one at a time. `into` stays where it is until continue_snapshot() has returned true.
+  void begin_snapshot(storage::ChannelSnapshot& into);
+  // Looks at up to `most` entries. True when the snapshot has them all.
+  bool continue_snapshot(std::size_t most);
+
+  // Ascending by position, all states.
+  template <class F>
+  void for_each(F&& f) const {
+    const_cast<Outstanding*>(this)->walk(0, [&](const Entry& entry) {
+      f(entry);
+      return true;
+    });
+  }
+
+  void check_invariants() const;
+
+ private:
+  struct PositionLess {
+    bool operator()(const Entry& a, const Entry& b) const { return a.position() < b.position(); }
+    bool operator()(const Entry& a, Position b) const { return a.position() < b; }
+    bool operator()(Position a, const Entry& b) const { return a < b.position(); }
+  };
+  struct WallLess {
+    bool operator()(WallTime a, const Entry& b) const { return a < b.due.wall; }
+    bool operator()(const Entry& a, const Entry& b) const {
+      return a.due.wall != b.due.wall ? a.due.wall < b.due.wall : a.position() < b.position();
+    }
+  };
+  struct MonoLess {
+    bool operator()(Instant a, const Entry& b) const { return a < b.due.mono; }
+    bool operator()(const Entry& a, const Entry& b) const {
+      return a.due.mono != b.due.mono ? a.due.mono < b.due.mono : a.position() < b.position();
+    }
+  };
+  template <Link Entry::*Hook, class Less>
+  using Tree = intrusive::set<Entry, intrusive::member_hook<Entry, Link, Hook>, intrusive::compare<Less>>;
+  using Positions = Tree<&Entry::by_position_, PositionLess>;
+  using List = intrusive::list<Entry, intrusive::member_hook<Entry, intrusive::list_member_hook<>, &Entry::listed_>>;
+
+  // Ascending from `from`, all states, until `f` returns false. True if it reached the end.
+  template <class F>
+  bool walk(Position from, F&& f) {
+    auto a = flying().lower_bound(from, PositionLess{});
+    auto b = ready_.lower_bound(from, PositionLess{});
+    auto c = waiting_.lower_bound(from, PositionLess{});
+    while (true) {
+      Entry* least = a != sorted_.end() ? &*a : nullptr;
+      if (b != ready_.end() && (least == nullptr || b->position() < least->position())) least = &*b;
+      if (c != waiting_.end() && (least == nullptr || c->position() < least->position())) least = &*c;
+      if (least == nullptr) return true;
+      ++(least->state == State::in_flight ? a : least->state == State::ready ? b : c);
+      if (!f(*least)) return false;
+    }
+  }
+  void copy_to_snapshot(Entry& entry);
+
+  Positions& flying() const;  // all in flight
+  Entry& allocate(Position position);
+  void free(Entry& entry);
+  void keep_spares(std::size_t count);
+  Owner& owner(ConsumerId id);
+  void enter_flight(Entry& entry, const MessageMeta& meta, Token token, ConsumerId owner, Instant now, Instant deadline,
+                    std::int64_t lease_ns);
+  void enter_holding(Entry& entry, ConsumerId owner);
+  void leave_holding(Entry& entry);
+  void leave(Entry& entry);  // out of the containers of its state
+  static void insert(Positions& into, Entry& entry) { into.insert(into.end(), entry); }
+  static Entry* find(Positions& in, Position position);
+  void index(Entry& entry);
+  void unindex(Entry& entry);
+  void grow_index();
+  std::size_t bucket(MessageId id) const;
+
+  static constexpr std::size_t kSparesMax = 4'096;
+  static constexpr std::size_t kIdleSparesMax = 1'024;  // with more, a Channel that holds nothing keeps only kBucketsMin
+  static constexpr std::size_t kBucketsMin = 64;
+  static constexpr std::size_t kUnsortedMax = 8'192;  // bounds the work of one call
+  // Every entry is an allocation of its own, owned by the container of its state. A slab would stay at its peak size for as long
+  // as one delayed message lives in it.
+  Entry* free_ = nullptr;
+  std::size_t spares_ = 0;
+  std::vector<Entry*> buckets_;  // a power of two; chains through Entry::chain_
+  std::map<ConsumerId, Owner> owners_;
+  std::size_t idle_owners_ = 0;
+  Position highest_ = 0;      // that ever had an entry
+  mutable Positions sorted_;  // in flight
+  mutable List unsorted_;
+  Positions ready_;
+  Positions waiting_;                             // and released
+  List released_;                                 // in the order of their turns
+  Tree<&Entry::by_wall_, WallLess> by_wall_;      // waiting
+  Tree<&Entry::by_mono_, MonoLess> by_mono_;      // waiting, with a steady time
+  DeadlineLanes<Entry> lanes_;                    // in flight
+  storage::ChannelSnapshot* snapshot_ = nullptr;  // that is being filled
+  std::uint32_t snapshots_ = 0;                   // begun so far
+  Position snapshot_from_ = 0;                    // it has every entry below
+  Position snapshot_through_ = 0;                 // and needs none above
+};
+
+}  // namespace rq::queue

@@ -1,0 +1,148 @@
+#include "core/queue/jobs/other_owners.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/nsq/names.h"
+
+namespace rq::queue {
+
+void OtherOwners::open(Now now) {
+  std::optional<WallTime> newest;
+  for (const auto& [name, topic] : topics_) {
+    if (topic->disk() == nullptr || topic->log()->stored_messages() == 0) continue;
+    const WallTime stored{topic->disk()->last_timestamp_ns()};
+    newest = std::max(newest.value_or(stored), stored);
+  }
+  shared_.window.open(now, newest);
+}
+
+void OtherOwners::apply(const OwnersAnswer& answer, Now now) {
+  if (complete_ && answer.dated < *complete_) return;
+  const bool pause_ended = shared_.pauses_elsewhere.take(answer);
+  const ListedTopic unlisted;
+  auto at = answer.topics.begin();
+  for (const auto& [name, topic] : topics_) {
+    if (!topic->live() || nsq::ephemeral_name(name)) continue;
+    while (at != answer.topics.end() && at->name < name) ++at;
+    const ListedTopic& listed = at != answer.topics.end() && at->name == name ? *at : unlisted;
+    keep_channels(*topic, listed, answer, now);
+    Inheritance& inheritance = topic->inheritance;
+    if (pause_ended && (inheritance.pause_pending || !inheritance.channels.empty())) topic->dispatcher.mark_all();
+    std::erase_if(inheritance.channels, [&owner = *topic](const auto& entry) {
+      return owner.lane(entry.first) == nullptr && !(owner.provisional.contains(entry.first) && owner.held(entry.first));
+    });
+    if (!answer.complete) continue;
+    inherit_channel_pauses(*topic, answer.dated, now);
+    if (inheritance.policy_pending) inherit_policy(*topic, listed.settings.policy, answer.dated, now);
+    if (inheritance.pause_pending) inherit_pause(*topic, answer.dated, now);
+  }
+  if (!answer.complete && !io::planted(shared_.host, "trust_incomplete_answers")) return;
+  complete_ = answer.dated;
+  shared_.window.on_complete_answer(answer.dated);
+  for (const auto& [name, topic] : topics_) release_unclaimed(*topic, now);
+}
+
+// The empty spares every Channel that has turned up.
+void OtherOwners::release_unclaimed(Topic& topic, Now now) const {
+  std::optional<MessageId>& tail = topic.provisional.kept_for_unknown;
+  if (!tail || shared_.window.awaits_answer(now)) return;
+  topic.operations.add({.action = Admin::empty_topic, .tail = IdSearch(*tail)});
+  tail.reset();
+}
+
+void OtherOwners::keep_channels(Topic& topic, const ListedTopic& listed, const OwnersAnswer& answer, Now now) {
+  ProvisionalChannels& provisional = topic.provisional;
+  for (const std::string& name : listed.channels) {
+    if (topic.lane(name) != nullptr || provisional.contains(name) || nsq::ephemeral_name(name)) continue;
+    if (topic.lanes().size() + provisional.entries().size() >= storage::kChannelsMax) break;
+    const Code access = shared_.access.check(topic.name(), name, now.wall);
+    if (access == Code::topic_tombstoned || access == Code::channel_tombstoned) continue;
+    if (io::planted(shared_.host, "ignore_listed_channels")) continue;
+    if (provisional.add(name, topic.retention.channel_start(false, now), answer.dated))
+      shared_.host.log.log(io::Level::info, "provisional_channel", "topic=" + topic.name() + " channel=" + name);
+  }
+  if (provisional.entries().empty()) return;
+  const bool complete = answer.complete || io::planted(shared_.host, "trust_incomplete_answers") ||
+                        io::planted(shared_.host, "review_by_incomplete_answers");
+  ProvisionalChannels::Review review = provisional.review(listed.channels, complete, answer.dated, now.mono);
+  for (const std::string& name : review.removed)
+    shared_.host.log.log(io::Level::info, "provisional_channel_removed", "topic=" + topic.name() + " channel=" + name);
+  if (!review.removed.empty() && io::planted(shared_.host, "provisional_takes_the_backlog"))
+    topic.operations.add({.action = Admin::empty_topic});
+  if (io::planted(shared_.host, "create_listed_channels")) review.proven = listed.channels;
+  for (const std::string& name : review.proven)
+    if (shared_.access.check(topic.name(), name, now.wall) == Code::ok) topic.operations.make_ordinary(name);
+}
+
+void OtherOwners::inherit_policy(Topic& topic, const std::optional<DeliveryPolicy>& policy, Instant dated, Now now) {
+  if (!topic.inheritance.policy.stable(policy, dated, now.mono) || shared_.access.check(topic.name(), now.wall) != Code::ok)
+    return;
+  if (policy && policy->ttl_discard) {
+    shared_.host.log.log(io::Level::info, "policy_inherited", "topic=" + topic.name() + " " + policy->log_fields());
+    topic.operations.add({.action = Admin::configure_topic, .policy = *policy});
+  }
+  topic.inheritance.policy_pending = false;
+  shared_.meta->bump_revision();
+}
+
+void OtherOwners::inherit_pause(Topic& topic, Instant dated, Now now) {
+  const bool paused = topic.held({});
+  if (!topic.inheritance.pause.stable(paused, dated, now.mono) || shared_.access.check(topic.name(), now.wall) != Code::ok)
+    return;
+  if (paused) return topic.operations.add({.action = Admin::pause_topic, .inherited = true});
+  topic.inheritance.pause_pending = false;
+  shared_.meta->bump_revision();
+}
+
+void OtherOwners::inherit_channel_pauses(Topic& topic, Instant dated, Now now) {
+  auto& pending = topic.inheritance.channels;
+  for (const auto& [name, entry] : topic.provisional.entries())
+    if (shared_.pauses_elsewhere.has(topic.name(), name)) pending.try_emplace(name);
+  for (auto at = pending.begin(); at != pending.end();) {
+    const std::string& name = at->first;
+    const bool paused = shared_.pauses_elsewhere.has(topic.name(), name);
+    const bool decides = at->second.stable(paused, dated, now.mono) && topic.lane(name) != nullptr &&
+                         shared_.access.check(topic.name(), name, now.wall) == Code::ok;
+    if (decides && !paused) {
+      at = pending.erase(at);
+      shared_.meta->bump_revision();
+      continue;
+    }
+    if (decides) topic.operations.add({.action = Admin::pause_channel, .channel = name, .inherited = true});
+    ++at;
+  }
+}
+
+void OtherOwners::add_pauses(const Topic& topic, TopicStats& stats) const {
+  stats.paused = stats.paused || topic.held({});
+  for (ChannelStats& row : stats.channels) {
+    row.pause_pending = row.provisional || topic.inheritance.awaits_pause(row.name);
+    if (row.pause_pending) row.paused = shared_.pauses_elsewhere.has(topic.name(), row.name);
+  }
+}
+
+void OtherOwners::add_stats(Topic& topic, std::string_view channel, TopicStats& stats) const {
+  if (topic.provisional.entries().empty()) return;
+  if (topic.manifest->unrouted_from) {  // they hold that backlog, as the first ordinary Channel would
+    stats.unrouted_depth = 0;
+    stats.oldest_unrouted_ms.reset();
+  }
+  const storage::MessageLog& messages = *topic.log();
+  for (const auto& [name, entry] : topic.provisional.entries()) {
+    if (!channel.empty() && name != channel) continue;
+    ChannelStats row;
+    row.name = name;
+    row.provisional = true;
+    const Backlog backlog = Backlog::of_provisional(topic, entry.start);
+    row.ack_cursor = std::max(backlog.floor(), backlog.next(1) - 1);
+    row.depth = backlog.count_through(messages.deliverable());
+    row.message_count = messages.durable_position() - std::min(messages.durable_position(), backlog.floor());
+    if (row.depth > 0) row.oldest_unfinished_ms = messages.stored_since(row.ack_cursor) / kMillisecond;
+    stats.channels.push_back(std::move(row));
+  }
+  std::sort(stats.channels.begin(), stats.channels.end(),
+            [](const ChannelStats& a, const ChannelStats& b) { return a.name < b.name; });
+}
+
+}  // namespace rq::queue

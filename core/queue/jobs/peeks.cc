@@ -1,0 +1,160 @@
+#include "core/queue/jobs/peeks.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace rq::queue {
+namespace {
+
+std::int64_t wall_ms_of(Instant instant, Now now) { return now.wall.ms() + (instant - now.mono) / kMillisecond; }
+
+PeekedMessage describe_message(const Backlog& backlog, const MessageMeta& message, Now now) {
+  PeekedMessage row;
+  row.id = message.id;
+  row.position = message.position;
+  row.timestamp_ns = message.timestamp_ns;
+  row.size = message.body_bytes;
+  const Channel::Standing standing =
+      backlog.lane() != nullptr ? backlog.lane()->channel().standing(message.position) : Channel::Standing{};
+  row.attempts = standing.attempts;
+  row.letter = backlog.topic().letter_causes.at(message.position);
+  if (standing.holder != ConsumerId::none) {
+    row.state = MessageState::in_flight;
+    row.holder = standing.holder;
+    if (standing.lease_end != Instant::never()) row.due_at_ms = wall_ms_of(standing.lease_end, now);
+  } else if (const MessageView::Due due = standing.due.value_or(backlog.log().due(message)); !due.reached(now)) {
+    row.state = MessageState::deferred;
+    row.due_at_ms = due.mono == Instant::never() ? due.wall.ms() : std::min(due.wall.ms(), wall_ms_of(due.mono, now));
+  }
+  return row;
+}
+
+}  // namespace
+
+void Peeks::request(PeekRequest request, WaiterId waiter) {
+  if (queue_.size() < kQueuedMax) return queue_.push_back({std::move(request), waiter});
+  shared_.events.peeked.push_back({.waiter = waiter, .outcome = {Code::busy, "too many peeks wait"}});
+}
+
+void Peeks::advance(Now now) {
+  if (ready() && !std::exchange(began_in_turn_, true)) {
+    begin(std::move(queue_.front()));
+    queue_.pop_front();
+  }
+  if (!task_ || shared_.fault || !step(now)) return;
+  shared_.events.peeked.push_back(std::move(task_->done));
+  task_.reset();
+}
+
+void Peeks::begin(Queued queued) {
+  Task& task = task_.emplace(Task{});
+  task.request = std::move(queued.request);
+  const PeekRequest& request = task.request;
+  task.position = request.from;
+  if (request.id) task.search.emplace(*request.id);
+  task.done.waiter = queued.waiter;
+  task.done.topic = request.topic;
+  task.done.channel = request.channel;
+  if (request.scope != PeekRequest::Scope::dead_letters) return;
+  task.done.topic = dead_letter_target(request.topic, request.channel, shared_.options.dead_letters.suffix);
+  task.done.channel = request.via;
+}
+
+tl::expected<Backlog, Outcome> Peeks::backlog(Now now) {
+  Task& task = *task_;
+  const auto find = task.request.scope == PeekRequest::Scope::dead_letters ? &Backlog::find_letters : &Backlog::find;
+  tl::expected<Backlog, Outcome> found = find(shared_, topics_, task.done.topic, task.done.channel, now);
+  if (!found) return found;
+  if (task.topic != TopicId::none && task.topic != found->topic().id()) return tl::unexpected(Outcome{Code::topic_not_found, {}});
+  task.topic = found->topic().id();
+  return task.request.scope == PeekRequest::Scope::log ? Backlog::whole_log(found->topic()) : *found;
+}
+
+bool Peeks::step(Now now) {
+  Task& task = *task_;
+  if (!task.reading) {
+    const tl::expected<Backlog, Outcome> found = backlog(now);
+    if (!found) {
+      const bool no_letters =
+          task.request.scope == PeekRequest::Scope::dead_letters && found.error().code == Code::topic_not_found;
+      if (!no_letters) task.done.outcome = found.error();
+      task.done.messages.clear();
+      return true;
+    }
+    if (!select(*found, now)) return false;
+    task.done.end = found->log().deliverable() + 1;
+    task.done.log_id = shared_.start_id + static_cast<std::uint64_t>(task.topic);
+    task.done.depth = found->count_through(task.done.end);
+    // The oldest ones may have been collected while the selection waited for a page.
+    while (!task.selected.empty() &&
+           found->log().next_present(task.selected.front().position) != task.selected.front().position) {
+      task.selected.erase(task.selected.begin());
+      task.done.messages.erase(task.done.messages.begin());
+    }
+    reader_.start(found->topic(), std::move(task.selected), task.request.body_bytes);
+    task.reading = true;
+  }
+  if (!reader_.advance()) return false;
+  std::vector<Slice> bodies = reader_.take_bodies();
+  for (std::size_t i = 0; i < bodies.size(); ++i) task.done.messages[i].body = std::move(bodies[i]);
+  return true;
+}
+
+// A message that its Channel has never met is not in flight, and is deferred only within `delayed`.
+Position Peeks::next_candidate(const Backlog& backlog, const std::vector<storage::Range>& delayed) const {
+  const Position position = backlog.next(task_->position);
+  const std::optional<MessageState> wanted = task_->request.state;
+  if (!wanted || wanted == MessageState::waiting) return position;
+  if (backlog.lane() != nullptr && position < backlog.lane()->channel().untouched_from()) return position;
+  const auto range = std::partition_point(delayed.begin(), delayed.end(),
+                                          [position](const storage::Range& each) { return each.last < position; });
+  return backlog.next(range == delayed.end() ? backlog.log().next_position() : std::max(position, range->first));
+}
+
+bool Peeks::select(const Backlog& backlog, Now now) {
+  Task& task = *task_;
+  const PeekRequest& request = task.request;
+  storage::MessageLog& log = backlog.log();
+  if (task.search) {
+    const std::optional<Position> found = task.search->advance(log);
+    if (!found) return false;
+    task.position = task.last = *found;
+    task.search.reset();
+  }
+  if (const storage::TopicLog* disk = backlog.topic().disk();
+      disk != nullptr && std::exchange(task.replacements, disk->replacements()) != disk->replacements() &&
+      !task.selected.empty()) {
+    task.position = task.selected.front().position;
+    task.selected.clear();
+    task.done.messages.clear();
+    task.bytes = 0;
+  }
+  const std::vector<storage::Range> delayed =
+      request.state == MessageState::deferred ? log.maybe_delayed(now.wall.ms()) : std::vector<storage::Range>{};
+  for (;; ++task.position, ++task.looks) {
+    task.position = next_candidate(backlog, delayed);
+    if (task.position > std::min(task.last, log.deliverable())) return true;
+    if (task.selected.size() == request.limit || task.looks == kLooksMax) break;
+    MessageMeta message;
+    const Lookup lookup = log.find(task.position, message);
+    if (lookup == Lookup::loading) return false;
+    if (lookup == Lookup::absent || backlog.topic().expiry.expired(message.timestamp_ns, now)) continue;
+    PeekedMessage row = describe_message(backlog, message, now);
+    if (request.id.value_or(row.id) != row.id || request.state.value_or(row.state) != row.state) continue;
+    task.bytes += std::min(message.body_bytes, request.body_bytes);
+    if (task.bytes > kPageBytesMax && !task.selected.empty()) break;
+    task.selected.push_back(message);
+    task.done.messages.push_back(std::move(row));
+  }
+  task.done.next = task.position;
+  return true;
+}
+
+void Peeks::fail_all(const Outcome& outcome) {
+  if (task_) shared_.events.peeked.push_back({.waiter = task_->done.waiter, .outcome = outcome});
+  for (const Queued& queued : queue_) shared_.events.peeked.push_back({.waiter = queued.waiter, .outcome = outcome});
+  task_.reset();
+  queue_.clear();
+}
+
+}  // namespace rq::queue

@@ -1,0 +1,11 @@
+// The figures that tell consumers which hang, or fail on every message, from those that work.
+#pragma once
+
+#include "core/queue/topic/channel_lane.h"
+
+namespace rq::queue {
+
+// `requeued` is how many of the Channel's messages wait for the end of a REQ's delay.
+void measure_progress(const Shared& shared, const ChannelLane& lane, std::uint64_t requeued, ChannelStats& row, Now now);
+
+}  // namespace rq::queue

@@ -1,0 +1,149 @@
+#include "core/queue/jobs/snapshots.h"
+
+#include <algorithm>
+#include <limits>
+
+#include "core/queue/jobs/backlog_cost.h"
+#include "core/queue/jobs/progress.h"
+
+namespace rq::queue {
+namespace {
+
+// A Topic's figures cover all its Channels, also those that the request leaves out. Returns the work done, in looks.
+std::uint64_t measure_latency(Topic& topic, TopicStats& stats, std::span<const std::uint64_t> quantiles, Now now) {
+  LatencySamples all;
+  std::uint64_t buckets = 0;
+  for (const auto& [name, lane] : topic.lanes()) {
+    if (!lane->exists() || !lane->latency) continue;
+    const LatencySamples own = lane->latency->recent(now.mono);
+    all.add(own);
+    buckets += own.buckets();
+    const auto row = std::ranges::lower_bound(stats.channels, name, {}, &ChannelStats::name);
+    if (row != stats.channels.end() && row->name == name) row->latency = own.figures(quantiles);
+  }
+  stats.latency = all.figures(quantiles);
+  return buckets / 8;
+}
+
+}  // namespace
+
+void Snapshots::advance(Now now) {
+  if (shared_.fault) return fail_all(shared_.check_open());
+  while (asked() && fill(queue_.front(), now)) {
+    Task& task = queue_.front();
+    if (counts_deferred_ && task.topic.empty() && task.channel.empty()) {
+      shared_.metrics.delayed_retained_bytes = 0;
+      for (const TopicStats& topic : task.done) shared_.metrics.delayed_retained_bytes += topic.delayed_retained_bytes;
+    }
+    answer_first({task.waiter, {}, std::move(task.done), task.begun_at});
+  }
+}
+
+void Snapshots::fail_all(const Outcome& outcome) {
+  while (asked()) answer_first({queue_.front().waiter, outcome, {}});
+}
+
+void Snapshots::answer_first(StatsDone done) {
+  Reader* reader = queue_.front().reader;
+  queue_.pop_front();
+  reader != nullptr ? reader->on_counted(done) : shared_.events.stats.push_back(std::move(done));
+}
+
+bool Snapshots::fill(Task& task, Now now) {
+  if (task.revision > 0 && shared_.meta->revision() < task.revision) return false;
+  if (!task.begun && shared_.meta) task.begun_at = shared_.meta->revision();
+  if (task.no_topics) return true;
+  auto at = topics_.lower_bound(task.begun ? task.current : task.topic);
+  bool resumed = task.begun && at != topics_.end() && at->first == task.current;
+  for (; at != topics_.end(); ++at, resumed = false) {
+    Topic& topic = *at->second;
+    if (!task.topic.empty() && at->first != task.topic) break;
+    if (!topic.live()) continue;
+    if (!resumed) {
+      task.begun = true;
+      task.current = at->first;
+      task.deferred = {};
+    }
+    if (looks_ >= kLooksPerTurn) return false;
+    if (counts_deferred_ && !task.deferred.advance(topic, now, looks_, kLooksPerTurn)) return false;
+    looks_ += 1 + topic.lanes().size() + topic.provisional.entries().size();
+    task.done.push_back(topic_stats(topic, task, now));
+    other_owners_.add_stats(topic, task.channel, task.done.back());
+    topic.declared.add_stats(task.done.back());
+    if (counts_deferred_) {
+      count_deferred(task.done.back(), topic, task.deferred, now);
+      measure_backlog(topic, task.done.back(), now);
+      looks_ += measure_latency(topic, task.done.back(), shared_.options.latency_quantiles, now);
+    }
+    other_owners_.add_pauses(topic, task.done.back());
+  }
+  return true;
+}
+
+void Snapshots::count_deferred(TopicStats& stats, Topic& topic, const DeferredCount& count, Now now) {
+  for (ChannelStats& row : stats.channels) {
+    std::uint64_t requeued = 0;
+    if (ChannelLane* lane = topic.lane(row.name)) {
+      lane->channel().wake_requeued(now);  // or each snapshot of a Channel without consumers would walk those that are due
+      requeued = lane->channel().requeued_future_count(now);
+      measure_progress(shared_, *lane, requeued, row, now);
+    }
+    const DeferredCount::Figures figures = count.of(row.name);
+    const std::uint64_t not_in_flight = row.depth - std::min(row.depth, row.in_flight_count);
+    row.deferred_count = std::min(requeued + figures.deferred, not_in_flight);  // R33
+    row.held_deferred = std::min(figures.held, row.deferred_count);
+  }
+}
+
+TopicStats Snapshots::topic_stats(Topic& topic, const Task& task, Now now) {
+  const storage::MessageLog& log = *topic.log();
+  TopicStats stats;
+  stats.name = topic.name();
+  stats.paused = topic.paused();
+  stats.policy_pending = topic.inheritance.policy_pending;
+  stats.pause_pending = topic.inheritance.pause_pending;
+  stats.policy = topic.policy();
+  stats.ttl_discarded_messages = topic.manifest->ttl_discarded_messages;
+  stats.published_count = log.durable_position();
+  stats.published_bytes = topic.publisher.published_bytes();
+  stats.message_count = log.stored_after(topic.manifest->expired_through);
+  stats.unrouted_depth = topic.unrouted_depth();
+  stats.segment_count = log.segment_count();
+  stats.segment_bytes = log.segment_bytes();
+  stats.last_durable_position = log.durable_position();
+  stats.visible_unsynced = log.deliverable() - log.durable_position();
+  stats.unsynced_messages = log.unsynced_messages();
+  stats.unsynced_bytes = log.unsynced_bytes();
+  if (log.oldest_unsynced() != Instant::never())
+    stats.sync_lag_ms = static_cast<std::uint64_t>(std::max<std::int64_t>(0, now.mono - log.oldest_unsynced()) / kMillisecond);
+  for (const auto& [name, lane] : topic.lanes()) {
+    if (!lane->exists() || (!task.channel.empty() && name != task.channel)) continue;
+    const Channel& channel = lane->channel();
+    ChannelStats row;
+    row.name = name;
+    row.depth = channel.depth(log);
+    row.message_count = channel.message_count(log) - std::min(channel.message_count(log), stats.visible_unsynced);
+    row.in_flight_count = channel.in_flight_count();
+    const bool volatile_counters = lane->in_memory() || io::planted(shared_.host, "show_counters_before_they_are_durable");
+    row.requeue_count = volatile_counters ? channel.requeue_count() : lane->kept().requeues;  // kept(): what no crash takes back
+    row.timeout_count = volatile_counters                    ? channel.timeout_count()
+                        : shared_.options.feature_level >= 2 ? lane->kept().timeouts
+                                                             : channel.stored_timeout_count();
+    row.timeouts_since_finish = lane->timeouts_since_finish;
+    row.paused = channel.paused();
+    row.ephemeral = lane->ephemeral();
+    row.blocked_by_ack_window = channel.blocked_by_ack_window(log);
+    row.ack_cursor = channel.ack_floor();
+    row.ack_gap = channel.ack_gap();
+    if (row.depth > 0)
+      if (const std::int64_t since_ns = log.stored_since(channel.ack_floor());
+          since_ns != std::numeric_limits<std::int64_t>::max())
+        row.oldest_unfinished_ms = since_ns / kMillisecond;
+    row.consumers = lane->consumers;
+    row.client_count = lane->consumers.size();
+    stats.channels.push_back(std::move(row));
+  }
+  return stats;
+}
+
+}  // namespace rq::queue

@@ -1,0 +1,275 @@
+#include "core/queue/jobs/transfers.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace rq::queue {
+
+void Transfers::request(TransferRequest request, WaiterId waiter) {
+  if (queue_.size() < kQueuedMax) return queue_.push_back({std::move(request), waiter});
+  shared_.events.transferred.push_back({.waiter = waiter, .outcome = {Code::busy, "too many transfers wait"}});
+}
+
+void Transfers::advance(Now now) {
+  while (!idle() && !shared_.fault) {
+    if (!task_) {
+      begin(std::move(queue_.front()));
+      queue_.pop_front();
+    }
+    if (task_->awaited > 0 || !step(now)) return;
+  }
+}
+
+void Transfers::on_answer(const Outcome& outcome, bool) {
+  RQ_CHECK(task_ && task_->awaited > 0);
+  --task_->awaited;
+  if (task_->done.outcome.ok()) task_->done.outcome = outcome;
+}
+
+void Transfers::begin(Queued queued) {
+  Task& task = task_.emplace(Task{});
+  task.request = std::move(queued.request);
+  task.done.waiter = queued.waiter;
+  task.done.dead_letter_topic = dead_letter_target(task.request.topic, task.request.channel, shared_.options.dead_letters.suffix);
+  task.done.tail = task.request.tail.value_or(shared_.meta->newest_id());
+  task.search.emplace(takes_one() ? task.request.id : task.done.tail);
+}
+
+bool Transfers::step(Now now) {
+  Task& task = *task_;
+  if (!task.done.outcome.ok()) return end(task.done.outcome);
+  switch (task.step) {
+    case Step::selecting:
+      return shared_.state == EngineState::stopping ? end({Code::exiting, "exiting"}) : select(now);
+    case Step::reading:
+      return reader_.advance() && copy(now);
+    case Step::copying:
+      task.step = Step::syncing;
+      return true;
+    case Step::syncing:
+      return sync(now);
+    case Step::removing:
+      task.done.count += task.removing;
+      if (is(TransferRequest::Kind::move)) ++shared_.metrics.dead_letter_messages;
+      if (!is(TransferRequest::Kind::redrive)) return end({});
+      shared_.metrics.redriven_messages += task.removing;
+      if (takes_one()) return end({});
+      task.step = Step::selecting;
+      return true;
+  }
+  return false;
+}
+
+bool Transfers::end(Outcome outcome) {
+  constexpr std::string_view kActions[] = {"redrive", "purge", "move"};
+  const TransferRequest& request = task_->request;
+  if (task_->done.count > 0)
+    shared_.host.log.log(io::Level::info, "dead_letters_transferred",
+                         "action=" + std::string(kActions[static_cast<std::size_t>(request.kind)]) + " topic=" + request.topic +
+                             " channel=" + request.channel + " messages=" + std::to_string(task_->done.count));
+  task_->done.outcome = std::move(outcome);
+  shared_.events.transferred.push_back(std::move(task_->done));
+  task_.reset();
+  return true;
+}
+
+// --- selecting
+
+bool Transfers::select(Now now) {
+  Task& task = *task_;
+  const bool move = is(TransferRequest::Kind::move);
+  const tl::expected<Backlog, Outcome> from = source(now);
+  const auto nothing = [&] {
+    if (!takes_one()) return Outcome{};
+    return Outcome{Code::message_not_found, move ? "the Channel has no unfinished message with this id on this Broker"
+                                                 : "the Channel has no dead letter with this id on this Broker"};
+  };
+  if (!from) return end(!move && from.error().code == Code::topic_not_found ? nothing() : from.error());
+  if (task.search) {
+    const std::optional<Position> found = task.search->advance(from->log());
+    if (!found) return false;
+    task.last = *found;
+    if (takes_one()) task.position = *found;
+    task.search.reset();
+  }
+  if (!move && from->next(1) > std::min(task.last, from->log().deliverable())) return end(nothing());
+  if (from->provisional()) return make_ordinary(from->topic(), move ? task.request.channel : task.request.via);
+  if (Topic* target = topics_.live(task.request.topic);
+      is(TransferRequest::Kind::redrive) && target != nullptr && target->provisional.contains(task.request.channel))
+    return make_ordinary(*target, task.request.channel);
+  if (Outcome refused = refusal(now); !refused.ok()) return end(std::move(refused));
+  if (is(TransferRequest::Kind::purge)) return purge(*from);
+  if (!fill_batch(*from)) return false;
+  if (takes_one() && (task.batch.empty() || task.batch.front().id != task.request.id)) return end(nothing());
+  if (move) task.deliveries = from->lane()->channel().standing(task.batch.front().position).attempts;
+  if (task.batch.empty()) {
+    task.done.remaining = from->count_through(task.last);
+    return end({});
+  }
+  if (task.batch_bytes > dead_letter_body_max(shared_.options.feature_level)) return end({Code::message_too_large, {}});
+  reader_.start(from->topic(), std::exchange(task.batch, {}), UINT32_MAX);
+  task.batch_bytes = 0;
+  task.step = Step::reading;
+  return true;
+}
+
+// A Channel needs its files before a message can be finished in it, or be meant for it alone.
+bool Transfers::make_ordinary(Topic& topic, const std::string& channel) {
+  ++task_->awaited;
+  topic.operations.add({.action = Admin::create_channel, .channel = channel, .reply = this, .if_provisional = true});
+  return true;
+}
+
+// A batch ends where a metadata page is missing, so it is always selected within one turn. False: it has no message yet.
+bool Transfers::fill_batch(const Backlog& from) {
+  Task& task = *task_;
+  const std::uint64_t most = std::min<std::uint64_t>(kBatchMessagesMax, task.request.limit - task.done.count);
+  const Position last = std::min(task.last, from.log().deliverable());
+  for (task.position = from.next(task.position); task.position <= last && task.batch.size() < most;
+       task.position = from.next(task.position + 1)) {
+    MessageMeta message;
+    const Lookup lookup = from.log().find(task.position, message);
+    if (lookup == Lookup::loading) return !task.batch.empty();
+    RQ_CHECK(lookup == Lookup::found);
+    if (!task.batch.empty() && task.batch_bytes + message.body_bytes > kBatchBytesMax) break;
+    task.batch_bytes += message.body_bytes;
+    task.batch.push_back(message);
+  }
+  return true;
+}
+
+bool Transfers::purge(const Backlog& from) {
+  Task& task = *task_;
+  Operation operation{
+      .action = from.lane() != nullptr ? Admin::empty_channel : Admin::empty_topic, .reply = this, .takes_letters = true};
+  if (from.lane() != nullptr) operation.channel = task.request.via;
+  operation.tail.emplace(task.done.tail, task.last);
+  task.removing = from.count_through(task.last);
+  task.step = Step::removing;
+  ++task.awaited;
+  from.topic().operations.add(std::move(operation));
+  return true;
+}
+
+// --- copying
+
+bool Transfers::copy(Now now) {
+  Task& task = *task_;
+  Publish publish{.reply = this, .bodies = reader_.take_bodies(), .since = now.mono, .more_may_follow = false};
+  if (Outcome refused = refusal(now); !refused.ok()) return end(std::move(refused));
+  publish.bytes = storage::TopicLog::encoded_bytes(publish.bodies);
+  if (!shared_.reserve.room_for(publish.bytes)) return end({Code::busy, "the volume has no room for the copies"});
+  Code why = Code::ok;
+  Topic* target = topics_.target(is(TransferRequest::Kind::move) ? task.done.dead_letter_topic : task.request.topic, why);
+  if (target == nullptr) return end({why, {}});
+  task.copies.reset();
+  task.step = Step::copying;
+  ++task.awaited;
+  target->publisher.add(std::move(publish));
+  if (!io::planted(shared_.host, "remove_letters_before_their_copy")) return true;
+  if (const tl::expected<Backlog, Outcome> from = source(now)) remove_from(*from, now);
+  return true;
+}
+
+void Transfers::on_appended(Topic& topic, storage::Range positions, MessageId first_id) {
+  if (is(TransferRequest::Kind::move))
+    topic.letter_causes.add(positions.first, {DeadLetterCause::administrator, task_->deliveries});
+  task_->copies = {topic.id(), positions, first_id, is(TransferRequest::Kind::move)};
+}
+
+void Transfers::finish_in_other_channels(Now now) {
+  if (!task_ || !task_->copies || task_->copies->addressed || shared_.fault) return;
+  Copies& copies = *task_->copies;
+  Topic* topic = topics_.live(task_->request.topic);
+  if (topic == nullptr || topic->id() != copies.topic || topic->log()->deliverable() < copies.positions.last) return;
+  topic->redriven.add(copies.positions);
+  copies.addressed = true;
+  std::vector<MessageMeta> messages;
+  for (Position position = copies.positions.first; position <= copies.positions.last; ++position)
+    messages.push_back({.position = position, .id = copies.first_id + (position - copies.positions.first)});
+  for (const auto& [name, lane] : topic->lanes()) {
+    if (name == task_->request.channel || lane->channel().is_finished(copies.positions.last)) continue;
+    if (!lane->removing) {
+      finish_in(*lane, messages, now);
+    } else if (!io::planted(shared_.host, "redrive_skips_a_channel_in_creation")) {
+      copies.addressed = false;  // Its files are being written or removed, so it is visited again.
+    }
+  }
+}
+
+// In the relaxed ack modes a publish is answered before it is durable.
+bool Transfers::sync(Now now) {
+  Task& task = *task_;
+  RQ_CHECK(task.copies.has_value());
+  Topic* target = topics_.live(is(TransferRequest::Kind::move) ? task.done.dead_letter_topic : task.request.topic);
+  if (target == nullptr || target->id() != task.copies->topic) return end({Code::topic_retiring, "the Topic was deleted"});
+  if (target->log()->durable_position() < task.copies->positions.last) {
+    shared_.committer.want_barrier(target->disk()->active_log());
+    return false;
+  }
+  finish_in_other_channels(now);
+  if (!task.copies->addressed) return false;
+  if (task.awaited > 0) return true;
+  // If the Channel was deleted meanwhile, the letters stay.
+  if (Outcome refused = refusal(now); !refused.ok()) return end(std::move(refused));
+  const tl::expected<Backlog, Outcome> from = source(now);
+  if (!from) return end(from.error());
+  task.removing = reader_.messages().size();
+  task.step = Step::removing;
+  remove_from(*from, now);
+  return true;
+}
+
+// --- removing
+
+void Transfers::remove_from(const Backlog& from, Now now) {
+  if (from.lane() != nullptr) return finish_in(*from.lane(), reader_.messages(), now);
+  Operation operation{.action = Admin::empty_topic, .reply = this, .takes_letters = true};
+  const MessageMeta& last = reader_.messages().back();
+  if (takes_one() && from.next(1) < last.position) {  // I5
+    from.topic().redriven.add({last.position, last.position});
+    task_->done.behind_others = true;
+    return;
+  }
+  // The letters right behind them that were redriven alone go too.
+  const Position through = from.topic().redriven.positions().next_clear(last.position + 1) - 1;
+  if (!io::planted(shared_.host, "redrive_empties_newer_letters"))
+    operation.tail =
+        through == last.position ? IdSearch(last.id, through) : IdSearch(UINT64_MAX, storage::Range{through, through});
+  ++task_->awaited;
+  from.topic().operations.add(std::move(operation));
+}
+
+// A consumer that holds one of the messages loses it, as when its Channel is emptied.
+void Transfers::finish_in(ChannelLane& lane, std::span<const MessageMeta> messages, Now now) {
+  std::optional<storage::WalCommand> run;  // the first of `count` finishes whose positions and ids follow each other
+  std::uint32_t count = 1;
+  for (const MessageMeta& message : messages) {
+    if (lane.channel().is_finished(message.position)) continue;
+    // The lane takes the Channel's floor at each commit as durable with it, so a run is committed before the next finish.
+    if (run && (message.position != run->position + count || message.id != run->id + count))
+      lane.commit(std::exchange(run, std::nullopt), {.count = std::exchange(count, 1)}, now);
+    if (Consumer* holder = shared_.consumers.find(lane.channel().holder(message.id))) {
+      shared_.give_back_slot(*holder);
+      shared_.events.timed_out.push_back({holder->id, message.id});
+    }
+    std::optional<storage::WalCommand> command;
+    lane.channel().finish_position(message.position, message.id, command);
+    if (run) {
+      ++count;
+    } else {
+      run = command;
+    }
+  }
+  ++task_->awaited;
+  lane.commit(run, {.count = count, .reply = this}, now);
+  lane.mark();
+}
+
+void Transfers::fail_all(const Outcome& outcome) {
+  if (task_) end(outcome);
+  for (const Queued& queued : queue_) shared_.events.transferred.push_back({.waiter = queued.waiter, .outcome = outcome});
+  queue_.clear();
+}
+
+}  // namespace rq::queue

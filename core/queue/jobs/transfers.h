@@ -1,0 +1,101 @@
+// Transfers that an administrator asks for: dead letters back into their Channel (redrive), one message of a Channel to its dead
+// letters (move), and the removal of dead letters (purge). Requests are served one at a time, in batches:
+//
+//   searching (the tail) -> selecting -> reading -> copying -> syncing -> removing -> selecting ...
+//
+//  I1 A message leaves its source only after its copy is durable, in every ack mode. A crash duplicates at most one batch and
+//     loses nothing, so a transfer needs no file of its own.
+//  I2 Only messages up to the request's tail are touched. Letters that arrive meanwhile stay.
+//  I3 The copies of a redrive are finished in the Topic's other Channels in the turn in which they become deliverable, before any
+//     delivery. No WAL therefore names a position earlier than a consumer's FIN could. Provisional and later Channels
+//     learn of them through redriven_copies.h.
+//  I4 Memory holds one batch: kBatchMessagesMax messages and kBatchBytesMax of bodies, or one message.
+//  I5 Without a Channel, a dead-letter Topic can only lose its oldest letters. A letter that is redriven from behind others is
+//     skipped in memory until they are gone. A restart before that lists it again, which costs a duplicate at most.
+#pragma once
+
+#include <deque>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "core/queue/jobs/body_reader.h"
+#include "core/queue/jobs/job.h"
+#include "core/queue/topic/backlog.h"
+#include "core/queue/topic/id_search.h"
+
+namespace rq::queue {
+
+class Transfers final : public Job, private Requester {
+ public:
+  static constexpr std::size_t kQueuedMax = 64;
+  static constexpr std::size_t kBatchMessagesMax = ChannelLane::kGroupMax;
+  static constexpr std::uint64_t kBatchBytesMax = 1ull << 20;
+
+  Transfers(Shared& shared, TopicTable& topics) : shared_(shared), topics_(topics), reader_(shared) {}
+
+  void request(TransferRequest request, WaiterId waiter);
+  // Call after watermarks have moved and before any delivery (I3).
+  void finish_in_other_channels(Now now);
+  void advance(Now now) override;  // During a stop, no further batch begins.
+  bool idle() const override { return !task_ && queue_.empty(); }
+  void fail_all(const Outcome& outcome) override;
+
+ private:
+  enum class Step : std::uint8_t { selecting, reading, copying, syncing, removing };
+  struct Copies {
+    TopicId topic = TopicId::none;
+    storage::Range positions;
+    MessageId first_id = 0;
+    bool addressed = false;  // the other Channels have finished them
+  };
+  struct Task {
+    TransferRequest request;
+    TransferDone done;
+    Step step = Step::selecting;
+    TopicId source = TopicId::none;  // once it was found
+    std::optional<IdSearch> search;
+    Position position = 1, last = 0;  // what is left to select
+    std::vector<MessageMeta> batch;
+    std::uint64_t batch_bytes = 0;
+    std::uint64_t removing = 0;    // messages that the running removal takes
+    std::uint16_t deliveries = 0;  // of the message that is moved
+    std::optional<Copies> copies;
+    std::uint32_t awaited = 0;  // answers to its own requests
+  };
+  struct Queued {
+    TransferRequest request;
+    WaiterId waiter;
+  };
+  bool is(TransferRequest::Kind kind) const { return task_->request.kind == kind; }
+  bool takes_one() const { return is(TransferRequest::Kind::move) || task_->request.id != 0; }
+
+  void on_answer(const Outcome& outcome, bool changed) override;
+  void on_appended(Topic& topic, storage::Range positions, MessageId first_id) override;
+  void begin(Queued queued);
+  // Each returns false when it has to wait.
+  bool step(Now now);
+  bool select(Now now);
+  bool make_ordinary(Topic& topic, const std::string& channel);
+  bool fill_batch(const Backlog& from);
+  bool purge(const Backlog& from);
+  bool copy(Now now);
+  bool sync(Now now);
+  bool end(Outcome outcome);
+  void remove_from(const Backlog& from, Now now);
+  void finish_in(ChannelLane& lane, std::span<const MessageMeta> messages, Now now);
+
+  // transfer_rules.cc
+  tl::expected<Backlog, Outcome> source(Now now);
+  Outcome refusal(Now now) const;
+  Outcome ambiguity() const;
+
+  Shared& shared_;
+  TopicTable& topics_;
+  BodyReader reader_;
+  std::deque<Queued> queue_;
+  std::optional<Task> task_;
+};
+
+}  // namespace rq::queue

@@ -1,0 +1,157 @@
+// What the Topics of one Broker share: the disk machines, the consumers, the events, the budgets. Owned by the Engine.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/declared/declarations.h"
+#include "core/queue/api/engine.h"
+#include "core/queue/node/access.h"
+#include "core/queue/node/bootstrap_window.h"
+#include "core/queue/node/byte_holds.h"
+#include "core/queue/node/lane_turns.h"
+#include "core/queue/node/metadata_budget.h"
+#include "core/queue/node/pauses_elsewhere.h"
+#include "core/queue/node/turn_allowance.h"
+#include "core/storage/committer.h"
+#include "core/storage/memory_log.h"
+#include "core/storage/meta_store.h"
+#include "core/storage/paths.h"
+#include "core/storage/read_pool.h"
+#include "core/storage/space_reserve.h"
+#include "core/storage/topic_log.h"
+
+namespace rq::queue {
+
+class Topic;
+class ChannelLane;
+
+inline std::uint64_t microseconds_between(Instant from, Instant to) {
+  return from < to ? static_cast<std::uint64_t>(to - from) / 1'000 : 0;
+}
+
+// A subscribed connection, as the queue sees it.
+struct Consumer {
+  ConsumerId id = ConsumerId::none;
+  ChannelLane* lane = nullptr;
+  SubscribeOptions options;
+  std::uint32_t rdy = 0;
+  std::uint64_t outstanding = 0;  // reservations whose FIN or REQ is not durable yet and that did not time out
+  std::uint64_t finishing = 0;    // of them: FIN or REQ is on its way to the disk
+  std::uint64_t held_bytes = 0;   // of the node's byte budget: handed over, not written yet
+  std::uint32_t sample_turn = 0;  // cycles 0..99
+  Instant answered_at{};          // its last FIN or REQ, or when it got a message while it held none
+  std::optional<WallTime> finished_at;
+  bool writable = true;
+  bool fetching = false;  // a batch is being read for it
+  bool full = false;      // its next message did not fit beside held_bytes
+  std::uint64_t unanswered_seconds(Instant now) const {
+    return outstanding > finishing ? microseconds_between(answered_at, now) / 1'000'000 : 0;
+  }
+  std::int64_t lease_ns() const { return options.message_timeout_ms * kMillisecond; }
+  bool ready() const { return rdy > outstanding && writable && !fetching && !(full && held_bytes > 0); }
+};
+
+class ConsumerTable {
+ public:
+  Consumer& add();
+  Consumer* find(ConsumerId id) {
+    const std::uint64_t index = (static_cast<std::uint64_t>(id) & 0xffffffff) - 1;
+    return index < slots_.size() && slots_[index]->consumer.id == id ? &slots_[index]->consumer : nullptr;
+  }
+  const Consumer* find(ConsumerId id) const { return const_cast<ConsumerTable*>(this)->find(id); }
+  void remove(ConsumerId id);
+  std::size_t size() const { return live_; }
+
+ private:
+  struct Slot {
+    Consumer consumer;
+    std::uint32_t generation = 0;
+  };
+  std::vector<std::unique_ptr<Slot>> slots_;
+  std::vector<std::uint32_t> free_;
+  std::size_t live_ = 0;
+};
+
+struct Shared {
+  Shared(io::Host& host_ref, const EngineOptions& options_ref, std::size_t write_handles_max);
+
+  io::Host& host;
+  const EngineOptions& options;
+  const std::uint64_t start_id = host.random.split("start id").next();
+  EngineState state = EngineState::closed;
+  storage::DataPaths paths;
+  storage::SpaceReserve reserve;
+  storage::Committer committer;
+  storage::ScriptRetries retries;
+  storage::ReadPool reads;
+  storage::PageCache pages;
+  storage::BodyCache bodies;
+  storage::Arena arena;
+  storage::LogShared logs;
+  MetadataBudget metadata;
+  storage::MemoryBudget ephemeral;
+  std::unique_ptr<storage::MetaStore> meta;
+  GapBudget gap_budget;
+  ChannelSettings channel_settings;
+  ConsumerTable consumers;
+  Access access;
+  Events events;
+  BootstrapWindow window{options.bootstrap_retention_seconds, options.follows_owners};
+  PausesElsewhere pauses_elsewhere;
+  declared::Declarations declarations;
+  bool draining = false;
+  Instant history_ends_at = Instant::never();  // A drain that goes on for so long would wait for the history.
+  EngineMetrics metrics;
+  Token tokens = 0;                // last delivery token given out
+  std::uint64_t slots_in_use = 0;  // messages that consumers hold
+  ByteHolds holds;                 // bodies on their way to consumers
+  std::uint64_t kept_bytes = 0;    // of them, at connections that left their Channel
+  LaneTurns slot_turns;            // who found no slot
+  LaneTurns read_turns;            // who found the read queue full
+  LaneTurns allowance_turns;       // who found the allowance used up
+  TurnAllowance allowance;
+  std::optional<storage::Fault> fault;
+  bool keep_for_channels = false;                        // a new Topic in memory is opening until it is told otherwise
+  std::uint64_t next_serial = 1;                         // of Topics and lanes
+  std::array<Reservation, Channel::kBatchMax> reserved;  // room for the batch that is being taken
+
+  WorkList<Topic> dirty;            // They have something to do in this turn.
+  WorkList<Topic> waiting_for_ids;  // Their publishes go on when an id block is durable.
+  WorkList<Topic> held_back;        // They hold publishes back.
+  TopicRanking syncs;               // in the relaxed modes, by the steady time at which a background sync may be due
+  TopicRanking expiries;            // by the wall time of their next expiry
+  TopicRanking publish_workers;     // by their last publish, so that an idle one retires when a slot is wanted
+  // Lanes by their next deadline: (nanoseconds, serial).
+  std::set<std::pair<std::int64_t, std::uint64_t>> deadlines;
+  std::map<std::uint64_t, ChannelLane*> lanes;  // by serial
+
+  bool serving() const { return state == EngineState::open && !fault; }
+  Outcome check_open() const;  // why no call is accepted now
+  const declared::Entry* entry_of(std::string_view topic) const { return declarations.find(topic, options.dead_letters.suffix); }
+  void set_fault(const storage::Fault& why) {
+    if (!fault) fault = why;
+  }
+  bool slot_left() const { return slots_in_use < options.node_delivery_inflight_messages; }
+  bool read_left() const { return reads.active() < options.payload_read_queue; }
+  bool durable_mode() const { return options.ack_mode == AckMode::durable; }
+  // Bytes of bodies that its next batch may have. A consumer that holds none gets one message of any size.
+  std::uint64_t room_of(const Consumer& consumer) const;
+  ByteHolds::Size size_of(std::uint64_t body_bytes) const {  // called for every delivery
+    const bool small = body_bytes <= ByteHolds::kSmallBodyBytes || io::planted(host, "hoard_deliveries");
+    return small ? ByteHolds::Size::small : ByteHolds::Size::large;
+  }
+  // The slot of a reservation, or of so many, came back.
+  void give_back_slot(Consumer& consumer, std::uint32_t count = 1);
+  // Bytes of it were written, or it is gone.
+  void give_back_bytes(Consumer& consumer, std::uint64_t bytes);
+};
+
+}  // namespace rq::queue

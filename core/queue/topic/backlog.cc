@@ -1,0 +1,57 @@
+#include "core/queue/topic/backlog.h"
+
+#include <algorithm>
+
+namespace rq::queue {
+
+tl::expected<Backlog, Outcome> Backlog::find(const Shared& shared, const TopicTable& topics, std::string_view topic,
+                                             std::string_view channel, Now now) {
+  if (const Code code = shared.access.check(topic, channel, now.wall); code != Code::ok) return tl::unexpected(Outcome{code, {}});
+  Topic* found = topics.live(topic);
+  if (found == nullptr) return tl::unexpected(Outcome{Code::topic_not_found, {}});
+  Topic& owner = *found;
+  if (channel.empty()) return Backlog(owner, nullptr, owner.manifest->unrouted_from.value_or(owner.log()->next_position()) - 1);
+  if (const std::optional<Position> start = owner.provisional.start_of(channel)) return of_provisional(owner, *start);
+  ChannelLane* lane = owner.lane(channel);
+  if (lane != nullptr && lane->rewinding) return tl::unexpected(Outcome{Code::busy, "the Channel is being rewound"});
+  if (lane == nullptr || lane->removing) return tl::unexpected(Outcome{Code::channel_not_found, {}});
+  return Backlog(owner, lane, lane->channel().ack_floor());
+}
+
+tl::expected<Backlog, Outcome> Backlog::find_letters(const Shared& shared, const TopicTable& topics, std::string_view topic,
+                                                     std::string_view via, Now now) {
+  tl::expected<Backlog, Outcome> letters = find(shared, topics, topic, via, now);
+  if (!letters) return letters;
+  const Topic& owner = letters->topic();
+  if (!via.empty() || owner.manifest->unrouted_from) return letters;
+  std::string names;
+  for (const auto& [name, lane] : owner.lanes())
+    if (!lane->ephemeral()) names.append(names.empty() ? "" : ", ").append(name);
+  return tl::unexpected(Outcome{Code::via_required, "the letters of " + owner.name() + " are held by its Channels: " + names});
+}
+
+Backlog Backlog::of_provisional(Topic& topic, Position start) {
+  Backlog backlog(topic, nullptr, topic.retention.view_floor(start));
+  backlog.provisional_ = true;
+  return backlog;
+}
+
+Position Backlog::next(Position from) const {
+  Position position = log().next_present(std::max(from, floor_ + 1));
+  const storage::PositionSet& redriven = topic_->redriven.positions();
+  while (skips_redriven_ && position <= log().deliverable() && redriven.contains(position))
+    position = log().next_present(redriven.next_clear(position));
+  while (lane_ != nullptr && position <= log().deliverable() && lane_->channel().is_finished(position))
+    position = log().next_present(lane_->channel().next_unfinished(position));
+  return position;
+}
+
+std::uint64_t Backlog::count_through(Position last) const {
+  last = std::min(last, log().deliverable());
+  if (lane_ != nullptr) return lane_->channel().unfinished_through(log(), last);
+  if (last <= floor_) return 0;
+  return log().stored_after(floor_) - log().stored_after(last) -
+         (skips_redriven_ ? topic_->redriven.count_between(floor_, last) : 0);
+}
+
+}  // namespace rq::queue

@@ -1,0 +1,328 @@
+#include "core/queue/topic/channel_lane.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/probe.h"
+#include "core/nsq/names.h"
+#include "core/queue/topic/topic.h"
+#include "core/storage/checkpoint.h"
+#include "core/storage/paths.h"
+
+namespace rq::queue {
+namespace {
+std::uint64_t microseconds_since(Instant since, Now now) {
+  return static_cast<std::uint64_t>(std::max<std::int64_t>(0, now.mono - since)) / 1'000;
+}
+}  // namespace
+
+ChannelLane::ChannelLane(Shared& shared, Topic& topic, const storage::ChannelImage& image, bool in_memory)
+    : shared_(shared),
+      topic_(topic),
+      serial_(shared.next_serial++),
+      channel_(image, in_memory, shared.channel_settings, shared.tokens),
+      ephemeral_(nsq::ephemeral_name(image.name)) {
+  frames_ = image.wal_commands;
+  changes_ = image.wal_commands;
+  kept_ = now_kept();
+  if (!in_memory)
+    wal_ = shared_.committer.add(shared_.paths.wal(topic.name(), channel_.name()), image.wal_bytes, storage::Committer::Role::wal,
+                                 static_cast<std::uint64_t>(topic.id()), serial_);
+  shared_.lanes[serial_] = this;
+}
+
+ChannelLane::~ChannelLane() {
+  if (wal_ != storage::Committer::kNoLog) shared_.committer.close(wal_);
+  if (is_scheduled_) shared_.deadlines.erase({scheduled_, serial_});
+  shared_.slot_turns.forget(*this);
+  shared_.read_turns.forget(*this);
+  shared_.allowance_turns.forget(*this);
+  shared_.lanes.erase(serial_);
+}
+
+void ChannelLane::Kept::raise(const Kept& other) {
+  floor = std::max(floor, other.floor);
+  requeues = std::max(requeues, other.requeues);
+  timeouts = std::max(timeouts, other.timeouts);
+}
+
+ChannelLane::Kept ChannelLane::now_kept() const {
+  return {channel_.ack_floor(), channel_.requeue_count(), channel_.timeout_count()};
+}
+
+bool ChannelLane::idle() const {
+  if (script_ || !pending_.empty() || checkpoint_pending_) return false;
+  return wal_ == storage::Committer::kNoLog || shared_.committer.idle(wal_);
+}
+
+void ChannelLane::commit(const std::optional<storage::WalCommand>& command, const Done& done, Now now) {
+  ++changes_;
+  if (wal_ == storage::Committer::kNoLog || (!command && pending_.empty())) return report(done, now.mono, now);
+  RQ_SOMETIMES(!command, "channel: an answer without a command waits for those before it");
+  RQ_SOMETIMES(checkpoint_pending_, "channel: commands wait for a checkpoint");
+  if (pending_.size() == group_) mark();  // what holds back earlier ones does so when it ends
+  pending_.push_back({command, done, now.mono, command ? now_kept() : Kept{}});
+  if (io::planted(shared_.host, "credit_before_barrier") && !done.reply)
+    return report(std::exchange(pending_.back().done, {}), now.mono, now);
+  if (Consumer* consumer = finishing(done)) consumer->finishing += done.count;
+}
+
+void ChannelLane::append_group(Now now) {
+  const std::uint32_t most = std::min(kGroupMax, group_commands_ + kFramesMax - std::min(kFramesMax, frames_));
+  auto run = pending_.cbegin() + group_, end = run;
+  for (; end != pending_.cend() && group_commands_ + end->done.count <= most; ++end, ++group_) group_commands_ += end->done.count;
+  bool urgent = group_commands_ == kGroupMax || end != pending_.cend();  // the group is full
+  if (group_ == 0 || (run == end && !urgent)) return;
+  for (auto at = run; at != end; ++at) {
+    shared_.metrics.channel_wait_us.add_us(microseconds_since(at->since, now), at->done.count);
+    urgent = urgent || holds_up(at->done);
+    if (at->finishes()) continue;
+    append_finishes(std::exchange(run, std::next(at)), at);
+    if (at->command) append_frames(*at->command);
+  }
+  append_finishes(run, end);
+  if (urgent) return shared_.committer.want_barrier(wal_);
+  // With many Channels, some hold ends all the time. Each of them would take an fsync that the next publish has anyway.
+  const Instant held_until = answered_ + hold_ns();
+  const std::int64_t patience_ns = std::min(hold_ns() - kHoldNs, kPatienceMaxNs);
+  shared_.committer.want_barrier(wal_, held_until, std::max(held_until, now.mono) + patience_ns);
+}
+
+std::int64_t ChannelLane::hold_ns() const {
+  return std::clamp(static_cast<std::int64_t>(shared_.committer.journaled_files()) * kHoldPerFileNs, kHoldNs, kHoldMaxNs);
+}
+
+void ChannelLane::on_delivery(const Consumer& consumer) {
+  if (consumer.finishing == 0 || group_ == 0 || hold_ns() == kHoldNs || shared_.committer.in_barrier(wal_)) return;
+  if (consumer.outstanding >= consumer.rdy || !shared_.slot_left()) shared_.committer.want_barrier(wal_);
+}
+
+// Everything up to the floor is finished, by these commands or by those before, so an Empty through one of them replays to the
+// same state in every reader of the format. A crash between the frames leaves some of FINs that nobody was answered for.
+void ChannelLane::append_finishes(Queue::const_iterator first, Queue::const_iterator end) {
+  if (first == end) return;
+  const Position floor = io::planted(shared_.host, "finish_through_a_gap") ? ~Position{0} : std::prev(end)->kept.floor;
+  const bool has_ranges = shared_.options.feature_level >= storage::kJournalLevel;
+  std::optional<storage::WalCommand> below;
+  std::optional<storage::Range> above;
+  for (; first != end; ++first) {
+    const storage::WalCommand& finish = *first->command;
+    const Position last = finish.position + (io::planted(shared_.host, "log_first_of_a_run") ? 0 : first->done.count - 1);
+    if (last > floor && has_ranges) {
+      if (above && above->last + 1 != finish.position) append_range(*std::exchange(above, std::nullopt));
+      above = storage::Range{above ? above->first : finish.position, last};
+    } else if (last > floor) {
+      append_frames(finish, static_cast<std::uint32_t>(last - finish.position + 1));
+    } else if (!below && last == finish.position) {
+      below = finish;
+    } else {
+      below = {.kind = storage::WalCommand::Kind::empty, .position = std::max(last, below ? below->position : 0)};
+    }
+  }
+  RQ_SOMETIMES(below && below->kind == storage::WalCommand::Kind::empty, "channel: several FINs are one frame");
+  if (above) append_range(*above);
+  if (below) append_frames(*below);
+}
+
+void ChannelLane::append_range(storage::Range range) {
+  append_frames(
+      {.kind = storage::WalCommand::Kind::finish_range, .position = range.first, .count = range.last - range.first + 1});
+}
+
+// More than one: the same command for the positions and ids that follow.
+void ChannelLane::append_frames(storage::WalCommand command, std::uint32_t count) {
+  const std::size_t frame_bytes = storage::wal_frame_bytes(command);
+  std::byte* at = nullptr;
+  Slice bytes = shared_.arena.take(frame_bytes * count, at);
+  for (std::uint32_t i = 0; i < count; ++i, ++command.position, ++command.id)
+    storage::encode_wal_frame(at + i * frame_bytes, command);
+  shared_.committer.append(wal_, std::move(bytes));
+  frames_ += count;
+}
+
+Consumer* ChannelLane::finishing(const Done& done) const {
+  return done.id == 0 ? nullptr : shared_.consumers.find(done.consumer);
+}
+
+// Right after a barrier the next one is held for as long as it holds nobody up: a FIN or REQ does so to its consumer only where
+// RDY does. A short hold even lasts until half of what the consumer has is on the way to the disk.
+bool ChannelLane::holds_up(const Done& done) const {
+  if (done.id == 0) return true;
+  const Consumer* consumer = finishing(done);
+  if (consumer == nullptr || consumer->outstanding < consumer->rdy) return false;
+  return 2 * consumer->finishing >= consumer->outstanding || hold_ns() > kHoldNs;
+}
+
+bool ChannelLane::checkpoint_due(Now now) const {
+  if (script_ || removing) return false;
+  return frames_ >= storage::kWalCheckpointCommands ||
+         (frames_ > 0 && io::buggify(shared_.host, "channel: an early checkpoint", 16)) ||
+         (channel_.counters_dirty() && now.mono >= last_checkpoint_ + kCounterCheckpointNs);
+}
+
+void ChannelLane::pump(Now now) {
+  finished_.reset();
+  if (shared_.fault || wal_ == storage::Committer::kNoLog) return;
+  if (!checkpoint_pending_ && !shared_.committer.in_barrier(wal_)) append_group(now);
+  if (checkpoint_due(now)) prepare_checkpoint(now);
+  // Not beside a barrier: what came meanwhile would need another one before the file counts, with the Channel at a stand.
+  if (script_ && script_->held() && !checkpoint_pending_ && !shared_.committer.in_barrier(wal_)) begin_checkpoint();
+  if (encoder_ && encoder_->done()) {
+    script_->supply(std::exchange(encoder_, nullptr)->take_file());
+    script_->release(1);
+  }
+  if (checkpoint_pending_ && !encoder_ && shared_.committer.idle(wal_) && group_ == 0) script_->release(2);
+}
+
+void ChannelLane::prepare_checkpoint(Now now) {
+  RQ_SOMETIMES(true, "channel: a checkpoint is due");
+  last_checkpoint_ = now.mono;
+  const std::string wal = shared_.committer.path(wal_);
+  const std::string path = shared_.paths.checkpoint(topic_.name(), channel_.name());
+  script_ = std::make_unique<storage::Script>(shared_.host, this, &ChannelLane::on_checkpoint, &shared_.retries);
+  if (io::planted(shared_.host, "truncate_wal_before_checkpoint")) script_->truncate(wal, 0);
+  script_->write_new_later(storage::temporary_of(path));
+  // The temporary file is written beside the last barrier of the WAL, and becomes the checkpoint only after it (I2).
+  script_->hold();
+  add_retirement(*script_);
+  script_->rename(storage::temporary_of(path), path);
+  script_->sync_dir(storage::parent_of(path));
+  script_->truncate(wal, 0);  // its name was durable before and stays
+  script_->when_held(&ChannelLane::on_held);
+  script_->start();
+}
+
+void ChannelLane::on_held(void* self, storage::Script&) {
+  ChannelLane& lane = *static_cast<ChannelLane*>(self);
+  lane.mark();
+}
+
+void ChannelLane::begin_checkpoint() {
+  // Everything applied so far is appended, or waits and will be appended again over the new checkpoint, which
+  // is idempotent (R21).
+  image_changes_ = changes_;
+  checkpoint_kept_ = now_kept();
+  checkpoint_pending_ = true;
+  if (!shared_.committer.idle(wal_)) shared_.committer.want_barrier(wal_);
+  encoder_ = std::make_unique<CheckpointEncoder>(shared_.host, channel_, this, &ChannelLane::on_encoded);
+}
+
+void ChannelLane::on_encoded(void* self) {
+  ChannelLane& lane = *static_cast<ChannelLane*>(self);
+  lane.mark();
+}
+
+void ChannelLane::on_checkpoint(void* self, storage::Script& script) {
+  ChannelLane& lane = *static_cast<ChannelLane*>(self);
+  if (script.failed()) {
+    lane.shared_.set_fault(script.fault());
+  } else {
+    lane.shared_.committer.reset(lane.wal_);
+    lane.frames_ = 0;
+    lane.channel_.counters_stored(lane.checkpoint_kept_.timeouts);
+    lane.checkpointed_changes_ = lane.image_changes_;
+    lane.kept_.raise(lane.checkpoint_kept_);
+  }
+  lane.checkpoint_pending_ = false;
+  lane.finished_ = std::move(lane.script_);
+  lane.mark();  // what waited behind the checkpoint goes on
+}
+
+// Nothing is appended beside a barrier, so one that ends covers the whole group.
+void ChannelLane::on_durable(Now now) {
+  RQ_CHECK(shared_.committer.durable(wal_) == shared_.committer.appended(wal_));
+  answered_ = now.mono;
+  ++shared_.metrics.channel_commits;
+  shared_.metrics.channel_requests += group_commands_;
+  shared_.metrics.channel_group_max = std::max<std::uint64_t>(shared_.metrics.channel_group_max, group_commands_);
+  group_commands_ = 0;
+  for (; group_ > 0; --group_) answer_first(now);
+  while (!pending_.empty() && !pending_.front().command) answer_first(now);
+  mark();
+}
+
+void ChannelLane::answer_first(Now now) {
+  const Pending& first = pending_.front();
+  kept_.raise(first.kept);
+  if (Consumer* consumer = finishing(first.done)) consumer->finishing -= first.done.count;
+  report(first.done, first.since, now);
+  pending_.pop_front();
+  ++answered_commands_;
+}
+
+void ChannelLane::report(const Done& done, Instant since, Now now) {
+  if (done.reply) done.reply.answer(shared_.events.admin);
+  if (done.id == 0) return;
+  Consumer* consumer = shared_.consumers.find(done.consumer);
+  if (consumer == nullptr) return;
+  shared_.give_back_slot(*consumer, done.count);
+  consumer->answered_at = now.mono;
+  if (!dispatch_marked) mark();
+  if (done.silent) return;
+  shared_.metrics.channel_ack_us.add_us(microseconds_since(since, now), done.count);
+  (done.requeue ? shared_.metrics.requeued_messages : shared_.metrics.finished_messages) += done.count;
+  if (done.requeue) {
+    if (requeues_since_finish.count++ == 0) requeues_since_finish.first = now.mono;
+    requeues_since_finish.last = now.mono;
+  } else {
+    timeouts_since_finish = requeues_since_finish.count = 0;
+    consumer->finished_at = now.wall;
+  }
+  shared_.events.commands.push_back({done.consumer, done.id, done.requeue, {}, done.count});
+}
+
+void ChannelLane::fail_waiting(const Outcome& outcome) {
+  const auto fail = [&](const Done& done) {
+    done.reply.answer(shared_.events.admin, outcome);
+    if (done.id == 0) return;
+    Consumer* consumer = shared_.consumers.find(done.consumer);
+    if (consumer == nullptr) return;
+    shared_.give_back_slot(*consumer, done.count);
+    if (done.silent) return;
+    for (std::uint32_t i = 0; i < done.count; ++i)
+      shared_.events.commands.push_back({done.consumer, done.id + i, done.requeue, outcome});
+  };
+  for (const Pending& pending : pending_) {
+    if (Consumer* consumer = finishing(pending.done)) consumer->finishing -= pending.done.count;
+    fail(pending.done);
+  }
+  pending_.clear();
+  group_ = group_commands_ = 0;
+}
+
+void ChannelLane::add_checkpoint(storage::Script& script) {
+  if (in_memory() || (!changed() && !channel_.counters_dirty())) return;
+  RQ_CHECK(idle());
+  const std::string wal = shared_.committer.path(wal_);
+  storage::ChannelImage image = channel_.image();
+  if (io::planted(shared_.host, "forget_attempts_at_stop")) image.attempts.clear();
+  script.replace_file(shared_.paths.checkpoint(topic_.name(), channel_.name()), storage::encode_checkpoint(image));
+  script.truncate(wal, 0);
+  script.sync_dir(storage::parent_of(wal));
+}
+
+void ChannelLane::add_retirement(storage::Script& script) {
+  if (!in_memory()) script.retire(shared_.committer, wal_);
+}
+
+void ChannelLane::mark() { topic_.dispatcher.mark(*this); }
+
+void ChannelLane::unschedule() {
+  if (is_scheduled_) shared_.deadlines.erase({scheduled_, serial_});
+  is_scheduled_ = false;
+}
+
+void ChannelLane::reschedule(Now now) {
+  channel_.charge_gaps();
+  Instant next = removing || io::planted(shared_.host, "sleep_through_delays") ? Instant::never() : channel_.next_deadline(now);
+  if (!removing && !in_memory() && !script_ && !shared_.committer.in_barrier(wal_) && channel_.counters_dirty())
+    next = std::min(next, last_checkpoint_ + kCounterCheckpointNs);
+  const bool wanted = next != Instant::never();
+  if (is_scheduled_ && wanted && scheduled_ == next.ns) return;
+  if (is_scheduled_) shared_.deadlines.erase({scheduled_, serial_});
+  is_scheduled_ = wanted;
+  scheduled_ = next.ns;
+  if (wanted) shared_.deadlines.insert({next.ns, serial_});
+}
+
+}  // namespace rq::queue

@@ -1,0 +1,180 @@
+// A Channel with what it needs to be durable: its WAL, the commands on their way, its checkpoints, and its consumers. An
+// ephemeral one has no files, and its commands are done at once.
+//
+//  I1 A FIN or REQ is reported (CommandDone) only when the WAL covers it (R34), in the order of the commands.
+//     Who finds nothing to do any more is answered no earlier than the commands before him: one of them may have done it, and
+//     not be durable.
+//  I2 While a checkpoint is written the Channel's commands wait in memory and are appended afterwards; a file becomes the
+//     checkpoint only when the frames of all acknowledgements in it are durable. While its temporary file is made, which needs
+//     nothing of the Channel, commands go on.
+//  I3 A barrier answers at most kGroupMax commands, and the WAL has no more than kFramesMax frames.
+//  I4 Commands that come while a barrier runs are appended together behind it. Of FINs that follow each other, those at or below
+//     the floor that they leave are one frame, "finished through": consumers that keep up rarely need a checkpoint. At feature
+//     level 3, so is each run of positions above the floor.
+#pragma once
+
+#include <boost/container/deque.hpp>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "core/queue/channel/channel.h"
+#include "core/queue/channel/checkpoint_encoder.h"
+#include "core/queue/channel/latency_window.h"
+#include "core/queue/node/reply_to.h"
+#include "core/storage/script.h"
+
+namespace rq::queue {
+
+class ChannelLane {
+ public:
+  static constexpr std::uint32_t kGroupMax = 1'024;  // commands in one barrier
+  // How long after a barrier the next one waits for more commands, unless that holds somebody up. With the journal, each file
+  // in a group costs a system call and little else, so the wait grows with the number of files.
+  static constexpr std::int64_t kHoldNs = kMillisecond, kHoldPerFileNs = 200 * kMicrosecond, kHoldMaxNs = 250 * kMillisecond;
+  static constexpr std::int64_t kPatienceMaxNs = 5 * kMillisecond;  // after a long hold, for a group that starts anyway
+  // What comes while a checkpoint is due and not begun still fits into the WAL.
+  static constexpr std::uint32_t kFramesMax = storage::kWalCheckpointCommands + 2 * kGroupMax;
+  static_assert(kFramesMax <= storage::kWalCommandsMax, "every released reader refuses a longer WAL");
+  // Counters that moved without a WAL record are checkpointed at most this often.
+  static constexpr std::int64_t kCounterCheckpointNs = 10 * kSecond;
+
+  ChannelLane(Shared& shared, Topic& topic, const storage::ChannelImage& image, bool in_memory);
+  ~ChannelLane();
+  ChannelLane(const ChannelLane&) = delete;
+  ChannelLane& operator=(const ChannelLane&) = delete;
+
+  Channel& channel() { return channel_; }
+  const Channel& channel() const { return channel_; }
+  Topic& topic() { return topic_; }
+  std::uint64_t serial() const { return serial_; }
+  bool ephemeral() const { return ephemeral_; }            // by name: goes with its last consumer
+  bool in_memory() const { return channel_.ephemeral(); }  // has no files; so have all Channels of an ephemeral Topic
+
+  // --- commands. `done` says who hears about it.
+  struct Done {
+    ConsumerId consumer = ConsumerId::none;
+    MessageId id = 0;
+    std::uint32_t count = 1;  // a FIN stands for so many, whose ids and positions follow each other
+    bool requeue = false;
+    bool silent = false;  // a finish of the Broker itself: the slot comes back, nobody is told
+    ReplyTo reply{};      // of a command that no consumer has given
+  };
+  // The effect is in the Channel already. Without a command nothing was left to do. An ephemeral Channel reports at once.
+  void commit(const std::optional<storage::WalCommand>& command, const Done& done, Now now);
+  void on_durable(Now now);                    // the WAL's durable offset moved
+  void on_delivery(const Consumer& consumer);  // Its held commands may stand in its way now.
+  void pump(Now now);                          // appends the commands that wait; starts a due checkpoint
+
+  // --- consumers, in order of their subscription; delivery takes turns
+  std::vector<ConsumerId> consumers;
+  std::size_t next_consumer = 0;
+
+  Instant window_said = Instant::never();  // when a full ack window was last logged; never: not yet
+  bool window_full = false;
+  std::uint64_t timeouts_since_finish = 0;  // It tells hung consumers from slow ones.
+  struct Requeues {
+    std::uint64_t count = 0;
+    Instant first{}, last{};
+  };
+  Requeues requeues_since_finish;
+  std::unique_ptr<LatencyWindow> latency;  // from the first FIN on, if latency is measured
+
+  std::optional<std::uint64_t> max_deliveries;  // as declared
+
+  struct LetterBackoff {
+    std::int64_t ns = 0;          // doubles with each refusal of a retry; 0 before the first
+    Instant until{};              // refused dead letters wait for this
+    bool target_refused = false;  // the reason applies to every dead letter of the Channel
+  };
+  LetterBackoff letter_backoff;
+
+  // --- scheduling
+  void mark();  // It may have something to deliver or to write.
+  bool dispatch_marked = false;
+  LaneTurns::Link waits_for_slot{*this}, waits_for_read{*this}, waits_for_allowance{*this};
+  bool waits_for_page = false;
+  void unschedule();         // its deadline has come
+  void reschedule(Now now);  // after anything that may have moved the next deadline
+
+  // What no crash takes back: collection decides from the floor alone (R02), /stats shows these counters.
+  struct Kept {
+    Position floor = 0;
+    std::uint64_t requeues = 0, timeouts = 0;
+    void raise(const Kept& other);
+  };
+  const Kept& kept() const { return kept_; }
+  Position durable_floor() const { return kept_.floor; }
+
+  // Commands and answers that wait for them are counted in their order, so that somebody can wait for all that were given so far.
+  std::uint64_t commands_given() const { return answered_commands_ + pending_.size(); }
+  std::uint64_t commands_durable() const { return answered_commands_; }
+
+  void note_changed() { ++changes_; }  // attempts or counters moved without a command
+  bool changed() const { return changes_ != checkpointed_changes_; }
+
+  // --- life
+  bool idle() const;       // nothing in flight on disk
+  bool removing = false;   // being deleted: nothing is delivered or accepted any more
+  bool rewinding = false;  // It is `removing` only to be replaced, so nobody is told that it is gone.
+  bool exists() const { return !removing || rewinding; }
+  // Adds the steps of a clean stop: a checkpoint and an empty WAL, when anything changed since the last one. The journal
+  // must have no entries for the WAL by then.
+  void add_checkpoint(storage::Script& script);
+  void add_retirement(storage::Script& script);
+  void fail_waiting(const Outcome& outcome);
+
+ private:
+  struct Pending {
+    std::optional<storage::WalCommand> command;
+    Done done;
+    Instant since;
+    Kept kept;  // once this command is durable
+    bool finishes() const { return command && command->kind == storage::WalCommand::Kind::finish; }
+  };
+  using Queue = boost::container::deque<Pending, void, boost::container::deque_options_t<boost::container::block_size<16>>>;
+  bool checkpoint_due(Now now) const;
+  void prepare_checkpoint(Now now);
+  void begin_checkpoint();
+  void append_group(Now now);
+  void append_finishes(Queue::const_iterator first, Queue::const_iterator end);
+  void append_range(storage::Range range);
+  void append_frames(storage::WalCommand command, std::uint32_t count = 1);
+  void answer_first(Now now);
+  Kept now_kept() const;
+  std::int64_t hold_ns() const;
+  bool holds_up(const Done& done) const;
+  Consumer* finishing(const Done& done) const;  // null: nobody's, or gone
+  void report(const Done& done, Instant since, Now now);
+  static void on_encoded(void* self);
+  static void on_held(void* self, storage::Script& script);
+  static void on_checkpoint(void* self, storage::Script& script);
+
+  Shared& shared_;
+  Topic& topic_;
+  std::uint64_t serial_;
+  Channel channel_;
+  bool ephemeral_;
+  storage::Committer::LogId wal_ = storage::Committer::kNoLog;
+  Queue pending_;  // not answered yet; the first one has a command
+  std::uint64_t answered_commands_ = 0;
+  std::uint32_t group_ = 0;                 // so many of the first are appended
+  std::uint32_t group_commands_ = 0;        // that they stand for
+  std::uint32_t frames_ = 0;                // in the WAL
+  std::uint64_t changes_ = 0;               // of the Channel's state
+  std::uint64_t checkpointed_changes_ = 0;  // that the stored checkpoint holds
+  std::uint64_t image_changes_ = 0;         // that the checkpoint being written holds
+  bool checkpoint_pending_ = false;         // one is written: script_ runs
+  Kept kept_;
+  Kept checkpoint_kept_;           // by the checkpoint being written
+  Instant answered_{-kHoldMaxNs};  // the last barrier over the WAL ended
+  Instant last_checkpoint_{-kCounterCheckpointNs};
+  std::unique_ptr<CheckpointEncoder> encoder_;  // until script_ has the content
+  std::unique_ptr<storage::Script> script_;
+  std::unique_ptr<storage::Script> finished_;
+  std::int64_t scheduled_ = 0;
+  bool is_scheduled_ = false;
+};
+
+}  // namespace rq::queue

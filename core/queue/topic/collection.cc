@@ -1,0 +1,46 @@
+#include "core/queue/topic/collection.h"
+
+#include <algorithm>
+
+#include "core/queue/topic/topic.h"
+
+namespace rq::queue {
+
+void Collection::start(Now now) {
+  topic_.deferred.forget_due(now);
+  if (topic_.work.may_start(Work::collection)) remove_below(topic_.retention.collectable_below(now), now);
+}
+
+void Collection::give_up_through(Position through) {
+  given_up_through_ = std::max(given_up_through_, through);
+  topic_.mark();
+}
+
+void Collection::pump(Now now) {
+  if (given_up_through_ == 0 || !topic_.work.may_start(Work::collection)) return;
+  if (topic_.disk()->earliest_position() > given_up_through_) return;
+  remove_below(std::min(topic_.retention.collectable_below(now), given_up_through_ + 1), now);
+}
+
+void Collection::remove_below(Position retain, Now now) {
+  storage::TopicLog& disk = *topic_.disk();
+  const std::size_t count = disk.collectable(retain);
+  if (count == 0) {
+    if (disk.active_collectable(retain) && topic_.publisher.all_durable()) topic_.publisher.rotate();  // a later tick collects it
+    return;
+  }
+  since_ = now.mono;
+  storage::Script& script = topic_.work.new_script(Work::collection);
+  topic_.manifest.write(script);  // positions survive the removal (R41)
+  disk.collect(count, script);
+  topic_.redriven.forget_through(disk.earliest_position() - 1);
+  for (const auto& [name, lane] : topic_.lanes()) {
+    lane->channel().drop_absent(disk);
+    topic_.dispatcher.mark(*lane);
+  }
+  script.start();
+}
+
+void Collection::on_written() { shared_.metrics.gc_us.add_us(microseconds_between(since_, shared_.host.clock.now())); }
+
+}  // namespace rq::queue

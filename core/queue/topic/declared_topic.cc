@@ -1,0 +1,107 @@
+#include "core/queue/topic/declared_topic.h"
+
+#include <algorithm>
+#include <limits>
+
+#include "core/queue/topic/topic.h"
+
+namespace rq::queue {
+
+bool declares_name(const declared::Entry* entry, std::string_view channel) {
+  return entry != nullptr && (channel.empty() ? entry->exact() : entry->channel(channel) != nullptr);
+}
+
+bool contradicts_ttl(const declared::Entry* entry, const DeliveryPolicy& policy) {
+  return entry != nullptr && entry->ttl_seconds && DeliveryPolicy::of_ttl(*entry->ttl_seconds) != policy;
+}
+
+void DeclaredTopic::adopt() {
+  entry_ = shared_.entry_of(topic_.name());
+  incomplete_ = entry_ != nullptr && std::ranges::any_of(entry_->channels, [this](const declared::Channel& each) {
+                  return topic_.lane(each.name) == nullptr;
+                });
+  recovered_ = recovered_ && incomplete_;
+  for (const auto& [name, lane] : topic_.lanes())
+    lane->max_deliveries = channel(name) ? channel(name)->max_deliveries : std::nullopt;
+  if (topic_.publisher.queued() > 0 || !topic_.operations.idle()) want_channels();
+  if (entry_ != nullptr) topic_.mark();
+}
+
+std::optional<DeliveryPolicy> DeclaredTopic::policy() const {
+  if (entry_ == nullptr || !entry_->ttl_seconds) return std::nullopt;
+  return DeliveryPolicy::of_ttl(*entry_->ttl_seconds);
+}
+
+bool DeclaredTopic::forbids(const Operation& operation) const {
+  if (operation.action == Admin::delete_topic) return declares_name(entry_, {});
+  if (operation.action == Admin::delete_channel) return !operation.handed_over && declares_name(entry_, operation.channel);
+  return operation.action == Admin::configure_topic && contradicts_ttl(entry_, operation.policy);
+}
+
+void DeclaredTopic::want_policy() {
+  const std::optional<DeliveryPolicy> wanted = policy();
+  if (!wanted || (*wanted == topic_.policy() && !topic_.inheritance.policy_pending) || topic_.operations.configuring()) return;
+  if (shared_.access.check(topic_.name(), shared_.host.clock.wall()) != Code::ok) return;
+  if (*wanted != topic_.policy())
+    shared_.host.log.log(io::Level::info, "policy_declared", "topic=" + topic_.name() + " " + wanted->log_fields());
+  topic_.operations.add({.action = Admin::configure_topic, .policy = *wanted, .declared = true});
+}
+
+std::vector<std::string> DeclaredTopic::take_missing(Now now) {
+  due_ = false;
+  std::vector<std::string> names;
+  // A publish that was admitted before a drain began is still stored, so its Channels are created during the drain too (I1).
+  const bool held_back = shared_.draining && topic_.publisher.queued() == 0;
+  if (entry_ == nullptr || !topic_.live() || held_back || io::planted(shared_.host, "ignore_declared_channels")) return names;
+  incomplete_ = false;
+  std::size_t count = topic_.lanes().size() + topic_.provisional.entries().size();
+  for (const declared::Channel& each : entry_->channels) {
+    if (topic_.lane(each.name) != nullptr) continue;
+    const bool provisional = topic_.provisional.contains(each.name);
+    if (shared_.access.check(topic_.name(), each.name, now.wall) != Code::ok ||
+        (!provisional && count >= storage::kChannelsMax)) {
+      incomplete_ = true;
+      continue;
+    }
+    names.push_back(each.name);
+    if (!provisional) ++count;
+  }
+  creating_ = !names.empty();
+  return names;
+}
+
+bool DeclaredTopic::holds_publishes() const {
+  return (due_ || creating_) && !io::planted(shared_.host, "publish_before_declared_channels");
+}
+
+std::optional<Position> DeclaredTopic::interrupted_start() const {
+  std::optional<Position> start;
+  if (!recovered_ || io::planted(shared_.host, "declared_channels_start_apart")) return start;
+  for (const auto& [name, lane] : topic_.lanes()) {
+    const Channel& sibling = lane->channel();
+    if (channel(name) != nullptr && sibling.ack_floor() <= topic_.retention.view_floor(sibling.barrier()))
+      start = std::min(start.value_or(sibling.ack_floor()), sibling.ack_floor());
+  }
+  return start ? std::optional(topic_.retention.view_floor(*start)) : std::nullopt;
+}
+
+void DeclaredTopic::add_stats(TopicStats& stats) const {
+  if (entry_ == nullptr || topic_.disk() == nullptr) return;
+  stats.declared = {.entry = entry_->name,
+                    .max_backlog_bytes = entry_->max_backlog_bytes,
+                    .backlog_bytes = topic_.limit.used_bytes(),
+                    .drop_oldest = entry_->overflow == declared::Overflow::drop_oldest,
+                    .refused_publishes = topic_.limit.refused_publishes(),
+                    .dropped_messages = topic_.limit.dropped_messages(),
+                    .keep_finished_seconds = entry_->keep_finished_seconds,
+                    .ttl_seconds = entry_->ttl_seconds};
+  const std::int64_t oldest_ns = topic_.log()->stored_since(topic_.retention.view_floor(0));
+  if (oldest_ns != std::numeric_limits<std::int64_t>::max()) stats.declared->rewindable_since_ms = oldest_ns / kMillisecond;
+  for (ChannelStats& row : stats.channels) {
+    const declared::Channel* listed = channel(row.name);
+    row.declared = listed != nullptr;
+    if (listed != nullptr) row.max_deliveries = listed->max_deliveries;
+  }
+}
+
+}  // namespace rq::queue

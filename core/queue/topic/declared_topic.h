@@ -1,0 +1,59 @@
+// What the topics file declares for one Topic: its entry, and the Channels and the TTL that the Topic still lacks.
+//
+//  I1 No publish is appended and no operation begins while a declared Channel is missing and may be created.
+//  I2 Nothing is created against a fence. A Channel would hold up a drain, so during one it is created only for a waiting
+//     publish.
+//  I3 Channels that are created together start together. If a crash comes between their checkpoints, those that exist have
+//     finished nothing (I1), and the others start where they stand.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/declared/declarations.h"
+#include "core/queue/node/shared.h"
+
+namespace rq::queue {
+
+struct Operation;
+
+class DeclaredTopic {
+ public:
+  DeclaredTopic(Shared& shared, Topic& topic, bool recovered) : shared_(shared), topic_(topic), recovered_(recovered) {}
+
+  void adopt();  // Call it whenever Shared::declarations has changed.
+  const declared::Entry* entry() const { return entry_; }
+  const declared::Channel* channel(std::string_view name) const { return entry_ != nullptr ? entry_->channel(name) : nullptr; }
+  std::optional<DeliveryPolicy> policy() const;
+  bool forbids(const Operation& operation) const;
+
+  // --- what is missing
+  void note_removal() { incomplete_ = entry_ != nullptr; }
+  void want_channels() { due_ = incomplete_; }
+  void want_policy();
+  bool due() const { return due_; }
+  // The Channels to create now, which ends due(). With any, created() follows.
+  std::vector<std::string> take_missing(Now now);
+  void created() { creating_ = recovered_ = false; }
+  bool holds_publishes() const;
+  std::optional<Position> interrupted_start() const;  // I3
+
+  void add_stats(TopicStats& stats) const;
+
+ private:
+  Shared& shared_;
+  Topic& topic_;
+  const declared::Entry* entry_ = nullptr;
+  bool recovered_;           // It was found on disk, and its Channels have not been completed since.
+  bool incomplete_ = false;  // A Channel may be missing.
+  bool due_ = false, creating_ = false;
+};
+
+// Deleting a declared name would only make the Broker create it again.
+bool declares_name(const declared::Entry* entry, std::string_view channel);
+bool contradicts_ttl(const declared::Entry* entry, const DeliveryPolicy& policy);
+inline constexpr const char* kDeclaredDetail = "it is declared in the topics file; change that first";
+
+}  // namespace rq::queue

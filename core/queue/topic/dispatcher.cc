@@ -1,0 +1,198 @@
+#include "core/queue/topic/dispatcher.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/probe.h"
+#include "core/queue/topic/topic.h"
+
+namespace rq::queue {
+namespace {
+constexpr std::int64_t kWindowSilenceNs = 60 * kSecond;
+}  // namespace
+
+void Dispatcher::mark(ChannelLane& lane) {
+  if (!lane.dispatch_marked) {
+    lane.dispatch_marked = true;
+    marked_.push_back(&lane);
+  }
+  topic_.mark();
+}
+
+void Dispatcher::mark_all() {
+  for (const auto& [name, lane] : topic_.lanes()) mark(*lane);
+  topic_.mark();  // also without one: an operation or a pass may wait for the same thing
+}
+
+void Dispatcher::finish_fetches(Now now) {
+  for (std::size_t i = 0; i < fetches_.size();) {
+    if (!fetches_[i]->complete()) {
+      ++i;
+      continue;
+    }
+    const std::unique_ptr<Fetch> fetch = std::move(fetches_[i]);
+    fetches_.erase(fetches_.begin() + static_cast<std::ptrdiff_t>(i));
+    fetch_done(*fetch, now);
+  }
+}
+
+void Dispatcher::run(Now now) {
+  for (ChannelLane* lane : std::exchange(marked_, {})) {
+    lane->dispatch_marked = false;
+    lane->pump(now);
+    dispatch(*lane, now);
+  }
+}
+
+// A consumer's turn lasts until it has got something. If finding nothing ended it, messages that come one by one would all go to
+// the same few.
+Consumer* Dispatcher::next_ready(ChannelLane& lane) {
+  for (std::size_t i = 0; i < lane.consumers.size(); ++i, ++lane.next_consumer) {
+    if (lane.next_consumer >= lane.consumers.size()) lane.next_consumer = 0;
+    Consumer* consumer = shared_.consumers.find(lane.consumers[lane.next_consumer]);
+    RQ_CHECK(consumer != nullptr);
+    if (consumer->ready()) return consumer;
+  }
+  return nullptr;
+}
+
+// The most messages that one batch may have: those that wait, divided by the ready consumers. Otherwise one consumer works
+// through a burst while the others idle.
+std::uint64_t Dispatcher::fair_share(ChannelLane& lane, Now now) {
+  if (lane.consumers.size() == 1) return kLongBatchMessages;
+  const std::uint64_t waiting = lane.channel().offerable(*topic_.log(), now);
+  if (waiting >= kLongBatchMessages * lane.consumers.size()) return kLongBatchMessages;
+  std::uint64_t ready = 0;
+  for (auto id = lane.consumers.begin(); id != lane.consumers.end() && ready < waiting; ++id)
+    if (shared_.consumers.find(*id)->ready()) ++ready;
+  return ready == 0 ? 1 : (waiting + ready - 1) / ready;
+}
+
+void Dispatcher::dispatch(ChannelLane& lane, Now now) {
+  const Code access = shared_.access.check(topic_.name(), lane.channel().name(), now.wall);
+  const bool settled = !topic_.removes_prefix() && !topic_.expiry.due(now);  // otherwise its end comes back here
+  if (!settled && !topic_.removes_prefix()) topic_.expiry.want();
+  if (topic_.live() && access != Code::ok && !lane.removing) {
+    refuse_consumers(lane, access);
+  } else if (settled && topic_.live() && !lane.removing && topic_.delivers(lane)) {
+    Consumer* consumer = next_ready(lane);
+    const std::uint64_t share = consumer != nullptr ? fair_share(lane, now) : 0;
+    while (consumer != nullptr && fill(lane, *consumer, share, now)) consumer = next_ready(lane);
+  }
+  topic_.memory.let_go_of_finished(lane);
+  note_window(lane, now);
+  lane.reschedule(now);
+}
+
+// A fence closes each consumer that would be served. A pending management operation only makes it wait.
+void Dispatcher::refuse_consumers(ChannelLane& lane, Code code) {
+  if (code == Code::management_unavailable) return;
+  while (Consumer* consumer = next_ready(lane)) {
+    RQ_SOMETIMES(true, "access: a consumer meets a fence");
+    consumer->rdy = 0;
+    const std::string_view what = code == Code::topic_tombstoned ? "topic" : "channel";
+    shared_.events.closed.push_back({consumer->id, "E_DELIVERY_FAILED " + std::string(what) + " is tombstoned"});
+  }
+}
+
+// One line when a Channel stops at its ack window, and not again within a minute.
+void Dispatcher::note_window(ChannelLane& lane, Now now) {
+  const bool full = topic_.live() && !lane.removing && lane.channel().blocked_by_ack_window(*topic_.log());
+  if (!std::exchange(lane.window_full, full) && full &&
+      (lane.window_said == Instant::never() || now.mono >= lane.window_said + kWindowSilenceNs)) {
+    lane.window_said = now.mono;
+    shared_.host.log.log(io::Level::warn, "blocked_by_ack_window",
+                         "topic=" + topic_.name() + " channel=" + lane.channel().name() +
+                             " oldest_unfinished=" + std::to_string(lane.channel().ack_floor() + 1));
+  }
+}
+
+std::uint64_t Dispatcher::fetch_bytes() const {
+  std::uint64_t bytes = 0;
+  for (const auto& fetch : fetches_) bytes += fetch->held_bytes();
+  return bytes;
+}
+
+Position Dispatcher::lowest_fetched() const {
+  Position lowest = ~Position{0};
+  for (const auto& fetch : fetches_)
+    for (const Fetch::Item& item : fetch->items) lowest = std::min(lowest, item.reservation.message.position);
+  return lowest;
+}
+
+void Dispatcher::expire(ChannelLane& lane, Now now) {
+  topic_.expiry.pump_if_due(now);  // first, so that a lease which ends with its message is no timeout
+  std::vector<Channel::Released> released;
+  std::optional<storage::WalCommand> command;
+  lane.channel().expire(now, released, command);
+  if (!released.empty()) lane.note_changed();
+  const std::uint64_t timeouts = take_back(released);
+  RQ_SOMETIMES(timeouts > 0, "delivery: a message times out");
+  shared_.metrics.timed_out_messages += timeouts;
+  lane.timeouts_since_finish += timeouts;
+  if (command) lane.commit(command, {}, now);
+  mark(lane);
+}
+
+std::uint64_t Dispatcher::take_back(std::span<const Channel::Released> released) {
+  std::uint64_t count = 0;
+  for (const Channel::Released& entry : released) {
+    Consumer* consumer = shared_.consumers.find(entry.owner);
+    if (consumer == nullptr) continue;
+    shared_.give_back_slot(*consumer);
+    shared_.events.timed_out.push_back({entry.owner, entry.id});
+    ++count;
+  }
+  return count;
+}
+
+void Dispatcher::detach(Consumer& consumer) {
+  ChannelLane& lane = *consumer.lane;
+  for (const auto& fetch : fetches_) {
+    if (fetch->consumer != consumer.id || fetch->lane == nullptr) continue;
+    for (const Fetch::Item& item : fetch->items) lane.channel().cancel(item.reservation.message.id, item.reservation.token);
+    fetch->consumer = ConsumerId::none;
+    fetch->give_up();
+  }
+  topic_.listeners().letters->forget(consumer.id);
+  shared_.give_back_bytes(consumer, consumer.held_bytes);
+  lane.channel().release_all(consumer.id);
+  lane.note_changed();
+  shared_.slots_in_use -= consumer.outstanding;
+  std::erase(lane.consumers, consumer.id);
+  mark(lane);
+  if (lane.ephemeral() && lane.consumers.empty() && !lane.removing) {
+    RQ_SOMETIMES(true, "channel: the last consumer leaves an ephemeral Channel");
+    topic_.remove_lane(lane.channel().name());
+    shared_.meta->bump_revision();
+  }
+}
+
+// Subscribers are told to close, and what they held goes with the Channel.
+void Dispatcher::close_consumers(ChannelLane& lane) {
+  for (ConsumerId id : lane.consumers) {
+    Consumer* consumer = shared_.consumers.find(id);
+    RQ_CHECK(consumer != nullptr);
+    for (const auto& fetch : fetches_)
+      if (fetch->consumer == id) {
+        fetch->consumer = ConsumerId::none;
+        fetch->give_up();
+      }
+    shared_.give_back_bytes(*consumer, consumer->held_bytes);
+    lane.channel().release_all(id);
+    shared_.slots_in_use -= consumer->outstanding;
+    shared_.events.closed.push_back({id, {}});
+    shared_.consumers.remove(id);
+  }
+  lane.consumers.clear();
+}
+
+void Dispatcher::drop_fetches(const ChannelLane& lane) {
+  for (const auto& fetch : fetches_)
+    if (fetch->lane == &lane) {
+      fetch->lane = nullptr;
+      fetch->give_up();
+    }
+}
+
+}  // namespace rq::queue

@@ -1,0 +1,58 @@
+#include "core/queue/topic/manifest_store.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/queue/topic/topic.h"
+
+namespace rq::queue {
+
+ManifestStore::ManifestStore(const Topic& topic, const storage::DataPaths& paths, storage::Manifest manifest, bool has_file)
+    : topic_(topic), paths_(paths), has_file_(has_file), manifest_(std::move(manifest)) {}
+
+bool ManifestStore::stale() const { return topic_.log()->next_position() != manifest_.next_position; }
+
+void ManifestStore::apply_and_write(storage::Script& script, const ManifestEdit& edit) {
+  manifest_ = edited(edit);
+  write(script);
+}
+
+void ManifestStore::write_then_apply(storage::Script& script, const ManifestEdit& edit) {
+  add_write(script, edited(edit));
+  unconfirmed_ = edit;
+}
+
+void ManifestStore::confirm() {
+  if (unconfirmed_) manifest_ = edited(*std::exchange(unconfirmed_, std::nullopt));
+}
+
+void ManifestStore::apply_in_memory(const ManifestEdit& edit) {
+  RQ_CHECK(!has_file_);
+  manifest_ = edited(edit);
+}
+
+void ManifestStore::add_write(storage::Script& script, storage::Manifest manifest) {
+  RQ_CHECK(!unconfirmed_);  // I3
+  if (topic_.log() != nullptr) manifest.next_position = topic_.log()->next_position();
+  RQ_CHECK(manifest.next_position >= manifest_.next_position);  // I2
+  RQ_CHECK(manifest.expired_through < manifest.next_position && manifest.unrouted_from.value_or(0) <= manifest.next_position);
+  manifest_.next_position = manifest.next_position;
+  if (has_file_) script.replace_file(paths_.manifest(manifest.name), storage::encode_manifest(manifest));
+}
+
+storage::Manifest ManifestStore::edited(const ManifestEdit& edit) const {
+  storage::Manifest next = manifest_;
+  next.paused = edit.paused.value_or(next.paused);
+  next.deleted = edit.deleted;
+  next.policy = edit.policy.value_or(next.policy);
+  if (edit.unrouted_from || edit.routed) next.unrouted_from = edit.unrouted_from;
+  if (next.unrouted_from) next.unrouted_from = std::max(*next.unrouted_from, edit.removed_through + 1);
+  if (edit.expired_messages > 0) next.expired_through = edit.removed_through;
+  next.holes_through = std::max(next.holes_through, edit.holes_through);
+  next.ttl_discarded_messages += edit.expired_messages;
+  RQ_CHECK(next.expired_through >= manifest_.expired_through);  // I2
+  RQ_CHECK(!next.unrouted_from || *next.unrouted_from >= manifest_.unrouted_from.value_or(1));
+  return next;
+}
+
+}  // namespace rq::queue

@@ -1,0 +1,179 @@
+// The operations that concern one Channel.
+#include <algorithm>
+
+#include "core/nsq/names.h"
+#include "core/queue/topic/operations.h"
+#include "core/queue/topic/topic.h"
+#include "core/storage/checkpoint.h"
+
+namespace rq::queue {
+
+Operations::Progress Operations::begin_create_channel(const Operation& operation, Now now) {
+  const std::string& name = operation.channel;
+  if (ChannelLane* existing = topic_.lane(name)) return enter_channel(operation, *existing);
+  if (operation.if_provisional && !topic_.provisional.contains(name)) return answer(operation, {Code::channel_not_found, {}});
+  if (!room_for_channel(name)) return answer(operation, {Code::channel_limit, "the Topic has 1024 Channels"});
+  const Position start = topic_.retention.channel_start(nsq::ephemeral_name(name), now);
+  if (!nsq::ephemeral_name(name) && !topic_.memory.in_use()) return write_channels({new_channel(name, start)});
+  ChannelLane& lane = topic_.add_lane(new_channel(name, start), true);
+  topic_.memory.hold_for(lane);
+  shared_.meta->bump_revision();
+  return enter_channel(operation, lane);
+}
+
+bool Operations::room_for_channel(const std::string& name) const {
+  return topic_.provisional.contains(name) || topic_.lanes().size() + topic_.provisional.entries().size() < storage::kChannelsMax;
+}
+
+Operations::Progress Operations::write_channels(const std::vector<storage::ChannelImage>& images) {
+  // The WALs come first, empty and durable. Only its checkpoint makes a Channel exist.
+  storage::Script& script = topic_.work.new_script(Work::operation);
+  for (const storage::ChannelImage& image : images) script.write_new(shared_.paths.wal(topic_.name(), image.name), {});
+  script.sync_dir(shared_.paths.channels(topic_.name()));
+  for (const storage::ChannelImage& image : images) {
+    script.replace_file(shared_.paths.checkpoint(topic_.name(), image.name), storage::encode_checkpoint(image));
+    topic_.add_lane(image, false).removing = true;  // not usable before it is durable
+  }
+  if (topic_.manifest->unrouted_from) topic_.manifest.write_then_apply(script, {.routed = true});
+  return start(script);
+}
+
+// False if there is none to create now.
+bool Operations::begin_declared_channels(Now now) {
+  creating_ = topic_.declared.take_missing(now);
+  if (creating_.empty()) return false;
+  const Position usual = topic_.retention.channel_start(false, now);
+  const Position start = std::min(usual, topic_.declared.interrupted_start().value_or(usual));
+  std::vector<storage::ChannelImage> images;
+  for (const std::string& name : creating_) images.push_back(new_channel(name, start));
+  write_channels(images);
+  running_ = Operation{.action = Admin::create_channel, .declared = true};
+  return true;
+}
+
+Operations::Progress Operations::finish_declared_channels() {
+  for (std::string& name : std::exchange(creating_, {})) finish_create_channel({.channel = std::move(name)});
+  topic_.declared.created();
+  return Progress::done;
+}
+
+Operations::Progress Operations::finish_create_channel(const Operation& operation) {
+  topic_.manifest.confirm();
+  ChannelLane& lane = *topic_.lane(operation.channel);
+  lane.removing = false;
+  shared_.meta->bump_revision();
+  topic_.dispatcher.mark(lane);
+  return enter_channel(operation, lane);
+}
+
+// It replaces the provisional Channel of that name, and gets what that one held.
+storage::ChannelImage Operations::new_channel(const std::string& name, Position start) {
+  if (shared_.options.follows_owners && !nsq::ephemeral_name(name) && !topic_.memory.in_use())
+    topic_.inheritance.add_channel(name, topic_.provisional.contains(name));
+  storage::ChannelImage image;
+  image.name = name;
+  image.barrier = start;
+  if (const std::optional<Position> held = topic_.provisional.start_of(name)) {
+    image.barrier = std::min(image.barrier, topic_.retention.view_floor(*held));
+    topic_.provisional.remove(name);
+  }
+  image.ack_floor = image.message_count_origin = image.barrier;
+  if (!io::planted(shared_.host, "new_channel_gets_redriven_copies")) topic_.redriven.finish_in(image);
+  return image;
+}
+
+Operations::Progress Operations::enter_channel(const Operation& operation, ChannelLane& lane) {
+  if (!operation.subscribe) return answer(operation);
+  const std::uint64_t limit = shared_.options.max_channel_consumers;
+  if (limit > 0 && lane.consumers.size() >= limit) return answer(operation, {Code::consumer_limit, std::to_string(limit)});
+  Consumer& consumer = shared_.consumers.add();
+  consumer.lane = &lane;
+  consumer.options = operation.options;
+  lane.consumers.push_back(consumer.id);
+  shared_.events.subscribed.push_back({operation.reply.waiter(), {}, consumer.id});
+  return Progress::done;
+}
+
+Operations::Progress Operations::begin_delete_channel(const Operation& operation, Now now) {
+  note_deletion(operation, now);
+  ChannelLane* lane = topic_.lane(operation.channel);
+  if (lane == nullptr)
+    return answer(operation, {topic_.provisional.remove(operation.channel) ? Code::ok : Code::channel_not_found, {}});
+  lane->removing = true;
+  topic_.dispatcher.close_consumers(*lane);
+  if (lane->in_memory()) return finish_delete_channel(operation, now);
+  if (!lane->idle()) lane->pump(now);
+  if (!lane->idle()) return Progress::waits;  // for its last commands, whose barrier marks the Topic
+  storage::Script& script = topic_.work.new_script(Work::operation);
+  lane->add_retirement(script);
+  if (topic_.durable_lanes() == 1) {
+    const Position boundary = new_boundary(now);
+    topic_.provisional.start_at(boundary);
+    topic_.manifest.apply_and_write(script, {.unrouted_from = boundary});
+  }
+  // A checkpoint before the WAL goes, so that a crash in between brings the Channel back exactly as it was.
+  lane->add_checkpoint(script);
+  const std::string wal = shared_.paths.wal(topic_.name(), operation.channel);
+  script.unlink(wal);
+  script.unlink(shared_.paths.checkpoint(topic_.name(), operation.channel));
+  script.sync_dir(storage::parent_of(wal));
+  return start(script);
+}
+
+Operations::Progress Operations::finish_delete_channel(const Operation& operation, Now now) {
+  note_deletion(operation, now);
+  topic_.remove_lane(operation.channel);
+  shared_.meta->bump_revision();
+  return answer(operation);
+}
+
+// For a while, discovery's answers must not bring the Channel back as a provisional one.
+void Operations::note_deletion(const Operation& operation, Now now) {
+  if (shared_.options.follows_owners && !nsq::ephemeral_name(operation.channel) && !operation.handed_over)
+    topic_.provisional.note_deleted(operation.channel, now.mono);
+}
+
+// When the last ordinary Channel goes, only the unrouted boundary keeps the messages of the other Channels across a restart.
+Position Operations::new_boundary(Now now) {
+  ProvisionalChannels& provisional = topic_.provisional;
+  Position boundary = topic_.log()->next_position();
+  if (!provisional.empty() && !io::planted(shared_.host, "boundary_ignores_provisional_channels"))
+    boundary = topic_.redriven.positions().next_clear(topic_.retention.view_floor(provisional.lowest_start()) + 1);
+  provisional.kept_for_unknown.reset();
+  if (!shared_.window.awaits_answer(now) || nsq::ephemeral_name(topic_.name())) return boundary;
+  provisional.kept_for_unknown = shared_.meta->newest_id();
+  return std::min(boundary, topic_.retention.channel_start(false, now) + 1);
+}
+
+Operations::Progress Operations::empty_channel(Operation& operation, Now now) {
+  ChannelLane* lane = topic_.lane(operation.channel);
+  if (lane == nullptr) return answer(operation, {Code::channel_not_found, {}});
+  const std::optional<Position> through = emptied_through(operation);
+  if (!through) return Progress::waits;
+  std::vector<Channel::Released> released;
+  topic_.memory.let_go(*lane, *through);
+  const std::optional<storage::WalCommand> command =
+      lane->channel().empty_through(*through + (io::planted(shared_.host, "empty_takes_the_next") ? 1 : 0), released);
+  topic_.dispatcher.take_back(released);
+  return commit(operation, *lane, command, io::planted(shared_.host, "answer_empty_early"), now);
+}
+
+Operations::Progress Operations::pause_channel(const Operation& operation, Now now) {
+  ChannelLane* lane = topic_.lane(operation.channel);
+  if (lane == nullptr) return answer(operation, {Code::channel_not_found, {}});
+  if (!decide_pause(operation)) return Progress::done;
+  const std::optional<storage::WalCommand> command = lane->channel().set_paused(operation.action == Admin::pause_channel);
+  if (command) bump_revision(operation);
+  return commit(operation, *lane, command, io::planted(shared_.host, "answer_pause_early"), now);
+}
+
+// The Channel answers once the command is durable. Only a planted bug answers `early`.
+Operations::Progress Operations::commit(const Operation& operation, ChannelLane& lane,
+                                        const std::optional<storage::WalCommand>& command, bool early, Now now) {
+  if (early) answer(operation);
+  lane.commit(command, {.reply = early ? ReplyTo() : operation.reply}, now);
+  topic_.dispatcher.mark(lane);
+  return Progress::done;
+}
+
+}  // namespace rq::queue

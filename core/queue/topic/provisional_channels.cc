@@ -1,0 +1,58 @@
+#include "core/queue/topic/provisional_channels.h"
+
+#include <algorithm>
+
+namespace rq::queue {
+
+std::optional<Position> ProvisionalChannels::start_of(std::string_view name) const {
+  const auto found = entries_.find(name);
+  return found == entries_.end() ? std::nullopt : std::optional(found->second.start);
+}
+
+Position ProvisionalChannels::lowest_start() const {
+  Position lowest = ~Position{0} - 1;
+  for (const auto& [name, entry] : entries_) lowest = std::min(lowest, entry.start);
+  return lowest;
+}
+
+bool ProvisionalChannels::add(const std::string& name, Position start, Instant dated) {
+  if (const auto deleted = deleted_.find(name); deleted != deleted_.end() && dated < deleted->second + kDeletionNs) return false;
+  return entries_.try_emplace(name, Entry{start, std::nullopt, std::nullopt}).second;
+}
+
+bool ProvisionalChannels::remove(std::string_view name) {
+  const auto found = entries_.find(name);
+  if (found == entries_.end()) return false;
+  entries_.erase(found);
+  return true;
+}
+
+void ProvisionalChannels::note_deleted(const std::string& name, Instant now) {
+  std::erase_if(deleted_, [now](const auto& entry) { return entry.second + 2 * kDeletionNs < now; });
+  deleted_[name] = now;
+}
+
+void ProvisionalChannels::start_at(Position boundary) {
+  for (auto& [name, entry] : entries_) entry.start = boundary - 1;
+}
+
+ProvisionalChannels::Review ProvisionalChannels::review(std::span<const std::string> listed, bool complete, Instant dated,
+                                                        Instant now) {
+  Review result;
+  for (auto& [name, entry] : entries_) {
+    if (std::binary_search(listed.begin(), listed.end(), name)) {
+      entry.missed_at.reset();
+      if (!entry.listed_since) entry.listed_since = now;
+      if (dated - *entry.listed_since >= kProbationNs) result.proven.push_back(name);
+      continue;
+    }
+    entry.listed_since.reset();
+    if (!complete) continue;
+    if (entry.missed_at && dated > *entry.missed_at) result.removed.push_back(name);
+    if (!entry.missed_at) entry.missed_at = now;
+  }
+  for (const std::string& name : result.removed) entries_.erase(name);
+  return result;
+}
+
+}  // namespace rq::queue

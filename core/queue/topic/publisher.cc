@@ -1,0 +1,314 @@
+#include "core/queue/topic/publisher.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/probe.h"
+#include "core/nsq/rejections.h"
+#include "core/queue/topic/topic.h"
+
+namespace rq::queue {
+namespace {
+
+constexpr std::uint64_t kLateSidecarBytes = 512 << 10;
+
+std::uint64_t body_bytes_of(const Publish& request) {
+  std::uint64_t bytes = 0;
+  for (const Slice& body : request.bodies) bytes += body.size();
+  return bytes;
+}
+
+}  // namespace
+
+Publisher::Publisher(Shared& shared, Topic& topic)
+    : worker(shared.publish_workers, topic.id()), shared_(shared), topic_(topic), sync_(shared.syncs, topic.id()) {}
+
+void Publisher::add(Publish request) {
+  RQ_CHECK(topic_.phase() != Topic::Phase::gone);
+  queue_.push_back(std::move(request));
+  topic_.declared.want_channels();
+  topic_.mark();
+}
+
+void Publisher::pump(Now now) {
+  more_ = false;
+  if (!topic_.live() || topic_.work.rotating()) return;
+  out_of_ids_ = false;
+  const bool was_due = std::exchange(rotation_due_, false);  // the request that needed it may be refused by now
+  while (!topic_.metadata.sealing() && !queue_.empty() && publish_one(queue_.front(), now)) queue_.pop_front();
+  if (topic_.metadata.sealing()) rotate_when_idle();
+  if (queue_.empty()) shared_.metadata.leave(topic_.metadata);  // what waited for the budget was refused
+  more_ = !queue_.empty();
+  if (more_) shared_.held_back.add(held_back_);
+  if (was_due && !rotation_due_ && !topic_.operations.idle()) topic_.mark();
+}
+
+void Publisher::end_turn() {
+  if (can_go_on()) topic_.mark();
+  if (more_) shared_.held_back.add(held_back_);
+}
+
+// A full group, a rotation or an id block holds work back. The end of a barrier, a script or a write marks the Topic again; only
+// a barrier that just started over everything appended lets it go on without any such event.
+bool Publisher::can_go_on() const {
+  if (!topic_.live() || shared_.fault || topic_.disk() == nullptr) return false;
+  const storage::Committer& committer = shared_.committer;
+  const storage::Committer::LogId log = topic_.disk()->active_log();
+  return !queue_.empty() && !topic_.work.rotating() && !out_of_ids_ && !topic_.metadata.waiting() && !topic_.metadata.sealing() &&
+         group_requests_ > 0 && committer.barrier_started(log) == committer.appended(log) && !needs_rotation(queue_.front()) &&
+         !topic_.declared.holds_publishes();
+}
+
+bool Publisher::needs_rotation(const Publish& request) const {
+  return topic_.disk()->needs_rotation(request.bytes) || topic_.limit.needs_rotation(request.bytes);
+}
+
+// False: the request has to wait, and so has everything behind it.
+bool Publisher::publish_one(Publish& request, Now now) {
+  if (const Code code = shared_.access.check(topic_.name(), now.wall); code != Code::ok) {  // also after a wait (R11)
+    RQ_SOMETIMES(true, "access: a publish that waited is refused");
+    refuse(request, {code, {}});
+    return true;
+  }
+  MessageId first_id = 0;
+  if (topic_.memory.in_use()) {
+    if (!take_ids(request, first_id)) return !out_of_ids_;
+    publish_in_memory(request, first_id, now);
+    return true;
+  }
+  if (topic_.declared.holds_publishes()) return false;
+  if (topic_.limit.refuse_publish()) {
+    refuse(request, {Code::topic_full, std::string(nsq::kTopicFull)});
+    if (!io::planted(shared_.host, "store_what_a_full_topic_refuses")) return true;
+    request.reply = {};
+  }
+  if (!has_place(request) || !shared_.metadata.admit(topic_.metadata, request.bodies.size())) return false;
+  if (!take_ids(request, first_id)) return !out_of_ids_;
+  account(request, append(request, first_id, now), now);
+  return true;
+}
+
+void Publisher::publish_in_memory(const Publish& request, MessageId first_id, Now now) {
+  topic_.memory.append(request, first_id, now);
+  const std::uint64_t bytes = body_bytes_of(request);
+  published_bytes_ += bytes;
+  ++shared_.metrics.publish_requests;
+  shared_.metrics.published_messages += request.bodies.size();
+  shared_.metrics.published_bytes += bytes;
+  request.reply.answer(shared_.events.published);
+  topic_.expiry.on_publish();
+  topic_.dispatcher.mark_all();
+}
+
+// In the group that is being appended, and in the active segment.
+bool Publisher::has_place(const Publish& request) {
+  const storage::Committer& committer = shared_.committer;
+  const storage::Committer::LogId log = topic_.disk()->active_log();
+  if (committer.barrier_started(log) == committer.appended(log) || !shared_.durable_mode()) {
+    if (group_requests_ > 0) {
+      ++shared_.metrics.publish_commits;
+      shared_.metrics.publish_group_max = std::max<std::uint64_t>(shared_.metrics.publish_group_max, group_requests_);
+    }
+    group_requests_ = 0;
+    group_bytes_ = 0;
+  }
+  if (group_requests_ > 0 && (group_requests_ >= kGroupRequestsMax || group_bytes_ + request.bytes > kGroupBytesMax)) {
+    RQ_SOMETIMES(group_requests_ >= kGroupRequestsMax, "publish: a group of 64 requests is full");
+    RQ_SOMETIMES(group_requests_ < kGroupRequestsMax, "publish: a group of 8 MiB is full");
+    return false;
+  }
+  if (!needs_rotation(request)) return true;
+  rotate_when_idle();
+  return false;
+}
+
+storage::TopicLog::Appended Publisher::append(const Publish& request, MessageId first_id, Now now) {
+  RQ_CHECK(topic_.manifest->unrouted_from || topic_.durable_lanes() > 0);  // otherwise nobody would ever get it (R36)
+  look_for_readers(request, now);
+  const storage::TopicLog::Appended appended = topic_.disk()->append(request.bodies, first_id, request.delay_ms, now);
+  if (Requester* requester = request.reply.requester()) requester->on_appended(topic_, {appended.first, appended.last}, first_id);
+  if (request.delay_ms > 0) topic_.note_deferred({appended.first, appended.last}, now);
+  note_tail();
+  shared_.metadata.after_append(topic_.metadata);
+  topic_.expiry.on_publish();
+  drop_newest(appended.first, request.bodies.size());
+  return appended;
+}
+
+// An ephemeral Channel of a Topic with files is a cursor over its log, with the same bound as a queue in memory.
+void Publisher::drop_newest(Position first, std::uint64_t count) {
+  const std::uint64_t limit = shared_.options.ephemeral_queue_messages;
+  for (const auto& [name, lane] : topic_.lanes()) {
+    if (!lane->ephemeral()) continue;
+    Channel& channel = lane->channel();
+    const std::uint64_t before = channel.depth_to(*topic_.log(), first - 1);
+    const std::uint64_t room = limit - std::min(limit, before - std::min(before, channel.in_flight_count()));
+    if (room >= count) continue;
+    RQ_SOMETIMES(true, "ephemeral: a Channel over files drops the newest message");
+    channel.drop(first + room, first + count - 1);
+  }
+}
+
+// Who is answered when, and what the barrier over it may wait for.
+void Publisher::account(Publish& request, const storage::TopicLog::Appended& appended, Now now) {
+  storage::Committer& committer = shared_.committer;
+  const storage::Committer::LogId log = topic_.disk()->active_log();
+  const auto count = static_cast<std::uint32_t>(request.bodies.size());
+  const std::uint64_t body_bytes = body_bytes_of(request);
+  published_bytes_ += body_bytes;
+  shared_.allowance.published(count, body_bytes, topic_.lanes().size());
+  ++group_requests_;
+  group_bytes_ += request.bytes;
+  committer.note_publishers(1);
+  ++shared_.metrics.publish_requests;
+  shared_.metrics.publish_wait_us.add_us(microseconds_between(request.since, now.mono));
+  if (request.always_sync) {
+    unsynced_.emplace_back(appended.end_offset, std::exchange(request.reply, {}));
+    committer.keep_room(log);
+  }
+  if (io::planted(shared_.host, shared_.durable_mode() ? "acknowledge_before_barrier" : "answer_before_write"))
+    std::exchange(request.reply, {}).answer(shared_.events.published);
+  unanswered_.push_back({appended.end_offset, request.reply, request.more_may_follow, count, body_bytes, request.since});
+  if (request.always_sync || shared_.durable_mode()) committer.want_barrier(log);
+  if (shared_.durable_mode()) return;
+  schedule_sync();
+  sync_if_due(now);
+}
+
+// Bodies stay in memory while a Channel may come to them before they are dropped: one whose backlog fits into the cache; once
+// none does, into half of it. Without a Channel nobody comes; the first one will begin with the oldest message. Looked at anew
+// after 1 MiB, a second or a new Channel.
+void Publisher::look_for_readers(const Publish& request, Now now) {
+  constexpr std::uint64_t kLookBytes = 1 << 20;
+  if (request.bytes <= readers_look_.bytes_left && now.mono < readers_look_.again) {
+    readers_look_.bytes_left -= request.bytes;
+    return;
+  }
+  readers_look_ = {kLookBytes, now.mono + kSecond};
+  const std::uint64_t each = request.bytes / request.bodies.size() + storage::BodyCache::kOverheadPerMessage;
+  const std::uint64_t reach = shared_.bodies.budget() / (topic_.disk()->keeps_bodies() ? 1 : 2) / each;
+  const Position next = topic_.disk()->next_position();
+  const bool readers = std::any_of(topic_.lanes().begin(), topic_.lanes().end(), [&](const auto& entry) {
+    return !entry.second->removing && next - std::min(next, entry.second->channel().cursor()) <= reach;
+  });
+  topic_.disk()->keep_bodies(readers);
+}
+
+// False: there are none yet (out_of_ids_), or none any more, and the request was answered.
+bool Publisher::take_ids(const Publish& request, MessageId& first_id) {
+  switch (shared_.meta->take(request.bodies.size(), first_id)) {
+    case storage::MetaStore::Ids::ok:
+      return true;
+    case storage::MetaStore::Ids::wait:
+      out_of_ids_ = true;
+      shared_.waiting_for_ids.add(waits_for_ids_);
+      return false;
+    case storage::MetaStore::Ids::exhausted:
+      refuse(request, {Code::sequence_exhausted, "message id space is used up"});
+      return false;
+  }
+  return false;
+}
+
+void Publisher::refuse(const Publish& request, const Outcome& outcome) {
+  request.reply.answer(shared_.events.published, outcome);
+}
+
+void Publisher::refuse_queued(const Outcome& outcome) {
+  for (const Publish& request : queue_) refuse(request, outcome);
+  queue_.clear();
+  shared_.metadata.leave(topic_.metadata);
+}
+
+void Publisher::fail_all(const Outcome& outcome) {
+  for (const Publish& request : std::exchange(queue_, {})) refuse(request, outcome);
+  for (const Unanswered& entry : std::exchange(unanswered_, {})) entry.reply.answer(shared_.events.published, outcome);
+  for (const auto& [end_offset, reply] : std::exchange(unsynced_, {})) reply.answer(shared_.events.published, outcome);
+}
+
+std::uint32_t Publisher::on_advance(Now now) {
+  const storage::Committer::LogId log = topic_.disk()->active_log();
+  for (; !unsynced_.empty() && unsynced_.front().first <= shared_.committer.durable(log); unsynced_.erase(unsynced_.begin()))
+    unsynced_.front().second.answer(shared_.events.published);
+  const std::uint64_t reached = shared_.durable_mode() ? shared_.committer.durable(log) : shared_.committer.written(log);
+  std::uint32_t answered = 0;
+  while (!unanswered_.empty() && unanswered_.front().end_offset <= reached) {
+    const Unanswered& entry = unanswered_.front();
+    shared_.metrics.published_messages += entry.messages;
+    shared_.metrics.published_bytes += entry.bytes;
+    shared_.metrics.publish_ack_us.add_us(microseconds_between(entry.since, now.mono));
+    entry.reply.answer(shared_.events.published);
+    if (shared_.durable_mode() && entry.more_may_follow) ++answered;
+    unanswered_.pop_front();
+  }
+  if (topic_.disk()->on_advance()) {
+    topic_.expiry.retry();
+    topic_.dispatcher.mark_all();
+  }
+  topic_.mark();
+  return answered;
+}
+
+Instant Publisher::sync_deadline() const {
+  if (shared_.durable_mode() || topic_.disk() == nullptr) return Instant::never();
+  return topic_.disk()->uncovered().oldest + shared_.options.relaxed_sync_interval_ms * kMillisecond;
+}
+
+void Publisher::sync_if_due(Now now) {
+  if (shared_.durable_mode() || topic_.disk() == nullptr) return;
+  const storage::TopicLog::Uncovered waiting = topic_.disk()->uncovered();
+  if (waiting.messages == 0) return;
+  if (waiting.messages >= shared_.options.relaxed_sync_messages || waiting.bytes >= shared_.options.relaxed_sync_bytes ||
+      now.mono >= waiting.oldest + shared_.options.relaxed_sync_interval_ms * kMillisecond)
+    shared_.committer.want_barrier(topic_.disk()->active_log());
+}
+
+void Publisher::schedule_sync() {
+  if (!sync_.listed()) sync_.set(sync_deadline().ns);
+}
+
+void Publisher::on_sync_deadline(Now now) {
+  sync_.clear();
+  sync_if_due(now);
+  const Instant next = sync_deadline();  // of what came after a barrier for other reasons
+  if (next > now.mono && next != Instant::never()) schedule_sync();
+}
+
+bool Publisher::all_durable() const { return unanswered_.empty() && shared_.committer.idle(topic_.disk()->active_log()); }
+
+// Until the rotation has run, nothing more is appended.
+void Publisher::rotate_when_idle() {
+  if (!all_durable()) return shared_.committer.want_barrier(topic_.disk()->active_log());
+  rotation_due_ = !topic_.work.may_start(Work::rotation);
+  if (!rotation_due_) rotate();
+}
+
+void Publisher::rotate() {
+  rotation_due_ = false;
+  storage::Script& script = topic_.work.new_script(Work::rotation);
+  // Writing a large sidecar would stop the Topic for many commits. After a crash the start writes it, and needs room for that.
+  const std::uint64_t sidecar = topic_.disk()->active_sidecar_bytes();
+  const bool later = shared_.committer.has_journal() && !topic_.metadata.sealing() &&
+                     sidecar <= shared_.reserve.for_replay() / 2 &&
+                     (sidecar > kLateSidecarBytes || io::buggify(shared_.host, "rotation: a late sidecar", 512));
+  topic_.disk()->add_rotation(script, later);
+  script.start();
+}
+
+void Publisher::on_rotated() {
+  topic_.disk()->finish_rotation();
+  topic_.listeners().segments->on_rotated(topic_);
+  note_tail();
+  group_requests_ = 0;
+  group_bytes_ = 0;
+  if (!topic_.disk()->owes_sidecar()) return;
+  storage::Script& script = topic_.work.new_script(Work::sidecar);
+  topic_.disk()->add_late_sidecar(script);
+  script.start();
+}
+
+void Publisher::note_tail() {
+  shared_.metadata.set_active(topic_.metadata, topic_.disk() != nullptr ? topic_.disk()->active_messages() : 0);
+}
+
+}  // namespace rq::queue

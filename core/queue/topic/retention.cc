@@ -1,0 +1,97 @@
+#include "core/queue/topic/retention.h"
+
+#include <algorithm>
+
+#include "core/queue/topic/topic.h"
+
+namespace rq::queue {
+namespace {
+constexpr Position kNothingHeld = ~Position{0};
+}  // namespace
+
+// --- the holders
+
+Position Retention::held_from(Question question) const {
+  Position lowest = std::min(unrouted(question), provisional(question));
+  for (const auto& [name, lane] : topic_.lanes()) lowest = std::min(lowest, channel(question, *lane));
+  if (question != Question::collection) return lowest;
+  for (const auto& [name, lane] : topic_.lanes()) lowest = std::min(lowest, lane->channel().lowest_in_flight().value_or(lowest));
+  return std::min({lowest, intents.lowest(), lowest_read()});
+}
+
+Position Retention::unrouted(Question question) const {
+  const std::optional<Position> boundary = topic_.manifest->unrouted_from;
+  return boundary && question == Question::compaction ? 0 : boundary.value_or(kNothingHeld);
+}
+
+Position Retention::channel(Question question, const ChannelLane& lane) const {
+  if (lane.ephemeral()) return kNothingHeld;
+  if (question == Question::backlog) return lane.channel().ack_floor() + 1;
+  if (question == Question::compaction) return lane.channel().furthest() + 1;
+  return io::planted(shared_.host, "collect_past_a_channel") ? kNothingHeld : lane.durable_floor() + 1;
+}
+
+Position Retention::provisional(Question question) const {
+  if (topic_.provisional.empty()) return kNothingHeld;
+  if (question == Question::collection && io::planted(shared_.host, "collect_past_a_provisional_channel")) return kNothingHeld;
+  if (question == Question::compaction && io::planted(shared_.host, "compact_past_a_provisional_channel")) return kNothingHeld;
+  return view_floor(topic_.provisional.lowest_start()) + 1;
+}
+
+Position Retention::lowest_read() const {
+  return std::min({topic_.disk()->lowest_loading(), topic_.dispatcher.lowest_fetched(), reads.lowest()});
+}
+
+Position Retention::window_from(Now now) const { return topic_.disk()->first_not_older(shared_.window.for_collection(now)); }
+
+Position Retention::kept_from(Now now) const {
+  const declared::Entry* entry = topic_.declared.entry();
+  const bool keeps = entry != nullptr && entry->keep_finished_seconds > 0 && now.mono < shared_.history_ends_at &&
+                     !io::planted(shared_.host, "collect_the_history");
+  if (!keeps) return window_from(now);
+  const WallTime cutoff{std::max<std::int64_t>(now.wall.ns, 0) -
+                        static_cast<std::int64_t>(entry->keep_finished_seconds) * kSecond};
+  return std::min(window_from(now), std::max(topic_.disk()->first_not_older(cutoff), topic_.collection.given_up_through() + 1));
+}
+
+// --- the bounds
+
+Position Retention::gone_through(Question question) const {
+  Position gone = topic_.manifest->expired_through;
+  if (question == Question::compaction) return gone;
+  gone = std::max(gone, topic_.limit.dropped_through());
+  if (question == Question::collection) return gone;
+  gone = std::max(gone, topic_.manifest->holes_through);
+  return question == Question::channel_start ? gone : std::max(gone, topic_.disk()->earliest_position() - 1);
+}
+
+// --- the answers
+
+Position Retention::removable_below(Question question, Position kept) const {
+  return std::min(held_from(question), std::max(kept, gone_through(question) + 1));
+}
+
+bool Retention::has_intent_in(const storage::SegmentInfo& segment) const {
+  return intents.lowest(segment.first_position) <= segment.last_position;
+}
+
+bool Retention::may_replace(const storage::SegmentInfo& segment) const {
+  const storage::SegmentInfo* scrubbed = topic_.disk()->leased();
+  return lowest_read() > segment.last_position && !has_intent_in(segment) &&
+         (scrubbed == nullptr || scrubbed->base != segment.base);
+}
+
+Position Retention::backlog_from() const { return std::min(held_from(Question::backlog), topic_.log()->next_position()); }
+
+Position Retention::channel_start(bool ephemeral, Now now) const {
+  const Position routed = topic_.manifest->unrouted_from.value_or(topic_.log()->next_position()) - 1;
+  if (topic_.memory.in_use()) return topic_.memory.opening() ? 0 : routed;
+  Position start = ephemeral ? topic_.log()->written() : routed;
+  if (!ephemeral && !topic_.manifest->unrouted_from && !io::planted(shared_.host, "late_channel_starts_empty"))
+    start = topic_.disk()->first_not_older(shared_.window.for_new_channel(now)) - 1;
+  return std::max(start, gone_through(Question::channel_start));
+}
+
+Position Retention::view_floor(Position start) const { return std::max(start, gone_through(Question::view_start)); }
+
+}  // namespace rq::queue

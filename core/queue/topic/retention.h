@@ -1,0 +1,89 @@
+// Which messages of a Topic with files must stay. Whoever removes or counts messages asks here, and no answer changes anything.
+//
+// A holder needs every message from some position on:
+//
+//  Holder       Collection      Compaction    Backlog    Why
+//  -----------  --------------  ------------  ---------  ---------------------------------------------------------------------
+//  unrouted     boundary        everything    boundary   The first durable Channel gets them, and cannot start among holes.
+//  Channel      durable floor   its furthest  floor      A crash takes back a floor that is not durable. Below its furthest
+//                                                        delivery, compaction copies what the Channel has not finished.
+//  in flight    lowest          -             -          It protects ephemeral Channels too. Compaction copies these messages.
+//  provisional  start           start         start      It has no state, so it has finished nothing.
+//  hold         lowest          its segment   -          A read has an offset into the file, or an intent names the message.
+//  kept         first           first         -          The bootstrap window and the history are finished messages that a new
+//                                                        Channel or a rewind may ask for.
+//
+// A bound says through which position messages may be gone. Nothing is kept below it, and nobody starts there:
+//
+//  Bound        Collection      Compaction    A start    Why
+//  -----------  --------------  ------------  ---------  ---------------------------------------------------------------------
+//  expired      yes             yes           yes        The manifest records it.
+//  dropped      yes             -             yes        Collection removes such a prefix without making holes.
+//  holes        -               -             yes        The messages between the holes are still kept.
+//  collected    -               -             of a view  A Channel skips missing positions by itself. A view has no state.
+#pragma once
+
+#include <cstdint>
+#include <set>
+
+#include "core/queue/node/shared.h"
+
+namespace rq::queue {
+
+// Positions that somebody outside the Channels needs. The same one may be held several times.
+class Holds {
+ public:
+  void add(Position position) { positions_.insert(position); }
+  void remove(Position position) { positions_.erase(positions_.find(position)); }
+  bool empty() const { return positions_.empty(); }
+  Position lowest(Position from = 0) const {  // It is beyond every position if there is none.
+    const auto found = positions_.lower_bound(from);
+    return found == positions_.end() ? ~Position{0} : *found;
+  }
+
+ private:
+  std::multiset<Position> positions_;
+};
+
+class Retention {
+ public:
+  Retention(const Shared& shared, const Topic& topic) : shared_(shared), topic_(topic) {}
+
+  Holds reads;    // Eviction and the Topic's deletion wait for these too.
+  Holds intents;  // They name the sources of dead letters.
+
+  // --- collection and eviction
+  Position collectable_below(Now now) const { return removable_below(Question::collection, kept_from(now)); }
+  Position collectable_without_history(Now now) const { return removable_below(Question::collection, window_from(now)); }
+  Position lowest_read() const;
+
+  // --- compaction
+  Position compactable_below(Now now) const { return removable_below(Question::compaction, kept_from(now)); }
+  bool has_intent_in(const storage::SegmentInfo& segment) const;
+  bool may_replace(const storage::SegmentInfo& segment) const;
+
+  // --- the oldest message that is unrouted or unfinished; the next position if there is none
+  Position backlog_from() const;
+
+  // --- finished messages that stay
+  Position window_from(Now now) const;
+  Position kept_from(Now now) const;
+
+  // --- starts. Each is the position behind which the messages begin.
+  Position channel_start(bool ephemeral, Now now) const;  // of a Channel that is created now
+  Position view_floor(Position start) const;              // of a provisional Channel or a rewind that asks for `start`
+
+ private:
+  enum class Question : std::uint8_t { collection, compaction, backlog, channel_start, view_start };
+  Position removable_below(Question question, Position kept) const;
+  Position gone_through(Question question) const;
+  Position held_from(Question question) const;
+  Position unrouted(Question question) const;
+  Position channel(Question question, const ChannelLane& lane) const;
+  Position provisional(Question question) const;
+
+  const Shared& shared_;
+  const Topic& topic_;
+};
+
+}  // namespace rq::queue

@@ -1,0 +1,100 @@
+#include "core/queue/topic/rewind.h"
+
+#include <algorithm>
+
+#include "core/queue/topic/topic.h"
+
+namespace rq::queue {
+namespace {
+
+// The copies of redriven letters were meant for one Channel, so each Channel keeps its own view of them.
+storage::PositionSet finished_copies_behind(const Topic& topic, const Channel& channel, Position after) {
+  storage::PositionSet finished;
+  topic.redriven.positions().for_each_range([&](const storage::Range& copies) {
+    for (Position first = channel.next_finished(std::max(copies.first, after + 1)); first <= copies.last;) {
+      const Position end = std::min(channel.next_unfinished(first), copies.last + 1);
+      finished.insert(storage::Range{first, end - 1});
+      first = channel.next_finished(end);
+    }
+  });
+  return finished;
+}
+
+// The expired prefix ends at the durable position, but the relaxed ack modes deliver beyond it. That tail is in memory.
+void add_unsynced(storage::TopicLog& log, std::int64_t since_ns, storage::MessageLog::Prefix& older) {
+  MessageMeta next;
+  for (Position at = log.next_present(older.through + 1); at > log.durable_position() && at <= log.deliverable(); ++at) {
+    if (log.find(at, next) != Lookup::found || next.timestamp_ns >= since_ns) return;
+    older.through = at;
+    ++older.count;
+  }
+}
+
+}  // namespace
+
+bool Rewind::locate(const Shared& shared, Topic& topic, Now now) {
+  constexpr std::uint64_t kAnyCount = 1ull << 62;
+  storage::TopicLog& log = *topic.disk();
+  const Position lowest = topic.retention.view_floor(0);  // I1
+  const std::int64_t since_ns = request.since_ms * kMillisecond;
+  if (!after) {
+    storage::MessageLog::Prefix older;
+    if (!log.expired_prefix(lowest, since_ns - 1, kAnyCount, older)) return false;
+    add_unsynced(log, since_ns, older);
+    after = older.through;
+    result.complete = older.count > 0 || lowest == 0;
+  }
+  if (*after < lowest) result.complete = false;
+  after = std::max(*after, lowest);
+  MessageMeta first;
+  // With no message left, the history begins at the next timestamp, which does not follow a wall clock that went back.
+  first.timestamp_ns = std::max(now.wall.ns, log.last_timestamp_ns());
+  const Position position = log.next_present(*after + 1);
+  if (position <= log.deliverable() && log.find(position, first) == Lookup::loading) return false;
+  const bool as_asked = result.complete && request.since_ms > 0;
+  result.reached_ms = static_cast<std::uint64_t>(std::max(request.since_ms, as_asked ? 0 : first.timestamp_ns / kMillisecond));
+  const DeadLetterSettings& letters = shared.options.dead_letters;
+  result.beyond_retention = !topic.policy().ttl_discard &&
+                            dead_letter_cause(letters, topic.name(), 0, first.timestamp_ns, now.wall) == DeadLetterCause::age;
+  return true;
+}
+
+void Rewind::count(Topic& topic, const ChannelLane* lane, Position start) {
+  const storage::TopicLog& log = *topic.disk();
+  const Position last = log.deliverable();
+  const auto stored_behind = [&](Position position) {
+    return position < last ? log.stored_after(position) - log.stored_after(last) : 0;
+  };
+  const Position from = after.value_or(0);
+  if (lane == nullptr) {
+    result.messages = result.finished = stored_behind(from) - topic.redriven.count_between(from, last);
+    result.depth = stored_behind(start) - topic.redriven.count_between(start, last);
+  } else {
+    const Channel& channel = lane->channel();
+    const std::uint64_t older = channel.unfinished_through(log, std::min(from, last));
+    result.messages = stored_behind(from) - std::min(stored_behind(from), finished_copies_behind(topic, channel, from).size());
+    result.depth = older + result.messages;
+    result.finished = result.depth - std::min(result.depth, channel.unfinished_through(log, last));
+  }
+  result.backlog_bytes = topic.limit.bytes_from(std::min(start + 1, topic.retention.backlog_from()));
+  if (const declared::Entry* entry = topic.declared.entry()) {
+    result.max_backlog_bytes = entry->max_backlog_bytes;
+    result.drop_oldest = entry->overflow == declared::Overflow::drop_oldest;
+  }
+}
+
+void Rewind::set_image(Topic& topic, const Channel& channel) {
+  const Position through = after.value_or(0);
+  image = channel.image();
+  storage::PositionSet finished = finished_copies_behind(topic, channel, through);
+  image.acknowledged.for_each_range([&](const storage::Range& range) {
+    if (range.first <= through) finished.insert(storage::Range{range.first, std::min(range.last, through)});
+  });
+  image.ack_floor = finished.next_clear(std::min(image.ack_floor, through) + 1) - 1;
+  finished.erase_through(image.ack_floor);
+  image.acknowledged = std::move(finished);
+  image.barrier = std::min(image.barrier, through);
+  image.message_count_origin = std::min(image.message_count_origin, image.barrier);
+}
+
+}  // namespace rq::queue

@@ -1,0 +1,28 @@
+// What a rewind works out: the position of its time, the Channel's state afterwards, and the figures of its answer.
+// operations_rewind.cc writes that state.
+//
+//  I1 It never goes below what has expired, was dropped or collected, or may have holes.
+//  I2 Older unfinished messages stay unfinished, and no counter falls.
+#pragma once
+
+#include <optional>
+
+#include "core/queue/node/shared.h"
+#include "core/storage/image.h"
+
+namespace rq::queue {
+
+struct Rewind {
+  RewindRequest request;
+  std::optional<Position> after{};  // Every message behind this position becomes unfinished.
+  storage::ChannelImage image{};
+  wire::Rewound result{};
+
+  // Sets `after` and the times of the result. False while a metadata page is being read, whose arrival marks the Topic.
+  bool locate(const Shared& shared, Topic& topic, Now now);
+  // Sets the figures of the result. A Channel that does not exist yet has `lane` null, and starts behind `start`.
+  void count(Topic& topic, const ChannelLane* lane, Position start);
+  void set_image(Topic& topic, const Channel& channel);
+};
+
+}  // namespace rq::queue

@@ -1,0 +1,242 @@
+#include "core/queue/topic/topic.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/probe.h"
+#include "core/nsq/names.h"
+
+namespace rq::queue {
+namespace {
+
+storage::Manifest manifest_of(storage::Manifest stored, io::Host& host) {
+  if (io::planted(host, "forget_topic_pause")) stored.paused = false;
+  return stored;
+}
+
+}  // namespace
+
+Topic::Topic(Shared& shared, const Listeners& listeners, storage::TopicImage image)
+    : shared_(shared),
+      listeners_(listeners),
+      name_(image.name),
+      paused_at_(image.next_position - 1),
+      manifest(*this, shared.paths, manifest_of(image, shared.host), true),
+      declared(shared, *this, true) {
+  std::vector<storage::ChannelImage> channels = std::move(image.channels);
+  use_disk(image);
+  for (storage::ChannelImage& channel : channels) add_lane(std::exchange(channel, {}), false);
+  deferred.unread = {1, log_->written()};
+  publisher.note_tail();
+  expiry.schedule();
+  declared.adopt();
+  dispatcher.mark_all();
+}
+
+Topic::Topic(Shared& shared, const Listeners& listeners, std::string name)
+    : shared_(shared),
+      listeners_(listeners),
+      name_(std::move(name)),
+      manifest(*this, shared.paths, {.name = name_, .unrouted_from = 1}, !nsq::ephemeral_name(name_)),
+      declared(shared, *this, false) {
+  if (nsq::ephemeral_name(name_)) {
+    log_ = memory.make_log();
+    shared_.meta->bump_revision();
+  } else {
+    inheritance.policy_pending = inheritance.pause_pending = shared_.options.follows_owners;
+    start_creation();
+    declared.adopt();
+    declared.want_channels();
+    declared.want_policy();
+  }
+}
+
+void Topic::start_creation() {
+  phase_ = Phase::creating;
+  storage::Script& script = work.new_script(Work::creation);
+  const std::string segments = shared_.paths.segments(name_);
+  script.make_dir(shared_.paths.topic(name_));
+  script.make_dir(segments);
+  script.make_dir(shared_.paths.channels(name_));
+  // Files without a manifest must not come back, since they may be the remains of a deletion. They are kept, since the manifest
+  // may have been lost instead.
+  script.set_aside_files(segments);
+  script.set_aside_files(shared_.paths.channels(name_));
+  script.sync_dir(shared_.paths.channels(name_));
+  script.sync_dir(shared_.paths.topic(name_));
+  script.write_new(shared_.paths.segment(name_, 1), {});
+  script.sync_dir(segments);
+  manifest.write(script);
+  script.sync_dir(shared_.paths.topics());
+  script.start();
+}
+
+void Topic::on_created() {
+  phase_ = Phase::live;
+  storage::TopicImage image;
+  image.name = name_;
+  image.active.info.base = 1;
+  use_disk(image);
+  shared_.meta->bump_revision();
+}
+
+void Topic::use_disk(storage::TopicImage& image) {
+  auto log = std::make_unique<storage::TopicLog>(shared_.logs, static_cast<std::uint64_t>(id_), image, this, &Topic::on_page);
+  disk_ = log.get();
+  log_ = std::move(log);
+  disk_->set_visible_when_written(shared_.options.ack_mode == AckMode::nsq_relaxed);
+  if (!shared_.durable_mode()) disk_->set_reports_writes();
+}
+
+// Pages that every Channel has passed make room for the next, so running through a backlog takes no more memory than standing
+// before it, also behind a delayed message. A page that a redelivery reads again stays until it is finished or the cache is full.
+void Topic::on_page(void* self) {
+  Topic& topic = *static_cast<Topic*>(self);
+  const Position passed = topic.passed_through();
+  topic.disk_->forget_pages_through(topic.finished_through());
+  if (passed > topic.pages_passed_) topic.disk_->forget_pages_through(passed, topic.pages_passed_ + 1);
+  topic.pages_passed_ = passed;
+  topic.dispatcher.mark_all();
+}
+
+void Topic::advance(Now now) {
+  work.release_finished();
+  if (shared_.fault) return;
+  if (shared_.logs.fault) return shared_.set_fault(*shared_.logs.fault);
+  dispatcher.finish_fetches(now);
+  eviction.pump(now);
+  expiry.pump(now);
+  operations.pump(now);
+  if (phase_ == Phase::gone) return;
+  expiry.pump(now);  // an operation may have wanted a pass, or kept one waiting
+  collection.pump(now);
+  limit.pump(now);
+  publisher.pump(now);
+  dispatcher.run(now);
+}
+
+ChannelLane* Topic::lane(std::string_view channel) {
+  const auto found = lanes_.find(channel);
+  return found == lanes_.end() ? nullptr : found->second.get();
+}
+
+ChannelLane& Topic::add_lane(const storage::ChannelImage& image, bool in_memory) {
+  const auto [at, added] = lanes_.emplace(image.name, std::make_unique<ChannelLane>(shared_, *this, image, in_memory));
+  RQ_CHECK(added);
+  if (const auto* listed = declared.channel(image.name)) at->second->max_deliveries = listed->max_deliveries;
+  publisher.on_new_channel();
+  return *at->second;
+}
+
+ChannelLane& Topic::replace_lane(const storage::ChannelImage& image) {
+  ChannelLane& old = *lane(image.name);
+  dispatcher.drop_fetches(old);
+  dispatcher.unmark(old);
+  lanes_.erase(image.name);
+  return add_lane(image, false);
+}
+
+void Topic::remove_lane(std::string_view channel) {
+  const auto found = lanes_.find(channel);
+  RQ_CHECK(found != lanes_.end());
+  ChannelLane& lane = *found->second;
+  lane.removing = true;
+  dispatcher.close_consumers(lane);
+  dispatcher.drop_fetches(lane);
+  memory.end_opening();
+  memory.let_go(lane, log_->written());
+  dispatcher.unmark(lane);
+  inheritance.channels.erase(found->first);
+  lanes_.erase(found);
+  declared.note_removal();
+  if (!live() || !nsq::ephemeral_name(name_) || !lanes_.empty()) return;
+  RQ_SOMETIMES(true, "ephemeral: a Topic goes with its last Channel");
+  if (memory.in_use()) manifest.apply_in_memory({.unrouted_from = log_->next_position()});
+  operations.add({.action = Admin::delete_topic, .if_unused = true});  // a SUB that is queued already keeps the Topic
+}
+
+std::size_t Topic::durable_lanes() const {
+  if (memory.in_use()) return lanes_.size();
+  return static_cast<std::size_t>(
+      std::count_if(lanes_.begin(), lanes_.end(), [](const auto& entry) { return !entry.second->ephemeral(); }));
+}
+
+bool Topic::delivers(const ChannelLane& lane) const {
+  return !paused() && !lane.channel().paused() && !held({}) && !held(lane.channel().name());
+}
+
+void Topic::note_deferred(storage::Range positions, Now now) {
+  MessageMeta meta;
+  if (log_->find(positions.first, meta) == Lookup::found) deferred.add(positions, log_->due(meta), now);
+}
+
+void Topic::begin_deletion() {
+  phase_ = Phase::deleting;
+  memory.end_opening();
+  publisher.refuse_queued({Code::exiting, "exiting"});
+  for (const auto& [name, lane] : lanes_) {
+    lane->removing = true;
+    dispatcher.close_consumers(*lane);
+    dispatcher.drop_fetches(*lane);
+    dispatcher.mark(*lane);
+  }
+}
+
+void Topic::end_deletion() {
+  phase_ = Phase::gone;
+  listeners_.letters->on_deleted(*this);
+  for (const auto& [name, lane] : lanes_) dispatcher.unmark(*lane);
+  lanes_.clear();
+  log_.reset();
+  disk_ = nullptr;
+  memory.forget_log();
+  publisher.note_tail();
+}
+
+void Topic::fail_all(const Outcome& outcome) {
+  publisher.fail_all(outcome);
+  operations.fail_all(outcome);
+  for (const auto& [name, lane] : lanes_) lane->fail_waiting(outcome);
+}
+
+bool Topic::idle_on_disk() const {
+  if (work.writing() || removes_prefix() || dispatcher.fetching() || !retention.reads.empty()) return false;
+  if (disk_ != nullptr && (disk_->pages_loading() || !shared_.committer.idle(disk_->active_log()))) return false;
+  return std::all_of(lanes_.begin(), lanes_.end(), [](const auto& entry) { return entry.second->idle(); });
+}
+
+bool Topic::quiet() const { return publisher.queued() == 0 && !publisher.owes_answers() && operations.idle() && idle_on_disk(); }
+
+void Topic::add_final_flush(storage::Script& script) {
+  if (phase_ != Phase::live || disk_ == nullptr) return;
+  for (const auto& [name, lane] : lanes_) lane->add_checkpoint(script);
+  if (manifest.stale()) manifest.write(script);
+}
+
+void Topic::digest(Hasher& hasher) const {
+  hasher.add(name_);
+  hasher.add(static_cast<std::uint64_t>(manifest->paused));
+  hasher.add(manifest->unrouted_from.value_or(0));
+  if (log_) {
+    hasher.add(log_->next_position());
+    hasher.add(log_->stored_messages());
+  }
+  hasher.add(memory.held_for_opening());
+  for (const auto& [name, entry] : provisional.entries()) hasher.add(entry.start);
+  for (const auto& [name, lane] : lanes_) lane->channel().digest(hasher);
+}
+
+void Topic::check_invariants() const {
+  if (!log_) return;
+  RQ_CHECK(log_->durable_position() <= log_->deliverable() && log_->deliverable() <= log_->written());
+  const bool changing = std::ranges::any_of(lanes_, [](const auto& entry) { return entry.second->removing; });
+  if (live() && !changing) RQ_CHECK(manifest->unrouted_from.has_value() == (durable_lanes() == 0));  // I1
+  RQ_CHECK(memory.opening() ? manifest->unrouted_from.value_or(1) == 1 : memory.held_for_opening() == 0);
+  for (const auto& [name, entry] : provisional.entries()) {
+    RQ_CHECK(!lanes_.contains(name) && entry.start <= log_->written());
+    RQ_CHECK(entry.start < manifest->unrouted_from.value_or(log_->next_position()));
+  }
+  for (const auto& [name, lane] : lanes_) lane->channel().check_invariants(*log_);
+}
+
+}  // namespace rq::queue
