@@ -10,7 +10,9 @@ constexpr std::size_t kFlushesAtOnce = 8;
 
 void Engine::stop() {
   Impl& impl = *impl_;
-  if (impl.shared.state == EngineState::stopping || impl.shared.state == EngineState::stopped || impl.shared.state == EngineState::faulted) return;
+  if (impl.shared.state == EngineState::stopping || impl.shared.state == EngineState::stopped ||
+      impl.shared.state == EngineState::faulted)
+    return;
   if (impl.shared.state == EngineState::closed) {
     impl.shared.state = EngineState::stopped;
     return;
@@ -35,7 +37,7 @@ void Engine::stop() {
 }
 
 void Engine::Impl::advance_stop() {
-  if (shared.fault || farewell || !dead_letters.idle() || !peeks.idle() || !transfers.idle()) return;
+  if (shared.fault || farewell || !std::ranges::all_of(jobs, &Job::idle)) return;
   if (!shared.committer.journal_empty() && !io::planted(host, "stop_with_a_full_journal")) return;
   std::erase_if(flushes, [](const auto& script) { return !script->running(); });
   for (std::size_t i = 0; i < to_flush.size() && flushes.size() < kFlushesAtOnce;) {
@@ -54,7 +56,7 @@ void Engine::Impl::advance_stop() {
     flushes.push_back(std::move(script));
   }
   if (!to_flush.empty() || !flushes.empty() || !shared.committer.all_idle() || !shared.meta->idle() || !shared.reads.idle() ||
-      !shared.reserve.idle() || !scrub.idle() || !management.idle())
+      !shared.reserve.idle())
     return;
   farewell = std::make_unique<storage::Script>(host, this, &Impl::on_flushed, &shared.retries);
   farewell->rewrite(lock, 0, storage::lock_content(options.pid, true));
