@@ -5,6 +5,7 @@
 #include "core/storage/management_files.h"
 #include "core/storage/manifest.h"
 #include "core/storage/outbox.h"
+#include "core/storage/retention_files.h"
 
 using namespace rq;
 using namespace rq::storage;
@@ -35,5 +36,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const auto again = decode_operations(bytes_of(encode_operations(*operations)));
     if (!again || *again != *operations) std::abort();
   }
+  if (const auto histories = decode_histories(input);
+      histories && decode_histories(bytes_of(encode_histories(*histories))) != histories)
+    std::abort();
+  if (const auto runs = decode_redriven(input); runs && decode_redriven(bytes_of(encode_redriven(*runs))) != runs) std::abort();
   return 0;
 }

@@ -21,10 +21,10 @@ std::uint64_t Ledger::acknowledged_bytes(std::string_view name) {
   return bytes;
 }
 
-// A segment is dropped only while it and those behind it exceed the limit, and it has an eighth of the limit or one record. So
-// a message is safe while what may be stored from it on, with generous framing, stays within seven eighths.
+// A drop leaves seven eighths of the limit less one message, so a message is safe while all that may be stored from it on stays
+// within that. What clients do at the same time allows no exact count of the backlog; stock.h has that.
 void Ledger::note_droppable(std::uint32_t ref) {
-  constexpr std::uint64_t kFramingBytes = 128;
+  constexpr std::uint64_t kFramingBytes = 72;
   Topic& topic = topics_[ref];
   if (topic.drop_bytes == 0) return;
   std::vector<std::pair<Instant, std::uint64_t>> stored;  // the latest time of the append, and the bytes

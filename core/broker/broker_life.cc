@@ -229,11 +229,11 @@ void Broker::Impl::tell_discards(Now at) {
 void Broker::Impl::look_at_volume(Now at) {
   tell_dead_letters();
   tell_discards(at);
-  const bool disk_short = guard.pressure() || used_percent(guard.usage()) >= config.storage.disk_low_watermark_percent;
+  const std::uint64_t lacking = bytes_short(beside_reserve(guard.usage(), engine.reserve_missing()), config.storage);
+  const bool disk_short = guard.pressure() || lacking > 0;
   owners.on_volume(disk_short, gates.draining && !gates.frozen, at);
   if (!guard.failed()) engine.hold_reserve(at, guard.usage().available, guard.room_for_reserve(queue::kReserveBytes));
-  // A failed reading says nothing about the space, and what a frozen Broker has on disk may be being copied.
-  if (disk_short && !guard.failed() && !gates.frozen) engine.release_history(bytes_short(guard.usage(), config.storage), at);
+  if (disk_short && !guard.failed()) engine.release_space(lacking + 1, at);  // A failed reading says nothing about the space.
   if (guard.eviction_due(at)) engine.evict_oldest(at);
 }
 

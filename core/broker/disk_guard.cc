@@ -36,8 +36,12 @@ std::uint64_t bytes_until_pressure(const io::DiskUsage& usage, const Config::Sto
 }
 
 std::uint64_t bytes_short(const io::DiskUsage& usage, const Config::Storage& storage) {
-  const std::uint64_t wanted = std::max(storage.min_free_bytes, usage.total / 100 * (100 - storage.disk_low_watermark_percent));
-  return wanted - std::min(wanted, usage.available) + 1;
+  const std::uint64_t percent = usage.total / 100;
+  const std::uint64_t usable = usage.total - std::min(usage.total, storage.min_free_bytes);
+  const std::uint64_t margin =
+      std::min(percent * (storage.disk_high_watermark_percent - storage.disk_low_watermark_percent), usable / 4);
+  const std::uint64_t wanted = std::max(storage.min_free_bytes + margin, percent * (100 - storage.disk_low_watermark_percent));
+  return wanted - std::min(wanted, usage.available);
 }
 
 DiskGuard::DiskGuard(io::Host& host, const Config::Storage& storage) : host_(host), storage_(storage) {

@@ -22,7 +22,8 @@ io::DiskUsage beside_reserve(const io::DiskUsage& usage, std::uint64_t missing);
 bool pressure_after(const io::DiskUsage& usage, bool before, const Config::Storage& storage);
 // How many more bytes may come into use before pressure starts; 0 when it holds.
 std::uint64_t bytes_until_pressure(const io::DiskUsage& usage, const Config::Storage& storage);
-// How many bytes must become free to be below the low watermark and above the minimum of free space; at least 1.
+// How many bytes must become free to be below the low watermark and above the minimum of free space. That minimum gets the
+// same margin as lies between the watermarks, so that space is freed before publishes are refused.
 std::uint64_t bytes_short(const io::DiskUsage& usage, const Config::Storage& storage);
 
 class DiskGuard {

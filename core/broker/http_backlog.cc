@@ -73,6 +73,8 @@ void HttpApi::on_done(const queue::TransferDone& done) {
   json.begin_object().key("dead_letter_topic").value(done.dead_letter_topic).key("tail").value(hex16(done.tail));
   json.key(exchange->routed->route == Route::letters_purge ? "purged" : "moved").value(done.count);
   json.key("remaining").value(done.remaining);
+  if (!done.stopped_by.ok())
+    json.key("stopped").value(done.stopped_by.detail.empty() ? "the next batch was refused" : done.stopped_by.detail);
   if (done.behind_others) json.key("behind_others").value(true);
   json.end_object();
   respond(*exchange, http::json_response(std::move(body)));

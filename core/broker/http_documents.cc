@@ -63,6 +63,7 @@ NodeView HttpApi::node() const {
   NodeView node{env_.config, env_.engine, env_.gates, env_.counters};
   node.disk = env_.guard.usage();
   node.topics_crc32c = env_.topics_file.crc32c();
+  node.topics_doubt = env_.topics_file.doubt();
   node.topics_error = env_.topics_file.error();
   node.tcp_connections = env_.sessions.size();
   node.websocket_connections = env_.feeds.connections();
@@ -195,6 +196,7 @@ std::unique_ptr<http::Rendering> HttpApi::metrics(std::vector<queue::TopicStats>
   input.detailed = env_.config.metrics.detailed_queue_metrics;
   input.max_detailed_series = env_.config.metrics.max_detailed_series;
   input.extension_ended = env_.engine.extension_ended();
+  input.topics_file_doubtful = !figures.topics_doubt.empty();
   input.topics_file_invalid = !figures.topics_error.empty();
   input.counters = env_.counters;
   input.engine = env_.engine.metrics();

@@ -156,6 +156,8 @@ http::Response outcome_response(const queue::Outcome& outcome) {
       return http::error_response(409, "E_OPERATION_CONFLICT", outcome.detail);
     case Code::invalid_tombstone:
       return http::error_response(400, "E_BAD_TOMBSTONE", outcome.detail);
+    case Code::would_overflow:
+      return http::error_response(409, "E_WOULD_OVERFLOW", outcome.detail);
     case Code::declared:
       return http::error_response(409, "E_DECLARED", outcome.detail);
     case Code::bad_tail:

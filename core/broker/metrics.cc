@@ -73,6 +73,7 @@ void put_runtime(MetricsText& out, const MetricsInput& input) {
   out.counter("rustqueue_dead_letter_messages_total", "Messages moved to dead letters.", engine.dead_letter_messages);
   out.counter("rustqueue_dead_letter_refusals_total", "Moves to dead letters that were refused, retries included.",
               engine.dead_letter_refusals);
+  out.counter("rustqueue_history_released_bytes_total", "History given up for lack of space.", engine.history_released_bytes);
   out.counter("rustqueue_redriven_messages_total", "Dead letters moved back to their Channel.", engine.redriven_messages);
   out.counter("rustqueue_retention_expired_messages_total", "Messages moved for their age.", engine.retention_expired_messages);
   out.counter("rustqueue_protocol_errors_total", "Fatal protocol errors of clients.", n.protocol_errors);
@@ -156,7 +157,7 @@ class Metrics final : public http::Rendering {
     put_level_3(out_, input_.engine);
     put_aggregates(out_, input_);
     put_backlog_metrics(out_, input_.topics, input_.disk.total);
-    put_declared_metrics(out_, input_.topics, input_.topics_file_invalid);
+    put_declared_metrics(out_, input_.topics, input_.topics_file_invalid, input_.topics_file_doubtful);
     series_.emplace(out_, input_.topics, input_.detailed ? input_.max_detailed_series : 0);
     return true;
   }

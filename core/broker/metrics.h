@@ -23,7 +23,7 @@ struct MetricsInput {
   std::int64_t start_time_unix = 0;
   bool disk_pressure = false;
   bool extension_ended = false;
-  bool topics_file_invalid = false;
+  bool topics_file_invalid = false, topics_file_doubtful = false;
   io::DiskUsage disk;                          // of the latest good reading
   std::optional<WallTime> certificate_expiry;  // its family is left out without one: 0 would have run out long ago
   bool detailed = false;

@@ -5,8 +5,14 @@
 
 namespace rq::broker {
 
-void put_declared_metrics(MetricsText& out, const std::vector<queue::TopicStats>& topics, bool file_invalid) {
+void put_declared_metrics(MetricsText& out, const std::vector<queue::TopicStats>& topics, bool file_invalid, bool file_doubtful) {
   out.gauge("rustqueue_topics_file_invalid", "1 while the topics file is ignored because it is invalid.", file_invalid ? 1 : 0);
+  out.gauge("rustqueue_topics_file_doubtful", "1 while the topics file is missing or has a key without effect.",
+            file_doubtful ? 1 : 0);
+  const auto shortened =
+      std::ranges::count_if(topics, [](const queue::TopicStats& each) { return each.history_shortens_at_ms.has_value(); });
+  out.gauge("rustqueue_history_shortened_topics", "Topics whose history gets shorter within an hour.",
+            static_cast<std::uint64_t>(shortened));
   struct Limited {
     const std::string* topic;
     const wire::DeclaredFigures* figures;

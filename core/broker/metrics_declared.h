@@ -12,6 +12,6 @@ namespace rq::broker {
 // One entry can give thousands of Topics a limit, so only so many have series: those that use most of theirs.
 inline constexpr std::size_t kLimitSeriesTopicsMax = 256;
 
-void put_declared_metrics(MetricsText& out, const std::vector<queue::TopicStats>& topics, bool file_invalid);
+void put_declared_metrics(MetricsText& out, const std::vector<queue::TopicStats>& topics, bool file_invalid, bool file_doubtful);
 
 }  // namespace rq::broker

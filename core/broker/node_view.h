@@ -21,7 +21,7 @@ struct NodeView {
   io::DiskUsage disk{};  // of the latest good reading
   std::uint64_t tcp_connections = 0, websocket_connections = 0, publish_bytes_in_flight = 0;
   std::optional<std::int64_t> topics_crc32c{};
-  std::string_view topics_error{};
+  std::string_view topics_error{}, topics_doubt{};
 };
 
 }  // namespace rq::broker

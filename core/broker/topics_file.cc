@@ -65,6 +65,8 @@ void TopicsFile::take_parsed() {
                 fmt::format("{} entries={}", file, parsed_->declarations.entries().size()));
   if (next_at_ != Instant::never()) engine_.declare(std::move(parsed_->declarations));
   crc32c_ = rq::crc32c(bytes_of(latest_.content));
+  doubt_ = parsed_->warnings.empty() ? "" : parsed_->warnings.front();
+  if (latest_.missing) doubt_ = path_.value_or("") + " does not exist, and counts as empty";
   error_.clear();
   judged_ = true;
 }

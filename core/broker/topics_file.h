@@ -2,7 +2,7 @@
 //
 //  I1 An invalid file refuses a start. Later it is reported and ignored, so the last valid one stays in force.
 //  I2 A change takes effect when two readings in a row agree. An editor that truncates the file before it writes would otherwise
-//     remove every limit, and let collection take the history.
+//     remove every limit.
 //  I3 A missing file is an empty one, because an older operator removes it from the ConfigMap.
 //  I4 A worker thread parses the file, so a large one does not hold up the event loop.
 #pragma once
@@ -31,6 +31,7 @@ class TopicsFile {
 
   bool known() const { return !path_ || judged_; }                // A first reading has been judged, well or badly.
   const std::string& error() const { return error_; }             // why the latest content is not in force
+  const std::string& doubt() const { return doubt_; }             // the first warning about the content in force
   std::optional<std::int64_t> crc32c() const { return crc32c_; }  // of the content in force
 
  private:
@@ -55,7 +56,7 @@ class TopicsFile {
   Reading latest_;
   bool judged_ = false, latest_judged_ = false, parsing_ = false;
   declared::Parsed parsed_;
-  std::string error_;
+  std::string error_, doubt_;
   std::optional<std::int64_t> crc32c_;
 };
 

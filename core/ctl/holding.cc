@@ -15,6 +15,10 @@ std::uint64_t count_at(const kube::Json& from, std::string_view member) {
   return value && *value > 0 ? static_cast<std::uint64_t>(*value) : 0;
 }
 
+std::uint64_t history_of(const wire::TopicCounts& topic) {
+  return topic.history_shortens_at_ms || (topic.declared && topic.declared->keep_finished_seconds > 0) ? topic.message_count : 0;
+}
+
 Holding holding_of(const Command& command, std::string broker, const kube::Json& stats) {
   Holding out{.broker = std::move(broker),
               .tail = wire::tail_text(kube::text_at(stats, {"tail"}), kube::text_at(stats, {"start_id"}))};
@@ -27,6 +31,8 @@ Holding holding_of(const Command& command, std::string broker, const kube::Json&
   out.policy_pending = topic->policy_pending;
   out.pause_pending = topic->pause_pending;
   out.policy = topic->policy;
+  out.history = history_of(*topic);
+  out.has_limit = topic->declared && topic->declared->max_backlog_bytes > 0;
   if (command.channel.empty()) out.messages = topic->unrouted();
   out.declared = command.channel.empty() && topic->declared && topic->declared->exact();
   if (topic->declared && topic->declared->ttl_seconds)

@@ -25,12 +25,15 @@ struct Holding {
   // affect.
   std::uint64_t messages = 0;
   std::uint64_t consumers = 0;
+  std::uint64_t history = 0;  // the stored messages of a Topic that keeps a history
+  bool has_limit = false;
   bool provisional = false;  // The Channel only holds messages here, because other owners have it.
   bool declared = false;     // The topics file names the target.
   std::optional<DeliveryPolicy> declared_policy{};
   std::optional<wire::Rewound> rewound{};  // what a rewind would do here, and later what it has done
 };
 
+std::uint64_t history_of(const wire::TopicCounts& topic);
 Holding holding_of(const Command& command, std::string broker, const kube::Json& stats);
 
 std::uint64_t count_at(const kube::Json& from, std::string_view member);  // 0 unless it is a positive number

@@ -84,8 +84,9 @@ void Operation::make_plan(Now now) {
     shares_[i].holding = std::move(part.holding);
     shares_[i].requests = std::move(part.requests);
   }
-  const bool confirmed = plan->impact.empty() || command_.yes;
-  if (!confirmed || (command_.since && !plan->impact.empty())) session_.terminal.complain(plan->impact);  // It may warn.
+  const bool confirmed = command_.yes || (plan->impact.empty() && (plan->caution.empty() || !command_.can_ask));
+  if (!plan->impact.empty() && (!confirmed || command_.since)) session_.terminal.complain(plan->impact);  // A rewind may warn.
+  if (!plan->caution.empty() && !confirmed) session_.terminal.complain(plan->caution);
   if (confirmed) return begin_changes(now);
   if (!command_.can_ask) return session_.end(1, "nothing was changed; there is no terminal to ask on, so confirm with --yes");
   step_ = Step::confirming;
@@ -126,7 +127,9 @@ void Operation::take_result(Share& share, const Answer& answer, Now now) {
                     "lists the letter again.",
                     answer.broker));
   if (remaining > 0 && moved == 0) return fail(share, count_of(remaining, "dead letter") + " could not be moved");
-  if (remaining == 0) ++share.done;
+  if (const std::string_view why = kube::text_at(answer.document, {"stopped"}); redrives_some(command_) && !why.empty())
+    return fail(share, printable(why));
+  if (remaining == 0 || redrives_some(command_)) ++share.done;
   if (share.done < share.requests.size()) send(share, share.requests[share.done], now);
 }
 

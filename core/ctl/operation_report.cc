@@ -85,7 +85,7 @@ std::string Operation::summary() const {
   std::size_t changed = 0;
   for (const Share& share : shares_) {
     messages += messages_of(share);
-    if (!share.failed() && !share.requests.empty()) ++changed;
+    if ((!share.failed() && !share.requests.empty()) || share.moved > 0) ++changed;
   }
   const std::string target = target_text(command_),
                     where = fmt::format("on {} of {}", changed, count_of(shares_.size(), "Broker"));

@@ -30,7 +30,9 @@ Question post_to_target(const Command& command, Change change) {
 struct Owners {
   std::size_t of_topic = 0, of_target = 0, silent = 0, with_messages = 0;
   std::uint64_t messages = 0, consumers = 0;
-  std::uint64_t expiring = 0;            // messages on Brokers whose TTL the command shortens
+  std::uint64_t expiring = 0;  // messages on Brokers whose TTL the command shortens
+  std::uint64_t history = 0;   // that the command may destroy
+  bool has_limit = false;
   std::vector<DeliveryPolicy> policies;  // that are final on some owner, each once
   std::set<std::string> channels;
   bool declared = false, declared_otherwise = false;  // The topics file names the target, or sets another policy.
@@ -44,7 +46,10 @@ struct Owners {
       if (!each.has_topic) continue;
       ++of_topic;
       if (each.has_target) ++of_target;
-      if (command.policy && command.policy->expires_sooner_than(each.policy)) expiring += each.messages;
+      const bool expires = command.policy && command.policy->expires_sooner_than(each.policy);
+      if (expires) expiring += each.messages;
+      if (expires || (command.action == Action::remove && command.channel.empty())) history += each.history;
+      has_limit = has_limit || each.has_limit;
       declared = declared || each.declared;
       if (command.policy && each.declared_policy && *each.declared_policy != *command.policy) declared_otherwise = true;
       consumers += each.consumers;
@@ -182,6 +187,27 @@ std::string impact_of(const Command& command, const Owners& owners) {
   }
 }
 
+std::string caution_of(const Command& command, const Owners& owners) {
+  if (owners.history > 0)
+    return fmt::format("The {} keeps a history of {}. No rewind will reach {}.", target_text(command),
+                       count_of(owners.history, "message"), command.policy ? "those older than the TTL" : "them");
+  if (command.action != Action::letters_redrive || takes_one_message(command) || owners.messages == 0) return {};
+  return fmt::format(
+      "This delivers {}{} to the {} again.{}", command.up_to.empty() ? "" : "up to ",
+      count_of(std::min(owners.messages, command.limit), "dead letter"), target_text(command),
+      owners.has_limit ? " They count against the Topic's size limit, which may stop the redrive or its producers." : "");
+}
+
+// Takes this Broker's share of `left`. A repeated request would move more than was asked for.
+std::vector<Question> limited_redrive(const Command& command, const Holding& holding, std::uint64_t& left) {
+  std::vector<Question> out;
+  for (std::uint64_t share = std::min(left, holding.messages), batch = 0; share > 0; share -= batch, left -= batch) {
+    batch = std::min(share, kRedriveBatch);
+    out.push_back(only_once(post(admin::redrive_target({command.argument, command.channel, command.via, holding.tail}, batch))));
+  }
+  return out;
+}
+
 }  // namespace
 
 std::optional<Question> count_request(const Command& command, std::int64_t since_ms, const Holding& holding) {
@@ -204,14 +230,19 @@ tl::expected<Plan, std::string> plan_of(const Command& command, std::int64_t sin
   if (!command.up_to.empty() && std::ranges::none_of(holdings, has_tail))
     return tl::unexpected<std::string>("--up-to names none of these Brokers; resume with the flags of the interrupted command");
   if (std::string why = objection(command, owners); !why.empty()) return tl::unexpected(std::move(why));
+  if (std::string why = rewind_objection(command, holdings); !why.empty()) return tl::unexpected(std::move(why));
   Plan plan{.parts = {}, .impact = command.since ? rewind_impact(command, since_ms, holdings) : impact_of(command, owners)};
+  plan.caution = caution_of(command, owners);
+  std::uint64_t letters_left = command.limit;
   for (const Holding& each : holdings) {
     Plan::Part& part = plan.parts.emplace_back(Plan::Part{each});
     Holding& holding = part.holding;
     const bool reports_tail = !holding.tail.empty();
     if (const auto earlier = command.up_to.find(holding.broker); earlier != command.up_to.end())
       holding.tail = wire::tail_for(holding.tail, earlier->second);
-    if (holding.failure.empty())
+    if (holding.failure.empty() && redrives_some(command))
+      part.requests = limited_redrive(command, holding, letters_left);
+    else if (holding.failure.empty())
       part.requests = holding.rewound ? std::vector{rewinding(command, since_ms, false)} : requests_for(command, holding, owners);
     if (needs_tail(command) && !part.requests.empty() && !reports_tail) {
       holding.failure = "this Broker's version would discard newer messages too; upgrade it, or use its HTTP API";

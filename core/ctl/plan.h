@@ -25,6 +25,7 @@ struct Plan {
   };
   std::vector<Part> parts;  // one for each Broker
   std::string impact{};     // a sentence that the user has to confirm; empty if the change is harmless
+  std::string caution{};    // likewise, but only on a terminal: scripts need no --yes for it
 };
 
 // The request that counts the messages which a dead-letter command or a rewind would affect; nothing for other commands.
@@ -35,6 +36,9 @@ std::optional<Question> count_request(const Command& command, std::int64_t since
 tl::expected<Plan, std::string> plan_of(const Command& command, std::int64_t since_ms, std::span<const Holding> holdings);
 
 inline bool takes_one_message(const Command& command) { return !command.id.empty(); }
+inline bool redrives_some(const Command& command) {
+  return command.action == Action::letters_redrive && !takes_one_message(command) && command.limit != UINT64_MAX;
+}
 inline bool needs_tail(const Command& command) {
   return command.action == Action::empty || command.action == Action::letters_purge ||
          (command.action == Action::letters_redrive && !takes_one_message(command));

@@ -65,6 +65,23 @@ std::string rewind_impact(const Command& command, std::int64_t since_ms, std::sp
                      older, warnings);
 }
 
+std::string rewind_objection(const Command& command, std::span<const Holding> holdings) {
+  std::string why;
+  std::uint64_t fits_ms = 0;
+  for (const Holding& each : holdings) {
+    if (!each.rewound || !each.rewound->overfills || each.rewound->fits_since_ms.value_or(UINT64_MAX) < fits_ms) continue;
+    fits_ms = each.rewound->fits_since_ms.value_or(UINT64_MAX);
+    why = fmt::format(
+        "on {} the backlog would be {}, more than three quarters of the limit of {} at which the Topic drops messages, so "
+        "nothing was changed; raise max_backlog_bytes, or ",
+        each.broker, diagnosis::bytes_text(each.rewound->backlog_bytes), diagnosis::bytes_text(each.rewound->max_backlog_bytes));
+  }
+  if (why.empty()) return why;
+  if (fits_ms == UINT64_MAX) return why + "let its Channels catch up";
+  return fmt::format("{}use the earliest time that fits now: {} {}", why, command.action == Action::create ? "--from" : "--to",
+                     since_text(static_cast<std::int64_t>(fits_ms)));
+}
+
 std::string rewind_resume(const Command& command, std::int64_t since_ms, std::string_view broker) {
   const bool creates = command.action == Action::create;
   return fmt::format("{} channel {} {} {} {} {} --broker {}{}{}", command.invocation.substr(0, command.invocation.find(' ')),

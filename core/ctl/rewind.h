@@ -26,4 +26,7 @@ std::string rewind_impact(const Command& command, std::int64_t since_ms, std::sp
 
 std::string rewind_resume(const Command& command, std::int64_t since_ms, std::string_view broker);
 
+// Empty unless some Broker would refuse the rewind for its size limit.
+std::string rewind_objection(const Command& command, std::span<const Holding> holdings);
+
 }  // namespace rq::ctl

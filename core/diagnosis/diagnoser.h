@@ -26,6 +26,7 @@ class Diagnoser {
   std::optional<Finding> judge_level(const BrokerReport& broker) const;
   std::optional<Finding> judge_disk(const BrokerReport& broker) const;  // which has responded
   std::optional<Finding> judge_topics_file(const BrokerReport& broker) const;
+  void judge_history(const Topic& topic);
   void judge_limit(const Topic& topic);
   void judge_dead_letters(const DeadLetters& letters);
   void judge_topic(const Topic& topic);

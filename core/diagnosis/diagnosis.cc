@@ -39,6 +39,7 @@ std::vector<Finding> Diagnoser::run() {
       if (finding) out.push_back(std::move(*finding));
   for (const Topic& topic : topics_) {
     judge_limit(topic);
+    judge_history(topic);
     if (topic.owners.empty() || topic.name.ends_with(dead_letter_suffix_)) continue;
     judge_topic(topic);
     for (const Channel& channel : topic.channels) {
@@ -107,10 +108,9 @@ void Diagnoser::judge_dead_letters(const DeadLetters& letters) {
                   fmt::format("it holds {} of a Channel that no longer exists", count),
                   {fmt::format("peek {}{}{}", letters.stored_in, via ? " " : "", letters.via),
                    fmt::format("topic delete {}", letters.stored_in)});
-  report(
-      "dead_letters", letters.topic, letters.channel, letters.count,
-      fmt::format("it has {} in {}; `dead-letters list` shows why; fix the consumer before a redrive", count, letters.stored_in),
-      {fmt::format("dead-letters redrive {} {}{}{}", letters.topic, letters.channel, via ? " --via " : "", letters.via)});
+  report("dead_letters", letters.topic, letters.channel, letters.count,
+         fmt::format("it has {} in {}; see why, and fix the consumer before a `dead-letters redrive`", count, letters.stored_in),
+         {fmt::format("dead-letters list {} {}{}{}", letters.topic, letters.channel, via ? " --via " : "", letters.via)});
 }
 
 void Diagnoser::judge_topic(const Topic& topic) {

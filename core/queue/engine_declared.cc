@@ -3,7 +3,7 @@
 
 #include "core/nsq/names.h"
 #include "core/queue/engine_impl.h"
-#include "core/queue/jobs/history_release.h"
+#include "core/queue/jobs/space_release.h"
 
 namespace rq::queue {
 
@@ -21,9 +21,11 @@ void Engine::set_draining(bool draining, bool frozen) {
   shared.history_ends_at = ends ? std::min(shared.history_ends_at, ends_at) : Instant::never();
 }
 
-void Engine::release_history(std::uint64_t bytes, Now now) {
-  if (impl_->shared.serving() && impl_->collecting)
-    queue::release_history(impl_->shared, impl_->topics, impl_->compaction, bytes, now);
+void Engine::release_space(std::uint64_t bytes, Now now) {
+  // A start has forgotten the provisional Channels, so discovery gets the maintenance delay to name them again.
+  if (!impl_->collecting && impl_->shared.window.awaits_answer(now)) return;
+  if (impl_->shared.serving() && !impl_->shared.frozen)
+    queue::release_space(impl_->shared, impl_->topics, impl_->compaction, bytes, now);
 }
 
 void Engine::rewind(std::string_view topic, std::string_view channel, const RewindRequest& request, WaiterId waiter, Now now) {

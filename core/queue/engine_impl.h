@@ -10,6 +10,7 @@
 #include "core/queue/jobs/compaction.h"
 #include "core/queue/jobs/dead_letters.h"
 #include "core/queue/jobs/declared_sweep.h"
+#include "core/queue/jobs/history_file.h"
 #include "core/queue/jobs/management.h"
 #include "core/queue/jobs/other_owners.h"
 #include "core/queue/jobs/peeks.h"
@@ -36,6 +37,7 @@ struct Engine::Impl {
 
   DeclaredSweep sweep{shared, topics};
   DeadLetters dead_letters{shared, topics};
+  HistoryFile histories{shared, topics};
   Peeks peeks{shared, topics};
   Transfers transfers{shared, topics};
   Compaction compaction{shared, topics, dead_letters};
@@ -43,8 +45,8 @@ struct Engine::Impl {
   Snapshots summaries{shared, topics, other_owners, false}, statistics{shared, topics, other_owners, true};
   Management management{shared, topics, statistics};
   // Only Engine::advance names them again, since their order in a turn matters.
-  const std::array<Job*, 9> jobs{&sweep, &dead_letters, &peeks,      &transfers, &compaction,
-                                 &scrub, &summaries,    &statistics, &management};
+  const std::array<Job*, 10> jobs{&histories,  &sweep, &dead_letters, &peeks,      &transfers,
+                                  &compaction, &scrub, &summaries,    &statistics, &management};
 
   // --- calls
   void request(std::string_view topic, Operation operation, Now now);

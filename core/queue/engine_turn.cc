@@ -5,7 +5,7 @@
 #include "core/base/json_writer.h"
 #include "core/base/probe.h"
 #include "core/queue/engine_impl.h"
-#include "core/queue/jobs/history_release.h"
+#include "core/queue/jobs/space_release.h"
 
 namespace rq::queue {
 namespace {
@@ -80,6 +80,7 @@ void Engine::advance(Now now) {
   impl.run_topics(now);
   if (impl.shared.state == EngineState::opening) impl.settle_opening(now);
   impl.serve_waiting(now);
+  impl.histories.advance(now);
   impl.peeks.advance(now);
   impl.transfers.advance(now);
   impl.scrub.advance(now);
@@ -97,9 +98,9 @@ void Engine::advance(Now now) {
 
 void Engine::evict_oldest(Now now) {
   Impl& impl = *impl_;
-  if (!impl.shared.serving()) return;
+  if (!impl.shared.serving() || impl.shared.frozen) return;
   if (now.mono >= impl.collect_at) impl.collect(now);  // what nobody needs goes first
-  if (queue::release_history(impl.shared, impl.topics, impl.compaction, 1, now) > 0 || impl.compaction.may_gain_space()) return;
+  if (queue::release_space(impl.shared, impl.topics, impl.compaction, 1, now) > 0 || impl.compaction.may_gain_space()) return;
   Topic* oldest = nullptr;
   std::int64_t timestamp_ns = std::numeric_limits<std::int64_t>::max();
   for (const auto& [name, topic] : impl.topics) {
@@ -118,6 +119,7 @@ void Engine::set_frozen(bool frozen) {
   const bool on = frozen || impl_->shared.state == EngineState::stopping || impl_->shared.state == EngineState::stopped;
   const bool careless = impl_->shared.state == EngineState::stopping && io::planted(impl_->host, "stop_with_a_full_journal");
   impl_->shared.committer.sync_own_files(on && !careless);
+  impl_->shared.frozen = on;
   impl_->compaction.set_allowed(!on);
 }
 
@@ -136,6 +138,7 @@ void Engine::Impl::collect(Now now) {
   auto at = topics.upper_bound(collect_after);
   for (std::size_t i = 0; i < kCollectTopicsMax && at != topics.end(); ++i, ++at) {
     other_owners.release_unclaimed(*at->second, now);
+    at->second->history.review();
     at->second->collection.start(now);
     at->second->limit.log_drops(now);
     compaction.look_at(*at->second);
@@ -160,11 +163,11 @@ void Engine::Impl::discard(Now now) {
 
 // What expired while nobody looked goes before anybody can see it.
 void Engine::Impl::settle_opening(Now now) {
-  if (!dead_letters.replayed() || shared.fault) return;
+  if (!dead_letters.replayed() || !histories.loaded() || shared.fault) return;
   std::erase_if(unsettled, [&](TopicId id) {
     Topic* topic = topics.find(id);
     if (topic == nullptr) return true;
-    if (topic->expiry.running()) return false;
+    if (topic->expiry.running() || !topic->redriven.settled()) return false;
     if (topic->expiry.due(now)) {
       topic->expiry.want();
       return false;
@@ -197,6 +200,7 @@ void Engine::Impl::recovered() {
   shared.meta = std::make_unique<storage::MetaStore>(host, shared.retries, shared.paths.broker_meta(), meta);
   for (storage::TopicImage& topic : image.topics) unsettled.push_back(topics.add_recovered(std::move(topic)).id());
   image.topics.clear();
+  histories.load();
   shared.metadata.shrink();  // seals tails until the rest fits
   shared.access.set_ready(!options.console_management);
   management.open(std::move(image.fences), std::move(image.operations));

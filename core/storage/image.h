@@ -73,8 +73,9 @@ struct TopicImage : Manifest {
   std::vector<SegmentInfo> sealed;  // ascending
   ActiveSegment active;
   LogIndex next_index = 1;
-  std::vector<Range> absent;           // ascending, disjoint; positions 1..next_position-1 that no message covers, except holes
-  std::vector<ChannelImage> channels;  // by name
+  std::vector<Range> absent;            // ascending, disjoint; positions 1..next_position-1 that no message covers, except holes
+  std::vector<ChannelImage> channels;   // by name
+  std::optional<std::string> redriven;  // the content of that file; empty if it cannot be read
 };
 
 struct BrokerImage {

@@ -9,6 +9,8 @@
 
 namespace rq::storage {
 
+inline constexpr const char* kRedrivenFile = "redriven.json";
+
 class DataPaths {
  public:
   explicit DataPaths(std::string_view root);  // a trailing "/" is dropped
@@ -27,12 +29,14 @@ class DataPaths {
   std::string broker_meta() const { return in_root("broker.meta"); }
   std::string fences() const { return in_root("management-fences.json"); }
   std::string operations() const { return in_root("management-operations.json"); }
+  std::string histories() const { return in_root("histories.json"); }
   std::string topics() const { return in_root("topics"); }
   std::string outbox() const { return in_root("dlq-outbox"); }
   std::string audit() const { return in_root("audit"); }
 
   std::string topic(std::string_view topic) const;
   std::string manifest(std::string_view topic) const;
+  std::string redriven(std::string_view name) const { return topic(name) + "/" + kRedrivenFile; }
   std::string segments(std::string_view topic) const;
   std::string channels(std::string_view topic) const;
   std::string segment(std::string_view topic, LogIndex base) const;

@@ -97,6 +97,12 @@ class TopicLog final : public MessageLog {
   void collect(std::size_t count, Script& script);
   // What collection gains when `retain_from` rises from one position to the other; 0 unless it rises.
   std::uint64_t sealed_bytes_between(Position from, Position to) const;
+  std::uint64_t segment_bytes_from(Position position) const;   // of its segment and all later ones
+  std::uint64_t file_bytes(const SegmentInfo& segment) const;  // with its sidecar
+  // A running sum of the stored bytes, so the difference of two is the size of the messages between. Sums compare only while
+  // replacements() is the same. Empty while a metadata page is being read.
+  std::optional<std::uint64_t> bytes_before(Position position);
+  const SegmentInfo& active() const { return active_; }
   const SegmentInfo* oldest_sealed() const { return sealed_.empty() ? nullptr : &sealed_.front(); }
   // --- compaction (topic_log_compaction.cc). replace() adds the steps that put a copy in the place of a sealed segment other
   // than the newest, or that remove it. Its messages are Lookup::loading from then on until finish_replacement().

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "core/base/probe.h"
+#include "core/storage/sidecar.h"
 #include "core/storage/topic_log.h"
 
 namespace rq::storage {
@@ -21,6 +22,26 @@ std::size_t TopicLog::sealed_below(Position position) const {
 
 std::uint64_t TopicLog::sealed_bytes_between(Position from, Position to) const {
   return to > from ? bytes_before_[sealed_below(to)] - bytes_before_[sealed_below(from)] : 0;
+}
+
+std::uint64_t TopicLog::segment_bytes_from(Position position) const {
+  return position > written() ? 0 : sealed_bytes_between(position, next_position_) + active_.bytes;
+}
+
+std::uint64_t TopicLog::file_bytes(const SegmentInfo& segment) const {
+  return segment.bytes + (segment.base == active_.base ? 0 : sidecar_bytes(segment.record_count, segment.message_count));
+}
+
+std::optional<std::uint64_t> TopicLog::bytes_before(Position position) {
+  const std::size_t index = sealed_below(position);
+  const SegmentInfo& segment = index < sealed_.size() ? sealed_[index] : active_;
+  if (segment.message_count == 0 || position <= segment.first_position) return bytes_before_[index];
+  if (position > segment.last_position) return bytes_before_[index] + segment.bytes;
+  MessageMeta previous;
+  std::uint64_t rank = 0;
+  const bool found = segment.has_holes() ? find_at_or_before(segment, position - 1, previous, rank)
+                                         : find(position - 1, previous) == Lookup::found;
+  return found ? std::optional(bytes_before_[index] + previous.body_offset + previous.body_bytes) : std::nullopt;
 }
 
 std::size_t TopicLog::sealed_index(LogIndex base) const {

@@ -27,6 +27,7 @@ void TopicLog::finish_replacement() {
   if (!replacement_) return;
   if (rank_ && rank_->base == replacement_->base) rank_.reset();
   search_.reset();
+  ++replacements_;
   const std::size_t index = sealed_index(replacement_->base);
   sealed_[index] = *std::exchange(replacement_, std::nullopt);
   sum_sealed_bytes();

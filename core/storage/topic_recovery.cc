@@ -10,6 +10,7 @@
 #include "core/storage/damage.h"
 #include "core/storage/paths.h"
 #include "core/storage/recovery.h"
+#include "core/storage/retention_files.h"
 #include "core/storage/salvage_log.h"
 #include "core/storage/script.h"
 #include "core/storage/segment_gaps.h"
@@ -48,6 +49,13 @@ bool TopicRecovery::poll(io::DiskCall call) {
     case State::manifest:
       if (!file_.poll(call)) return false;
       if (take_manifest()) return true;
+      if (!plan_.image.redriven) return list(call, State::list_segments, segments_dir_);
+      state_ = State::redriven;
+      file_.begin(plan_.dir + "/" + kRedrivenFile, kRedrivenBytesMax);
+      [[fallthrough]];
+    case State::redriven:
+      if (!file_.poll(call)) return false;
+      if (file_.result() == io::FileRead::Result::ok) plan_.image.redriven = std::move(file_.content());
       return list(call, State::list_segments, segments_dir_);
     case State::list_segments:
       error_ = call.op.error;
@@ -89,7 +97,9 @@ bool TopicRecovery::take_topic_list() {
     manifest = manifest || entry.name == "manifest";
     segments = segments || entry.name == "segments";
     channels = channels || entry.name == "channels";
-    if (entry.name == "manifest.tmp") plan_.leftovers.push_back(plan_.dir + "/" + entry.name);
+    if (entry.name == kRedrivenFile) plan_.image.redriven.emplace();
+    if (entry.name == "manifest.tmp" || entry.name == temporary_of(kRedrivenFile))
+      plan_.leftovers.push_back(plan_.dir + "/" + entry.name);
   }
   if (!segments) plan_.missing_dirs.push_back(segments_dir_);
   if (!channels) plan_.missing_dirs.push_back(channels_dir_);

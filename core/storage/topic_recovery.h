@@ -37,6 +37,7 @@ class TopicRecovery final : private SegmentVisitor {
     segments_without_manifest,
     channels_without_manifest,
     manifest,
+    redriven,
     list_segments,
     list_channels,
     channel,

@@ -116,6 +116,7 @@ std::optional<Health> read_health(ConstBuf json) {
   document.add("needs_journal", out.needs_journal, JsonObject::Need::optional);
   document.add("needs_compaction", out.needs_compaction, JsonObject::Need::optional);
   document.add("topics_crc32c", out.topics_crc32c, JsonObject::Need::optional);
+  document.add("topics_doubt", out.topics_doubt, JsonObject::Need::optional);
   document.add("topics_error", out.topics_error, JsonObject::Need::optional);
   document.add("tail", out.tail, JsonObject::Need::optional);
   document.add("start_id", out.start_id, JsonObject::Need::optional);

@@ -96,6 +96,7 @@ struct Health {
   bool needs_journal = false, needs_compaction = false;  // Feature level 3 would cure slow commits, or space held by delays.
   std::optional<std::uint64_t> topics_crc32c{};          // as in ProcessState
   std::string topics_error{};
+  std::string topics_doubt{};  // That file is missing, or has a key without effect.
   Volume volume{};
   std::optional<std::uint64_t> bootstrap_retention_seconds{};
   std::string dead_letter_suffix = ".DLQ";

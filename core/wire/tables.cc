@@ -39,6 +39,8 @@ constexpr Field<DeclaredFigures> kDeclaredFiguresFields[] = {
     field<&DeclaredFigures::keep_finished_seconds>("keep_finished_seconds"),
     field<&DeclaredFigures::ttl_seconds>("ttl_seconds"),
     field<&DeclaredFigures::rewindable_since_ms>("rewindable_since_ms"),
+    field<&DeclaredFigures::counts_from_position>("counts_from_position", kIfSet),
+    field<&DeclaredFigures::counts_from_id>("counts_from_id", kIfSet),
 };
 Fields<DeclaredFigures> fields_of(const DeclaredFigures&) { return kDeclaredFiguresFields; }
 
@@ -53,6 +55,8 @@ constexpr Field<Rewound> kRewoundFields[] = {
     field<&Rewound::max_backlog_bytes>("max_backlog_bytes"),
     field<&Rewound::drop_oldest>("drop_oldest"),
     field<&Rewound::beyond_retention>("beyond_retention"),
+    field<&Rewound::overfills>("overfills", kIfSet),
+    field<&Rewound::fits_since_ms>("fits_since_ms", kIfSet),
 };
 Fields<Rewound> fields_of(const Rewound&) { return kRewoundFields; }
 
@@ -74,6 +78,7 @@ constexpr Field<TopicFigures> kTopicFiguresFields[] = {
     field<&TopicFigures::unrouted_depth>("unrouted_depth", kAdded),
     field<&TopicFigures::oldest_unrouted_ms>("oldest_unrouted_at_ms", kAdded),
     field<&TopicFigures::declared>("declared", kIfSet),
+    field<&TopicFigures::history_shortens_at_ms>("history_shortens_at_ms", kIfSet),
 };
 Fields<TopicFigures> fields_of(const TopicFigures&) { return kTopicFiguresFields; }
 

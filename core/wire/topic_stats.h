@@ -57,6 +57,9 @@ struct DeclaredFigures {
   std::uint64_t keep_finished_seconds = 0;
   std::optional<std::uint64_t> ttl_seconds{};
   std::optional<std::uint64_t> rewindable_since_ms{};  // the wall time of the oldest message that a rewind reaches
+  // Below feature level 3, everything from this message on counts against the limit. Its id may not be at hand.
+  std::optional<std::uint64_t> counts_from_position{};
+  std::string counts_from_id{};
 
   bool exact() const { return !entry.ends_with('*'); }  // Only then is the Topic itself a declared name.
 };
@@ -72,6 +75,7 @@ struct TopicFigures {
   std::uint64_t unsynced_messages = 0, unsynced_bytes = 0, sync_lag_ms = 0;
   std::optional<std::uint64_t> unrouted_depth{}, oldest_unrouted_ms{};  // of the messages that no Channel holds
   std::optional<DeclaredFigures> declared{};
+  std::optional<std::uint64_t> history_shortens_at_ms{};  // Until then it keeps more history than the topics file declares.
 };
 
 struct TopicCounts : TopicFigures {
@@ -111,6 +115,8 @@ struct Rewound {
   std::uint64_t backlog_bytes = 0, max_backlog_bytes = 0;  // afterwards; 0 means no limit
   bool drop_oldest = false;
   bool beyond_retention = false;  // Some are older than queue.message_retention_seconds, and will become dead letters.
+  bool overfills = false;         // The Topic drops its oldest messages, so the rewind is refused.
+  std::optional<std::uint64_t> fits_since_ms{};  // Then this is the earliest time that fits, if any does.
 };
 
 // The error says what is wrong with the document.

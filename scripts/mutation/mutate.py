@@ -21,7 +21,7 @@ import scratch
 import sites
 
 SIMULATIONS = {"broker": (), "busy": ("--set", "busy=1"), "life": ("--set", "life=1"), "liveness": ("--liveness",),
-               "cluster": ("--cluster",), "console": ("--console",), "joint": ("--operator",)}
+               "retention": ("--retention",), "cluster": ("--cluster",), "console": ("--console",), "joint": ("--operator",)}
 MEMORY_BYTES = 6 << 30
 
 
@@ -101,7 +101,7 @@ def main() -> None:
     parser.add_argument("--count", type=int, default=50, help="mutations to sample (%(default)s)")
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 20), help="decides the sample and the seeds (a new one)")
     parser.add_argument("--simulations", type=seconds_by_simulation, help="CPU seconds of each (those of CI on two cores: %(default)s)",
-                        default="broker=120,busy=30,life=30,liveness=30,cluster=60,console=60,joint=60")
+                        default="broker=120,busy=30,life=30,liveness=30,retention=30,cluster=60,console=60,joint=60")
     parser.add_argument("--give-up", type=float, default=float("inf"), metavar="SECONDS", help="CPU time for one mutation at most")
     parser.add_argument("--commit", default="HEAD", help="the code to measure; uncommitted changes are never part of it (%(default)s)")
     parser.add_argument("--coverage", action="store_true", help="mutate nothing, and report the lines that the seeds reach")

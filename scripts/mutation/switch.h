@@ -1,6 +1,10 @@
 // The switch of scripts/mutate. Only the sources of its scratch tree include this.
 #pragma once
 
+// A mutation may well be always true, or leave a value unset.
+#pragma GCC diagnostic ignored "-Wtype-limits"
+#pragma GCC diagnostic ignored "-Wmaybe-uninitialized"
+
 #include <cstdio>
 #include <cstdlib>
 #include <vector>

@@ -34,6 +34,7 @@ SIMULATIONS = {
     "busy": Simulation(("--set", "busy=1"), 2),
     "life": Simulation(("--set", "life=1"), 2),
     "liveness": Simulation(("--liveness",), 1),
+    "retention": Simulation(("--retention",), 1),
     "cluster": Simulation(("--cluster",), 2),
     "cluster-kodo": Simulation(("--cluster", "--set", "kodo=1"), 1),
     "console": Simulation(("--console",), 2),

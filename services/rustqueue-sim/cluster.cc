@@ -16,6 +16,8 @@
 #include "sim/operator/plan.h"
 #include "sim/operator/plants.h"
 #include "sim/operator/runner.h"
+#include "sim/retention/plan.h"
+#include "sim/retention/runner.h"
 
 namespace rq::service {
 namespace {
@@ -63,6 +65,7 @@ const Mode kModes[] = {
     {"console", &sim::desk::plants, &defect_of<sim::desk::Plan>, &sim::desk::run_seed,
      "{} changes of people, {} of them done, {} messages"},
     {"liveness", &sim::liveness::plants, &defect_of<sim::liveness::Plan>, &run_liveness, kMessages},
+    {"retention", &sim::retention::plants, &defect_of<sim::retention::Plan>, &sim::retention::run_seed, kMessages},
 };
 const Mode& mode_of(Scene scene) { return kModes[static_cast<std::size_t>(scene)]; }
 

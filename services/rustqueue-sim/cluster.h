@@ -1,6 +1,4 @@
-// rustqueue-sim --cluster, --operator, --console and --liveness: seeds of several Brokers with discovery, proxy and their
-// clients; the same on Kubernetes; Brokers whose Topics and Channels people change by the Console; one Broker whose clients get
-// in each other's way.
+// The modes of rustqueue-sim that a flag selects, such as --cluster.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +14,7 @@ namespace rq::service {
 // --seconds counts CPU time, so a busy machine runs as many seeds as an idle one.
 inline double cpu_seconds() { return static_cast<double>(std::clock()) / CLOCKS_PER_SEC; }
 
-enum class Scene : std::uint8_t { cluster, with_operator, with_console, liveness };
+enum class Scene : std::uint8_t { cluster, with_operator, with_console, liveness, retention };
 const std::vector<sim::Plant>& plants_of(Scene scene);
 
 struct ClusterSeeds {

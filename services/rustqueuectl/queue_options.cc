@@ -141,7 +141,8 @@ std::string take_queue_options(const CtlWords& words, bool terminal, ctl::Comman
   command.interval_ns = values.duration_ns("--interval", words.interval).value_or(command.interval_ns);
   command.defer_ms = values.duration_ns("--defer", words.defer, 0).value_or(0) / kMillisecond;
   const bool tails = command.action == Action::tail;
-  command.limit = values.number(tails ? "--count" : "--limit", words.limit, 1).value_or(tails || words.all ? UINT64_MAX : 20);
+  command.limit = values.number(tails ? "--count" : "--limit", words.limit, 1)
+                      .value_or(tails || words.all || command.action == Action::letters_redrive ? UINT64_MAX : 20);
   const bool brief = command.format == ctl::Format::table && !command.raw && command.id.empty();
   command.body_bytes =
       std::min(values.number("--body-bytes", words.body_bytes, 0).value_or(brief ? 200 : UINT64_MAX), ctl::kMessageBytesMax);

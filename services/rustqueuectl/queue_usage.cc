@@ -102,6 +102,7 @@ class QueueUsage {
     add_listing(list);
     add_up_to(redrive);
     value(redrive, "--id", command_.id, "Redrive only the letter with this id, as list shows it", "ID")->excludes("--up-to");
+    value(redrive, "--limit", words_.limit, "Redrive at most this many letters", "N")->excludes("--id");
     add_up_to(purge);
     for (CLI::App* each : {list, redrive, purge})
       value(each, "--via", command_.via, "Channel of the dead-letter Topic that holds the letters, if it has Channels", "NAME");
@@ -118,6 +119,7 @@ class QueueUsage {
     value(drain, "enable|disable", words_.switched, "enable makes it refuse publishes, disable returns it to service", "")
         ->required()
         ->check(CLI::IsMember({"enable", "disable"}, CLI::ignore_case));
+    drain->add_flag("-y,--yes", command_.yes, "Do not ask before a history is given up");
     drain->add_flag("--freeze", command_.freeze, "Also stop new deliveries, as for a backup");
   }
 

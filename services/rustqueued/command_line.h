@@ -8,7 +8,7 @@ namespace rq::service {
 
 struct CommandLine {
   std::string config_path;  // empty: built-in defaults plus environment
-  bool check_config = false;
+  bool check_config = false, strict = false;
   std::string capabilities_output;
   std::string import_path;
   std::string salvage_path;

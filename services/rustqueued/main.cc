@@ -36,13 +36,14 @@ int write_capabilities(const std::string& path) {
   return 0;
 }
 
-int approve(const rq::service::Loaded& loaded) {
+int approve(const rq::service::Loaded& loaded, bool strict) {
   const auto warnings = rq::service::check_topics_file(loaded.config);
   if (!warnings) return fail(warnings.error());
   for (const std::string& warning : *warnings) fmt::print(stderr, "Warning: {}\n", warning);
   for (const std::string& doubt : rq::broker::doubts(loaded.config)) fmt::print(stderr, "Warning: {}\n", doubt);
   for (const rq::broker::Override& each : loaded.overrides)
     if (each.of_file) fmt::print(stderr, "Warning: {} overrides {} of the file\n", each.variable, each.key);
+  if (strict && !warnings->empty()) return fail("--strict allows no warning about the topics file");
   std::puts("configuration is valid");
   return 0;
 }
@@ -64,7 +65,7 @@ int run(int argc, char** argv) {
   if (!loaded) return fail(loaded.error());
   const service::FileProbe files;
   if (const auto violated = broker::validate(loaded->config, &files)) return fail("invalid configuration: " + *violated);
-  if (line.check_config) return approve(*loaded);
+  if (line.check_config) return approve(*loaded, line.strict);
   if (const auto wrong = service::wrong_directory(loaded->config.storage.data_path, environment)) return fail(*wrong);
   if (!line.import_path.empty()) return service::import_nsqd(loaded->config, line.import_path);
   const auto filter = real::LogFilter::parse(real::environment_value("RUST_LOG"), "rustqueued");

@@ -163,7 +163,9 @@ void Administrator::finished(int status, const std::string& body, Now now) {
   }
   // 404: the Topic or Channel is gone, with its pause. 503 and 429: not now.
   if (status == 200 || status == 404) paused_.erase(target_);
-  if (status != 0 && status != 200 && status != 404 && status != 503 && status != 429 && !(must_refuse && status == 409))
+  const bool overfills = status == 409 && stage_.swarm.drop_oldest != 0 && body.find("E_WOULD_OVERFLOW") != body.npos;
+  if (status != 0 && status != 200 && status != 404 && status != 503 && status != 429 && !(must_refuse && status == 409) &&
+      !overfills)
     stage_.complain(target_ + " answered " + std::to_string(status) + " " + body);
   if (status == 200 && target_ == "/stats?format=json") read_stats(body, now);
   target_.clear();

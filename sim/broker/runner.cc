@@ -270,11 +270,17 @@ class Run {
   }
 
   void audit() {
-    // Collection would change what opening finds.
+    // Collection would change what opening finds. A full volume does not wait for the delay, but it keeps the bootstrap window.
+    life_->process().config.queue.bootstrap_retention_seconds = 1'000'000;
     life_->process().config.storage.maintenance_startup_delay_seconds = 1'000'000;
     if (!stop("audit")) return;
     if (!wait([this] { return lookups_->difference({}).empty(); }, kLookupLimit))
       return stage_.fail("audit: a stop leaves names on a lookup server:" + lookups_->difference({}));
+    if (swarm_.crowded != 0 && swarm_.policy_gap_ms > 0) {  // What has expired goes in spite of the window.
+      open_and_digest();
+      world_.run_for(swarm_.slow(5 * kSecond));
+      if (!stop("audit, expired")) return;
+    }
     const std::uint64_t first = open_and_digest();
     if (failed() || !stop("audit, second")) return;
     const std::uint64_t second = open_and_digest();

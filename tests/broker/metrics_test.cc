@@ -50,6 +50,7 @@ const Names kCounters = {
     "finished_messages_total",
     "requeued_messages_total",
     "redriven_messages_total",
+    "history_released_bytes_total",
     "timed_out_messages_total",
     "dead_letter_messages_total",
     "dead_letter_refusals_total",

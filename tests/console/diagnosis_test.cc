@@ -204,7 +204,7 @@ TEST_F(Incidents, DeadLettersNameTheChannelThatFailed) {
   subscribe(5);
   answer = [](const std::string& id) { return "REQ " + id + " 0\n"; };
   pass(10);
-  EXPECT_EQ(findings(), "dead_letters orders/billing: rustqueuectl dead-letters redrive orders billing\n");
+  EXPECT_EQ(findings(), "dead_letters orders/billing: rustqueuectl dead-letters list orders billing\n");
   EXPECT_EQ(kube::number_at(kube::list_at(snapshot(), {"anomalies"}).at(0), {"count"}), 3);
 }
 

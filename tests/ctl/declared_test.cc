@@ -156,6 +156,46 @@ TEST_F(Declared, DoctorNamesTheBrokersWhoseFileDiffersIsInvalidOrIsMissing) {
   EXPECT_TRUE(has(findings, "topics_file_invalid\trustqueue-2\t") && has(findings, "overflow")) << findings;
 }
 
+TEST_F(Declared, DoctorNamesASlipInTheFileAndTheMessageThatFillsALimit) {
+  create("small");
+  must("pub small later --defer 1h --broker rustqueue-0");
+  publish(*brokers[0], "small", 3, std::string(1'000, 'x'));
+  consume_all("billing", "small");
+  consume_all("shipping", "small");
+  rewrite(1, "[[topics]]\nname = 'orders'\nkeep_finished = '24h'\n");
+  const std::string findings = run("doctor").out;
+  for (const char* part :
+       {"topics_file_doubtful\trustqueue-1\t", "history_shortened\torders\t", "has not finished the message ", "use level 3"})
+    EXPECT_TRUE(has(findings, part)) << part << findings;
+}
+
+TEST_F(Declared, ARewindThatDoesNotFitOneBrokerChangesNoneAndNamesATime) {
+  make_history();
+  rewrite(1, "[[topics]]\nname = 'orders'\nkeep_finished_seconds = '24h'\nmax_backlog_bytes = 200\noverflow = 'drop_oldest'");
+  const Result refused = run("channel rewind orders billing --to oldest --yes");
+  ASSERT_EQ(refused.status, 1);
+  EXPECT_EQ(depth("orders billing"), 0);
+  const std::string advice = refused.err.substr(refused.err.rfind("--to "));
+  must("channel rewind orders billing --yes " + advice.substr(0, advice.find('\n')));
+  EXPECT_TRUE(consume_all("billing").ends_with("bbbbbb"));
+}
+
+TEST_F(Declared, OnlyATerminalIsAskedBeforeHistoryGoesOrLettersReturn) {
+  make_history();
+  publish_everywhere("orders.billing.DLQ", 3, "l");
+  for (const auto& [command, count] : {std::pair("topic configure orders --ttl 2s", "a history of 9 messages"),
+                                       std::pair("dead-letters redrive orders billing", "9 dead letters")}) {
+    typed = "n\n";
+    const Result asked = run(command);
+    EXPECT_TRUE(has(asked.err, count) && has(asked.err, "cancelled")) << asked.err;
+  }
+  typed = {};
+  EXPECT_EQ(must("dead-letters redrive orders billing --limit 4"),
+            "redrove 4 dead letters to Channel orders/billing on 2 of 3 Brokers\n");
+  EXPECT_EQ(consume_all("billing"), "llll");
+  must("topic configure orders --ttl 2s");
+}
+
 TEST(RewindTimes, AreReadAsPeopleWriteThem) {
   const auto read = [](const char* text) {
     const std::optional<Since> since = service::read_since(text);

@@ -39,7 +39,7 @@ TEST_P(Rewinding, OneChannelGetsExactlyTheMessagesSinceThenAndItsConsumersAreClo
   EXPECT_EQ(b.topic("t").channels.at(0).depth, 0u);
   EXPECT_EQ(wire::json_of(b.rewind(b.middle_ms)), wire::json_of(preview));
   EXPECT_TRUE(connected.wait_closed());
-  b.rewrite("");  // Only the Channel's floor keeps the range now.
+  b.h.process().wall_offset_ns += 3'600 * kSecond;  // Only the Channel's floor keeps the range now.
   b.h.run_for(12'000);
   EXPECT_EQ(b.topic("t").channels.at(0).message_count, 40u);
   EXPECT_EQ(b.consume("t", "c"), "21-40");
@@ -163,6 +163,9 @@ TEST_P(Rewinding, TheCopiesOfARedriveStayWithTheirChannel) {
   const std::string id = b.h.consumer("t", "other").message()->id;
   EXPECT_EQ(b.post("/v1/dead-letters/move?topic=t&channel=other&id=" + id), "200");
   EXPECT_EQ(b.post("/v1/dead-letters/redrive?topic=t&channel=other"), "200");
+  EXPECT_EQ(b.post("/channel/empty?topic=t&channel=other"), "200");
+  b.h.power_loss();
+  ASSERT_TRUE(b.h.start());
   EXPECT_EQ(b.rewind(b.middle_ms).messages, 21u);
   EXPECT_EQ(b.consume("t", "c"), "21-41");
   EXPECT_EQ(b.rewind(b.middle_ms, "&channel=other").messages, 22u);

@@ -27,6 +27,7 @@ def cluster(namespace: str = chart.NAMESPACE) -> dict[str, str]:
         out[series("rustqueue_disk_pressure", BROKERS, pod)] = "0"
         out[series("rustqueue_disk_total_bytes", BROKERS, pod)] = "1000"
         out[series(RETAINED, BROKERS, pod, ',topic="orders",channel="audit"')] = "250"
+        out[series("rustqueue_history_shortened_topics", BROKERS, pod)] = "0"
         out[series("rustqueue_topics_file_invalid", BROKERS, pod)] = "0"
         for metric, value in (("rustqueue_topic_limit_bytes", "1000"), (USED, "799"), (DROPPED, "7")):
             out[series(metric, BROKERS, pod, ORDERS)] = value
@@ -84,6 +85,7 @@ TROUBLES = [
     Trouble("a Channel that holds the disk", broker(RETAINED, "251", MAIL), (("RustQueueChannelHoldsDisk", MAIL_OF_ONE),)),
     Trouble("a Topic near its limit", broker(USED, "800", ORDERS), (("RustQueueTopicNearLimit", {**ONE, "topic": "orders"}),)),
     Trouble("a Topic that drops", broker(DROPPED, "0+1", ORDERS), (("RustQueueTopicDropsMessages", {**ONE, "topic": "orders"}),)),
+    Trouble("a shortened history", broker("rustqueue_history_shortened_topics", "1"), (("RustQueueHistoryShortened", ONE),)),
     Trouble("an invalid topics file", broker("rustqueue_topics_file_invalid", "1"), (("RustQueueTopicsFileInvalid", ONE),)),
     Trouble("owners that differ", {series("rustqueue_discovery_topics_owners_differ", DISCOVERY, "d-0"): "2"}, (("RustQueueOwnersDiffer", {}),)),
     Trouble("the extension has ended", broker("rustqueue_bootstrap_extension_ended", "1"), (("RustQueueBootstrapExtensionEnded", ONE),)),

@@ -152,7 +152,7 @@ TEST(Redrive, ManyLettersMoveInBatchesAndAStopEndsItBetweenTwo) {
   ASSERT_TRUE(w.wait([&] { return w.engine().metrics().redriven_messages >= 17 * Transfers::kBatchMessagesMax; }));
   ASSERT_TRUE(w.stop());
   const TransferDone done = w.shard().transferred.at(0);
-  EXPECT_EQ(done.outcome.code, Code::exiting);
+  EXPECT_EQ(done.stopped_by.code, Code::exiting);
   w.restart();
   EXPECT_EQ(peek_page(w, {.topic = "t", .channel = "c"}).depth, 1 + done.count);
   EXPECT_EQ(peek_page(w, {.topic = "t", .channel = "other"}).depth, 1u);

@@ -86,8 +86,8 @@ class Engine {
   // While the Broker drains, no declared name is created. History goes once deliveries have run for kDrainHistoryNs of it.
   static constexpr std::int64_t kDrainHistoryNs = 300 * kSecond;
   void set_draining(bool draining, bool frozen);
-  // The volume lacks so many bytes. Like collection, this waits for the maintenance delay after a start.
-  void release_history(std::uint64_t bytes, Now now);
+  // The volume lacks so many bytes. Nothing is released while deliveries are frozen.
+  void release_space(std::uint64_t bytes, Now now);
 
   // The newest message id that was given out. Ids are never reused, so it divides old from new messages in every Topic, also
   // after a restart and in a Topic that is created again.

@@ -49,10 +49,11 @@ enum class Code : std::uint8_t {
   ttl_topic,
   no_dead_letters,
   message_not_found,
-  topic_full,  // retryable
-  declared,    // The topics file says otherwise.
-  busy,        // retryable
-  storage,     // fault; `detail` has the reason
+  topic_full,      // retryable
+  would_overflow,  // A rewind does not fit the size limit.
+  declared,        // The topics file says otherwise.
+  busy,            // retryable
+  storage,         // fault; `detail` has the reason
 };
 
 struct Outcome {
@@ -155,6 +156,7 @@ struct TransferDone {
   std::uint64_t count = 0;      // moved or purged
   std::uint64_t remaining = 0;  // letters up to the tail
   bool behind_others = false;   // The one letter stays on disk until the older ones are gone (transfers.h).
+  Outcome stopped_by = {};      // why it ended after `count` letters
 };
 
 struct StatsDone {

@@ -174,6 +174,7 @@ void Compaction::on_written() {
   if (std::exchange(task.step, Step::copying) == Step::recording) return;
   task.topic->disk()->finish_replacement();
   task.topic->compact_at.erase(task.segment.base);
+  task.topic->limit.on_changed({task.segment.first_position, task.segment.last_position});
   task.topic->expiry.schedule();
   task.topic->dispatcher.mark_all();
   const std::uint64_t before = task.segment.bytes + storage::sidecar_bytes(task.segment.record_count, task.segment.message_count);

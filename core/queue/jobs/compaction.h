@@ -40,6 +40,8 @@ class Compaction final : public Job, public SegmentRewriter {
   bool waits_to_replace(const Topic& topic, storage::LogIndex base) const {
     return task_ && task_->step == Step::waiting && task_->topic == &topic && task_->segment.base == base;
   }
+  // About what it would free of this segment now, if Retention allowed that.
+  std::uint64_t expected_gain(const Topic& topic, const storage::SegmentInfo& segment);
   bool may_gain_space() const;  // soon, by itself
 
  private:
@@ -61,7 +63,7 @@ class Compaction final : public Job, public SegmentRewriter {
   // compaction_choice.cc
   bool choose(Now now);
   std::optional<storage::LogIndex> choose_in(Topic& topic, storage::LogIndex from, Now now);
-  std::optional<storage::PositionSet> live_set(const Topic& topic, const storage::SegmentInfo& segment, std::uint64_t most);
+  std::optional<storage::PositionSet> live_set(const Topic& topic, const storage::SegmentInfo& segment);
   bool worth_it();
   bool still_chosen(Now now) const;
 
@@ -86,6 +88,7 @@ class Compaction final : public Job, public SegmentRewriter {
   bool begun_ = false, allowed_ = true;
   std::map<TopicId, storage::LogIndex> wanted_;  // Topics to look at, and the segment at which that goes on
   TopicId last_topic_ = TopicId::none;
+  std::uint64_t too_little_room_ = 0;  // A copy has not fitted while so much was free.
   std::uint64_t runs_walked_ = 0;
   std::optional<Task> task_;
   Instant ready_at_{};

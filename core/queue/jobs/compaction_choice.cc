@@ -43,11 +43,7 @@ std::optional<storage::LogIndex> Compaction::choose_in(Topic& topic, storage::Lo
   auto at = std::ranges::lower_bound(sealed, from, {}, &storage::SegmentInfo::base);
   for (; sealed.end() - at > 1 && std::next(at)->first_position <= limit; ++at) {
     if (runs_walked_ >= kRunsPerLook) return at->base;
-    // The scrub's lease is no reason to pass a segment over, since both may come at the same moment of every period.
-    if (topic.retention.has_intent_in(*at) || letters_.has_offset_into(topic, *at)) continue;
-    const auto known = topic.compact_at.find(at->base);
-    std::optional<storage::PositionSet> live =
-        live_set(topic, *at, known != topic.compact_at.end() ? known->second : at->message_count - 1);
+    std::optional<storage::PositionSet> live = live_set(topic, *at);
     if (!live) continue;
     Task& task = task_.emplace(Task{});
     task.topic = &topic;
@@ -62,9 +58,24 @@ std::optional<storage::LogIndex> Compaction::choose_in(Topic& topic, storage::Lo
   return std::nullopt;
 }
 
-// Empty if there are more than `most`. An ephemeral Channel counts as well, since the length of its queue is bounded.
-std::optional<storage::PositionSet> Compaction::live_set(const Topic& topic, const storage::SegmentInfo& segment,
-                                                         std::uint64_t most) {
+// It takes the messages of a segment for equally large. Where that is wrong, measuring the segment sets compact_at.
+std::uint64_t Compaction::expected_gain(const Topic& topic, const storage::SegmentInfo& segment) {
+  const std::vector<storage::SegmentInfo>& sealed = topic.disk()->sealed();
+  if (!allowed_ || shared_.options.feature_level < storage::kJournalLevel || sealed.empty() || segment.base >= sealed.back().base)
+    return 0;
+  const std::optional<storage::PositionSet> live = live_set(topic, segment);
+  if (!live || 2 * live->size() > segment.message_count) return 0;
+  if (!live->empty() && shared_.reserve.free() <= too_little_room_) return 0;
+  return topic.disk()->file_bytes(segment) / segment.message_count * (segment.message_count - live->size());
+}
+
+// Empty if the segment is in use, or has too many live messages. An ephemeral Channel counts as well, since the length of its
+// queue is bounded.
+std::optional<storage::PositionSet> Compaction::live_set(const Topic& topic, const storage::SegmentInfo& segment) {
+  // The scrub's lease is no reason to pass a segment over, since both may come at the same moment of every period.
+  if (topic.retention.has_intent_in(segment) || letters_.has_offset_into(topic, segment)) return std::nullopt;
+  const auto known = topic.compact_at.find(segment.base);
+  const std::uint64_t most = known != topic.compact_at.end() ? known->second : segment.message_count - 1;
   storage::PositionSet live;
   for (const auto& [name, lane] : topic.lanes()) {
     if (topic.lanes().size() > 1 && name == topic.lanes().begin()->first && io::planted(shared_.host, "compact_past_a_channel"))
@@ -90,7 +101,10 @@ bool Compaction::worth_it() {
     return false;
   }
   const std::uint64_t sidecar = storage::sidecar_bytes(task.size.records, task.size.messages);
-  return task.live.empty() || (sidecar <= storage::kSidecarBytesMax && task.size.bytes + sidecar <= shared_.reserve.free() / 2);
+  const bool fits =
+      task.live.empty() || (sidecar <= storage::kSidecarBytesMax && task.size.bytes + sidecar <= shared_.reserve.free() / 2);
+  if (!task.live.empty()) too_little_room_ = fits ? 0 : shared_.reserve.free();
+  return fits;
 }
 
 // While the segment was measured, a Channel may have started in it, or the bootstrap window may have grown back over it.

@@ -63,8 +63,11 @@ bool Snapshots::fill(Task& task, Now now) {
       task.begun = true;
       task.current = at->first;
       task.deferred = {};
+      task.metered = false;
     }
     if (looks_ >= kLooksPerTurn) return false;
+    if (counts_deferred_ && !task.metered && topic.limit.counting()) return false;
+    task.metered = true;
     if (counts_deferred_ && !task.deferred.advance(topic, now, looks_, kLooksPerTurn)) return false;
     looks_ += 1 + topic.lanes().size() + topic.provisional.entries().size();
     task.done.push_back(topic_stats(topic, task, now));

@@ -50,6 +50,7 @@ class Snapshots final : public Job {
     std::uint64_t begun_at = 0;  // the revision when it looked at its first Topic
     // Where it goes on in a later turn.
     std::string current = {};
+    bool metered = false;
     DeferredCount deferred = {};
   };
   bool fill(Task& task, Now now);  // true when it is complete

@@ -34,6 +34,14 @@ Outcome Transfers::refusal(Now now) const {
   return ambiguity();
 }
 
+// The stored bytes that the next batch may take. Empty while the target's backlog is being counted.
+std::optional<std::uint64_t> Transfers::room() const {
+  if (!is(TransferRequest::Kind::redrive)) return UINT64_MAX;
+  SizeLimit& limit = topics_.live(task_->request.topic)->limit;
+  if (limit.counting()) return std::nullopt;
+  return limit.bytes_for_returns() - std::min(limit.bytes_for_returns(), limit.used_bytes());
+}
+
 // "a.b" with "c" and "a" with "b.c" share one dead-letter Topic, and a letter does not say where it came from.
 Outcome Transfers::ambiguity() const {
   const TransferRequest& request = task_->request;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/storage/record.h"
+
 namespace rq::queue {
 
 void Transfers::request(TransferRequest request, WaiterId waiter) {
@@ -49,7 +51,9 @@ bool Transfers::step(Now now) {
     case Step::syncing:
       return sync(now);
     case Step::removing:
+      if (const Topic* topic = topics_.live(task.request.topic); topic != nullptr && !topic->redriven.settled()) return false;
       task.done.count += task.removing;
+      task.done.remaining -= std::min(task.done.remaining, task.removing);
       if (is(TransferRequest::Kind::move)) ++shared_.metrics.dead_letter_messages;
       if (!is(TransferRequest::Kind::redrive)) return end({});
       shared_.metrics.redriven_messages += task.removing;
@@ -68,6 +72,7 @@ bool Transfers::end(Outcome outcome) {
                          "action=" + std::string(kActions[static_cast<std::size_t>(request.kind)]) + " topic=" + request.topic +
                              " channel=" + request.channel + " messages=" + std::to_string(task_->done.count));
   task_->done.outcome = std::move(outcome);
+  if (task_->done.count > 0 && !shared_.fault) std::swap(task_->done.outcome, task_->done.stopped_by);  // I6
   shared_.events.transferred.push_back(std::move(task_->done));
   task_.reset();
   return true;
@@ -92,6 +97,7 @@ bool Transfers::select(Now now) {
     if (takes_one()) task.position = *found;
     task.search.reset();
   }
+  if (is(TransferRequest::Kind::redrive) && !takes_one()) task.done.remaining = from->count_through(task.last);
   if (!move && from->next(1) > std::min(task.last, from->log().deliverable())) return end(nothing());
   if (from->provisional()) return make_ordinary(from->topic(), move ? task.request.channel : task.request.via);
   if (Topic* target = topics_.live(task.request.topic);
@@ -99,13 +105,11 @@ bool Transfers::select(Now now) {
     return make_ordinary(*target, task.request.channel);
   if (Outcome refused = refusal(now); !refused.ok()) return end(std::move(refused));
   if (is(TransferRequest::Kind::purge)) return purge(*from);
-  if (!fill_batch(*from)) return false;
+  const std::optional<std::uint64_t> bytes = room();
+  if (!bytes || !fill_batch(*from, *bytes)) return false;
   if (takes_one() && (task.batch.empty() || task.batch.front().id != task.request.id)) return end(nothing());
   if (move) task.deliveries = from->lane()->channel().standing(task.batch.front().position).attempts;
-  if (task.batch.empty()) {
-    task.done.remaining = from->count_through(task.last);
-    return end({});
-  }
+  if (task.batch.empty()) return end({});
   if (task.batch_bytes > dead_letter_body_max(shared_.options.feature_level)) return end({Code::message_too_large, {}});
   reader_.start(from->topic(), std::exchange(task.batch, {}), UINT32_MAX);
   task.batch_bytes = 0;
@@ -121,7 +125,7 @@ bool Transfers::make_ordinary(Topic& topic, const std::string& channel) {
 }
 
 // A batch ends where a metadata page is missing, so it is always selected within one turn. False: it has no message yet.
-bool Transfers::fill_batch(const Backlog& from) {
+bool Transfers::fill_batch(const Backlog& from, std::uint64_t room) {
   Task& task = *task_;
   const std::uint64_t most = std::min<std::uint64_t>(kBatchMessagesMax, task.request.limit - task.done.count);
   const Position last = std::min(task.last, from.log().deliverable());
@@ -131,7 +135,9 @@ bool Transfers::fill_batch(const Backlog& from) {
     const Lookup lookup = from.log().find(task.position, message);
     if (lookup == Lookup::loading) return !task.batch.empty();
     RQ_CHECK(lookup == Lookup::found);
-    if (!task.batch.empty() && task.batch_bytes + message.body_bytes > kBatchBytesMax) break;
+    const std::uint64_t bytes = task.batch_bytes + message.body_bytes;
+    if (!task.batch.empty() && (bytes > kBatchBytesMax || bytes + storage::batch_frame_bytes(task.batch.size() + 1) > room))
+      break;
     task.batch_bytes += message.body_bytes;
     task.batch.push_back(message);
   }
@@ -158,6 +164,7 @@ bool Transfers::copy(Now now) {
   Publish publish{.reply = this, .bodies = reader_.take_bodies(), .since = now.mono, .more_may_follow = false};
   if (Outcome refused = refusal(now); !refused.ok()) return end(std::move(refused));
   publish.bytes = storage::TopicLog::encoded_bytes(publish.bodies);
+  publish.returns = is(TransferRequest::Kind::redrive);
   if (!shared_.reserve.room_for(publish.bytes)) return end({Code::busy, "the volume has no room for the copies"});
   Code why = Code::ok;
   Topic* target = topics_.target(is(TransferRequest::Kind::move) ? task.done.dead_letter_topic : task.request.topic, why);
@@ -210,6 +217,9 @@ bool Transfers::sync(Now now) {
   finish_in_other_channels(now);
   if (!task.copies->addressed) return false;
   if (task.awaited > 0) return true;
+  const storage::Range copies = task.copies->positions;
+  if (is(TransferRequest::Kind::redrive))
+    target->redriven.save({task.request.channel, copies, task.copies->first_id + (copies.last - copies.first)});
   // If the Channel was deleted meanwhile, the letters stay.
   if (Outcome refused = refusal(now); !refused.ok()) return end(std::move(refused));
   const tl::expected<Backlog, Outcome> from = source(now);

@@ -12,6 +12,7 @@
 //  I4 Memory holds one batch: kBatchMessagesMax messages and kBatchBytesMax of bodies, or one message.
 //  I5 Without a Channel, a dead-letter Topic can only lose its oldest letters. A letter that is redriven from behind others is
 //     skipped in memory until they are gone. A restart before that lists it again, which costs a duplicate at most.
+//  I6 A redrive that has moved letters succeeds, and says why it stopped early.
 #pragma once
 
 #include <deque>
@@ -78,7 +79,7 @@ class Transfers final : public Job, private Requester {
   bool step(Now now);
   bool select(Now now);
   bool make_ordinary(Topic& topic, const std::string& channel);
-  bool fill_batch(const Backlog& from);
+  bool fill_batch(const Backlog& from, std::uint64_t room);
   bool purge(const Backlog& from);
   bool copy(Now now);
   bool sync(Now now);
@@ -89,6 +90,7 @@ class Transfers final : public Job, private Requester {
   // transfer_rules.cc
   tl::expected<Backlog, Outcome> source(Now now);
   Outcome refusal(Now now) const;
+  std::optional<std::uint64_t> room() const;
   Outcome ambiguity() const;
 
   Shared& shared_;

@@ -107,7 +107,8 @@ struct Shared {
   BootstrapWindow window{options.bootstrap_retention_seconds, options.follows_owners};
   PausesElsewhere pauses_elsewhere;
   declared::Declarations declarations;
-  bool draining = false;
+  bool draining = false, frozen = false;
+  bool histories_changed = false;              // since they were last saved
   Instant history_ends_at = Instant::never();  // A drain that goes on for so long would wait for the history.
   EngineMetrics metrics;
   Token tokens = 0;                // last delivery token given out

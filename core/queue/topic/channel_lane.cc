@@ -57,6 +57,7 @@ bool ChannelLane::idle() const {
 
 void ChannelLane::commit(const std::optional<storage::WalCommand>& command, const Done& done, Now now) {
   ++changes_;
+  if (command) tell_limit(*command, done.count);
   if (wal_ == storage::Committer::kNoLog || (!command && pending_.empty())) return report(done, now.mono, now);
   RQ_SOMETIMES(!command, "channel: an answer without a command waits for those before it");
   RQ_SOMETIMES(checkpoint_pending_, "channel: commands wait for a checkpoint");
@@ -65,6 +66,12 @@ void ChannelLane::commit(const std::optional<storage::WalCommand>& command, cons
   if (io::planted(shared_.host, "credit_before_barrier") && !done.reply)
     return report(std::exchange(pending_.back().done, {}), now.mono, now);
   if (Consumer* consumer = finishing(done)) consumer->finishing += done.count;
+}
+
+void ChannelLane::tell_limit(const storage::WalCommand& command, std::uint32_t count) {
+  using Kind = storage::WalCommand::Kind;
+  if (command.kind == Kind::finish) topic_.limit.on_changed({command.position, command.position + count - 1});
+  if (command.kind == Kind::empty) topic_.limit.on_changed({1, command.position});
 }
 
 void ChannelLane::append_group(Now now) {

@@ -137,6 +137,7 @@ class ChannelLane {
   bool checkpoint_due(Now now) const;
   void prepare_checkpoint(Now now);
   void begin_checkpoint();
+  void tell_limit(const storage::WalCommand& command, std::uint32_t count);
   void append_group(Now now);
   void append_finishes(Queue::const_iterator first, Queue::const_iterator end);
   void append_range(storage::Range range);

@@ -11,15 +11,17 @@ void Collection::start(Now now) {
   if (topic_.work.may_start(Work::collection)) remove_below(topic_.retention.collectable_below(now), now);
 }
 
-void Collection::give_up_through(Position through) {
-  given_up_through_ = std::max(given_up_through_, through);
+void Collection::hurry_through(Position through) {
+  urgent_through_ = std::max(urgent_through_, through);
   topic_.mark();
 }
 
 void Collection::pump(Now now) {
-  if (given_up_through_ == 0 || !topic_.work.may_start(Work::collection)) return;
-  if (topic_.disk()->earliest_position() > given_up_through_) return;
-  remove_below(std::min(topic_.retention.collectable_below(now), given_up_through_ + 1), now);
+  if (urgent_through_ == 0 || !topic_.work.may_start(Work::collection)) return;
+  const storage::TopicLog& disk = *topic_.disk();
+  const storage::SegmentInfo& oldest = disk.sealed().empty() ? disk.active() : disk.sealed().front();
+  if (oldest.message_count == 0 || oldest.last_position > urgent_through_) return;
+  remove_below(std::min(topic_.retention.collectable_below(now), urgent_through_ + 1), now);
 }
 
 void Collection::remove_below(Position retain, Now now) {
@@ -32,6 +34,7 @@ void Collection::remove_below(Position retain, Now now) {
   since_ = now.mono;
   storage::Script& script = topic_.work.new_script(Work::collection);
   topic_.manifest.write(script);  // positions survive the removal (R41)
+  for (std::size_t i = 0; i < count; ++i) leaving_bytes_ += disk.file_bytes(disk.sealed()[i]);
   disk.collect(count, script);
   topic_.redriven.forget_through(disk.earliest_position() - 1);
   for (const auto& [name, lane] : topic_.lanes()) {
@@ -41,6 +44,9 @@ void Collection::remove_below(Position retain, Now now) {
   script.start();
 }
 
-void Collection::on_written() { shared_.metrics.gc_us.add_us(microseconds_between(since_, shared_.host.clock.now())); }
+void Collection::on_written() {
+  leaving_bytes_ = 0;
+  shared_.metrics.gc_us.add_us(microseconds_between(since_, shared_.host.clock.now()));
+}
 
 }  // namespace rq::queue

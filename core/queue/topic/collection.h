@@ -11,10 +11,10 @@ class Collection {
 
   void start(Now now);  // does nothing if every segment is needed, or if the Topic is busy
   void on_written();
-  // Finished messages up to this position are no history any more. pump() removes them without waiting for the next start().
-  void give_up_through(Position through);
+  // pump() removes what it may up to this position, without waiting for the next start().
+  void hurry_through(Position through);
   void pump(Now now);
-  Position given_up_through() const { return given_up_through_; }
+  std::uint64_t leaving_bytes() const { return leaving_bytes_; }  // of the files that it is removing
 
  private:
   void remove_below(Position retain, Now now);
@@ -22,7 +22,8 @@ class Collection {
   Shared& shared_;
   Topic& topic_;
   Instant since_{};
-  Position given_up_through_ = 0;
+  std::uint64_t leaving_bytes_ = 0;
+  Position urgent_through_ = 0;
 };
 
 }  // namespace rq::queue

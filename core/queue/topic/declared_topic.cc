@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "core/base/hex.h"
 #include "core/queue/topic/topic.h"
 
 namespace rq::queue {
@@ -17,6 +18,8 @@ bool contradicts_ttl(const declared::Entry* entry, const DeliveryPolicy& policy)
 
 void DeclaredTopic::adopt() {
   entry_ = shared_.entry_of(topic_.name());
+  topic_.limit.adopt();
+  topic_.history.review();
   incomplete_ = entry_ != nullptr && std::ranges::any_of(entry_->channels, [this](const declared::Channel& each) {
                   return topic_.lane(each.name) == nullptr;
                 });
@@ -86,6 +89,7 @@ std::optional<Position> DeclaredTopic::interrupted_start() const {
 }
 
 void DeclaredTopic::add_stats(TopicStats& stats) const {
+  if (topic_.history.applied().until_ms > 0) stats.history_shortens_at_ms = topic_.history.applied().until_ms;
   if (entry_ == nullptr || topic_.disk() == nullptr) return;
   stats.declared = {.entry = entry_->name,
                     .max_backlog_bytes = entry_->max_backlog_bytes,
@@ -95,8 +99,14 @@ void DeclaredTopic::add_stats(TopicStats& stats) const {
                     .dropped_messages = topic_.limit.dropped_messages(),
                     .keep_finished_seconds = entry_->keep_finished_seconds,
                     .ttl_seconds = entry_->ttl_seconds};
-  const std::int64_t oldest_ns = topic_.log()->stored_since(topic_.retention.view_floor(0));
+  const std::int64_t oldest_ns = topic_.log()->stored_since(topic_.retention.rewind_floor());
   if (oldest_ns != std::numeric_limits<std::int64_t>::max()) stats.declared->rewindable_since_ms = oldest_ns / kMillisecond;
+  MessageMeta oldest;
+  if (topic_.limit.meter() != nullptr && shared_.options.feature_level < storage::kJournalLevel) {
+    stats.declared->counts_from_position = topic_.retention.backlog_from();
+    if (topic_.log()->find(topic_.retention.backlog_from(), oldest) == Lookup::found)
+      stats.declared->counts_from_id = hex16(oldest.id);
+  }
   for (ChannelStats& row : stats.channels) {
     const declared::Channel* listed = channel(row.name);
     row.declared = listed != nullptr;

@@ -1,5 +1,7 @@
 #include "core/queue/topic/operations.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -135,6 +137,13 @@ void Operations::fail_all(const Outcome& outcome) {
 
 void Operations::bump_revision(const Operation& operation) {
   if (!operation.managed) shared_.meta->bump_revision();
+}
+
+void Operations::log_discard(std::string_view action, const Operation& operation, std::uint64_t messages) {
+  if (messages == 0 || !operation.reply) return;
+  shared_.host.log.log(io::Level::info, "messages_discarded",
+                       fmt::format("action={} topic={}{}{} messages={}", action, topic_.name(),
+                                   operation.channel.empty() ? "" : " channel=", operation.channel, messages));
 }
 
 // A pause or an unpause ends the wait for the other owners when it runs, so no message slips through between a hold and the pause

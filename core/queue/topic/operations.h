@@ -68,6 +68,7 @@ class Operations {
   Progress answer(const Operation& operation, const Outcome& outcome = {});
   static Progress start(storage::Script& script);
   void bump_revision(const Operation& operation);
+  void log_discard(std::string_view action, const Operation& operation, std::uint64_t messages);
   bool decide_pause(const Operation& operation);
   std::optional<Position> emptied_through(Operation& operation);
 

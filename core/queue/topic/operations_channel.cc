@@ -99,7 +99,7 @@ Operations::Progress Operations::begin_delete_channel(const Operation& operation
   ChannelLane* lane = topic_.lane(operation.channel);
   if (lane == nullptr)
     return answer(operation, {topic_.provisional.remove(operation.channel) ? Code::ok : Code::channel_not_found, {}});
-  lane->removing = true;
+  if (!std::exchange(lane->removing, true)) log_discard("delete", operation, lane->channel().depth(*topic_.log()));
   topic_.dispatcher.close_consumers(*lane);
   if (lane->in_memory()) return finish_delete_channel(operation, now);
   if (!lane->idle()) lane->pump(now);
@@ -151,6 +151,7 @@ Operations::Progress Operations::empty_channel(Operation& operation, Now now) {
   const std::optional<Position> through = emptied_through(operation);
   if (!through) return Progress::waits;
   std::vector<Channel::Released> released;
+  log_discard("empty", operation, lane->channel().unfinished_through(*topic_.log(), *through));
   topic_.memory.let_go(*lane, *through);
   const std::optional<storage::WalCommand> command =
       lane->channel().empty_through(*through + (io::planted(shared_.host, "empty_takes_the_next") ? 1 : 0), released);

@@ -19,7 +19,10 @@ Operations::Progress Operations::begin_rewind(Operation& operation, Now now) {
   ChannelLane* lane = topic_.lane(operation.channel);
   if (lane == nullptr && !rewind.request.create && !topic_.provisional.contains(operation.channel))
     return answer(operation, {Code::channel_not_found, {}});
-  if (!rewind.locate(shared_, topic_, now)) return Progress::waits;
+  if (!rewind.after) rewind.locate(shared_, topic_, now);
+  if (!rewind.after || !rewind.weigh(topic_)) return Progress::waits;
+  if (rewind.result.overfills && !rewind.request.dry_run) return answer(operation, rewind.refusal());
+  if (!rewind.locate(shared_, topic_, now)) return Progress::waits;  // Messages may have gone during any wait.
   if (lane == nullptr) return create_rewound(operation, now);
   if (!rewind.request.dry_run) {
     lane->removing = lane->rewinding = true;

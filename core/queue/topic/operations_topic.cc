@@ -14,6 +14,7 @@ Operations::Progress Operations::begin_delete_topic(const Operation& operation, 
       topic_.publisher.pump(now);  // they go with the Topic, as those before them
       if (topic_.publisher.queued() > 0) return Progress::waits;
     }
+    log_discard("delete", operation, topic_.log()->stored_messages());
     topic_.begin_deletion();
   }
   const storage::TopicLog* disk = topic_.disk();
@@ -52,10 +53,12 @@ Operations::Progress Operations::begin_empty_topic(Operation& operation) {
   if (!through) return Progress::waits;
   const Position boundary = std::max(*topic_.manifest->unrouted_from, *through + 1);
   if (!io::planted(shared_.host, "purge_spares_provisional_channels")) topic_.provisional.start_at(boundary);
+  const std::uint64_t before = topic_.unrouted_depth();
   topic_.memory.end_opening();
   topic_.memory.drop_unheld(*through);
   storage::Script& script = topic_.work.new_script(Work::operation);
   topic_.manifest.apply_and_write(script, {.unrouted_from = boundary});
+  if (!operation.takes_letters) log_discard("empty", operation, before - topic_.unrouted_depth());
   return start(script);
 }
 

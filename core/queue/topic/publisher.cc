@@ -56,7 +56,7 @@ bool Publisher::can_go_on() const {
   const storage::Committer::LogId log = topic_.disk()->active_log();
   return !queue_.empty() && !topic_.work.rotating() && !out_of_ids_ && !topic_.metadata.waiting() && !topic_.metadata.sealing() &&
          group_requests_ > 0 && committer.barrier_started(log) == committer.appended(log) && !needs_rotation(queue_.front()) &&
-         !topic_.declared.holds_publishes();
+         !topic_.declared.holds_publishes() && !topic_.limit.holds_publishes();
 }
 
 bool Publisher::needs_rotation(const Publish& request) const {
@@ -77,7 +77,9 @@ bool Publisher::publish_one(Publish& request, Now now) {
     return true;
   }
   if (topic_.declared.holds_publishes()) return false;
-  if (topic_.limit.refuse_publish()) {
+  const SizeLimit::Verdict verdict = topic_.limit.judge(request);
+  if (verdict == SizeLimit::Verdict::wait) return false;
+  if (verdict == SizeLimit::Verdict::refuse) {
     refuse(request, {Code::topic_full, std::string(nsq::kTopicFull)});
     if (!io::planted(shared_.host, "store_what_a_full_topic_refuses")) return true;
     request.reply = {};
@@ -127,6 +129,7 @@ storage::TopicLog::Appended Publisher::append(const Publish& request, MessageId 
   look_for_readers(request, now);
   const storage::TopicLog::Appended appended = topic_.disk()->append(request.bodies, first_id, request.delay_ms, now);
   if (Requester* requester = request.reply.requester()) requester->on_appended(topic_, {appended.first, appended.last}, first_id);
+  topic_.limit.on_appended(request, {appended.first, appended.last});
   if (request.delay_ms > 0) topic_.note_deferred({appended.first, appended.last}, now);
   note_tail();
   shared_.metadata.after_append(topic_.metadata);

@@ -20,6 +20,7 @@ struct Publish {
   Instant since{};
   bool always_sync = false;     // It is answered after its fsync in every ack mode, and may use the reserve of space.
   bool more_may_follow = true;  // Its sender may publish again at once, so the next barrier may be held for that.
+  bool returns = false;         // Its messages are old ones, so it makes no size limit drop any.
 };
 
 class Publisher {

@@ -2,11 +2,86 @@
 
 #include <algorithm>
 
+#include "core/base/json_writer.h"
+#include "core/queue/topic/topic.h"
+
 namespace rq::queue {
+
+void RedrivenCopies::load(const std::string& file) {
+  const auto runs = storage::decode_redriven(bytes_of(file));
+  if (!runs) return warn(file.empty() ? "it is empty or unreadable" : runs.error());
+  if (!io::planted(shared_.host, "forget_redriven_copies")) unchecked_.assign(runs->rbegin(), runs->rend());
+}
+
+// A run whose last message is gone lies below every start, and no longer matters.
+bool RedrivenCopies::check_loaded() {
+  for (; !unchecked_.empty(); unchecked_.pop_back()) {
+    const storage::RedrivenRun& run = unchecked_.back();
+    MessageMeta last;
+    const Lookup lookup = topic_.log()->find(run.positions.last, last);
+    if (lookup == Lookup::loading) return false;
+    if (lookup == Lookup::found && last.id == run.last_id) {
+      add(runs_.emplace_back(run).positions);
+    } else {
+      unsaved_ = true;
+    }
+  }
+  return true;
+}
 
 void RedrivenCopies::add(storage::Range positions) {
   positions_.insert(positions);
-  if (positions_.range_count() > kRangesMax) positions_.erase_through(positions_.front().last);
+  topic_.limit.on_changed(positions);
+  if (positions_.range_count() > storage::kRedrivenRunsMax) forget_through(positions_.front().last);
+}
+
+void RedrivenCopies::save(storage::RedrivenRun run) {
+  if (!runs_.empty() && runs_.back().channel == run.channel && runs_.back().positions.last + 1 == run.positions.first) {
+    run.positions.first = runs_.back().positions.first;
+    runs_.pop_back();
+  }
+  runs_.push_back(std::move(run));
+  if (runs_.size() > storage::kRedrivenRunsMax) forget_through(runs_.front().positions.last);
+  unsaved_ = true;
+  topic_.mark();
+}
+
+void RedrivenCopies::forget_through(Position through) {
+  positions_.erase_through(through);
+  std::erase_if(runs_, [through](const storage::RedrivenRun& run) { return run.positions.last <= through; });
+}
+
+void RedrivenCopies::pump() {
+  if (!topic_.live() || !check_loaded() || !unsaved_ || !topic_.work.may_start(Work::redriven)) return;
+  writing_ = std::exchange(unsaved_, false);
+  storage::Script& script = topic_.work.new_script(Work::redriven);
+  script.replace_file(shared_.paths.redriven(topic_.name()), storage::encode_redriven(runs_));
+  script.start();
+}
+
+void RedrivenCopies::on_written(const storage::Script& script) {
+  writing_ = false;
+  if (script.failed()) warn(storage::describe(script.error()));
+}
+
+void RedrivenCopies::warn(std::string_view reason) {
+  shared_.host.log.log(
+      io::Level::warn, "retention_file_failed",
+      "file=" + shared_.paths.relative(shared_.paths.redriven(topic_.name())) + " reason=" + json_quoted(reason));
+}
+
+storage::PositionSet RedrivenCopies::of_others(std::string_view channel) const {
+  storage::PositionSet own, others;
+  for (const storage::RedrivenRun& run : runs_)
+    if (run.channel == channel) own.insert(run.positions);
+  positions_.for_each_range([&](const storage::Range& range) {
+    for (Position first = own.next_clear(range.first); first <= range.last;) {
+      const Position end = std::min(own.next_set(first).value_or(range.last + 1), range.last + 1);
+      others.insert(storage::Range{first, end - 1});
+      first = own.next_clear(end);
+    }
+  });
+  return others;
 }
 
 std::uint64_t RedrivenCopies::count_between(Position after, Position last) const {

@@ -1,32 +1,48 @@
-// The positions of a Topic's log that a redrive has written for one Channel. A Channel that had no state of its own at that time,
-// because it was provisional or is created later, treats them as finished. In a dead-letter Topic they are the
-// letters that were redriven ahead of older ones.
+// The positions of a Topic's log that a redrive has written for one Channel. Every other Channel treats them as finished, also if
+// it is provisional, created later or rewound. In a dead-letter Topic they are the letters that were redriven ahead of older
+// ones, and those are kept in memory only.
 //
-// They are kept in memory only. Forgetting one, in a restart or beyond kRangesMax, costs a duplicate and loses nothing.
+//  I1 A copy is saved once it is durable. A start trusts a saved run only if the log has the saved id at its position.
+//  I2 Forgetting a run, with a lost file or beyond storage::kRedrivenRunsMax, costs duplicates and loses nothing.
 #pragma once
 
 #include <cstdint>
+#include <string>
+#include <vector>
 
-#include "core/queue/channel/view.h"
-#include "core/storage/image.h"
-#include "core/storage/position_set.h"
+#include "core/queue/node/shared.h"
+#include "core/storage/retention_files.h"
 
 namespace rq::queue {
 
 class RedrivenCopies {
  public:
-  static constexpr std::uint64_t kRangesMax = 4'096;
+  RedrivenCopies(Shared& shared, Topic& topic) : shared_(shared), topic_(topic) {}
 
+  void load(const std::string& file);
   void add(storage::Range positions);
-  void forget_through(Position through) { positions_.erase_through(through); }
+  void save(storage::RedrivenRun run);  // Its positions were added before.
+  void forget_through(Position through);
+  void pump();
+  void on_written(const storage::Script& script);
+  bool settled() const { return unchecked_.empty() && !unsaved_ && !writing_; }
 
   const storage::PositionSet& positions() const { return positions_; }
+  storage::PositionSet of_others(std::string_view channel) const;
   std::uint64_t count_between(Position after, Position last) const;
   // Finishes them in the image of a new Channel.
   void finish_in(storage::ChannelImage& image) const;
 
  private:
+  bool check_loaded();
+  void warn(std::string_view reason);
+
+  Shared& shared_;
+  Topic& topic_;
   storage::PositionSet positions_;
+  std::vector<storage::RedrivenRun> runs_;       // ascending
+  std::vector<storage::RedrivenRun> unchecked_;  // descending
+  bool unsaved_ = false, writing_ = false;
 };
 
 }  // namespace rq::queue

@@ -42,26 +42,19 @@ Position Retention::lowest_read() const {
   return std::min({topic_.disk()->lowest_loading(), topic_.dispatcher.lowest_fetched(), reads.lowest()});
 }
 
-Position Retention::window_from(Now now) const { return topic_.disk()->first_not_older(shared_.window.for_collection(now)); }
-
-Position Retention::kept_from(Now now) const {
-  const declared::Entry* entry = topic_.declared.entry();
-  const bool keeps = entry != nullptr && entry->keep_finished_seconds > 0 && now.mono < shared_.history_ends_at &&
-                     !io::planted(shared_.host, "collect_the_history");
-  if (!keeps) return window_from(now);
-  const WallTime cutoff{std::max<std::int64_t>(now.wall.ns, 0) -
-                        static_cast<std::int64_t>(entry->keep_finished_seconds) * kSecond};
-  return std::min(window_from(now), std::max(topic_.disk()->first_not_older(cutoff), topic_.collection.given_up_through() + 1));
+Position Retention::window_from(Now now) const {
+  return std::max(topic_.disk()->first_not_older(shared_.window.for_collection(now)), topic_.limit.dropped_through() + 1);
 }
+
+Position Retention::kept_from(Now now) const { return std::min(window_from(now), topic_.history.first(now)); }
 
 // --- the bounds
 
 Position Retention::gone_through(Question question) const {
   Position gone = topic_.manifest->expired_through;
-  if (question == Question::compaction) return gone;
-  gone = std::max(gone, topic_.limit.dropped_through());
-  if (question == Question::collection) return gone;
+  if (question == Question::collection || question == Question::compaction) return gone;
   gone = std::max(gone, topic_.manifest->holes_through);
+  if (question != Question::rewind) gone = std::max(gone, topic_.limit.dropped_through());
   return question == Question::channel_start ? gone : std::max(gone, topic_.disk()->earliest_position() - 1);
 }
 
@@ -82,6 +75,20 @@ bool Retention::may_replace(const storage::SegmentInfo& segment) const {
 }
 
 Position Retention::backlog_from() const { return std::min(held_from(Question::backlog), topic_.log()->next_position()); }
+
+storage::Range Retention::next_backlog_run(Position from) const {
+  storage::Range run{std::min(unrouted(Question::backlog), provisional(Question::backlog)), kNothingHeld};
+  if (run.first != kNothingHeld) {
+    run.first = topic_.redriven.positions().next_clear(std::max(run.first, from));
+    run.last = topic_.redriven.positions().next_set(run.first).value_or(kNothingHeld) - 1;
+  }
+  for (const auto& [name, lane] : topic_.lanes()) {
+    if (lane->ephemeral()) continue;
+    const Position first = lane->channel().next_unfinished(from);
+    if (first <= run.first) run = {first, std::max(lane->channel().next_finished(first) - 1, first == run.first ? run.last : 0)};
+  }
+  return run;
+}
 
 Position Retention::channel_start(bool ephemeral, Now now) const {
   const Position routed = topic_.manifest->unrouted_from.value_or(topic_.log()->next_position()) - 1;

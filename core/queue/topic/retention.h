@@ -15,12 +15,12 @@
 //
 // A bound says through which position messages may be gone. Nothing is kept below it, and nobody starts there:
 //
-//  Bound        Collection      Compaction    A start    Why
-//  -----------  --------------  ------------  ---------  ---------------------------------------------------------------------
-//  expired      yes             yes           yes        The manifest records it.
-//  dropped      yes             -             yes        Collection removes such a prefix without making holes.
-//  holes        -               -             yes        The messages between the holes are still kept.
-//  collected    -               -             of a view  A Channel skips missing positions by itself. A view has no state.
+//  Bound      Collection   Compaction  Channel  Provisional  Rewind  Why
+//  ---------  -----------  ----------  -------  -----------  ------  ----------------------------------------------------------
+//  expired    yes          yes         yes      yes          yes     The manifest records it.
+//  dropped    the window   the window  yes      yes          -       A dropped message counts as finished, so it is history.
+//  holes      -            -           yes      yes          yes     The messages between the holes are still kept.
+//  collected  -            -           -        yes          yes     A Channel skips missing positions by itself.
 #pragma once
 
 #include <cstdint>
@@ -59,11 +59,14 @@ class Retention {
 
   // --- compaction
   Position compactable_below(Now now) const { return removable_below(Question::compaction, kept_from(now)); }
+  Position compactable_without_history(Now now) const { return removable_below(Question::compaction, window_from(now)); }
   bool has_intent_in(const storage::SegmentInfo& segment) const;
   bool may_replace(const storage::SegmentInfo& segment) const;
 
   // --- the oldest message that is unrouted or unfinished; the next position if there is none
   Position backlog_from() const;
+  // The next such messages that follow each other. The run may reach beyond the end of the log, and begin there.
+  storage::Range next_backlog_run(Position from) const;
 
   // --- finished messages that stay
   Position window_from(Now now) const;
@@ -71,10 +74,11 @@ class Retention {
 
   // --- starts. Each is the position behind which the messages begin.
   Position channel_start(bool ephemeral, Now now) const;  // of a Channel that is created now
-  Position view_floor(Position start) const;              // of a provisional Channel or a rewind that asks for `start`
+  Position view_floor(Position start) const;              // of a provisional Channel
+  Position rewind_floor() const { return gone_through(Question::rewind); }
 
  private:
-  enum class Question : std::uint8_t { collection, compaction, backlog, channel_start, view_start };
+  enum class Question : std::uint8_t { collection, compaction, backlog, channel_start, view_start, rewind };
   Position removable_below(Question question, Position kept) const;
   Position gone_through(Question question) const;
   Position held_from(Question question) const;

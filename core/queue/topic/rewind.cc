@@ -1,5 +1,7 @@
 #include "core/queue/topic/rewind.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "core/queue/topic/topic.h"
@@ -7,10 +9,10 @@
 namespace rq::queue {
 namespace {
 
-// The copies of redriven letters were meant for one Channel, so each Channel keeps its own view of them.
+// The copies of redriven letters that were meant for other Channels stay finished.
 storage::PositionSet finished_copies_behind(const Topic& topic, const Channel& channel, Position after) {
   storage::PositionSet finished;
-  topic.redriven.positions().for_each_range([&](const storage::Range& copies) {
+  topic.redriven.of_others(channel.name()).for_each_range([&](const storage::Range& copies) {
     for (Position first = channel.next_finished(std::max(copies.first, after + 1)); first <= copies.last;) {
       const Position end = std::min(channel.next_unfinished(first), copies.last + 1);
       finished.insert(storage::Range{first, end - 1});
@@ -35,7 +37,7 @@ void add_unsynced(storage::TopicLog& log, std::int64_t since_ns, storage::Messag
 bool Rewind::locate(const Shared& shared, Topic& topic, Now now) {
   constexpr std::uint64_t kAnyCount = 1ull << 62;
   storage::TopicLog& log = *topic.disk();
-  const Position lowest = topic.retention.view_floor(0);  // I1
+  const Position lowest = topic.retention.rewind_floor();  // I1
   const std::int64_t since_ns = request.since_ms * kMillisecond;
   if (!after) {
     storage::MessageLog::Prefix older;
@@ -76,11 +78,48 @@ void Rewind::count(Topic& topic, const ChannelLane* lane, Position start) {
     result.depth = older + result.messages;
     result.finished = result.depth - std::min(result.depth, channel.unfinished_through(log, last));
   }
-  result.backlog_bytes = topic.limit.bytes_from(std::min(start + 1, topic.retention.backlog_from()));
   if (const declared::Entry* entry = topic.declared.entry()) {
     result.max_backlog_bytes = entry->max_backlog_bytes;
     result.drop_oldest = entry->overflow == declared::Overflow::drop_oldest;
   }
+}
+
+bool Rewind::weigh(Topic& topic) {
+  if (weighed) return true;
+  storage::TopicLog& log = *topic.disk();
+  BacklogMeter* meter = topic.limit.meter();
+  if (meter == nullptr) {
+    result.backlog_bytes = log.segment_bytes_from(std::min(after.value_or(0) + 1, topic.retention.backlog_from()));
+    result.overfills = false;
+    return weighed = true;
+  }
+  if (!result.overfills) {
+    const std::optional<std::uint64_t> bytes = meter->with_all_behind(after.value_or(0));
+    if (!bytes) return false;
+    result.backlog_bytes = *bytes;
+    result.overfills = *bytes > topic.limit.bytes_for_returns();
+    too_early = after.value_or(0);
+    late_enough = result.overfills && meter->at_most() <= topic.limit.bytes_for_returns() ? log.written() : 0;
+  }
+  while (too_early + 1 < late_enough) {
+    const Position middle = too_early + (late_enough - too_early) / 2;
+    const std::optional<std::uint64_t> bytes = meter->with_all_behind(middle);
+    if (!bytes) return false;
+    (*bytes > topic.limit.bytes_for_returns() ? too_early : late_enough) = middle;
+  }
+  MessageMeta excess;  // the newest message that does not fit
+  const Lookup lookup = log.find(late_enough, excess);
+  if (lookup == Lookup::found) result.fits_since_ms = excess.timestamp_ns / kMillisecond + 1;
+  return weighed = lookup != Lookup::loading;
+}
+
+Outcome Rewind::refusal() const {
+  std::string detail =
+      fmt::format("a backlog of {} bytes would exceed three quarters of the limit of a Topic that drops its oldest messages; ",
+                  result.backlog_bytes);
+  detail += result.fits_since_ms ? fmt::format("the earliest time that fits is since_ms={}", *result.fits_since_ms)
+                                 : "no time fits until its Channels catch up";
+  return {Code::would_overflow, std::move(detail)};
 }
 
 void Rewind::set_image(Topic& topic, const Channel& channel) {
@@ -93,6 +132,8 @@ void Rewind::set_image(Topic& topic, const Channel& channel) {
   image.ack_floor = finished.next_clear(std::min(image.ack_floor, through) + 1) - 1;
   finished.erase_through(image.ack_floor);
   image.acknowledged = std::move(finished);
+  image.attempts.erase(image.attempts.upper_bound(through), image.attempts.end());
+  image.requeued_until_ms.erase(image.requeued_until_ms.upper_bound(through), image.requeued_until_ms.end());
   image.barrier = std::min(image.barrier, through);
   image.message_count_origin = std::min(image.message_count_origin, image.barrier);
 }

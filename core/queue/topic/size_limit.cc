@@ -2,76 +2,100 @@
 
 #include <algorithm>
 
-#include "core/queue/topic/backlog.h"
 #include "core/queue/topic/prefix_removal.h"
 #include "core/queue/topic/topic.h"
 
 namespace rq::queue {
 
-std::uint64_t SizeLimit::limit() const {
+void SizeLimit::adopt() {
   const declared::Entry* entry = topic_.declared.entry();
-  return entry != nullptr && topic_.disk() != nullptr ? entry->max_backlog_bytes : 0;
+  const std::uint64_t limit = entry != nullptr && topic_.disk() != nullptr ? entry->max_backlog_bytes : 0;
+  drops_ =
+      limit > 0 && (entry->overflow == declared::Overflow::drop_oldest || io::planted(shared_.host, "drop_instead_of_refusing"));
+  if (std::exchange(limit_, limit) != limit || !drops_) overflow_at_ = 0;
+  if (limit == 0) meter_.reset();
+  if (limit > 0 && !meter_) meter_ = std::make_unique<BacklogMeter>(shared_, topic_);
 }
 
-bool SizeLimit::drops() const {
-  return topic_.declared.entry()->overflow == declared::Overflow::drop_oldest ||
-         io::planted(shared_.host, "drop_instead_of_refusing");
+bool SizeLimit::counting() { return meter_ && !meter_->count() && meter_->waits() <= kWaitsMax; }
+
+std::uint64_t SizeLimit::used_bytes() const {
+  const std::uint64_t segments = topic_.disk()->segment_bytes_from(topic_.retention.backlog_from());
+  return meter_ ? std::min(meter_->at_most(), segments) : segments;
 }
 
-std::uint64_t SizeLimit::used_bytes() const { return bytes_from(topic_.retention.backlog_from()); }
-
-std::uint64_t SizeLimit::active_bytes() const {
-  return topic_.disk()->segment_bytes() - topic_.disk()->sealed_bytes_between(0, topic_.disk()->next_position());
+std::uint64_t SizeLimit::bytes_for_returns() const {
+  return drops_ && !io::planted(shared_.host, "overfill_with_old_messages") ? limit_ / 4 * 3 : UINT64_MAX;
 }
 
-std::uint64_t SizeLimit::bytes_from(Position position) const {
-  const storage::TopicLog& log = *topic_.disk();
-  return position > log.written() ? 0 : log.sealed_bytes_between(position, log.next_position()) + active_bytes();
-}
-
+// Small segments let the files follow the backlog closely.
 bool SizeLimit::needs_rotation(std::uint64_t encoded) const {
-  return limit() > 0 && topic_.disk()->active_messages() > 0 && active_bytes() + encoded > limit() / kSegmentsPerLimit;
+  const storage::SegmentInfo& active = topic_.disk()->active();
+  return limit_ > 0 && active.message_count > 0 && active.bytes + encoded > limit_ / kSegmentsPerLimit;
 }
 
-bool SizeLimit::refuse_publish() {
-  if (limit() == 0 || drops() || used_bytes() < limit() || io::planted(shared_.host, "ignore_the_size_limit")) return false;
-  ++refused_publishes_;
-  return true;
+SizeLimit::Verdict SizeLimit::judge(const Publish& request) {
+  const Verdict verdict = meter_ ? verdict_on(request) : Verdict::accept;
+  holds_publishes_ = verdict == Verdict::wait;
+  if (verdict == Verdict::refuse) ++refused_publishes_;
+  return verdict;
+}
+
+SizeLimit::Verdict SizeLimit::verdict_on(const Publish& request) {
+  if (!drops_) {
+    if (meter_->at_most() < limit_ || io::planted(shared_.host, "ignore_the_size_limit")) return Verdict::accept;
+    if (counting()) return Verdict::wait;
+    return meter_->at_least() >= limit_ ? Verdict::refuse : Verdict::accept;
+  }
+  // Publishes would move the position that the drop searches for.
+  if (!request.returns) return cutting_ && meter_->waits() <= kWaitsMax ? Verdict::wait : Verdict::accept;
+  if (counting()) return Verdict::wait;
+  const bool alone = meter_->at_most() == 0 && request.bodies.size() == 1;
+  return alone || meter_->at_most() + request.bytes <= bytes_for_returns() ? Verdict::accept : Verdict::refuse;
+}
+
+void SizeLimit::on_appended(const Publish& request, storage::Range positions) {
+  if (!meter_) return;
+  meter_->on_appended(positions, request.bytes);
+  uncounted_bytes_ += request.bytes;
+  overflow_at_ = drops_ && !request.returns && meter_->at_most() > limit_ ? positions.first : 0;
 }
 
 void SizeLimit::pump(Now now) {
-  if (limit() == 0 || !drops() || !topic_.work.may_start(Work::drop)) return;
-  if (const Position through = choose_drop(); through > 0) drop(through, now);
+  cutting_ = false;
+  if (!meter_ || !topic_.live() || !shared_.serving()) return;
+  if (uncounted_bytes_ >= kCountEveryBytes || meter_->waits() > 0) {
+    uncounted_bytes_ = 0;
+    meter_->count();
+  }
+  if (overflow_at_ == 0 || !topic_.work.may_start(Work::drop)) return;
+  const std::optional<Position> through = choose_drop();
+  cutting_ = !through;
+  if (!through) return;
+  if (*through <= topic_.log()->deliverable()) overflow_at_ = 0;  // Otherwise the rest follows after its fsync.
+  drop(std::min(*through, topic_.log()->deliverable()), now);
 }
 
-Position SizeLimit::choose_drop() const {
-  const Position oldest = topic_.retention.backlog_from();
-  if (bytes_from(oldest) <= limit()) return 0;
-  const std::vector<storage::SegmentInfo>& sealed = topic_.disk()->sealed();
-  const auto end = sealed.end() - (topic_.disk()->active_messages() == 0 && !sealed.empty() ? 1 : 0);  // I2
-  Position through = 0;
-  for (auto at = std::ranges::lower_bound(sealed, oldest, {}, &storage::SegmentInfo::last_position); at < end; ++at) {
-    through = at->last_position;
-    if (bytes_from(through + 1) <= limit()) break;
-  }
-  return through;
+std::optional<Position> SizeLimit::choose_drop() {
+  if (!meter_->count()) return std::nullopt;
+  if (meter_->at_least() <= limit_) return 0;
+  const std::optional<Position> cut = meter_->cut_for(io::planted(shared_.host, "drop_too_much") ? limit_ / 2 : limit_ / 8 * 7);
+  return cut ? std::optional(std::min(*cut, overflow_at_ - 1)) : std::nullopt;
 }
 
 void SizeLimit::drop(Position through, Now now) {
-  // A message counts once, so the count is that of the Channel which loses most.
-  const storage::TopicLog& log = *topic_.disk();
-  const Position unrouted = topic_.manifest->unrouted_from.value_or(through + 1) - 1;
-  std::uint64_t lost = unrouted < through ? log.stored_after(unrouted) - log.stored_after(through) : 0;
-  for (const auto& [name, lane] : topic_.lanes())
-    if (!lane->ephemeral()) lost = std::max(lost, lane->channel().unfinished_through(log, through));
-  if (!topic_.provisional.empty())
-    lost = std::max(lost, Backlog::of_provisional(topic_, topic_.provisional.lowest_start()).count_through(through));
-  dropped_messages_ += lost;
-  dropped_through_ = through;
+  const Retention& retention = topic_.retention;
+  if (retention.backlog_from() > through) return;
+  for (storage::Range run = retention.next_backlog_run(1); run.first <= through; run = retention.next_backlog_run(run.last + 1)) {
+    run.last = std::min(run.last, through);
+    dropped_messages_ += run.last - run.first + 1 - topic_.log()->absent_count(run.first, run.last);
+  }
+  dropped_through_ = std::max(dropped_through_, through);
   PrefixRemoval(topic_, through).release(now);
-  topic_.collection.give_up_through(through);
+  topic_.collection.hurry_through(std::min(through, topic_.history.first(now) - 1));
+  if (io::planted(shared_.host, "drop_the_history_too")) topic_.history.give_up_through(through);
   log_drops(now);
-  if (unrouted >= through) return;
+  if (topic_.manifest->unrouted_from.value_or(through + 1) > through) return;
   storage::Script& script = topic_.work.new_script(Work::drop);
   topic_.manifest.apply_and_write(script, {.removed_through = through});
   script.start();

@@ -26,6 +26,7 @@ Topic::Topic(Shared& shared, const Listeners& listeners, storage::TopicImage ima
   std::vector<storage::ChannelImage> channels = std::move(image.channels);
   use_disk(image);
   for (storage::ChannelImage& channel : channels) add_lane(std::exchange(channel, {}), false);
+  if (image.redriven) redriven.load(*image.redriven);
   deferred.unread = {1, log_->written()};
   publisher.note_tail();
   expiry.schedule();
@@ -77,6 +78,7 @@ void Topic::on_created() {
   image.name = name_;
   image.active.info.base = 1;
   use_disk(image);
+  limit.adopt();
   shared_.meta->bump_revision();
 }
 
@@ -109,6 +111,7 @@ void Topic::advance(Now now) {
   operations.pump(now);
   if (phase_ == Phase::gone) return;
   expiry.pump(now);  // an operation may have wanted a pass, or kept one waiting
+  redriven.pump();
   collection.pump(now);
   limit.pump(now);
   publisher.pump(now);
@@ -184,6 +187,7 @@ void Topic::begin_deletion() {
 
 void Topic::end_deletion() {
   phase_ = Phase::gone;
+  if (history.applied().seconds > 0) shared_.histories_changed = true;
   listeners_.letters->on_deleted(*this);
   for (const auto& [name, lane] : lanes_) dispatcher.unmark(*lane);
   lanes_.clear();

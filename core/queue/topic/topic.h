@@ -18,6 +18,7 @@
 #include "core/queue/topic/dispatcher.h"
 #include "core/queue/topic/eviction.h"
 #include "core/queue/topic/expiry.h"
+#include "core/queue/topic/history.h"
 #include "core/queue/topic/inheritance.h"
 #include "core/queue/topic/listeners.h"
 #include "core/queue/topic/manifest_store.h"
@@ -120,7 +121,8 @@ class Topic {
   DeferredTally deferred;
   // By base, the sealed segments that compaction has measured: each can halve only with at most so many live messages.
   std::map<storage::LogIndex, std::uint64_t> compact_at;
-  RedrivenCopies redriven;
+  RedrivenCopies redriven{shared_, *this};
+  History history{shared_, *this};
   LetterCauses letter_causes;
   ProvisionalChannels provisional;
   Inheritance inheritance;

@@ -17,6 +17,7 @@ bool TopicWork::may_start(Work work) const {
     case Work::expiry:
     case Work::drop:
     case Work::compaction:
+    case Work::redriven:
       return topic.live() && !topic.removes_prefix() && !topic.operations.running();
     case Work::operation:  // A stream of operations must not starve expiry or publishes.
       if (topic.removes_prefix() || topic.expiry.wanted()) return false;
@@ -31,7 +32,8 @@ bool TopicWork::may_start(Work work) const {
 storage::Script& TopicWork::new_script(Work work) {
   RQ_CHECK(!writing());  // I1
   work_ = work;
-  script_ = std::make_unique<storage::Script>(shared_.host, this, &TopicWork::on_done, &shared_.retries);
+  script_ = std::make_unique<storage::Script>(shared_.host, this, &TopicWork::on_done,
+                                              work == Work::redriven ? nullptr : &shared_.retries);
   return *script_;
 }
 
@@ -39,7 +41,7 @@ void TopicWork::on_done(void* self, storage::Script& script) {
   TopicWork& work = *static_cast<TopicWork*>(self);
   work.finished_ = std::move(work.script_);
   work.topic_.mark();
-  if (script.failed()) return work.shared_.set_fault(script.fault());
+  if (script.failed() && work.work_ != Work::redriven) return work.shared_.set_fault(script.fault());
   switch (work.work_) {
     case Work::creation:
       return work.topic_.on_created();
@@ -58,6 +60,8 @@ void TopicWork::on_done(void* self, storage::Script& script) {
       return work.topic_.collection.on_written();
     case Work::compaction:
       return work.topic_.listeners().segments->on_written();
+    case Work::redriven:
+      return work.topic_.redriven.on_written(script);
   }
 }
 

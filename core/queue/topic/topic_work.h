@@ -11,7 +11,18 @@
 
 namespace rq::queue {
 
-enum class Work : std::uint8_t { creation, rotation, sidecar, expiry, operation, eviction, drop, collection, compaction };
+enum class Work : std::uint8_t {
+  creation,
+  rotation,
+  sidecar,
+  expiry,
+  operation,
+  eviction,
+  drop,
+  collection,
+  compaction,
+  redriven
+};
 
 class TopicWork {
  public:
@@ -20,7 +31,7 @@ class TopicWork {
   bool may_start(Work work) const;
 
   // The caller adds the steps and starts the script. Its end marks the Topic. A success is reported to the part whose work it
-  // is, and a failure is a storage fault.
+  // is. A failure is a storage fault, except for the file of the redriven copies.
   storage::Script& new_script(Work work);
   bool writing() const { return script_ != nullptr; }
   bool rotating() const { return writing() && work_ == Work::rotation; }

@@ -107,6 +107,13 @@
   annotations:
     summary: "{{ $pod }} ignores its topics file"
     description: The last valid file stays in force, but the Broker would not start again. The condition TopicsApplied gives the cause.
+- alert: RustQueueHistoryShortened
+  expr: rustqueue_history_shortened_topics{{ $brokers }} > 0
+  for: 1m
+  labels: {severity: warning}
+  annotations:
+    summary: "{{ $pod }} deletes history within an hour"
+    description: Its topics file has changed or is missing. rustqueuectl doctor names the Topics. If that is a mistake, restore keepFinishedSeconds.
 - alert: RustQueueOwnersDiffer
   expr: max(rustqueue_discovery_topics_owners_differ{{ $discovery }}) > 0
   for: 5m

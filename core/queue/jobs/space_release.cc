@@ -1,0 +1,68 @@
+#include "core/queue/jobs/space_release.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <vector>
+
+namespace rq::queue {
+namespace {
+
+struct SpareSegment {
+  Topic* topic;
+  const storage::SegmentInfo* segment;
+  bool is_history;
+  bool needs_compaction;  // It lies behind an unfinished message.
+};
+
+// Compaction takes a segment only together with the missing positions behind it.
+Position end_of_segment(const Topic& topic, const storage::SegmentInfo& segment) {
+  return std::max(segment.last_position, topic.disk()->next_present(segment.last_position + 1) - 1);
+}
+
+void add_spare_segments(Topic& topic, Now now, std::vector<SpareSegment>& out) {
+  const Position collectable = topic.retention.collectable_without_history(now);
+  const Position compactable = topic.retention.compactable_without_history(now);
+  const Position history = std::max(topic.history.first(now), topic.manifest->expired_through + 1);
+  const auto add = [&](const storage::SegmentInfo& segment) {
+    if (segment.message_count == 0 || (segment.last_position >= collectable && end_of_segment(topic, segment) >= compactable))
+      return false;
+    out.push_back({&topic, &segment, segment.last_position >= history, segment.last_position >= collectable});
+    return true;
+  };
+  if (std::ranges::all_of(topic.disk()->sealed(), add)) add(topic.disk()->active());
+}
+
+}  // namespace
+
+std::uint64_t release_space(Shared& shared, const TopicTable& topics, Compaction& compaction, std::uint64_t bytes, Now now) {
+  std::vector<SpareSegment> spare;
+  std::uint64_t leaving = 0;
+  for (const auto& [name, topic] : topics) {
+    if (!topic->live() || topic->disk() == nullptr) continue;
+    leaving += topic->collection.leaving_bytes();
+    add_spare_segments(*topic, now, spare);
+  }
+  std::ranges::stable_sort(spare, {},
+                           [](const SpareSegment& each) { return std::pair(each.is_history, each.segment->last_timestamp_ns); });
+  std::map<std::string_view, std::uint64_t> released;
+  for (const auto& [topic, segment, is_history, needs_compaction] : spare) {
+    if (leaving >= bytes && !io::planted(shared.host, "release_all_history")) break;
+    const std::uint64_t gain =
+        needs_compaction ? compaction.expected_gain(*topic, *segment) : topic->disk()->file_bytes(*segment);
+    if (gain == 0) continue;
+    leaving += gain;
+    needs_compaction ? compaction.look_at(*topic) : topic->collection.hurry_through(segment->last_position);
+    if (!is_history) continue;
+    topic->history.give_up_through(end_of_segment(*topic, *segment));
+    released[topic->name()] += gain;
+    shared.metrics.history_released_bytes += gain;
+  }
+  for (const auto& [name, gain] : released)
+    shared.host.log.log(io::Level::warn, "history_released",
+                        fmt::format(R"(bytes={} reason="the volume is short of space" topic={})", gain, name));
+  return leaving;
+}
+
+}  // namespace rq::queue

@@ -1,0 +1,42 @@
+#include "core/queue/topic/history.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "core/base/utc.h"
+#include "core/queue/topic/topic.h"
+
+namespace rq::queue {
+
+void History::restore(const storage::AppliedHistory& saved) {
+  if (saved.seconds > applied_.seconds && !io::planted(shared_.host, "forget_histories_at_a_start")) applied_ = saved;
+  review();
+}
+
+void History::review() {
+  const declared::Entry* entry = topic_.declared.entry();
+  const std::uint64_t wanted = entry != nullptr ? entry->keep_finished_seconds : 0;
+  const std::int64_t now_ms = shared_.host.clock.wall().ms();
+  const storage::AppliedHistory before = applied_;
+  if (now_ms >= applied_.until_ms) applied_ = {applied_.declared_seconds, applied_.declared_seconds};
+  if (wanted >= applied_.seconds || io::planted(shared_.host, "shorten_histories_at_once")) {
+    applied_ = {wanted, wanted};
+  } else if (wanted < std::exchange(applied_.declared_seconds, wanted) || applied_.until_ms > now_ms + 2 * kGraceMs) {
+    applied_.until_ms = now_ms + kGraceMs;  // The second case is a clock that was set back.
+    shared_.host.log.log(io::Level::warn, "history_shortened",
+                         fmt::format("topic={} from_seconds={} to_seconds={} effective_at={}", topic_.name(), applied_.seconds,
+                                     wanted, rfc3339_seconds(applied_.until_ms / 1'000)));
+  }
+  if (applied_ != before) shared_.histories_changed = true;
+}
+
+Position History::first(Now now) const {
+  if (applied_.seconds == 0 || now.mono >= shared_.history_ends_at || io::planted(shared_.host, "collect_the_history"))
+    return ~Position{0};
+  const auto seconds = static_cast<std::int64_t>(std::min<std::uint64_t>(applied_.seconds, 1ull << 33));
+  const WallTime cutoff{std::max<std::int64_t>(now.wall.ns, 0) - seconds * kSecond};
+  return std::max(topic_.disk()->first_not_older(cutoff), given_up_through_ + 1);
+}
+
+}  // namespace rq::queue

@@ -1,0 +1,33 @@
+// How long one Topic keeps finished messages for a rewind.
+//
+//  I1 A history that the topics file shortens stays as it was for kGraceMs, because the change may be a slip. If it is shortened
+//     again meanwhile, that time starts anew.
+//  I2 A lack of space, a TTL and a drain take history at any time.
+#pragma once
+
+#include "core/queue/node/shared.h"
+#include "core/storage/retention_files.h"
+
+namespace rq::queue {
+
+class History {
+ public:
+  static constexpr std::int64_t kGraceMs = 3'600'000;
+
+  History(Shared& shared, const Topic& topic) : shared_(shared), topic_(topic) {}
+
+  void restore(const storage::AppliedHistory& saved);
+  void review();  // It follows the Topic's entry and the clock.
+  const storage::AppliedHistory& applied() const { return applied_; }
+
+  Position first(Now now) const;  // beyond every position if there is no history
+  void give_up_through(Position through) { given_up_through_ = std::max(given_up_through_, through); }
+
+ private:
+  Shared& shared_;
+  const Topic& topic_;
+  storage::AppliedHistory applied_;
+  Position given_up_through_ = 0;
+};
+
+}  // namespace rq::queue

@@ -1,0 +1,13 @@
+// One seed of the retention simulation: one user combines everything that keeps or removes messages, one action at a time, and
+// ledger/stock.h counts exactly. Faults in the middle of an action are in sim/broker.
+#pragma once
+
+#include "sim/broker/plants.h"
+#include "sim/cluster/runner.h"
+
+namespace rq::sim::retention {
+
+cluster::Result run_seed(std::uint64_t seed, const cluster::Options& options = {});
+const std::vector<Plant>& plants();
+
+}  // namespace rq::sim::retention

@@ -1,0 +1,67 @@
+// The user of the retention simulation. It works on the Topic "t" over NSQ and HTTP, and reports each answer to the Stock.
+#pragma once
+
+#include <deque>
+
+#include "core/wire/topic_stats.h"
+#include "ledger/stock.h"
+#include "sim/broker/harness.h"
+#include "sim/cluster/runner.h"
+#include "sim/retention/plan.h"
+
+namespace rq::sim::retention {
+
+class User {
+ public:
+  User(const Plan& plan, Random random, BrokerHarness& harness, cluster::Result& result)
+      : plan_(plan), random_(random), h_(harness), result_(result) {}
+  void run();
+
+ private:
+  using Stock = ledger::Stock;
+  static constexpr std::int64_t kDelayMs = 3'000'000;
+
+  // user.cc
+  void step();
+  void begin();
+  void start_broker();
+  wire::TopicCounts look();
+  void compare();
+  void must(const std::string& target);
+  void list_channel();
+  bool well() const { return stock_.finding.empty() && h_.running(); }
+  std::int64_t wall_ms() { return h_.process().host()->clock.wall().ms(); }
+  std::uint64_t one_to(std::int64_t most) { return 1 + random_.below(static_cast<std::uint64_t>(most)); }
+  std::string any_channel();  // "" without one
+  std::string new_body();
+
+  // user_messages.cc
+  void publish();
+  void publish_once(Client& producer);
+  void consume() { consume_from(any_channel(), false); }
+  void consume_from(const std::string& name, bool finish_all);
+  void redrive();
+  void rewind();
+  void rewind_to(const std::string& name, std::int64_t since_ms, bool must_fit);
+
+  // user_settings.cc
+  void leave_files_of_nsqd();
+  Stock::Terms write_file();
+  void edit();
+  void change_channel();
+  void expire();
+  void fill_volume();
+  void restart();
+  void wait();
+
+  const Plan& plan_;
+  Random random_;
+  BrokerHarness& h_;
+  cluster::Result& result_;
+  Stock stock_;
+  std::map<std::string, std::deque<std::string>> letters_;  // by Channel
+  std::set<std::string> lettered_;                          // A body becomes a letter only once.
+  std::uint64_t bodies_ = 0, dropped_ = 0;
+};
+
+}  // namespace rq::sim::retention
