@@ -130,6 +130,11 @@ void Stock::expired_before(std::int64_t cutoff_ms) {
     std::erase_if(channel, [&](const auto& entry) { return items_[entry.first].sent_ms < cutoff_ms; });
 }
 
+void Stock::evicted(std::uint64_t oldest, std::int64_t now_ms) {
+  history_from_ms_ = now_ms;
+  for (auto& [name, channel] : channels) channel.erase(channel.begin(), channel.lower_bound(oldest));
+}
+
 std::uint64_t Stock::space_was_short(std::uint64_t reachable, std::int64_t now_ms) {
   pass_time(now_ms);
   const std::vector<Ref> history = newest_first("", history_from_ms_);

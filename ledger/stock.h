@@ -60,6 +60,7 @@ class Stock {
   void channel_deleted(const std::string& name);
   void replayed(const Replay& replay, bool refused);
   void expired_before(std::int64_t cutoff_ms);
+  void evicted(std::uint64_t oldest, std::int64_t now_ms);  // so many of all that were ever stored
   // Returns the bytes of the history that a new Channel can no longer reach.
   std::uint64_t space_was_short(std::uint64_t reachable, std::int64_t now_ms);
 

@@ -143,7 +143,8 @@ class Server {
   // --- all of them
   void stop_accepting();  // and closes idle connections; the others end behind their answer
   // If this connection is idle when the server stops, it gets the farewell before it is closed. A request that crosses the close
-  // then has that as its response, and its client knows that the request was not read.
+  // then has that as its response, and its client knows that the request was not read. Once a farewell is set, every
+  // new connection gets it too, because its first request is on its way.
   void promise_farewell(ExchangeId id);
   void set_farewell(Response response);
   void close_all();

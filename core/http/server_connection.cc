@@ -269,7 +269,7 @@ HandedOver Server::Connection::hand_over() {
 
 void Server::Connection::stop() {
   const bool idle = phase_ == Phase::head && !parser_.started() && input_.empty();
-  if (idle && owes_farewell_) return respond(shared_.farewell);
+  if (idle && (owes_farewell_ || (!served_ && shared_.farewell.close))) return respond(shared_.farewell);
   if (idle || phase_ == Phase::linger) close();
 }
 

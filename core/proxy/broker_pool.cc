@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/base/check.h"
+
 namespace rq::proxy {
 
 bool BrokerPool::update(const std::vector<wire::Producer>& publishers, const std::vector<wire::Producer>& named) {
@@ -24,7 +26,10 @@ std::optional<wire::Producer> BrokerPool::lease(std::span<const wire::Producer> 
 }
 
 std::vector<wire::Producer> BrokerPool::at_least_as_busy_as(const wire::Producer& broker) const {
-  const auto load = [this](const wire::Producer& one) { return leases_.of(one) - leaving_.of(one); };
+  const auto load = [this](const wire::Producer& one) {
+    RQ_VERIFY(leaving_.of(one) <= leases_.of(one));
+    return leases_.of(one) - leaving_.of(one);
+  };
   std::vector<wire::Producer> busy = brokers_;
   std::erase_if(busy, [&](const wire::Producer& other) { return load(other) < load(broker); });
   return busy;

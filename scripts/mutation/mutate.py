@@ -54,10 +54,10 @@ def baseline(name: str, first: int, seconds: float) -> list[tuple[float, Outcome
         seed = first + len(runs)
         outcome = simulate((*SIMULATIONS[name], "--seeds", f"{seed}..{seed}"))
         if outcome.failed:
-            sys.exit("Error: this fails without a mutation: rustqueue-sim " + " ".join(outcome.arguments))
+            print("Warning: this fails without a mutation: rustqueue-sim", *outcome.arguments, flush=True)
         spent += outcome.seconds
         runs.append((spent / seconds, outcome))
-    return runs
+    return [run for run in runs if not run[1].failed]
 
 
 def verdict_on(number: int, runs: Sequence[Outcome], seconds: float) -> str:

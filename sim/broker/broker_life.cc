@@ -50,6 +50,7 @@ void BrokerLife::on_end(const io::End& end) {
 }
 
 void BrokerLife::restart_later(std::uint64_t within_ms) {
+  within_ms = std::min(within_ms, static_cast<std::uint64_t>(std::max<std::int64_t>(stage_.swarm.down_ms, 1)));
   stage_.world.at(static_cast<std::int64_t>(draws_.below(stage_.calm ? 50 : within_ms)) * kMillisecond, [this] {
     if (!holding_) boot();
   });

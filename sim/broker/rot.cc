@@ -1,5 +1,6 @@
 #include "sim/broker/rot.h"
 
+#include <algorithm>
 #include <vector>
 
 namespace rq::sim {
@@ -9,9 +10,10 @@ void Rot::flip(Random& draws) {
   const std::vector<std::string> files = disk_.files();
   for (std::size_t i = 0; i < files.size(); ++i) {
     const bool sidecar = files[i].ends_with(".rqidx");
-    const bool segment = files[i].ends_with(".rqlog") && i + 1 < files.size() &&
-                         files[i + 1].find("/segment-") != std::string::npos &&
-                         files[i + 1].substr(0, files[i + 1].rfind('/')) == files[i].substr(0, files[i].rfind('/'));
+    const auto next = std::find_if(files.begin() + static_cast<std::ptrdiff_t>(i) + 1, files.end(),
+                                   [](const std::string& path) { return path.ends_with(".rqlog"); });
+    const bool segment =
+        files[i].ends_with(".rqlog") && next != files.end() && next->starts_with(files[i].substr(0, files[i].rfind('/')));
     if (sidecar || segment) sealed.push_back(files[i]);
   }
   if (sealed.empty()) return;

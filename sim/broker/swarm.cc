@@ -92,6 +92,7 @@ constexpr Swarm::Key kKeys[] = {
     {"read_error", &Swarm::read_error},
     {"no_handles", &Swarm::no_handles},
     {"stall", &Swarm::stall},
+    {"down_ms", &Swarm::down_ms},
     {"pressure_ms", &Swarm::pressure_ms},
     {"crowded", &Swarm::crowded},
     {"rot_ms", &Swarm::rot_ms},
@@ -215,6 +216,7 @@ Swarm Swarm::draw(const Random& random, std::string_view overrides) {
 
   s.kill_ms = draws.maybe("kill_ms", 3, 500, 8'000);
   s.power_loss_ms = draws.maybe("power_loss_ms", 5, 500, 8'000);
+  s.down_ms = draws.one_of("down_ms", {20, 20, 200, 1'500});
   s.stop_ms = draws.maybe("stop_ms", 2, 1'000, 8'000);
   s.partition_ms = draws.maybe("partition_ms", 1, 1'000, 8'000);
   s.clock_step_ms = draws.maybe("clock_step_ms", 1, 500, 5'000);

@@ -81,6 +81,7 @@ struct Swarm {
   // Faults
   std::int64_t kill_ms = 0, power_loss_ms = 0, stop_ms = 0, partition_ms = 0, clock_step_ms = 0;         // mean pauses; 0: never
   std::int64_t sync_fail = 0, no_space = 0, write_error = 0, read_error = 0, no_handles = 0, stall = 0;  // per 1024 calls
+  std::int64_t down_ms = 1'500;  // the longest pause before a restart
   std::int64_t pressure_ms = 0;  // mean pause between spells in which the volume looks full, or a neighbour fills it
   std::int64_t crowded = 0;      // 1: from the end of the other faults on the volume has no free byte
   std::int64_t rot_ms = 0;       // mean pause between flipped bits in sealed data

@@ -28,6 +28,7 @@ constexpr Plan::Key kPlanKeys[] = {
     {"lookup_ms", &Plan::lookup_ms},
     {"age_s", &Plan::age_s},
     {"orderly", &Plan::orderly},
+    {"guests", &Plan::guests},
     {"notice_ms", &Plan::notice_ms},
     {"drained_ms", &Plan::drained_ms},
     {"kill_ms", &Plan::kill_ms},
@@ -97,6 +98,7 @@ Plan Plan::draw(const Random& random) {
   plan.retry_bytes = draws.maybe("retry_bytes", 2, 300, 3'000);
   plan.freeze_ms = draws.maybe("freeze_ms", 2, 8'000, 30'000);
   plan.sync_error_ms = draws.maybe("sync_error_ms", 2, 3'000, 20'000);
+  plan.guests = draws.maybe("guests", 5, 1, 1);
   return plan;
 }
 

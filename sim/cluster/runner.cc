@@ -6,6 +6,7 @@
 
 #include "core/base/check.h"
 #include "sim/cluster/clients.h"
+#include "sim/cluster/guests.h"
 #include "sim/cluster/token_rotation.h"
 #include "sim/cluster/watch.h"
 #include "sim/kit/chaos.h"
@@ -34,6 +35,7 @@ class ClusterRun {
   Result go() {
     safety();
     if (!failed()) liveness();
+    if (!failed() && plan_.guests > 0 && plan_.kodo == 0 && plan_.budget_kib == 0) guests();
     failed();
     return {stage_.failure,
             plan_.text(),
@@ -135,6 +137,13 @@ class ClusterRun {
     if (!wait([this] { return members_->budgets_are_free(); }, kConvergeNs))
       return stage_.fail("liveness: a proxy's budget does not return to zero");
     world_.run_for(5 * kSecond);  // what comes now must not have come twice
+  }
+
+  void guests() {
+    for (Members::Broker& broker : members_->brokers()) broker.disk.faults.sync_fail = 0;  // It may not have fired yet.
+    world_.run_for(25 * kSecond);                  // The last Broker thaws, and the proxy stops avoiding any.
+    stage_.errors.excuse_until(Instant::never());  // Publishing has ended, and the proxy's stop closes the idle connections.
+    if (members_->all_serve()) send_guests(stage_, *members_);
   }
 
   World world_;

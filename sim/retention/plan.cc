@@ -25,6 +25,9 @@ std::span<const Plan::Key> Plan::keys() {
       {"channels", &Plan::channels},
       {"ttls", &Plan::ttls},
       {"shortages", &Plan::shortages},
+      {"evictions", &Plan::evictions},
+      {"ephemerals", &Plan::ephemerals},
+      {"clock_steps", &Plan::clock_steps},
       {"restarts", &Plan::restarts},
   };
   return kAll;
@@ -52,6 +55,9 @@ Plan Plan::draw(const Random& random) {
   plan.ttls = draws.maybe("ttls", 2, 1, 1);
   plan.shortages = draws.maybe("shortages", 3, 1, 1);
   plan.restarts = draws.maybe("restarts", 6, 1, 3);
+  plan.evictions = draws.maybe("evictions", 2, 1, 1);
+  plan.ephemerals = draws.maybe("ephemerals", 3, 1, 1);
+  plan.clock_steps = draws.maybe("clock_steps", 2, 1, 1);
   return plan;
 }
 
@@ -62,6 +68,9 @@ void Plan::configure(broker::Config& config) const {
   config.storage.message_index_cache_bytes = static_cast<std::uint64_t>(index_cache_bytes);
   config.storage.maintenance_startup_delay_seconds = 0;
   config.queue.bootstrap_retention_seconds = static_cast<std::uint64_t>(bootstrap_s);
+  config.storage.protective_eviction_enabled = evictions > 0;
+  config.storage.disk_pressure_grace_seconds = 0;
+  config.queue.ephemeral_queue_messages = 5;
   config.queue.max_delivery_attempts = 0;
   config.queue.topics_file = "topics.toml";
   if (imported > 0) config.storage.nsqd_data_path = "nsq";

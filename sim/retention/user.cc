@@ -11,6 +11,7 @@ void User::run() {
   for (const auto& [name, channel] : stock_.channels)
     if (well()) consume_from(name, true);
   if (well()) compare();
+  if (well()) clean_up();
   result_.failure = h_.running() ? stock_.finding : "the Broker has ended: " + h_.last_exit_reason();
 }
 
@@ -22,6 +23,16 @@ void User::begin() {
   must("/topic/create?topic=t");
   must("/channel/create?topic=t&channel=a");
   h_.run_for(2'000);
+}
+
+void User::clean_up() {
+  h_.disk().put("topics.toml", "");
+  h_.run_for(3'500);
+  must("/topic/delete?topic=t");
+  for (const auto& [channel, letters] : letters_) must("/topic/delete?topic=t." + channel + ".DLQ");
+  h_.run_for(100);
+  for (const std::string& path : h_.disk().files())
+    stock_.expect(path.find("/topics/") == path.npos, "a deletion leaves " + path);
 }
 
 void User::step() {
@@ -38,6 +49,9 @@ void User::step() {
                  {"change a Channel", plan_.channels, &User::change_channel},
                  {"expire", plan_.ttls, &User::expire},
                  {"fill the volume", plan_.shortages, &User::fill_volume},
+                 {"evict", plan_.redrives == 0 ? plan_.evictions : 0, &User::evict},
+                 {"watch briefly", plan_.ephemerals, &User::watch_briefly},
+                 {"set the clock back", plan_.clock_steps, &User::set_clock_back},
                  {"restart", plan_.restarts, &User::restart}};
   std::int64_t all = 0;
   for (const auto& action : actions) all += action.weight;

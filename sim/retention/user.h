@@ -24,6 +24,7 @@ class User {
   // user.cc
   void step();
   void begin();
+  void clean_up();
   void start_broker();
   wire::TopicCounts look();
   void compare();
@@ -40,6 +41,7 @@ class User {
   void publish_once(Client& producer);
   void consume() { consume_from(any_channel(), false); }
   void consume_from(const std::string& name, bool finish_all);
+  void watch_briefly();
   void redrive();
   void rewind();
   void rewind_to(const std::string& name, std::int64_t since_ms, bool must_fit);
@@ -51,6 +53,8 @@ class User {
   void change_channel();
   void expire();
   void fill_volume();
+  void evict();
+  void set_clock_back();
   void restart();
   void wait();
 

@@ -85,6 +85,21 @@ void User::consume_from(const std::string& name, bool finish_all) {
     stock_.expect(state.due_ms > began_ms - 1'000, fmt::format("S1: Channel {} does not deliver message {}", name, ref));
 }
 
+// An ephemeral Channel gets the next messages until its queue is full, and counts against no limit.
+void User::watch_briefly() {
+  const Stock::Ref first = stock_.items().size();
+  const std::uint64_t dropped_before = dropped_;
+  Client& watcher = h_.consumer("t", "brief#ephemeral", 0);
+  publish();
+  watcher.rdy(100);
+  std::set<std::string> got, owed;
+  while (const std::optional<Message> message = watcher.message(150)) got.insert(message->body);
+  watcher.close();
+  for (Stock::Ref ref = first; ref < std::min(stock_.items().size(), first + h_.config().queue.ephemeral_queue_messages); ++ref)
+    if (stock_.items()[ref].due_ms == 0) owed.insert(stock_.items()[ref].body);
+  stock_.expect(dropped_ != dropped_before || got == owed, "S1: an ephemeral Channel gets other messages than the first ones");
+}
+
 void User::redrive() {
   const std::string name = any_channel();
   if (name.empty()) return;

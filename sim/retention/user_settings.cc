@@ -93,6 +93,35 @@ void User::fill_volume() {
                 fmt::format("S5: {} bytes go for a lack of {}", lost, excess));
 }
 
+// The volume stays full until the log says that the oldest messages are gone.
+void User::evict() {
+  if (stock_.backlog().empty()) return;
+  const auto evicted_through = [this] {
+    constexpr std::string_view kEvent = "warn eviction topic=t through_position=";
+    const auto line =
+        std::find_if(h_.log.rbegin(), h_.log.rend(), [&](const std::string& each) { return each.starts_with(kEvent); });
+    return line == h_.log.rend() ? 0 : std::stoul(line->substr(kEvent.size()));
+  };
+  h_.log.clear();
+  h_.disk().claims_full = true;
+  stock_.expect(h_.run_until([&] { return evicted_through() > 0; }, 60'000), "S2: lasting pressure evicts nothing");
+  h_.disk().claims_full = false;
+  h_.run_for(2'000);
+  if (well()) stock_.evicted(evicted_through(), wall_ms());
+}
+
+// A delay ends by the steady clock too.
+void User::set_clock_back() {
+  Client &producer = h_.connect(), &consumer = h_.consumer("aside", "c");
+  producer.dpub("aside", 500, "m");
+  producer.answer();
+  h_.process().wall_offset_ns -= 600 * kSecond;
+  stock_.expect(!consumer.message(400) && consumer.message(300), "S1: a clock that is set back changes a delay");
+  h_.process().wall_offset_ns += 600 * kSecond;
+  producer.close();
+  must("/topic/delete?topic=aside");
+}
+
 void User::restart() {
   for (const wire::ChannelCounts& row : look().channels)
     if (row.provisional) stock_.channel_deleted(row.name);

@@ -54,7 +54,8 @@ class Cluster : public testing::Test {
     object.as_object()["apiVersion"] = at.kind->api_version();
     object.as_object()["kind"] = std::string(at.kind->name);
     object.as_object()["metadata"].emplace_object()["name"] = name;
-    if (const kube::Json* labels = kube::find(object, {"labels"})) object.as_object()["metadata"].as_object()["labels"] = *labels;
+    // Unlike at(), operator[] may move the members even if the key exists.
+    if (const kube::Json* labels = kube::find(object, {"labels"})) object.at("metadata").as_object()["labels"] = *labels;
     drop(plural, name);
     const sim::Outcome made = api.store().create(at, object, {});
     ASSERT_EQ(made.status, 201) << boost::json::serialize(made.body);

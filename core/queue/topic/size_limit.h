@@ -2,11 +2,11 @@
 //
 //  I1 A publish is refused only when the limit is already reached, so a message of any size fits an empty Topic.
 //  I2 Only a new message triggers a drop, and only after an exact count. The drop takes the oldest messages until seven eighths
-//  of
-//     the limit are left, and never those of the newest publish.
+//     of the limit are left, and never those of the newest publish.
 //  I3 Old messages that come back fill at most three quarters of a Topic that drops, so the next publishes drop nothing.
 //  I4 A drop empties every Channel through a position. Collection removes the files once that is durable, unless they are
-//  history. I5 A publish waits for at most kWaitsMax metadata pages. Beyond that it is accepted, and the count goes on beside it.
+//     history.
+//  I5 A publish waits for at most kWaitsMax metadata pages. Beyond that it is accepted, and the count goes on beside it.
 #pragma once
 
 #include <cstdint>
