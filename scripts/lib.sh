@@ -127,8 +127,23 @@ build_fuzzers() {
   build fuzz "${targets[@]}"
 }
 
-# The Python that drives a browser, with its modules in build/ui-tests.
-ui_python() {
-  python3 -c 'import sys; sys.path.insert(0, "tests/support"); import modules
-print(modules.environment("build/ui-tests/venv", "tests/ui/requirements.txt") / "python")'
+# python_with NAME [REQUIREMENTS...]: prints the path of a Python in build/NAME that has pytest and the modules of these files.
+python_with() { python3 -m tests.support.modules "$ROOT/build/$1/venv" tests/requirements.txt "${@:2}"; }
+ui_python() { python_with ui-tests tests/ui/requirements.txt; }
+
+# counted COMMAND...: runs a command whose last line is `N passed, N failed`, and adds that to what print_count reports.
+passed=0 failed=0 skipped=0
+counted() {
+  local line status=0
+  { line=$("$@" 2>&1 </dev/null | awk 'NR > 1 { print last | "cat >&5" } { last = $0 } END { print last }') || status=$?; } 5>&1
+  if [[ $line =~ ^([0-9]+)\ passed,\ ([0-9]+)\ failed(,\ ([0-9]+)\ skipped)?$ ]] && ((status == 0 || BASH_REMATCH[2] > 0)); then
+    passed=$((passed + BASH_REMATCH[1])) failed=$((failed + BASH_REMATCH[2])) skipped=$((skipped + ${BASH_REMATCH[4]:-0}))
+  else
+    printf 'FAIL %s: %s\n' "$*" "$line"
+    failed=$((failed + 1))
+  fi
+}
+print_count() {
+  printf '%d passed, %d failed, %d skipped\n' "$passed" "$failed" "$skipped"
+  [ "$failed" = 0 ]
 }

@@ -6,6 +6,8 @@ is_debian_12() { grep -qsx 'VERSION_CODENAME=bookworm' /etc/os-release; }
 # unless_found PROGRAM PACKAGE...: a program that is on PATH is used as it is, wherever it came from.
 unless_found() { command -v "$1" >/dev/null || echo "${@:2}"; }
 
+has_pytest() { python3 -c 'import _pytest; assert _pytest.version_tuple >= (7, 2)' 2>/dev/null; }
+
 # packages_of GROUP: the packages to install. None of them may contain a server. It fails for an unknown group.
 packages_of() {
   case $1 in
@@ -17,7 +19,10 @@ packages_of() {
       ;;
     run) packages_of build && unless_found curl curl && unless_found python3 python3 ;;
     python) echo ca-certificates && { python3 -c 'import ensurepip, venv' 2>/dev/null || echo python3 python3-venv; } ;;
-    test) packages_of run && packages_of python && echo libgtest-dev librapidcheck-dev openssl && unless_found git git ;;
+    test)
+      packages_of run && packages_of python && echo libgtest-dev librapidcheck-dev openssl && unless_found git git
+      has_pytest || echo python3-pytest
+      ;;
     lint) unless_found shellcheck shellcheck && { ! is_debian_12 || echo clang-format-14; } ;;
     llvm) ! is_debian_12 || echo clang-14 libclang-rt-14-dev llvm-14 clang-tidy-14 ;;
     go) packages_of python && unless_found go golang-go ;;
