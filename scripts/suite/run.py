@@ -21,7 +21,7 @@ from stages import Load, Stage
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 COUNT = re.compile(r"^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$", re.M)
-FAILURE = re.compile(r"^ *FAIL|\[  FAILED  \]|Failure$|error:|^Error:")
+FAILURE = re.compile(r"^ *FAIL|\[  FAILED  \]|Failure$|error:|^Error:|^E  ")
 SLOTS = {Load.ALONE: 1, Load.WAITS: 3, Load.UNBLOCKS: 1, Load.COMPUTES: 1}
 NICENESS = {Load.ALONE: 0, Load.WAITS: 0, Load.UNBLOCKS: 5, Load.COMPUTES: 19}
 DISK_LOOK_SECONDS = 5

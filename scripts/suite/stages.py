@@ -30,8 +30,13 @@ class Stage:
 
 
 DEV = "build/dev/bin"
-BROKER = DEV + "/rustqueued"
-FIXTURES = "python3 tests/fixtures/check.py --jobs 4"
+RELEASE = "--programs build/release/bin"
+
+
+def pytest(*runs: str) -> tuple[str, ...]:
+    """A command for each run, which is a path below the folder of the tests, and options."""
+    return tuple("scripts/pytest tests/" + run for run in runs)
+
 
 SUITE = (
     Stage("check", Load.ALONE, ("scripts/check --static",), needs="lint"),
@@ -39,52 +44,41 @@ SUITE = (
     Stage("k8s-tools", Load.UNBLOCKS, ("k8s/cluster/build",), needs="go"),
     # A real API server, changes through the Console's page over one, and then a whole cluster with the chart installed.
     Stage("kubernetes", Load.WAITS,
-          ("scripts/kube-conformance", "scripts/ui manage", f"python3 tests/k8s/run.py base --programs {DEV}"),
+          ("scripts/kube-conformance", "scripts/ui manage", f"python3 -m tests.k8s.run base --programs {DEV}"),
           prepare="build dev", after=("k8s-tools",), needs="nodes browser"),
     Stage("ui", Load.WAITS, ("scripts/ui",), needs="browser"),
     Stage("unit", Load.WAITS, ("scripts/suite/unit",), prepare="build dev"),
-    Stage("client", Load.WAITS, (f"python3 tests/compat/run.py --server {BROKER} --only python",), prepare="build dev rustqueued"),
+    Stage("client", Load.WAITS, pytest("compat/clients_test.py -k pynsq"), prepare="build dev rustqueued"),
     # Four clients start at once for each transport, and nsqjs gives up a handshake after 5 s.
     Stage("compat", Load.WAITS, ("scripts/compat",), urgent=True, needs="clients debian-12"),
-    Stage("cluster", Load.WAITS, tuple(f"python3 tests/cluster/{name}.py --programs {DEV}" for name in ("run", "refusals", "flood")),
+    Stage("cluster", Load.WAITS, pytest("cluster -m 'not gate' --ignore tests/cluster/kubernetes_test.py"),
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-ledger rustqueue-bench", needs="clients"),
-    Stage("oncall", Load.WAITS,
-          tuple(f"python3 tests/oncall/{name}.py --programs {DEV}" for name in ("run", "local_cluster", "kubeconfigs")),
+    Stage("oncall", Load.WAITS, pytest("oncall -m 'not gate'"),
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-console rustqueuectl"),
-    Stage("migration", Load.WAITS, (f"python3 tests/migration/folders.py --server {BROKER}",),
-          prepare="build dev rustqueued", needs="go"),
-    Stage("kill", Load.WAITS,
-          (f"python3 tests/kill/kill.py --server {BROKER} --seed $(commit_seed)",
-           f"python3 tests/kill/points.py --server {BROKER} --worker {BROKER}-crash --seed $(commit_seed)"),
-          prepare="build dev rustqueued rustqueued-crash"),
+    Stage("migration", Load.WAITS, pytest("migration -m 'not gate'"), prepare="build dev rustqueued", needs="go"),
+    Stage("kill", Load.WAITS, pytest("kill --seed $(commit_seed)"), prepare="build dev rustqueued rustqueued-crash"),
     Stage("observe", Load.WAITS, ("scripts/observe",), needs="browser prometheus"),
-    Stage("dashboard", Load.WAITS, (f"python3 tests/observe/dashboard.py --programs {DEV}",),
+    Stage("dashboard", Load.WAITS, pytest("observe/dashboard_test.py"),
           prepare="build dev", after=("k8s-tools",), needs="api-server prometheus namespaces"),
-    Stage("fixtures", Load.WAITS, (f"{FIXTURES} --server '{BROKER} --config {{config}}'",), prepare="build dev rustqueued"),
-    Stage("roundtrip", Load.WAITS,
-          (f"{FIXTURES} --server '{BROKER} --config {{config}}' --round-trip --skip ttl,dead-letters-pending,outbox-pending",),
-          prepare="build dev rustqueued"),
-    Stage("verify", Load.WAITS, (f"{FIXTURES} --verify '{BROKER} --verify {{data}}'",), prepare="build dev rustqueued"),
-    Stage("disks", Load.WAITS, (f"python3 tests/sim/directories.py --program {DEV}/rustqueue-sim",), prepare="build dev rustqueue-sim"),
-    Stage("search", Load.WAITS, (f"python3 tests/sim/search_test.py {DEV}/rustqueue-sim", "python3 tests/sim/mutation_test.py"),
-          prepare="build dev rustqueue-sim"),
-    Stage("volume", Load.WAITS,
-          (*(f"python3 tests/volume/{name}.py --server {BROKER}" for name in ("volume", "fuse", "service", "repair", "power_loss")),
-           f"python3 tests/volume/power_loss.py --server {BROKER} --level 1 --file-systems ext4 --rounds 10"),
+    Stage("fixtures", Load.WAITS, pytest("fixtures/open_test.py"), prepare="build dev rustqueued"),
+    Stage("roundtrip", Load.WAITS, pytest("fixtures/roundtrip_test.py"), prepare="build dev rustqueued"),
+    Stage("verify", Load.WAITS, pytest("fixtures/verify_test.py"), prepare="build dev rustqueued"),
+    Stage("disks", Load.WAITS, pytest("sim/directories_test.py"), prepare="build dev rustqueue-sim"),
+    Stage("search", Load.WAITS, pytest("sim/{search,mutation}_test.py"), prepare="build dev rustqueue-sim"),
+    Stage("volume", Load.WAITS, pytest("volume", "volume/power_loss_test.py -k ext4 --level 1 --rounds 10"),
           prepare="build dev rustqueued", needs="volumes"),
-    Stage("gaps", Load.WAITS, (f"python3 tests/gaps/run.py --server {BROKER} --only one_deferred many_requeued requeue_until_paused",),
-          prepare="build dev rustqueued"),
+    Stage("gaps", Load.WAITS, pytest("gaps -m 'not gate'"), prepare="build dev rustqueued"),
     Stage("bench", Load.WAITS, ("scripts/bench smoke",), needs="bench go"),
-    Stage("docs", Load.WAITS, (f"python3 tests/docs/run.py --programs {DEV}",),
+    Stage("docs", Load.WAITS, pytest("docs"),
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-console", needs="docs"),
     Stage("corpus", Load.WAITS, ("scripts/fuzz-smoke --replay",)),
-    Stage("runner", Load.WAITS, ("python3 tests/suite/run.py", "python3 tests/suite/toolchains.py")),
+    Stage("runner", Load.WAITS, pytest("suite"), prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy"),
     Stage("chart", Load.WAITS, ("scripts/helm-lint",), after=("k8s-tools",), needs="go prometheus"),
-    Stage("release", Load.COMPUTES, (f"python3 tests/lint/fault_injection.py build/release/bin --control {DEV}",),
+    Stage("release", Load.COMPUTES, (f"python3 -m tests.lint.fault_injection build/release/bin --control {DEV}",),
           prepare="build dev rustqueue-sim rustqueuectl rustqueued-crash && build release"),
     Stage("image", Load.WAITS,
-          ("python3 tests/image/verify.py --program build/release/bin/rustqueued",
-           "python3 tests/package/run.py --programs build/release/bin"),
+          ("python3 -m tests.image.verify --program build/release/bin/rustqueued",
+           *pytest("image", f"package {RELEASE}")),
           prepare="build release", after=("release", "ui"), needs="images"),
     Stage("built", Load.COMPUTES, ("scripts/check --built",), needs="llvm go"),
     Stage("plants", Load.COMPUTES, ("scripts/suite/plants",), prepare="build dev test_operator"),
@@ -101,23 +95,21 @@ GATE = (
     # The fuzzers stop by the wall clock, so they must not be left with the CPU that nothing else wants.
     Stage("fuzz", Load.WAITS, ("scripts/fuzz-smoke",), after=("fuzz-build",), needs="llvm"),
     Stage("soak", Load.WAITS, ("scripts/soak --minutes ${SOAK_MINUTES:-10}",)),
-    Stage("gaps-full", Load.WAITS,
-          ("python3 tests/gaps/run.py --server build/release/bin/rustqueued --full --older build/released/e37f51d/rustqueued",),
+    Stage("gaps-full", Load.WAITS, pytest(f"gaps {RELEASE} --full --older build/released/e37f51d"),
           prepare="build release rustqueued && build_released e37f51d", needs="debian-12"),
     Stage("producers", Load.WAITS,
-          ("python3 tests/cluster/steady.py --programs build/release/bin",
-           "python3 tests/cluster/steady.py --programs build/release/bin --older build/released/e37f51d",
-           "python3 tests/cluster/refusals.py --programs build/release/bin --older build/released/7302b03"),
+          pytest(f"cluster/steady_test.py {RELEASE}", f"cluster/steady_test.py {RELEASE} --older build/released/e37f51d",
+                 f"cluster/refusals_test.py {RELEASE} --older build/released/7302b03"),
           prepare="build release rustqueued rustqueue-discovery rustqueue-proxy && build_released e37f51d"
           " && build_released 7302b03", needs="clients debian-12"),
     Stage("as-nsqd", Load.WAITS, ("scripts/compat --as-nsqd",), after=("compat",), needs="clients"),
-    Stage("oncall-scale", Load.WAITS, ("python3 tests/oncall/scale.py --programs build/release/bin",),
+    Stage("oncall-scale", Load.WAITS, pytest(f"oncall/scale_test.py {RELEASE}"),
           prepare="build release rustqueued rustqueue-discovery rustqueue-proxy rustqueuectl"),
-    Stage("migration-scale", Load.WAITS, ("python3 tests/migration/scale.py --server build/release/bin/rustqueued",),
+    Stage("migration-scale", Load.WAITS, pytest(f"migration/scale_test.py {RELEASE}"),
           prepare="build release rustqueued", needs="go"),
     Stage("upgrade", Load.WAITS, ("scripts/upgrade 87843ac", "scripts/upgrade e37f51d", "scripts/upgrade 7302b03",
                                   "scripts/upgrade 2c634736",
-                                  "python3 tests/upgrade/ctl_output.py build/released/e37f51d/rustqueuectl"), after=("k8s-tools",),
+                                  *pytest("upgrade/ctl_output_test.py --older build/released/e37f51d")), after=("k8s-tools",),
           needs="api-server namespaces debian-12"),
     Stage("screenshots", Load.WAITS, ("scripts/ui screenshots --into build/screenshots",), after=("k8s-tools",),
           needs="browser api-server"),
@@ -127,19 +119,19 @@ GATE = (
     Stage("sanitized", Load.COMPUTES, ("SIM_PRESET=asan scripts/sim",)),
     Stage("probes", Load.COMPUTES, (f"python3 tests/sim/probes.py {DEV}/rustqueue-sim",), prepare="build dev rustqueue-sim"),
     Stage("hashes", Load.COMPUTES, ("scripts/hashes",), needs="llvm"),
-    Stage("headers", Load.COMPUTES, ("python3 tests/lint/headers.py build/dev",)),
-    Stage("package", Load.COMPUTES, (f"python3 tests/lint/fault_injection.py build/package/bin --control {DEV}",),
+    Stage("headers", Load.COMPUTES, ("python3 -m tests.lint.headers build/dev",)),
+    Stage("package", Load.COMPUTES, (f"python3 -m tests.lint.fault_injection build/package/bin --control {DEV}",),
           prepare="build dev rustqueue-sim rustqueuectl rustqueued-crash && scripts/release/programs", needs="debian-12"),
-    Stage("harmless", Load.WAITS, ("python3 tests/install/harmless.py",), needs="chroots"),
-    Stage("containers", Load.ALONE, ("python3 tests/image/build.py",), needs="chroots builder"),
+    Stage("harmless", Load.WAITS, ("python3 -m tests.install.harmless",), needs="chroots"),
+    Stage("containers", Load.ALONE, ("python3 -m tests.image.build",), needs="chroots builder"),
     # Each of these runs the README's commands in a bare system, and uses the whole machine for them.
-    *(Stage(name, Load.ALONE, (f"python3 tests/install/newcomer.py {name}",), prepare="build dev rustqueue-sim", needs=needs)
+    *(Stage(name, Load.ALONE, (f"python3 -m tests.install.newcomer {name}",), prepare="build dev rustqueue-sim", needs=needs)
       for name, needs in (("debian-12", "chroots"), ("debian-13", "chroots"), ("conda", "chroots micromamba"))),
 )
 
 # The acceptances mostly wait, so they run on two clusters side by side.
 K8S_ACCEPTANCE = (
-    Stage("k8s-multi", Load.WAITS, ("scripts/k8s-multi-acceptance --part main", "python3 tests/k8s/swap.py"), after=("kubernetes",),
+    Stage("k8s-multi", Load.WAITS, ("scripts/k8s-multi-acceptance --part main", "python3 -m tests.k8s.swap"), after=("kubernetes",),
           needs="nodes prometheus"),
     Stage("acceptance", Load.WAITS,
           ("K8S_CLUSTER=2 scripts/k8s-multi-acceptance --part incidents", "K8S_CLUSTER=2 IPV6=1 HELM=helm4 scripts/k8s-acceptance"),
@@ -149,7 +141,7 @@ K8S_ACCEPTANCE = (
 )
 
 KODO = Stage("kodo", Load.WAITS,
-             ("scripts/kodo-replay --self-test", f"python3 tests/cluster/gateway.py --programs {DEV} --write-timeout 50",
+             ("scripts/kodo-replay --self-test", *pytest("cluster/gateway_test.py --write-timeout 50"),
               f"{DEV}/rustqueue-sim --operator --seed $(commit_seed) --seconds 300 --set kodo=1"),
              prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-sim", needs="go")
 KODO_REPLAY = Stage("kodo-replay", Load.WAITS, ("scripts/kodo-replay",), after=("kodo",), needs="go")

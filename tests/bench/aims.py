@@ -1,7 +1,6 @@
-#!/usr/bin/env python3
 """Every speed aim of the Broker as a ratio in one run, within five minutes on an idle machine.
 
-    aims.py [--baseline BIN] [--rounds 3] [--scale 1.0]
+    python3 -m tests.bench.aims [--baseline BIN] [--rounds 3] [--scale 1.0]
 
 The works are those of run.py and mixed.py; those that publish message by message are shorter here. Each ratio is taken within a round, and its median is set against the aim.
 With --baseline every work of run.py and `mixed` also run against that build: rates, or at a fixed rate the median latency, may be 5 % worse, which is less than
@@ -9,7 +8,7 @@ two runs of one build differ. The exit status is 1 when a run failed or missed m
 """
 import argparse, copy, os, statistics, sys, tempfile
 
-import host, mixed, run
+from tests.bench import host, mixed, run
 
 OURS = "rustqueued"
 FLOOR_WORKS = ("sub", "sub-100", "fan")

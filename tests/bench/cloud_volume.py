@@ -1,10 +1,9 @@
-#!/usr/bin/env python3
 """Measures servers on a model of a cloud volume, with many Topics and Channels and an open-loop load.
 
-    cloud_volume.py                         level 3 beside the peers: 1x1, 50x3 and 500x2 at 2,000 and 10,000 messages per second
-    cloud_volume.py level3,redis/50x3/2000  named cases: SERVERS/TOPICSxCHANNELS/RATES, each a list with commas
-    cloud_volume.py level3/50x3/max         the highest rate with a publish p99 under 50 ms, to within 20 %
-    cloud_volume.py level3/1x1/large        batches of 16 messages of 64 KiB, offered at 0.95 times the device's bandwidth
+    python3 -m tests.bench.cloud_volume                         level 3 beside the peers: 1x1, 50x3 and 500x2 at 2,000 and 10,000 messages per second
+    python3 -m tests.bench.cloud_volume level3,redis/50x3/2000  named cases: SERVERS/TOPICSxCHANNELS/RATES, each a list with commas
+    python3 -m tests.bench.cloud_volume level3/50x3/max         the highest rate with a publish p99 under 50 ms, to within 20 %
+    python3 -m tests.bench.cloud_volume level3/1x1/large        batches of 16 messages of 64 KiB, offered at 0.95 times the device's bandwidth
 
 The model is AWS gp3: 3,000 requests and 125 MB per second, and 1 ms per request. Each case gets a new ext4 on a new loop device, in
 mount and network namespaces of its own, so it needs root. The device keeps its data in memory.
@@ -14,27 +13,11 @@ the device wrote, `laps` how often the journal was filled, and `own %` the commi
 `others` is the user time of other programs in % of one core. They delay
 the kernel's I/O threads, so latencies count only where it is small.
 """
-import argparse
-import contextlib
-import itertools
-import json
-import os
-import pathlib
-import re
-import resource
-import subprocess
-import sys
-import tempfile
-import time
-import urllib.request
+import argparse, contextlib, itertools, json, os, pathlib, re, resource, subprocess, sys, tempfile, time, urllib.request
 
-import host
-import peer_servers
-import peers
-import run
-
-sys.path.insert(0, str(run.ROOT / "tests" / "volume"))
-import device
+from tests.bench import host, peer_servers, peers, run
+from tests.support.broker import toml
+from tests.volume import device
 
 GP3 = (3000, 125e6, 1000)
 P99_MS, HTTP_PORT = 50, 4151
@@ -50,7 +33,7 @@ def servers(program):
             config = {"node": {"id": 1}, "network": {"tcp_address": f"127.0.0.1:{at.port}", "http_address": f"127.0.0.1:{HTTP_PORT}"},
                       "queue": {"max_topics": 20_000, "max_publish_workers": 20_000}, "limits": {"max_connections": 30_000},
                       "storage": {"data_path": str(at.directory), "feature_level": level, "barrier": barrier}}
-            at.start(program, "--config", at.file("rustqueued.toml", run.check.toml(config)))
+            at.start(program, "--config", at.file("rustqueued.toml", toml(config)))
         return "nsq", start
 
     table = {"level3": broker(3), "level1": broker(1), "level1-fdatasync": broker(1, "fdatasync"), "level1-syncfs": broker(1, "syncfs"),
@@ -127,7 +110,7 @@ def main():
     if not args.inside:
         peers.build([known[name] for _, _, name in cases])
         run.build_programs([("open_load", [])])
-        os.execvp("unshare", ["unshare", "--net", "--mount", sys.executable, *sys.argv, "--inside"])
+        os.execvp("unshare", ["unshare", "--net", "--mount", sys.executable, *sys.orig_argv[1:], "--inside"])
     host.end_on_signals()
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     device.run("ip", "link", "set", "lo", "up")

@@ -1,32 +1,18 @@
-#!/usr/bin/env python3
 """Passes many messages through two Channels while a few of them are deferred, and reports what stays on disk.
 
-    compaction.py                                                      5 GiB of 1 KiB on a volume of 1 GiB, one in 10,000 deferred
-    compaction.py --every 100 --messages 1000000 --volume-mib 0        the cost of rewriting, and the rate of consuming
-    compaction.py --every 100 --messages 10000000 --size 100 --volume-mib 0 --servers level3,level1      memory and restart time
+    python3 -m tests.bench.compaction                                                      5 GiB of 1 KiB on a volume of 1 GiB, one in 10,000 deferred
+    python3 -m tests.bench.compaction --every 100 --messages 1000000 --volume-mib 0        the cost of rewriting, and the rate of consuming
+    python3 -m tests.bench.compaction --every 100 --messages 10000000 --size 100 --volume-mib 0 --servers level3,level1      memory and restart time
 
 A volume is ext4 on a loop device, which needs root. The Broker is then killed and restarted, at last with its clock moved past the
 delay, and every deferred message has to arrive with its id and body. Exit status 1 if level 3 refuses a publish or misses a message.
 """
-import argparse
-import contextlib
-import glob
-import json
-import os
-import pathlib
-import statistics
-import struct
-import subprocess
-import sys
-import tempfile
-import time
+import argparse, contextlib, glob, json, os, pathlib, statistics, struct, subprocess, sys, tempfile, time
 
-import host
-import run
-from run import check
-
-sys.path.insert(0, str(run.ROOT / "tests" / "volume"))
-import device
+from tests.bench import host, run
+from tests.support.broker import Broker
+from tests.support.client import Nsq
+from tests.volume import device
 
 CHANNELS, ROUND = ("a", "b"), 50_000  # Publishing and consuming take turns.
 CONFIG = {"queue": {"bootstrap_retention_seconds": 1},
@@ -40,7 +26,7 @@ def deferred_body(number, size):
 def publish(port, args, first):
     """One round. False if the server refuses a part of it."""
     batch = struct.pack(">I", args.every - 1) + (struct.pack(">I", args.size) + b"m" * args.size) * (args.every - 1)
-    with check.Nsq(port) as client:
+    with Nsq(port) as client:
         for start in range(0, ROUND, ROUND // 5):
             numbers = range(first + start, first + start + ROUND // 5, args.every)
             for number in numbers:
@@ -76,7 +62,7 @@ def metric(server, name):
 
 @contextlib.contextmanager
 def broker(args, data, level, env=None):
-    server = check.Server(f"{args.server} --config {{config}}", str(data), 1, level, CONFIG, env=env)
+    server = Broker(args.server, data, CONFIG, level=level, env=env)
     try:
         while server.wait_ready().get("/v1/stats")[0] != 200:
             time.sleep(0.002)
@@ -89,7 +75,7 @@ def arrivals(args, server, published):
     """A message's id is its number, counted from the first one."""
     arrived = 0
     for channel in CHANNELS:
-        with check.Nsq(server.tcp) as client:
+        with Nsq(server.tcp) as client:
             client.subscribe("t", channel, 2500)
             ids = {}
             while len(ids) < published // args.every and (message := client.message(args.delay + 10 if args.delay < 60 else 10)):
@@ -145,7 +131,7 @@ def main():
     if args.volume_mib and (why := device.obstacle()):
         sys.exit(f"Error: no loop device can be made: {why}")
     if args.volume_mib and not args.inside:
-        os.execvp("unshare", ["unshare", "--mount", sys.executable, *sys.argv, "--inside"])
+        os.execvp("unshare", ["unshare", "--mount", sys.executable, *sys.orig_argv[1:], "--inside"])
     host.end_on_signals()
     run.build(names)
     failed = False

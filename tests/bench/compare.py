@@ -1,7 +1,6 @@
-#!/usr/bin/env python3
 """This Broker beside nsqd 1.3.0, both on disk: `durable` against nsqd with --mem-queue-size=0 and --sync-every 1 and 2500.
 
-    compare.py [--runs 3] [--payloads 100,1024,10240] [--modes saturation,fixed] [--profiles durable,...] [--relaxed] [--measure 10] [--out FILE]
+    python3 -m tests.bench.compare [--runs 3] [--payloads 100,1024,10240] [--modes saturation,fixed] [--profiles durable,...] [--relaxed] [--measure 10] [--out FILE]
 
 The load is rustqueue-bench: producers that wait for each answer, consumers that finish everything, at saturation and at a fixed 100 messages/s. Servers run one at
 a time, in turn A B C, C B A, each on a fresh directory that is removed. --relaxed adds this Broker's modes write_ack and nsq_relaxed, under their own names, in
@@ -14,7 +13,7 @@ loopback only; Ctrl-C ends what was started.
 """
 import argparse, datetime, json, os, pathlib, platform, shutil, statistics, sys, tempfile, time
 
-import host, run
+from tests.bench import host, run
 
 BIN = run.ROOT / "build" / "release" / "bin"
 SCHEMA_VERSION = 1

@@ -1,16 +1,16 @@
-#!/usr/bin/env python3
 """The Console over many Brokers, and its page in a browser that scrolls and searches.
 
-    console.py --programs build/release/bin [--page build/ui] [--brokers 500] [--topics 10000] [--seconds 60]
+    python3 -m tests.bench.console --programs build/release/bin [--page build/ui] [--brokers 500] [--topics 10000] [--seconds 60]
 
 One process here answers for all Brokers, with what a real one said of itself. Each Topic is on three of them and has two Channels; figures move all the time. Prints CPU and memory of the Console, and of the
 page the time until its first rows stand there, the bytes that came, and the longest task while somebody scrolls, types and sorts, and while all Topics come anew.
 """
-import argparse, asyncio, contextlib, json, multiprocessing, os, pathlib, resource, statistics, sys, tempfile, time, urllib.request
+import argparse, asyncio, contextlib, json, multiprocessing, os, resource, statistics, tempfile, time, urllib.request
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests" / "fixtures"), str(ROOT / "tests" / "bench")]
-import check, discovery, tab
+from tests.bench import discovery, tab
+from tests.support import ROOT
+from tests.support.broker import Broker
+from tests.support.ports import free_port, release
 
 OWNERS = 3
 FIELD = "document.querySelector('.finder input')"
@@ -21,7 +21,7 @@ BYTES = "[...performance.getEntriesByType('navigation'), ...performance.getEntri
 def observed(programs):
     """What a Broker with one Topic and two Channels says of itself: its head, and all of it."""
     with tempfile.TemporaryDirectory() as folder:
-        server = check.Server(os.path.join(programs, "rustqueued") + " --config {config}", os.path.join(folder, "data"), 1, 1, {})
+        server = Broker(os.path.join(programs, "rustqueued"), os.path.join(folder, "data"))
         try:
             server.wait_ready()
             server.post("/topic/create?topic=t")
@@ -123,8 +123,8 @@ def main():
     hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
     head, whole = observed(args.programs)
-    port, broker_port = check.free_port(None), check.free_port(None)
-    check.release(port, broker_port)
+    port, broker_port = free_port(), free_port()
+    release(port, broker_port)
     ready = multiprocessing.Event()
     crowd = multiprocessing.Process(target=serve, args=(args.brokers, broker_port, args.topics, head, whole, ready), daemon=True)
     crowd.start()

@@ -1,16 +1,15 @@
-#!/usr/bin/env python3
 """rustqueue-discovery beside nsqlookupd 1.3.0 that has the same registrations, both at the same time and asked in turn.
 
-    discovery.py [--programs build/release/bin] [--nsqlookupd PATH] [--brokers 500] [--topics 10000] [--rounds 3]
+    python3 -m tests.bench.discovery [--programs build/release/bin] [--nsqlookupd PATH] [--brokers 500] [--topics 10000] [--rounds 3]
 
 One process here answers for all Brokers, with registries as long as real ones; nsqlookupd gets the same names by REGISTER, and the PING of each nsqd. wrk asks for
 a Topic that all Brokers have. Prints memory, CPU when nothing changes, latency and CPU of /lookup, and the same while every registry is new and read again.
 """
 import argparse, asyncio, json, multiprocessing, os, pathlib, re, resource, socket, statistics, struct, subprocess, sys, time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests" / "fixtures"), str(ROOT / "tests" / "compat")]
-import build, check
+from tests.compat import build
+from tests.support import ROOT
+from tests.support.ports import free_port, release
 
 TICK = os.sysconf("SC_CLK_TCK")
 PING_SECONDS = 15                                           # of nsqd
@@ -139,8 +138,8 @@ def main():
     topic, count = names(args.topics)[args.topics // 2], args.brokers
     hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
-    tcp, http, port, broker_port = (check.free_port(None) for _ in range(4))
-    check.release(tcp, http, port, broker_port)
+    tcp, http, port, broker_port = (free_port() for _ in range(4))
+    release(tcp, http, port, broker_port)
 
     revision, ready = multiprocessing.Value("i", 1), multiprocessing.Event()
     crowd = multiprocessing.Process(target=serve_brokers, args=(count, broker_port, args.topics, revision, ready), daemon=True)

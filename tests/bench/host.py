@@ -1,7 +1,7 @@
 """The machine under a measured run: cores, what it counted meanwhile, and a watch on the server and its disk."""
-import contextlib, os, pathlib, re, signal, subprocess, sys, threading, time
+import contextlib, os, re, signal, subprocess, sys, threading, time
 
-import limits
+from tests.bench import limits
 
 SAMPLE_SECONDS = 1
 PRESSURE = ("cpu", "io", "memory")

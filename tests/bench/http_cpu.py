@@ -1,13 +1,7 @@
-#!/usr/bin/env python3
 """CPU of the Broker for one request over HTTP, beside another build: both run at once, with ten Channels, and are asked in turn on one connection each."""
-import argparse
-import contextlib
-import http.client
-import sys
-import tempfile
+import argparse, contextlib, http.client, sys, tempfile
 
-import host
-import run
+from tests.bench import host, run
 
 REQUESTS = [("POST", "/pub?topic=bench", b"x" * 1024), ("GET", "/stats", None), ("GET", "/stats?format=json", None)]
 

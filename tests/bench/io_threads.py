@@ -1,7 +1,6 @@
-#!/usr/bin/env python3
 """What network threads take off the loop: CPU of each kind of thread a message, for values of `network.io_threads`.
 
-    io_threads.py --server build/release/bin/rustqueued [--rounds 3] [--threads 0,1,2] [--only pub-64,...] [--other PROGRAM]
+    python3 -m tests.bench.io_threads --server build/release/bin/rustqueued [--rounds 3] [--threads 0,1,2] [--only pub-64,...] [--other PROGRAM]
 
 The works and the load generator are those of run.py; modes take turns within a round, each on a fresh data directory. `loop` is the thread that runs
 the Broker: what it takes a message is the rate that one Broker cannot exceed, however many cores there are. `network` is the sum over the network threads,
@@ -9,7 +8,7 @@ the Broker: what it takes a message is the rate that one Broker cannot exceed, h
 """
 import argparse, glob, json, os, shutil, statistics, sys, tempfile
 
-import run
+from tests.bench import run
 
 KINDS = ["loop", "network", "files"]
 

@@ -1,7 +1,6 @@
-#!/usr/bin/env python3
 """The memory gate: a Broker whose backlog grows keeps its size.
 
-    memory.py [--messages 10000000] [--max-growth-after-warm-bytes 67108864]
+    python3 -m tests.bench.memory [--messages 10000000] [--max-growth-after-warm-bytes 67108864]
 
 Half of the messages warms a fresh Broker, the other half must not make it larger: 1 KiB in batches of 64, 16 producers, nobody who consumes. Its resident memory is read before, 5 s after
 each half, and once a second (`rss_samples`, `resource_samples` of them). One JSON object on stdout. Exit status: 0 within the limit, 1 above it or when the run failed, 2 wrong use.
@@ -10,7 +9,7 @@ MESSAGES and MAX_GROWTH_AFTER_WARM_BYTES in the environment are the defaults of 
 """
 import argparse, json, os, shutil, sys, tempfile, time
 
-import host, run
+from tests.bench import host, run
 
 BIN = run.ROOT / "build" / "release" / "bin"
 FREE_BYTES = 1 << 30  # a run ends when less is left on the disk

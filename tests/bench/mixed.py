@@ -1,7 +1,6 @@
-#!/usr/bin/env python3
 """Production-like traffic of go-nsq at a fixed rate, against this Broker and nsqd 1.3.0 in turn.
 
-    mixed.py [--rounds 3] [--rate 2000] [--seconds 10] [--servers rustqueued,nsqd] [--baseline BIN] [--perf FILE]
+    python3 -m tests.bench.mixed [--rounds 3] [--rate 2000] [--seconds 10] [--servers rustqueued,nsqd] [--baseline BIN] [--perf FILE]
 
 There are 50 Topics with 3 Channels each; the n-th Topic gets 1/n of the first one's traffic. 16 producers publish bodies of 100 B to 64 KiB (log-uniform, 10 KB
 on average) on a fixed schedule. Each Channel has one consumer with 32 handlers that take 10 ms on average, so messages are finished out of order. 1 % of the
@@ -16,7 +15,7 @@ With --mem-queue-size=0 it delivers deferred messages at once, so it cannot run 
 """
 import argparse, json, os, subprocess, sys, tempfile
 
-import host, run
+from tests.bench import host, run
 
 # Name -> arguments of run.Process.
 SERVERS = {"rustqueued": {"kind": "rustqueued"}, "relaxed": {"kind": "rustqueued", "relaxed": True}, "baseline": {"kind": "baseline"}, "nsqd": {"kind": "nsqd"},

@@ -1,7 +1,6 @@
-#!/usr/bin/env python3
 """Measures peek in a large backlog, its rewind, a large redrive and a large topics file, while another Topic is published to.
 
-    on_call.py [--backlog 10000000] [--letters 100000] [--entries 10000]
+    python3 -m tests.bench.on_call [--backlog 10000000] [--letters 100000] [--entries 10000]
 
 For each action it prints the time, the growth of the Broker's peak resident memory, and the latency of the other Topic's publishes
 meanwhile. The backlog has messages of 100 B, and the letters 1 KiB. It fails if a result is wrong.
@@ -9,7 +8,7 @@ meanwhile. The backlog has messages of 100 B, and the letters 1 KiB. It fails if
 import argparse, http.client, json, os, pathlib, statistics, subprocess, sys, tempfile, threading, time
 from typing import Any, Callable
 
-import host, run
+from tests.bench import host, run
 
 TOKEN = "on-call"
 HISTORY = '[[topics]]\nname = "deep"\nkeep_finished_seconds = "24h"\n'

@@ -1,28 +1,8 @@
-#!/usr/bin/env python3
-"""The parts of the benchmarks without servers: limits, the disk, what may become evidence, medians and ratios. One line each; the last is
-`N passed, N failed`."""
+"""The parts of the benchmarks without servers: limits, the disk, what may become evidence, medians and ratios."""
 import argparse, contextlib, io, json, os, pathlib, signal, subprocess, sys, tempfile, time
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE)]
-import aims, compare, host, limits, mixed, qualify, run
-
-passed = failed = 0
-
-
-def test(function):
-    """Runs it; its name is the sentence."""
-    global passed, failed
-    name = function.__name__.replace("_", " ")
-    try:
-        function()
-    except (Exception, SystemExit) as e:
-        failed += 1
-        line = e.__traceback__.tb_next.tb_lineno if e.__traceback__.tb_next else 0
-        print("FAIL %s: line %d: %s %s" % (name, line, type(e).__name__, e))
-        return
-    passed += 1
-    print("ok   %s" % name)
+from tests.bench import aims, compare, host, limits, mixed, qualify, run
+from tests.support import ROOT
 
 
 def equal(found, wanted):
@@ -72,8 +52,7 @@ ONE = """30 25 0:26 / /sys/fs/cgroup/cpu,cpuacct rw - cgroup cgroup rw,cpu,cpuac
 TWO = "30 25 0:26 / /sys/fs/cgroup\\040two rw,nosuid shared:4 - cgroup2 cgroup2 rw,nsdelegate\n"
 
 
-@test
-def groups_of_version_1_and_of_both_are_found_by_their_controllers():
+def test_groups_of_version_1_and_of_both_are_found_by_their_controllers():
     mounts = limits.group_mounts(ONE)
     equal(mounts["memory"], ("/box", "/sys/fs/cgroup/memory"))
     own = limits.group_directories("4:memory:/box/a\n2:cpu,cpuacct:/\n0::/b\n", mounts)
@@ -85,16 +64,14 @@ def groups_of_version_1_and_of_both_are_found_by_their_controllers():
         raise AssertionError("the limit with swap cannot be written first")
 
 
-@test
-def groups_of_version_2_are_made_below_ours_or_beside_it_but_not_above_the_mount():
+def test_groups_of_version_2_are_made_below_ours_or_beside_it_but_not_above_the_mount():
     mounts = limits.group_mounts(TWO)
     own = limits.group_directories("0::/user/a\n", mounts)
     equal([w.parents for w in limits.ways(mounts, own, False, True)], [["/sys/fs/cgroup two/user/a"], ["/sys/fs/cgroup two/user"]])
     equal([w.parents for w in limits.ways(mounts, {"": "/sys/fs/cgroup two"}, False, True)], [["/sys/fs/cgroup two"]])
 
 
-@test
-def the_manager_of_the_tree_is_asked_first_and_where_there_is_nothing_nothing_is_tried():
+def test_the_manager_of_the_tree_is_asked_first_and_where_there_is_nothing_nothing_is_tried():
     equal([w.kind for w in limits.ways(limits.group_mounts(TWO), {"": "/sys/fs/cgroup two"}, True, True)], ["systemd-run", "cgroup v2"])
     argv = limits.Scope(True).prefix("name", [])
     for word in ("--user", "--scope", "CPUQuota=200%", "MemoryMax=2147483648", "MemorySwapMax=0"):
@@ -102,16 +79,14 @@ def the_manager_of_the_tree_is_asked_first_and_where_there_is_nothing_nothing_is
     equal(list(limits.ways({}, {}, False, True)), [])
 
 
-@test
-def counters_of_groups_and_of_pressure_are_read():
+def test_counters_of_groups_and_of_pressure_are_read():
     equal(limits.numbers("cpu.stat", "usage_usec 12\nnr_throttled 3\n"), {"cpu.stat usage_usec": 12, "cpu.stat nr_throttled": 3})
     equal(limits.numbers("io", "some avg10=0.00 avg60=0.31 avg300=0.05 total=71\nfull avg10=0.00 total=5\n"), {"io some_us": 71, "io full_us": 5})
     equal(limits.numbers("memory.peak", "4096\n"), {"memory.peak": 4096})
     equal(limits.numbers("memory.swap.max", "max\n"), {})
 
 
-@test
-def limits_in_force_are_read_back_and_no_limit_is_none():
+def test_limits_in_force_are_read_back_and_no_limit_is_none():
     with tempfile.TemporaryDirectory() as d:
         def write(**files):
             for name, text in files.items():
@@ -132,8 +107,7 @@ def limits_in_force_are_read_back_and_no_limit_is_none():
     equal(limits.swap_bytes("Filename Type Size Used Priority\n/dev/vdb partition 1024 0 -2\n"), 1 << 20)
 
 
-@test
-def a_directory_that_is_no_group_is_refused_and_left_as_it_was():
+def test_a_directory_that_is_no_group_is_refused_and_left_as_it_was():
     with tempfile.TemporaryDirectory() as d:
         way = limits.Direct("cgroup v2", [d], [("memory.max", "1", True)])
         for where, word in ((d, "has no memory.max"), (os.path.join(d, "none"), "No such file")):
@@ -146,8 +120,7 @@ def a_directory_that_is_no_group_is_refused_and_left_as_it_was():
         equal(os.listdir(d), [])
 
 
-@test
-def version_2_hands_out_controllers_only_by_our_own_group():
+def test_version_2_hands_out_controllers_only_by_our_own_group():
     with tempfile.TemporaryDirectory() as d:
         control = pathlib.Path(d, "cgroup.subtree_control")
         control.write_text("pids\n")
@@ -163,8 +136,7 @@ def version_2_hands_out_controllers_only_by_our_own_group():
         limits.delegate(way, {"": d + "/own"})  # hands them out already
 
 
-@test
-def a_process_here_is_under_the_limits_or_the_reason_is_told():
+def test_a_process_here_is_under_the_limits_or_the_reason_is_told():
     found = limits.Limits()
     with found.group("server") as group:
         argv = group.wrap(["sh", "-c", "echo; read line"])
@@ -197,26 +169,23 @@ ramfs /with\\040blank ramfs rw 0 0
 """)
 
 
-@test
-def a_directory_in_memory_is_known_whatever_lies_between():
+def test_a_directory_in_memory_is_known_whatever_lies_between():
     backing = {"/dev/loop0": "/dev/shm/image", "/dev/loop1": "/var/image"}.get
     in_memory = {path: host.memory_behind(path, MOUNTS, backing) is not None for path in (
         "/data", "/dev/shm", "/dev/shm/a", "/dev/shmother", "/dev/shm/disk/a", "/ram/a", "/zram", "/over/a", "/over2/a", "/loop", "/loop1", "/twice/a", "/with blank/a")}
     equal([path for path, found in in_memory.items() if found], ["/dev/shm", "/dev/shm/a", "/ram/a", "/zram", "/over/a", "/loop", "/twice/a", "/with blank/a"])
 
 
-@test
-def both_scripts_refuse_a_data_directory_in_memory():
+def test_both_scripts_refuse_a_data_directory_in_memory():
     if host.memory_behind("/dev/shm", host.mounts_of(limits.read("/proc/mounts"))) is None:
         return  # a machine without one
     where = "/dev/shm/rustqueue-%d" % os.getpid()
-    for script, arguments in (("qualify.py", ["--baseline", "/bin/true", "--candidate", "/bin/true", "--qualify", "/bin/true"]), ("compare.py", ["--server", "/bin/true"])):
-        done = subprocess.run([sys.executable, str(HERE / script), *arguments, "--bench", "/bin/true", "--dir", where], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, timeout=120)
+    for script, arguments in (("qualify", ["--baseline", "/bin/true", "--candidate", "/bin/true", "--qualify", "/bin/true"]), ("compare", ["--server", "/bin/true"])):
+        done = subprocess.run([sys.executable, "-m", "tests.bench." + script, *arguments, "--bench", "/bin/true", "--dir", where], cwd=ROOT, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, timeout=120)
         equal((done.returncode, done.stdout, done.stderr.split(" (")[0], os.path.exists(where)), (1, "", "Error: %s is in memory" % where, False))
 
 
-@test
-def counters_of_the_disk_are_those_of_its_device_and_of_the_run():
+def test_counters_of_the_disk_are_those_of_its_device_and_of_the_run():
     text = " 254 0 vda 10 1 80 4 20 2 160 8 3 9 12 0 0 0 0 7 5\n 254 1 vda1 1 1 1 1 1 1 1 1 1 1 1\n"
     before, after = host.disk_counters(text, (254, 0)), host.disk_counters(text.replace(" 20 2 160 8 3", " 25 2 200 9 1"), (254, 0))
     found = host.grown(before, after)
@@ -225,8 +194,7 @@ def counters_of_the_disk_are_those_of_its_device_and_of_the_run():
     equal((host.disk_counters(text, (8, 0)), host.grown(None, None)), (None, None))
 
 
-@test
-def the_generator_is_ended_when_the_run_wrote_what_it_may_and_when_its_time_is_over():
+def test_the_generator_is_ended_when_the_run_wrote_what_it_may_and_when_its_time_is_over():
     with tempfile.TemporaryDirectory() as d:
         pathlib.Path(d, "file").write_bytes(b"x" * 65536)
         with host.Watch(os.getpid(), {}, d, 0, 4096) as watch:
@@ -244,18 +212,16 @@ def the_generator_is_ended_when_the_run_wrote_what_it_may_and_when_its_time_is_o
                 equal(found["disk"]["reads"] >= 0, True)
 
 
-@test
-def ctrl_c_ends_the_generator_and_the_program_with_it():
+def test_ctrl_c_ends_the_generator_and_the_program_with_it():
     program = """
 import os, sys
-sys.path.insert(0, %r)
-import host
+from tests.bench import host
 host.end_on_signals()
 with host.Watch(os.getpid(), {}, ".", 0) as watch:
     host.generate(["sh", "-c", "echo $$ >&2; exec sleep 600"], watch, 500)
-""" % str(HERE)
+"""
     # The generator's stderr is the program's to keep, so its id comes through /proc.
-    with subprocess.Popen([sys.executable, "-c", program]) as process:
+    with subprocess.Popen([sys.executable, "-c", program], cwd=ROOT) as process:
         children, end = "", time.monotonic() + 120
         while not children and time.monotonic() < end:
             for task in os.listdir("/proc/%d/task" % process.pid):
@@ -268,13 +234,13 @@ with host.Watch(os.getpid(), {}, ".", 0) as watch:
 
 # qualify.
 
+
 def qualify_args(**more):
     return argparse.Namespace(**dict(dict(qualify.PROTOCOL, scenarios=list(qualify.SCENARIOS), baseline_ref="v1.2.3", candidate_ref="HEAD", any_disk=False, dir=".",
                                           limits=argparse.Namespace(kind="cgroup v2", why=None, json=lambda: {"kind": "cgroup v2"})), **more))
 
 
-@test
-def only_the_whole_protocol_against_a_version_tag_is_no_development():
+def test_only_the_whole_protocol_against_a_version_tag_is_no_development():
     with patched(qualify, is_version_tag=lambda ref: ref == "v1.2.3"):
         equal(qualify.development(qualify_args()), [])
         for more, word in (({"pairs": 9}, "--pairs is not 10"), ({"warmup": 29}, "--warmup is not 30"), ({"measure": 60}, "--measure is not 120"), ({"drain": 60}, "--drain is not 1800"),
@@ -297,8 +263,7 @@ def repository(directory):
     git("branch", "v9.9.9")
 
 
-@test
-def a_version_tag_is_a_tag_and_not_a_branch_of_that_name():
+def test_a_version_tag_is_a_tag_and_not_a_branch_of_that_name():
     with tempfile.TemporaryDirectory() as d:
         repository(d)
         with patched(run, ROOT=pathlib.Path(d)):
@@ -307,16 +272,14 @@ def a_version_tag_is_a_tag_and_not_a_branch_of_that_name():
             equal((len(qualify.commit_of("v1.2.4")), qualify.commit_of("v1.2.4") == qualify.commit_of("HEAD"), qualify.commit_of("--all")), (40, True, ""))
 
 
-@test
-def evidence_is_refused_before_anything_is_measured():
+def test_evidence_is_refused_before_anything_is_measured():
     programs = ["--baseline", "/bin/true", "--candidate", "/bin/true", "--bench", "/bin/true", "--qualify", "/bin/true"]
     equal(refused(lambda: qualify.arguments([*programs, "--evidence", "--pairs", "2", "--measure", "5"]), "no evidence from development: --pairs is not 10; --measure is not 120",
                   "the baseline is no version tag", "the candidate is no commit"), 2)
     equal(qualify.arguments([*programs, "--pairs", "2"]).pairs, 2)
 
 
-@test
-def wrong_use_of_qualify_is_told_precisely():
+def test_wrong_use_of_qualify_is_told_precisely():
     tools = ["--candidate", "/bin/true", "--bench", "/bin/true", "--qualify", "/bin/true"]
     for argv, words in (([], "the baseline is --baseline or --baseline-ref"), (["--baseline", "/bin/true", "--baseline-ref", "HEAD"], "the baseline is --baseline or --baseline-ref"),
                         (["--baseline", "/none"], "/none is no program"), (["--baseline", "/tmp"], "/tmp is no program"), (["--baseline-ref", "no-such"], "--baseline-ref: no-such is no commit here"),
@@ -325,8 +288,7 @@ def wrong_use_of_qualify_is_told_precisely():
         equal(refused(lambda: qualify.arguments([*tools, *argv]), words), 2)
 
 
-@test
-def development_cannot_write_where_evidence_is():
+def test_development_cannot_write_where_evidence_is():
     with tempfile.TemporaryDirectory() as d:
         root = pathlib.Path(d)
         (root / "docs" / "evidence").mkdir(parents=True)
@@ -346,8 +308,7 @@ def main_of(root, judged, **more):
     return status, [p.name for p in (root / "docs").iterdir()] if (root / "docs").exists() else []
 
 
-@test
-def evidence_is_the_judged_document_whatever_the_verdict_but_none_after_a_broken_rule():
+def test_evidence_is_the_judged_document_whatever_the_verdict_but_none_after_a_broken_rule():
     for judged, wanted in (((0, "{}\n"), (0, ["v1.2.3-to-cccccccccccc.json"])), ((1, "{}\n"), (1, ["v1.2.3-to-cccccccccccc.json"])), ((1, ""), (1, []))):
         with tempfile.TemporaryDirectory() as d:
             equal(main_of(pathlib.Path(d), judged, limits=argparse.Namespace(kind="x", why=None)), wanted)
@@ -357,8 +318,7 @@ def fake_metrics(throughput, p99=100):
     return {"publish_messages_per_second": throughput, "receive_messages_per_second": throughput, "pub_ack_p99_us": p99, "rss_peak_bytes": 1 << 20}
 
 
-@test
-def pairs_run_baseline_first_and_then_candidate_first():
+def test_pairs_run_baseline_first_and_then_candidate_first():
     sides = {name: argparse.Namespace(commit=name[0]) for name in ("baseline", "candidate")}
     with patched(qualify, measure=lambda build, *_: fake_metrics(10)), quiet():
         runs = qualify.measure_pairs(sides, 2, qualify_args(scenarios=["raw_write", "sustainable"]))
@@ -366,8 +326,7 @@ def pairs_run_baseline_first_and_then_candidate_first():
     equal(([r["sequence"] for r in runs], runs[4]["case"]), (list(range(1, 9)), "sustainable"))
 
 
-@test
-def calibration_measures_one_build_four_times_and_refuses_a_machine_that_wavers():
+def test_calibration_measures_one_build_four_times_and_refuses_a_machine_that_wavers():
     for rates, p99, wavers in (([100, 104, 101, 100], [100] * 4, False), ([100, 106, 101, 100], [100] * 4, True), ([100] * 4, [100, 100, 111, 100], True), ([100] * 4, [100, 109, 100, 100], False)):
         found = list(map(fake_metrics, rates, p99))
         with patched(qualify, measure=lambda *_: found.pop(0)), quiet():
@@ -379,8 +338,7 @@ def calibration_measures_one_build_four_times_and_refuses_a_machine_that_wavers(
             equal(found, [])
 
 
-@test
-def a_run_whose_limits_did_not_hold_ends_the_comparison():
+def test_a_run_whose_limits_did_not_hold_ends_the_comparison():
     held = {"in_force": dict(limits.WANTED), "counters": {}}
     qualify.check_limits({"server": held, "generator": held}, "cgroup v2")
     qualify.check_limits({"server": None, "generator": None}, None)  # nothing was promised
@@ -388,8 +346,7 @@ def a_run_whose_limits_did_not_hold_ends_the_comparison():
     refused(lambda: qualify.check_limits({"server": {"in_force": dict(limits.WANTED, memory_bytes=None)}}, "cgroup v1"), "limits of the server did not hold", "'memory_bytes': None")
 
 
-@test
-def what_is_left_on_the_channel_is_looked_at_until_it_is_gone_or_the_looks_are_used_up():
+def test_what_is_left_on_the_channel_is_looked_at_until_it_is_gone_or_the_looks_are_used_up():
     left = [3, 2, 0, 9]
     with patched(qualify, left_over=lambda *_: {"channel_depth": left.pop(0)}, LOOK_SECONDS=0.01, SETTLE_SECONDS=0.05):
         equal((qualify.settled(None, None), left), ({"channel_depth": 0}, [9]))
@@ -397,8 +354,7 @@ def what_is_left_on_the_channel_is_looked_at_until_it_is_gone_or_the_looks_are_u
         equal((qualify.settled(None, None), left), ({"channel_depth": 1}, [1] * 4))
 
 
-@test
-def the_document_says_what_was_in_force():
+def test_the_document_says_what_was_in_force():
     with patched(qualify, is_version_tag=lambda ref: True):
         full, short = qualify.environment([], qualify_args()), qualify.environment([], qualify_args(pairs=1, limits=argparse.Namespace(kind=None, why="no", json=lambda: {"kind": None, "why": "no"})))
     equal((full["mode"], full["development_because"], full["limits"]), ("full protocol", [], {"kind": "cgroup v2"}))
@@ -407,6 +363,7 @@ def the_document_says_what_was_in_force():
 
 
 # compare.
+
 
 def report(**more):
     return dict({"messages": 10, "delivery_verified": True, "delivery_complete": True, "drain_timed_out": False, "missing_messages": 0, "duplicate_messages": 0, "received_unique_messages": 10,
@@ -418,8 +375,7 @@ def ran(profile, number, found, payload=1024, mode="saturation", status=0, why=N
     return {"profile": profile, "payload_bytes": payload, "mode": mode, "run": number, "incomplete": why or compare.incomplete(status, found), "report": found}
 
 
-@test
-def a_run_is_complete_when_all_came_back_once_and_in_time():
+def test_a_run_is_complete_when_all_came_back_once_and_in_time():
     for status, found, why in ((0, report(), None), (0, None, "no report"), (0, report(messages=0), "nothing was published"), (0, report(delivery_verified=False), "delivery was not verified"),
                                (1, report(drain_timed_out=True, missing_messages=3), "the drain limit was reached, 3 missing"), (1, report(missing_messages=2), "2 missing"),
                                (0, report(received_unique_messages=9), "1 missing"), (1, report(duplicate_messages=1), "1 came twice"),
@@ -427,8 +383,7 @@ def a_run_is_complete_when_all_came_back_once_and_in_time():
         equal(compare.incomplete(status, found), why)
 
 
-@test
-def receive_medians_are_of_complete_runs_and_publish_medians_of_all_reports():
+def test_receive_medians_are_of_complete_runs_and_publish_medians_of_all_reports():
     runs = [ran("durable", 1, report()), ran("durable", 2, report(publish_messages_per_second=300.0, receive_messages_per_second=10.0, duplicate_messages=1)),
             ran("durable", 3, report(publish_messages_per_second=200.0, receive_messages_per_second=70.0)), ran("durable", 4, None, why="killed")]
     found = compare.summary(runs)
@@ -439,8 +394,7 @@ def receive_medians_are_of_complete_runs_and_publish_medians_of_all_reports():
     equal(compare.summary(runs[3:])["median"]["latency_us_p50"], None)
 
 
-@test
-def ratios_are_of_runs_of_one_round_that_both_have():
+def test_ratios_are_of_runs_of_one_round_that_both_have():
     ours = [ran("durable", 1, report(publish_messages_per_second=200.0)), ran("durable", 2, report(publish_messages_per_second=50.0)), ran("durable", 3, None)]
     theirs = [ran("nsqd_sync_1", 2, report(drain_timed_out=True)), ran("nsqd_sync_1", 1, report(receive_messages_per_second=45.0)), ran("nsqd_sync_1", 3, report())]
     equal(compare.ratio(ours, theirs, "publish_messages_per_second"), {"lowest": 0.5, "median": 1.25, "highest": 2.0})
@@ -448,8 +402,7 @@ def ratios_are_of_runs_of_one_round_that_both_have():
     equal(compare.ratio(ours[2:], theirs, compare.RECEIVE), None)
 
 
-@test
-def what_is_strict_and_what_is_relaxed_never_meet():
+def test_what_is_strict_and_what_is_relaxed_never_meet():
     runs = [ran(name, number, report(), payload, mode) for number in (1, 2) for payload in (100, 1024) for mode in compare.MODES for name in compare.PROFILES]
     doc = compare.document(runs, {"runs": 2, "measurement_seconds": 1}, {"machine": "m"})
     equal((set(doc["strict"]["profiles"]), set(doc["relaxed"]["profiles"])), ({"durable", "nsqd_sync_1", "nsqd_sync_2500"}, {"write_ack", "nsq_relaxed"}))
@@ -460,8 +413,7 @@ def what_is_strict_and_what_is_relaxed_never_meet():
     equal(json.loads(json.dumps(doc)) == doc, True)
 
 
-@test
-def the_tables_say_how_many_runs_were_complete_and_leave_out_what_is_not_known():
+def test_the_tables_say_how_many_runs_were_complete_and_leave_out_what_is_not_known():
     doc = compare.document([ran("durable", 1, report(drain_timed_out=True, missing_messages=4)), ran("nsqd_sync_1", 1, None)], {"runs": 1, "measurement_seconds": 1}, {"machine": "m"})
     rows = [[cell.strip() for cell in line.strip("|").split("|")] for line in compare.tables(doc).splitlines() if line.startswith("| 1,024")]
     equal(rows[0], ["1,024", "saturation", "durable", "0 of 1", "100", "-", "1.00 / 2.00", "5.0", "1"])
@@ -473,8 +425,7 @@ def compare_args(*argv):
     return compare.arguments(["--server", "/bin/true", "--bench", "/bin/true", *argv])
 
 
-@test
-def servers_take_turns_and_relaxed_ones_only_when_asked_for():
+def test_servers_take_turns_and_relaxed_ones_only_when_asked_for():
     def names(args):
         order = []
         with patched(compare, measure=lambda profile, *_: order.append(next(n for n, p in compare.PROFILES.items() if p is profile)) or (0, report(), None)), quiet():
@@ -489,8 +440,7 @@ def servers_take_turns_and_relaxed_ones_only_when_asked_for():
     equal(names(late), ([], []))
 
 
-@test
-def profiles_are_what_their_names_say():
+def test_profiles_are_what_their_names_say():
     equal(compare.PROFILES["nsqd_sync_2500"].flags, ("-mem-queue-size=0", "-sync-every=2500"))
     for name in ("durable", "write_ack", "nsq_relaxed"):
         equal(compare.PROFILES[name].config["queue"]["publish_ack_mode"], name)
@@ -498,8 +448,7 @@ def profiles_are_what_their_names_say():
     equal((args.payloads, args.runs, args.modes, args.rate, args.profiles), ([100, 1024, 10240], 3, ["saturation", "fixed"], 100, compare.STRICT))
 
 
-@test
-def wrong_use_of_compare_is_told_precisely():
+def test_wrong_use_of_compare_is_told_precisely():
     for argv, words in ((["--profiles", "nsq_relaxed"], "--relaxed adds write_ack and nsq_relaxed"), (["--modes", "slow"], "modes are saturation, fixed"), (["--payloads", "7"], "below 8 bytes"),
                         (["--payloads", "100,100"], "one stands twice"), (["--runs", "0"], "above 0"), (["--rate", "15"], "--rate 15 is below the number of producers, 16"),
                         (["--server", "/none"], "/none is no program"), (["--payloads", "x"], "invalid numbers value")):
@@ -508,20 +457,18 @@ def wrong_use_of_compare_is_told_precisely():
 
 # mixed.py and aims.py.
 
-@test
-def the_ledger_of_mixed_refuses_wrong_deliveries():
+
+def test_the_ledger_of_mixed_refuses_wrong_deliveries():
     run.go("mixed", "test", ".")
 
 
-@test
-def wrong_use_of_mixed_is_told_precisely():
+def test_wrong_use_of_mixed_is_told_precisely():
     for argv, words in ((["--servers", "floor"], "no server floor"), (["--seconds", "51"], "at most 50"), (["--rate", "50000"], "from 100 to 400000 messages"),
                         (["--baseline", "/none"], "/none is no program")):
         equal(refused(lambda argv=argv: mixed.arguments(["--server", sys.executable, *argv]), words), 2)
 
 
-@test
-def aims_are_ratios_within_a_round_and_a_stopped_channel_misses_its_aim():
+def test_aims_are_ratios_within_a_round_and_a_stopped_channel_misses_its_aim():
     rates = {"sub": [100, 200], "sub-late": [95, 190], "sub-delayed": [None, None], "sub-100": [70, 70], "fan": [80, 80]}
     results = {(name, "rustqueued"): [{run.RATE: rate} for rate in found] for name, found in rates.items()}
     results.update({(name, "floor-fin"): [{run.RATE: 100}] * 2 for name in aims.FLOOR_WORKS})
@@ -530,11 +477,6 @@ def aims_are_ratios_within_a_round_and_a_stopped_channel_misses_its_aim():
           [["-", "MISSED"], ["0.95", "met"], ["1.50 (1.00 to 2.00)", "met"], ["0.70", "MISSED"], ["0.80", "met"], ["1.10", "MISSED"], ["0.10", "met"]])
 
 
-@test
-def only_the_baseline_may_stop_behind_a_delayed_message():
+def test_only_the_baseline_may_stop_behind_a_delayed_message():
     equal(run.failures({(name, kind): [{"missing": 5}] for name in ("sub", "sub-delayed") for kind in ("rustqueued", "baseline")}),
           ["sub rustqueued", "sub baseline", "sub-delayed rustqueued"])
-
-
-print("%d passed, %d failed" % (passed, failed))
-sys.exit(failed > 0)

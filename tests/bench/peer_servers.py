@@ -1,16 +1,10 @@
 """The servers of peers.py: what each one's acknowledgement of a publish promises, and how it is started on loopback with a fresh directory."""
-import contextlib
-import dataclasses
-import os
-import pathlib
-import socket
-import subprocess
-import sys
-import time
+import contextlib, dataclasses, os, pathlib, socket, subprocess, sys, time
 from collections.abc import Callable, Iterator
 
-import run
-from run import check
+from tests.bench import run
+from tests.support.broker import BASE_CONFIG, merge, toml
+from tests.support.ports import free_port, release
 
 SYNCED, WRITTEN, MEMORY = "synced", "written", "in memory"
 RABBITMQ = "rabbitmq-server"      # scripts/bench puts it on PATH ahead of Debian's wrapper, which takes the system's user and directories
@@ -24,8 +18,8 @@ class Place:
         self.port = self.another_port()
 
     def another_port(self) -> int:
-        port: int = check.free_port(None)
-        self.stack.callback(check.release, port)
+        port: int = free_port()
+        self.stack.callback(release, port)
         return port
 
     def file(self, name: str, text: str) -> pathlib.Path:
@@ -71,10 +65,10 @@ class Peer:
 
 def rustqueued(program: str, mode: str) -> Start:
     def start(at: Place) -> None:
-        config = check.merge(check.BASE_CONFIG, {
+        config = merge(BASE_CONFIG, {
             "queue": {"publish_ack_mode": mode}, "storage": {"data_path": str(at.directory / "data")},
             "network": {"tcp_address": f"127.0.0.1:{at.port}", "http_address": f"127.0.0.1:{at.another_port()}"}})
-        at.start(os.path.abspath(program), "--config", at.file("rustqueued.toml", check.toml(config)))
+        at.start(os.path.abspath(program), "--config", at.file("rustqueued.toml", toml(config)))
     return start
 
 

@@ -1,21 +1,12 @@
-#!/usr/bin/env python3
 """This Broker beside what else a user would pick (peer_servers.py), under one load (peers/), one server at a time.
 
 Each gets messages of 1 KiB from one client, then from 64; four consumers take and acknowledge all of them; then 100 a second go from a publisher
 to a consumer. Prints one table of medians. Exit status 1 when a server refuses something or does not deliver as many as it acknowledged.
 """
-import argparse
-import json
-import os
-import pathlib
-import statistics
-import subprocess
-import sys
-import tempfile
+import argparse, json, os, pathlib, statistics, subprocess, sys, tempfile
 
-import host
-import run
-from peer_servers import Peer, Place, peers
+from tests.bench import host, run
+from tests.bench.peer_servers import Peer, Place, peers
 
 Figures = dict[str, float]
 COLUMNS = {

@@ -1,7 +1,6 @@
-#!/usr/bin/env python3
 """Where the server's CPU goes, by work: system calls by name, this program's own code, libraries.
 
-    profile.py --server build/release/bin/rustqueued [--only sub,fan,...] [--servers rustqueued,nsqd,floor] [--scale 1.0] [--out FILE]
+    python3 -m tests.bench.profile --server build/release/bin/rustqueued [--only sub,fan,...] [--servers rustqueued,nsqd,floor] [--scale 1.0] [--out FILE]
 
 The works are those of run.py. The server runs under `perf record` while the load runs; each sample counts for the system call that it is in, or for the code
 of the program, or for a library, or for the kernel outside of calls (interrupts, page faults). Shares are multiplied by the CPU that qload measured, which
@@ -9,7 +8,7 @@ gives microseconds a message. The profiler itself takes some per cent. Shares ho
 """
 import argparse, collections, os, pathlib, re, shutil, signal, subprocess, sys, tempfile, time
 
-import run
+from tests.bench import run
 
 SYSCALL = re.compile(r"^(?:__x64_sys_(\w+)|do_(preadv|writev))$")  # the latter two have no frame of their own
 SHOWN = 0.02  # of the CPU; smaller parts are summed up

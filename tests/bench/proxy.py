@@ -1,17 +1,17 @@
-#!/usr/bin/env python3
 """rustqueue-proxy beside haproxy in TCP mode, in turn in one run: rustqueue-bench publishes through each to the same Broker, and without a proxy. The
 Topic is ephemeral, so that no disk is measured.
 
-    proxy.py [--programs build/release/bin] [--rounds 3] [--messages 400000] [--tunnels 10000] [--older PROGRAM]
+    python3 -m tests.bench.proxy [--programs build/release/bin] [--rounds 3] [--messages 400000] [--tunnels 10000] [--older PROGRAM]
 
 Prints, for each kind of publish, messages a second and the CPU that the proxy took for each; then what idle tunnels cost: memory of the proxy's process for each,
 and its CPU over ten seconds. With `--rounds 0` only that. `--older` adds the rustqueue-proxy of an earlier release to the comparison.
 """
 import argparse, json, os, pathlib, resource, socket, statistics, subprocess, sys, tempfile, time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests" / "fixtures"))
-import check
+from tests.support import ROOT
+from tests.support.broker import Broker
+from tests.support.client import Nsq
+from tests.support.ports import free_port, release
 
 WORKS = {"PUB 100 B": ("--message-bytes", "100"), "PUB 1 KiB": ("--message-bytes", "1024"), "MPUB 64 x 1 KiB": ("--message-bytes", "1024", "--batch-size", "64")}
 PRODUCERS = 64
@@ -85,8 +85,9 @@ def idle(process, port, count):
     tunnels = []
     try:
         for _ in range(count):
-            tunnels.append(socket.create_connection(("127.0.0.1", port), 20))
-            tunnels[-1].sendall(b"  V2IDENTIFY\n\0\0\0\2{}")
+            client = Nsq(port, 20)
+            tunnels.append(client.socket)
+            client.body("IDENTIFY", b"{}")
         time.sleep(3)
         memory, cpu = resident_bytes(process) - before, cpu_seconds(process)
         time.sleep(10)
@@ -112,21 +113,21 @@ def main():
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
     args.tunnels = min(args.tunnels, hard // 2 - 200)  # two descriptors each
     with tempfile.TemporaryDirectory(prefix="rustqueue-proxy-") as directory:
-        broker = check.Server("%s --config {config}" % (bin / "rustqueued"), os.path.join(directory, "data"), 1, 1,
-                              {"limits": {"max_connections": 30000, "heartbeat_interval_ms": 60000}}).wait_ready()
-        ports = {name: check.free_port(None) for name in ("haproxy", "discovery")}
+        broker = Broker(bin / "rustqueued", os.path.join(directory, "data"),
+                        {"limits": {"max_connections": 30000, "heartbeat_interval_ms": 60000}}).wait_ready()
+        ports = {name: free_port() for name in ("haproxy", "discovery")}
         try:
             config = os.path.join(directory, "haproxy.cfg")
             pathlib.Path(config).write_text(HAPROXY % (hard // 2 - 100, ports["haproxy"], broker.tcp))
             for port in ports.values():
-                check.release(port)
+                release(port)
             processes["haproxy"] = start(["haproxy", "-f", config], ports["haproxy"], directory, "haproxy")
             start_discovery = [str(bin / "rustqueue-discovery"), "--brokers", "127.0.0.1:%d" % broker.http, "--address", "127.0.0.1:%d" % ports["discovery"]]
             processes["discovery"] = start(start_discovery, ports["discovery"], directory, "discovery")
             ways = {"no proxy": (broker.tcp, None), "haproxy": (ports["haproxy"], processes["haproxy"])}
             for name, program in {"rustqueue-proxy": str(bin / "rustqueue-proxy"), "older rustqueue-proxy": args.older}.items():
                 if program:
-                    port = check.free_port(None)
+                    port = free_port()
                     processes[name] = start([program, "--discovery-urls", "http://127.0.0.1:%d" % ports["discovery"], "--tcp-address", "127.0.0.1:%d" % port,
                                              "--http-address", "127.0.0.1:0", "--max-connections", "30000", "--tcp-max-connection-age-seconds", "0"],
                                             port, directory, name)

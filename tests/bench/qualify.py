@@ -1,8 +1,7 @@
-#!/usr/bin/env python3
 """Measures two builds of rustqueued in pairs and has rustqueue-qualify judge them.
 
-    qualify.py --baseline-ref TAG [--candidate-ref REF] --evidence
-    qualify.py --baseline BIN [--candidate BIN] [--calibration-only] [--pairs 10] [--calibration-pairs 2] [--scenarios raw_write,...] [--out FILE]
+    python3 -m tests.bench.qualify --baseline-ref TAG [--candidate-ref REF] --evidence
+    python3 -m tests.bench.qualify --baseline BIN [--candidate BIN] [--calibration-only] [--pairs 10] [--calibration-pairs 2] [--scenarios raw_write,...] [--out FILE]
 
 A side is a program, or a commit that is built from its archived sources. Odd pairs run the baseline first, even pairs the candidate; every run has a fresh data
 directory, and both builds the same rustqueue-bench. Server and generator have 2 CPUs and 2 GiB each and no swap, where the machine permits it (limits.py), and cores of
@@ -15,7 +14,12 @@ refused, 2 wrong use. Everything is bounded in time and talks to loopback only; 
 """
 import argparse, datetime, hashlib, json, os, pathlib, platform, re, shutil, subprocess, sys, tempfile, time, urllib.request
 
-import host, limits, run
+if not __package__:  # tests/process/bench_test.cc starts it by its path.
+    os.environ["PYTHONPATH"] = str(pathlib.Path(__file__).resolve().parents[2])
+    os.execv(sys.executable, [sys.executable, "-m", "tests.bench.qualify", *sys.argv[1:]])
+
+from tests.bench import host, limits, run
+from tests.support.waiting import ANSWER_SECONDS, START_SECONDS
 
 BIN = run.ROOT / "build" / "release" / "bin"
 # What rustqueue-bench does beside durations; bodies are 1 KiB. The second entry is the throughput that calibration looks at.
@@ -42,7 +46,7 @@ class Build:
     def __init__(self, path, commit):
         self.path = os.path.abspath(path)
         self.sha256 = hashlib.sha256(pathlib.Path(path).read_bytes()).hexdigest()
-        self.version = subprocess.run([self.path, "--version"], stdout=subprocess.PIPE, text=True, timeout=run.check.START_SECONDS, check=True).stdout.strip()
+        self.version = subprocess.run([self.path, "--version"], stdout=subprocess.PIPE, text=True, timeout=START_SECONDS, check=True).stdout.strip()
         self.commit = commit or "sha256:" + self.sha256
 
     def json(self):
@@ -88,7 +92,7 @@ def side(args, name):
 
 
 def get(server, path):
-    with urllib.request.urlopen("http://127.0.0.1:%d/%s" % (server.http, path), timeout=run.check.ANSWER_SECONDS) as answer:
+    with urllib.request.urlopen("http://127.0.0.1:%d/%s" % (server.http, path), timeout=ANSWER_SECONDS) as answer:
         return answer.read().decode()
 
 

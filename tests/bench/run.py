@@ -1,7 +1,6 @@
-#!/usr/bin/env python3
 """Measures this Broker beside nsqd 1.3.0 and beside the floor: the same load generator, the same machine, the same run.
 
-    run.py --server build/release/bin/rustqueued [--rounds 3] [--scale 1.0] [--only pub-16,...] [--out FILE]
+    python3 -m tests.bench.run --server build/release/bin/rustqueued [--rounds 3] [--scale 1.0] [--only pub-16,...] [--out FILE]
 
 Servers run one at a time, in turn A B C, C B A, each with a fresh data directory on the same file system. Prints two tables in Markdown,
 median (lowest to highest) over the rounds: what each server did, and this Broker's figures as ratios to the others' in the same round. Everything is
@@ -11,10 +10,14 @@ no product; nsqd keeps messages in memory by default, so its figures are not dur
 """
 import argparse, json, os, pathlib, platform, resource, shutil, statistics, subprocess, sys, tempfile, time, urllib.request
 
+from tests.bench import host
+from tests.support import ROOT
+from tests.support.broker import BASE_CONFIG, merge, toml
+from tests.support.client import Nsq
+from tests.support.ports import free_port, release
+from tests.support.waiting import ANSWER_SECONDS, START_SECONDS
+
 HERE = pathlib.Path(__file__).resolve().parent
-ROOT = HERE.parents[1]
-sys.path[:0] = [str(HERE), str(ROOT / "tests" / "fixtures")]
-import check, host
 
 OUT = ROOT / "build" / "bench"
 RUN_SECONDS = 600
@@ -111,7 +114,7 @@ class Process:
     """One server with a fresh directory; ended by its own id."""
 
     def __init__(self, kind, args, directory, relaxed=False, config=None, flags=(), wrap=lambda argv: argv):
-        self.tcp, self.http = check.free_port(None), check.free_port(None)
+        self.tcp, self.http = free_port(), free_port()
         http = self.http
         os.makedirs(directory)
         if kind in FLOORS:
@@ -121,7 +124,7 @@ class Process:
         else:
             path = os.path.join(directory, "rustqueued.toml")
             with open(path, "w") as f:
-                f.write(check.toml(check.merge(check.merge(check.BASE_CONFIG, {
+                f.write(toml(merge(merge(BASE_CONFIG, {
                     "queue": {"bootstrap_retention_seconds": 90, "publish_ack_mode": "nsq_relaxed" if relaxed else "durable"},
                     "storage": {"data_path": os.path.join(directory, "data"), "feature_level": getattr(args, "level", 1) if kind != "baseline" else 1},
                     "network": {"tcp_address": "127.0.0.1:%d" % self.tcp, "http_address": "127.0.0.1:%d" % http}}), config)))
@@ -135,10 +138,10 @@ class Process:
             raise
 
     def wait_open(self, kind):
-        end = time.monotonic() + check.START_SECONDS
+        end = time.monotonic() + START_SECONDS
         while True:
             try:
-                with check.Nsq(self.tcp):
+                with Nsq(self.tcp):
                     return
             except OSError:
                 if self.process.poll() is not None or time.monotonic() > end:
@@ -156,7 +159,7 @@ class Process:
 
     def post(self, path, body=b""):
         request = urllib.request.Request("http://127.0.0.1:%d/%s" % (self.http, path), data=body, method="POST")
-        urllib.request.urlopen(request, timeout=check.ANSWER_SECONDS).close()
+        urllib.request.urlopen(request, timeout=ANSWER_SECONDS).close()
 
     def create(self, channels, delayed=False):
         for path in ["topic/create?topic=bench"] + ["channel/create?topic=bench&channel=" + c for c in channels]:
@@ -172,7 +175,7 @@ class Process:
             except subprocess.TimeoutExpired:
                 self.process.kill()
         self.process.wait()
-        check.release(self.tcp, self.http)
+        release(self.tcp, self.http)
         self.log.close()
 
 

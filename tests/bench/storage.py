@@ -1,17 +1,16 @@
-#!/usr/bin/env python3
 """Memory and restart of the Broker with much in its directory: the table of docs/performance.md, section "Storage: memory and restart".
 
-    storage.py --server build/release/bin/rustqueued [--scale 1.0] [--only backlog,segments,idle,channels] [--out FILE] [--dir DIR]
+    python3 -m tests.bench.storage --server build/release/bin/rustqueued [--scale 1.0] [--only backlog,segments,idle,channels] [--out FILE] [--dir DIR]
 
 Works one after the other, each on a fresh data directory that is removed afterwards (the largest needs 12 GiB at --scale 1). Loads come
 from qload (qload.cpp). Everything is bounded in count and time and talks to loopback only.
 """
 import argparse, concurrent.futures, glob, http.client, json, os, pathlib, shutil, subprocess, sys, tempfile, time
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE))
-import run as bench
-import check
+from tests.bench import run as bench
+from tests.support.broker import BASE_CONFIG, merge, toml
+from tests.support.client import Nsq
+from tests.support.ports import free_port, release
 
 START_SECONDS = 120
 LOAD_SECONDS = 600
@@ -22,11 +21,11 @@ class Broker:
     """One rustqueued on a directory; ended by its own id."""
 
     def __init__(self, server, directory):
-        self.tcp, self.http = check.free_port(None), check.free_port(None)
+        self.tcp, self.http = free_port(), free_port()
         os.makedirs(directory, exist_ok=True)
         config = os.path.join(directory, "rustqueued.toml")
         with open(config, "w") as f:
-            f.write(check.toml(check.merge(check.BASE_CONFIG, {
+            f.write(toml(merge(BASE_CONFIG, {
                 "queue": {"bootstrap_retention_seconds": 90},
                 "storage": {"data_path": os.path.join(directory, "data"), "maintenance_startup_delay_seconds": 30},
                 "network": {"tcp_address": "127.0.0.1:%d" % self.tcp, "http_address": "127.0.0.1:%d" % self.http}})))
@@ -39,7 +38,7 @@ class Broker:
         """TCP connections are accepted once the directory is open: the first answer to IDENTIFY ends the start."""
         while True:
             try:
-                with check.Nsq(self.tcp) as nsq:
+                with Nsq(self.tcp) as nsq:
                     nsq.send(b"IDENTIFY\n\0\0\0\2{}")
                     if nsq.frame(START_SECONDS) is not None:
                         return time.monotonic() - self.began
@@ -91,7 +90,7 @@ class Broker:
             except subprocess.TimeoutExpired:
                 self.process.kill()
         self.process.wait()
-        check.release(self.tcp, self.http)
+        release(self.tcp, self.http)
         self.log.close()
 
 
@@ -188,7 +187,7 @@ def channels(args, directory, rows):
     created = time.monotonic() - began
     consumers = []
     for i in range(count):
-        nsq = check.Nsq(broker.tcp, 60)
+        nsq = Nsq(broker.tcp, 60)
         nsq.send(b"SUB t c%d\nRDY %d\n" % (i, messages))
         consumers.append(nsq)
     time.sleep(2)

@@ -1,8 +1,7 @@
-#!/usr/bin/env python3
 """What transports cost: CPU a message over TLS, Snappy and Deflate beside nsqd 1.3.0 and the floor with the same feature, and memory under idle TLS
 connections and compression bombs.
 
-    transports.py --server build/release/bin/rustqueued [--only memory,plain,tls,snappy,deflate] [--works mpub,pub,sub] [--rounds 3] [--count 65536]
+    python3 -m tests.bench.transports --server build/release/bin/rustqueued [--only memory,plain,tls,snappy,deflate] [--works mpub,pub,sub] [--rounds 3] [--count 65536]
                   [--seconds 600]
 
 The load is go-nsq (tests/bench/transports), the same for all servers; they run one at a time, in turn A B C, C B A, each on a fresh directory. CPU is that
@@ -12,10 +11,16 @@ after --seconds, and the table is made of the rounds that were run.
 """
 import argparse, os, pathlib, shutil, socket, ssl, statistics, struct, subprocess, sys, tempfile, time, urllib.request, zlib
 
+from tests.bench import run
+from tests.compat.differential import wire
+from tests.support import ROOT
+from tests.support.broker import Broker
+from tests.support.client import Nsq
+from tests.support.ports import free_port, reachable, release
+from tests.support.waiting import ANSWER_SECONDS, START_SECONDS, until
+from tests.support.web import answers
+
 HERE = pathlib.Path(__file__).resolve().parent
-ROOT = HERE.parents[1]
-sys.path[:0] = [str(HERE), str(ROOT / "tests" / "fixtures"), str(ROOT / "tests" / "compat" / "differential")]
-import check, run, wire
 
 OUT = ROOT / "build" / "bench"
 TRANSPORTS, WORKS = ("plain", "tls", "snappy", "deflate"), ("mpub", "pub", "sub")
@@ -26,7 +31,7 @@ IDLE, CONNECTIONS, BODY_BYTES = 1000, 200, 15 << 16      # the body is within th
 
 class Server:
     def __init__(self, kind, program, directory, certificates):
-        self.tcp, self.http = check.free_port(None), check.free_port(None)
+        self.tcp, self.http = free_port(), free_port()
         pem, key = (os.path.join(certificates, "node-1" + end) for end in (".pem", ".key"))
         if kind == "floor":
             os.makedirs(directory)
@@ -38,19 +43,17 @@ class Server:
             argv = [str(OUT / "nsqd"), "-data-path", directory, "-tcp-address", "127.0.0.1:%d" % self.tcp, "-http-address", "127.0.0.1:%d" % self.http,
                     "-tls-cert", pem, "-tls-key", key]
             self.process = subprocess.Popen(argv, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-            check.Server.wait_ready(self)
+            until("nsqd serves", lambda: answers("127.0.0.1:%d" % self.http) and reachable(self.tcp))
         else:
-            self.inner = check.Server("%s --config {config}" % os.path.abspath(program), directory, 1, 1, {
+            self.inner = Broker(program, directory, {
                 "queue": {"bootstrap_retention_seconds": 90, "publish_ack_mode": "nsq_relaxed" if kind == "relaxed" else "durable"}, "security.tls": {"certificate_file": pem, "private_key_file": key}}).wait_ready()
             self.tcp, self.http, self.process = self.inner.tcp, self.inner.http, self.inner.process
 
-    get, request, tail = check.Server.get, check.Server.request, lambda self: ""
-
     def wait_listening(self):
-        end = time.monotonic() + check.START_SECONDS
+        end = time.monotonic() + START_SECONDS
         while time.monotonic() < end and self.process.poll() is None:
             try:
-                return socket.create_connection(("127.0.0.1", self.tcp), check.ANSWER_SECONDS).close()
+                return socket.create_connection(("127.0.0.1", self.tcp), ANSWER_SECONDS).close()
             except OSError:
                 time.sleep(0.02)
         sys.exit("Error: the floor does not start")
@@ -64,7 +67,7 @@ class Server:
 
     def create(self):
         for path in ("topic/create?topic=bench", "channel/create?topic=bench&channel=c"):
-            urllib.request.urlopen(urllib.request.Request("http://127.0.0.1:%d/%s" % (self.http, path), data=b"", method="POST"), timeout=check.ANSWER_SECONDS).close()
+            urllib.request.urlopen(urllib.request.Request("http://127.0.0.1:%d/%s" % (self.http, path), data=b"", method="POST"), timeout=ANSWER_SECONDS).close()
 
     def stop(self):
         self.process.terminate()
@@ -73,7 +76,7 @@ class Server:
         except subprocess.TimeoutExpired:
             self.process.kill()
             self.process.wait()
-        check.release(self.tcp, self.http)
+        release(self.tcp, self.http)
 
 
 def cpu(kind, transport, args, directory, certificates):
@@ -132,8 +135,8 @@ def cpu_row(transport, work, rounds, ours, floor, relaxed, theirs):
 
 def upgraded(server, layer=None, tls=None, **fields):
     """A raw connection with what those fields negotiate."""
-    s = socket.create_connection(("127.0.0.1", server.tcp), 20)
-    s.sendall(b"  V2" + wire.identify(feature_negotiation=True, tls_v1=tls is not None, **fields))
+    s = Nsq(server.tcp, 20).socket
+    s.sendall(wire.identify(feature_negotiation=True, tls_v1=tls is not None, **fields))
     size = struct.unpack(">i", s.recv(4, socket.MSG_WAITALL))[0]
     s.recv(size, socket.MSG_WAITALL)
     if tls is not None:
@@ -196,7 +199,7 @@ def bombs(what, head, zeros, kind, layer, args, directory, certificates):
         peak = server.memory_kb("VmHWM")
         print("| %d %s %s, %d KiB for %d KiB each | %s | %.1f | %.1f (peak) | %.0f us of CPU each |"
               % (CONNECTIONS, layer, what, len(payload) // 1024, zeros >> 10, kind, empty / 1024, peak / 1024, (server.cpu_s() - before) * 1e6 / CONNECTIONS))
-        if server.get("/ping")[0] != 200:
+        if not answers("127.0.0.1:%d" % server.http):
             sys.exit("Error: %s does not answer any more" % kind)
     finally:
         for s in held:

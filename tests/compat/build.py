@@ -4,10 +4,13 @@ Every function returns the command that starts its program. Versions are pinned 
 """
 import fcntl, functools, hashlib, os, pathlib, shutil, subprocess, sys, time
 
+from tests.support import ROOT
+
 HERE = pathlib.Path(__file__).resolve().parent
-ROOT = HERE.parents[1]
 OUT = ROOT / "build" / "compat"
 NSQ_PROGRAMS = ("nsqd", "nsqlookupd", "nsqadmin", "nsq_stat", "nsq_tail", "nsq_to_file", "nsq_to_nsq", "nsq_to_http", "to_nsq")
+LIBRARIES = ("go-nsq", "pynsq", "nsqjs", "nsq-j")
+MEMORY_LIMIT = ["prlimit", "--data=%d" % (4 << 30)]
 MAVEN_COPY = "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies"
 
 
@@ -98,7 +101,7 @@ def python_client():
         run([sys.executable, "-m", "venv", venv])
         run([python, "-m", "pip", "install", "-q", "--disable-pip-version-check", "-r", wanted], tries=3)
         done(venv, wanted)
-    return [str(python), "-W", "ignore", str(HERE / "python" / "cases.py")]
+    return [str(python), "-W", "ignore"]
 
 
 @one_at_a_time
@@ -124,4 +127,12 @@ def java_client():
         run(["mvn", "-q", "-B", "-f", sources[0], MAVEN_COPY, "-DoutputDirectory=%s" % jars], tries=3)
         run(["javac", "-Xlint:all", "-Werror", "-cp", "%s/*" % jars, "-d", classes, sources[1]])
         done(directory, *sources)
-    return ["java", "-XX:TieredStopAtLevel=1", "-cp", "%s:%s/*" % (classes, jars), "Cases"]
+    return ["java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-cp", "%s:%s/*" % (classes, jars), "Cases"]
+
+
+@functools.cache
+def client(library, mode):
+    """A library's program under a memory limit. The modes are cases, lookup, steady and windows."""
+    if library == "pynsq":
+        return (*MEMORY_LIMIT, *python_client(), str(HERE / "python" / (mode + ".py")))
+    return (*MEMORY_LIMIT, *{"go-nsq": go_client, "nsqjs": node_client, "nsq-j": java_client}[library](), mode)

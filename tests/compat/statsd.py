@@ -1,8 +1,8 @@
-"""What a statsd server receives for a fixed piece of traffic. These are cases of flags.py."""
+"""What a statsd server receives for a fixed piece of traffic. These are cases of flags_test.py."""
 import contextlib, json, re, socket
 
-import check
-from programs import need, until
+from tests.support.client import Nsq
+from tests.support.waiting import need, until
 
 PACKET_BYTES = 300
 
@@ -30,7 +30,7 @@ class Receiver:
 
 def traffic(server, connections):
     def connect():
-        return connections.enter_context(check.Nsq(server.port("TCP")))
+        return connections.enter_context(Nsq(server.port("TCP")))
     for path in ("topic/create?topic=a.b", "channel/create?topic=a.b&channel=idle", "topic/create?topic=alone", "topic/create?topic=empty"):
         need(server.ask("POST", "/" + path)[0] == 200, path)
     producer, worker, late = connect(), connect(), connect()

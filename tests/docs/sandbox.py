@@ -1,31 +1,22 @@
 """A place to paste the manual's commands: private ports, a small disk, and no process that outlives the test."""
-import contextlib, fcntl, os, pathlib, re, shutil, signal, socket, struct, subprocess, sys, tempfile, time
+import contextlib, os, pathlib, re, shutil, signal, subprocess, tempfile, time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-UNSHARE = ["unshare", "--map-root-user", "--net", "--mount", "--pid", "--fork", "--kill-child"]
-INSIDE = "RUSTQUEUE_DOCS_SANDBOX"
+from tests.support import ROOT
+from tests.support.namespaces import loopback_up, mount
+from tests.support.waiting import need
+
+NAMESPACES = ("--map-root-user", "--net", "--mount", "--pid", "--fork", "--kill-child")
 SECONDS = 60  # only a failing step waits this long
 DISK = "512m"  # holds the journals and reserves of four Brokers, far below the 10 GiB that production limits keep free
 
 
-def need(condition, what):
-    if not condition:
-        raise AssertionError(what)
-
-
-def enter():
-    """Runs this program again in new namespaces, and returns the root of a copy of the tree there. Returns None if that is not permitted."""
-    if INSIDE not in os.environ:
-        with tempfile.TemporaryDirectory(prefix="rustqueue-docs-") as directory:
-            mount = ["mount", "-t", "tmpfs", "-o", "size=" + DISK, "tmpfs", directory]
-            if not shutil.which("unshare") or subprocess.run([*UNSHARE, *mount], stderr=subprocess.DEVNULL).returncode != 0:
-                return None
-            sys.exit(subprocess.run([*UNSHARE, sys.executable, *sys.argv], env={**os.environ, INSIDE: directory}).returncode)
-    tree = pathlib.Path(os.environ[INSIDE])
-    subprocess.run(["mount", "-t", "tmpfs", "-o", "size=" + DISK, "tmpfs", tree], check=True)
-    with socket.socket() as handle:
-        set_flags, up = 0x8914, 1  # SIOCSIFFLAGS, IFF_UP
-        fcntl.ioctl(handle, set_flags, struct.pack("16sH22x", b"lo", up))
+def enter(workspace, *more_programs):
+    """Returns the root of a copy of the tree. The caller's file runs in NAMESPACES, so it has its own process and environment."""
+    tree = workspace.folder / "tree"
+    mount(workspace, tree, "-t", "tmpfs", "-o", "size=" + DISK, "tmpfs")
+    loopback_up()
+    path = os.pathsep.join(map(str, (workspace.programs, *more_programs, os.environ["PATH"])))
+    os.environ.update(PROGRAMS=str(workspace.programs), PATH=path, XDG_STATE_HOME=str(tree / "state"))
     for name in [name for name in os.environ if name.lower().endswith("_proxy") or name.startswith("RUSTQUEUE_") or name == "RUST_LOG"]:
         del os.environ[name]
     for folder in ("scripts", "examples", "packaging"):

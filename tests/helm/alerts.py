@@ -5,7 +5,7 @@ from typing import Iterator
 
 import yaml
 
-import chart
+from tests.helm import chart
 
 OPERATOR, BROKERS, DISCOVERY, PROXY, GATEWAYS = "try-rustqueue-operator", "rustqueue-brokers", "rustqueue-discovery", "rustqueue-proxy", "rustqueue-kodo-publish"
 LATER = "x60"   # that many more samples, one every 30 s

@@ -4,9 +4,10 @@ from typing import Any
 
 import yaml
 
+from tests.support import ROOT
+
 Object = dict[str, Any]
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
 CHART = ROOT / "helm" / "rustqueue"
 RELEASE, NAMESPACE = "try", "prod"
 

@@ -1,7 +1,7 @@
 """What one rendering has otherwise than another, object by object, down to the smallest part that differs."""
 from typing import Any, Iterator
 
-from chart import Object
+from tests.helm.chart import Object
 
 GONE = "(gone)"
 

@@ -4,7 +4,7 @@ from typing import Any, Iterator
 
 import yaml
 
-import chart, values_schema
+from tests.helm import chart, values_schema
 
 ORIGINALS = chart.ROOT / "k8s" / "crds"
 # An annotation of this size is the most that client-side apply can write.

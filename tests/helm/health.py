@@ -4,7 +4,7 @@ from typing import Iterator
 
 import lupa.lua51, yaml
 
-import chart
+from tests.helm import chart
 
 PAGE = chart.ROOT / "docs" / "operations" / "kubernetes.md"
 KEY = "resource.customizations.health.rustqueue.io_RustQueue"

@@ -4,7 +4,7 @@ from typing import Iterator
 
 import yaml
 
-import chart
+from tests.helm import chart
 
 SAID = 'notes: {{ include (print $.Template.BasePath "/NOTES.txt") . | toJson }}\n'
 CONSOLE = "kubectl port-forward -n prod service/rustqueue-console 4180"

@@ -2,7 +2,7 @@
 import pathlib, tempfile
 from typing import Iterator
 
-import chart
+from tests.helm import chart
 
 DIGEST = "rustqueue@sha256:" + 64 * "0"
 KODO = {"enabled": True}

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The chart under Helm, kubeconform and promtool.  run.py [--fix]
 
 --fix writes what is generated anew: values.schema.json, the copies of the definitions, and objects.yaml. Look at what changed there before you commit it.
@@ -8,9 +7,10 @@ from typing import Iterator
 
 import yaml
 
-import alerts, chart, files, health, notes, refusals, schemas, values_schema
-from difference import difference, faults
-from switches import ALL_OPTIONAL, DASHBOARD, OPTIONAL, SWITCHES
+from tests.helm import alerts, chart, files, health, notes, refusals, schemas, values_schema
+from tests.helm.difference import difference, faults
+from tests.helm.switches import ALL_OPTIONAL, DASHBOARD, OPTIONAL, SWITCHES
+from tests.support.report import Report
 
 OBJECTS = pathlib.Path(__file__).with_name("objects.yaml")
 HEAD = "# Every object that the chart can make, without further values. run.py --fix writes it.\n"
@@ -87,12 +87,10 @@ def main() -> int:
     if sys.argv[1:] == ["--fix"]:
         fix()
         return 0
-    passed = failed = 0
+    report = Report()
     for name, fault in cases():
-        passed, failed = passed + (fault is None), failed + (fault is not None)
-        print("ok   %s" % name if fault is None else "FAIL %s: %s" % (name, fault), flush=True)
-    print("%d passed, %d failed" % (passed, failed))
-    return 1 if failed else 0
+        report.check(name, [] if fault is None else [fault])
+    report.end()
 
 
 if __name__ == "__main__":

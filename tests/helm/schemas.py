@@ -4,7 +4,7 @@ from typing import Any, Iterator
 
 import yaml
 
-import chart
+from tests.helm import chart
 
 Schema = dict[str, Any]
 

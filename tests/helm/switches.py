@@ -3,8 +3,8 @@ from dataclasses import dataclass, field
 
 import yaml
 
-from chart import CHART, Object
-from difference import GONE
+from tests.helm.chart import CHART, Object
+from tests.helm.difference import GONE
 
 OPERATOR = "try-rustqueue-operator"
 DEPLOYMENT = "Deployment/%s" % OPERATOR

@@ -1,13 +1,12 @@
-#!/usr/bin/env python3
 """helm/rustqueue/values.schema.json: below `queue` it is what the definition of RustQueue says, the rest stands here.
 
-    values_schema.py          prints it
-    values_schema.py --fix    writes the file
+    python3 -m tests.helm.values_schema          prints it
+    python3 -m tests.helm.values_schema --fix    writes the file
 """
 import json, sys
 from typing import Any
 
-import chart
+from tests.helm import chart
 
 Schema = dict[str, Any]
 

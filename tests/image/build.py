@@ -1,18 +1,19 @@
-#!/usr/bin/env python3
 """Builds every Dockerfile with Buildah, which needs no daemon, and uses the results. It needs root.
 
-    build.py [--only compose cluster_images toolchain]
+    python3 -m tests.image.build [--only compose cluster_images toolchain]
 
 No registry is asked: Debian 12's minimal system stands in for the base images. The services of compose.yaml run in a chroot of the
 image, as its user, on a read-only root.
 """
 import argparse, contextlib, json, os, pathlib, re, subprocess, sys, tarfile, tempfile, time, urllib.request
 
-HERE = pathlib.Path(__file__).resolve().parent
-ROOT = HERE.parents[1]
-sys.path[:0] = [str(ROOT / "tests" / name) for name in ("fixtures", "install")]
-import check, chroot, verify
-from chroot import need, run
+from tests.image import verify
+from tests.install import chroot
+from tests.install.chroot import run
+from tests.support import ROOT
+from tests.support.consumer import consume
+from tests.support.ports import free_port
+from tests.support.waiting import START_SECONDS, STOP_SECONDS, need
 
 VERSION = (ROOT / "version.txt").read_text().strip()
 
@@ -50,11 +51,11 @@ def running(root, argv, variables=()):
         yield
     finally:
         process.terminate()
-        need(process.wait(check.STOP_SECONDS) == 0, "exit status %d of %s" % (process.returncode, argv))
+        need(process.wait(STOP_SECONDS) == 0, "exit status %d of %s" % (process.returncode, argv))
 
 
 def wait_for(port, path, text=""):
-    deadline = time.monotonic() + check.START_SECONDS
+    deadline = time.monotonic() + START_SECONDS
     while time.monotonic() < deadline:
         with contextlib.suppress(OSError), urllib.request.urlopen("http://127.0.0.1:%d%s" % (port, path), timeout=5) as response:
             if text in response.read().decode():
@@ -70,7 +71,7 @@ def compose(builder):
     for name in ("proc", "dev"):
         run(["mount", "--bind", "/" + name, root / name])
     services = verify.compose_file()["services"]
-    tcp, http, page = (check.free_port(None) for _ in range(3))
+    tcp, http, page = (free_port() for _ in range(3))
     broker, console = ([word.replace("$$", "$").replace("rustqueue:4151", "127.0.0.1:%d" % http).replace(":4180", "127.0.0.1:%d" % page)
                         for word in services[name]["entrypoint"] + services[name]["command"]] for name in ("rustqueue", "console"))
     variables = services["rustqueue"]["environment"] | {"RUST_LOG": "info", "RUSTQUEUE_TCP_ADDRESS": "127.0.0.1:%d" % tcp,
@@ -84,7 +85,7 @@ def compose(builder):
             wait_for(http, "/v1/health")
             wait_for(page, "/", "<script")
             wait_for(page, "/api/v1/snapshot", "greetings")
-            need(len(check.consume(tcp, "greetings", "readers", 1)) == 1, "the message is gone")
+            need(len(consume(tcp, "greetings", "readers", 1)) == 1, "the message is gone")
         stored = json.loads((root / "data/COMPATIBILITY").read_text())["active_writer_feature_level"]
         need(stored == level, "level %d instead of %d" % (stored, level))
     need(VERSION in run(["chroot", root, "rustqueue-nsqd", "--version"]), "the version of rustqueue-nsqd")

@@ -1,7 +1,7 @@
 """Reads the Dockerfile: instructions with their words, stages with their packages."""
-import json, pathlib, shlex
+import json, shlex
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+from tests.support import ROOT
 
 
 def instructions():

@@ -1,24 +1,20 @@
-#!/usr/bin/env python3
 """The Dockerfile, compose.yaml and the systemd unit without an engine: linters, the packages, and what users of both rely on (paths, ports, user, health check).
 
-    verify.py [--program build/dev/bin/rustqueued]
+    python3 -m tests.image.verify [--program build/dev/bin/rustqueued]
 
 The linter and a YAML reader come from PyPI into build/image/venv. One line per check, a last line `N passed, N failed`.
 """
 import argparse, json, pathlib, re, shutil, subprocess, sys, tomllib
 
+from tests.image import dockerfile
+from tests.support import ROOT, modules
+from tests.support.report import Report
+from tests.support.waiting import need
+
 HERE = pathlib.Path(__file__).resolve().parent
-ROOT = HERE.parents[1]
-sys.path[:0] = [str(HERE), str(ROOT / "tests" / "support")]
-import dockerfile, modules
 
 VENV = ROOT / "build" / "image" / "venv"
 DEVELOPMENT_DISK_LIMITS = {"RUSTQUEUE_DISK_HIGH_WATERMARK_PERCENT": "100", "RUSTQUEUE_DISK_LOW_WATERMARK_PERCENT": "99", "RUSTQUEUE_MIN_FREE_BYTES": "67108864"}
-
-
-def need(condition, what):
-    if not condition:
-        raise AssertionError(what)
 
 
 def lint(_):
@@ -104,13 +100,7 @@ def unit(_):
     need(done.returncode == 0 and not said, done.stdout)
 
 
-def archives(_):
-    """Of k8s/images."""
-    done = subprocess.run([sys.executable, str(HERE / "archives.py")], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True)
-    need(done.returncode == 0, done.stdout)
-
-
-CHECKS = (archives, lint, runtime_packages, image, compose, context, unit)
+CHECKS = (lint, runtime_packages, image, compose, context, unit)
 
 
 def main():
@@ -118,21 +108,13 @@ def main():
     parser.add_argument("--program", default=str(ROOT / "build" / "dev" / "bin" / "rustqueued"))
     args = parser.parse_args()
     modules.environment(VENV, HERE / "requirements.txt")
-    passed = failed = skipped = 0
+    report = Report()
     for check in CHECKS:
         if check is unit and not shutil.which("systemd-analyze"):
-            print("skipped: the unit's check needs systemd-analyze")
-            skipped += 1
-            continue
-        try:
-            check(args)
-            print("ok   %s" % check.__name__.replace("_", " "))
-            passed += 1
-        except (AssertionError, KeyError, subprocess.CalledProcessError) as e:
-            print("FAIL %s: %s" % (check.__name__.replace("_", " "), e))
-            failed += 1
-    print("%d passed, %d failed, %d skipped" % (passed, failed, skipped))
-    return 1 if failed else 0
+            report.skip("the unit's check needs systemd-analyze")
+        else:
+            report.run(check.__name__.replace("_", " "), check, args)
+    report.end()
 
 
 if __name__ == "__main__":

@@ -1,16 +1,14 @@
 """Bare Debian systems in chroots. The caller must be root in a mount namespace of its own."""
 import fcntl, os, pathlib, re, shutil, subprocess, sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+from tests.support import ROOT
+from tests.support.report import Report
+from tests.support.waiting import need
+
 BASES = ROOT / "build" / "install"
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 SECONDS = 3600
 TRUSTED = "/etc/host-certificates.crt"     # npm, pip and conda trust what this machine trusts, such as the certificate of a mirror
-
-
-def need(condition, what):
-    if not condition:
-        raise AssertionError(what)
 
 
 def run(argv, **more):
@@ -26,22 +24,15 @@ def enter_own_namespaces():
     if "RUSTQUEUE_OWN_NAMESPACES" not in os.environ:
         # The shell stays the first process, and reaps the orphans.
         os.execvpe("unshare", ["unshare", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc", "bash", "-c", '"$@"; exit', "-",
-                               sys.executable, *sys.argv], {**os.environ, "RUSTQUEUE_OWN_NAMESPACES": "1"})
+                               sys.executable, *sys.orig_argv[1:]], {**os.environ, "RUSTQUEUE_OWN_NAMESPACES": "1"})
 
 
 def report(checks, *arguments):
-    """Runs each check, prints the figure that it returns, and returns the exit status."""
-    failed = 0
+    """Runs each check, and ends the program."""
+    results = Report()
     for check in checks:
-        name = check.__name__.replace("_", " ")
-        try:
-            figure = check(*arguments)
-            print("ok   " + name + (": " + figure if figure else ""), flush=True)
-        except AssertionError as error:
-            failed += 1
-            print("FAIL %s: %s" % (name, error), flush=True)
-    print("%d passed, %d failed" % (len(checks) - failed, failed))
-    return 1 if failed else 0
+        results.run(check.__name__.replace("_", " "), check, *arguments)
+    results.end()
 
 
 def use_host_mirrors(root):

@@ -1,9 +1,9 @@
-#!/usr/bin/env python3
 """Runs the whole setup as root in a Debian 12 that has stand-ins for Docker's packages, and checks what it has changed. It needs root."""
 import contextlib, pathlib, shutil, sys, tempfile
 
-import chroot
-from chroot import ROOT, need
+from tests.install import chroot
+from tests.support import ROOT
+from tests.support.waiting import need
 
 DOCKER = {"containerd.io": "Conflicts: containerd, runc\nProvides: containerd, runc\n", "docker-ce": "Depends: containerd.io\n"}
 

@@ -1,15 +1,15 @@
-#!/usr/bin/env python3
 """Follows the README as an ordinary user of a bare system, in a clone of the last commit, with empty caches.
 
-    newcomer.py debian-12|debian-13|conda [--simulator build/dev/bin/rustqueue-sim] [--home FOLDER]
+    python3 -m tests.install.newcomer debian-12|debian-13|conda [--simulator build/dev/bin/rustqueue-sim] [--home FOLDER]
 
 On Debian the user's sudo asks for a password. With `conda` there is no sudo, compiler or Python, only micromamba. The times are
 printed and not judged. --home keeps the user's files, and with them the caches of a second run. The test itself needs root.
 """
 import argparse, contextlib, os, pathlib, pty, re, select, shutil, signal, sys, tempfile, time
 
-import chroot
-from chroot import ROOT, need
+from tests.install import chroot
+from tests.support import ROOT
+from tests.support.waiting import need
 
 SYSTEMS = {"debian-12": "bookworm", "debian-13": "trixie", "conda": "trixie"}
 USER, PASSWORD, HOME = "newcomer", "only in this chroot", "/var/newcomer"

@@ -1,17 +1,19 @@
-#!/usr/bin/env python3
 """Installs a release in bare chroots by pasting the blocks of docs/install.md, and uses what was installed.
 
-    run.py [--assets build/assets] [--only NAME...]
+    python3 -m tests.install.run [--assets build/assets] [--only NAME...]
 
 It needs root, debootstrap and qemu-user, and the assets of scripts/package: both archives and the Debian package.
 """
-import argparse, contextlib, hashlib, os, pathlib, platform, re, subprocess, sys, tarfile, tempfile, time, urllib.request
+import argparse, contextlib, os, pathlib, platform, re, shlex, subprocess, sys, tarfile, tempfile, time, urllib.request
 
-import chroot
-from chroot import ROOT, need
-
-sys.path.insert(0, str(ROOT / "tests" / "fixtures"))
-import check
+from tests.install import chroot
+from tests.support import ROOT
+from tests.support.broker import Broker
+from tests.support.client import Nsq
+from tests.support.consumer import consume
+from tests.support.ports import free_port
+from tests.support.report import Report
+from tests.support.waiting import need
 
 VERSION = (ROOT / "version.txt").read_text().strip()
 BLOCKS = dict(re.findall(r"^## (.*?)\n.*?^```sh\n(.*?)^```$", (ROOT / "docs/install.md").read_text(), re.M | re.S))
@@ -20,24 +22,21 @@ INSIDE = "RUSTQUEUE_INSTALL_TEST"
 
 def survives_sigkill(broker, folder):
     bodies = [b"message %d" % i for i in range(1000)]
-    start = lambda: check.Server(broker + " --config {config}", folder / "data", 1, 1).wait_ready()
-    server = start()
-    try:
-        with check.Nsq(server.tcp) as producer:
+    *wrapper, program = shlex.split(broker)
+    with Broker(program, folder / "data", wrapper=wrapper) as server:
+        server.wait_ready()
+        with Nsq(server.tcp) as producer:
             for at in range(0, len(bodies), 10):
                 producer.mpub("t", bodies[at:at + 10])
-        server.kill()
-        server = start()
-        got = [message[3] for message in check.consume(server.tcp, "t", "c", len(bodies))]
-        missing = {hashlib.sha256(body).hexdigest() for body in bodies}.difference(got)
+        server.restart(wrapper=wrapper)
+        got = [message.body for message in consume(server.tcp, "t", "c", len(bodies))]
+        missing = set(bodies).difference(got)
         need(not missing, "%d of %d messages are missing" % (len(missing), len(bodies)))
-    finally:
-        server.kill()
 
 
 def finds_its_page(console):
-    port = check.free_port(None)
-    process = subprocess.Popen([*console.split(), "--brokers", "127.0.0.1:%d" % check.free_port(None), "--address", "127.0.0.1:%d" % port],
+    port = free_port()
+    process = subprocess.Popen([*console.split(), "--brokers", "127.0.0.1:%d" % free_port(), "--address", "127.0.0.1:%d" % port],
                                stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     try:
         deadline, page = time.monotonic() + 60, ""
@@ -118,18 +117,12 @@ def main():
     parser.add_argument("--only", nargs="+", choices=CHECKS, default=list(CHECKS))
     args = parser.parse_args()
     if INSIDE not in os.environ:
-        os.execvpe("unshare", ["unshare", "--mount", sys.executable, *sys.argv], {**os.environ, INSIDE: "1"})
-    failed = 0
+        os.execvpe("unshare", ["unshare", "--mount", sys.executable, *sys.orig_argv[1:]], {**os.environ, INSIDE: "1"})
+    report = Report()
     for name in args.only:
         with tempfile.TemporaryDirectory(prefix="rustqueue-install-") as folder:
-            try:
-                CHECKS[name](args.assets.resolve(), pathlib.Path(folder))
-                print("ok   " + name, flush=True)
-            except (AssertionError, check.Mismatch, OSError) as error:
-                failed += 1
-                print("FAIL %s: %s" % (name, error), flush=True)
-    print("%d passed, %d failed" % (len(args.only) - failed, failed))
-    return 1 if failed else 0
+            report.run(name, CHECKS[name], args.assets.resolve(), pathlib.Path(folder))
+    report.end()
 
 
 if __name__ == "__main__":

@@ -1,11 +1,11 @@
 """One Broker, from `helm install` to `helm uninstall`."""
 import json, pathlib, re, shlex, subprocess, tempfile
 
-from cluster_under_test import HELM_4
-from images import NEWER, RENAMED
-from kube import Failed, at, need, until
-from manager import HEADER, NAME, Manager, forgetful, kill, reached, record, topics_of
-from rows import row
+from tests.k8s.cluster_under_test import HELM_4
+from tests.k8s.images import NEWER, RENAMED
+from tests.k8s.kube import Failed, at, need, until
+from tests.k8s.manager import HEADER, NAME, Manager, forgetful, kill, reached, record, topics_of
+from tests.k8s.rows import row
 
 # Charts as they were released, by `helm package helm/rustqueue`.
 RELEASED = pathlib.Path(__file__).resolve().parent / "released"

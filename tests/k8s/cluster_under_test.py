@@ -1,7 +1,7 @@
 """A RustQueue cluster that the chart installed."""
 import base64, json, os, subprocess, time
 
-from kube import Failed, at, need, ready, until
+from tests.k8s.kube import Failed, at, need, ready, until
 
 QUEUE = "rustqueue"
 HELM = os.environ.get("HELM", "helm")

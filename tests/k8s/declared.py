@@ -2,11 +2,11 @@
 import time
 from typing import Any
 
-from base import SMALL, backlog, consume
-from images import NEWER, OLDER, OLDER_RELEASE
-from kube import at, need, until
-from multi import BROKERS, ELIGIBLE, node_of, url
-from rows import row
+from tests.k8s.base import SMALL, backlog, consume
+from tests.k8s.images import NEWER, OLDER, OLDER_RELEASE
+from tests.k8s.kube import at, need, until
+from tests.k8s.multi import BROKERS, ELIGIBLE, node_of, url
+from tests.k8s.rows import row
 
 MIB = 1 << 20
 PROXY = "http://rustqueue-proxy:4151"

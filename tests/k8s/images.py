@@ -1,9 +1,9 @@
 """The images of the tests: the product's two, those of earlier releases, and one with clients."""
 import pathlib, platform, struct, subprocess, tempfile
 
-from kube import need
+from tests.k8s.kube import need
+from tests.support import ROOT
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
 ARCHIVE = ROOT / "k8s" / "images" / "archive.py"
 NEWER, CLIENTS = "rustqueue:newer", "localhost/clients:test"
 RENAMED = "rustqueue:renamed"   # the programs of NEWER

@@ -1,13 +1,14 @@
 """What happens to operators on the clusters that people really have. Each row installs what it needs, and has a ledger of its own."""
 import contextlib, io, subprocess, tarfile, time
 
-import alert_rules, webhook
-from base import SMALL, backlog, consume
-from images import MIRROR, NEWER, RELEASE, RELEASED, ROOT
-from kube import at, need, ready, until
-from multi import BROKERS, ELIGIBLE, node_of, url
-from pods import Ledger
-from rows import row
+from tests.k8s import webhook
+from tests.k8s.base import SMALL, backlog, consume
+from tests.k8s.images import MIRROR, NEWER, RELEASE, RELEASED
+from tests.k8s.kube import at, need, ready, until
+from tests.k8s.multi import BROKERS, ELIGIBLE, node_of, url
+from tests.k8s.pods import Ledger
+from tests.k8s.rows import row
+from tests.support import ROOT, alert_rules
 
 OWN = {"queue": {"image": NEWER}, "operator": {"image": {"tag": "newer"}}}
 # A Broker is empty only when its bootstrap window has passed.

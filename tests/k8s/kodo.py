@@ -5,13 +5,13 @@ It takes about half an hour, because the grace period of 630 s passes twice. Eac
 """
 import datetime, json, os, time
 
-import policies
-from base import SMALL
-from images import NEWER
-from kube import at, need, ready, until
-from pods import Ledger
-from policies import CONTROL_PLANE, EVERYBODY, KODO, LOGIN, STANDARD, Callers
-from rows import row
+from tests.k8s import policies
+from tests.k8s.base import SMALL
+from tests.k8s.images import NEWER
+from tests.k8s.kube import at, need, ready, until
+from tests.k8s.pods import Ledger
+from tests.k8s.policies import CONTROL_PLANE, EVERYBODY, KODO, LOGIN, STANDARD, Callers
+from tests.k8s.rows import row
 
 GRACE_SECONDS, BACKLOG = 630, 3000
 GATEWAY_OBJECTS = "app.kubernetes.io/component=kodo-gateway"

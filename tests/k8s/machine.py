@@ -1,10 +1,10 @@
 """The cluster that k8s/cluster starts on this machine: its nodes, their disks and their images."""
 import os, pathlib, shutil, subprocess, time
 
-from cluster_under_test import HELM, HELM_4
-from kube import Kube, need, until
+from tests.k8s.cluster_under_test import HELM, HELM_4
+from tests.k8s.kube import Kube, need, until
+from tests.support import ROOT
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
 TOOLS = ROOT / "k8s" / "cluster"
 STORAGE = "disks"
 CLUSTER = os.environ.get("K8S_CLUSTER", "")     # as in k8s/cluster/common.sh

@@ -1,8 +1,8 @@
 """Somebody who changes Topics and Channels through the Console, with the requests that its page makes."""
 import contextlib, json
 
-from cluster_under_test import QUEUE
-from kube import at, need, until
+from tests.k8s.cluster_under_test import QUEUE
+from tests.k8s.kube import at, need, until
 
 CONSOLE = QUEUE + "-console"
 HOST = CONSOLE + ":4180"

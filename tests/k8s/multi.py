@@ -1,12 +1,12 @@
 """Three Brokers, and a ledger beside everything that happens to them."""
 import base64, json, pathlib, subprocess, time
 
-import producers
-from base import SMALL, backlog, consume, healthy
-from images import NEWER, OLDER, OLDER_RELEASE
-from kube import Failed, at, need, ready, until
-from manager import Manager, forgetful, kill, reached, record, topics_of
-from rows import row
+from tests.k8s import producers
+from tests.k8s.base import SMALL, backlog, consume, healthy
+from tests.k8s.images import NEWER, OLDER, OLDER_RELEASE
+from tests.k8s.kube import Failed, at, need, ready, until
+from tests.k8s.manager import Manager, forgetful, kill, reached, record, topics_of
+from tests.k8s.rows import row
 
 DISK_MEGABYTES = 400      # of each Broker's volume, so that it can be full
 BROKERS = "rustqueue-0", "rustqueue-1", "rustqueue-2"

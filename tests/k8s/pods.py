@@ -1,8 +1,8 @@
 """Clients inside the cluster: a Pod to run commands in, and the ledger that publishes and consumes beside everything else."""
 import json, re
 
-from images import CLIENTS
-from kube import Failed, at, need, until
+from tests.k8s.images import CLIENTS
+from tests.k8s.kube import Failed, at, need, until
 
 RESTRICTED = {"allowPrivilegeEscalation": False, "readOnlyRootFilesystem": True, "capabilities": {"drop": ["ALL"]}}
 

@@ -1,10 +1,10 @@
 """Who can connect to which port, on a cluster that enforces NetworkPolicies. A matrix names every caller that a port admits."""
 import subprocess
 
-import build
-from kube import Kube, at, need, ready, until
-from machine import Machine
-from pods import pod
+from tests.compat import build
+from tests.k8s.kube import Kube, at, need, ready, until
+from tests.k8s.machine import Machine
+from tests.k8s.pods import pod
 
 KODO = {"app.kubernetes.io/name": "kodo"}
 # A Pod of another application whose Helm release has the queue's name.

@@ -2,8 +2,8 @@
 import base64, contextlib, dataclasses, time
 from typing import Any, Iterator
 
-from kube import at, need, ready, until
-from pods import Ledger, pod
+from tests.k8s.kube import at, need, ready, until
+from tests.k8s.pods import Ledger, pod
 
 API_OUTAGE_SECONDS = 180
 HTTP = "curl -sS --max-time 20 -d x -w ' %{http_code}\\n' 'http://rustqueue-proxy:4151/pub?topic=steady%23ephemeral&n=[1-999999]'"

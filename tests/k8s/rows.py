@@ -1,14 +1,15 @@
 """What is tried, in order, and the table that comes of it."""
 import json, time, traceback
 
-from kube import Failed
+from tests.k8s.kube import Failed
+from tests.support.report import Report
 
 ROWS = {}       # module -> [(id, sentence, function, needs a machine of its own)]
 
 
 def row(name, sentence, machine=False):
     def add(function):
-        ROWS.setdefault(function.__module__, []).append((name, sentence, function, machine))
+        ROWS.setdefault(function.__module__.rpartition(".")[2], []).append((name, sentence, function, machine))
         return function
     return add
 
@@ -60,5 +61,5 @@ class Runner:
         passed, failed, skipped = (self.results.count(result) for result in ("ok", "FAIL", "skipped"))
         if failed:
             print("logs and objects: %s" % self.folder)
-        print("%d passed, %d failed" % (passed, failed) + (", %d skipped" % skipped if skipped else ""))
+        print(Report(passed, failed, skipped))
         return failed == 0 and passed > 0

@@ -1,8 +1,7 @@
-#!/usr/bin/env python3
 """Installs the chart on a real Kubernetes as a user would, and tries what happens to clusters.
 
-    run.py base|multi [--only A1,A2] [--programs build/release/bin] [--keep]     on a cluster that it starts on this machine (k8s/cluster)
-    run.py base|multi --context NAME                                             on one that is there, which has the images of images.py and a default storage class
+    python3 -m tests.k8s.run base|multi [--only A1,A2] [--programs build/release/bin] [--keep]     on a cluster that it starts on this machine (k8s/cluster)
+    python3 -m tests.k8s.run base|multi --context NAME                                             on one that is there, which has the images of images.py and a default storage class
 
 base has one Broker and multi three; kodo, which runs like them, takes the Kodo profile through its life on six Nodes that enforce NetworkPolicies.
 secure tries queue.requireCredentials on three such Nodes, and declared tries queue.topics. IPV6=1 starts a cluster without IPv4, and HELM=helm4 uses Helm 4.
@@ -11,14 +10,16 @@ One line a row; logs and objects of what failed are kept; a last line `N passed,
 """
 import argparse, os, pathlib, shutil, subprocess, sys, time
 
-sys.path += [str(pathlib.Path(__file__).resolve().parents[1] / folder) for folder in ("compat", "support")]
-import base, build, declared, incidents, kodo, multi, secure     # noqa: F401  some hold the rows
-from cluster_under_test import Queue
-from images import OLDER, OLDER_RELEASE, ROOT, Images
-from kube import Kube, until
-from machine import TOOLS, Machine
-from pods import Clients, Ledger
-from rows import Runner
+from tests.compat import build
+from tests.k8s import base, declared, incidents, kodo, multi, secure  # noqa: F401  They hold the rows.
+from tests.k8s.cluster_under_test import Queue
+from tests.k8s.images import OLDER, OLDER_RELEASE, Images
+from tests.k8s.kube import Kube, until
+from tests.k8s.machine import TOOLS, Machine
+from tests.k8s.pods import Clients, Ledger
+from tests.k8s.rows import Runner
+from tests.support import ROOT
+from tests.support.report import Report
 
 
 class Test:
@@ -76,7 +77,7 @@ def main():
     shutil.rmtree(folder, ignore_errors=True)
     folder.mkdir(parents=True)
     if not line.context and refused():
-        print("skipped: %s\n0 passed, 0 failed, 1 skipped" % refused())
+        print("skipped: %s\n%s" % (refused(), Report(skipped=1)))
         return
     machine = None if line.context else Machine(nodes, policies=line.which in ("kodo", "secure"))
     name = "acceptance-%d" % (time.time() % 1e6)

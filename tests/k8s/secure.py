@@ -1,16 +1,17 @@
 """queue.requireCredentials on Nodes that enforce NetworkPolicies: what is open without it, and that nothing is with it. Each row needs those before it."""
 import json, re, subprocess
 
-from base import SMALL
-from cluster_under_test import HELM_4
-from images import NEWER, ROOT
-from kube import at, need, ready, until
-from machine import Machine
-from multi import BROKERS, ELIGIBLE, url
-from pods import Ledger, pod
-from policies import CONTROL_PLANE
-from rows import row
-from strangers import BODY, CHANNEL, FEED, TOPIC, Stranger
+from tests.k8s.base import SMALL
+from tests.k8s.cluster_under_test import HELM_4
+from tests.k8s.images import NEWER
+from tests.k8s.kube import at, need, ready, until
+from tests.k8s.machine import Machine
+from tests.k8s.multi import BROKERS, ELIGIBLE, url
+from tests.k8s.pods import Ledger, pod
+from tests.k8s.policies import CONTROL_PLANE
+from tests.k8s.rows import row
+from tests.k8s.strangers import BODY, CHANNEL, FEED, TOPIC, Stranger
+from tests.support import ROOT
 
 SECRET, PASSWORD = "the-clients-secret", "the-auth-servers-password"
 GRANT = json.dumps({"ttl": 3600, "identity": "member", "identity_url": "http://auth/member?key=" + PASSWORD,

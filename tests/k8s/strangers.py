@@ -4,8 +4,8 @@ The routes are read from the programs' sources and the ports from the running pr
 """
 import base64, functools, re, struct
 
-from images import ROOT
-from kube import at, need, ready
+from tests.k8s.kube import at, need, ready
+from tests.support import ROOT
 
 # The folders in core/ of each program. The proxy forwards to Brokers, so every port is tried with the routes of all.
 SOURCES = ("broker", "proxy", "discovery", "console", "operator")

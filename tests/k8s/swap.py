@@ -1,16 +1,17 @@
-#!/usr/bin/env python3
 """NSQ in the layout of its own chart changes its image to ours: one image for three programs, root, 1 GiB, and 5 s to stop.
 
-    swap.py [--programs build/release/bin]      on a cluster of one Node that it starts on this machine
+    python3 -m tests.k8s.swap [--programs build/release/bin]      on a cluster of one Node that it starts on this machine
 """
 import argparse, json, pathlib, re, shutil, sys
 
-from run import Test, refused
-import build
-from images import ARCHIVE, ROOT, run
-from kube import Kube, at, need, ready, until
-from machine import Machine
-from rows import Runner, row
+from tests.compat import build
+from tests.k8s.images import ARCHIVE, run
+from tests.k8s.kube import Kube, at, need, ready, until
+from tests.k8s.machine import Machine
+from tests.k8s.rows import Runner, row
+from tests.k8s.run import Test, refused
+from tests.support import ROOT
+from tests.support.report import Report
 
 NSQ, SWAPPED = "localhost/nsq:1.3.0", "rustqueue-nsqd:newer"
 MESSAGES, BATCH, CHANNELS = 100_000, 5_000, ("mail", "audit")
@@ -106,7 +107,7 @@ def main():
     parser.add_argument("--programs", default=ROOT / "build" / "release" / "bin", type=pathlib.Path)
     programs, folder = parser.parse_args().programs.resolve(), ROOT / "build" / "k8s" / "swap"
     if refused():
-        print("skipped: %s\n0 passed, 0 failed, 1 skipped" % refused())
+        print("skipped: %s\n%s" % (refused(), Report(skipped=1)))
         return 0
     shutil.rmtree(folder, ignore_errors=True)
     archives, machine, kube = make_images(folder, programs), Machine(["n1"]), Kube(None, "nsq")

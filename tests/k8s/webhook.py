@@ -1,14 +1,14 @@
-#!/usr/bin/env python3
 """A mutating admission webhook, as clusters with a registry mirror and a service mesh have it.
 
-    webhook.py CERTIFICATE KEY      serves on a free port of 127.0.0.1, which it prints
+    python3 -m tests.k8s.webhook CERTIFICATE KEY      serves on a free port of 127.0.0.1, which it prints
 
 Every Pod of the operator gets its images from the mirror, a larger CPU request, and a sidecar in the first place that never ends.
 """
 import base64, contextlib, http.server, json, ssl, subprocess, sys
 
-from images import CLIENTS, MIRROR
-from pods import RESTRICTED
+from tests.k8s.images import CLIENTS, MIRROR
+from tests.k8s.pods import RESTRICTED
+from tests.support import ROOT
 
 SIDECAR = {"name": "agent", "image": CLIENTS, "command": ["sh", "-c", "trap exit TERM; sleep 86400 & wait"], "securityContext": RESTRICTED}
 
@@ -40,7 +40,8 @@ def registered(test):
     certificate, key = test.folder / "webhook.crt", test.folder / "webhook.key"
     subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "1", "-subj", "/CN=webhook",
                     "-addext", "subjectAltName=IP:127.0.0.1", "-out", certificate, "-keyout", key], check=True, capture_output=True)
-    with subprocess.Popen(test.machine.in_control_plane(sys.executable, __file__, certificate, key), stdout=subprocess.PIPE, text=True) as server:
+    with subprocess.Popen(test.machine.in_control_plane(sys.executable, "-m", __name__, certificate, key), cwd=ROOT,
+                          stdout=subprocess.PIPE, text=True) as server:
         try:
             test.kube.apply({"apiVersion": "admissionregistration.k8s.io/v1", "kind": "MutatingWebhookConfiguration", "metadata": {"name": test.kube.namespace}, "webhooks": [{
                 "name": "mirror.rustqueue.example", "admissionReviewVersions": ["v1"], "sideEffects": "None", "failurePolicy": "Fail",

@@ -1,17 +1,21 @@
-#!/usr/bin/env python3
 """Kodo's own admin code against three Brokers, discovery in Kodo mode and a Gateway. README.md describes it.
 
-    KODO_SOURCE_DIR=DIR replay.py --programs build/dev/bin      the replay
-    KODO_SOURCE_DIR=DIR replay.py --check-source                only says whether that is the reviewed source
-    replay.py --programs build/dev/bin --self-test              tests the replay with the stand-in
+    KODO_SOURCE_DIR=DIR python3 -m tests.kodo.replay --programs build/dev/bin      the replay
+    KODO_SOURCE_DIR=DIR python3 -m tests.kodo.replay --check-source                only says whether that is the reviewed source
 """
-import argparse, contextlib, hashlib, json, os, pathlib, re, shutil, struct, subprocess, sys, tempfile
+import argparse, hashlib, json, os, pathlib, re, shutil, subprocess, sys
+
+from tests.support import ROOT
+from tests.support.client import Nsq
+from tests.support.cluster import Cluster
+from tests.support.ports import free_port
+from tests.support.program import Program
+from tests.support.report import Report
+from tests.support.waiting import need, until
+from tests.support.web import answers, request
+from tests.support.workspace import Workspace
 
 HERE = pathlib.Path(__file__).resolve().parent
-ROOT = HERE.parents[1]
-sys.path[:0] = [str(ROOT / "tests" / "fixtures"), str(ROOT / "tests" / "compat")]
-import check
-from programs import Program, need, publish, request, topic_stats, until
 
 ADMIN = "nsq/nsqadmin.go"
 FIELDS = {"Depth": "depth", "MemoryDepth": "memory_depth", "BackendDepth": "backend_depth", "MessageCount": "message_count", "InFlightCount": "in_flight_count",
@@ -47,7 +51,7 @@ def compile_tests(source, folder):
 
 
 def channel_of(broker):
-    return topic_stats(broker, "events")["channels"].get("workers")
+    return broker.nsq_stats("events")["channels"].get("workers")
 
 
 def next_message(connection):
@@ -56,18 +60,18 @@ def next_message(connection):
     return frame[1][10:26]
 
 
-def fill(broker, number, stack):
+def fill(broker, number, workspace):
     """Gives each counter of the Channel a value, and each Broker other ones."""
     for path in ("/topic/create?topic=events", "/channel/create?topic=events&channel=workers"):
         broker.post(path, b"")
-    publish(broker, "events", ["m%d" % i for i in range(10 * number)])
+    broker.publish("events", ["m%d" % i for i in range(10 * number)])
     broker.post("/pub?topic=events&defer=3600000", b"later")
-    with check.Nsq(broker.tcp) as slow:
-        settings = b'{"msg_timeout":1000}'
-        slow.send(b"IDENTIFY\n" + struct.pack(">I", len(settings)) + settings + b"SUB events workers\nRDY 1\n")
+    with Nsq(broker.tcp) as slow:
+        slow.identify(msg_timeout=1000)
+        slow.subscribe("events", "workers", 1)
         until("a message times out", lambda: channel_of(broker)["timeout_count"])
     until("the slow consumer is gone", lambda: channel_of(broker)["client_count"] == 0)
-    holder = stack.enter_context(check.Nsq(broker.tcp))
+    holder = workspace.enter_context(Nsq(broker.tcp))
     holder.send(b"SUB events workers\nRDY %d\n" % number)
     requeued = channel_of(broker)["requeue_count"] + number
     for _ in range(number):
@@ -75,43 +79,28 @@ def fill(broker, number, stack):
     until("the consumer holds messages", lambda: (now := channel_of(broker))["requeue_count"] >= requeued and now["in_flight_count"] == number)
 
 
-def answers(address, path):
-    try:
-        return request(address, "GET", path)[0] == 200
-    except OSError:
-        return False
-
-
-def start_cluster(programs, folder, stack):
-    """The Brokers and discovery's URL. The Brokers have no admin token, so a cleanup that reached them would succeed."""
-    brokers = []
-    for number in (1, 2, 3):
-        (folder / str(number)).mkdir()
-        broker = check.Server("%s --config {config}" % (programs / "rustqueued"), str(folder / str(number) / "data"), number, 1,
-                              {"node": {"broadcast_address": "127.0.0.1"}})
-        stack.callback(broker.kill)
-        brokers.append(broker.wait_ready())
+def start_cluster(workspace):
+    """The Brokers and discovery's address. The Brokers have no admin token, so a cleanup that reached them would succeed."""
+    cluster = Cluster(workspace)
     # A Gateway's ports are fixed, so it gets a loopback address of its own.
-    gateway, port = "127.77.%d.%d" % (os.getpid() // 250 % 250, os.getpid() % 250 + 1), check.free_port(None)
-    check.release(port)
-    discovery = "127.0.0.1:%d" % port
+    gateway, discovery = "127.77.%d.%d" % (os.getpid() // 250 % 250, os.getpid() % 250 + 1), "127.0.0.1:%d" % free_port()
     for name, flags in (
-            ("rustqueue-discovery", ["--address", discovery, "--brokers", ",".join("127.0.0.1:%d" % broker.http for broker in brokers), "--kodo-gateway-address", gateway]),
+            ("rustqueue-discovery", ["--address", discovery, "--brokers", cluster.broker_list, "--kodo-gateway-address", gateway]),
             ("rustqueue-proxy", ["--discovery-urls", "http://" + discovery, "--tcp-address", gateway + ":4150", "--http-address", gateway + ":4151",
                                  "--kodo-gateway-ordinal", "0", "--max-message-bytes", "104857600", "--max-body-bytes", "134217728"])):
-        stack.callback(Program(str(folder), name, ["env", "RUSTQUEUE_KODO_COMPATIBILITY_ENABLED=true", str(programs / name), *flags]).kill)
+        workspace.enter_context(Program(workspace.folder, name, [workspace.programs / name, *flags],
+                                        env={"RUSTQUEUE_KODO_COMPATIBILITY_ENABLED": "true"}))
     until("every Stats port answers", lambda: all(answers("%s:%d" % (gateway, stats), "/stats") for stats in (4151, 4154, 4155)))
-    return brokers, discovery
+    return cluster.brokers, discovery
 
 
 def replay(source, programs):
     """What went wrong, or nothing."""
-    with contextlib.ExitStack() as stack:
-        folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
-        tests = compile_tests(source, folder / "module")
-        brokers, discovery = start_cluster(programs, folder, stack)
+    with Workspace(programs) as workspace:
+        tests = compile_tests(source, workspace.folder / "module")
+        brokers, discovery = start_cluster(workspace)
         for number, broker in enumerate(brokers, 1):
-            fill(broker, number, stack)
+            fill(broker, number, workspace)
         until("discovery knows the Topic's owners", lambda: len(request(discovery, "GET", "/lookup?topic=events")[1]["producers"]) == 3)
         sums = {field: sum(channel_of(broker)[name] for broker in brokers) for field, name in FIELDS.items()}
         need(all(sums[field] for field in FIELDS if field != "MemoryDepth"), "a counter is 0, which would show nothing: %s" % sums)
@@ -122,47 +111,18 @@ def replay(source, programs):
         return done.stdout + done.stderr if done.returncode else None
 
 
-def with_fault(programs, right, wrong):
-    with tempfile.TemporaryDirectory() as folder:
-        source = pathlib.Path(shutil.copytree(HERE / "standin", folder + "/kodo"))
-        (source / ADMIN).write_text((source / ADMIN).read_text().replace(right, wrong))
-        return replay(source, programs)
-
-
-def self_test(programs):
-    def said(source):
-        done = subprocess.run([sys.executable, __file__, "--check-source"], env={**os.environ, "KODO_SOURCE_DIR": source}, capture_output=True, text=True)
-        return done.stderr if done.returncode else "it succeeded"
-
-    def expect(text, found):
-        return None if text in (found or "") else found or "it passed"
-    yield "without a source it fails and says what it needs", expect(NEEDED, said(""))
-    yield "an unreviewed source is refused by name", expect("standin/go.mod is not the reviewed file", said(str(HERE / "standin")))
-    yield "the stand-in passes", replay(HERE / "standin", programs)
-    yield "a wrong sum is noticed", expect("RequeueCount is", with_fault(programs, "sum.RequeueCount +=", "sum.RequeueCount ="))
-    yield "a cleanup that goes on to the Brokers is noticed", expect("deleted the Channel", with_fault(programs, '"CHANNEL_NOT_FOUND"', '"NOT_FOUND"'))
-
-
 def main():
     parser = argparse.ArgumentParser(usage=__doc__)
     parser.add_argument("--programs", type=lambda path: pathlib.Path(path).resolve(), default=ROOT / "build" / "dev" / "bin")
-    parser.add_argument("--self-test", action="store_true")
     parser.add_argument("--check-source", action="store_true")
     line = parser.parse_args()
-    if line.self_test:
-        results = list(self_test(line.programs))
-    else:
-        source = os.environ.get("KODO_SOURCE_DIR")
-        if refusal := unreviewed(pathlib.Path(source)) if source else NEEDED:
-            sys.exit("Error: " + refusal)
-        if line.check_source:
-            return
-        results = [("Kodo's admin code reads the statistics, and its cleanup stops at discovery", replay(pathlib.Path(source), line.programs))]
-    for name, fault in results:
-        print("FAIL %s: %s" % (name, fault) if fault else "ok   " + name)
-    failed = sum(bool(fault) for _, fault in results)
-    print("%d passed, %d failed" % (len(results) - failed, failed))
-    sys.exit(failed > 0)
+    source = os.environ.get("KODO_SOURCE_DIR")
+    if refusal := unreviewed(pathlib.Path(source)) if source else NEEDED:
+        sys.exit("Error: " + refusal)
+    if not line.check_source:
+        report, fault = Report(), replay(pathlib.Path(source), line.programs)
+        report.check("Kodo's admin code reads the statistics, and its cleanup stops at discovery", [fault] if fault else [])
+        report.end()
 
 
 if __name__ == "__main__":

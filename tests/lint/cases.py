@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Which numbered cases have a test that names them.  cases.py [--list]
 
 cases.txt says which are needed. A case counts as named when its id stands in a C++, Python or Go source of tests/, sim/, fuzz/ or
@@ -6,7 +5,9 @@ ledger/, as letter and number with `-`, `_` or nothing between (leading zeros do
 fails when the case's required result does not hold.
 """
 import pathlib, re, sys
-from common import Report, text, tracked
+
+from tests.lint.common import text, tracked
+from tests.support.report import Report
 
 SOURCES = {".cc", ".cpp", ".h", ".py", ".go"}
 

@@ -1,7 +1,8 @@
-"""What the lint scripts share: the sources of the project, and how a script reports."""
-import os, pathlib, re, shutil, subprocess, sys
+"""What the lint scripts share: the sources of the project."""
+import pathlib, re, subprocess
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+from tests.support import ROOT
+
 CODE = ("core", "io", "services", "sim", "ledger", "bench", "fuzz", "tests")
 CPP = {".h", ".cc", ".cpp"}
 
@@ -33,38 +34,3 @@ def without_comments(source):
             return re.sub(r"[^\n]", " ", s)
         return '""' + "\n" * s.count("\n")
     return re.sub(r'R"([^()\\ ]{0,16})\((?:.|\n)*?\)\1"|//[^\n]*|/\*(?:.|\n)*?\*/|"(?:\\.|[^"\\\n])*"|\'(?:\\.|[^\'\\\n])+\'', blank, source)
-
-
-class Report:
-    """Named checks, each with its findings; the last line counts them."""
-
-    def __init__(self):
-        self.failed, self.passed, self.skipped = 0, 0, 0
-
-    def has(self, tool):
-        """Without the tool, its check is skipped. In CI it fails."""
-        if shutil.which(tool):
-            return True
-        if os.environ.get("CI"):
-            self.check(tool, ["it is not installed"])
-        else:
-            self.skipped += 1
-            print("skipped: %s is not installed; `make check CONTAINER=1` has it" % tool)
-        return False
-
-    def check(self, name, findings):
-        findings = list(findings)
-        if findings:
-            self.failed += 1
-            print("FAIL %s" % name)
-            for f in findings[:40]:
-                print("    %s" % f)
-            if len(findings) > 40:
-                print("    ... and %d more" % (len(findings) - 40))
-        else:
-            self.passed += 1
-            print("ok %s" % name)
-
-    def end(self):
-        print("%d passed, %d failed" % (self.passed, self.failed) + (", %d skipped" % self.skipped if self.skipped else ""))
-        sys.exit(1 if self.failed else 0)

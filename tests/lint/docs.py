@@ -1,10 +1,10 @@
-#!/usr/bin/env python3
 """Checks the manual: the links between pages, the README's figures, the tables of log events, and the packages that the Broker needs."""
-import collections, configparser, posixpath, re, sys, urllib.parse
-from common import ROOT, Report, cpp, text, tracked
+import collections, configparser, posixpath, re, urllib.parse
 
-sys.path.insert(0, str(ROOT / "tests" / "image"))
-import dockerfile
+from tests.image import dockerfile
+from tests.lint.common import cpp, text, tracked
+from tests.support import ROOT
+from tests.support.report import Report
 
 PACKAGES, CONTRIBUTORS = "docs/install.md", "docs/contributing/"
 # The events that need action, and the others. Both pages have a section for each program.

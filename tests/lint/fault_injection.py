@@ -1,12 +1,13 @@
-#!/usr/bin/env python3
 """No program that ships contains a planted bug, a forced rare path or a crash point.
 
-    fault_injection.py build/release/bin --control build/dev/bin
+    python3 -m tests.lint.fault_injection build/release/bin --control build/dev/bin
 
 The names are read from the sources and searched for in the binaries. The control has them all, which shows that the search finds them.
 """
 import argparse, pathlib, re
-from common import Report, cpp, text
+
+from tests.lint.common import cpp, text
+from tests.support.report import Report
 
 MARK, CRASH_POINT, WORKER, SIMULATOR = "built with RQ_FAULT_INJECTION", "RQ_CRASH_AT", "rustqueued-crash", "rustqueue-sim"
 SHIPPED = ("rustqueued", "rustqueue-discovery", "rustqueue-proxy", "rustqueue-console", "rustqueue-operator", "rustqueuectl", "rustqueue-bench",

@@ -1,7 +1,9 @@
-#!/usr/bin/env python3
 """Every C++ source is formatted as .clang-format says (clang-format 14; other versions differ).  format.py [--fix]"""
 import concurrent.futures, os, re, subprocess, sys
-from common import ROOT, Report, cpp
+
+from tests.lint.common import cpp
+from tests.support import ROOT
+from tests.support.report import Report
 
 tool, report = "clang-format-14", Report()
 if not report.has(tool):

@@ -1,11 +1,13 @@
-#!/usr/bin/env python3
 """Every header compiles alone.  headers.py BUILD_DIR
 
 A header that its own .cc includes first is proven by a build without precompiled headers, which the fuzz preset is; the others are
 compiled here. Objects live in BUILD_DIR/headers, and unchanged headers cost nothing.
 """
 import concurrent.futures, os, pathlib, re, shutil, subprocess, sys
-from common import ROOT, Report, cpp, text
+
+from tests.lint.common import cpp, text
+from tests.support import ROOT
+from tests.support.report import Report
 
 out = pathlib.Path(sys.argv[1]) / "headers"
 out.mkdir(parents=True, exist_ok=True)

@@ -1,10 +1,11 @@
-#!/usr/bin/env python3
 """Who may include whom, and what core/ may use at all.
 
 core/layers.txt says it for the folders of core/; the worlds see ports only; programs never include each other.
 """
 import re
-from common import Report, cpp, text, without_comments
+
+from tests.lint.common import cpp, text, without_comments
+from tests.support.report import Report
 
 MAP = "core/layers.txt"
 

@@ -1,10 +1,11 @@
-#!/usr/bin/env python3
 """Keeps the user's manual and the README short.
 
 The manual is every Markdown page under docs/, release notes included, except the pages for contributors in docs/contributing/.
 All its bytes count, except the part of a page that a script writes. References that are only checked against the code count too.
 """
-from common import ROOT, Report, tracked
+from tests.lint.common import tracked
+from tests.support import ROOT
+from tests.support.report import Report
 
 MANUAL_BYTES, README_BYTES = 190_000, 8_000
 # A page, and the line below which a script writes it. tests/lint/reference.py fails on any other text there.

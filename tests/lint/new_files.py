@@ -1,16 +1,15 @@
-#!/usr/bin/env python3
 """The usual linters on every file that is not in released_files.txt, the files of the first release, which stay as they are.
 
-    new_files.py             what takes a second or two: shellcheck, ruff, and mypy for Python outside tests/
-    new_files.py BUILD_DIR   the rest: clang-tidy with that build's compile_commands.json, and go vet
+    python3 -m tests.lint.new_files             what takes a second or two: shellcheck, ruff, and mypy for tests/support and for Python outside tests/
+    python3 -m tests.lint.new_files BUILD_DIR   the rest: clang-tidy with that build's compile_commands.json, and go vet
 
 A released file that was only moved to another folder is still one.
 """
 import collections, concurrent.futures, hashlib, json, os, pathlib, re, shlex, shutil, subprocess, sys, time
-from common import ROOT, Report, cpp, text, tracked
 
-sys.path.insert(0, str(ROOT / "tests" / "support"))
-import modules
+from tests.lint.common import cpp, text, tracked
+from tests.support import ROOT, modules
+from tests.support.report import Report
 
 HERE = pathlib.Path(__file__).resolve().parent
 INCLUDE = re.compile(r'^\s*#\s*include\s*"([^"]+)"', re.M)
@@ -110,10 +109,12 @@ if len(sys.argv) == 1:
     if report.has("shellcheck"):
         report.check("shellcheck: %d new scripts" % len(shell), findings(["shellcheck", "-x", "-P", "scripts", "-f", "gcc", *shell]) if shell else [])
     if python:
-        tools = modules.environment(ROOT / "build" / "lint" / "venv", HERE / "requirements.txt")
+        tools = modules.environment(ROOT / "build" / "lint" / "venv", HERE / "requirements.txt", ROOT / "tests" / "requirements.txt")
         report.check("ruff: %d new Python files" % len(python), findings([str(tools / "ruff"), "check", "--quiet", "--output-format", "concise", "--config", str(HERE / "ruff.toml"), *python]))
         if typed:
             report.check("mypy: %d new Python files" % len(typed), findings([str(tools / "mypy"), "--strict", "--cache-dir", str(ROOT / "build" / "lint" / "mypy"), *typed]))
+        report.check("mypy: the harness", findings([str(tools / "mypy"), "--strict", "--cache-dir", str(ROOT / "build" / "lint" / "mypy"),
+                                                    "--package", "tests.support"]))
 else:
     build = ROOT / sys.argv[1]
     if (build / "compile_commands.json").exists():

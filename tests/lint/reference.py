@@ -1,21 +1,23 @@
-#!/usr/bin/env python3
 """Checks the reference pages and the runbook against the tables in the code: settings, routes, error codes, metrics and alerts.
 
-    reference.py --fix    first regenerates the tables of docs/reference/configuration.md from rustqueued.example.toml and core/declared/settings.cc,
+    python3 -m tests.lint.reference --fix    first regenerates the tables of docs/reference/configuration.md from rustqueued.example.toml and core/declared/settings.cc,
                           and that of docs/reference/nsqd-flags.md from core/flags/table.cc
 
 Names are compared here, without a build. tests/broker/config_table_test.cc checks the example's defaults, and
-tests/docs/run.py checks the tokens of routes and the types of metrics against running programs.
+tests/docs/manual_test.py checks the tokens of routes and the types of metrics against running programs.
 """
 import re, sys
-from common import ROOT, Report, cpp, text, tracked
+
+from tests.lint.common import cpp, text, tracked
+from tests.support import ROOT
+from tests.support.report import Report
 
 EXAMPLE, CONFIGURATION = "rustqueued.example.toml", "docs/reference/configuration.md"
 HTTP_API, METRICS, RUNBOOK = "docs/reference/http-api.md", "docs/reference/metrics.md", "docs/operations/runbook.md"
 INTERNAL_API = "docs/contributing/internal-api.md"
-GENERATED = "<!-- The rest is generated from rustqueued.example.toml by `python3 tests/lint/reference.py --fix`. -->\n"
+GENERATED = "<!-- The rest is generated from rustqueued.example.toml by `python3 -m tests.lint.reference --fix`. -->\n"
 FLAGS = "docs/reference/nsqd-flags.md"
-FLAGS_GENERATED = "<!-- The rest is generated from core/flags/table.cc by `python3 tests/lint/reference.py --fix`. -->\n"
+FLAGS_GENERATED = "<!-- The rest is generated from core/flags/table.cc by `python3 -m tests.lint.reference --fix`. -->\n"
 NOT_METRICS = {"rustqueue_console_session"}  # a cookie
 LIVE_FEED_CODES = {"E_AUTH_FAILED", "E_WS_CAPACITY"}  # described with the live feed
 
@@ -76,7 +78,7 @@ def settings():
     yield from differences(EXAMPLE, [named((s + "." + key).lstrip("."), v) for s, key, _, _, v in shown], [named(*row) for row in table])
     yield from ("%s: %s needs a sentence above it" % (EXAMPLE, key) for _, key, _, description, _ in shown if not description.endswith("."))
     if text(CONFIGURATION) != configuration_page():
-        yield "%s is out of date: run python3 tests/lint/reference.py --fix" % CONFIGURATION
+        yield "%s is out of date: run python3 -m tests.lint.reference --fix" % CONFIGURATION
 
 
 def http_pages():
@@ -104,7 +106,7 @@ def flags():
     if len(flag_rows()) != len(re.findall(r'", Type::', text("core/flags/table.cc"))):
         yield "core/flags/table.cc has a row that this script cannot read"
     if text(FLAGS) != flags_page():
-        yield "%s is out of date: run python3 tests/lint/reference.py --fix" % FLAGS
+        yield "%s is out of date: run python3 -m tests.lint.reference --fix" % FLAGS
 
 
 def routes():

@@ -1,11 +1,13 @@
-#!/usr/bin/env python3
 """The repository explains itself: docs/contributing/rules.md has a row for each rule that the code names, and nobody refers to what is not here.
 
 A comment states the rule or its reason, or names a file of this repository. An RFC's section is fine, and so are the labels of cases
 (cases.txt) and the invariants (`I1`) of a file.
 """
 import pathlib, re
-from common import CPP, ROOT, Report, cpp, text, tracked
+
+from tests.lint.common import CPP, cpp, text, tracked
+from tests.support import ROOT
+from tests.support.report import Report
 
 PAGE = "docs/contributing/rules.md"
 DATA = ("tests/fixtures/v7/", "fuzz/corpus/")

@@ -1,11 +1,11 @@
-#!/usr/bin/env python3
 """core/ does not even link to the outside: every undefined symbol of librq_core.a stands on this list.  symbols.py build/dev/librq_core.a
 
 No clock, file, socket, thread, environment or random number is on it. A new entry is a decision about determinism: say in its group
 why it cannot reach outside.
 """
 import re, subprocess, sys
-from common import Report
+
+from tests.support.report import Report
 
 ALLOWED = [
     # memory and text, by value

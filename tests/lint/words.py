@@ -1,8 +1,9 @@
-#!/usr/bin/env python3
 """Words that must not stand in the tree, files that are too long, and what each source must have."""
-import re
-from common import CPP, ROOT, Report, cpp, text, tracked
-import pathlib
+import pathlib, re
+
+from tests.lint.common import CPP, cpp, text, tracked
+from tests.support import ROOT
+from tests.support.report import Report
 
 SELF = "tests/lint/words.py"
 UNFINISHED = re.compile(r"\b(TODO|FIXME|XXX|HACK|stubs?|stubbed|placeholders?|for now|not implemented|unimplemented|not yet implemented|coming soon|lorem ipsum)\b", re.I)

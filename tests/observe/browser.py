@@ -1,7 +1,7 @@
-"""A page in a real browser (Debian's chromium-headless-shell) reads a live feed, and is kept out where its origin is not allowed."""
+"""A page that reads a live feed, and Debian's chromium-headless-shell to open it in."""
 import json, os, queue, signal, subprocess, tempfile
 
-import web
+from tests.support.web import Site
 
 BROWSER = "chromium-headless-shell"
 PAGE = """<!doctype html><meta charset="utf-8"><script>
@@ -20,7 +20,7 @@ feed.onclose = event => tell({closed: event.code, reason: event.reason});
 </script>"""
 
 
-class Site(web.Site):
+class Page(Site):
     """Serves the page and hears what it says; the origin of the page is http://HOST:port."""
 
     def __init__(self, topic):
@@ -63,35 +63,3 @@ class Browser:
         self.process.wait()
         self.profile.cleanup()
         self.log.close()
-
-
-def cases(site, server, topic, publish):
-    """Yields (name, why it failed or None). The Broker allows the page's origin by its address, not by its name."""
-    http = "127.0.0.1:%d" % server.http
-
-    def check(name, got, **want):
-        wrong = [key for key in want if got.get(key) != want[key]]
-        return name, ("%s instead of %s" % (got, want) if wrong else None)
-
-    browser = Browser("http://127.0.0.1:%d/" % site.port)
-    try:
-        first = site.hear()
-        name, why = check("ready", first, protocol="rustqueue.live.v1")
-        control = first.get("control", {})
-        yield name, why or (None if control.get("type") == "ready" and control.get("topic") == topic else str(first)) or None
-        if why:
-            yield "browser output", browser.output()
-            return
-        publish(http, topic, "für alle".encode())
-        yield check("a message", site.hear(), magic="RQW1", header="00180001", body="für alle")
-        publish(http, topic, b"hello")
-        yield check("the next message", site.hear(), magic="RQW1", header="00180001", body="hello")
-        yield check("what it must not send", site.hear().get("control", {}), type="error", code="E_WS_CONTROL")
-        yield check("the close", site.hear(), closed=1008, reason="E_WS_CONTROL")
-    finally:
-        browser.close()
-    stranger = Browser("http://localhost:%d/" % site.port)
-    try:
-        yield check("a foreign origin is kept out", site.hear(), closed=1006, reason="")
-    finally:
-        stranger.close()

@@ -2,7 +2,7 @@
 
     feed_client.py --http 127.0.0.1:PORT --topic T --origin ALLOWED
 
-Prints one line per case, `ok NAME` or `FAIL NAME: why`.
+It runs the case that its last argument names, for outside_test.py.
 """
 import argparse, asyncio, json, struct, urllib.request
 
@@ -123,20 +123,16 @@ async def refusals(args):
     await refused(args, 400, "E_WS_QUERY_FORBIDDEN", args.topic + "?token=x")
 
 
-CASES = [messages, ping, kept_alive, control, origins, refusals]
+CASES = {case.__name__: case for case in (messages, ping, kept_alive, control, origins, refusals)}
 
 
 def main():
     parser = argparse.ArgumentParser()
     for name in ("--http", "--topic", "--origin"):
         parser.add_argument(name, required=True)
+    parser.add_argument("case", choices=CASES)
     args = parser.parse_args()
-    for case in CASES:
-        try:
-            asyncio.run(asyncio.wait_for(case(args), 2 * WAIT_SECONDS))
-            print("ok python %s" % case.__name__, flush=True)
-        except Exception as error:  # whatever a client library throws is a failed case
-            print("FAIL python %s: %s %s" % (case.__name__, type(error).__name__, error), flush=True)
+    asyncio.run(asyncio.wait_for(CASES[args.case](args), 2 * WAIT_SECONDS))
 
 
 main()

@@ -1,19 +1,19 @@
-#!/usr/bin/env python3
-"""The search behind scripts/sim --search, on the real simulator: search_test.py PATH_OF_RUSTQUEUE_SIM"""
-import json, os, pathlib, shlex, signal, subprocess, sys, tempfile, unittest
+"""The search behind scripts/sim --search, on the real simulator."""
+import json, os, shlex, signal, subprocess, sys, unittest
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-SIMULATOR = pathlib.Path(sys.argv.pop(1)).resolve()
-sys.path.insert(0, str(ROOT / "scripts" / "search"))
-import search
+import pytest, search
+
+from tests.support import ROOT
 
 
 class Search(unittest.TestCase):
-    def setUp(self):
-        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+    @pytest.fixture(autouse=True)
+    def prepare(self, workspace):
+        self.folder, self.simulator = workspace.folder, workspace.programs / "rustqueue-sim"
         self.state = self.folder / "state"
 
-    def start(self, *options, program=SIMULATOR):
+    def start(self, *options, program=None):
+        program = program or self.simulator
         process = subprocess.Popen([sys.executable, search.__file__, "600", "--state", self.state, "--program", program, "--first-seed", "1",
                                     "--jobs", "1", *options], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, start_new_session=True)
         self.addCleanup(lambda: process.poll() is None and os.killpg(process.pid, signal.SIGKILL))
@@ -26,7 +26,7 @@ class Search(unittest.TestCase):
     def wrapped(self, before):
         """The simulator, behind a shell command that can misbehave. The calls are listed in a file."""
         path = self.folder / "wrapper"
-        path.write_text('#!/bin/sh\necho "$*" >>%s/calls\n%s\nexec %s "$@"\n' % (self.folder, before, SIMULATOR))
+        path.write_text('#!/bin/sh\necho "$*" >>%s/calls\n%s\nexec %s "$@"\n' % (self.folder, before, self.simulator))
         path.chmod(0o755)
         return path
 
@@ -47,7 +47,7 @@ class Search(unittest.TestCase):
         script, *words = shlex.split(failure["replay"])
         self.assertEqual(script, "scripts/sim")
         self.assertIn("seed %s: FAILED: %s\n" % (failure["seed"], failure["failure"]),
-                      subprocess.run([SIMULATOR, *words], capture_output=True, errors="replace").stdout)
+                      subprocess.run([self.simulator, *words], capture_output=True, errors="replace").stdout)
 
     def test_every_simulation_gets_a_seed_with_options_that_the_simulator_takes(self):
         # Only the simulator's parser runs, because a whole seed of each would take several seconds.
@@ -87,9 +87,3 @@ class Search(unittest.TestCase):
         said, status = self.run_to_end()
         self.assertEqual(status, 2)
         self.assertIn("progress.json is damaged", said)
-
-
-result = unittest.main(exit=False).result
-failed = len(result.failures) + len(result.errors)
-print("%d passed, %d failed" % (result.testsRun - failed, failed))
-sys.exit(failed > 0)

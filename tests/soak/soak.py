@@ -1,7 +1,6 @@
-#!/usr/bin/env python3
 """A long run of the real process: disk pressure, drains, quiesces, clean restarts and SIGKILLs under steady traffic, a ledger beside it.
 
-    soak.py --server build/dev/bin/rustqueued [--minutes 20] [--seed N] [--keep]
+    python3 -m tests.soak.soak --server build/dev/bin/rustqueued [--minutes 20] [--seed N] [--keep]
 
 The first 40 % of the time the process is also stopped and killed; the rest is one life, whose memory and descriptors must stay flat.
     S1  a publish that was answered OK is delivered to both Channels
@@ -16,11 +15,11 @@ The first 40 % of the time the process is also stopped and killed; the rest is o
 
 One line per event, a last line `N passed, N failed`.
 """
-import argparse, array, json, os, pathlib, random, shutil, signal, struct, subprocess, sys, tempfile, threading, time
+import argparse, array, json, os, random, shutil, struct, subprocess, sys, tempfile, threading, time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests" / "fixtures"))
-import check
+from tests.support.broker import Broker, merge
+from tests.support.client import Nsq
+from tests.support.report import Report
 
 MIB = 1 << 20
 TOPICS, CHANNELS, PRODUCERS = ("alpha", "beta"), ("single", "batch"), 2
@@ -148,11 +147,11 @@ class Traffic:
         while not self.stop.is_set():
             try:
                 if self.port:
-                    with check.Nsq(self.port) as connection:
+                    with Nsq(self.port) as connection:
                         function(connection, *args)
             except GONE:
                 pass
-            except check.Mismatch as e:
+            except AssertionError as e:
                 if not any(text in str(e) for text in ("E_FIN_FAILED", "E_REQ_FAILED", "E_TOUCH_FAILED", "SUB")):
                     self.ledger.find("S2 %s: %s" % (args[0], e))
             self.stop.wait(0.05)
@@ -228,14 +227,14 @@ class Soak:
         self.program, self.draw, self.directory = os.path.abspath(args.server), draw, directory
         self.data, self.filler = os.path.join(directory, "data"), os.path.join(directory, "filler")
         self.ledger, self.server, self.samples, self.done = Ledger(), None, [], {}
-        self.passed = self.failed = 0
+        self.report = Report()
         self.traffic = Traffic(self.ledger, draw.getrandbits(64), args.rate)
 
     # --- the process
     def start(self):
         self.min_free = max(0, self.available() - ROOM)
         limit = {"storage": {"min_free_bytes": self.min_free}}
-        self.server = check.Server("%s --config {config}" % self.program, self.data, 1, 2, check.merge(CONFIG, limit), tag="broker")
+        self.server = Broker(self.program, self.data, merge(CONFIG, limit), level=2)
         self.server.wait_ready()
         self.until("S6 the opening", lambda: self.health() != "recovering")
         self.traffic.port = self.server.tcp
@@ -264,14 +263,14 @@ class Soak:
 
     def alive(self):
         if self.server.process.poll() is not None:
-            raise check.Mismatch("S5 the process ended by itself with status %d: %s" % (self.server.process.returncode, self.server.tail()))
+            raise AssertionError("S5 the process ended by itself with status %d: %s" % (self.server.process.returncode, self.server.tail()))
 
     def until(self, what, condition, seconds=40):
         end = time.monotonic() + seconds
         while not condition():
             self.alive()
             if time.monotonic() > end:
-                raise check.Mismatch("%s: not within %d s" % (what, seconds))
+                raise AssertionError("%s: not within %d s" % (what, seconds))
             time.sleep(0.1)
 
     def health(self):
@@ -308,11 +307,11 @@ class Soak:
         self.drain(enabled=True, freeze_deliveries=True)
         self.until("S6 quiesced", lambda: self.drained("quiesced"))
         if self.health() != "draining":
-            raise check.Mismatch("S6 readiness while quiesced: %s" % self.health())
+            raise AssertionError("S6 readiness while quiesced: %s" % self.health())
         self.ledger.quiet_since = time.monotonic()
         time.sleep(self.draw.uniform(1, 4))
         if not self.drained("quiesced"):
-            raise check.Mismatch("S6 no longer quiesced although nobody lifted it")
+            raise AssertionError("S6 no longer quiesced although nobody lifted it")
         self.ledger.quiet_since = None
         self.drain(enabled=False)
         return "quiesced and lifted"
@@ -331,7 +330,7 @@ class Soak:
     def event_kill(self):
         self.end_life(kill=True)
         if self.draw.random() < 0.3:
-            early = check.Server("%s --config {config}" % self.program, self.data, 1, 2, CONFIG, tag="broker")
+            early = Broker(self.program, self.data, CONFIG, level=2)
             time.sleep(self.draw.uniform(0, 0.1))
             early.kill()
         self.start()
@@ -358,18 +357,15 @@ class Soak:
         known, said, began = len(self.ledger.findings), "", time.monotonic()
         try:
             said = step()
-        except (check.Mismatch, OSError, EOFError, subprocess.TimeoutExpired) as e:
+        except (AssertionError, OSError, EOFError, subprocess.TimeoutExpired) as e:
             self.ledger.find("%s: %s" % (name, e))
         new = self.ledger.findings[known:]
-        self.passed, self.failed = self.passed + (not new), self.failed + bool(new)
-        print("%s %s (%.1f s): %s" % ("FAIL" if new else "ok  ", name, time.monotonic() - began, said), flush=True)
-        for f in new[:10]:
-            print("    %s" % f, flush=True)
+        self.report.check("%s (%.1f s): %s" % (name, time.monotonic() - began, said), new)
         if new and self.server.process.poll() is not None:
             self.start()
 
     def phase(self, end, events):
-        while time.monotonic() < end and self.failed < 10:
+        while time.monotonic() < end and self.report.failed < 10:
             event = self.draw.choice(events)
             self.done[event] = self.done.get(event, 0) + 1
             self.judge("%s %d" % (event, self.done[event]), getattr(self, "event_" + event))
@@ -434,12 +430,11 @@ def main():
     finally:
         if soak.server:
             soak.server.kill()
-        if args.keep or soak.failed:
+        if args.keep or soak.report.failed:
             print("kept: %s" % directory)
         else:
             shutil.rmtree(directory, ignore_errors=True)
-    print("%d passed, %d failed" % (soak.passed, soak.failed))
-    return 1 if soak.failed else 0
+    soak.report.end()
 
 
 if __name__ == "__main__":

@@ -1,19 +1,22 @@
-"""Evaluates the chart's alerts with promtool over two scrapes, as if the incident between them had gone on for 40 minutes: counters keep
-their pace, ages grow with the clock, and the rest stays."""
+"""Evaluates the chart's alerts with promtool over two scrapes, as if the incident between them had gone on for 40 minutes:
+counters keep their pace, ages grow with the clock, and the rest stays."""
 import json, pathlib, re, subprocess, tempfile
+from collections.abc import Iterable
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+from tests.support import ROOT
+
 SAMPLE = re.compile(r"^(rustqueue_\w+)(?:\{(.*)\})? (\S+)$", re.M)
 
 
-def rules():
+def rules() -> str:
     """The rules as scripts/helm-lint last rendered them."""
     document = next(d for d in (ROOT / "tests" / "helm" / "objects.yaml").read_text().split("\n---\n") if "kind: PrometheusRule" in d)
     return "".join(line[2:] + "\n" for line in document.split("\nspec:\n")[1].splitlines())
 
 
-def series_in(text, service, pod):
-    """Series -> value of one scrape, with the labels and the `up` that Prometheus adds. `text` is None for a target that is down."""
+def series_in(text: str | None, service: str, pod: str) -> dict[str, float]:
+    """Series -> value of one scrape, with the labels and the `up` that Prometheus adds. `text` is None for a target that is
+    down."""
     labels, used = 'namespace="prod",service="%s",pod="%s"' % (service, pod), set(re.findall(r"rustqueue_\w+", rules()))
     series = {"up{%s}" % labels: float(text is not None)}
     for name, own, value in SAMPLE.findall(text or ""):
@@ -22,14 +25,14 @@ def series_in(text, service, pod):
     return series
 
 
-def values(name, before, after):
+def values(name: str, before: float | None, after: float | None) -> str:
     """In promtool's notation, one sample a minute: five before the incident, and 45 of it."""
     metric = name.split("{")[0]
     pace = max(0, after - (before or 0)) if after is not None and metric.endswith("_total") else 60 if after and metric.endswith("_age_seconds") else 0
     return "%s %s" % ("_x5" if before is None else "%.0f+0x4" % before, "stale" if after is None else "%.0f+%.0fx44" % (after, pace))
 
 
-def judge(before, after, expected, when, among=".+"):
+def judge(before: dict[str, float], after: dict[str, float], expected: Iterable[str], when: str, among: str = ".+") -> str | None:
     """None if exactly the expected alerts fire at that time, of those whose names match `among`."""
     check = {"expr": 'group by (alertname) (ALERTS{alertstate="firing",alertname=~"%s"})' % among, "eval_time": when,
              "exp_samples": [{"labels": '{alertname="%s"}' % name, "value": 1} for name in expected]}

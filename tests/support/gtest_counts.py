@@ -1,6 +1,8 @@
-#!/usr/bin/env python3
-"""Adds up what test programs wrote with GTEST_OUTPUT=json:DIR/.  gtest_counts.py DIR PROGRAM... : a program without a report counts as one failure."""
+"""Adds up what test programs wrote with GTEST_OUTPUT=json:DIR/. gtest_counts.py DIR PROGRAM... : a program without a report
+counts as one failure."""
 import json, pathlib, sys
+
+from tests.support.report import Report
 
 directory, passed, failed = pathlib.Path(sys.argv[1]), 0, 0
 for program in sys.argv[2:]:
@@ -20,5 +22,4 @@ for program in sys.argv[2:]:
 if not passed and not failed:
     print("FAIL no test ran")
     failed = 1
-print("%d passed, %d failed" % (passed, failed))
-sys.exit(1 if failed else 0)
+Report(passed, failed).end()

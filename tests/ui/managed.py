@@ -1,12 +1,13 @@
 """A queue that people may change: a real kube-apiserver has the objects of three Pods, whose Brokers, discovery and Console run here. The API server takes loopback addresses for Pods, so
 each Broker has one of its own, and all have one port."""
-import json, os, pathlib, shutil, sys, tempfile
+import json, os, pathlib
 
-from world import PAGE, ROOT, TOKEN, Console, check
-
-sys.path[:0] = [str(ROOT / "tests" / "cluster"), str(ROOT / "tests" / "compat")]
-from kubernetes import CORE, Api, answers
-from programs import Program, get, need, request, until
+from tests.cluster.api_server import CORE, Api
+from tests.support.cluster import Discovery
+from tests.support.ports import free_port
+from tests.support.waiting import need, until
+from tests.support.web import get, request
+from tests.ui.world import PAGE, TOKEN, Console
 
 SPACE, QUEUE, BROKERS = "sales", "shop", (0, 1, 2)
 OBJECTS = "/apis/rustqueue.io/v1alpha1/namespaces/" + SPACE
@@ -24,28 +25,18 @@ def missing():
 
 
 class World:
-    def __init__(self, programs, page=PAGE):
-        self.programs, self.page, self.running, self.console = os.path.abspath(programs), str(page), [], None
-        self.directory = tempfile.mkdtemp(prefix="rustqueue-managed-")
-        self.token = os.path.join(self.directory, "token")
-        pathlib.Path(self.token).write_text(TOKEN)
-        self.tcp, self.http, self.lookup, own = (check.free_port(None) for _ in range(4))
-        check.release(self.lookup, own)
-        self.at = "127.0.0.1:%d" % own
-        self.api = Api(os.path.join(self.directory, "api"))
-        try:
-            self.api.begin()
-            self.define()
-            for number in BROKERS:
-                self.start_broker(number)
-            brokers = ",".join(self.broker(n) for n in BROKERS)
-            self.start("rustqueue-discovery", "rustqueue-discovery", "--brokers", brokers, "--address", "127.0.0.1:%d" % self.lookup, "--registry-token-file", self.token)
-            self.start_console()
-            until("changes are possible", lambda: self.snapshot()["complete"] and self.snapshot()["management"]["crd_fresh"])
-            self.fill()
-        except BaseException:
-            self.end()
-            raise
+    def __init__(self, workspace):
+        self.workspace, self.page, self.token, self.brokers = workspace, PAGE, workspace.file("token", TOKEN), []
+        self.tcp, self.http, self.at = free_port(), free_port(), "127.0.0.1:%d" % free_port()
+        self.api = Api(workspace)
+        self.define()
+        for number in BROKERS:
+            self.start_broker(number)
+        self.discovery = workspace.enter_context(Discovery(workspace.programs, workspace.folder, "discovery",
+                                                           ",".join(map(self.broker, BROKERS)), "--registry-token-file", self.token))
+        self.start_console()
+        until("changes are possible", lambda: self.snapshot()["complete"] and self.snapshot()["management"]["crd_fresh"])
+        self.fill()
 
     # --- Kubernetes
 
@@ -69,10 +60,6 @@ class World:
 
     # --- programs
 
-    def start(self, name, program, *flags):
-        self.running.append(Program(self.directory, name, [os.path.join(self.programs, program), *flags]))
-        return self.running[-1]
-
     @staticmethod
     def address(number):
         return "127.0.0.%d" % (number + 1)
@@ -81,26 +68,16 @@ class World:
         return "%s:%d" % (self.address(number), self.http)
 
     def start_broker(self, number):
-        name, at = "broker-%d" % number, self.address(number)
-        config = {"node": {"id": number + 1, "broadcast_address": at}, "storage": {"data_path": os.path.join(self.directory, name)},
-                  "network": {"tcp_address": "%s:%d" % (at, self.tcp), "http_address": self.broker(number)},
-                  "security": {"console_management_enabled": True, "console_token_file": self.token}}
-        with open(os.path.join(self.directory, name + ".toml"), "w") as f:
-            f.write(check.toml(check.merge(check.BASE_CONFIG, config)))
-        self.start(name, "rustqueued", "--config", name + ".toml")
-        until(name + " answers", lambda: answers(self.broker(number)))
+        name, config = "broker-%d" % number, {"security": {"console_management_enabled": True, "console_token_file": self.token}}
+        self.brokers.append(self.workspace.broker(config, data=name, name=name, node=number + 1, host=self.address(number),
+                                                  ports=(self.tcp, self.http)).wait_ready())
         self.create_pod(number)
 
     def start_console(self):
         self.console = Console(self, "--kubeconfig", os.path.join(self.api.folder, "kubeconfig"), "--namespace", SPACE, "--name", QUEUE, "--broker-http-port", str(self.http),
-                               "--management-enabled", "true", "--discovery", "127.0.0.1:%d" % self.lookup, "--user-header", USER, "--management-users", ANN,
+                               "--management-enabled", "true", "--discovery", self.discovery.address, "--user-header", USER, "--management-users", ANN,
                                "--management-hosts", "listed.localhost", address=self.at)
         self.url = self.console.url
-
-    def kill_console(self):
-        self.console.process.kill()
-        self.console.end()
-        self.console = None
 
     # --- Topics
 
@@ -118,15 +95,6 @@ class World:
                 need(request(self.broker(number), "POST", path)[0] == 200, path)
             need(self.publish(number, topic, count) == 200, "publishing to " + topic)
         until("the Console has taken everything over", lambda: [one["managed_phase"] for t in self.snapshot()["topics"] for one in (t, *t["channels"])] == ["ACTIVE"] * 8)
-
-    def end(self):
-        if self.console is not None:
-            self.console.end()
-        for program in reversed(self.running):
-            program.kill()
-        self.api.stop()
-        check.release(self.tcp, self.http)
-        shutil.rmtree(self.directory, ignore_errors=True)
 
 
 def patched_status(route, change):

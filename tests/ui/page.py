@@ -1,13 +1,15 @@
 """The page as a person has it open: at an address, with what they chose, and with an ear for everything that goes wrong in it."""
-import contextlib, json, pathlib, re, shutil
+import contextlib, json, re, shutil
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+from tests.support import ROOT
+
 UI = ROOT / "services" / "rustqueue-console" / "ui"
 AXE = UI / "node_modules" / "axe-core" / "axe.min.js"
 PATIENCE_MS = 60_000       # only ends what hangs: others use this machine as well
 # The page must also work where a proxy allows less than the Console does.
 POLICY = "default-src 'self'"
 BROWSER = "chromium-headless-shell"
+WIDE = "document.documentElement.scrollWidth - document.documentElement.clientWidth"
 
 
 def launch(playwright):

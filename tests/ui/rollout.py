@@ -1,8 +1,8 @@
 """A Console that finds its Brokers through Kubernetes. Its objects are served here: a queue in a rollout, with one Pod that answers and one that is not there yet."""
 import contextlib, json, os
 
-from world import Console      # which makes the modules of tests/fixtures known
-import web
+from tests.support.web import Site
+from tests.ui.world import Console
 
 LABELS = {"app.kubernetes.io/instance": "shop", "app.kubernetes.io/component": "broker"}
 ROLLOUT = {"id": "rollout-7", "kind": "Rollout", "phase": "Progressing", "target": "shop-1", "revision": "shop-6c9f", "message": "waits for shop-1 to be ready",
@@ -45,9 +45,9 @@ def answer(_method, path, _query, _body):
 
 @contextlib.contextmanager
 def console(world):
-    site = web.Site(answer)
+    site = Site(answer)
     site.server.handle_error = lambda *_: None      # a Console that ends takes no more answers
-    config = os.path.join(world.directory, "kubeconfig")
+    config = os.path.join(world.workspace.folder, "kubeconfig")
     with open(config, "w") as f:
         json.dump({"apiVersion": "v1", "kind": "Config", "current-context": "test", "users": [{"name": "u", "user": {}}],
                    "clusters": [{"name": "c", "cluster": {"server": "http://" + site.address}}],
@@ -57,6 +57,6 @@ def console(world):
         try:
             yield own.url
         finally:
-            own.end()
+            own.terminate()
     finally:
         site.close()

@@ -1,16 +1,17 @@
-#!/usr/bin/env python3
 """Retakes the manual's pictures of the Console over real Brokers (scripts/ui screenshots).
 
-    screenshots.py --programs build/dev/bin [--into docs/images]        the picture of the delete dialog needs `k8s/cluster/build kubernetes`
+    python3 -m tests.ui.screenshots --programs build/dev/bin [--into docs/images]        the picture of the delete dialog needs `k8s/cluster/build kubernetes`
 """
 import argparse, pathlib, sys
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE))
 from playwright.sync_api import sync_playwright
-import incidents, manage, managed
-from incidents import oncall
-from page import ROOT, launch, opened
+
+from tests.support import ROOT
+from tests.support.consumer import finish
+from tests.support.waiting import until
+from tests.support.workspace import Workspace
+from tests.ui import diagnoses, managed, person
+from tests.ui.page import launch, opened
 
 WIDTH = 1200
 PLACE = {"timezone_id": "UTC", "locale": "en-US"}
@@ -23,44 +24,40 @@ def take(page, into, name, height):
     print(into / (name + ".png"), flush=True)
 
 
-def fill(stage):
+def fill(cluster):
     """A shop whose billing is too slow, and whose mail sender has stopped."""
-    stage.create("orders", "billing", "shipping")
-    stage.create("mails", "sender")
-    stage.publish("orders", 12400)
-    stage.publish("mails", 430)
-    stage.consume("orders", "shipping", oncall.finish, ready=200)
-    stage.consume("orders", "billing", lambda message_id, body: None if stage.ending.wait(0.2) else oncall.finish(message_id, body), ready=1)
-    stage.keep_publishing("orders", per_second=100)
-    stage.keep_publishing("mails", per_second=10)
+    cluster.create("orders", "billing", "shipping")
+    cluster.create("mails", "sender")
+    cluster.publish("orders", 12400)
+    cluster.publish("mails", 430)
+    cluster.consume("orders", "shipping", finish, ready=200)
+    cluster.consume("orders", "billing", lambda message_id, body: None if cluster.ending.wait(0.2) else finish(message_id, body), ready=1)
+    cluster.keep_publishing("orders", per_second=100)
+    cluster.keep_publishing("mails", per_second=10)
 
 
 def of_backlogs(browser, programs, into):
-    world = incidents.World(programs, "--name", "shop")
-    try:
-        fill(world.stage)
+    with Workspace(programs) as workspace:
+        world = diagnoses.World(workspace, "--name", "shop")
+        fill(world.cluster)
         with opened(browser, world.url, "#overview", WIDTH, **PLACE) as page:
-            incidents.anomaly(page, "backlog_growing", "orders/billing")
-            incidents.anomaly(page, "no_consumer", "mails/sender")
-            oncall.until("the rates are steady", lambda: len(world.snapshot()["history"]) >= 20)
+            diagnoses.anomaly(page, "backlog_growing", "orders/billing")
+            diagnoses.anomaly(page, "no_consumer", "mails/sender")
+            until("the rates are steady", lambda: len(world.snapshot()["history"]) >= 20)
             take(page, into, "console-overview", 800)
         with opened(browser, world.url, "#topics?topic=orders&channel=billing", WIDTH, {"theme": "dark"}, **PLACE) as page:
             page.get_by_text("worker").first.wait_for()
             take(page, into, "console-channel", 700)
-    finally:
-        world.end()
 
 
 def of_a_change(browser, programs, into):
-    world = managed.World(programs)
-    try:
-        with manage.as_person(browser, world, width=WIDTH, **PLACE) as page:
-            dialog = manage.choose(page, "reports", "Delete")
+    with Workspace(programs) as workspace:
+        world = managed.World(workspace)
+        with person.as_person(browser, world, width=WIDTH, **PLACE) as page:
+            dialog = person.choose(page, "reports", "Delete")
             dialog.get_by_role("textbox").fill("reports")
             dialog.locator("button[type=submit]:enabled").wait_for()
             take(page, into, "console-delete", 640)
-    finally:
-        world.end()
 
 
 def main():

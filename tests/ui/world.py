@@ -1,14 +1,16 @@
-#!/usr/bin/env python3
 """Brokers under traffic and a Console in front of them, for the tests of its web page; or, by hand, something to look at:
 
-    world.py --programs build/dev/bin [--page build/ui] [--address 127.0.0.1:4180]        until Ctrl-C
+    python3 -m tests.ui.world --programs build/dev/bin [--page build/ui] [--address 127.0.0.1:4180]        until Ctrl-C
 """
-import argparse, os, pathlib, shutil, signal, subprocess, sys, tempfile, threading, time, urllib.request
+import argparse, contextlib, os, signal, threading
 
-HERE = pathlib.Path(__file__).resolve().parent
-ROOT = HERE.parents[1]
-sys.path.insert(0, str(ROOT / "tests" / "fixtures"))
-import check
+from tests.support import ROOT
+from tests.support.client import Nsq
+from tests.support.cluster import Cluster
+from tests.support.ports import free_port
+from tests.support.program import Program
+from tests.support.web import answers
+from tests.support.workspace import Workspace
 
 TOKEN = "console-token-of-the-test"
 LONG = "W" * 64      # the longest name there is, in the widest letter
@@ -27,19 +29,19 @@ class Traffic:
             while not self.ended.is_set():
                 try:
                     what(*args)
-                except (OSError, EOFError, check.Mismatch):
+                except (OSError, EOFError, AssertionError):
                     self.ended.wait(0.2)
         self.threads.append(threading.Thread(target=body, daemon=True))
         self.threads[-1].start()
 
     def produce(self, server, topic, per_second):
-        with check.Nsq(server.tcp) as client:
+        with Nsq(server.tcp) as client:
             while not self.ended.wait(0.1):
                 client.mpub(topic, [b"x" * 200] * max(1, per_second // 10))
 
     def consume(self, server, topic, channel, rdy, seconds=0.0):
         """Takes messages, `seconds` for each; with RDY 0 it is only connected."""
-        with check.Nsq(server.tcp) as client:
+        with Nsq(server.tcp) as client:
             client.subscribe(topic, channel, rdy)
             while not self.ended.is_set():
                 message = client.message(0.5)
@@ -52,65 +54,31 @@ class Traffic:
             thread.join(30)
 
 
-class Console:
-    """The program on a port of its own. `where` says which Brokers: flags."""
+class Console(Program):
+    """`where` are the flags that name its Brokers."""
 
     def __init__(self, world, *where, base="", address=None):
-        if address is None:
-            port = check.free_port(None)
-            check.release(port)
-            address = "127.0.0.1:%d" % port
-        self.url = "http://%s%s/" % (address, base)
-        self.log = tempfile.TemporaryFile()
-        self.process = subprocess.Popen([os.path.join(world.programs, "rustqueue-console"), *where, "--address", address, "--token-file", world.token,
-                                         "--static-dir", world.page, "--poll-seconds", "1", "--catalog-refresh-seconds", "2",
-                                         *(["--base-path", base] if base else [])], stdin=subprocess.DEVNULL, stdout=self.log, stderr=self.log)
-        try:
-            self.wait_ready()
-        except BaseException:
-            self.end()
-            raise
-
-    def wait_ready(self):
-        end = time.monotonic() + check.START_SECONDS
-        while True:
-            try:
-                with urllib.request.urlopen(self.url + "api/v1/snapshot?catalog=", timeout=10):
-                    return
-            except OSError:
-                if self.process.poll() is not None or time.monotonic() > end:
-                    self.log.seek(0)
-                    raise check.Mismatch("the Console is not ready: " + self.log.read().decode(errors="replace")[-600:])
-                time.sleep(0.1)
-
-    def end(self):
-        self.process.terminate()
-        self.process.wait(check.STOP_SECONDS)
-        self.log.close()
+        self.address, workspace = address or "127.0.0.1:%d" % free_port(), world.workspace
+        self.url = "http://%s%s/" % (self.address, base)
+        super().__init__(workspace.folder, "console-" + self.address.split(":")[-1], [
+            workspace.programs / "rustqueue-console", *where, "--address", self.address, "--token-file", world.token,
+            "--static-dir", world.page, "--poll-seconds", "1", "--catalog-refresh-seconds", "2", *(["--base-path", base] if base else [])])
+        workspace.enter_context(self).wait_until("is ready", lambda: answers(self.address, base + "/api/v1/snapshot?catalog="))
 
 
 class World:
-    def __init__(self, programs, page=PAGE, address=None):
-        self.programs, self.directory = os.path.abspath(programs), tempfile.mkdtemp(prefix="rustqueue-ui-")
-        self.page, self.brokers, self.traffic, self.console = str(page), [], Traffic(), None
-        self.token = os.path.join(self.directory, "token")
-        pathlib.Path(self.token).write_text(TOKEN)
-        config = {"security": {"console_management_enabled": True, "console_token_file": self.token}, "limits": {"heartbeat_interval_ms": 4000}}
-        try:
-            for number in (1, 2, 3):
-                folder = os.path.join(self.directory, "broker-%d" % number)
-                os.mkdir(folder)
-                server = check.Server(os.path.join(self.programs, "rustqueued") + " --config {config}", os.path.join(folder, "data"), number, 1, config)
-                self.brokers.append(server)
-                server.wait_ready()
-                server.post("/v1/manage/fences/sync", b"{}", {"Authorization": "Bearer " + TOKEN, "Content-Type": "application/json"})
-            self.fill()
-            self.listed = ("--name", "shop", "--brokers", ",".join("127.0.0.1:%d" % b.http for b in self.brokers))
-            self.console = Console(self, *self.listed, address=address)
-            self.url = self.console.url
-        except BaseException:
-            self.end()
-            raise
+    def __init__(self, workspace, page=PAGE, address=None):
+        self.workspace, self.page, self.token = workspace, os.path.abspath(page), workspace.file("token", TOKEN)
+        cluster = Cluster(workspace, {"security": {"console_management_enabled": True, "console_token_file": self.token},
+                                      "limits": {"heartbeat_interval_ms": 4000}})
+        self.brokers, self.traffic = cluster.brokers, Traffic()
+        workspace.callback(self.traffic.end)
+        for broker in self.brokers:
+            broker.post("/v1/manage/fences/sync", {}, {"Authorization": "Bearer " + TOKEN})
+        self.fill()
+        self.listed = ("--name", "shop", "--brokers", cluster.broker_list)
+        self.console = Console(self, *self.listed, address=address)
+        self.url = self.console.url
 
     def fill(self):
         """A Topic for each thing that a person may want to find."""
@@ -130,19 +98,11 @@ class World:
         second.post("/channel/pause?topic=reports&channel=nightly")
         self.traffic.run(self.traffic.consume, second, "mails", "sender", 0)
         for topic, count in ((LONG, 700), ("reports", 2500), ("mails", 400)):
-            with check.Nsq(second.tcp) as client:
+            with Nsq(second.tcp) as client:
                 client.mpub(topic, [b"y" * 1000] * count)
-        with check.Nsq(third.tcp) as client:
+        with Nsq(third.tcp) as client:
             for _ in range(20):
                 client.pub("mails", b"later", 3_500_000)
-
-    def end(self):
-        self.traffic.end()
-        if self.console is not None:
-            self.console.end()
-        for server in self.brokers:
-            server.kill()
-        shutil.rmtree(self.directory, ignore_errors=True)
 
 
 def main():
@@ -152,14 +112,10 @@ def main():
     parser.add_argument("--address", default="127.0.0.1:4180")
     args = parser.parse_args()
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    world = World(args.programs, args.page, args.address)
-    try:
+    with Workspace(args.programs) as workspace, contextlib.suppress(KeyboardInterrupt):
+        world = World(workspace, args.page, args.address)
         print(world.url, flush=True)
         world.console.process.wait()
-    except KeyboardInterrupt:
-        pass
-    finally:
-        world.end()
 
 
 if __name__ == "__main__":

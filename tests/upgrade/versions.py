@@ -1,7 +1,9 @@
 """The two versions under test."""
 import dataclasses, pathlib, subprocess
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+from tests.support import ROOT
+from tests.support.broker import merge
+from tests.support.waiting import need
 
 
 @dataclasses.dataclass(frozen=True)
@@ -23,9 +25,9 @@ class Versions:
         return (self.old / program).exists()
 
 
-def need(condition, what):
-    if not condition:
-        raise AssertionError(what)
+def start(workspace, program, level=1, config=None, data="data"):
+    config = merge({"limits": {"connection_delivery_inflight_bytes": 100 << 20}}, config)  # Feature level 2 needs this.
+    return workspace.broker(config, program=program, data=data, level=level).wait_ready().wait_healthy()
 
 
 def output(*argv):

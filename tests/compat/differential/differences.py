@@ -2,7 +2,7 @@
 
 A difference is a "rule" of this Broker's own, or a "quirk": what nsqd does there is an artefact that no client depends on.
 """
-from random_checks import alike, asked_for_the_body, body_too_long, chunks_broken, never_published, no_bad_trailer, one_host, one_length, only_close, outer_size_wrong, topic_paused
+from tests.compat.differential.random_checks import alike, asked_for_the_body, body_too_long, chunks_broken, never_published, no_bad_trailer, one_host, one_length, only_close, outer_size_wrong, topic_paused
 
 # Everywhere: (kind, what, pattern, replacement), applied to every line of both transcripts.
 EVERYWHERE = [

@@ -1,6 +1,6 @@
 """Subscriptions: RDY, deliveries, FIN, REQ, TOUCH, CLS, heartbeats, timeouts, and what administration does to consumers."""
-from registry import ALIVE, probe, raw
-from wire import Deflate, Snappy, dpub, identify, mpub, pub, sized
+from tests.compat.differential.registry import ALIVE, probe, raw
+from tests.compat.differential.wire import Deflate, Snappy, dpub, identify, mpub, pub, sized
 
 ID = b"0123456789abcdef"
 SUB = b"SUB {t} c\n"

@@ -1,7 +1,8 @@
 """The HTTP interface: every endpoint with good and bad arguments, framing, methods, unknown paths."""
-from registry import PROBES, probe
-from wire import request, sized
 import struct
+
+from tests.compat.differential.registry import PROBES, probe
+from tests.compat.differential.wire import request, sized
 
 
 def http(name, *requests, server="plain", half_close=True):

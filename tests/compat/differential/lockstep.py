@@ -18,7 +18,7 @@ within a step, since no order of theirs is promised; everything else in order.
 """
 import collections, json, re, struct, time, zlib
 
-import wire
+from tests.compat.differential import wire
 
 # The first difference: the step, the lines of both, and those of the steps before it.
 Found = collections.namedtuple("Found", "index theirs ours before", defaults=((),))

@@ -6,7 +6,7 @@ Broker with it, and then their answers must be the same.
 """
 import re, struct, urllib.parse
 
-import wire
+from tests.compat.differential import wire
 
 
 def text(step):

@@ -5,8 +5,8 @@ of a Channel takes messages at a time; a message is put back only when all that 
 the first message (a later one starts elsewhere here), a Topic is paused when its Channels hold nothing, no Channel is emptied while its paused Topic holds something,
 nothing depends on a timer.
 """
-from random_words import UNKNOWN_ID, chance, number
-from wire import dpub, mpub, pub, request
+from tests.compat.differential.random_words import UNKNOWN_ID, chance, number
+from tests.compat.differential.wire import dpub, mpub, pub, request
 
 CHANNELS = (b"c", b"d", b"e#ephemeral")
 LATER = 3600000     # ms: never within a script

@@ -1,8 +1,7 @@
 """Generated HTTP scripts: one to three connections with one to four requests each, on every endpoint of nsqd, with what may be odd about a method, a path, a query,
 a head and a body. A connection is half-closed behind its requests and read to its end.
 """
-
-from random_words import chance, name, number, size32, text
+from tests.compat.differential.random_words import chance, name, number, size32, text
 
 GETS = (b"/ping", b"/info", b"/stats", b"/config/log_level", b"/config/max_rdy_count", b"/config/nsqlookupd_tcp_addresses", b"/config/msg_timeout", b"/config/nothing")
 POSTS = (b"/pub", b"/pub", b"/mpub", b"/mpub", b"/topic/create", b"/topic/create", b"/topic/delete", b"/topic/empty", b"/topic/pause", b"/topic/unpause", b"/channel/create", b"/channel/create",

@@ -1,11 +1,7 @@
-#!/usr/bin/env python3
-"""The rules of generated scripts without servers: differences that a rule must want, and others that look like them and must not be wanted. One line each; the
-last is `N passed, N failed`."""
-import pathlib, sys
+"""The rules of generated scripts without servers: differences that a rule must want, and others that look like them and must not be wanted."""
+import pytest
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE)]
-import differences, lockstep, random_checks
+from tests.compat.differential import differences, lockstep, random_checks
 
 OK, HTTP_OK, EMPTY = ["response OK"], ["HTTP/1.1 200 OK", "date: now", "OK"], ["HTTP/1.1 200 OK", "date: now"]
 
@@ -115,21 +111,14 @@ REPAIRS = [
 ]
 
 
-def main():
-    failed = 0
-    for name, (want, steps, before, step, theirs, ours) in CASES.items():
-        case = random_checks.Case({"config": "small", "steps": steps + [step]}, lockstep.Found(len(steps), theirs, ours, before))
-        row = next((row for row in differences.RANDOM if case.fits(row)), None)
-        if (row is not None) != want:
-            failed += 1
-            print("FAIL rules: %s: %s" % (name, "nobody wants it" if want else "wanted by %s: %s" % row[:2]))
-    for repair, request, wanted in REPAIRS:
-        if repair(request) != (wanted or request):
-            failed += 1
-            print("FAIL rules: %s makes %r of %r" % (repair.__name__, repair(request), request))
-    print("%d passed, %d failed" % (len(CASES) + len(REPAIRS) - failed, failed))
-    return 1 if failed else 0
+@pytest.mark.parametrize("name", list(CASES))
+def test_rule(name):
+    wanted, steps, before, step, theirs, ours = CASES[name]
+    case = random_checks.Case({"config": "small", "steps": steps + [step]}, lockstep.Found(len(steps), theirs, ours, before))
+    row = next((row for row in differences.RANDOM if case.fits(row)), None)
+    assert (row is not None) == wanted
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+@pytest.mark.parametrize("repair, sent, wanted", REPAIRS, ids=[repair.__name__ for repair, _, _ in REPAIRS])
+def test_repair(repair, sent, wanted):
+    assert repair(sent) == (wanted or sent)

@@ -1,19 +1,20 @@
-#!/usr/bin/env python3
 """Generated scripts against this Broker and nsqd 1.3.0: the same bytes to both, answers compared step by step (lockstep.py).
 
-    random_run.py --server build/dev/bin/rustqueued --nsqd PATH [--seed N] [--scripts K | --seconds S] [--kinds tcp,http,flow] [--workers W]
-    random_run.py ... --replay FILE        one script as it was printed
+    python3 -m tests.compat.differential.random_run --server build/dev/bin/rustqueued [--nsqd PATH] [--seed N] [--scripts K | --seconds S] [--kinds tcp,http,flow] [--workers W]
+    python3 -m tests.compat.differential.random_run ... --replay FILE        one script as it was printed
 
 Script number i of a seed depends on both numbers alone. A difference that differences.RANDOM does not want, and that three runs of the script show, is a failure:
 it is printed with its seed, its number and the shortest script that still shows it. The last line is `N passed, N failed`.
 """
 import argparse, ast, os, pathlib, pprint, random, shutil, sys, tempfile, threading, time, traceback
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent), str(HERE.parents[2] / "tests" / "fixtures")]
-import check, differences, lockstep, random_checks, random_flow, random_http, random_tcp, run, web
-from nsqd import Nsqd
-from shorten import shorten
+from tests.compat import build
+from tests.compat.differential import differences, lockstep, pairs, random_checks, random_flow, random_http, random_tcp
+from tests.compat.differential.shorten import shorten
+from tests.support.broker import Broker
+from tests.support.nsq_servers import Nsqd
+from tests.support.report import Report
+from tests.support.web import Site
 
 KINDS = {"tcp": random_tcp.script, "http": random_http.script, "flow": random_flow.script}
 CONFIGS = {"plain": random_tcp.Limits(1048576, 5242880, 2500), "small": random_tcp.Limits(1000, 5000, 20), "auth": random_tcp.Limits(1048576, 5242880, 2500)}
@@ -26,8 +27,8 @@ def configuration(name, site):
     if name == "small":
         return ({"queue": {"max_message_bytes": 1000}, "limits": {"max_body_bytes": 5000, "max_rdy_count": 20}}, "-max-msg-size 1000 -max-body-size 5000 -max-rdy-count 20".split())
     if name == "auth":
-        return run.asking(site.address)
-    return run.NSQ_SIZES, []
+        return pairs.asking(site.address)
+    return pairs.NSQ_SIZES, []
 
 
 def make(seed, number, kinds):
@@ -64,7 +65,7 @@ class Worker(threading.Thread):
             self.started += 1
             where = os.path.join(self.stage.directory, "%s-%d-%d" % (config, self.number, self.started))
             ours, flags = configuration(config, self.stage.site)
-            self.pairs[config] = (Nsqd(self.stage.nsqd, where + "-nsqd", flags), check.Server("%s --config {config}" % self.stage.program, where, 1, 1, ours, tag=os.path.basename(where)))
+            self.pairs[config] = (Nsqd(self.stage.nsqd, where + "-nsqd", flags), Broker(self.stage.program, where, ours, name=os.path.basename(where)))
             for server, data in zip(self.pairs[config], (where + "-nsqd", where)):
                 server.wait_ready().data = data
         return self.pairs[config]
@@ -72,7 +73,7 @@ class Worker(threading.Thread):
     def try_script(self, script, tag, patience=lockstep.PATIENCE, theirs=None):
         pair = self.pair(script["config"])
         try:
-            found = lockstep.run(script, pair, run.clean, tag, patience, show if self.stage.show else None, theirs)
+            found = lockstep.run(script, pair, pairs.clean, tag, patience, show if self.stage.show else None, theirs)
         except (OSError, ValueError) as e:
             found = lockstep.Found(0, ["runs"], ["broke: %s: %s" % (type(e).__name__, e)])
         for server, what in zip(pair, ("nsqd", "this Broker")):
@@ -136,8 +137,8 @@ class Worker(threading.Thread):
 class Stage:
     def __init__(self, args, directory):
         self.show, self.seed, self.kinds, self.directory = args.show, args.seed, args.kinds.split(","), directory
-        self.program, self.nsqd = os.path.abspath(args.server), os.path.abspath(args.nsqd)
-        self.site = web.Site(run.authorize)
+        self.program, self.nsqd = os.path.abspath(args.server), os.path.abspath(args.nsqd or build.nsq_programs()["nsqd"])
+        self.site = Site(pairs.authorize)
         self.lock, self.number, self.first = threading.Lock(), 0, args.first
         self.most, self.until = args.scripts, time.monotonic() + args.seconds if args.seconds else None
         self.rows, self.unsteady, self.failures, self.ran = {}, 0, 0, 0
@@ -173,7 +174,7 @@ class Stage:
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--server", required=True)
-    parser.add_argument("--nsqd", required=True)
+    parser.add_argument("--nsqd")
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--first", type=int, default=0, help="number of the first script")
     parser.add_argument("--scripts", type=int, default=0)
@@ -206,8 +207,7 @@ def main():
     for (kind, what), times in sorted(stage.rows.items()):
         print("wanted %6d x  %s: %s" % (times, kind, what))
     print("%d generated scripts of seed %d against nsqd 1.3.0, %d of them not the same in a first run" % (stage.ran + stage.failures, stage.seed, stage.unsteady))
-    print("%d passed, %d failed" % (stage.ran, stage.failures))
-    return 1 if stage.failures else 0
+    Report(stage.ran, stage.failures).end()
 
 
 if __name__ == "__main__":

@@ -3,8 +3,7 @@
 A command is (bytes, whether the server is still at a command line behind it for sure). Behind one that may leave it in the middle of a body, the connection is
 half-closed and read to its end, so that nothing ever waits for a time limit.
 """
-
-from random_words import RAW_NAMES, UNKNOWN_ID, body_size, chance, document, name, number, size32, text
+from tests.compat.differential.random_words import RAW_NAMES, UNKNOWN_ID, body_size, chance, document, name, number, size32, text
 
 COMMANDS = (b"IDENTIFY", b"AUTH", b"SUB", b"PUB", b"MPUB", b"DPUB", b"RDY", b"FIN", b"REQ", b"TOUCH", b"CLS", b"NOP")
 

@@ -1,11 +1,10 @@
 """Other configurations: small limits, TLS optional and required, an auth server."""
-import time
+import struct, time
 
-from auth_documents import ODD
-from registry import ALIVE, probe, raw
-from wire import Deflate, Snappy, dpub, identify, mpub, pub, sized
-from http_probes import call, POST
-import struct
+from tests.compat.differential.auth_documents import ODD
+from tests.compat.differential.http_probes import POST, call
+from tests.compat.differential.registry import ALIVE, probe, raw
+from tests.compat.differential.wire import Deflate, Snappy, dpub, identify, mpub, pub, sized
 
 
 def size(n):

@@ -1,8 +1,8 @@
 """/stats, as text and as JSON. Its producers are those of the whole server, so these probes have servers of their own and run one by one."""
 import ssl
 
-from registry import probe
-from wire import Deflate, Snappy, dpub, identify, pub, sized
+from tests.compat.differential.registry import probe
+from tests.compat.differential.wire import Deflate, Snappy, dpub, identify, pub, sized
 
 
 def stats(p, query=b""):

@@ -1,8 +1,8 @@
 """Commands without a subscription: magic, lines, IDENTIFY, AUTH, publishing, and every command in the wrong state."""
 import struct
 
-from registry import ALIVE, probe, raw
-from wire import dpub, identify, mpub, pub, sized
+from tests.compat.differential.registry import ALIVE, probe, raw
+from tests.compat.differential.wire import dpub, identify, mpub, pub, sized
 
 ID = b"0123456789abcdef"
 

@@ -4,7 +4,7 @@
 //	compat publish --tcp ADDR --topic T --ledger FILE          publishes until the connection dies, one line per acknowledged body
 //	compat produce --tcp ADDR --topic T --ledger FILE --count N  publishes N bodies, each again until it is acknowledged
 //	compat steady  --tcp ADDR --topic T                        publishes without retries, prints acknowledged bodies and errors
-//	compat windows                                             publishes what tests/cluster/refusals.py orders on its standard input
+//	compat windows                                             publishes what tests/cluster/refusals_test.py orders on its standard input
 //	compat drain   --tcp ADDR --topic T --ledger FILE          consumes until every line of the ledger has arrived
 //	compat lookup  --lookup ADDR --topic T --count N           finds the server by a nsqlookupd, consumes and prints N bodies
 //	compat ledger LOOKUP TOPIC CHANNEL FILE SECONDS            consumes until every line of the file has arrived, and nothing else

@@ -12,7 +12,7 @@ import (
 
 const publishesInFlight = 8
 
-// publishWindows follows the orders of tests/cluster/refusals.py on its standard input.
+// publishWindows follows the orders of tests/cluster/refusals_test.py on its standard input.
 func publishWindows() int {
 	producers := map[string]*nsq.Producer{}
 	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {

@@ -4,7 +4,7 @@
 //                [--auth-secret S] [--nsqd]   the key in PKCS#8 form; the last: the server is nsqd, which samples by chance
 //   Cases lookup --lookup HOST:PORT --topic T --count N    finds the server by a nsqlookupd, consumes and prints N bodies; 0: all, as they come
 //   Cases steady --tcp HOST:PORT --topic T    publishes with the defaults and no retry; prints acknowledged bodies and errors
-//   Cases windows    publishes what tests/cluster/refusals.py orders on its standard input
+//   Cases windows    publishes what tests/cluster/refusals_test.py orders on its standard input
 //
 // One line per case: `ok NAME (seconds)` or `FAIL NAME: why`. All cases run side by side, each on a Topic of its own.
 import com.google.gson.JsonArray;

@@ -4,7 +4,7 @@
 //                   [--auth-secret S] [--nsqd]    the last: the server is nsqd, which samples by chance
 //   cases.js lookup --lookup HOST:PORT --topic T --count N    finds the server by a nsqlookupd, consumes and prints N bodies; 0: all, as they come
 //   cases.js steady --tcp HOST:PORT --topic T    publishes with the defaults and no retry; prints acknowledged bodies and errors
-//   cases.js windows    publishes what tests/cluster/refusals.py orders on its standard input
+//   cases.js windows    publishes what tests/cluster/refusals_test.py orders on its standard input
 //
 // One line per case: `ok NAME (seconds)` or `FAIL NAME: why`. All cases run side by side, each on a Topic of its own.
 'use strict';

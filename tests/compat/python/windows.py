@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Follows the orders of tests/cluster/refusals.py on its standard input with pynsq."""
+"""Follows the orders of tests/cluster/refusals_test.py on its standard input with pynsq."""
 import asyncio, logging, sys
 
 import nsq

@@ -1,0 +1,125 @@
+"""Producers with default settings and no retry logic (go-nsq, pynsq, nsqjs, nsq-j, HTTP) publish through the proxy while their
+connections rotate and each Broker is drained and restarted. None may see an error or lose its connection, and every message must
+be stored exactly once.
+
+With --older, it runs both mixes with the programs of e37f51d, as they occur in a rollout.
+"""
+import collections, http.client, os, subprocess, threading, time
+
+import pytest
+
+from tests.cluster.audit import stored
+from tests.compat import build
+from tests.support.cluster import Cluster
+from tests.support.waiting import until
+
+pytestmark = pytest.mark.gate
+
+
+class Producer:
+    def __init__(self, topic):
+        self.topic, self.acknowledged, self.errors, self.ending = topic, [], [], False
+        self.thread = threading.Thread(target=self.run, daemon=True)
+        self.thread.start()
+
+    def wait_for_more(self):
+        count = len(self.acknowledged)
+        until("%s publishes (errors: %s)" % (self.topic, self.errors[-3:]), lambda: len(self.acknowledged) > count + 5)
+
+    def end(self):
+        self.ending = True
+        self.thread.join()
+
+
+class LibraryProducer(Producer):
+    def __init__(self, topic, argv, port):
+        self.process = subprocess.Popen([*argv, "--tcp", "127.0.0.1:%d" % port, "--topic", topic], stdin=subprocess.DEVNULL,
+                                        stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
+        super().__init__(topic)
+
+    def run(self):
+        for line in self.process.stdout:
+            if line.endswith("\n"):
+                (self.acknowledged if line.startswith(self.topic + ".") else self.errors).append(line.strip())
+
+    def end(self):
+        self.process.kill()
+        self.process.wait()
+        super().end()
+
+
+class HttpProducer(Producer):
+    def __init__(self, topic, port):
+        self.connection = http.client.HTTPConnection("127.0.0.1", port, timeout=60)
+        super().__init__(topic)
+
+    def run(self):
+        while not self.ending:
+            body = "%s.%d" % (self.topic, len(self.acknowledged) + len(self.errors))
+            try:
+                self.connection.request("POST", "/pub?topic=" + self.topic, body)
+                text = self.connection.getresponse().read()
+            except (OSError, http.client.HTTPException) as e:
+                self.connection.close()
+                text = repr(e)
+            self.acknowledged.append(body) if text == b"OK" else self.errors.append(text)
+            time.sleep(0.02)
+
+
+def client_ports(port):
+    """The local ports of all established connections to `port`. Some libraries reconnect without a word, and this shows it."""
+    rows = [line.split() for table in ("tcp", "tcp6") if os.path.exists("/proc/net/" + table) for line in open("/proc/net/" + table)]
+    return {row[1].split(":")[1] for row in rows if row[2].endswith(":%04X" % port) and row[3] == "01"}
+
+
+def metric(cluster, name):
+    return cluster.proxy.metric("rustqueue_proxy_" + name)
+
+
+def restart_each_broker(cluster):
+    """As the operator does it: drain, wait until the proxies know, stop, start."""
+    for broker in cluster.brokers:
+        broker.drain()
+        cluster.proxy.wait_for_brokers(len(cluster.brokers) - 1)
+        broker.stop()
+        broker.restart()
+        cluster.proxy.wait_for_brokers(len(cluster.brokers))
+
+
+def pytest_generate_tests(metafunc):
+    metafunc.parametrize("mix", ["older-brokers", "older-proxy"] if metafunc.config.option.older else ["current"])
+
+
+def test_producers_see_no_planned_change(workspace, options, mix):
+    """The older proxy does not hide changes. It may show errors, but only once a Broker restarts."""
+    hides_changes, rotations = mix != "older-proxy", options.rotations
+    brokers_from, proxy_from = (options.older if mix == older else options.programs for older in ("older-brokers", "older-proxy"))
+    libraries = {library: build.client(library, "steady") for library in build.LIBRARIES}
+    cluster = Cluster(workspace, {"queue": {"bootstrap_retention_seconds": 600}}, program=brokers_from / "rustqueued")
+    cluster.add_discovery(programs=proxy_from).wait_healthy()
+    cluster.add_proxy("--tcp-max-connection-age-seconds", "1" if hides_changes else "0", programs=proxy_from).wait_for_brokers(3)
+    producers = [LibraryProducer(topic, argv, cluster.proxy.tcp) for topic, argv in libraries.items()]
+    producers.append(HttpProducer("http", cluster.proxy.http))
+    for producer in producers:
+        workspace.callback(producer.end)
+    for producer in producers:
+        producer.wait_for_more()
+        assert not producer.errors, "%s: %s" % (producer.topic, producer.errors[:3])
+    connections = client_ports(cluster.proxy.tcp)
+    restart_each_broker(cluster)
+    if hides_changes:
+        until("%d rotations a connection" % rotations, lambda: metric(cluster, "tcp_connection_rotations_total") >= rotations * len(libraries))
+    for producer in producers:
+        if hides_changes or producer.topic in ("go-nsq", "http"):    # the others reconnect late or never
+            producer.wait_for_more()
+    assert not hides_changes or client_ports(cluster.proxy.tcp) == connections, "a producer has reconnected"
+    for producer in producers:
+        producer.end()
+    until("the proxy has no connection", lambda: metric(cluster, "tcp_connections") == 0)
+    for producer in producers:
+        copies = collections.Counter(body for server in cluster.brokers for body in stored(server, producer.topic))
+        missing, duplicates = sum(body not in copies for body in producer.acknowledged), sum(copies.values()) - len(copies)
+        summary = "%s: %d acknowledged, %d errors, %d missing, %d duplicates" % (
+            producer.topic, len(producer.acknowledged), len(producer.errors), missing, duplicates)
+        assert missing == 0 and not (hides_changes and (producer.errors or duplicates)), "%s %s" % (summary, producer.errors[:3])
+        print(summary)

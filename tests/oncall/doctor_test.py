@@ -1,0 +1,103 @@
+"""`rustqueuectl doctor` on each incident. An incident stays while the later ones happen."""
+import json, shlex
+
+import pytest
+
+from tests.oncall import incidents
+from tests.oncall.output import table
+from tests.support.consumer import finish
+from tests.support.waiting import until
+from tests.support.web import request
+
+pytestmark = pytest.mark.steps
+
+
+@pytest.fixture(scope="module")
+def cluster(shared):
+    return incidents.start_cluster(shared)
+
+
+def findings(cluster, grace="2s"):
+    done = cluster.ctl("doctor", "--grace", grace, "--interval", "1s", "--console-token-file", str(cluster.folder / "console.token"), "-o", "json", status=None)
+    report = json.loads(done.stdout)
+    assert done.returncode == (1 if report["findings"] else 0) and report["healthy"] == (not report["findings"]), done
+    return {(each["code"], each["subject"]): each for each in report["findings"]}
+
+
+def finding(cluster, key, grace="2s"):
+    """Waits until `doctor` reports it."""
+    found = {}
+    until("doctor reports %s of %s" % key, lambda: found.update(findings(cluster, grace)) or key in found)
+    return found[key]
+
+
+def apply_fix(cluster, finding, which="fix"):
+    return cluster.ctl(*shlex.split(finding[which])[1:])
+
+
+def test_a_healthy_busy_cluster_gets_no_diagnosis(cluster):
+    incidents.healthy_traffic(cluster)
+    for _ in range(3):
+        found = findings(cluster, grace="60s")
+        assert not found, found
+
+
+def test_each_incident_gets_its_diagnosis(cluster):
+    cluster.create("delayed", "shipping")
+    cluster.consume("delayed", "shipping", finish)
+    cluster.ctl("pub", "delayed", "later", "--defer", "1h")
+    expected = {incident(cluster) for incident in incidents.CHANNEL_INCIDENTS}
+    found = {}
+
+    def all_found():
+        found.update(findings(cluster))
+        return expected <= set(found)
+    try:
+        until("every diagnosis", all_found)
+    except AssertionError:
+        pytest.fail("missing %s among %s" % (expected - set(found), sorted(found)))
+    assert not [key for key in found if key[1] in ("failing/shipping", "delayed/shipping")], \
+        "a healthy Channel was diagnosed: %s" % sorted(found)
+    observed = [topic for broker in cluster.brokers for topic in request(broker.address, "GET", "/v1/observe")[1]["queue"]["topics"]]
+    assert sum(topic["channels"][0]["deferred_count"] for topic in observed if topic["name"] == "delayed") == 1, \
+        "/v1/observe counts no deferred messages"
+    assert b"worker-host" in apply_fix(cluster, found["consumers_hung", "hung-backlog/billing"]).stdout, \
+        "the fix does not name the consumer"
+    assert b"poison" in apply_fix(cluster, found["channel_blocked", "blocked/billing"]).stdout.splitlines()[1], \
+        "the fix does not show the message"
+    for subject, held in (("silent/billing", "10"), ("silent-backlog/billing", "2")):
+        clients = table(apply_fix(cluster, found["consumers_hung", subject]))
+        assert [(row["CLIENT"], row["IN FLIGHT"], row["LAST FINISH"]) for row in clients] == [("worker-host", held, "never")] * 3, \
+            clients
+    assert [row["PAUSED"] for row in table(cluster.ctl("topics", "paused"))] == ["topic"] * 3, "the paused Topic does not show"
+    for key, body in ((("no_consumer", "abandoned/billing"), b"\t0\n"), (("no_channel", "ordres"), b"\tordres-0\n")):
+        assert body in apply_fix(cluster, found[key]).stdout and " delete " in found[key]["last_resort"], found[key]
+    fixable = [("dead_letters", "failing/billing"), ("owners_differ", "half-paused/billing"), ("owners_differ", "half-ttl"), ("paused", "paused/billing")]
+    for key in fixable:
+        apply_fix(cluster, found[key], "last_resort" if found[key]["last_resort"] else "fix")
+    assert not set(fixable) & set(findings(cluster)), "a fix did not help"
+
+
+def test_a_filling_disk_is_reported_with_the_channel_that_holds_it(cluster):
+    assert "Topic blobs takes 34 MiB" in finding(cluster, incidents.filling_disk(cluster), grace="1h")["detail"], \
+        "the warning does not name the Topic"
+    key = incidents.full_disk(cluster)
+    full = finding(cluster, key)
+    assert "its Channel resize keeps" in full["detail"] and table(apply_fix(cluster, full))[0]["TOPIC"] == "blobs", full
+    free = {row["BROKER"]: int(row["FREE"]) for row in table(cluster.ctl("brokers"))}
+    assert 0 < free[key[1]] < 10 << 20, free
+    assert b"bootstrap window" in cluster.ctl("channel", "empty", "blobs", "resize", "--yes").stderr, \
+        "the empty does not say when space returns"
+    assert "all of its messages are finished" in finding(cluster, key)["detail"], "the remaining pressure is not explained"
+
+
+def test_each_broker_incident_gets_its_diagnosis(cluster):
+    expected = [incident(cluster) for incident in incidents.BROKER_INCIDENTS]
+    found = findings(cluster)
+    assert set(expected) <= set(found), sorted(found)
+    apply_fix(cluster, found[expected[0]])
+    assert request(expected[0][1], "GET", "/v1/health")[0] == 200, "the frozen Broker is not back"
+    until("discovery drops the dead Broker", lambda: len(request(cluster.lookup, "GET", "/v1/brokers")[1].get("producers", [0] * 3)) < 3)
+    for command in ("topic pause stranded", "topics", "brokers", "clients", "doctor --interval 1s"):
+        done = cluster.ctl(*command.split(), "--lookup", cluster.lookup, status=1)
+        assert expected[1][1].encode() in done.stdout + done.stderr and b"unlisted" not in done.stdout + done.stderr, done

@@ -1,0 +1,116 @@
+"""What the page says during real incidents. The cases run in order on one cluster, and each incident stays while the later ones
+happen."""
+import os, re
+
+import pytest
+
+from tests.oncall import incidents as oncall
+from tests.support.waiting import until
+from tests.ui.diagnoses import World, anomaly
+from tests.ui.page import PATIENCE_MS, findings, opened
+
+pytestmark = pytest.mark.steps
+
+
+@pytest.fixture(scope="module")
+def world(shared):
+    return World(shared)
+
+
+def why(browser, world, topic, text):
+    with opened(browser, world.url, "#topics?topic=%s&channel=billing" % topic) as page:
+        page.locator(".why", has_text=text).wait_for()
+
+
+def test_healthy(browser, world):
+    """a healthy busy cluster has no anomaly, and its one file system counts once"""
+    oncall.healthy_traffic(world.cluster)
+    until("the Console has rates", lambda: any(channel["finished_per_second"] for topic in world.snapshot().get("topics", []) for channel in topic["channels"]))
+    with opened(browser, world.url, "#overview") as page:
+        page.get_by_text("No anomalies.").wait_for()
+    volume = os.statvfs(world.cluster.folder)
+    assert world.snapshot()["storage"]["total_bytes"] == volume.f_frsize * volume.f_blocks
+
+
+def test_of_channels(browser, world):
+    """each incident of a Topic or Channel gets its diagnosis and a command, and the healthy Topic gets none"""
+    with opened(browser, world.url, "#overview") as page:
+        for code, subject in reversed([incident(world.cluster) for incident in oncall.CHANNEL_INCIDENTS]):
+            assert anomaly(page, code, subject).locator("code").first.text_content().startswith("rustqueuectl ")
+        page.wait_for_function("() => ![...document.querySelectorAll('.anomaly a')].some(a => a.textContent.startsWith('healthy'))")
+        assert findings(page) == []
+
+
+def test_channel_pages(browser, world):
+    """a Channel's page blames timeouts and not RDY, counts the paused owners, and shows the dead letters that are left"""
+    why(browser, world, "half-paused", "paused on 1 of 3 Brokers")
+    why(browser, world, "blocked", "New messages are not delivered")
+    with opened(browser, world.url, "#topics?topic=failing&channel=billing") as page:
+        page.locator(".why", has_text="but 30 messages are dead letters").wait_for()
+        page.get_by_text("rustqueuectl dead-letters redrive failing billing --brokers " + ",".join(sorted(broker.address for broker in world.cluster.brokers))).wait_for()
+    for topic, ready in (("hung-again", 200), ("hung-with-backlog", 5)):
+        oncall.hung_consumer(world.cluster, topic, ready)
+        why(browser, world, topic, "Messages time out")
+
+
+def test_said_once(browser, world):
+    """a Channel's page names a stopped consumer once, offers peek before delete, and finds a hung one before its first timeout"""
+    with opened(browser, world.url, "#topics?topic=abandoned&channel=billing", choices={"language": "zh"}) as page:
+        page.locator(".advice").wait_for()
+        assert [line.split(" --")[0] for line in page.locator(".advice code").all_text_contents()] == [
+            "rustqueuectl peek abandoned billing", "rustqueuectl channel delete abandoned billing"]
+        assert page.locator(".anomaly, main [lang=en]").count() == 0 and page.get_by_text("没有客户端连接").count() == 1
+        for topic, text in (("silent", "它已卡住"), ("silent-backlog", "它已卡住"), ("requeued", "没有完成任何一条"), ("paused", "Topic 已暂停")):
+            page.goto("%s#topics?topic=%s&channel=billing" % (world.url, topic))
+            page.locator(".advice code", has_text=" %s " % topic).wait_for()
+            page.locator(".why", has_text=text).wait_for()
+
+
+def test_of_limits(browser, world):
+    """a full Topic is an anomaly, and its page shows the declared settings, the use of the limit and the reach of a rewind"""
+    world.cluster.declare("limited", 'max_backlog_bytes = "8MiB"\nkeep_finished_seconds = "2h"\nchannels = [{ name = "billing", max_deliveries = 0 }]')
+    broker = world.cluster.brokers[1]
+    while broker.topic("limited")["declared"]["backlog_bytes"] < 8 << 20:
+        broker.publish("limited", ["x" * 100_000] * 5)
+    with opened(browser, world.url, "#overview") as page:
+        anomaly(page, "topic_full", "limited").get_by_role("link").click()
+        panel = page.get_by_role("region", name="Declared by the entry limited")
+        panel.get_by_text("then publishes are refused").wait_for()
+        assert all(text in panel.inner_text() for text in ("on " + broker.address, "billing: no limit", "Finished messages are kept for")), panel.inner_text()
+        assert panel.locator(".meter--alarm").count() == 1 and panel.locator("time").count() == 1
+        assert findings(page) == []
+
+
+def test_of_disks(browser, world):
+    """a disk that fills is an anomaly before publishes stop, which names the largest Topic and its Channel"""
+    with opened(browser, world.url, "#overview") as page:
+        for incident in (oncall.filling_disk, oncall.full_disk):
+            anomaly(page, *incident(world.cluster)).get_by_text(re.compile("Topic blobs takes .* its Channel resize")).wait_for()
+        page.goto(world.url + "#storage")
+        assert page.get_by_role("table", name="Largest Topics").locator("tbody th").first.text_content() == "blobs"
+
+
+def test_without_its_page(browser, world):
+    """a Console without its page says so in the log and in the browser, and one in a build tree finds the page by itself"""
+    console, url = world.start_console("console-without-page", "--static-dir", "nowhere")
+    until("it logs that", lambda: "page_missing" in console.output())
+    context = browser.new_context()
+    try:
+        page = context.new_page()
+        page.goto(url, timeout=PATIENCE_MS)
+        assert "cannot read nowhere/index.html" in page.locator("body").inner_text()
+    finally:
+        context.close()
+        console.kill()
+    assert "page_missing" not in world.console.output()
+
+
+def test_of_brokers(browser, world):
+    """a frozen, a killed and an unready Broker are anomalies, and a Channel of the killed one is unknown"""
+    with opened(browser, world.url, "#overview") as page:
+        for incident in oncall.BROKER_INCIDENTS:
+            anomaly(page, *incident(world.cluster))
+    with opened(browser, world.url, "#topics?topic=stranded&channel=billing") as page:
+        page.locator(".why", has_text=re.compile("^Unknown")).wait_for()
+        row = page.locator("tbody tr", has_text=world.cluster.brokers[2].address)
+        assert row.locator("td").first.text_content() == "unknown"

@@ -1,0 +1,107 @@
+"""What one version stored opens whole in the other, and in the first again afterwards."""
+import subprocess
+
+from tests.support.client import Nsq
+from tests.support.consumer import consume
+from tests.upgrade.versions import output, start
+
+
+def work(server, name):
+    """Publishes 300 messages. Channel `some` finishes every second message that it gets. Returns what was published and
+    finished."""
+    bodies = [b"%s %d " % (name, i) + b"x" * 200 for i in range(300)]
+    with Nsq(server.tcp) as producer:
+        producer.mpub("t", bodies[:200])
+        for body in bodies[200:]:
+            producer.pub("t", body)
+        producer.pub("t", b"deferred by " + name, 3_600_000)
+        producer.pub("unrouted", name)
+    finished = set()
+    with Nsq(server.tcp) as consumer:
+        consumer.subscribe("t", "some", 1000)
+        for i in range(200):
+            id_, _, _, body = consumer.message()
+            if i % 2:
+                consumer.fin(id_)
+                finished.add(body)
+        consumer.body("PUB t", b"marker of " + name)  # Its answer shows that the Broker has read the FINs.
+        while (frame := consumer.frame()) != (0, b"OK"):
+            assert frame and frame[0] == 2, "PUB: %r" % (frame,)
+    # The Broker confirms a pause only after the Channel's earlier commands are durable.
+    server.post("/channel/pause?topic=t&channel=some")
+    server.post("/channel/unpause?topic=t&channel=some")
+    return {*bodies, b"marker of " + name}, finished
+
+
+def carried(first, second, workspace, level, clean):
+    published, finished = set(), set()
+    small = {"storage": {"max_segment_bytes": 66_000}, "queue": {"max_message_bytes": 65_000}, "limits": {"max_body_bytes": 65_000}}
+    for turn, program in enumerate((first, second)):
+        with start(workspace, program, level, small) as server:
+            for channel in ("all", "some") if turn == 0 else ():
+                server.post("/topic/create?topic=t")
+                server.post("/channel/create?topic=t&channel=" + channel)
+            more, done = work(server, b"turn %d" % turn)
+            published, finished = published | more, finished | done
+            assert not clean or server.terminate() == 0, "no clean stop: " + server.tail()
+    with start(workspace, first, level, small) as server:
+        for topic, channel, wanted in (("t", "all", published), ("t", "some", published - finished), ("unrouted", "c", {b"turn 0", b"turn 1"})):
+            got = {message.body for message in consume(server.tcp, topic, channel, len(wanted))}
+            assert got == wanted, "%s/%s: %d missing, %d too many" % (topic, channel, len(wanted - got), len(got - wanted))
+        assert server.stats()["t"]["channels"]["all"]["deferred_count"] == 2, "deferred messages are missing"
+
+
+def test_data_directories(versions, workspace):
+    old, new = versions.old / "rustqueued", versions.new / "rustqueued"
+    for number, (order, level, clean) in enumerate((order, level, clean) for order in ((old, new), (new, old)) for level in versions.levels for clean in (True, False)):
+        carried(*order, workspace.part(str(number)), level, clean)
+
+
+def test_level_3_is_refused(versions, workspace):
+    """This version raises what the old one stored. The old one then refuses it and changes only the lock file, so nothing is
+    lost."""
+    old, new, data = versions.old / "rustqueued", versions.new / "rustqueued", workspace.folder / "data"
+
+    def files():
+        return {path: path.read_bytes() for path in data.rglob("*") if path.is_file() and path.name != ".rustqueue.lock"}
+
+    published = set()
+    for program, level in (old, 1), (new, 3):
+        with start(workspace, program, level, {"storage": {"journal_bytes": 1 << 20}} if level == 3 else None) as server:
+            server.post("/topic/create?topic=t")
+            for channel in "all", "some":
+                server.post("/channel/create?topic=t&channel=" + channel)
+            published |= work(server, b"level %d" % level)[0]
+    before = files()
+    with workspace.broker(program=old) as server:
+        assert server.process.wait(120) == 1 and "feature level 3" in server.output(), \
+            "the old version is not fenced off: " + server.tail()
+    assert files() == before, "the old version has changed a directory that it refuses"
+    with start(workspace, new, 3) as server:
+        got = {message.body for message in consume(server.tcp, "t", "all", len(published))}
+        assert got == published, "messages are missing at level 3"
+
+
+def contents(program, data):
+    return [line for line in output(program, "--verify", data).splitlines() if line.startswith(("topic ", "channel "))]
+
+
+def test_directories_of_seeds(versions, workspace):
+    """Both versions read the same Topics and Channels from what a crash in the simulator left, also after each has repaired
+    it."""
+    for level in versions.levels[1:]:
+        seeds_at(level, versions, workspace.part(str(level)))
+
+
+def seeds_at(level, versions, workspace):
+    old, new = versions.old / "rustqueued", versions.new / "rustqueued"
+    plan = "rot_ms=0 damages=0 policy_gap_ms=0 feature_level=2 journal=%d" % (level == 3)
+    subprocess.run([versions.simulator, "--seeds", "1..20", "--set", plan, "--export", workspace.folder], stdout=subprocess.DEVNULL, check=True)
+    directories = sorted(workspace.folder.glob("*/data"))
+    assert len(directories) == 40, "the simulator exported %d directories" % len(directories)
+    for number, data in enumerate(directories):
+        for program in (old, new) if number % 4 < 2 else (new, old):
+            assert contents(old, data) == contents(new, data), "%s: the versions read different contents" % data.parent.name
+            start(workspace, program, level, data=data).kill()
+        assert contents(old, data) == contents(new, data), \
+            "%s: the versions read different contents in the end" % data.parent.name
