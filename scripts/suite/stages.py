@@ -34,8 +34,8 @@ RELEASE = "--programs build/release/bin"
 
 
 def pytest(*runs: str) -> tuple[str, ...]:
-    """A command for each run, which is a path below the folder of the tests, and options."""
-    return tuple("scripts/pytest tests/" + run for run in runs)
+    """A command for each string of arguments."""
+    return tuple("scripts/pytest " + run for run in runs)
 
 
 SUITE = (
@@ -48,37 +48,37 @@ SUITE = (
           prepare="build dev", after=("k8s-tools",), needs="nodes browser"),
     Stage("ui", Load.WAITS, ("scripts/ui",), needs="browser"),
     Stage("unit", Load.WAITS, ("scripts/suite/unit",), prepare="build dev"),
-    Stage("client", Load.WAITS, pytest("compat/clients_test.py -k pynsq"), prepare="build dev rustqueued"),
+    Stage("client", Load.WAITS, pytest("tests/compat/clients_test.py -k pynsq"), prepare="build dev rustqueued"),
     # Four clients start at once for each transport, and nsqjs gives up a handshake after 5 s.
     Stage("compat", Load.WAITS, ("scripts/compat",), urgent=True, needs="clients debian-12"),
-    Stage("cluster", Load.WAITS, pytest("cluster -m 'not gate' --ignore tests/cluster/kubernetes_test.py"),
+    Stage("cluster", Load.WAITS, pytest("tests/cluster -m 'not gate' --ignore tests/cluster/kubernetes_test.py"),
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-ledger rustqueue-bench", needs="clients"),
-    Stage("oncall", Load.WAITS, pytest("oncall -m 'not gate'"),
+    Stage("oncall", Load.WAITS, pytest("tests/oncall -m 'not gate'"),
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-console rustqueuectl"),
-    Stage("migration", Load.WAITS, pytest("migration -m 'not gate'"), prepare="build dev rustqueued", needs="go"),
-    Stage("kill", Load.WAITS, pytest("kill --seed $(commit_seed)"), prepare="build dev rustqueued rustqueued-crash"),
+    Stage("migration", Load.WAITS, pytest("tests/migration -m 'not gate'"), prepare="build dev rustqueued", needs="go"),
+    Stage("kill", Load.WAITS, pytest("tests/kill --seed $(commit_seed)"), prepare="build dev rustqueued rustqueued-crash"),
     Stage("observe", Load.WAITS, ("scripts/observe",), needs="browser prometheus"),
-    Stage("dashboard", Load.WAITS, pytest("observe/dashboard_test.py"),
+    Stage("dashboard", Load.WAITS, pytest("tests/observe/dashboard_test.py"),
           prepare="build dev", after=("k8s-tools",), needs="api-server prometheus namespaces"),
-    Stage("fixtures", Load.WAITS, pytest("fixtures/open_test.py"), prepare="build dev rustqueued"),
-    Stage("roundtrip", Load.WAITS, pytest("fixtures/roundtrip_test.py"), prepare="build dev rustqueued"),
-    Stage("verify", Load.WAITS, pytest("fixtures/verify_test.py"), prepare="build dev rustqueued"),
-    Stage("disks", Load.WAITS, pytest("sim/directories_test.py"), prepare="build dev rustqueue-sim"),
-    Stage("search", Load.WAITS, pytest("sim/{search,mutation}_test.py"), prepare="build dev rustqueue-sim"),
-    Stage("volume", Load.WAITS, pytest("volume", "volume/power_loss_test.py -k ext4 --level 1 --rounds 10"),
+    Stage("fixtures", Load.WAITS, pytest("tests/fixtures/open_test.py"), prepare="build dev rustqueued"),
+    Stage("roundtrip", Load.WAITS, pytest("tests/fixtures/roundtrip_test.py"), prepare="build dev rustqueued"),
+    Stage("verify", Load.WAITS, pytest("tests/fixtures/verify_test.py"), prepare="build dev rustqueued"),
+    Stage("disks", Load.WAITS, pytest("tests/sim/directories_test.py"), prepare="build dev rustqueue-sim"),
+    Stage("search", Load.WAITS, pytest("tests/sim/{search,mutation}_test.py"), prepare="build dev rustqueue-sim"),
+    Stage("volume", Load.WAITS, pytest("tests/volume", "tests/volume/power_loss_test.py -k ext4 --level 1 --rounds 10"),
           prepare="build dev rustqueued", needs="volumes"),
-    Stage("gaps", Load.WAITS, pytest("gaps -m 'not gate'"), prepare="build dev rustqueued"),
+    Stage("gaps", Load.WAITS, pytest("tests/gaps -m 'not gate'"), prepare="build dev rustqueued"),
     Stage("bench", Load.WAITS, ("scripts/bench smoke",), needs="bench go"),
-    Stage("docs", Load.WAITS, pytest("docs"),
+    Stage("docs", Load.WAITS, pytest("tests/docs"),
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-console", needs="docs"),
     Stage("corpus", Load.WAITS, ("scripts/fuzz-smoke --replay",)),
-    Stage("runner", Load.WAITS, pytest("suite"), prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy"),
+    Stage("runner", Load.WAITS, pytest("tests/suite"), prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy"),
     Stage("chart", Load.WAITS, ("scripts/helm-lint",), after=("k8s-tools",), needs="go prometheus"),
     Stage("release", Load.COMPUTES, (f"python3 -m tests.lint.fault_injection build/release/bin --control {DEV}",),
           prepare="build dev rustqueue-sim rustqueuectl rustqueued-crash && build release"),
     Stage("image", Load.WAITS,
           ("python3 -m tests.image.verify --program build/release/bin/rustqueued",
-           *pytest("image", f"package {RELEASE}")),
+           *pytest("tests/image", f"tests/package {RELEASE}")),
           prepare="build release", after=("release", "ui"), needs="images"),
     Stage("built", Load.COMPUTES, ("scripts/check --built",), needs="llvm go"),
     Stage("plants", Load.COMPUTES, ("scripts/suite/plants",), prepare="build dev test_operator"),
@@ -95,21 +95,22 @@ GATE = (
     # The fuzzers stop by the wall clock, so they must not be left with the CPU that nothing else wants.
     Stage("fuzz", Load.WAITS, ("scripts/fuzz-smoke",), after=("fuzz-build",), needs="llvm"),
     Stage("soak", Load.WAITS, ("scripts/soak --minutes ${SOAK_MINUTES:-10}",)),
-    Stage("gaps-full", Load.WAITS, pytest(f"gaps {RELEASE} --full --older build/released/e37f51d"),
+    Stage("gaps-full", Load.WAITS, pytest(f"tests/gaps {RELEASE} --full --older build/released/e37f51d"),
           prepare="build release rustqueued && build_released e37f51d", needs="debian-12"),
     Stage("producers", Load.WAITS,
-          pytest(f"cluster/steady_test.py {RELEASE}", f"cluster/steady_test.py {RELEASE} --older build/released/e37f51d",
-                 f"cluster/refusals_test.py {RELEASE} --older build/released/7302b03"),
+          pytest(f"tests/cluster/steady_test.py {RELEASE}",
+                 f"tests/cluster/steady_test.py {RELEASE} --older build/released/e37f51d",
+                 f"tests/cluster/refusals_test.py {RELEASE} --older build/released/7302b03"),
           prepare="build release rustqueued rustqueue-discovery rustqueue-proxy && build_released e37f51d"
           " && build_released 7302b03", needs="clients debian-12"),
     Stage("as-nsqd", Load.WAITS, ("scripts/compat --as-nsqd",), after=("compat",), needs="clients"),
-    Stage("oncall-scale", Load.WAITS, pytest(f"oncall/scale_test.py {RELEASE}"),
+    Stage("oncall-scale", Load.WAITS, pytest(f"tests/oncall/scale_test.py {RELEASE}"),
           prepare="build release rustqueued rustqueue-discovery rustqueue-proxy rustqueuectl"),
-    Stage("migration-scale", Load.WAITS, pytest(f"migration/scale_test.py {RELEASE}"),
+    Stage("migration-scale", Load.WAITS, pytest(f"tests/migration/scale_test.py {RELEASE}"),
           prepare="build release rustqueued", needs="go"),
     Stage("upgrade", Load.WAITS, ("scripts/upgrade 87843ac", "scripts/upgrade e37f51d", "scripts/upgrade 7302b03",
                                   "scripts/upgrade 2c634736",
-                                  *pytest("upgrade/ctl_output_test.py --older build/released/e37f51d")), after=("k8s-tools",),
+                                  *pytest("tests/upgrade/ctl_output_test.py --older build/released/e37f51d")), after=("k8s-tools",),
           needs="api-server namespaces debian-12"),
     Stage("screenshots", Load.WAITS, ("scripts/ui screenshots --into build/screenshots",), after=("k8s-tools",),
           needs="browser api-server"),
@@ -141,7 +142,7 @@ K8S_ACCEPTANCE = (
 )
 
 KODO = Stage("kodo", Load.WAITS,
-             ("scripts/kodo-replay --self-test", *pytest("cluster/gateway_test.py --write-timeout 50"),
+             ("scripts/kodo-replay --self-test", *pytest("tests/cluster/gateway_test.py --write-timeout 50"),
               f"{DEV}/rustqueue-sim --operator --seed $(commit_seed) --seconds 300 --set kodo=1"),
              prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-sim", needs="go")
 KODO_REPLAY = Stage("kodo-replay", Load.WAITS, ("scripts/kodo-replay",), after=("kodo",), needs="go")

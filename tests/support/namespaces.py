@@ -18,7 +18,7 @@ def mount(workspace: Workspace, at: Path, *how: Word) -> None:
     done = subprocess.run(["mount", *(how or ("-t", "tmpfs", "tmpfs")), at], stderr=subprocess.PIPE, text=True)
     if done.returncode != 0:
         pytest.skip("this machine refuses the mount: " + done.stderr.strip().splitlines()[0])
-    workspace.callback(subprocess.run, ["umount", "--lazy", at], check=True)
+    workspace.callback(lambda: subprocess.run(["umount", "--lazy", at], check=True))
 
 
 def loopback_up(*more_addresses: str) -> None:
