@@ -5,13 +5,13 @@
 #include <vector>
 
 #include "core/base/metrics_text.h"
-#include "core/queue/stats.h"
+#include "core/queue/api/stats.h"
 
 namespace rq::broker {
 
 // One entry can give thousands of Topics a limit, so only so many have series: those that use most of theirs.
 inline constexpr std::size_t kLimitSeriesTopicsMax = 256;
 
-void put_declared_metrics(MetricsText& out, const std::vector<queue::TopicStats>& topics, bool file_invalid);
+void put_declared_metrics(MetricsText& out, const std::vector<queue::TopicStats>& topics, bool file_invalid, bool file_doubtful);
 
 }  // namespace rq::broker

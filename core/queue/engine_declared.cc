@@ -3,7 +3,7 @@
 
 #include "core/nsq/names.h"
 #include "core/queue/engine_impl.h"
-#include "core/queue/history_release.h"
+#include "core/queue/jobs/space_release.h"
 
 namespace rq::queue {
 
@@ -21,13 +21,15 @@ void Engine::set_draining(bool draining, bool frozen) {
   shared.history_ends_at = ends ? std::min(shared.history_ends_at, ends_at) : Instant::never();
 }
 
-void Engine::release_history(std::uint64_t bytes, Now now) {
-  if (impl_->state == EngineState::open && !impl_->shared.fault && impl_->collecting)
-    queue::release_history(impl_->shared, impl_->topics, bytes, now);
+void Engine::release_space(std::uint64_t bytes, Now now) {
+  // A start has forgotten the provisional Channels, so discovery gets the maintenance delay to name them again.
+  if (!impl_->collecting && impl_->shared.window.awaits_answer(now)) return;
+  if (impl_->shared.serving() && !impl_->shared.frozen)
+    queue::release_space(impl_->shared, impl_->topics, impl_->compaction, bytes, now);
 }
 
 void Engine::rewind(std::string_view topic, std::string_view channel, const RewindRequest& request, WaiterId waiter, Now now) {
-  Operation operation{.action = Admin::rewind_channel, .channel = std::string(channel), .waiter = waiter};
+  Operation operation{.action = Admin::rewind_channel, .channel = std::string(channel), .reply = waiter};
   if (nsq::ephemeral_name(topic)) return impl_->refuse(operation, Code::bad_topic_name, "an ephemeral Topic keeps no history");
   if (nsq::ephemeral_name(channel))
     return impl_->refuse(operation, Code::bad_channel_name, "an ephemeral Channel cannot be rewound");
