@@ -104,7 +104,7 @@ GATE = (
           prepare="build release rustqueued rustqueue-discovery rustqueue-proxy && build_released e37f51d"
           " && build_released 7302b03", needs="clients debian-12"),
     Stage("as-nsqd", Load.WAITS, ("scripts/compat --as-nsqd",), after=("compat",), needs="clients"),
-    Stage("oncall-scale", Load.WAITS, pytest(f"tests/oncall/scale_test.py {RELEASE}"),
+    Stage("oncall-scale", Load.WAITS, pytest(f"tests/oncall/scale_test.py tests/oncall/limits_test.py {RELEASE}"),
           prepare="build release rustqueued rustqueue-discovery rustqueue-proxy rustqueuectl"),
     Stage("migration-scale", Load.WAITS, pytest(f"tests/migration/scale_test.py {RELEASE}"),
           prepare="build release rustqueued", needs="go"),
