@@ -34,7 +34,13 @@ std::string Operation::resume_command() const {
   for (const Share& share : shares_)
     if (needs_tail(command_) && !share.holding.tail.empty() && !io::planted(session_.host, "ctl_resume_forgets_tails"))
       tails += fmt::format("{}{}={}", tails.empty() ? "" : ",", share.holding.broker, share.holding.tail);
-  return tails.empty() ? command_.invocation : command_.invocation + " --up-to " + shell_word(tails);
+  std::string line = command_.invocation;
+  if (const std::size_t at = line.find(" --limit"); redrives_some(command_) && at != line.npos) {
+    std::uint64_t left = command_.limit;
+    for (const Share& share : shares_) left -= std::min(left, share.moved);
+    line.replace(at, line.find(' ', at + sizeof(" --limit")) - at, fmt::format(" --limit {}", left));
+  }
+  return tails.empty() ? line : line + " --up-to " + shell_word(tails);
 }
 
 // The Broker counts what it moves. For an empty or a delete, the count is the one that was read before.

@@ -192,8 +192,17 @@ TEST_F(Declared, OnlyATerminalIsAskedBeforeHistoryGoesOrLettersReturn) {
   typed = {};
   EXPECT_EQ(must("dead-letters redrive orders billing --limit 4"),
             "redrove 4 dead letters to Channel orders/billing on 2 of 3 Brokers\n");
-  EXPECT_EQ(consume_all("billing"), "llll");
+  EXPECT_EQ(depth("orders billing"), 4);
+  must("channel empty orders billing --yes");
   must("topic configure orders --ttl 2s");
+}
+
+TEST_F(Declared, ARedriveThatMeetsTheLimitResumesWithTheRestOfItsCount) {
+  create("small");
+  rewrite(0, "[[topics]]\nname = 'small'\nmax_backlog_bytes = 3000\noverflow = 'drop_oldest'");
+  publish(*brokers[0], "small.billing.DLQ", 9, std::string(1'000, 'x'));
+  const Result stopped = run("dead-letters redrive small billing --limit 5 --yes");
+  EXPECT_TRUE(has(stopped.out, "redrove 2 ") && has(stopped.err, " --limit 3 --yes --up-to ")) << stopped.out << stopped.err;
 }
 
 TEST(RewindTimes, AreReadAsPeopleWriteThem) {

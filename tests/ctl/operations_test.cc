@@ -147,6 +147,8 @@ TEST_F(Operations, DoctorSuggestsACommandThatFixesTheFinding) {
   ASSERT_EQ(kube::list_at(report, {"findings"}).size(), 2u) << sick.out;
   for (const kube::Json& finding : kube::list_at(report, {"findings"}))
     must(std::string(kube::text_at(finding, {"fix"}).substr(std::string_view("rustqueuectl ").size())));
+  EXPECT_EQ(depth("orders billing"), 0);  // The command for dead letters only lists them.
+  must("dead-letters redrive orders billing");
   must("doctor");
 }
 
