@@ -7,6 +7,7 @@ namespace rq::sim::retention {
 void User::run() {
   begin();
   for (std::int64_t done = 0; done < plan_.steps && well(); ++done) step();
+  if (well()) make_ordinary("elsewhere");
   h_.process().wall_offset_ns += (kDelayMs + 10'000) * kMillisecond;
   for (const auto& [name, channel] : stock_.channels)
     if (well()) consume_from(name, true);
@@ -108,8 +109,18 @@ void User::list_channel() {
 std::string User::any_channel() {
   for (;;) {
     const auto chosen = std::next(stock_.channels.begin(), static_cast<std::ptrdiff_t>(random_.below(stock_.channels.size())));
-    if (chosen->first != "elsewhere" || random_.chance(100)) return chosen->first;  // Any use makes that one ordinary.
+    if (chosen->first == "elsewhere" && !random_.chance(100)) continue;  // Any use makes that one ordinary.
+    make_ordinary(chosen->first);
+    return chosen->first;
   }
+}
+
+// It keeps what it held. Its bootstrap window may reach further back by now, because that begins with a whole sealed segment.
+void User::make_ordinary(const std::string& name) {
+  if (name != "elsewhere" || std::ranges::none_of(look().channels, &wire::ChannelCounts::provisional)) return;
+  must("/channel/create?topic=t&channel=" + name);
+  for (const wire::ChannelCounts& row : look().channels)
+    if (row.name == name) stock_.channel_created(name, row.depth);
 }
 
 std::string User::new_body() { return std::to_string(++bodies_).append(one_to(plan_.body_bytes), '.'); }

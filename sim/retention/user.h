@@ -30,6 +30,7 @@ class User {
   void compare();
   void must(const std::string& target);
   void list_channel();
+  void make_ordinary(const std::string& name);
   bool well() const { return stock_.finding.empty() && h_.running(); }
   std::int64_t wall_ms() { return h_.process().host()->clock.wall().ms(); }
   std::uint64_t one_to(std::int64_t most) { return 1 + random_.below(static_cast<std::uint64_t>(most)); }
