@@ -75,6 +75,8 @@ def test_each_incident_gets_its_diagnosis(cluster):
     fixable = [("dead_letters", "failing/billing"), ("owners_differ", "half-paused/billing"), ("owners_differ", "half-ttl"), ("paused", "paused/billing")]
     for key in fixable:
         apply_fix(cluster, found[key], "last_resort" if found[key]["last_resort"] else "fix")
+    # The finding only lists the dead letters, because the operator must first repair what made them fail.
+    cluster.ctl("dead-letters", "redrive", "failing", "billing")
     assert not set(fixable) & set(findings(cluster)), "a fix did not help"
 
 
