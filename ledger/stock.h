@@ -7,6 +7,7 @@
 //  S5 History is owed unless space was short or a TTL took it. A shortened history is owed for another hour.
 //  S6 Every count that a command announces is what then happens.
 //  S7 A redriven copy belongs to its Channel, and a rewound message starts again.
+//  S8 A ready ephemeral consumer gets every new message. Where such consumers consume, a message stays until one has finished it.
 #pragma once
 
 #include <cstdint>

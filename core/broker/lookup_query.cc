@@ -41,7 +41,7 @@ void LookupQuery::on_answer(int status, const std::string& body) {
     return on_failure(*defect);
   }
   std::erase_if(channels_, [](const std::string& name) { return !nsq::valid_name(name) || nsq::ephemeral_name(name); });
-  over_ = true;
+  over_ = answered_ = true;
 }
 
 void LookupQuery::on_failure(std::string_view why) {

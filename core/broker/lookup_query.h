@@ -24,6 +24,7 @@ class LookupQuery final : public http::Fetch {
   void settle(Now now);
   void end();
   bool over() const { return over_ && idle(); }
+  bool answered() const { return answered_; }
 
   const std::string& topic() const { return topic_; }
   // Valid names of Channels that are not ephemeral, once it is over; none when the server could not say.
@@ -34,7 +35,7 @@ class LookupQuery final : public http::Fetch {
   void on_failure(std::string_view why) override;
 
   std::string server_, topic_;
-  bool over_ = false;
+  bool over_ = false, answered_ = false;
   std::vector<std::string> channels_;
 };
 

@@ -140,7 +140,8 @@ void LookupRegistration::take_snapshot(Now now, queue::Engine& engine) {
 void LookupRegistration::settle(Now now, queue::Engine& engine) {
   std::erase_if(leaving_, [](const auto& peer) { return peer->over(); });
   take_channels(now, engine);
-  engine.keep_for_known_channels(!peers_.empty());
+  engine.keep_for_known_channels(!addresses_.empty());
+  check_.settle(now, engine, peers_);
   open_topics(now, engine);
   if (peers_.empty()) return;
   take_snapshot(now, engine);
@@ -170,12 +171,14 @@ void LookupRegistration::take_channels(Now now, queue::Engine& engine) {
 }
 
 void LookupRegistration::expire(Now now) {
+  check_.expire(now);
   for (const auto& peer : peers_) peer->expire(now);
   for (const auto& query : queries_) query->expire(now);
 }
 
 Instant LookupRegistration::next_deadline() const {
   Instant earliest = stale_ && !asked_ ? snapshot_at_ : Instant::never();
+  earliest = std::min(earliest, check_.next_deadline());
   if (!known_) return earliest;
   for (const auto& [topic, opening] : opening_) earliest = std::min(earliest, opening.until);
   for (const auto& peer : peers_) earliest = std::min(earliest, peer->next_deadline());

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "core/broker/config.h"
+#include "core/broker/lookup_check.h"
 #include "core/broker/lookup_peer.h"
 #include "core/broker/lookup_query.h"
 #include "core/queue/api/engine.h"
@@ -66,6 +67,7 @@ class LookupRegistration {
   std::vector<std::string> addresses_;
   std::vector<std::unique_ptr<LookupPeer>> peers_, leaving_;
   std::vector<std::unique_ptr<LookupQuery>> queries_;
+  LookupCheck check_{host_, pool_};
   std::string identity_;
   bool begun_ = false;
   LookupNames names_;

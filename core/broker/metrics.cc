@@ -74,6 +74,10 @@ void put_runtime(MetricsText& out, const MetricsInput& input) {
   out.counter("rustqueue_dead_letter_refusals_total", "Moves to dead letters that were refused, retries included.",
               engine.dead_letter_refusals);
   out.counter("rustqueue_history_released_bytes_total", "History given up for lack of space.", engine.history_released_bytes);
+  out.counter("rustqueue_bootstrap_released_bytes_total", "Bootstrap window given up for lack of space.",
+              engine.window_released_bytes);
+  out.counter("rustqueue_ephemeral_dropped_messages_total", "Messages that an ephemeral queue had no room for.",
+              engine.ephemeral_dropped_messages);
   out.counter("rustqueue_redriven_messages_total", "Dead letters moved back to their Channel.", engine.redriven_messages);
   out.counter("rustqueue_retention_expired_messages_total", "Messages moved for their age.", engine.retention_expired_messages);
   out.counter("rustqueue_protocol_errors_total", "Fatal protocol errors of clients.", n.protocol_errors);

@@ -7,6 +7,7 @@
 
 #include "core/ctl/holding.h"
 #include "core/ctl/table.h"
+#include "core/nsq/tail_channel.h"
 
 namespace rq::ctl {
 
@@ -134,7 +135,7 @@ void Tail::start_over(Feed& feed) const {
 void Tail::tend_subscription(const std::string& broker, Feed& feed, Now now) {
   if (!feed.subscription) {
     if (now.mono < feed.ask_at) return;
-    const std::string channel = fmt::format("tail-{:08x}#ephemeral", session_.host.random.below(1ull << 32));
+    const std::string channel = nsq::tail_channel(static_cast<std::uint32_t>(session_.host.random.below(1ull << 32)));
     feed.subscription =
         std::make_unique<Subscription>(session_.host, session_.calls.nsq_address(broker), command_.argument, channel, now);
   }

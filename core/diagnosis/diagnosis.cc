@@ -127,10 +127,14 @@ void Diagnoser::judge_topic(const Topic& topic) {
   for (std::size_t i = 0; i < topic.owners.size(); ++i)
     age = std::max(age, age_seconds(topic.owners[i], topic.shares[i]->oldest_unrouted_ms));
   if (age < options_.grace_seconds) return;
+  const std::string_view cure =
+      topic.channels.empty()
+          ? "subscribe to it, or correct the producer if the name is a mistake"
+          : "its ephemeral Channels free only what they finish, and only with queue.ephemeral_channels_consume; "
+            "set that key, or give the Topic a TTL";
   report("no_channel", topic.name, {}, topic.unrouted,
-         fmt::format("it has no durable Channel, and has kept {} for up to {}; subscribe to it, or correct the producer if the "
-                     "name is a mistake",
-                     count_of(topic.unrouted, "message"), age_text(age)),
+         fmt::format("it has no durable Channel, and has kept {} for up to {}; {}", count_of(topic.unrouted, "message"),
+                     age_text(age), cure),
          {fmt::format("peek {}", topic.name),
           fmt::format("topic {} {}", topic.declared && topic.declared->exact() ? "empty" : "delete", topic.name), age});
 }

@@ -68,19 +68,6 @@ const storage::BrokerImage& Engine::identity() const { return impl_->identity; }
 std::uint64_t Engine::registry_revision() const { return impl_->shared.meta ? impl_->shared.meta->revision() : 0; }
 
 bool Engine::has_topic(std::string_view topic) const { return impl_->topics.live(topic) != nullptr; }
-void Engine::keep_for_known_channels(bool on) {
-  if (impl_->shared.keep_for_channels == on) return;
-  impl_->shared.keep_for_channels = on;
-  if (on) return;
-  for (const auto& [name, topic] : impl_->topics) topic->memory.want_open();
-}
-bool Engine::opening(std::string_view topic) const {
-  const Topic* found = impl_->topics.live(topic);
-  return found != nullptr && found->memory.opening();
-}
-void Engine::open(std::string_view topic) {
-  if (Topic* found = impl_->topics.live(topic)) found->memory.want_open();
-}
 bool Engine::has_channel(std::string_view topic, std::string_view channel) const {
   Topic* found = impl_->topics.live(topic);
   if (found == nullptr) return false;
@@ -114,31 +101,33 @@ Outcome Engine::publish(std::string_view topic, std::vector<Slice> bodies, std::
     if (Outcome allowed = impl.topics.check_creation(topic, true); !allowed.ok()) return allowed;
   }
   if (found != nullptr && found->retiring()) return {Code::topic_retiring, "the Topic is being deleted"};
-  if (!impl.has_worker_for(found, now)) return {Code::worker_limit, "all publish workers are busy"};
+  const bool commits = !nsq::ephemeral_name(topic);
+  if (commits && !impl.has_worker_for(found)) return {Code::worker_limit, "all publish workers are busy"};
   if (found == nullptr) found = &impl.topics.create(std::string(topic));
-  found->publisher.worker.set(now.mono.ns);
+  if (commits) found->publisher.worker.set(now.mono.ns);
   found->publisher.add({waiter, std::move(bodies), defer_ms, encoded, now.mono});
   return {};
 }
 
 // `topic` is null if it has yet to be created.
-bool Engine::Impl::has_worker_for(const Topic* topic, Now now) {
+bool Engine::Impl::has_worker_for(const Topic* topic) {
   if (topic != nullptr && topic->publisher.worker.listed()) return true;
-  if (shared.publish_workers.size() < options.max_publish_workers || retire_worker(now)) return true;
+  if (shared.publish_workers.size() < options.max_publish_workers || retire_worker(Instant::never())) return true;
   ++shared.metrics.publish_workers_rejected;
   return false;
 }
 
-// Retires the worker that was used longest ago, if it is idle.
-bool Engine::Impl::retire_worker(Now now) {
-  if (shared.publish_workers.empty()) return false;
-  const auto [used_ns, oldest] = shared.publish_workers.first();
-  const std::int64_t idle_ns =
-      static_cast<std::int64_t>(std::min<std::uint64_t>(options.publish_worker_idle_seconds, 1u << 30)) * kSecond;
-  if (now.mono.ns - used_ns < idle_ns || !topics.at(oldest).quiet()) return false;
-  topics.at(oldest).publisher.worker.clear();
-  ++shared.metrics.publish_workers_retired;
-  return true;
+// Retires the worker that was used longest ago, among those that have no publish in progress and none after `used_until`.
+bool Engine::Impl::retire_worker(Instant used_until) {
+  for (const auto [used_ns, id] : shared.publish_workers) {
+    if (used_ns > used_until.ns) break;
+    Publisher& publisher = topics.at(id).publisher;
+    if (publisher.queued() > 0 || publisher.owes_answers()) continue;
+    publisher.worker.clear();
+    ++shared.metrics.publish_workers_retired;
+    return true;
+  }
+  return false;
 }
 
 // As TopicTable::operate(), for names and a policy that nobody has checked yet.

@@ -59,8 +59,8 @@ struct Engine::Impl {
     return shared.access.check(consumer.lane->topic().name(), consumer.lane->channel().name(), now.wall);
   }
   static bool held_too_long(const Consumer& consumer, MessageId message, Now now);
-  bool has_worker_for(const Topic* topic, Now now);
-  bool retire_worker(Now now);
+  bool has_worker_for(const Topic* topic);
+  bool retire_worker(Instant used_until);
 
   // --- the start
   std::vector<TopicId> unsettled;  // They may still have expired messages.

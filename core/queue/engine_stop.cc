@@ -32,6 +32,7 @@ void Engine::stop() {
   for (const auto& [name, topic] : impl.topics) {
     if (topic->disk() != nullptr) impl.shared.committer.want_barrier(topic->disk()->active_log());
     impl.to_flush.push_back(topic->id());
+    topic->redriven.retry();
     topic->mark();
   }
 }

@@ -134,12 +134,15 @@ std::uint64_t Engine::reserve_missing() const { return impl_->shared.reserve.mis
 void Engine::Impl::collect(Now now) {
   collecting = true;
   compaction.begin();
-  while (retire_worker(now)) continue;
+  const auto idle_seconds = static_cast<std::int64_t>(std::min<std::uint64_t>(options.publish_worker_idle_seconds, 1u << 30));
+  while (retire_worker(Instant{now.mono.ns - idle_seconds * kSecond})) continue;
   auto at = topics.upper_bound(collect_after);
   for (std::size_t i = 0; i < kCollectTopicsMax && at != topics.end(); ++i, ++at) {
     other_owners.release_unclaimed(*at->second, now);
     at->second->history.review();
     at->second->collection.start(now);
+    at->second->readers.save(now);
+    at->second->redriven.retry();
     at->second->limit.log_drops(now);
     compaction.look_at(*at->second);
     collect_after = at->first;

@@ -11,6 +11,7 @@ void MemoryLog::append(const Slice& body, MessageMeta meta, Instant due, std::ui
   meta.position = next_position_++;
   meta.body_bytes = body.size();
   budget_.used_bytes += cost(body);
+  bytes_ += cost(body);
   // A small body does not hold on to the chunk that it was received in.
   const bool keeps_chunk = body.size() >= body.pinned_bytes() / 4 * 3;
   entries_.emplace_hint(entries_.end(), meta.position,
@@ -38,7 +39,16 @@ void MemoryLog::let_stay(Position position) {
 
 void MemoryLog::erase(std::map<Position, Entry>::iterator at) {
   budget_.used_bytes -= cost(at->second.body);
+  bytes_ -= cost(at->second.body);
   entries_.erase(at);
+}
+
+MessageId MemoryLog::remove(Position position) {
+  const auto found = entries_.find(position);
+  RQ_CHECK(found != entries_.end());
+  const MessageId id = found->second.meta.id;
+  erase(found);
+  return id;
 }
 
 void MemoryLog::clear() {

@@ -28,6 +28,10 @@ class MemoryLog final : public MessageLog {
   MemoryLog(const MemoryLog&) = delete;
   MemoryLog& operator=(const MemoryLog&) = delete;
 
+  static std::uint64_t cost(const Slice& body) { return kOverheadBytes + body.size(); }
+  std::uint64_t bytes() const { return bytes_; }                // what its messages cost
+  Position newest() const { return entries_.rbegin()->first; }  // of a log that stores any
+
   // --- publishing, one request at a time
   // True if the budget of all ephemeral Topics has room for it.
   bool has_room(const Slice& body) const {
@@ -40,10 +44,11 @@ class MemoryLog final : public MessageLog {
   Position skip() { return next_position_++; }  // of a message that nobody takes
 
   // --- Channels
-  void hold(Position position);        // one more holder
-  void release(Position position);     // one holder less; the last one removes the message. No effect if it is not stored.
-  void let_stay(Position position);    // one holder less; it stays, also without one
-  void drop_unheld(Position through);  // those without a holder up to there
+  void hold(Position position);         // one more holder
+  void release(Position position);      // one holder less; the last one removes the message. No effect if it is not stored.
+  void let_stay(Position position);     // one holder less; it stays, also without one
+  void drop_unheld(Position through);   // those without a holder up to there
+  MessageId remove(Position position);  // whoever holds it
   void clear();
   // Ascending positions of all stored messages.
   template <class F>
@@ -83,11 +88,11 @@ class MemoryLog final : public MessageLog {
     Instant due;
     std::uint32_t holders = 0;
   };
-  static std::uint64_t cost(const Slice& body) { return kOverheadBytes + body.size(); }
   void erase(std::map<Position, Entry>::iterator at);
 
   MemoryBudget& budget_;
   std::map<Position, Entry> entries_;
+  std::uint64_t bytes_ = 0;
   Position next_position_ = 1;
   std::int64_t last_timestamp_ns_ = 0;
 };

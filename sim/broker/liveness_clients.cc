@@ -90,7 +90,7 @@ void Subscriber::take(const Message& message) {
   scene_.oracle.received(held.delivery, scene_.harness.now());
   const Plan& plan = scene_.plan;
   std::int64_t after_ms = scene_.calm ? 0 : scene_.up_to(plan.think_ms);
-  if (message.body[digits] == '!') {
+  if (message.body[digits] == '!' && (plan.max_attempts > 0 || !scene_.calm)) {
     held.answer = Answer::requeue_at_once;
   } else if (!scene_.calm && scene_.chance(plan.req)) {
     held.answer = Answer::requeue;

@@ -18,7 +18,7 @@ struct Scene {
   const Plan& plan;
   Oracle& oracle;
   Random random;
-  bool calm = false;  // consumers finish everything at once, except poison
+  bool calm = false;  // consumers finish everything at once, except poison that can become a dead letter
   std::uint64_t sent = 0, acknowledged = 0, deliveries = 0;
   std::string failure{};  // the first one
 

@@ -27,6 +27,8 @@ void Oracle::received(const Delivery& delivery, Instant now) {
   Channel& channel = channels_[connection.channel];
   Unfinished& message = channel.unfinished[delivery.serial];  // a FIN may have been lost with its connection
   set_due(channel, delivery.serial, Instant::never());
+  --channel.deliveries_left;
+  if (channel.longest_due == delivery.serial) channel.longest_due.reset();
   message.seen = now;
   message.attempts = delivery.attempts;
 }
@@ -49,8 +51,11 @@ void Oracle::returned(const Delivery& delivery, Instant due, Instant now) {
 }
 
 void Oracle::sent(const std::string& topic, Serial serial, Instant now) {
-  for (Channel& channel : channels_)
-    if (channel.topic == topic) channel.unfinished[serial].seen = now;
+  for (Channel& channel : channels_) {
+    if (channel.topic != topic) continue;
+    channel.unfinished[serial].seen = now;
+    channel.deliveries_left += 2;
+  }
 }
 
 // The delivery may have overtaken the answer to the publish.
@@ -107,7 +112,20 @@ std::int64_t Oracle::bound_of(const Channel& channel) {
   return bound_ns_ + (channel.dead > 0 ? dead * move_ns_ : 0);
 }
 
+// Each connection adds its RDY, since so many deliveries may be on their way, or be repeated when it leaves.
+bool Oracle::starves(Channel& channel, Instant now) {
+  const std::optional<Serial> longest = held_unread(channel, now) > 0 ? std::nullopt : due_by(channel, {now.ns - bound_ns_}, 0);
+  if (std::exchange(channel.longest_due, longest) != longest) channel.deliveries_left = 2 * std::ssize(channel.unfinished);
+  std::int64_t left = channel.deliveries_left;
+  for (const ConsumerId id : channel.connections) left += 2 * static_cast<std::int64_t>(connections_[id].rdy);
+  return longest && left < 0;
+}
+
 std::optional<std::string> Oracle::finding(Instant now) {
+  for (Channel& channel : channels_)
+    if (starves(channel, now))
+      return fmt::format("{}/{}: message {} starves while others are delivered again and again", channel.topic, channel.name,
+                         channel.longest_due.value());
   const Instant since{now.ns - bound_ns_};
   for (const Connection& connection : connections_) {
     if (connection.idle_since > since) continue;

@@ -2,7 +2,8 @@
 // and knows nothing of the Broker's code or state.
 //
 // It finds a fault when a consumer has had room and has received nothing for the whole bound, while a message of its Channel
-// has been due for as long. Where clients cannot know something, the Broker gets the benefit of the doubt:
+// has been due for as long. It also finds starvation: one message stays the longest due while its Channel makes enough deliveries
+// to serve all its messages twice. Where clients cannot know something, the Broker gets the benefit of the doubt:
 //
 //  I1 A message counts as due from the latest moment at which it can have become so.
 //  I2 A consumer that does not read may hold as many due messages as its RDY, until a bound after it has left.
@@ -71,6 +72,8 @@ class Oracle {
     std::set<std::pair<Instant, Serial>> by_due;
     std::vector<ConsumerId> connections;  // past ones too
     std::int64_t dead = 0;                // messages that may be dead letters
+    std::optional<Serial> longest_due = {};
+    std::int64_t deliveries_left = 0;  // before that message starves
   };
 
   Unfinished* release(const Delivery& delivery, Instant now);
@@ -80,6 +83,7 @@ class Oracle {
   // The longest due of the messages that are due by `time`, after the first `skip`.
   std::optional<Serial> due_by(Channel& channel, Instant time, std::uint64_t skip);
 
+  bool starves(Channel& channel, Instant now);
   std::int64_t bound_of(const Channel& channel);
 
   std::int64_t bound_ns_, move_ns_;

@@ -55,7 +55,7 @@ Plan Plan::draw(const Random& random) {
   p.dpub = draws.maybe("dpub", 5, 20, 500);
   p.req = draws.maybe("req", 5, 20, 400);
   p.ignore = draws.maybe("ignore", 2, 5, 50);
-  p.poison = p.max_attempts > 0 ? draws.maybe("poison", 7, 20, 300) : 0;
+  p.poison = p.max_attempts > 0 ? draws.maybe("poison", 7, 20, 300) : draws.maybe("poison", 5, 20, 80);
   p.long_delays = draws.maybe("long_delays", 6, 100, 900);
   p.long_ms = draws.one_of("long_ms", {10'000, 3'600'000});
   p.hang_up_ms = draws.maybe("hang_up_ms", 2, 500, 5'000);

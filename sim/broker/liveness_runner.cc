@@ -93,7 +93,7 @@ class Run {
   void publish_one(Publisher& publisher) {
     Publisher::Order order{.topic = topic(scene_.up_to(plan_.topics - 1))};
     order.bytes = scene_.up_to(2'000);
-    order.poison = plan_.max_attempts > 0 && scene_.chance(plan_.poison);
+    order.poison = scene_.chance(plan_.poison);
     if (scene_.chance(plan_.dpub)) order.delay_ms = scene_.delay_ms();
     publisher.publish(order);
   }
@@ -161,6 +161,8 @@ const std::vector<Plant>& plants() {
        "max_attempts=3 refuse_letters=1 poison=200 rdy=1 hang_up_ms=0 flood=0", 10},
       {"count_finished_in_the_window", "65,536 finished messages behind a delayed one stop their Channel",
        "flood=66000 stalled=0 req=0 ignore=0 hang_up_ms=0 think_ms=0", 1},
+      {"requeued_always_first", "a message that always fails stops its Channel",
+       "max_attempts=0 poison=200 rdy=1 consumers=1 think_ms=0 publish_gap_ms=100 deferred_burst=0 flood=0", 10},
       {"sleep_through_delays", "a Channel sets no timer for the end of a delay or a lease", "dpub=300 flood=0", 10},
   };
   return all;

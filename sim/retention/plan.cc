@@ -28,6 +28,7 @@ std::span<const Plan::Key> Plan::keys() {
       {"evictions", &Plan::evictions},
       {"ephemerals", &Plan::ephemerals},
       {"clock_steps", &Plan::clock_steps},
+      {"broadcasts", &Plan::broadcasts},
       {"restarts", &Plan::restarts},
   };
   return kAll;
@@ -58,6 +59,7 @@ Plan Plan::draw(const Random& random) {
   plan.evictions = draws.maybe("evictions", 2, 1, 1);
   plan.ephemerals = draws.maybe("ephemerals", 3, 1, 1);
   plan.clock_steps = draws.maybe("clock_steps", 2, 1, 1);
+  plan.broadcasts = draws.maybe("broadcasts", 2, 1, 3);
   return plan;
 }
 
@@ -71,6 +73,7 @@ void Plan::configure(broker::Config& config) const {
   config.storage.protective_eviction_enabled = evictions > 0;
   config.storage.disk_pressure_grace_seconds = 0;
   config.queue.ephemeral_queue_messages = 5;
+  config.queue.ephemeral_channels_consume = config.queue.bootstrap_window_yields = broadcasts > 0;
   config.queue.max_delivery_attempts = 0;
   config.queue.topics_file = "topics.toml";
   if (imported > 0) config.storage.nsqd_data_path = "nsq";

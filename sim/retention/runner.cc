@@ -39,6 +39,10 @@ const std::vector<Plant>& plants() {
        "history=1 shortages=1 delays=0 limits=0 bootstrap_s=1 segment_bytes=1000 batch=4 provisional=0 channels=0 rewinds=0", 40},
       {"forget_redriven_copies", "a start forgets the Channel of redriven copies",
        "history=1 redrives=3 restarts=3 rewinds=3 channels=1", 20},
+      {"leave_with_unrouted_messages", "a listener that leaves takes the messages that nobody has finished",
+       "broadcasts=3 limits=0", 20},
+      {"drop_before_a_ready_consumer", "an ephemeral queue overflows although its consumer is ready", "broadcasts=3 limits=0",
+       20},
   };
   return all;
 }

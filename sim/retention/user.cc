@@ -52,6 +52,7 @@ void User::step() {
                  {"fill the volume", plan_.shortages, &User::fill_volume},
                  {"evict", plan_.redrives == 0 ? plan_.evictions : 0, &User::evict},
                  {"watch briefly", plan_.ephemerals, &User::watch_briefly},
+                 {"broadcast", plan_.broadcasts, &User::broadcast},
                  {"set the clock back", plan_.clock_steps, &User::set_clock_back},
                  {"restart", plan_.restarts, &User::restart}};
   std::int64_t all = 0;
@@ -71,8 +72,8 @@ void User::start_broker() {
   dropped_ = 0;
 }
 
-wire::TopicCounts User::look() {
-  const std::string body = h_.http("GET", "/v1/stats?topic=t").body;
+wire::TopicCounts User::look(const std::string& topic) {
+  const std::string body = h_.http("GET", "/v1/stats?topic=" + topic).body;
   const auto topics = wire::read_topic_stats(bytes_of(body));
   stock_.expect(topics && topics->size() == 1, "the statistics lack the Topic: " + body);
   return well() ? topics->front() : wire::TopicCounts();

@@ -26,7 +26,7 @@ class User {
   void begin();
   void clean_up();
   void start_broker();
-  wire::TopicCounts look();
+  wire::TopicCounts look(const std::string& topic = "t");
   void compare();
   void must(const std::string& target);
   void list_channel();
@@ -46,6 +46,9 @@ class User {
   void redrive();
   void rewind();
   void rewind_to(const std::string& name, std::int64_t since_ms, bool must_fit);
+
+  // user_broadcast.cc
+  void broadcast();
 
   // user_settings.cc
   void leave_files_of_nsqd();

@@ -89,13 +89,13 @@ void User::consume_from(const std::string& name, bool finish_all) {
 void User::watch_briefly() {
   const Stock::Ref first = stock_.items().size();
   const std::uint64_t dropped_before = dropped_;
-  Client& watcher = h_.consumer("t", "brief#ephemeral", 0);
+  Client& watcher = h_.consumer("t", plan_.broadcasts > 0 ? "tail-0000beef#ephemeral" : "brief#ephemeral", 0);
   publish();
   watcher.rdy(100);
   std::set<std::string> got, owed;
   while (const std::optional<Message> message = watcher.message(150)) got.insert(message->body);
   watcher.close();
-  for (Stock::Ref ref = first; ref < std::min(stock_.items().size(), first + h_.config().queue.ephemeral_queue_messages); ++ref)
+  for (Stock::Ref ref = first; ref < stock_.items().size() && owed.size() < h_.config().queue.ephemeral_queue_messages; ++ref)
     if (stock_.items()[ref].due_ms == 0) owed.insert(stock_.items()[ref].body);
   stock_.expect(dropped_ != dropped_before || got == owed, "S1: an ephemeral Channel gets other messages than the first ones");
 }

@@ -32,6 +32,29 @@ TEST_F(Lookup, ANewTopicGetsTheChannelsThatTheServersKnow) {
   EXPECT_EQ(http.heads.size(), 3u) << "a Topic that was there is not new";
 }
 
+TEST_F(Lookup, EphemeralChannelsConsumeNothingThatAChannelOfTheServersMayNeed) {
+  h.config().queue.ephemeral_channels_consume = true;
+  sim::WebServer http{h.world(), disk, "lookup-http", "127.0.0.1:4161"};
+  const char* answer = "no JSON";
+  http.answer = [&](const std::string&) { return sim::WebServer::document(answer); };
+  ASSERT_TRUE(h.start());
+  Client& reader = h.consumer("t", "c#ephemeral");
+  ASSERT_EQ(h.publish("t", "x"), "OK");
+  reader.fin(reader.message().value().id);
+  const auto kept = [&] {
+    h.run_for(35'000);
+    return h.http("GET", "/v1/stats").body.find(R"("unrouted_depth":1)") != std::string::npos;
+  };
+  EXPECT_TRUE(kept()) << "no server is connected";
+  first.start();
+  http.start();
+  EXPECT_TRUE(kept()) << "the server cannot say";
+  answer = R"({"channels":["elsewhere"]})";
+  EXPECT_TRUE(kept()) << "a Channel is missing";
+  answer = R"({"channels":["c#ephemeral"]})";
+  EXPECT_FALSE(kept());
+}
+
 // An ephemeral Topic has no window to look back into: it keeps its messages until the servers have said which Channels they know.
 TEST_F(Lookup, ANewEphemeralTopicKeepsItsMessagesForEveryChannelThatTheServersKnow) {
   h.config().network.nsqlookupd_tcp_addresses = {kFirstLookupd, kSecondLookupd};

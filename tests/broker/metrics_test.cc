@@ -51,6 +51,8 @@ const Names kCounters = {
     "requeued_messages_total",
     "redriven_messages_total",
     "history_released_bytes_total",
+    "bootstrap_released_bytes_total",
+    "ephemeral_dropped_messages_total",
     "timed_out_messages_total",
     "dead_letter_messages_total",
     "dead_letter_refusals_total",
@@ -240,7 +242,9 @@ TEST(Metrics, AnIdlePublisherGivesItsSlotBackAndOneWithoutASlotIsCounted) {
     c.storage.maintenance_startup_delay_seconds = 0;
   });
   ASSERT_TRUE(h.start());
-  ASSERT_EQ(h.publish("t", "x"), "OK");
+  h.disk().faults.latency_ns_min = h.disk().faults.latency_ns_max = 20 * kMillisecond;
+  h.connect().pub("t", "x");
+  h.run_for(20);
   EXPECT_EQ(h.http("POST", "/pub?topic=other", "x").status, 429);
   EXPECT_EQ(scrape(h).at("publish_workers_rejected_total"), 1);
   h.run_for(10'000);

@@ -25,14 +25,15 @@ struct ChannelModel {
     std::uint16_t attempts = 0;
     std::uint64_t release = 0;      // the number of the timeout or disconnect that released it; 0 without one
     std::uint64_t released_at = 0;  // by the count of first deliveries
+    std::uint64_t requeued = 0;     // its place in the line of those; 0 without one
     std::optional<std::int64_t> target_ms;
     std::optional<MessageView::Due> wait;  // the target, until a reservation has seen it reached
   };
 
   std::uint64_t gap_max = kNoAckWindow;
-  std::uint64_t released_wait = 0, releases = 0, first_deliveries = 0;
+  std::uint64_t released_wait = 0, releases = 0, first_deliveries = 0, lined_up = 0;
   Position start = 0;
-  bool paused = false;
+  bool paused = false, requeued_went_last = false;
   std::uint64_t requeues = 0, timeouts = 0;
   std::set<Position> finished;     // above start
   std::map<Position, Item> items;  // in flight or to be offered again
@@ -59,10 +60,15 @@ struct ChannelModel {
   // The position that must be handed out now.
   std::optional<Position> select(const VectorView& view, Now now) {
     if (paused) return std::nullopt;
+    for (auto& [p, item] : items) {
+      if (!item.wait || !item.wait->reached(now)) continue;
+      item.wait.reset();
+      item.requeued = ++lined_up;
+    }
     for (auto& [p, item] : items)
-      if (item.wait && item.wait->reached(now)) item.wait.reset();
-    for (auto& [p, item] : items)
-      if (item.redeliver && item.release == 0 && !item.wait && view.present(p) && view.due(view.at(p)).reached(now)) return p;
+      if (item.redeliver && item.release == 0 && item.requeued == 0 && !item.wait && view.present(p) && is_due(view, p, now))
+        return p;
+    if (const std::optional<Position> requeued = requeued_went_last ? std::nullopt : first_requeued(view, now)) return requeued;
     if (const std::optional<Position> overdue = first_released(view, now, released_wait)) return overdue;
     for (const auto& [p, meta] : view.messages()) {
       if (p > view.deliverable()) break;
@@ -70,17 +76,31 @@ struct ChannelModel {
       if (!in_window(view, p)) break;
       if (view.due(meta).reached(now)) return p;
     }
-    return first_released(view, now, 0);
+    const std::optional<Position> released = first_released(view, now, 0);
+    return released ? released : first_requeued(view, now);
   }
-  // Among those that have waited for so many first deliveries. One that a wall clock set back has made early loses its place.
+  // A message that a wall clock set back has made early loses its place.
+  bool is_due(const VectorView& view, Position p, Now now) {
+    if (view.due(view.at(p)).reached(now)) return true;
+    items.at(p).release = items.at(p).requeued = 0;
+    items.at(p).wait = view.due(view.at(p));
+    return false;
+  }
+  std::optional<Position> first_requeued(const VectorView& view, Now now) {
+    std::map<std::uint64_t, Position> line;
+    for (const auto& [p, item] : items)
+      if (item.redeliver && item.requeued != 0) line[item.requeued] = p;
+    for (const auto& [place, p] : line)
+      if (is_due(view, p, now)) return p;
+    return std::nullopt;
+  }
+  // Among those that have waited for so many first deliveries.
   std::optional<Position> first_released(const VectorView& view, Now now, std::uint64_t waited) {
     std::set<std::pair<std::uint64_t, Position>> queue;
     for (const auto& [p, item] : items)
       if (item.redeliver && item.release != 0 && first_deliveries - item.released_at >= waited) queue.emplace(item.release, p);
-    for (const auto& [release, p] : queue) {
-      if (view.due(view.at(p)).reached(now)) return p;
-      items.at(p).release = 0;
-    }
+    for (const auto& [release, p] : queue)
+      if (is_due(view, p, now)) return p;
     return std::nullopt;
   }
   // When time alone would change something, after select() gave nothing.
@@ -109,7 +129,7 @@ struct ChannelModel {
     Item& item = items.at(p);
     item.flight.reset();
     item.redeliver = true;
-    item.release = 0;
+    item.release = item.requeued = 0;
   }
   void release(Position p) {
     offer(p);

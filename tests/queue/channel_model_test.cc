@@ -128,6 +128,7 @@ class Run {
     RC_ASSERT(got.token == before + 1 && tokens_ == before + 1);
     if (model_.is_fresh(*expected)) ++model_.first_deliveries;
     ChannelModel::Item& item = model_.items[*expected];
+    if (!item.redeliver || item.release != 0 || item.requeued != 0) model_.requeued_went_last = item.requeued != 0;
     item.redeliver = false;
     item.target_ms.reset();
     item.wait.reset();
@@ -145,6 +146,7 @@ class Run {
       const Position p = each.message.position;
       RC_ASSERT(model_.select(view_, now_).value_or(0) == p && model_.is_fresh(p));
       ++token;
+      model_.requeued_went_last = false;
       ++model_.first_deliveries;
       RC_ASSERT(each.message == view_.at(p) && each.token == token && each.attempts == 1);
       model_.items[p].flight = ChannelModel::Flight{owner(argument), token, now_.mono, now_.mono + kLease, false};
@@ -212,6 +214,7 @@ class Run {
     model_.offer(*p);
     ChannelModel::Item& item = model_.items.at(*p);
     item.target_ms = (now_.wall.ns + (delay_ms > 0 ? kMillisecond - 1 : 0)) / kMillisecond + delay_ms;
+    if (delay_ms == 0) item.requeued = ++model_.lined_up;
     if (delay_ms > 0) item.wait = MessageView::Due{{*item.target_ms * kMillisecond}, now_.mono + delay_ms * kMillisecond};
   }
   void touch(std::uint32_t argument) {
@@ -381,6 +384,7 @@ class Run {
     for (const auto& [p, meta] : view_.messages())
       RC_ASSERT(channel_->is_fresh(p) == (!model_.is_finished(p) && items.count(p) == 0));
     model_.items = items;
+    model_.requeued_went_last = false;
     model_.timeouts = image.timeout_count;
     model_.paused = image.paused;
   }

@@ -98,6 +98,17 @@ class Compacting : public testing::Test {
 };
 
 // A burst can fill a small volume in less than the five seconds between two rounds of collection.
+TEST_F(Compacting, TheLostCheckpointOfTheOnlyChannelRefusesTheStart) {
+  fill();
+  run(60);
+  ASSERT_GT(w.engine().metrics().compactions, 0u);
+  ASSERT_TRUE(w.stop());
+  w.disk.remove("data/topics/74/channels/63.checkpoint");
+  w.restart();
+  ASSERT_EQ(w.engine().state(), EngineState::faulted);
+  for (const char* word : {"63.checkpoint", "--salvage"}) EXPECT_NE(w.engine().fault()->message().find(word), std::string::npos);
+}
+
 TEST_F(Compacting, TheFirstTopicOfABrokerIsCompactedAtItsRotations) {
   w.set_options([](EngineOptions& changed) { changed.bootstrap_retention_seconds = 0; });
   restart();

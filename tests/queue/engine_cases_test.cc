@@ -229,14 +229,14 @@ TEST(EngineCases, Q_16_ACrashAfterARotationInsideAGroupRecoversBothSegments) {
   }
 }
 
-TEST(EngineCases, Q_17_TheThousandAndTwentyFifthPublishWorkerIsRefusedUntilOneRetires) {
+TEST(EngineCases, Q_17_TheThousandAndTwentyFifthPublishWorkerIsRefusedOnlyWhileAllAreBusy) {
   EngineOptions options;
   options.max_publish_workers = 4;
   EngineWorld w(17, options);
-  for (int i = 0; i < 4; ++i) ASSERT_EQ(w.publish_and_wait("t" + std::to_string(i), {"m"}), Code::ok);
+  for (int i = 0; i < 4; ++i) w.publish("t" + std::to_string(i), {"m"});
   EXPECT_EQ(w.publish_and_wait("t4", {"m"}), Code::worker_limit);
+  EXPECT_EQ(w.publish_and_wait("t#ephemeral", {"m"}), Code::ok);
   EXPECT_EQ(w.publish_and_wait("t0", {"m"}), Code::ok);
-  w.world.run_for(61 * kSecond);
   EXPECT_EQ(w.publish_and_wait("t4", {"m"}), Code::ok);
   EXPECT_EQ(EngineOptions{}.max_publish_workers, 1'024u);
   EXPECT_EQ(EngineOptions{}.publish_worker_idle_seconds, 60u);

@@ -1,4 +1,6 @@
 // A Topic is deleted while it is on each work list. It leaves the list, and the Broker goes on.
+#include "core/queue/topic/topic_table.h"
+
 #include <gtest/gtest.h>
 
 #include "core/queue/engine_impl.h"
@@ -77,6 +79,32 @@ TEST_F(ListedTopicIsDeleted, WhileCompactionWantsIt) {
   for (int i = 0; i < 4; ++i) w.publish_and_wait("t", {std::string(30'000, 'm')});
   inside.compaction.look_at(*inside.topics.find("t"));
   delete_while([&] { return inside.compaction.may_gain_space(); });
+}
+
+TEST_F(ListedTopicIsDeleted, WhileTheStartHasYetToSettleIt) {
+  inside.unsettled.push_back(inside.topics.find("t")->id());
+  ASSERT_EQ(w.admin(Admin::delete_topic, "t"), Code::ok);
+  inside.settle_opening(w.now());
+  EXPECT_TRUE(inside.unsettled.empty());
+}
+
+TEST_F(ListedTopicIsDeleted, WhileItsPolicyWaitsForADeadLetter) {
+  w.engine().declare(declared::Declarations({{.name = "other", .channels = {{.name = "c", .max_deliveries = 1}}}}));
+  const ConsumerId consumer = w.subscribe("other", "c", 1);
+  w.publish("other", {"m"});
+  ASSERT_TRUE(w.wait_deliveries(1));
+  w.engine().requeue(consumer, w.shard().deliveries[0].id, 0, w.now());
+  ASSERT_TRUE(w.wait([&] { return !inside.dead_letters.idle(); }));
+  ASSERT_FALSE(inside.dead_letters.begin_policy_change(*inside.topics.find("t")));
+  delete_while([&] { return inside.topics.find("t") != nullptr; });
+  EXPECT_EQ(w.engine().metrics().dead_letter_messages, 1u);
+}
+
+TEST_F(ListedTopicIsDeleted, WhileItIsRankedByItsMemory) {
+  w.publish_and_wait("t#ephemeral", {"m"});
+  ASSERT_EQ(shared.ephemeral_topics.size(), 1u);
+  ASSERT_EQ(w.admin(Admin::delete_topic, "t#ephemeral"), Code::ok);
+  EXPECT_TRUE(shared.ephemeral_topics.empty());
 }
 
 TEST_F(ListedTopicIsDeleted, WhileTheStopHasYetToFlushIt) {

@@ -81,6 +81,23 @@ std::string redrive_under_crashes(std::uint64_t seed, const std::set<std::string
   return std::set(left.begin(), left.end()) == new_letters ? "" : "the newer letters are not what is left";
 }
 
+TEST(Redrive, TheListOfCopiesIsWrittenAgainAfterAFailure) {
+  EngineWorld w(1);
+  w.admin(Admin::create_channel, "t", "c");
+  w.publish_and_wait("t.c.DLQ", {"letter"});
+  w.engine().transfer({.topic = "t", .channel = "c", .tail = w.engine().tail(), .limit = 1}, kOnCall);
+  ASSERT_TRUE(w.wait([&] { return w.engine().metrics().published_messages == 2; }));
+  w.disk.faults.no_handles = 1'024;
+  w.world.run_for(kSecond);
+  w.disk.faults.no_handles = 0;
+  w.world.run_for(kSecond);
+  ASSERT_EQ(std::ranges::count(w.disk.files(), "data/topics/74/redriven.json"), 0);
+  w.world.run_for(40 * kSecond);
+  w.restart(true);
+  w.admin(Admin::create_channel, "t", "later");
+  EXPECT_EQ(backlog_bodies(w, "t", "later").size(), 0u);
+}
+
 TEST(Redrive, LosesNothingAcrossCrashesInEveryAckMode) {
   for (std::uint64_t seed = 1; seed <= 24; ++seed) EXPECT_EQ(redrive_under_crashes(seed, {}), "") << "seed " << seed;
 }

@@ -68,6 +68,16 @@ TEST_F(LivenessOracle, EachDeadLetterAddsTheTimeOfItsMove) {
   EXPECT_NE(oracle.finding(second(8)), std::nullopt);
 }
 
+TEST_F(LivenessOracle, AMessageStarvesWhileABusyConsumerGetsAnotherAgainAndAgain) {
+  publish(1, second(0));
+  publish(2, second(0));
+  for (int deliveries = 0; deliveries < 8; ++deliveries) {
+    oracle.received({consumer, 1, 1}, second(5));
+    oracle.returned({consumer, 1, 1}, second(5), second(5));
+    EXPECT_EQ(oracle.finding(second(5)).has_value(), deliveries == 7);
+  }
+}
+
 TEST(Liveness, SeedsHaveNoFinding) {
   std::uint64_t deliveries = 0;
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {

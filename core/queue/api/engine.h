@@ -153,6 +153,9 @@ class Engine {
   void keep_for_known_channels(bool on);
   bool opening(std::string_view topic) const;
   void open(std::string_view topic);  // behind the operations asked for before
+  // While it is on, a Topic with files gives up neither its window nor its unrouted messages until its Channels are confirmed.
+  std::string next_unconfirmed_topic(std::string_view after) const;  // empty if there is none, or if no setting needs that
+  void confirm_channels(std::string_view topic);
   std::uint64_t registry_revision() const;
   const EngineMetrics& metrics() const;
   const storage::BrokerImage& identity() const;  // node id, levels, generation; no Topics

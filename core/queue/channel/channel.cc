@@ -184,7 +184,7 @@ Held Channel::requeue(ConsumerId owner, MessageId id, std::int64_t delay_ms, Now
     if (s.counted()) out->count = s.requeue_count;
   }
   if (delay_ms == 0) {
-    s.outstanding.offer(*entry);
+    s.outstanding.requeue(*entry);
   } else {
     std::int64_t delay_ns = 0;
     if (__builtin_mul_overflow(delay_ms, kMillisecond, &delay_ns)) delay_ns = std::numeric_limits<std::int64_t>::max();
@@ -322,6 +322,21 @@ void Channel::drop_absent(const MessageView& view) {
     if (last <= s.floor) return;
     s.finish_through(last, none);
   }
+}
+
+// The cursor starts again, as it does after a restart.
+void Channel::reach_back(Position start, const storage::PositionSet& skipped) {
+  State& s = *state_;
+  RQ_CHECK(s.ephemeral && start < s.barrier);
+  s.batches.single_out_through(s.cursor);
+  s.deferred.erase_through(s.cursor);
+  if (s.floor > s.barrier) s.acks.insert(storage::Range{s.barrier + 1, s.floor});
+  skipped.for_each_range([&](const storage::Range& range) {
+    if (range.last > start && range.first <= s.barrier)
+      s.acks.insert(storage::Range{std::max(range.first, start + 1), std::min(range.last, s.barrier)});
+  });
+  s.barrier = s.origin = s.floor = s.checked_floor = s.cursor = start;
+  s.advance();
 }
 
 void Channel::charge_gaps() { state_->limit.charge(state_->load()); }

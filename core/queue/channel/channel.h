@@ -2,7 +2,8 @@
 // machine: no disk, no sockets. Durable changes come out as WAL commands; the Topic appends them and tells the Channel how far
 // they are durable.
 //
-// Invariants: the sets are disjoint (R18), the floor never goes back (R19), nothing unfinished is lost between the sets (R20).
+// Invariants: the sets are disjoint (R18), only reach_back() lowers the floor (R19), nothing unfinished is lost between the sets
+// (R20).
 #pragma once
 
 #include <cstdint>
@@ -37,6 +38,7 @@ struct ChannelSettings {
   std::uint32_t deferred_run = 64;  // neighbouring deferred messages that are remembered as one (R24)
   // A message that a timeout or a disconnect released waits behind at most so many first deliveries (R22).
   std::uint32_t released_wait = 10'000;
+  std::uint64_t requeued_in_a_row = 1;  // at most, while other messages wait
 };
 
 struct Reservation {
@@ -135,6 +137,8 @@ class Channel {
   void drop_absent(const MessageView& view);
   // Newest positions that this Channel, being full, does not get; above all that it has met.
   void drop(Position first, Position last);
+  // An ephemeral Channel now starts behind `start`, and gains the messages up to its old start that are not `skipped`.
+  void reach_back(Position start, const storage::PositionSet& skipped);
   // From here on finish() and finish_position() leave the position in take_finished(): a log in memory lets go of it.
   void report_finished();
   std::vector<Position> take_finished();
@@ -147,7 +151,7 @@ class Channel {
   Position passed_through() const;
   Position furthest() const;  // the highest position that it has met, also before a restart if it has finished that
   std::optional<Position> lowest_in_flight() const;
-  // The lowest position that waits for a consumer, found without a walk: of released messages only the first in line counts, and
+  // The lowest position that waits for a consumer, found without a walk: of returned messages only the first in line counts, and
   // one at the cursor or in a ripe run counts even if it is delayed.
   std::optional<Position> lowest_waiting(const MessageView& view, Now now);
   // A time from which on one of the messages that wait for a consumer is due. A delay does not count as waiting. It looks at the

@@ -25,7 +25,8 @@ std::optional<Position> Channel::lowest_waiting(const MessageView& view, Now now
   State& s = *state_;
   s.outstanding.wake(now);
   Position lowest = view.next_present(next_unfinished(s.cursor));
-  for (const Outstanding::Entry* entry : {s.outstanding.lowest_ready(), s.outstanding.first_released()})
+  for (const Outstanding::Entry* entry :
+       {s.outstanding.lowest_ready(), s.outstanding.first_requeued(), s.outstanding.first_released()})
     if (entry != nullptr) lowest = std::min(lowest, entry->position());
   if (const std::optional<Position> ripe = s.deferred.ripe(now)) lowest = std::min(lowest, *ripe);
   return lowest <= view.deliverable() ? std::optional(lowest) : std::nullopt;
@@ -36,7 +37,8 @@ WallTime Channel::waiting_since(const storage::MessageLog& log, Now now) {
   s.outstanding.wake(now);
   const Position last = log.deliverable();
   WallTime since = log.first_due({std::max(untouched_from(), s.acks.highest() + 1), last});
-  for (const Outstanding::Entry* entry : {s.outstanding.lowest_ready(), s.outstanding.first_released()})
+  for (const Outstanding::Entry* entry :
+       {s.outstanding.lowest_ready(), s.outstanding.first_requeued(), s.outstanding.first_released()})
     if (entry != nullptr)
       since = std::min(since, std::max(entry->due.wall, log.first_due({entry->position(), entry->position()})));
   if (const std::optional<Position> ripe = s.deferred.ripe(now); ripe && s.is_fresh(*ripe))

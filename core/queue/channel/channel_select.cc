@@ -1,12 +1,13 @@
 // Selection: what a Channel hands out next (R22).
 //
-//  1. Requeued messages that are due and reservations that were taken back, lowest position first.
-//  2. Messages that a timeout or a disconnect released, once they have waited for `released_wait` first deliveries.
-//  3. Deferred messages that are due, then fresh ones, lowest position first, within the ack window and the gap limit (R23).
-//  4. The other released messages.
+//  1. Reservations that were taken back, or that a stop interrupted, lowest position first. They have had their turn.
+//  2. A requeued message that is due, unless the last delivery was one too.
+//  3. Messages that a timeout or a disconnect released, once they have waited for `released_wait` first deliveries.
+//  4. Deferred messages that are due, then fresh ones, lowest position first, within the ack window and the gap limit (R23).
+//  5. The other released messages, and then the other requeued ones.
 //
-// Released messages go in the order of their release. So a consumer that answers nothing uses up one attempt of many messages,
-// not all attempts of a few.
+// Requeued and released messages each go in the order of their return. So a message that always fails holds up no other, and a
+// consumer that answers nothing uses up one attempt of many messages, not all attempts of a few.
 #include <algorithm>
 
 #include "core/base/check.h"
@@ -16,17 +17,21 @@
 namespace rq::queue {
 namespace {
 constexpr std::size_t kScanStepsMax = 16'384;  // of the cursor in one call, over messages that it cannot deliver
-constexpr std::uint64_t kAnyTurn = UINT64_MAX;
 }  // namespace
 
 Reserve Channel::reserve(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out) {
   State& s = *state_;
   if (s.paused) return Reserve::none;
   s.outstanding.wake(now);
-  Reserve result = s.take_returned(s.first_deliveries, view, now, owner, lease_ns, out);
+  using Line = State::Line;
+  const auto take = [&](Line line) { return s.take_returned(line, view, now, owner, lease_ns, out); };
+  Reserve result = take(Line::ready);
+  if (result == Reserve::none && s.requeued_in_a_row < s.settings.requeued_in_a_row) result = take(Line::requeued);
+  if (result == Reserve::none) result = take(Line::overdue);
   if (result == Reserve::none) result = s.take_ripe(view, now, owner, lease_ns, out);
   if (result == Reserve::none) result = s.take_fresh(view, now, owner, lease_ns, out);
-  if (result == Reserve::none) result = s.take_returned(kAnyTurn, view, now, owner, lease_ns, out);
+  if (result == Reserve::none) result = take(Line::released);
+  if (result == Reserve::none) result = take(Line::requeued);
   return result;
 }
 
@@ -35,7 +40,9 @@ std::size_t Channel::reserve_batch(MessageView& view, Now now, ConsumerId owner,
   State& s = *state_;
   if (s.paused || out.size() < 2 || s.cursor >= view.deliverable()) return 0;  // one alone is cheaper as an entry
   s.outstanding.wake(now);
-  if (s.next_returned(s.first_deliveries) != nullptr || s.deferred.ripe(now)) return 0;
+  for (const State::Line line : {State::Line::ready, State::Line::requeued, State::Line::overdue})
+    if (s.first_in(line) != nullptr) return 0;
+  if (s.deferred.ripe(now)) return 0;
   const Outstanding::Entry* released = s.outstanding.first_released();
   const std::uint64_t before_its_turn = released == nullptr ? out.size() : released->turn - s.first_deliveries;
   const Position end = s.plain_end(view, std::min<std::uint64_t>(out.size(), before_its_turn));
@@ -50,7 +57,9 @@ std::size_t Channel::reserve_batch(MessageView& view, Now now, ConsumerId owner,
     out[count].token = ++s.tokens;
     out[count].attempts = 1;
   }
-  if (count > 0) s.batches.add(out.first(count), owner, now.mono, lease_ns);
+  if (count == 0) return 0;
+  s.requeued_in_a_row = 0;
+  s.batches.add(out.first(count), owner, now.mono, lease_ns);
   s.cursor += count;
   s.first_deliveries += count;
   return count;
@@ -73,15 +82,16 @@ std::uint64_t Channel::State::room_at(Position position) const {
   return limit.room(load(), inside ? Place::inside : Place::ahead);
 }
 
-Outstanding::Entry* Channel::State::next_returned(std::uint64_t turn) {
-  if (Outstanding::Entry* ready = outstanding.lowest_ready()) return ready;
+Outstanding::Entry* Channel::State::first_in(Line line) {
+  if (line == Line::ready) return outstanding.lowest_ready();
+  if (line == Line::requeued) return outstanding.first_requeued();
   Outstanding::Entry* released = outstanding.first_released();
-  return released != nullptr && released->turn <= turn ? released : nullptr;
+  return released != nullptr && (line == Line::released || released->turn <= first_deliveries) ? released : nullptr;
 }
 
-Reserve Channel::State::take_returned(std::uint64_t turn, MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns,
+Reserve Channel::State::take_returned(Line line, MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns,
                                       Reservation& out) {
-  while (Outstanding::Entry* entry = next_returned(turn)) {
+  while (Outstanding::Entry* entry = first_in(line)) {
     MessageMeta meta;
     const Position position = entry->position();
     switch (view.find(position, meta)) {
@@ -98,6 +108,7 @@ Reserve Channel::State::take_returned(std::uint64_t turn, MessageView& view, Now
       outstanding.wait(*entry, due);
       continue;
     }
+    if (line != Line::ready) requeued_in_a_row = line == Line::requeued ? requeued_in_a_row + 1 : 0;
     outstanding.take(*entry, meta, ++tokens, owner, now.mono, now.mono + lease_ns, lease_ns);
     out = Reservation{meta, entry->token, entry->attempts};
     return Reserve::reserved;
@@ -108,6 +119,7 @@ Reserve Channel::State::take_returned(std::uint64_t turn, MessageView& view, Now
 void Channel::State::reserve_fresh(const MessageMeta& meta, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out) {
   const Token token = ++tokens;
   ++first_deliveries;
+  requeued_in_a_row = 0;
   outstanding.take_fresh(meta, token, owner, now.mono, now.mono + lease_ns, lease_ns);
   out = Reservation{meta, token, 1};
 }

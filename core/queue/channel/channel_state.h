@@ -32,8 +32,9 @@ struct Channel::State {
   BatchLeases batches{outstanding};  // all below the cursor
   DeferredScan deferred;
   GapLimit limit;
-  std::uint64_t first_deliveries = 0;  // by this process; the clock by which released messages wait
-  bool scan_goes_on = false;           // the cursor used up its steps for one call, and continues in the next turn
+  std::uint64_t first_deliveries = 0;   // by this process; the clock by which released messages wait
+  std::uint64_t requeued_in_a_row = 0;  // so many of the latest deliveries
+  bool scan_goes_on = false;            // the cursor used up its steps for one call, and continues in the next turn
 
   std::uint64_t requeue_count = 0;
   std::uint64_t timeout_count = 0;
@@ -78,10 +79,10 @@ struct Channel::State {
   std::uint64_t room_at(Position position) const;
   std::uint64_t release_turn() const { return first_deliveries + settings.released_wait; }
   Position plain_end(const MessageView& view, std::size_t most) const;
-  // Null unless a message is to be delivered again: a ready one, or a released one whose turn is at most `turn`.
-  Outstanding::Entry* next_returned(std::uint64_t turn);
-  Reserve take_returned(std::uint64_t turn, MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns,
-                        Reservation& out);
+  // The lines of the messages that are to be delivered again. An overdue one is a released one that has waited long enough.
+  enum class Line : std::uint8_t { ready, requeued, overdue, released };
+  Outstanding::Entry* first_in(Line line);
+  Reserve take_returned(Line line, MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out);
   Reserve take_ripe(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out);
   Reserve take_fresh(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out);
   void reserve_fresh(const MessageMeta& meta, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out);

@@ -15,6 +15,7 @@ static_assert(sizeof(Outstanding::Entry) + 2 * sizeof(void*) <= GapLimit::kRetur
 Outstanding::Outstanding() = default;
 
 Outstanding::~Outstanding() {
+  requeued_.clear();
   released_.clear();
   unsorted_.clear_and_dispose(std::default_delete<Entry>());
   for (Positions* positions : {&sorted_, &ready_, &waiting_}) positions->clear_and_dispose(std::default_delete<Entry>());
@@ -239,7 +240,7 @@ void Outstanding::hand_to(Entry& entry, ConsumerId id) {
 
 void Outstanding::take(Entry& entry, const MessageMeta& meta, Token token, ConsumerId owner, Instant now, Instant deadline,
                        std::int64_t lease_ns) {
-  RQ_CHECK((entry.state == State::ready || entry.state == State::released) && entry.position() == meta.position);
+  RQ_CHECK(entry.state != State::in_flight && entry.state != State::waiting && entry.position() == meta.position);
   leave(entry);
   entry.attempts_capped = entry.attempts == 0xffff;
   if (!entry.attempts_capped) ++entry.attempts;
@@ -282,6 +283,10 @@ void Outstanding::leave(Entry& entry) {
       by_wall_.erase(by_wall_.iterator_to(entry));
       if (entry.due.mono != Instant::never()) by_mono_.erase(by_mono_.iterator_to(entry));
       return;
+    case State::requeued:
+      waiting_.erase(waiting_.iterator_to(entry));
+      requeued_.erase(requeued_.iterator_to(entry));
+      return;
     case State::released:
       waiting_.erase(waiting_.iterator_to(entry));
       released_.erase(released_.iterator_to(entry));
@@ -295,6 +300,13 @@ void Outstanding::offer(Entry& entry) {
   leave(entry);
   entry.state = State::ready;
   insert(ready_, entry);
+}
+
+void Outstanding::line_up(Entry& entry, State state, List& line) {
+  leave(entry);
+  entry.state = state;
+  insert(waiting_, entry);
+  line.push_back(entry);
 }
 
 void Outstanding::wait(Entry& entry, const MessageView::Due& due) {
@@ -312,8 +324,11 @@ void Outstanding::erase(Entry& entry) {
 }
 
 void Outstanding::wake(Now now) {
-  while (!by_wall_.empty() && by_wall_.begin()->due.wall <= now.wall) offer(*by_wall_.begin());
-  while (!by_mono_.empty() && by_mono_.begin()->due.mono <= now.mono) offer(*by_mono_.begin());
+  List due;
+  while (!by_wall_.empty() && by_wall_.begin()->due.wall <= now.wall) line_up(*by_wall_.begin(), State::requeued, due);
+  while (!by_mono_.empty() && by_mono_.begin()->due.mono <= now.mono) line_up(*by_mono_.begin(), State::requeued, due);
+  due.sort(PositionLess{});
+  requeued_.splice(requeued_.end(), due);
 }
 
 std::uint64_t Outstanding::waiting_at(Now now) const {
@@ -348,7 +363,8 @@ void Outstanding::check_invariants() const {
     RQ_CHECK(count == holder.count);
     held += count;
   }
-  RQ_CHECK(held == in_flight() && lanes_.size() == held && by_wall_.size() + released_.size() == waiting_.size());
+  RQ_CHECK(held == in_flight() && lanes_.size() == held &&
+           by_wall_.size() + requeued_.size() + released_.size() == waiting_.size());
   lanes_.check_invariants();
   Position before = 0;
   for_each([&](const Entry& entry) {

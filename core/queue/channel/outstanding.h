@@ -1,8 +1,8 @@
-// The positions of one Channel that carry delivery state: in flight at a consumer, ready to be offered again, waiting for a time
-// before that, or released and waiting for their turn. Everything a position needs is one entry; the containers are links inside
+// The positions of one Channel that carry delivery state: in flight at a consumer, ready to go first, waiting for a time, or in
+// one of two lines, as requeued or as released. Everything a position needs is one entry; the containers are links inside
 // it and spare entries are kept, so that taking, finishing and releasing a message allocates nothing in a steady state.
 //
-//  I1 A position has at most one entry, and an entry is in exactly one of the four states.
+//  I1 A position has at most one entry, and an entry is in exactly one of the five states.
 //  I2 An entry in flight has an owner, a token and an armed deadline and is found by its id; no other entry has any of them.
 //  I3 Entries in flight are put into the order of their positions when somebody asks for it. Most are finished before.
 //  I4 A snapshot gets every entry as it was when the snapshot began: a transition first copies an entry that the snapshot has not
@@ -29,7 +29,7 @@ namespace intrusive = boost::intrusive;
 
 class Outstanding {
  public:
-  enum class State : std::uint8_t { free, in_flight, ready, waiting, released };
+  enum class State : std::uint8_t { free, in_flight, ready, waiting, requeued, released };
   using Link = intrusive::set_member_hook<intrusive::link_mode<intrusive::normal_link>, intrusive::optimize_size<true>>;
 
   struct Entry;
@@ -60,7 +60,7 @@ class Outstanding {
    private:
     friend class Outstanding;
     std::uint32_t snapshot_ = 0;            // the last one that has copied it, or that began before it existed
-    intrusive::list_member_hook<> listed_;  // in flight and not sorted yet, or released
+    intrusive::list_member_hook<> listed_;  // in flight and not sorted yet, requeued or released
     Link by_position_, by_wall_, by_mono_;
     Entry* owner_before_ = nullptr;
     Entry* owner_after_ = nullptr;
@@ -89,6 +89,7 @@ class Outstanding {
   // Smallest position >= from with an entry.
   std::optional<Position> next_position(Position from) const;
   Entry* lowest_ready() { return ready_.empty() ? nullptr : &*ready_.begin(); }
+  Entry* first_requeued() { return requeued_.empty() ? nullptr : &requeued_.front(); }
   Entry* first_released() { return released_.empty() ? nullptr : &released_.front(); }
   Entry* lowest_in_flight() { return in_flight() == 0 ? nullptr : &*flying().begin(); }
   Entry* first_held_by(ConsumerId owner);
@@ -98,7 +99,7 @@ class Outstanding {
   // --- transitions
   // A new entry in state ready. The position has none yet.
   Entry& add(Position position);
-  // ready or released -> in_flight.
+  // ready, requeued or released -> in_flight.
   void take(Entry& entry, const MessageMeta& meta, Token token, ConsumerId owner, Instant now, Instant deadline,
             std::int64_t lease_ns);
   // A position without an entry -> in_flight, attempts 1.
@@ -106,8 +107,9 @@ class Outstanding {
   void renew(Entry& entry, Instant deadline, std::int64_t timeout_ns);
   // in_flight at another owner, with the same token and without a deadline.
   void hand_to(Entry& entry, ConsumerId owner);
-  // any -> ready / waiting / gone.
+  // any -> ready / requeued / waiting / gone.
   void offer(Entry& entry);
+  void requeue(Entry& entry) { line_up(entry, State::requeued, requeued_); }
   void wait(Entry& entry, const MessageView::Due& due);
   void erase(Entry& entry);
   // in_flight -> released for every entry that `next()` gives before null. They queue behind those that were released earlier,
@@ -116,18 +118,15 @@ class Outstanding {
   std::size_t release_each(std::uint64_t turn, Next&& next) {
     List together;
     while (Entry* entry = next()) {
-      leave(*entry);
-      entry->state = State::released;
+      line_up(*entry, State::released, together);
       entry->turn = turn;
-      insert(waiting_, *entry);
-      together.push_back(*entry);
     }
     const std::size_t count = together.size();
     together.sort(PositionLess{});
     released_.splice(released_.end(), together);
     return count;
   }
-  // waiting -> ready for all that are due.
+  // waiting -> requeued for all that are due, lowest position first.
   void wake(Now now);
 
   // --- time
@@ -201,6 +200,7 @@ class Outstanding {
   void enter_holding(Entry& entry, ConsumerId owner);
   void leave_holding(Entry& entry);
   void leave(Entry& entry);  // out of the containers of its state
+  void line_up(Entry& entry, State state, List& line);
   static void insert(Positions& into, Entry& entry) { into.insert(into.end(), entry); }
   static Entry* find(Positions& in, Position position);
   void index(Entry& entry);
@@ -223,8 +223,8 @@ class Outstanding {
   mutable Positions sorted_;  // in flight
   mutable List unsorted_;
   Positions ready_;
-  Positions waiting_;                             // and released
-  List released_;                                 // in the order of their turns
+  Positions waiting_;                             // and both lines
+  List requeued_, released_;                      // in the order of their turns
   Tree<&Entry::by_wall_, WallLess> by_wall_;      // waiting
   Tree<&Entry::by_mono_, MonoLess> by_mono_;      // waiting, with a steady time
   DeadlineLanes<Entry> lanes_;                    // in flight

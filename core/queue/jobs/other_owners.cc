@@ -55,7 +55,7 @@ void OtherOwners::keep_channels(Topic& topic, const ListedTopic& listed, const O
   ProvisionalChannels& provisional = topic.provisional;
   for (const std::string& name : listed.channels) {
     if (topic.lane(name) != nullptr || provisional.contains(name) || nsq::ephemeral_name(name)) continue;
-    if (topic.lanes().size() + provisional.entries().size() >= storage::kChannelsMax) break;
+    if (topic.other_channels() >= storage::kChannelsMax) break;
     const Code access = shared_.access.check(topic.name(), name, now.wall);
     if (access == Code::topic_tombstoned || access == Code::channel_tombstoned) continue;
     if (io::planted(shared_.host, "ignore_listed_channels")) continue;

@@ -1,5 +1,6 @@
 // Frees space on a short volume in one order: what collection and compaction may remove anyway, and then history. The oldest
-// history of all Topics goes first, and only where that frees something. The bootstrap window stays.
+// history of all Topics goes first, and only where that frees something. The bootstrap window goes last, and only with
+// queue.bootstrap_window_yields.
 #pragma once
 
 #include <cstdint>

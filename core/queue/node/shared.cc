@@ -33,6 +33,7 @@ Shared::Shared(io::Host& host_ref, const EngineOptions& options_ref, std::size_t
   gap_budget.bytes_max = options.node_gap_bytes;
   channel_settings.gap_budget = &gap_budget;
   channel_settings.max_ack_gap = io::planted(host, "count_finished_in_the_window") ? 65'536 : options.max_ack_gap;
+  if (io::planted(host, "requeued_always_first")) channel_settings.requeued_in_a_row = UINT64_MAX;
   channel_settings.feature_level = options.feature_level;
 }
 

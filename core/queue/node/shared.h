@@ -32,6 +32,7 @@ namespace rq::queue {
 
 class Topic;
 class ChannelLane;
+class MemoryMessages;
 
 inline std::uint64_t microseconds_between(Instant from, Instant to) {
   return from < to ? static_cast<std::uint64_t>(to - from) / 1'000 : 0;
@@ -120,7 +121,7 @@ struct Shared {
   LaneTurns allowance_turns;       // who found the allowance used up
   TurnAllowance allowance;
   std::optional<storage::Fault> fault;
-  bool keep_for_channels = false;                        // a new Topic in memory is opening until it is told otherwise
+  bool keep_for_channels = false;                        // There are nsqlookupd servers, which may know more Channels.
   std::uint64_t next_serial = 1;                         // of Topics and lanes
   std::array<Reservation, Channel::kBatchMax> reserved;  // room for the batch that is being taken
 
@@ -130,6 +131,7 @@ struct Shared {
   TopicRanking syncs;               // in the relaxed modes, by the steady time at which a background sync may be due
   TopicRanking expiries;            // by the wall time of their next expiry
   TopicRanking publish_workers;     // by their last publish, so that an idle one retires when a slot is wanted
+  std::map<std::pair<std::uint64_t, TopicId>, MemoryMessages*> ephemeral_topics;  // by their bytes; each removes itself
   // Lanes by their next deadline: (nanoseconds, serial).
   std::set<std::pair<std::int64_t, std::uint64_t>> deadlines;
   std::map<std::uint64_t, ChannelLane*> lanes;  // by serial

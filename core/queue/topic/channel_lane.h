@@ -83,6 +83,15 @@ class ChannelLane {
 
   std::optional<std::uint64_t> max_deliveries;  // as declared
 
+  // --- only for an ephemeral Channel of a Topic with files
+  bool watches = false;        // It neither consumes nor holds the Topic's messages.
+  Position overflowed_at = 0;  // the last position that it had no room for
+  struct Inherited {
+    Position through = 0;
+    std::uint64_t messages = 0;
+  };
+  Inherited inherited;  // Its queue is longer by these unrouted messages until it has finished them.
+
   struct LetterBackoff {
     std::int64_t ns = 0;          // doubles with each refusal of a retry; 0 before the first
     Instant until{};              // refused dead letters wait for this

@@ -35,6 +35,10 @@ void Collection::remove_below(Position retain, Now now) {
   storage::Script& script = topic_.work.new_script(Work::collection);
   topic_.manifest.write(script);  // positions survive the removal (R41)
   for (std::size_t i = 0; i < count; ++i) leaving_bytes_ += disk.file_bytes(disk.sealed()[i]);
+  for (const auto& [name, lane] : topic_.lanes())
+    if (lane->ephemeral())
+      shared_.metrics.ephemeral_dropped_messages +=
+          lane->channel().unfinished_through(disk, disk.sealed()[count - 1].last_position);
   disk.collect(count, script);
   topic_.redriven.forget_through(disk.earliest_position() - 1);
   for (const auto& [name, lane] : topic_.lanes()) {

@@ -57,7 +57,7 @@ std::vector<std::string> DeclaredTopic::take_missing(Now now) {
   const bool held_back = shared_.draining && topic_.publisher.queued() == 0;
   if (entry_ == nullptr || !topic_.live() || held_back || io::planted(shared_.host, "ignore_declared_channels")) return names;
   incomplete_ = false;
-  std::size_t count = topic_.lanes().size() + topic_.provisional.entries().size();
+  std::size_t count = topic_.other_channels();
   for (const declared::Channel& each : entry_->channels) {
     if (topic_.lane(each.name) != nullptr) continue;
     const bool provisional = topic_.provisional.contains(each.name);

@@ -10,7 +10,13 @@ namespace rq::queue {
 ManifestStore::ManifestStore(const Topic& topic, const storage::DataPaths& paths, storage::Manifest manifest, bool has_file)
     : topic_(topic), paths_(paths), has_file_(has_file), manifest_(std::move(manifest)) {}
 
-bool ManifestStore::stale() const { return topic_.log()->next_position() != manifest_.next_position; }
+bool ManifestStore::stale() const { return topic_.log()->next_position() != manifest_.next_position || unsaved_boundary_; }
+
+void ManifestStore::pass_lazily(Position through) {
+  if (through < manifest_.unrouted_from.value()) return;
+  manifest_.unrouted_from = through + 1;
+  unsaved_boundary_ = true;
+}
 
 void ManifestStore::apply_and_write(storage::Script& script, const ManifestEdit& edit) {
   manifest_ = edited(edit);
@@ -37,6 +43,7 @@ void ManifestStore::add_write(storage::Script& script, storage::Manifest manifes
   RQ_CHECK(manifest.next_position >= manifest_.next_position);  // I2
   RQ_CHECK(manifest.expired_through < manifest.next_position && manifest.unrouted_from.value_or(0) <= manifest.next_position);
   manifest_.next_position = manifest.next_position;
+  unsaved_boundary_ = false;
   if (has_file_) script.replace_file(paths_.manifest(manifest.name), storage::encode_manifest(manifest));
 }
 

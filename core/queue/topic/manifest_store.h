@@ -31,7 +31,10 @@ class ManifestStore {
   const storage::Manifest* operator->() const { return &manifest_; }
 
   void write(storage::Script& script) { add_write(script, manifest_); }
-  bool stale() const;  // the file has an older next position than the log
+  bool stale() const;  // The file has an older next position than the log, or an older boundary.
+  // Moves the unrouted boundary behind `through`. The next write saves that.
+  void pass_lazily(Position through);
+  bool has_unsaved_boundary() const { return unsaved_boundary_; }
 
   // The edit takes effect before its fsync.
   void apply_and_write(storage::Script& script, const ManifestEdit& edit);
@@ -49,6 +52,7 @@ class ManifestStore {
   const bool has_file_;
   storage::Manifest manifest_;  // its next position is that of the last write
   std::optional<ManifestEdit> unconfirmed_;
+  bool unsaved_boundary_ = false;
 };
 
 }  // namespace rq::queue

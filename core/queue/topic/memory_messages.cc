@@ -1,6 +1,10 @@
 #include "core/queue/topic/memory_messages.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "core/base/probe.h"
+#include "core/queue/topic/ephemeral_room.h"
 #include "core/queue/topic/topic.h"
 
 namespace rq::queue {
@@ -12,43 +16,107 @@ std::unique_ptr<storage::MessageLog> MemoryMessages::make_log() {
   return log;
 }
 
-// What is at a consumer does not count, as in nsqd: its queue has given it away.
-bool MemoryMessages::has_queue_room(const ChannelLane& lane) const {
-  const std::uint64_t depth = lane.channel().depth_to(*log_, log_->written());
-  return depth < shared_.options.ephemeral_queue_messages + lane.channel().in_flight_count();
+void MemoryMessages::forget_log() {
+  rank(0);
+  log_ = nullptr;
 }
 
 void MemoryMessages::append(const Publish& request, MessageId first_id, Now now) {
-  const Topic::Lanes& lanes = topic_.lanes();
+  for (const auto& [name, lane] : topic_.lanes()) let_go_of_finished(*lane);
   const std::int64_t timestamp = log_->stamp(now);
   MessageMeta meta;
   meta.timestamp_ns = timestamp;
   meta.available_at_ms = request.delay_ms == 0 ? now.wall.ms() : timestamp / kMillisecond + request.delay_ms;
   const Instant due = request.delay_ms == 0 ? Instant::never() : now.mono + request.delay_ms * kMillisecond;
-  std::vector<ChannelLane*> without;
-  for (std::size_t i = 0; i < request.bodies.size(); ++i) {
-    const Slice& body = request.bodies[i];
-    const bool room = log_->has_room(body);
-    meta.id = first_id + i;
-    without.clear();
-    for (const auto& [name, lane] : lanes)
-      if (!room || !has_queue_room(*lane)) without.push_back(lane.get());
-    const bool waits = opening_ && room && opening_held_.size() < shared_.options.ephemeral_queue_messages;
-    const auto holders = static_cast<std::uint32_t>(lanes.size() - without.size() + (waits ? 1 : 0));
-    const bool kept =
-        holders > 0 || (lanes.empty() && room && log_->stored_messages() < shared_.options.ephemeral_queue_messages);
-    const Position position = log_->next_position();
+  std::vector<Taker> takers;
+  for (const auto& [name, lane] : topic_.lanes())
+    takers.push_back({lane.get(), ephemeral_room(shared_, *lane, request, log_->next_position(), now)});
+  meta.id = first_id;
+  for (const Slice& body : request.bodies) {
+    if (append_one(body, meta, due, takers) && request.delay_ms > 0)
+      topic_.note_deferred({log_->written(), log_->written()}, now);
+    ++meta.id;
+  }
+  if (log_->bytes() > ranked_bytes_) rank(log_->bytes());
+}
+
+bool MemoryMessages::append_one(const Slice& body, const MessageMeta& meta, Instant due, std::span<Taker> takers) {
+  const std::uint64_t limit = shared_.options.ephemeral_queue_messages;
+  const bool waits = opening_ && opening_held_.size() < limit;
+  const auto holders = static_cast<std::uint32_t>(std::ranges::count_if(takers, &Taker::room) + (waits ? 1 : 0));
+  const bool kept = (holders > 0 || (takers.empty() && log_->stored_messages() < limit)) && make_room(body, takers);
+  const Position position = log_->next_position();
+  if (kept) {
+    log_->append(body, meta, due, holders);
     if (waits) opening_held_.push_back(position);
-    if (kept) {
-      log_->append(body, meta, due, holders);
-      if (request.delay_ms > 0) topic_.note_deferred({position, position}, now);
+  } else {
+    log_->skip();
+  }
+  std::uint64_t missed = !kept && takers.empty() ? 1 : 0;
+  for (Taker& taker : takers) {
+    if (kept && taker.room > 0) {
+      --taker.room;
     } else {
-      log_->skip();
+      taker.lane->channel().drop(position, position);
+      ++missed;
     }
-    for (ChannelLane* lane : without) lane->channel().drop(position, position);
-    RQ_SOMETIMES(!without.empty() || !kept, "ephemeral: the newest message is dropped");
+  }
+  RQ_SOMETIMES(missed > 0, "ephemeral: the newest message is dropped");
+  shared_.metrics.ephemeral_dropped_messages += missed;
+  return kept;
+}
+
+// --- the node's budget
+
+bool MemoryMessages::make_room(const Slice& body, std::span<const Taker> takers) {
+  const std::uint64_t cost = storage::MemoryLog::cost(body);
+  if (cost > shared_.ephemeral.limit_bytes) return false;
+  while (!log_->has_room(body)) {
+    MemoryMessages* other = largest();
+    if (other != nullptr && other->log_->bytes() > log_->bytes() + cost) {
+      other->shed(other->log_->newest());
+      continue;
+    }
+    // This Topic holds most. A Channel that is past the oldest message must not lose new ones to a slower Channel.
+    const Position oldest = log_->next_present(1);
+    const auto is_ahead = [oldest](const Taker& taker) { return taker.room > 0 && taker.lane->channel().is_finished(oldest); };
+    if (std::ranges::none_of(takers, is_ahead)) return false;
+    shed(oldest);
+  }
+  return true;
+}
+
+MemoryMessages* MemoryMessages::largest() const {
+  while (!shared_.ephemeral_topics.empty()) {
+    MemoryMessages* top = shared_.ephemeral_topics.rbegin()->second;
+    if (top->log_->bytes() >= top->ranked_bytes_) return top;
+    top->rank(top->log_->bytes());
+  }
+  return nullptr;
+}
+
+void MemoryMessages::rank(std::uint64_t bytes) {
+  shared_.ephemeral_topics.erase({std::exchange(ranked_bytes_, bytes), topic_.id()});
+  if (bytes > 0) shared_.ephemeral_topics[{bytes, topic_.id()}] = this;
+}
+
+// A consumer that has the message in flight gets its RDY back, as after an empty.
+void MemoryMessages::shed(Position position) {
+  const MessageId id = log_->remove(position);
+  const auto held = std::ranges::equal_range(opening_held_, position);
+  opening_held_.erase(held.begin(), held.end());
+  if (topic_.lanes().empty()) ++shared_.metrics.ephemeral_dropped_messages;
+  for (const auto& [name, lane] : topic_.lanes()) {
+    const Channel::Released delivery{lane->channel().holder(id), id};
+    std::optional<storage::WalCommand> none;
+    if (!lane->channel().finish_position(position, id, none)) continue;
+    topic_.dispatcher.take_back({&delivery, 1});
+    ++shared_.metrics.ephemeral_dropped_messages;
+    lane->mark();
   }
 }
+
+// --- Channels
 
 // The first Channel gets what the Topic has kept for it, and so does every Channel while the Topic is opening.
 void MemoryMessages::hold_for(ChannelLane& lane) {

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "core/nsq/names.h"
+#include "core/nsq/tail_channel.h"
 #include "core/queue/topic/operations.h"
 #include "core/queue/topic/topic.h"
 #include "core/storage/checkpoint.h"
@@ -12,17 +13,21 @@ Operations::Progress Operations::begin_create_channel(const Operation& operation
   const std::string& name = operation.channel;
   if (ChannelLane* existing = topic_.lane(name)) return enter_channel(operation, *existing);
   if (operation.if_provisional && !topic_.provisional.contains(name)) return answer(operation, {Code::channel_not_found, {}});
-  if (!room_for_channel(name)) return answer(operation, {Code::channel_limit, "the Topic has 1024 Channels"});
+  if (!room_for_channel(name))
+    return answer(operation, {Code::channel_limit, nsq::ephemeral_name(name) ? "the Topic has 65536 ephemeral Channels"
+                                                                             : "the Topic has 1024 Channels"});
   const Position start = topic_.retention.channel_start(nsq::ephemeral_name(name), now);
   if (!nsq::ephemeral_name(name) && !topic_.memory.in_use()) return write_channels({new_channel(name, start)});
   ChannelLane& lane = topic_.add_lane(new_channel(name, start), true);
+  lane.watches = operation.options.live_feed || nsq::is_tail_channel(name);
   topic_.memory.hold_for(lane);
   shared_.meta->bump_revision();
   return enter_channel(operation, lane);
 }
 
 bool Operations::room_for_channel(const std::string& name) const {
-  return topic_.provisional.contains(name) || topic_.lanes().size() + topic_.provisional.entries().size() < storage::kChannelsMax;
+  if (nsq::ephemeral_name(name)) return topic_.ephemeral_channels() < Topic::kEphemeralChannelsMax;
+  return topic_.provisional.contains(name) || topic_.other_channels() < storage::kChannelsMax;
 }
 
 Operations::Progress Operations::write_channels(const std::vector<storage::ChannelImage>& images) {

@@ -5,6 +5,7 @@
 
 #include "core/base/probe.h"
 #include "core/nsq/rejections.h"
+#include "core/queue/topic/ephemeral_room.h"
 #include "core/queue/topic/topic.h"
 
 namespace rq::queue {
@@ -134,21 +135,21 @@ storage::TopicLog::Appended Publisher::append(const Publish& request, MessageId 
   note_tail();
   shared_.metadata.after_append(topic_.metadata);
   topic_.expiry.on_publish();
-  drop_newest(appended.first, request.bodies.size());
+  drop_newest(request, {appended.first, appended.last}, now);
   return appended;
 }
 
 // An ephemeral Channel of a Topic with files is a cursor over its log, with the same bound as a queue in memory.
-void Publisher::drop_newest(Position first, std::uint64_t count) {
-  const std::uint64_t limit = shared_.options.ephemeral_queue_messages;
+void Publisher::drop_newest(const Publish& request, storage::Range positions, Now now) {
+  if (topic_.ephemeral_channels() == 0) return;
   for (const auto& [name, lane] : topic_.lanes()) {
     if (!lane->ephemeral()) continue;
-    Channel& channel = lane->channel();
-    const std::uint64_t before = channel.depth_to(*topic_.log(), first - 1);
-    const std::uint64_t room = limit - std::min(limit, before - std::min(before, channel.in_flight_count()));
-    if (room >= count) continue;
+    const std::uint64_t room = ephemeral_room(shared_, *lane, request, positions.first, now);
+    if (room == request.bodies.size()) continue;
     RQ_SOMETIMES(true, "ephemeral: a Channel over files drops the newest message");
-    channel.drop(first + room, first + count - 1);
+    lane->channel().drop(positions.first + room, positions.last);
+    lane->overflowed_at = positions.last;
+    shared_.metrics.ephemeral_dropped_messages += request.bodies.size() - room;
   }
 }
 

@@ -74,7 +74,7 @@ class Publisher {
   bool take_ids(const Publish& request, MessageId& first_id);
   storage::TopicLog::Appended append(const Publish& request, MessageId first_id, Now now);
   void look_for_readers(const Publish& request, Now now);
-  void drop_newest(Position first, std::uint64_t count);
+  void drop_newest(const Publish& request, storage::Range positions, Now now);
   void account(Publish& request, const storage::TopicLog::Appended& appended, Now now);
   Instant sync_deadline() const;  // in the relaxed modes, when the background sync is due
   void sync_if_due(Now now);

@@ -61,7 +61,14 @@ void RedrivenCopies::pump() {
 
 void RedrivenCopies::on_written(const storage::Script& script) {
   writing_ = false;
-  if (script.failed()) warn(storage::describe(script.error()));
+  if (script.failed() && !failed_) warn(storage::describe(script.error()));
+  failed_ = script.failed();
+}
+
+void RedrivenCopies::retry() {
+  if (!failed_ || writing_) return;
+  unsaved_ = true;
+  topic_.mark();
 }
 
 void RedrivenCopies::warn(std::string_view reason) {

@@ -25,6 +25,7 @@ class RedrivenCopies {
   void forget_through(Position through);
   void pump();
   void on_written(const storage::Script& script);
+  void retry();  // Writes the file again if that has failed.
   bool settled() const { return unchecked_.empty() && !unsaved_ && !writing_; }
 
   const storage::PositionSet& positions() const { return positions_; }
@@ -42,7 +43,7 @@ class RedrivenCopies {
   storage::PositionSet positions_;
   std::vector<storage::RedrivenRun> runs_;       // ascending
   std::vector<storage::RedrivenRun> unchecked_;  // descending
-  bool unsaved_ = false, writing_ = false;
+  bool unsaved_ = false, writing_ = false, failed_ = false;
 };
 
 }  // namespace rq::queue

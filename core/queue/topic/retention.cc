@@ -43,7 +43,20 @@ Position Retention::lowest_read() const {
 }
 
 Position Retention::window_from(Now now) const {
-  return std::max(topic_.disk()->first_not_older(shared_.window.for_collection(now)), topic_.limit.dropped_through() + 1);
+  const Position given_up = std::max(topic_.limit.dropped_through(), window_given_up_);
+  return std::max(topic_.disk()->first_not_older(shared_.window.for_collection(now)), given_up + 1);
+}
+
+Position Retention::lagging() const {
+  Position lowest = kNothingHeld;
+  for (const auto& [name, lane] : topic_.lanes())
+    if (lane->ephemeral() && !lane->watches && lane->overflowed_at <= lane->channel().ack_floor())
+      lowest = std::min(lowest, lane->channel().ack_floor() + 1);
+  return std::max(lowest, window_given_up_ + 1);
+}
+
+bool Retention::may_lack_channels(Now now) const {
+  return (shared_.keep_for_channels && !channels_confirmed) || shared_.window.awaits_answer(now);
 }
 
 Position Retention::kept_from(Now now) const { return std::min(window_from(now), topic_.history.first(now)); }
@@ -60,7 +73,12 @@ Position Retention::gone_through(Question question) const {
 
 // --- the answers
 
-Position Retention::removable_below(Question question, Position kept) const {
+Position Retention::removable_below(Question question, Spare spare, Now now) const {
+  Position kept = spare == Spare::everything ? kept_from(now) : window_from(now);
+  if (shared_.options.bootstrap_window_yields) {
+    if (question == Question::collection) kept = std::min(kept, lagging());
+    if (spare == Spare::nothing && !may_lack_channels(now)) kept = topic_.log()->next_position();
+  }
   return std::min(held_from(question), std::max(kept, gone_through(question) + 1));
 }
 

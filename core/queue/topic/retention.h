@@ -12,6 +12,8 @@
 //  hold         lowest          its segment   -          A read has an offset into the file, or an intent names the message.
 //  kept         first           first         -          The bootstrap window and the history are finished messages that a new
 //                                                        Channel or a rewind may ask for.
+//  lagging      floor           -             -          An ephemeral Channel that has not overflowed, where the window yields:
+//                                                        it yields with it. Compaction copies these messages.
 //
 // A bound says through which position messages may be gone. Nothing is kept below it, and nobody starts there:
 //
@@ -23,6 +25,7 @@
 //  collected  -            -           -        yes          yes     A Channel skips missing positions by itself.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <set>
 
@@ -52,14 +55,24 @@ class Retention {
   Holds reads;    // Eviction and the Topic's deletion wait for these too.
   Holds intents;  // They name the sources of dead letters.
 
+  // --- Channels that only other Brokers have
+  bool channels_confirmed = false;  // The nsqlookupd servers have named none.
+  bool may_lack_channels(Now now) const;
+
+  // --- a lack of space, which takes the history first. If the window may not yield, the last answer is that of the one before.
+  enum class Spare : std::uint8_t { everything, window, nothing };
+  void give_up_window_through(Position through) { window_given_up_ = std::max(window_given_up_, through); }
+
   // --- collection and eviction
-  Position collectable_below(Now now) const { return removable_below(Question::collection, kept_from(now)); }
-  Position collectable_without_history(Now now) const { return removable_below(Question::collection, window_from(now)); }
+  Position collectable_below(Now now, Spare spare = Spare::everything) const {
+    return removable_below(Question::collection, spare, now);
+  }
   Position lowest_read() const;
 
   // --- compaction
-  Position compactable_below(Now now) const { return removable_below(Question::compaction, kept_from(now)); }
-  Position compactable_without_history(Now now) const { return removable_below(Question::compaction, window_from(now)); }
+  Position compactable_below(Now now, Spare spare = Spare::everything) const {
+    return removable_below(Question::compaction, spare, now);
+  }
   bool has_intent_in(const storage::SegmentInfo& segment) const;
   bool may_replace(const storage::SegmentInfo& segment) const;
 
@@ -79,7 +92,8 @@ class Retention {
 
  private:
   enum class Question : std::uint8_t { collection, compaction, backlog, channel_start, view_start, rewind };
-  Position removable_below(Question question, Position kept) const;
+  Position removable_below(Question question, Spare spare, Now now) const;
+  Position lagging() const;
   Position gone_through(Question question) const;
   Position held_from(Question question) const;
   Position unrouted(Question question) const;
@@ -88,6 +102,7 @@ class Retention {
 
   const Shared& shared_;
   const Topic& topic_;
+  Position window_given_up_ = 0;
 };
 
 }  // namespace rq::queue

@@ -112,6 +112,7 @@ void Topic::advance(Now now) {
   if (phase_ == Phase::gone) return;
   expiry.pump(now);  // an operation may have wanted a pass, or kept one waiting
   redriven.pump();
+  readers.pump(now);
   collection.pump(now);
   limit.pump(now);
   publisher.pump(now);
@@ -126,6 +127,7 @@ ChannelLane* Topic::lane(std::string_view channel) {
 ChannelLane& Topic::add_lane(const storage::ChannelImage& image, bool in_memory) {
   const auto [at, added] = lanes_.emplace(image.name, std::make_unique<ChannelLane>(shared_, *this, image, in_memory));
   RQ_CHECK(added);
+  if (at->second->ephemeral()) ++ephemeral_lanes_;
   if (const auto* listed = declared.channel(image.name)) at->second->max_deliveries = listed->max_deliveries;
   publisher.on_new_channel();
   return *at->second;
@@ -150,18 +152,14 @@ void Topic::remove_lane(std::string_view channel) {
   memory.let_go(lane, log_->written());
   dispatcher.unmark(lane);
   inheritance.channels.erase(found->first);
+  readers.on_leaving(lane);
+  if (lane.ephemeral()) --ephemeral_lanes_;
   lanes_.erase(found);
   declared.note_removal();
   if (!live() || !nsq::ephemeral_name(name_) || !lanes_.empty()) return;
   RQ_SOMETIMES(true, "ephemeral: a Topic goes with its last Channel");
   if (memory.in_use()) manifest.apply_in_memory({.unrouted_from = log_->next_position()});
   operations.add({.action = Admin::delete_topic, .if_unused = true});  // a SUB that is queued already keeps the Topic
-}
-
-std::size_t Topic::durable_lanes() const {
-  if (memory.in_use()) return lanes_.size();
-  return static_cast<std::size_t>(
-      std::count_if(lanes_.begin(), lanes_.end(), [](const auto& entry) { return !entry.second->ephemeral(); }));
 }
 
 bool Topic::delivers(const ChannelLane& lane) const {
@@ -191,6 +189,7 @@ void Topic::end_deletion() {
   listeners_.letters->on_deleted(*this);
   for (const auto& [name, lane] : lanes_) dispatcher.unmark(*lane);
   lanes_.clear();
+  ephemeral_lanes_ = 0;
   log_.reset();
   disk_ = nullptr;
   memory.forget_log();

@@ -16,6 +16,7 @@
 #include "core/queue/topic/collection.h"
 #include "core/queue/topic/declared_topic.h"
 #include "core/queue/topic/dispatcher.h"
+#include "core/queue/topic/ephemeral_readers.h"
 #include "core/queue/topic/eviction.h"
 #include "core/queue/topic/expiry.h"
 #include "core/queue/topic/history.h"
@@ -66,7 +67,11 @@ class Topic {
   ChannelLane& add_lane(const storage::ChannelImage& image, bool in_memory);
   ChannelLane& replace_lane(const storage::ChannelImage& image);  // The old one has no consumers and nothing on its way.
   void remove_lane(std::string_view channel);
-  std::size_t durable_lanes() const;
+  std::size_t durable_lanes() const { return lanes_.size() - (memory.in_use() ? 0 : ephemeral_lanes_); }
+  // Channels with ephemeral names have a limit of their own.
+  static constexpr std::size_t kEphemeralChannelsMax = 65'536;
+  std::size_t ephemeral_channels() const { return ephemeral_lanes_; }
+  std::size_t other_channels() const { return lanes_.size() - ephemeral_lanes_ + provisional.entries().size(); }
   // The Channel, or the Topic if `channel` is empty, is new here and delivers nothing because other owners have paused it.
   bool held(std::string_view channel) const {
     return inheritance.awaits_pause(channel) && shared_.pauses_elsewhere.has(name_, channel);
@@ -112,6 +117,7 @@ class Topic {
   std::unique_ptr<storage::MessageLog> log_;
   storage::TopicLog* disk_ = nullptr;  // the log, when it has files
   Lanes lanes_;
+  std::size_t ephemeral_lanes_ = 0;
   Position paused_at_ = 0;     // the written position when the Topic was paused
   Position pages_passed_ = 0;  // passed_through() when pages were last dropped
 
@@ -131,6 +137,7 @@ class Topic {
   SizeLimit limit{shared_, *this};
   TopicWork work{shared_, *this};
   MemoryMessages memory{shared_, *this};
+  EphemeralReaders readers{shared_, *this};
   Publisher publisher{shared_, *this};
   Operations operations{shared_, *this};
   Expiry expiry{shared_, *this};

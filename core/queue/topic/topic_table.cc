@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/nsq/names.h"
+
 namespace rq::queue {
 
 Topic* TopicTable::find(std::string_view name) const {
@@ -23,6 +25,7 @@ Topic* TopicTable::live(std::string_view name) const {
 Topic& TopicTable::add(std::unique_ptr<Topic> topic) {
   Topic& added = *topic;
   by_id_.emplace(added.id(), &added);
+  if (added.memory.in_use()) in_memory_.insert(added.id());
   by_name_.emplace(added.name(), std::move(topic));
   return added;
 }
@@ -33,7 +36,8 @@ Topic& TopicTable::add_recovered(storage::TopicImage image) {
 
 // A creation sets aside the files that have no manifest. Only a client may cause that, and only for a Topic that is not declared.
 Outcome TopicTable::check_creation(std::string_view name, bool by_client) const {
-  if (size() >= shared_.options.max_topics) return {Code::topic_limit, "the Broker has queue.max_topics Topics"};
+  const std::size_t of_its_kind = nsq::ephemeral_name(name) ? in_memory_.size() : size() - in_memory_.size();
+  if (of_its_kind >= shared_.options.max_topics) return {Code::topic_limit, "the Broker has queue.max_topics Topics"};
   if (std::ranges::find(without_manifest_, name) == without_manifest_.end()) return {};
   if (by_client && shared_.entry_of(name) == nullptr) return {};
   return {Code::manifest_lost, kManifestLost};
@@ -75,6 +79,7 @@ void TopicTable::remove_gone(Topic& topic, Now now) {
   std::deque<Operation> rest = topic.operations.take_waiting();
   const std::string name = topic.name();
   by_id_.erase(topic.id());
+  in_memory_.erase(topic.id());
   by_name_.erase(name);
   for (Operation& operation : rest) {
     if (operation.declared) continue;

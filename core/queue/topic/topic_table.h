@@ -3,6 +3,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -49,6 +50,7 @@ class TopicTable {
   Listeners listeners_;
   std::map<std::string, std::unique_ptr<Topic>, std::less<>> by_name_;
   std::unordered_map<TopicId, Topic*> by_id_;
+  std::set<TopicId> in_memory_;  // They are counted apart from the Topics with files.
 };
 
 }  // namespace rq::queue

@@ -1,0 +1,35 @@
+#include "core/queue/topic/ephemeral_room.h"
+
+#include <algorithm>
+
+#include "core/queue/topic/topic.h"
+
+namespace rq::queue {
+namespace {
+
+std::uint64_t free_rdy(const Shared& shared, ChannelLane& lane) {
+  if (!lane.topic().delivers(lane) || io::planted(shared.host, "drop_before_a_ready_consumer")) return 0;
+  std::uint64_t sum = 0;
+  for (const ConsumerId id : lane.consumers) {
+    const Consumer& consumer = *shared.consumers.find(id);
+    sum += consumer.rdy - std::min<std::uint64_t>(consumer.rdy, consumer.outstanding);
+  }
+  return sum;
+}
+
+}  // namespace
+
+std::uint64_t ephemeral_room(const Shared& shared, ChannelLane& lane, const Publish& request, Position first, Now now) {
+  const Topic& topic = lane.topic();
+  Channel& channel = lane.channel();
+  const std::uint64_t count = request.bodies.size(), depth = channel.depth_to(*topic.log(), first - 1);
+  std::uint64_t most = shared.options.ephemeral_queue_messages;
+  if (request.delay_ms > 0 || depth + count <= most) return count;
+  channel.wake_requeued(now);
+  most += channel.in_flight_count() + free_rdy(shared, lane);
+  most += channel.requeued_future_count(now) + topic.deferred.count_after(channel.ack_floor(), now).messages;
+  if (channel.ack_floor() < lane.inherited.through) most += lane.inherited.messages;
+  return std::min(count, most - std::min(most, depth));
+}
+
+}  // namespace rq::queue
