@@ -19,7 +19,7 @@ bool Ledger::lease_certain(const Consumer& consumer, const Held& held, Instant n
 }
 
 // A delivery just arrived and is in `held`: if the connection now holds more than RDY allows, its oldest commands must have been
-// credited, which happens only after their barrier.
+// credited. All but the last `unsynced_finishes` of those have passed their barrier.
 void Ledger::take_credit(Consumer& consumer, Now now) {
   if (consumer.held.size() <= consumer.rdy_bound) return;
   std::vector<std::pair<const std::string, Held>*> certain;
@@ -38,7 +38,7 @@ void Ledger::take_credit(Consumer& consumer, Now now) {
     credits = certain.size();
   }
   Channel& channel = channels_[consumer.channel];
-  for (std::size_t i = 0; i < credits; ++i) {
+  for (std::size_t i = 0; i + settings_.unsynced_finishes < credits; ++i) {
     const Held& held = certain[i]->second;
     Copy& copy = channel.copies[held.message];
     if (held.pending == Held::Pending::req) {

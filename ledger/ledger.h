@@ -4,7 +4,7 @@
 //
 //  L1  a delivered body was attempted on that Topic, byte for byte, and never after a definite refusal
 //  L2  an id belongs to one message for ever, and a message has one id and one timestamp in every Channel
-//  L3  a FIN whose RDY credit was seen is final
+//  L3  a FIN is final once its RDY credit was seen, and `unsynced_finishes` further credits
 //  L4  acknowledged and unfinished is delivered again: checked by audit() (R14: acknowledged is durable; R40: it is still
 //      there)
 //  L5  one consumer at a time per (Channel, message) within its lease
@@ -64,6 +64,7 @@ struct Settings {
   std::int64_t zombie_ns = 120 * kSecond;          // longest time that the Broker serves a connection whose client is gone
   std::int64_t delay_slack_ns = 2 * kMillisecond;  // delays are kept in milliseconds
   std::int64_t relaxed_ns = 0;                     // relaxed ack modes: a power loss may take what was answered this long before
+  std::size_t unsynced_finishes = 0;
   // Dead letters: the suffix of their Topics, empty without any; attempts from which on a message moves, 0 without a limit.
   std::string dead_letter_suffix = {};
   std::uint16_t attempts_max = 0;

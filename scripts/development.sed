@@ -8,3 +8,4 @@ s/^data_path = .*/data_path = "data"/
 s/^disk_high_watermark_percent = .*/disk_high_watermark_percent = 100/
 s/^disk_low_watermark_percent = .*/disk_low_watermark_percent = 99/
 s/^min_free_bytes = .*/min_free_bytes = 67108864/
+s/^# unsynced_finishes = .*/unsynced_finishes = 64/

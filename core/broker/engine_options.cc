@@ -21,6 +21,7 @@ queue::EngineOptions engine_options(const Config& config, const Process& process
   o.entry_cache_bytes = config.storage.entry_cache_bytes;
   o.message_index_cache_bytes = config.storage.message_index_cache_bytes;
   o.max_message_bytes = config.queue.max_message_bytes;
+  o.unsynced_finishes = config.queue.unsynced_finishes;
   o.max_topics = config.queue.max_topics;
   o.max_ack_gap = config.queue.max_ack_gap == kAckGapUnset ? queue::kNoAckWindow : config.queue.max_ack_gap;
   o.node_gap_bytes = config.limits.node_gap_bytes;
@@ -38,6 +39,8 @@ queue::EngineOptions engine_options(const Config& config, const Process& process
   o.dead_letters.suffix = config.queue.dead_letter_suffix;
   o.max_channel_consumers = config.limits.max_channel_consumers;
   o.ephemeral_queue_messages = config.queue.ephemeral_queue_messages;
+  o.ephemeral_channels_consume = config.queue.ephemeral_channels_consume;
+  o.bootstrap_window_yields = config.queue.bootstrap_window_yields;
   o.node_ephemeral_bytes = config.limits.node_ephemeral_bytes;
   o.console_management = config.security.console_management_enabled;
   o.follows_owners = !config.node.discovery_urls.empty();

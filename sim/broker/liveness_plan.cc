@@ -12,6 +12,7 @@ std::span<const Plan::Key> Plan::keys() {
       {"max_attempts", &Plan::max_attempts},
       {"refuse_letters", &Plan::refuse_letters},
       {"tight_slots", &Plan::tight_slots},
+      {"unsynced_finishes", &Plan::unsynced_finishes},
       {"topics", &Plan::topics},
       {"channels", &Plan::channels},
       {"consumers", &Plan::consumers},
@@ -46,6 +47,7 @@ Plan Plan::draw(const Random& random) {
   p.max_attempts = draws.maybe("max_attempts", 4, 2, 6);
   p.refuse_letters = draws.maybe("refuse_letters", 5, 1, 1);
   p.tight_slots = draws.maybe("tight_slots", 4, 1, 1);
+  p.unsynced_finishes = draws.one_of("unsynced_finishes", {0, 0, 2, 64});
   p.topics = draws.one_of("topics", {1, 1, 2, 3});
   p.channels = draws.one_of("channels", {1, 1, 2});
   p.consumers = draws.one_of("consumers", {1, 1, 2, 3});
@@ -79,6 +81,7 @@ broker::Config Plan::config() const {
   config.queue.bootstrap_retention_seconds = 1;
   config.queue.max_message_bytes = config.limits.max_body_bytes = 400'000;
   config.queue.max_delivery_attempts = max_attempts > 0 ? count(max_attempts) : 65'535;
+  config.queue.unsynced_finishes = count(unsynced_finishes);
   if (refuse_letters != 0) config.queue.max_topics = count(topics + (stalled > 0 ? 1 : 0) + (flood > 0 ? 1 : 0));
   config.limits.node_delivery_inflight_bytes = 8 << 20;
   config.limits.connection_delivery_inflight_bytes = count(connection_bytes);

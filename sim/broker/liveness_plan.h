@@ -26,6 +26,7 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t max_attempts = 0;              // 0: no dead letters
   std::int64_t refuse_letters = 0;            // 1: the Topic limit leaves no room for a dead-letter Topic
   std::int64_t tight_slots = 0;               // 1: no more message slots than the consumers can use
+  std::int64_t unsynced_finishes = 0;
   // Ordinary traffic
   std::int64_t topics = 1, channels = 1, consumers = 1;  // Channels per Topic, consumers per Channel
   std::int64_t publish_gap_ms = 50;                      // mean pause between publishes

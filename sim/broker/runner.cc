@@ -34,6 +34,7 @@ ledger::Settings ledger_settings(const Swarm& swarm) {
   settings.bootstrap_ns = swarm.bootstrap_s * kSecond;
   settings.transit_ns = swarm.transit_ns();
   if (swarm.max_attempts > 0 || swarm.retention_s > 0) settings.dead_letter_suffix = swarm.config().queue.dead_letter_suffix;
+  settings.unsynced_finishes = swarm.config().queue.unsynced_finishes;
   settings.moves_may_wait = swarm.manage_gap_ms > 0;
   settings.attempts_max = static_cast<std::uint16_t>(swarm.max_attempts);
   if (swarm.ack_mode != 0) settings.relaxed_ns = settings.transit_ns + kSecond + swarm.relaxed_ms * kMillisecond;

@@ -50,6 +50,7 @@ constexpr Swarm::Key kKeys[] = {
     {"producers", &Swarm::producers},
     {"consumers", &Swarm::consumers},
     {"late_channel_ms", &Swarm::late_channel_ms},
+    {"unsynced_finishes", &Swarm::unsynced_finishes},
     {"ephemeral", &Swarm::ephemeral},
     {"ephemeral_queue", &Swarm::ephemeral_queue},
     {"requests", &Swarm::requests},
@@ -187,6 +188,7 @@ Swarm Swarm::draw(const Random& random, std::string_view overrides) {
     s.consumers = std::max<std::int64_t>(s.consumers, 2);
   }
   s.late_channel_ms = draws.maybe("late_channel_ms", 2, 500, s.safety_ms);
+  s.unsynced_finishes = draws.one_of("unsynced_finishes", {0, 0, 0, 0, 0, 1, 4, 64});
   s.ephemeral = draws.maybe("ephemeral", 1, 1, 1);
   s.ephemeral_queue = draws.one_of("ephemeral_queue", {1, 4, 10'000});
   s.requests = between("requests", 5, 60);
@@ -279,6 +281,7 @@ broker::Config Swarm::config() const {
   config.queue.max_message_bytes = positive(body_bytes);
   config.queue.max_ack_gap = positive(ack_gap);
   config.limits.node_gap_bytes = positive(gap_bytes);
+  config.queue.unsynced_finishes = static_cast<std::uint64_t>(unsynced_finishes);
   config.queue.ephemeral_queue_messages = positive(ephemeral_queue);
   config.queue.bootstrap_retention_seconds = positive(bootstrap_s);
   config.queue.publish_ack_mode = static_cast<queue::AckMode>(ack_mode);

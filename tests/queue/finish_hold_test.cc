@@ -66,6 +66,22 @@ TEST_F(FinishHold, AConsumerThatHasNothingElseIsNotHeldUp) {
   }
 }
 
+TEST_F(FinishHold, UnsyncedFinishesReturnCreditUpToTheirBoundAndNothingElse) {
+  w.set_options([](EngineOptions& options) { options.unsynced_finishes = 4; });
+  w.restart();
+  begin(10, 1);
+  w.disk.faults.latency_ns_min = w.disk.faults.latency_ns_max = kSecond;
+  while (finished < w.shard().deliveries.size()) {
+    finish(1);
+    w.world.run_for(kHold);
+  }
+  EXPECT_EQ(finished, 5u);
+  EXPECT_EQ(w.engine().metrics().finished_messages, 0u);
+  EXPECT_EQ(w.engine().metrics().in_flight_messages, 5u);
+  settle();
+  EXPECT_EQ(w.shard().deliveries.size(), 6u);
+}
+
 TEST_F(FinishHold, HalfOfWhatAConsumerHasEndsTheHold) {
   begin(100, 8);
   finish(1);

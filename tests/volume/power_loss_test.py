@@ -29,8 +29,8 @@ def body_of(number):
 
 
 class Book:
-    def __init__(self):
-        self.sent = 0
+    def __init__(self, unsynced):
+        self.sent, self.unsynced = 0, unsynced
         self.acknowledged = collections.defaultdict(set)    # by Topic
         self.answered = collections.defaultdict(set)        # by Topic and Channel: a FIN was sent
         self.durable = collections.defaultdict(set)         # likewise: that FIN was durable
@@ -69,7 +69,7 @@ class Producer(Connection):
 
 
 class Consumer(Connection):
-    """A slot comes back only when its FIN is durable. So each message proves the FIN that was sent RDY messages earlier."""
+    """Each message proves that the FIN is durable which was sent RDY plus unsynced_finishes messages earlier."""
 
     def __init__(self, server, book, topic, channel, rdy):
         super().__init__(server, book, topic)
@@ -82,7 +82,7 @@ class Consumer(Connection):
         number = int(data[26:data.index(b" ", 26)])
         assert data[26:] == body_of(number), f"message {number} has another body"
         assert number not in self.book.durable[self.key], f"message {number} returns to {self.key} after its FIN was durable"
-        if len(self.finishing) == self.rdy:
+        if len(self.finishing) == self.rdy + self.book.unsynced:
             self.book.durable[self.key].add(self.finishing.popleft())
         self.finishing.append(number)
         self.book.answered[self.key].add(number)
@@ -119,17 +119,17 @@ def has_zeroed_sector(data):
     return any(bytes(24) in path.read_bytes() for path in (*active, *data.glob("topics/*/channels/*.wal")))
 
 
-@pytest.mark.parametrize("file_system", list(device.MKFS))
-def test_power_loss(workspace, options, file_system):
+@pytest.mark.parametrize("file_system, unsynced", [*((name, 0) for name in device.MKFS), pytest.param("ext4", 64, id="unsynced")])
+def test_power_loss(workspace, options, file_system, unsynced):
     workers.require("--mount")
     if file_system not in pathlib.Path("/proc/filesystems").read_text().split():
         pytest.skip("the kernel has not loaded " + file_system)
     folder, rounds = workspace.folder, options.rounds or 3
-    draws, book, lost, replays, compactions, zeroed = random.Random(options.seed), Book(), 0, 0, 0, 0
+    draws, book, lost, replays, compactions, zeroed = random.Random(options.seed), Book(unsynced), 0, 0, 0, 0
     with device.Device(device.build(ROOT / "build" / "bench"), folder, 4 << 30, (1e5, 1e9, 200), True, file_system) as disk:
         (disk.root / "data").mkdir()
         (folder / "data").symlink_to(disk.root / "data")    # The configuration and the log stay outside.
-        server = workspace.broker(CONFIG, level=options.level)
+        server = workspace.broker(CONFIG | {"queue": CONFIG["queue"] | {"unsynced_finishes": unsynced}}, level=options.level)
         try:
             server.wait_ready().wait_healthy()
             for topic in range(TOPICS):

@@ -1,6 +1,7 @@
 // What the Topics of one Broker share: the disk machines, the consumers, the events, the budgets. Owned by the Engine.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <deque>
@@ -44,11 +45,12 @@ struct Consumer {
   ChannelLane* lane = nullptr;
   SubscribeOptions options;
   std::uint32_t rdy = 0;
-  std::uint64_t outstanding = 0;  // reservations whose FIN or REQ is not durable yet and that did not time out
-  std::uint64_t finishing = 0;    // of them: FIN or REQ is on its way to the disk
-  std::uint64_t held_bytes = 0;   // of the node's byte budget: handed over, not written yet
-  std::uint32_t sample_turn = 0;  // cycles 0..99
-  Instant answered_at{};          // its last FIN or REQ, or when it got a message while it held none
+  std::uint64_t outstanding = 0;   // reservations whose FIN or REQ is not durable yet and that did not time out
+  std::uint64_t finishing = 0;     // of them: FIN or REQ is on its way to the disk
+  std::uint64_t unsynced_max = 0;  // So many of those have returned their RDY credit already.
+  std::uint64_t held_bytes = 0;    // of the node's byte budget: handed over, not written yet
+  std::uint32_t sample_turn = 0;   // cycles 0..99
+  Instant answered_at{};           // its last FIN or REQ, or when it got a message while it held none
   std::optional<WallTime> finished_at;
   bool writable = true;
   bool fetching = false;  // a batch is being read for it
@@ -57,7 +59,8 @@ struct Consumer {
     return outstanding > finishing ? microseconds_between(answered_at, now) / 1'000'000 : 0;
   }
   std::int64_t lease_ns() const { return options.message_timeout_ms * kMillisecond; }
-  bool ready() const { return rdy > outstanding && writable && !fetching && !(full && held_bytes > 0); }
+  std::uint64_t free_rdy() const { return std::max(rdy + std::min(finishing, unsynced_max), outstanding) - outstanding; }
+  bool ready() const { return free_rdy() > 0 && writable && !fetching && !(full && held_bytes > 0); }
 };
 
 class ConsumerTable {

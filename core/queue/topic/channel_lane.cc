@@ -14,6 +14,11 @@ namespace {
 std::uint64_t microseconds_since(Instant since, Now now) {
   return static_cast<std::uint64_t>(std::max<std::int64_t>(0, now.mono - since)) / 1'000;
 }
+
+// The second half of the unsynced finishes is for the time that the barrier takes.
+bool short_of_credit(const Consumer& consumer) {
+  return consumer.outstanding >= consumer.rdy && 2 * consumer.finishing >= consumer.unsynced_max;
+}
 }  // namespace
 
 ChannelLane::ChannelLane(Shared& shared, Topic& topic, const storage::ChannelImage& image, bool in_memory)
@@ -65,7 +70,10 @@ void ChannelLane::commit(const std::optional<storage::WalCommand>& command, cons
   pending_.push_back({command, done, now.mono, command ? now_kept() : Kept{}});
   if (io::planted(shared_.host, "credit_before_barrier") && !done.reply)
     return report(std::exchange(pending_.back().done, {}), now.mono, now);
-  if (Consumer* consumer = finishing(done)) consumer->finishing += done.count;
+  Consumer* consumer = finishing(done);
+  if (consumer == nullptr) return;
+  if (consumer->finishing < consumer->unsynced_max) mark();
+  consumer->finishing += done.count;
 }
 
 void ChannelLane::tell_limit(const storage::WalCommand& command, std::uint32_t count) {
@@ -101,7 +109,7 @@ std::int64_t ChannelLane::hold_ns() const {
 
 void ChannelLane::on_delivery(const Consumer& consumer) {
   if (consumer.finishing == 0 || group_ == 0 || hold_ns() == kHoldNs || shared_.committer.in_barrier(wal_)) return;
-  if (consumer.outstanding >= consumer.rdy || !shared_.slot_left()) shared_.committer.want_barrier(wal_);
+  if (short_of_credit(consumer) || !shared_.slot_left()) shared_.committer.want_barrier(wal_);
 }
 
 // Everything up to the floor is finished, by these commands or by those before, so an Empty through one of them replays to the
@@ -156,7 +164,7 @@ Consumer* ChannelLane::finishing(const Done& done) const {
 bool ChannelLane::holds_up(const Done& done) const {
   if (done.id == 0) return true;
   const Consumer* consumer = finishing(done);
-  if (consumer == nullptr || consumer->outstanding < consumer->rdy) return false;
+  if (consumer == nullptr || !short_of_credit(*consumer)) return false;
   return 2 * consumer->finishing >= consumer->outstanding || hold_ns() > kHoldNs;
 }
 

@@ -30,7 +30,7 @@ bool Dispatcher::fill(ChannelLane& lane, Consumer& consumer, std::uint64_t share
     shared_.allowance_turns.wait(lane.waits_for_allowance);
     return false;
   }
-  const std::uint64_t most = std::min(consumer.rdy - consumer.outstanding, share);
+  const std::uint64_t most = std::min(consumer.free_rdy(), share);
   const std::size_t want = std::min<std::uint64_t>(most, kBatchMessages);
   const bool backlog = topic_.log()->deliverable() >= lane.channel().cursor() + kLongBatchMessages * lane.consumers.size();
   Batch batch;

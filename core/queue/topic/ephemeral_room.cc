@@ -10,10 +10,7 @@ namespace {
 std::uint64_t free_rdy(const Shared& shared, ChannelLane& lane) {
   if (!lane.topic().delivers(lane) || io::planted(shared.host, "drop_before_a_ready_consumer")) return 0;
   std::uint64_t sum = 0;
-  for (const ConsumerId id : lane.consumers) {
-    const Consumer& consumer = *shared.consumers.find(id);
-    sum += consumer.rdy - std::min<std::uint64_t>(consumer.rdy, consumer.outstanding);
-  }
+  for (const ConsumerId id : lane.consumers) sum += shared.consumers.find(id)->free_rdy();
   return sum;
 }
 
