@@ -15,8 +15,8 @@ struct Outcome {
   bool operator==(const Outcome&) const = default;
 };
 
-Outcome parse(std::string_view bytes, std::size_t piece) {
-  rq::http::RequestParser parser;
+Outcome parse(std::string_view bytes, std::size_t piece, bool odd_heads) {
+  rq::http::RequestParser parser(8 * 1024, odd_heads);
   rq::http::BodyBuffer body(1 << 16, std::nullopt);
   using Stage = rq::http::RequestParser::Stage;
   std::size_t at = 0;
@@ -39,8 +39,11 @@ Outcome parse(std::string_view bytes, std::size_t piece) {
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
-  const Outcome whole = parse(bytes, size == 0 ? 1 : size);
-  RQ_CHECK(whole == parse(bytes, 1));
-  RQ_CHECK(whole == parse(bytes, 7));
+  for (const bool odd_heads : {false, true}) {
+    const Outcome whole = parse(bytes, size == 0 ? 1 : size, odd_heads);
+    RQ_CHECK(whole == parse(bytes, 1, odd_heads));
+    RQ_CHECK(whole == parse(bytes, 7, odd_heads));
+    if (!odd_heads && whole.failure == 0) RQ_CHECK(whole == parse(bytes, 7, true));
+  }
   return 0;
 }

@@ -156,11 +156,20 @@ bool same_slashes(std::string_view target, std::string_view path) {
   return std::count(raw.begin(), raw.end(), '/') == std::count(path.begin(), path.end(), '/');
 }
 
+bool names_an_option(std::string_view path) {
+  return path.starts_with(kConfigPrefix) && path.size() > kConfigPrefix.size() && path.rfind('/') + 1 == kConfigPrefix.size();
+}
+
 // Another spelling of a known path leads there: 301 for GET, 307 otherwise.
 std::optional<http::Response> redirect(const http::Request& request, const http::Target& target) {
   std::string path = canonical(target.path);
   const Entry* entry = find_entry(path, request.method);
-  if (entry == nullptr || entry->method != request.method) return std::nullopt;
+  if (names_an_option(path) && (request.method == "GET" || request.method == "PUT")) {
+    const std::string_view sent = trimmed(target.path, "/"), option = sent.substr(sent.rfind('/') + 1);
+    if (equal_ignoring_case(option, path.substr(kConfigPrefix.size()))) path.replace(kConfigPrefix.size(), option.size(), option);
+  } else if (entry == nullptr || entry->method != request.method) {
+    return std::nullopt;
+  }
   http::Response response = http::empty_response();
   response.status = request.method == "GET" ? 301 : 307;
   response.nsq_header = false;
@@ -196,9 +205,8 @@ RouteResult find_route(const http::Request& request) {
     std::string action(path.substr(prefix.size()));
     return {Routed{on_channel ? Route::manage_channel : Route::manage_topic, std::move(*target), std::move(action)}, {}};
   }
-  if (path.starts_with(kConfigPrefix) && path.size() > kConfigPrefix.size()) {
+  if (names_an_option(path)) {
     std::string option(path.substr(kConfigPrefix.size()));
-    if (option.find('/') != std::string::npos) return {std::nullopt, http::error_response(404, "NOT_FOUND")};
     if (request.method == "GET") return {Routed{Route::config_get, std::move(*target), std::move(option)}, {}};
     if (request.method == "PUT") return {Routed{Route::config_put, std::move(*target), std::move(option)}, {}};
     return {std::nullopt, other_method(request, "GET, OPTIONS, PUT")};

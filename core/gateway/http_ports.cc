@@ -24,7 +24,7 @@ http::Response channel_delete_refusal(std::string_view query_text) {
 
 HttpPorts::HttpPorts(io::Host& host, ByteBudget& budget) : stats_(host, budget) {
   for (auto& server : servers_)
-    server = std::make_unique<http::Server>(host, http::ServerLimits{.connections_max = kConnectionsMax});
+    server = std::make_unique<http::Server>(host, http::ServerLimits{.connections_max = kConnectionsMax, .odd_heads = true});
 }
 
 void HttpPorts::listen(std::string_view address) {

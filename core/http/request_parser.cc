@@ -10,6 +10,7 @@
 
 #include "core/base/check.h"
 #include "core/base/text.h"
+#include "core/http/odd_heads.h"
 
 namespace rq::http {
 namespace {
@@ -108,7 +109,8 @@ class Parser final : public beast::http::basic_parser<true> {
 
 }  // namespace
 
-RequestParser::RequestParser(std::size_t head_bytes_max) : head_bytes_max_(head_bytes_max) {}
+RequestParser::RequestParser(std::size_t head_bytes_max, bool odd_heads)
+    : head_bytes_max_(head_bytes_max), odd_heads_(odd_heads) {}
 
 const Request& RequestParser::request() const {
   RQ_CHECK(has_head_);
@@ -122,7 +124,7 @@ void RequestParser::reset() {
   failure_status_ = 0;
   std::string().swap(head_);
   ending_ = 0;
-  folded_ = false;
+  folded_ = bare_ = false;
   request_ = {};
   body_left_ = 0;
   chunked_ = {};
@@ -159,9 +161,13 @@ std::size_t RequestParser::feed_head(ConstBuf input) {
   while (at < text.size() && ending_ < 4) {
     const char c = text[at++];
     const bool after_cr = ending_ == 1 || ending_ == 3;
-    if (c == '\n' && !after_cr) {  // lines end with CR LF
-      fail(400);
-      return text.size();
+    if (c == '\n' && !after_cr) {
+      if (!odd_heads_) {
+        fail(400);
+        return text.size();
+      }
+      bare_ = true;
+      ++ending_;
     }
     folded_ = folded_ || (ending_ == 2 && (c == ' ' || c == '\t'));
     ending_ = c == '\n' ? ending_ + 1 : c != '\r' ? 0 : ending_ == 2 ? 3 : 1;
@@ -180,15 +186,23 @@ std::size_t RequestParser::feed_head(ConstBuf input) {
   return at;
 }
 
-void RequestParser::parse_head(std::string_view head) {
-  if (std::exchange(folded_, false)) return parse_head(unfolded(head));
-  Parser parser(head_bytes_max_ + 8);
+int RequestParser::read_head(std::string_view head) {
+  Parser parser(head.size() + 8);
   Parser::Code code;
   std::size_t used = 0;
   while (!parser.is_header_done() && !code)
     used += parser.put(boost::asio::const_buffer(head.data() + used, head.size() - used), code);
-  if (code || used != head.size()) return fail(parser.refused != 0 ? parser.refused : 400);
+  if (code || used != head.size()) return parser.refused != 0 ? parser.refused : 400;
   request_ = std::move(parser.request);
+  return 0;
+}
+
+void RequestParser::parse_head(std::string_view head) {
+  if (std::exchange(bare_, false)) return parse_head(with_carriage_returns(head));
+  if (std::exchange(folded_, false)) return parse_head(unfolded(head));
+  int refusal = read_head(head);
+  if (refusal != 0 && odd_heads_) refusal = read_head(regular_head(head));
+  if (refusal != 0) return fail(refusal);
   has_head_ = true;
   body_left_ = request_.content_length.value_or(0);
   stage_ = request_.has_body() ? Stage::body : Stage::complete;

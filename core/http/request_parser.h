@@ -4,6 +4,7 @@
 //     taken before the caller has looked at the head.
 //  I2 Memory: at most head_bytes_max for an incomplete head; body bytes go straight to the sink.
 //  I3 A request with both Content-Length and Transfer-Encoding, or with another transfer coding than chunked, fails.
+//     With `odd_heads`, the first kind is read by its chunks and ends its connection.
 //  I4 How the bytes are cut into pieces changes nothing.
 #pragma once
 
@@ -39,7 +40,7 @@ struct Request {
 
 class RequestParser {
  public:
-  explicit RequestParser(std::size_t head_bytes_max = 8 * 1024);
+  explicit RequestParser(std::size_t head_bytes_max = 8 * 1024, bool odd_heads = false);  // see odd_heads.h
   RequestParser(const RequestParser&) = delete;
   RequestParser& operator=(const RequestParser&) = delete;
 
@@ -61,8 +62,10 @@ class RequestParser {
   void fail(int status);
 
   void parse_head(std::string_view head);
+  int read_head(std::string_view head);  // 0, or the status that refuses it
 
   std::size_t head_bytes_max_;
+  bool odd_heads_;
   Stage stage_ = Stage::head;
   bool started_ = false;
   bool has_head_ = false;
@@ -70,6 +73,7 @@ class RequestParser {
   std::string head_;         // as far as it has arrived
   std::uint8_t ending_ = 0;  // how many bytes of CR LF CR LF stand at its end
   bool folded_ = false;      // a line of it begins with a blank
+  bool bare_ = false;        // a line of it ends without CR
   Request request_;
   std::uint64_t body_left_ = 0;  // by Content-Length
   ChunkedDecoder chunked_;

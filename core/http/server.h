@@ -67,6 +67,7 @@ struct ServerLimits {
   std::uint64_t connections_max = 1'024;
   std::int64_t body_ns = 30 * kSecond;  // for a whole body, or each part of a streamed one
   std::uint64_t reserved_max = 0;       // connections beyond connections_max, for health checks
+  bool odd_heads = false;               // serves those of odd_heads.h
 };
 
 // Long texts are made one after the other. An urgent one does not wait for those that are not.

@@ -189,7 +189,7 @@ class Server::Connection final : public DeadlineNode {
   io::Op handshake_;
   io::ReadOp read_;
   Slice input_;  // not yet parsed
-  RequestParser parser_{kHeadBytesMax};
+  RequestParser parser_{kHeadBytesMax, shared_.limits.odd_heads};
   BodyBuffer body_;         // all of it, or the part that the owner has not taken
   std::uint64_t room_ = 0;  // memory that a body without a length may have
   Discard discard_;

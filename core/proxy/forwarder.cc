@@ -33,7 +33,7 @@ Forwarder::Forwarder(io::Host& host, const Inventory& inventory, const ForwardLi
     : host_(host),
       inventory_(inventory),
       limits_(limits),
-      server_(host, {.connections_max = limits.connections_max, .body_ns = limits.body_ns}),
+      server_(host, {.connections_max = limits.connections_max, .body_ns = limits.body_ns, .odd_heads = true}),
       client_(host, {.connections_max = limits.connections_max + kFanOutCallsMax,
                      .connections_by_origin_max = std::size_t{2} * kAttemptsPerBrokerMax,
                      .calls_max = limits.connections_max + kFanOutCallsMax}),

@@ -38,15 +38,25 @@ TEST(HttpConnections, AHalfClosedClientStillGetsItsAnswer) {
   EXPECT_TRUE(h.http_raw("GET /ping HTTP/1.1\r\nHost: a\r\n\r\n", true).ends_with("OK"));
 }
 
-TEST(HttpConnections, AmbiguousFramingIsRefusedAndClosed) {
+TEST(HttpConnections, OddHeadsThatNsqdServesAreServed) {
+  BrokerHarness h;
+  ASSERT_TRUE(h.start());
+  for (const std::string head : {"GET /ping HTTP/1.1\nHost: a\n\n", "GET /ping HTTP/1.9\r\n\r\n",
+                                 "GET /ping HTTP/1.1\r\nContent-Length: \r\nConnection: a\r\n b\r\nExpect:\r\n\n"})
+    EXPECT_EQ(count(h.http_raw(head + head, true), "HTTP/1.1 200 OK"), 2u) << head;
+  const std::string coded = "GET /ping HTTP/1.0\r\nConnection: keep-alive\r\nTransfer-Encoding: chunked\r\n\r\n";
+  EXPECT_EQ(count(h.http_raw(coded + coded, true), " 200 OK"), 1u);
+  EXPECT_TRUE(h.http_raw("GET /ping HTTP/1.1\nContent-Length: 0\nContent-Length: 1\n\nx", true).ends_with("400 Bad Request"));
+}
+
+TEST(HttpConnections, AmbiguousFramingFollowsTheChunksAndCloses) {
   BrokerHarness h;
   ASSERT_TRUE(h.start());
   const std::string raw = h.http_raw(
       "POST /pub?topic=t HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\nGET /ping "
       "HTTP/1.1\r\n\r\n");
   EXPECT_EQ(count(raw, "HTTP/1.1 "), 1u);
-  EXPECT_EQ(parse_reply(raw, true)->status, 400);
-  EXPECT_EQ(parse_reply(raw, true)->body, "400 Bad Request");
+  EXPECT_EQ(result_of(*parse_reply(raw, true)), "400 MSG_EMPTY");
   EXPECT_NE(raw.find("Connection: close"), std::string::npos);
 }
 

@@ -162,7 +162,7 @@ void http_bad_requests() {
   BrokerHarness h(209);
   ASSERT_TRUE(h.start());
   EXPECT_NE(h.http_raw("no request at all\r\n\r\n").find(" 400 "), std::string::npos);
-  EXPECT_NE(h.http_raw("GET /ping HTTP/1.1\r\nHost: b\r\nContent-Length: 1\r\nTransfer-Encoding: chunked\r\n\r\n").find(" 400 "),
+  EXPECT_NE(h.http_raw("GET /ping HTTP/1.1\r\nHost: b\r\nContent-Length: 1\r\nContent-Length: 2\r\n\r\n").find(" 400 "),
             std::string::npos);
   EXPECT_EQ(h.http("GET", "/ping").body, "OK");
 }
