@@ -40,7 +40,7 @@ std::uint64_t run(std::string_view stream, std::size_t piece) {
   using Step = rq::nsq::CommandParser::Step;
   rq::nsq::CommandParser parser;
   rq::Hasher hasher;
-  bool skip = false, in_steps = false;
+  bool skip = false, in_steps = false, batch = false;
   while (!stream.empty()) {
     const std::string_view part = stream.substr(0, piece == 0 ? stream.size() : piece);
     stream.remove_prefix(part.size());
@@ -58,7 +58,8 @@ std::uint64_t run(std::string_view stream, std::size_t piece) {
         case Step::line: {
           const rq::nsq::Command& command = parser.command();
           add_line(hasher, command);
-          skip = command.name == "SKIP";
+          skip = command.name.ends_with("SKIP");
+          batch = command.name.starts_with('M');
           in_steps = command.name == "DPUB";
           if (skip || command.name.ends_with("PUB")) parser.expect_size();
           break;
@@ -66,21 +67,25 @@ std::uint64_t run(std::string_view stream, std::size_t piece) {
         case Step::size:
           hasher.add(static_cast<std::uint64_t>(parser.size()));
           if (parser.size() <= 0 || parser.size() > kBodyMax) return hasher.value;
-          if (skip) {
+          if (batch) {
+            parser.frame_batch({1'000, 5'000, kBodyMax});
+          } else if (skip) {
             parser.skip_body();
           } else {
             parser.take_body(in_steps ? 1 : static_cast<std::uint32_t>(parser.size()));
           }
           break;
+        case Step::count:
+          skip ? parser.skip_body() : parser.take_body();
+          break;
+        case Step::bad_batch:
+          hasher.add(parser.batch().error());
+          break;
         case Step::body: {
           const rq::Slice body = parser.take();
           hasher.add(body.bytes());
-          rq::nsq::MpubScanner scanner(body.size(), {1'000, 5'000});
-          if (auto error = scanner.advance(body.bytes())) {
-            hasher.add(*error);
-          } else {
-            for (const rq::Slice& message : rq::nsq::mpub_messages(body)) hasher.add(message.bytes());
-          }
+          if (!batch) break;
+          for (const rq::Slice& message : rq::nsq::mpub_messages(body, parser.batch().count())) hasher.add(message.bytes());
           break;
         }
         default:

@@ -1,8 +1,7 @@
 // Bodies of MPUB: however they are cut, the scanner says the same, and what it accepts splits into messages that fill the body.
-// The first byte chooses the pieces, the second the largest message.
+// The first byte chooses the pieces, the second the largest message. Each body is announced with sizes around the tolerated ones.
 #include <algorithm>
 #include <cstdint>
-#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -11,30 +10,51 @@
 #include "core/broker/http_publish.h"
 #include "core/nsq/mpub.h"
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  using namespace rq;
-  if (size < 3 || size > 8'192) return 0;
-  const ConstBuf body = std::as_bytes(std::span(data + 2, size - 2));
-  const nsq::MpubLimits limits{nsq::mpub_messages_max(8'192), 1u + data[1] * 16u};
+namespace {
 
-  nsq::MpubScanner whole(static_cast<std::uint32_t>(body.size()), limits), cut(static_cast<std::uint32_t>(body.size()), limits);
-  const std::optional<std::string> error = whole.advance(body);
-  std::optional<std::string> found;
-  for (std::size_t at = 0; at < body.size() && !found; at += 1 + data[0] % 32)
-    found = cut.advance(body.first(std::min(body.size(), at + 1 + data[0] % 32)));
-  RQ_CHECK(error == found);
-  RQ_CHECK(!error || error->starts_with("E_BAD_BODY MPUB ") || error->starts_with("E_BAD_MESSAGE MPUB "));
+using namespace rq;
 
-  const std::string query = "topic=t&binary=true";
-  const broker::PublishParse parsed = broker::parse_mpub(query, Slice::copy_of(body), {limits.message_bytes_max, 8'192, 1'000});
-  if (error) return 0;
-  const std::vector<Slice> messages = nsq::mpub_messages(Slice::copy_of(body));
-  std::size_t bytes = 4;
-  for (const Slice& message : messages) {
-    RQ_CHECK(!message.empty() && message.size() <= limits.message_bytes_max);
-    bytes += 4 + message.size();
+nsq::MpubScanner scanned(ConstBuf body, std::uint32_t announced, const nsq::MpubLimits& limits, std::size_t piece) {
+  nsq::MpubScanner scanner(announced, limits);
+  while (!body.empty() && !scanner.done()) {
+    const std::uint32_t before = scanner.bytes_min();
+    body = body.subspan(scanner.scan(body.first(std::min(piece, body.size()))));
+    if (scanner.failed()) break;
+    RQ_CHECK(before <= scanner.bytes_min() && scanner.bytes_min() <= scanner.bytes_max());
+    RQ_CHECK(scanner.done() ? scanner.taken() == scanner.bytes_min() : scanner.taken() < scanner.bytes_min());
   }
-  RQ_CHECK(messages.size() == whole.count() && bytes == body.size());
-  RQ_CHECK(!parsed.refusal && parsed.request.bodies.size() == messages.size());  // HTTP takes what TCP takes
+  return scanner;
+}
+
+// The parser of /mpub, which has no announced size, says which messages the body holds.
+void check(const Slice& body, std::uint32_t announced, const nsq::MpubLimits& limits, std::size_t piece) {
+  const nsq::MpubScanner whole = scanned(body.bytes(), announced, limits, body.size());
+  const nsq::MpubScanner cut = scanned(body.bytes(), announced, limits, piece);
+  RQ_CHECK(whole.done() == cut.done() && whole.taken() == cut.taken() && whole.error() == cut.error());
+  RQ_CHECK(whole.error().starts_with("E_BAD_BODY MPUB ") || whole.error().starts_with("E_BAD_MESSAGE MPUB "));
+
+  const broker::PublishParse parsed = broker::parse_mpub("topic=t&binary=true", body, {limits.message_bytes_max, 8'192, 1'000});
+  const std::vector<Slice>& wanted = parsed.request.bodies;
+  std::size_t payload = 0;
+  for (const Slice& message : wanted) payload += message.size();
+  const std::size_t bytes = 4 + 4 * wanted.size() + payload;
+  RQ_CHECK(whole.done() == (!parsed.refusal && announced >= (limits.exact ? bytes : payload) && announced <= bytes));
+  if (!whole.done()) return;
+  RQ_CHECK(whole.taken() == bytes);
+  const auto text = [](const Slice& message) { return text_of(message.bytes()); };
+  RQ_CHECK(std::ranges::equal(nsq::mpub_messages(body.sub(4, whole.taken() - 4), whole.count()), wanted, {}, text, text));
+}
+
+}  // namespace
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  if (size < 3 || size > 8'192) return 0;
+  const Slice body = Slice::copy_of(std::as_bytes(std::span(data + 2, size - 2)));
+  const std::int64_t fields = body.size() < 4 ? 4 : 4 + 4 * std::int64_t{load32(body.data())};
+  for (const std::int64_t short_by : std::vector<std::int64_t>{-1, 0, 4, data[0], fields, fields + 1}) {
+    const auto announced = static_cast<std::uint32_t>(std::max<std::int64_t>(1, body.size() - short_by));
+    for (const bool exact : {false, true})
+      check(body, announced, {nsq::mpub_messages_max(8'192), 1u + data[1] * 16u, 8'192, exact}, 1 + data[0] % 32);
+  }
   return 0;
 }

@@ -3,6 +3,8 @@
 
 #include <cstdint>
 
+#include "core/broker/counters.h"
+
 namespace rq::broker {
 
 inline constexpr std::uint64_t kAdmissionUnitBytes = 4'096;
@@ -10,7 +12,7 @@ inline constexpr std::uint64_t kAdmissionUnitBytes = 4'096;
 constexpr std::uint64_t admission_units(std::uint64_t bytes) {
   return (bytes + kAdmissionUnitBytes - 1) / kAdmissionUnitBytes * kAdmissionUnitBytes;
 }
-// PUB and DPUB: messages = 1; MPUB: min(65,536, (len - 4) / 5), known before the body is read.
+// PUB and DPUB: messages = 1; MPUB: its count, which is read before the rest is admitted.
 inline constexpr std::uint64_t kRecordChargeBytes = 52, kMessageChargeBytes = 128;  // beside the body
 constexpr std::uint64_t publish_working_bytes(std::uint64_t body_bytes, std::uint64_t messages) {
   return body_bytes + kRecordChargeBytes + kMessageChargeBytes * messages;
@@ -27,12 +29,22 @@ constexpr bool intrudes_on_reserve(std::uint64_t charge, std::uint64_t used_by_o
   return charge > kSmallPublishChargeBytes && charge <= limit / 4 * 3 && used_by_others + charge > limit - limit / 8;
 }
 
+constexpr std::uint64_t answered_charges(const BrokerCounters& counters) {
+  return counters.publish_bytes + kMessageChargeBytes * counters.publish_messages;
+}
+
 struct Gates {
   bool draining = false;       // publishes refused
   bool frozen = false;         // deliveries stopped
   bool stopping = false;       // both
   bool handed_over = false;    // it drains for good and has given up its Channels: SUB is refused
   bool disk_pressure = false;  // publishes throttled
+  // Publishes that arrive together can exceed a small storage.min_free_bytes between two readings of the volume. So the charges
+  // of those that were answered and of those in flight must stay below this.
+  std::uint64_t charges_max = UINT64_MAX;
+  bool lacks_space(const BrokerCounters& counters, std::uint64_t in_flight) const {
+    return disk_pressure || answered_charges(counters) + in_flight > charges_max;
+  }
   bool accepting() const { return !draining && !stopping; }
   bool delivering() const { return !frozen && !stopping; }
 };

@@ -102,7 +102,7 @@ void Session::take_commands(Now now) {
     }
     if (held_ != Held::no) {
       const Held held = std::exchange(held_, Held::no);
-      held == Held::line ? run_line(now) : run_size(now);
+      held == Held::line ? run_line(now) : run_publish_size();
       continue;
     }
     if (run_finishes(now)) continue;
@@ -112,6 +112,12 @@ void Session::take_commands(Now now) {
         break;
       case Step::size:
         run_size(now);
+        break;
+      case Step::count:
+        run_publish_size();
+        break;
+      case Step::bad_batch:
+        fail(parser_.batch().error(), now);
         break;
       case Step::room:
         run_control_room(now);
@@ -128,7 +134,6 @@ void Session::take_commands(Now now) {
       case Step::need_more:
         if (decode_more()) break;
         if (decode_later_) return;
-        if (parser_.awaiting_body() && kind_ == Kind::mpub) check_partial_mpub(now);
         if (taking_ && input_ended_) end_of_input(now);
         note_stage(now);
         return;
@@ -168,10 +173,12 @@ Session::Stage Session::stage_now() const {
   return kind_ == Kind::identify || kind_ == Kind::auth ? Stage::control_body : Stage::publish_body;
 }
 
+bool Session::introduced() const { return first_done_ || (!env_.config.security.tls.required && !env_.auth.enabled()); }
+
 void Session::note_stage(Now now) {
   const Stage stage = stage_now();
-  // A later command has one time limit from its first byte on; the stages of the first command have one each.
-  const bool goes_on = first_done_ && stage_ == Stage::line && stage != Stage::first_byte;
+  // A command has one time limit from its first byte on. Until the peer is introduced, each stage has its own.
+  const bool goes_on = introduced() && stage_ == Stage::line && stage != Stage::first_byte;
   if (stage_fresh_ || (stage != stage_ && !goes_on)) stage_since_ = now.mono;
   stage_fresh_ = false;
   stage_ = stage;
@@ -193,10 +200,10 @@ Instant Session::command_deadline() const {
   const auto command = static_cast<std::int64_t>(env_.config.limits.tcp_command_timeout_ms) * kMillisecond;
   switch (stage_) {
     case Stage::first_byte:
-      return first_done_ ? Instant::never() : stage_since_ + handshake;
+      return introduced() ? Instant::never() : stage_since_ + handshake;
     case Stage::line:
     case Stage::control_body:
-      return stage_since_ + (first_done_ ? command : handshake);
+      return stage_since_ + (introduced() ? command : handshake);
     case Stage::publish_body:
       return std::min(stage_since_ + command, last_bytes_ + progress_limit_ns());  // a body must make progress
   }
@@ -288,11 +295,13 @@ void Session::excuse_standstill(Now now) {
 void Session::heartbeat(Now now) {
   const std::int64_t interval = settings_.heartbeat_ms * kMillisecond;
   next_tick_ = next_tick_ + (1 + (now.mono - next_tick_) / interval) * interval;  // missed ticks are skipped
-  // IDENTIFY or AUTH may be on its way, and clients take the next frame as its answer. The first command has its own time limit.
+  // IDENTIFY or AUTH may be on its way, and clients take the next frame as its answer.
   // AUTH gets one more interval, and at least kAuthGraceNs, since a TLS handshake on a busy machine may come before it.
   const bool awaits_auth =
       first_done_ && env_.auth.enabled() && !auth_ && (!std::exchange(auth_late_, true) || now.mono - connected_ < kAuthGraceNs);
-  if (!first_done_ || awaits_auth) {
+  const auto handshake_ns = static_cast<std::int64_t>(env_.config.limits.client_handshake_timeout_ms) * kMillisecond;
+  const bool just_connected = !first_done_ && now.mono - connected_ < handshake_ns;
+  if (!introduced() || just_connected || awaits_auth) {
     last_done_ = now.mono;
     return;
   }

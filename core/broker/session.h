@@ -24,7 +24,6 @@
 #include "core/broker/session_env.h"
 #include "core/broker/transport.h"
 #include "core/nsq/command_parser.h"
-#include "core/nsq/mpub.h"
 
 namespace rq::broker {
 
@@ -112,6 +111,7 @@ class Session {
   std::uint64_t body_charge() const;  // of the announced body
   bool budget_allows(std::uint64_t charge) const;
   Stage stage_now() const;
+  bool introduced() const;  // by the magic; where TLS or AUTH is required, by a first command
   std::int64_t progress_limit_ns() const;
   std::int64_t message_limit_ns() const;
   Instant command_deadline() const;
@@ -167,7 +167,7 @@ class Session {
   void run_publish_size();
   void run_body(Now now);
   void publish(Slice body, Now now);
-  void check_partial_mpub(Now now);
+  void frame_batch();
   std::string truncated_body();
   void release_body();                         // the body being received is given up
   std::optional<std::string> refusal() const;  // draining, disk pressure
@@ -214,10 +214,11 @@ class Session {
   bool input_taken_ = false;  // ... and everything it sent was taken
   bool taking_ = true;        // false after a fatal error or the end of input
   bool subscribing_ = false;
-  bool proxied_ = false;     // the peer is a proxy that reads the responses itself; SUB, AUTH or an upgrade ends that
-  bool fails_all_ = false;   // the client's fails_all_on_error; also when a proxy stands before it
-  bool first_done_ = false;  // a first command was completed
-  bool stage_fresh_ = true;  // the next wait for bytes begins a new stage
+  bool proxied_ = false;    // the peer is a proxy that reads the responses itself; SUB, AUTH or an upgrade ends that
+  bool fails_all_ = false;  // the client's fails_all_on_error; also when a proxy stands before it
+  bool proxy_frames_batches_ = false;
+  bool first_done_ = false;                                                     // a first command was completed
+  bool stage_fresh_ = true;                                                     // the next wait for bytes begins a new stage
   bool bytes_arrived_ = false, write_moved_ = false, answers_written_ = false;  // since the last resume()
   bool peer_read_ = false;                                                      // the same: a stride of a long batch was taken
 
@@ -228,7 +229,6 @@ class Session {
   std::int64_t defer_ms_ = 0;
   std::uint64_t charge_ = 0;  // taken for the body being received
   std::string refused_;       // the answer when the body is being discarded
-  nsq::MpubScanner scanner_;
 
   nsq::Negotiated settings_;
   std::string client_id_, hostname_, user_agent_;

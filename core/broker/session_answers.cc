@@ -4,6 +4,8 @@
 #include "core/base/check.h"
 #include "core/base/probe.h"
 #include "core/broker/session.h"
+#include "core/nsq/error_log.h"
+#include "core/nsq/rejections.h"
 
 namespace rq::broker {
 
@@ -30,8 +32,6 @@ void Session::answer_ready(std::string error, bool fatal, Now now) {
 void Session::fail(std::string text, Now now) {
   if (!taking_) return;
   ++env_.counters.protocol_errors;
-  // The code alone: what follows it may repeat bytes of the peer's.
-  env_.host.log.log(io::Level::debug, "client_error", "peer=" + remote_ + " code=" + text.substr(0, text.find(' ')));
   taking_ = false;
   mark_dirty();
   answer_ready(std::move(text), true, now);
@@ -50,6 +50,8 @@ void Session::pop_answers(Now now) {
     const Answer answer = std::move(answers_[answers_head_]);
     ++answers_head_;
     ++first_sequence_;
+    if (answer.fatal && !answer.error.empty() && answer.error != nsq::kClosing)
+      nsq::log_closing_error(env_.host, remote_, answer.error);
     if (phase_ != Phase::commands) continue;
     last_done_ = now.mono;
     if (answer.ok) {

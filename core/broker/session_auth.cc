@@ -16,11 +16,7 @@ namespace rq::broker {
 void Session::run_auth(Slice body, Now now) {
   if (auth_) return auth_failed("E_INVALID AUTH already set", now);
   if (!env_.auth.enabled()) return auth_failed("E_AUTH_DISABLED AUTH disabled", now);
-  const std::string_view secret = text_of(body.bytes());
-  if (nsq::clean_utf8(secret, secret.size()) != secret) {
-    return auth_failed("E_UNAUTHORIZED AUTH no authorizations found", now);
-  }
-  secret_ = secret;
+  secret_ = text_of(body.bytes());
   ask_auth(AuthWait::command, now);
 }
 

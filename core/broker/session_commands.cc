@@ -267,6 +267,7 @@ void Session::finish_identify(Slice body, Now now) {
   if (!granted) return fail(std::move(granted.error()), now);
   settings_ = *granted;
   proxied_ = wish.via_proxy && !settings_.tls && !settings_.snappy && !settings_.deflate;
+  proxy_frames_batches_ = wish.frames_batches;
   fails_all_ |= wish.fails_all_on_error;
   client_id_ = std::move(wish.client_id);
   hostname_ = std::move(wish.hostname);

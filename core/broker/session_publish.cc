@@ -121,17 +121,21 @@ void Session::run_size(Now now) {
   if (static_cast<std::uint64_t>(size) > most) {
     return fail(fmt::format("E_BAD_BODY {} body too big {} > {}", name, size, most), now);
   }
-  kind_ == Kind::mpub ? run_publish_size() : run_control_size(now);
+  kind_ == Kind::mpub ? frame_batch() : run_control_size(now);
+}
+
+// A proxy of 0.10.1 ends an MPUB at its announced size. Its next NOP or publish would become the end of the last message.
+void Session::frame_batch() {
+  const std::uint64_t body_bytes_max = env_.config.limits.max_body_bytes;
+  parser_.frame_batch({.messages_max = nsq::mpub_messages_max(body_bytes_max),
+                       .message_bytes_max = env_.config.queue.max_message_bytes,
+                       .body_bytes_max = body_bytes_max,
+                       .exact = proxied_ && !proxy_frames_batches_ && !io::planted(env_.host, "trust_an_old_proxy")});
 }
 
 std::uint64_t Session::body_charge() const {
-  const auto size = static_cast<std::uint64_t>(parser_.size());
-  switch (kind_) {
-    case Kind::mpub:
-      return publish_charge(size, nsq::mpub_messages_bound(size));
-    default:
-      return publish_charge(size, 1);
-  }
+  if (kind_ != Kind::mpub) return publish_charge(static_cast<std::uint64_t>(parser_.size()), 1);
+  return publish_charge(parser_.batch().bytes_max(), parser_.batch().count());
 }
 
 // A connection alone with its request is always let through: the configuration guarantees that one fits.
@@ -162,7 +166,8 @@ bool Session::charge_control(std::uint32_t room, Now now) {
 }
 
 std::optional<std::string> Session::refusal() const {
-  if (env_.gates.disk_pressure) return fmt::format("E_THROTTLED {} disk pressure", name_of(kind_));
+  if (env_.gates.lacks_space(env_.counters, env_.node_budget.used()))
+    return fmt::format("E_THROTTLED {} disk pressure", name_of(kind_));
   if (!env_.gates.accepting()) return fmt::format("E_DRAINING {} broker is draining", name_of(kind_));
   return std::nullopt;
 }
@@ -187,18 +192,7 @@ void Session::run_publish_size() {
   }
   charge_ = charge;
   budget_used_ += charge;
-  const auto size = static_cast<std::uint32_t>(parser_.size());
-  if (kind_ == Kind::mpub) {
-    nsq::MpubLimits limits;
-    limits.messages_max = nsq::mpub_messages_max(env_.config.limits.max_body_bytes);
-    limits.message_bytes_max = static_cast<std::uint32_t>(env_.config.queue.max_message_bytes);
-    scanner_ = nsq::MpubScanner(size, limits);
-  }
   parser_.take_body();
-}
-
-void Session::check_partial_mpub(Now now) {
-  if (auto error = scanner_.advance(parser_.arrived())) fail(std::move(*error), now);
 }
 
 // The stream ended inside a command whose size or body is missing.
@@ -210,7 +204,7 @@ std::string Session::truncated_body() {
     case Kind::dpub:
       return fmt::format("E_BAD_MESSAGE {} failed to read message body{}", name, size ? " size" : "");
     case Kind::mpub:
-      return size ? "E_BAD_BODY MPUB failed to read body size" : scanner_.truncated(parser_.arrived());
+      return size ? "E_BAD_BODY MPUB failed to read body size" : parser_.batch().error();
     default:
       return fmt::format("E_BAD_BODY {} failed to read body{}", name, size ? " size" : "");
   }
@@ -231,9 +225,6 @@ void Session::run_body(Now now) {
 
 void Session::publish(Slice body, Now now) {
   const Kind kind = kind_;
-  if (kind == Kind::mpub) {
-    if (auto error = scanner_.advance(body.bytes())) return fail(std::move(*error), now);
-  }
   if (auto refused = refusal()) {  // the gate closed while the body was read
     count_refusal(*refused, charge_);
     release_body();
@@ -242,7 +233,7 @@ void Session::publish(Slice body, Now now) {
   const std::uint32_t body_bytes = body.size();
   std::vector<Slice> bodies;
   if (kind == Kind::mpub) {
-    bodies = nsq::mpub_messages(body);
+    bodies = nsq::mpub_messages(body, parser_.batch().count());
   } else {
     bodies.push_back(std::move(body));
   }
@@ -250,7 +241,7 @@ void Session::publish(Slice body, Now now) {
   Answer& answer = add_answer(kind, now);
   answer.charge = std::exchange(charge_, 0);
   answer.messages = static_cast<std::uint32_t>(bodies.size());
-  answer.body_bytes = kind == Kind::mpub ? body_bytes - 4 - 4 * std::uint64_t{answer.messages} : body_bytes;
+  answer.body_bytes = kind == Kind::mpub ? body_bytes - 4 * std::uint64_t{answer.messages} : body_bytes;
   answer.topic = publish_topic_;
   const queue::Outcome outcome = env_.engine.publish(topic_of_publish(), std::move(bodies), defer_ms_, waiter, now);
   complete(now);

@@ -86,6 +86,7 @@ bool Session::deliver(Instant now) {
 
 void Session::stop(std::string last_words) {
   if (!client_.taking()) return;
+  if (!last_words.empty()) client_.log_closing_error(last_words);
   last_words_ = std::move(last_words);
   client_.stop_taking();
   context_.budget.give(std::exchange(body_charge_, 0));

@@ -62,6 +62,7 @@ class Session {
   void take_commands(Instant now);
   void on_line(Instant now);
   void on_size();
+  void admit_body(std::uint64_t charge);
   void on_body(Instant now);
   void on_identify(const Slice& body, Instant now);
   void on_publish(Slice body, Instant now);

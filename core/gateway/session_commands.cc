@@ -16,19 +16,27 @@ constexpr std::string_view kUnsupported = "E_INVALID E_INVALID unsupported comma
 constexpr std::string_view kConsumerCommands[] = {"SUB", "RDY", "FIN", "REQ", "TOUCH", "CLS"};
 constexpr std::int64_t kHeartbeatMsMin = 1'000, kHeartbeatMsMax = 300'000;
 
-// The error for an MPUB body; null if there is none.
-const char* batch_error(ConstBuf body, std::uint64_t message_bytes_max) {
-  if (body.size() < 4) return "E_BAD_BODY missing batch count";
-  const std::uint32_t count = load32(body.data());
-  if (count == 0 || count > nsq::kMpubMessagesMax) return "E_BAD_BODY invalid batch count";
-  body = body.subspan(4);
-  for (std::uint32_t i = 0; i < count; ++i) {
-    if (body.size() < 4) return "E_BAD_MESSAGE truncated message length";
-    const std::size_t size = load32(body.data());
-    if (size == 0 || size > message_bytes_max || size > body.size() - 4) return "E_BAD_MESSAGE invalid message length";
-    body = body.subspan(4 + size);
+std::string batch_error(const nsq::MpubScanner& batch) {
+  using Defect = nsq::MpubScanner::Defect;
+  switch (batch.defect()) {
+    case Defect::count:
+      return "E_BAD_BODY invalid batch count";
+    case Defect::message_size:
+    case Defect::overrun:
+      return "E_BAD_MESSAGE invalid message length";
+    case Defect::trailing_bytes:
+      return "E_BAD_BODY batch contains trailing bytes";
+    default:
+      return batch.error();
   }
-  return body.empty() ? nullptr : "E_BAD_BODY batch contains trailing bytes";
+}
+
+// The line, the true size and the count of an MPUB, which Brokers of every version accept.
+Slice batch_head(const nsq::CommandParser& parser) {
+  std::string head = std::string(parser.line()) + '\n';
+  put32(head, parser.batch().taken());
+  put32(head, parser.batch().count());
+  return Slice::copy_of(bytes_of(head));
 }
 
 }  // namespace
@@ -50,6 +58,11 @@ void Session::take_commands(Instant now) {
       case Step::size:
         on_size();
         break;
+      case Step::count:
+        admit_body(client_.parser.batch().bytes_max());
+        break;
+      case Step::bad_batch:
+        return stop(batch_error(client_.parser.batch()));
       case Step::body:
         on_body(now);
         break;
@@ -90,7 +103,11 @@ void Session::on_size() {
   if (size == 0 || size > most)
     return stop(fmt::format("{} command body size {} is outside 1..={}", kind_ == Kind::pub ? "E_BAD_MESSAGE" : "E_BAD_BODY",
                             size, most));
-  const std::uint64_t charge = kind_ == Kind::identify ? 3 * size + 4'096 : size;
+  if (kind_ != Kind::mpub) return admit_body(kind_ == Kind::identify ? 3 * size + 4'096 : size);
+  client_.parser.frame_batch({.message_bytes_max = context_.limits.message_bytes_max, .body_bytes_max = most});
+}
+
+void Session::admit_body(std::uint64_t charge) {
   if (!context_.budget.take(charge)) {
     ++context_.counters.over_budget;
     return stop();
@@ -132,12 +149,11 @@ void Session::on_identify(const Slice& body, Instant now) {
 }
 
 void Session::on_publish(Slice body, Instant now) {
-  if (const char* error = kind_ == Kind::mpub ? batch_error(body.bytes(), context_.limits.message_bytes_max) : nullptr)
-    return stop(error);
   if (!router_.identified())
     router_.identify({.client_id = "", .hostname = "", .user_agent = "rustqueue-kodo-gateway", .heartbeat_interval = -1});
-  if (body.pinned_bytes() > body.size()) body = Slice::copy_of(body.bytes());  // it would keep more memory than it is charged for
-  router_.add(client_.head(), std::move(body), std::exchange(body_charge_, 0), now);
+  if (body.pinned_bytes() > body_charge_) body = Slice::copy_of(body.bytes());
+  Slice head = kind_ == Kind::mpub ? batch_head(client_.parser) : client_.head();
+  router_.add(std::move(head), std::move(body), std::exchange(body_charge_, 0), now);
 }
 
 }  // namespace rq::gateway

@@ -75,10 +75,13 @@ CommandParser::Step CommandParser::next() {
       return next_line();
     case State::size:
       return next_size();
+    case State::count:
+      return next_count();
     case State::body:
-      return next_body();
+      return batched_ ? next_batch() : next_body();
     case State::skip:
       return next_skip();
+    case State::undecided:
     case State::stuck:
       break;
   }
@@ -131,6 +134,7 @@ void CommandParser::expect_size() {
   RQ_CHECK(state_ == State::line && line_done_);
   state_ = State::size;
   size_filled_ = 0;
+  batched_ = false;
 }
 
 CommandParser::Step CommandParser::next_size() {
@@ -142,8 +146,56 @@ CommandParser::Step CommandParser::next_size() {
   }
   if (size_filled_ < 4) return Step::need_more;
   size_ = static_cast<std::int32_t>(load32(size_bytes_.data()));
-  state_ = State::stuck;  // until the user decides
+  state_ = State::undecided;
   return Step::size;
+}
+
+void CommandParser::frame_batch(const MpubLimits& limits) {
+  RQ_CHECK(size_filled_ == 4 && size_ > 0);
+  state_ = State::count;
+  batched_ = true;
+  batch_ = MpubScanner(static_cast<std::uint32_t>(size_), limits);
+}
+
+CommandParser::Step CommandParser::next_count() {
+  while (batch_.count() == 0 && !batch_.failed() && !front_.empty())
+    consume(batch_.scan(front_.bytes().first(std::min(4 - batch_.taken(), front_.size()))));
+  if (batch_.failed()) return refuse_batch();
+  if (batch_.count() == 0) return Step::need_more;
+  state_ = State::undecided;
+  return Step::count;
+}
+
+CommandParser::Step CommandParser::next_batch() {
+  while (!batch_.done()) {
+    if (front_.empty()) return Step::need_more;
+    const std::uint32_t part = batch_.scan(front_.bytes());
+    if (batch_.failed()) return refuse_batch();
+    if (fill_ == nullptr && batch_.done()) {
+      gathered_ = front_;
+    } else {
+      if (fill_ == nullptr) gather();
+      fill_ = std::copy_n(front_.data(), part, fill_);
+    }
+    consume(part);
+  }
+  body_ = gathered_.sub(0, batch_.taken() - 4);
+  gathered_ = {};
+  fill_ = nullptr;
+  state_ = State::line;
+  return Step::body;
+}
+
+CommandParser::Step CommandParser::refuse_batch() {
+  clear();
+  return Step::bad_batch;
+}
+
+void CommandParser::take_body() {
+  take_body(static_cast<std::uint32_t>(size_));
+  if (!batched_) return;
+  RQ_CHECK(batch_.count() > 0);
+  room_ = batch_.bytes_max() - 4;
 }
 
 void CommandParser::take_body(std::uint32_t room) {
@@ -203,26 +255,20 @@ CommandParser::Step CommandParser::next_body() {
   return Step::body;
 }
 
-ConstBuf CommandParser::arrived() const {
-  if (state_ != State::body || fill_ == nullptr) return {};
-  return gathered_.bytes().first(filled());
-}
-
 Slice CommandParser::take_skipped() {
   RQ_CHECK(state_ == State::skip);
-  Slice piece = front_.sub(0, std::min(left_, front_.size()));
-  left_ -= piece.size();
+  Slice piece = front_.sub(0, batched_ ? batch_.scan(front_.bytes()) : std::min(left_, front_.size()));
+  if (batched_ && batch_.failed()) return {};
+  if (!batched_) left_ -= piece.size();
   consume(piece.size());
   return piece;
 }
 
 CommandParser::Step CommandParser::next_skip() {
-  while (left_ > 0 && !front_.empty()) {
-    const std::uint32_t part = std::min(left_, front_.size());
-    left_ -= part;
-    consume(part);
+  while (!take_skipped().empty()) {
   }
-  if (left_ > 0) return Step::need_more;
+  if (batched_ && batch_.failed()) return refuse_batch();
+  if (batched_ ? !batch_.done() : left_ > 0) return Step::need_more;
   state_ = State::line;
   return Step::skipped;
 }

@@ -6,6 +6,11 @@
 //   next() == room   more of the body is there than may be held: more_room(), or clear()
 //   next() == body   take() hands the body over
 //
+// After the size of an MPUB, frame_batch() lets its count and its messages' sizes say where the body ends:
+//
+//   next() == count      batch() has the count and a bound of the size; then take_body() or skip_body() for what follows it
+//   next() == bad_batch  batch() has the error, and nothing more is parsed
+//
 //  I1 Any split of a stream into slices gives the same steps.
 //  I2 Memory: one line, what push() brought and is not consumed yet, and one body of what take_body() and more_room() allowed.
 //  I3 A body that lies within one received slice is a part of it, otherwise it is copied into a chunk of the size that is
@@ -20,6 +25,7 @@
 #include <vector>
 
 #include "core/base/slice.h"
+#include "core/nsq/mpub.h"
 
 namespace rq::nsq {
 
@@ -37,7 +43,7 @@ Command split_line(std::string_view line);
 
 class CommandParser {
  public:
-  enum class Step : std::uint8_t { need_more, line, line_too_long, size, room, body, skipped };
+  enum class Step : std::uint8_t { need_more, line, line_too_long, size, count, room, body, skipped, bad_batch };
 
   void push(Slice data);
   Step next();  // after line_too_long nothing more is parsed
@@ -53,35 +59,37 @@ class CommandParser {
   std::string_view line() const { return line_; }  // of command(), without its line feed
   void expect_size();
   std::int32_t size() const { return size_; }
-  void take_body() { take_body(static_cast<std::uint32_t>(size_)); }
+  void frame_batch(const MpubLimits& limits);  // size() > 0. A skip_body() right after it passes over the count too.
+  const MpubScanner& batch() const { return batch_; }
+  void take_body();
   void take_body(std::uint32_t room);  // size() > 0; at most `room` bytes of it are held until more_room()
   // After next() == room: how many bytes would do, at most size() and twice of what is there; then `room` of them may be held.
   std::uint32_t room_wanted() const;
   void more_room(std::uint32_t room);
   void skip_body();  // size() > 0; the bytes are dropped as they come
-  // After skip_body(): the input that next() would drop, one slice at a time. Empty when there is none.
+  // After skip_body(): the input that next() would drop, one slice at a time. Empty when there is none, or at a defect.
   Slice take_skipped();
   Slice take() { return std::move(body_); }
-
-  // While a body arrives: its first bytes, in one piece.
-  ConstBuf arrived() const;
 
   // True when a command has begun: part of a line, or a line whose body is not complete.
   bool inside_command() const { return state_ != State::line || (!line_done_ && !line_.empty()); }
   // The name of the command whose body is awaited; empty while the line is not complete.
   std::string_view awaited() const { return state_ == State::line ? std::string_view() : command_.name; }
   bool awaiting_size() const { return state_ == State::size; }
-  bool awaiting_body() const { return state_ == State::body; }
+  bool awaiting_body() const { return state_ == State::count || state_ == State::body; }
   bool has_input() const { return !front_.empty(); }
   std::vector<Slice> take_rest();  // input behind the command that next() brought last; it leaves the parser
   void clear();                    // drops all input
 
  private:
-  enum class State : std::uint8_t { line, size, body, skip, stuck };
+  enum class State : std::uint8_t { line, size, count, undecided, body, skip, stuck };
   Step next_line();
   Step next_size();
   Step next_body();
   Step next_skip();
+  Step next_count();
+  Step next_batch();
+  Step refuse_batch();
   void consume(std::uint32_t bytes);  // from front_
   std::uint32_t filled() const { return static_cast<std::uint32_t>(size_) - left_; }
   void gather();  // a chunk for the room there is, with what was gathered before
@@ -100,6 +108,8 @@ class CommandParser {
   Slice gathered_;          // body that straddles slices, filled up to filled()
   std::byte* fill_ = nullptr;
   Slice body_;
+  bool batched_ = false;  // batch_ frames the body, in place of left_
+  MpubScanner batch_;
 };
 
 }  // namespace rq::nsq

@@ -18,6 +18,7 @@ std::string encode_plain_identify(const Identify& wish) {
   json.key("output_buffer_timeout").value(wish.output_buffer_timeout).key("output_buffer_size").value(wish.output_buffer_size);
   json.key("sample_rate").value(wish.sample_rate).key("msg_timeout").value(wish.msg_timeout);
   json.key("via_proxy").value(wish.via_proxy).key("fails_all_on_error").value(wish.fails_all_on_error);
+  json.key("frames_batches").value(wish.frames_batches);
   json.end_object();
   return out;
 }

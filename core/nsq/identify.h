@@ -20,6 +20,7 @@ struct Identify {
   bool tls_v1 = false, snappy = false, deflate = false;
   std::int64_t deflate_level = 0;  // <= 0: 6
   bool via_proxy = false;          // the peer is a proxy or Gateway, and understands the frames of core/nsq/rejections.h
+  bool frames_batches = false;     // that proxy finds the end of an MPUB by its count and sizes
   // The client fails all its pending publishes at an error frame and gives later responses to newer publishes, so nothing may
   // follow a publish error. The decoder sets this for pynsq, and a proxy passes it on under this name.
   bool fails_all_on_error = false;

@@ -4,6 +4,8 @@
 #include <cstring>
 #include <utility>
 
+#include "core/nsq/error_log.h"
+
 namespace rq::proxy {
 
 void ClientConnection::receive(Instant now) {
@@ -28,6 +30,10 @@ Slice ClientConnection::head() const {
 void ClientConnection::start_heartbeats(std::int64_t interval_ms, Instant now) {
   heartbeat_ns_ = (interval_ms == 0 ? kDefaultHeartbeatMs : std::clamp<std::int64_t>(interval_ms, 1, INT32_MAX)) * kMillisecond;
   heartbeat_at_ = interval_ms < 0 ? Instant::never() : now + heartbeat_ns_;
+}
+
+void ClientConnection::log_closing_error(std::string_view error) const {
+  nsq::log_closing_error(context_.host, context_.host.net.info(socket.stream()).address, error);
 }
 
 void ClientConnection::stop_taking() {

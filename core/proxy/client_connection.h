@@ -44,6 +44,7 @@ class ClientConnection {
   std::uint32_t unanswered_heartbeats() const { return unanswered_; }
   void excuse_silence() { unanswered_ = 0; }
 
+  void log_closing_error(std::string_view error) const;
   void stop_taking();
   bool taking() const { return state_ == State::taking; }
   void end();

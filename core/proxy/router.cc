@@ -14,7 +14,7 @@ Router::~Router() = default;
 
 // Feature negotiation is always on, because only then does the reply say whether the Broker requires AUTH.
 void Router::identify(nsq::Identify wish) {
-  wish.feature_negotiation = wish.via_proxy = true;
+  wish.feature_negotiation = wish.via_proxy = wish.frames_batches = true;
   const std::string body = nsq::encode_plain_identify(wish);
   std::string bytes = std::string(nsq::kMagic) + "IDENTIFY\n";
   put32(bytes, static_cast<std::uint32_t>(body.size()));
@@ -47,6 +47,13 @@ void Router::begin(Slice head, std::uint32_t body_bytes, Instant now) {
   publish.since = now;
   publish.pieces.reserve(2);
   append(std::move(head));
+}
+
+void Router::expect(std::uint64_t bytes) {
+  Publish& publish = queue_.back();
+  RQ_CHECK(publish.missing > 0 && bytes >= publish.missing);
+  publish.bytes += bytes - publish.missing;
+  publish.missing = bytes;
 }
 
 void Router::append(Slice piece) {

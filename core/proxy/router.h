@@ -66,6 +66,7 @@ class Router {
   void add(Slice head, Slice body, std::uint64_t charge, Instant now);  // the caller took `charge` from the budget
   // A publish that is forwarded while it arrives. It is charged piece by piece; if the budget is full, it cannot be retried.
   void begin(Slice head, std::uint32_t body_bytes, Instant now);
+  void expect(std::uint64_t bytes);  // at least so many are still to be appended, which an MPUB reveals on its way
   void append(Slice piece);
   void abandon();  // the rest of its body will not come
   bool receiving() const { return !queue_.empty() && queue_.back().missing > 0; }

@@ -162,6 +162,7 @@ void Session::hand_over(Instant now) {
 // --- the end
 
 void Session::stop(std::string last_words) {
+  if (!last_words.empty()) client_.log_closing_error(last_words);
   last_words_ = std::move(last_words);
   streaming_ = false;
   router_.abandon();

@@ -17,7 +17,6 @@
 #include <vector>
 
 #include "core/proxy/client_connection.h"
-#include "core/proxy/mpub_sizes.h"
 #include "core/proxy/router.h"
 #include "core/proxy/tunnel.h"
 
@@ -63,6 +62,7 @@ class Session {
 
   // session_commands.cc
   void take_commands(Instant now);
+  void await_commands(Instant now);
   void on_line(Instant now);
   void on_size(Instant now);
   void on_identify(Instant now);
@@ -77,13 +77,13 @@ class Session {
   std::unique_ptr<Tunnel> tunnel_;
 
   Phase phase_ = Phase::magic;
-  std::vector<Slice> handover_;     // input that the tunnel has to pass on first
-  std::optional<MpubSizes> batch_;  // of the MPUB being received, if there is a limit
-  std::int64_t heartbeat_ms_ = 0;   // from the client's IDENTIFY
-  bool negotiates_ = false;         // the same: it expects the JSON reply
-  bool fails_all_ = false;          // the same: its fails_all_on_error
-  nsq::Negotiated granted_;         // the same: what a Broker with default limits would grant
-  bool streaming_ = false;          // the parser is inside the body of a publish
+  std::vector<Slice> handover_;    // input that the tunnel has to pass on first
+  std::int64_t heartbeat_ms_ = 0;  // from the client's IDENTIFY
+  bool negotiates_ = false;        // the same: it expects the JSON reply
+  bool fails_all_ = false;         // the same: its fails_all_on_error
+  nsq::Negotiated granted_;        // the same: what a Broker with default limits would grant
+  bool streaming_ = false;         // the parser is inside the body of a publish
+  bool batched_ = false;           // that publish is an MPUB
   bool finishing_ = false;
   bool in_doubt_ = false;              // an E_AMBIGUOUS was sent
   bool mute_ = false;                  // nothing more is sent, and the connection ends

@@ -24,7 +24,8 @@ void Session::take_commands(Instant now) {
   if (phase_ == Phase::magic && client_.taking()) {
     if (!client_.has_magic()) return client_.socket.input_ended() ? stop() : void();
     phase_ = Phase::commands;
-    if (client_.magic() != nsq::kMagic) begin_handover({});
+    if (client_.magic() != nsq::kMagic) return begin_handover({});
+    if (!context_.auth_required) await_commands(now);
   }
   while (phase_ == Phase::commands && client_.taking()) {
     if (streaming_) take_body();
@@ -45,6 +46,9 @@ void Session::take_commands(Instant now) {
         break;
       case Step::line_too_long:
         return stop("E_INVALID command line too long");
+      case Step::bad_batch:
+        return stop(client_.parser.batch().error());
+      case Step::count:
       case Step::room:
       case Step::need_more:
         if (client_.socket.input_ended()) on_end_of_input();
@@ -53,13 +57,18 @@ void Session::take_commands(Instant now) {
   }
 }
 
+// Heartbeats take the place of the deadline for the first command.
+void Session::await_commands(Instant now) {
+  if (std::exchange(first_command_by_, Instant::never()) != Instant::never()) client_.start_heartbeats(0, now);
+}
+
 void Session::on_line(Instant now) {
   const nsq::Command& command = client_.parser.command();
   const bool publish = is_well_formed_publish(command);
   if (command.name == "IDENTIFY" && !router_.identified()) return client_.parser.expect_size();
   if (!publish && command.name != "NOP")
     return begin_handover({Slice::copy_of(bytes_of(std::string(client_.parser.line()) + '\n'))});
-  if (std::exchange(first_command_by_, Instant::never()) != Instant::never()) client_.start_heartbeats(0, now);
+  await_commands(now);
   publish ? client_.parser.expect_size() : command_since_.reset();
 }
 
@@ -69,9 +78,9 @@ void Session::on_size(Instant now) {
   if (size <= 0 || (name == "IDENTIFY" && size > kIdentifyBytesMax)) return begin_handover({client_.head()});
   if (name == "IDENTIFY") return client_.parser.take_body();
   const std::uint64_t most = context_.limits.message_bytes_max;
-  batch_.reset();
-  if (most > 0 && name == "MPUB") batch_.emplace(most);
-  if (most > 0 && !batch_ && static_cast<std::uint64_t>(size) > most)
+  batched_ = name == "MPUB" && !io::planted(context_.host, "end_a_batch_at_its_announced_size");
+  if (batched_) client_.parser.frame_batch({.message_bytes_max = most > 0 ? most : INT32_MAX});
+  if (most > 0 && !batched_ && static_cast<std::uint64_t>(size) > most)
     return stop(fmt::format("E_BAD_MESSAGE {} message too big {} > {}", name, size, most));
   if (!router_.identified()) {
     nsq::Identify wish;  // what a Broker shows for a client that has not introduced itself
@@ -84,9 +93,9 @@ void Session::on_size(Instant now) {
 }
 
 void Session::take_body() {
-  for (Slice piece = client_.parser.take_skipped(); !piece.empty(); piece = client_.parser.take_skipped()) {
-    if (const auto size = batch_ ? batch_->scan(piece.bytes()) : std::nullopt)
-      return stop(fmt::format("E_BAD_MESSAGE MPUB message too big {} > {}", *size, context_.limits.message_bytes_max));
+  nsq::CommandParser& parser = client_.parser;
+  for (Slice piece = parser.take_skipped(); !piece.empty(); piece = parser.take_skipped()) {
+    if (batched_) router_.expect(piece.size() + parser.batch().bytes_min() - parser.batch().taken());
     router_.append(std::move(piece));
   }
 }
@@ -113,6 +122,7 @@ void Session::on_identify(Instant now) {
 void Session::on_end_of_input() {
   const std::string_view name = client_.parser.awaited();
   if (name.empty()) return stop();
+  if (streaming_ && batched_) return stop(client_.parser.batch().error());
   const std::string_view part = client_.parser.awaiting_size() ? " size" : "";
   const bool control = name == "IDENTIFY" || (name == "MPUB" && !part.empty());
   stop(control ? fmt::format("E_BAD_BODY {} failed to read body{}", name, part)

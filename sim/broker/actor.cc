@@ -77,6 +77,8 @@ void Actor::on_bytes(Now now) {
     }
     std::optional<Frame> frame = take_frame(layers_.plain, now.mono, broken);
     if (!frame) break;
+    // A network that holds IDENTIFY back for long lets a heartbeat come before its reply.
+    if (!layers_.established() && introduction_.type == -1 && frame->payload == "_heartbeat_") continue;
     if (!layers_.established()) {
       negotiate(std::move(*frame), now);
       continue;

@@ -14,7 +14,7 @@ void Scene::fail(std::string reason) {
   if (failure.empty()) failure = std::move(reason);
 }
 
-// Without a first command the Broker would close the connection before its first publish.
+// A Broker that requires TLS or AUTH closes a connection whose first command is late.
 Publisher::Publisher(Scene& scene) : scene_(scene), client_(scene.harness.connect()) {
   client_.identify("{}");
   client_.answer();

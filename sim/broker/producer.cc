@@ -62,7 +62,7 @@ void Producer::publish(Now now) {
       bodies.push_back(std::move(more_bytes));
     }
     if (8 + bodies[0].size() <= batch_bytes) {
-      say(mpub_command(topic, bodies));
+      say(mpub_command(topic, bodies, bytes));
       outstanding_.push_back(stage_.ledger.publish_sent(topic, bodies, 0, now));
       if (stage_.exposed && bodies.size() > 1) stage_.exposed(Stage::Moment::batch);
       return;

@@ -68,7 +68,8 @@ class Guests {
 
   std::string good_command() {
     const std::string body(1 + random_.below(200), 'm');
-    return one_of({pub_command("guests", body), mpub_command("guests", {"a", body}), dpub_command("guests", 10, body), "NOP\n"});
+    return one_of({pub_command("guests", body), mpub_command("guests", {"a", body}, body.size()),
+                   dpub_command("guests", 10, body), "NOP\n"});
   }
 
   std::string draw_script(bool may_break_off) {

@@ -37,6 +37,8 @@ const std::vector<Plant>& plants() {
        "orderly=1 brokers=3 notice_ms=0 drained_ms=0 net_us=20000 publishes=600 gap_ms=30", 60},
       {"hide_ambiguous_publish", "the Gateway closes without a frame although the publish may be stored",
        "kodo=1 orderly=1 kill_ms=1000 publishes=600 gap_ms=30 disk_us=20000 nsq_producers=0", 60},
+      {"end_a_batch_at_its_announced_size", "the proxy takes the end of a short MPUB for the next command",
+       "orderly=1 kodo=0 brokers=3", 20},
       {"leak_retry_budget", "the proxy does not return the budget of a publish that it retried", "orderly=1 brokers=3", 60},
       {"broker_answers_pynsq_after_an_error", "a Broker goes on with pynsq after it has throttled a publish",
        "py_producers=2 orderly=0 budget_kib=16 burst=16 publishes=600 gap_ms=30 disk_us=20000", 20},

@@ -46,7 +46,7 @@ Bursts::Publish Bursts::draw() {
   if (stage_.plan.fenced > 0 && random_.below(8) == 0) publish.topic = fenced_topic();
   const std::uint64_t kind = random_.below(8);
   for (int i = 0; i < (kind == 0 ? 3 : 1); ++i) publish.bodies.push_back(prefix_ + "-" + std::to_string(++bodies_));
-  publish.command = kind == 0   ? mpub_command(publish.topic, publish.bodies)
+  publish.command = kind == 0   ? mpub_command(publish.topic, publish.bodies, bodies_)
                     : kind == 1 ? dpub_command(publish.topic, 10, publish.bodies.front())
                                 : pub_command(publish.topic, publish.bodies.front());
   return publish;

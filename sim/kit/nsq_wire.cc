@@ -51,6 +51,11 @@ std::string pub_command(std::string_view topic, std::string_view body) {
 }
 
 std::string mpub_command(std::string_view topic, const std::vector<std::string>& bodies) {
+  return mpub_command(topic, bodies, 0);
+}
+
+std::string mpub_command(std::string_view topic, const std::vector<std::string>& bodies, std::uint64_t style) {
+  const std::size_t left_out[] = {0, 4, 4 + 4 * bodies.size()};
   std::string inner;
   put32(inner, static_cast<std::uint32_t>(bodies.size()));
   for (const std::string& body : bodies) {
@@ -59,7 +64,7 @@ std::string mpub_command(std::string_view topic, const std::vector<std::string>&
   }
   std::string out = "MPUB ";
   out.append(topic).append("\n");
-  put32(out, static_cast<std::uint32_t>(inner.size()));
+  put32(out, static_cast<std::uint32_t>(inner.size() - left_out[style % 3]));
   return out.append(inner);
 }
 

@@ -34,6 +34,8 @@ std::optional<Frame> take_frame(std::string& inbox, Instant at, bool& broken);
 std::string identify_command(std::string_view json);
 std::string pub_command(std::string_view topic, std::string_view body);
 std::string mpub_command(std::string_view topic, const std::vector<std::string>& bodies);
+// The same with a size that libraries announce: `style` picks the true one, that without the count, or that of the bodies alone.
+std::string mpub_command(std::string_view topic, const std::vector<std::string>& bodies, std::uint64_t style);
 std::string dpub_command(std::string_view topic, std::int64_t defer_ms, std::string_view body);
 
 }  // namespace rq::sim

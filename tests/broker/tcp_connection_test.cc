@@ -47,8 +47,20 @@ TEST(TcpConnection, C_02_TheLookupMagicIsAWrongMagic) {
   EXPECT_EQ(client.frames().size(), 1u);
 }
 
-TEST(TcpConnection, C_03_AClientWithoutAFirstCommandIsClosedAfterFiveSeconds) {
+TEST(TcpConnection, C_03_HeartbeatsWatchAClientWithoutAFirstCommand) {
   BrokerHarness h;
+  ASSERT_TRUE(h.start());
+  Client &idle = h.connect(), &dead = h.connect();
+  dead.answer_heartbeats(false);
+  EXPECT_FALSE(dead.wait_closed(59'000));
+  EXPECT_TRUE(dead.wait_closed(2'000));
+  h.run_for(100'000);
+  idle.pub("t", "x");
+  EXPECT_RESPONSE(idle, "OK");
+}
+
+TEST(TcpConnection, WhereAuthIsRequiredTheFirstCommandHasFiveSeconds) {
+  BrokerHarness h(1, [](Config& config) { config.security.auth_http_addresses = {"auth:4181"}; });
   ASSERT_TRUE(h.start());
   Client& client = h.connect();
   const Instant connected = h.now();

@@ -247,7 +247,7 @@ TEST_F(TcpUpgrade, ABombIsTakenPieceByPieceWhileOthersAreServed) {
 // each connection reads from and decodes into.
 TEST_F(TcpUpgrade, ABombCostsNoMoreThanItsCommands) {
   constexpr std::uint64_t kBody = 4u << 20, kConnections = 8, kChunks = 3 * (128u << 10);
-  const std::uint64_t charge = publish_charge(kBody, 65'536);
+  const std::uint64_t charge = publish_charge(kBody, 4);
   h.config().queue.max_message_bytes = 1u << 20;
   h.config().limits.max_body_bytes = kBody;
   h.config().limits.connection_publish_inflight_bytes = charge;
@@ -281,7 +281,7 @@ TEST_F(TcpUpgrade, ABombCostsNoMoreThanItsCommands) {
     zeros.send("MPUB t\n" + int32(static_cast<std::uint32_t>(batch.size())) + batch);
     EXPECT_TRUE(watch([&] { return !zeros.frames().empty(); }, 10'000));
     EXPECT_RESPONSE(zeros, "OK");
-    EXPECT_EQ(charged, publish_charge(batch.size(), 65'536));
+    EXPECT_EQ(charged, publish_charge(batch.size() + 16, 3));
     EXPECT_LE(received, charged + 2 * kChunks);
     zeros.close();
     // As many as there are: three fit into the node's budget, the others are let through and told.

@@ -133,13 +133,12 @@ TEST_F(GatewaySession, TheSizeIsCheckedBeforeAnyByteOfTheBody) {
 TEST_F(GatewaySession, AMalformedBatchReachesNoBroker) {
   add_scripted(1);
   begin({.message_bytes_max = 4, .body_bytes_max = kBodyBytesMax, .command_ns = kCommandNs}, kBudgetBytesMin);
-  EXPECT_EQ(ending_of(batch({}, "ab")), Texts{"E_BAD_BODY missing batch count"});
   EXPECT_EQ(ending_of(batch({65'537, 1}, "a")), Texts{"E_BAD_BODY invalid batch count"});
   EXPECT_EQ(ending_of(batch({0}, "")), Texts{"E_BAD_BODY invalid batch count"});
   EXPECT_EQ(ending_of(batch({1, 1}, "ab")), Texts{"E_BAD_BODY batch contains trailing bytes"});
-  EXPECT_EQ(ending_of(batch({2, 1}, "ab")), Texts{"E_BAD_MESSAGE truncated message length"});
+  EXPECT_EQ(ending_of(batch({2, 0}, "ab")), Texts{"E_BAD_MESSAGE invalid message length"});
   EXPECT_EQ(ending_of(batch({1, 5}, "abcde")), Texts{"E_BAD_MESSAGE invalid message length"});
-  EXPECT_EQ(ending_of(batch({1, 3}, "ab")), Texts{"E_BAD_MESSAGE invalid message length"});
+  EXPECT_EQ(ending_of(head("MPUB t", 2) + batch({1, 3}, "abc").substr(11)), Texts{"E_BAD_MESSAGE invalid message length"});
   EXPECT_EQ(scripted[0].connections, 0u);
   EXPECT_EQ(front().budget.used(), 0u);
 }
@@ -408,6 +407,17 @@ TEST_F(GatewaySession, EveryPublishForwardedWholeIsAnsweredBeforeASilentClose) {
   ASSERT_EQ(frames.size(), 2u);
   EXPECT_TRUE(sim::cluster::is_connection_error(frames[0])) << frames[0];
   EXPECT_EQ(frames[1], "OK");
+}
+
+TEST_F(GatewaySession, AShortBatchIsForwardedWithItsTrueSize) {
+  add_scripted(1);
+  start();
+  sim::Client& client = connect();
+  for (const std::uint64_t style : {1, 2}) {
+    client.send_split(sim::mpub_command("t", {"a", "bc"}, style), 3);
+    EXPECT_EQ(client.answer().payload, "OK");
+  }
+  EXPECT_EQ(scripted[0].bodies, Texts(2, sim::mpub_command("t", {"a", "bc"}).substr(11)));
 }
 
 }  // namespace

@@ -39,6 +39,10 @@ std::vector<std::string> parse(const std::vector<std::string>& pieces) {
             parser.take_body();
           }
           break;
+        case CommandParser::Step::count:
+        case CommandParser::Step::bad_batch:
+          ADD_FAILURE() << "no batch was framed";
+          break;
         case CommandParser::Step::room:
           parser.more_room(parser.room_wanted());
           break;
@@ -113,7 +117,7 @@ TEST(CommandParser, AStraddlingBodyIsCopiedIntoAChunkOfItsSize) {
   ASSERT_EQ(parser.next(), CommandParser::Step::size);
   parser.take_body();
   ASSERT_EQ(parser.next(), CommandParser::Step::need_more);
-  EXPECT_EQ(text_of(parser.arrived()), "he");
+  EXPECT_TRUE(parser.awaiting_body());
   EXPECT_EQ(parser.awaited(), "PUB");
   parser.push(Slice::copy_of(bytes_of(std::string_view(stream).substr(12))));
   ASSERT_EQ(parser.next(), CommandParser::Step::body);
@@ -130,7 +134,7 @@ TEST(CommandParser, ABodyInStepsAsksForNoMoreThanTwiceOfWhatIsThere) {
   ASSERT_EQ(parser.next(), CommandParser::Step::size);
   parser.take_body(150);
   EXPECT_EQ(parser.next(), CommandParser::Step::need_more);
-  EXPECT_EQ(parser.arrived().size(), 100u);
+  EXPECT_FALSE(parser.has_input());
   parser.push(Slice::copy_of(bytes_of(std::string(900, 's'))));
   ASSERT_EQ(parser.next(), CommandParser::Step::room);
   EXPECT_EQ(parser.room_wanted(), 2'000u);

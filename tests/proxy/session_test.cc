@@ -455,7 +455,7 @@ TEST_F(Following, WhatTheProxyDoesNotFollowGetsTheBrokersOwnResponse) {
   for (const std::string& input :
        Bodies{"  V1", "  V2HELLO\n", "  V2PUB\n", "  V2PUB !\n", "  V2NOP\nRDY 1\n", "  V2" + pub + "CLS\n",
               "  V2" + pub + sim::pub_command("t", ""), "  V2" + sim::identify_command("{"), "  V2DPUB t x\n",
-              "  V2" + std::string(2'000, 'x'), "  V2", ""}) {
+              "  V2" + std::string(2'000, 'x'), ""}) {
     sim::Client &direct = connect_to(real[0].process().ip(), input), &proxied = connect(input);
     EXPECT_TRUE(direct.wait_closed(11'000) && proxied.wait_closed(11'000)) << input;
     EXPECT_EQ(texts(proxied), texts(direct)) << input;
@@ -532,6 +532,56 @@ TEST_F(Following, ATunnelPassesAHalfCloseOnAndEndsWhenItsBrokerLeaves) {
   EXPECT_EQ(texts(brief), Bodies{"OK"});
   list({all[1]});
   EXPECT_TRUE(stays.wait_closed(1'100));
+}
+
+TEST_F(Following, ShortBatchesAreRetriedWhole) {
+  add_real(2);
+  start();
+  drain(0);
+  sim::Client& client = connect();
+  client.send_split(sim::mpub_command("t", {"a", "NOP\n"}, 1) + sim::mpub_command("t", {"b", "c"}, 2), 1);
+  ASSERT_TRUE(client.wait_frames(2));
+  EXPECT_EQ(texts(client), (Bodies{"OK", "OK"}));
+  EXPECT_EQ(stored(1), (Bodies{"a", "NOP\n", "b", "c"}));
+}
+
+TEST_F(Following, NoNopGetsBehindTheAnnouncedSizeOfABatch) {
+  add_real(1, [](broker::Config& config) { config.limits.heartbeat_interval_ms = 1'000; });
+  start();
+  sim::Client& client = connect();
+  const std::string command = sim::mpub_command("t", {"first", "second"}, 1);
+  client.send(command.substr(0, command.size() - 4));
+  EXPECT_FALSE(client.wait_frames(1, 3'000));
+  client.send("cond");
+  EXPECT_EQ(client.answer().payload, "OK");
+  EXPECT_EQ(stored(0), (Bodies{"first", "second"}));
+}
+
+TEST_F(Following, ABatchThatIsCutAnywhereGetsTheBrokersError) {
+  add_real(1);
+  start();
+  const std::string command = sim::mpub_command("t", {"a", "bc"}, 2);
+  for (std::size_t bytes = 7; bytes < command.size(); ++bytes) {
+    sim::Client &proxied = connect(), &direct = connect_to(real[0].process().ip());
+    for (sim::Client* client : {&proxied, &direct}) {
+      client->send(command.substr(0, bytes));
+      client->shutdown_write();
+      ASSERT_TRUE(client->wait_closed());
+    }
+    EXPECT_EQ(texts(proxied), texts(direct)) << bytes;
+  }
+}
+
+TEST_F(Following, ALateFirstPublishIsStillRetried) {
+  add_real(2);
+  start();
+  drain(0);
+  sim::Client& client = connect();
+  sim::Client& dead = connect();
+  dead.answer_heartbeats(false);
+  EXPECT_FALSE(client.wait_closed(100'000));
+  EXPECT_TRUE(dead.wait_closed(30'000));
+  EXPECT_EQ(publish(client, "m"), "OK");
 }
 
 }  // namespace

@@ -140,7 +140,7 @@ http("framing: a line that continues a long one", request(GET, b"/ping", None, b
 http("framing: empty line first", b"\r\nGET /ping HTTP/1.1\r\nHost: h\r\n\r\n")
 http("framing: escaped path", request(GET, b"/p%69ng"))
 http("framing: dots in the path", request(GET, b"/topic/../ping"))
-http("framing: both lengths", b"POST /pub?topic={t} HTTP/1.1\r\nHost: h\r\nContent-Length: 1\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n")
+http("framing: both lengths", b"POST /pub?topic={t} HTTP/1.1\r\nHost: h\r\nContent-Length: 1\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nab\r\n0\r\n\r\n")
 http("framing: bad length", b"POST /pub?topic={t} HTTP/1.1\r\nHost: h\r\nContent-Length: x\r\n\r\n")
 http("framing: negative length", b"POST /pub?topic={t} HTTP/1.1\r\nHost: h\r\nContent-Length: -1\r\n\r\n")
 http("framing: two equal lengths", b"POST /pub?topic={t} HTTP/1.1\r\nHost: h\r\nContent-Length: 1\r\nContent-Length: 1\r\n\r\nx")

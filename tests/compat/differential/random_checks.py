@@ -138,7 +138,7 @@ def never_published(case):
 
 # --- others
 def outer_size_wrong(case):
-    """The size of an MPUB is not that of the messages in it, as far as they are there."""
+    """The size of an MPUB is above that of the messages in it, or below that of their bodies, as far as they are there."""
     for part in case.step[2]:
         head, _, rest = part.partition(b"\n")
         if head.strip().startswith(b"MPUB") and len(rest) >= 4:
@@ -146,7 +146,7 @@ def outer_size_wrong(case):
             count, at = (struct.unpack(">i", inner[:4])[0], 4) if len(inner) >= 4 else (0, 0)
             for _ in range(min(max(count, 0), len(inner))):
                 at += 4 + (struct.unpack(">i", inner[at:at + 4])[0] if at + 4 <= len(inner) else 0)
-            if size != at:
+            if not at - 4 - 4 * min(count, len(inner)) <= size <= at:
                 return True
     return False
 
@@ -187,13 +187,14 @@ def topic_paused(case):
 
 # --- repairs: each gives a request without the oddity, or the same
 def one_host(request):
-    head, end, body = request.partition(b"\r\n\r\n")
-    lines, out, dropped = head.split(b"\r\n"), [], False
+    feed = b"\r\n" if request.partition(b"\n")[0].endswith(b"\r") else b"\n"
+    head, end, body = request.partition(2 * feed)
+    lines, out, dropped = head.split(feed), [], False
     for line in lines:
         dropped = line.lower().startswith(b"host:") or dropped and line[:1] in b" \t" and line != b""
         if not dropped:
             out.append(line)
-    return b"\r\n".join(out[:1] + [b"Host: h"] + out[1:]) + end + body
+    return feed.join(out[:1] + [b"Host: h"] + out[1:]) + end + body
 
 
 def one_length(request):

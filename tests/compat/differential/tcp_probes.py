@@ -175,6 +175,8 @@ raw("MPUB message cut", b"MPUB {t}\n", size(18), size(2), size(1), b"a", size(5)
 raw("MPUB of 65536", mpub(b"{t}", *[b"x"] * 65536), ALIVE)
 raw("MPUB of 65537", mpub(b"{t}", *[b"x"] * 65537), ALIVE)
 raw("MPUB outer size too large", mpub(b"{t}", b"a", b"b", size=30), b"NOP\n" * 4)
+for name, n in (("without the count", 10), ("of the bodies alone", 2), ("below its bodies", 1)):
+    raw("MPUB outer size " + name, mpub(b"{t}", b"a", b"b", size=n), ALIVE)
 raw("MPUB outer size too small", mpub(b"{t}", b"a", b"b", size=9), ALIVE)
 
 # --- commands in the wrong state
