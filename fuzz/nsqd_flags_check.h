@@ -15,6 +15,7 @@ namespace rq::fuzz {
 struct KnownMachine final : flags::Machine {
   std::string name = "queue-1";
   std::optional<Stored> data;
+  flags::Resources given;
 
   std::string host_name() const override { return name; }
   std::string absolute(const std::string& path) const override { return path.starts_with('/') ? path : "/srv/" + path; }
@@ -22,6 +23,7 @@ struct KnownMachine final : flags::Machine {
     return host == "localhost" ? std::optional<std::string>("127.0.0.1") : std::nullopt;
   }
   std::optional<Stored> stored(const std::string&) const override { return data; }
+  flags::Resources resources(const std::string&) const override { return given; }
 };
 
 // Either the options are refused with a reason, or they give a valid configuration that rustqueued reads back from its printed

@@ -188,7 +188,8 @@ void Broker::settle(Now now) {
     if (m.phase == Impl::Phase::ended) return;
     m.run_machines(now);
   } while (m.step(now));
-  if (m.guard.ready(now)) m.guard.settle(now, m.engine.metrics().appended_bytes, m.engine.reserve_missing());
+  if (m.guard.ready(now))
+    m.guard.settle(now, m.engine.metrics().appended_bytes, m.engine.reserve_missing(), answered_charges(m.counters));
   m.tokens.settle(now);
   m.topics_file.settle(now);
   m.listener.settle(now);
@@ -214,6 +215,7 @@ Instant Broker::next_deadline() const {
   return std::min(earliest, std::min(m.cut_at, m.grace_at));
 }
 
+bool Broker::behind_nsqd() const { return impl_->from_nsqd && impl_->from_nsqd->incomplete(); }
 bool Broker::starting() const { return impl_->phase < Impl::Phase::serving; }
 const Config& Broker::config() const { return impl_->config; }
 queue::Engine& Broker::engine() { return impl_->engine; }

@@ -39,6 +39,7 @@ class Broker final : public io::Program, public ServerView {
   void set_drain(bool enabled, bool freeze) override;
   void hand_over() override;
   bool starting() const override;
+  bool behind_nsqd() const override;
   bool draining() const;
   bool frozen() const;
 

@@ -41,7 +41,7 @@ struct Broker::Impl {
       : host(host_),
         config(std::move(config_)),
         node_budget(config.limits.node_publish_inflight_bytes),
-        engine(host, engine_options(config, process)),
+        engine(host, engine_options(config, process, host.clock.wall())),
         topics_file(host, config.queue.topics_file, process.topics_parser, engine),
         guard(host, config.storage),
         tokens(host, config.security),

@@ -65,7 +65,7 @@ void Broker::Impl::step_import(Now at) {
   engine.open();
 }
 
-// The next start repeats a catch-up that was cut short, which doubles messages. So a stop gives it the grace period to finish.
+// The next start may repeat the last batch of a catch-up that was cut short. So a stop gives it the grace period to finish.
 void Broker::Impl::step_catch_up(Now at) {
   const bool working = from_nsqd->state() == MigrationState::working;
   if (!stop_requested) {
@@ -130,6 +130,7 @@ bool Broker::Impl::step(Now at) {
   const Phase before = phase;
   if (phase == Phase::ended || phase == Phase::idle) return false;
   gates.disk_pressure = guard.pressure() && !io::planted(host, "publish_under_pressure");
+  gates.charges_max = guard.charges_max();
   check_fault(at);
   switch (phase) {
     case Phase::binding:
@@ -232,7 +233,8 @@ void Broker::Impl::look_at_volume(Now at) {
   const std::uint64_t lacking = bytes_short(beside_reserve(guard.usage(), engine.reserve_missing()), config.storage);
   const bool disk_short = guard.pressure() || lacking > 0;
   owners.on_volume(disk_short, gates.draining && !gates.frozen, at);
-  if (!guard.failed()) engine.hold_reserve(at, guard.usage().available, guard.room_for_reserve(queue::kReserveBytes));
+  const std::uint64_t reserve = std::min(queue::kReserveBytes, config.storage.max_reserve_bytes);
+  if (!guard.failed()) engine.hold_reserve(at, guard.usage().available, guard.room_for_reserve(reserve));
   if (disk_short && !guard.failed()) engine.release_space(lacking + 1, at);  // A failed reading says nothing about the space.
   if (guard.eviction_due(at)) engine.evict_oldest(at);
 }

@@ -86,6 +86,7 @@ struct Config {
     std::uint64_t disk_high_watermark_percent = 85;
     std::uint64_t disk_low_watermark_percent = 75;
     std::uint64_t min_free_bytes = 10'737'418'240;
+    std::uint64_t max_reserve_bytes = 83'886'080;
     bool protective_eviction_enabled = false;
     std::uint64_t disk_pressure_grace_seconds = 60;
     BarrierStrategy barrier = BarrierStrategy::automatic;
@@ -111,6 +112,8 @@ struct Config {
     std::string dead_letter_suffix = ".DLQ";
     std::optional<std::string> topics_file;
     std::uint64_t ephemeral_queue_messages = 10'000;  // then the newest is dropped
+    bool ephemeral_channels_consume = false;
+    bool bootstrap_window_yields = false;
   } queue;
 
   struct Tls {

@@ -62,6 +62,7 @@ constexpr ConfigKey kTable[] = {
     RQ_INT(storage.disk_high_watermark_percent, kU8, "RUSTQUEUE_DISK_HIGH_WATERMARK_PERCENT"),
     RQ_INT(storage.disk_low_watermark_percent, kU8, "RUSTQUEUE_DISK_LOW_WATERMARK_PERCENT"),
     RQ_INT(storage.min_free_bytes, kU64, "RUSTQUEUE_MIN_FREE_BYTES"),
+    RQ_INT(storage.max_reserve_bytes, kU64, ""),
     RQ_VAL(storage.protective_eviction_enabled, "RUSTQUEUE_PROTECTIVE_EVICTION_ENABLED"),
     RQ_INT(storage.disk_pressure_grace_seconds, kU64, "RUSTQUEUE_DISK_PRESSURE_GRACE_SECONDS"),
     RQ_VAL(storage.barrier, ""),
@@ -84,6 +85,8 @@ constexpr ConfigKey kTable[] = {
     RQ_VAL(queue.dead_letter_suffix, "RUSTQUEUE_DEAD_LETTER_SUFFIX"),
     RQ_VAL(queue.topics_file, "RUSTQUEUE_TOPICS_FILE"),
     RQ_INT(queue.ephemeral_queue_messages, kU64, ""),
+    RQ_VAL(queue.ephemeral_channels_consume, "RUSTQUEUE_EPHEMERAL_CHANNELS_CONSUME"),
+    RQ_VAL(queue.bootstrap_window_yields, "RUSTQUEUE_BOOTSTRAP_WINDOW_YIELDS"),
 
     RQ_VAL(security.auth_http_addresses, ""),
     RQ_VAL(security.admin_token_file, ""),

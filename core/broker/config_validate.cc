@@ -18,6 +18,7 @@ constexpr std::uint64_t kSemaphoreMax = 2'305'843'009'213'693'951;              
 constexpr std::uint64_t kPublishPermitsMax = std::uint64_t{4'294'967'295} * 4'096;  // the budget is counted in units of 4,096
 constexpr std::uint64_t kU32Max = std::numeric_limits<std::uint32_t>::max();
 constexpr std::uint64_t kIndexCacheBytesMin = 65'536;
+constexpr std::uint64_t kReserveBytesMin = 1'048'576;
 constexpr std::uint64_t kRecordBytesMax = 167'772'160, kRecordBytesMaxLevel1 = 75'497'472;  // by feature level
 constexpr std::uint64_t kBatchOverheadBytes = 1'048'576;
 // A duration may be added to any monotonic time below 146 years without leaving 64 signed bits of nanoseconds.
@@ -122,6 +123,7 @@ Failure storage_rules(const Config& c) {
                    std::max(c.limits.max_body_bytes, c.queue.max_message_bytes) + 64),
           between("storage.feature_level", s.feature_level, 1, kWriterLevelMax),
           between("storage.journal_bytes", s.journal_bytes, storage::kJournalBytesMin, storage::kJournalBytesMax),
+          at_least("storage.max_reserve_bytes", s.max_reserve_bytes, kReserveBytesMin),
           at_least("storage.scrub_interval_seconds", s.scrub_interval_seconds, 1),
           at_least("storage.scrub_bytes_per_second", s.scrub_bytes_per_second, 1),
           at_least("storage.payload_read_queue", s.payload_read_queue, 1),

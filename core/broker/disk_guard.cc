@@ -48,15 +48,16 @@ DiskGuard::DiskGuard(io::Host& host, const Config::Storage& storage) : host_(hos
   io::bind<&DiskGuard::on_usage>(op_, this);
 }
 
-void DiskGuard::settle(Now now, std::uint64_t appended_bytes, std::uint64_t missing) {
+void DiskGuard::settle(Now now, std::uint64_t appended_bytes, std::uint64_t missing, std::uint64_t charges) {
   if (!ready(now)) return;
-  if (now.mono < next_at_) {
+  if (now.mono < next_at_ && charges - charges_ <= (charges_max_ - charges_) / 4) {
     const std::uint64_t since = appended_bytes - appended_;
     if (since == 0 || pressure_) return;
     if (since < haste_bytes_) return;
   }
   appended_ = appended_bytes;
   missing_ = missing;
+  charges_ = charges;
   last_at_ = now.mono;
   next_at_ = now.mono + kPeriodNs;
   host_.disk.usage(op_, storage_.data_path, reading_);
@@ -83,6 +84,7 @@ void DiskGuard::on_usage(io::Op& op) {
   if (!failed_) usage_ = reading_;
   const io::DiskUsage free = beside_reserve(usage_, missing_);
   haste_bytes_ = bytes_until_pressure(free, storage_) / 2;
+  if (storage_.min_free_bytes > 0) charges_max_ = charges_ + std::min(free.available, UINT64_MAX - charges_);
   const bool before = pressure_;
   pressure_ = failed_ || pressure_after(free, before, storage_);
   if (pressure_ == before) return;

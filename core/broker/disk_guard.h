@@ -48,8 +48,9 @@ class DiskGuard {
   bool ready(Now now) const {
     return begun_ && !op_.in_flight && (now.mono >= next_at_ || now.mono - last_at_ >= kHastePeriodNs);
   }
-  // `appended_bytes`: what this process has written since its start; `missing`: of the reserve.
-  void settle(Now now, std::uint64_t appended_bytes, std::uint64_t missing);
+  // `appended_bytes`: what this process has written since its start; `missing`: of the reserve; `charges`: answered_charges().
+  void settle(Now now, std::uint64_t appended_bytes, std::uint64_t missing, std::uint64_t charges);
+  std::uint64_t charges_max() const { return charges_max_; }  // for Gates; unlimited without storage.min_free_bytes
   void end() { begun_ = false; }
   Instant next_deadline() const { return begun_ && !op_.in_flight ? next_at_ : Instant::never(); }
 
@@ -64,8 +65,10 @@ class DiskGuard {
   Instant pressure_since_{};
   std::uint64_t readings_ = 0;
   Instant next_at_{}, last_at_{};
-  std::uint64_t appended_ = 0;              // when the latest reading began
-  std::uint64_t missing_ = 0;               // the same
+  std::uint64_t appended_ = 0;  // when the latest reading began
+  std::uint64_t missing_ = 0;   // the same
+  std::uint64_t charges_ = 0;   // the same
+  std::uint64_t charges_max_ = UINT64_MAX;
   std::uint64_t haste_bytes_ = UINT64_MAX;  // so many more bring the next one forward
 };
 

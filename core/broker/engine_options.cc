@@ -3,10 +3,12 @@
 #include <algorithm>
 
 #include "core/broker/latency_text.h"
+#include "core/storage/new_data.h"
+#include "core/storage/space_reserve.h"
 
 namespace rq::broker {
 
-queue::EngineOptions engine_options(const Config& config, const Process& process) {
+queue::EngineOptions engine_options(const Config& config, const Process& process, WallTime now) {
   queue::EngineOptions o;
   o.maintenance_startup_delay_seconds = config.storage.maintenance_startup_delay_seconds;
   o.scrub_interval_seconds = config.storage.scrub_interval_seconds;
@@ -15,6 +17,8 @@ queue::EngineOptions engine_options(const Config& config, const Process& process
   o.write_handles_max = std::min(process.file_limit / 2, kWriteHandlesMax);
   o.data_path = config.storage.data_path;
   o.node_id = config.node.id;
+  o.first_sequence = storage::first_sequence_at(now);
+  o.max_reserve_bytes = config.storage.max_reserve_bytes - config.storage.max_reserve_bytes % storage::SpaceReserve::kBlockBytes;
   o.feature_level = static_cast<std::uint32_t>(config.storage.feature_level);
   o.journal_bytes = config.storage.journal_bytes;
   o.max_segment_bytes = config.storage.max_segment_bytes;
@@ -39,6 +43,8 @@ queue::EngineOptions engine_options(const Config& config, const Process& process
   o.max_channel_consumers = config.limits.max_channel_consumers;
   o.ephemeral_queue_messages = config.queue.ephemeral_queue_messages;
   o.node_ephemeral_bytes = config.limits.node_ephemeral_bytes;
+  o.ephemeral_channels_consume = config.queue.ephemeral_channels_consume;
+  o.bootstrap_window_yields = config.queue.bootstrap_window_yields;
   o.console_management = config.security.console_management_enabled;
   o.follows_owners = !config.node.discovery_urls.empty();
   o.ack_mode = config.queue.publish_ack_mode;

@@ -220,6 +220,8 @@ http::Response HttpApi::health() const {
     reason = "storage_fault";
   } else if (!engine.fences_ready()) {
     reason = "management_fences_stale";
+  } else if (env_.broker.behind_nsqd()) {
+    reason = "nsqd_import_incomplete";
   }
   std::string body;
   JsonWriter json(body);

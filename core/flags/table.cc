@@ -76,6 +76,8 @@ constexpr Flag kFlags[] = {
     {"queue-scan-worker-pool-max", Type::integer, "4", Effect::none, "", "Timeouts need no scan."},
     {"verbose", Type::boolean, "false", Effect::none, "", "nsqd ignores it too."},
     {"worker-id", Type::boolean, "false", Effect::none, "", "nsqd ignores it too."},
+    {"topology-region", Type::text, "", Effect::none, "", "It is newer than nsqd 1.3.0. No consumer is preferred."},
+    {"topology-zone", Type::text, "", Effect::none, "", "It is newer than nsqd 1.3.0. No consumer is preferred."},
 
     {"tls-cert", Type::text, "", Effect::derives, "security.tls.certificate_file", "The certificate chain of the server."},
     {"tls-key", Type::text, "", Effect::derives, "security.tls.private_key_file", "The private key of the server."},

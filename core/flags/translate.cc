@@ -193,14 +193,28 @@ tl::expected<Translation, std::string> translate(const Options& options, broker:
   if (auto refused = translator.run(out.folder)) return tl::unexpected(std::move(*refused));
 
   environment.erase("POD_NAME");  // Pods of nsqd have it for their broadcast address, also in a Deployment.
-  const auto alone = broker::load_config(translator.file(), {});
-  const auto loaded = alone ? broker::load_config(translator.file(), environment) : alone;
+  broker::ConfigFile file = translator.file();
+  const auto given = broker::load_config(file, environment);
+  if (!given) return tl::unexpected(given.error());
+  const auto stored = machine.stored(given->storage.data_path);
+  const Resources resources = machine.resources(given->storage.data_path);
+  for (auto& fitted : fitted_keys(*given, resources)) file.push_back(std::move(fitted));
+  for (const char* key : {"queue.ephemeral_channels_consume", "queue.bootstrap_window_yields"})
+    file.emplace_back(key, !stored || stored->marked);
+  if (auto cause = shortage(resources, given->storage.data_path); cause && stored) {
+    out.warnings.push_back(std::move(*cause));
+  } else {
+    out.shortage = std::move(cause);
+  }
+
+  const auto alone = broker::load_config(file, {});
+  const auto loaded = alone ? broker::load_config(file, environment) : alone;
   if (!loaded) return tl::unexpected(loaded.error());
   out.overrides = broker::overrides(*alone, *loaded, environment);
   broker::Config& config = out.config = *loaded;
 
   // A container gets a new host name, and with it another default ID, each time that it is created.
-  if (const auto stored = machine.stored(config.storage.data_path)) {
+  if (stored) {
     if (!environment.contains("RUSTQUEUE_NODE_ID")) config.node.id = stored->node_id.value_or(config.node.id);
     if (!environment.contains("RUSTQUEUE_STORAGE_FEATURE_LEVEL")) {
       config.storage.feature_level = stored->feature_level;

@@ -3,7 +3,7 @@
 //  I1 No option is refused because of another one. Budgets grow with the sizes that they must hold, and a value outside the
 //     Broker's range becomes the nearest one inside it, with a warning. Without variables, the result passes validate().
 //  I2 What nsqd closes stays closed: an option about TLS or AUTH that cannot be followed is refused, never dropped.
-//  I3 Existing data keeps its node ID and its feature level.
+//  I3 Existing data keeps its node ID and its feature level. Data of 0.10.1 also keeps the guarantees of that version.
 //  I4 RUSTQUEUE_* variables override the options.
 #pragma once
 
@@ -17,6 +17,7 @@
 #include "core/broker/config.h"
 #include "core/broker/config_notes.h"
 #include "core/flags/options.h"
+#include "core/flags/resources.h"
 
 namespace rq::flags {
 
@@ -27,11 +28,13 @@ struct Machine {
   struct Stored {
     std::optional<std::uint64_t> node_id;
     std::uint64_t feature_level = 1;
+    bool marked = false;  // by storage::kNewDataMarker
   };
   virtual std::string host_name() const = 0;
   virtual std::string absolute(const std::string& path) const = 0;  // The empty path is the working directory.
   virtual std::optional<std::string> ip_of(const std::string& host) const = 0;
   virtual std::optional<Stored> stored(const std::string& data_path) const = 0;  // nothing where no Broker has been
+  virtual Resources resources(const std::string& data_path) const = 0;
 
  protected:
   ~Machine() = default;
@@ -41,7 +44,8 @@ struct Translation {
   broker::Config config;
   std::string folder;  // of -data-path
   std::vector<broker::Override> overrides;
-  std::vector<std::string> warnings;  // one sentence for each value that was changed or dropped
+  std::vector<std::string> warnings;    // one sentence for each value that was changed or dropped
+  std::optional<std::string> shortage;  // why no new data is created on this machine; existing data only gets a warning
 };
 
 tl::expected<Translation, std::string> translate(const Options& options, broker::Environment environment, const Machine& machine);

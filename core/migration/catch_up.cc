@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/hex.h"
 #include "core/storage/sidecar.h"
 
 namespace rq::migration {
@@ -24,8 +25,13 @@ bool CatchUp::poll(Now now) {
     state_ = State::next_topic;
   }
   messages_.reset();
-  if (std::exchange(state_, State::done) == State::done) return true;
+  if (state_ == State::done) return true;
+  if (std::exchange(state_, State::done) == State::recorded) {
+    job_.disk.remove_tree(job_.target.in_root(kProgressFolder));
+    return false;
+  }
   if (!complete_ && !io::planted(job_.host, "import_forgets_a_refusal")) return true;
+  state_ = State::recorded;
   storage::Script& script = job_.disk.new_script();
   script.replace_file(job_.target.in_root(kRecordFile), encode_import_record(record_of(source_, job_.tally.newest_ns)));
   script.start();
@@ -33,12 +39,26 @@ bool CatchUp::poll(Now now) {
 }
 
 bool CatchUp::poll_topic(Now now) {
+  if (std::exchange(unsaved_, false) && !io::planted(job_.host, "catch_up_forgets_its_progress")) {
+    save_progress();
+    return false;
+  }
   switch (state_) {
     case State::next_topic:
-      messages_.emplace(job_, topic(), record_.newest_timestamp_ns);
+      messages_.emplace(job_, topic(), record_.newest_timestamp_ns, &progress_);
       has_newer_.assign(topic().channels.size() + 1, false);
       bytes_ = 0;
       warned_ = false;
+      state_ = State::read;
+      job_.disk.stat(progress_file(), progress_stat_);
+      return false;
+    case State::read:
+      state_ = State::resume;
+      progress_text_.resize(job_.disk.missing() ? 0 : std::min(progress_stat_.bytes, storage::kJsonBytesMax));
+      if (!progress_text_.empty()) job_.disk.read(progress_file(), 0, writable(progress_text_));
+      return false;
+    case State::resume:
+      resume();
       state_ = State::sort;
       [[fallthrough]];
     case State::sort:
@@ -72,10 +92,33 @@ bool CatchUp::poll_topic(Now now) {
       [[fallthrough]];
     case State::clean_up:
       return messages_->clean_up();
+    case State::recorded:
     case State::done:
       break;
   }
   return true;
+}
+
+std::string CatchUp::progress_file() const { return job_.target.in_root(kProgressFolder) + "/" + to_hex(topic().name); }
+
+void CatchUp::resume() {
+  const auto stored = decode_progress(bytes_of(progress_text_));
+  if (!stored && !progress_text_.empty())
+    job_.warn(fmt::format("{}: {}. Messages of Topic {} may be published again", progress_file(), stored.error(), topic().name));
+  progress_ = stored.value_or(TopicProgress{});
+  progress_.resume(source_.fingerprint, job_.begun);
+  for (const TopicProgress::Mark& mark : progress_.marks)
+    job_.tally.newest_ns = std::max(job_.tally.newest_ns, job_.clamped(mark.timestamp_ns));
+}
+
+void CatchUp::save_progress() {
+  storage::Script& script = job_.disk.new_script();
+  if (!std::exchange(has_folder_, true)) {
+    script.make_dir(job_.target.in_root(kProgressFolder));
+    script.sync_dir(job_.target.root());
+  }
+  script.replace_file(progress_file(), encode_progress(progress_));
+  script.start();
 }
 
 bool CatchUp::plan() {
@@ -90,20 +133,24 @@ bool CatchUp::plan() {
   return pulled == Pull::end;
 }
 
-// A name that this Broker has known keeps its own pause.
+// A name that this Broker has known keeps its own pause. The new names are saved once all requests have succeeded.
 void CatchUp::plan_names() {
   using queue::Admin;
   const SourceTopic& source = topic();
-  const auto is_new = [&](const std::string& name) { return !std::ranges::binary_search(record_.names, name); };
+  const auto learn = [&](const std::string& name) {
+    if (std::ranges::binary_search(record_.names, name) || std::ranges::count(progress_.names, name) > 0) return false;
+    progress_.names.push_back(name);
+    return true;
+  };
   for (std::size_t i = 0; i < source.channels.size(); ++i) {
     const NsqdChannel& channel = source.channels[i];
     const bool wanted = has_newer_[i] || has_newer_.back();
-    if (!is_new(source.name + ":" + channel.name) && (!wanted || engine_.has_channel(source.name, channel.name))) continue;
+    if (!learn(source.name + ":" + channel.name) && (!wanted || engine_.has_channel(source.name, channel.name))) continue;
     if (channel.paused) requests_.push_back({Admin::pause_channel, channel.name});
     requests_.push_back({Admin::create_channel, channel.name});
   }
   const bool wanted = bytes_ > 0 || !requests_.empty();
-  if (!is_new(source.name) && (!wanted || engine_.has_topic(source.name))) return;
+  if (!learn(source.name) && (!wanted || engine_.has_topic(source.name))) return;
   if (source.paused) requests_.push_back({Admin::pause_topic, {}});
   requests_.push_back({Admin::create_topic, {}});
 }
@@ -121,6 +168,8 @@ bool CatchUp::publish(Now now) {
       continue;
     }
     if (batch_.size() == kCatchUpBatchMax || batch_bytes_ + body.size() > job_.options.bounds.write_bytes) send(now);
+    if (state_ != State::publish) return false;
+    batch_last_ = messages_->message().first;
     batch_bytes_ += body.size();
     batch_.push_back(Slice::copy_of(body.bytes()));  // The Engine's cache must not keep a whole window alive.
   }
@@ -130,6 +179,7 @@ bool CatchUp::publish(Now now) {
 void CatchUp::send(Now now) {
   if (batch_.empty()) return;
   sent_messages_ = batch_.size();
+  sent_last_ = batch_last_;
   sent_bytes_ = std::exchange(batch_bytes_, 0) + sent_messages_ * kBatchedMessageBytes;
   const queue::Outcome outcome = engine_.publish(topic().name, std::exchange(batch_, {}), 0, waiter_, now);
   asked_ = true;
@@ -139,7 +189,10 @@ void CatchUp::send(Now now) {
 void CatchUp::on_answer(const queue::Outcome& outcome) {
   asked_ = false;
   const std::uint64_t messages = std::exchange(sent_messages_, 0), bytes = std::exchange(sent_bytes_, 0);
-  if (!outcome.ok()) return give_up(outcome.detail.empty() ? "the Topic or a Channel is fenced or over a limit" : outcome.detail);
+  if (!outcome.ok())
+    return skip_topic(outcome.detail.empty() ? "the Topic or a Channel is fenced or over a limit" : outcome.detail);
+  if (messages > 0) progress_.advance(sent_last_, job_.options.max_message_bytes);
+  unsaved_ = requests_.empty();
   job_.tally.messages += messages;
   job_.tally.written_bytes += bytes;
 }
@@ -147,16 +200,17 @@ void CatchUp::on_answer(const queue::Outcome& outcome) {
 void CatchUp::give_up(const std::string& reason) {
   complete_ = false;
   if (std::exchange(warned_, true)) return;
-  job_.warn(
-      fmt::format("newer messages of Topic {} stay in nsqd's files, and the next start publishes all newer messages again: {}",
-                  topic().name, reason));
+  job_.warn(fmt::format("newer messages of Topic {} stay in nsqd's files, and the next start tries them again: {}", topic().name,
+                        reason));
 }
 
 void CatchUp::skip_topic(const std::string& reason) {
-  if (state_ == State::done) {
-    complete_ = false;
-    return job_.warn("the next start publishes the newer messages again: " + reason);
+  if (state_ == State::recorded || state_ == State::done) {
+    state_ = State::done;
+    return job_.warn("all newer messages are published, but that could not be recorded in full: " + reason);
   }
+  has_folder_ = false;  // Its creation may be what has failed.
+  requests_.clear();
   give_up(reason);
   batch_.clear();
   batch_bytes_ = 0;

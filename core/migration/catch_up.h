@@ -3,8 +3,8 @@
 //
 //  I1 Every message that is newer than the record is published to its Topic, so it reaches all Channels with a new timestamp.
 //  I2 A name is created only if the record lacks it or it has newer messages. A name that was deleted here does not return.
-//  I3 The record is replaced only after every publish has succeeded. Otherwise the next start does all of it again, which may
-//     double messages and loses none.
+//  I3 A Topic's progress is stored after each batch and before the next one, so an interruption repeats at most one batch.
+//  I4 The record is replaced only after every publish has succeeded. Until then, each start tries what is left.
 #pragma once
 
 #include <cstdint>
@@ -30,13 +30,16 @@ class CatchUp {
   bool complete() const { return complete_; }
 
  private:
-  enum class State : std::uint8_t { next_topic, sort, plan, measure, names, publish, clean_up, done };
+  enum class State : std::uint8_t { next_topic, read, resume, sort, plan, measure, names, publish, clean_up, recorded, done };
   struct Request {
     queue::Admin action;
     std::string channel;
   };
   const SourceTopic& topic() const { return source_.topics[job_.tally.topics_done]; }
   bool poll_topic(Now now);
+  std::string progress_file() const;
+  void resume();
+  void save_progress();
   bool plan();
   void plan_names();
   bool publish(Now now);
@@ -49,14 +52,19 @@ class CatchUp {
   queue::Engine& engine_;
   const queue::WaiterId waiter_;
   State state_ = State::next_topic;
-  bool asked_ = false, complete_ = true;
+  bool asked_ = false, complete_ = true, has_folder_ = false;
   std::optional<TopicMessages> messages_;
   // Of the current Topic:
+  TopicProgress progress_;
+  io::Stat progress_stat_;
+  std::string progress_text_;
+  bool unsaved_ = false;         // progress_ is ahead of its file
   std::vector<bool> has_newer_;  // each Channel's queue, and last the Topic's
   std::uint64_t bytes_ = 0;
   io::DiskUsage usage_;
   std::vector<Request> requests_;  // the next one last
   std::vector<Slice> batch_;
+  Entry batch_last_, sent_last_;
   std::uint64_t batch_bytes_ = 0, sent_messages_ = 0, sent_bytes_ = 0;
   bool warned_ = false;
 };

@@ -8,10 +8,10 @@
 #include "core/migration/import_record.h"
 #include "core/storage/format_files.h"
 #include "core/storage/journal.h"
+#include "core/storage/new_data.h"
 
 namespace rq::migration {
 namespace {
-constexpr std::string_view kImportingSuffix = ".importing";
 constexpr std::string_view kImportingMarker = "FORMAT.importing";
 constexpr std::array<std::string_view, 6> kImportedRootFiles = {"COMPATIBILITY",         "broker.meta", "rustqueue.journal",
                                                                 "rustqueue.journal.tmp", kRecordFile,   kRunsFile};
@@ -20,7 +20,7 @@ constexpr std::array<std::string_view, 6> kImportedRootFiles = {"COMPATIBILITY",
 FirstImport::FirstImport(Job& job, const Source& source, std::optional<std::span<const io::DirEntry>> present)
     : job_(job), source_(source), in_place_(present.has_value()), ours_(!in_place_) {
   if (!present) {
-    job.target = storage::DataPaths(job.target.root() + std::string(kImportingSuffix));
+    job.target = storage::DataPaths(job.target.root() + kImportingSuffix);
     return;
   }
   for (const io::DirEntry& entry : *present) {
@@ -71,7 +71,7 @@ bool FirstImport::accepts() {
   } else if (source_.names_defect) {
     job_.refusal = fmt::format(
         "{}: {}. Repair the file, or move it away: the import then has no pauses, and only the Topics and Channels with messages",
-        job_.nsqd_file(kNamesFile), *source_.names_defect);
+        job_.nsqd_file(source_.names_file), *source_.names_defect);
   } else if (source_.topics.size() > job_.options.max_topics) {
     job_.refusal = fmt::format("nsqd has {} Topics, but queue.max_topics is {}. Raise it, or delete Topics in nsqd first",
                                source_.topics.size(), job_.options.max_topics);
@@ -92,6 +92,7 @@ bool FirstImport::clear() {
     return false;
   }
   storage::Script& script = job_.disk.new_script();
+  script.unlink(job_.target.in_root(storage::kNewDataMarker));
   for (const std::string_view name : kImportedRootFiles) script.unlink(job_.target.in_root(name));
   script.sync_dir(job_.target.root());
   script.unlink(job_.target.in_root(kImportingMarker));
@@ -120,8 +121,9 @@ void FirstImport::write_root_files() {
   storage::Script& script = job_.disk.new_script();
   if (level >= storage::kJournalLevel)
     storage::add_journal_creation(script, job_.target.journal(), storage::JournalHeader::of_new_file(storage::kJournalBytesMin));
+  script.write_new(job_.target.in_root(storage::kNewDataMarker), {});
   script.write_new(job_.target.compatibility(), storage::encode_compatibility(storage::raise_level({}, level).value()));
-  script.write_new(job_.target.broker_meta(), storage::encode_broker_meta({job_.options.node_id, job_.tally.messages + 1, 1}));
+  script.write_new(job_.target.broker_meta(), storage::encode_broker_meta({job_.options.node_id, job_.next_sequence(), 1}));
   script.write_new(job_.target.in_root(kRecordFile), encode_import_record(record_of(source_, job_.tally.newest_ns)));
   script.sync_dir(job_.target.topics());
   script.sync_dir(job_.target.root());

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/json_writer.h"
+#include "core/storage/new_data.h"
 
 namespace rq::migration {
 
@@ -13,6 +14,8 @@ Job::Job(io::Host& host_, Options options_)
     : host(host_), options(std::move(options_)), nsqd(options.nsqd_path), target(options.data_path), disk(host) {}
 
 std::int64_t Job::clamped(std::int64_t timestamp_ns) const { return std::max<std::int64_t>(1, std::min(timestamp_ns, begun.ns)); }
+
+std::uint64_t Job::next_sequence() const { return storage::first_sequence_at(begun) + tally.messages; }
 
 void Job::tell(const Omission& omission) {
   const std::string file = rq::json_quoted(nsqd_file(omission.file)), reason = rq::json_quoted(omission.reason);

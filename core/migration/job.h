@@ -38,6 +38,8 @@ struct Job {
   // The timestamp that a message keeps. One from the future would be inherited by every later publish to its Topic.
   std::int64_t clamped(std::int64_t timestamp_ns) const;
 
+  std::uint64_t next_sequence() const;  // of the ids of a first import
+
   void tell(const Omission& omission);
   void tell_state(std::string_view state);
   void warn(std::string_view reason);

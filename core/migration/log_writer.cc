@@ -32,7 +32,8 @@ void LogWriter::add(std::int64_t timestamp_ns, const Slice& body) {
     base_ = position_;
     segment_bytes_ = segment_crc_ = 0;
   }
-  const storage::MessageId id = job_.options.node_id << 48 | ++job_.tally.messages;
+  const storage::MessageId id = job_.options.node_id << 48 | job_.next_sequence();
+  ++job_.tally.messages;
   const std::uint64_t offset = segment_bytes_ + pending_.size();
   metas_.clear();
   const storage::EncodedBatch encoded = storage::put_batch_frame(

@@ -157,7 +157,7 @@ void Migration::Impl::catch_up(queue::Engine& engine, queue::WaiterId waiter) {
   announce("catching_up");
   // The Broker's own messages must not wait for this file.
   if (source.names_defect)
-    job_.warn(fmt::format("{}: {}. Only queues with messages are read", job_.nsqd_file(kNamesFile), *source.names_defect));
+    job_.warn(fmt::format("{}: {}. Only queues with messages are read", job_.nsqd_file(source.names_file), *source.names_defect));
 }
 
 void Migration::Impl::announce(std::string_view what) {
@@ -165,7 +165,7 @@ void Migration::Impl::announce(std::string_view what) {
   job_.tally.topics = source.topics.size();
   for (const SourceTopic& topic : source.topics)
     for (const UnreadFile& file : topic.files) job_.tally.unread_bytes += file.bytes - file.from;
-  if (source.files == 0) return;
+  if (source.files == 0 && source.omissions.empty()) return;
   job_.tell_state(what);
   for (const Omission& omission : source.omissions) job_.tell(omission);
   progress_at_ = job_.host.clock.now() + kImportProgressNs;
@@ -210,6 +210,7 @@ Migration::~Migration() = default;
 void Migration::settle(Now now) { impl_->settle(now); }
 Migration::State Migration::state() const { return impl_->state; }
 const std::string& Migration::failure() const { return impl_->failure; }
+bool Migration::incomplete() const { return impl_->catching_up && !impl_->catching_up->complete(); }
 void Migration::interrupt() { impl_->interrupted = true; }
 void Migration::catch_up(queue::Engine& engine, queue::WaiterId waiter) { impl_->catch_up(engine, waiter); }
 void Migration::on_answer(const queue::Outcome& outcome) { impl_->catching_up->on_answer(outcome); }

@@ -32,6 +32,7 @@ class Migration {
   void settle(Now now);
   State state() const;
   const std::string& failure() const;
+  bool incomplete() const;  // The catch-up has left something for the next start.
   // Ends after the current step, and removes what a first import has written.
   void interrupt();
 

@@ -62,6 +62,13 @@ tl::expected<std::vector<NsqdTopic>, std::string> decode_names(ConstBuf content)
 }
 
 // From the end, because a Topic's name may contain any of these parts.
+bool is_old_names_file(std::string_view name) {
+  constexpr std::string_view kBefore = "nsqd.", kBehind = ".dat";
+  if (!name.starts_with(kBefore)) return false;
+  name.remove_prefix(kBefore.size());
+  return name.ends_with(kBehind) && parse_decimal(name.substr(0, name.size() - kBehind.size()));
+}
+
 std::optional<QueueFileName> parse_queue_file_name(std::string_view name) {
   QueueFileName out;
   if (cut_ending(name, ".bad")) out.kind = QueueFileName::Kind::bad;

@@ -19,6 +19,7 @@
 namespace rq::migration {
 
 inline constexpr std::string_view kNamesFile = "nsqd.dat";
+bool is_old_names_file(std::string_view name);  // nsqd.ID.dat, as versions before 1.0 call it
 
 struct NsqdChannel {
   std::string name;

@@ -6,7 +6,7 @@
 
 namespace rq::migration {
 
-// Only tests change these.
+// Small caches and a small reserve lower these.
 struct Bounds {
   std::uint64_t run_entries = 1 << 19;    // sorted in memory at a time: 16 MiB, and as much again while they are written
   std::uint64_t merge_entries = 1 << 19;  // in the buffers of all runs together
@@ -19,6 +19,9 @@ struct Bounds {
   std::uint64_t attempts = 100'000;
   std::uint64_t spare_bytes = 32 << 20;  // stay free, so that the Broker can open the directory and record FINs
 };
+
+// A first import into a directory that does not exist yet is written beside it, under this suffix.
+inline constexpr const char* kImportingSuffix = ".importing";
 
 struct Options {
   std::string nsqd_path;

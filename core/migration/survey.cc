@@ -16,13 +16,17 @@ bool Survey::poll() {
   for (;;) {
     switch (state_) {
       case State::start:
-        state_ = State::entry;
+        state_ = State::listed;
         job_.disk.list(job_.nsqd.root(), entries_);
         return false;
+      case State::listed:
+        choose_names_file();
+        state_ = State::entry;
+        break;
       case State::entry:
         for (; entry_ < entries_.size(); ++entry_) {
           const io::DirEntry& entry = entries_[entry_];
-          if (entry.name != kNamesFile && !parse_queue_file_name(entry.name)) continue;
+          if (entry.name != source_.names_file && !parse_queue_file_name(entry.name)) continue;
           if (entry.kind == io::FileKind::symlink) {
             state_ = State::link;
             job_.disk.stat(job_.nsqd_file(entry.name), stat_);
@@ -32,7 +36,7 @@ bool Survey::poll() {
         }
         state_ = names_bytes_ ? State::names : State::queue;
         if (!names_bytes_) break;
-        read_start(std::string(kNamesFile), 0, std::min(*names_bytes_, storage::kJsonBytesMax));
+        read_start(source_.names_file, 0, std::min(*names_bytes_, storage::kJsonBytesMax));
         return false;
       case State::link:
         if (job_.disk.missing()) stat_ = {io::FileKind::other, 0};
@@ -89,6 +93,20 @@ void Survey::leave_out(const std::string& file, std::string reason) {
   source_.omissions.push_back({file, std::nullopt, std::move(reason)});
 }
 
+void Survey::choose_names_file() {
+  std::vector<std::string> old;
+  for (const io::DirEntry& entry : entries_) {
+    if (entry.name == kNamesFile) return;
+    if (is_old_names_file(entry.name)) old.push_back(entry.name);
+  }
+  if (old.size() == 1) {
+    source_.names_file = old.front();
+    return;
+  }
+  for (const std::string& name : old)
+    leave_out(name, "there are several such files. Copy the right one to nsqd.dat to get its pauses and empty Channels");
+}
+
 void Survey::take_entry(const io::DirEntry& entry) {
   if (entry.kind != io::FileKind::file) return leave_out(entry.name, "it is not a regular file");
   ++source_.files;
@@ -122,7 +140,7 @@ void Survey::take_names() {
     source_.names_defect = topics.error();
     return;
   }
-  const std::string file(kNamesFile);
+  const std::string& file = source_.names_file;
   for (const NsqdTopic& topic : *topics) {
     if (!accepts({topic.name, std::nullopt}, file)) continue;
     named_[{topic.name, std::nullopt}].paused |= topic.paused;

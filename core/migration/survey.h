@@ -32,7 +32,8 @@ struct SourceTopic : NsqdTopic {
 struct Source {
   std::vector<SourceTopic> topics;  // by name
   std::vector<Omission> omissions;
-  std::optional<std::string> names_defect;  // nsqd.dat could not be decoded
+  std::string names_file{kNamesFile};
+  std::optional<std::string> names_defect;  // that file could not be decoded
   std::string fingerprint;                  // changes when nsqd has changed its files
   std::uint64_t files = 0, bytes = 0;       // of nsqd, read or not
 };
@@ -44,7 +45,7 @@ class Survey {
   Source& source() { return source_; }
 
  private:
-  enum class State : std::uint8_t { start, entry, link, names, queue, metadata, first_record };
+  enum class State : std::uint8_t { start, listed, entry, link, names, queue, metadata, first_record };
   struct Queue {
     std::optional<io::DirEntry> metadata;
     std::map<std::uint64_t, io::DirEntry> files;
@@ -55,6 +56,7 @@ class Survey {
   };
   using QueueName = std::pair<std::string, std::optional<std::string>>;
 
+  void choose_names_file();
   void take_entry(const io::DirEntry& entry);
   void take_names();
   std::vector<UnreadFile> unread_files(const Queue& queue);

@@ -5,8 +5,15 @@
 
 namespace rq::migration {
 
-TopicMessages::TopicMessages(Job& job, const SourceTopic& topic, std::optional<std::int64_t> newer_than)
-    : job_(job), topic_(topic), newer_than_(newer_than), scan_(job, topic), sort_(job), bodies_(job, topic) {}
+TopicMessages::TopicMessages(Job& job, const SourceTopic& topic, std::optional<std::int64_t> newer_than,
+                             const TopicProgress* progress)
+    : job_(job),
+      topic_(topic),
+      newer_than_(newer_than),
+      progress_(progress),
+      scan_(job, topic),
+      sort_(job),
+      bodies_(job, topic) {}
 
 bool TopicMessages::sort() {
   if (std::exchange(measured_, false)) {
@@ -21,6 +28,7 @@ bool TopicMessages::sort() {
       rewind();
       return true;
     }
+    if (progress_ != nullptr && progress_->covers(entry)) continue;
     if (!newer_than_ || entry.timestamp_ns > *newer_than_) sort_.add(entry);
   }
   measured_ = true;

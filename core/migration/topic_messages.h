@@ -7,6 +7,7 @@
 
 #include "core/migration/body_windows.h"
 #include "core/migration/queue_scan.h"
+#include "core/migration/topic_progress.h"
 
 namespace rq::migration {
 
@@ -21,8 +22,9 @@ struct SourceMessage {
 
 class TopicMessages {
  public:
-  // With `newer_than`, older messages are skipped.
-  TopicMessages(Job& job, const SourceTopic& topic, std::optional<std::int64_t> newer_than = {});
+  // With `newer_than`, older messages are skipped. So are those that `progress` covers when they are sorted.
+  TopicMessages(Job& job, const SourceTopic& topic, std::optional<std::int64_t> newer_than = {},
+                const TopicProgress* progress = nullptr);
 
   bool sort();  // polled until it returns true; the first pass can then begin
   void rewind();
@@ -38,6 +40,7 @@ class TopicMessages {
   Job& job_;
   const SourceTopic& topic_;
   const std::optional<std::int64_t> newer_than_;
+  const TopicProgress* const progress_;
   QueueScan scan_;
   EntrySort sort_;
   BodyWindows bodies_;

@@ -36,6 +36,7 @@ void Engine::open() {
   options.feature_level = impl_->options.feature_level;
   options.journal_bytes = impl_->options.journal_bytes;
   options.max_topics = impl_->options.max_topics;
+  options.first_sequence = impl_->options.first_sequence;
   options.pid = impl_->options.pid;
   options.reserve = &impl_->shared.reserve;
   impl_->opener = std::make_unique<storage::Opener>(impl_->host, std::move(options));

@@ -25,6 +25,7 @@ struct OpenOptions {
   bool locked = false;              // the caller holds the lock
   SpaceReserve* reserve = nullptr;  // for a volume without a free byte
   std::uint64_t journal_bytes = 64ull << 20;
+  std::uint64_t first_sequence = 1;  // of the ids, in a directory that has neither broker.meta nor a Topic
 };
 
 class Opener {

@@ -1,6 +1,7 @@
 // The part of the opener above the Topics: root directory, lock, FORMAT, COMPATIBILITY, broker.meta, management files, outbox.
 #include "core/base/probe.h"
 #include "core/storage/management_files.h"
+#include "core/storage/new_data.h"
 #include "core/storage/opener_impl.h"
 #include "core/storage/outbox.h"
 
@@ -237,7 +238,11 @@ void Opener::Impl::write_root_files() {
   const bool rewrites = io::planted(host_, "rewrite_markers");
   script_ = std::make_unique<Script>(host_, this, &Impl::on_script, rewrites ? nullptr : &retries_);
   Script& script = *script_;
-  if (fresh_) add_marker(script, paths_.format(), encode_format());
+  if (fresh_) {
+    script.write_new(paths_.in_root(kNewDataMarker), {});
+    script.sync_dir(paths_.root());
+    add_marker(script, paths_.format(), encode_format());
+  }
   if (compatibility_changes_ || rewrites) add_marker(script, paths_.compatibility(), encode_compatibility(compatibility_));
   // A killed start may have left FORMAT without a sync, and topics/ without FORMAT is refused for good.
   // A marker that was written above has synced the directory already.

@@ -270,6 +270,7 @@ void Opener::Impl::finish_directory() {
     reserve(plan.image.active.info);
   }
   RQ_SOMETIMES(meta_missing_ && meta_.next_sequence > 1, "opener: broker.meta was lost beside messages");
+  if (meta_missing_ && plans_.empty()) meta_.next_sequence = options_.first_sequence;
   if (meta_.registry_revision != UINT64_MAX) ++meta_.registry_revision;
   meta_.journal_epoch = journal_header_ ? journal_header_->epoch : 0;
   script_->replace_file(paths_.broker_meta(), encode_broker_meta(meta_));

@@ -12,10 +12,13 @@
 #include "core/broker/http_options.h"
 #include "core/flags/config_text.h"
 #include "core/flags/translate.h"
-#include "core/nsq/identify.h"
+#include "core/migration/options.h"
 #include "core/storage/format_files.h"
+#include "core/storage/new_data.h"
 #include "core/storage/paths.h"
 #include "io/real/look_up.h"
+#include "io/real/process.h"
+#include "services/rustqueued/allowance.h"
 #include "services/rustqueued/config_file.h"
 #include "services/rustqueued/data_directory.h"
 #include "services/rustqueued/options.h"
@@ -49,7 +52,14 @@ struct ThisMachine final : flags::Machine {
       out.node_id = meta->node_id;
     if (const auto levels = storage::decode_compatibility(bytes_of(read_text(paths.compatibility()).value_or(""))))
       out.feature_level = levels->active_writer_level;
+    out.marked = FileProbe().exists(paths.in_root(storage::kNewDataMarker));
     return out;
+  }
+  // What a killed import has left is about to be removed, so it counts as space.
+  flags::Resources resources(const std::string& data_path) const override {
+    const std::string own =
+        FileProbe().exists(data_path) ? data_path : storage::DataPaths(data_path).root() + migration::kImportingSuffix;
+    return {memory_limit(), space_for(own, flags::kAmpleSpaceBytes), real::raise_file_limit()};
   }
 };
 
@@ -118,7 +128,7 @@ int run_as_nsqd(std::string_view program, std::span<const std::string> words) {
     return 0;
   }
   if (options->on("version")) {
-    fmt::print("nsqd v{} (built w/c++20)\n", nsq::server_version());
+    fmt::print("nsqd v1.3.0 (built w/rustqueue{})\n", RQ_VERSION);  // Test harnesses of clients parse this, and allow no "+".
     return 0;
   }
   if (const auto wrong = add_nsqd_file(*options)) return fatal(*options, *wrong);
@@ -143,6 +153,7 @@ int run_as_nsqd(std::string_view program, std::span<const std::string> words) {
                                        "Set RUSTQUEUE_DATA_PATH to {0}, or move that data to {1}",
                                        translated->folder, data_path));
   if (const auto wrong = wrong_directory(data_path, {})) return fatal(*options, *wrong);
+  if (translated->shortage) return fatal(*options, *translated->shortage);
   const io::End end = serve(loaded, nsqd_log(*options));
   return end.status == 0 ? 0 : fatal(*options, end.reason, end.status);
 }

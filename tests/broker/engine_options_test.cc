@@ -123,5 +123,22 @@ TEST(EngineOptions, AnAckWindowOf65536CountsAsUnsetAndEveryOtherKeepsItsMeaning)
   EXPECT_EQ(engine_options(config, {}).max_ack_gap, 65'535u);
 }
 
+TEST(EngineOptions, TheRulesOfNsqdAreCarriedOver) {
+  for (const bool on : {false, true}) {
+    Config config;
+    config.queue.ephemeral_channels_consume = on;
+    config.queue.bootstrap_window_yields = !on;
+    EXPECT_EQ(engine_options(config, {}).ephemeral_channels_consume, on);
+    EXPECT_EQ(engine_options(config, {}).bootstrap_window_yields, !on);
+  }
+}
+
+TEST(EngineOptions, TheFirstSequenceFollowsTheClockWithinItsBounds) {
+  const auto first_at = [](std::int64_t ns) { return engine_options({}, {}, WallTime{ns}).first_sequence; };
+  EXPECT_EQ(first_at(INT64_MIN), 1u);
+  EXPECT_EQ(first_at(1'767'225'601 * kSecond), 64'000u);
+  EXPECT_EQ(first_at(INT64_MAX), 1ull << 47);
+}
+
 }  // namespace
 }  // namespace rq::broker

@@ -1,4 +1,6 @@
 // PUB, MPUB and DPUB over a connection.
+#include "core/broker/admission.h"
+#include "sim/kit/chaos.h"
 #include "tests/broker/tcp_support.h"
 
 namespace rq::broker::test {
@@ -108,9 +110,38 @@ TEST(TcpPublish, C_42_AWrongOuterSizeIsABadBody) {
   ASSERT_TRUE(h.start());
   const std::string two = int32(2) + int32(1) + "a" + int32(1) + "b";
   expect_fatal(h, "MPUB t\n" + int32(static_cast<std::uint32_t>(two.size() + 1)) + two + "x", "E_BAD_BODY MPUB trailing bytes");
-  expect_fatal(h, "MPUB t\n" + int32(static_cast<std::uint32_t>(two.size() - 1)) + two,
-               "E_BAD_BODY MPUB message(1) exceeds body size");
+  expect_fatal(h, "MPUB t\n" + int32(1) + two, "E_BAD_BODY MPUB message(1) exceeds body size");
   EXPECT_FALSE(h.broker().engine().has_topic("t"));
+}
+
+TEST(TcpPublish, AShortMpubIsChargedForItsTrueSizeAndItsCount) {
+  BrokerHarness h;
+  ASSERT_TRUE(h.start());
+  const std::string command = sim::mpub_command("t", std::vector<std::string>(10'000, "x"), 2);
+  Client& client = h.connect();
+  client.send(command.substr(0, 20));
+  h.run_for(100);
+  EXPECT_EQ(h.broker().publish_bytes_in_flight(), publish_charge(50'004, 10'000));
+  client.send(command.substr(20));
+  EXPECT_RESPONSE(client, "OK");
+  EXPECT_USABLE(client);
+}
+
+// A proxy of 0.10.1 forwards the announced bytes, keeps the last four for a command line, and answers a heartbeat.
+bool stores_the_nop_of_an_old_proxy(std::set<std::string> plants) {
+  sim::SimChaos chaos(std::move(plants), Random(1), 0);
+  BrokerHarness h;
+  h.world().set_chaos(&chaos);
+  EXPECT_TRUE(h.start());
+  const std::string command = sim::mpub_command("t", {"first", "second"}, 1);
+  h.connect().send(sim::identify_command(R"({"via_proxy":true})") + command.substr(0, command.size() - 4) + "NOP\n");
+  h.run_for(1'000);
+  return h.broker().engine().has_topic("t");
+}
+
+TEST(TcpPublish, AProxyThatDoesNotFrameBatchesMustAnnounceTheTrueSize) {
+  EXPECT_FALSE(stores_the_nop_of_an_old_proxy({}));
+  EXPECT_TRUE(stores_the_nop_of_an_old_proxy({"trust_an_old_proxy"}));
 }
 
 TEST(TcpPublish, AnMpubBodyHasASizeLimitOfItsOwn) {
@@ -430,6 +461,24 @@ TEST(TcpPublish, AConnectionBudgetHoldsInputBackWithoutAnError) {
   Client& client = h.connect();
   for (int i = 0; i < 20; ++i) client.pub("t", std::string(7'000, 'x'));
   for (int i = 0; i < 20; ++i) EXPECT_RESPONSE(client, "OK");
+}
+
+TEST(TcpPublish, PublishesThatArriveTogetherDoNotOverrunTheVolume) {
+  BrokerHarness h(1, [](Config& config) { config.storage.min_free_bytes = 100'000; });
+  whole_pieces(h);
+  ASSERT_TRUE(h.start());
+  h.run_for(2'000);
+  h.disk().capacity = h.disk().used() + 1'000'000;
+  h.run_for(2'000);
+  const std::string command = sim::pub_command("t", std::string(300'000, 'x'));
+  std::vector<Client*> clients(8);
+  for (Client*& client : clients) (client = &h.connect())->send(command.substr(0, command.size() - 1));
+  h.run_for(100);
+  for (Client* client : clients) client->send("x");
+  std::multiset<std::string> answers;
+  for (Client* client : clients) answers.insert(client->answer().payload);
+  EXPECT_EQ(answers.count("OK"), 3u);
+  EXPECT_EQ(answers.count("E_THROTTLED PUB disk pressure"), 5u);
 }
 
 }  // namespace

@@ -78,7 +78,7 @@ NOT_COMPARED = {"node-id", "tls-min-version", "broadcast-tcp-port", "broadcast-h
 
 
 def flag_names(side):
-    return sorted(set(re.findall(r"^  -([a-z0-9-]+)", side.usage(), re.M)) - {"print-config"})
+    return sorted(set(re.findall(r"^  -([a-z0-9-]+)", side.usage(), re.M)) - {"print-config", "topology-region", "topology-zone"})
 
 
 def outcome(side, names, *words):

@@ -74,6 +74,47 @@ TEST_F(Translate, ExistingDataKeepsItsIdAndItsLevelUnlessAVariableSaysOtherwise)
   EXPECT_EQ(config({}).queue.max_delivery_attempts, 5u);
 }
 
+TEST_F(Translate, OnlyNewOrMarkedDataGetsTheWeakerRulesByDefault) {
+  const auto rules = [&] {
+    return std::pair(config({}).queue.ephemeral_channels_consume, config({}).queue.bootstrap_window_yields);
+  };
+  EXPECT_EQ(rules(), std::pair(true, true));
+  machine.data = {1, 3, true};
+  EXPECT_EQ(rules(), std::pair(true, true));
+  machine.data->marked = false;
+  EXPECT_EQ(rules(), std::pair(false, false));
+  environment = {{"RUSTQUEUE_EPHEMERAL_CHANNELS_CONSUME", "true"}, {"RUSTQUEUE_BOOTSTRAP_WINDOW_YIELDS", "false"}};
+  EXPECT_EQ(rules(), std::pair(true, false));
+  machine.data->marked = true;
+  EXPECT_EQ(rules(), std::pair(true, false));
+}
+
+TEST_F(Translate, SizesFollowTheMachineUnlessAVariableSetsThem) {
+  const std::string unlimited = config_text(config({}));
+  machine.given = {8ull << 30, kAmpleSpaceBytes, 1'024};
+  EXPECT_EQ(config_text(config({})), unlimited);
+  machine.given = {64 << 20, 100 << 20, 65'536};
+  environment = {{"RUSTQUEUE_MIN_FREE_BYTES", "50000000"}};
+  const broker::Config small = config({});
+  EXPECT_EQ(small.storage.entry_cache_bytes, 4u << 20);
+  EXPECT_EQ(small.storage.journal_bytes, 4u << 20);
+  EXPECT_EQ(small.storage.min_free_bytes, 50'000'000u);
+  EXPECT_EQ(small.limits.max_connections, 57'344u);
+  EXPECT_EQ(small.limits.max_http_connections, 49'152u);
+}
+
+TEST_F(Translate, TooSmallAMachineRefusesOnlyNewData) {
+  for (const Resources& little : {Resources{kMemoryBytesMin - 1, {}}, Resources{{}, kSpaceBytesMin - 1}}) {
+    machine.given = little;
+    machine.data.reset();
+    const auto cause = attempt({})->shortage;
+    ASSERT_TRUE(cause);
+    machine.data = {1, 3};
+    EXPECT_FALSE(attempt({})->shortage);
+    EXPECT_EQ(attempt({})->warnings, Line{*cause});
+  }
+}
+
 TEST_F(Translate, AddressesTakeTheBrokersForms) {
   const std::pair<const char*, const char*> forms[] = {{"0.0.0.0:1", ":1"},
                                                        {"[::]:1", ":1"},
@@ -131,6 +172,8 @@ RC_GTEST_PROP(TranslateAny, NoCombinationOfReadableValuesIsRefused, ()) {
   for (const Flag& flag : table())
     if (*rc::gen::arbitrary<bool>()) words.push_back("-" + std::string(flag.name) + "=" + drawn_value(flag));
   fuzz::KnownMachine machine;
+  const auto amount = [] { return std::uint64_t{1} << *rc::gen::resize(rc::kNominalSize, rc::gen::inRange(0, 64)); };
+  machine.given = {amount(), amount(), amount()};
   if (const auto level = *rc::gen::element<std::uint64_t>(0, 1, 2, 3)) machine.data = {5, level};
   RC_ASSERT(translate(read_command_line(words).value(), {}, machine).has_value());
   RC_ASSERT(fuzz::broken_rule(words, "", machine).value_or("") == "");

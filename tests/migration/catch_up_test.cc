@@ -153,17 +153,81 @@ bool arrives_after_obstacle(int obstacle, std::set<std::string> plants) {
   EXPECT_EQ(w.bodies("t", "c"), (Bodies{"1", "2"}));
   EXPECT_EQ(w.logged("newer messages of Topic u stay in nsqd's files"), 1u);
   EXPECT_EQ(w.logged("nsqd_files_kept"), 0u) << "this start must not advise deleting them";
+  EXPECT_TRUE(says(w.http("GET", "/v1/health").body, "nsqd_import_incomplete"));
   EXPECT_TRUE(w.stop());
   w.config() = usual;
   w.disk().capacity = 1ull << 40;
   w.disk().remove("nsq/u:c.diskqueue.000000.dat");
   w.put_queue("u:c", {{kYesterdayNs + 3, 3, body}});
-  return w.start() && w.bodies("u", "c") == Bodies{body};
+  EXPECT_TRUE(w.start());
+  EXPECT_EQ(w.bodies("t", "c"), (Bodies{"1", "2"}));
+  EXPECT_EQ(w.http("GET", "/v1/health").status, 200);
+  return w.bodies("u", "c") == Bodies{body};
 }
 
 TEST(CatchUp, WhatCouldNotBePublishedComesAtTheNextStart) {
   for (int obstacle = 0; obstacle < 4; ++obstacle) EXPECT_TRUE(arrives_after_obstacle(obstacle, {})) << obstacle;
   EXPECT_FALSE(arrives_after_obstacle(0, {"import_forgets_a_refusal"}));
+}
+
+TEST(CatchUp, AMessageAboveTheLimitHoldsNothingBackAndRepeatsNothing) {
+  NsqdWorld w;
+  ASSERT_EQ(w.import_alone(), "");
+  std::vector<Stored> records = numbered(1, 3);
+  records[1].body.resize(2'000, 'x');
+  records[2].timestamp_ns = INT64_MAX;
+  w.put_queue("t:c", records);
+  w.put_names(R"({"name":"t","channels":[{"name":"c","paused":true},{"name":"deleted"}]})");
+  w.config().queue.max_message_bytes = 1'000;
+  ASSERT_TRUE(w.start());
+  w.post("/channel/unpause?topic=t&channel=c");
+  w.post("/channel/delete?topic=t&channel=deleted");
+  ASSERT_TRUE(w.stop() && w.start());
+  EXPECT_EQ(w.bodies("t", "c"), (Bodies{"1", "3"}));
+  EXPECT_FALSE(w.broker().engine().has_channel("t", "deleted"));
+
+  // nsqd has run once more. It has delivered the message from the future, and accepted another one.
+  records[2] = {w.process().host()->clock.wall().ns, 4, "4"};
+  ASSERT_TRUE(w.stop());
+  records.push_back({records[2].timestamp_ns + 1, 5, "5"});
+  w.put_queue("t:c", records);
+  w.config().queue.max_message_bytes = 2'000;
+  ASSERT_TRUE(w.start());
+  EXPECT_EQ(w.bodies("t", "c"), (Bodies{"1", records[1].body, "3", "4", "5"}));
+  EXPECT_TRUE(w.files("nsqd-import.progress", true).empty());
+}
+
+// Cuts the power at every fifth millisecond of a catch-up whose batches have one message. Returns the most repeats.
+std::size_t repeats_after_a_power_loss(const std::set<std::string>& plants) {
+  std::vector<Stored> records = numbered(1, 4);
+  for (Stored& record : records) record.body.resize(70'000, 'x');
+  std::size_t most = 0;
+  bool served = false;
+  for (int cut_at_ms = 1; !served && cut_at_ms < 2'000; cut_at_ms += 5) {
+    sim::SimChaos chaos(plants, Random(1), 0);
+    NsqdWorld w(cut_at_ms);
+    w.world().set_chaos(&chaos);
+    w.config().storage.entry_cache_bytes = 1;
+    EXPECT_EQ(w.import_alone(), "");
+    for (const char* queue : {"a:c", "b:c"}) w.put_queue(queue, records);
+    w.disk().faults.latency_ns_min = w.disk().faults.latency_ns_max = kMillisecond;
+    w.boot();
+    w.run_for(cut_at_ms);
+    served = w.logged("serving") > 0;
+    w.power_loss();
+    w.disk().faults = {};
+    EXPECT_TRUE(w.start()) << w.last_exit_reason();
+    const Bodies a = w.bodies("a", "c"), b = w.bodies("b", "c");
+    EXPECT_TRUE(std::ranges::includes(a, bodies_of(records)) && std::ranges::includes(b, bodies_of(records))) << cut_at_ms;
+    most = std::max(most, a.size() + b.size() - 2 * records.size());
+  }
+  EXPECT_TRUE(served);
+  return most;
+}
+
+TEST(CatchUp, APowerLossRepeatsAtMostOneBatch) {
+  EXPECT_EQ(repeats_after_a_power_loss({}), 1u);
+  EXPECT_GT(repeats_after_a_power_loss({"catch_up_forgets_its_progress"}), 1u);
 }
 
 }  // namespace

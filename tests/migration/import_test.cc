@@ -244,5 +244,16 @@ TEST(ImportRefusal, ProtectsTheDataOfABroker) {
   EXPECT_EQ(w.files("rustqueue-data", true), before);
 }
 
+TEST(OldNames, OneFileIsReadAndSeveralAreNamed) {
+  for (const bool several : {false, true}) {
+    NsqdWorld w;
+    w.disk().put("nsq/nsqd.312.dat", R"({"topics":[{"name":"t","channels":[{"name":"idle"}]}]})");
+    if (several) w.disk().put("nsq/nsqd.7.dat", "{}");
+    ASSERT_TRUE(w.start());
+    EXPECT_EQ(w.broker().engine().has_channel("t", "idle"), !several);
+    EXPECT_EQ(w.logged("there are several such files"), several ? 2u : 0u);
+  }
+}
+
 }  // namespace
 }  // namespace rq::migration

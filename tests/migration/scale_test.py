@@ -5,40 +5,22 @@
 A message has 100 bytes and takes 750 of TMPDIR. The Broker must stay under 256 MiB, and ten times the
 messages may cost twelve times the CPU time. The elapsed time also depends on the disk's other users, so it is only printed.
 """
-import os, shutil, struct, tempfile, time
+import shutil, tempfile, time
 
 import pytest
 
+from tests.migration.queue_files import write_queues
 from tests.support.waiting import until
 from tests.support.workspace import Workspace
 
-CHANNELS, BODY, MIB = ("a", "b", "c"), b"." * 100, 1 << 20
-RECORD = struct.Struct(">IqH16s100s")
-FILE_MESSAGES, MEMORY_QUEUE, BYTES_PER_MESSAGE = 100 * MIB // RECORD.size, 10_000, 750
-SECONDS_MAX = 1800
-
-
-def write_queues(data, messages):
-    """As nsqd leaves them with its defaults: the oldest messages stayed in memory, and its stop appended them."""
-    data.mkdir()
-    first_ns, numbers = time.time_ns() - 1000 * messages, range(0, messages, FILE_MESSAGES)
-    for number, start in enumerate(numbers):
-        rotated = ((n + MEMORY_QUEUE) % messages for n in range(start, min(start + FILE_MESSAGES, messages)))
-        content = b"".join([RECORD.pack(RECORD.size - 4, first_ns + 1000 * n, 0, b"%016x" % n, BODY) for n in rotated])
-        for channel in CHANNELS:
-            with open(data / ("t:%s.diskqueue.%06d.dat" % (channel, number)), "wb") as file:
-                file.write(content)
-                file.flush()
-                os.fsync(file.fileno())
-                os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)     # The import starts with a cold cache at every size.
-    for channel in CHANNELS:
-        (data / ("t:%s.diskqueue.meta.dat" % channel)).write_text("%d\n0,0\n%d,%d\n" % (messages, len(numbers) - 1, len(content)))
+CHANNELS, MIB = ("a", "b", "c"), 1 << 20
+BYTES_PER_MESSAGE, SECONDS_MAX = 750, 1800
 
 
 def measure(workspace, messages):
     """Returns the CPU seconds until the Broker is ready."""
     folder = workspace.folder
-    write_queues(folder / "nsq", messages)
+    write_queues(folder / "nsq", messages, CHANNELS)
     begun, pings = time.monotonic(), []
     broker = workspace.broker({"storage": {"nsqd_data_path": str(folder / "nsq")}}, level=3)
 

@@ -12,13 +12,13 @@ from tests.support.web import request
 class Nsqd(Server):
     """nsqd, or rustqueue-nsqd with the same command line."""
 
-    def __init__(self, program: Word, data: Word, flags: Sequence[str] = ()) -> None:
+    def __init__(self, program: Word, data: Word, flags: Sequence[str] = (), wrapper: Sequence[Word] = ()) -> None:
         self.listen_at()
         data = Path(data).absolute()
         data.mkdir(parents=True, exist_ok=True)
         super().__init__(data.parent, data.name, [
             Path(program).absolute(), "-data-path", data, "-tcp-address", self.tcp_address, "-http-address", self.address,
-            "-https-address", f"{self.host}:{free_port()}", "-broadcast-address", self.host, *flags])
+            "-https-address", f"{self.host}:{free_port()}", "-broadcast-address", self.host, *flags], wrapper=wrapper)
 
 
 class Lookupd(Server):

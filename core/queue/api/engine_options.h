@@ -21,6 +21,8 @@ struct EngineOptions {
   std::uint32_t feature_level = 1;            // The Engine stays at the stored level if there is no room for the journal.
   std::uint64_t journal_bytes = 64ull << 20;  // at feature level 3
   std::int64_t pid = 0;
+  std::uint64_t first_sequence = 1;  // of the ids in a new directory
+  std::uint64_t max_reserve_bytes = 80ull << 20;
   std::uint64_t max_segment_bytes = 100ull << 20;
   std::uint64_t entry_cache_bytes = 64ull << 20;
   std::uint64_t message_index_cache_bytes = 64ull << 20;
@@ -45,8 +47,10 @@ struct EngineOptions {
   std::uint64_t max_channel_consumers = 0;           // 0 = unlimited
   std::uint64_t ephemeral_queue_messages = 10'000;   // per ephemeral Channel, and per ephemeral Topic without one
   std::uint64_t node_ephemeral_bytes = 64ull << 20;  // of all ephemeral Topics
-  bool console_management = false;                   // no Topic may be touched before the first sync_fences()
-  bool follows_owners = false;                       // follow_owners() is called with the answers of discovery
+  bool ephemeral_channels_consume = false;
+  bool bootstrap_window_yields = false;
+  bool console_management = false;  // no Topic may be touched before the first sync_fences()
+  bool follows_owners = false;      // follow_owners() is called with the answers of discovery
   AckMode ack_mode = AckMode::durable;
   std::uint64_t relaxed_sync_messages = 2'500;
   std::uint64_t relaxed_sync_bytes = 8ull << 20;
