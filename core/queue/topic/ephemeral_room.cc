@@ -22,6 +22,8 @@ std::uint64_t ephemeral_room(const Shared& shared, ChannelLane& lane, const Publ
   const std::uint64_t count = request.bodies.size(), depth = channel.depth_to(*topic.log(), first - 1);
   std::uint64_t most = shared.options.ephemeral_queue_messages;
   if (request.delay_ms > 0 || depth + count <= most) return count;
+  // nsqd gives a Channel with an ordinary name a queue on disk. Here only the node's budget bounds it.
+  if (!lane.ephemeral() && shared.options.ephemeral_channels_consume) return count;
   channel.wake_requeued(now);
   most += channel.in_flight_count() + free_rdy(shared, lane);
   most += channel.requeued_future_count(now) + topic.deferred.count_after(channel.ack_floor(), now).messages;
