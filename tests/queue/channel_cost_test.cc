@@ -91,7 +91,7 @@ TEST(ChannelCost, RequeueTouchCancelAndTimeoutAllocateNothing) {
     released.clear();
     bench.channel->expire(bench.now, released, command);
     ASSERT_EQ(released.size(), 2u);
-    for (const Position offset : {0u, 3u, 1u, 2u}) {  // those that timed out come last
+    for (const Position offset : {3u, 1u, 0u, 2u}) {  // cancelled, timed out, requeued, timed out
       ASSERT_EQ(bench.reserve(), first + offset);
       ASSERT_EQ(bench.channel->finish(kA, FormulaView::id(first + offset), command), Held::ok);
     }

@@ -69,6 +69,7 @@ TEST_F(FinishHold, AConsumerThatHasNothingElseIsNotHeldUp) {
 TEST_F(FinishHold, UnsyncedFinishesReturnCreditUpToTheirBoundAndNothingElse) {
   w.set_options([](EngineOptions& options) { options.unsynced_finishes = 4; });
   w.restart();
+  w.admin(Admin::create_channel, "t", "c");  // The bodies then stay in the cache.
   begin(10, 1);
   w.disk.faults.latency_ns_min = w.disk.faults.latency_ns_max = kSecond;
   while (finished < w.shard().deliveries.size()) {

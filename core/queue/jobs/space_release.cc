@@ -39,9 +39,10 @@ void add_spare_segments(Topic& topic, Now now, std::vector<SpareSegment>& out) {
   const Position history = std::max(topic.history.first(now), topic.manifest->expired_through + 1);
   const auto add = [&](const storage::SegmentInfo& segment) {
     if (segment.message_count == 0 || !all.takes(topic, segment)) return false;
-    const bool in_window = !beside_window.takes(topic, segment);
-    const Position collectable = (in_window ? all : beside_window).collectable;
-    out.push_back({&topic, &segment, in_window, segment.last_position >= history, segment.last_position >= collectable});
+    const bool needs_compaction = segment.last_position >= all.collectable;
+    const bool in_window =
+        needs_compaction ? !beside_window.takes(topic, segment) : segment.last_position >= beside_window.collectable;
+    out.push_back({&topic, &segment, in_window, segment.last_position >= history, needs_compaction});
     return true;
   };
   if (std::ranges::all_of(topic.disk()->sealed(), add)) add(topic.disk()->active());
