@@ -114,7 +114,9 @@ if len(sys.argv) == 1:
         if typed:
             report.check("mypy: %d new Python files" % len(typed), findings([str(tools / "mypy"), "--strict", "--cache-dir", str(ROOT / "build" / "lint" / "mypy"), *typed]))
         report.check("mypy: the harness", findings([str(tools / "mypy"), "--strict", "--cache-dir", str(ROOT / "build" / "lint" / "mypy"),
-                                                    "--package", "tests.support"]))
+                                                    "--package", "tests.support",
+                                                    "--module", "tests.compat.applications.generator",
+                                                    "--module", "tests.compat.applications.comparison"]))
 else:
     build = ROOT / sys.argv[1]
     if (build / "compile_commands.json").exists():

@@ -1,0 +1,42 @@
+"""The shortest applications for rules that only a few seeds reach."""
+import pytest
+
+from tests.compat import build
+from tests.compat.applications.comparison import compare
+from tests.compat.applications.steps import DEFAULT_QUEUE, Admin, Application, CatchUp, Join, Leave, Place, Publish, Ready, Send
+
+ORDERS, TICKS = Place("orders"), Place("ticks#ephemeral")
+
+
+def publish(topic, number):
+    return Publish((Send(0, topic.topic, "PUB", range(number, number + 1)),))
+
+
+def join(consumer, topic, channel, rdy=1):
+    return Join(consumer, Place(topic.topic, channel), rdy)
+
+
+def joins_during_a_pause(topic, first, second):
+    return DEFAULT_QUEUE, [join(1, topic, first), Admin("pause", topic), publish(topic, 0), join(2, topic, second),
+                           Admin("unpause", topic)]
+
+
+CASES = {
+    "ephemeral-channel-joins-a-paused-topic": joins_during_a_pause(ORDERS, "mail", "web#ephemeral"),
+    "channel-joins-a-paused-ephemeral-topic": joins_during_a_pause(TICKS, "mail", "audit"),
+    "ordinary-channel-of-an-ephemeral-topic-exceeds-the-queue": (
+        1, [join(1, TICKS, "mail", 0), publish(TICKS, 0), publish(TICKS, 1), Ready(1, 1)]),
+    "ephemeral-topic-is-emptied-after-its-channel-got-a-message": (
+        DEFAULT_QUEUE, [join(1, TICKS, "mail", 0), publish(TICKS, 0), Admin("empty", TICKS), Ready(1, 1)]),
+    "topic-is-emptied-after-its-ephemeral-channel-got-a-message": (
+        DEFAULT_QUEUE, [join(1, ORDERS, "web#ephemeral", 0), publish(ORDERS, 0), Admin("empty", ORDERS), Ready(1, 1)]),
+    "leftovers-of-an-ephemeral-channel-displace-nothing": (
+        1, [join(1, ORDERS, "web#ephemeral", 0), publish(ORDERS, 0), Leave(1), join(1, ORDERS, "web#ephemeral", 0),
+            publish(ORDERS, 1), Ready(1, 1)]),
+}
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_application(workspace, name):
+    queue_size, steps = CASES[name]
+    compare(workspace, build.nsq_programs()["nsqd"], Application(queue_size, [*steps, CatchUp()]))
