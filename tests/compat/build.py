@@ -1,12 +1,14 @@
 """What the compatibility tests need, under build/compat/: each client with the package client of its own language, built once.
 
-Every function returns the command that starts its program. Versions are pinned in go/, nsq/, python/, js/ and java/.
+Every function returns the command that starts its program. Versions are pinned in go/, nsq/, python/, js/, java/ and
+small_clients/.
 """
 import fcntl, functools, hashlib, os, pathlib, shutil, subprocess, sys, time
 
 from tests.support import ROOT
 
 HERE = pathlib.Path(__file__).resolve().parent
+SMALL = HERE / "small_clients"
 OUT = ROOT / "build" / "compat"
 NSQ_PROGRAMS = ("nsqd", "nsqlookupd", "nsqadmin", "nsq_stat", "nsq_tail", "nsq_to_file", "nsq_to_nsq", "nsq_to_http", "to_nsq")
 LIBRARIES = ("go-nsq", "pynsq", "nsqjs", "nsq-j")
@@ -93,9 +95,7 @@ def nsq_programs():
     return {name: str(directory / name) for name in NSQ_PROGRAMS}
 
 
-@one_at_a_time
-def python_client():
-    venv, wanted = OUT / "venv", HERE / "python" / "requirements.txt"
+def python_with(venv, wanted):
     python = venv / "bin" / "python"
     if not fresh(venv, wanted):
         run([sys.executable, "-m", "venv", venv])
@@ -105,7 +105,23 @@ def python_client():
 
 
 @one_at_a_time
-def node_client():
+def python_client():
+    return python_with(OUT / "venv", HERE / "python" / "requirements.txt")
+
+
+@one_at_a_time
+def small_python_clients():
+    return python_with(OUT / "small-venv", SMALL / "requirements.txt")
+
+
+@one_at_a_time
+def segmentio_client():
+    go_build(SMALL / "segmentio", OUT / "segmentio-client", ".")
+    return [str(OUT / "segmentio-client")]
+
+
+@one_at_a_time
+def node():
     directory = OUT / "js"
     sources = HERE / "js" / "package.json", HERE / "js" / "package-lock.json"
     if not fresh(directory, *sources):
@@ -114,7 +130,11 @@ def node_client():
             shutil.copy(source, directory)
         run(["npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund"], directory, tries=3)
         done(directory, *sources)
-    return ["env", "NODE_PATH=%s" % (directory / "node_modules"), "node", str(HERE / "js" / "cases.js")]
+    return ["env", "NODE_PATH=%s" % (directory / "node_modules"), "node"]
+
+
+def node_client():
+    return [*node(), str(HERE / "js" / "cases.js")]
 
 
 @one_at_a_time
@@ -136,3 +156,13 @@ def client(library, mode):
     if library == "pynsq":
         return (*MEMORY_LIMIT, *python_client(), str(HERE / "python" / (mode + ".py")))
     return (*MEMORY_LIMIT, *{"go-nsq": go_client, "nsqjs": node_client, "nsq-j": java_client}[library](), mode)
+
+
+@functools.cache
+def small_client(library):
+    """A program of small_clients/ under a memory limit."""
+    if library == "segmentio":
+        return (*MEMORY_LIMIT, *segmentio_client())
+    if library == "squeaky":
+        return (*MEMORY_LIMIT, *node(), str(SMALL / "with_squeaky.js"))
+    return (*MEMORY_LIMIT, *small_python_clients(), str(SMALL / f"with_{library}.py"))
