@@ -13,7 +13,7 @@ FIELDS = (
     ("k8s/operator.yaml", "image of the operator", r"image: *\S*rustqueue-operator:(\S+)"),
     ("docs/operations/kubernetes.md", "images", r"rustqueue(?:-operator)?:(%s)" % NUMBER),
     ("docs/install.md", "version in the commands", r"^V=(\S+)"),
-    ("docs/from-nsqd.md", "images", r"rustqueue-nsqd:(%s)" % NUMBER),
+    ("docs/from-nsqd.md", "images", r"rustqueue-nsqd(?::|\n  tag: )(%s)" % NUMBER),
     (UI + "package.json", "version", r'^  "version": "([^"]+)'),
     (UI + "package-lock.json", "version", r'^  "version": "([^"]+)'),
     (UI + "package-lock.json", "its package", r'^    "": {\n.*\n      "version": "([^"]+)'),

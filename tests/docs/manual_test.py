@@ -81,7 +81,7 @@ def test_readme(tree):
 
 
 def test_image_change():
-    names_what_exists(next(block for block in sandbox.blocks("docs/from-nsqd.md") if "kubectl" in block))
+    names_what_exists(next(block for block in sandbox.blocks("docs/from-nsqd.md") if "skopeo" in block))
 
 
 def test_production_limits(tree):

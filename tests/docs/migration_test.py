@@ -45,7 +45,7 @@ def test_readme_swap(tree):
 
 
 def test_migration_page(tree):
-    swap, _, other_volume, beside, forward = sandbox.blocks(PAGE)  # tests/k8s/swap.py applies the patch for containers.
+    swap, _, _, other_volume, beside, forward = sandbox.blocks(PAGE)  # tests/k8s/swap.py runs the recipe for Helm.
     nsqd = "nsqd -data-path=nsq-data"
     with sandbox.terminal(nsqd, tree, LISTENING):
         create_channel(tree)
