@@ -51,6 +51,8 @@ SUITE = (
     Stage("client", Load.WAITS, pytest("tests/compat/clients_test.py -k pynsq"), prepare="build dev rustqueued"),
     # Four clients start at once for each transport, and nsqjs gives up a handshake after 5 s.
     Stage("compat", Load.WAITS, ("scripts/compat",), urgent=True, needs="clients debian-12"),
+    Stage("applications", Load.WAITS, pytest("tests/compat/applications --seed $(commit_seed)"),
+          prepare="build dev rustqueued", needs="go"),
     Stage("cluster", Load.WAITS, pytest("tests/cluster -m 'not gate' --ignore tests/cluster/kubernetes_test.py"),
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-ledger rustqueue-bench", needs="clients"),
     Stage("oncall", Load.WAITS, pytest("tests/oncall -m 'not gate'"),
@@ -104,6 +106,9 @@ GATE = (
           prepare="build release rustqueued rustqueue-discovery rustqueue-proxy && build_released e37f51d"
           " && build_released 7302b03", needs="clients debian-12"),
     Stage("as-nsqd", Load.WAITS, ("scripts/compat --as-nsqd",), after=("compat",), needs="clients"),
+    Stage("applications-long", Load.WAITS,
+          pytest(f"tests/compat/applications {RELEASE} --seed $(($(commit_seed) + 1000)) --rounds 500"),
+          prepare="build release rustqueued", needs="go"),
     Stage("oncall-scale", Load.WAITS, pytest(f"tests/oncall/scale_test.py tests/oncall/limits_test.py {RELEASE}"),
           prepare="build release rustqueued rustqueue-discovery rustqueue-proxy rustqueuectl"),
     Stage("migration-scale", Load.WAITS, pytest(f"tests/migration/scale_test.py {RELEASE}"),
@@ -132,8 +137,9 @@ GATE = (
 
 # The acceptances mostly wait, so they run on two clusters side by side.
 K8S_ACCEPTANCE = (
-    Stage("k8s-multi", Load.WAITS, ("scripts/k8s-multi-acceptance --part main", "python3 -m tests.k8s.swap"), after=("kubernetes",),
-          needs="nodes prometheus"),
+    Stage("k8s-multi", Load.WAITS,
+          ("scripts/k8s-multi-acceptance --part main", "python3 -m tests.k8s.swap", "HELM=helm4 python3 -m tests.k8s.swap"),
+          after=("kubernetes",), needs="nodes prometheus"),
     Stage("acceptance", Load.WAITS,
           ("K8S_CLUSTER=2 scripts/k8s-multi-acceptance --part incidents", "K8S_CLUSTER=2 IPV6=1 HELM=helm4 scripts/k8s-acceptance"),
           needs="nodes prometheus"),
