@@ -37,6 +37,7 @@ const OptionRow kOptionRows[] = {
     {"queue.max_message_timeout_ms", number<&EngineOptions::max_message_timeout_ms>},
     {"queue.max_defer_ms", number<&EngineOptions::max_defer_ms>},
     {"queue.max_ack_gap", number<&EngineOptions::max_ack_gap>},
+    {"queue.unsynced_finishes", number<&EngineOptions::unsynced_finishes>},
     {"queue.max_topics", number<&EngineOptions::max_topics>},
     {"queue.max_publish_workers", number<&EngineOptions::max_publish_workers>},
     {"queue.publish_worker_idle_seconds", number<&EngineOptions::publish_worker_idle_seconds>},
@@ -121,6 +122,23 @@ TEST(EngineOptions, AnAckWindowOf65536CountsAsUnsetAndEveryOtherKeepsItsMeaning)
   EXPECT_EQ(engine_options(config, {}).max_ack_gap, queue::kNoAckWindow);
   config.queue.max_ack_gap = 65'535;
   EXPECT_EQ(engine_options(config, {}).max_ack_gap, 65'535u);
+}
+
+TEST(EngineOptions, TheRulesOfNsqdAreCarriedOver) {
+  for (const bool on : {false, true}) {
+    Config config;
+    config.queue.ephemeral_channels_consume = on;
+    config.queue.bootstrap_window_yields = !on;
+    EXPECT_EQ(engine_options(config, {}).ephemeral_channels_consume, on);
+    EXPECT_EQ(engine_options(config, {}).bootstrap_window_yields, !on);
+  }
+}
+
+TEST(EngineOptions, TheFirstSequenceFollowsTheClockWithinItsBounds) {
+  const auto first_at = [](std::int64_t ns) { return engine_options({}, {}, WallTime{ns}).first_sequence; };
+  EXPECT_EQ(first_at(INT64_MIN), 1u);
+  EXPECT_EQ(first_at(1'767'225'601 * kSecond), 64'000u);
+  EXPECT_EQ(first_at(INT64_MAX), 1ull << 47);
 }
 
 }  // namespace

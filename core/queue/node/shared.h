@@ -1,6 +1,7 @@
 // What the Topics of one Broker share: the disk machines, the consumers, the events, the budgets. Owned by the Engine.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <deque>
@@ -32,6 +33,7 @@ namespace rq::queue {
 
 class Topic;
 class ChannelLane;
+class MemoryMessages;
 
 inline std::uint64_t microseconds_between(Instant from, Instant to) {
   return from < to ? static_cast<std::uint64_t>(to - from) / 1'000 : 0;
@@ -43,11 +45,12 @@ struct Consumer {
   ChannelLane* lane = nullptr;
   SubscribeOptions options;
   std::uint32_t rdy = 0;
-  std::uint64_t outstanding = 0;  // reservations whose FIN or REQ is not durable yet and that did not time out
-  std::uint64_t finishing = 0;    // of them: FIN or REQ is on its way to the disk
-  std::uint64_t held_bytes = 0;   // of the node's byte budget: handed over, not written yet
-  std::uint32_t sample_turn = 0;  // cycles 0..99
-  Instant answered_at{};          // its last FIN or REQ, or when it got a message while it held none
+  std::uint64_t outstanding = 0;   // reservations whose FIN or REQ is not durable yet and that did not time out
+  std::uint64_t finishing = 0;     // of them: FIN or REQ is on its way to the disk
+  std::uint64_t unsynced_max = 0;  // So many of those have returned their RDY credit already.
+  std::uint64_t held_bytes = 0;    // of the node's byte budget: handed over, not written yet
+  std::uint32_t sample_turn = 0;   // cycles 0..99
+  Instant answered_at{};           // its last FIN or REQ, or when it got a message while it held none
   std::optional<WallTime> finished_at;
   bool writable = true;
   bool fetching = false;  // a batch is being read for it
@@ -56,7 +59,8 @@ struct Consumer {
     return outstanding > finishing ? microseconds_between(answered_at, now) / 1'000'000 : 0;
   }
   std::int64_t lease_ns() const { return options.message_timeout_ms * kMillisecond; }
-  bool ready() const { return rdy > outstanding && writable && !fetching && !(full && held_bytes > 0); }
+  std::uint64_t free_rdy() const { return std::max(rdy + std::min(finishing, unsynced_max), outstanding) - outstanding; }
+  bool ready() const { return free_rdy() > 0 && writable && !fetching && !(full && held_bytes > 0); }
 };
 
 class ConsumerTable {
@@ -120,7 +124,7 @@ struct Shared {
   LaneTurns allowance_turns;       // who found the allowance used up
   TurnAllowance allowance;
   std::optional<storage::Fault> fault;
-  bool keep_for_channels = false;                        // a new Topic in memory is opening until it is told otherwise
+  bool keep_for_channels = false;                        // There are nsqlookupd servers, which may know more Channels.
   std::uint64_t next_serial = 1;                         // of Topics and lanes
   std::array<Reservation, Channel::kBatchMax> reserved;  // room for the batch that is being taken
 
@@ -130,6 +134,7 @@ struct Shared {
   TopicRanking syncs;               // in the relaxed modes, by the steady time at which a background sync may be due
   TopicRanking expiries;            // by the wall time of their next expiry
   TopicRanking publish_workers;     // by their last publish, so that an idle one retires when a slot is wanted
+  std::map<std::pair<std::uint64_t, TopicId>, MemoryMessages*> ephemeral_topics;  // by their bytes; each removes itself
   // Lanes by their next deadline: (nanoseconds, serial).
   std::set<std::pair<std::int64_t, std::uint64_t>> deadlines;
   std::map<std::uint64_t, ChannelLane*> lanes;  // by serial
