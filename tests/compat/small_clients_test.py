@@ -57,7 +57,8 @@ def test_consumer_requeues_and_finishes(workspace, servers, library):
     consumer = run(workspace, library, "consume", entry.tcp_address, topic)
 
     def answers():
-        return [(row["requeue_count"], row["finish_count"]) for row in broker.nsq_stats(topic)["channels"]["work"]["clients"] or []]
+        clients = broker.nsq_stats(topic)["channels"]["work"]["clients"] or []
+        return [(row["requeue_count"], row["finish_count"]) for row in clients]
     consumer.wait_until("has requeued and finished each message", lambda: answers() == [(len(BODIES), len(BODIES))])
     deliveries = re.findall(r"^attempt (\d+): (.*)", consumer.output(), re.M)
     assert sorted(deliveries) == sorted((attempt, body) for attempt in "12" for body in BODIES)

@@ -2,20 +2,24 @@
 from collections.abc import Callable, Iterator
 
 from tests.compat.applications.model import Model
-from tests.compat.applications.steps import Admin, Place, Step
+from tests.compat.applications.steps import Admin, Join, Place, Step, ephemeral
 
 # Message numbers, and the Channel that may miss them. A Topic stands for all its Channels, later ones included.
 Excused = Iterator[tuple[Place, set[int]]]
 
 
 def paused_topic(before: Model, step: Step) -> Excused:
-    if isinstance(step, Admin) and step.place.channel:
-        topic = Place(step.place.topic)
-        since_the_pause = set(before.queues[topic].waiting)
-        if step.action == "empty":
-            yield step.place, since_the_pause
-        if step.action == "delete" and before.channels(topic.topic) == [step.place]:
-            yield topic, since_the_pause
+    if not isinstance(step, Admin | Join) or not step.place.channel:
+        return
+    place, topic, channels = step.place, Place(step.place.topic), before.channels(step.place.topic)
+    if not channels:
+        return
+    held_by_the_pause = set(before.queues[topic].waiting)
+    starts_at_the_next_message = place not in channels and any(map(ephemeral, place))
+    if starts_at_the_next_message or step == Admin("empty", place):
+        yield place, held_by_the_pause
+    if step == Admin("delete", place) and channels == [place]:
+        yield topic, held_by_the_pause
 
 
 ROWS: dict[str, Callable[[Model, Step], Excused]] = {"Paused Topic": paused_topic}

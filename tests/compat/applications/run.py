@@ -123,8 +123,9 @@ class Run(contextlib.ExitStack):
                 yield f"{place} has {row['client_count']} consumers"
             elif not self.reference and row["message_count"] < self.model.queues[place].received:
                 yield f"{place} has not received its messages"
-            elif can_overflow(place, self.model.queue_size) and self.model.credit(place) and row["depth"] + row["in_flight_count"]:
-                yield f"{place} does not become empty"
+            elif can_overflow(place, self.model.queue_size) and self.model.credit(place):
+                if row["depth"] or row["in_flight_count"]:
+                    yield f"{place} does not become empty"
 
     def clients(self) -> list[Producer | Consumer]:
         return [*self.producers.values(), *self.consumers.values()]

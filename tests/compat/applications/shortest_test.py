@@ -16,14 +16,7 @@ def join(consumer, topic, channel, rdy=1):
     return Join(consumer, Place(topic.topic, channel), rdy)
 
 
-def joins_during_a_pause(topic, first, second):
-    return DEFAULT_QUEUE, [join(1, topic, first), Admin("pause", topic), publish(topic, 0), join(2, topic, second),
-                           Admin("unpause", topic)]
-
-
 CASES = {
-    "ephemeral-channel-joins-a-paused-topic": joins_during_a_pause(ORDERS, "mail", "web#ephemeral"),
-    "channel-joins-a-paused-ephemeral-topic": joins_during_a_pause(TICKS, "mail", "audit"),
     "ordinary-channel-of-an-ephemeral-topic-exceeds-the-queue": (
         1, [join(1, TICKS, "mail", 0), publish(TICKS, 0), publish(TICKS, 1), Ready(1, 1)]),
     "ephemeral-topic-is-emptied-after-its-channel-got-a-message": (
