@@ -76,8 +76,8 @@ TEST(Stats, AnEphemeralChannelCountsNoDeferredMessageThatItDropped) {
     EngineWorld w(4, options);
     w.subscribe(topic, "c#ephemeral", 0);
     ASSERT_EQ(w.publish_and_wait(topic, std::vector<std::string>(7, "now")), Code::ok);
-    ASSERT_EQ(w.publish_and_wait(topic, std::vector<std::string>(20, "later"), 60'000), Code::ok);
-    EXPECT_EQ(w.stats().at(0).channels.at(0).deferred_count, 3u) << topic;
+    ASSERT_EQ(w.publish_and_wait(topic, std::vector<std::string>(10'020, "later"), 60'000), Code::ok);
+    EXPECT_EQ(w.stats().at(0).channels.at(0).deferred_count, 9'993u) << topic;
   }
 }
 

@@ -7,6 +7,8 @@
 namespace rq::queue {
 namespace {
 
+constexpr std::uint64_t kDeferredRoom = 10'000;
+
 std::uint64_t free_rdy(const Shared& shared, ChannelLane& lane) {
   if (!lane.topic().delivers(lane) || io::planted(shared.host, "drop_before_a_ready_consumer")) return 0;
   std::uint64_t sum = 0;
@@ -20,13 +22,15 @@ std::uint64_t ephemeral_room(const Shared& shared, ChannelLane& lane, const Publ
   const Topic& topic = lane.topic();
   Channel& channel = lane.channel();
   const std::uint64_t count = request.bodies.size(), depth = channel.depth_to(*topic.log(), first - 1);
-  std::uint64_t most = shared.options.ephemeral_queue_messages;
-  if (request.delay_ms > 0 || depth + count <= most) return count;
+  const std::uint64_t deferred_max = std::max(shared.options.ephemeral_queue_messages, kDeferredRoom);
+  std::uint64_t most = request.delay_ms > 0 ? deferred_max : shared.options.ephemeral_queue_messages;
+  if (depth + count <= most) return count;
   // nsqd gives a Channel with an ordinary name a queue on disk. Here only the node's budget bounds it.
   if (!lane.ephemeral() && shared.options.ephemeral_channels_consume) return count;
   channel.wake_requeued(now);
-  most += channel.in_flight_count() + free_rdy(shared, lane);
-  most += channel.requeued_future_count(now) + topic.deferred.count_after(channel.ack_floor(), now).messages;
+  most += channel.in_flight_count() + channel.requeued_future_count(now);
+  if (request.delay_ms == 0)
+    most += free_rdy(shared, lane) + std::min(deferred_max, topic.deferred.count_after(channel.ack_floor(), now).messages);
   if (channel.ack_floor() < lane.inherited.through) most += lane.inherited.messages;
   return std::min(count, most - std::min(most, depth));
 }

@@ -1,5 +1,6 @@
 // The bound of a Channel in memory. Only messages that would have to wait for a consumer take room: those in flight and delayed
-// ones do not, and the free RDY of a ready consumer is room too.
+// ones do not, and the free RDY of a ready consumer is room too. A deferred publish finds at least the default room, so that a
+// queue length of 1 does not rule out delays.
 #pragma once
 
 #include <cstdint>
