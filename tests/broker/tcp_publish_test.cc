@@ -464,7 +464,10 @@ TEST(TcpPublish, AConnectionBudgetHoldsInputBackWithoutAnError) {
 }
 
 TEST(TcpPublish, PublishesThatArriveTogetherDoNotOverrunTheVolume) {
-  BrokerHarness h(1, [](Config& config) { config.storage.min_free_bytes = 100'000; });
+  BrokerHarness h(1, [](Config& config) {
+    config.storage.min_free_bytes = 100'000;
+    config.storage.disk_high_watermark_percent = 100;
+  });
   whole_pieces(h);
   ASSERT_TRUE(h.start());
   h.run_for(2'000);
