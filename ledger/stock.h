@@ -8,6 +8,7 @@
 //  S6 Every count that a command announces is what then happens.
 //  S7 A redriven copy belongs to its Channel, and a rewound message starts again.
 //  S8 A ready ephemeral consumer gets every new message. Where such consumers consume, a message stays until one has finished it.
+//  S9 The order of delivery, the counters and the files are as the manual says.
 #pragma once
 
 #include <cstdint>

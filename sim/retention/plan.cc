@@ -29,6 +29,7 @@ std::span<const Plan::Key> Plan::keys() {
       {"ephemerals", &Plan::ephemerals},
       {"clock_steps", &Plan::clock_steps},
       {"broadcasts", &Plan::broadcasts},
+      {"promises", &Plan::promises},
       {"restarts", &Plan::restarts},
   };
   return kAll;
@@ -60,6 +61,7 @@ Plan Plan::draw(const Random& random) {
   plan.ephemerals = draws.maybe("ephemerals", 3, 1, 1);
   plan.clock_steps = draws.maybe("clock_steps", 2, 1, 1);
   plan.broadcasts = draws.maybe("broadcasts", 2, 1, 3);
+  plan.promises = draws.maybe("promises", 2, 1, 1);
   return plan;
 }
 

@@ -53,6 +53,7 @@ void User::step() {
                  {"evict", plan_.redrives == 0 ? plan_.evictions : 0, &User::evict},
                  {"watch briefly", plan_.ephemerals, &User::watch_briefly},
                  {"broadcast", plan_.broadcasts, &User::broadcast},
+                 {"check the promises", plan_.promises, &User::check_promises},
                  {"set the clock back", plan_.clock_steps, &User::set_clock_back},
                  {"restart", plan_.restarts, &User::restart}};
   std::int64_t all = 0;
@@ -87,6 +88,7 @@ void User::compare() {
   for (const wire::ChannelCounts& row : topic.channels) {
     depths[row.name] = row.depth;
     if (!stock_.channels.contains(row.name)) stock_.channel_created(row.name, row.depth);
+    check_deferred_count(row);
   }
   for (const auto& [name, channel] : stock_.channels)
     stock_.expect(depths[name] == channel.size(),

@@ -50,6 +50,11 @@ class User {
   // user_broadcast.cc
   void broadcast();
 
+  // user_promises.cc
+  void check_promises();
+  void check_turns(Client& consumer);
+  void check_deferred_count(const wire::ChannelCounts& row);
+
   // user_settings.cc
   void leave_files_of_nsqd();
   Stock::Terms write_file();
