@@ -15,9 +15,9 @@ void Opener::Impl::take_topic_list() {
     return go_on(Phase::topics);
   }
   topics_missing_ = static_cast<bool>(op_.error);
-  // The directory is made before any message id is given out, and never removed.
+  // The directory is made before broker.meta, and never removed.
   if (op_.error && options_.read_only && meta_.next_sequence > 1)
-    add_fault({paths_.topics(), std::nullopt, "missing, although this Broker has stored messages: the copy is incomplete"});
+    add_fault({paths_.topics(), std::nullopt, "missing, although a Broker has run here: the copy is incomplete"});
   for (const io::DirEntry& entry : entries_)
     if (entry.kind == io::FileKind::directory) topic_dirs_.push_back(paths_.topics() + "/" + entry.name);
   entries_ = {};
