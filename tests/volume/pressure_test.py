@@ -160,6 +160,7 @@ def test_consumed_and_collected_until_it_ends(volume):
 
 
 def test_filled_by_a_stranger_to_the_last_byte(volume):
+    until("collection has nothing more to free", lambda: volume.used() < 25)
     with Nsq(volume.server.tcp) as c:
         for _ in range(20):
             c.pub("t", body_of(volume.next))
