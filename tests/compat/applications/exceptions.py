@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterator
 from tests.compat.applications.model import Model
 from tests.compat.applications.steps import Admin, Join, Place, Step, ephemeral
 
-# Message numbers, and the Channel that may miss them. A Topic stands for all its Channels, later ones included.
+# Message numbers, and the Channel that may miss them. A Topic stands for the Channels that it gets later.
 Excused = Iterator[tuple[Place, set[int]]]
 
 
@@ -18,7 +18,9 @@ def paused_topic(before: Model, step: Step) -> Excused:
     starts_at_the_next_message = place not in channels and any(map(ephemeral, place))
     if starts_at_the_next_message or step == Admin("empty", place):
         yield place, held_by_the_pause
-    if step == Admin("delete", place) and channels == [place]:
+    # With or without a pause, a new Channel starts behind the backlog that went with the last durable one.
+    durable = [each for each in channels if not ephemeral(each.channel)]
+    if step == Admin("delete", place) and [place] in (channels, durable):
         yield topic, held_by_the_pause
 
 

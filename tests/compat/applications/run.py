@@ -33,9 +33,7 @@ class Run(contextlib.ExitStack):
         for index, step in enumerate(self.application.steps):
             try:
                 self.perform(step)
-                for rule in ROWS.values():
-                    for place, numbers in rule(self.model, step):
-                        self.excused[place] |= numbers
+                self.note_exceptions(step)
                 self.model.apply(step)
                 self.serve_while(self.unanswered)
                 self.serve_while(self.unsettled, pause=0.002)
@@ -91,11 +89,17 @@ class Run(contextlib.ExitStack):
         for consumer in consumers:
             del self.consumers[consumer]
 
+    def note_exceptions(self, step: Step) -> None:
+        for rule in ROWS.values():
+            for place, numbers in rule(self.model, step):
+                self.excused[place] |= numbers
+        if isinstance(step, Admin | Join) and step.place not in self.model.queues:
+            self.excused[step.place] |= self.excused[Place(step.place.topic)]
+
     def owes(self, place: Place, number: int, claim: Claim) -> bool:
         if not self.reference:
             return claim is Claim.CERTAIN
-        excused = number in self.excused[place] or number in self.excused[Place(place.topic)]
-        return number in self.reference.inboxes[place].handled and claim is not Claim.CHANCE and not excused
+        return number in self.reference.inboxes[place].handled and claim is not Claim.CHANCE and number not in self.excused[place]
 
     def missing(self) -> Iterator[str]:
         for place, waiting in self.model.due().items():

@@ -23,6 +23,9 @@ CASES = {
         DEFAULT_QUEUE, [join(1, TICKS, "mail", 0), publish(TICKS, 0), Admin("empty", TICKS), Ready(1, 1)]),
     "topic-is-emptied-after-its-ephemeral-channel-got-a-message": (
         DEFAULT_QUEUE, [join(1, ORDERS, "web#ephemeral", 0), publish(ORDERS, 0), Admin("empty", ORDERS), Ready(1, 1)]),
+    "last-durable-channel-of-a-paused-topic-is-replaced-beside-an-ephemeral-one": (
+        DEFAULT_QUEUE, [join(1, ORDERS, "mail"), join(2, ORDERS, "web#ephemeral"), Admin("pause", ORDERS), publish(ORDERS, 0),
+                        Admin("delete", Place("orders", "mail")), join(1, ORDERS, "mail"), Admin("unpause", ORDERS)]),
     "leftovers-of-an-ephemeral-channel-displace-nothing": (
         1, [join(1, ORDERS, "web#ephemeral", 0), publish(ORDERS, 0), Leave(1), join(1, ORDERS, "web#ephemeral", 0),
             publish(ORDERS, 1), Ready(1, 1)]),
