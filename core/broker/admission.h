@@ -1,6 +1,7 @@
 // What publishes are charged for, and the switches that gate what clients may do.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 
 #include "core/broker/counters.h"
@@ -27,6 +28,13 @@ constexpr std::uint64_t control_charge(std::uint64_t body_bytes) { return admiss
 inline constexpr std::uint64_t kSmallPublishChargeBytes = 512 << 10;
 constexpr bool intrudes_on_reserve(std::uint64_t charge, std::uint64_t used_by_others, std::uint64_t limit) {
   return charge > kSmallPublishChargeBytes && charge <= limit / 4 * 3 && used_by_others + charge > limit - limit / 8;
+}
+
+// What a request's charge has above its record. Its own need of space is judged without that, or a batch of many messages could
+// be refused for ever on a volume that is not short enough to free any space.
+constexpr std::uint64_t charge_beyond_record(std::uint64_t charge, std::uint64_t body_bytes, std::uint64_t messages) {
+  constexpr std::uint64_t kStoredMessageBytes = 20;
+  return charge - std::min(charge, body_bytes + kRecordChargeBytes + kStoredMessageBytes * messages);
 }
 
 constexpr std::uint64_t answered_charges(const BrokerCounters& counters) {

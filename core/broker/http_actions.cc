@@ -125,7 +125,8 @@ void HttpApi::act_publish(Exchange& exchange) {
   if (!env_.gates.accepting() && !io::planted(env_.host, "publish_over_http_in_a_drain"))
     return respond(exchange, http::error_response(503, "E_DRAINING"));
   if (refuse_after_fault(exchange)) return;
-  if (env_.gates.lacks_space(env_.counters, env_.node_budget.used()))
+  const std::uint64_t surplus = charge_beyond_record(exchange.charge, body.size(), request.bodies.size());
+  if (env_.gates.lacks_space(env_.counters, env_.node_budget.used() - surplus))
     return respond(exchange, http::error_response(429, "E_THROTTLED", "disk pressure"));
   Waiter waiter;
   waiter.messages = request.bodies.size();

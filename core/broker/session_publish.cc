@@ -166,7 +166,9 @@ bool Session::charge_control(std::uint32_t room, Now now) {
 }
 
 std::optional<std::string> Session::refusal() const {
-  if (env_.gates.lacks_space(env_.counters, env_.node_budget.used()))
+  const std::uint64_t surplus =
+      kind_ == Kind::mpub ? charge_beyond_record(charge_, parser_.batch().bytes_max(), parser_.batch().count()) : 0;
+  if (env_.gates.lacks_space(env_.counters, env_.node_budget.used() - surplus))
     return fmt::format("E_THROTTLED {} disk pressure", name_of(kind_));
   if (!env_.gates.accepting()) return fmt::format("E_DRAINING {} broker is draining", name_of(kind_));
   return std::nullopt;

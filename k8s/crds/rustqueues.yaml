@@ -181,7 +181,7 @@ spec:
                         minLength: 1
                       maxBacklogBytes:
                         x-kubernetes-int-or-string: true
-                        description: "The most disk space that the Topic's backlog may take on each Broker, such as 10GiB. It is at least 8MiB. Without it there is no limit."
+                        description: "The most bytes that the Topic's unfinished messages may have on each Broker, such as 10GiB. It is at least 8MiB. Without it there is no limit."
                       overflow:
                         type: string
                         description: "What happens at that limit: refuse (the default) refuses publishes, and drop_oldest discards the oldest messages."

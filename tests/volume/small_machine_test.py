@@ -132,6 +132,19 @@ def test_a_small_volume_fills_restarts_and_drains(workspace, monkeypatch, mib, b
         until("publishes are accepted again", lambda: server.post("/pub?topic=t", b"x", want=None)[0] == 200)
 
 
+def test_finished_batches_make_room_for_the_next(workspace):
+    """More than the volume passes within the bootstrap window. An unpaced producer may outrun the release for a moment."""
+    volume(workspace, 48)
+    server, body = started(workspace).wait_healthy(), b"x" * 1_000_000
+    with server.connect() as consumer:
+        consumer.subscribe("t", "c", 1)
+        for _ in range(150):
+            until("there is no pressure", lambda: server.metric("rustqueue_disk_pressure") == 0)
+            if server.post("/mpub?topic=t", body, want=None)[0] == 200:
+                assert consumer.take(1) == [body]
+    assert server.metric("rustqueue_bootstrap_released_bytes_total") > 48 * MIB
+
+
 def test_a_nearly_full_volume_keeps_most_of_its_space(workspace):
     data = volume(workspace, 2048)
     subprocess.run(["fallocate", "-l", str(shutil.disk_usage(data).free - 200 * MIB), data / "other"], check=True)
