@@ -218,7 +218,7 @@ TEST_F(LiveFeed, B_82_WithoutFrameMemoryForTheSecondFrameItsFeedEnds) {
 
 TEST_F(LiveFeed, ATopicWithoutRoomForAnotherChannelIsACapacityEnd) {
   start();
-  for (int i = 0; i < 1'024; ++i)
+  for (int i = 0; i < 65'536; ++i)
     h.broker().engine().admin(queue::Admin::create_channel, "t", "c" + std::to_string(i) + "#ephemeral", queue::WaiterId::none,
                               h.process().turn().now());
   h.process().poke();

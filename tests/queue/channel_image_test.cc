@@ -32,7 +32,7 @@ TEST(Channel, AfterOpeningRecordedPositionsComeFirstAndDelayedOnesAtTheirOwnTime
   image.attempts = {{3, 1}, {10'003, 7}};
   bench.open(image);
   bench.view.restart();
-  EXPECT_EQ(bench.reserve_all(), (std::vector<Position>{10'003, 10'001, 10'002}));
+  EXPECT_EQ(bench.reserve_all(), (std::vector<Position>{10'001, 10'003, 10'002}));
   for (Position position : {10'001u, 10'002u, 10'003u}) ASSERT_EQ(bench.finish(position), Held::ok);
   EXPECT_EQ(bench.channel->requeued_future_count(bench.now), 1u);
   bench.pass(60 * kSecond - 1);

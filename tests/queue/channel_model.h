@@ -62,8 +62,8 @@ struct ChannelModel {
     if (paused) return std::nullopt;
     for (auto& [p, item] : items) {
       if (!item.wait || !item.wait->reached(now)) continue;
+      if (item.wait->mono != Instant::never()) item.requeued = ++lined_up;
       item.wait.reset();
-      item.requeued = ++lined_up;
     }
     for (auto& [p, item] : items)
       if (item.redeliver && item.release == 0 && item.requeued == 0 && !item.wait && view.present(p) && is_due(view, p, now))

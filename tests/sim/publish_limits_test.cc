@@ -101,11 +101,17 @@ TEST(PublishCases, Q_17_OneTopicTooManyWithAnActiveCommitterIsRefusedUntilOneIsI
     const Frame answer = producer.answer();
     ASSERT_EQ(answer.payload, "OK") << i;
   }
+  const auto usual = h.disk().faults;
+  h.disk().faults.latency_ns_min = h.disk().faults.latency_ns_max = kSecond;
+  for (int i = 0; i < 1'024; ++i)
+    h.broker().engine().publish("t" + std::to_string(i), {Slice::copy_of(bytes_of(std::string_view("x")))}, 0,
+                                queue::WaiterId::none, h.process().turn().now());
   HttpReply reply = h.http("POST", "/pub?topic=last", "x");
   EXPECT_EQ(reply.status, 429);
   EXPECT_EQ(reply.header("retry-after"), "1");
   EXPECT_NE(reply.body.find("E_THROTTLED"), std::string::npos) << reply.body;
-  h.run_for(61'000);
+  h.disk().faults = usual;
+  h.run_for(10'000);
   reply = h.http("POST", "/pub?topic=last", "x");
   EXPECT_EQ(reply.status, 200) << reply.body;
 }

@@ -325,7 +325,11 @@ void Outstanding::erase(Entry& entry) {
 
 void Outstanding::wake(Now now) {
   List due;
-  while (!by_wall_.empty() && by_wall_.begin()->due.wall <= now.wall) line_up(*by_wall_.begin(), State::requeued, due);
+  while (!by_wall_.empty() && by_wall_.begin()->due.wall <= now.wall) {
+    // A delay without a steady time is from before the start. Such messages go first once, like all that were recovered.
+    Entry& entry = *by_wall_.begin();
+    entry.due.mono == Instant::never() ? offer(entry) : line_up(entry, State::requeued, due);
+  }
   while (!by_mono_.empty() && by_mono_.begin()->due.mono <= now.mono) line_up(*by_mono_.begin(), State::requeued, due);
   due.sort(PositionLess{});
   requeued_.splice(requeued_.end(), due);

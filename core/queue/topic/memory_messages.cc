@@ -103,8 +103,8 @@ void MemoryMessages::rank(std::uint64_t bytes) {
 // A consumer that has the message in flight gets its RDY back, as after an empty.
 void MemoryMessages::shed(Position position) {
   const MessageId id = log_->remove(position);
-  const auto held = std::ranges::equal_range(opening_held_, position);
-  opening_held_.erase(held.begin(), held.end());
+  const auto held = std::equal_range(opening_held_.begin(), opening_held_.end(), position);
+  opening_held_.erase(held.first, held.second);
   if (topic_.lanes().empty()) ++shared_.metrics.ephemeral_dropped_messages;
   for (const auto& [name, lane] : topic_.lanes()) {
     const Channel::Released delivery{lane->channel().holder(id), id};
