@@ -37,6 +37,7 @@ void Engine::open() {
   options.journal_bytes = impl_->options.journal_bytes;
   options.max_topics = impl_->options.max_topics;
   options.first_sequence = impl_->options.first_sequence;
+  options.handles_max = impl_->options.write_handles_max;
   options.pid = impl_->options.pid;
   options.reserve = &impl_->shared.reserve;
   impl_->opener = std::make_unique<storage::Opener>(impl_->host, std::move(options));
@@ -131,14 +132,21 @@ bool Engine::Impl::retire_worker(Instant used_until) {
   return false;
 }
 
+bool Engine::Impl::well_formed(std::string_view topic, const Operation& operation) {
+  if (!nsq::valid_name(topic))
+    refuse(operation, Code::bad_topic_name);
+  else if (operation.action >= Admin::create_channel && !nsq::valid_name(operation.channel))
+    refuse(operation, Code::bad_channel_name);
+  else if (!operation.policy.valid())
+    refuse(operation, Code::invalid_policy, policy_message("{discard} needs 1 to {max} seconds"));
+  else
+    return true;
+  return false;
+}
+
 // As TopicTable::operate(), for names and a policy that nobody has checked yet.
 void Engine::Impl::request(std::string_view topic, Operation operation, Now now) {
-  if (!nsq::valid_name(topic)) return refuse(operation, Code::bad_topic_name);
-  if (operation.action >= Admin::create_channel && !nsq::valid_name(operation.channel))
-    return refuse(operation, Code::bad_channel_name);
-  if (!operation.policy.valid())
-    return refuse(operation, Code::invalid_policy, policy_message("{discard} needs 1 to {max} seconds"));
-  topics.operate(topic, std::move(operation), now);
+  if (well_formed(topic, operation)) topics.operate(topic, std::move(operation), now);
 }
 
 void Engine::subscribe(std::string_view topic, std::string_view channel, const SubscribeOptions& options, WaiterId waiter,
@@ -147,7 +155,8 @@ void Engine::subscribe(std::string_view topic, std::string_view channel, const S
 }
 
 void Engine::admin(Admin action, std::string_view topic, std::string_view channel, WaiterId waiter, Now now) {
-  impl_->request(topic, {.action = action, .channel = std::string(channel), .reply = waiter}, now);
+  Operation operation{.action = action, .channel = std::string(channel), .reply = waiter};
+  if (impl_->well_formed(topic, operation)) impl_->administration.add(topic, std::move(operation), now);
 }
 
 void Engine::hand_over(std::string_view topic, std::string_view channel, WaiterId waiter, Now now) {

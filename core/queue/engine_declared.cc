@@ -23,7 +23,7 @@ void Engine::set_draining(bool draining, bool frozen) {
 
 void Engine::release_space(std::uint64_t bytes, Now now) {
   // A start has forgotten the provisional Channels, so discovery gets the maintenance delay to name them again.
-  if (!impl_->collecting && impl_->shared.window.awaits_answer(now)) return;
+  if (!impl_->collection.begun() && impl_->shared.window.awaits_answer(now)) return;
   if (impl_->shared.serving() && !impl_->shared.frozen)
     queue::release_space(impl_->shared, impl_->topics, impl_->compaction, bytes, now);
 }

@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "core/queue/jobs/administration.h"
+#include "core/queue/jobs/collection_ticks.h"
 #include "core/queue/jobs/compaction.h"
 #include "core/queue/jobs/dead_letters.h"
 #include "core/queue/jobs/declared_sweep.h"
@@ -44,11 +46,13 @@ struct Engine::Impl {
   Scrub scrub{shared, topics, compaction};
   Snapshots summaries{shared, topics, other_owners, false}, statistics{shared, topics, other_owners, true};
   Management management{shared, topics, statistics};
+  Administration administration{shared, topics};
   // Only Engine::advance names them again, since their order in a turn matters.
-  const std::array<Job*, 10> jobs{&histories,  &sweep, &dead_letters, &peeks,      &transfers,
-                                  &compaction, &scrub, &summaries,    &statistics, &management};
+  const std::array<Job*, 11> jobs{&histories, &sweep,     &dead_letters, &peeks,      &transfers,     &compaction,
+                                  &scrub,     &summaries, &statistics,   &management, &administration};
 
   // --- calls
+  bool well_formed(std::string_view topic, const Operation& operation);  // Otherwise it has been refused.
   void request(std::string_view topic, Operation operation, Now now);
   void refuse(const Operation& operation, Code code, std::string detail = {}) {
     operation.answer(shared.events, {code, std::move(detail)});
@@ -78,9 +82,8 @@ struct Engine::Impl {
   void fault_now();
 
   // --- the ticks of collection and expiry
-  Instant collect_at = Instant::never(), discard_at{};
-  bool collecting = false;  // The first tick has come.
-  std::string collect_after;
+  CollectionTicks collection{shared, topics, other_owners, compaction};
+  Instant discard_at{};
   void collect(Now now);
   void discard(Now now);
 

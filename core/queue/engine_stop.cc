@@ -5,7 +5,8 @@
 
 namespace rq::queue {
 namespace {
-constexpr std::size_t kFlushesAtOnce = 8;
+// Topics that are flushed side by side share the file system's commits. Each needs room for a temporary file.
+constexpr std::size_t kFlushesAtOnce = 256, kFlushesOnAFullVolume = 8;
 }  // namespace
 
 void Engine::stop() {
@@ -41,7 +42,10 @@ void Engine::Impl::advance_stop() {
   if (shared.fault || farewell || !std::ranges::all_of(jobs, &Job::idle)) return;
   if (!shared.committer.journal_empty() && !io::planted(host, "stop_with_a_full_journal")) return;
   std::erase_if(flushes, [](const auto& script) { return !script->running(); });
-  for (std::size_t i = 0; i < to_flush.size() && flushes.size() < kFlushesAtOnce;) {
+  const std::size_t at_once =
+      shared.reserve.free() >= storage::SpaceReserve::kAmpleBytes ? kFlushesAtOnce : kFlushesOnAFullVolume;
+  if (flushes.size() > at_once / 2) return;
+  for (std::size_t i = 0; i < to_flush.size() && flushes.size() < at_once;) {
     Topic* topic = topics.find(to_flush[i]);
     if (topic != nullptr && !topic->quiet()) {
       // What waited behind a rotation is appended after the stop began; no timer syncs it any more in the relaxed modes.

@@ -16,8 +16,6 @@ constexpr std::int64_t kWallLookNs = 100 * kMillisecond;
 constexpr int kRoundsMax = 64;
 constexpr std::int64_t kDiscardEveryNs = 250 * kMillisecond;
 constexpr std::size_t kDiscardTopicsMax = 128;  // per pass
-constexpr std::int64_t kCollectEveryNs = 5 * kSecond;
-constexpr std::size_t kCollectTopicsMax = 128;  // per tick
 
 // Adds the positions that a fault in an active segment concerns.
 storage::Fault with_positions(storage::Fault fault, const TopicTable& topics) {
@@ -53,7 +51,7 @@ void Engine::expire(Now now) {
     lane.topic().dispatcher.expire(lane, now);
   }
   if (now.mono >= impl.discard_at) impl.discard(now);
-  if (now.mono >= impl.collect_at) impl.collect(now);
+  if (now.mono >= impl.collection.next_at()) impl.collect(now);
   while (!impl.shared.syncs.empty() && impl.shared.syncs.first().key <= now.mono.ns)
     impl.topics.at(impl.shared.syncs.first().topic).publisher.on_sync_deadline(now);
 }
@@ -74,6 +72,7 @@ void Engine::advance(Now now) {
   impl.take_advances(now);
   impl.transfers.finish_in_other_channels(now);
   if (impl.shared.meta->moved()) impl.shared.waiting_for_ids.drain([](Topic& topic) { topic.mark(); });
+  impl.administration.advance(now);
   impl.run_topics(now);
   impl.sweep.advance(now);
   impl.dead_letters.advance(now);
@@ -99,7 +98,7 @@ void Engine::advance(Now now) {
 void Engine::evict_oldest(Now now) {
   Impl& impl = *impl_;
   if (!impl.shared.serving() || impl.shared.frozen) return;
-  if (now.mono >= impl.collect_at) impl.collect(now);  // what nobody needs goes first
+  if (now.mono >= impl.collection.next_at()) impl.collect(now);  // what nobody needs goes first
   if (queue::release_space(impl.shared, impl.topics, impl.compaction, 1, now) > 0 || impl.compaction.may_gain_space()) return;
   Topic* oldest = nullptr;
   std::int64_t timestamp_ns = std::numeric_limits<std::int64_t>::max();
@@ -132,23 +131,9 @@ std::uint64_t Engine::reserve_held() const { return impl_->shared.reserve.held()
 std::uint64_t Engine::reserve_missing() const { return impl_->shared.reserve.missing(); }
 
 void Engine::Impl::collect(Now now) {
-  collecting = true;
-  compaction.begin();
   const auto idle_seconds = static_cast<std::int64_t>(std::min<std::uint64_t>(options.publish_worker_idle_seconds, 1u << 30));
   while (retire_worker(Instant{now.mono.ns - idle_seconds * kSecond})) continue;
-  auto at = topics.upper_bound(collect_after);
-  for (std::size_t i = 0; i < kCollectTopicsMax && at != topics.end(); ++i, ++at) {
-    other_owners.release_unclaimed(*at->second, now);
-    at->second->history.review();
-    at->second->collection.start(now);
-    at->second->readers.save(now);
-    at->second->redriven.retry();
-    at->second->limit.log_drops(now);
-    compaction.look_at(*at->second);
-    collect_after = at->first;
-  }
-  if (at == topics.end()) collect_after.clear();
-  collect_at = now.mono + kCollectEveryNs;
+  collection.run(now);
 }
 
 // The Topics whose messages expire first.
@@ -179,8 +164,8 @@ void Engine::Impl::settle_opening(Now now) {
   });
   if (!unsettled.empty()) return;
   const auto delay = static_cast<std::int64_t>(std::min<std::uint64_t>(options.maintenance_startup_delay_seconds, 1ull << 33));
-  collect_at = now.mono + delay * kSecond;
-  scrub.schedule(collect_at);
+  collection.schedule(now.mono + delay * kSecond);
+  scrub.schedule(collection.next_at());
   other_owners.open(now);
   shared.state = EngineState::open;
   shared.reserve.set_patient(true);
@@ -213,8 +198,7 @@ void Engine::Impl::recovered() {
 }
 
 void Engine::Impl::take_advances(Now now) {
-  std::vector<storage::Committer::Advance> advances;
-  advances.swap(shared.committer.advances());
+  std::vector<storage::Committer::Advance>& advances = shared.committer.advances();  // Only completions add to it.
   std::uint32_t answered = 0;
   for (const storage::Committer::Advance& advance : advances) {
     if (advance.role == storage::Committer::Role::wal) {
@@ -226,6 +210,7 @@ void Engine::Impl::take_advances(Now now) {
     if (topic != nullptr && topic->disk() != nullptr && topic->disk()->active_log() == advance.log)
       answered += topic->publisher.on_advance(now);
   }
+  advances.clear();
   if (answered > 0) shared.committer.note_answered(answered, now);
 }
 
@@ -288,6 +273,7 @@ void Engine::submit(Now now) {
   impl.shared.meta->settle();
   impl.shared.committer.settle(now);
   impl.shared.pages.end_turn(impl.shared.metadata.left_for_pages());
+  impl.shared.logs.excerpts.end_turn(storage::LogShared::kExcerptsMax * storage::PageCache::kPageCharge);
   impl.trim_bodies();
   impl.shared.held_back.drain([](Topic& topic) { topic.publisher.end_turn(); });
 }
@@ -300,7 +286,7 @@ Instant Engine::next_deadline(Now now) const {
   Instant next = impl.shared.committer.next_deadline();
   for (const Job* job : impl.jobs) next = std::min(next, job->next_deadline(now));
   if (!impl.shared.retries.empty() || impl.shared.reads.starved()) next = std::min(next, std::max(impl.retry_at, now.mono + 1));
-  if (impl.shared.state == EngineState::open) next = std::min(next, impl.collect_at);
+  if (impl.shared.state == EngineState::open) next = std::min(next, impl.collection.next_at());
   if (impl.shared.state == EngineState::open && !impl.shared.deadlines.empty()) {
     next = std::min(next, Instant{impl.shared.deadlines.begin()->first});
     next = std::min(next, impl.last_wall_look + kWallLookNs);

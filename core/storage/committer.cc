@@ -46,6 +46,7 @@ Committer::LogId Committer::add(std::string path, std::uint64_t bytes, Role role
 void Committer::close(LogId id) {
   Log& log = logs_[id];
   RQ_CHECK(log.used && !log.retired);
+  unpark(log);
   log.retired = true;
   log.pieces.clear();
   log.copy = {};
@@ -85,6 +86,7 @@ void Committer::report_writes(LogId id) { logs_[id].reports_writes = true; }
 
 void Committer::want_barrier(LogId id, Instant not_before, Instant patient_until) {
   Log& log = logs_[id];
+  if (not_before < log.not_before) unpark(log);
   log.wanted = log.appended;
   log.not_before = log.wants ? std::min(log.not_before, not_before) : not_before;
   log.patient_until = log.wants ? std::min(log.patient_until, patient_until) : patient_until;
@@ -117,6 +119,7 @@ void Committer::locate_fault(const std::string& path, std::uint64_t offset) {
 void Committer::settle(Now now) {
   now_ = now.mono;
   if (fault_) return;
+  unpark_due_logs();
   submit_appends();
   if (journaling_) {
     assess_journal(now);
@@ -131,31 +134,24 @@ void Committer::settle(Now now) {
   const bool wals_first = last_role_ == Role::segment;
   start_barriers(wals_first ? Role::wal : Role::segment, now);
   start_barriers(wals_first ? Role::segment : Role::wal, now);
-  std::erase_if(dirty_, [this](LogId id) { return !logs_[id].dirty; });
+  park_held_logs();
+  std::erase_if(dirty_, [this](LogId id) { return !logs_[id].dirty || logs_[id].parked; });
 }
 
 void Committer::submit_appends() {
-  std::vector<LogId> again;
   retry_opens_ = false;
-  for (LogId id : dirty_) {
+  std::erase_if(dirty_, [this](LogId id) {
     Log& log = logs_[id];
     if (log.retired) {
       log.dirty = false;
       drop_if_done(log);
-      continue;
-    }
-    if (log.file == io::FileId::none) {
-      again.push_back(id);
+    } else if (log.file == io::FileId::none) {
       if (!log.opening && !log.closing) open(log);
-      continue;
+    } else if (!log.closing && !log.no_space && !waits_for_its_barrier(log)) {
+      submit(log);
     }
-    if (log.closing || log.no_space || waits_for_its_barrier(log)) {
-      again.push_back(id);
-      continue;
-    }
-    submit(log);
-  }
-  dirty_.swap(again);
+    return !log.dirty;
+  });
 }
 
 // An append that goes out ahead of its barrier is one more job and answers nobody; one large enough to be worth writing meanwhile

@@ -17,10 +17,13 @@
 #pragma once
 
 #include <algorithm>
+#include <bit>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
+#include <queue>
 #include <string>
 #include <vector>
 
@@ -115,6 +118,8 @@ class Committer {
   std::uint64_t appended_bytes() const { return appended_bytes_; }
   // What slow barriers have made durable. The bytes of a journal's group count twice, because they are written twice.
   std::uint64_t slow_bytes() const { return slow_bytes_; }
+  // Most of the latest barriers were slow, and the last one has ended a moment ago.
+  bool slow(Instant now) const { return std::popcount(were_slow_) > 4 && now < last_end_ + 100 * kMillisecond; }
   const Histogram& segment_barrier_us() const { return segment_barrier_us_; }
   const Histogram& wal_barrier_us() const { return wal_barrier_us_; }
 
@@ -132,6 +137,7 @@ class Committer {
     Role role = Role::segment;
     bool used = false, opening = false, closing = false, dirty = false, wants = false, in_barrier = false, retired = false;
     bool reports_writes = false;
+    bool parked = false;          // It is dirty and wants a barrier, but is in neither of those lists.
     std::uint32_t in_flight = 0;  // appends
     std::uint64_t appended = 0;   // queued and submitted
     std::uint64_t submitted = 0;
@@ -173,6 +179,10 @@ class Committer {
   void start_barrier(const std::vector<LogId>& logs, bool with_large, Now now);
   std::optional<Instant> last_start(Role role) const;  // of the barriers that run
   Instant earliest_start(Role role) const;             // of a barrier over a small set
+  std::uint64_t note_end(Instant started);             // of a barrier; returns its microseconds
+  void park_held_logs();
+  void unpark_due_logs();
+  void unpark(Log& log);
   void evict_handle();
   void close_handle(Log& log);
   void list_if_idle(Log& log);
@@ -219,6 +229,12 @@ class Committer {
   std::vector<LogId> free_;
   std::vector<LogId> dirty_;    // have queued pieces
   std::vector<LogId> waiting_;  // want a barrier
+  struct Parked {
+    Instant until;
+    LogId log;
+    auto operator<=>(const Parked&) const = default;
+  };
+  std::priority_queue<Parked, std::vector<Parked>, std::greater<>> parked_;  // It may name logs that have left early.
   std::vector<std::unique_ptr<AppendJob>> append_jobs_;
   std::vector<AppendJob*> free_append_jobs_;
   std::vector<std::unique_ptr<BarrierJob>> barrier_jobs_;
@@ -227,7 +243,8 @@ class Committer {
   std::uint32_t arrived_ = 0;
   std::uint32_t expected_ = 0;
   Instant hold_until_{};
-  Instant now_{};
+  Instant now_{}, last_end_{};
+  std::uint8_t were_slow_ = 0;  // one bit for each of the last barriers
   bool retry_opens_ = false;
   std::vector<Advance> advances_;
   std::optional<Fault> fault_;

@@ -38,7 +38,11 @@ void Committer::leave_barrier(Log& log, std::optional<std::uint64_t> durable) {
 }
 
 void Committer::start_barriers(Role role, Now now) {
-  if (std::none_of(waiting_.begin(), waiting_.end(), [&](LogId id) { return logs_[id].role == role; })) return;
+  const auto concerned = [&](LogId id) {
+    const Log& log = logs_[id];
+    return log.role == role && (log.retired || log.durable >= log.wanted || !takes_journal(log));
+  };
+  if (std::ranges::none_of(waiting_, concerned)) return;
   std::vector<LogId> keep, small, large;
   std::uint64_t small_bytes = 0;
   for (LogId id : waiting_) {
@@ -120,12 +124,19 @@ void Committer::start_barrier(const std::vector<LogId>& logs, bool with_large, N
   host_.disk.barrier(job->op, files);
 }
 
+std::uint64_t Committer::note_end(Instant started) {
+  last_end_ = host_.clock.now();
+  const auto took_us = static_cast<std::uint64_t>(std::max<std::int64_t>(0, last_end_ - started)) / 1'000;
+  were_slow_ = static_cast<std::uint8_t>(were_slow_ << 1 | (took_us >= kSlowBarrierUs ? 1 : 0));
+  return took_us;
+}
+
 void Committer::on_barrier(io::Op& op) noexcept {
   BarrierJob& job = *static_cast<BarrierJob*>(op.self);
   Committer& c = *job.committer;
   job.running = false;
   --c.running_barriers_;
-  const auto took_us = static_cast<std::uint64_t>(std::max<std::int64_t>(0, c.host_.clock.now() - job.started)) / 1'000;
+  const std::uint64_t took_us = c.note_end(job.started);
   const bool again =
       op.error.code == io::Errc::no_space &&
       std::any_of(job.parts.begin(), job.parts.end(), [&c](const auto& part) { return c.logs_[part.log].no_space; });
@@ -144,6 +155,34 @@ void Committer::on_barrier(io::Op& op) noexcept {
   (job.role == Role::wal ? c.wal_barrier_us_ : c.segment_barrier_us_).add_us(took_us);
 }
 
+// With many Channels, hundreds of WALs are held at any time, and each turn would look at all of them.
+void Committer::park_held_logs() {
+  std::erase_if(waiting_, [this](LogId id) {
+    Log& log = logs_[id];
+    if (log.not_before <= now_ || !log.dirty || log.retired || log.file == io::FileId::none || log.closing ||
+        log.durable != log.submitted || !takes_journal(log))
+      return false;
+    log.parked = true;
+    parked_.push({log.not_before, id});
+    return true;
+  });
+}
+
+void Committer::unpark_due_logs() {
+  for (; !parked_.empty(); parked_.pop()) {
+    Log& log = logs_[parked_.top().log];
+    if (!log.parked || log.not_before != parked_.top().until) continue;
+    if (log.not_before > now_) return;
+    unpark(log);
+  }
+}
+
+void Committer::unpark(Log& log) {
+  if (!std::exchange(log.parked, false)) return;
+  waiting_.push_back(log.id);
+  dirty_.push_back(log.id);
+}
+
 Instant Committer::next_deadline() const {
   if (fault_) return Instant::never();
   if (retry_opens_) return now_ + kMillisecond;
@@ -151,6 +190,7 @@ Instant Committer::next_deadline() const {
   Instant next = next_background_sync();
   const Instant group = journaling_ ? earliest_group() : Instant{};
   if (journaling_ && group > now_ && !journaling_->retiring.empty()) next = std::min(next, group);
+  if (!parked_.empty()) next = std::min(next, std::max(parked_.top().until, logs_[parked_.top().log].patient_until));
   if (waiting_.empty()) return next;
   const Instant segments = earliest_start(Role::segment), wals = earliest_start(Role::wal);
   for (const LogId id : waiting_) {

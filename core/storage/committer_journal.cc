@@ -170,7 +170,7 @@ void Committer::on_journal(void* self) {
   if (!c.fault_) c.fault_ = j.journal.fault();
   while (!c.fault_ && !j.groups.empty() && j.groups.front().end != 0 && j.groups.front().end <= j.journal.durable()) {
     Group& group = j.groups.front();
-    const auto took_us = static_cast<std::uint64_t>(std::max<std::int64_t>(0, c.host_.clock.now() - group.started)) / 1'000;
+    const std::uint64_t took_us = c.note_end(group.started);
     const auto has = [&](Role role) {
       return std::ranges::any_of(group.parts, [&](const Group::Part& part) { return c.logs_[part.log].role == role; });
     };

@@ -11,7 +11,7 @@ void SegmentInfo::add_message(const MessageMeta& message) {
     first_timestamp_ns = message.timestamp_ns;
     min_available_at_ms = max_available_at_ms = message.available_at_ms;
   }
-  if (message_count++ % kMetadataPageEntries == 0) page_starts.push_back(message.position);
+  if (message_count++ % kMetadataExcerptEntries == 0) excerpt_starts.push_back(message.position);
   last_position = message.position;
   last_id = message.id;
   last_timestamp_ns = message.timestamp_ns;
@@ -20,8 +20,8 @@ void SegmentInfo::add_message(const MessageMeta& message) {
 }
 
 void SegmentInfo::end_messages() {
-  if (!has_holes()) page_starts.clear();
-  page_starts.shrink_to_fit();
+  if (!has_holes()) excerpt_starts.clear();
+  excerpt_starts.shrink_to_fit();
 }
 
 }  // namespace rq::storage

@@ -30,8 +30,8 @@ struct SegmentInfo {
   std::int64_t min_available_at_ms = 0;
   std::int64_t max_available_at_ms = 0;
   std::uint64_t message_count = 0;
-  // Only if compaction has left holes in it: the position of the first message of each metadata page.
-  std::vector<Position> page_starts = {};
+  // Only if compaction has left holes in it: the position of the first of every kMetadataExcerptEntries messages.
+  std::vector<Position> excerpt_starts = {};
 
   bool has_holes() const { return message_count > 0 && last_position - first_position != message_count - 1; }
   // For whoever summarises a file: each message in order, and then the end.

@@ -12,6 +12,7 @@ class EmptyJournal final : public ScriptContent {
  public:
   explicit EmptyJournal(const JournalHeader& header) : header_(header) {}
 
+  io::OpenMode open_mode() const override { return io::OpenMode::rewrite_allocated; }
   void begin_again() override { at_ = 0; }
   bool next(std::uint64_t& at, std::string& piece) override {
     if (at_ == header_.file_bytes()) return false;

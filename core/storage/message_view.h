@@ -15,6 +15,9 @@ enum class Lookup {
 class MessageView {
  public:
   virtual Lookup find(Position position, MessageMeta& out) = 0;
+  // The same for a message that has come due or has returned, which reads far less.
+  virtual Lookup find_alone(Position position, MessageMeta& out) { return find(position, out); }
+  virtual void expect_alone(Position) {}  // find_alone() will be asked for it soon.
   // Highest position that may be reserved (the deliverable watermark); 0 for an empty Topic.
   virtual Position deliverable() const = 0;
   // Smallest position >= from that a stored message covers; deliverable() + 1 if there is none up to deliverable().

@@ -90,8 +90,10 @@ void Opener::Impl::enter(Phase phase) {
     case Phase::list_topics:
       entries_.clear();
       return host_.disk.list(op_, paths_.topics(), entries_);
+    case Phase::volume:
+      return host_.disk.usage(op_, paths_.root(), usage_);
     case Phase::topics:
-      make_lanes(8);
+      make_lanes(kLanes);
       return pump();
     case Phase::root_files:
       return write_root_files();
@@ -124,7 +126,7 @@ void Opener::Impl::enter(Phase phase) {
       make_lanes(std::min<std::size_t>(8, 1 + tails_.size() / 64));
       return pump();
     case Phase::topic_repairs:
-      make_lanes(8);
+      make_lanes(repair_lanes(plans_.size()));
       return pump();
     case Phase::finish:
       return finish_directory();
@@ -142,6 +144,8 @@ void Opener::Impl::resume(Phase phase) {
       return take_root();
     case Phase::lock:
       return take_lock();
+    case Phase::volume:  // If that is unknown, it counts as full.
+      return enter(Phase::topics);
     case Phase::lock_read:
       if (error && error.code != io::Errc::eof) return refuse(paths_.lock(), std::nullopt, describe(error));
       text_.resize(error ? 0 : op_.value);

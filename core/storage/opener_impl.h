@@ -64,6 +64,7 @@ class Opener::Impl {
     outbox,
     list_audit,
     list_topics,
+    volume,
     topics,
     lock_cut,
     lock_write,
@@ -144,6 +145,8 @@ class Opener::Impl {
 
   // opener_topics.cc
   void take_topic_list();
+  static constexpr std::size_t kLanes = 8;  // Further lanes take only work that needs little memory.
+  std::size_t repair_lanes(std::size_t repairs) const;
   void make_lanes(std::size_t count);
   void pump();
   TopicRecovery::Circumstances circumstances();

@@ -39,7 +39,7 @@ void Opener::Impl::read_journal() {
 // Every byte is written, also where the file seems to have it: a failed fsync leaves pages that are readable and not on disk.
 void Opener::Impl::replay() {
   for (const auto& [path, run] : runs_) rewrites_.push_back({.path = path, .from = run.offset, .end = run.end()});
-  make_lanes(8);
+  make_lanes(repair_lanes(rewrites_.size()));
   pump();
 }
 

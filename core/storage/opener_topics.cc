@@ -1,4 +1,4 @@
-// The part of the opener that handles Topics: eight at a time are read, then repaired.
+// The part of the opener that handles Topics: they are read side by side, and then repaired.
 #include <algorithm>
 #include <iterator>
 
@@ -24,7 +24,14 @@ void Opener::Impl::take_topic_list() {
   topics_total_ = topic_dirs_.size();
   plans_.resize(topic_dirs_.size());
   readable_.resize(topic_dirs_.size());
-  enter(Phase::topics);
+  enter(Phase::volume);
+}
+
+// Repairs that run side by side share the file system's commits.
+std::size_t Opener::Impl::repair_lanes(std::size_t repairs) const {
+  constexpr std::uint64_t kLanesMax = 128, kHandlesOfALane = 4;
+  if (usage_.available < SpaceReserve::kAmpleBytes) return kLanes;
+  return std::clamp<std::uint64_t>(std::min<std::uint64_t>(repairs, options_.handles_max / kHandlesOfALane), kLanes, kLanesMax);
 }
 
 void Opener::Impl::make_lanes(std::size_t count) {
@@ -75,6 +82,8 @@ TopicRecovery::Circumstances Opener::Impl::circumstances() {
 // False when there is nothing left to give.
 bool Opener::Impl::give_work(Lane& lane) {
   if (!faults_.empty() && !options_.read_only) return false;
+  constexpr std::uint64_t kSmallRewriteBytes = 32 << 10;
+  const bool small_only = lane.op.tag >= kLanes;
   switch (phase_) {
     case Phase::topics:
       if (next_ == topic_dirs_.size()) return false;
@@ -86,7 +95,7 @@ bool Opener::Impl::give_work(Lane& lane) {
     case Phase::replay:
     case Phase::copies:
     case Phase::tails_on_reserve:
-      if (rewrites_.empty()) return false;
+      if (rewrites_.empty() || (small_only && rewrites_.front().end - rewrites_.front().from > kSmallRewriteBytes)) return false;
       lane.busy = true;
       lane.rewrite.start(std::move(rewrites_.front()));
       rewrites_.pop_front();
@@ -100,7 +109,7 @@ bool Opener::Impl::give_work(Lane& lane) {
     case Phase::topic_repairs:
       for (; next_ < plans_.size(); ++next_)
         if (plans_[next_].kind == TopicPlan::Kind::open && (!clean_ || needs_repair(plans_[next_]))) break;
-      if (next_ == plans_.size()) return false;
+      if (next_ == plans_.size() || (small_only && !plans_[next_].sidecars.empty())) return false;
       lane.repair = std::make_unique<TopicRepair>(host_, retries_, plans_[next_++], !clean_, &lane, &Impl::on_repair);
       lane.busy = true;
       lane.repair->start();
@@ -228,7 +237,7 @@ void Opener::Impl::next_removal() {
 
 void Opener::Impl::save_ends() {
   for (const TopicPlan& plan : plans_) rewrites_.insert(rewrites_.end(), plan.copies.begin(), plan.copies.end());
-  make_lanes(8);
+  make_lanes(kLanes);
   pump();
 }
 

@@ -214,6 +214,8 @@ void Script::run(io::Op& op, const Step& step) {
     case Kind::open_new:
       return host_.disk.open(op, step.path, io::OpenMode::append_new);
     case Kind::open_rewrite:
+      if (const Step& then = steps_[at_ + 1]; then.kind == Kind::pieces)
+        return host_.disk.open(op, step.path, contents_[then.number]->open_mode());
       return host_.disk.open(op, step.path, io::OpenMode::rewrite);
     case Kind::open_append:
       return host_.disk.open(op, step.path, io::OpenMode::append);

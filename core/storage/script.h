@@ -37,7 +37,8 @@ class ScriptContent {
   // The next bytes and where in the file they stand; pieces may come in any order. False: that was all.
   virtual bool next(std::uint64_t& at, std::string& piece) = 0;
   virtual bool syncs_each_piece() const { return false; }  // That keeps a large file from taking the whole device for a while.
-  virtual void begin_again() = 0;                          // the next piece is the first one
+  virtual io::OpenMode open_mode() const { return io::OpenMode::rewrite; }
+  virtual void begin_again() = 0;  // the next piece is the first one
 };
 
 // What is no storage fault to a script: want of space, where a reserve has some; and, if `for_handles`, of file handles (EMFILE):

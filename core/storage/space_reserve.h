@@ -23,6 +23,7 @@ class SpaceReserve {
   static constexpr std::int64_t kRetryNs = 60 * kSecond;  // after the file could not be made
   static constexpr std::uint64_t kForOpening = 256 * 1024;
   static constexpr std::uint64_t kBlockBytes = 4096;
+  static constexpr std::uint64_t kAmpleBytes = 256 << 20;  // With so much free, many files may be replaced at once.
   static constexpr std::uint64_t kVolumeParts = 32;
   static constexpr unsigned kDoublingsMax = 2;  // of what a write asks for that finds no space again
 
@@ -51,7 +52,8 @@ class SpaceReserve {
   std::uint64_t held() const { return held_; }
   // A write of that size will find space, as far as one can tell.
   bool room_for(std::uint64_t bytes) const { return bytes <= std::max(held_, free_) / 2; }
-  std::uint64_t free() const { return free_; }  // on the volume, when it was last measured
+  std::uint64_t free() const { return free_; }                                  // on the volume, when it was last measured
+  std::uint64_t volume_bytes() const { return std::max(usage_.total, free_); }  // It may have grown since load().
   // How much a replay of the journal can count on after a power loss. On a nearly full volume that is little even beside a whole
   // reserve, which FINs are about to use.
   std::uint64_t for_replay() const { return std::min(promised_ ? held_ - std::min(held_, kForOpening) : free_, free_ / 2); }

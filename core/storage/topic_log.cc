@@ -12,8 +12,10 @@ namespace rq::storage {
 struct TopicLog::PageRead {
   TopicLog* log = nullptr;
   LogIndex base = 0;
-  std::uint32_t page = 0;
-  SegmentInfo segment;
+  std::uint32_t page = 0, entries = 0;
+  Position first = 0, first_of_segment = 0;
+  std::uint64_t segment_bytes = 0;
+  bool holes = false;
   std::string buffer;
   ReadPool::Read read;
 };
@@ -64,6 +66,7 @@ TopicLog::~TopicLog() {
   }
   shared_.reads.forget(shared_.paths.segment(name_, active_.base));
   shared_.pages.drop_log(serial_);
+  shared_.excerpts.drop_log(serial_);
   shared_.logs.erase(serial_);
 }
 
@@ -261,9 +264,37 @@ Lookup TopicLog::find_sealed(const SegmentInfo& segment, Position position, Mess
   return Lookup::loading;
 }
 
-void TopicLog::request_page(const SegmentInfo& segment, std::uint32_t page) {
+Lookup TopicLog::find_alone(Position position, MessageMeta& out) {
+  const SegmentInfo* segment = sealed_of(position);
+  if (segment == nullptr || !settled(segment->base) || io::planted(shared_.host, "read_a_page_for_one_message") ||
+      shared_.pages.find({serial_, segment->base, page_of(*segment, position)}) != nullptr)
+    return find(position, out);
+  const std::uint32_t excerpt = page_of(*segment, position, kMetadataExcerptEntries);
+  const PageCache::Page* cached = shared_.excerpts.find({serial_, segment->base, excerpt});
+  if (cached == nullptr) {
+    request_page(*segment, excerpt, kMetadataExcerptEntries);
+    return Lookup::loading;
+  }
+  const auto found = std::ranges::lower_bound(*cached, position, {}, &MessageMeta::position);
+  if (found == cached->end() || found->position != position) return Lookup::absent;
+  out = *found;
+  return Lookup::found;
+}
+
+// Beside many other reads, the excerpt might be evicted before its use.
+void TopicLog::expect_alone(Position position) {
+  MessageMeta unused;
+  if (shared_.reads.active() < LogShared::kExcerptsMax / 8) find_alone(position, unused);
+}
+
+void TopicLog::forget_pages_of(LogIndex base) {
+  shared_.pages.drop_segment(serial_, base);
+  shared_.excerpts.drop_segment(serial_, base);
+}
+
+void TopicLog::request_page(const SegmentInfo& segment, std::uint32_t page, std::uint32_t entries) {
   retired_reads_.clear();
-  auto& slot = page_reads_[{segment.base, page}];
+  auto& slot = page_reads_[{segment.base, page, entries}];
   if (slot) return;
   RQ_SOMETIMES(true, "log: a metadata page is read from a sidecar");
   slot = std::make_unique<PageRead>();
@@ -271,9 +302,13 @@ void TopicLog::request_page(const SegmentInfo& segment, std::uint32_t page) {
   read.log = this;
   read.base = segment.base;
   read.page = page;
-  read.segment = segment;
-  const std::uint64_t first = std::uint64_t{page} * kMetadataPageEntries;
-  const std::uint64_t count = std::min<std::uint64_t>(kMetadataPageEntries, segment.message_count - first);
+  read.entries = entries;
+  read.first_of_segment = segment.first_position;
+  read.segment_bytes = segment.bytes;
+  read.holes = segment.has_holes();
+  const std::uint64_t first = std::uint64_t{page} * entries;
+  read.first = read.holes ? segment.excerpt_starts[first / kMetadataExcerptEntries] : segment.first_position + first;
+  const std::uint64_t count = std::min<std::uint64_t>(entries, segment.message_count - first);
   read.buffer.resize(count * kMetadataEntryBytes);
   read.read.path = shared_.paths.sidecar(name_, segment.base);
   SidecarHeader header;
@@ -287,7 +322,7 @@ void TopicLog::request_page(const SegmentInfo& segment, std::uint32_t page) {
 }
 
 Position TopicLog::lowest_loading() const {
-  return page_reads_.empty() ? next_position_ : page_reads_.begin()->second->segment.first_position;
+  return page_reads_.empty() ? next_position_ : page_reads_.begin()->second->first_of_segment;
 }
 
 void TopicLog::on_page(ReadPool::Read& done) {
@@ -295,11 +330,9 @@ void TopicLog::on_page(ReadPool::Read& done) {
   TopicLog& log = *read.log;
   const std::string file = log.shared_.paths.relative(done.path);
   PageCache::Page page;
-  const bool holes = read.segment.has_holes();
-  const Position first =
-      holes ? read.segment.page_starts[read.page] : read.segment.first_position + std::uint64_t{read.page} * kMetadataPageEntries;
+  const Position first = read.first;
   const auto in_order = [&](std::size_t i) {
-    return holes && i > 0 ? page[i].position > page[i - 1].position : page[i].position == first + i;
+    return read.holes && i > 0 ? page[i].position > page[i - 1].position : page[i].position == first + i;
   };
   const auto fault = [&](std::uint64_t offset, Position position, const std::string& what) {
     if (!log.shared_.fault) log.shared_.fault = Fault{file, offset, what + " (position " + std::to_string(position) + ")"};
@@ -314,14 +347,15 @@ void TopicLog::on_page(ReadPool::Read& done) {
     const ConstBuf bytes = bytes_of(read.buffer);
     for (std::size_t i = 0; i < count; ++i) {
       const ConstBuf entry = bytes.subspan(i * kMetadataEntryBytes, kMetadataEntryBytes);
-      if (decode_metadata_entry(entry, read.segment.bytes, page[i]) == nullptr && in_order(i)) continue;
+      if (decode_metadata_entry(entry, read.segment_bytes, page[i]) == nullptr && in_order(i)) continue;
       fault(done.at + i * kMetadataEntryBytes, first + i, "metadata entry is damaged");
       page.clear();
       break;
     }
   }
-  if (!page.empty()) log.shared_.pages.add({log.serial_, read.base, read.page}, std::move(page));
-  const auto found = log.page_reads_.find({read.base, read.page});
+  PageCache& cache = read.entries == kMetadataPageEntries ? log.shared_.pages : log.shared_.excerpts;
+  if (!page.empty()) cache.add({log.serial_, read.base, read.page}, std::move(page));
+  const auto found = log.page_reads_.find({read.base, read.page, read.entries});
   log.retired_reads_.push_back(std::move(found->second));
   log.page_reads_.erase(found);
   log.changed_(log.self_);

@@ -6,7 +6,7 @@
 //  I2 Positions, record indexes and timestamps rise without a gap while the process runs; the first message after an absent
 //     range starts a new file. Only compaction makes holes in a file.
 //  I3 Memory: the active index, one summary per sealed segment, the shared caches. Nothing grows with the backlog otherwise,
-//     but for 8 bytes per metadata page of a segment with holes.
+//     but for 8 bytes per 32 messages of a segment with holes.
 #pragma once
 
 #include <cstdint>
@@ -16,6 +16,8 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <tuple>
+#include <unordered_map>
 #include <vector>
 
 #include "core/base/chunked_vector.h"
@@ -44,10 +46,13 @@ struct LogShared {
   std::uint64_t max_segment_bytes;
   std::uint64_t next_serial = 1;
   std::uint64_t metadata_reads = 0;
-  std::map<std::uint64_t, class TopicLog*> logs;  // by serial
-  std::optional<Fault> fault;                     // of a metadata read; isolates the storage
-  std::string frame;                              // scratch of append()
-  std::vector<MessageMeta> metas;                 // scratch of append()
+  std::unordered_map<std::uint64_t, class TopicLog*> logs;  // by serial
+  std::optional<Fault> fault;                               // of a metadata read; isolates the storage
+  std::string frame;                                        // scratch of append()
+  std::vector<MessageMeta> metas;                           // scratch of append()
+  // Excerpts of pages have 1 MiB beside the budget, because active segments may leave nothing of that.
+  static constexpr std::uint64_t kExcerptsMax = 512;
+  PageCache excerpts{};
 };
 
 class TopicLog final : public MessageLog {
@@ -152,6 +157,8 @@ class TopicLog final : public MessageLog {
 
   // --- MessageView
   Lookup find(Position position, MessageMeta& out) override;
+  Lookup find_alone(Position position, MessageMeta& out) override;
+  void expect_alone(Position position) override;
   Position deliverable() const override { return visible_when_written_ ? in_file_ : durable_; }
   Position next_present(Position from) const override;
   std::uint64_t absent_count(Position first, Position last) const override;
@@ -213,9 +220,11 @@ class TopicLog final : public MessageLog {
   void active_meta(std::size_t ordinal, MessageMeta& out) const { index_.meta(active_, ordinal, out); }
   const SegmentInfo* sealed_of(Position position) const;
   Lookup find_sealed(const SegmentInfo& segment, Position position, MessageMeta& out);
-  void request_page(const SegmentInfo& segment, std::uint32_t page);
+  // With `entries`, these are about excerpts instead of pages.
+  void request_page(const SegmentInfo& segment, std::uint32_t page, std::uint32_t entries = kMetadataPageEntries);
+  static std::uint32_t page_of(const SegmentInfo& segment, Position position, std::uint32_t entries = kMetadataPageEntries);
   static void on_page(ReadPool::Read& read);
-  static std::uint32_t page_of(const SegmentInfo& segment, Position position);
+  void forget_pages_of(LogIndex base);
   bool find_at_or_before(const SegmentInfo& segment, Position position, MessageMeta& out, std::uint64_t& rank);
   Position next_between_holes(const SegmentInfo& segment, Position from) const;
   void sum_sealed_bytes();
@@ -260,7 +269,7 @@ class TopicLog final : public MessageLog {
 
   BodyTail tail_;
   bool keeps_bodies_ = true;
-  std::map<std::pair<LogIndex, std::uint32_t>, std::unique_ptr<PageRead>> page_reads_;
+  std::map<std::tuple<LogIndex, std::uint32_t, std::uint32_t>, std::unique_ptr<PageRead>> page_reads_;
   std::vector<std::unique_ptr<PageRead>> retired_reads_;
 
   // expired_prefix(): every position of [first, low] is old enough, none of [high, last]; kept while pages are read.

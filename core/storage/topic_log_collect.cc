@@ -85,7 +85,7 @@ void TopicLog::collect(std::size_t count, Script& script) {
     script.unlink(log);
     script.unlink(sidecar);
     script.sync_dir(parent_of(log));
-    shared_.pages.drop_segment(serial_, sealed_[i].base);
+    forget_pages_of(sealed_[i].base);
   }
   sealed_.erase(sealed_.begin(), sealed_.begin() + static_cast<std::ptrdiff_t>(count));
   bytes_before_.erase(bytes_before_.begin(), bytes_before_.begin() + static_cast<std::ptrdiff_t>(count));

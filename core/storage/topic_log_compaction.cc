@@ -11,7 +11,7 @@ void TopicLog::replace(LogIndex base, std::optional<SegmentInfo> compacted, Scri
   const std::size_t index = sealed_index(base);
   RQ_CHECK(index + 1 < sealed_.size() && sealed_[index].base == base && !replacement_);
   ++replacements_;
-  shared_.pages.drop_segment(serial_, base);
+  forget_pages_of(base);
   for (const std::string& path : {shared_.paths.segment(name_, base), shared_.paths.sidecar(name_, base)}) {
     if (!io::planted(shared_.host, "read_at_a_stale_offset")) shared_.reads.forget(path);
     compacted ? script.rename(temporary_of(path), path) : script.unlink(path);
@@ -38,9 +38,11 @@ void TopicLog::sum_sealed_bytes() {
   for (const SegmentInfo& segment : sealed_) bytes_before_.push_back(bytes_before_.back() + segment.bytes);
 }
 
-std::uint32_t TopicLog::page_of(const SegmentInfo& segment, Position position) {
-  if (segment.page_starts.empty()) return static_cast<std::uint32_t>((position - segment.first_position) / kMetadataPageEntries);
-  return static_cast<std::uint32_t>(std::ranges::upper_bound(segment.page_starts, position) - segment.page_starts.begin() - 1);
+std::uint32_t TopicLog::page_of(const SegmentInfo& segment, Position position, std::uint32_t entries) {
+  const std::vector<Position>& starts = segment.excerpt_starts;
+  if (starts.empty()) return static_cast<std::uint32_t>((position - segment.first_position) / entries);
+  return static_cast<std::uint32_t>(std::ranges::upper_bound(starts, position) - starts.begin() - 1) /
+         (entries / kMetadataExcerptEntries);
 }
 
 // The last message of the segment at or before `position`, and how many there are up to it. False while its page is read.
@@ -63,7 +65,9 @@ Position TopicLog::next_between_holes(const SegmentInfo& segment, Position from)
   const PageCache::Page* cached = shared_.pages.find({serial_, segment.base, page});
   if (cached == nullptr) return from;
   const auto next = std::ranges::lower_bound(*cached, from, {}, &MessageMeta::position);
-  return next != cached->end() ? next->position : segment.page_starts[page + 1];
+  return next != cached->end()
+             ? next->position
+             : segment.excerpt_starts[(page + std::size_t{1}) * (kMetadataPageEntries / kMetadataExcerptEntries)];
 }
 
 }  // namespace rq::storage

@@ -21,6 +21,7 @@ inline constexpr std::uint32_t kPayloadBytesMaxLevel1 = 72u << 20;  // 75,497,47
 inline constexpr std::uint32_t kBatchMessagesMax = 65'536;
 inline constexpr std::uint64_t kSidecarBytesMax = 512ull << 20;
 inline constexpr std::uint32_t kMetadataPageEntries = 1'024;
+inline constexpr std::uint32_t kMetadataExcerptEntries = 32;     // are read for a message whose neighbours nobody wants
 inline constexpr std::uint32_t kWalCheckpointCommands = 14'336;  // late, since a Channel's commands wait for its checkpoint
 inline constexpr std::uint32_t kWalCommandsMax = 16'384;
 inline constexpr std::uint32_t kChannelsMax = 1'024;

@@ -1,6 +1,5 @@
 #include "io/real/disk.h"
 
-#include <sys/uio.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -14,10 +13,8 @@
 namespace rq::real {
 
 namespace {
-constexpr std::uint64_t kAloneBytes = 1 << 20;  // a file with so much to write gets a job of its own
-constexpr std::size_t kGroupJobs = 8;           // jobs over which the files of one barrier are spread
-// A read of so much that the page cache holds is copied by the loop: a worker would copy as long and cost two switches beside it.
-constexpr std::size_t kReadHereBytes = 384 << 10;
+constexpr std::uint64_t kAloneBytes = 1 << 20;      // a file with so much to write gets a job of its own
+constexpr std::size_t kGroupJobs = 8;               // jobs over which the files of one barrier are spread
 constexpr std::size_t kAppendHereBytes = 64 << 10;  // longer appends are worth a worker
 
 }  // namespace
@@ -33,11 +30,13 @@ struct RealDisk::FilesJob final : Job {
     FileCall* left = calls;  // to execute
     FileHandle& file() { return handle != nullptr ? *handle : beside; }
   };
-  explicit FilesJob(RealDisk& disk_) : disk(disk_) { lane = Lane::slow; }
+  FilesJob(RealDisk& disk_, Lane lane_) : disk(disk_) { lane = lane_; }
   void execute() noexcept override {
+    const Instant began = monotonic_now();
     if (parts.size() > 1)
       for (Part& part : parts) part.left = write_ahead(part.file(), part.left);
     for (Part& part : parts) execute_calls(part.file(), part.left);
+    if (commits) disk.read_pace_.note_commit(began, monotonic_now());
   }
   void finish() override {
     for (Part& part : parts) {
@@ -58,34 +57,18 @@ struct RealDisk::FilesJob final : Job {
   }
   RealDisk& disk;
   std::vector<Part> parts;
-};
-
-// A read of a handle without queued calls.
-struct RealDisk::ReadJob final : Job {
-  ReadJob(RealDisk& disk_, std::uint32_t index_, int fd, FileCall& call_) : disk(disk_), index(index_), call(call_) {
-    handle.fd = fd;
-  }
-  void execute() noexcept override { execute_calls(handle, &call); }
-  void finish() override {
-    File& file = disk.files_[index];
-    --file.reads_aside;
-    disk.finish_call(index, call);
-    if (file.head != nullptr && file.reads_aside == 0) disk.make_ready(index);
-    delete this;
-  }
-  RealDisk& disk;
-  std::uint32_t index;
-  FileCall& call;
-  FileHandle handle;
+  bool commits = false;
 };
 
 struct RealDisk::SyncfsJob final : Job {
-  SyncfsJob(RealDisk& disk_, BarrierCall& barrier_) : disk(disk_), barrier(barrier_) { lane = Lane::slow; }
+  SyncfsJob(RealDisk& disk_, BarrierCall& barrier_) : disk(disk_), barrier(barrier_) { lane = Lane::commit; }
   void execute() noexcept override {
+    const Instant began = monotonic_now();
     int result = 0;
     do result = ::syncfs(disk.gate_.fd());
     while (result != 0 && errno == EINTR);
     if (result != 0) error = error_from(errno, "syncfs");
+    disk.read_pace_.note_commit(began, monotonic_now());
   }
   void finish() override {
     disk.finish_syncfs(barrier, error);
@@ -127,7 +110,7 @@ io::FileId RealDisk::id_of(std::uint32_t index) const {
   return static_cast<io::FileId>(std::uint64_t{files_[index].generation} << 32 | (std::uint64_t{index} + 1));
 }
 
-io::FileId RealDisk::adopt(const FileHandle& handle) {
+io::FileId RealDisk::adopt(const FileHandle& handle, Lane lane) {
   if (free_files_.empty()) {
     free_files_.push_back(static_cast<std::uint32_t>(files_.size()));
     files_.emplace_back();
@@ -138,6 +121,8 @@ io::FileId RealDisk::adopt(const FileHandle& handle) {
   RQ_CHECK(!file.open && !file.busy && file.head == nullptr);
   file.handle = handle;
   file.open = true;
+  file.lane = lane;
+  file.cached_bytes_due = 0;
   file.writes_awaited = false;
   file.dirty_bytes = 0;
   return id_of(index);
@@ -233,34 +218,6 @@ void RealDisk::hand_over(io::Op& op, io::FileId from, io::FileId to, std::uint64
   call.at = bytes;
   call.from = giver->handle.fd;
   queue(index_of(to), call);
-}
-
-// False: the page cache does not hold all of it, or the file ends before, or the file system cannot tell; nothing was waited for.
-bool RealDisk::read_cached(int fd, std::uint64_t at, MutBuf into) {
-  if (!tells_cached_ || into.size() > kReadHereBytes) return false;
-  iovec piece{into.data(), into.size()};
-  const ssize_t got = ::preadv2(fd, &piece, 1, static_cast<off_t>(at), RWF_NOWAIT);
-  if (got < 0 && (errno == EOPNOTSUPP || errno == ENOSYS)) tells_cached_ = false;
-  return got >= 0 && static_cast<std::size_t>(got) == into.size();
-}
-
-void RealDisk::read(io::Op& op, io::FileId id, std::uint64_t at, MutBuf into) {
-  io::submit(op);
-  File* file = find(id);
-  if (file == nullptr) return stale(op, "read");
-  const std::uint32_t index = index_of(id);
-  const bool behind = file->busy || file->head != nullptr;
-  if (!behind && read_cached(file->handle.fd, at, into)) {
-    ++counters_.reads_here;
-    return turn_.complete(op, {}, into.size());
-  }
-  FileCall& call = take_call(CallKind::read, &op);
-  call.at = at;
-  call.into = into;
-  if (behind) return queue(index, call);
-  ++file->reads_aside;
-  ++counters_.jobs;
-  pool_.submit(*new ReadJob(*this, index, file->handle.fd, call));
 }
 
 void RealDisk::close(io::Op& op, io::FileId id) {
@@ -367,7 +324,8 @@ void RealDisk::flush() {
   if (ready_.empty()) return;
   // A barrier's files go to at most kGroupJobs jobs, so that small barriers do not wait behind each other; a large file goes
   // alone, so that nothing waits behind it.
-  BarrierCall* group = nullptr;
+  // Files that are no logs share jobs across their barriers, which batches the fsyncs of a stop or a recovery.
+  std::pair<Lane, BarrierCall*> group{};
   std::array<FilesJob*, kGroupJobs> jobs{};
   std::size_t turn = 0;
   const auto submit_group = [&] {
@@ -391,15 +349,16 @@ void RealDisk::flush() {
       appends_only = appends_only && call->kind == CallKind::append;
     }
     if (file.syncing && !appends_only) continue;
-    if (file.group != group) submit_group();
-    group = file.group;
+    const std::pair own_group{file.lane, file.lane == Lane::commit ? file.group : nullptr};
+    if (std::exchange(group, own_group) != own_group) submit_group();
     FilesJob* alone = nullptr;
     const bool background = journal_ && syncs_only && file.writes_awaited;
     FilesJob*& job = bytes > kAloneBytes ? alone : jobs[background ? 0 : turn++ % kGroupJobs];
     if (job == nullptr) {
-      job = new FilesJob(*this);
+      job = new FilesJob(*this, file.lane);
       ++counters_.jobs;
     }
+    if (own_group.second != nullptr && !own_group.second->syncfs && !background) job->commits = true;
     job->parts.push_back({index, syncs_only ? nullptr : &file.handle, file.handle, file.head});
     file.head = nullptr;
     file.tail = &file.head;

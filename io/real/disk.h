@@ -22,6 +22,7 @@
 #include "io/real/file_calls.h"
 #include "io/real/path_calls.h"
 #include "io/real/pool.h"
+#include "io/real/read_pace.h"
 #include "io/real/stall_guard.h"
 
 namespace rq::real {
@@ -66,17 +67,20 @@ class RealDisk final : public io::Disk {
   const DiskCounters& counters() const { return counters_; }
 
  private:
+  static constexpr std::uint64_t kCachedBytesOfAWarmFile = 1 << 20;
   struct File {
     FileHandle handle;
     std::uint32_t generation = 1;
-    bool open = false;              // callers may use it
-    bool busy = false;              // a job holds `handle`
-    bool syncing = false;           // a job syncs it and holds no more than the descriptor
-    io::Error sync_fault{};         // of that job, until no other job holds `handle`
-    bool writes_awaited = false;    // appends came without a barrier
-    bool listed = false;            // in ready_
-    std::uint32_t reads_aside = 0;  // reads on their own way; close waits for them
-    std::uint64_t dirty_bytes = 0;  // appended since the last barrier was asked for
+    bool open = false;                   // callers may use it
+    bool busy = false;                   // a job holds `handle`
+    bool syncing = false;                // a job syncs it and holds no more than the descriptor
+    io::Error sync_fault{};              // of that job, until no other job holds `handle`
+    bool writes_awaited = false;         // appends came without a barrier
+    bool listed = false;                 // in ready_
+    std::uint32_t reads_aside = 0;       // reads on their own way; close waits for them
+    std::uint64_t dirty_bytes = 0;       // appended since the last barrier was asked for
+    std::uint64_t cached_bytes_due = 0;  // It counts as cold until the page cache has answered so much in a row.
+    Lane lane = Lane::slow;
     FileCall* head = nullptr;
     FileCall** tail = &head;
     BarrierCall* group = nullptr;  // files of one barrier may share a job
@@ -88,13 +92,13 @@ class RealDisk final : public io::Disk {
 
   File* find(io::FileId id);
   io::FileId id_of(std::uint32_t index) const;
-  io::FileId adopt(const FileHandle& handle);
+  io::FileId adopt(const FileHandle& handle, Lane lane);
   FileCall& take_call(CallKind kind, io::Op* op);
   void recycle(FileCall& call);
   void queue(std::uint32_t index, FileCall& call);
   void make_ready(std::uint32_t index);
   void call_path(PathCall&& call, Lane lane);
-  bool read_cached(int fd, std::uint64_t at, MutBuf into);
+  bool read_cached(File& file, std::uint64_t at, MutBuf into);
   void append_here(std::uint32_t index);
   void finish_calls(std::uint32_t index, FileCall* calls);
   void finish_call(std::uint32_t index, FileCall& call);
@@ -110,6 +114,7 @@ class RealDisk final : public io::Disk {
   SyncfsGate gate_;
   BarrierTrial trial_;
   StallGuard stalls_;
+  ReadPace read_pace_;
   bool tells_cached_ = true;  // the file systems met so far know RWF_NOWAIT
   std::deque<File> files_;    // stable addresses: jobs point into it
   std::vector<std::uint32_t> free_files_;

@@ -17,7 +17,7 @@ struct RealDisk::PathJob final : Job {
     std::uint64_t value = 0;
     if (call.opened.fd >= 0) {
       if (call.device && call.mode != io::OpenMode::read) disk.gate_.note_file(*call.device);
-      value = static_cast<std::uint64_t>(disk.adopt(call.opened));
+      value = static_cast<std::uint64_t>(disk.adopt(call.opened, lane == Lane::commit ? lane : Lane::slow));
       call.opened.fd = -1;
     }
     disk.turn_.complete(*call.op, call.error, value);
@@ -38,7 +38,8 @@ void RealDisk::call_path(PathCall&& call, Lane lane) {
 void RealDisk::open(io::Op& op, std::string_view path, io::OpenMode mode) {
   if (mode != io::OpenMode::read) gate_.arm();
   PathCall call{.kind = PathKind::open, .op = &op, .path = std::string(path), .to = {}, .mode = mode};
-  call_path(std::move(call), Lane::quick);
+  const bool log = mode == io::OpenMode::append || mode == io::OpenMode::rewrite_allocated;
+  call_path(std::move(call), log ? Lane::commit : Lane::quick);
 }
 void RealDisk::lock(io::Op& op, std::string_view path, io::LockKind kind) {
   const bool exclusive = kind == io::LockKind::exclusive;

@@ -2,7 +2,9 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <linux/fs.h>
 #include <sys/file.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
@@ -51,10 +53,22 @@ io::FileKind kind_of(mode_t mode) {
   return io::FileKind::other;
 }
 
+// btrfs copies each block that is overwritten, unless the file got this attribute while it was empty. Others refuse it.
+void forbid_copy_on_write(int fd) {
+  int attributes = 0;
+  if (::ioctl(fd, FS_IOC_GETFLAGS, &attributes) != 0) return;
+  attributes = (attributes | FS_NOCOW_FL) & ~FS_COMPR_FL;
+  ::ioctl(fd, FS_IOC_SETFLAGS, &attributes);
+}
+
 // Overwriting takes space where `cp` has left holes, or blocks that are shared with the copy. False only for lack of that space:
 // most file systems cannot unshare, and some cannot allocate.
 bool allocate_own_blocks(int fd, const struct stat& facts) {
   constexpr off_t kBytesOfStatBlock = 512;
+  if (facts.st_size == 0) {
+    forbid_copy_on_write(fd);
+    return true;
+  }
   if (::fallocate(fd, FALLOC_FL_UNSHARE_RANGE, 0, facts.st_size) == 0) return true;
   if (errno != ENOSPC && facts.st_blocks * kBytesOfStatBlock < facts.st_size && ::fallocate(fd, 0, 0, facts.st_size) == 0)
     return true;

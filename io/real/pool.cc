@@ -1,10 +1,17 @@
 #include "io/real/pool.h"
 
+#include <algorithm>
+
 #include "io/real/thread.h"
 
 namespace rq::real {
 
-Pool::Pool(PoolOptions options, std::function<void()> wake) : options_(options), wake_(std::move(wake)) {}
+Pool::Pool(PoolOptions options, std::function<void()> wake) : wake_(std::move(wake)) {
+  line_of(Lane::commit).threads_max = options.commit_max;
+  line_of(Lane::quick).threads_max = options.quick_max;
+  line_of(Lane::read).threads_max = options.read_max;
+  line_of(Lane::slow).threads_max = options.slow_max;
+}
 
 Pool::~Pool() { stop(); }
 
@@ -31,7 +38,12 @@ void Pool::stop() {
 void Pool::submit(Job& job) {
   ++outstanding_;
   std::unique_lock lock(mutex_);
-  (job.lane == Lane::slow ? slow_ : quick_).push(job);
+  Line& line = line_of(job.lane);
+  line.waiting.push(job);
+  ++line.jobs;
+  std::size_t needed = 0;
+  for (const Line& each : lines_) needed += std::min(each.jobs, each.threads_max);
+  if (workers_.size() - asleep_.size() >= needed) return;
   if (!asleep_.empty()) {
     Worker* worker = asleep_.back();
     asleep_.pop_back();
@@ -40,24 +52,28 @@ void Pool::submit(Job& job) {
     return;
   }
   lock.unlock();
-  if (workers_.size() >= options_.threads_max) return;
   Worker& worker = workers_.emplace_back();
   ::sem_init(&worker.bell, 0, 0);
   worker.thread = start_thread("rq-pool", [this, &worker] { work(worker); });
 }
 
 Job* Pool::next_job() {
-  if (Job* job = quick_.pop()) return job;
-  if (slow_.empty() || slow_running_ >= options_.slow_max) return nullptr;
-  ++slow_running_;
-  return slow_.pop();
+  for (Line& line : lines_) {
+    if (line.waiting.empty() || line.running == line.threads_max) continue;
+    ++line.running;
+    return line.waiting.pop();
+  }
+  return nullptr;
 }
 
 // A worker counts as asleep before it hands its job back: what the loop submits in answer is for this one again.
 void Pool::work(Worker& self) {
   for (Job* done = nullptr;;) {
     std::unique_lock lock(mutex_);
-    if (done != nullptr && done->lane == Lane::slow) --slow_running_;
+    if (done != nullptr) {
+      --line_of(done->lane).running;
+      --line_of(done->lane).jobs;
+    }
     Job* job = next_job();
     const bool ends = job == nullptr && stopping_;
     if (job == nullptr) asleep_.push_back(&self);

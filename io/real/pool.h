@@ -1,14 +1,14 @@
 // The threads beside the loop: file calls and offloaded functions run here, nothing else does.
 //
 //  I1 execute() runs on a worker and touches only what its job owns until it is finished; finish() runs on the loop.
-//  I2 Jobs of the slow lane (writes and syncs, which may wait for a device) never occupy every thread, so that a read or an
-//     offloaded function does not wait behind them.
+//  I2 Each lane has its own limit of threads, so a job waits only for jobs of its lane: a commit never for background work.
 //  I3 Finished jobs go back through one list; the loop is woken when it becomes non-empty.
 //  I4 The worker that went to sleep last is woken first: a light load stays on one thread, whose caches are warm.
 #pragma once
 
 #include <semaphore.h>
 
+#include <array>
 #include <deque>
 #include <functional>
 #include <mutex>
@@ -17,7 +17,12 @@
 
 namespace rq::real {
 
-enum class Lane : unsigned char { quick, slow };
+enum class Lane : unsigned char {
+  commit,  // calls on segments, WALs and the journal
+  quick,   // calls on names, and offloaded functions
+  read,
+  slow,  // all other writes and syncs
+};
 
 // A job is made with new. From submit() on it is the pool's, until finish(), which deletes or recycles it, or stop(), which
 // deletes it.
@@ -61,9 +66,9 @@ class JobQueue {
   Job** tail_ = &head_;
 };
 
+// The most threads of each lane. They are started when they are first needed.
 struct PoolOptions {
-  unsigned threads_max = 12;  // started when they are first needed
-  unsigned slow_max = 9;      // at most so many of them in the slow lane
+  unsigned commit_max = 9, quick_max = 8, read_max = 12, slow_max = 12;
 };
 
 class Pool {
@@ -81,25 +86,28 @@ class Pool {
   // Waits for the jobs that were submitted; their finish() is not called any more. Whatever jobs point to must outlive this call.
   void stop();
   bool idle() const { return outstanding_ == 0; }
-  unsigned slow_max() const { return options_.slow_max; }
 
  private:
   struct Worker {
     sem_t bell{};
     std::thread thread;
   };
+  struct Line {
+    JobQueue waiting;
+    unsigned jobs = 0;  // waiting or running
+    unsigned running = 0, threads_max = 0;
+  };
+  Line& line_of(Lane lane) { return lines_[static_cast<std::size_t>(lane)]; }
   void work(Worker& self);
   void hand_back(Job& job);
   Job* next_job();  // under mutex_
 
-  const PoolOptions options_;
   const std::function<void()> wake_;
   std::size_t outstanding_ = 0;  // submitted and not finished; loop thread
 
   std::mutex mutex_;
   std::vector<Worker*> asleep_;
-  JobQueue quick_, slow_;
-  unsigned slow_running_ = 0;
+  std::array<Line, 4> lines_;  // by Lane
   bool stopping_ = false;
   std::deque<Worker> workers_;  // loop thread
 

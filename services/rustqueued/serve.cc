@@ -113,10 +113,8 @@ io::End serve(const Loaded& loaded, real::LogOptions log) {
   options.log = std::move(log);
   if (config.log_format == "json") options.log.format = real::LogFormat::json;
   options.net.threads = static_cast<unsigned>(config.network.io_threads);
-  // Threads beside those that may wait for a device: reads and whatever else is quick. 0 keeps what suits any machine.
   if (config.storage.payload_read_workers > 0)
-    options.pool.threads_max = options.pool.slow_max + static_cast<unsigned>(std::min<std::uint64_t>(
-                                                           config.storage.payload_read_workers, kReadThreadsMax));
+    options.pool.read_max = static_cast<unsigned>(std::min<std::uint64_t>(config.storage.payload_read_workers, kReadThreadsMax));
   real::Runtime& ports = real_ports(std::move(options));
   log_start(ports.log(), config, process);
   log_notes(ports.log(), loaded);

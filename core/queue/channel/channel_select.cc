@@ -94,7 +94,7 @@ Reserve Channel::State::take_returned(Line line, MessageView& view, Now now, Con
   while (Outstanding::Entry* entry = first_in(line)) {
     MessageMeta meta;
     const Position position = entry->position();
-    switch (view.find(position, meta)) {
+    switch (view.find_alone(position, meta)) {
       case Lookup::loading:
         return Reserve::loading;
       case Lookup::absent:
@@ -128,8 +128,14 @@ void Channel::State::reserve_fresh(const MessageMeta& meta, Now now, ConsumerId 
 Reserve Channel::State::take_ripe(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out) {
   while (const std::optional<Position> position = deferred.ripe(now)) {
     MessageMeta meta;
-    const Lookup lookup = is_fresh(*position) ? view.find(*position, meta) : Lookup::found;
-    if (lookup == Lookup::loading) return Reserve::loading;
+    const Lookup lookup = is_fresh(*position) ? view.find_alone(*position, meta) : Lookup::found;
+    if (lookup == Lookup::loading) {
+      for (const storage::Range& run : deferred.next_ripe_runs()) {
+        view.expect_alone(run.first);
+        view.expect_alone(run.last);
+      }
+      return Reserve::loading;
+    }
     if (meta.position != 0 && view.due(meta).reached(now) && room_at(*position) == 0) return Reserve::none;
     deferred.take_ripe();
     if (lookup == Lookup::absent) {

@@ -6,9 +6,11 @@
 //  I2 A run has at most `run_max` positions.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "core/base/hash.h"
@@ -33,6 +35,8 @@ class DeferredScan {
   std::uint64_t ripe_count(Now now) { return ripe(now) ? ripe_positions_ : 0; }
   // What ripe() gave last, unless it was taken since.
   std::optional<Position> lowest_ripe() const { return ripe_.empty() ? std::nullopt : std::optional(ripe_.front().first); }
+  // Roughly the lowest ones, so that their index entries can be read side by side.
+  std::span<const storage::Range> next_ripe_runs() const { return {ripe_.data(), std::min<std::size_t>(ripe_.size(), 15)}; }
   void erase_through(Position through);
 
   // The next instant after `now` at which a run ripens; wall deadlines are mapped through `now`. Never, while a run is due that

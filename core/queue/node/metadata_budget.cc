@@ -26,22 +26,24 @@ bool MetadataBudget::fits(std::uint64_t tails, std::uint64_t messages) const {
 
 void MetadataBudget::set_active(Tail& tail, std::uint64_t messages) {
   if (tail.messages_ == messages) return;
-  if (tail.sealing_) {
-    sealing_ -= tail.messages_;
-  } else if (tail.messages_ > 0) {
-    by_size_.erase({tail.messages_, tail.topic_});
-  }
+  if (tail.sealing_) sealing_ -= tail.messages_;
   const bool freed = messages < tail.messages_;
   active_ = active_ - tail.messages_ + messages;
   tail.messages_ = messages;
   if (messages == 0) {
     tail.sealing_ = false;
+    unrank(tail);
   } else if (tail.sealing_) {
     sealing_ += messages;
   } else {
-    by_size_.emplace(std::pair{messages, tail.topic_}, &tail);
+    grown_.add(tail.grown_);
   }
   if (freed) wake();
+}
+
+void MetadataBudget::unrank(Tail& tail) {
+  by_size_.erase({tail.ranked_as_, tail.topic_});
+  tail.grown_.unlink();
 }
 
 void MetadataBudget::wake() {
@@ -71,6 +73,11 @@ void MetadataBudget::after_append(Tail& tail) {
 }
 
 void MetadataBudget::seal_for(std::uint64_t messages) {
+  grown_.drain([this](Tail& tail) {
+    unrank(tail);
+    tail.ranked_as_ = tail.messages_;
+    by_size_.emplace(std::pair{tail.ranked_as_, tail.topic_}, &tail);
+  });
   while (!by_size_.empty() && !fits(active_ - sealing_, messages)) {
     RQ_SOMETIMES(true, "metadata: the largest tail is sealed to make room");
     seal(*std::prev(by_size_.end())->second);
@@ -79,7 +86,7 @@ void MetadataBudget::seal_for(std::uint64_t messages) {
 
 void MetadataBudget::seal(Tail& tail) {
   RQ_CHECK(!tail.sealing_ && tail.messages_ > 0);
-  by_size_.erase({tail.messages_, tail.topic_});
+  unrank(tail);
   tail.sealing_ = true;
   sealing_ += tail.messages_;
   tail.mark();

@@ -39,8 +39,9 @@ class MetadataBudget {
     const TopicId topic_;
     WorkList<Topic>& dirty_;
     WorkList<Topic>::Link& mark_;
-    WorkList<Tail>::Link waiting_{*this};
+    WorkList<Tail>::Link waiting_{*this}, grown_{*this};
     std::uint64_t messages_ = 0;
+    std::uint64_t ranked_as_ = 0;  // its key in by_size_
     bool sealing_ = false;
   };
 
@@ -66,6 +67,7 @@ class MetadataBudget {
   bool fits(std::uint64_t tails, std::uint64_t messages) const;
   void seal_for(std::uint64_t messages);
   void seal(Tail& tail);
+  void unrank(Tail& tail);
   void wake();
 
   std::uint64_t bytes_;
@@ -73,6 +75,7 @@ class MetadataBudget {
   std::uint64_t active_ = 0;                                    // messages
   std::uint64_t sealing_ = 0;                                   // of these, in tails that are being sealed
   std::map<std::pair<std::uint64_t, TopicId>, Tail*> by_size_;  // the other tails, by their messages
+  WorkList<Tail> grown_;                                        // Ranking them is put off until one has to be sealed.
   WorkList<Tail> waiting_;
 };
 

@@ -10,6 +10,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 #include "core/declared/declarations.h"
@@ -137,7 +138,9 @@ struct Shared {
   std::map<std::pair<std::uint64_t, TopicId>, MemoryMessages*> ephemeral_topics;  // by their bytes; each removes itself
   // Lanes by their next deadline: (nanoseconds, serial).
   std::set<std::pair<std::int64_t, std::uint64_t>> deadlines;
-  std::map<std::uint64_t, ChannelLane*> lanes;  // by serial
+  std::unordered_map<std::uint64_t, ChannelLane*> lanes;  // by serial
+  std::uint64_t active_bytes = 0;                         // of all active segments
+  std::uint32_t early_rotations = 0;                      // that are due or running
 
   bool serving() const { return state == EngineState::open && !fault; }
   Outcome check_open() const;  // why no call is accepted now

@@ -24,22 +24,21 @@ class TopicRanking {
     Entry(const Entry&) = delete;
     ~Entry() { clear(); }
 
-    bool listed() const { return key_.has_value(); }
+    bool listed() const { return place_.has_value(); }
     void set(std::int64_t key) {
-      if (key_ == key) return;
+      if (place_ && (*place_)->key == key) return;
       clear();
-      key_ = key;
-      places_.insert({key, topic_});
+      place_ = places_.insert(places_.end(), {key, topic_});  // A new time is usually the latest.
     }
     void clear() {
-      if (key_) places_.erase({*key_, topic_});
-      key_.reset();
+      if (place_) places_.erase(*place_);
+      place_.reset();
     }
 
    private:
     std::set<Place>& places_;
     const TopicId topic_;
-    std::optional<std::int64_t> key_;
+    std::optional<std::set<Place>::iterator> place_;
   };
 
   bool empty() const { return places_.empty(); }

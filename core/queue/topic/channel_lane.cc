@@ -316,6 +316,13 @@ void ChannelLane::add_checkpoint(storage::Script& script) {
   script.sync_dir(storage::parent_of(wal));
 }
 
+// Only a checkpoint has the attempts of every message, and at feature level 1 the exact counters.
+bool ChannelLane::wal_is_enough() const {
+  constexpr std::uint32_t kShortFrames = 2'048;  // A start reads them in the time that a checkpoint takes.
+  if (in_memory() || frames_ > kShortFrames || channel_.counters_dirty()) return false;
+  return (shared_.options.feature_level >= 2 || channel_.requeue_count() == 0) && channel_.image().attempts.empty();
+}
+
 void ChannelLane::add_retirement(storage::Script& script) {
   if (!in_memory()) script.retire(shared_.committer, wal_);
 }
@@ -329,15 +336,16 @@ void ChannelLane::unschedule() {
 
 void ChannelLane::reschedule(Now now) {
   channel_.charge_gaps();
-  Instant next = removing || io::planted(shared_.host, "sleep_through_delays") ? Instant::never() : channel_.next_deadline(now);
-  if (!removing && !in_memory() && !script_ && !shared_.committer.in_barrier(wal_) && channel_.counters_dirty())
+  if (removing) return unschedule();
+  Instant next = io::planted(shared_.host, "sleep_through_delays") ? Instant::never() : channel_.next_deadline(now);
+  if (channel_.counters_dirty() && !script_ && !shared_.committer.in_barrier(wal_))
     next = std::min(next, last_checkpoint_ + kCounterCheckpointNs);
-  const bool wanted = next != Instant::never();
-  if (is_scheduled_ && wanted && scheduled_ == next.ns) return;
-  if (is_scheduled_) shared_.deadlines.erase({scheduled_, serial_});
-  is_scheduled_ = wanted;
+  // Each delivery and each FIN moves the deadline. One look that comes too early costs less than following that.
+  if (next == Instant::never() || (is_scheduled_ && scheduled_ <= next.ns)) return;
+  unschedule();
+  is_scheduled_ = true;
   scheduled_ = next.ns;
-  if (wanted) shared_.deadlines.insert({next.ns, serial_});
+  shared_.deadlines.insert({next.ns, serial_});
 }
 
 }  // namespace rq::queue

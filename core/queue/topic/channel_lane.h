@@ -131,6 +131,7 @@ class ChannelLane {
   // Adds the steps of a clean stop: a checkpoint and an empty WAL, when anything changed since the last one. The journal
   // must have no entries for the WAL by then.
   void add_checkpoint(storage::Script& script);
+  bool wal_is_enough() const;  // It is short, and a checkpoint would add nothing to it.
   void add_retirement(storage::Script& script);
   void fail_waiting(const Outcome& outcome);
 

@@ -37,11 +37,14 @@ void Dispatcher::finish_fetches(Now now) {
 }
 
 void Dispatcher::run(Now now) {
-  for (ChannelLane* lane : std::exchange(marked_, {})) {
+  std::vector<ChannelLane*> lanes = std::exchange(marked_, {});
+  for (ChannelLane* lane : lanes) {
     lane->dispatch_marked = false;
     lane->pump(now);
     dispatch(*lane, now);
   }
+  lanes.clear();
+  if (marked_.empty()) marked_.swap(lanes);  // Its memory is used again.
 }
 
 // A consumer's turn lasts until it has got something. If finding nothing ended it, messages that come one by one would all go to

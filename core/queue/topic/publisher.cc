@@ -39,6 +39,7 @@ void Publisher::pump(Now now) {
   while (!topic_.metadata.sealing() && !queue_.empty() && publish_one(queue_.front(), now)) queue_.pop_front();
   if (topic_.metadata.sealing()) rotate_when_idle();
   if (queue_.empty()) shared_.metadata.leave(topic_.metadata);  // what waited for the budget was refused
+  if (queue_.empty()) early_.call_off();
   more_ = !queue_.empty();
   if (more_) shared_.held_back.add(held_back_);
   if (was_due && !rotation_due_ && !topic_.operations.idle()) topic_.mark();
@@ -61,7 +62,7 @@ bool Publisher::can_go_on() const {
 }
 
 bool Publisher::needs_rotation(const Publish& request) const {
-  return topic_.disk()->needs_rotation(request.bytes) || topic_.limit.needs_rotation(request.bytes);
+  return early_.due() || topic_.disk()->needs_rotation(request.bytes) || topic_.limit.needs_rotation(request.bytes);
 }
 
 // False: the request has to wait, and so has everything behind it.
@@ -85,6 +86,7 @@ bool Publisher::publish_one(Publish& request, Now now) {
     if (!io::planted(shared_.host, "store_what_a_full_topic_refuses")) return true;
     request.reply = {};
   }
+  early_.consider(now);
   if (!has_place(request) || !shared_.metadata.admit(topic_.metadata, request.bodies.size())) return false;
   if (!take_ids(request, first_id)) return !out_of_ids_;
   account(request, append(request, first_id, now), now);
@@ -294,13 +296,14 @@ void Publisher::rotate() {
   const std::uint64_t sidecar = topic_.disk()->active_sidecar_bytes();
   const bool later = shared_.committer.has_journal() && !topic_.metadata.sealing() &&
                      sidecar <= shared_.reserve.for_replay() / 2 &&
-                     (sidecar > kLateSidecarBytes || io::buggify(shared_.host, "rotation: a late sidecar", 512));
+                     (sidecar > kLateSidecarBytes || early_.due() || io::buggify(shared_.host, "rotation: a late sidecar", 512));
   topic_.disk()->add_rotation(script, later);
   script.start();
 }
 
 void Publisher::on_rotated() {
   topic_.disk()->finish_rotation();
+  early_.on_rotated();
   topic_.listeners().segments->on_rotated(topic_);
   note_tail();
   group_requests_ = 0;
@@ -312,6 +315,7 @@ void Publisher::on_rotated() {
 }
 
 void Publisher::note_tail() {
+  early_.note_bytes(topic_.disk() != nullptr ? topic_.disk()->active().bytes : 0);
   shared_.metadata.set_active(topic_.metadata, topic_.disk() != nullptr ? topic_.disk()->active_messages() : 0);
 }
 

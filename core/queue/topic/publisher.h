@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/queue/node/reply_to.h"
+#include "core/queue/topic/early_rotation.h"
 
 namespace rq::queue {
 
@@ -50,7 +51,7 @@ class Publisher {
   bool rotation_due() const { return rotation_due_; }
   void rotate();
   void on_rotated();
-  void note_tail();  // tells the metadata budget how long the active segment is
+  void note_tail();  // tells the budgets how long the active segment is
 
  private:
   struct Unanswered {
@@ -85,6 +86,7 @@ class Publisher {
   Topic& topic_;
   std::deque<Publish> queue_;          // a connection is read no further when it owes 64 answers, within the node's budget
   std::deque<Unanswered> unanswered_;  // appended, not durable
+  EarlyRotation early_{shared_, topic_};
   ReadersLook readers_look_;
   std::uint32_t group_requests_ = 0;
   std::uint64_t group_bytes_ = 0;

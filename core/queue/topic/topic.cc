@@ -212,7 +212,11 @@ bool Topic::quiet() const { return publisher.queued() == 0 && !publisher.owes_an
 
 void Topic::add_final_flush(storage::Script& script) {
   if (phase_ != Phase::live || disk_ == nullptr) return;
-  for (const auto& [name, lane] : lanes_) lane->add_checkpoint(script);
+  // A checkpoint shortens the next start, but thousands of them would not fit into a Pod's grace period.
+  constexpr std::size_t kManyChannels = 256;
+  const bool hurried = shared_.lanes.size() > kManyChannels || io::buggify(shared_.host, "stop: as with many Channels", 512);
+  for (const auto& [name, lane] : lanes_)
+    if (!hurried || !lane->wal_is_enough()) lane->add_checkpoint(script);
   if (manifest.stale()) manifest.write(script);
 }
 

@@ -8,8 +8,8 @@
 namespace rq::queue {
 
 Topic* TopicTable::find(std::string_view name) const {
-  const auto found = by_name_.find(name);
-  return found == by_name_.end() ? nullptr : found->second.get();
+  const auto found = by_hashed_name_.find(name);
+  return found == by_hashed_name_.end() ? nullptr : found->second;
 }
 
 Topic* TopicTable::find(TopicId id) const {
@@ -25,6 +25,7 @@ Topic* TopicTable::live(std::string_view name) const {
 Topic& TopicTable::add(std::unique_ptr<Topic> topic) {
   Topic& added = *topic;
   by_id_.emplace(added.id(), &added);
+  by_hashed_name_.emplace(added.name(), &added);
   if (added.memory.in_use()) in_memory_.insert(added.id());
   by_name_.emplace(added.name(), std::move(topic));
   return added;
@@ -80,6 +81,7 @@ void TopicTable::remove_gone(Topic& topic, Now now) {
   const std::string name = topic.name();
   by_id_.erase(topic.id());
   in_memory_.erase(topic.id());
+  by_hashed_name_.erase(name);
   by_name_.erase(name);
   for (Operation& operation : rest) {
     if (operation.declared) continue;

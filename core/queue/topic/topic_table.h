@@ -1,12 +1,12 @@
 // The one owner of the Broker's Topics. It creates, finds and removes them, and hands operations to them.
 #pragma once
 
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <map>
 #include <memory>
 #include <set>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <vector>
 
 #include "core/queue/topic/topic.h"
@@ -49,7 +49,8 @@ class TopicTable {
   std::vector<std::string>& without_manifest_;
   Listeners listeners_;
   std::map<std::string, std::unique_ptr<Topic>, std::less<>> by_name_;
-  std::unordered_map<TopicId, Topic*> by_id_;
+  boost::unordered_flat_map<std::string_view, Topic*> by_hashed_name_;  // Each publish looks here.
+  boost::unordered_flat_map<TopicId, Topic*> by_id_;
   std::set<TopicId> in_memory_;  // They are counted apart from the Topics with files.
 };
 
