@@ -40,12 +40,12 @@ class Broker(Server):
 
     def __init__(self, program: Word, data: Word, config: Config | None = None, *, node: int = 1, level: int = 1,
                  name: str = "broker", env: Mapping[str, str] | None = None, wrapper: Sequence[Word] = (),
-                 host: str = "127.0.0.1", ports: tuple[int, int] | None = None) -> None:
+                 host: str = "127.0.0.1", ports: tuple[int, int] | None = None, base: Config = BASE_CONFIG) -> None:
         self.listen_at(host, ports)
         self.data = Path(data).absolute()
         self.data.parent.mkdir(parents=True, exist_ok=True)
         self.config_file = self.data.with_name(f"{name}.toml")
-        self.config = merge(BASE_CONFIG, {"node": {"broadcast_address": host}})
+        self.config = merge(base, {"node": {"broadcast_address": host}})
         self.configure(config or {})
         self.configure({"node": {"id": node}, "storage": {"data_path": str(self.data), "feature_level": level},
                         "network": {"tcp_address": self.tcp_address, "http_address": self.address,

@@ -18,7 +18,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     add("--keep", action="store_true", help="keep the data and the logs of cases that pass, too")
     add("--seed", type=int, default=1, help="kill, power loss, applications: the seed of the random draws (1)")
     add("--rounds", type=int, help="kill, power loss, flood, applications: how many kills, cuts, measurements or seeds")
-    add("--messages", type=int, help="kill, cluster, scale: how many messages")
+    add("--messages", type=int, help="kill, cluster, scale, throughput: how many messages")
     add("--level", type=int, default=3, help="power loss: the storage feature level (3)")
     add("--snapshots", action="store_true", help="power loss: keep unflushed writes, as a snapshot of the volume does")
     add("--seeds", default="1..40", help="disks: the simulator's seeds (1..40)")

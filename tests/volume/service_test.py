@@ -108,12 +108,27 @@ def test_a_container_of_root_goes_on_in_a_volume_of_another_user(workspace, usua
     assert_all_belongs_to(0, usual)
 
 
-def test_btrfs_is_told_to_have_no_reserve(workspace, usual):
+def mount_btrfs(workspace, usual, mib):
     image = workspace.folder / "image"
     with image.open("wb") as file:
-        file.truncate(128 << 20)
+        file.truncate(mib << 20)
     subprocess.run([shutil.which("mkfs.btrfs", path="/usr/sbin:/sbin"), "--quiet", image], stdout=subprocess.DEVNULL, check=True)
     mount(workspace, usual, "-o", "loop", image)
+
+
+def test_btrfs_is_told_to_have_no_reserve(workspace, usual):
+    mount_btrfs(workspace, usual, 128)
     server = workspace.broker(data=usual).wait_ready()
     assert server.terminate() == 0
     assert re.search("reserve_unavailable.*btrfs copies on write", server.output())
+
+
+@pytest.mark.parametrize("first_level", [1, 3])
+def test_btrfs_overwrites_only_the_journal_in_place(workspace, usual, first_level):
+    """The attribute also turns off the checksums of btrfs, so no other file may have it."""
+    mount_btrfs(workspace, usual, 1024)
+    server = workspace.broker(data=usual, level=first_level).wait_healthy()
+    server.publish("t", ["one"])
+    server.restart({"storage": {"feature_level": 3}}).wait_healthy().stop()
+    rows = subprocess.check_output(["lsattr", "-d", usual, *usual.rglob("*")], text=True).splitlines()
+    assert [os.path.basename(row) for row in rows if "C" in row.split()[0]] == ["rustqueue.journal"]

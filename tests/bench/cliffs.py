@@ -1,0 +1,253 @@
+"""Work that a minute with tuned clients does not show, on the model of gp3. Each case prints a ratio beside its goal. It needs root.
+
+    python3 -m tests.bench.cliffs                           every case; backlog and history only with --baseline
+    python3 -m tests.bench.cliffs drain stop --server BIN
+
+docs/contributing/benchmarking.md describes the cases. The exit status is 3 if a goal is missed.
+"""
+import argparse, concurrent.futures, functools, json, math, os, statistics, subprocess, sys, time
+from collections.abc import Callable, Iterator, Sequence
+from pathlib import Path
+
+from tests.bench import host, run
+from tests.bench.cloud_volume import GP3
+from tests.bench.rig import MISSED, Figures, Goal, Rig, enter, parser_with, serving, show, sleep_until
+from tests.support.ports import free_port
+from tests.support.server import Server
+from tests.support.waiting import need
+
+Args = argparse.Namespace
+LARGE_BYTES, PROBE_RATE, POD_GRACE_SECONDS = 10_000, 500, 45
+NO_MAINTENANCE = {"storage": {"maintenance_startup_delay_seconds": 86400}}
+
+
+def scaled(args: Args, count: int) -> int:
+    return math.ceil(count * args.scale)
+
+
+def result(load: subprocess.Popen[str]) -> Figures:
+    text, _ = load.communicate("\n", run.RUN_SECONDS)
+    need(load.returncode == 0, f"{load.args!r} ended with status {load.returncode}")
+    return {key: math.inf if value > 1e99 else value for key, value in json.loads(text).items()}
+
+
+def traffic(server: Server, topics: int, count: int, size: int, consumed: bool, prefix: str = "t") -> None:
+    """Sends `count` messages to each Topic. Its Channel `c` keeps up with them, or keeps them."""
+    body = b"0 0 ".ljust(size, b"x")
+
+    def one(topic: str) -> None:
+        with server.connect() as consumer, server.connect() as producer:
+            consumer.subscribe(topic, "c", 2500 if consumed else 0)
+            for left in range(count, 0, -100):
+                producer.mpub(topic, [body] * min(left, 100))
+                if consumed:
+                    consumer.take(min(left, 100))
+            consumer.send(b"CLS\n")
+            consumer.frame()
+    with concurrent.futures.ThreadPoolExecutor(32 if count == 1 else 4) as pool:
+        list(pool.map(one, (f"{prefix}{n}" for n in range(topics))))
+
+
+def probed(rig: Rig, server: Server, name: str, action: Callable[[], Figures | None]) -> Figures:
+    """The latency of publishes to a Topic of their own while `action` runs."""
+    with rig.gp3() as used:
+        probe = rig.tool("cliff_load", "probe", server.tcp, PROBE_RATE)
+        figures = (action() or {}) | result(probe)
+    show(name, figures | used)
+    return figures | used
+
+
+def cold_start(rig: Rig, server: Server, name: str) -> Figures:
+    rig.remount()
+    with rig.gp3() as used:
+        serving(server.start())
+        rig.sync()
+    show(name, used)
+    return used
+
+
+def consumer_rate(args: Args, rig: Rig, server: Server, library: str, prefix: str) -> float:
+    traffic(server, 1, scaled(args, 50_000), 200, consumed=False, prefix=prefix)
+    with rig.gp3(), rig.consumer("consumer", library, server, "c", [prefix + "0"]) as consumer:
+        consumer.wait_until("consumes", lambda: consumer.output().count("\n") > 1)
+        time.sleep(args.scale)
+    times = [float(line.split()[2]) for line in consumer.output().split("\n")[:-1]]
+    return (len(times) - 1) / (times[-1] - times[0])
+
+
+def consumers(args: Args) -> Iterator[Goal]:
+    with Rig() as rig:
+        servers = [("rustqueued", rig.broker(args.server)), ("nsqd", rig.nsqd("-mem-queue-size=50000"))]
+        for library in "go-nsq", "pynsq":
+            ratios = []
+            for number in range(args.rounds):
+                rates = {name: consumer_rate(args, rig, server, library, f"{library}-{number}-")
+                         for name, server in servers[::-1 if number % 2 else 1]}
+                show(f"{library}, messages per second", rates)
+                ratios.append(rates["rustqueued"] / rates["nsqd"])
+            yield Goal(f"{library} at its defaults, of nsqd's rate, with 0.9 as the aim", statistics.median(ratios), 0.7, at_least=True)
+
+
+def collect(args: Args) -> Iterator[Goal]:
+    topics, delay = scaled(args, 384), 1 + scaled(args, 7)
+    with Rig() as rig:
+        begins = time.monotonic() + delay
+        server = rig.broker(args.server, {"queue": {"bootstrap_retention_seconds": 1},
+                                          "storage": {"maintenance_startup_delay_seconds": delay}})
+        traffic(server, topics, 1, 1024, consumed=True)
+        segments = [path for path in rig.disk.root.rglob("*.rqlog") if path.stat().st_size > 1024]
+        server.create("probe")
+
+        def collection() -> Figures:
+            before, end = sum(path.exists() for path in segments), time.monotonic() + 120
+            while any(path.exists() for path in segments) and time.monotonic() < end:
+                time.sleep(0.25)
+            return {"collected": before - sum(path.exists() for path in segments)}
+        sleep_until(begins - 0.5)
+        busy = probed(rig, server, "collection", collection)
+        time.sleep(args.scale)
+        alone = probed(rig, server, "alone", lambda: time.sleep(8 * args.scale))
+    yield Goal("publish p99 while idle Topics are collected, of that alone", busy["p99 ms"] / alone["p99 ms"], 2)
+    yield Goal("share of the Topics that were collected meanwhile", busy["collected"] / topics, 1, at_least=True)
+
+
+def drain(args: Args) -> Iterator[Goal]:
+    with Rig() as rig:
+        server = rig.broker(args.server, NO_MAINTENANCE)
+        server.create("probe")
+        traffic(server, 8, scaled(args, 7000), LARGE_BYTES, consumed=False)
+        rig.forget()
+
+        def draining() -> Figures:
+            load = rig.tool("cliff_load", "drain", server.tcp, 8, 200)
+            time.sleep(3 * args.scale)
+            return result(load)
+        alone = probed(rig, server, "alone", lambda: time.sleep(3 * args.scale))
+        busy = probed(rig, server, "drain", draining)
+    yield Goal("publish p50 while eight cold Topics drain, of that alone", busy["p50 ms"] / alone["p50 ms"], 2)
+    # Neither what a cache delivered nor what was read in vain counts.
+    drained = min(busy["finished"] * LARGE_BYTES, busy["MB read"] * 1e6)
+    yield Goal("the drain, of the device's bandwidth", drained / busy["seconds"] / GP3[1], 0.5, at_least=True)
+
+
+def crash(args: Args) -> Iterator[Goal]:
+    topics, count = 50, scaled(args, 2000)
+    with Rig() as rig:
+        server = rig.broker(args.server, NO_MAINTENANCE)
+        traffic(server, topics, count, LARGE_BYTES, consumed=True)
+        server.kill()
+        stored = sum(path.stat().st_size for path in rig.disk.root.rglob("*.rqlog")) / 1e6
+        used = cold_start(rig, server, f"start with {stored:.0f} MB")
+    yield Goal("bytes that a start after SIGKILL reads and writes, of those stored", (used["MB read"] + used["MB written"]) / stored, 0.3)
+
+
+def stop(args: Args) -> Iterator[Goal]:
+    topics = scaled(args, 10_000)
+    with Rig() as rig:
+        # Earlier releases keep a publish worker for each idle Topic.
+        server = rig.broker(args.server, {"queue": {"max_publish_workers": 20_000}, **NO_MAINTENANCE})
+        traffic(server, topics, 1, 1024, consumed=True)
+        with rig.gp3() as used:
+            server.stop()
+    show("stop", used)
+    grace = POD_GRACE_SECONDS * args.scale
+    yield Goal(f"a clean stop with {topics:,} Topics, of {grace:g} s", used["seconds"] / grace, 0.25)
+
+
+def due(args: Args) -> Iterator[Goal]:
+    deferred, between = scaled(args, 100_000), 39
+    with Rig() as rig:
+        server = rig.broker(args.server, NO_MAINTENANCE)
+        server.create("t0", "c")
+        load = rig.tool("cliff_load", "defer", server.tcp, deferred, between, 100 * args.scale, 5 * args.scale)
+        rig.forget()
+        with rig.gp3() as used:
+            before = host.process_counters(server.process.pid)["rchar"]
+            figures = result(load)
+            read = host.process_counters(server.process.pid)["rchar"] - before
+    show("lateness", figures | used)
+    yield Goal(f"KiB read for a due message among {deferred * (1 + between):,}", read / 1024 / (figures["finished"] or math.nan), 4)
+
+
+def cpu_of(args: Args, name: str) -> float:
+    with Rig() as rig:
+        if name == "prototype":
+            port = free_port()
+            pid = rig.tool("prototype", port, rig.disk.root).pid
+        else:
+            server = rig.nsqd() if name == "nsqd" else rig.broker(args.server)
+            port, pid = server.tcp, server.process.pid
+        load = rig.tool("open_load", "nsq", port, pid, rig.disk.block / "stat", scaled(args, 500), 2, scaled(args, 4000),
+                        5 * args.scale, 200, 1024, 1)
+        with rig.gp3():
+            figures = result(load)
+    show(name, figures)
+    return figures["cpu us"] or math.nan
+
+
+def cpu(args: Args) -> Iterator[Goal]:
+    rounds = [{name: cpu_of(args, name) for name in ("prototype", "rustqueued", "nsqd")[::-1 if number % 2 else 1]}
+              for number in range(args.rounds)]
+    for other, limit in ("prototype", 1.5), ("nsqd", 1):
+        yield Goal(f"CPU for each message with {scaled(args, 500)} x 2, of {other}'s",
+                   statistics.median(costs["rustqueued"] / costs[other] for costs in rounds), limit)
+
+
+def starts_of(args: Args, name: str, program: Path, history: bool) -> Figures:
+    """Each program writes its own data, because the sizes of its segments decide what a start costs."""
+    with Rig() as rig:
+        topics = rig.workspace.file("topics.toml", '[[topics]]\nname = "t*"\nkeep_finished_seconds = 86400\n' if history else "")
+        server = rig.broker(program, {"queue": {"topics_file": topics}, **NO_MAINTENANCE})
+        traffic(server, 8, scaled(args, 13_000), LARGE_BYTES, consumed=history)
+        server.kill()
+        killed = cold_start(rig, server, f"{name} after SIGKILL, {len(list(rig.disk.root.rglob('*.rqlog')))} segments")
+        server.stop()
+        return {"a start after SIGKILL": killed["seconds"], "a clean start": cold_start(rig, server, f"{name}, clean")["seconds"]}
+
+
+def starts(args: Args, kept: str) -> Iterator[Goal]:
+    ours, theirs = (starts_of(args, name, program, kept == "history")
+                    for name, program in (("rustqueued", args.server), ("baseline", args.baseline)))
+    for start in ours:
+        yield Goal(f"{start} with a {kept}, of the baseline's time", ours[start] / theirs[start], 1.05)
+
+
+COMPARED = ("backlog", "history")
+CASES: dict[str, Callable[[Args], Iterator[Goal]]] = {
+    **{case.__name__: case for case in (consumers, collect, drain, crash, stop, due, cpu)},
+    **{kept: functools.partial(starts, kept=kept) for kept in COMPARED}}
+
+
+def arguments(argv: Sequence[str]) -> Args:
+    parser = parser_with(__doc__)
+    parser.add_argument("cases", nargs="*", metavar="CASE", help=", ".join(CASES))
+    parser.add_argument("--rounds", type=int, default=3, help="of consumers and cpu (%(default)s)")
+    parser.add_argument("--scale", type=float, default=1, help="of sizes and times; the goals are meant for 1")
+    args = parser.parse_intermixed_args(argv)
+    for case in args.cases:
+        if case not in CASES:
+            parser.error(f"there is no case {case}; the cases are {', '.join(CASES)}")
+        if case in COMPARED and not args.baseline:
+            parser.error(f"the case {case} needs --baseline")
+    if not (0.001 <= args.scale <= 1 and args.rounds >= 1):
+        parser.error("--scale is from 0.001 to 1, and --rounds at least 1")
+    args.cases = args.cases or [case for case in CASES if args.baseline or case not in COMPARED]
+    return args
+
+
+def main() -> None:
+    args = arguments(sys.argv[1:])
+    enter(args, lambda: run.build_programs([("cliff_load", []), ("open_load", []), ("prototype", ["-pthread"])]))
+    met = True
+    for case in args.cases:
+        print(case)
+        began = time.monotonic()
+        for goal in CASES[case](args):
+            print(goal)
+            met &= goal.met
+        show("the case", {"seconds": time.monotonic() - began, "load average": os.getloadavg()[0]})
+    sys.exit(0 if met else MISSED)
+
+
+if __name__ == "__main__":
+    main()
