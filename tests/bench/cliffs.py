@@ -109,6 +109,7 @@ def collect(args: Args) -> Iterator[Goal]:
         alone = probed(rig, server, "alone", lambda: time.sleep(8 * args.scale))
     yield Goal("publish p99 while idle Topics are collected, of that alone", busy["p99 ms"] / alone["p99 ms"], 2)
     yield Goal("share of the Topics that were collected meanwhile", busy["collected"] / topics, 1, at_least=True)
+    yield Goal("p99 alone, of its p50, because a busy machine hides the collection", alone["p99 ms"] / alone["p50 ms"], 3)
 
 
 def drain(args: Args) -> Iterator[Goal]:
