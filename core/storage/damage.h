@@ -2,6 +2,7 @@
 // in a relaxed acknowledgement mode, can leave the same state, so the Broker starts. It logs each sign, and `--verify` prints it.
 #pragma once
 
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -21,5 +22,9 @@ std::vector<std::string> wals_without_checkpoint(std::span<const io::DirEntry> e
 // One line for each Channel that still needs positions which the log lacks, or one for the Topic if it has no Channel. `topic`
 // has its absent ranges, and its Channels are as they were stored.
 std::vector<std::string> missing_messages(const TopicImage& topic);
+
+// A segment is named after its first record. While the active one has no record, only its name shows that some are lost before
+// it.
+std::optional<std::string> missing_last_records(const TopicImage& topic);
 
 }  // namespace rq::storage

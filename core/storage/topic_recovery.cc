@@ -16,6 +16,11 @@
 #include "core/storage/segment_gaps.h"
 
 namespace rq::storage {
+namespace {
+
+bool is_salvaged_segment(const std::string& path) { return path.find(".rqlog.salvage") != std::string::npos; }
+
+}  // namespace
 
 TopicRecovery::TopicRecovery(std::string dir, const Circumstances& circumstances)
     : circumstances_(circumstances), segments_dir_(dir + "/segments"), channels_dir_(dir + "/channels") {
@@ -381,6 +386,11 @@ bool TopicRecovery::join() {
   }
   drop_residue();
   for (const File& file : files_) plan_.holes.insert(plan_.holes.end(), file.holes.begin(), file.holes.end());
+  // A file that salvage has saved explains the gap.
+  if (const auto line = missing_last_records(plan_.image);
+      line && std::none_of(saved_.lower_bound(segments_dir_ + "/" + segment_file_name(plan_.image.sealed.back().base)),
+                           saved_.end(), is_salvaged_segment))
+    plan_.damage.push_back("segments: " + *line);
   fault_ = check_gaps();
   if (!fault_) fault_ = settle_topic(plan_, circumstances_.compacts);
   return true;
@@ -393,11 +403,11 @@ std::optional<Fault> TopicRecovery::check_gaps() const {
   std::vector<SegmentInfo> segments = plan_.image.sealed;
   segments.push_back(plan_.image.active.info);
   const auto path_of = [this](LogIndex base) { return segments_dir_ + "/" + segment_file_name(base); };
-  const auto of_salvage = [](const std::string& path) { return path.find(".rqlog.salvage") != std::string::npos; };
   for (const UnfinishedGap& gap : unfinished_gaps(plan_.stored, segments, plan_.image.channels)) {
     const bool has_sidecar = sidecar_bytes_.upper_bound(gap.before) != sidecar_bytes_.lower_bound(gap.after);
     if (!circumstances_.lost_is_complete && !has_sidecar) continue;
-    if (std::any_of(saved_.lower_bound(path_of(gap.before)), saved_.lower_bound(path_of(gap.after)), of_salvage)) continue;
+    if (std::any_of(saved_.lower_bound(path_of(gap.before)), saved_.lower_bound(path_of(gap.after)), is_salvaged_segment))
+      continue;
     return Fault{
         path_of(gap.after), 0,
         fmt::format(

@@ -7,6 +7,8 @@
 #include <iterator>
 #include <vector>
 
+#include "core/storage/record.h"
+
 namespace rq::sim {
 namespace {
 
@@ -24,11 +26,18 @@ bool cuts_between_entries(const Damage& damage, const DataFiles& files) {
   return damage.kind == Damage::Kind::truncated && std::string_view(files.at(damage.path)).substr(damage.at).starts_with(magic);
 }
 
-bool ends_its_log(const std::string& segment, const DataFiles& files) {
-  const std::string directory = segment.substr(0, segment.rfind('/') + 1);
-  return std::none_of(files.upper_bound(segment), files.end(), [&](const auto& file) {
-    return file.first.starts_with(directory) && file.first.ends_with(".rqlog") && !file.second.empty();
-  });
+// The name of a later segment shows a loss, provided that it has a whole record or an earlier segment is left.
+bool ends_its_log(const Damage& damage, const DataFiles& files) {
+  const std::string directory = damage.path.substr(0, damage.path.rfind('/') + 1);
+  const auto is_segment = [&](const auto& file) { return file.first.starts_with(directory) && file.first.ends_with(".rqlog"); };
+  const auto has_other_records = [&](const auto& file) {
+    storage::RecordHeader header;
+    ConstBuf payload;
+    return is_segment(file) && file.first != damage.path &&
+           storage::scan_record(bytes_of(file.second), header, payload) == storage::RecordScan::record;
+  };
+  return std::none_of(files.upper_bound(damage.path), files.end(), is_segment) ||
+         (damage.kind == Damage::Kind::deleted && std::ranges::none_of(files, has_other_records));
 }
 
 }  // namespace
@@ -102,7 +111,7 @@ bool Damage::changes_plain_json() const {
 }
 
 bool Damage::may_lose_silently(const DataFiles& files) const {
-  return hits_segment() && ends_its_log(path, files) && (kind == Kind::deleted || cuts_between_entries(*this, files));
+  return hits_segment() && ends_its_log(*this, files) && (kind == Kind::deleted || cuts_between_entries(*this, files));
 }
 
 bool Damage::may_redeliver_silently(const DataFiles& files) const {
