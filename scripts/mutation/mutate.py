@@ -20,7 +20,8 @@ import scratch
 import sites
 
 SIMULATIONS = {"broker": (), "busy": ("--set", "busy=1"), "life": ("--set", "life=1"), "liveness": ("--liveness",),
-               "retention": ("--retention",), "cluster": ("--cluster",), "console": ("--console",), "joint": ("--operator",)}
+               "retention": ("--retention",), "cluster": ("--cluster",), "console": ("--console",), "joint": ("--operator",),
+               "drills": ("--drills",)}
 MEMORY_BYTES = 6 << 30
 
 
@@ -100,7 +101,7 @@ def main() -> None:
     parser.add_argument("--count", type=int, default=50, help="mutations to sample (%(default)s)")
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 20), help="decides the sample and the seeds (a new one)")
     parser.add_argument("--simulations", type=seconds_by_simulation, help="CPU seconds of each (those of CI on two cores: %(default)s)",
-                        default="broker=120,busy=30,life=30,liveness=30,retention=30,cluster=60,console=60,joint=60")
+                        default="broker=120,busy=30,life=30,liveness=30,retention=30,cluster=60,console=60,joint=60,drills=30")
     parser.add_argument("--give-up", type=float, default=float("inf"), metavar="SECONDS", help="CPU time for one mutation at most")
     parser.add_argument("--commit", default="HEAD", help="the code to measure; uncommitted changes are never part of it (%(default)s)")
     parser.add_argument("--coverage", action="store_true", help="mutate nothing, and report the lines that the seeds reach")

@@ -35,6 +35,7 @@ SIMULATIONS = {
     "life": Simulation(("--set", "life=1"), 2),
     "liveness": Simulation(("--liveness",), 1),
     "retention": Simulation(("--retention",), 1),
+    "drills": Simulation(("--drills",), 1),
     "cluster": Simulation(("--cluster",), 2),
     "cluster-kodo": Simulation(("--cluster", "--set", "kodo=1"), 1),
     "console": Simulation(("--console",), 2),

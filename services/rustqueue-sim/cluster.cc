@@ -13,6 +13,7 @@
 #include "sim/console/plan.h"
 #include "sim/console/plants.h"
 #include "sim/console/runner.h"
+#include "sim/drills/runner.h"
 #include "sim/operator/plan.h"
 #include "sim/operator/plants.h"
 #include "sim/operator/runner.h"
@@ -66,6 +67,7 @@ const Mode kModes[] = {
      "{} changes of people, {} of them done, {} messages"},
     {"liveness", &sim::liveness::plants, &defect_of<sim::liveness::Plan>, &run_liveness, kMessages},
     {"retention", &sim::retention::plants, &defect_of<sim::retention::Plan>, &sim::retention::run_seed, kMessages},
+    {"drills", &sim::drills::plants, &defect_of<sim::drills::Plan>, &sim::drills::run_seed, "{} checks"},
 };
 const Mode& mode_of(Scene scene) { return kModes[static_cast<std::size_t>(scene)]; }
 

@@ -14,7 +14,7 @@ namespace rq::service {
 // --seconds counts CPU time, so a busy machine runs as many seeds as an idle one.
 inline double cpu_seconds() { return static_cast<double>(std::clock()) / CLOCKS_PER_SEC; }
 
-enum class Scene : std::uint8_t { cluster, with_operator, with_console, liveness, retention };
+enum class Scene : std::uint8_t { cluster, with_operator, with_console, liveness, retention, drills };
 const std::vector<sim::Plant>& plants_of(Scene scene);
 
 struct ClusterSeeds {

@@ -138,8 +138,8 @@ int main(int argc, char** argv) {
   std::uint64_t seed = 1;
   std::int64_t seconds = 0;
   std::string range, plant, set, plan;
-  bool cluster = false, with_operator = false, with_console = false, liveness = false, retention = false, list_plants = false,
-       trace = false, hashes = false, probes = false, minimise = false, figures = false, keep_going = false;
+  bool cluster = false, with_operator = false, with_console = false, liveness = false, retention = false, drills = false,
+       list_plants = false, trace = false, hashes = false, probes = false, minimise = false, figures = false, keep_going = false;
   app.add_option("--seed", seed, "Seed to run, or the first seed with --seconds");
   app.add_option("--seconds", seconds, "Run consecutive seeds for this many seconds of CPU time");
   app.add_option("--seeds", range, "Inclusive range of seeds, A..B");
@@ -151,6 +151,7 @@ int main(int argc, char** argv) {
   app.add_flag("--console", with_console, "Simulate users who manage Topics and Channels through the Console");
   app.add_flag("--liveness", liveness, "Simulate clients that hinder each other; due messages must reach ready consumers");
   app.add_flag("--retention", retention, "Simulate limits, history, rewinds and redrives together, against an exact count");
+  app.add_flag("--drills", drills, "Put a Broker or the proxy into one situation, and check its answers, delays and counters");
   app.add_flag("--list-plants", list_plants, "List the planted bugs");
   app.add_flag("--trace", trace, "Print every event");
   app.add_flag("--hashes", hashes, "Print each seed's trace hash");
@@ -161,9 +162,10 @@ int main(int argc, char** argv) {
   app.add_option("--export", g_export, "Export each seed's final data directory under this directory");
   if (const auto status = rq::service::parse(app, argc, argv)) return *status;
   using rq::service::Scene;
-  const bool several = cluster || with_operator || with_console || liveness || retention;
+  const bool several = cluster || with_operator || with_console || liveness || retention || drills;
   const Scene scene = liveness        ? Scene::liveness
                       : retention     ? Scene::retention
+                      : drills        ? Scene::drills
                       : with_console  ? Scene::with_console
                       : with_operator ? Scene::with_operator
                                       : Scene::cluster;

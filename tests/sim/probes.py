@@ -6,7 +6,8 @@ A probe counts if these seeds hit it, or if it has a row in probes_test.cc, whic
 import collections, pathlib, re, subprocess, sys
 
 RUNS = ("--seeds 1..200", "--seeds 1..20 --set busy=1", "--seeds 1..5 --set life=1", "--seeds 1..20 --liveness", "--seeds 1..100 --cluster",
-        "--seeds 1..20 --cluster --set kodo=1", "--seeds 1..60 --console", "--seeds 1..30 --operator", "--seeds 1..100 --retention")
+        "--seeds 1..20 --cluster --set kodo=1", "--seeds 1..60 --console", "--seeds 1..30 --operator", "--seeds 1..100 --retention",
+        "--seeds 1..200 --drills")
 
 hits = collections.Counter()
 for run in RUNS:

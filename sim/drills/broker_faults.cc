@@ -1,0 +1,144 @@
+// One disk call fails, or one byte is damaged. The Broker must say so, even where no message is lost by it.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "sim/drills/broker_scene.h"
+
+namespace rq::sim::drills {
+
+namespace {
+
+enum class Call : std::uint8_t { sync, write, read };
+
+// Arms one kind of failure, and takes it back as soon as a call has failed.
+bool fails_once(BrokerScene& s, Call kind, const std::function<bool()>& goes_on) {
+  const auto failures = [&] { return s.world.counts().sync_failures + s.world.counts().io_errors; };
+  const std::uint64_t before = failures();
+  (kind == Call::sync    ? s.disk.faults.sync_fail
+   : kind == Call::write ? s.disk.faults.write_io_error
+                         : s.disk.faults.read_io_error) = static_cast<std::uint32_t>(s.one_of({30, 100, 300}));
+  s.world.run_until([&] { return failures() > before || !goes_on(); }, 12 * kSecond);
+  s.disk.faults = {};
+  return failures() > before;
+}
+
+void expect_refusal(BrokerScene& s, Text cause) {
+  s.await([&] { return s.process.ended().has_value(); }, 10'000, fmt::format("the Broker ends because of {}", cause));
+  s.equal(s.process.ended()->status, 1, "an exit status");
+  s.has(s.process.ended()->reason, cause, "a reason");
+  s.end(Ending::kill);
+}
+
+}  // namespace
+
+void a_failed_call_ends_the_broker(BrokerScene& s) {
+  s.vary_storage();
+  s.config.storage.journal_bytes = 65'536;
+  for (int round = 0; round < 4; ++round) {
+    s.start();
+    s.defer(3'000'000);
+    Load load(s);
+    for (const char* topic : {"t", "u"}) {
+      load.add_producer(topic, 2);
+      load.add_consumer(topic, "c", 3);
+    }
+    load.order(20);
+    load.run_until(s.one_of({0, 10, 40}), 0);
+    const auto works = [&] {
+      load.step();
+      return true;
+    };
+    if (fails_once(s, static_cast<Call>(s.draw(0, 2)), works)) expect_refusal(s, "(errno 5)");
+    s.end(s.coin() ? Ending::kill : Ending::power_loss);
+  }
+  s.start();
+}
+
+void a_failed_call_ends_a_start(BrokerScene& s) {
+  s.vary_storage();
+  s.config.storage.journal_bytes = 65'536;
+  for (int round = 0; round < 8; ++round) {
+    s.start();
+    s.publish(8);
+    s.equal(s.finish_all(s.consumer(10)), 8, "deliveries");
+    s.end(Ending::kill);
+    s.process.boot();
+    const auto kind = static_cast<Call>(s.draw(0, 2));
+    // The last fsync of a start is that of the reserve, which has no data. An index file that cannot be read is rebuilt.
+    const auto opens = [&] { return !s.process.serving() && s.process.broker().engine().reserve_held() == 0; };
+    if (fails_once(s, kind, opens) && kind != Call::read) expect_refusal(s, "(errno 5)");
+    s.pass(kAtOnce);
+    s.end(Ending::kill);
+  }
+  s.start();
+}
+
+void a_flipped_bit_is_found(BrokerScene& s) {
+  s.start();
+  Client& consumer = s.consumer(1);
+  for (int i = 0; i < 4; ++i) s.publish(1);
+  s.equal(s.finish_all(consumer), 4, "deliveries");
+  s.end(Ending::kill);
+  const std::string path = s.files(s.has_journal() ? ".journal"
+                                   : s.coin()      ? ".wal"
+                                                   : ".rqlog")
+                               .at(0),
+                    intact = s.disk.content(path);
+  const Number block = s.has_journal() ? s.draw(0, 5) : 0;
+  std::string damaged = intact;
+  damaged.at(static_cast<std::size_t>(block * 4'096 + s.draw(0, 28))) ^= 1;
+  s.disk.put(path, damaged);
+  // The journal begins with two copies of its header, and one of them is enough.
+  if (!s.has_journal() || block >= 2) {
+    s.process.boot();
+    expect_refusal(s, path.substr(path.rfind('/') + 1));
+    s.has(s.process.ended()->reason, fmt::format("offset {}", block * 4'096), "a reason");
+    s.expect(s.disk.content(path) == damaged, "a refused start changes nothing");
+    s.disk.put(path, intact);
+  }
+  s.start();
+  s.counts(s.channel().ack_cursor, 4, "finished messages");
+}
+
+void a_lost_segment_is_reported(BrokerScene& s) {
+  s.config.storage.max_segment_bytes = 200;
+  s.start();
+  s.consumer(0);
+  const std::string manifest = s.disk.content(s.files("manifest").at(0));
+  for (Number count = s.draw(5, 9); count > 0; --count) s.publish(1);
+  s.end(Ending::stop);
+  // This is what a crash just after a rotation leaves.
+  std::vector<std::string> segments = s.files(".rqlog");
+  s.disk.put(s.files("manifest").at(0), manifest);
+  s.disk.put(segments.back(), s.disk.content(segments.back()).substr(0, static_cast<std::size_t>(s.one_of({0, 60}))));
+  segments.pop_back();
+  const bool loses = s.draw(0, 3) > 0;
+  if (loses) s.disk.remove(s.coin() ? segments.back() : segments.front());
+  s.start();
+  s.equal(s.lines("broker storage_damage"), loses ? 1 : 0, "reports of damage");
+  const Number left = s.bytes_in(".rqlog") / 92;
+  s.publish(1);
+  s.counts(s.channel().depth, left + 1, "depth");
+  s.equal(s.finish_all(s.consumer(10)), left + 1, "deliveries");
+  s.restart();
+}
+
+void a_failed_commit_is_named(BrokerScene& s) {
+  s.start();
+  Client &consumer = s.consumer(1), &producer = s.connect("broker");
+  s.publish(1, 128);
+  const Message message = s.take(consumer).at(0);
+  const bool syncs = s.coin(), finishes = s.coin(), in_journal = syncs && s.has_journal();
+  (syncs ? s.disk.faults.sync_fail : s.disk.faults.write_io_error) = 1'024;
+  finishes ? consumer.fin(message.id) : producer.pub("t", "m");
+  s.answers(finishes ? consumer : producer, finishes ? "E_FIN_FAILED" : "E_PUB_FAILED");
+  expect_refusal(s, in_journal ? ".journal" : finishes ? ".wal" : ".rqlog");
+  const std::string reason = s.process.ended()->reason;
+  s.expect(reason.find("(errno 5)") != Text::npos && reason.find(" files") == Text::npos, "the error of one file, not " + reason);
+  if (!in_journal) s.equal(number_after(reason, "offset "), finishes ? 0 : 200, "an offset");
+  s.disk.faults = {};
+  s.start();
+}
+
+}  // namespace rq::sim::drills

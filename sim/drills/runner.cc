@@ -1,0 +1,132 @@
+#include "sim/drills/runner.h"
+
+#include <fmt/format.h>
+
+#include "sim/drills/broker_scene.h"
+#include "sim/drills/proxy_scene.h"
+#include "sim/kit/chaos.h"
+
+namespace rq::sim::drills {
+
+// clang-format off
+#define RQ_DRILLS(X) \
+  X(BrokerScene, deliveries_keep_their_order) \
+  X(BrokerScene, consumers_share_a_channel) \
+  X(BrokerScene, a_sample_is_delivered) \
+  X(BrokerScene, the_ack_window_blocks_a_channel) \
+  X(BrokerScene, channels_take_turns_at_the_slots) \
+  X(BrokerScene, a_stalled_consumer_holds_bounded_memory) \
+  X(BrokerScene, a_lease_begins_after_a_slow_read) \
+  X(BrokerScene, waiting_messages_are_reported) \
+  X(BrokerScene, delays_ignore_the_wall_clock) \
+  X(BrokerScene, a_drain_names_what_it_waits_for) \
+  X(BrokerScene, a_failed_call_ends_the_broker) \
+  X(BrokerScene, a_failed_call_ends_a_start) \
+  X(BrokerScene, a_flipped_bit_is_found) \
+  X(BrokerScene, a_lost_segment_is_reported) \
+  X(BrokerScene, a_failed_commit_is_named) \
+  X(BrokerScene, a_channel_follows_its_model) \
+  X(BrokerScene, finished_messages_free_their_space) \
+  X(BrokerScene, compaction_frees_what_it_reports) \
+  X(BrokerScene, messages_expire_on_time) \
+  X(BrokerScene, a_size_limit_reports_its_work) \
+  X(BrokerScene, eviction_leaves_a_record) \
+  X(BrokerScene, an_ephemeral_queue_counts_its_losses) \
+  X(BrokerScene, a_lone_client_waits_for_one_commit) \
+  X(BrokerScene, publishes_share_commits) \
+  X(BrokerScene, many_channels_keep_their_pace) \
+  X(BrokerScene, the_journal_saves_fsyncs) \
+  X(BrokerScene, relaxed_modes_sync_at_their_limits) \
+  X(BrokerScene, a_backlog_is_read_in_batches) \
+  X(BrokerScene, the_wal_stays_short) \
+  X(ProxyScene, requests_find_their_route) \
+  X(ProxyScene, bad_requests_are_refused) \
+  X(ProxyScene, a_slow_reader_holds_the_budget) \
+  X(ProxyScene, requests_queue_for_a_busy_broker) \
+  X(ProxyScene, a_request_is_in_doubt) \
+  X(ProxyScene, administration_reaches_every_broker) \
+  X(ProxyScene, a_broker_advertises_a_wrong_address) \
+  X(ProxyScene, discovery_fails) \
+  X(ProxyScene, discoveries_disagree) \
+  X(ProxyScene, it_stops_in_steps) \
+  X(ProxyScene, load_is_spread) \
+  X(ProxyScene, connections_move_by_age) \
+  X(ProxyScene, connections_follow_the_list) \
+  X(ProxyScene, one_broker_refuses) \
+  X(ProxyScene, all_brokers_refuse) \
+  X(ProxyScene, a_publish_waits_for_a_broker) \
+  X(ProxyScene, a_refusal_closes_some_clients) \
+  X(ProxyScene, a_tcp_publish_is_in_doubt) \
+  X(ProxyScene, an_idle_broker_goes) \
+  X(ProxyScene, a_topic_is_full) \
+  X(ProxyScene, the_only_broker_ends) \
+  X(ProxyScene, it_talks_like_a_broker) \
+  X(ProxyScene, heartbeats_keep_a_connection) \
+  X(ProxyScene, a_body_arrives_slowly) \
+  X(ProxyScene, a_slow_broker_slows_its_producer) \
+  X(ProxyScene, tcp_limits_hold) \
+  X(ProxyScene, identify_needs_no_broker) \
+  X(ProxyScene, a_stranger_is_not_believed) \
+  X(ProxyScene, a_client_does_not_read) \
+  X(ProxyScene, a_tunnel_finds_a_broker) \
+  X(ProxyScene, a_tunnel_closes_when_it_is_quiet)
+// clang-format on
+
+#define RQ_DECLARE_DRILL(Stage, name) void name(Stage& s);
+RQ_DRILLS(RQ_DECLARE_DRILL)
+
+namespace {
+
+template <class Stage>
+void perform(void (*drill)(Stage&), const char* name, World& world, cluster::Result& result) {
+  Stage scene(world);
+  try {
+    drill(scene);
+    scene.audit();
+  } catch (const std::exception& broken) {
+    result.failure = fmt::format("{}: {}", name, broken.what());
+  }
+  result.sends = scene.checks;
+  world.set_log({});
+}
+
+#define RQ_LIST_DRILL(Stage, name) [](World& world, cluster::Result& result) { perform(name, #name, world, result); },
+constexpr void (*kDrills[])(World&, cluster::Result&) = {RQ_DRILLS(RQ_LIST_DRILL)};
+
+}  // namespace
+
+std::span<const Plan::Key> Plan::keys() {
+  static constexpr Key kAll[] = {{"drill", &Plan::drill}};
+  return kAll;
+}
+
+cluster::Result run_seed(std::uint64_t seed, const cluster::Options& options) {
+  cluster::Result result;
+  Plan plan;
+  if (!options.plain) plan.drill = static_cast<std::int64_t>(seed % std::size(kDrills));
+  if (!plan.apply(options.overrides, result.failure)) return result;
+  result.plan = plan.text();
+  SimChaos chaos(options.plants, Random(seed), 0);
+  World world(seed, {.trace = options.trace});
+  world.set_chaos(&chaos);
+  kDrills[plan.drill % std::ssize(kDrills)](world, result);
+  result.trace_hash = world.trace_hash();
+  result.events = world.events();
+  result.virtual_ns = world.now().ns;
+  result.kills = world.counts().kills;
+  return result;
+}
+
+const std::vector<Plant>& plants() {
+  static const std::vector<Plant> all = {
+      {"half_a_lease", "a message times out after half of its time", "", 200},
+      {"keep_the_expired", "a TTL removes nothing", "", 200},
+      {"compact_only_empty_segments", "compaction rewrites no segment", "", 200},
+      {"pick_the_first_broker", "the proxy gives every connection to one Broker", "", 200},
+      {"no_http_patience", "the proxy does not wait for a Broker to return", "", 200},
+      {"stay_with_a_broker_that_left", "the proxy leaves idle producers at a Broker that drains", "", 200},
+  };
+  return all;
+}
+
+}  // namespace rq::sim::drills

@@ -1,0 +1,21 @@
+// One seed of the drills. A drill brings about one situation that the manual describes, with sizes, times and settings that the
+// seed draws. No other fault excuses anything, so the answers, their delays, the counters and the log are checked exactly.
+#pragma once
+
+#include <vector>
+
+#include "sim/broker/plants.h"
+#include "sim/cluster/runner.h"
+#include "sim/kit/plan_text.h"
+
+namespace rq::sim::drills {
+
+struct Plan : WrittenPlan<Plan> {
+  std::int64_t drill = 0;  // its place in the list, counted round; by default the seed
+  static std::span<const Key> keys();
+};
+
+cluster::Result run_seed(std::uint64_t seed, const cluster::Options& options = {});
+const std::vector<Plant>& plants();
+
+}  // namespace rq::sim::drills

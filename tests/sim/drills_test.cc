@@ -1,0 +1,23 @@
+#include <gtest/gtest.h>
+
+#include "sim/drills/runner.h"
+
+namespace rq::sim::drills {
+
+TEST(Drills, PassAndRepeatThemselves) {
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    const cluster::Result run = run_seed(seed);
+    EXPECT_EQ(run.failure, "") << "seed " << seed;
+    EXPECT_EQ(run.trace_hash, run_seed(seed).trace_hash) << "seed " << seed;
+  }
+}
+
+TEST(Drills, CatchTheirPlantedBugs) {
+  for (const Plant& plant : plants()) {
+    std::uint64_t seed = 1;
+    while (seed <= plant.seeds_max && run_seed(seed, {{plant.name}, plant.plan}).failure.empty()) ++seed;
+    EXPECT_LE(seed, plant.seeds_max) << plant.name;
+  }
+}
+
+}  // namespace rq::sim::drills
