@@ -101,6 +101,22 @@ void a_flipped_bit_is_found(BrokerScene& s) {
   s.counts(s.channel().ack_cursor, 4, "finished messages");
 }
 
+void a_bad_sector_is_located(BrokerScene& s) {
+  s.start();
+  for (int i = 0; i < 10; ++i) s.publish(1, 20'000);
+  s.end(Ending::stop);
+  const std::string path = s.files(".rqlog").at(0), intact = s.disk.content(path);
+  const Number at = s.draw(0, std::ssize(intact) - 1);
+  s.disk.spoil(path, static_cast<std::uint64_t>(at));
+  s.process.boot();
+  expect_refusal(s, "(errno 5)");
+  s.between(number_after(s.process.ended()->reason, "offset "), std::max<Number>(0, at - 30'000), at, "an offset");
+  s.disk.remove(path);
+  s.disk.put(path, intact);
+  s.start();
+  s.equal(s.finish_all(s.consumer(10)), 10, "deliveries");
+}
+
 void a_lost_segment_is_reported(BrokerScene& s) {
   s.config.storage.max_segment_bytes = 200;
   s.start();
@@ -118,6 +134,7 @@ void a_lost_segment_is_reported(BrokerScene& s) {
   s.start();
   s.equal(s.lines("broker storage_damage"), loses ? 1 : 0, "reports of damage");
   const Number left = s.bytes_in(".rqlog") / 92;
+  s.expect((s.channel().ack_cursor == 0) == s.disk.exists(segments.front()), "the ack floor passes a lost first segment");
   s.publish(1);
   s.counts(s.channel().depth, left + 1, "depth");
   s.equal(s.finish_all(s.consumer(10)), left + 1, "deliveries");
@@ -131,6 +148,13 @@ void a_failed_commit_is_named(BrokerScene& s) {
   const Message message = s.take(consumer).at(0);
   const bool syncs = s.coin(), finishes = s.coin(), in_journal = syncs && s.has_journal();
   (syncs ? s.disk.faults.sync_fail : s.disk.faults.write_io_error) = 1'024;
+  if (finishes && s.coin()) {
+    s.replies(s.request("broker", "POST", s.coin() ? "/channel/pause?topic=t&channel=c" : "/channel/empty?topic=t&channel=c"),
+              503, "E_STORAGE");
+    expect_refusal(s, "(errno 5)");
+    s.disk.faults = {};
+    return s.start();
+  }
   finishes ? consumer.fin(message.id) : producer.pub("t", "m");
   s.answers(finishes ? consumer : producer, finishes ? "E_FIN_FAILED" : "E_PUB_FAILED");
   expect_refusal(s, in_journal ? ".journal" : finishes ? ".wal" : ".rqlog");
@@ -139,6 +163,24 @@ void a_failed_commit_is_named(BrokerScene& s) {
   if (!in_journal) s.equal(number_after(reason, "offset "), finishes ? 0 : 200, "an offset");
   s.disk.faults = {};
   s.start();
+}
+
+void a_start_removes_leftovers(BrokerScene& s) {
+  s.vary_storage();
+  s.start();
+  s.consumer(0);
+  for (int i = 0; i < 4; ++i) s.publish(8);
+  s.end(Ending::kill);
+  for (const Text suffix : {"manifest", ".checkpoint", ".rqlog", ".rqidx", "broker.meta"})
+    for (const std::string& path : s.files(suffix))
+      if (s.coin()) s.disk.put(path + ".tmp", s.disk.content(path).substr(0, 30));
+  const std::vector<std::string> indexes = s.files(".rqidx");
+  for (const std::string& path : indexes)
+    if (s.coin()) s.disk.remove(path);
+  s.start();
+  s.equal(std::ssize(s.files(".tmp")), 0, "temporary files");
+  s.expect(s.files(".rqidx") == indexes, "the index files are rebuilt");
+  s.equal(s.finish_all(s.consumer(100)), 32, "deliveries");
 }
 
 }  // namespace rq::sim::drills

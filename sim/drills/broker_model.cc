@@ -21,6 +21,8 @@ class ChannelModel {
     s_.config.queue.max_message_timeout_ms = kLongestTicks * kTick - kTick / 2;
     s_.start();
     consumer_ = &s_.consumer(0);
+    // A TTL that no message reaches changes nothing.
+    if (s_.draw(0, 2) == 0) s_.post("/v1/topics/policy?topic=t&delivery_mode=TTL_DISCARD&message_ttl_seconds=3600");
     for (; tick_ < 60; ++tick_) {
       s_.pass(kTick - s_.now() % kTick);
       for (auto& [number, item] : items_)
@@ -134,6 +136,7 @@ class ChannelModel {
     s_.counts(row.ack_cursor, floor, "ack_cursor");
     s_.counts(row.ack_gap, published_ - floor - std::ssize(items_), "ack_gap");
     s_.expect(row.paused == paused_ && !row.blocked_by_ack_window, "the Channel's state");
+    s_.check_wal_levels();
   }
 
   void compare_metrics() {

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "core/storage/wal.h"
+
 namespace rq::sim::drills {
 
 BrokerScene::BrokerScene(World& its_world)
@@ -60,12 +62,29 @@ void BrokerScene::audit() {
          {"channel_in_flight_total", 0},
          {"storage_errors_total", 0}});
   process.broker().check_invariants();
+  check_wal_levels();
   if (config.queue.topics_file) return;  // A declared Topic cannot be deleted.
   for (const wire::TopicCounts& each : topics("")) post("/topic/delete?topic=" + each.name);
   pass(kAtOnce);
   for (const std::string& path : disk.files()) expect(!path.starts_with("/data/topics/"), "the deletion of " + path);
   between(static_cast<Number>(disk.handles_open()), 0, has_journal() ? 5 : 3, "open files without a Topic");
   end(Ending::stop);
+}
+
+// After a rollback, a release that knows only this feature level has to read them.
+void BrokerScene::check_wal_levels() {
+  using Kind = storage::WalCommand::Kind;
+  for (const std::string& path : files(".wal")) {
+    const std::string content = disk.content(path);
+    storage::WalCommand command;
+    std::uint32_t bytes = 0;
+    for (ConstBuf rest = bytes_of(content); storage::read_wal_frame(rest, command, bytes) == storage::WalRead::command;
+         rest = rest.subspan(bytes)) {
+      const bool counted = command.kind == Kind::timeout || command.kind == Kind::requeue_counted;
+      expect(command.kind == Kind::finish_range ? has_journal() : !counted || config.storage.feature_level >= 2,
+             "only commands of the feature level in a WAL");
+    }
+  }
 }
 
 Client& BrokerScene::producer() {

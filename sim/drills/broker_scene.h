@@ -33,6 +33,7 @@ class BrokerScene : public Scene {
   void counts(std::uint64_t value, Number wanted, Text what) { equal(static_cast<Number>(value), wanted, what); }
   std::vector<std::string> files(Text suffix) const;
   Number bytes_in(Text suffix) const;
+  void check_wal_levels();
   Number body_reads() { return static_cast<Number>(process.broker().engine().metrics().payload_reads); }
   bool has_journal() const { return config.storage.feature_level >= 3; }
 

@@ -67,7 +67,12 @@ void compaction_frees_what_it_reports(BrokerScene& s) {
     std::vector<Message> kept;
     for (const Message& message : live) s.draw(1, 10) <= share ? consumer.fin(message.id) : kept.push_back(message);
     live = std::move(kept);
-    s.pass(15'000);
+    // Once it has begun, so little data takes no time.
+    const auto compactions = [&] { return s.process.broker().engine().metrics().compactions; };
+    s.pass(kAtOnce);
+    const std::uint64_t earlier = compactions();
+    s.world.run_until([&] { return compactions() > earlier; }, 15 * kSecond);
+    s.pass(500);
     s.between(s.bytes_in(".rqlog"), 0, 2 * 200 * (std::ssize(live) + 1) + 2 * 2'000, "bytes of the segments");
     s.shows({{"compaction_reclaimed_bytes_total", before - on_disk()},
              {"compactions_abandoned_total", 0},
@@ -136,7 +141,17 @@ void a_size_limit_reports_its_work(BrokerScene& s) {
   s.equal(s.lines("broker topic_overflow"), drops ? 1 : 0, "lines about drops within a second");
   s.between(s.bytes_in(".rqlog"), 0, fitting * 300, "bytes on the volume");
   s.restart();
-  s.equal(s.finish_all(s.consumer(100)), left, "deliveries");
+  Client& consumer = s.consumer(100);
+  const std::vector<Message> messages = s.take(consumer);
+  s.equal(std::ssize(messages), left, "deliveries");
+  for (Number unfinished = left; const Message& message : messages) {
+    const wire::DeclaredFigures now = s.topic().declared.value();
+    s.counts(now.backlog_bytes, 200 * unfinished--, "bytes of the backlog");
+    if (now.counts_from_position)
+      s.counts(*now.counts_from_position, number_after(message.body, ""), "the oldest position that counts");
+    consumer.fin(message.id);
+    s.pass(20);
+  }
   s.counts(s.topic().declared.value().backlog_bytes, 0, "bytes of a finished backlog");
 }
 

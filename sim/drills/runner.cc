@@ -23,8 +23,10 @@ namespace rq::sim::drills {
   X(BrokerScene, a_failed_call_ends_the_broker) \
   X(BrokerScene, a_failed_call_ends_a_start) \
   X(BrokerScene, a_flipped_bit_is_found) \
+  X(BrokerScene, a_bad_sector_is_located) \
   X(BrokerScene, a_lost_segment_is_reported) \
   X(BrokerScene, a_failed_commit_is_named) \
+  X(BrokerScene, a_start_removes_leftovers) \
   X(BrokerScene, a_channel_follows_its_model) \
   X(BrokerScene, finished_messages_free_their_space) \
   X(BrokerScene, compaction_frees_what_it_reports) \
