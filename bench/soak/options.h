@@ -38,8 +38,7 @@ inline constexpr std::size_t kAddressesMax = 200;
 // Why these options cannot be run, or nothing.
 std::optional<std::string> refusal(const SoakOptions& options);
 
-// A duration as Go writes it: "24h", "1m30s", "250ms", "1.5s", "0", with a sign perhaps. Nothing for another text or one that
-// does not fit.
+// As parse_nanoseconds(), with an optional sign.
 std::optional<std::int64_t> parse_duration(std::string_view text);
 
 }  // namespace rq::soak

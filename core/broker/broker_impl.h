@@ -42,7 +42,7 @@ struct Broker::Impl {
         config(std::move(config_)),
         node_budget(config.limits.node_publish_inflight_bytes),
         engine(host, engine_options(config, process, host.clock.wall())),
-        topics_file(host, config.queue.topics_file, process.topics_parser, engine),
+        topics_file(host, config.queue.topics_file, process.topics_parser, engine, config.queue.max_topics),
         guard(host, config.storage),
         tokens(host, config.security),
         listener(host),
@@ -53,8 +53,8 @@ struct Broker::Impl {
         env{host, turn, config, engine, pool, node_budget, counters, gates, auth, dirty, identify_limits(config)},
         sessions(env),
         feeds(host, config, engine, pool, counters, gates, auth),
-        api({host, config, engine, node_budget, counters, gates, guard, topics_file, tokens, lookups, sessions, feeds, broker,
-             host.clock.wall().ns / kSecond}) {}
+        api({host, config, engine, node_budget, counters, gates, guard, topics_file, tokens, lookups, owners, sessions, feeds,
+             broker, host.clock.wall().ns / kSecond}) {}
 
   // --- life
   bool step(Now now);  // true when the phase changed

@@ -4,6 +4,8 @@
 #include <charconv>
 
 #include "core/base/host_port.h"
+#include "core/base/json_writer.h"
+#include "core/base/quantities.h"
 #include "core/base/text.h"
 #include "core/broker/auth_query.h"
 #include "core/broker/config_keys.h"
@@ -113,6 +115,13 @@ Failure check_ceiling(const ConfigKey& key, std::uint64_t value) {
   return std::nullopt;
 }
 
+Failure set_quantity(const ConfigKey& key, const SettingUnit& unit, std::string_view text, std::uint64_t& out) {
+  const auto value = unit.parse(text);
+  if (!value) return "expected " + std::string(unit.expected) + ", found " + json_quoted(text);
+  out = *value;
+  return check_ceiling(key, out);
+}
+
 // One value of the file into its place; the failure says what is wrong with it, without the key's name.
 struct FileSetter {
   const ConfigKey& key;
@@ -121,6 +130,8 @@ struct FileSetter {
   Failure expected(const char* what) const { return std::string("expected ") + what + ", found " + type_name(value); }
 
   Failure operator()(std::uint64_t* out) const {
+    const auto* text = std::get_if<std::string>(&value);
+    if (const auto unit = SettingUnit::of(key.name); unit && text != nullptr) return set_quantity(key, *unit, *text, *out);
     const auto* number = std::get_if<std::int64_t>(&value);
     if (number == nullptr) return expected("an integer");
     if (*number < 0) return "is out of range, at least 0";
@@ -161,6 +172,7 @@ struct EnvironmentSetter {
 
   Failure operator()(std::uint64_t* out) const {
     const auto number = parse_u64(text);
+    if (const auto unit = SettingUnit::of(key.name); unit && !number) return set_quantity(key, *unit, text, *out);
     if (!number) return "must be an integer in decimal";
     *out = *number;
     return check_ceiling(key, *out);
@@ -211,11 +223,11 @@ Failure apply_pod_name(Config& config, const std::string& pod) {
 
 Failure apply_environment(Config& config, const Environment& environment) {
   for (const ConfigKey& key : config_table()) {
-    if (key.environment.empty()) continue;
-    const auto found = environment.find(std::string(key.environment));
-    if (found == environment.end()) continue;
+    const auto* found = key.variable_in(environment);
+    if (found == nullptr) continue;
+    if (key.name.starts_with("security.tls.")) config.security.tls.present = true;
     if (Failure failure = std::visit(EnvironmentSetter{key, found->second}, key.slot(config)))
-      return std::string(key.environment) + " (" + std::string(key.name) + "): " + *failure;
+      return found->first + " (" + std::string(key.name) + "): " + *failure;
   }
   const auto pod = environment.find("POD_NAME");
   if (pod == environment.end() || environment.contains("RUSTQUEUE_NODE_ID")) return std::nullopt;

@@ -185,6 +185,18 @@ struct Writer {
 
 }  // namespace
 
+std::string ConfigKey::full_variable() const {
+  std::string out = "RUSTQUEUE_";
+  for (const char c : name) out += c == '.' ? '_' : c >= 'a' ? static_cast<char>(c - 'a' + 'A') : c;
+  return out;
+}
+
+const Environment::value_type* ConfigKey::variable_in(const Environment& variables) const {
+  auto found = environment.empty() ? variables.end() : variables.find(std::string(environment));
+  if (found == variables.end()) found = variables.find(full_variable());
+  return found == variables.end() ? nullptr : &*found;
+}
+
 std::span<const ConfigKey> config_table() { return kTable; }
 
 const ConfigKey* find_config_key(std::string_view name) {

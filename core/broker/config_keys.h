@@ -1,4 +1,4 @@
-// The table of configuration keys: name, environment variable, range of the type, and place in Config. Private to config*.cc.
+// The table of configuration keys: name, environment variable, range of the type, and place in Config.
 #pragma once
 
 #include <cstdint>
@@ -19,10 +19,14 @@ using ConfigSlot = std::variant<std::uint64_t*, bool*, std::string*, std::option
 struct ConfigKey {
   enum class Form : std::uint8_t { plain, address };
   std::string_view name;         // dotted, as in messages
-  std::string_view environment;  // empty: no override
+  std::string_view environment;  // a short name beside full_variable(), if it has one
   std::uint64_t ceiling = 0;     // largest value of an integer key's type
   Form form = Form::plain;
   ConfigSlot (*slot)(Config&) = nullptr;
+
+  std::string full_variable() const;  // RUSTQUEUE_QUEUE_MAX_DEFER_MS for queue.max_defer_ms
+  // The variable that sets this key, or null. The short name wins, because older Brokers know no other.
+  const Environment::value_type* variable_in(const Environment& variables) const;
 };
 
 std::span<const ConfigKey> config_table();

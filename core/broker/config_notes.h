@@ -13,7 +13,8 @@ namespace rq::broker {
 inline constexpr const char* kDefaultDataPathVariable = "RUSTQUEUE_DEFAULT_DATA_PATH";
 
 struct Override {
-  std::string_view key, variable;
+  std::string_view key;
+  std::string variable;
   bool of_file = false;  // The file has set the key to another value than its default.
 };
 
@@ -22,5 +23,8 @@ std::vector<Override> overrides(const Config& file_alone, const Config& config, 
 
 // Settings that are permitted and hardly ever meant, each as a sentence.
 std::vector<std::string> doubts(const Config& config);
+
+// The same for the way in which they are written: an ambiguous unit, or two variables for one key.
+std::vector<std::string> spelling_doubts(const ConfigFile& file, const Environment& environment);
 
 }  // namespace rq::broker

@@ -24,6 +24,7 @@
 #include "core/broker/live_feeds.h"
 #include "core/broker/lookup_registration.h"
 #include "core/broker/node_view.h"
+#include "core/broker/owner_follower.h"
 #include "core/broker/server_view.h"
 #include "core/broker/session_table.h"
 #include "core/broker/stats_view.h"
@@ -46,6 +47,7 @@ struct HttpApiEnv {
   const TopicsFile& topics_file;
   TokenClasses& tokens;
   LookupRegistration& lookups;
+  const OwnerFollower& owners;
   const SessionTable& sessions;
   LiveFeeds& feeds;
   ServerView& broker;

@@ -260,6 +260,9 @@ http::Response HttpApi::info() const {
   json.key("max_deflate_level").value(config.network.max_deflate_level);
   json.key("node_id").value(config.node.id).key("data_format").value(storage::kDataFormat).key("mode").value("share-nothing");
   put_lookups(json, env_.lookups);
+  if (!config.node.discovery_urls.empty()) json.key("follows_owners").value(true);
+  if (const auto known = env_.owners.known_until())
+    json.key("owners_age_ms").value((env_.host.clock.now() - *known) / kMillisecond + 1);
   json.end_object();
   return http::json_response(std::move(body));
 }

@@ -102,6 +102,7 @@ void OwnerFollower::take(Reading reading, Now now) {
   answer_.complete = reading.complete;
   answer_.dated = {asked_at_.ns - static_cast<std::int64_t>(reading.age_ms) * kMillisecond};
   engine_.follow_owners(answer_, now);
+  if (reading.complete) known_until_ = std::max(known_until_.value_or(answer_.dated), answer_.dated);
   report(reading.complete ? "" : "its answer does not cover every Broker");
 }
 

@@ -36,6 +36,8 @@ class OwnerFollower final : private http::Fetch {
   bool reading() const { return read_op_.in_flight; }  // a worker uses this object
   // Once a second. `emptying`: the Broker drains and delivers.
   void on_volume(bool disk_short, bool emptying, Now now);
+  // The Broker knows every change that the other owners made before this time. Nothing before the first complete answer.
+  std::optional<Instant> known_until() const { return known_until_; }
   using Fetch::expire;
   void settle(Now now);
   Instant next_deadline() const;
@@ -62,6 +64,7 @@ class OwnerFollower final : private http::Fetch {
   bool active_ = false;
   Instant asked_at_{}, next_at_{};
   Instant emptying_since_ = Instant::never();
+  std::optional<Instant> known_until_;
   std::optional<Reading> reading_;
   io::Op read_op_;
   queue::OwnersAnswer answer_;

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/check.h"
@@ -15,8 +16,17 @@ std::string topics_file_too_large() {
   return fmt::format("it is larger than the limit of {} MiB", declared::kFileBytesMax >> 20);
 }
 
-TopicsFile::TopicsFile(io::Host& host, std::optional<std::string> path, declared::FileParser parser, queue::Engine& engine)
-    : host_(host), path_(path == "" ? std::nullopt : std::move(path)), parser_(parser), engine_(engine) {
+void warn_of_excess(declared::Document& document, std::uint64_t topics_max) {
+  const auto exact = std::ranges::count_if(document.declarations.entries(), &declared::Entry::exact);
+  if (std::cmp_less_equal(exact, topics_max)) return;
+  document.warnings.insert(
+      document.warnings.begin(),
+      fmt::format("it names {} Topics, but queue.max_topics is {}, so the others refuse publishes", exact, topics_max));
+}
+
+TopicsFile::TopicsFile(io::Host& host, std::optional<std::string> path, declared::FileParser parser, queue::Engine& engine,
+                       std::uint64_t topics_max)
+    : host_(host), path_(path == "" ? std::nullopt : std::move(path)), parser_(parser), engine_(engine), topics_max_(topics_max) {
   RQ_CHECK(!path_ || parser_ != nullptr);
   io::bind<&TopicsFile::on_op>(op_, this);
 }
@@ -57,6 +67,7 @@ void TopicsFile::parse(void* self) noexcept {
 
 void TopicsFile::take_parsed() {
   if (!parsed_) return reject(parsed_.error());
+  warn_of_excess(*parsed_, topics_max_);
   const std::string file = "file=" + json_quoted(path_.value_or(""));
   if (latest_.missing) host_.log.log(io::Level::warn, "topics_file_missing", file + R"( reason="it counts as empty")");
   for (const std::string& warning : parsed_->warnings)

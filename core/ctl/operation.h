@@ -8,10 +8,12 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "core/ctl/plan.h"
+#include "core/ctl/spread.h"
 #include "core/ctl/task.h"
 
 namespace rq::ctl {
@@ -24,6 +26,7 @@ class Operation final : public Task {
   void on_answer(Answer answer, Now now) override;
   void on_brokers(Now now) override { session_.find_brokers_at = now.mono + kRefreshNs; }
   void settle(Now now) override;
+  Instant next_deadline() const override { return spread_ ? spread_->next_deadline() : Instant::never(); }
   std::string progress(Now now) const override;
   void interrupt() override;
 
@@ -47,6 +50,7 @@ class Operation final : public Task {
   void begin_changes(Now now);
   void take_result(Share& share, const Answer& answer, Now now);
   void fail(Share& share, std::string why);
+  void end_changes(Now now);
   void finish();
   std::uint64_t messages_of(const Share& share) const;
   std::string replaced_policies() const;
@@ -58,7 +62,8 @@ class Operation final : public Task {
 
   Step step_ = Step::reading;
   Instant wait_until_{};
-  std::int64_t since_ms_ = 0;  // of a rewind
+  std::int64_t since_ms_ = 0;     // of a rewind
+  std::optional<Spread> spread_;  // after a pause
   std::vector<Share> shares_;
   std::size_t busy_ = 0;  // shares with a request in flight
 };

@@ -11,7 +11,7 @@
 
 #include "core/base/delivery_policy.h"
 #include "core/base/json_writer.h"
-#include "core/declared/quantities.h"
+#include "core/base/quantities.h"
 #include "core/nsq/names.h"
 
 namespace rq::declared {
@@ -107,7 +107,7 @@ class EntryReader {
     return std::nullopt;
   }
 
-  Defect read_value(const Setting<Channel>& setting, const Value& value, const std::string& place, Channel& channel) const {
+  Defect read_value(const Setting<Channel>& setting, const Value& value, const std::string& place, Channel& channel) {
     return read_number(setting, value, place, channel);
   }
 
@@ -130,7 +130,7 @@ class EntryReader {
   }
 
   template <class Owner>
-  Defect read_number(const Setting<Owner>& setting, const Value& value, const std::string& place, Owner& owner) const {
+  Defect read_number(const Setting<Owner>& setting, const Value& value, const std::string& place, Owner& owner) {
     const std::optional<std::uint64_t> number = number_in(value, setting.kind);
     const auto expected = [&](const std::string& what) {
       return fmt::format("{}: expected {}, found {}", place, what, shown_value(value));
@@ -141,6 +141,8 @@ class EntryReader {
       return expected(R"(whole seconds or a duration such as "90s", "24h" or "7d")");
     if (setting.kind == Kind::count && (!number || *number > kDeliveriesMax))
       return expected(fmt::format("a number from 0 to {}", kDeliveriesMax));
+    if (setting.kind == Kind::duration && value.is_string())
+      if (const std::string doubt = duration_doubt(value.get_string()); !doubt.empty()) warn(place + ": " + doubt);
     setting.set(owner, number.value_or(0));
     return std::nullopt;
   }

@@ -27,6 +27,8 @@ struct Blueprint {
   std::set<std::string> older_secrets;  // that Brokers mount until they are replaced
   std::string config;                   // of the Brokers
   std::optional<std::string> topics;    // their topics file, if they read one
+  Array variables;                      // of the Brokers, from spec.brokerConfig
+  std::int64_t shutdown_seconds = 0;    // that these give a Broker; 0 without them
   std::string revision, inputs;
   std::int64_t brokers = 0;             // replicas
   std::string claim_size, claim_class;  // of a new Broker's volume; no class: the default one

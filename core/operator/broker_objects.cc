@@ -38,6 +38,7 @@ Object broker_container(const Blueprint& from) {
   if (from.spec.follows_owners)
     env.push_back(variable("RUSTQUEUE_BROKER_DISCOVERY_URLS", fmt::format("http://{}:4161", discovery_name(from.queue))));
   if (from.topics) env.push_back(variable("RUSTQUEUE_TOPICS_FILE", fmt::format("/etc/rustqueue/{}", kTopicsKey)));
+  env.insert(env.end(), from.variables.begin(), from.variables.end());
   return {{"name", "broker"},
           {"image", to_json(from.image)},
           {"command", Array{"rustqueued"}},
@@ -59,7 +60,7 @@ Object broker_pod(const Blueprint& from) {
   Object apart{{"labelSelector", Object{{"matchLabels", labels_of(from.queue, kBroker)}}},
                {"topologyKey", to_json(from.spec.topology_key)}};
   Object out{{"serviceAccountName", to_json(runtime_name(from.queue))},
-             {"terminationGracePeriodSeconds", 45},
+             {"terminationGracePeriodSeconds", std::max<std::int64_t>(45, from.shutdown_seconds + 15)},
              {"nodeSelector", Object{{to_json(selector.first), to_json(selector.second)}}},
              {"affinity",
               Object{{"podAntiAffinity", Object{{"requiredDuringSchedulingIgnoredDuringExecution", Array{std::move(apart)}}}}}},

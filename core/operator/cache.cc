@@ -32,7 +32,9 @@ void trim_to(Json& object, std::initializer_list<const char*> spec_members, Obje
 void trim_node(Json& node) {
   Array conditions;
   if (is_node_ready(node)) conditions.push_back(Object{{"type", "Ready"}, {"status", "True"}});
+  const bool guarded = kube::text_at(node, {"metadata", "annotations", kGuardAnnotation}) == "true";
   trim_to(node, {"unschedulable", "taints"}, Object{{"conditions", std::move(conditions)}});
+  if (guarded) node.at("metadata").as_object()["annotations"].emplace_object()[to_json(kGuardAnnotation)] = "true";
 }
 
 void trim_volume(Json& volume) { trim_to(volume, {"nodeAffinity", "hostPath"}, {}); }

@@ -97,8 +97,9 @@ void put_security(Toml& out, const Spec& spec) {
   if (spec.tls_client_auth != "none") out.put("client_auth", spec.tls_client_auth);
 }
 
-// By "section.key".
-std::map<std::string, std::string> values_of(std::string_view text) {
+}  // namespace
+
+std::map<std::string, std::string> config_values(std::string_view text) {
   std::map<std::string, std::string> out;
   std::string section;
   while (!text.empty()) {
@@ -110,8 +111,6 @@ std::map<std::string, std::string> values_of(std::string_view text) {
   }
   return out;
 }
-
-}  // namespace
 
 std::string config_text(const Spec& spec, std::string_view secret) {
   Toml out;
@@ -136,7 +135,7 @@ std::string config_text(const Spec& spec, std::string_view secret) {
 
 std::string changed_keys(std::string_view before, std::string_view after) {
   constexpr std::size_t kKeysMax = 5;
-  const auto old = values_of(before), now = values_of(after);
+  const auto old = config_values(before), now = config_values(after);
   std::vector<std::string> keys;
   for (const auto& [key, value] : now)
     if (const auto at = old.find(key); at == old.end() || at->second != value) keys.push_back(key);

@@ -33,6 +33,8 @@ Object setting_inputs(const PodSettings& settings) {
           {"priorityClassName", to_json(settings.priority_class)}};
 }
 
+std::string input_mark(const std::string& text) { return fingerprint(text).substr(0, 8); }
+
 }  // namespace
 
 void set_revision(Blueprint& blueprint, std::string_view secrets, std::string_view restarted) {
@@ -49,6 +51,7 @@ void set_revision(Blueprint& blueprint, std::string_view secrets, std::string_vi
   if (!spec.broker.empty()) inputs[kPodTemplateInput] = setting_inputs(spec.broker);
   if (spec.follows_owners) inputs["followOwners"] = true;
   if (blueprint.topics) inputs[kTopicsInput] = true;
+  if (!blueprint.variables.empty()) inputs[kBrokerConfigInput] = blueprint.variables;
   if (spec.platform_user) inputs["podSecurity"] = "Platform";
   if (!spec.rollout.restart.empty() || !restarted.empty())
     inputs["restart request"] = Array{to_json(spec.rollout.restart), to_json(restarted)};
@@ -57,7 +60,7 @@ void set_revision(Blueprint& blueprint, std::string_view secrets, std::string_vi
   for (const auto& [name, value] : inputs) {
     const std::string text = boost::json::serialize(value);
     all += fmt::format("{}\n{}\n", name, text);
-    shorts[to_json(name)] = to_json(fingerprint(text).substr(0, 8));
+    shorts[to_json(name)] = to_json(input_mark(text));
   }
   blueprint.revision = fingerprint(all);
   blueprint.inputs = boost::json::serialize(shorts);
@@ -77,6 +80,12 @@ std::vector<std::string> changed_inputs(std::string_view before, std::string_vie
   for (const auto& [name, value] : old.get_object())
     if (!now.get_object().contains(name)) out.emplace_back(from_json(name));
   return out;
+}
+
+bool has_variables(std::string_view inputs, const Array& variables) {
+  boost::system::error_code bad;
+  const auto marks = boost::json::parse(to_json(inputs), bad);
+  return kube::text_at(marks, {kBrokerConfigInput}) == (variables.empty() ? "" : input_mark(boost::json::serialize(variables)));
 }
 
 }  // namespace rq::op

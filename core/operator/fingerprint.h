@@ -15,6 +15,9 @@ void set_revision(Blueprint& blueprint, std::string_view secrets, std::string_vi
 // The names of the inputs that differ between two revisions; none if either is unknown. A Pod's annotation stores these names.
 std::vector<std::string> changed_inputs(std::string_view before, std::string_view after);
 inline constexpr std::string_view kConfigurationInput = "configuration", kPodTemplateInput = "podTemplate",
-                                  kTopicsInput = "topics file";
+                                  kTopicsInput = "topics file", kBrokerConfigInput = "brokerConfig";
+
+// Whether the revision with these inputs gives its Brokers exactly these variables of spec.brokerConfig.
+bool has_variables(std::string_view inputs, const Array& variables);
 
 }  // namespace rq::op

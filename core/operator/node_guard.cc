@@ -1,5 +1,8 @@
 #include "core/operator/node_guard.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -24,14 +27,18 @@ bool would_lose_messages(const Observation& seen, const Pod& pod, const Json& no
   return false;
 }
 
+const Json* node_at_risk(const Observation& seen, const Pod& pod) {
+  const Json* node = entry_of(seen.nodes, pod.node);
+  if (node == nullptr || kube::find(*node, {"metadata", "labels", "karpenter.sh/nodepool"}) == nullptr) return nullptr;
+  return would_lose_messages(seen, pod, *node) ? node : nullptr;
+}
+
 }  // namespace
 
 std::vector<Step> guard_nodes(const Observation& seen) {
   std::vector<Step> out;
   for (const Pod& pod : seen.brokers) {
-    const Json* node = pod.guards_node || pod.terminating ? nullptr : entry_of(seen.nodes, pod.node);
-    if (node == nullptr || kube::find(*node, {"metadata", "labels", "karpenter.sh/nodepool"}) == nullptr) continue;
-    if (!would_lose_messages(seen, pod, *node)) continue;
+    if (pod.guards_node || pod.terminating || node_at_risk(seen, pod) == nullptr) continue;
     Object annotations;
     annotations[to_json(kGuardAnnotation)] = "true";
     out.push_back({.request = {.verb = kube::Verb::merge,
@@ -43,6 +50,26 @@ std::vector<Step> guard_nodes(const Observation& seen) {
                    .best_effort = true});
   }
   return out;
+}
+
+std::optional<Condition> nodes_protected(const Observation& seen) {
+  constexpr std::string_view kType = "NodesProtected";
+  constexpr std::size_t kShownMax = 20;
+  std::vector<std::string_view> open;
+  for (const Pod& pod : seen.brokers) {
+    const Json* node = node_at_risk(seen, pod);
+    if (node != nullptr && kube::text_at(*node, {"metadata", "annotations", kGuardAnnotation}) != "true" &&
+        open.size() < kShownMax)
+      open.push_back(pod.node);
+  }
+  if (!open.empty())
+    return Condition{
+        kType, false, "NotAnnotated",
+        fmt::format("Karpenter can delete these Nodes with their messages: kubectl annotate --overwrite node {} {}=true",
+                    fmt::join(open, " "), kGuardAnnotation)};
+  if (!shows_condition(seen.queue, kType)) return std::nullopt;
+  return Condition{kType, true, "Annotated",
+                   "no Broker's Node lacks Karpenter's annotation, which does not stop expiry or Node repair"};
 }
 
 }  // namespace rq::op

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/operator/broker_config.h"
 #include "core/operator/cutover_report.h"
 #include "core/operator/observation.h"
 #include "core/operator/plan.h"
@@ -113,6 +114,7 @@ class Pass {
   std::int64_t eligible_ = 0;  // Nodes; where they cannot be counted, as many as have to be there
   std::optional<Placement> placement_;
   std::optional<TopicsFile> topics_;
+  BrokerConfig broker_config_;
   Growth growth_;
   std::vector<std::string> foreign_;  // objects that it would write, and that belong to somebody else
   bool needs_fresh_ = false;          // The plan must not be made from the cache.

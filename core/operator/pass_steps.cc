@@ -220,6 +220,8 @@ Plan Pass::conclude() {
   const std::int64_t generation = kube::number_at(seen_.queue, {"metadata", "generation"}).value_or(0);
   note_definitions();
   if (auto applied = topics_->condition(current_)) report_.conditions.push_back(std::move(*applied));
+  if (auto applied = broker_config_.condition(seen_, current_)) report_.conditions.push_back(std::move(*applied));
+  if (auto guarded = nodes_protected(seen_)) report_.conditions.push_back(std::move(*guarded));
   note_refusals();
   note_stalls();
   warn_of_memory();

@@ -43,6 +43,9 @@ Pass::Pass(const Observation& seen)
   blueprint_.image = blueprint_.spec.target_image();
   blueprint_.topics = topics_.emplace(seen, blueprint_.spec).text();
   floor_ = seen.planted("lower_the_level") ? 1 : known_level();
+  broker_config_ = read_broker_config(blueprint_.spec, floor_);
+  blueprint_.variables = broker_config_.variables;
+  blueprint_.shutdown_seconds = broker_config_.shutdown_seconds;
   current_ = set_ == nullptr ? 0 : kube::number_at(*set_, {"spec", "replicas"}).value_or(1);
   const std::int64_t least = blueprint_.spec.min_brokers, most = std::max(least, blueprint_.spec.max_brokers);
   eligible_ = seen.whole_cluster ? seen.eligible : least;
@@ -111,6 +114,7 @@ std::string Pass::defect_of_queue() const {
   const Spec& spec = blueprint_.spec;
   if (std::string defect = defect_of_name(blueprint_.queue); !defect.empty()) return defect;
   if (std::string defect = defect_of(spec, floor_); !defect.empty()) return defect;
+  if (!broker_config_.defect.empty()) return broker_config_.defect;
   if (!topics_->defect().empty()) return topics_->defect();
   if (!seen_.whole_cluster && spec.min_brokers != spec.max_brokers)
     return fmt::format(

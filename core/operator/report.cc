@@ -152,4 +152,9 @@ Object status_patch(const Json& was, const Object& status) {
   return {{"status", std::move(out)}};
 }
 
+bool shows_condition(const Json& queue, std::string_view type) {
+  return std::ranges::any_of(kube::list_at(queue, {"status", "conditions"}),
+                             [&](const Json& item) { return kube::text_at(item, {"type"}) == type; });
+}
+
 }  // namespace rq::op

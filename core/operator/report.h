@@ -59,4 +59,7 @@ Object status_patch(const kube::Json& was, const Object& status);
 // Since when the time of the current operation counts, if it is this one.
 std::optional<WallTime> started_at(const kube::Json& status, std::string_view operation_id);
 
+// Whether the status of this RustQueue has a condition of this type.
+bool shows_condition(const kube::Json& queue, std::string_view type);
+
 }  // namespace rq::op

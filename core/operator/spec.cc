@@ -63,6 +63,7 @@ void read_queue(Spec& out, const Members& from) {
   out.message_bytes = from["maxMessageBytes"].number();
   out.topics = from["maxTopics"].number();
   out.declared_topics = from["topics"].list();
+  out.broker_config = from["brokerConfig"].object();
   out.workers = from["maxPublishWorkers"].number();
   out.worker_idle_seconds = from["publishWorkerIdleSeconds"].number();
   out.ack_mode = from["publishAckMode"].text();

@@ -32,6 +32,7 @@ struct Spec {
   bool evicts = false;
   std::int64_t bootstrap_seconds = 0, message_bytes = 0, topics = 0, workers = 0, worker_idle_seconds = 0;
   boost::json::array declared_topics;  // spec.topics, which topics_file.h reads
+  boost::json::object broker_config;   // which broker_config.h reads
   std::string ack_mode;
   std::int64_t sync_messages = 0, sync_bytes = 0, sync_interval_ms = 0;
   bool detailed_metrics = false;

@@ -106,8 +106,7 @@ std::optional<Condition> TopicsFile::condition(std::int64_t brokers) const {
   constexpr const char* kReasons[] = {"InForce", "Pending", "BrokerTooOld", "Rejected"};
   if (!defect_.empty()) return Condition{kTopicsApplied, false, "Invalid", defect_};
   if (!text_) {
-    const bool shown = std::ranges::any_of(kube::list_at(seen_.queue, {"status", "conditions"}),
-                                           [](const Json& item) { return kube::text_at(item, {"type"}) == kTopicsApplied; });
+    const bool shown = shows_condition(seen_.queue, kTopicsApplied);
     return shown ? std::optional(Condition{kTopicsApplied, true, "NoneDeclared", "spec.topics is empty"}) : std::nullopt;
   }
   std::vector<std::string> behind;

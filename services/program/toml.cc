@@ -7,6 +7,8 @@ namespace {
 
 // toml++ limits how deeply values nest, but not the parts of a dotted key, and it recurses once for each part.
 constexpr int kKeyPartsMax = 16;
+// Each dot makes a table, and toml++ takes quadratic time for those. Only [[topics.channels]] has a reason to come often.
+constexpr int kKeyDotsMax = 10'000;
 
 // The offset behind the string that opens at `start`, or the end of the text.
 std::size_t end_of_string(std::string_view text, std::size_t start) {
@@ -25,12 +27,18 @@ std::size_t end_of_string(std::string_view text, std::size_t start) {
   return text.size();
 }
 
-// The offset of the first dot too many in a key, or npos.
+// The offset of the first dot too many in a key, or of the key with which the file has too many, or npos.
 std::size_t find_deep_key(std::string_view text) {
-  int parts = 1;
+  int parts = 1, dots = 0;
+  std::size_t start = 0;  // of the key or value
   for (std::size_t at = 0; at < text.size();) {
     const char c = text[at];
-    if (c == '=' || c == ',' || c == '\n') parts = 1;
+    if (c == '=' || (c == ']' && (parts > 2 || text.substr(start, at - start).find("topics") == text.npos))) dots += parts - 1;
+    if (dots > kKeyDotsMax) return at;
+    if (c == '=' || c == ',' || c == '\n' || c == ']') {
+      parts = 1;
+      start = at;
+    }
     if (c == '.' && ++parts > kKeyPartsMax) return at;
     if (c == '"' || c == '\'') {
       at = end_of_string(text, at);
@@ -49,7 +57,7 @@ toml::table parse_toml_text(std::string_view text) {
   const std::string_view before = text.substr(0, dot);
   const toml::source_position at{static_cast<toml::source_index>(std::ranges::count(before, '\n') + 1),
                                  static_cast<toml::source_index>(dot - (before.rfind('\n') + 1) + 1)};
-  throw toml::parse_error("a key has too many dots", at);
+  throw toml::parse_error(text[dot] == '.' ? "a key has too many dots" : "the file has too many dotted keys", at);
 }
 
 }  // namespace rq::service

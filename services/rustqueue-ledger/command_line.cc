@@ -6,6 +6,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "core/base/quantities.h"
 #include "core/io/token_file.h"
 #include "services/program/command_line.h"
 #include "services/program/lists.h"
@@ -77,6 +78,8 @@ std::variant<soak::SoakOptions, int> parse_ledger_line(int argc, char** argv) {
   options.lookup = lookup;
   if (direct->count() > 0 || only->count() == 0) options.tcp = items_of(tcp);
   options.publish = items_of(publish);
+  for (const std::string& doubt : {duration_doubt(duration_text), duration_doubt(grace)})
+    if (!doubt.empty()) fmt::print(stderr, "Warning: {}\n", doubt);
   options.duration_ns = *soak::parse_duration(duration_text);
   options.grace_ns = *soak::parse_duration(grace);
   return options;

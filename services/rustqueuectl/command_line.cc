@@ -8,11 +8,13 @@
 #include <numeric>
 #include <utility>
 
+#include "core/base/quantities.h"
 #include "core/base/text.h"
 #include "core/base/time.h"
 #include "core/ctl/table.h"
 #include "services/rustqueuectl/completion.h"
 #include "services/rustqueuectl/queue_options.h"
+#include "services/rustqueuectl/since.h"
 #include "services/rustqueuectl/usage.h"
 
 namespace rq::service {
@@ -33,7 +35,7 @@ std::vector<std::string> as_meant(std::vector<std::string> arguments) {
       out.insert(out.end(), &each, arguments.data() + arguments.size());
       break;
     }
-    const bool time = !each.empty() && each.find_first_not_of("0123456789") != each.npos && read_duration(each);
+    const bool time = !each.empty() && each.find_first_not_of("0123456789._") != each.npos && read_duration(each);
     if (time && !out.empty() && (out.back() == "--wait" || out.back() == "--watch")) {
       out.back() += "=" + each;
     } else if (each.size() > 2 && each[0] == '-' && each[1] != '-' && each[2] == '=') {
@@ -142,6 +144,15 @@ std::string take(const CtlWords& words, bool terminal, CtlLine& out) {
   return wrong.empty() ? take_queue_options(words, terminal, command) : wrong;
 }
 
+void warn_of_doubtful_times(const CtlWords& words) {
+  const auto warn = [](const std::string& doubt) {
+    if (!doubt.empty()) std::cerr << "Warning: " << doubt << "\n";
+  };
+  for (const std::string* text : {&words.wait, &words.every, &words.ttl, &words.grace, &words.interval, &words.defer})
+    warn(duration_doubt(*text));
+  if (!words.since.empty()) warn(since_doubt(words.since));
+}
+
 int refuse(std::string_view why, int status) {
   std::cerr << "Error: " << why << "\n";
   return status;
@@ -150,25 +161,9 @@ int refuse(std::string_view why, int status) {
 }  // namespace
 
 std::optional<std::int64_t> read_duration(std::string_view text) {
-  constexpr std::int64_t kMillisecondsMax = std::int64_t{366} * 86'400'000;
-  constexpr std::pair<std::string_view, std::int64_t> kUnits[] = {
-      {"ms", 1}, {"s", 1'000}, {"m", 60'000}, {"h", 3'600'000}, {"d", 86'400'000}};
-  text = trimmed(text, kBlanks);
-  if (text.empty()) return std::nullopt;
-  const bool bare = text.find_first_not_of("0123456789") == text.npos;
-  std::int64_t ms = 0;
-  while (!text.empty()) {
-    const std::size_t digits = std::min(text.find_first_not_of("0123456789"), text.size());
-    const std::size_t end = std::min(text.find_first_of("0123456789", digits), text.size());
-    const auto count = parse_decimal(text.substr(0, digits));
-    const std::string name = bare ? "s" : lower(text.substr(digits, end - digits));
-    const auto* unit = std::ranges::find(kUnits, name, &std::pair<std::string_view, std::int64_t>::first);
-    if (!count || unit == std::end(kUnits) || *count > static_cast<std::uint64_t>((kMillisecondsMax - ms) / unit->second))
-      return std::nullopt;
-    ms += static_cast<std::int64_t>(*count) * unit->second;
-    text.remove_prefix(end);
-  }
-  return ms * kMillisecond;
+  constexpr std::int64_t kYearNs = kSecond * 86'400 * 366;
+  const auto ns = parse_nanoseconds(text);
+  return ns && *ns <= kYearNs && *ns % kMillisecond == 0 ? ns : std::nullopt;
 }
 
 std::variant<CtlLine, int> parse_ctl_line(std::string_view program, std::vector<std::string> arguments, bool terminal) {
@@ -198,6 +193,7 @@ std::variant<CtlLine, int> parse_ctl_line(std::string_view program, std::vector<
   if (const std::string wrong = take_environment(words); !wrong.empty()) return refuse(wrong, 2);
   if (const std::string wrong = take(words, terminal, line); !wrong.empty()) return refuse(wrong, 2);
   if (const std::string wrong = ctl::check(line.command); !wrong.empty()) return refuse(wrong, 1);
+  warn_of_doubtful_times(words);
   return line;
 }
 

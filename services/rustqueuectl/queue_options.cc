@@ -7,6 +7,7 @@
 
 #include "core/base/hex.h"
 #include "core/base/host_port.h"
+#include "core/base/quantities.h"
 #include "core/base/text.h"
 #include "core/base/utc.h"
 #include "core/ctl/table.h"
@@ -61,7 +62,8 @@ struct Values {
   }
   std::optional<std::uint64_t> number(std::string_view flag, const std::string& text, std::uint64_t least) {
     if (text.empty()) return std::nullopt;
-    const auto read = parse_decimal(trimmed(text, " \t\r\n"));
+    auto read = parse_decimal(trimmed(text, " \t\r\n"));
+    if (const auto unit = SettingUnit::of(flag); unit && !read) read = unit->parse(text);
     if (read && *read >= least) return read;
     if (wrong.empty()) wrong = fmt::format("{}: \"{}\" is not a number of at least {}", flag, ctl::printable(text), least);
     return std::nullopt;

@@ -6,9 +6,10 @@
 #include <regex>
 #include <string>
 
+#include "core/base/quantities.h"
 #include "core/base/text.h"
+#include "core/base/time.h"
 #include "core/base/utc.h"
-#include "core/declared/quantities.h"
 
 namespace rq::service {
 namespace {
@@ -33,27 +34,63 @@ std::optional<std::int64_t> read_date_ms(const std::string& text) {
   const auto part = [&](std::size_t index, const char* absent) { return parts[index].matched ? parts[index].str() : absent; };
   const auto seconds = parse_rfc3339(fmt::format("{}T{}{}Z", part(1, ""), part(2, "00:00"), part(3, ":00")));
   if (!seconds) return std::nullopt;
+  if (std::stoi(part(7, "0")) > 14 || std::stoi(part(8, "0")) > 59) return std::nullopt;
   const std::int64_t offset = (std::stoi(part(7, "0")) * 60L + std::stoi(part(8, "0"))) * (part(6, "+") == "-" ? -60 : 60);
   return (parts[5].matched ? *seconds - offset : as_local(*seconds)) * 1'000 + std::stoi((part(4, "") + "000").substr(0, 3));
+}
+
+// Rewrites the other forms of a date as read_date_ms() takes it.
+std::string with_dashed_date(std::string text) {
+  if ((text.size() == 8 || text.size() == 12) && parse_decimal(text)) {
+    if (text.size() == 12) text.insert(10, ":").insert(8, " ");
+    return text.insert(6, "-").insert(4, "-");
+  }
+  if (text.size() > 7 && text[4] == '/' && text[7] == '/') text[4] = text[7] = '-';
+  if (text.find(':') == 1) text.insert(0, "0");
+  // In another zone it may be another day, so a time with a zone needs its date.
+  if (text.find(':') != 2 || text.find_first_not_of("0123456789:.") != std::string::npos) return text;
+  const std::time_t now = std::time(nullptr);
+  std::tm today{};
+  localtime_r(&now, &today);
+  return fmt::format("{}-{:02}-{:02} {}", today.tm_year + 1'900, today.tm_mon + 1, today.tm_mday, text);
+}
+
+// Without the "-" or " ago" that says that it lies in the past.
+std::string_view span_in(std::string_view text) {
+  text = trimmed(text, " \t\r\n");
+  if (lower(text).ends_with(" ago")) return text.substr(0, text.size() - 4);
+  return text.substr(text.starts_with('-') ? 1 : 0);
 }
 
 }  // namespace
 
 std::optional<ctl::Since> read_since(std::string_view given) {
-  std::string text = lower(trimmed(given, " \t\r\n"));
+  const std::string text = lower(trimmed(given, " \t\r\n"));
   if (text == "oldest") return ctl::Since{};
   if (text.size() > kSinceBytesMax) return std::nullopt;
-  if (const auto ms = read_date_ms(text)) return *ms >= kLeastUnixMs ? std::optional(ctl::Since{*ms}) : std::nullopt;
+  if (const auto ms = read_date_ms(with_dashed_date(text)); ms && *ms >= kLeastUnixMs) return ctl::Since{*ms};
   if (const auto number = parse_decimal(text); number && *number >= kLeastUnixSeconds) {
+    if (*number >= kLeastUnixMs * kMillisecond) return ctl::Since{static_cast<std::int64_t>(*number / kMillisecond)};
     if (*number >= 1'000 * kLeastUnixMs) return std::nullopt;
     const auto value = static_cast<std::int64_t>(*number);
     return ctl::Since{value < kLeastUnixMs ? value * 1'000 : value};
   }
-  if (text.ends_with(" ago")) text.resize(text.size() - 4);
-  const auto seconds = declared::parse_seconds(text);
+  const auto seconds = parse_seconds(span_in(text));
   // The Broker takes 0 for the oldest message, so a bare 0 could mean either end of the history.
-  if (!seconds || text == "0" || *seconds >= 10 * kLeastUnixSeconds) return std::nullopt;
+  if (!seconds || span_in(text) == "0" || *seconds >= 10 * kLeastUnixSeconds) return std::nullopt;
   return ctl::Since{static_cast<std::int64_t>(*seconds) * 1'000, true};
+}
+
+std::string since_doubt(std::string_view text) {
+  const auto since = read_since(text);
+  const std::string_view span = span_in(text);
+  if (!since || span.find_first_not_of("0123456789._") != span.npos) return duration_doubt(span);
+  const auto [ms, ago] = *since;
+  if (ago)
+    return fmt::format("\"{}\" is read as {} ago; add a unit, or write a time such as 11:30", span,
+                       duration_text(ms * kMillisecond));
+  if (span.size() != 12 || parse_decimal(span) != static_cast<std::uint64_t>(ms)) return {};
+  return fmt::format("\"{}\" is no valid date, so it is read as the Unix time {}", span, rfc3339_seconds(ms / 1'000));
 }
 
 }  // namespace rq::service

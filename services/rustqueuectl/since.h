@@ -2,14 +2,19 @@
 #pragma once
 
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "core/ctl/command.h"
 
 namespace rq::service {
 
-// "oldest"; a duration such as "2h" or "1.5 days ago"; a Unix time in seconds or milliseconds; or a date with an optional time
-// and zone, such as "2026-03-01 14:30" or "2026-03-01T14:30:00.250+01:00". Without a zone it is this machine's local time.
+// "oldest"; a duration such as "2h", "-2h" or "1.5 days ago"; a Unix time in seconds, milliseconds or nanoseconds; a time of
+// today; or a date with an optional time and zone, such as "20260301", "2026/03/01 14:30" or "2026-03-01T14:30:00.250+01:00".
+// Without a zone it is this machine's local time.
 std::optional<ctl::Since> read_since(std::string_view text);
+
+// A sentence that says how the text was read, if its writer may have meant another time. Otherwise empty.
+std::string since_doubt(std::string_view text);
 
 }  // namespace rq::service

@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "core/broker/topics_file.h"
 #include "io/real/process.h"
 #include "services/program/topics_file.h"
 #include "services/rustqueued/options.h"
@@ -36,7 +37,16 @@ tl::expected<Loaded, std::string> load(const std::string& path, const broker::En
   if (!text) return tl::unexpected(text.error());
   const auto config = path.empty() ? broker::load_config({}, environment) : load_text(path, *text, environment);
   if (!config) return tl::unexpected(config.error());
-  return Loaded{*config, broker::overrides(load_text(path, *text, {}).value(), *config, environment)};
+  return Loaded{*config,
+                broker::overrides(load_text(path, *text, {}).value(), *config, environment),
+                {},
+                doubts_of_text(*text, environment)};
+}
+
+std::vector<std::string> Loaded::doubts() const {
+  std::vector<std::string> out = broker::doubts(config);
+  out.insert(out.end(), spelling_doubts.begin(), spelling_doubts.end());
+  return out;
 }
 
 tl::expected<std::vector<std::string>, std::string> check_topics_file(const broker::Config& config) {
@@ -47,6 +57,7 @@ tl::expected<std::vector<std::string>, std::string> check_topics_file(const brok
   if (!text) return tl::unexpected(text.error());
   declared::Parsed parsed = parse_topics_file(*text);
   if (!parsed) return tl::unexpected(fmt::format("topics file {}: {}", path, parsed.error()));
+  broker::warn_of_excess(*parsed, config.queue.max_topics);
   for (std::string& warning : parsed->warnings) warning = fmt::format("topics file {}: {}", path, warning);
   return std::move(parsed->warnings);
 }

@@ -14,6 +14,9 @@ struct Loaded {
   broker::Config config;
   std::vector<broker::Override> overrides;
   std::vector<std::string> warnings{};  // about the options of nsqd
+  std::vector<std::string> spelling_doubts{};
+
+  std::vector<std::string> doubts() const;  // about the values and their spelling
 };
 
 // The content of a file. An error calls it `what`.

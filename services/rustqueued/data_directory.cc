@@ -11,6 +11,7 @@
 #include <filesystem>
 #include <vector>
 
+#include "core/broker/config_keys.h"
 #include "core/broker/config_notes.h"
 #include "core/flags/translate.h"
 #include "core/storage/foreign_data.h"
@@ -30,7 +31,8 @@ std::vector<std::string> names_in(const std::string& path) {
 // directory has a copy.
 std::optional<std::string> left_behind(const std::string& path, const broker::Environment& environment) {
   const auto usual = environment.find(broker::kDefaultDataPathVariable);
-  if (usual == environment.end() || environment.contains("RUSTQUEUE_DATA_PATH")) return std::nullopt;
+  if (usual == environment.end() || broker::find_config_key("storage.data_path")->variable_in(environment) != nullptr)
+    return std::nullopt;
   std::error_code error;
   if (!holds_broker_data(usual->second) || std::filesystem::equivalent(usual->second, path, error)) return std::nullopt;
   return fmt::format(

@@ -40,7 +40,7 @@ int approve(const rq::service::Loaded& loaded, bool strict) {
   const auto warnings = rq::service::check_topics_file(loaded.config);
   if (!warnings) return fail(warnings.error());
   for (const std::string& warning : *warnings) fmt::print(stderr, "Warning: {}\n", warning);
-  for (const std::string& doubt : rq::broker::doubts(loaded.config)) fmt::print(stderr, "Warning: {}\n", doubt);
+  for (const std::string& doubt : loaded.doubts()) fmt::print(stderr, "Warning: {}\n", doubt);
   for (const rq::broker::Override& each : loaded.overrides)
     if (each.of_file) fmt::print(stderr, "Warning: {} overrides {} of the file\n", each.variable, each.key);
   if (strict && !warnings->empty()) return fail("--strict allows no warning about the topics file");

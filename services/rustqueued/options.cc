@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "core/base/crc32c.h"
+#include "core/broker/config_notes.h"
 #include "core/broker/latency_text.h"
 #include "services/program/toml.h"
 
@@ -91,6 +92,8 @@ tl::expected<broker::Config, std::string> load_text(const std::string& path, std
   if (!table) return tl::unexpected(table.error());
   for (const auto& [key, node] : *table)
     if (const auto hint = flags::hint_for_key(key.str())) return tl::unexpected(fmt::format("{}: {}", path, *hint));
+  if (table->contains("topics"))
+    return tl::unexpected(path + ": [[topics]] belongs in a file of its own, which queue.topics_file names");
   broker::ConfigFile file;
   if (auto error = flatten(*table, "", file)) return tl::unexpected(fmt::format("{}: {}", path, *error));
   // By itself first, so that what is wrong with the file is reported as the file's.
@@ -98,6 +101,12 @@ tl::expected<broker::Config, std::string> load_text(const std::string& path, std
   auto config = broker::load_config(file, environment);
   if (config) config->file_crc32c = crc32c(bytes_of(text));
   return config;
+}
+
+std::vector<std::string> doubts_of_text(std::string_view text, const broker::Environment& environment) {
+  broker::ConfigFile file;
+  flatten(parse_toml_text(text), "", file);
+  return broker::spelling_doubts(file, environment);
 }
 
 std::optional<std::string> add_nsqd_text(flags::Options& options, const std::string& path, std::string_view text) {

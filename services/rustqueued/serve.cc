@@ -88,7 +88,7 @@ void log_notes(real::StdoutLog& log, const Loaded& loaded) {
             fmt::format("key={} variable={}", each.key, each.variable));
   for (const std::string& warning : loaded.warnings)
     log.log(io::Level::warn, "nsqd_options", "reason=" + rq::json_quoted(warning));
-  for (const std::string& doubt : broker::doubts(loaded.config))
+  for (const std::string& doubt : loaded.doubts())
     log.log(io::Level::warn, "configuration_doubtful", "reason=" + rq::json_quoted(doubt));
 }
 

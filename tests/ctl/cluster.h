@@ -120,6 +120,7 @@ class Cluster : public testing::Test {
     config.node.id = static_cast<decltype(config.node.id)>(brokers.size() + 1);
     config.node.broadcast_address = name + ".rustqueue-brokers.default.svc";
     config.storage.min_free_bytes = 0;
+    config.node.discovery_urls = discovery_urls;
     if (with_token) config.security.admin_token_file = "tokens/admin";
     sim::SimDisk& disk = world.make_disk(name);
     disk.put("tokens/admin", "the admin\n");
@@ -207,8 +208,9 @@ class Cluster : public testing::Test {
   kube::Json first_spec;
   std::vector<std::unique_ptr<sim::BrokerProcess>> brokers;
   std::vector<std::unique_ptr<sim::WebServer>> webs;
-  std::vector<std::string> out_of_reach;   // Brokers whose addresses lead nowhere from where the program runs
-  std::optional<std::string> topics_file;  // of the Brokers that are added from now on
+  std::vector<std::string> out_of_reach;    // Brokers whose addresses lead nowhere from where the program runs
+  std::optional<std::string> topics_file;   // of the Brokers that are added from now on
+  std::vector<std::string> discovery_urls;  // likewise
   bool in_pod = false;
   Tokens tokens;
   std::string typed, input;  // at the terminal, and on standard input; the program takes from the front

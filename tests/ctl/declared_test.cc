@@ -210,16 +210,26 @@ TEST(RewindTimes, AreReadAsPeopleWriteThem) {
     const std::optional<Since> since = service::read_since(text);
     return since ? since_text(resolve(*since, WallTime{1'772'375'400 * kSecond})) : "refused";
   };
-  for (const char* text : {"2h", " 2H ", "120m", "7200", "2 hours ago", "2026-03-01T12:30:00Z", "2026-03-01 12:30 UTC",
-                           "2026-03-01t13:30+01", "2026-03-01 07:00:00 -0530", "1772368200", "1772368200000"})
+  for (const char* text :
+       {"2h", " 2H ", "120m", "7200", "2 hours ago", "2026-03-01T12:30:00Z", "2026-03-01 12:30 UTC", "2026-03-01t13:30+01",
+        "2026-03-01 07:00:00 -0530", "1772368200", "1772368200000", "-2h", "1772368200000000000", "2026/03/01 12:30:00 UTC"})
     EXPECT_EQ(read(text), "2026-03-01T12:30:00Z") << text;
   EXPECT_EQ(read("2026-03-01T12:30:00.25Z"), "2026-03-01T12:30:00.250Z");
   EXPECT_EQ(read("Oldest"), "oldest");
-  for (const char* text : {"0", "-2h", "12:30", "2026-02-30", "1970-01-01T00:00Z", "01.03.2026", "1772368200000000", "99999999d"})
+  for (const char* text : {"0", "-0", "25:30", "12:30Z", "2026-03-01T11:30+99", "2026-03-01T11:30+01:60", "2026-02-30",
+                           "1970-01-01T00:00Z", "01.03.2026", "1772368200000000", "99999999d"})
     EXPECT_EQ(read(text), "refused") << text;
   const std::string zone = std::getenv("TZ") == nullptr ? "" : std::getenv("TZ");
   setenv("TZ", "CET-1", 1);
   EXPECT_EQ(read("2026-03-01 13:30"), "2026-03-01T12:30:00Z");
+  EXPECT_EQ(read("202603011330"), "2026-03-01T12:30:00Z");
+  EXPECT_EQ(read("20260301"), "2026-02-28T23:00:00Z");
+  EXPECT_EQ(read("31536000"), "2025-03-01T14:30:00Z");
+  EXPECT_TRUE(read("9:30").ends_with("T08:30:00Z"));
+  for (const char* text : {"1130", "11.30", "6M ago", "20260230", "202602301200"})
+    EXPECT_NE(service::since_doubt(text), "") << text;
+  for (const char* text : {"2h", "oldest", "20260301", "202603011330", "1772368200"})
+    EXPECT_EQ(service::since_doubt(text), "") << text;
   zone.empty() ? unsetenv("TZ") : setenv("TZ", zone.c_str(), 1);
 }
 

@@ -5,7 +5,6 @@
 #include <boost/json.hpp>
 #include <map>
 
-#include "core/declared/quantities.h"
 #include "services/program/topics_file.h"
 
 namespace rq::declared {
@@ -16,18 +15,6 @@ using service::parse_topics_file;
 std::string error_of(std::string_view text) {
   const Parsed parsed = parse_topics_file(text);
   return parsed ? "" : parsed.error();
-}
-
-TEST(Quantities, SizesAndDurationsAreReadAsPeopleWriteThem) {
-  for (const char* text : {"10GiB", "10Gi", "10 gib", " 10737418240 ", "10_737_418_240", "10240MiB", "10.0 GiB"})
-    EXPECT_EQ(parse_bytes(text), 10ull << 30) << text;
-  for (const char* text : {"1.5G", "1.5 GB", "1500mb", "1500000000 bytes"}) EXPECT_EQ(parse_bytes(text), 1'500'000'000u) << text;
-  for (const char* text : {"", "GiB", "-1", "1,5G", "1.2.3", "10 GiB each", "1e9", "99999999999TiB", "10g b", "."})
-    EXPECT_EQ(parse_bytes(text), std::nullopt) << text;
-  for (const char* text : {"5400", "90m", "1h30m", "1h 30m", "1.5h", "1.5 Hours", "1h30m0s"})
-    EXPECT_EQ(parse_seconds(text), 5'400u) << text;
-  for (const char* text : {"", "h", "500ms", "0.5s", "1h30", "-1h", "1 month", "9999999999999999999w"})
-    EXPECT_EQ(parse_seconds(text), std::nullopt) << text;
 }
 
 TEST(TopicsText, ALetterBeyondAsciiIsASyntaxErrorOnlyOutsideStringsAndComments) {

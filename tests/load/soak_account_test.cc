@@ -143,8 +143,8 @@ TEST(SoakOptions, DurationsAreReadAsGoWritesThem) {
   EXPECT_EQ(parse_duration(".5ms"), 500 * kMicrosecond);
   EXPECT_EQ(parse_duration("-2s"), -2 * kSecond);
   EXPECT_EQ(parse_duration("0"), 0);
-  for (const char* text : {"", "-", "10", "s", "1x", "1s1", "1..5s", "9999999999h", "1 s"})
-    EXPECT_FALSE(parse_duration(text)) << text;
+  EXPECT_EQ(parse_duration("3 days"), 72 * 3'600 * kSecond);
+  for (const char* text : {"", "-", "s", "1x", "1s1", "1..5s", "9999999999h"}) EXPECT_FALSE(parse_duration(text)) << text;
 }
 
 }  // namespace

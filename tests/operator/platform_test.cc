@@ -89,11 +89,23 @@ TEST_F(Platform, a_Broker_with_a_local_volume_keeps_Karpenter_from_its_Node_with
   EXPECT_EQ(guard_of("q-1"), "true");
 }
 
+TEST_F(Platform, the_status_names_the_Nodes_that_drift_can_take) {
+  install();
+  EXPECT_EQ(condition("NodesProtected"), "");
+  const char* guard = R"({"metadata":{"annotations":{"karpenter.sh/do-not-disrupt":"true"}}})";
+  for (const char* node : {"n1", "n3"}) merge("Node", node, guard);
+  hand_nodes_to_karpenter();
+  EXPECT_TRUE(condition("NodesProtected", "message").ends_with("node n2 karpenter.sh/do-not-disrupt=true"));
+  merge("Node", "n2", guard);
+  EXPECT_TRUE(world.run_until([&] { return condition("NodesProtected", "status") == "True"; }, 60 * kSecond));
+}
+
 TEST_F(Platform, a_Broker_whose_volume_can_move_does_not) {
   add_network_class();
   install(R"(,"storageClassName":"network")");
   hand_nodes_to_karpenter();
   EXPECT_EQ(guard_of("q-0"), "");
+  EXPECT_EQ(condition("NodesProtected"), "");
 }
 
 TEST_F(Platform, the_annotation_of_the_user_stays) {
