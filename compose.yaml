@@ -5,6 +5,8 @@
 #
 # `docker compose up -d proxy` starts a cluster instead: three Brokers, two discoveries on ports 4161 and 4163, and the producer proxy in front of the
 # Brokers on 4150 and 4151. Consumers follow discovery to the Brokers by name, so they run in containers of the same network.
+# `docker compose --profile cluster up -d` starts both, with the proxy on 4250 and 4251.
+# `docker compose --profile cluster --profile proxy down` stops everything.
 
 # The example configuration refuses publishes on a disk that is 85 % full or has less than 10 GiB free. A developer's disk often
 # is, so these limits replace it. Remove them in production.
@@ -27,7 +29,7 @@ x-broker-entrypoint: &broker-entrypoint
 x-broker: &broker
   image: rustqueue:dev
   pull_policy: never
-  profiles: [cluster]
+  profiles: [cluster, proxy]
   entrypoint: *broker-entrypoint
   command: ["--config", "/etc/rustqueue/rustqueue.toml"]
   restart: unless-stopped
@@ -91,7 +93,7 @@ services:
   discovery: &discovery
     image: rustqueue:dev
     pull_policy: never
-    profiles: [cluster]
+    profiles: [cluster, proxy]
     depends_on: [broker-1, broker-2, broker-3]
     entrypoint: ["/usr/local/bin/rustqueue-discovery"]
     command: ["--brokers", "broker-1:4151,broker-2:4151,broker-3:4151"]
@@ -101,16 +103,21 @@ services:
   discovery-2:
     <<: *discovery
     ports: ["${RUSTQUEUE_BIND:-}:4163:4161"]
-  proxy:
+  proxy: &proxy
     image: rustqueue:dev
     pull_policy: never
-    profiles: [cluster]
+    profiles: [proxy]
     depends_on: [discovery, discovery-2]
     entrypoint: ["/usr/local/bin/rustqueue-proxy"]
     command: ["--discovery-urls", "http://discovery:4161,http://discovery-2:4161"]
     ports: ["${RUSTQUEUE_BIND:-}:4150:4150", "${RUSTQUEUE_BIND:-}:4151:4151"]
     restart: unless-stopped
     stop_grace_period: 45s
+  # A profile cannot switch off the single Broker, which has the usual ports.
+  cluster-proxy:
+    <<: *proxy
+    profiles: [cluster]
+    ports: ["${RUSTQUEUE_BIND:-}:4250:4150", "${RUSTQUEUE_BIND:-}:4251:4151"]
 
 volumes:
   broker-1:

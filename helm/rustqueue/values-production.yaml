@@ -1,4 +1,4 @@
-# helm install ... -f values-production.yaml: for three Nodes or more.
+# For three Nodes or more. In a new installation, add it after values-new.yaml.
 queue:
   # Where a node pool or an autoscaler sets the Brokers' label, set maxBrokers to the same number. Otherwise every spare Node gets a Broker.
   minBrokers: 3

@@ -1,16 +1,17 @@
-# Takes the place of the chart's name in the names of its objects.
+# Replaces the chart's name in the names of its objects.
 nameOverride: ""
-# Takes the place of RELEASE-NAME there.
+# Replaces the whole prefix of those names, which is RELEASE-rustqueue by default.
 fullnameOverride: ""
 # Secrets for a private registry, for every Pod, such as [{name: my-registry}].
 imagePullSecrets: []
-# Fixed runs every Pod as user 65532; Platform leaves user and group to the cluster, as OpenShift wants it.
+# Fixed runs every Pod as user 65532. Platform lets the cluster assign the user and group, as OpenShift requires.
 podSecurity: Fixed
-# Labels of the Nodes for every Pod but the Brokers, such as {kubernetes.io/arch: amd64} for an image with one processor type.
+# Node labels for all Pods but the Brokers. k8s/images/build builds for one processor type, so set kubernetes.io/arch here on a
+# mixed cluster, or use the images for both (docs/install.md).
 nodeSelector: {}
 
 operator:
-  # One leads; another takes over within 30 s.
+  # Number of operator Pods. One is the leader, and another takes over within 30 s if it fails.
   replicas: 2
   image:
     # Empty means rustqueue-operator, in the registry of queue.image if that is named REGISTRY/rustqueue.
@@ -19,12 +20,12 @@ operator:
     tag: ""
     # Always, IfNotPresent or Never.
     pullPolicy: IfNotPresent
-  # Level of its log: rustqueue_operator=LEVEL with error, warn, info or debug.
+  # The log level, as rustqueue_operator=LEVEL with error, warn, info or debug.
   log: rustqueue_operator=info
   resources:
-    # CPU and memory that a replica asks for.
+    # CPU and memory requests of each operator Pod.
     requests: {cpu: 100m, memory: 128Mi}
-    # What it may use at most.
+    # CPU and memory limits of each operator Pod.
     limits: {cpu: "1", memory: 512Mi}
   # Labels of the Nodes that it may run on.
   nodeSelector: {}
@@ -33,37 +34,41 @@ operator:
   # Priority class of its Pods.
   priorityClassName: ""
   podDisruptionBudget:
-    # Of several replicas evictions leave one running.
+    # With several replicas, a PodDisruptionBudget keeps one of them running during Node drains.
     enabled: true
 
 rbac:
-  # Lets the operator read Nodes, storage classes and the definitions of its objects, which belong to the whole cluster.
-  # Without it queue.minBrokers and queue.maxBrokers have to be equal.
+  # Lets the operator read Nodes, PersistentVolumes, StorageClasses and its CRDs. With false, the chart needs no cluster-scoped
+  # permission. queue.minBrokers and queue.maxBrokers must then be equal, the operator checks only the PVC before it deletes a
+  # Pod, and the chart cannot notice that an outdated CRD drops a value.
   clusterRead: true
 
 crds:
   upgradeJob:
-    # Helm installs the definitions in crds/ once and never upgrades them. true lets a Job do so before each upgrade, with rights of its own.
+    # Helm installs the CRDs once and never upgrades them. With true, a Job with its own permissions applies them before each
+    # upgrade.
     enabled: false
 
 # The cluster. `kubectl explain rustqueue.spec` says more about each field.
 queue:
   # false installs the operator alone.
   create: true
-  # Producers connect to NAME-proxy:4150, consumers look up at NAME-discovery:4161. Alerts and monitors are for this one as well.
+  # The name of the RustQueue, which the alerts and monitors also use. Producers connect to NAME-proxy:4150, and consumers look up
+  # Brokers at NAME-discovery:4161.
   name: rustqueue
-  # Image of Brokers, discovery and proxy. Empty means rustqueue with the version of the chart.
+  # The image of the Brokers, discovery and the proxy. Empty means rustqueue with the version of the chart. Give each build a new
+  # tag, because the operator compares only the name.
   image: ""
   # Always, IfNotPresent or Never.
   imagePullPolicy: IfNotPresent
 
   # One label, key=value, of the Nodes that get a Broker.
   eligibleNodeSelector: rustqueue.io/eligible=true
-  # Brokers that there are at least; between the two bounds there is one for each of those Nodes.
+  # The minimum number of Brokers. Between the two bounds, each labelled Node gets one Broker.
   minBrokers: 1
-  # Brokers that there are at most.
+  # The maximum number of Brokers.
   maxBrokers: 500
-  # Whether evictions leave all Brokers but one alone: Always, Never, or Auto, from two Brokers on.
+  # Whether a PodDisruptionBudget limits evictions to one Broker at a time: Always, Never, or Auto for two or more Brokers.
   brokerDisruptionBudget: Auto
   brokerScheduling:
     # No two Brokers share a value of this Node label.
@@ -73,13 +78,13 @@ queue:
     # Taints that they tolerate.
     tolerations: []
   brokerResources:
-    # CPU that a Broker asks for.
+    # CPU request of each Broker.
     cpuRequest: 100m
-    # Memory that it asks for. This suits a trial; for production see values-production.yaml.
+    # Memory request of each Broker. The default suits a trial. For production, see values-production.yaml.
     memoryRequest: 256Mi
-    # CPU that it may use at most; empty means no limit.
+    # CPU limit of each Broker. Empty means no limit.
     cpuLimit: ""
-    # Memory that it may use at most; empty means no limit.
+    # Memory limit of each Broker. Empty means no limit.
     memoryLimit: ""
   # Labels, annotations, nodeSelector, tolerations, topologySpreadConstraints, priorityClassName, resources and env of the Pods of
   # broker, discovery, proxy, gateway and probe, such as {proxy: {tolerations: [{operator: Exists}]}}.
@@ -89,33 +94,35 @@ queue:
   storageClassName: ""
   # Size of each Broker's volume. It can grow where the storage class allows it, and never shrink.
   storageSize: 100Gi
-  # Level of the data format that Brokers write. Once raised it stays, and older Brokers cannot read it. Set 3 in a new
-  # installation: it needs far fewer IOPS, and gives back the space behind delayed messages.
+  # The feature level of the data (docs/storage.md). It cannot be lowered, and a Broker that does not know it refuses the data.
+  # values-new.yaml sets 3 for a new installation.
   storageFeatureLevel: 1
-  # With so little space left on its volume a Broker refuses publishes. Empty means a tenth of storageSize, at most 10 GiB.
+  # A Broker refuses publishes when no more than this is free on its volume. Empty means a tenth of storageSize, at most 10 GiB,
+  # so resizing a volume below 100Gi restarts the Brokers.
   minFreeBytes: ""
-  # At this use of its volume, too.
+  # A Broker also refuses publishes when its volume is this full.
   diskHighWatermarkPercent: 85
-  # Below this use it takes them again.
+  # It accepts publishes again when usage falls below this.
   diskLowWatermarkPercent: 75
-  # When the disk stays full, the oldest messages are dropped, read or not.
+  # Deletes the oldest messages under lasting disk pressure, even unfinished ones.
   protectiveEvictionEnabled: false
-  # How long it must have been full for that.
+  # How long disk pressure must last before those messages are deleted.
   diskPressureGraceSeconds: 60
-  # How long a Broker that started waits before it checks and cleans its disk.
+  # How long a Broker waits after its start before it scrubs and collects garbage.
   maintenanceStartupDelaySeconds: 30
 
-  # What OK to a publish means: durable, on disk; write_ack, given to the kernel; nsq_relaxed, taken.
+  # When a publish gets its OK. durable waits for the fsync. write_ack and nsq_relaxed answer after the write, so a power failure
+  # can lose messages (docs/concepts.md).
   publishAckMode: durable
-  # Without durable: a sync after so many messages,
+  # In those two modes, the Broker syncs after this many messages.
   relaxedSyncMessages: 2500
-  # after so many bytes,
+  # It also syncs after this many bytes.
   relaxedSyncBytes: 8388608
-  # and after this time.
+  # It syncs after this time at the latest.
   relaxedSyncIntervalMs: 10
-  # The longest message.
+  # The maximum size of a message, up to 100 MiB.
   maxMessageBytes: 20971520
-  # How far back a new Channel begins.
+  # A new Channel receives the messages that were published within this time before it was created.
   bootstrapRetentionSeconds: 90
   # A Channel whose consumers are away misses nothing on a new Broker, and a Topic's TTL and pause follow it there (docs/owners.md).
   # Changing it restarts the Brokers. The Kodo profile ignores it.
@@ -124,40 +131,45 @@ queue:
   #   - {name: orders, maxBacklogBytes: 10GiB, keepFinishedSeconds: 24h, channels: [{name: billing, maxDeliveries: 5}, audit]}
   #   - {name: "logs.*", maxBacklogBytes: 1GiB, overflow: drop_oldest}
   topics: []
-  # Topics of one Broker.
+  # Further keys of the Broker (docs/reference/configuration.md), such as {queue.max_defer_ms: 7d, limits: {node_gap_bytes: 1GiB}}.
+  # A change restarts the Brokers. The operator refuses node.*, security.*, websocket.*, listeners, ports, paths, and the keys that
+  # it sets itself. Those have a value in this file, as queue.max_topics has maxTopics, or follow from maxMessageBytes.
+  brokerConfig: {}
+  # The maximum number of Topics on each Broker.
   maxTopics: 10000
-  # How many of them may store at the same time.
+  # The maximum number of Topics that a Broker writes to at the same time.
   maxPublishWorkers: 1024
   # How long a Topic without publishes keeps its files open.
   publishWorkerIdleSeconds: 60
   # Memory of a Broker for message metadata.
   messageIndexCacheBytes: 67108864
-  # Bytes of messages that one Broker may have with its consumers; at least twice the next value.
+  # A Broker's memory for messages that are not yet written to the consumers' sockets. It must be at least twice the next value.
   nodeDeliveryInflightBytes: 536870912
-  # The same for one consumer; at least maxMessageBytes.
+  # The same limit for one consumer. It must be at least maxMessageBytes.
   connectionDeliveryInflightBytes: 33554432
 
-  # Pods that answer consumers' lookups.
+  # Number of discovery Pods, which answer the consumers' lookups.
   discoveryReplicas: 2
-  # Labels of the Nodes that get a proxy; empty means all.
+  # Labels of the Nodes that get a proxy. Empty means all.
   proxyNodeSelector: {}
-  # After this time the proxy ends a producer's connection, so that producers spread again; 0 never does.
+  # After this time the proxy moves a producer's connection to another Broker, to balance the load. It closes a connection that it
+  # can only tunnel, such as one with TLS. 0 turns this off.
   proxyTcpMaxConnectionAgeSeconds: 300
   proxyService:
-    # For producers outside the cluster: NodePort and LoadBalancer make a further Service, NAME-external, with the NSQ port only.
+    # NodePort and LoadBalancer create the Service NAME-external, which offers the NSQ port to producers outside the cluster.
     type: ClusterIP
-    # Of that Service, such as those of a load balancer.
+    # Annotations of that Service, for example to configure a load balancer.
     annotations: {}
-    # Networks that may connect, such as 203.0.113.0/24; empty means all.
+    # Networks that may connect, such as 203.0.113.0/24. Empty means all.
     sourceRanges: []
   networkPolicy:
-    # Where the cluster enforces network policies, its Pods may connect and nobody else.
+    # Creates NetworkPolicies that admit every Pod of the cluster and nothing else.
     enabled: true
-    # Who else may, as a NetworkPolicy names them: ipBlock, podSelector, namespaceSelector.
+    # Further peers to admit, each with ipBlock, podSelector or namespaceSelector.
     extraFrom: []
-  # IP families of the Services: SingleStack, PreferDualStack or RequireDualStack; empty leaves it to the cluster.
+  # IP families of the Services: SingleStack, PreferDualStack or RequireDualStack. Empty leaves it to the cluster.
   ipFamilyPolicy: ""
-  # IPv4 and IPv6, the preferred one first; empty leaves it to the cluster.
+  # IPv4 and IPv6, the preferred one first. Empty leaves it to the cluster.
   ipFamilies: []
 
   # Nobody can publish, consume or change anything without credentials (docs/security.md). It needs clientTlsSecretName, and
@@ -166,34 +178,34 @@ queue:
   # A Secret of yours with admin-token, registry-token and console-token, instead of one that the operator makes.
   # With requireCredentials it also needs publish-token.
   registrySecretName: ""
-  # A Secret with tls.crt and tls.key: Brokers offer TLS on the NSQ port.
+  # The name of a Secret with tls.crt and tls.key. With it, Brokers offer TLS on the NSQ port.
   clientTlsSecretName: ""
   clientTls:
-    # What they want of client certificates: none, request, require or require-verify, with ca.crt in that Secret.
+    # The policy for client certificates: none, request, require or require-verify. The last needs ca.crt in that Secret.
     clientAuth: none
     # Refuses NSQ clients that do not use TLS. Without it they can skip clientAuth. requireCredentials implies it.
     required: false
   auth:
-    # HTTP addresses of the server that clients' AUTH is checked with; empty means no AUTH.
+    # HTTP addresses of the servers that check the clients' AUTH secrets. Empty turns AUTH off.
     addresses: []
-    # For its answer.
+    # How long a Broker waits for an auth server.
     timeoutMs: 5000
 
   websocket:
     # A live feed for web pages on every Broker, /v1/ws/topics/TOPIC.
     enabled: false
-    # Feeds of one Broker.
+    # The maximum number of live feeds on each Broker.
     maxConnections: 1024
-    # Feeds of one Topic on one Broker.
+    # The maximum number of live feeds for one Topic on each Broker.
     maxConnectionsPerTopic: 256
     # Memory for frames on their way to readers.
     frameInflightBytes: 134217728
     # Origins of the pages that may read, such as https://console.example.
     allowedOrigins: []
 
-  # Metrics for each Topic and Channel.
+  # Exports metrics for each Topic and Channel.
   detailedQueueMetrics: false
-  # How many of those a Broker gives at most.
+  # The maximum number of those series on each Broker.
   maxDetailedMetricSeries: 1000
 
   # The profile for Kodo clients. Read docs/operations/kodo.md before you enable or disable it.
@@ -217,67 +229,70 @@ queue:
     # Must be false: Kodo's automatic Channel cleanup is not supported.
     cleanupEnabled: false
 
-  # How Brokers are replaced. What is left at its default stays as the command line sets it.
+  # How Brokers are replaced. A value that you leave at its default does not overwrite what rustqueuectl has set.
   rollout:
-    # No further Broker is replaced.
+    # Stops a rollout before the next Broker.
     paused: false
     # Stops after the first Broker until approvedRevision names the new revision.
     requireCanaryApproval: false
-    # The revision in status.currentOperation that may go on to all Brokers.
+    # Set this to the revision in status.currentOperation to accept the canary and update the remaining Brokers.
     approvedRevision: ""
-    # For a whole rollout over all Brokers.
+    # A rollout fails if it has not replaced all Brokers within this time.
     timeoutSeconds: 600
     # How long a Broker waits for in-flight messages before it is replaced and they are redelivered; 0 means no limit.
     quiesceTimeoutSeconds: 60
-    # Is used instead of image while it is set.
+    # While this is set, it replaces queue.image.
     rollbackToImage: ""
     # Change it to try a failed rollout again.
     retryNonce: ""
     # Change it to restart all Brokers, one after another.
     restartNonce: ""
-    # Lets the operator restart the only Broker, while clients wait.
+    # Lets the operator restart the only Broker of a cluster, which causes an outage.
     allowLoneBrokerRestart: false
-    # What of a mounted Secret replaces the Brokers when it changes: its ResourceVersion, or only the Content of the keys they use.
+    # With ResourceVersion, any change of a mounted Secret restarts the Brokers. With Content, only a change of the keys that they
+    # use does.
     secretRevision: ResourceVersion
 
-# A page that shows what the cluster does. There is no Ingress for it: whoever sees it sees the names of all Topics.
+# The web Console. The chart creates no Ingress for it, because it has no login and shows the names of all Topics.
 console:
-  # false leaves it out.
+  # Installs the Console.
   enabled: true
-  # Empty means that of the queue, ...
+  # Empty means queue.image.
   image: ""
-  # ... and this one as well.
+  # Empty means queue.imagePullPolicy.
   imagePullPolicy: ""
-  # Seconds between two looks at the Brokers, 1 to 5.
+  # The interval between polls of the Brokers, 1 to 5.
   pollIntervalSeconds: 2
-  # Seconds after which all Topics are counted again.
+  # The interval between full refreshes of the Topic statistics, up to 300.
   catalogRefreshIntervalSeconds: 30
-  # How much its charts show.
+  # The time range of the charts, 1 to 60.
   historyMinutes: 15
-  # Where a proxy shows it, such as /queue.
+  # The URL path under which a reverse proxy serves the Console, such as /queue.
   basePath: ""
   # The only NetworkPolicy peers that may connect, such as your login proxy: [{podSelector: {matchLabels: {app: oauth2-proxy}}}].
   # Empty means every Pod of the cluster and queue.networkPolicy.extraFrom, but no Pod with management and queue.requireCredentials.
   allowedFrom: []
   # Changes of Topics and Channels: create, pause, empty, delete and more.
   management:
-    # Lets people make them there. Brokers are restarted for it, a lone one only with queue.rollout.allowLoneBrokerRestart.
-    # From then on a Broker that starts waits for the Console.
+    # Allows these changes in the Console. This restarts the Brokers, a lone one only with queue.rollout.allowLoneBrokerRestart.
+    # From then on, a starting Broker waits for the Console.
     enabled: false
     # Seconds after which an unlocked page is locked again, 60 to 1800.
     unlockSeconds: 1800
-    # Seconds for which a deleted name takes no messages, so that clients that still use it do not make it anew; 60 to 86400.
+    # For how long clients cannot recreate a deleted Topic or Channel, 60 to 86400.
     tombstoneSeconds: 600
-    # A header in which a proxy names who asks, such as X-Forwarded-User. The proxy has to drop it where others send it.
+    # The header in which your login proxy names the user, such as X-Forwarded-User. The proxy must remove it from incoming
+    # requests.
     userHeader: ""
-    # Names in it that may make changes; empty means all.
+    # The users who may make changes. Empty means everyone.
     users: []
-    # Names under which an Ingress or a proxy shows it, such as ops.example. IP addresses, localhost and its Service need no entry.
+    # The Console's host names behind an Ingress or a proxy, such as ops.example. IP addresses, localhost and its Service need no
+    # entry.
     hosts: []
   resources:
-    # CPU and memory that it asks for.
+    # CPU and memory requests of the Console.
     requests: {cpu: 50m, memory: 96Mi}
-    # What it may use at most.
+    # CPU and memory limits of the Console.
     limits: {cpu: 500m, memory: 256Mi}
   # Labels of the Nodes that it may run on.
   nodeSelector: {}
@@ -289,25 +304,25 @@ console:
 # For the Prometheus operator and Grafana.
 monitoring:
   serviceMonitor:
-    # Lets Prometheus scrape every program.
+    # Creates ServiceMonitors for all programs but the Console.
     enabled: false
     # Time between two scrapes.
     interval: 30s
-    # For one scrape; empty means that of Prometheus.
+    # The timeout of a scrape. Empty means the default of Prometheus.
     scrapeTimeout: ""
     # Labels that your Prometheus selects monitors by, such as {release: prometheus}.
     labels: {}
     # Relabelings of every scrape.
     relabelings: []
   prometheusRule:
-    # Alerts.
+    # Installs the alert rules (docs/operations/runbook.md).
     enabled: false
     # Labels that your Prometheus selects rules by.
     labels: {}
   dashboards:
-    # A ConfigMap that Grafana's sidecar picks up.
+    # Installs the Grafana dashboard as a ConfigMap for Grafana's sidecar.
     enabled: false
-    # Where it looks for them; empty means the namespace of the release.
+    # The namespace of that ConfigMap. Empty means the namespace of the release.
     namespace: ""
-    # Labels that it looks for.
+    # The labels by which the sidecar selects dashboards.
     labels: {grafana_dashboard: "1"}

@@ -16,6 +16,7 @@ from collections.abc import Sequence
 
 import machine
 import stages
+from record import Record
 from stages import Load, Stage
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -69,8 +70,8 @@ def minutes(seconds: float) -> str:
 
 
 class Run:
-    def __init__(self, logs: pathlib.Path) -> None:
-        self.logs = logs
+    def __init__(self, logs: pathlib.Path, record: Record | None = None) -> None:
+        self.logs, self.record = logs, record
         self.total = Count()
         self.broken: list[str] = []
         self.stopped = False
@@ -111,12 +112,16 @@ class Run:
     def stage(self, stage: Stage) -> tuple[Count, float]:
         began = time.monotonic()
         self.log_of(stage).write_bytes(b"")
+        if self.record:
+            self.record.forget(stage.name)
         if stage.prepare and self.command(stage, stage.prepare).failed:
             return Count(failed=1), time.monotonic() - began
         return sum((self.command(stage, text) for text in stage.commands), Count()), time.monotonic() - began
 
     def report(self, stage: Stage, count: Count, seconds: float) -> None:
         self.total += count
+        if self.record and not (count.failed or count.skipped or self.stopped):
+            self.record.add(stage.name, count.passed)
         log = self.log_of(stage).read_text(errors="replace")
         reason = re.search(r"^skipped: (.*)", log, re.M)
         note = f"  {count.skipped} skipped: {reason[1] if reason else 'see the log'}" if count.skipped else ""
@@ -128,6 +133,18 @@ class Run:
         self.stopped |= stage.essential
         print(f"== {stage.name:<10} {count.passed:4} passed, {count.failed} FAILED  {took}  ({os.path.relpath(self.log_of(stage))})")
         print("".join("    " + line + "\n" for line in excerpt(log)), end="", flush=True)
+
+    def resume(self, chosen: Sequence[Stage]) -> list[Stage]:
+        """Counts the stages that have passed, and returns the others. The build is repeated, since it may have been of other code."""
+        rest = []
+        for stage in chosen:
+            tests = self.record.passed(stage.name) if self.record and not stage.essential else None
+            if tests is None:
+                rest.append(stage)
+            else:
+                self.total += Count(tests)
+                print(f"== {stage.name:<10} {tests:4} passed earlier on this commit", flush=True)
+        return rest
 
     def all(self, chosen: Sequence[Stage]) -> None:
         waiting = list(chosen)
@@ -160,6 +177,18 @@ def phases_of(names: Sequence[str], acceptance: bool, kodo: bool = False, kodo_s
     return [tuple(known[name] for name in known if name in wanted)]
 
 
+def part_of_gate(run: Run, phases: list[Sequence[Stage]], words: Sequence[str]) -> list[Sequence[Stage]]:
+    """Applies the arguments of scripts/release-gate.sh."""
+    known, names = [stage.name for phase in phases for stage in phase], set(words) - {"--resume"}
+    for name in sorted(names.difference(known)):
+        sys.exit(f"Error: this gate has no stage \"{name}\". It takes --resume and these stages: {' '.join(known)}")
+    if words and not (run.record and run.record.commit):
+        sys.exit("Error: the gate runs in parts only on a commit, and `git status` shows changes")
+    if names:
+        phases = [[stage for stage in phase if stage.name in names or stage.essential] for phase in phases]
+    return [run.resume(phase) if "--resume" in words else phase for phase in phases]
+
+
 def impossible(chosen: Sequence[Stage], may_skip: bool) -> list[Stage]:
     """Names the stages that this machine cannot run. Unless they may be skipped, that ends the run."""
     by_obstacle = collections.defaultdict(list)
@@ -180,12 +209,17 @@ def set_up(chosen: Sequence[Stage]) -> bool:
 
 
 def main() -> int:
-    acceptance = sys.argv[1:] == ["gate"] and os.environ.get("K8S_ACCEPTANCE") == "1"
-    kodo, kodo_source = sys.argv[1:] == ["gate"] and os.environ.get("KODO_ACCEPTANCE") == "1", bool(os.environ.get("KODO_SOURCE_DIR"))
-    phases = phases_of(sys.argv[1:], acceptance, kodo, kodo_source)
+    gate = sys.argv[1:2] == ["gate"]
+    acceptance = gate and os.environ.get("K8S_ACCEPTANCE") == "1"
+    kodo, kodo_source = gate and os.environ.get("KODO_ACCEPTANCE") == "1", bool(os.environ.get("KODO_SOURCE_DIR"))
+    phases = phases_of(["gate"] if gate else sys.argv[1:], acceptance, kodo, kodo_source)
     if not sys.argv[1:] and not os.environ.get("CI"):
         os.environ.setdefault("SIM_SECONDS", "60")  # a third of the fresh seeds that CI runs
-    run, began = Run(ROOT / "build" / "test"), time.monotonic()
+    record = Record(ROOT, ROOT / "build" / "gate") if gate else None
+    run, began = Run(ROOT / "build" / "test", record), time.monotonic()
+    whole = [stage.name for phase in phases for stage in phase]
+    if gate:
+        phases = part_of_gate(run, phases, sys.argv[2:])
     chosen = [stage for phase in phases for stage in phase] + list(stages.SUITE if "setup" in sys.argv[1:] else ())
     skipped = impossible(chosen, may_skip=sys.argv[1:] in (["all"], ["rest"], ["setup"]) and not os.environ.get("CI"))
     phases = [[stage for stage in phase if stage not in skipped] for phase in phases]
@@ -214,6 +248,9 @@ def main() -> int:
     if run.stopped and not run.total.failed:
         print("FAIL the run was interrupted")
         run.total += Count(failed=1)
+    if record and record.commit:
+        left = " ".join(name for name in whole if record.passed(name) is None)
+        print(f"== {record.commit[:8]} " + (f"has yet to pass: {left}" if left else "has passed every stage of the gate"))
     print("\nfailed: " + " ".join(run.broken) if run.broken else "")
     print(run.total)
     return 1 if run.total.failed else 0

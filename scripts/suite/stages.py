@@ -137,7 +137,8 @@ GATE = (
       for name, needs in (("debian-12", "chroots"), ("debian-13", "chroots"), ("conda", "chroots micromamba"))),
 )
 
-# The acceptances mostly wait, so they run on two clusters side by side.
+# The acceptances mostly wait, so they run on two clusters side by side. Each names all earlier users of its cluster, because a
+# resumed gate may leave out any of them.
 K8S_ACCEPTANCE = (
     Stage("k8s-multi", Load.WAITS,
           ("scripts/k8s-multi-acceptance --part main", "python3 -m tests.k8s.swap", "HELM=helm4 python3 -m tests.k8s.swap"),
@@ -145,8 +146,10 @@ K8S_ACCEPTANCE = (
     Stage("acceptance", Load.WAITS,
           ("K8S_CLUSTER=2 scripts/k8s-multi-acceptance --part incidents", "K8S_CLUSTER=2 IPV6=1 HELM=helm4 scripts/k8s-acceptance"),
           needs="nodes prometheus"),
-    Stage("k8s-secure", Load.WAITS, ("HELM=helm4 scripts/k8s-secure-acceptance",), after=("k8s-multi",), needs="nodes"),
-    Stage("k8s-declared", Load.WAITS, ("scripts/k8s-declared-acceptance",), after=("k8s-secure",), needs="nodes"),
+    Stage("k8s-secure", Load.WAITS, ("HELM=helm4 scripts/k8s-secure-acceptance",), after=("k8s-multi", "kubernetes"), needs="nodes"),
+    Stage("k8s-declared", Load.WAITS, ("scripts/k8s-declared-acceptance",), after=("k8s-secure", "k8s-multi", "kubernetes"), needs="nodes"),
+    Stage("k8s-upgrade", Load.WAITS, ("scripts/k8s-upgrade-acceptance",), after=("k8s-declared", "k8s-secure", "k8s-multi", "kubernetes"),
+          needs="nodes"),
 )
 
 KODO = Stage("kodo", Load.WAITS,

@@ -85,12 +85,12 @@ def test_image_change():
 
 
 def test_production_limits(tree):
-    """The example as it is installed must protect the disk, and the variables that the reference gives must lift that."""
+    """The example as it is installed must protect the disk, and the variables that the manual gives must lift that."""
     broker = "env RUSTQUEUE_DATA_PATH=example-data %s $PROGRAMS/rustqueued --config rustqueued.example.toml"
     with sandbox.terminal(broker % "", tree, "disk_pressure_on"):
         disk = json.loads(request(4151, "GET", "/v1/observe/head")[1])["disk"]
         assert (disk["high_watermark_percent"], disk["low_watermark_percent"], disk["min_free_bytes"]) == (85, 75, 10 << 30), disk
-    variables = re.search(r"^RUSTQUEUE_DISK_HIGH.*", (ROOT / "docs/reference/configuration.md").read_text(), re.M)[0]
+    variables = " ".join(re.findall(r"RUSTQUEUE_(?:DISK|MIN_FREE)_\w+=\d+", (ROOT / "docs/install.md").read_text()))
     with sandbox.terminal(broker % variables, tree, "serving"):
         has_development_disk_limits(4151)
         assert sandbox.paste("curl -d hello 'http://127.0.0.1:4151/pub?topic=greetings'", tree) == "OK", "the publish failed"
@@ -142,7 +142,8 @@ def test_cluster_under_systemd(tree):
     """The cluster page's unit starts discovery, the proxy and the Console with its environment file, and they find the Broker."""
     page = re.sub(r"10\.0\.0\.1:4151[\d.:,]*", "127.0.0.1:4261", (ROOT / "docs/operations/cluster.md").read_text())
     page = re.sub(r"10\.0\.1\.\d", "127.0.0.1", page)
-    variables, unit = re.findall(r"^```ini\n(.*?)^```$", page, re.M | re.S)
+    [variables] = re.findall(r"^```ini\n(.*?)^```$", page, re.M | re.S)
+    unit = (ROOT / "docs/operations/rustqueue@.service").read_text()
     command = re.search(r"^ExecStart=/usr/bin/(.*)", unit, re.M)[1]
     follow = re.search(r"^discovery_urls = .*", page, re.M)[0]
     (tree / "member.toml").write_text("[node]\n%s\n[network]\ntcp_address = ':4260'\nhttp_address = ':4261'\n"

@@ -5,6 +5,7 @@ from typing import Any, Iterator
 import yaml
 
 from tests.helm import chart, values_schema
+from tests.helm.difference import difference, faults
 
 ORIGINALS = chart.ROOT / "k8s" / "crds"
 # An annotation of this size is the most that client-side apply can write.
@@ -52,6 +53,14 @@ def rights(manifests: list[chart.Object], kind: str) -> list[str]:
     return sorted({"%s %s/%s" % (verb, group, resource) for rule in rules for group in rule["apiGroups"] for resource in rule["resources"] for verb in rule["verbs"]})
 
 
+def completed(value: Any, schema: chart.Object) -> Any:
+    """With the defaults that the API server adds."""
+    if not isinstance(value, dict) or "properties" not in schema:
+        return value
+    defaults = {name: field["default"] for name, field in schema["properties"].items() if "default" in field}
+    return {name: completed(item, schema["properties"][name]) for name, item in (defaults | value).items()}
+
+
 def served() -> set[str]:
     """Names of the metrics that the programs write."""
     sources = (path.read_text() for path in (chart.ROOT / "core").rglob("*.cc"))
@@ -87,6 +96,11 @@ def cases() -> Iterator[tuple[str, str | None]]:
     for kind in ("Role", "ClusterRole"):
         differ = set(rights(ours, kind)) ^ set(rights(other, kind))
         yield "the operator's %s is that of k8s/operator.yaml" % kind, ", ".join(sorted(differ)) or None
+
+    plain = yaml.safe_load((chart.ROOT / "k8s" / "rustqueue.yaml").read_text())
+    new = chart.objects(chart.render({"queue": {"image": plain["spec"]["image"]}}, "-f", str(chart.CHART / "values-new.yaml")))
+    specs = [completed(each["spec"], chart.definition("rustqueues")["spec"]) for each in (plain, new["RustQueue/rustqueue"])]
+    yield "k8s/rustqueue.yaml is what values-new.yaml installs", faults({}, difference(*specs))
 
     dashboard = (chart.CHART / "dashboards" / "rustqueue.json").read_text()
     panels = json.loads(dashboard)["panels"]

@@ -1,12 +1,11 @@
-"""The health script for Argo CD that the manual has, in the Lua that Argo CD runs, on what the operator writes."""
-import re
+"""The health script for Argo CD, in the Lua that Argo CD runs, on what the operator writes."""
 from typing import Iterator
 
 import lupa.lua51, yaml
 
 from tests.helm import chart
 
-PAGE = chart.ROOT / "docs" / "operations" / "kubernetes.md"
+PATCH = chart.ROOT / "k8s" / "argocd-health.yaml"
 KEY = "resource.customizations.health.rustqueue.io_RustQueue"
 
 
@@ -27,9 +26,8 @@ CASES = [
 
 
 def cases() -> Iterator[tuple[str, str | None]]:
-    blocks = [block for block in re.findall(r"```yaml\n(.*?)```", PAGE.read_text(), re.S) if KEY in block]
     lua = lupa.lua51.LuaRuntime()
-    judge = lua.eval("function(obj) %s end" % yaml.safe_load(blocks[0])[KEY])
+    judge = lua.eval("function(obj) %s end" % yaml.safe_load(PATCH.read_text())["data"][KEY])
     for name, thing, wanted in CASES:
         found = judge(lua.table_from(thing, recursive=True))
         good = found["status"] == wanted and (thing.get("status", {}).get("observedGeneration") != 2 or found["message"] == thing["status"]["message"])

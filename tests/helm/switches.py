@@ -114,6 +114,13 @@ SWITCHES = [
            {CONSOLE_POD + ".nodeSelector": {"pool": "system"}, CONSOLE_POD + ".tolerations": [TOLERATION], CONSOLE_POD + ".priorityClassName": "high"}),
     Switch("another chart depends on this one", {"global": {"imageRegistry": "x"}, "enabled": True}),
 
+    Switch("keys of the Broker in every form",
+           {"queue": {"brokerConfig": {"queue": {"max_defer_ms": "1h", "max_ack_gap": None}, "queue.max_defer_ms": "7d",
+                                       "limits.node_gap_bytes": 10737418240, "limits.max_channel_consumers": 0,
+                                       "metrics": {"statsd_memory": False, "statsd_prefix": "", "latency_quantiles": [0.5, 0.99]}}}},
+           {SPEC + ".brokerConfig": {"queue.max_defer_ms": "7d", "limits.node_gap_bytes": "10737418240",
+                                     "limits.max_channel_consumers": "0", "metrics.statsd_memory": "false",
+                                     "metrics.statsd_prefix": "", "metrics.latency_quantiles": "0.5,0.99"}}),
     Switch("values-production.yaml", yaml.safe_load((CHART / "values-production.yaml").read_text()),
            {SPEC + ".minBrokers": 3, SPEC + ".rollout.timeoutSeconds": 3600,
             SPEC + ".brokerResources.cpuRequest": "1", SPEC + ".brokerResources.memoryRequest": "2Gi", SPEC + ".brokerResources.memoryLimit": "2Gi"}),

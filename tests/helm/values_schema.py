@@ -68,6 +68,7 @@ def queue() -> Schema:
     spec["image"].pop("minLength")
     for entry in (spec["topics"]["items"], spec["topics"]["items"]["properties"]["channels"]["items"]):
         entry["type"] = ["object", "string"]    # The chart makes an object of a name alone.
+    spec["brokerConfig"] = {"type": "object"}   # The chart also takes sections, booleans and lists. The operator judges the keys.
     spec["imagePullPolicy"] = PULL
     spec["minFreeBytes"].update(type=["integer", "string", "null"], maxLength=0)
     spec["kodoCompatibility"]["properties"].update(brokerMemoryRequest={"type": ["string", "number"]}, brokerCpuRequest={"type": ["string", "number"]})

@@ -72,7 +72,11 @@ def compose(_):
         need(service.get(key) == value, "%s: %s" % (key, service.get(key)))
     need(document["services"]["console"]["ports"] == ["127.0.0.1:4180:4180"], "the Console is not on loopback alone")
     need("rustqueue-data" in document["volumes"], "volumes")
-    cluster = {name: one for name, one in document["services"].items() if one.get("profiles") == ["cluster"]}
+    cluster = {name: one for name, one in document["services"].items() if "proxy" in one.get("profiles", [])}
+    both = [one for one in document["services"].values() if "cluster" in one.get("profiles", ["cluster"])]
+    for started in (both, cluster.values()):
+        ports = [port.split(":")[-2] for one in started for port in one.get("ports", [])]
+        need(len(set(ports)) == len(ports), "services that start together share a port: %s" % ports)
     for name in ("broker-1", "broker-2", "broker-3"):
         need(DEVELOPMENT_DISK_LIMITS.items() <= cluster[name]["environment"].items(), "%s has production disk limits" % name)
     discoveries = [name for name, one in cluster.items() if one.get("entrypoint") == ["/usr/local/bin/rustqueue-discovery"]]

@@ -317,7 +317,7 @@ def reinstalled(test):
 def upgraded(test):
     before = test.queue.uids()
     test.kube.run("apply", "--server-side", "--force-conflicts", "-f", str(test.chart / "crds"))
-    test.queue.helm("upgrade", {"queue": {"followOwners": False}})  # The release notes name this one default that restarts Brokers.
+    test.queue.helm("upgrade", {"queue": {"followOwners": False}})  # The changelog names this one default that restarts Brokers.
     test.queue.settled(1)
     test.rolled_out()
     need(test.queue.uids() == before, "the Broker was replaced")

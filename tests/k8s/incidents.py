@@ -31,6 +31,13 @@ def apply_definitions(test, chart):
     test.kube.run("apply", "--server-side", "--force-conflicts", "-f", str(chart / "crds"))
 
 
+def chart_of(commit, folder):
+    archive = subprocess.run(["git", "-C", ROOT, "archive", commit, "helm/rustqueue"], check=True, capture_output=True).stdout
+    with tarfile.open(fileobj=io.BytesIO(archive)) as files:
+        files.extractall(folder / "released")
+    return folder / "released" / "helm" / "rustqueue"
+
+
 def three_brokers(test):
     """On local volumes of 8Gi, with the chart's defaults for storage. A row that leaves the cluster healthy passes it on."""
     if getattr(test, "installed", None) != "three":
@@ -223,10 +230,7 @@ def surge(test):
 
 @row("N8", "helm upgrade from the chart and images of %s keeps a backlog" % RELEASE, machine=True)
 def from_release(test):
-    archive = subprocess.run(["git", "-C", ROOT, "archive", RELEASE, "helm/rustqueue"], check=True, capture_output=True).stdout
-    with tarfile.open(fileobj=io.BytesIO(archive)) as files:
-        files.extractall(test.folder / "released")
-    chart = test.folder / "released" / "helm" / "rustqueue"
+    chart = chart_of(RELEASE, test.folder)
     for node in test.nodes:
         test.machine.load(node, *test.images.released())
     test.machine.disks(clear(test, test.nodes[:3]))

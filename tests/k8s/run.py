@@ -4,14 +4,15 @@
     python3 -m tests.k8s.run base|multi --context NAME                                             on one that is there, which has the images of images.py and a default storage class
 
 base has one Broker and multi three; kodo, which runs like them, takes the Kodo profile through its life on six Nodes that enforce NetworkPolicies.
-secure tries queue.requireCredentials on three such Nodes, and declared tries queue.topics. IPV6=1 starts a cluster without IPv4, and HELM=helm4 uses Helm 4.
+secure tries queue.requireCredentials on three such Nodes, declared tries queue.topics, and upgrade comes from the last release.
+IPV6=1 starts a cluster without IPv4, and HELM=helm4 uses Helm 4.
 The rows N1 to N8 of multi (incidents.py) can each run alone. `--part incidents` runs only those, and `--part main` only the others.
 One line a row; logs and objects of what failed are kept; a last line `N passed, N failed`.
 """
 import argparse, os, pathlib, shutil, subprocess, sys, time
 
 from tests.compat import build
-from tests.k8s import base, declared, incidents, kodo, multi, secure  # noqa: F401  They hold the rows.
+from tests.k8s import base, declared, incidents, kodo, multi, secure, upgrade  # noqa: F401  They hold the rows.
 from tests.k8s.cluster_under_test import Queue
 from tests.k8s.images import OLDER, OLDER_RELEASE, Images
 from tests.k8s.kube import Kube, until
@@ -64,7 +65,7 @@ def refused():
 
 def main():
     parser = argparse.ArgumentParser(usage=__doc__)
-    parser.add_argument("which", choices=("base", "multi", "kodo", "secure", "declared"))
+    parser.add_argument("which", choices=("base", "multi", "kodo", "secure", "declared", "upgrade"))
     parser.add_argument("--only", default="")
     parser.add_argument("--part", choices=("main", "incidents"))
     parser.add_argument("--context")

@@ -117,7 +117,7 @@ spec:
                 nodeDeliveryInflightBytes:
                   type: integer
                   format: int64
-                  description: "Bytes of messages that one Broker may have with its consumers; at least twice connectionDeliveryInflightBytes."
+                  description: "Message bytes that a Broker has not yet written to its consumers; at least twice connectionDeliveryInflightBytes."
                   minimum: 1
                   maximum: 4294967295
                   default: 536870912
@@ -215,6 +215,12 @@ spec:
                             - name
                     required:
                       - name
+                brokerConfig:
+                  type: object
+                  description: "Further keys of the Broker's configuration, such as queue.max_defer_ms: 7d. Put true and false in quotes, and separate the items of a list with commas. A change replaces the Brokers one after another."
+                  default: {}
+                  additionalProperties:
+                    x-kubernetes-int-or-string: true
                 maxMessageBytes:
                   type: integer
                   format: int64
@@ -242,7 +248,7 @@ spec:
                   default: 60
                 publishAckMode:
                   type: string
-                  description: "What OK to a publish means: durable, on disk; write_ack, given to the kernel; nsq_relaxed, taken."
+                  description: "When a publish gets its OK: after the fsync with durable, and after the write with write_ack and nsq_relaxed."
                   enum:
                     - durable
                     - write_ack
@@ -337,7 +343,7 @@ spec:
                 proxyTcpMaxConnectionAgeSeconds:
                   type: integer
                   format: int64
-                  description: "After this time the proxy ends a producer's connection, so that producers spread again; 0 never does."
+                  description: "After this time the proxy moves a producer to another Broker, or closes a tunnel. 0 turns that off."
                   minimum: 0
                   default: 300
                 proxyService:

@@ -9,14 +9,6 @@
   {{- if not $queue.clientTlsSecretName -}}
     {{- fail (printf "%s requires queue.clientTlsSecretName" $setting) -}}
   {{- end -}}
-  {{- /* The API server drops a field that its CRD lacks, and the cluster would stay open. */ -}}
-  {{- if and .Values.rbac.clusterRead (not (and .Release.IsUpgrade .Values.crds.upgradeJob.enabled)) -}}
-    {{- range ((lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" "rustqueues.rustqueue.io").spec).versions -}}
-      {{- if not .schema.openAPIV3Schema.properties.spec.properties.requireCredentials -}}
-        {{- fail (printf "%s requires the CRDs of this chart: kubectl apply --server-side --force-conflicts -f helm/rustqueue/crds" $setting) -}}
-      {{- end -}}
-    {{- end -}}
-  {{- end -}}
 {{- end -}}
 {{- if $queue.requireCredentials -}}
   {{- if not (or ($queue.auth).addresses (eq (toString ($queue.clientTls).clientAuth) "require-verify")) -}}

@@ -64,6 +64,22 @@ Numbers pass through JSON, which writes those that are valid here without an exp
 {{- toJson $entries -}}
 {{- end -}}
 
+{{- /* Adds the keys of .from to .into by their dotted names, because --set makes a map of each dot. A dotted key sorts last, and wins. */ -}}
+{{- define "rustqueue.dotted" -}}
+{{- range $name, $value := .from -}}
+  {{- $key := print $.prefix $name -}}
+  {{- if kindIs "map" $value -}}
+    {{- include "rustqueue.dotted" (dict "from" $value "prefix" (print $key ".") "into" $.into) -}}
+  {{- else if kindIs "slice" $value -}}
+    {{- $_ := set $.into $key (join "," $value) -}}
+  {{- else if kindIs "invalid" $value -}}
+    {{- $_ := unset $.into $key -}}
+  {{- else -}}
+    {{- $_ := set $.into $key $value -}}
+  {{- end -}}
+{{- end -}}
+{{- end -}}
+
 {{- /* The values of the object: those below queue, what holds for every Pod, what the Console needs, and what the Kodo profile fixes. No storage class is the default one,
 which is not what the definition does without that field. */ -}}
 {{- define "rustqueue.values" -}}
@@ -100,6 +116,8 @@ which is not what the definition does without that field. */ -}}
   {{- $_ := set $all "podTemplate" $pods -}}
 {{- end -}}
 {{- $_ := set $all "topics" (include "rustqueue.entries" $queue.topics | fromJsonArray) -}}
+{{- $_ := set $all "brokerConfig" dict -}}
+{{- include "rustqueue.dotted" (dict "from" $queue.brokerConfig "prefix" "" "into" $all.brokerConfig) -}}
 {{- toJson $all -}}
 {{- end -}}
 
@@ -108,7 +126,7 @@ which is not what the definition does without that field. */ -}}
 {{- $fields := (index $definition.spec.versions 0).schema.openAPIV3Schema.properties.spec.properties -}}
 {{- $values := include "rustqueue.values" . | fromJson -}}
 {{- /* What the command line sets as well, or an older definition does not know, is written only where it says something. */ -}}
-{{- $sparse := list "auth" "brokerDisruptionBudget" "clientTls" "consoleManagementEnabled" "followOwners" "imagePullSecrets" "ipFamilies" "ipFamilyPolicy" "kodoCompatibility" "networkPolicy" "podSecurity" "podTemplate" "proxyService" "requireCredentials" "rollout" "topics" -}}
+{{- $sparse := list "auth" "brokerConfig" "brokerDisruptionBudget" "clientTls" "consoleManagementEnabled" "followOwners" "imagePullSecrets" "ipFamilies" "ipFamilyPolicy" "kodoCompatibility" "networkPolicy" "podSecurity" "podTemplate" "proxyService" "requireCredentials" "rollout" "topics" -}}
 {{- /* Were rollout to go when its last value does, Helm would take with it what the command line has set there. */ -}}
 {{- $spec := dict "rollout" dict -}}
 {{- range $name, $schema := omit $fields "maintenance" -}}
@@ -128,6 +146,7 @@ which is not what the definition does without that field. */ -}}
   {{- fail "queue.kodoCompatibility.cleanupEnabled is disabled until cluster-wide atomic deletion is available" -}}
 {{- end -}}
 {{- include "rustqueue.accessRefusals" . -}}
+{{- include "rustqueue.crdRefusals" . -}}
 {{- if $kodo.enabled -}}
   {{- if not (or (eq .Values.queue.imagePullPolicy "Never") (regexMatch "@sha256:[0-9a-f]{64}$" .Values.queue.image)) -}}
     {{- fail "queue.kodoCompatibility.enabled requires queue.image pinned by @sha256, or queue.imagePullPolicy=Never for a preloaded local image" -}}

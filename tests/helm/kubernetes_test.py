@@ -1,0 +1,41 @@
+"""The chart over the CRDs of the first release, on a real kube-apiserver."""
+import json, os, pathlib, subprocess
+
+import pytest
+
+from tests.cluster.api_server import Api, enter_own_network
+from tests.support import ROOT
+from tests.support.waiting import until
+
+pytestmark = pytest.mark.namespaces("--net")
+CHART = ROOT / "helm" / "rustqueue"
+
+
+def test_a_value_that_the_CRD_would_drop_is_refused_and_arrives_with_the_new_CRD(workspace):
+    enter_own_network()
+    cache = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache")
+    tools = pathlib.Path(os.environ.get("K8S_DIR") or cache / "k8s") / "bin"
+    environment = os.environ | {"KUBECONFIG": Api(workspace).folder + "/kubeconfig"}
+
+    def run(tool, *words, status=0):
+        done = subprocess.run([tools / tool, *words], env=environment, capture_output=True, text=True, timeout=300)
+        assert done.returncode == status, done.stderr
+        return done.stderr if status else done.stdout
+
+    run("helm", "install", "q", ROOT / "tests/k8s/released/rustqueue-0.10.1.tgz")
+    upgrade = ("helm", "upgrade", "q", CHART, "-f", CHART / "values-new.yaml", "--set",
+               "queue.topics[0].name=orders,nodeSelector.pool=a,queue.brokerConfig.queue.max_defer_ms=7d")
+    said = run(*upgrade, status=1)
+    for words in ("spec.topics", "spec.brokerConfig", "spec.podTemplate.proxy.nodeSelector", "requires the CRDs of this chart"):
+        assert words in said
+    run("kubectl", "apply", "--server-side", "--force-conflicts", "-f", CHART / "crds")
+
+    def spec():
+        return json.loads(run("kubectl", "get", "rustqueue/rustqueue", "-o", "json"))["spec"]
+    until("the new CRD is served", lambda: "brokerConfig" in spec())
+    run(*upgrade)
+    assert spec()["topics"][0]["name"] == "orders"
+    assert spec()["brokerConfig"] == {"queue.max_defer_ms": "7d", "queue.unsynced_finishes": "64"}
+    run("helm", "rollback", "q")
+    assert spec()["brokerConfig"] == {}
+    run("kubectl", "create", "-n", "kube-public", "--dry-run=server", "-f", ROOT / "k8s/rustqueue.yaml", "-f", ROOT / "k8s/ledger.yaml")

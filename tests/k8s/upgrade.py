@@ -1,0 +1,103 @@
+"""From the last release to this tree and back, by the commands of the manual, with a backlog and a ledger throughout."""
+import re, shlex, subprocess
+from typing import Any
+
+from tests.k8s.base import SMALL, consume
+from tests.k8s.cluster_under_test import HELM
+from tests.k8s.images import NEWER
+from tests.k8s.incidents import apply_definitions, backlog_on, chart_of
+from tests.k8s.kube import need, until
+from tests.k8s.multi import BROKERS, ELIGIBLE, url
+from tests.k8s.pods import Ledger
+from tests.k8s.rows import row
+from tests.support import ROOT
+
+LAST_RELEASE, LAST = "2c634736", "rustqueue:last"
+
+
+def paste(test: Any, heading: str) -> None:
+    """Runs the first block under a heading of the manual, with this test's namespace, images and programs."""
+    page = (ROOT / "docs/operations/kubernetes.md").read_text().partition("# %s\n" % heading)[2]
+    block = re.findall(r"^```sh\n(.*?)^```$", page, re.M | re.S)[0].replace("-n prod", "-n " + test.kube.namespace)
+    block = re.sub(r"REGISTRY/rustqueue:\S+", NEWER + " --set operator.image.tag=newer", block).replace("REVISION", "1")
+    block = block.replace("helm ", HELM + " ").replace("rustqueuectl ", shlex.quote(test.queue.program) + " --proxied ")
+    done = subprocess.run(["timeout", "900", "bash", "-ec", block], cwd=ROOT, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+    need(done.returncode == 0, (done.stdout + done.stderr)[-800:])
+
+
+def runs(test: Any, image: str) -> None:
+    test.kube.run("rollout", "status", "deployment/rustqueue-rustqueue-operator", "--timeout=180s")
+    test.queue.settled(3, 420)
+    test.rolled_out()
+    need(test.queue.images_in_use() == {image}, str(test.queue.images_in_use()))
+
+
+def add_backlog(test: Any, name: str) -> None:
+    test.backlogs |= {name + broker: backlog_on(test, broker, name + broker) for broker in BROKERS}
+
+
+def need_long_delay(test: Any, status: int) -> None:
+    found = [test.clients.ask(url(broker, "/pub?topic=later&defer=172800000"), "POST", body="x")[0] for broker in BROKERS]
+    need(found == [status] * 3, "a delay of two days gets %s" % found)
+
+
+@row("U1", "the chart and the images of %s run three Brokers with a backlog" % LAST_RELEASE, machine=True)
+def install(test: Any) -> None:
+    chart = chart_of(LAST_RELEASE, test.folder)
+    for node in test.nodes:
+        test.machine.load(node, *test.images.released(LAST_RELEASE, LAST))
+        test.label(node, ELIGIBLE + "=true")
+    apply_definitions(test, chart)
+    test.kube.run("wait", "--for=condition=Established", "--timeout=60s", "-f", str(chart / "crds"))
+    test.queue.values = {"queue": {**SMALL, "image": LAST, "storageFeatureLevel": 3}, "operator": {"image": {"tag": "last"}}}
+    test.queue.run_helm("install", "rustqueue", str(chart), "-f", test.queue.values_file(), "--skip-crds")
+    runs(test, LAST)
+    test.backlogs, test.ledger = {}, Ledger(test.kube, rate=200)
+    add_backlog(test, "old-")
+    test.ledger.start()
+
+
+@row("U2", "the manual's commands upgrade it", machine=True)
+def upgraded(test: Any) -> None:
+    paste(test, "Upgrade")
+    runs(test, NEWER)
+    add_backlog(test, "new-")
+
+
+@row("U3", "a wrong key is refused with its name, and no Pod is touched", machine=True)
+def wrong_key(test: Any) -> None:
+    def state() -> object:
+        return test.queue.uids(), test.kube.get("statefulset", "rustqueue")["metadata"]["generation"]
+    before = state()
+    test.queue.run_helm("upgrade", "rustqueue", str(test.chart), "--reuse-values", "--set", "queue.brokerConfig.queue.max_defer=7d")
+    message = test.queue.wait("ReconcileError")["message"]
+    test.queue.run_helm("rollback", "rustqueue")
+    test.queue.settled(3)
+    need('unknown key "queue.max_defer"' in message, message)
+    need(state() == before, "the Brokers have changed")
+
+
+@row("U4", "a key of brokerConfig takes effect on every Broker", machine=True)
+def right_key(test: Any) -> None:
+    need_long_delay(test, 400)
+    paste(test, "Broker settings")
+    runs(test, NEWER)
+    need_long_delay(test, 200)
+
+
+@row("U5", "the manual's commands roll it back, and nothing is missing", machine=True)
+def rolled_back(test: Any) -> None:
+    paste(test, "Roll back")
+    runs(test, LAST)
+    report = test.ledger.finish()
+    test.note("%d acknowledged, %d missing" % (report["acknowledged"], report["missing"]))
+    for topic, bodies in test.backlogs.items():
+        consume(test, topic, bodies)
+
+
+@row("U6", "the manual's commands uninstall it", machine=True)
+def uninstalled(test: Any) -> None:
+    test.queue.run_helm("uninstall", "rustqueue")
+    paste(test, "Uninstall")
+    until("nothing is left", lambda: not test.kube.list("pods,pvc", "app.kubernetes.io/instance=rustqueue"), 120, 1)
+    need(not test.kube.get("crd", "rustqueues.rustqueue.io"), "the CRD is still there")

@@ -1,0 +1,61 @@
+"""Settings as people write them, given to the real programs."""
+import subprocess, time
+
+import pytest
+
+from tests.support.cluster import Cluster
+
+
+def check_config(workspace, config="", topics=""):
+    environment = {"RUSTQUEUE_QUEUE_TOPICS_FILE": workspace.file("topics.toml", topics)}
+    return subprocess.run([workspace.programs / "rustqueued", "--check-config", "--config", workspace.file("c.toml", config)],
+                          env=environment, capture_output=True, text=True, timeout=120)
+
+
+@pytest.mark.parametrize("config, topics, status, words", [
+    ('queue.message_retention_seconds = "6M"', "", 0, 'queue.message_retention_seconds: "6M" is read as 6m0s'),
+    ('queue.max_defer_ms = "soon"', "", 1, "queue.max_defer_ms: expected whole milliseconds or a duration"),
+    ('[[topics]]\nname = "a"', "", 1, "queue.topics_file"),
+    ("", 'topics = [{name = "a", ttl_seconds = "6M"}]', 0, "M means minutes"),
+    ("", 'topics = [{name = "a", max_backlog_bytes = "0.4"}]', 1, "expected a size"),
+    ("queue.max_topics = 1", 'topics = ["a", "b"]', 0, "it names 2 Topics"),
+])
+def test_a_slip_is_named(workspace, config, topics, status, words):
+    done = check_config(workspace, config, topics)
+    assert done.returncode == status and words in done.stderr, done
+
+
+def test_a_file_of_dotted_keys_is_refused_and_one_of_Channels_is_not(workspace):
+    for line in ("k%d.a = 1\n", "[k%d.a]\n"):
+        assert "too many dotted keys" in check_config(workspace, topics="".join(line % n for n in range(10_001))).stderr
+    entry = '[[topics]]\nname = "t.%d"\n' + "".join('[[topics.channels]]\nname = "c%d"\n' % n for n in range(11))
+    assert check_config(workspace, topics="".join(entry % n for n in range(1_000))).returncode == 0
+
+
+def test_doctor_finds_more_declared_Topics_than_fit(workspace):
+    cluster = Cluster(workspace, {"queue": {"max_topics": 1, "topics_file": workspace.file("t.toml", 'topics = ["a", "b"]')}}, 1)
+    assert b"queue.max_topics" in cluster.ctl("doctor", "--interval", "1s", status=1).stdout
+
+
+def test_variables_and_flags_take_the_same_units(workspace):
+    cluster = Cluster(workspace, brokers=1, env={"RUSTQUEUE_QUEUE_MAX_DEFER_MS": "1w"})
+    for delay in ("3 days", "30 min", "1.5h", "1w"):
+        cluster.ctl("pub", "t", "x", "--defer", delay)
+    cluster.ctl("pub", "t", "x", "--defer", "8d", status=1)
+    assert b"M means minutes" in cluster.ctl("pub", "t", "x", "--defer", "6M").stderr
+    cluster.add_discovery("--endpoint-slice-timeout-ms", "2s").wait_healthy()
+    cluster.add_proxy("--max-body-bytes", "1KiB", "--shutdown-grace-seconds", "1m").wait_for_brokers(1)
+    cluster.proxy.post("/pub?topic=t", b"x" * 1024)
+    cluster.proxy.post("/pub?topic=t", b"x" * 1025, want=413)
+
+
+def test_a_compact_date_is_a_date_and_a_bare_number_gets_a_warning(workspace):
+    cluster = Cluster(workspace, brokers=1)
+    cluster.environment["TZ"] = "UTC"
+    cluster.create("t", "c")
+    day = time.gmtime(time.time() - 2 * 86400)
+    for form in ("%Y%m%d", "%Y%m%d1200"):
+        done = cluster.ctl("channel", "rewind", "t", "c", "--to", time.strftime(form, day), "--yes")
+        assert time.strftime("%Y-%m-%d", day).encode() in done.stdout
+    assert b"18m50s ago" in cluster.ctl("channel", "rewind", "t", "c", "--to", "1130", "--yes").stderr
+    cluster.ctl("channel", "rewind", "t", "c", "--to", "-2h", "--yes")
