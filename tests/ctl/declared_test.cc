@@ -216,7 +216,7 @@ TEST(RewindTimes, AreReadAsPeopleWriteThem) {
     EXPECT_EQ(read(text), "2026-03-01T12:30:00Z") << text;
   EXPECT_EQ(read("2026-03-01T12:30:00.25Z"), "2026-03-01T12:30:00.250Z");
   EXPECT_EQ(read("Oldest"), "oldest");
-  for (const char* text : {"0", "-0", "25:30", "12:30Z", "2026-03-01T11:30+99", "2026-03-01T11:30+01:60", "2026-02-30",
+  for (const char* text : {"0", "-0", "25:30", "11.30", "12:30Z", "2026-03-01T11:30+99", "2026-03-01T11:30+01:60", "2026-02-30",
                            "1970-01-01T00:00Z", "01.03.2026", "1772368200000000", "99999999d"})
     EXPECT_EQ(read(text), "refused") << text;
   const std::string zone = std::getenv("TZ") == nullptr ? "" : std::getenv("TZ");
@@ -226,8 +226,7 @@ TEST(RewindTimes, AreReadAsPeopleWriteThem) {
   EXPECT_EQ(read("20260301"), "2026-02-28T23:00:00Z");
   EXPECT_EQ(read("31536000"), "2025-03-01T14:30:00Z");
   EXPECT_TRUE(read("9:30").ends_with("T08:30:00Z"));
-  for (const char* text : {"1130", "11.30", "6M ago", "20260230", "202602301200"})
-    EXPECT_NE(service::since_doubt(text), "") << text;
+  for (const char* text : {"1130", "6M ago", "20260230", "202602301200"}) EXPECT_NE(service::since_doubt(text), "") << text;
   for (const char* text : {"2h", "oldest", "20260301", "202603011330", "1772368200"})
     EXPECT_EQ(service::since_doubt(text), "") << text;
   zone.empty() ? unsetenv("TZ") : setenv("TZ", zone.c_str(), 1);

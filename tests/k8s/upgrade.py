@@ -20,7 +20,7 @@ def paste(test: Any, heading: str) -> None:
     page = (ROOT / "docs/operations/kubernetes.md").read_text().partition("# %s\n" % heading)[2]
     block = re.findall(r"^```sh\n(.*?)^```$", page, re.M | re.S)[0].replace("-n prod", "-n " + test.kube.namespace)
     block = re.sub(r"REGISTRY/rustqueue:\S+", NEWER + " --set operator.image.tag=newer", block).replace("REVISION", "1")
-    block = block.replace("helm ", HELM + " ").replace("rustqueuectl ", shlex.quote(test.queue.program) + " --proxied ")
+    block = block.replace("helm ", HELM + " ").replace("rustqueuectl ", shlex.quote(test.queue.program) + " ")
     done = subprocess.run(["timeout", "900", "bash", "-ec", block], cwd=ROOT, stdin=subprocess.DEVNULL, capture_output=True, text=True)
     need(done.returncode == 0, (done.stdout + done.stderr)[-800:])
 
