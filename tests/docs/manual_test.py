@@ -143,7 +143,7 @@ def test_cluster_under_systemd(tree):
     page = re.sub(r"10\.0\.0\.1:4151[\d.:,]*", "127.0.0.1:4261", (ROOT / "docs/operations/cluster.md").read_text())
     page = re.sub(r"10\.0\.1\.\d", "127.0.0.1", page)
     [variables] = re.findall(r"^```ini\n(.*?)^```$", page, re.M | re.S)
-    unit = (ROOT / "docs/operations/rustqueue@.service").read_text()
+    unit = (ROOT / "docs/operations" / "rustqueue@.service").read_text()
     command = re.search(r"^ExecStart=/usr/bin/(.*)", unit, re.M)[1]
     follow = re.search(r"^discovery_urls = .*", page, re.M)[0]
     (tree / "member.toml").write_text("[node]\n%s\n[network]\ntcp_address = ':4260'\nhttp_address = ':4261'\n"
