@@ -34,7 +34,7 @@ packages_of() {
     nodes) packages_of api-server && { [ "$(id -u)" != 0 ] || echo iptables conntrack ipset socat kmod procps e2fsprogs libseccomp2 jq; } ;;
     volumes) echo bindfs btrfs-progs e2fsprogs xfsprogs ;;
     bench) echo libbenchmark-dev faketime ;;
-    docs) packages_of go && echo jq iproute2 ;;
+    docs) packages_of go && packages_of node && echo jq iproute2 ;;
     images) echo skopeo ;;
     chroots) echo debootstrap iproute2 ;;
     builder) echo buildah ;;

@@ -72,7 +72,7 @@ SUITE = (
     Stage("gaps", Load.WAITS, pytest("tests/gaps -m 'not gate'"), prepare="build dev rustqueued"),
     Stage("bench", Load.WAITS, ("scripts/bench smoke",), needs="bench go"),
     Stage("docs", Load.WAITS, pytest("tests/docs"),
-          prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-console", needs="docs"),
+          prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-console rustqueuectl", needs="docs"),
     Stage("corpus", Load.WAITS, ("scripts/fuzz-smoke --replay",)),
     Stage("runner", Load.WAITS, pytest("tests/suite"), prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy"),
     Stage("chart", Load.WAITS, ("scripts/helm-lint",), after=("k8s-tools",), needs="go prometheus"),

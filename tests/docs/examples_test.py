@@ -1,0 +1,143 @@
+"""Runs each producer and worker of examples/ as it stands, on three Brokers. The failures come from the URL that a worker calls."""
+import json, subprocess, threading
+
+import pytest
+
+from tests.compat import build
+from tests.support import ROOT
+from tests.support.cluster import Cluster
+from tests.support.program import Program
+from tests.support.waiting import until
+from tests.support.web import Site
+
+EXAMPLES = ROOT / "examples"
+DELIVERIES = 3
+
+
+@pytest.fixture(scope="module", params=["go-nsq", "pynsq", "nsqjs"])
+def commands(request, shared):
+    folder, roles = EXAMPLES / request.param, ("producer", "worker")
+    if request.param == "go-nsq":
+        build.go_build(folder, shared.folder, "./...")
+        return {role: [shared.folder / role] for role in roles}
+    interpreter, suffix = (build.python_client(), ".py") if request.param == "pynsq" else (build.node(), ".js")
+    return {role: [*interpreter, folder / (role + suffix)] for role in roles}
+
+
+class Application:
+    def __init__(self, workspace, commands):
+        workspace.file("topics.toml", '[[topics]]\nname = "orders"\nchannels = [{ name = "billing", max_deliveries = %d }]\n' % DELIVERIES)
+        self.cluster = Cluster(workspace, {"queue": {"topics_file": "topics.toml", "max_message_bytes": 1000}},
+                               admin_token="the admin").complete()
+        until("the Channel exists", lambda: all((broker.topic("orders") or {}).get("channels") for broker in self.cluster.brokers))
+        self.commands, self.calls, self.handled = commands, [], set()
+        self.lock, self.released = threading.Lock(), threading.Event()
+        self.site = Site(self.answer)
+        self.site.server.socket.listen(128)  # A worker opens 32 connections at once.
+        workspace.callback(self.site.close)
+        workspace.callback(self.released.set)
+
+    def answer(self, _method, _path, _query, body):
+        text = body.decode()
+        with self.lock:
+            self.calls.append(text)
+            fails = len(self.calls) % 10 == 0 or text == "poison"
+        if text.startswith("slow"):
+            self.released.wait()
+        if not fails:
+            self.handled.add(text)
+        return 500 if fails else 200, b"", "text/plain"
+
+    def start(self, role, *arguments, stdin=None):
+        argv = [*build.MEMORY_LIMIT, *self.commands[role], "orders", *arguments]
+        return self.cluster.workspace.enter_context(Program(self.cluster.folder, role, argv, stdin, {"no_proxy": "*"}))
+
+    def worker(self):
+        return self.start("worker", "billing", "http://%s/" % self.site.address, self.cluster.lookup)
+
+    def producer(self):
+        return self.start("producer", self.cluster.proxy.tcp_address, stdin=subprocess.PIPE)
+
+    def channels(self):
+        return [broker.channel("orders", "billing") for broker in self.cluster.brokers]
+
+
+def feed(producer, lines):
+    producer.process.stdin.write("".join(line + "\n" for line in lines).encode())
+    producer.process.stdin.flush()
+    return lines
+
+
+def place(cluster, prefix, count):
+    """Puts jobs on every Broker, because the proxy gives one producer's jobs to one of them."""
+    texts = ["%s-%d" % (prefix, number) for number in range(3 * count)]
+    for index, broker in enumerate(cluster.brokers):
+        broker.publish("orders", [json.dumps({"key": text, "text": text}) for text in texts[index::3]])
+    return texts
+
+
+def test_every_job_is_handled_or_a_dead_letter(workspace, commands):
+    """One call in ten fails. The producer's Broker is killed with messages in flight, and later the proxy is."""
+    app = Application(workspace, commands)
+    cluster, worker, producer = app.cluster, app.worker(), app.producer()
+    jobs = ["job-%d" % number for number in range(300)]
+    sent = feed(producer, ["poison", *jobs[:100]]) + place(cluster, "slow", 1)
+    worker.wait_until("has had them", lambda: set(sent) <= set(app.calls))
+    victim = max(cluster.brokers, key=lambda broker: broker.topic("orders")["published_count"])
+    sent += feed(producer, jobs[100:200])
+    victim.kill()
+    app.released.set()
+    victim.start().wait_open()
+    sent += place(cluster, "later", 10)
+    victim.publish("orders", ["no job"])
+    cluster.proxy.kill()
+    retries = producer.output().count("publishing again")
+    sent += feed(producer, jobs[200:])
+    producer.wait_until("retries", lambda: producer.output().count("publishing again") > retries)
+    cluster.proxy.start()
+    producer.process.stdin.close()
+    assert producer.wait() == 0, producer.tail()
+    worker.wait_until("has emptied the Channel", lambda: not any(cluster.depths("orders", "billing")))
+    worker.stop()
+    bodies = cluster.ctl("dead-letters", "list", "orders", "billing", "--all", "--raw").stdout.decode().splitlines()
+    letters = {body if body == "no job" else json.loads(body)["text"] for body in bodies}
+    assert app.handled | letters == {*sent, "no job"}
+    assert {"poison", "no job"} <= letters and len(letters) < 10, letters
+
+
+def test_sigterm_lets_the_handlers_finish(workspace, commands):
+    app = Application(workspace, commands)
+    worker, slow = app.worker(), place(app.cluster, "slow", 2)
+    worker.wait_until("holds jobs of every Broker", lambda: set(slow) <= set(app.calls))
+    worker.process.terminate()
+    worker.wait_until("takes no more", lambda: all("unready_seconds" in channel for channel in app.channels()))
+    place(app.cluster, "left", 1)
+    app.released.set()
+    assert worker.wait() == 0, worker.tail()
+    until("the Brokers have seen it go", lambda: not any(channel["client_count"] for channel in app.channels()))
+    assert sorted(app.calls) == slow and app.cluster.depths("orders", "billing") == [1, 1, 1]
+
+
+def test_a_permanent_error_ends_the_producer(workspace, commands):
+    producer = Application(workspace, commands).producer()
+    feed(producer, ["x" * 2000])
+    producer.process.stdin.close()
+    assert producer.wait() == 1 and "E_BAD_MESSAGE" in producer.output().splitlines()[-1], producer.tail()
+
+
+def test_doctor_finds_go_nsq_at_its_default(workspace):
+    cluster = Cluster(workspace).complete()
+    cluster.create("orders", "billing")
+    until("discovery lists the owners", lambda: len(cluster.discoveries[0].listed("/lookup?topic=orders")) == 3)
+    workspace.enter_context(Program(workspace.folder, "tail", [
+        *build.MEMORY_LIMIT, build.nsq_programs()["nsq_tail"], "--topic=orders", "--channel=billing", "--max-in-flight=1",
+        "--lookupd-http-address=" + cluster.lookup]))
+    cluster.keep_publishing("orders", per_second=6)
+    until("doctor has the cure", lambda: b"max_in_flight to 3 or more" in cluster.ctl("doctor", "--interval", "1s", status=None).stdout)
+
+
+def test_the_examples_pin_the_tested_versions():
+    tested = ROOT / "tests" / "compat"
+    assert (tested / "python/requirements.txt").read_text().startswith((EXAMPLES / "pynsq/requirements.txt").read_text())
+    ours, theirs = (json.loads((folder / "package.json").read_text())["dependencies"] for folder in (EXAMPLES / "nsqjs", tested / "js"))
+    assert ours.items() <= theirs.items()
