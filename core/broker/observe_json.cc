@@ -137,6 +137,10 @@ void put_head(JsonWriter& json, const NodeView& node, WallTime now) {
   if (node.topics_crc32c) json.key("topics_crc32c").value(*node.topics_crc32c);
   if (!node.topics_doubt.empty()) json.key("topics_doubt").value(node.topics_doubt);
   if (!node.topics_error.empty()) json.key("topics_error").value(node.topics_error);
+  const EngineMetrics& engine = node.engine.metrics();
+  if (engine.declared_over_limit > 0) json.key("declared_over_limit").value(engine.declared_over_limit);
+  if (engine.declared_lost > 0) json.key("declared_lost").value(engine.declared_lost);
+  if (engine.evicted_at_ms > 0) json.key("evicted_at_ms").value(engine.evicted_at_ms);
   put_level_3_remedies(json, node);
   put_node(json, node);
   put_readiness(json, node);

@@ -112,6 +112,7 @@ void Session::run_subscribe(Now now) {
   queue::SubscribeOptions options;
   options.message_timeout_ms = settings_.msg_timeout_ms;
   options.sample_rate = static_cast<std::uint32_t>(settings_.sample_rate);
+  options.via_proxy = via_proxy_;
   const queue::WaiterId waiter = next_waiter();
   add_answer(Kind::none, now);
   subscribing_ = true;
@@ -267,6 +268,7 @@ void Session::finish_identify(Slice body, Now now) {
   if (!granted) return fail(std::move(granted.error()), now);
   settings_ = *granted;
   proxied_ = wish.via_proxy && !settings_.tls && !settings_.snappy && !settings_.deflate;
+  via_proxy_ |= wish.via_proxy;
   proxy_frames_batches_ = wish.frames_batches;
   fails_all_ |= wish.fails_all_on_error;
   client_id_ = std::move(wish.client_id);

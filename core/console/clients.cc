@@ -76,7 +76,7 @@ struct Owner {
   std::string error;
   std::uint64_t waiting = 0, in_flight = 0, deferred = 0, clients = 0;
   std::uint64_t unanswered_seconds = 0, requeues_since_finish = 0, requeuing_seconds = 0;
-  bool paused = false;
+  bool paused = false, any_ready = false;
   std::string_view why = "unknown";
 };
 
@@ -124,6 +124,7 @@ std::optional<Owner> read_owner(const StatsAnswer& answer, std::string_view topi
       for (Client& client : channel.clients) {
         owner.unanswered_seconds = std::max(owner.unanswered_seconds, client.unanswered_seconds);
         client.broker = answer.broker;
+        owner.any_ready = owner.any_ready || client.ready > 0;
         clients.push_back(std::move(client));
       }
       return owner;
@@ -136,11 +137,12 @@ std::uint64_t paused_of(const std::vector<Owner>& owners) {
   return static_cast<std::uint64_t>(std::ranges::count_if(owners, &Owner::paused));
 }
 
-// A silent Broker may hold any backlog. Otherwise consumers that fail decide, and then the owner with the most unfinished
-// messages.
+// A silent Broker may hold any backlog. Otherwise consumers that fail decide, then an owner that is left out, and then the
+// owner with the most unfinished messages.
 std::string_view reason_of_all(const std::vector<Owner>& owners, std::uint64_t grace_seconds) {
   if (owners.empty() || !std::ranges::all_of(owners, &std::string::empty, &Owner::error)) return "unknown";
-  if (std::ranges::count(owners, std::string_view("timing_out"), &Owner::why) > 0) return "timing_out";
+  const auto some = [&](std::string_view why) { return std::ranges::count(owners, why, &Owner::why) > 0; };
+  if (some("timing_out")) return "timing_out";
   if (std::ranges::max(owners, {}, &Owner::unanswered_seconds).unanswered_seconds >= grace_seconds) return "unanswered";
   std::uint64_t requeues = 0;
   for (const Owner& owner : owners) requeues += owner.requeues_since_finish;
@@ -148,6 +150,8 @@ std::string_view reason_of_all(const std::vector<Owner>& owners, std::uint64_t g
       std::ranges::max(owners, {}, &Owner::requeuing_seconds).requeuing_seconds >= grace_seconds)
     return "requeuing";
   if (const std::uint64_t paused = paused_of(owners); paused > 0 && paused < owners.size()) return "partly_paused";
+  if (some("no_clients") && std::ranges::max(owners, {}, &Owner::clients).clients > 0) return "owner_unread";
+  if (some("ready_zero") && std::ranges::any_of(owners, &Owner::any_ready)) return "owner_unready";
   const auto backlog_of = [](const Owner& owner) { return std::tuple(owner.waiting, owner.in_flight, owner.deferred); };
   return std::ranges::max_element(owners, {}, backlog_of)->why;
 }

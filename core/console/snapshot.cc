@@ -10,6 +10,7 @@
 #include "core/base/check.h"
 #include "core/base/hash.h"
 #include "core/console/pick.h"
+#include "core/diagnosis/text.h"
 #include "core/io/ports.h"
 #include "core/wire/tail.h"
 
@@ -193,13 +194,16 @@ void Snapshot::judge() {
   anomalies_.clear();
   if (!site_.listed && api::parse_phase(kube::text_at(site_.cluster, {"phase"})) != api::Phase::ready) {
     const std::string_view phase = kube::text_at(site_.cluster, {"phase"}), message = kube::text_at(site_.cluster, {"message"});
-    anomalies_.push_back({"warning",
-                          "cluster_not_ready",
-                          site_.name,
-                          phase.empty() ? "the operator has not reported on it yet" : fmt::format("{}: {}", phase, message),
-                          {},
-                          {},
-                          "rustqueuectl status " + ctl_flags(site_)});
+    const diagnosis::Text why = phase.empty()
+                                    ? diagnosis::say("the operator has not reported on it yet", "Operator 尚未报告其状态")
+                                    : diagnosis::quoting({}, fmt::format("{}: {}", phase, message));
+    anomalies_.push_back({.severity = diagnosis::kWarning,
+                          .code = "cluster_not_ready",
+                          .subject = site_.name,
+                          .detail = why.en,
+                          .fix = "rustqueuectl status " + ctl_flags(site_),
+                          .detail_zh = why.zh,
+                          .quote = why.quote});
   }
   std::vector<diagnosis::BrokerReport> reports;
   for (const auto& [name, broker] : brokers_)

@@ -154,6 +154,7 @@ void put_anomalies(JsonWriter& json, const View& view) {
   for (const Anomaly& anomaly : view.anomalies) {
     json.begin_object().key("severity").value(anomaly.severity).key("code").value(anomaly.code);
     json.key("subject").value(anomaly.subject).key("detail").value(anomaly.detail);
+    json.key("detail_zh").value(anomaly.detail_zh).key("quote").text_or_null(anomaly.quote);
     json.key("topic").text_or_null(anomaly.topic);
     json.key("channel").text_or_null(anomaly.channel);
     json.key("fix").text_or_null(anomaly.fix);

@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "core/diagnosis/diagnoser.h"
-#include "core/diagnosis/words.h"
 
 namespace rq::diagnosis {
 namespace {
@@ -20,6 +19,28 @@ struct Symptoms {
   std::uint64_t waiting_seconds = 0, paused_seconds = 0, blocked_seconds = 0;
   bool blocked = false;
 };
+
+Symptoms symptoms_of(std::span<const Share> shares) {
+  Symptoms is;
+  for (const Share& share : shares) {
+    if (share.paused) {
+      is.paused_seconds = std::max(is.paused_seconds, share.waited_seconds);
+      continue;
+    }
+    const wire::ChannelCounts& counts = *share.counts;
+    is.paused = false;
+    is.waiting_seconds = std::max(is.waiting_seconds, share.waited_seconds);
+    if (counts.in_flight_count > 0) is.timeouts_since_finish += counts.timeouts_since_finish;
+    is.unanswered_seconds = std::max(is.unanswered_seconds, counts.unanswered_seconds);
+    is.requeues_since_finish += counts.requeues_since_finish;
+    is.requeuing_seconds = std::max(is.requeuing_seconds, counts.requeuing_seconds);
+    is.blocked = is.blocked || counts.blocked_by_ack_window;
+    if (counts.blocked_by_ack_window) is.blocked_seconds = std::max(is.blocked_seconds, share.age_seconds);
+  }
+  return is;
+}
+
+Text waiting_text(const wire::MergedChannel& channel) { return counted(channel.waiting, "waiting message", "条等待的消息"); }
 
 }  // namespace
 
@@ -38,86 +59,96 @@ void Diagnoser::judge_channel_owners(const Topic& topic, const Channel& channel)
     const wire::TopicCounts& share = *topic.shares[i];
     if (share.message_count == 0 || !share.publish_rate || std::ranges::count(channel.owners, topic.owners[i]) > 0) continue;
     return report("owners_differ", topic.name, channel.name, share.message_count,
-                  fmt::format("it exists on {} of {} owners, and does not receive the messages on {}", channel.owners.size(),
-                              topic.owners.size(), topic.owners[i]),
+                  say("it exists on {0} of {1} owners, and does not receive the messages on {2}",
+                      "它只存在于 {1} 个所有者中的 {0} 个上，收不到 {2} 上的消息", channel.owners.size(), topic.owners.size(),
+                      topic.owners[i]),
                   {"channel create " + names});
   }
 }
 
+std::vector<Share> Diagnoser::shares_of(const Topic& topic, const Channel& channel) const {
+  std::vector<Share> out;
+  for (std::size_t i = 0; i < channel.owners.size(); ++i) {
+    const wire::ChannelCounts& counts = *channel.shares[i];
+    const auto owner = static_cast<std::size_t>(std::ranges::find(topic.owners, channel.owners[i]) - topic.owners.begin());
+    const std::uint64_t age = age_seconds(channel.owners[i], counts.oldest_unfinished_ms);
+    const bool paused = counts.paused || topic.shares[owner]->paused || (counts.provisional && channel.paused);
+    out.push_back({channel.owners[i], &counts, paused, age, counts.waiting() == 0 ? 0 : counts.waiting_seconds.value_or(age)});
+  }
+  return out;
+}
+
 void Diagnoser::judge_delivery(const Topic& topic, const Channel& channel) {
   if (channel.depth == 0) return;
-  Symptoms is;
-  for (std::size_t i = 0; i < channel.owners.size(); ++i) {
-    const wire::ChannelCounts& share = *channel.shares[i];
-    const auto owner = static_cast<std::size_t>(std::ranges::find(topic.owners, channel.owners[i]) - topic.owners.begin());
-    const std::uint64_t age = age_seconds(channel.owners[i], share.oldest_unfinished_ms);
-    const std::uint64_t waited = share.waiting() == 0 ? 0 : share.waiting_seconds.value_or(age);
-    if (share.paused || topic.shares[owner]->paused || (share.provisional && channel.paused)) {
-      is.paused_seconds = std::max(is.paused_seconds, waited);
-      continue;
-    }
-    is.paused = false;
-    is.waiting_seconds = std::max(is.waiting_seconds, waited);
-    if (share.in_flight_count > 0) is.timeouts_since_finish += share.timeouts_since_finish;
-    is.unanswered_seconds = std::max(is.unanswered_seconds, share.unanswered_seconds);
-    is.requeues_since_finish += share.requeues_since_finish;
-    is.requeuing_seconds = std::max(is.requeuing_seconds, share.requeuing_seconds);
-    is.blocked = is.blocked || share.blocked_by_ack_window;
-    if (share.blocked_by_ack_window) is.blocked_seconds = std::max(is.blocked_seconds, age);
-  }
+  const std::vector<Share> shares = shares_of(topic, channel);
+  const Symptoms is = symptoms_of(shares);
   const std::string names = fmt::format("{} {}", topic.name, channel.name);
-  const auto tell = [&](std::string_view code, std::uint64_t count, std::string detail, const Advice& advice) {
-    report(code, topic.name, channel.name, count, std::move(detail), advice);
+  const auto tell = [&](std::string_view code, std::uint64_t count, const Text& detail, const Advice& advice) {
+    report(code, topic.name, channel.name, count, detail, advice);
   };
   const std::uint64_t grace = options_.grace_seconds;
-  const std::string waiting = count_of(channel.waiting, "waiting message");
   if (is.paused) {
     if (is.paused_seconds < grace || channel.waiting == 0) return;
-    return tell("paused", channel.waiting, fmt::format("{} paused, with {}", topic.paused ? "its Topic is" : "it is", waiting),
+    const Text who = topic.paused ? say("its Topic", "其 Topic ") : say("it", "它");
+    return tell("paused", channel.waiting, say("{} is paused, with {}", "{}已暂停，有 {}", who, waiting_text(channel)),
                 {topic.paused ? fmt::format("topic unpause {}", topic.name) : "channel unpause " + names, {}, is.paused_seconds});
   }
+  const bool owners_left_out = judge_readers(topic, channel, shares);
   const wire::ChannelRates rates = channel.rates.value_or(wire::ChannelRates{});
   const std::string show_holders = fmt::format("peek {} --state in-flight", names), show_consumers = "clients " + names;
   if (is.timeouts_since_finish > 0 && rates.finished <= rates.timed_out)
-    return tell("consumers_hung", channel.in_flight,
-                fmt::format("its consumers hold {} and finish none in time ({} since the last finish); restart them, and do not "
-                            "raise RDY",
-                            count_of(channel.in_flight, "message"), count_of(is.timeouts_since_finish, "timeout")),
-                {show_holders});
+    return tell(
+        "consumers_hung", channel.in_flight,
+        say("its consumers hold {} and finish none in time ({} since the last finish); restart them, and do not raise RDY",
+            "消费者持有 {}，没有一条按时完成（上次完成后已有 {}）；不要提高 RDY", messages(channel.in_flight),
+            counted(is.timeouts_since_finish, "timeout", "次超时")),
+        {show_holders});
   if (rates.timed_out > rates.finished / kFinishesPerTimeoutMin && channel.in_flight > 0)
     return tell("messages_time_out", channel.in_flight,
-                "more than one message in ten times out and is redelivered; a consumer hangs, or needs a longer msg_timeout",
+                say("more than one message in ten times out and is redelivered; a consumer hangs, or needs a longer msg_timeout",
+                    "超过十分之一的消息超时并被重新投递；有消费者卡住，或需要更长的 msg_timeout"),
                 {show_holders});
   if (is.unanswered_seconds > 0 && is.unanswered_seconds >= grace)
     return tell("consumers_hung", channel.in_flight,
-                fmt::format("a consumer has held messages for {} without finishing one; restart it unless its handler takes that "
-                            "long, and do not raise RDY",
-                            age_text(is.unanswered_seconds)),
+                say("a consumer has held messages for {} without finishing one; restart it unless its handler takes that long, "
+                    "and do not raise RDY",
+                    "有消费者持有消息已达 {}，却没有完成任何一条；除非处理本就需要这么久，否则请重启它，不要提高 RDY",
+                    period(is.unanswered_seconds)),
                 {show_consumers, {}, is.unanswered_seconds});
   if (is.requeues_since_finish >= kRequeuesMin && is.requeuing_seconds >= grace && rates.finished == 0 && channel.clients > 0u)
-    return tell("consumers_requeue", channel.depth,
-                fmt::format("its consumers have requeued {} in {} and finished none; their log should say why the handler fails",
-                            count_of(is.requeues_since_finish, "message"), age_text(is.requeuing_seconds)),
-                {show_consumers, {}, is.requeuing_seconds});
+    return tell(
+        "consumers_requeue", channel.depth,
+        say("its consumers have requeued {0} in {1} and finished none; their log should say why the handler fails",
+            "消费者在 {1}内将 {0}重新入队，没有完成任何一条", messages(is.requeues_since_finish), period(is.requeuing_seconds)),
+        {show_consumers, {}, is.requeuing_seconds});
   if (is.blocked && is.blocked_seconds >= grace)
     return tell("channel_blocked", channel.waiting,
-                fmt::format("its oldest unfinished message holds the ack window, with {} behind it; peek shows that message "
-                            "first, and `dead-letters move` releases it",
-                            waiting),
+                say("its oldest unfinished message holds the ack window, with {} behind it; peek shows that message first, and "
+                    "`dead-letters move` releases it",
+                    "最早的未完成消息占住了确认窗口，其后有 {}；`dead-letters move` 可以将它移走", waiting_text(channel)),
                 {"peek " + names, {}, is.blocked_seconds});
-  if (channel.waiting == 0 || is.waiting_seconds < grace) return;
-  const std::string backlog = fmt::format("it has {}, up to {} old", waiting, age_text(is.waiting_seconds));
+  if (!owners_left_out && channel.waiting > 0 && is.waiting_seconds >= grace)
+    judge_backlog(topic, channel, shares, is.waiting_seconds);
+}
+
+void Diagnoser::judge_backlog(const Topic& topic, const Channel& channel, std::span<const Share> shares, std::uint64_t seconds) {
+  const std::string names = fmt::format("{} {}", topic.name, channel.name);
+  const auto tell = [&](std::string_view code, const Text& cause, std::string fix, std::string last_resort = {}) {
+    report(code, topic.name, channel.name, channel.waiting,
+           say("it has {}, up to {} old, and {}", "它有 {}，最长已等待 {}，{}", waiting_text(channel), period(seconds), cause),
+           {std::move(fix), std::move(last_resort), seconds});
+  };
+  const bool grows = channel.rates && channel.rates->depth > 0;
   if (channel.clients == std::uint64_t{0}) {
-    if (rates.depth <= 0 && is.waiting_seconds / kIdleGraces < grace) return;
-    return tell("no_consumer", channel.waiting, backlog + ", and no consumer; start one",
-                {"peek " + names, (channel.declared ? "channel empty " : "channel delete ") + names, is.waiting_seconds});
+    if (!grows && seconds / kIdleGraces < options_.grace_seconds) return;
+    return tell("no_consumer", say("no consumer; start one", "但没有消费者"), "peek " + names,
+                (channel.declared ? "channel empty " : "channel delete ") + names);
   }
-  if (channel.rates && rates.finished == 0)
-    return tell("backlog_stalled", channel.waiting, backlog + ", and its consumers finish nothing",
-                {show_consumers, {}, is.waiting_seconds});
-  if (rates.depth > 0)
-    tell("backlog_growing", channel.waiting, backlog + ", and its consumers are slower than its producers; add consumers",
-         {fmt::format("topics {}", topic.name), {}, is.waiting_seconds});
+  if (channel.rates && channel.rates->finished == 0)
+    return tell("backlog_stalled", say("its consumers finish nothing", "消费者没有完成任何消息"), "clients " + names);
+  if (!judge_pace(topic, channel, shares) && grows)
+    tell("backlog_growing", say("its consumers are slower than its producers; add consumers", "消费者比生产者慢"),
+         fmt::format("topics {}", topic.name));
 }
 
 }  // namespace rq::diagnosis

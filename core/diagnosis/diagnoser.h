@@ -1,5 +1,5 @@
-// The state of one call of diagnose(). diagnosis.cc judges Brokers and Topics, disks.cc volumes, channels.cc Channels, and
-// declarations.cc the topics file.
+// The state of one call of diagnose(). diagnosis.cc judges Topics, brokers.cc Brokers, disks.cc volumes, channels.cc Channels,
+// readers.cc each owner of a Channel, and declarations.cc the topics file.
 #pragma once
 
 #include <map>
@@ -10,8 +10,19 @@
 
 #include "core/diagnosis/diagnosis.h"
 #include "core/diagnosis/letters.h"
+#include "core/diagnosis/text.h"
 
 namespace rq::diagnosis {
+
+inline constexpr std::uint64_t kLossSeconds = 3'600;  // A loss is reported for so long after it has ended.
+
+// A Channel on one owner.
+struct Share {
+  std::string_view owner;
+  const wire::ChannelCounts* counts;
+  bool paused;
+  std::uint64_t age_seconds, waited_seconds;  // of its oldest unfinished message, and of its oldest waiting one
+};
 
 class Diagnoser {
  public:
@@ -26,6 +37,8 @@ class Diagnoser {
   std::optional<Finding> judge_level(const BrokerReport& broker) const;
   std::optional<Finding> judge_disk(const BrokerReport& broker) const;  // which has responded
   std::optional<Finding> judge_topics_file(const BrokerReport& broker) const;
+  std::optional<Finding> judge_declared(const BrokerReport& broker) const;
+  std::optional<Finding> judge_evictions(const BrokerReport& broker) const;
   void judge_history(const Topic& topic);
   void judge_limit(const Topic& topic);
   void judge_dead_letters(const DeadLetters& letters);
@@ -33,17 +46,27 @@ class Diagnoser {
   void judge_policies(const Topic& topic);
   void judge_channel_owners(const Topic& topic, const Channel& channel);
   void judge_delivery(const Topic& topic, const Channel& channel);
+  void judge_backlog(const Topic& topic, const Channel& channel, std::span<const Share> shares, std::uint64_t seconds);
+  void judge_proxied(const Topic& topic, const Channel& channel);
+  // These return whether they have found something.
+  bool judge_readers(const Topic& topic, const Channel& channel, std::span<const Share> shares);
+  bool judge_pace(const Topic& topic, const Channel& channel, std::span<const Share> shares);
+  bool judge_drops(const Topic& topic, const Text& cure);
+  std::vector<Share> shares_of(const Topic& topic, const Channel& channel) const;
 
   struct Advice {
     std::string fix, last_resort{};  // arguments of rustqueuectl
     std::uint64_t seconds = 0;
+    std::string_view severity = kWarning;
   };
   // `channel` is empty for a finding about the Topic.
-  void report(std::string_view code, std::string_view topic, std::string_view channel, std::uint64_t count, std::string detail,
+  void report(std::string_view code, std::string_view topic, std::string_view channel, std::uint64_t count, const Text& detail,
               const Advice& advice);
+  Finding about(const BrokerReport& broker, std::string_view severity, std::string_view code, const Text& detail,
+                const std::string& fix = {}) const;
   std::string command(const std::string& arguments) const;
   std::uint64_t age_seconds(std::string_view broker, std::optional<std::uint64_t> since_ms) const;
-  static std::string partly_paused_text(std::size_t paused, std::size_t owners);
+  static Text partly_paused_text(std::size_t paused, std::size_t owners);
 
   const std::span<const BrokerReport> brokers_;
   const std::span<const Topic> topics_;

@@ -4,16 +4,42 @@
 
 #include <algorithm>
 #include <iterator>
+#include <utility>
 
 #include "core/diagnosis/diagnoser.h"
-#include "core/diagnosis/words.h"
 #include "core/nsq/names.h"
 
 namespace rq::diagnosis {
 namespace {
 
-std::string policy_text(const wire::TopicCounts& share) {
-  return share.policy.ttl_discard ? fmt::format("a TTL of {} s", share.policy.ttl_seconds) : "no TTL";
+// A loss or an outage that is coming, then messages that stand still, then messages that are slow. Other warnings follow.
+constexpr std::string_view kWarningsByHarm[] = {"history_shortened",
+                                                "bootstrap_extension_ended",
+                                                "topic_full",
+                                                "disk_filling",
+                                                "topic_filling",
+                                                "topics_file_invalid",
+                                                "topics_file_doubtful",
+                                                "owners_differ",
+                                                "consumers_hung",
+                                                "consumers_requeue",
+                                                "channel_blocked",
+                                                "owner_unread",
+                                                "consumer_via_proxy",
+                                                "no_consumer",
+                                                "backlog_stalled",
+                                                "paused",
+                                                "owner_unready",
+                                                "messages_time_out",
+                                                "consumers_wait_for_fsync",
+                                                "backlog_growing"};
+
+std::ptrdiff_t rank_of(const Finding& finding) {
+  return finding.severity == kCritical ? -1 : std::ranges::find(kWarningsByHarm, finding.code) - std::begin(kWarningsByHarm);
+}
+
+Text policy_text(const wire::TopicCounts& share) {
+  return share.policy.ttl_discard ? say("a TTL of {} s", "的 TTL 为 {} 秒", share.policy.ttl_seconds) : say("no TTL", "没有 TTL");
 }
 
 }  // namespace
@@ -35,7 +61,8 @@ Diagnoser::Diagnoser(std::span<const BrokerReport> brokers, std::span<const Topi
 std::vector<Finding> Diagnoser::run() {
   std::vector<Finding> out;
   for (const BrokerReport& broker : brokers_)
-    for (std::optional<Finding> finding : {judge_broker(broker), judge_level(broker), judge_topics_file(broker)})
+    for (std::optional<Finding> finding :
+         {judge_broker(broker), judge_evictions(broker), judge_declared(broker), judge_level(broker), judge_topics_file(broker)})
       if (finding) out.push_back(std::move(*finding));
   for (const Topic& topic : topics_) {
     judge_limit(topic);
@@ -45,71 +72,32 @@ std::vector<Finding> Diagnoser::run() {
     for (const Channel& channel : topic.channels) {
       if (channel.owners.empty()) continue;
       judge_channel_owners(topic, channel);
+      judge_proxied(topic, channel);
       judge_delivery(topic, channel);
     }
   }
   for (const DeadLetters& letters : find_dead_letters(topics_, dead_letter_suffix_)) judge_dead_letters(letters);
   for (auto& [code, findings] : by_code_) {
-    std::ranges::stable_sort(findings, std::greater(), &Finding::count);
+    std::ranges::stable_sort(findings, std::greater(),
+                             [](const Finding& one) { return std::pair(one.severity == kCritical, one.count); });
     findings.resize(std::min(findings.size(), kFindingsPerCodeMax));
     std::ranges::move(findings, std::back_inserter(out));
   }
+  std::ranges::stable_sort(out, {}, rank_of);
   return out;
 }
 
-std::optional<Finding> Diagnoser::judge_broker(const BrokerReport& broker) const {
-  const auto finding = [&](std::string_view severity, std::string_view code, std::string_view detail, const std::string& fix) {
-    return Finding{severity, code, std::string(broker.name), std::string(detail), {}, {}, command(fix)};
-  };
-  const std::string show_pods = options_.kubernetes ? "brokers" : "";
-  if (broker.health == nullptr) return finding("critical", "broker_unreachable", broker.error, show_pods);
-  const wire::Health& health = *broker.health;
-  if (health.disk_pressure) return judge_disk(broker);
-  if (!health.storage_healthy)
-    return finding("critical", "storage_unhealthy", "its storage has failed; its log says how", show_pods);
-  const std::string undrain = fmt::format("{} {} disable", options_.kubernetes ? "maintenance" : "drain", broker.name);
-  if (health.frozen)
-    return finding("critical", "broker_frozen", "it is frozen: it accepts no publishes and delivers no messages",
-                   options_.kubernetes ? "rollout status" : undrain);
-  if (health.draining)
-    return finding("warning", "broker_draining", "it is draining: it delivers its backlog but accepts no publishes", undrain);
-  if (!health.fences_ready)
-    return finding("critical", "broker_fences_stale",
-                   "it refuses all clients until a Console with management sends it the list of deleted names; start that "
-                   "Console, or turn off security.console_management_enabled",
-                   "");
-  if (!health.process_ready || !health.publish_ready || !health.consume_ready)
-    return finding("critical", "broker_not_ready", "it is not ready to serve clients; its /v1/health says why", show_pods);
-  if (health.bootstrap_extension_ended)
-    return finding(
-        "warning", "bootstrap_extension_ended",
-        "it has had no complete answer from discovery for too long, so a Channel that exists only on other Brokers may "
-        "miss messages",
-        show_pods);
-  return judge_disk(broker);
-}
-
-std::optional<Finding> Diagnoser::judge_level(const BrokerReport& broker) const {
-  if (broker.health == nullptr || (!broker.health->needs_journal && !broker.health->needs_compaction)) return std::nullopt;
-  const std::string_view cause =
-      broker.health->needs_compaction
-          ? "delayed messages keep finished ones on more than a tenth of its disk, which compaction would free"
-          : "its commits take more than 15 ms on average, and one journal would need far fewer disk writes";
-  return Finding{"warning", "feature_level_low", std::string(broker.name),
-                 fmt::format("{}; set {} to 3, which cannot be undone", cause,
-                             options_.kubernetes ? "queue.storageFeatureLevel" : "storage.feature_level")};
-}
-
 void Diagnoser::judge_dead_letters(const DeadLetters& letters) {
-  const std::string count = count_of(letters.count, "dead letter");
+  const Text count = counted(letters.count, "dead letter", "条死信");
   const bool via = !letters.via.empty();
   if (letters.topic.empty())
     return report("dead_letters", letters.stored_in, {}, letters.count,
-                  fmt::format("it holds {} of a Channel that no longer exists", count),
+                  say("it holds {} of a Channel that no longer exists", "其中有 {}，它们所属的 Channel 已不存在", count),
                   {fmt::format("peek {}{}{}", letters.stored_in, via ? " " : "", letters.via),
                    fmt::format("topic delete {}", letters.stored_in)});
   report("dead_letters", letters.topic, letters.channel, letters.count,
-         fmt::format("it has {} in {}; see why, and fix the consumer before a `dead-letters redrive`", count, letters.stored_in),
+         say("it has {0} in {1}; see why, and fix the consumer before a `dead-letters redrive`", "{1} 中有 {0}", count,
+             letters.stored_in),
          {fmt::format("dead-letters list {} {}{}{}", letters.topic, letters.channel, via ? " --via " : "", letters.via)});
 }
 
@@ -127,14 +115,15 @@ void Diagnoser::judge_topic(const Topic& topic) {
   for (std::size_t i = 0; i < topic.owners.size(); ++i)
     age = std::max(age, age_seconds(topic.owners[i], topic.shares[i]->oldest_unrouted_ms));
   if (age < options_.grace_seconds) return;
-  const std::string_view cure =
+  const Text cure =
       topic.channels.empty()
-          ? "subscribe to it, or correct the producer if the name is a mistake"
-          : "its ephemeral Channels free only what they finish, and only with queue.ephemeral_channels_consume; "
-            "set that key, or give the Topic a TTL";
+          ? say("subscribe to it, or correct the producer if the name is a mistake", "请订阅它；如果名称有误，请修正生产者")
+          : say("its ephemeral Channels free only what they finish, and only with queue.ephemeral_channels_consume; "
+                "set that key, or give the Topic a TTL",
+                "临时 Channel 只在设置了 queue.ephemeral_channels_consume 时才释放其完成的消息；请设置该键或 TTL");
   report("no_channel", topic.name, {}, topic.unrouted,
-         fmt::format("it has no durable Channel, and has kept {} for up to {}; {}", count_of(topic.unrouted, "message"),
-                     age_text(age), cure),
+         say("it has no durable Channel, and has kept {} for up to {}; {}", "它没有持久 Channel，{}已保留最长 {}；{}",
+             messages(topic.unrouted), period(age), cure),
          {fmt::format("peek {}", topic.name),
           fmt::format("topic {} {}", topic.declared && topic.declared->exact() ? "empty" : "delete", topic.name), age});
 }
@@ -148,19 +137,31 @@ void Diagnoser::judge_policies(const Topic& topic) {
   std::uint64_t longest = 0;  // The longest TTL discards the least.
   for (const wire::TopicCounts* share : topic.shares) longest = std::max(longest, share->policy.ttl_seconds);
   report("owners_differ", topic.name, {}, topic.stored,
-         fmt::format("it has {} on {} but {} on {}; remove the TTL with `topic configure --reliable`, or set it everywhere",
-                     policy_text(first), topic.owners[one], policy_text(*topic.shares[other]), topic.owners[other]),
+         say("it has {0} on {1} but {2} on {3}; remove the TTL with `topic configure --reliable`, or set it everywhere",
+             "它在 {1} 上{0}，而在 {3} 上{2}；请用 `topic configure --reliable` 移除 TTL，或统一设置", policy_text(first),
+             topic.owners[one], policy_text(*topic.shares[other]), topic.owners[other]),
          {fmt::format("topics {}", topic.name), fmt::format("topic configure {} --ttl {}s", topic.name, longest)});
 }
 
 void Diagnoser::report(std::string_view code, std::string_view topic, std::string_view channel, std::uint64_t count,
-                       std::string detail, const Advice& advice) {
+                       const Text& detail, const Advice& advice) {
   // People paste the command into a shell, so it never contains a name that a Broker could not have accepted.
   const bool safe = nsq::valid_name(topic) && (channel.empty() || nsq::valid_name(channel)) && !topic.starts_with('-') &&
                     !channel.starts_with('-');
-  by_code_[code].push_back({"warning", code, channel.empty() ? std::string(topic) : fmt::format("{}/{}", topic, channel),
-                            std::move(detail), std::string(topic), std::string(channel), safe ? command(advice.fix) : "", count,
-                            advice.seconds, safe ? command(advice.last_resort) : ""});
+  by_code_[code].push_back({advice.severity, code, channel.empty() ? std::string(topic) : fmt::format("{}/{}", topic, channel),
+                            detail.en, std::string(topic), std::string(channel), safe ? command(advice.fix) : "", count,
+                            advice.seconds, safe ? command(advice.last_resort) : "", detail.zh, detail.quote});
+}
+
+Finding Diagnoser::about(const BrokerReport& broker, std::string_view severity, std::string_view code, const Text& detail,
+                         const std::string& fix) const {
+  return {.severity = severity,
+          .code = code,
+          .subject = std::string(broker.name),
+          .detail = detail.en,
+          .fix = command(fix),
+          .detail_zh = detail.zh,
+          .quote = detail.quote};
 }
 
 std::string Diagnoser::command(const std::string& arguments) const {
@@ -175,9 +176,9 @@ std::uint64_t Diagnoser::age_seconds(std::string_view broker, std::optional<std:
 }
 
 // The suggested command is the pause, because a delivery cannot be taken back.
-std::string Diagnoser::partly_paused_text(std::size_t paused, std::size_t owners) {
-  return fmt::format("it is paused on {} of {} owners, and the others deliver; pause it everywhere, or unpause it", paused,
-                     owners);
+Text Diagnoser::partly_paused_text(std::size_t paused, std::size_t owners) {
+  return say("it is paused on {0} of {1} owners, and the others deliver; pause it everywhere, or unpause it",
+             "它在 {1} 个所有者中的 {0} 个上已暂停，其余仍在投递；请全部暂停或全部恢复", paused, owners);
 }
 
 }  // namespace rq::diagnosis

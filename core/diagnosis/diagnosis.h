@@ -2,7 +2,8 @@
 // this function. It is pure and keeps no history: ages come from the Brokers, and rates from two readings (wire::set_rates).
 //
 //  I1 A Broker that does not respond is a finding of its own. Nothing is concluded from what it reported earlier.
-//  I2 A Channel has at most one finding about its delivery, which names the first cause that applies.
+//  I2 A Channel has at most one finding about its delivery, which names the first cause that applies. Owners that its consumers
+//     leave out are reported beside it.
 //  I3 A finding's `fix` never discards a message. A command that does is its `last_resort`, and comes after a harmless one.
 #pragma once
 
@@ -30,8 +31,10 @@ struct Options {
   std::string flags{};               // appended to each command so that it reaches this cluster, such as "-n prod"
 };
 
+inline constexpr std::string_view kCritical = "critical", kWarning = "warning";  // An outage or a loss is critical.
+
 struct Finding {
-  std::string_view severity, code;  // "critical" or "warning"; docs/operations/console.md lists the codes
+  std::string_view severity, code;  // docs/operations/console.md lists the codes
   std::string subject;              // a Broker, a Topic or "topic/channel"
   std::string detail;               // in English
   std::string topic{}, channel{};   // of the subject, if it has them
@@ -39,13 +42,14 @@ struct Finding {
   std::uint64_t count = 0;          // the messages concerned
   std::uint64_t seconds = 0;        // for how long it has been so, where the detail says that
   std::string last_resort{};
+  std::string detail_zh{}, quote{};  // the detail in Chinese, and its end in the words of another program
 };
 
 // So many requeues without a finish are more than the retries of one or two bad messages.
 inline constexpr std::uint64_t kRequeuesMin = 10;
 inline constexpr std::size_t kFindingsPerCodeMax = 20;  // about Topics and Channels; those with the most messages are kept
 
-// Findings about Brokers come first. `topics` is the merge of the same Brokers' statistics.
+// The most harmful findings come first. `topics` is the merge of the same Brokers' statistics.
 std::vector<Finding> diagnose(std::span<const BrokerReport> brokers, std::span<const wire::MergedTopic> topics,
                               const Options& options);
 

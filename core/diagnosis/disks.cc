@@ -52,34 +52,40 @@ bool nearly_full(const wire::Volume& volume, const Space& space) {
 }
 
 // A log is removed from its start, so the Channel that is furthest behind keeps all of it from there on.
-std::string keeper_of(const wire::TopicCounts& topic, const wire::Health& health) {
+Text keeper_of(const wire::TopicCounts& topic, const wire::Health& health) {
   const wire::ChannelCounts* last = topic.furthest_behind();
   const std::uint64_t needed =
       last == nullptr ? topic.unrouted() : topic.last_durable_position - std::min(topic.last_durable_position, last->ack_cursor);
   const bool finished = needed == 0 || needed < topic.message_count / 2;
   if (finished && topic.declared && topic.declared->keep_finished_seconds > 0)
-    return "it keeps finished messages for a rewind (keep_finished_seconds), which the Broker deletes when it is short of space";
+    return say(
+        "it keeps finished messages for a rewind (keep_finished_seconds), which the Broker deletes when it is short of space",
+        "它为回溯保留已完成的消息（keep_finished_seconds），Broker 会在空间不足时删除它们");
   if (finished)
-    return fmt::format("{} of its messages are finished, and their space returns when they are older than the bootstrap window{}",
-                       needed == 0 ? "all" : "most",
-                       health.bootstrap_retention_seconds ? " of " + age_text(*health.bootstrap_retention_seconds) : "");
-  if (last == nullptr) return fmt::format("it keeps {} because it has no Channel", count_of(needed, "message"));
-  return fmt::format("its Channel {} keeps that space with {}{}", last->name, count_of(last->depth, "unfinished message"),
-                     last->depth == last->deferred_count      ? ", all of them deferred"
-                     : last->client_count == std::uint64_t{0} ? ", and has no consumer"
-                                                              : "");
+    return say(
+        "{} of its messages are finished, and their space returns when they are older than the bootstrap window{}",
+        "其消息已{}完成，超出引导窗口{}后空间即会释放", needed == 0 ? say("all", "全部") : say("most", "大部分"),
+        health.bootstrap_retention_seconds ? say(" of {}", "（{}）", period(*health.bootstrap_retention_seconds)) : Text{});
+  if (last == nullptr) return say("it keeps {} because it has no Channel", "它没有 Channel，因此保留着 {}", messages(needed));
+  return say("its Channel {} keeps that space with {}{}", "其 Channel {} 的 {}占住了这些空间{}", last->name,
+             counted(last->depth, "unfinished message", "条未完成消息"),
+             last->depth == last->deferred_count      ? say(", all of them deferred", "，且全部在延迟中")
+             : last->client_count == std::uint64_t{0} ? say(", and has no consumer", "，且没有消费者")
+                                                      : Text{});
 }
 
-std::string users_of(const Space& space, const wire::Health& health) {
+Text users_of(const Space& space, const wire::Health& health) {
   const wire::Volume& volume = health.volume;
-  std::string out;
+  Text out;
   if (space.bytes > 0)
-    out = fmt::format("; the Topic {} takes {} of the {} that all Topics take; {}", space.largest->name,
-                      bytes_text(space.largest->segment_bytes), bytes_text(space.bytes), keeper_of(*space.largest, health));
+    out = say("; the Topic {0} takes {1} of the {2} that all Topics take; {3}", "；所有 Topic 共占 {2}，其中 {0} 占 {1}；{3}",
+              space.largest->name, bytes_text(space.largest->segment_bytes), bytes_text(space.bytes),
+              keeper_of(*space.largest, health));
   if (volume.total_bytes > 0 && volume.min_free_bytes >= volume.total_bytes)
-    return out + fmt::format("; the volume is smaller than storage.min_free_bytes ({})", bytes_text(volume.min_free_bytes));
-  if (space.bytes < used_of(volume) / 2) out += fmt::format("; other files take {}", bytes_text(used_of(volume) - space.bytes));
-  return out;
+    return say("{}; the volume is smaller than storage.min_free_bytes ({})", "{}；存储卷小于 storage.min_free_bytes（{}）", out,
+               bytes_text(volume.min_free_bytes));
+  if (space.bytes >= used_of(volume) / 2) return out;
+  return say("{}; other files take {}", "{}；其他文件占 {}", out, bytes_text(used_of(volume) - space.bytes));
 }
 
 }  // namespace
@@ -88,14 +94,26 @@ std::optional<Finding> Diagnoser::judge_disk(const BrokerReport& broker) const {
   const wire::Health& health = *broker.health;
   const Space space = space_on(broker.name, topics_);
   if (!health.disk_pressure && !nearly_full(health.volume, space)) return std::nullopt;
-  const std::string state = health.disk_pressure ? "it refuses publishes for lack of disk space"
-                                                 : "it will refuse publishes after another " + bytes_text(room_on(health.volume));
-  return Finding{.severity = health.disk_pressure ? "critical" : "warning",
-                 .code = health.disk_pressure ? "disk_pressure" : "disk_filling",
-                 .subject = std::string(broker.name),
-                 .detail = fmt::format("{} ({} of {} free){}", state, bytes_text(health.volume.available_bytes),
-                                       bytes_text(health.volume.total_bytes), users_of(space, health)),
-                 .fix = command(fmt::format("topics --sort disk --broker {}", broker.name))};
+  const Text state = health.disk_pressure ? say("it refuses publishes for lack of disk space", "它因磁盘空间不足而拒绝发布")
+                                          : say("it will refuse publishes after another {}", "再写入 {} 后它将拒绝发布",
+                                                bytes_text(room_on(health.volume)));
+  return about(broker, health.disk_pressure ? kCritical : kWarning, health.disk_pressure ? "disk_pressure" : "disk_filling",
+               say("{} ({} of {} free){}", "{}（剩余 {}，共 {}）{}", state, bytes_text(health.volume.available_bytes),
+                   bytes_text(health.volume.total_bytes), users_of(space, health)),
+               fmt::format("topics --sort disk --broker {}", broker.name));
+}
+
+// An eviction ends the disk pressure, so nothing else would show it.
+std::optional<Finding> Diagnoser::judge_evictions(const BrokerReport& broker) const {
+  if (broker.health == nullptr || !broker.health->evicted_at_ms) return std::nullopt;
+  const std::uint64_t age = age_seconds(broker.name, broker.health->evicted_at_ms);
+  if (age >= kLossSeconds) return std::nullopt;
+  return about(broker, kCritical, "messages_evicted",
+               say("it has evicted {} from its full disk since its start, the last {} ago; let the consumers catch up, or "
+                   "enlarge the volume",
+                   "启动以来它因磁盘已满清除了 {}，最近一次在 {}前；请让消费者赶上进度，或扩大存储卷",
+                   messages(broker.health->evicted_messages), period(age)),
+               fmt::format("topics --sort disk --broker {}", broker.name));
 }
 
 }  // namespace rq::diagnosis

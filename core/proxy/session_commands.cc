@@ -17,6 +17,13 @@ bool is_well_formed_publish(const nsq::Command& command) {
   return command.name == "PUB" || command.name == "MPUB";
 }
 
+void log_subscription(io::Host& host, io::StreamId stream, const nsq::Command& command) {
+  if (command.param_count < 2 || !nsq::valid_name(command.params[0]) || !nsq::valid_name(command.params[1])) return;
+  host.log.log(io::Level::warn, "consumer_via_proxy",
+               fmt::format(R"(peer={} topic={} channel={} reason="it reads only one Broker; give it the address of discovery")",
+                           host.net.info(stream).address, command.params[0], command.params[1]));
+}
+
 }  // namespace
 
 void Session::take_commands(Instant now) {
@@ -66,6 +73,7 @@ void Session::on_line(Instant now) {
   const nsq::Command& command = client_.parser.command();
   const bool publish = is_well_formed_publish(command);
   if (command.name == "IDENTIFY" && !router_.identified()) return client_.parser.expect_size();
+  if (command.name == "SUB") log_subscription(context_.host, client_.socket.stream(), command);
   if (!publish && command.name != "NOP")
     return begin_handover({Slice::copy_of(bytes_of(std::string(client_.parser.line()) + '\n'))});
   await_commands(now);

@@ -183,6 +183,7 @@ void Engine::set_ready(ConsumerId id, std::uint32_t rdy) {
   Consumer* consumer = impl_->shared.consumers.find(id);
   if (consumer == nullptr || consumer->rdy == rdy) return;
   consumer->rdy = rdy;
+  consumer->rdy_since = impl_->host.clock.now();
   consumer->lane->mark();
 }
 

@@ -106,6 +106,7 @@ std::optional<Health> read_health(ConstBuf json) {
   disk.add("volume_id", out.volume.id, JsonObject::Need::optional);
   limits.add("bootstrap_retention_seconds", out.bootstrap_retention_seconds, JsonObject::Need::optional);
   runtime.add("finished_messages", out.finished_messages);
+  runtime.add("protective_evicted_messages", out.evicted_messages, JsonObject::Need::optional);
   limits.add("dead_letter_suffix", out.dead_letter_suffix, JsonObject::Need::optional);
   document.add("collected_at_ms", out.collected_at_ms);
   document.add("readiness", readiness);
@@ -118,6 +119,9 @@ std::optional<Health> read_health(ConstBuf json) {
   document.add("topics_crc32c", out.topics_crc32c, JsonObject::Need::optional);
   document.add("topics_doubt", out.topics_doubt, JsonObject::Need::optional);
   document.add("topics_error", out.topics_error, JsonObject::Need::optional);
+  document.add("declared_over_limit", out.declared_over_limit, JsonObject::Need::optional);
+  document.add("declared_lost", out.declared_lost, JsonObject::Need::optional);
+  document.add("evicted_at_ms", out.evicted_at_ms, JsonObject::Need::optional);
   document.add("tail", out.tail, JsonObject::Need::optional);
   document.add("start_id", out.start_id, JsonObject::Need::optional);
   if (read_json(json, document)) return std::nullopt;

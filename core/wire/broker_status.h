@@ -96,7 +96,10 @@ struct Health {
   bool needs_journal = false, needs_compaction = false;  // Feature level 3 would cure slow commits, or space held by delays.
   std::optional<std::uint64_t> topics_crc32c{};          // as in ProcessState
   std::string topics_error{};
-  std::string topics_doubt{};  // That file is missing, or has a key without effect.
+  std::string topics_doubt{};                                // That file is missing, or has a key without effect.
+  std::uint64_t declared_over_limit = 0, declared_lost = 0;  // Topics not created: at queue.max_topics, or for a lost manifest
+  std::uint64_t evicted_messages = 0;
+  std::optional<std::uint64_t> evicted_at_ms{};
   Volume volume{};
   std::optional<std::uint64_t> bootstrap_retention_seconds{};
   std::string dead_letter_suffix = ".DLQ";

@@ -20,6 +20,8 @@ std::optional<ChannelRates> rates_of(const ChannelCounts& now, const ChannelCoun
                      rate_of(grown(now.timeout_count, before.timeout_count), ms)};
   rates.depth = now.depth >= before.depth ? static_cast<std::int64_t>(rate_of(now.depth - before.depth, ms))
                                           : -static_cast<std::int64_t>(rate_of(before.depth - now.depth, ms));
+  if (now.fsync_wait_ms && before.fsync_wait_ms)
+    rates.fsync_wait_percent = std::min(grown(*now.fsync_wait_ms, *before.fsync_wait_ms), ms) * 100 / ms;
   return rates;
 }
 

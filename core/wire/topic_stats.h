@@ -19,7 +19,8 @@ namespace rq::wire {
 // In thousandths per second, between two readings.
 struct ChannelRates {
   std::uint64_t finished = 0, requeued = 0, timed_out = 0;
-  std::int64_t depth = 0;  // positive while the backlog grows
+  std::int64_t depth = 0;                // positive while the backlog grows
+  std::uint64_t fsync_wait_percent = 0;  // of the time between the readings; only for one Broker
 };
 
 struct ChannelCounts {
@@ -40,6 +41,10 @@ struct ChannelCounts {
   std::optional<std::uint64_t> oldest_unfinished_ms{};  // the wall time since which there is an unfinished message, at least
   std::optional<std::uint64_t> waiting_seconds{};       // for so long, at least, a message that is not in flight has been due
   std::optional<std::uint64_t> client_count{};
+  std::uint64_t proxied_clients = 0;               // A proxy cannot mark those that use TLS or compression, or send no IDENTIFY.
+  std::optional<std::uint64_t> unready_seconds{};  // It has consumers, and all of them have had RDY 0 for so long.
+  // For how long its average consumer has held no message and had no credit, because its FINs and REQs were not durable yet.
+  std::optional<std::uint64_t> fsync_wait_ms{};
   bool declared = false;                          // The topics file lists it.
   std::optional<std::uint64_t> max_deliveries{};  // as declared; 0 means no limit
   std::optional<ChannelRates> rates{};            // set by set_rates()
@@ -60,6 +65,7 @@ struct DeclaredFigures {
   // Below feature level 3, everything from this message on counts against the limit. Its id may not be at hand.
   std::optional<std::uint64_t> counts_from_position{};
   std::string counts_from_id{};
+  std::optional<std::uint64_t> dropped_at_ms{};  // the wall time of the latest drop
 
   bool exact() const { return !entry.ends_with('*'); }  // Only then is the Topic itself a declared name.
 };

@@ -80,6 +80,48 @@ def test_each_incident_gets_its_diagnosis(cluster):
     assert not set(fixable) & set(findings(cluster)), "a fix did not help"
 
 
+def test_an_owner_that_is_left_out_is_named_with_its_cure(cluster):
+    for key, cure in ((("owner_unread", "unread/billing"), "discovery"), (("owner_unready", "unready/billing"), "max_in_flight to 3")):
+        detail = finding(cluster, key)["detail"]
+        assert [broker.address in detail for broker in cluster.brokers] == [False, False, True] and cure in detail, detail
+    assert "consumer_via_proxy" in cluster.proxy.output()
+
+
+def test_an_outage_and_a_loss_come_first(cluster):
+    loss, outage = incidents.dropping_topic(cluster), ("topic_full", "full")
+    cluster.declare("full", 'max_backlog_bytes = "8MiB"\nchannels = [{ name = "billing" }]')
+    for broker in cluster.brokers:
+        broker.post("/pub?topic=full", bytes(9 << 20))
+    cluster.ctl("channel", "empty", "dropping", "billing", "--yes")
+    found = findings(cluster)
+    assert list(found)[:2] == [key for key in found if found[key]["severity"] == "critical"] == [loss, outage], list(found)
+    assert " %d " % cluster.brokers[1].topic("dropping")["declared"]["dropped_messages"] in found[loss]["detail"]
+    assert "3 of 3 Brokers" in found[outage]["detail"]
+
+
+def test_declared_topics_beyond_the_limit_are_reported_until_they_fit(workspace):
+    small = incidents.start_cluster(workspace, {"queue": {"max_topics": 5}}, brokers=1)
+    entries = ['[[topics]]\nname = "t%d"\n' % number for number in range(8)]
+    workspace.file("topics.toml", "".join(entries))
+    detail = finding(small, ("topics_not_created", small.broker_list))["detail"]
+    assert "3 declared Topics" in detail and "queue.max_topics" in detail, detail
+    workspace.file("topics.toml", "".join(entries[:5]))
+    until("the finding ends", lambda: not findings(small))
+
+
+def test_an_eviction_is_a_loss(workspace):
+    small = incidents.start_cluster(workspace, brokers=1)
+    broker = small.brokers[0]
+    incidents.restart_on_small_volume(small, broker, {
+        "storage": {"disk_high_watermark_percent": 60, "disk_low_watermark_percent": 50, "max_segment_bytes": 2 << 20,
+                    "protective_eviction_enabled": True, "disk_pressure_grace_seconds": 1, "maintenance_startup_delay_seconds": 0},
+        "queue": {"max_message_bytes": 1 << 20}, "limits": {"max_body_bytes": 1 << 20}})
+    small.create("blobs", "resize")
+    incidents.full_disk(small)
+    found = finding(small, ("messages_evicted", broker.address))
+    assert found["severity"] == "critical" and "evicted 0" not in found["detail"], found
+
+
 def test_a_filling_disk_is_reported_with_the_channel_that_holds_it(cluster):
     assert "Topic blobs takes 34 MiB" in finding(cluster, incidents.filling_disk(cluster), grace="1h")["detail"], \
         "the warning does not name the Topic"

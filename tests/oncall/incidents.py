@@ -9,7 +9,7 @@ import pytest
 
 from tests.support.broker import merge
 from tests.support.cluster import Cluster
-from tests.support.consumer import finish, hang, requeue
+from tests.support.consumer import Consumer, finish, hang, requeue
 from tests.support.waiting import until
 from tests.support.web import request
 
@@ -142,7 +142,39 @@ def abandoned_channel(cluster):
     return "no_consumer", "abandoned/billing"
 
 
-CHANNEL_INCIDENTS = [dead_letters, blocked_channel, misspelt_topic, paused_on_one_broker, ttl_on_one_broker, growing_backlog, abandoned_channel,
+def unread_owner(cluster):
+    cluster.create("unread", "billing")
+    cluster.publish("unread", 30)
+    for broker in cluster.brokers[:2]:
+        Consumer(broker, "unread", "billing", finish)
+    return "owner_unread", "unread/billing"
+
+
+def too_little_rdy(cluster):
+    """What a max_in_flight of 2 comes to."""
+    cluster.create("unready", "billing")
+    cluster.publish("unready", 30)
+    for broker, ready in zip(cluster.brokers, (1, 1, 0)):
+        Consumer(broker, "unready", "billing", finish, ready=ready)
+    return "owner_unready", "unready/billing"
+
+
+def proxied_consumer(cluster):
+    cluster.create("proxied", "billing")
+    Consumer(cluster.proxy, "proxied", "billing", finish)
+    return "consumer_via_proxy", "proxied/billing"
+
+
+def dropping_topic(cluster):
+    cluster.declare("dropping", 'max_backlog_bytes = "8MiB"\noverflow = "drop_oldest"\nchannels = [{ name = "billing" }]')
+    broker = cluster.brokers[1]
+    while not broker.topic("dropping")["declared"]["dropped_messages"]:
+        broker.publish("dropping", ["x" * 100_000] * 5)
+    return "topic_dropping", "dropping"
+
+
+CHANNEL_INCIDENTS = [unread_owner, too_little_rdy, proxied_consumer,
+                     dead_letters, blocked_channel, misspelt_topic, paused_on_one_broker, ttl_on_one_broker, growing_backlog, abandoned_channel,
                      silent_consumer, silent_consumer_with_backlog, failing_handler, paused_topic, hung_consumer, hung_consumer_with_backlog]
 
 

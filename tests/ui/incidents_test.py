@@ -7,9 +7,15 @@ import pytest
 from tests.oncall import incidents as oncall
 from tests.support.waiting import until
 from tests.ui.diagnoses import World, anomaly
-from tests.ui.page import PATIENCE_MS, findings, opened
+from tests.ui.page import PATIENCE_MS, WIDE, english, findings, opened
 
 pytestmark = pytest.mark.steps
+
+BROKEN_ADDRESSES = r"""[...document.querySelectorAll("td, th")].filter(cell => /^[\d.]+:\d{4,}$/.test(cell.innerText)).filter(cell => {
+  const range = new Range();
+  range.selectNodeContents(cell);
+  return new Set([...range.getClientRects()].map(line => line.top)).size > 1;
+}).map(cell => cell.innerText)"""
 
 
 @pytest.fixture(scope="module")
@@ -20,6 +26,20 @@ def world(shared):
 def why(browser, world, topic, text):
     with opened(browser, world.url, "#topics?topic=%s&channel=billing" % topic) as page:
         page.locator(".why", has_text=text).wait_for()
+
+
+def read(browser, world, pictures, pages):
+    """Each page, at the width of a laptop, is in one language and has no raw markup."""
+    for language in ("en", "zh"):
+        for name, (address, there) in pages.items():
+            with opened(browser, world.url, address, 1366, {"language": language}) as page:
+                page.wait_for_selector(there)
+                if pictures:
+                    page.screenshot(path="%s/incident-%s-%s.png" % (pictures, name, language), full_page=True)
+                text = page.locator("main").inner_text()
+                assert not re.search("[`\u202e]|lettersOldest|死信最早", text) and page.evaluate(WIDE) == 0, text
+                assert (english(page) if language == "zh" else re.findall("[\u4e00-\u9fff]+", text)) == [], name
+                assert page.evaluate(BROKEN_ADDRESSES) == []
 
 
 def test_healthy(browser, world):
@@ -44,6 +64,8 @@ def test_of_channels(browser, world):
 def test_channel_pages(browser, world):
     """a Channel's page blames timeouts and not RDY, counts the paused owners, and shows the dead letters that are left"""
     why(browser, world, "half-paused", "paused on 1 of 3 Brokers")
+    why(browser, world, "unread", "Messages wait on %s, where no client" % world.cluster.brokers[2].address)
+    why(browser, world, "unready", "raise their max_in_flight to 3 or more")
     why(browser, world, "blocked", "New messages are not delivered")
     with opened(browser, world.url, "#topics?topic=failing&channel=billing") as page:
         page.locator(".why", has_text="but 30 messages are dead letters").wait_for()
@@ -81,6 +103,20 @@ def test_of_limits(browser, world):
         assert findings(page) == []
 
 
+def test_in_both_languages(browser, world, pictures):
+    """a loss comes first, and the Chinese pages are Chinese throughout"""
+    with opened(browser, world.url, "#overview") as page:
+        anomaly(page, *oncall.dropping_topic(world.cluster))
+        assert page.locator(".anomaly a").first.text_content() == "dropping"
+    with world.cluster.brokers[0].connect() as client:
+        client.identify(client_id="worker\u202e-1", user_agent="a-library-with-a-long-name/1.2.3+and-a-long-build-number-behind-it")
+        client.subscribe("unready", "billing", 1)
+        read(browser, world, pictures, {
+            "overview": ("#overview", ".anomaly kbd"), "limit": ("#topics?topic=limited", ".meter"),
+            "clients": ("#topics?topic=unready&channel=billing", "text=worker<U+202E>-1"),
+            "letters": ("#topics?topic=failing&channel=billing", ".why")})
+
+
 def test_of_disks(browser, world):
     """a disk that fills is an anomaly before publishes stop, which names the largest Topic and its Channel"""
     with opened(browser, world.url, "#overview") as page:
@@ -114,3 +150,9 @@ def test_of_brokers(browser, world):
         page.locator(".why", has_text=re.compile("^Unknown")).wait_for()
         row = page.locator("tbody tr", has_text=world.cluster.brokers[2].address)
         assert row.locator("td").first.text_content() == "unknown"
+
+
+def test_of_brokers_in_both_languages(browser, world, pictures):
+    read(browser, world, pictures, {
+        "brokers": ("#overview", ".anomaly--critical"), "stranded": ("#topics?topic=stranded&channel=billing", ".why"),
+        "killed": ("#brokers?broker=" + world.cluster.brokers[2].address, ".why")})

@@ -5,7 +5,7 @@ import pathlib
 import pytest
 
 from tests.ui import rollout
-from tests.ui.page import WIDE, findings, opened
+from tests.ui.page import WIDE, english, findings, opened
 from tests.ui.world import LONG
 
 PAGES = {
@@ -43,6 +43,10 @@ def look(browser, url, pages, width, language, theme, pictures):
             page.evaluate(GO, address)
             page.wait_for_selector(there)
             wrong += ["%s: %s" % (name, finding) for finding in findings(page)]
+            if language == "zh":
+                # The free text of Kubernetes objects has no translation.
+                quoted = ", [lang=en], .anomaly p > span" if pages is IN_KUBERNETES else ""
+                wrong += ["%s: in English: %s" % (name, text) for text in english(page, "code, kbd, pre" + quoted)]
             over = page.evaluate(WIDE)
             if over > 0:
                 wrong.append("%s: %d pixels too wide" % (name, over))

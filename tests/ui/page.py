@@ -54,3 +54,10 @@ def findings(page):
     """What axe finds on the page as it is."""
     page.evaluate(AXE.read_text() + ";0") if not page.evaluate("'axe' in window") else None
     return page.evaluate("""async () => (await axe.run()).violations.map(v => `${v.id}: ${v.nodes.slice(0, 2).map(n => n.html.slice(0, 200)).join(" ")}`)""")
+
+
+def english(page, but="code, kbd, pre"):
+    """The texts and labels with two words in a row, outside the elements `but`. A name is one word, and may follow its kind."""
+    texts = page.evaluate("""but => [...document.body.querySelectorAll("*")].filter(e => !e.closest(but + ", noscript")).flatMap(e =>
+        [e.ariaLabel ?? "", ...[...e.childNodes].filter(n => n.nodeType === Node.TEXT_NODE).map(n => n.data)])""", but)
+    return [text for text in texts if re.search(r"[A-Za-z]{2} [A-Za-z]{2}", re.sub(r"Topic|Channel|Broker|Console|rustqueuectl .*", "", text))]

@@ -19,6 +19,7 @@ struct SubscribeOptions {
   std::int64_t message_timeout_ms = 60'000;  // all of a lease: frames do not wait in a buffer, so nothing is added for one
   std::uint32_t sample_rate = 0;             // percent; 0 = everything
   bool live_feed = false;  // a missing Topic is topic_not_found; finishes are neither counted nor answered by CommandDone
+  bool via_proxy = false;
 };
 
 enum class Admin : std::uint8_t {

@@ -6,6 +6,7 @@ void DeclaredSweep::restart() {
   entry_ = 0;
   after_.clear();
   told_limit_ = false;
+  over_limit_ = lost_ = shared_.metrics.declared_over_limit = shared_.metrics.declared_lost = 0;
   next_at_ = shared_.declarations.entries().empty() ? Instant::never() : Instant{};
 }
 
@@ -25,6 +26,8 @@ void DeclaredSweep::advance(Now now) {
   next_at_ = now.mono + kStepNs;
   for (std::size_t looks = 0; looks < kLooksPerStep && waits_for_.empty(); ++looks) {
     if (complete_next() || create_next(now)) continue;
+    shared_.metrics.declared_over_limit = std::exchange(over_limit_, 0);
+    shared_.metrics.declared_lost = std::exchange(lost_, 0);
     entry_ = 0;
     after_.clear();
     next_at_ = now.mono + kPeriodNs;
@@ -61,6 +64,8 @@ bool DeclaredSweep::create_next(Now now) {
     const char* reason = why == Code::manifest_lost ? kManifestLost : "the Broker has queue.max_topics Topics";
     shared_.host.log.log(io::Level::warn, "declared_topic_not_created", "topic=" + entry.name + " reason=\"" + reason + "\"");
   }
+  if (why == Code::topic_limit) ++over_limit_;
+  if (why == Code::manifest_lost) ++lost_;
   return true;
 }
 

@@ -36,6 +36,7 @@ class DeclaredSweep final : public Job {
   std::string after_;      // the last Topic that was completed
   std::string waits_for_;  // the Topic that is worked on
   bool told_limit_ = false;
+  std::uint64_t over_limit_ = 0, lost_ = 0;  // Topics that this round could not create
 };
 
 }  // namespace rq::queue

@@ -51,6 +51,8 @@ struct Consumer {
   std::uint64_t held_bytes = 0;    // of the node's byte budget: handed over, not written yet
   std::uint32_t sample_turn = 0;   // cycles 0..99
   Instant answered_at{};           // its last FIN or REQ, or when it got a message while it held none
+  Instant committed_at{};          // when its last FIN or REQ set out for the disk
+  Instant rdy_since{};             // its SUB, or the last change of its RDY
   std::optional<WallTime> finished_at;
   bool writable = true;
   bool fetching = false;  // a batch is being read for it
@@ -60,6 +62,7 @@ struct Consumer {
   }
   std::int64_t lease_ns() const { return options.message_timeout_ms * kMillisecond; }
   std::uint64_t free_rdy() const { return std::max(rdy + std::min(finishing, unsynced_max), outstanding) - outstanding; }
+  bool waits_for_fsync() const { return outstanding == finishing && rdy > 0 && free_rdy() == 0; }
   bool ready() const { return free_rdy() > 0 && writable && !fetching && !(full && held_bytes > 0); }
 };
 

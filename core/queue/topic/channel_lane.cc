@@ -74,6 +74,7 @@ void ChannelLane::commit(const std::optional<storage::WalCommand>& command, cons
   if (consumer == nullptr) return;
   if (consumer->finishing < consumer->unsynced_max) mark();
   consumer->finishing += done.count;
+  consumer->committed_at = now.mono;
 }
 
 void ChannelLane::tell_limit(const storage::WalCommand& command, std::uint32_t count) {
@@ -259,7 +260,11 @@ void ChannelLane::on_durable(Now now) {
 void ChannelLane::answer_first(Now now) {
   const Pending& first = pending_.front();
   kept_.raise(first.kept);
-  if (Consumer* consumer = finishing(first.done)) consumer->finishing -= first.done.count;
+  if (Consumer* consumer = finishing(first.done)) {
+    if (consumer->waits_for_fsync() && !consumers.empty())
+      fsync_wait_ns += (now.mono - std::exchange(consumer->committed_at, now.mono)) / std::ssize(consumers);
+    consumer->finishing -= first.done.count;
+  }
   report(first.done, first.since, now);
   pending_.pop_front();
   ++answered_commands_;

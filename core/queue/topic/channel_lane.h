@@ -79,6 +79,7 @@ class ChannelLane {
     Instant first{}, last{};
   };
   Requeues requeues_since_finish;
+  std::int64_t fsync_wait_ns = 0;          // as in wire::ChannelCounts
   std::unique_ptr<LatencyWindow> latency;  // from the first FIN on, if latency is measured
 
   std::optional<std::uint64_t> max_deliveries;  // as declared

@@ -101,6 +101,7 @@ void DeclaredTopic::add_stats(TopicStats& stats) const {
                     .ttl_seconds = entry_->ttl_seconds};
   const std::int64_t oldest_ns = topic_.log()->stored_since(topic_.retention.rewind_floor());
   if (oldest_ns != std::numeric_limits<std::int64_t>::max()) stats.declared->rewindable_since_ms = oldest_ns / kMillisecond;
+  if (topic_.limit.dropped_messages() > 0) stats.declared->dropped_at_ms = topic_.limit.dropped_at().ms();
   MessageMeta oldest;
   if (topic_.limit.meter() != nullptr && shared_.options.feature_level < storage::kJournalLevel) {
     stats.declared->counts_from_position = topic_.retention.backlog_from();

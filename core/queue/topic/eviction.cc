@@ -67,6 +67,7 @@ void Eviction::on_written() {
   shared_.metrics.gc_us.add_us(microseconds_between(since_, shared_.host.clock.now()));
   ++shared_.metrics.protective_evictions;
   shared_.metrics.protective_evicted_messages += audit_.messages;
+  if (audit_.messages > 0) shared_.metrics.evicted_at_ms = shared_.host.clock.wall().ms();
   shared_.host.log.log(io::Level::warn, "eviction",
                        "topic=" + topic_.name() + " through_position=" + std::to_string(audit_.through_position) +
                            " messages=" + std::to_string(audit_.messages));

@@ -94,6 +94,7 @@ Operations::Progress Operations::enter_channel(const Operation& operation, Chann
   Consumer& consumer = shared_.consumers.add();
   consumer.lane = &lane;
   consumer.options = operation.options;
+  consumer.rdy_since = shared_.host.clock.now();
   consumer.unsynced_max = shared_.options.unsynced_finishes * (io::planted(shared_.host, "credit_beyond_the_bound") ? 8 : 1);
   lane.consumers.push_back(consumer.id);
   shared_.events.subscribed.push_back({operation.reply.waiter(), {}, consumer.id});

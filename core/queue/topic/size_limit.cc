@@ -91,6 +91,7 @@ void SizeLimit::drop(Position through, Now now) {
     dropped_messages_ += run.last - run.first + 1 - topic_.log()->absent_count(run.first, run.last);
   }
   dropped_through_ = std::max(dropped_through_, through);
+  dropped_at_ = now.wall;
   PrefixRemoval(topic_, through).release(now);
   topic_.collection.hurry_through(std::min(through, topic_.history.first(now) - 1));
   if (io::planted(shared_.host, "drop_the_history_too")) topic_.history.give_up_through(through);

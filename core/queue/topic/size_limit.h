@@ -46,6 +46,7 @@ class SizeLimit {
   Position dropped_through() const { return dropped_through_; }
   std::uint64_t refused_publishes() const { return refused_publishes_; }
   std::uint64_t dropped_messages() const { return dropped_messages_; }
+  WallTime dropped_at() const { return dropped_at_; }
 
  private:
   Verdict verdict_on(const Publish& request);
@@ -64,6 +65,7 @@ class SizeLimit {
   Position dropped_through_ = 0;
   std::uint64_t refused_publishes_ = 0, dropped_messages_ = 0, logged_messages_ = 0;
   Instant log_at_{};
+  WallTime dropped_at_{};
 };
 
 }  // namespace rq::queue

@@ -21,6 +21,7 @@ export interface Owner {
   in_flight: number;
   deferred: number;
   paused: boolean;
+  why: string;
   client_count: number;
   error: string | null;
 }

@@ -162,6 +162,9 @@ export interface Anomaly {
   code: string;
   subject: string;
   detail: string;
+  detail_zh: string;
+  /** The end of `detail` in the words of another program. `detail_zh` lacks it. */
+  quote: string | null;
   topic?: string | null;
   channel?: string | null;
 }

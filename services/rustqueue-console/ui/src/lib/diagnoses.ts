@@ -13,6 +13,6 @@ const SAME: Record<string, readonly string[]> = {
 /** `advised` are those that the live reason has named, so only their advice is left. Those that it contradicts are over. */
 export function beside<A extends Pick<Anomaly, "code">>(why: string | null, anomalies: readonly A[]): { advised: A[]; others: A[] } {
   if (why === null || why === "unknown") return { advised: [], others: [...anomalies] };
-  const same = ({ code }: A) => SAME[code]?.includes(why) === true || (code === "messages_time_out" && why === "timing_out");
+  const same = ({ code }: A) => code === why || SAME[code]?.includes(why) === true || (code === "messages_time_out" && why === "timing_out");
   return { advised: anomalies.filter(same), others: anomalies.filter((anomaly) => !same(anomaly) && !(anomaly.code in SAME)) };
 }

@@ -89,3 +89,6 @@ export function zone(times: Times, offsetMinutes: number): string {
   const minutes = Math.abs(ahead) % 60;
   return `UTC${ahead < 0 ? "−" : "+"}${Math.floor(Math.abs(ahead) / 60)}${minutes === 0 ? "" : `:${String(minutes).padStart(2, "0")}`}`;
 }
+
+/** A client chooses its own name. Characters that would hide or reorder the text around them appear as their code. */
+export const visible = (text: string) => text.replace(/[\p{Cc}\p{Cf}]/gu, (one) => `<U+${(one.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, "0")}>`);

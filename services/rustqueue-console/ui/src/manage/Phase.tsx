@@ -2,6 +2,7 @@ import { Tag } from "@carbon/react";
 import { useCluster } from "../data/cluster";
 import type { Managed } from "../data/snapshot";
 import { Time } from "../parts/Time";
+import { Reported } from "../parts/Words";
 import { known, useSay } from "../text/text";
 
 /** Nothing while it is as it should be. */
@@ -23,7 +24,7 @@ export function PhaseNote({ of }: { of: Managed }) {
   const until = of.tombstone_until_ms ?? 0;
   return (
     <>
-      {of.management_error !== null && <small className="unseen">{of.management_error}</small>}
+      {of.management_error !== null && <small className="unseen"><Reported text={of.management_error} /></small>}
       {until > now && (
         <small className="unseen">
           {say("closedUntil")} <Time at={until} />

@@ -1,4 +1,5 @@
 import type { Refused } from "../data/http";
+import { Reported } from "../parts/Words";
 import { known, useSay, type Key } from "../text/text";
 
 /** Why the Console refused something: what that means, and its own words. */
@@ -7,7 +8,7 @@ export function Problem({ of, silence }: { of: Refused; silence?: Key }) {
   const key = `error_${of.code}`;
   return (
     <p className="problem" role="alert">
-      {say(known(key) ? key : of.status === 0 && silence !== undefined ? silence : "refused")} <small>{of.message}</small>
+      {say(known(key) ? key : of.status === 0 && silence !== undefined ? silence : "refused")} <small><Reported text={of.message} /></small>
     </p>
   );
 }

@@ -1,6 +1,7 @@
 import { Close } from "@carbon/icons-react";
 import { useEffect } from "react";
 import { announce } from "../parts/announce";
+import { Reported } from "../parts/Words";
 import { useSay } from "../text/text";
 import { hasEnded, type Job } from "./jobs";
 import { keyOf } from "./changeRequest";
@@ -28,7 +29,7 @@ function Line({ job, onDismiss }: { job: Job; onDismiss: (id: string) => void })
   return (
     <li className={`jobs__${job.stage}`}>
       <p>
-        {text} {job.error !== null && <small>{job.error}</small>}
+        {text} {job.error !== null && <small><Reported text={job.error} /></small>}
       </p>
       {hasEnded(job) && (
         <button type="button" className="icon" aria-label={label} title={label} onClick={() => onDismiss(job.id)}>

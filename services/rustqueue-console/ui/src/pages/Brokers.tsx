@@ -10,6 +10,7 @@ import { Table, type Column } from "../parts/Table";
 import { Tile, Tiles } from "../parts/Tile";
 import { Time } from "../parts/Time";
 import { Title } from "../parts/Title";
+import { Reported } from "../parts/Words";
 import { useSay } from "../text/text";
 
 const version = (b: Broker) => b.observation?.node.version ?? b.image.split("/").at(-1) ?? "";
@@ -82,7 +83,7 @@ function BrokerPage({ broker }: { broker: Broker }) {
       <Title named title={broker.name} path={[[say("brokers"), "#brokers"]]}>
         <BrokerState broker={broker} />
       </Title>
-      {broker.error !== null && <p className="why">{broker.error}</p>}
+      {broker.error !== null && <p className="why"><Reported text={broker.error} /></p>}
       {there !== null && (
         <Tiles>
           <Tile label={say("stored")} value={short(there.queue.aggregate.message_count)} exact={count(there.queue.aggregate.message_count)} sub={bytes(there.storage.segment_bytes)} />

@@ -7,6 +7,7 @@ import { State } from "../parts/State";
 import { Table, type Column } from "../parts/Table";
 import { Time } from "../parts/Time";
 import { Title } from "../parts/Title";
+import { Reported, Verbatim } from "../parts/Words";
 import { useSay } from "../text/text";
 
 export function Operations() {
@@ -41,28 +42,28 @@ export function WithoutKubernetes({ title }: { title: string }) {
 }
 
 const CONDITIONS: Column<Condition>[] = [
-  { key: "type", title: "type", by: (c) => c.type, cell: (c) => c.type },
+  { key: "type", title: "type", by: (c) => c.type, cell: (c) => <Verbatim text={c.type} /> },
   { key: "status", title: "status", by: (c) => c.status, cell: (c) => <State word={c.status} /> },
-  { key: "reason", title: "reason", from: "medium", by: (c) => c.reason ?? null, cell: (c) => c.reason },
-  { key: "message", title: "message", from: "wide", by: (c) => c.message ?? null, cell: (c) => c.message },
+  { key: "reason", title: "reason", from: "medium", by: (c) => c.reason ?? null, cell: (c) => <Verbatim text={c.reason} /> },
+  { key: "message", title: "message", from: "wide", by: (c) => c.message ?? null, cell: (c) => <Verbatim text={c.message} /> },
   { key: "since", title: "changed", number: true, by: (c) => c.lastTransitionTime ?? null, cell: (c) => <Time at={c.lastTransitionTime} /> },
 ];
 
 const HISTORY: Column<Operation>[] = [
-  { key: "kind", title: "kind", by: (o) => o.kind ?? null, cell: (o) => o.kind ?? o.id },
+  { key: "kind", title: "kind", by: (o) => o.kind ?? null, cell: (o) => <Reported text={o.kind ?? o.id} /> },
   { key: "phase", title: "phase", by: (o) => o.phase ?? null, cell: (o) => <State word={o.phase ?? ""} /> },
   { key: "target", title: "target", from: "medium", by: (o) => o.target ?? null, cell: (o) => o.target },
-  { key: "message", title: "message", from: "wide", by: (o) => o.message ?? null, cell: (o) => o.message },
+  { key: "message", title: "message", from: "wide", by: (o) => o.message ?? null, cell: (o) => <Verbatim text={o.message} /> },
   { key: "started", title: "started", number: true, by: (o) => o.startedAt ?? null, cell: (o) => <Time at={o.startedAt} /> },
   { key: "completed", title: "completed", number: true, from: "medium", by: (o) => o.completedAt ?? null, cell: (o) => <Time at={o.completedAt} /> },
 ];
 
 const EVENTS: Column<KubeEvent>[] = [
-  { key: "reason", title: "reason", by: (e) => e.reason, cell: (e) => e.reason },
+  { key: "reason", title: "reason", by: (e) => e.reason, cell: (e) => <Verbatim text={e.reason} /> },
   { key: "at", title: "time", number: true, by: (e) => e.at, cell: (e) => <Time at={e.at} /> },
-  { key: "kind", title: "type", from: "medium", by: (e) => e.type_, cell: (e) => e.type_ },
+  { key: "kind", title: "type", from: "medium", by: (e) => e.type_, cell: (e) => <Reported text={e.type_} /> },
   { key: "object", title: "object", from: "medium", by: (e) => e.object, cell: (e) => e.object },
-  { key: "message", title: "message", by: (e) => e.message, cell: (e) => (e.count > 1 ? `${e.message} (×${e.count})` : e.message) },
+  { key: "message", title: "message", by: (e) => e.message, cell: (e) => <Verbatim text={e.count > 1 ? `${e.message} (×${e.count})` : e.message} /> },
 ];
 
 export function Current({ operation }: { operation: Operation }) {
@@ -70,11 +71,11 @@ export function Current({ operation }: { operation: Operation }) {
   return (
     <Facts
       of={[
-        [say("kind"), operation.kind],
+        [say("kind"), operation.kind && <Reported key="kind" text={operation.kind} />],
         [say("phase"), <State key="phase" word={operation.phase ?? ""} />],
         [say("target"), operation.target],
         [say("broker"), operation.currentBroker],
-        [say("message"), operation.message],
+        [say("message"), operation.message && <Verbatim key="message" text={operation.message} />],
         [say("revision"), operation.revision],
         [say("started"), <Time key="started" at={operation.startedAt} />],
       ]}

@@ -1,11 +1,13 @@
 import type { Anomaly } from "../data/snapshot";
 import { format } from "../lib/address";
+import { usePreferences } from "../lib/preferences";
 import { useFormat } from "../lib/useFormat";
 import { known, useSay } from "../text/text";
 import { Command } from "./Command";
+import { Reported, Sentence } from "./Words";
 
-/** Their title and their figures say everything, so the page can do without the Console's English sentence. */
-const OF_WAITING = ["no_consumer", "no_channel", "paused", "backlog_stalled", "backlog_growing"];
+/** Their title and their figures say everything, so the page can do without the Console's sentence. */
+const OF_WAITING = ["no_consumer", "no_channel", "paused", "backlog_growing"];
 
 /** `brief`: the page has the figures itself, and newer ones. */
 export function Anomalies({ of, brief = false }: { of: readonly Anomaly[]; brief?: boolean }) {
@@ -21,7 +23,7 @@ export function Anomalies({ of, brief = false }: { of: readonly Anomaly[]; brief
 function Found({ anomaly, brief }: { anomaly: Anomaly; brief: boolean }) {
   const say = useSay();
   const { count, duration } = useFormat();
-  const { topic, channel, code, subject, detail } = anomaly;
+  const { topic, channel, code, subject } = anomaly;
   const key = `anomaly_${code}`;
   const about = topic != null ? format("topics", { topic, channel: channel ?? "" }) : code === "cluster_not_ready" ? null : format("brokers", { broker: subject });
   const waits = OF_WAITING.includes(code);
@@ -29,9 +31,20 @@ function Found({ anomaly, brief }: { anomaly: Anomaly; brief: boolean }) {
     <li className={`anomaly anomaly--${anomaly.severity}`}>
       <strong>{known(key) ? say(key) : code}</strong> {about === null ? subject : <a href={about}>{subject}</a>}
       {waits && !brief && <p>{say("waitFor", { count: count(anomaly.count), time: duration(anomaly.seconds) })}</p>}
-      {!waits && <p lang="en">{detail.charAt(0).toUpperCase() + detail.slice(1)}</p>}
+      {!waits && <Detail anomaly={anomaly} />}
       <Advice anomaly={anomaly} />
     </li>
+  );
+}
+
+function Detail({ anomaly: { detail, detail_zh, quote } }: { anomaly: Anomaly }) {
+  const { language } = usePreferences();
+  const chinese = detail_zh === "" ? "" : detail_zh + (quote === null ? "。" : "：");
+  return (
+    <p>
+      <Sentence text={language === "zh" ? chinese : detail.charAt(0).toUpperCase() + detail.slice(1)} />
+      {language === "zh" && <Reported text={quote} />}
+    </p>
   );
 }
 

@@ -1,5 +1,6 @@
 import { Tag } from "@carbon/react";
 import { known, useSay } from "../text/text";
+import { Reported } from "./Words";
 
 const GOOD = ["ready", "running", "bound", "completed", "true", "active", "succeeded", "healthy"];
 const OPEN = ["pending", "progressing", "preflight", "maintenance", "unknown", "paused", ""];
@@ -11,7 +12,7 @@ export function State({ word }: { word: string }) {
   const key = `state_${lower}`;
   return (
     <Tag size="sm" type={GOOD.includes(lower) ? "green" : OPEN.includes(lower) ? "gray" : "red"}>
-      {known(key) ? say(key) : word}
+      {known(key) ? say(key) : <Reported text={word} />}
     </Tag>
   );
 }

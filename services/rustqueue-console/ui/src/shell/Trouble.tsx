@@ -1,16 +1,19 @@
 import { InlineNotification } from "@carbon/react";
 import { useCluster } from "../data/cluster";
+import { usePreferences } from "../lib/preferences";
 import { Time } from "../parts/Time";
+import { reported } from "../text/reported";
 import { useSay } from "../text/text";
 
 /** Above every page: the Console does not answer, or not everything answers the Console. */
 export function Trouble() {
   const say = useSay();
+  const { language } = usePreferences();
   const { snapshot, error } = useCluster();
   if (error !== null) {
     return (
       <InlineNotification kind="error" lowContrast hideCloseButton title={say("noAnswer")}>
-        {error} {/\b40[13]\b/.test(error) && say("denied")}{" "}
+        {reported(language, error)} {/\b40[13]\b/.test(error) && say("denied")}{" "}
         {snapshot !== null && (
           <>
             {say("stillOld")} <Time at={snapshot.collected_at_ms} />
@@ -23,7 +26,7 @@ export function Trouble() {
   const { ready_brokers: ready, desired_brokers: desired } = snapshot.cluster;
   return (
     <InlineNotification kind="warning" lowContrast hideCloseButton title={say("partial")}>
-      {snapshot.errors.length === 0 ? say("tooFew", { ready, desired }) : snapshot.errors.join("; ")}
+      {snapshot.errors.length === 0 ? say("tooFew", { ready, desired }) : snapshot.errors.map((one) => reported(language, one)).join("; ")}
     </InlineNotification>
   );
 }

@@ -4,6 +4,7 @@ import { useSnapshot } from "../../data/cluster";
 import type { Channel, Topic } from "../../data/snapshot";
 import { usePoller } from "../../data/usePoller";
 import { beside } from "../../lib/diagnoses";
+import { visible } from "../../lib/format";
 import { lettersLeft, lettersOf } from "../../lib/letters";
 import { useFormat } from "../../lib/useFormat";
 import { Actions } from "../../manage/Actions";
@@ -16,6 +17,7 @@ import { Table, type Column } from "../../parts/Table";
 import { Tile, Tiles } from "../../parts/Tile";
 import { Time } from "../../parts/Time";
 import { Title } from "../../parts/Title";
+import { Address, Reported } from "../../parts/Words";
 import { known, useSay } from "../../text/text";
 import { Letters, LettersLink } from "./Letters";
 import { useLinks } from "./links";
@@ -36,16 +38,16 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
   const anomalies = useSnapshot().anomalies.filter((a) => a.topic === topic.name && (a.channel ?? channel.name) === channel.name && a.code !== "dead_letters");
   const { advised, others } = beside(live?.why ?? null, anomalies);
   const clients: Column<Client>[] = [
-    { key: "client", title: "client", by: (c) => c.client_id, cell: (c) => c.client_id || c.hostname || c.remote_address },
+    { key: "client", title: "client", by: (c) => c.client_id, cell: (c) => visible(c.client_id || c.hostname) || <Address of={c.remote_address} /> },
     { key: "inFlight", title: "inFlight", tip: "inFlightTip", number: true, by: (c) => c.in_flight, cell: (c) => count(c.in_flight) },
     { key: "ready", title: "ready", tip: "readyTip", number: true, by: (c) => c.ready_count, cell: (c) => count(c.ready_count) },
     { key: "held", title: "heldFor", tip: "heldForTip", number: true, from: "medium", by: (c) => c.unanswered_seconds, cell: (c) => (c.unanswered_seconds === 0 ? "–" : duration(c.unanswered_seconds)) },
     { key: "last", title: "lastFinish", number: true, from: "medium", by: (c) => c.last_finish_at_ms, cell: (c) => (c.finish_count === 0 ? say("never") : <Time at={c.last_finish_at_ms} />) },
     { key: "finished", title: "finished", number: true, from: "wide", by: (c) => c.finish_count, cell: (c) => count(c.finish_count) },
     { key: "again", title: "requeued", number: true, from: "wide", by: (c) => c.requeue_count, cell: (c) => count(c.requeue_count) },
-    { key: "address", title: "address", from: "medium", by: (c) => c.remote_address, cell: (c) => c.remote_address },
-    { key: "agent", title: "agent", from: "wide", by: (c) => c.user_agent, cell: (c) => c.user_agent },
-    { key: "broker", title: "broker", from: "wide", by: (c) => c.broker, cell: (c) => c.broker },
+    { key: "address", title: "address", from: "medium", by: (c) => c.remote_address, cell: (c) => <Address of={c.remote_address} /> },
+    { key: "agent", title: "agent", from: "wide", by: (c) => c.user_agent, cell: (c) => visible(c.user_agent) },
+    { key: "broker", title: "broker", from: "wide", by: (c) => c.broker, cell: (c) => <Address of={c.broker} /> },
     { key: "since", title: "since", number: true, from: "wide", by: (c) => c.connected_at_ms, cell: (c) => <Time at={c.connected_at_ms} /> },
   ];
   const owners: Column<Owner>[] = [
@@ -73,7 +75,11 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
       <PhaseNote of={channel} />
       <Strip />
       <Unseen missing={channel.missing} />
-      {error !== null && <InlineNotification kind="warning" lowContrast hideCloseButton title={say("noClients")} subtitle={error} />}
+      {error !== null && (
+        <InlineNotification kind="warning" lowContrast hideCloseButton title={say("noClients")}>
+          <Reported text={error} />
+        </InlineNotification>
+      )}
       {live !== null && <Why live={live} letters={lettersOf(topic.name, channel.name, topics)} />}
       {advised.map((anomaly) => (
         <div className="advice" key={anomaly.code}>
@@ -104,7 +110,9 @@ function Why({ live, letters }: { live: Clients; letters: Topic | undefined }) {
   const time = duration(Math.max(0, ...live.clients.map((c) => c.unanswered_seconds)));
   const left = letters === undefined ? 0 : lettersLeft(letters);
   const why = live.why === "empty" && left > 0 ? "why_dead_letters" : `why_${live.why}`;
-  return <p className="why">{say(known(why) ? why : "why_unknown", { count: count(left), time, paused: count(live.paused_owners), owners: count(live.owners.length) })}</p>;
+  const leftOut = live.owners.filter((owner) => owner.why === (live.why === "owner_unread" ? "no_clients" : "ready_zero"));
+  const names = leftOut.map((owner) => owner.broker).join(", ");
+  return <p className="why">{say(known(why) ? why : "why_unknown", { count: count(left), time, names, paused: count(live.paused_owners), owners: count(live.owners.length) })}</p>;
 }
 
 const age = (since: number | null, now: number | undefined, duration: (seconds: number) => string) =>
@@ -115,7 +123,7 @@ function Whose({ owner }: { owner: Owner }) {
   return (
     <>
       {owner.broker} {owner.paused && <Tag size="sm">{say("paused")}</Tag>}
-      {owner.error !== null && <small className="unseen">{owner.error}</small>}
+      {owner.error !== null && <small className="unseen"><Reported text={owner.error} /></small>}
     </>
   );
 }

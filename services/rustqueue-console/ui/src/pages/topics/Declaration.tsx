@@ -13,7 +13,8 @@ export function Declaration({ topic, declared }: { topic: Topic; declared: Decla
   const percent = limited ? (100 * declared.backlog_bytes) / declared.max_backlog_bytes : 0;
   const used = (
     <>
-      <Meter percent={percent} alarm={percent >= 80} /> {say("usedOn", { bytes: bytes(declared.backlog_bytes), broker: topic.fullest_owner ?? "" })}
+      <Meter percent={percent} alarm={percent >= 80} />
+      <div>{say("usedOn", { bytes: bytes(declared.backlog_bytes), broker: topic.fullest_owner ?? "" })}</div>
     </>
   );
   const deliveries = topic.channels.flatMap(({ name, max_deliveries: most }) => (most === undefined ? [] : [`${name}: ${most === 0 ? say("unlimited") : count(most)}`]));

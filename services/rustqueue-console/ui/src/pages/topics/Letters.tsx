@@ -40,6 +40,7 @@ export function Letters({ topic, channel, topics }: Props) {
         {say("lettersAbout", { name: letters.name })} <LettersLink topic={topic} channel={channel} topics={topics} />
         {letters.oldest_unfinished_at_ms !== null && (
           <small>
+            {" · "}
             {say("oldest")} <Time at={letters.oldest_unfinished_at_ms} />
           </small>
         )}

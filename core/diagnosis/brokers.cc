@@ -1,0 +1,55 @@
+// The findings about a Broker's state.
+#include "core/diagnosis/diagnoser.h"
+
+namespace rq::diagnosis {
+
+std::optional<Finding> Diagnoser::judge_broker(const BrokerReport& broker) const {
+  const std::string show_pods = options_.kubernetes ? "brokers" : "";
+  if (broker.health == nullptr) return about(broker, kCritical, "broker_unreachable", quoting({}, broker.error), show_pods);
+  const wire::Health& health = *broker.health;
+  if (health.disk_pressure) return judge_disk(broker);
+  if (!health.storage_healthy)
+    return about(broker, kCritical, "storage_unhealthy",
+                 say("its storage has failed; its log says how", "其存储发生故障，详情见其日志"), show_pods);
+  const std::string undrain = fmt::format("{} {} disable", options_.kubernetes ? "maintenance" : "drain", broker.name);
+  if (health.frozen)
+    return about(broker, kCritical, "broker_frozen",
+                 say("it is frozen: it accepts no publishes and delivers no messages", "它既不接受发布，也不投递消息"),
+                 options_.kubernetes ? "rollout status" : undrain);
+  if (health.draining)
+    return about(broker, kWarning, "broker_draining",
+                 say("it is draining: it delivers its backlog but accepts no publishes", "它继续投递积压的消息，但不接受发布"),
+                 undrain);
+  if (!health.fences_ready)
+    return about(broker, kCritical, "broker_fences_stale",
+                 say("it refuses all clients until a Console with management sends it the list of deleted names; start that "
+                     "Console, or turn off security.console_management_enabled",
+                     "请启动启用了管理功能的 Console，或关闭 security.console_management_enabled"));
+  if (!health.process_ready || !health.publish_ready || !health.consume_ready)
+    return about(
+        broker, kCritical, "broker_not_ready",
+        say("it is not ready to serve clients; its /v1/health says why", "它还不能为客户端提供服务，原因见其 /v1/health"),
+        show_pods);
+  if (health.bootstrap_extension_ended)
+    return about(broker, kWarning, "bootstrap_extension_ended",
+                 say("it has had no complete answer from discovery for too long, so a Channel that exists only on other Brokers "
+                     "may miss messages",
+                     "它长时间未得到发现服务的完整应答，只存在于其他 Broker 上的 Channel 可能会漏收消息"),
+                 show_pods);
+  return judge_disk(broker);
+}
+
+std::optional<Finding> Diagnoser::judge_level(const BrokerReport& broker) const {
+  if (broker.health == nullptr || (!broker.health->needs_journal && !broker.health->needs_compaction)) return std::nullopt;
+  const Text cause =
+      broker.health->needs_compaction
+          ? say("delayed messages keep finished ones on more than a tenth of its disk, which compaction would free",
+                "延迟消息使已完成的消息占用了十分之一以上的磁盘，压实可以释放这些空间")
+          : say("its commits take more than 15 ms on average, and one journal would need far fewer disk writes",
+                "其提交平均耗时超过 15 毫秒，共用一份日志可以大幅减少磁盘写入");
+  return about(broker, kWarning, "feature_level_low",
+               say("{}; set {} to 3, which cannot be undone", "{}；请将 {} 设为 3，此操作不可撤销", cause,
+                   options_.kubernetes ? "queue.storageFeatureLevel" : "storage.feature_level"));
+}
+
+}  // namespace rq::diagnosis
