@@ -109,12 +109,15 @@ def test_in_both_languages(browser, world, pictures):
         anomaly(page, *oncall.dropping_topic(world.cluster))
         assert page.locator(".anomaly a").first.text_content() == "dropping"
     with world.cluster.brokers[0].connect() as client:
-        client.identify(client_id="worker\u202e-1", user_agent="a-library-with-a-long-name/1.2.3+and-a-long-build-number-behind-it")
+        client.identify(heartbeat_interval=60000, client_id="worker\u202e-1", user_agent="a-library-with-a-long-name/1.2.3+and-a-long-build-number-behind-it")
         client.subscribe("unready", "billing", 1)
-        read(browser, world, pictures, {
-            "overview": ("#overview", ".anomaly kbd"), "limit": ("#topics?topic=limited", ".meter"),
-            "clients": ("#topics?topic=unready&channel=billing", "text=worker<U+202E>-1"),
-            "letters": ("#topics?topic=failing&channel=billing", ".why")})
+        read(browser, world, pictures, {"clients": ("#topics?topic=unready&channel=billing", "text=worker<U+202E>-1")})
+    read(browser, world, pictures, {"overview": ("#overview", ".anomaly kbd"), "limit": ("#topics?topic=limited", ".meter"),
+                                    "letters": ("#topics?topic=failing&channel=billing", ".why")})
+    with opened(browser, world.url, "#overview", 1366, {"language": "zh"}) as page:
+        chart = page.locator(".trend").last
+        tip = until("the chart has a tooltip", lambda: chart.locator("path.line").first.hover(force=True) or "".join(chart.locator(".cds--cc--tooltip").all_inner_texts()))
+        assert not re.search("[A-Za-z]{2}", tip), tip
 
 
 def test_of_disks(browser, world):

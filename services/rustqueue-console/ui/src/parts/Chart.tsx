@@ -2,8 +2,9 @@ import { LineChart, ScaleTypes, type LineChartOptions } from "@carbon/charts";
 import "@carbon/charts/styles.css";
 import { useEffect, useRef, useState } from "react";
 import { LOCALE } from "../lib/format";
-import { usePreferences } from "../lib/preferences";
+import { usePreferences, type Language } from "../lib/preferences";
 import { tickLabel, type Point } from "../lib/trend";
+import { say } from "../text/text";
 
 interface Props {
   title: string;
@@ -20,7 +21,7 @@ export default function Chart({ title, points, write }: Props) {
   const [busy, setBusy] = useState(false);
   useEffect(() => {
     if (holder.current === null) return undefined;
-    const made = new LineChart(holder.current, { data: [], options: options(title, LOCALE[language], theme === "dark", times === "utc", write) });
+    const made = new LineChart(holder.current, { data: [], options: options(title, language, theme === "dark", times === "utc", write) });
     chart.current = made;
     return () => {
       chart.current = null;
@@ -48,7 +49,7 @@ export default function Chart({ title, points, write }: Props) {
   );
 }
 
-function options(title: string, locale: string, dark: boolean, utc: boolean, write: (value: number) => string): LineChartOptions {
+function options(title: string, language: Language, dark: boolean, utc: boolean, write: (value: number) => string): LineChartOptions {
   const clock = new Intl.DateTimeFormat("en-GB", { timeStyle: "short", ...(utc ? { timeZone: "UTC" } : {}) });
   return {
     accessibility: { svgAriaLabel: title },
@@ -61,9 +62,13 @@ function options(title: string, locale: string, dark: boolean, utc: boolean, wri
       left: { mapsTo: "value", includeZero: true, ticks: { number: 4, formatter: (value: number | Date) => tickLabel(Number(value), write) } },
       bottom: { mapsTo: "date", scaleType: ScaleTypes.TIME, ticks: { number: 5, formatter: (value: number | Date) => clock.format(Number(value)) } },
     },
-    tooltip: { valueFormatter: (value: unknown) => (value instanceof Date ? clock.format(value) : write(Number(value))) },
+    tooltip: {
+      valueFormatter: (value: unknown) => (value instanceof Date ? clock.format(value) : write(Number(value))),
+      // The library has no option for what it calls an axis without a title.
+      customHTML: (_: unknown, html: string) => html.replace("x-value", say(language, "time")).replace("y-value", title),
+    },
     legend: { alignment: "left" as never },
-    locale: { code: locale },
+    locale: { code: LOCALE[language], translations: { group: say(language, "series"), total: say(language, "sum") } },
     // Its buttons cannot be reached by everybody; those of Trend.tsx can.
     toolbar: { enabled: false },
   };

@@ -113,6 +113,7 @@ export function Table<Row>({ title, columns, rows, id, sort: usual, empty, quest
                 itemsPerPageText={say("perPage")}
                 itemRangeText={(min, max, total) => say("range", { min: count(min), max: count(max), total: count(total) })}
                 pageRangeText={(_, total) => say("ofPages", { total: count(total) })}
+                pageSelectLabelText={(total) => say("pageOf", { total: count(total) })}
                 onChange={(to) => replace({ page: to.page === 1 ? "" : String(to.page) })}
               />
             </AfterPaint>

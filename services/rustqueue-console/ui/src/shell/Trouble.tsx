@@ -12,7 +12,7 @@ export function Trouble() {
   const { snapshot, error } = useCluster();
   if (error !== null) {
     return (
-      <InlineNotification kind="error" lowContrast hideCloseButton title={say("noAnswer")}>
+      <InlineNotification kind="error" lowContrast hideCloseButton statusIconDescription={say("attention")} title={say("noAnswer")}>
         {reported(language, error)} {/\b40[13]\b/.test(error) && say("denied")}{" "}
         {snapshot !== null && (
           <>
@@ -25,7 +25,7 @@ export function Trouble() {
   if (snapshot === null || snapshot.complete) return null;
   const { ready_brokers: ready, desired_brokers: desired } = snapshot.cluster;
   return (
-    <InlineNotification kind="warning" lowContrast hideCloseButton title={say("partial")}>
+    <InlineNotification kind="warning" lowContrast hideCloseButton statusIconDescription={say("attention")} title={say("partial")}>
       {snapshot.errors.length === 0 ? say("tooFew", { ready, desired }) : snapshot.errors.map((one) => reported(language, one)).join("; ")}
     </InlineNotification>
   );

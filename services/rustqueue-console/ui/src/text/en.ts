@@ -28,6 +28,7 @@ export const en = {
   timesRelative: "Relative to now",
   loading: "Waiting for the first figures from the Brokers.",
   noAnswer: "The Console does not answer as it should",
+  attention: "Attention",
   stillOld: "What you see is from",
   denied: "Look at the Console's token and its permissions in Kubernetes, or sign in again.",
   partial: "Sums are “at least”: not every Broker answers",
@@ -88,6 +89,8 @@ export const en = {
   noChart: "The chart could not be loaded. Reload the page.",
   asTable: "Show as table",
   asChart: "Show as chart",
+  series: "Series",
+  sum: "Total",
   current: "Current operation",
   noOperation: "None.",
 
@@ -308,6 +311,7 @@ export const en = {
   perPage: "Rows:",
   range: "{min}–{max} of {total}",
   ofPages: "of {total} pages",
+  pageOf: "Page of {total} pages",
   held: "Rows keep their places while you are here.",
 
   state_ready: "ready",

@@ -29,6 +29,7 @@ export const zh: Record<keyof typeof en, string> = {
   timesRelative: "相对现在",
   loading: "正在等待 Broker 的第一批数据。",
   noAnswer: "Console 没有正常应答",
+  attention: "注意",
   stillOld: "当前数据的时间：",
   denied: "请检查 Console 的令牌及其 Kubernetes 权限，或重新登录。",
   partial: "合计值为“至少”：并非所有 Broker 都有应答",
@@ -89,6 +90,8 @@ export const zh: Record<keyof typeof en, string> = {
   noChart: "图表加载失败，请刷新页面。",
   asTable: "以表格显示",
   asChart: "以图表显示",
+  series: "系列",
+  sum: "合计",
   current: "当前操作",
   noOperation: "没有进行中的操作。",
 
@@ -135,7 +138,7 @@ export const zh: Record<keyof typeof en, string> = {
   next_broker_frozen: "如果没有正在进行的滚动更新或备份，请恢复其服务：",
   next_broker_draining: "维护结束后请恢复其服务：",
   next_broker_fences_stale: "在启用管理的 Console 发来已删除名称列表之前，它不会为客户端提供服务。",
-  next_owners_differ: "所有所有者都需要相同的设置：",
+  next_owners_differ: "每个所有者都需要相同的设置：",
   next_no_channel: "请订阅它；如果名称有误，请修正生产者。以下命令显示其中的消息：",
   next_dead_letters: "请先修复消费者，再重新投递这些死信。以下命令显示死信及其原因：",
   next_consumers_hung: "请找出持有这些消息的消费者并重启：",
@@ -309,6 +312,7 @@ export const zh: Record<keyof typeof en, string> = {
   perPage: "行数：",
   range: "{min}–{max}，共 {total}",
   ofPages: "共 {total} 页",
+  pageOf: "页码，共 {total} 页",
   held: "您在此处时，各行位置保持不变。",
 
   state_ready: "就绪",

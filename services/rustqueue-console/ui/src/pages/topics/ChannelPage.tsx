@@ -76,7 +76,7 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
       <Strip />
       <Unseen missing={channel.missing} />
       {error !== null && (
-        <InlineNotification kind="warning" lowContrast hideCloseButton title={say("noClients")}>
+        <InlineNotification kind="warning" lowContrast hideCloseButton statusIconDescription={say("attention")} title={say("noClients")}>
           <Reported text={error} />
         </InlineNotification>
       )}
