@@ -136,7 +136,7 @@ void Diagnoser::judge_limit(const Topic& topic) {
                       });
   const Text extent =
       say("full on {0} of {1}", "在 {1} 中的 {0} 个上已满", full, counted(brokers_.size(), "Broker", "个 Broker"));
-  const Text effect = outage                ? say("is {}, so every publish is refused", "{}，所有发布都被拒绝", extent)
+  const Text effect = outage ? say("no Broker takes its publishes ({})", "没有 Broker 接受对它的发布（{}）", extent)
                       : full > 0            ? say("refuses publishes there ({})", "并在那里拒绝发布（{}）", extent)
                       : figures.drop_oldest ? say("drops its oldest messages at the limit", "达到上限后将丢弃最旧的消息")
                                             : say("will refuse publishes at the limit", "达到上限后将拒绝发布");

@@ -4,6 +4,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -21,6 +22,7 @@ struct Share {
   std::string_view owner;
   const wire::ChannelCounts* counts;
   bool paused;
+  bool serves;  // Otherwise the Broker has a finding of its own, and the consumers are not to blame.
   std::uint64_t age_seconds, waited_seconds;  // of its oldest unfinished message, and of its oldest waiting one
 };
 
@@ -73,6 +75,7 @@ class Diagnoser {
   const Options& options_;
   std::string_view dead_letter_suffix_ = ".DLQ";
   std::map<std::string_view, std::uint64_t> counted_at_ms_;  // by Broker
+  std::set<std::string_view> not_serving_;
   std::map<std::string_view, std::vector<Finding>> by_code_;
 };
 

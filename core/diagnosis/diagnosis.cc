@@ -54,6 +54,8 @@ Diagnoser::Diagnoser(std::span<const BrokerReport> brokers, std::span<const Topi
   for (const BrokerReport& broker : brokers) {
     if (broker.health == nullptr) continue;
     counted_at_ms_[broker.name] = broker.counted_at_ms;
+    if (broker.health->frozen || !broker.health->fences_ready || !broker.health->storage_healthy)
+      not_serving_.insert(broker.name);
     if (!broker.health->dead_letter_suffix.empty()) dead_letter_suffix_ = broker.health->dead_letter_suffix;
   }
 }

@@ -53,7 +53,7 @@ bool Diagnoser::judge_readers(const Topic& topic, const Channel& channel, std::s
     const wire::ChannelCounts& counts = *share.counts;
     any_consumer = any_consumer || counts.client_count > 0u;
     any_ready = any_ready || (counts.client_count > 0u && !counts.unready_seconds);
-    if (share.paused || counts.waiting() == 0) continue;
+    if (share.paused || !share.serves || counts.waiting() == 0) continue;
     if (counts.client_count == 0u && share.waited_seconds >= options_.grace_seconds) unread.add(share);
     if (counts.unready_seconds >= unready_min && share.waited_seconds >= unready_min) unready.add(share);
   }
@@ -83,7 +83,8 @@ bool Diagnoser::judge_pace(const Topic& topic, const Channel& channel, std::span
   std::uint64_t percent = 0;
   for (const Share& share : shares) {
     const wire::ChannelCounts& counts = *share.counts;
-    if (share.paused || !counts.rates || counts.waiting() == 0 || share.waited_seconds < options_.grace_seconds) continue;
+    if (share.paused || !share.serves || !counts.rates) continue;
+    if (counts.waiting() == 0 || share.waited_seconds < options_.grace_seconds) continue;
     if (counts.rates->finished == 0) {
       // A slow handler that holds a message has not stalled.
       if (counts.in_flight_count == 0 && counts.rates->requeued == 0) stalled.add(share);

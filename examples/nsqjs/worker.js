@@ -15,7 +15,9 @@ async function handle(url, body) {
   const job = JSON.parse(body);
   if (!job.key) throw new Error('the message is not a job');
   const headers = { 'Idempotency-Key': job.key };
-  const response = await fetch(url, { method: 'POST', headers, body: job.text, signal: AbortSignal.timeout(HANDLER_MS) });
+  const signal = AbortSignal.timeout(HANDLER_MS);
+  // A redirect would drop the body, and then look like a success.
+  const response = await fetch(url, { method: 'POST', headers, body: job.text, signal, redirect: 'error' });
   await response.arrayBuffer();
   if (!response.ok) throw new Error(`HTTP ${response.status}`);
 }

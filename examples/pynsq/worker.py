@@ -22,7 +22,9 @@ def handle(url: str, body: bytes) -> None:
     """A job can come twice. The receiver recognises that by its key."""
     job = json.loads(body)
     request = urllib.request.Request(url, job["text"].encode(), {"Idempotency-Key": job["key"]})
-    urllib.request.urlopen(request, timeout=HANDLER_SECONDS).close()
+    with urllib.request.urlopen(request, timeout=HANDLER_SECONDS) as response:
+        if response.url != url:  # A redirect drops the body, and then looks like a success.
+            raise OSError(f"redirected to {response.url}")
 
 
 async def main(topic: str, channel: str, url: str, *lookups: str) -> None:

@@ -190,6 +190,8 @@ TEST_F(Harm, AReleasedBrokerThatReportsNoRdyIsNamedByItsRate) {
   topics[0][0].channels[0].rates->finished = 1'000;
   EXPECT_EQ(said(), "warning backlog_stalled;");
   EXPECT_TRUE(found[0].detail.starts_with("it has 9 waiting messages on b,")) << found[0].detail;
+  health[1].frozen = true;
+  EXPECT_EQ(said(), "critical broker_frozen;");
 }
 
 TEST(Texts, PartsKeepTheirLanguageAndALongListIsCut) {

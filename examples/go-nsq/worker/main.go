@@ -23,7 +23,11 @@ import (
 const concurrency = 32 // at least the number of Brokers
 
 // A handler must end within the message timeout of 60 s, and within the 30 s that Kubernetes allows for a shutdown.
-var client = http.Client{Timeout: 20 * time.Second}
+var client = http.Client{
+	Timeout: 20 * time.Second,
+	// A redirect would drop the body, and then look like a success.
+	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+}
 
 // A job can come twice. The receiver recognises that by its key.
 func handle(url string, body []byte) error {
