@@ -9,6 +9,7 @@ from __future__ import annotations
 import argparse
 import asyncio
 import json
+import random
 import ssl
 import struct
 import sys
@@ -17,6 +18,8 @@ import urllib.parse
 import urllib.request
 
 RESPONSE, ERROR, MESSAGE = 0, 1, 2  # frame types
+# RDY has no answer, but a TOUCH of no message has. After that answer, the Broker sends nothing new.
+END_OF_TURN = b"RDY 0\nTOUCH 0000000000000000\n"
 
 
 def owners(lookup: str, topic: str) -> list[str]:
@@ -33,7 +36,7 @@ def owners(lookup: str, topic: str) -> list[str]:
 async def read_frame(reader: asyncio.StreamReader) -> tuple[int, bytes]:
     size, kind = struct.unpack(">II", await reader.readexactly(8))
     data = await reader.readexactly(size - 4)
-    if kind == ERROR:
+    if kind == ERROR and not data.startswith(b"E_TOUCH_FAILED"):
         raise ConnectionError(data.decode(errors="replace"))
     return kind, data
 
@@ -57,14 +60,29 @@ class Consumer:
     def __init__(self, topic: str, channel: str, count: int | None, tls: ssl.SSLContext | None) -> None:
         self.topic, self.channel, self.left, self.tls = topic, channel, count, tls
 
-    async def read_from(self, address: str) -> None:
+    async def read_from(self, address: str, turn: asyncio.Lock | None) -> None:
+        """With --count the owners take turns, because a message that arrives beyond it uses up one of its deliveries."""
         reader, writer = await connect(address, self.tls)
-        writer.write(f"SUB {self.topic} {self.channel}\nRDY 1\n".encode())
+        writer.write(f"SUB {self.topic} {self.channel}\n".encode())
+        await read_frame(reader)
+        if turn is None:
+            return await self.read(reader, writer)
+        while True:
+            await turn.acquire()
+            timer = asyncio.get_running_loop().call_later(0.2, writer.write, END_OF_TURN)
+            await self.read(reader, writer)
+            if self.left == 0:  # It keeps the turn, so no other owner is asked.
+                return timer.cancel()
+            turn.release()
+
+    async def read(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        """Until the end of the turn, or of the count."""
+        writer.write(b"RDY 1\n")
         while True:
             kind, data = await read_frame(reader)
             if kind == RESPONSE and data == b"_heartbeat_":
                 writer.write(b"NOP\n")
-            if kind == RESPONSE and data == b"CLOSE_WAIT":
+            if (kind == RESPONSE and data == b"CLOSE_WAIT") or (kind == ERROR and self.left != 0):
                 return
             if kind == MESSAGE and self.left != 0:
                 message_id, body = data[10:26], data[26:]  # after an 8-byte timestamp and a 2-byte attempt count
@@ -78,10 +96,12 @@ class Consumer:
     async def run(self, address: str, lookup: str | None) -> None:
         """Polls the lookup address once a second, and ends when any connection does."""
         connections: dict[str, asyncio.Task[None]] = {}
+        turn = asyncio.Lock() if lookup and self.left else None
         while True:
-            for owner in await asyncio.to_thread(owners, lookup, self.topic) if lookup else [address]:
+            found = await asyncio.to_thread(owners, lookup, self.topic) if lookup else [address]
+            for owner in random.sample(found, len(found)):
                 if owner not in connections:
-                    connections[owner] = asyncio.create_task(self.read_from(owner))
+                    connections[owner] = asyncio.create_task(self.read_from(owner, turn))
             if not connections:
                 await asyncio.sleep(1)
                 continue

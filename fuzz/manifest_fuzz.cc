@@ -4,6 +4,7 @@
 
 #include "core/storage/management_files.h"
 #include "core/storage/manifest.h"
+#include "core/storage/origin_records.h"
 #include "core/storage/outbox.h"
 #include "core/storage/retention_files.h"
 
@@ -40,5 +41,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       histories && decode_histories(bytes_of(encode_histories(*histories))) != histories)
     std::abort();
   if (const auto runs = decode_redriven(input); runs && decode_redriven(bytes_of(encode_redriven(*runs))) != runs) std::abort();
+  std::string origins;
+  for (const LetterOrigin& origin : decode_origins(input)) put_origin(origins, origin);
+  if (decode_origins(bytes_of(origins)) != decode_origins(input)) std::abort();
   return 0;
 }

@@ -11,6 +11,7 @@
 #include "core/wire/producers.h"
 #include "core/wire/registry.h"
 #include "core/wire/tail.h"
+#include "core/wire/whereabouts.h"
 
 namespace {
 
@@ -30,6 +31,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const ConstBuf text(reinterpret_cast<const std::byte*>(data), size);
   static_cast<void>(wire::read_registry_head(text));
   static_cast<void>(wire::read_producers_head(text));
+  if (const auto message = wire::read_whereabouts(text_of(text)))
+    RQ_CHECK(wire::read_whereabouts(wire::whereabouts_json(*message)).has_value());
   if (const auto tail = wire::parse_tail(text_of(text))) RQ_CHECK(size == (tail->start ? 33 : 16));
   if (const auto producers = wire::read_producers(text)) {
     const auto& list = producers->list;

@@ -21,6 +21,8 @@
 //  L14 a paused Topic delivers nothing
 //  L15 a declared Channel is owed every message of its Topic, and only `drop_oldest` excuses a loss, once enough has followed
 //  L16 a rewind owes its range again, and brings nothing older back
+//  L17 a search by id calls a message settled only after a FIN, unfinished only before a final one, and in flight while it is
+//  held
 //
 // The owner reports events in the order of time. Bodies must be unique over the whole history.
 #pragma once
@@ -138,6 +140,15 @@ class Ledger {
   void rewind_sent(std::string_view topic, std::string_view channel, std::int64_t since_ns, Now now);
   // With `owed_from_ns` it has succeeded. Without, it may or may not happen, or have happened.
   void rewind_ended(std::string_view topic, std::string_view channel, std::optional<std::int64_t> owed_from_ns, Now now);
+
+  // --- searches
+  struct Sought {
+    MessageRef ref;
+    std::string topic, id, label;  // The id is empty before the first delivery, and the label is the start of the body.
+  };
+  std::optional<Sought> recent_message(std::size_t back) const;  // if that one was acknowledged
+  // What `find`, begun at `asked`, has said of it, by Channel. Without a row it is not stored. Returns how many were judged.
+  std::size_t searched(MessageRef message, const std::map<std::string, std::string>& states, Instant asked, Now now);
 
   // --- the Broker and the clock
   // `served`: it had opened its directory, which makes durable what an earlier run left.

@@ -30,6 +30,7 @@ void Broker::Impl::count_storage_errors(const queue::Events& events) {
   for (const auto& done : events.stats) count(done.outcome);
   for (const auto& done : events.scrubbed) count(done.outcome);
   for (const auto& done : events.peeked) count(done.outcome);
+  for (const auto& done : events.found) count(done.outcome);
   for (const auto& done : events.transferred) count(done.outcome);
 }
 
@@ -83,6 +84,7 @@ void Broker::Impl::route(Now at) {
   }
   answer(routing.scrubbed);
   answer(routing.peeked);
+  answer(routing.found);
   answer(routing.transferred);
   routing.clear();
 }

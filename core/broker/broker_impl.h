@@ -42,7 +42,7 @@ struct Broker::Impl {
         config(std::move(config_)),
         node_budget(config.limits.node_publish_inflight_bytes),
         engine(host, engine_options(config, process, host.clock.wall())),
-        topics_file(host, config.queue.topics_file, process.topics_parser, engine),
+        topics_file(host, config.queue.topics_file, process.topics_parser, engine, config.storage.feature_level),
         guard(host, config.storage),
         tokens(host, config.security),
         listener(host),

@@ -74,6 +74,9 @@ std::string drain_json(const NodeView& node, const std::vector<queue::TopicStats
       .publish_inflight_bytes = publish_bytes,
       .delivery_inflight_bytes = delivery_bytes};
   if (state.draining) state.holding = holding_of(topics);
+  for (const queue::TopicStats& topic : topics)
+    for (const queue::ChannelStats& channel : topic.channels)
+      state.last_due_at_ms = std::max(state.last_due_at_ms, channel.last_due_ms);
   if (*state.frozen) state.in_flight_at = holders_of(topics, clients);
   return wire::json_of(state);
 }

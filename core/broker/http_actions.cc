@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/hex.h"
 #include "core/base/json_writer.h"
 #include "core/broker/http_admin.h"
 #include "core/broker/http_api.h"
@@ -60,6 +61,8 @@ void HttpApi::act(Exchange& exchange) {
       return act_fences(exchange);
     case Route::live_feed:
       return act_live_feed(exchange);
+    case Route::find:
+      return act_find(exchange);
     case Route::peek:
     case Route::dead_letters:
       return act_peek(exchange);
@@ -114,7 +117,8 @@ void HttpApi::note_removal(const Waiter& waiter, const queue::Outcome& outcome) 
 
 void HttpApi::act_publish(Exchange& exchange) {
   const Config& config = env_.config;
-  const PublishLimits limits{config.queue.max_message_bytes, config.limits.max_body_bytes, config.queue.max_defer_ms};
+  const PublishLimits limits{config.queue.max_message_bytes, config.limits.max_body_bytes, config.queue.max_defer_ms,
+                             &env_.engine};
   const Slice body = server_.body(exchange.id);
   const Routed& routed = *exchange.routed;
   PublishParse parsed =
@@ -146,7 +150,10 @@ void HttpApi::on_done(const queue::PublishDone& done) {
   }
   Exchange* exchange = find_alive(waiter.exchange);
   if (exchange == nullptr) return;
-  respond(*exchange, done.outcome.ok() ? http::text_response("OK") : outcome_response(done.outcome));
+  if (!done.outcome.ok()) return respond(*exchange, outcome_response(done.outcome));
+  http::Response response = http::text_response("OK");
+  response.headers.add("X-RustQueue-Message-Id", hex16(done.first_id));
+  respond(*exchange, std::move(response));
 }
 
 // --- administration

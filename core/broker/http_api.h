@@ -76,6 +76,7 @@ class HttpApi {
   void on_done(const queue::ScrubDone& done);
   void on_done(queue::StatsDone& done);
   void on_done(queue::PeekDone& done);
+  void on_done(queue::FindDone& done);
   void on_done(const queue::TransferDone& done);
 
  private:
@@ -137,6 +138,7 @@ class HttpApi {
   void note_removal(const Waiter& waiter, const queue::Outcome& outcome);
 
   // http_backlog.cc: peek, dead letters, rewinds and policies
+  void act_find(Exchange& exchange);
   void act_peek(Exchange& exchange);
   void act_transfer(Exchange& exchange);
   void act_rewind(Exchange& exchange);

@@ -118,6 +118,14 @@ std::optional<http::Response> refuse_arguments_in_body(std::string_view body) {
   return http::error_response(400, "E_BAD_ARGUMENT", "this route takes its arguments in the query, and no body");
 }
 
+tl::expected<FindArguments, http::Response> parse_find(std::string_view query) {
+  Arguments arguments(query);
+  std::string topic = arguments.topic();
+  const std::optional<storage::MessageId> id = arguments.id("id");
+  if (!id) arguments.refuse("E_BAD_ARGUMENT", "id must name the message to find");
+  return arguments.result(FindArguments{std::move(topic), id.value_or(0)});
+}
+
 tl::expected<queue::PeekRequest, http::Response> parse_peek(Route route, std::string_view query) {
   using Scope = queue::PeekRequest::Scope;
   using State = queue::MessageState;
@@ -137,6 +145,7 @@ tl::expected<queue::PeekRequest, http::Response> parse_peek(Route route, std::st
   if (request.scope == Scope::log && (request.state || !request.channel.empty()))
     arguments.refuse("E_BAD_ARGUMENT", "scope=log takes neither channel nor state");
   request.id = arguments.id("id");
+  request.since_ms = static_cast<std::int64_t>(arguments.number("since_ms", 0, INT64_MAX / kMillisecond, 0));
   request.from = arguments.number("from", 0, INT64_MAX, 1);
   request.limit = static_cast<std::uint32_t>(arguments.number("limit", 1, kPeekMessagesMax, request.limit));
   request.body_bytes = static_cast<std::uint32_t>(arguments.number("body_bytes", 0, kMessageBytesCeiling, kPeekBodyBytesDefault));

@@ -20,6 +20,11 @@ struct PolicyRequest {
   bool create = false;
 };
 
+struct FindArguments {
+  std::string topic;
+  storage::MessageId id = 0;
+};
+
 struct RewindArguments {
   std::string topic, channel;
   queue::RewindRequest request;
@@ -31,6 +36,7 @@ std::optional<std::string_view> narrowing_argument(const http::Query& query, std
 std::optional<http::Response> refuse_arguments_in_body(std::string_view body);
 
 // The error is the refusal.
+tl::expected<FindArguments, http::Response> parse_find(std::string_view query);
 tl::expected<queue::PeekRequest, http::Response> parse_peek(Route route, std::string_view query);
 tl::expected<queue::TransferRequest, http::Response> parse_transfer(Route route, std::string_view query);
 tl::expected<RewindArguments, http::Response> parse_rewind(std::string_view query);

@@ -18,6 +18,28 @@ http::Response peeks_unread() { return http::error_response(429, "E_THROTTLED", 
 
 }  // namespace
 
+void HttpApi::act_find(Exchange& exchange) {
+  auto request = parse_find(exchange.routed->target.query);
+  if (!request) return respond(exchange, std::move(request.error()));
+  env_.engine.find(std::move(request->topic), request->id, wait(exchange));
+}
+
+void HttpApi::on_done(queue::FindDone& done) {
+  Exchange* exchange = find_alive(take_waiter(done.waiter).exchange);
+  if (exchange == nullptr) return;
+  if (!done.outcome.ok()) return respond(*exchange, outcome_response(done.outcome));
+  if (server_.output_bytes() > kOutputBytesMax) return respond(*exchange, peeks_unread());
+  for (std::size_t i = 0; i < done.holders.size(); ++i) {
+    const Session* session = done.holders[i] == queue::ConsumerId::none ? nullptr : env_.sessions.of_consumer(done.holders[i]);
+    if (session == nullptr) continue;
+    const ClientRow client = session->row();
+    const std::string& name = client.hostname.empty() ? client.client_id : client.hostname;
+    const bool named = !name.empty() && name.size() <= 255;  // The client chooses it.
+    done.message.channels[i].holder = named ? fmt::format("{} ({})", name, client.remote_address) : client.remote_address;
+  }
+  respond(*exchange, http::json_response(wire::whereabouts_json(done.message)));
+}
+
 void HttpApi::act_peek(Exchange& exchange) {
   auto request = parse_peek(exchange.routed->route, exchange.routed->target.query);
   if (!request) return respond(exchange, std::move(request.error()));

@@ -87,10 +87,12 @@ PublishParse parse_pub(std::string_view query, const Slice& body, const PublishL
   if (topic.refusal) return {std::move(topic.refusal), {}};
   PublishRequest request{std::move(topic.topic), {}, 0};
   if (const std::string* defer = topic.query.find("defer")) {
-    const auto value = parse_defer(*defer, limits.defer_ms_max);
+    const std::uint64_t most =
+        limits.engine != nullptr ? static_cast<std::uint64_t>(limits.engine->defer_ms_max(request.topic)) : limits.defer_ms_max;
+    const char* key = most == limits.defer_ms_max ? "queue.max_defer_ms" : "the Topic's max_defer_seconds";
+    const auto value = parse_defer(*defer, most);
     if (!value)
-      return publish_refused(400, "INVALID_DEFER",
-                             "the delay must be 0 to " + std::to_string(limits.defer_ms_max) + " ms (queue.max_defer_ms)");
+      return publish_refused(400, "INVALID_DEFER", "the delay must be 0 to " + std::to_string(most) + " ms (" + key + ")");
     request.defer_ms = *value;
   }
   request.bodies.push_back(body);

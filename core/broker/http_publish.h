@@ -17,6 +17,7 @@ struct PublishLimits {
   std::uint64_t message_bytes_max = 0;
   std::uint64_t body_bytes_max = 0;
   std::uint64_t defer_ms_max = 0;
+  const queue::Engine* engine = nullptr;  // It knows the Topics that have another longest delay.
 };
 
 struct PublishRequest {

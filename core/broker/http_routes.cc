@@ -47,6 +47,7 @@ constexpr Entry kRoutes[] = {
     {"/v1/drain", "GET", Route::drain_get},
     {"/v1/drain", "POST", Route::drain_post},
     {"/v1/manage/fences/sync", "POST", Route::fences_sync},
+    {"/v1/find", "GET", Route::find},
     {"/v1/peek", "GET", Route::peek},
     {"/v1/dead-letters", "GET", Route::dead_letters},
     {"/v1/dead-letters/redrive", "POST", Route::letters_redrive},
@@ -260,6 +261,8 @@ TokenClass token_class(Route route) {
     case Route::topic_policy:
     case Route::channel_rewind:
       return TokenClass::admin;
+    case Route::find:
+      return TokenClass::admin_or_console;
     case Route::observe:
     case Route::observe_head:
       return TokenClass::console;

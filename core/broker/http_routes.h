@@ -52,6 +52,7 @@ enum class Route : std::uint8_t {
   manage_channel,  // argument: the action
   fences_sync,
   live_feed,  // argument: the Topic
+  find,
   peek,
   dead_letters,
   letters_redrive,

@@ -73,6 +73,8 @@ void put_runtime(MetricsText& out, const MetricsInput& input) {
   out.counter("rustqueue_dead_letter_messages_total", "Messages moved to dead letters.", engine.dead_letter_messages);
   out.counter("rustqueue_dead_letter_refusals_total", "Moves to dead letters that were refused, retries included.",
               engine.dead_letter_refusals);
+  out.counter("rustqueue_delays_beyond_ttl_total", "Messages that were published with a delay beyond their Topic's TTL.",
+              engine.delays_beyond_ttl);
   out.counter("rustqueue_history_released_bytes_total", "History given up for lack of space.", engine.history_released_bytes);
   out.counter("rustqueue_bootstrap_released_bytes_total", "Bootstrap window given up for lack of space.",
               engine.window_released_bytes);

@@ -11,8 +11,7 @@
 namespace rq::broker {
 namespace {
 
-constexpr std::string_view kMessageStates[] = {"waiting", "in_flight", "deferred"};
-constexpr std::string_view kLetterCauses[] = {"", "attempts", "age", "moved"};
+using queue::kLetterCauses, queue::kMessageStates;
 
 class PeekText final : public http::Rendering {
  public:
@@ -55,6 +54,7 @@ class PeekText final : public http::Rendering {
       json_.key("cause").value(kLetterCauses[static_cast<std::size_t>(message.letter->cause)]);
       json_.key("deliveries").value(std::uint32_t{message.letter->deliveries});
     }
+    if (message.first_id != 0) json_.key("first_id").value(hex16(message.first_id));
     if (message.due_at_ms) json_.key("due_at_ms").value(*message.due_at_ms);
     if (const ClientRow* holder = holders_.find(message.holder)) {
       json_.key("holder").begin_object().key("client_id").value(holder->client_id).key("hostname").value(holder->hostname);

@@ -93,7 +93,7 @@ void Session::run_publish_line(Kind kind, Now now) {
   if (kind == Kind::dpub) {
     const auto defer = nsq::parse_number(command.params[1]);
     if (!defer) return fail(fmt::format("E_INVALID DPUB could not parse timeout {}", command.params[1]), now);
-    const std::uint64_t most = env_.config.queue.max_defer_ms;
+    const auto most = static_cast<std::uint64_t>(env_.engine.defer_ms_max(topic));
     if (*defer > most) return fail(fmt::format("E_INVALID DPUB timeout {} out of range 0-{}", *defer, most), now);
     defer_ms = static_cast<std::int64_t>(*defer);
   }

@@ -79,6 +79,8 @@ TokenClasses::Verdict TokenClasses::check(TokenClass wanted, std::string_view au
       return one(kAdmin);
     case TokenClass::console:
       return one(kConsole);
+    case TokenClass::admin_or_console:
+      return one(kAdmin) == Verdict::ok ? Verdict::ok : one(kConsole);
     case TokenClass::registry_or_console:
       break;
   }

@@ -17,7 +17,7 @@
 
 namespace rq::broker {
 
-enum class TokenClass : std::uint8_t { none, publish, admin, registry_or_console, console };
+enum class TokenClass : std::uint8_t { none, publish, admin, registry_or_console, console, admin_or_console };
 
 class TokenClasses {
  public:

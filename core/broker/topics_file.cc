@@ -15,8 +15,13 @@ std::string topics_file_too_large() {
   return fmt::format("it is larger than the limit of {} MiB", declared::kFileBytesMax >> 20);
 }
 
-TopicsFile::TopicsFile(io::Host& host, std::optional<std::string> path, declared::FileParser parser, queue::Engine& engine)
-    : host_(host), path_(path == "" ? std::nullopt : std::move(path)), parser_(parser), engine_(engine) {
+TopicsFile::TopicsFile(io::Host& host, std::optional<std::string> path, declared::FileParser parser, queue::Engine& engine,
+                       std::uint64_t feature_level)
+    : host_(host),
+      path_(path == "" ? std::nullopt : std::move(path)),
+      parser_(parser),
+      engine_(engine),
+      feature_level_(feature_level) {
   RQ_CHECK(!path_ || parser_ != nullptr);
   io::bind<&TopicsFile::on_op>(op_, this);
 }
@@ -57,6 +62,7 @@ void TopicsFile::parse(void* self) noexcept {
 
 void TopicsFile::take_parsed() {
   if (!parsed_) return reject(parsed_.error());
+  declared::warn_of_delays(*parsed_, feature_level_);
   const std::string file = "file=" + json_quoted(path_.value_or(""));
   if (latest_.missing) host_.log.log(io::Level::warn, "topics_file_missing", file + R"( reason="it counts as empty")");
   for (const std::string& warning : parsed_->warnings)

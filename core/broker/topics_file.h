@@ -21,7 +21,8 @@ class TopicsFile {
  public:
   static constexpr std::int64_t kPeriodNs = kSecond;
 
-  TopicsFile(io::Host& host, std::optional<std::string> path, declared::FileParser parser, queue::Engine& engine);
+  TopicsFile(io::Host& host, std::optional<std::string> path, declared::FileParser parser, queue::Engine& engine,
+             std::uint64_t feature_level);
   TopicsFile(const TopicsFile&) = delete;
 
   void begin() { next_at_ = path_ ? Instant{} : Instant::never(); }
@@ -50,6 +51,7 @@ class TopicsFile {
   const std::optional<std::string> path_;
   const declared::FileParser parser_;
   queue::Engine& engine_;
+  const std::uint64_t feature_level_;
   io::Op op_;
   io::FileRead file_;
   Instant next_at_ = Instant::never();

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/base/hex.h"
 #include "core/base/json_writer.h"
 #include "core/base/text.h"
 #include "core/http/query.h"
@@ -72,6 +73,14 @@ Asked read_clients(const std::optional<http::Query>& query) {
   return out;
 }
 
+Asked read_find(const std::optional<http::Query>& query) {
+  const std::string* topic = query ? query->find("topic") : nullptr;
+  const std::string* id = query ? query->find("id") : nullptr;
+  if (topic == nullptr || !nsq::valid_name(*topic)) return refused(400, "E_BAD_TOPIC", "topic= is the name of a Topic");
+  if (id == nullptr || !parse_hex16(*id)) return refused(400, "E_QUERY", "id= is 16 lowercase hexadecimal digits");
+  return {.what = What::find, .topic = *topic, .id = *id};
+}
+
 // "/queue" itself has to end with "/", or the page's relative addresses would mean others.
 Asked to_folder(std::string_view base) {
   Asked out;
@@ -95,6 +104,7 @@ Asked read_question(const http::Request& request, std::string_view base) {
     return read_manage(request.method, path.substr(kManagement.size() + 1));
   if (!reads) return refused_method();
   if (path == "/api/v1/snapshot") return read_snapshot(http::Query::parse(target->query));
+  if (path == "/api/v1/find") return read_find(http::Query::parse(target->query));
   if (path == "/api/v1/clients") return read_clients(http::Query::parse(target->query));
   Asked out;
   if (path == kManagement) {

@@ -15,12 +15,13 @@ namespace rq::console {
 enum class ManageRoute : std::uint8_t { unlock, lock, preview, apply };
 
 struct Asked {
-  enum class What : std::uint8_t { snapshot, clients, management, manage, health, readiness, metrics, file, refused };
+  enum class What : std::uint8_t { snapshot, clients, find, management, manage, health, readiness, metrics, file, refused };
   What what = What::file;
   std::string path{};              // of a file
   bool with_stamp = false;         // the form for the web page: Topics once
   std::string stamp{};             // of the Topics that the page has
   std::string topic{}, channel{};  // of clients
+  std::string id{};                // of find, with `topic`
   ManageRoute route{};             // of manage
   http::Response refusal{};
 };

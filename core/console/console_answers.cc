@@ -56,6 +56,12 @@ void Console::on_request(http::ExchangeId id, Now now) {
         return server_.answer(id, refusal(503, "E_BUSY", "too many ask about Channels at the moment"));
       waiting_.emplace(id, Waiting{.what = Waiting::For::clients, .gzip = gzip, .tag = {}});
       return;
+    case Asked::What::find:
+      if (!inquiries_.find(static_cast<std::uint64_t>(id), asked.topic, asked.id,
+                           token_ && token_->token() ? *token_->token() : "", source_.site()))
+        return server_.answer(id, refusal(503, "E_BUSY", "too many ask the Brokers at the moment"));
+      waiting_.emplace(id, Waiting{.what = Waiting::For::clients, .gzip = gzip, .tag = {}});
+      return;
     case Asked::What::manage:
       return manage(id, asked, now);
     case Asked::What::management: {

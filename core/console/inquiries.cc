@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/console/found.h"
 
 namespace rq::console {
 namespace {
@@ -37,18 +38,37 @@ bool Inquiries::ask(std::uint64_t id, std::string_view topic, std::string_view c
   inquiry.channel = channel;
   inquiry.at_ms = now.wall.ms();
   inquiry.grace_seconds = grace_seconds_;
-  inquiry.left = places.size();
   const admin::Request request{
       .tag = id,
       .target = fmt::format("/stats?format=json&include_mem=false&topic={}&channel={}", escaped(topic), escaped(channel)),
       .response_bytes_max = kStatsBytesMax,
       .connect_ns = kConnectNs,
       .timeout_ns = kRequestNs};
+  send(inquiry, request, places);
+  return true;
+}
+
+bool Inquiries::find(std::uint64_t id, std::string_view topic, std::string_view message_id, std::string token, const Site& site) {
+  if (open_.size() >= kInquiriesMax) return false;
+  Inquiry& inquiry = *open_.emplace_back(std::make_unique<Inquiry>());
+  inquiry.id = id;
+  inquiry.finds_among = std::max<std::uint64_t>({site.desired_brokers, site.places.size(), 1});  // A Pod may be missing.
+  const admin::Request request{.tag = id,
+                               .target = fmt::format("/v1/find?topic={}&id={}", escaped(topic), message_id),
+                               .token = std::move(token),
+                               .response_bytes_max = kStatsBytesMax,
+                               .connect_ns = kConnectNs,
+                               .timeout_ns = kFindNs};
+  send(inquiry, request, site.places);
+  return true;
+}
+
+void Inquiries::send(Inquiry& inquiry, const admin::Request& request, const std::vector<Place>& places) {
+  inquiry.left = places.size();
   for (const Place& place : places) {
     inquiry.answers.push_back({place.name, {}, {}});
     client_.start(request, admin::Broker{place.name, place.address});
   }
-  return true;
 }
 
 std::optional<Inquiries::Done> Inquiries::next() {
@@ -79,7 +99,8 @@ void Inquiries::settle(Now now) {
       op_,
       [](void* given) noexcept {
         auto& one = *static_cast<Inquiry*>(given);
-        one.text = clients_json(one.topic, one.channel, one.at_ms, one.grace_seconds, one.answers);
+        one.text = one.finds_among ? ClientsText{true, found_json(one.answers, *one.finds_among)}
+                                   : clients_json(one.topic, one.channel, one.at_ms, one.grace_seconds, one.answers);
       },
       writing_);
 }

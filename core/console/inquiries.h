@@ -1,6 +1,6 @@
-// Questions about one Channel, answered by its Brokers while somebody waits.
+// Questions about one Channel or one message, answered by its Brokers while somebody waits.
 //
-//  I1 At most kInquiriesMax at a time; one more is refused. Each Broker has kRequestNs, so nobody waits for longer.
+//  I1 At most kInquiriesMax at a time; one more is refused. Each Broker has kRequestNs or kFindNs, so nobody waits for longer.
 //  I2 Answers become one text on a worker, one inquiry after another.
 #pragma once
 
@@ -21,12 +21,13 @@ namespace rq::console {
 class Inquiries {
  public:
   static constexpr std::size_t kInquiriesMax = 16;
-  static constexpr std::int64_t kConnectNs = 500 * kMillisecond, kRequestNs = 1'500 * kMillisecond;
+  static constexpr std::int64_t kConnectNs = 500 * kMillisecond, kRequestNs = 1'500 * kMillisecond, kFindNs = 5 * kSecond;
 
   Inquiries(io::Host& host, std::uint64_t grace_seconds);
   ~Inquiries();  // at_rest()
 
   bool ask(std::uint64_t id, std::string_view topic, std::string_view channel, const std::vector<Place>& places, Now now);
+  bool find(std::uint64_t id, std::string_view topic, std::string_view message_id, std::string token, const Site& site);
   struct Done {
     std::uint64_t id;
     ClientsText text;
@@ -45,6 +46,7 @@ class Inquiries {
   struct Inquiry {
     std::uint64_t id;
     std::string topic, channel;
+    std::optional<std::uint64_t> finds_among;  // so many Brokers, if it is about a message
     std::int64_t at_ms = 0;
     std::uint64_t grace_seconds = 0;
     std::vector<StatsAnswer> answers;  // one for each Broker
@@ -52,6 +54,7 @@ class Inquiries {
     ClientsText text;
   };
   void serve();
+  void send(Inquiry& inquiry, const admin::Request& request, const std::vector<Place>& places);
 
   io::Host& host_;
   const std::uint64_t grace_seconds_;

@@ -29,6 +29,8 @@ enum class Action : std::uint8_t {
   // ... and name a Topic in `argument`, and perhaps a Channel.
   publish,
   tail,
+  consume,
+  find,
   peek,
   letters_list,
   // ... and change it.
@@ -117,6 +119,12 @@ struct Command {
   std::optional<std::string> message{};  // to publish; nothing: standard input has them
   bool whole = false;                    // standard input is one message
   std::int64_t defer_ms = 0;
+  std::string contains{};  // of find, with `since`
+
+  // Of consume.
+  std::vector<std::string> program{};  // with its arguments
+  std::uint64_t parallel = 1;
+  std::int64_t backoff_ms = 1'000;  // after the first failure
 
   // Of doctor.
   std::int64_t interval_ns = 5 * kSecond;

@@ -34,7 +34,7 @@ void Ctl::start(Now now) {
 void Ctl::request_stop() {
   if (ended()) return;
   if (task_) task_->interrupt();
-  end(kInterrupted);
+  if (!task_ || !task_->winds_down()) end(kInterrupted);
 }
 
 // ---- the turn

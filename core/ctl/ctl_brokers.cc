@@ -8,10 +8,12 @@
 #include "core/base/base64.h"
 #include "core/base/host_port.h"
 #include "core/base/text.h"
+#include "core/ctl/consume.h"
 #include "core/ctl/consumers.h"
 #include "core/ctl/ctl.h"
 #include "core/ctl/doctor.h"
 #include "core/ctl/drain.h"
+#include "core/ctl/find.h"
 #include "core/ctl/operation.h"
 #include "core/ctl/peek.h"
 #include "core/ctl/publish.h"
@@ -30,6 +32,8 @@ std::unique_ptr<Task> make_task(Session& session) {
   if (is_operation(action)) return std::make_unique<Operation>(session);
   if (action == Action::peek || action == Action::letters_list) return std::make_unique<Peek>(session);
   if (action == Action::publish) return std::make_unique<Publish>(session);
+  if (action == Action::consume) return std::make_unique<Consume>(session);
+  if (action == Action::find) return std::make_unique<Find>(session);
   if (action == Action::tail) return std::make_unique<Tail>(session);
   if (action == Action::doctor) return std::make_unique<Doctor>(session);
   return std::make_unique<Drain>(session);
@@ -42,6 +46,7 @@ std::string_view secret_key_for(Action action, const kube::Json& queue) {
   if (action == Action::publish) return kube::flag_at(queue, {"spec", "kodoCompatibility", "enabled"}) ? "admin-token" : "";
   if (action == Action::brokers || action == Action::topics || action == Action::clients || action == Action::letters_overview)
     return {};
+  if (action == Action::consume) return {};
   return action == Action::stats ? "registry-token" : action == Action::doctor ? "console-token" : "admin-token";
 }
 

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "core/base/text.h"
+#include "core/base/utc.h"
 #include "core/ctl/holding.h"
 #include "core/ctl/json_text.h"
 #include "core/ctl/table.h"
@@ -52,6 +53,8 @@ void Drain::on_answer(Answer answer, Now now) {
                                       command_.freeze ? " and has stopped deliveries" : "",
                                       count_of(count_at(answer.document, "depth"), "unfinished message"),
                                       grouped(count_at(answer.document, "in_flight"))));
+    if (const auto due_ms = kube::number_at(answer.document, {"last_due_at_ms"}))
+      session_.terminal.complain("Its last deferred message is due at " + rfc3339_seconds(*due_ms / 1'000) + ".");
   }
   session_.end(0);
 }

@@ -18,6 +18,7 @@ Message message_of(std::string_view broker, const kube::Json& row) {
               .timestamp_ns = kube::number_at(row, {"timestamp_ns"}).value_or(0),
               .state = std::string(kube::text_at(row, {"state"})),
               .due_at_ms = kube::number_at(row, {"due_at_ms"})};
+  out.first_id = kube::text_at(row, {"first_id"});
   out.cause = kube::text_at(row, {"cause"});
   out.deliveries = count_at(row, "deliveries");
   if (const kube::Json* holder = kube::find(row, {"holder"})) out.holder = *holder;
@@ -40,6 +41,7 @@ std::string message_json(const Message& message) {
     out["cause"] = message.cause;
     out["deliveries"] = message.deliveries;
   }
+  if (!message.first_id.empty()) out["first_id"] = message.first_id;
   out["size"] = message.size;
   if (message.body) {
     out["truncated"] = message.body->size() < message.size;

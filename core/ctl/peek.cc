@@ -148,6 +148,7 @@ void Peek::print_rows(Now now) {
                                      {"HOLDER"}, {"SIZE", true}, {"BODY"}};
   constexpr std::ptrdiff_t kCauseColumn = 3;
   if (letters) columns.insert(columns.begin() + kCauseColumn, {"CAUSE", false, true});
+  if (letters) columns.insert(columns.begin() + kCauseColumn + 1, {"FIRST ID", false, true});
   Table table(format, std::move(columns));
   for (const Message& row : rows_) {
     // A letter's own attempts are those in the dead-letter Topic. What counts is how often its Channel had tried it.
@@ -162,6 +163,7 @@ void Peek::print_rows(Now now) {
                                    table.number(row.size),
                                    row.body ? escaped_controls(*row.body) + (row.body->size() < row.size ? "..." : "") : ""};
     if (letters) cells.insert(cells.begin() + kCauseColumn, row.cause.empty() ? "unknown" : row.cause);
+    if (letters) cells.insert(cells.begin() + kCauseColumn + 1, row.first_id);
     table.add(std::move(cells));
   }
   rows_.clear();
@@ -196,7 +198,9 @@ void Peek::finish(Now now) {
     terminal.complain(
         "A Broker shows bodies only if it has an admin token (security.admin_token_file), because anybody who reaches its port "
         "could read them otherwise. `tail` shows new messages without one.");
-  if (!command_.id.empty() && printed_ == 0) return session_.end(1, fmt::format("message {} was not found", command_.id));
+  if (!command_.id.empty() && printed_ == 0)
+    return session_.end(
+        1, fmt::format("message {0} was not found; `find {1} --id {0}` says where it is", command_.id, command_.argument));
   session_.end(failed_.empty() && !(command_.raw && bodies_withheld_) ? 0 : 1);
 }
 

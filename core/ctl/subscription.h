@@ -1,4 +1,5 @@
-// One NSQ connection that consumes an ephemeral Channel and finishes every message at once.
+// One NSQ connection that consumes a Channel. A watcher finishes every message at once, and a worker leaves RDY and the
+// answers to its owner.
 //
 //  I1 It ends at the first failure. Its owner makes a new one, and keeps the old one until it is at rest.
 //  I2 Input is bounded by the size of one frame.
@@ -17,7 +18,10 @@ namespace rq::ctl {
 
 class Subscription {
  public:
-  Subscription(io::Host& host, std::string_view address, std::string_view topic, std::string_view channel, Now now);
+  enum class Role : std::uint8_t { watcher, worker };
+
+  Subscription(io::Host& host, std::string_view address, std::string_view topic, std::string_view channel, Now now,
+               Role role = Role::watcher);
   Subscription(const Subscription&) = delete;
 
   void settle(Now now);
@@ -28,6 +32,18 @@ class Subscription {
   const std::string& failure() const { return failure_; }
   bool at_rest() const { return !write_.in_flight && !read_.in_flight; }
 
+  // --- a worker's
+  void send(std::string_view line) { output_.append(line).append("\n"); }
+  void set_ready(std::uint64_t count);
+  // RDY has no answer, so this sends a command that has one. With it, every message of an earlier RDY has arrived, except one
+  // that the Broker is still reading from its disk.
+  void ask_for_receipt();
+  bool awaits_receipt() const { return receipts_ > 0; }
+  bool stalled(Now now) const { return awaits_receipt() && now.mono >= receipt_due_; }
+  std::int64_t lease_ns() const { return lease_ns_; }
+  std::vector<std::string> take_refusals() { return std::exchange(refusals_, {}); }  // of FIN and REQ
+  bool hopeless() const { return hopeless_; }  // Another connection would be refused as well.
+
  private:
   static constexpr int kReadyCount = 200;
   static constexpr std::int64_t kConnectNs = 10 * kSecond;
@@ -36,9 +52,12 @@ class Subscription {
   void on_write(io::Op& op);
   void on_read(io::ReadOp& op);
   void take_frame(nsq::FrameType type, std::string_view payload);
+  void take_settings(std::string_view json);
+  void take_error(std::string_view text);
   void fail(std::string why);
 
   io::Host& host_;
+  const Role role_;
   ChunkPool chunks_;
   io::Op write_;  // also the connect
   io::ReadOp read_;
@@ -46,8 +65,11 @@ class Subscription {
   nsq::FrameReader frames_;
   std::string output_, writing_, failure_;
   std::vector<Message> messages_;
-  Instant silent_at_;
-  bool connected_ = false, subscribed_ = false;
+  Instant silent_at_, receipt_due_{};
+  bool connected_ = false, subscribed_ = false, hopeless_ = false;
+  std::vector<std::string> refusals_;
+  std::uint64_t ready_ = 0, ready_max_ = 1, receipts_ = 0;
+  std::int64_t lease_ns_ = kSecond;
 };
 
 }  // namespace rq::ctl

@@ -45,7 +45,8 @@ class Task {
   virtual Instant next_deadline() const { return Instant::never(); }
   // Ctl asks every few seconds, and prints the line on standard error if it has changed.
   virtual std::string progress(Now) const { return {}; }
-  virtual void interrupt() {}  // the process is about to end; say what is left to do
+  virtual void interrupt() {}                        // the process is about to end; say what is left to do
+  virtual bool winds_down() const { return false; }  // After interrupt() it goes on, and ends by itself.
 
  protected:
   Session& session_;

@@ -1,10 +1,11 @@
-// What a command prints and reads. The owner of the program moves the bytes between turns.
+// What a command prints, reads and runs. The owner of the program moves the bytes between turns.
 #pragma once
 
 #include <cstdint>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 namespace rq::ctl {
 
@@ -14,6 +15,18 @@ class Terminal {
     none,
     answer,    // a line from the person at the terminal, never from standard input
     messages,  // standard input
+  };
+
+  // One run of Command::program.
+  struct Run {
+    std::uint64_t number = 0;
+    std::string input{};
+    std::vector<std::string> environment{};  // NAME=VALUE, beside that of this process
+  };
+  struct Exit {
+    std::uint64_t number = 0;
+    std::string failure{};  // empty after the exit status 0
+    bool started = true;
   };
 
   // --- the command's side
@@ -27,11 +40,15 @@ class Terminal {
   void read_messages() { wanted_ = Input::messages; }
   std::string take_input() { return std::exchange(input_, {}); }
   bool input_ended() const { return input_ended_; }
+  void run(Run run) { runs_.push_back(std::move(run)); }
+  std::vector<Exit> take_exits() { return std::exchange(exits_, {}); }
 
   // --- the owner's side
   std::string take_output() { return std::exchange(output_, {}); }
   std::string take_errors() { return std::exchange(errors_, {}); }
   Input wanted() const { return wanted_; }
+  std::vector<Run> take_runs() { return std::exchange(runs_, {}); }
+  void exited(Exit exit) { exits_.push_back(std::move(exit)); }  // A turn has to follow.
   // The result of one read. No bytes mean the end of the input. A turn has to follow.
   void give(std::string_view bytes) {
     input_ += bytes;
@@ -41,6 +58,8 @@ class Terminal {
 
  private:
   std::string output_, errors_, input_;
+  std::vector<Run> runs_;
+  std::vector<Exit> exits_;
   Input wanted_ = Input::none;
   bool input_ended_ = false;
 };

@@ -174,6 +174,20 @@ Parsed read_file_root(const boost::json::value& root, const Reading& reading) {
   return parsed;
 }
 
+void warn_of_delays(Document& document, std::uint64_t feature_level) {
+  constexpr std::uint64_t kCompactingLevel = 3;
+  for (const Entry& entry : document.declarations.entries()) {
+    const auto warn = [&](std::string_view what) {
+      if (document.warnings.size() < Document::kWarningsMax)
+        document.warnings.push_back(fmt::format("\"{}\": max_defer_seconds: {}", entry.name, what));
+    };
+    if (entry.max_defer_seconds > 0 && feature_level < kCompactingLevel)
+      warn("below feature level 3, one delayed message keeps all later segments on disk");
+    if (entry.ttl_seconds > 0u && entry.max_defer_seconds > entry.ttl_seconds)
+      warn("a message that is delayed beyond ttl_seconds is discarded before it is due");
+  }
+}
+
 // Valid names need no escapes.
 std::string file_text(const Declarations& declarations) {
   std::string text;

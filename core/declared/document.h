@@ -33,6 +33,9 @@ using Parsed = tl::expected<Document, std::string>;
 Parsed read_entries(const boost::json::value& list, const Reading& reading = {});
 Parsed read_file_root(const boost::json::value& root, const Reading& reading = {});  // a table with the list `topics`
 
+// Adds the warnings about delays that a Broker at this feature level serves badly.
+void warn_of_delays(Document& document, std::uint64_t feature_level);
+
 // TOML from which the Broker reads the same declarations.
 std::string file_text(const Declarations& declarations);
 

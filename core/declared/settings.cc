@@ -31,6 +31,9 @@ constexpr Setting<Entry> kEntrySettings[] = {
     numeric_setting<Entry, &Entry::ttl_seconds>(
         "ttl_seconds", "ttlSeconds", Kind::duration,
         "Messages are discarded at this age, finished or not. 0 declares that the Topic has no TTL. A prefix cannot have it."),
+    numeric_setting<Entry, &Entry::max_defer_seconds>(
+        "max_defer_seconds", "maxDeferSeconds", Kind::duration,
+        "The longest delay of a publish, such as 30d. Without it the Broker's limit applies, as it always does to a REQ."),
     {"channels", "channels", Kind::channels, "The Channels that every Broker creates with the Topic."},
 };
 

@@ -54,7 +54,8 @@ std::string failure_text(const BrokerResult& result) {
 
 HttpRoute route_of(std::string_view method, std::string_view path) {
   if (is_own_path(path)) return HttpRoute::own;
-  if (path == "/v1/peek" || path.starts_with("/v1/dead-letters") || path == "/v1/topics/policy" || path == "/v1/channels/rewind")
+  if (path == "/v1/peek" || path == "/v1/find" || path.starts_with("/v1/dead-letters") || path == "/v1/topics/policy" ||
+      path == "/v1/channels/rewind")
     return HttpRoute::only_broker;
   if (method != "POST") return HttpRoute::any_broker;
   if (path == "/pub" || path == "/mpub") return HttpRoute::publish;

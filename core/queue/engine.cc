@@ -22,6 +22,7 @@ void Events::clear() {
   managed.clear();
   scrubbed.clear();
   peeked.clear();
+  found.clear();
   transferred.clear();
 }
 
@@ -96,7 +97,8 @@ Outcome Engine::publish(std::string_view topic, std::vector<Slice> bodies, std::
   const std::uint64_t encoded = storage::TopicLog::encoded_bytes(bodies);
   const std::uint64_t payload_max = impl.options.feature_level >= 2 ? storage::kPayloadBytesMax : storage::kPayloadBytesMaxLevel1;
   if (encoded - storage::kRecordHeaderBytes > payload_max) return {Code::batch_too_large, "record payload over the limit"};
-  if (defer_ms < 0 || defer_ms > impl.options.max_defer_ms) return {Code::batch_too_large, "delay out of range"};
+  if (defer_ms < 0 || (defer_ms > 0 && defer_ms > defer_ms_max(topic))) return {Code::batch_too_large, "delay out of range"};
+  if (defer_ms > INT32_MAX && io::planted(impl.host, "wrap_long_delays")) defer_ms &= INT32_MAX;
   Topic* found = impl.topics.find(topic);
   if (found == nullptr) {
     if (Outcome allowed = impl.topics.check_creation(topic, true); !allowed.ok()) return allowed;

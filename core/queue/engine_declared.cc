@@ -13,6 +13,12 @@ void Engine::declare(declared::Declarations declarations) {
   impl_->sweep.restart();
 }
 
+std::int64_t Engine::defer_ms_max(std::string_view topic) const {
+  const declared::Entry* entry = impl_->shared.entry_of(topic);
+  if (entry == nullptr || entry->max_defer_seconds == 0) return impl_->options.max_defer_ms;
+  return static_cast<std::int64_t>(std::min<std::uint64_t>(entry->max_defer_seconds, INT64_MAX / 1'000)) * 1'000;
+}
+
 void Engine::set_draining(bool draining, bool frozen) {
   Shared& shared = impl_->shared;
   if (std::exchange(shared.draining, draining) && !draining) impl_->sweep.restart();

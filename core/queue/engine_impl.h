@@ -10,6 +10,7 @@
 #include "core/queue/jobs/compaction.h"
 #include "core/queue/jobs/dead_letters.h"
 #include "core/queue/jobs/declared_sweep.h"
+#include "core/queue/jobs/finds.h"
 #include "core/queue/jobs/history_file.h"
 #include "core/queue/jobs/management.h"
 #include "core/queue/jobs/other_owners.h"
@@ -36,17 +37,19 @@ struct Engine::Impl {
   OtherOwners other_owners{shared, topics};
 
   DeclaredSweep sweep{shared, topics};
-  DeadLetters dead_letters{shared, topics};
+  LetterOrigins origins{shared};
+  Finds finds{shared, topics, origins};
+  DeadLetters dead_letters{shared, topics, origins};
   HistoryFile histories{shared, topics};
-  Peeks peeks{shared, topics};
-  Transfers transfers{shared, topics};
+  Peeks peeks{shared, topics, origins};
+  Transfers transfers{shared, topics, origins};
   Compaction compaction{shared, topics, dead_letters};
   Scrub scrub{shared, topics, compaction};
   Snapshots summaries{shared, topics, other_owners, false}, statistics{shared, topics, other_owners, true};
   Management management{shared, topics, statistics};
   // Only Engine::advance names them again, since their order in a turn matters.
-  const std::array<Job*, 10> jobs{&histories,  &sweep, &dead_letters, &peeks,      &transfers,
-                                  &compaction, &scrub, &summaries,    &statistics, &management};
+  const std::array<Job*, 12> jobs{&origins,   &finds,      &histories, &sweep,     &dead_letters, &peeks,
+                                  &transfers, &compaction, &scrub,     &summaries, &statistics,   &management};
 
   // --- calls
   void request(std::string_view topic, Operation operation, Now now);

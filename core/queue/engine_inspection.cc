@@ -40,6 +40,12 @@ void Engine::peek(PeekRequest request, WaiterId waiter) {
   impl_->peeks.request(std::move(request), waiter);
 }
 
+void Engine::find(std::string topic, MessageId id, WaiterId waiter) {
+  if (Outcome refused = impl_->check_call(topic, std::nullopt); !refused.ok())
+    return impl_->shared.events.found.push_back({.waiter = waiter, .outcome = std::move(refused)});
+  impl_->finds.request(std::move(topic), id, waiter);
+}
+
 void Engine::transfer(TransferRequest request, WaiterId waiter) {
   Outcome refused = impl_->check_call(request.topic, request.tail, request.tail_start);
   if (refused.ok() && !nsq::valid_name(request.channel)) refused = {Code::bad_channel_name, {}};

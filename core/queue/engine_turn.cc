@@ -83,6 +83,8 @@ void Engine::advance(Now now) {
   impl.histories.advance(now);
   impl.peeks.advance(now);
   impl.transfers.advance(now);
+  impl.origins.advance(now);
+  impl.finds.advance(now);
   impl.scrub.advance(now);
   impl.compaction.advance(now);
   impl.summaries.advance(now);
@@ -125,7 +127,7 @@ void Engine::set_frozen(bool frozen) {
 
 bool Engine::ready_for_a_copy() const {
   return (impl_->shared.committer.journal_empty() || io::planted(impl_->host, "quiesce_with_a_full_journal")) &&
-         impl_->compaction.idle();
+         impl_->compaction.idle() && impl_->dead_letters.idle() && impl_->origins.idle();
 }
 
 std::uint64_t Engine::reserve_held() const { return impl_->shared.reserve.held(); }
@@ -166,7 +168,7 @@ void Engine::Impl::discard(Now now) {
 
 // What expired while nobody looked goes before anybody can see it.
 void Engine::Impl::settle_opening(Now now) {
-  if (!dead_letters.replayed() || !histories.loaded() || shared.fault) return;
+  if (!dead_letters.replayed() || !histories.loaded() || !origins.loaded() || shared.fault) return;
   std::erase_if(unsettled, [&](TopicId id) {
     Topic* topic = topics.find(id);
     if (topic == nullptr) return true;
@@ -204,6 +206,7 @@ void Engine::Impl::recovered() {
   for (storage::TopicImage& topic : image.topics) unsettled.push_back(topics.add_recovered(std::move(topic)).id());
   image.topics.clear();
   histories.load();
+  origins.load();
   shared.metadata.shrink();  // seals tails until the rest fits
   shared.access.set_ready(!options.console_management);
   management.open(std::move(image.fences), std::move(image.operations));

@@ -30,6 +30,7 @@ class DataPaths {
   std::string fences() const { return in_root("management-fences.json"); }
   std::string operations() const { return in_root("management-operations.json"); }
   std::string histories() const { return in_root("histories.json"); }
+  std::string letter_origins() const { return in_root("dead-letters.origins"); }
   std::string topics() const { return in_root("topics"); }
   std::string outbox() const { return in_root("dlq-outbox"); }
   std::string audit() const { return in_root("audit"); }

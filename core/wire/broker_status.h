@@ -57,6 +57,7 @@ struct DrainState {
   std::optional<bool> quiesced{}, frozen{}, empty{};
   std::uint64_t stored_messages = 0, depth = 0, in_flight = 0, publish_inflight_bytes = 0, delivery_inflight_bytes = 0;
   std::optional<std::vector<Holding>> holding{}, in_flight_at{};  // the largest, while it drains and while it is frozen
+  std::optional<std::int64_t> last_due_at_ms{};                   // of all deferred messages, while it drains
 };
 
 // A drain's state in words.

@@ -216,6 +216,7 @@ constexpr Field<DrainState> kDrainStateFields[] = {
     field<&DrainState::delivery_inflight_bytes>("delivery_inflight_bytes"),
     field<&DrainState::holding>("holding", kAdded),
     field<&DrainState::in_flight_at>("in_flight_at", kAdded),
+    field<&DrainState::last_due_at_ms>("last_due_at_ms", kAdded),
 };
 Fields<DrainState> fields_of(const DrainState&) { return kDrainStateFields; }
 

@@ -109,7 +109,7 @@ GATE = (
     Stage("applications-long", Load.WAITS,
           pytest(f"tests/compat/applications {RELEASE} --seed $(($(commit_seed) + 1000)) --rounds 500"),
           prepare="build release rustqueued", needs="go"),
-    Stage("oncall-scale", Load.WAITS, pytest(f"tests/oncall/scale_test.py tests/oncall/limits_test.py {RELEASE}"),
+    Stage("oncall-scale", Load.WAITS, pytest(f"tests/oncall/scale_test.py tests/oncall/limits_test.py tests/oncall/millions_test.py {RELEASE}"),
           prepare="build release rustqueued rustqueue-discovery rustqueue-proxy rustqueuectl"),
     Stage("migration-scale", Load.WAITS, pytest(f"tests/migration/scale_test.py {RELEASE}"),
           prepare="build release rustqueued", needs="go"),

@@ -182,6 +182,7 @@ std::variant<CtlLine, int> parse_ctl_line(std::string_view program, std::vector<
   }
   words.command.invocation = invocation_of(app.get_name(), arguments);
   arguments = as_meant(std::move(arguments));
+  const std::vector<std::string> verbatim(std::ranges::find(arguments, "--"), arguments.end());
   std::ranges::reverse(arguments);  // as CLI11 takes them
   try {
     app.parse(std::move(arguments));
@@ -193,6 +194,12 @@ std::variant<CtlLine, int> parse_ctl_line(std::string_view program, std::vector<
   if (!words.shell.empty()) {
     std::cout << completion_script(words.shell);
     return 0;
+  }
+  if (words.command.action == ctl::Action::consume) {  // CLI11 would split an argument such as [a,b].
+    std::vector<std::string>& command = words.command.program;
+    if (verbatim.size() < 2 || command.empty() || command.front() != verbatim[1])
+      return refuse("expected consume TOPIC CHANNEL -- COMMAND", 2);
+    command.assign(verbatim.begin() + 1, verbatim.end());
   }
   CtlLine line;
   if (const std::string wrong = take_environment(words); !wrong.empty()) return refuse(wrong, 2);

@@ -86,8 +86,12 @@ tl::expected<ctl::Ctl*, std::string> make(const service::CtlLine& line) {
 }
 
 int run(const service::CtlLine& line) {
+  const std::vector<std::string>& worker = line.command.program;
+  if (!worker.empty() && !service::is_runnable(worker.front()))
+    return service::fail("cannot run " + worker.front() + ": there is no such executable file");
+  service::Children children(worker);
   const auto program = make(line);
-  return program ? service::run_on_terminal(*g_ports, **program) : service::fail(program.error());
+  return program ? service::run_on_terminal(*g_ports, **program, children) : service::fail(program.error());
 }
 
 // The first column of what a command prints, without its heading; nothing of one that takes too long for somebody who types.

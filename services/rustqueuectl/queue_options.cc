@@ -9,6 +9,7 @@
 #include "core/base/host_port.h"
 #include "core/base/text.h"
 #include "core/base/utc.h"
+#include "core/ctl/consume.h"
 #include "core/ctl/table.h"
 #include "core/wire/tail.h"
 #include "services/rustqueuectl/command_line.h"
@@ -116,6 +117,8 @@ std::string take_queue_options(const CtlWords& words, bool terminal, ctl::Comman
   if (command.action == Action::drain_begin && lower(words.switched) == "disable") command.action = Action::drain_end;
   if (command.action == Action::drain_end && command.freeze) return "--freeze applies only to enable";
   if (command.action == Action::configure && words.ttl.empty() && !words.reliable) return "--ttl or --reliable is required";
+  if (command.action == Action::find && command.id.empty() && command.contains.empty()) return "--id or --contains is required";
+  if (command.action == Action::consume) command.route = ctl::Route::direct;  // The API server relays only HTTP.
   if (command.action == Action::letters_list && command.channel.empty()) {
     if (command.raw || words.all || !(command.id + command.via + words.limit + words.body_bytes).empty())
       return "name a TOPIC and a CHANNEL to see their dead letters";
@@ -128,7 +131,10 @@ std::string take_queue_options(const CtlWords& words, bool terminal, ctl::Comman
   if (!words.since.empty()) command.since = read_since(words.since);
   if (!words.since.empty() && !command.since)
     return fmt::format("{}: \"{}\" is not a duration such as 2h, a time such as 2026-03-01T14:30:00Z, or oldest",
-                       command.action == Action::rewind ? "--to" : "--from", ctl::printable(words.since));
+                       command.action == Action::rewind ? "--to"
+                       : command.action == Action::find ? "--since"
+                                                        : "--from",
+                       ctl::printable(words.since));
 
   Values values;
   if (words.reliable) command.policy = DeliveryPolicy{};
@@ -140,12 +146,16 @@ std::string take_queue_options(const CtlWords& words, bool terminal, ctl::Comman
     command.grace_seconds = static_cast<std::uint64_t>(*grace / kSecond);
   command.interval_ns = values.duration_ns("--interval", words.interval).value_or(command.interval_ns);
   command.defer_ms = values.duration_ns("--defer", words.defer, 0).value_or(0) / kMillisecond;
-  const bool tails = command.action == Action::tail;
+  const bool tails = command.action == Action::tail || command.action == Action::consume;
   command.limit = values.number(tails ? "--count" : "--limit", words.limit, 1)
                       .value_or(tails || words.all || command.action == Action::letters_redrive ? UINT64_MAX : 20);
   const bool brief = command.format == ctl::Format::table && !command.raw && command.id.empty();
   command.body_bytes =
       std::min(values.number("--body-bytes", words.body_bytes, 0).value_or(brief ? 200 : UINT64_MAX), ctl::kMessageBytesMax);
+  if (const auto backoff = values.duration_ns("--backoff", words.backoff, 0)) command.backoff_ms = *backoff / kMillisecond;
+  command.parallel = values.number("--parallel", words.parallel, 1).value_or(1);
+  if (command.parallel > ctl::Consume::kParallelMax)
+    return fmt::format("--parallel must be at most {}", ctl::Consume::kParallelMax);
 
   for (const std::string_view item : items_of(words.up_to)) {
     const std::size_t equals = item.rfind('=');

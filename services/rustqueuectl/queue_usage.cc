@@ -53,6 +53,33 @@ class QueueUsage {
     add_listing(peek);
   }
 
+  void add_find() {
+    CLI::App* find = on_topic(&app_, "find", Action::find, "Show what each Channel has done with a message",
+                              "find orders --id 0001000000000038\nfind orders --contains order-1234 --since 2h");
+    CLI::Option* id = value(find, "--id", command_.id, "Id of the message, or of its dead letter", "ID");
+    value(find, "--contains", command_.contains, "Read the stored messages and dead letters, and look for this text", "TEXT")
+        ->excludes(id);
+    value(find, "--since", words_.since, "Read only those since then (default: oldest)", "2h|TIME|oldest")->excludes(id);
+    value(find, "--limit", words_.limit, "Stop after this many matches (default: 20)", "N")->excludes(id);
+  }
+
+  void add_consume() {
+    CLI::App* consume = usage_.command(
+        &app_, "consume", Action::consume, "Run a command for each message; exit 0 finishes it, any other requeues it",
+        "consume orders billing --parallel 4 -- ./bill.sh\nconsume orders billing --count 1 -- cat");
+    value(consume, "TOPIC", command_.argument, "Name of the Topic", "")->required();
+    with_channel(consume);
+    consume
+        ->add_option("COMMAND", command_.program,
+                     "Follows --; gets the body on standard input, RUSTQUEUE_MESSAGE_ID and RUSTQUEUE_ATTEMPTS")
+        ->type_name("")
+        ->required();
+    value(consume, "--parallel", words_.parallel, "Run so many commands at once (default: 1)", "N");
+    value(consume, "-c,--count", words_.limit, "Exit after this many commands, with 1 if one has failed", "N");
+    value(consume, "--backoff", words_.backoff, "Delay after a first failure, which doubles up to 10m (default: 1s)", "TIME");
+    value(consume, "--broker", command_.broker, "Use only this Broker", "NAME");
+  }
+
   void add_topic() {
     CLI::App* topic = group("topic", "Create, configure, pause, empty or delete a Topic on all Brokers",
                             "topic create prices --ttl 30s\ntopic pause orders\ntopic delete trial --yes");
@@ -189,6 +216,8 @@ void add_queue_commands(UsageBuilder& usage, CLI::App& app, CtlWords& words) {
   queue.add_clients();
   queue.add_doctor();
   queue.add_messages();
+  queue.add_find();
+  queue.add_consume();
   queue.add_topic();
   queue.add_channel();
   queue.add_dead_letters();

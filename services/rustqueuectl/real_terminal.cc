@@ -4,6 +4,7 @@
 #include <poll.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
 #include <cstring>
@@ -64,28 +65,42 @@ int read_input(ctl::Terminal& terminal) {
 
 bool can_ask() { return ::isatty(STDERR_FILENO) == 1 && controlling_terminal() >= 0; }
 
-int run_on_terminal(real::Runtime& ports, ctl::Ctl& program) {
+int run_on_terminal(real::Runtime& ports, ctl::Ctl& program, Children& children) {
   catch_stop_signal(SIGINT);
   catch_stop_signal(SIGTERM);
   io::ProgramShard shard(program);
   ctl::Terminal& terminal = program.terminal();
   std::string failure;
+  int winding_down_for = 0;  // a signal
   while (program.ended() == nullptr) {
     const bool reads = terminal.wanted() != ctl::Terminal::Input::none;
     if (reads) {
       if (const int error = read_input(terminal)) failure = std::string("cannot read the input: ") + std::strerror(error);
       ports.loop().poke();
     }
-    if (g_stop_signal != 0 || !failure.empty()) {
-      program.request_stop();
-    } else {
-      ports.loop().step(shard, ports.loop().now() + (reads ? 0 : kLookMs * kMillisecond));
+    if (g_stop_signal != 0 && winding_down_for != 0) break;
+    const int received = g_stop_signal;
+    if (received != 0 || !failure.empty()) program.request_stop();
+    if (program.ended() == nullptr) {
+      if (received != 0) {
+        winding_down_for = received;
+        g_stop_signal = 0;
+        catch_stop_signal(received);
+      }
+      const Instant now = ports.loop().now();
+      if (children.tend(terminal, now) || received != 0) ports.loop().poke();
+      ports.loop().step(shard, std::min(children.next_look(now), now + (reads ? 0 : kLookMs * kMillisecond)));
     }
     if (const int error = write_all(STDOUT_FILENO, terminal.take_output()))
       failure = std::string("cannot write the output: ") + std::strerror(error);
     write_all(STDERR_FILENO, terminal.take_errors());
   }
-  if (g_stop_signal != 0) std::raise(g_stop_signal);
+  children.terminate();
+  if (const int last = g_stop_signal != 0 ? g_stop_signal : winding_down_for; last != 0) {
+    std::signal(last, SIG_DFL);
+    std::raise(last);
+  }
+  if (program.ended() == nullptr) return ctl::Ctl::kInterrupted;  // The first process of a container survives its own signal.
   if (!failure.empty()) return fail(failure);
   const io::End& end = *program.ended();
   return end.reason.empty() ? end.status : fail(end.reason, end.status);

@@ -3,16 +3,17 @@
 //  I1 Standard input is read only when the command asks for messages. A confirmation is read from /dev/tty.
 //  I2 Writing blocks, so a slow reader of the output slows the command instead of filling memory.
 //  I3 After SIGINT or SIGTERM the command says what is left to do, and the process then dies of that signal, so that a shell loop
-//     around it stops too.
+//     around it stops too. `consume` first lets its children finish, unless a second signal comes.
 #pragma once
 
 #include "core/ctl/ctl.h"
 #include "io/real/runtime.h"
+#include "services/rustqueuectl/children.h"
 
 namespace rq::service {
 
 bool can_ask();  // somebody would see a question, and can answer it
 
-int run_on_terminal(real::Runtime& ports, ctl::Ctl& program);  // returns the exit status
+int run_on_terminal(real::Runtime& ports, ctl::Ctl& program, Children& children);  // returns the exit status
 
 }  // namespace rq::service

@@ -24,6 +24,7 @@ struct CtlWords {
   std::string ttl{}, defer{}, grace{}, interval{};  // durations
   std::string since{};                              // of --to and --from
   std::string limit{}, body_bytes{}, up_to{}, message{};
+  std::string parallel{}, backoff{};
   bool reliable = false, all = false;
 };
 

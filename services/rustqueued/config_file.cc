@@ -47,6 +47,7 @@ tl::expected<std::vector<std::string>, std::string> check_topics_file(const brok
   if (!text) return tl::unexpected(text.error());
   declared::Parsed parsed = parse_topics_file(*text);
   if (!parsed) return tl::unexpected(fmt::format("topics file {}: {}", path, parsed.error()));
+  declared::warn_of_delays(*parsed, config.storage.feature_level);
   for (std::string& warning : parsed->warnings) warning = fmt::format("topics file {}: {}", path, warning);
   return std::move(parsed->warnings);
 }

@@ -9,8 +9,8 @@
 
 namespace rq::sim::ops {
 
-CtlShell::CtlShell(Site& site)
-    : site_(site), process_(site.world(), "shell", site.world().make_disk("shell"), [this](io::Host& host, io::Turn&) {
+CtlShell::CtlShell(Site& site, const std::string& name)
+    : site_(site), process_(site.world(), name, site.world().make_disk(name), [this](io::Host& host, io::Turn&) {
         kube::Config config = site_.k8s().config();
         config.user_agent = "rustqueuectl";
         return std::make_unique<ctl::Ctl>(host, config, command_);

@@ -19,7 +19,7 @@ class CtlShell {
   };
   using Then = std::function<void(const Result&)>;
 
-  explicit CtlShell(Site& site);
+  explicit CtlShell(Site& site, const std::string& name = "shell");
 
   // Runs it with `--yes -o json`.
   void run(ctl::Command command, Then then);

@@ -258,9 +258,25 @@ class CtlUsers final : public Part {
     line.broker = pod;
     line.id = kube::text_at(message, {"id"});
     topics_.insert(fmt::format("{}.{}.DLQ", story_.topic, channel));
-    shell_.run(std::move(line), [=, this, body = std::string(kube::text_at(message, {"body"}))](const Result& result) {
+    shell_.run(line, [=, this, body = std::string(kube::text_at(message, {"body"}))](const Result& result) {
       story_.book.moved(channel, body, result.ok);
+      if (result.ok && site_.plan().ctl == 2) return find_letter(pod, channel, line.id);
       result.ok&& draws_.chance(512) ? redrive(channel) : rest();
+    });
+  }
+
+  // A redrive that has failed earlier may still take the letter, so only its cause is certain.
+  void find_letter(const std::string& pod, const std::string& channel, const std::string& id) {
+    const ctl::Command line{.action = Action::find, .argument = story_.topic, .broker = pod, .id = id};
+    shell_.run(line, [=, this](const Result& result) {
+      for (const kube::Json& message : kube::list_at(result.output, {"messages"}))
+        for (const kube::Json& fate : kube::list_at(message, {"channels"})) {
+          if (kube::text_at(fate, {"channel"}) != channel || excused()) continue;
+          site_.count(fmt::format("find: {}", kube::text_at(fate, {"state"})));
+          if (kube::text_at(fate, {"cause"}) != "moved" && kube::text_at(fate, {"state"}) != "finished_or_letter")
+            site_.fail(fmt::format("L17: the dead letter {} of {} is found as {}", id, channel, kube::text_at(fate, {"state"})));
+        }
+      draws_.chance(512) ? redrive(channel) : rest();
     });
   }
 

@@ -23,6 +23,7 @@ MakePart planned_changes;
 MakePart quiet_topic;
 MakePart api_outage;
 MakePart rest_state;
+MakePart searches;
 MakePart shrink_drill;
 MakePart slips;
 MakePart spec_topics;
@@ -50,6 +51,7 @@ Parts make_parts(Site& site, Traffic& traffic) {
            quiet_topic,
            api_outage,
            rest_state,
+           searches,
            shrink_drill,
            slips,
            spec_topics,

@@ -119,7 +119,7 @@ Plan Plan::draw(const Random& random) {
   plan.bootstrap_s = draws.one_of("bootstrap_s", {5, 10, 30, 90});
   plan.age_s = draws.one_of("age_s", {0, 10, 300});
   plan.follow = draws.one_of("follow", {0, 1});
-  plan.ctl = draws.one_of("ctl", {0, 1, 1, 1});
+  plan.ctl = draws.one_of("ctl", {0, 1, 2, 2});
   plan.console = draws.one_of("console", {0, 1, 2, 2});
   plan.drill = draws.maybe("drill", 2, 1, 1);
   plan.lost = draws.maybe("lost", 1, 1, 3);

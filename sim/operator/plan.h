@@ -22,7 +22,7 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t bootstrap_s = 90;  // spec.bootstrapRetentionSeconds
   std::int64_t age_s = 300;       // spec.proxyTcpMaxConnectionAgeSeconds
   std::int64_t follow = 0;        // spec.followOwners, and the administrator of owner_rules.cc
-  std::int64_t ctl = 0;           // 1: with `follow`, an administrator uses rustqueuectl (ctl_users.cc)
+  std::int64_t ctl = 0;           // 1: with `follow`, an administrator uses rustqueuectl (ctl_users.cc); 2: also searches.cc
   std::int64_t console = 0;       // 1: the Console runs; 2: with management
   std::int64_t drill = 0;         // 1: a maintenance in the settled cluster shows how fast discovery and the proxies follow
   std::int64_t lost = 0;          // broken for good in mid-run: 1 a Broker's volume, 2 a Broker's Node, 3 a discovery Pod

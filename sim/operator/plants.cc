@@ -185,6 +185,8 @@ const std::vector<Plant>& plants() {
       {"keep_history_in_a_drain", "a scale-down waits for the history of a Topic",
        RQ_DECLARED "follow=1 shrink=1 keep_s=3600 safety_ms=25000", 20},
       {"trust_the_written_topics", "TopicsApplied follows the ConfigMap and not the Brokers", RQ_DECLARED, 20},
+      {"find_trusts_the_cursor", "find calls every message finished that its Channel has met",
+       RQ_SMALL_AND_CALM "ctl=2 follow=0 defer_ms=5000 safety_ms=60000", 20},
       {"disrupt_without_a_gateway", "a Broker is replaced while a Gateway is down", RQ_CALM_KODO "kodo_ambushes=2", 20},
       {"forget_an_edited_selector", "the grace period goes on although the Service led to the Brokers meanwhile",
        RQ_CALM_KODO "kodo_edit_s=10", 20},

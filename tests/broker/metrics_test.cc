@@ -56,6 +56,7 @@ const Names kCounters = {
     "timed_out_messages_total",
     "dead_letter_messages_total",
     "dead_letter_refusals_total",
+    "delays_beyond_ttl_total",
     "retention_expired_messages_total",
     "protocol_errors_total",
     "auth_failures_total",

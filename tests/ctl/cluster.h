@@ -175,6 +175,7 @@ class Cluster : public testing::Test {
       Terminal& streams = static_cast<Ctl&>(process.program()).terminal();
       result.out += streams.take_output();
       result.err += streams.take_errors();
+      for (const Terminal::Run& each : streams.take_runs()) on_run(process, each);
       if (streams.wanted() == Terminal::Input::none) return;
       std::string& source = streams.wanted() == Terminal::Input::answer ? typed : input;
       streams.give(source.substr(0, read_bytes));
@@ -214,6 +215,7 @@ class Cluster : public testing::Test {
   std::string typed, input;  // at the terminal, and on standard input; the program takes from the front
   std::size_t read_bytes = 1'000;
   std::function<void(sim::ProgramProcess&, const Result&)> meanwhile;  // runs the world once the next command has started
+  std::function<void(sim::ProgramProcess&, const Terminal::Run&)> on_run;
   int processes = 0;
 };
 

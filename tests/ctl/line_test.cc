@@ -37,8 +37,9 @@ TEST(CtlLine, HelpAndVersionNeedNoCluster) {
     EXPECT_NE(asked.out, "");
     EXPECT_EQ(asked.err, "");
   }
-  for (const char* command : {"status", "brokers", "topics", "stats", "scrub", "maintenance", "rollout", "storage", "completion",
-                              "clients", "doctor", "pub", "tail", "peek", "topic", "channel", "dead-letters", "drain"})
+  for (const char* command :
+       {"status", "brokers", "topics", "stats", "scrub", "maintenance", "rollout", "storage", "completion",   "clients",
+        "doctor", "pub",     "tail",   "peek",  "find",  "consume",     "topic",   "channel", "dead-letters", "drain"})
     EXPECT_NE(parse({command, "--help"}).out.find("\nExamples:\n  rustqueuectl " + std::string(command)), std::string::npos)
         << command;
   EXPECT_NE(parse({"topics", "--help"}).out.find("Sort by waiting, in-flight, deferred, stored, disk, age or name"),

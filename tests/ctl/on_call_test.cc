@@ -116,7 +116,7 @@ TEST_F(OnCall, ALetterHasItsCauseUntilItsBrokerRestarts) {
     EXPECT_TRUE(has(must(line), "\norders\tbilling\t2\t")) << must(line);
   crash();
   const std::string later = must("dead-letters list orders billing");
-  EXPECT_TRUE(has(later, "\twaiting\t-\t") && later.ends_with("\tx\tunknown\n")) << later;
+  EXPECT_TRUE(has(later, "\twaiting\t15\t") && has(later, "\tx\tattempts\t0001")) << later;
 }
 
 TEST_F(OnCall, OneLetterIsRedrivenFromAnyPlace) {

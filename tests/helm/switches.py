@@ -53,7 +53,7 @@ def queue(name: str, values: Object, **fields: object) -> Switch:
 
 TOLERATION = {"key": "dedicated", "operator": "Exists", "effect": "NoSchedule"}
 PEER = {"namespaceSelector": {"matchExpressions": [{"key": "team", "operator": "In", "values": ["a", "b"]}]}, "podSelector": {"matchLabels": {"app": "x"}}}
-ORDERS = {"name": "orders", "maxBacklogBytes": 10 << 30, "overflow": "drop_oldest", "keepFinishedSeconds": "24h", "ttlSeconds": 0, "channels": [{"name": "billing", "maxDeliveries": 0}]}
+ORDERS = {"name": "orders", "maxBacklogBytes": 10 << 30, "overflow": "drop_oldest", "keepFinishedSeconds": "24h", "ttlSeconds": 0, "maxDeferSeconds": "30d", "channels": [{"name": "billing", "maxDeliveries": 0}]}
 SECRETS = [{"name": "my-registry"}]
 RELABELING = {"action": "labeldrop", "regex": "endpoint"}
 

@@ -28,7 +28,7 @@ TEST(DeclaredInSpec, NothingChangesForAClusterWithoutThem) {
 
 TEST(DeclaredInSpec, EveryFieldReachesTheFile) {
   Scene scene(R"({"topics":[{"name":"orders","maxBacklogBytes":10737418240,"overflow":"drop_oldest","keepFinishedSeconds":"1h30m",
-      "ttlSeconds":0,"channels":[{"name":"billing","maxDeliveries":0},{"name":"audit"}]}]})");
+      "ttlSeconds":0,"maxDeferSeconds":"3d","channels":[{"name":"billing","maxDeliveries":0},{"name":"audit"}]}]})");
   EXPECT_EQ(defect_of(kRustQueue, scene.queue), "");
   scene.settle();
   EXPECT_EQ(topics_text(scene), R"(# Written by the operator from spec.topics.
@@ -37,6 +37,7 @@ name = "orders"
 max_backlog_bytes = 10737418240
 keep_finished_seconds = 5400
 ttl_seconds = 0
+max_defer_seconds = 259200
 overflow = "drop_oldest"
 channels = [{ name = "audit" }, { name = "billing", max_deliveries = 0 }]
 )");

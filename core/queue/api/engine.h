@@ -40,8 +40,9 @@ class Engine {
   void stop();
 
   // --- publish. Bodies are not empty and within limits (checked here again). Refused at once with a code other than ok: then no
-  // event follows. Otherwise exactly one PublishDone. defer_ms within 0..max_defer_ms.
+  // event follows. Otherwise exactly one PublishDone. defer_ms within 0..defer_ms_max().
   Outcome publish(std::string_view topic, std::vector<Slice> bodies, std::int64_t defer_ms, WaiterId waiter, Now now);
+  std::int64_t defer_ms_max(std::string_view topic) const;
 
   // --- consume. subscribe() creates Topic and Channel when missing; SubscribeDone follows always. Deliveries may
   // start with the first set_ready().
@@ -98,8 +99,9 @@ class Engine {
   // As Admin::empty_channel, or Admin::empty_topic without a Channel, but messages newer than `tail` stay.
   void empty(std::string_view topic, std::string_view channel, MessageId tail, WaiterId waiter, Now now,
              std::optional<std::uint64_t> tail_start = {});
-  void peek(PeekRequest request, WaiterId waiter);          // PeekDone follows always
-  void transfer(TransferRequest request, WaiterId waiter);  // TransferDone follows always
+  void find(std::string topic, MessageId id, WaiterId waiter);  // FindDone follows always
+  void peek(PeekRequest request, WaiterId waiter);              // PeekDone follows always
+  void transfer(TransferRequest request, WaiterId waiter);      // TransferDone follows always
 
   // Sets the Topic's policy; AdminDone follows always, when the policy is durable and what is due under it has been discarded.
   // With `create_missing` a missing Topic is created (managed create), otherwise it is topic_not_found.

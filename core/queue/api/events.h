@@ -11,6 +11,7 @@
 #include "core/queue/api/letter_causes.h"
 #include "core/queue/api/requests.h"
 #include "core/queue/api/stats.h"
+#include "core/wire/whereabouts.h"
 
 namespace rq::queue {
 
@@ -66,6 +67,7 @@ struct Outcome {
 struct PublishDone {
   WaiterId waiter;
   Outcome outcome;
+  MessageId first_id = 0;  // The other messages have the ids that follow it.
 };
 struct SubscribeDone {
   WaiterId waiter;
@@ -136,6 +138,7 @@ struct PeekedMessage {
   std::uint32_t size = 0;                 // of the whole body
   Slice body;
   std::optional<LetterCause> letter;  // of a dead letter, if it is known
+  MessageId first_id = 0;             // likewise
 };
 struct PeekDone {
   WaiterId waiter = WaiterId::none;
@@ -146,6 +149,13 @@ struct PeekDone {
   std::optional<Position> next = {};     // where the next page begins
   std::vector<PeekedMessage> messages = {};
   std::uint64_t log_id = 0;  // changes with every start, and when the Topic is created again
+};
+
+struct FindDone {
+  WaiterId waiter = WaiterId::none;
+  Outcome outcome = {};
+  wire::Whereabouts message = {};
+  std::vector<ConsumerId> holders = {};  // one for each of its Channels
 };
 
 struct TransferDone {
@@ -179,11 +189,12 @@ struct Events {
   std::vector<ManagedDone> managed;
   std::vector<ScrubDone> scrubbed;
   std::vector<PeekDone> peeked;
+  std::vector<FindDone> found;
   std::vector<TransferDone> transferred;
   bool empty() const {
     return published.empty() && subscribed.empty() && deliveries.empty() && commands.empty() && timed_out.empty() &&
            closed.empty() && policy_changes.empty() && admin.empty() && stats.empty() && managed.empty() && scrubbed.empty() &&
-           peeked.empty() && transferred.empty();
+           found.empty() && peeked.empty() && transferred.empty();
   }
   void clear();
 };

@@ -1,7 +1,8 @@
 // Why the messages of a dead-letter Topic were moved there.
 //
 // A stored message has no place for that, so it is kept in memory: a restart forgets it, and so do more than kRunsMax changes
-// of the cause. Letters that follow each other with the same cause take one entry.
+// of the cause. Letters that follow each other with the same cause take one entry, so this reaches further
+// back in a flood of letters than their saved origins do (jobs/letter_origins.h).
 #pragma once
 
 #include <algorithm>
@@ -13,6 +14,8 @@
 #include "core/storage/types.h"
 
 namespace rq::queue {
+
+inline constexpr const char* kLetterCauses[] = {"", "attempts", "age", "moved"};  // in the order of DeadLetterCause
 
 struct LetterCause {
   DeadLetterCause cause = DeadLetterCause::none;

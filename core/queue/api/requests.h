@@ -70,6 +70,7 @@ struct FenceSnapshot {
   std::vector<Channel> channels;
 };
 enum class MessageState : std::uint8_t { waiting, in_flight, deferred };
+inline constexpr const char* kMessageStates[] = {"waiting", "in_flight", "deferred"};
 struct PeekRequest {
   enum class Scope : std::uint8_t {
     backlog,       // the unfinished messages of the Channel; without a Channel, those that no Channel holds
@@ -84,6 +85,7 @@ struct PeekRequest {
   Position from = 1;
   std::uint32_t limit = 20;      // messages
   std::uint32_t body_bytes = 0;  // the most of each body
+  std::int64_t since_ms = 0;     // Unix ms; older messages are left out
 };
 // `topic` and `channel` name the Channel whose dead letters are meant, never the dead-letter Topic.
 struct TransferRequest {

@@ -22,6 +22,7 @@ struct ChannelStats : wire::ChannelCounts {
   std::uint64_t held_deferred = 0;           // of the deferred messages, what a paused Topic holds back and counts as its own
   std::uint64_t retained_bytes = 0;          // of the sealed segments from the oldest unfinished message on
   std::uint64_t delayed_retained_bytes = 0;  // of those of them that come before every message in flight or waiting
+  std::optional<std::int64_t> last_due_ms;   // of its deferred messages, during a drain
   std::vector<ConsumerId> consumers;
   LatencyFigures latency;
 };
@@ -47,7 +48,7 @@ struct EngineMetrics {
   std::uint64_t ephemeral_dropped_messages = 0;  // once for each Channel that misses the message
   std::uint64_t finished_messages = 0, requeued_messages = 0, timed_out_messages = 0;
   std::uint64_t barriers = 0, appends = 0, appended_bytes = 0;
-  std::uint64_t ttl_discarded_messages = 0;
+  std::uint64_t ttl_discarded_messages = 0, delays_beyond_ttl = 0;
   std::uint64_t protective_evictions = 0, protective_evicted_messages = 0;
   std::uint64_t compactions = 0, compactions_abandoned = 0, compaction_reclaimed_bytes = 0, compaction_rewritten_bytes = 0;
   storage::JournalMetrics journal;

@@ -120,7 +120,11 @@ bool Channel::cancel(MessageId id, Token token) {
 std::size_t Channel::release_all(ConsumerId owner) {
   state_->batches.single_out_through(state_->cursor);  // everybody's: when many leave, only the first has to look at all
   Outstanding& outstanding = state_->outstanding;
-  const std::size_t released = outstanding.release_each(state_->release_turn(), [&] { return outstanding.first_held_by(owner); });
+  const std::size_t released = outstanding.release_each(state_->release_turn(), [&] {
+    Outstanding::Entry* entry = outstanding.first_held_by(owner);
+    if (entry != nullptr) state_->note_if_spent(*entry);
+    return entry;
+  });
   RQ_SOMETIMES(released > 0, "channel: a consumer left with messages in flight");
   return released;
 }
@@ -175,6 +179,7 @@ Held Channel::requeue(ConsumerId owner, MessageId id, std::int64_t delay_ms, Now
   std::int64_t target_ms = 0;
   if (__builtin_add_overflow(from_ms, delay_ms, &target_ms)) target_ms = std::numeric_limits<std::int64_t>::max();
   ++s.requeue_count;
+  s.note_if_spent(*entry);
   if (s.records()) {
     out = storage::WalCommand{.kind = s.counted() ? Kind::requeue_counted : Kind::requeue,
                               .position = entry->position(),
@@ -258,6 +263,29 @@ bool Channel::finish_position(Position position, MessageId id, std::optional<sto
   return true;
 }
 
+// --- spent messages
+
+void Channel::allow_deliveries(std::uint64_t most) { state_->deliveries_max = most; }
+std::vector<Position> Channel::take_spent() { return std::exchange(state_->spent, {}); }
+
+bool Channel::is_spent(Position position) const {
+  const Outstanding::Entry* entry = state_->outstanding.at(position);
+  return entry != nullptr && entry->state != Outstanding::State::in_flight && entry->attempts >= state_->deliveries_max;
+}
+
+void Channel::note_all_spent() {
+  state_->outstanding.for_each([this](const Outstanding::Entry& entry) { state_->note_if_spent(entry); });
+}
+
+Reservation Channel::reserve_spent(const MessageMeta& message, Now now) {
+  RQ_CHECK(is_spent(message.position));
+  Outstanding& outstanding = state_->outstanding;
+  Outstanding::Entry& entry = *outstanding.at(message.position);
+  outstanding.offer(entry);
+  outstanding.take(entry, message, ++state_->tokens, ConsumerId::broker, now.mono, Instant::never(), Outstanding::kNoLease);
+  return {message, entry.token, entry.attempts};
+}
+
 // --- time
 
 void Channel::expire(Now now, std::vector<Released>& released, std::optional<storage::WalCommand>& out) {
@@ -268,6 +296,7 @@ void Channel::expire(Now now, std::vector<Released>& released, std::optional<sto
   const std::size_t count = s.outstanding.release_each(s.release_turn(), [&]() -> Outstanding::Entry* {
     Outstanding::Entry* entry = s.outstanding.earliest_in_flight();
     if (entry == nullptr || entry->deadline() > now.mono) return nullptr;
+    s.note_if_spent(*entry);
     released.push_back({entry->owner->id, entry->id});
     return entry;
   });
@@ -277,6 +306,7 @@ void Channel::expire(Now now, std::vector<Released>& released, std::optional<sto
   if (s.records() && s.counted()) out = storage::WalCommand{.kind = Kind::timeout, .count = s.timeout_count};
 }
 
+WallTime Channel::last_requeue_due() const { return state_->outstanding.last_wake(); }
 void Channel::wake_requeued(Now now) { state_->outstanding.wake(now); }
 
 Instant Channel::next_deadline(Now now) const {

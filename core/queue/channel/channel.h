@@ -114,6 +114,13 @@ class Channel {
   // Finish by position for the Broker's own finishes (sampling). False if already finished.
   bool finish_position(Position position, MessageId id, std::optional<storage::WalCommand>& out);
 
+  // --- spent messages, whose last allowed delivery has ended without a FIN
+  void allow_deliveries(std::uint64_t most);
+  bool is_spent(Position position) const;
+  void note_all_spent();                                           // Those of a recovered Channel have no event that notes them.
+  std::vector<Position> take_spent();                              // those that were noted since the last call
+  Reservation reserve_spent(const MessageMeta& message, Now now);  // for the Broker itself, whatever its delay
+
   // --- time. Settles every overdue in-flight entry (steady clock). `released` gets one (owner, id) per entry. At feature level
   // >= 2 `out` holds the cumulative Timeout command when anything timed out.
   struct Released {
@@ -167,6 +174,7 @@ class Channel {
   Position next_finished(Position from) const;    // likewise, one that is; beyond every position if there is none
   // Requeued with a target in the future (without delayed fresh ones, which a DeferredScan counts).
   std::uint64_t requeued_future_count(Now now) const;
+  WallTime last_requeue_due() const;
   bool is_finished(Position position) const;  // or dropped
   // True if `position` is neither finished nor in flight nor in the redelivery set.
   bool is_fresh(Position position) const;

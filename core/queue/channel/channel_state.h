@@ -42,6 +42,8 @@ struct Channel::State {
   std::uint64_t stored_timeout_count = 0;  // what a crash cannot take back at feature level 1
   bool reports_finished = false;
   std::vector<Position> finished;
+  std::uint64_t deliveries_max = UINT64_MAX;
+  std::vector<Position> spent;
 
   bool records() const { return !ephemeral; }
   bool counted() const { return settings.feature_level >= 2; }
@@ -53,6 +55,10 @@ struct Channel::State {
   Outstanding::Entry* entry_of(MessageId id) {
     Outstanding::Entry* entry = outstanding.in_flight_by_id(id);
     return entry != nullptr ? entry : batches.single_out(id);
+  }
+
+  void note_if_spent(const Outstanding::Entry& entry) {
+    if (entry.attempts >= deliveries_max) spent.push_back(entry.position());
   }
 
   // They have no entry (any more) and are finished from now on.

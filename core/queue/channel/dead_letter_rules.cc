@@ -1,5 +1,7 @@
 #include "core/queue/channel/dead_letter_rules.h"
 
+#include <algorithm>
+
 #include "core/nsq/names.h"
 #include "core/storage/record.h"
 
@@ -16,6 +18,17 @@ DeadLetterCause dead_letter_cause(const DeadLetterSettings& settings, std::strin
   }
   if ((!many && !old) || topic.ends_with(settings.suffix)) return DeadLetterCause::none;
   return many ? DeadLetterCause::attempts : DeadLetterCause::age;
+}
+
+std::int64_t age_origin_ns(const storage::MessageMeta& message) {
+  return std::max(message.timestamp_ns,
+                  std::clamp<std::int64_t>(message.available_at_ms, 0, INT64_MAX / kMillisecond) * kMillisecond);
+}
+
+std::uint64_t deliveries_allowed(const DeadLetterSettings& settings, std::string_view topic,
+                                 std::optional<std::uint64_t> max_deliveries) {
+  if (max_deliveries.value_or(settings.max_delivery_attempts) == 0 || topic.ends_with(settings.suffix)) return UINT64_MAX;
+  return max_deliveries.value_or(settings.max_delivery_attempts - 1);
 }
 
 std::uint64_t dead_letter_body_max(std::uint32_t feature_level) {

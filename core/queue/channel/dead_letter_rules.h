@@ -8,6 +8,7 @@
 
 #include "core/base/time.h"
 #include "core/nsq/dead_letter_name.h"
+#include "core/storage/types.h"
 
 namespace rq::queue {
 
@@ -24,6 +25,12 @@ enum class DeadLetterCause : std::uint8_t { none, attempts, age, administrator }
 // `max_deliveries` replaces the setting for attempts, and 0 is no limit.
 DeadLetterCause dead_letter_cause(const DeadLetterSettings& settings, std::string_view topic, std::uint16_t attempts,
                                   std::int64_t timestamp_ns, WallTime now, std::optional<std::uint64_t> max_deliveries = {});
+
+// The wall time from which a message's age counts: that of its publish, or the end of the publish's delay.
+std::int64_t age_origin_ns(const storage::MessageMeta& message);
+// How often a Channel delivers a message. Without a limit it is more than any count of attempts.
+std::uint64_t deliveries_allowed(const DeadLetterSettings& settings, std::string_view topic,
+                                 std::optional<std::uint64_t> max_deliveries);
 
 using nsq::dead_letter_target;
 

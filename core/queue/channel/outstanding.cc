@@ -231,7 +231,6 @@ void Outstanding::leave_holding(Entry& entry) {
 }
 
 void Outstanding::hand_to(Entry& entry, ConsumerId id) {
-  constexpr std::int64_t kNoLease = -2;  // a lane of their own: never before any tail
   RQ_CHECK(entry.state == State::in_flight);
   leave_holding(entry);
   enter_holding(entry, id);

@@ -29,6 +29,8 @@ namespace intrusive = boost::intrusive;
 
 class Outstanding {
  public:
+  static constexpr std::int64_t kNoLease = -2;  // Entries without a deadline have a lane of their own.
+
   enum class State : std::uint8_t { free, in_flight, ready, waiting, requeued, released };
   using Link = intrusive::set_member_hook<intrusive::link_mode<intrusive::normal_link>, intrusive::optimize_size<true>>;
 
@@ -133,6 +135,7 @@ class Outstanding {
   Instant earliest_deadline() const { return lanes_.earliest(); }
   // Earliest instant after `now` at which wake() finds more.
   Instant next_wake(Now now) const;
+  WallTime last_wake() const { return by_wall_.empty() ? WallTime{} : by_wall_.rbegin()->due.wall; }
 
   // --- snapshots, one at a time. `into` stays where it is until continue_snapshot() has returned true.
   void begin_snapshot(storage::ChannelSnapshot& into);

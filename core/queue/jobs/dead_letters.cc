@@ -8,7 +8,8 @@
 
 namespace rq::queue {
 
-DeadLetters::DeadLetters(Shared& shared, TopicTable& topics) : shared_(shared), topics_(topics) {
+DeadLetters::DeadLetters(Shared& shared, TopicTable& topics, LetterOrigins& origins)
+    : shared_(shared), topics_(topics), origins_(origins) {
   read_.done = &DeadLetters::on_read;
   read_.self = this;
   load_op_.done = &DeadLetters::on_load;
@@ -115,7 +116,7 @@ bool DeadLetters::step(Now now) {
     case Step::publishing:
       return std::exchange(arrived_, false) && finish(now);
     case Step::finishing:
-      return (std::exchange(arrived_, false) || !shared_.lanes.contains(move_.lane)) && clear();
+      return origins_.idle() && (std::exchange(arrived_, false) || !shared_.lanes.contains(move_.lane)) && clear();
     case Step::clearing:
       if (!std::exchange(arrived_, false)) return false;
       end_move();
@@ -130,7 +131,10 @@ bool DeadLetters::begin_next(Now now) {
     for (TopicId topic : std::exchange(waiting_changes_, {})) topics_.at(topic).mark();
     return false;
   }
-  if (policy_changes_ > 0 || wanted_.empty()) return false;
+  if (policy_changes_ > 0) return false;
+  if ((std::exchange(spent_first_, false) || wanted_.empty()) && begin_spent(now)) return true;
+  if (wanted_.empty()) return false;
+  spent_first_ = true;
   auto turn = wanted_.upper_bound(last_lane_);
   if (turn == wanted_.end()) turn = wanted_.begin();
   last_lane_ = turn->first;
@@ -234,7 +238,8 @@ bool DeadLetters::publish(Now now) {
   return true;
 }
 
-void DeadLetters::on_appended(Topic& topic, storage::Range positions, MessageId) {
+void DeadLetters::on_appended(Topic& topic, storage::Range positions, MessageId first_id) {
+  move_.letter_id = first_id;
   topic.letter_causes.add(positions.first, {move_.cause, move_.deliveries});
 }
 
@@ -250,6 +255,7 @@ bool DeadLetters::finish(Now now) {
     return true;
   }
   move_.copied = true;
+  origins_.moved(move_.message.id, move_.entry.target_topic, move_.letter_id, {move_.cause, move_.deliveries});
   step_ = Step::finishing;
   ChannelLane* from = source();
   std::optional<storage::WalCommand> command;

@@ -12,6 +12,9 @@
 //  I4 A refused message stays in its Channel and waits out a backoff there; its consumer gets the slot back. While a Channel's
 //     target is refused, its other dead letters wait as well, without any I/O.
 //  I5 Channels take turns, so a Channel with many dead letters holds up another for one move at a time.
+//  I6 A spent message moves without a consumer, a due time or an unpause. It is reserved only when its move begins, so a stop or
+//  a
+//     freeze waits for one such move at most.
 #pragma once
 
 #include <cstdint>
@@ -26,6 +29,7 @@
 #include "core/io/file_read.h"
 #include "core/queue/channel/dead_letter_rules.h"
 #include "core/queue/jobs/job.h"
+#include "core/queue/jobs/letter_origins.h"
 #include "core/queue/topic/id_search.h"
 #include "core/storage/outbox.h"
 #include "core/storage/script.h"
@@ -38,7 +42,7 @@ class DeadLetters final : public Job, public LetterMover, private Requester {
   static constexpr std::size_t kIntentsMax = 65'536;
   static constexpr std::int64_t kBackoffNsMin = kSecond, kBackoffNsMax = 60 * kSecond;
 
-  DeadLetters(Shared& shared, TopicTable& topics);
+  DeadLetters(Shared& shared, TopicTable& topics, LetterOrigins& origins);
 
   // --- replay, before anything else. File names in byte order.
   void replay(std::vector<std::string> files) { files_.assign(files.begin(), files.end()); }
@@ -46,6 +50,7 @@ class DeadLetters final : public Job, public LetterMover, private Requester {
   void stop_replay() { files_.clear(); }
 
   void want(ChannelLane& lane, ConsumerId consumer, const Reservation& reservation, DeadLetterCause cause, Now now) override;
+  void on_spent(const ChannelLane& lane, Position position) override { spent_[lane.serial()].insert(position); }
   void forget(ConsumerId consumer) override;
   bool begin_policy_change(const Topic& topic) override;
   void end_policy_change() override { --policy_changes_; }
@@ -56,6 +61,7 @@ class DeadLetters final : public Job, public LetterMover, private Requester {
   bool has_offset_into(const Topic& topic, const storage::SegmentInfo& segment) const;
 
   void advance(Now now) override;
+  Instant next_deadline(Now now) const override;
   bool idle() const override { return shared_.fault || (replayed() && wanted_.empty()); }
 
  private:
@@ -67,10 +73,12 @@ class DeadLetters final : public Job, public LetterMover, private Requester {
     Token token = 0;
     DeadLetterCause cause = DeadLetterCause::none;
     std::uint16_t deliveries = 0;
+    Instant due{};  // A refusal does not shorten the delay of its REQ.
   };
   struct Move : Wanted {
     bool copied = false;            // the copy is durable
     TopicId topic = TopicId::none;  // the source, if it exists
+    MessageId letter_id = 0;
     storage::OutboxEntry entry;
     std::string file;
     Slice body;
@@ -100,6 +108,10 @@ class DeadLetters final : public Job, public LetterMover, private Requester {
 
   void free_slot(const Wanted& wanted);
 
+  // dead_letters_spent.cc
+  bool begin_spent(Now now);
+  std::optional<Wanted> reserve_spent(ChannelLane& lane, std::set<Position>& positions, Now now);
+
   // dead_letters_refusal.cc
   void refuse(Code code, Now now);
   void postpone(ChannelLane& lane, const Wanted& wanted, Now now);
@@ -113,6 +125,10 @@ class DeadLetters final : public Job, public LetterMover, private Requester {
 
   Shared& shared_;
   TopicTable& topics_;
+  LetterOrigins& origins_;
+  std::map<std::uint64_t, std::set<Position>> spent_;  // by lane; some may be spent no longer
+  std::uint64_t last_spent_lane_ = 0;
+  bool spent_first_ = false;                            // They take turns with those that consumers have met.
   std::map<std::uint64_t, std::deque<Wanted>> wanted_;  // by lane; none is empty
   std::uint64_t last_lane_ = 0;                         // whose turn it was
   std::deque<std::string> files_;                       // to replay

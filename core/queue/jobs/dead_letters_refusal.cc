@@ -61,7 +61,8 @@ void DeadLetters::refuse(Code code, Now now) {
   }
   backoff.target_refused = !depends_on_size(code);
   // The slot of a move is the move's to free, also when the message was emptied meanwhile.
-  from->channel().postpone(move_.message.id, move_.token, backoff.until, now);
+  from->channel().postpone(move_.message.id, move_.token, std::max(backoff.until, move_.due), now);
+  if (backoff.target_refused) on_spent(*from, move_.message.position);
   from->note_changed();
   from->mark();
   ++shared_.metrics.dead_letter_refusals;
@@ -75,6 +76,7 @@ void DeadLetters::refuse(Code code, Now now) {
 void DeadLetters::postpone(ChannelLane& lane, const Wanted& wanted, Now now) {
   if (!lane.channel().postpone(wanted.message.id, wanted.token, lane.letter_backoff.until, now)) return;
   ++shared_.metrics.dead_letter_refusals;
+  on_spent(lane, wanted.message.position);
   lane.note_changed();
   free_slot(wanted);
 }

@@ -69,6 +69,10 @@ bool DeadLetters::located(Now now) {
     shared_.set_fault({shared_.paths.relative(path_of(move_.file)), std::nullopt, "the message is too large for a dead letter"});
     return false;
   }
+  if (position != 0 && lane->channel().is_spent(position)) {  // An intent does not record its cause.
+    move_.cause = DeadLetterCause::attempts;
+    move_.deliveries = lane->channel().standing(position).attempts;
+  }
   if (move_.topic != TopicId::none) keep(move_.file, move_.topic, position != 0 ? position : UINT64_MAX);
   return publish(now);
 }

@@ -8,6 +8,8 @@ namespace {
 
 std::int64_t wall_ms_of(Instant instant, Now now) { return now.wall.ms() + (instant - now.mono) / kMillisecond; }
 
+}  // namespace
+
 PeekedMessage describe_message(const Backlog& backlog, const MessageMeta& message, Now now) {
   PeekedMessage row;
   row.id = message.id;
@@ -29,8 +31,6 @@ PeekedMessage describe_message(const Backlog& backlog, const MessageMeta& messag
   return row;
 }
 
-}  // namespace
-
 void Peeks::request(PeekRequest request, WaiterId waiter) {
   if (queue_.size() < kQueuedMax) return queue_.push_back({std::move(request), waiter});
   shared_.events.peeked.push_back({.waiter = waiter, .outcome = {Code::busy, "too many peeks wait"}});
@@ -49,15 +49,18 @@ void Peeks::advance(Now now) {
 void Peeks::begin(Queued queued) {
   Task& task = task_.emplace(Task{});
   task.request = std::move(queued.request);
-  const PeekRequest& request = task.request;
+  PeekRequest& request = task.request;
   task.position = request.from;
-  if (request.id) task.search.emplace(*request.id);
   task.done.waiter = queued.waiter;
   task.done.topic = request.topic;
   task.done.channel = request.channel;
-  if (request.scope != PeekRequest::Scope::dead_letters) return;
-  task.done.topic = dead_letter_target(request.topic, request.channel, shared_.options.dead_letters.suffix);
-  task.done.channel = request.via;
+  if (request.scope == PeekRequest::Scope::dead_letters) {
+    task.done.topic = dead_letter_target(request.topic, request.channel, shared_.options.dead_letters.suffix);
+    task.done.channel = request.via;
+    if (request.id) request.id = origins_.letter_id(task.done.topic, *request.id);
+  }
+  if (request.since_ms > 0) task.search = IdSearch::by_time(request.since_ms * kMillisecond - 1);
+  if (request.id) task.search.emplace(*request.id);
 }
 
 tl::expected<Backlog, Outcome> Peeks::backlog(Now now) {
@@ -118,7 +121,8 @@ bool Peeks::select(const Backlog& backlog, Now now) {
   if (task.search) {
     const std::optional<Position> found = task.search->advance(log);
     if (!found) return false;
-    task.position = task.last = *found;
+    task.position = request.id ? *found : std::max(task.position, *found + 1);
+    if (request.id) task.last = *found;
     task.search.reset();
   }
   if (const storage::TopicLog* disk = backlog.topic().disk();
@@ -143,6 +147,10 @@ bool Peeks::select(const Backlog& backlog, Now now) {
     if (request.id.value_or(row.id) != row.id || request.state.value_or(row.state) != row.state) continue;
     task.bytes += std::min(message.body_bytes, request.body_bytes);
     if (task.bytes > kPageBytesMax && !task.selected.empty()) break;
+    if (const LetterOrigins::Origin* origin = origins_.of_letter(row.id)) {
+      row.first_id = origin->first_id;
+      if (origin->cause != 0) row.letter = {static_cast<DeadLetterCause>(origin->cause), origin->deliveries};
+    }
     task.selected.push_back(message);
     task.done.messages.push_back(std::move(row));
   }

@@ -14,10 +14,13 @@
 
 #include "core/queue/jobs/body_reader.h"
 #include "core/queue/jobs/job.h"
+#include "core/queue/jobs/letter_origins.h"
 #include "core/queue/topic/backlog.h"
 #include "core/queue/topic/id_search.h"
 
 namespace rq::queue {
+
+PeekedMessage describe_message(const Backlog& backlog, const MessageMeta& message, Now now);  // It is unfinished there.
 
 class Peeks final : public Job {
  public:
@@ -25,7 +28,8 @@ class Peeks final : public Job {
   static constexpr std::size_t kLooksMax = 16'384;
   static constexpr std::uint64_t kPageBytesMax = 4ull << 20;
 
-  Peeks(Shared& shared, const TopicTable& topics) : shared_(shared), topics_(topics), reader_(shared) {}
+  Peeks(Shared& shared, const TopicTable& topics, const LetterOrigins& origins)
+      : shared_(shared), topics_(topics), origins_(origins), reader_(shared) {}
 
   void request(PeekRequest request, WaiterId waiter);
   void advance(Now now) override;
@@ -61,6 +65,7 @@ class Peeks final : public Job {
 
   Shared& shared_;
   const TopicTable& topics_;
+  const LetterOrigins& origins_;
   BodyReader reader_;
   std::deque<Queued> queue_;
   std::optional<Task> task_;

@@ -95,6 +95,10 @@ void Snapshots::count_deferred(TopicStats& stats, Topic& topic, const DeferredCo
     const std::uint64_t not_in_flight = row.depth - std::min(row.depth, row.in_flight_count);
     row.deferred_count = std::min(requeued + figures.deferred, not_in_flight);  // R33
     row.held_deferred = std::min(figures.held, row.deferred_count);
+    if (!shared_.draining || row.deferred_count == 0) continue;
+    const ChannelLane* lane = topic.lane(row.name);
+    const WallTime published = figures.deferred > 0 ? topic.deferred.last_due_after(row.ack_cursor) : WallTime{};
+    row.last_due_ms = std::max(published, lane != nullptr ? lane->channel().last_requeue_due() : WallTime{}).ms();
   }
 }
 

@@ -34,6 +34,8 @@ void Transfers::begin(Queued queued) {
   task.done.waiter = queued.waiter;
   task.done.dead_letter_topic = dead_letter_target(task.request.topic, task.request.channel, shared_.options.dead_letters.suffix);
   task.done.tail = task.request.tail.value_or(shared_.meta->newest_id());
+  if (takes_one() && is(TransferRequest::Kind::redrive))
+    task.request.id = origins_.letter_id(task.done.dead_letter_topic, task.request.id);
   task.search.emplace(takes_one() ? task.request.id : task.done.tail);
 }
 
@@ -51,6 +53,7 @@ bool Transfers::step(Now now) {
     case Step::syncing:
       return sync(now);
     case Step::removing:
+      if (!origins_.idle()) return false;
       if (const Topic* topic = topics_.live(task.request.topic); topic != nullptr && !topic->redriven.settled()) return false;
       task.done.count += task.removing;
       task.done.remaining -= std::min(task.done.remaining, task.removing);
@@ -220,6 +223,7 @@ bool Transfers::sync(Now now) {
   const storage::Range copies = task.copies->positions;
   if (is(TransferRequest::Kind::redrive))
     target->redriven.save({task.request.channel, copies, task.copies->first_id + (copies.last - copies.first)});
+  record_origins(task.copies->first_id);
   // If the Channel was deleted meanwhile, the letters stay.
   if (Outcome refused = refusal(now); !refused.ok()) return end(std::move(refused));
   const tl::expected<Backlog, Outcome> from = source(now);
@@ -228,6 +232,13 @@ bool Transfers::sync(Now now) {
   task.step = Step::removing;
   remove_from(*from, now);
   return true;
+}
+
+void Transfers::record_origins(MessageId first_copy) {
+  if (is(TransferRequest::Kind::move))
+    return origins_.moved(task_->request.id, task_->done.dead_letter_topic, first_copy,
+                          {DeadLetterCause::administrator, task_->deliveries});
+  for (const MessageMeta& letter : reader_.messages()) origins_.redriven(letter.id, first_copy++);
 }
 
 // --- removing

@@ -23,6 +23,7 @@
 
 #include "core/queue/jobs/body_reader.h"
 #include "core/queue/jobs/job.h"
+#include "core/queue/jobs/letter_origins.h"
 #include "core/queue/topic/backlog.h"
 #include "core/queue/topic/id_search.h"
 
@@ -34,7 +35,8 @@ class Transfers final : public Job, private Requester {
   static constexpr std::size_t kBatchMessagesMax = ChannelLane::kGroupMax;
   static constexpr std::uint64_t kBatchBytesMax = 1ull << 20;
 
-  Transfers(Shared& shared, TopicTable& topics) : shared_(shared), topics_(topics), reader_(shared) {}
+  Transfers(Shared& shared, TopicTable& topics, LetterOrigins& origins)
+      : shared_(shared), topics_(topics), origins_(origins), reader_(shared) {}
 
   void request(TransferRequest request, WaiterId waiter);
   // Call after watermarks have moved and before any delivery (I3).
@@ -82,6 +84,7 @@ class Transfers final : public Job, private Requester {
   bool fill_batch(const Backlog& from, std::uint64_t room);
   bool purge(const Backlog& from);
   bool copy(Now now);
+  void record_origins(MessageId first_copy);
   bool sync(Now now);
   bool end(Outcome outcome);
   void remove_from(const Backlog& from, Now now);
@@ -95,6 +98,7 @@ class Transfers final : public Job, private Requester {
 
   Shared& shared_;
   TopicTable& topics_;
+  LetterOrigins& origins_;
   BodyReader reader_;
   std::deque<Queued> queue_;
   std::optional<Task> task_;

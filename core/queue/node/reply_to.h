@@ -35,6 +35,10 @@ class ReplyTo {
     if (requester_ != nullptr) requester_->on_answer(outcome, false);
     if (waiter_ != WaiterId::none) events.push_back({waiter_, outcome});
   }
+  void acknowledge(std::vector<PublishDone>& events, MessageId first_id) const {
+    if (requester_ != nullptr) requester_->on_answer({}, false);
+    if (waiter_ != WaiterId::none) events.push_back({waiter_, {}, first_id});
+  }
   void confirm(std::vector<AdminDone>& events, bool changed) const {
     if (requester_ != nullptr) requester_->on_answer({}, changed);
     if (waiter_ != WaiterId::none) events.push_back({waiter_, {}, changed});

@@ -320,6 +320,11 @@ void ChannelLane::add_retirement(storage::Script& script) {
   if (!in_memory()) script.retire(shared_.committer, wal_);
 }
 
+void ChannelLane::declare(const declared::Channel* listed) {
+  max_deliveries = listed != nullptr ? listed->max_deliveries : std::nullopt;
+  channel_.allow_deliveries(deliveries_allowed(shared_.options.dead_letters, topic_.name(), max_deliveries));
+}
+
 void ChannelLane::mark() { topic_.dispatcher.mark(*this); }
 
 void ChannelLane::unschedule() {

@@ -82,6 +82,7 @@ class ChannelLane {
   std::unique_ptr<LatencyWindow> latency;  // from the first FIN on, if latency is measured
 
   std::optional<std::uint64_t> max_deliveries;  // as declared
+  void declare(const declared::Channel* listed);
 
   // --- only for an ephemeral Channel of a Topic with files
   bool watches = false;        // It neither consumes nor holds the Topic's messages.

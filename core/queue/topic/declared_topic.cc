@@ -24,8 +24,7 @@ void DeclaredTopic::adopt() {
                   return topic_.lane(each.name) == nullptr;
                 });
   recovered_ = recovered_ && incomplete_;
-  for (const auto& [name, lane] : topic_.lanes())
-    lane->max_deliveries = channel(name) ? channel(name)->max_deliveries : std::nullopt;
+  for (const auto& [name, lane] : topic_.lanes()) lane->declare(channel(name));
   if (topic_.publisher.queued() > 0 || !topic_.operations.idle()) want_channels();
   if (entry_ != nullptr) topic_.mark();
 }

@@ -40,6 +40,7 @@ void Dispatcher::run(Now now) {
   for (ChannelLane* lane : std::exchange(marked_, {})) {
     lane->dispatch_marked = false;
     lane->pump(now);
+    for (const Position position : lane->channel().take_spent()) topic_.listeners().letters->on_spent(*lane, position);
     dispatch(*lane, now);
   }
 }

@@ -150,7 +150,7 @@ void Dispatcher::note_fetch(std::uint64_t messages, std::uint64_t bytes, bool re
 bool Dispatcher::moved_away(ChannelLane& lane, Consumer& consumer, const Reservation& reservation, Now now) {
   if (topic_.policy().ttl_discard) return false;
   const DeadLetterCause cause = dead_letter_cause(shared_.options.dead_letters, topic_.name(), reservation.attempts,
-                                                  reservation.message.timestamp_ns, now.wall, lane.max_deliveries);
+                                                  age_origin_ns(reservation.message), now.wall, lane.max_deliveries);
   if (cause == DeadLetterCause::none) return false;
   RQ_SOMETIMES(cause == DeadLetterCause::attempts, "dead letters: attempts are used up");
   RQ_SOMETIMES(cause == DeadLetterCause::age, "dead letters: a message is too old");

@@ -19,7 +19,7 @@ std::optional<Position> IdSearch::advance(storage::MessageLog& log) {
     const bool hole = lookup == Lookup::absent && probe < high_ && probe <= log.deliverable() && log.next_present(probe) > probe;
     behind_hole_ = hole ? log.next_present(probe) : 0;
     if (hole) continue;
-    if (lookup == Lookup::found && message.id <= id_) {
+    if (lookup == Lookup::found && message.id <= id_ && message.timestamp_ns <= timestamp_ns_) {
       low_ = probe;
     } else {
       high_ = middle;

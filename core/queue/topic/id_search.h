@@ -15,6 +15,12 @@ class IdSearch {
   explicit IdSearch(MessageId id, Position hint = ~Position{0}) : id_(id), hint_(hint) {}
   // The result is known to be within these positions.
   IdSearch(MessageId id, storage::Range within) : id_(id), hint_(~Position{0}), low_(within.first - 1), high_(within.last + 1) {}
+  // Timestamps rise too. This one finds the last message that is not newer.
+  static IdSearch by_time(std::int64_t timestamp_ns) {
+    IdSearch search(UINT64_MAX);
+    search.timestamp_ns_ = timestamp_ns;
+    return search;
+  }
 
   MessageId id() const { return id_; }
   // The position of the last stored message whose id is at most id(), or 0 if there is none. Empty while a page is being read:
@@ -23,6 +29,7 @@ class IdSearch {
 
  private:
   MessageId id_;
+  std::int64_t timestamp_ns_ = INT64_MAX;
   Position hint_;
   Position low_ = 0;          // no stored message up to here has a higher id
   Position high_ = 0;         // every stored message from here on has a higher id; 0 before the first call

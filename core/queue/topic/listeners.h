@@ -10,7 +10,8 @@ class LetterMover {
  public:
   // The consumer keeps the reservation and its slot until the move is over.
   virtual void want(ChannelLane& lane, ConsumerId consumer, const Reservation& reservation, DeadLetterCause cause, Now now) = 0;
-  virtual void forget(ConsumerId consumer) = 0;  // It is gone. A move that has begun goes on.
+  virtual void on_spent(const ChannelLane& lane, Position position) = 0;  // Its move needs no consumer.
+  virtual void forget(ConsumerId consumer) = 0;                           // It is gone. A move that has begun goes on.
 
   // True if the change may begin now, and end_policy_change() follows. Otherwise the Topic is marked when the move is over.
   virtual bool begin_policy_change(const Topic& topic) = 0;

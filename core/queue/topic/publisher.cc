@@ -87,7 +87,8 @@ bool Publisher::publish_one(Publish& request, Now now) {
   }
   if (!has_place(request) || !shared_.metadata.admit(topic_.metadata, request.bodies.size())) return false;
   if (!take_ids(request, first_id)) return !out_of_ids_;
-  account(request, append(request, first_id, now), now);
+  account(request, append(request, first_id, now), first_id, now);
+  if (request.delay_ms > 0) note_delay(request, now);
   return true;
 }
 
@@ -98,9 +99,22 @@ void Publisher::publish_in_memory(const Publish& request, MessageId first_id, No
   ++shared_.metrics.publish_requests;
   shared_.metrics.published_messages += request.bodies.size();
   shared_.metrics.published_bytes += bytes;
-  request.reply.answer(shared_.events.published);
+  request.reply.acknowledge(shared_.events.published, first_id);
+  if (request.delay_ms > 0) note_delay(request, now);
   topic_.expiry.on_publish();
   topic_.dispatcher.mark_all();
+}
+
+// A TTL counts from the publish, so such a message is never delivered. The log says so once a minute.
+void Publisher::note_delay(const Publish& request, Now now) {
+  const auto& [discards, ttl_seconds] = topic_.policy();
+  if (!discards || static_cast<std::uint64_t>(request.delay_ms / 1'000) < ttl_seconds) return;
+  shared_.metrics.delays_beyond_ttl += request.bodies.size();
+  if (now.mono < warn_of_delay_at_) return;
+  warn_of_delay_at_ = now.mono + 60 * kSecond;
+  shared_.host.log.log(
+      io::Level::warn, "delay_beyond_ttl",
+      "topic=" + topic_.name() + " delay_ms=" + std::to_string(request.delay_ms) + " ttl_seconds=" + std::to_string(ttl_seconds));
 }
 
 // In the group that is being appended, and in the active segment.
@@ -154,7 +168,7 @@ void Publisher::drop_newest(const Publish& request, storage::Range positions, No
 }
 
 // Who is answered when, and what the barrier over it may wait for.
-void Publisher::account(Publish& request, const storage::TopicLog::Appended& appended, Now now) {
+void Publisher::account(Publish& request, const storage::TopicLog::Appended& appended, MessageId first_id, Now now) {
   storage::Committer& committer = shared_.committer;
   const storage::Committer::LogId log = topic_.disk()->active_log();
   const auto count = static_cast<std::uint32_t>(request.bodies.size());
@@ -172,7 +186,8 @@ void Publisher::account(Publish& request, const storage::TopicLog::Appended& app
   }
   if (io::planted(shared_.host, shared_.durable_mode() ? "acknowledge_before_barrier" : "answer_before_write"))
     std::exchange(request.reply, {}).answer(shared_.events.published);
-  unanswered_.push_back({appended.end_offset, request.reply, request.more_may_follow, count, body_bytes, request.since});
+  unanswered_.push_back(
+      {appended.end_offset, request.reply, request.more_may_follow, count, body_bytes, request.since, first_id});
   if (request.always_sync || shared_.durable_mode()) committer.want_barrier(log);
   if (shared_.durable_mode()) return;
   schedule_sync();
@@ -241,7 +256,7 @@ std::uint32_t Publisher::on_advance(Now now) {
     shared_.metrics.published_messages += entry.messages;
     shared_.metrics.published_bytes += entry.bytes;
     shared_.metrics.publish_ack_us.add_us(microseconds_between(entry.since, now.mono));
-    entry.reply.answer(shared_.events.published);
+    entry.reply.acknowledge(shared_.events.published, entry.first_id);
     if (shared_.durable_mode() && entry.more_may_follow) ++answered;
     unanswered_.pop_front();
   }

@@ -60,6 +60,7 @@ class Publisher {
     std::uint32_t messages;
     std::uint64_t bytes;
     Instant since;
+    MessageId first_id;
   };
   struct ReadersLook {
     std::uint64_t bytes_left = 0;  // until the next one, as `again`
@@ -69,13 +70,14 @@ class Publisher {
   bool publish_one(Publish& request, Now now);
   void publish_in_memory(const Publish& request, MessageId first_id, Now now);
   void refuse(const Publish& request, const Outcome& outcome);
+  void note_delay(const Publish& request, Now now);
   bool needs_rotation(const Publish& request) const;
   bool has_place(const Publish& request);
   bool take_ids(const Publish& request, MessageId& first_id);
   storage::TopicLog::Appended append(const Publish& request, MessageId first_id, Now now);
   void look_for_readers(const Publish& request, Now now);
   void drop_newest(const Publish& request, storage::Range positions, Now now);
-  void account(Publish& request, const storage::TopicLog::Appended& appended, Now now);
+  void account(Publish& request, const storage::TopicLog::Appended& appended, MessageId first_id, Now now);
   Instant sync_deadline() const;  // in the relaxed modes, when the background sync is due
   void sync_if_due(Now now);
   void schedule_sync();
@@ -86,6 +88,7 @@ class Publisher {
   std::deque<Publish> queue_;          // a connection is read no further when it owes 64 answers, within the node's budget
   std::deque<Unanswered> unanswered_;  // appended, not durable
   ReadersLook readers_look_;
+  Instant warn_of_delay_at_{};
   std::uint32_t group_requests_ = 0;
   std::uint64_t group_bytes_ = 0;
   std::uint64_t published_bytes_ = 0;

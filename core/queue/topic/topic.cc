@@ -31,6 +31,7 @@ Topic::Topic(Shared& shared, const Listeners& listeners, storage::TopicImage ima
   publisher.note_tail();
   expiry.schedule();
   declared.adopt();
+  for (const auto& [name, lane] : lanes_) lane->channel().note_all_spent();
   dispatcher.mark_all();
 }
 
@@ -128,7 +129,7 @@ ChannelLane& Topic::add_lane(const storage::ChannelImage& image, bool in_memory)
   const auto [at, added] = lanes_.emplace(image.name, std::make_unique<ChannelLane>(shared_, *this, image, in_memory));
   RQ_CHECK(added);
   if (at->second->ephemeral()) ++ephemeral_lanes_;
-  if (const auto* listed = declared.channel(image.name)) at->second->max_deliveries = listed->max_deliveries;
+  at->second->declare(declared.channel(image.name));
   publisher.on_new_channel();
   return *at->second;
 }

@@ -338,6 +338,7 @@ def request(method, path, body=None, *headers, length=None):
 
 # Their values are the length of what follows, which the splitting below relies on; whether a body is chunked is the server's affair.
 FRAMING = {"content-length", "transfer-encoding"}
+ADDED = {"x-rustqueue-message-id"}  # nsqd does not tell a producer the id.
 
 
 def unchunk(data):
@@ -378,7 +379,7 @@ def answers(data, methods):
         for f in fields:
             name, _, value = f.partition(": ")
             headers[name.lower()] = value
-        lines += ["%s: %s" % (n, v if n != "date" else "now") for n, v in sorted(headers.items()) if n not in FRAMING]
+        lines += ["%s: %s" % (n, v if n != "date" else "now") for n, v in sorted(headers.items()) if n not in FRAMING | ADDED]
         data = rest
         if status.split(" ")[1] == "100":
             continue

@@ -1,7 +1,9 @@
 import { manage } from "./manage.en";
+import { search } from "./search.en";
 
 export const en = {
   ...manage,
+  ...search,
   overview: "Overview",
   topics: "Topics",
   brokers: "Brokers",

@@ -1,8 +1,10 @@
 import type { en } from "./en";
 import { manage } from "./manage.zh";
+import { search } from "./search.zh";
 
 export const zh: Record<keyof typeof en, string> = {
   ...manage,
+  ...search,
   overview: "概览",
   topics: "Topic",
   brokers: "Broker",

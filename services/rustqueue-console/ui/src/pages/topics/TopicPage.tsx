@@ -18,6 +18,7 @@ import { useSay } from "../../text/text";
 import { Declaration } from "./Declaration";
 import { LettersLink } from "./Letters";
 import { ChannelLink, useLinks } from "./links";
+import { MessageSearch } from "./MessageSearch";
 
 export function TopicPage({ topic, topics }: { topic: Topic; topics: Topic[] }) {
   const say = useSay();
@@ -56,6 +57,7 @@ export function TopicPage({ topic, topics }: { topic: Topic; topics: Topic[] }) 
         <Tile label={say("stored")} value={short(topic.stored_messages)} exact={count(topic.stored_messages)} sub={bytes(topic.segment_bytes)} />
       </Tiles>
       <Table title={say("channels")} columns={columns} rows={topic.channels} id={(c) => c.name} sort="-waiting" question={topic.name} hold={desk.opened !== null} empty={say("noChannels")} />
+      <MessageSearch key={topic.name} topic={topic.name} />
       {topic.declared !== undefined && <Declaration topic={topic} declared={topic.declared} />}
       <Panel title={say("about", { name: topic.name })}>
         <Facts

@@ -1,0 +1,17 @@
+// What `GET api/v1/find` answers: where one message is, asked of the Brokers at that moment.
+export interface Fate {
+  channel: string;
+  state: string;
+  attempts?: number;
+  due_at_ms?: number;
+  holder?: string;
+  cause?: string;
+  letter_id?: string;
+  redriven_id?: string;
+}
+
+export interface Found {
+  result: string;
+  found: { broker: string; message: { id: string; published_at_ms?: number; channels: Fate[] } }[];
+  errors: string[];
+}

@@ -1,0 +1,108 @@
+#include "services/rustqueuectl/children.h"
+
+#include <fmt/format.h>
+#include <spawn.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <csignal>
+#include <cstdlib>
+#include <cstring>
+
+namespace rq::service {
+namespace {
+
+bool is_executable_file(const std::string& path) {
+  struct stat facts {};
+  return ::stat(path.c_str(), &facts) == 0 && S_ISREG(facts.st_mode) && ::access(path.c_str(), X_OK) == 0;
+}
+
+// Leaves the file's offset at its start. Returns 0 or an errno.
+int fill_file(int file, std::string_view content) {
+  for (std::size_t at = 0; at < content.size();) {
+    const ssize_t written = ::pwrite(file, content.data() + at, content.size() - at, static_cast<off_t>(at));
+    if (written < 0 && errno != EINTR) return errno;
+    if (written > 0) at += static_cast<std::size_t>(written);
+  }
+  return 0;
+}
+
+}  // namespace
+
+bool is_runnable(const std::string& program) {
+  if (program.find('/') != program.npos) return is_executable_file(program);
+  const char* given = std::getenv("PATH");
+  const std::string path = given != nullptr ? given : "/bin:/usr/bin";
+  for (std::size_t at = 0, end = 0; at <= path.size(); at = end + 1) {
+    end = std::min(path.find(':', at), path.size());
+    if (is_executable_file(end == at ? program : path.substr(at, end - at) + "/" + program)) return true;
+  }
+  return false;
+}
+
+Children::Children(std::vector<std::string> program) : program_(std::move(program)) {
+  std::signal(SIGCHLD, SIG_DFL);  // A parent that ignores it would make the exit statuses vanish.
+}
+
+bool Children::tend(ctl::Terminal& terminal, Instant now) {
+  bool reported = false;
+  for (ctl::Terminal::Run& run : terminal.take_runs()) {
+    started_ = now;
+    const int input = ::memfd_create("message", MFD_CLOEXEC);
+    int error = input < 0 ? errno : fill_file(input, run.input);
+    if (error == 0) error = spawn(run, input);
+    if (input >= 0) ::close(input);
+    if (error == 0) continue;
+    terminal.exited({run.number, fmt::format("cannot run {}: {}", program_.front(), std::strerror(error)), false});
+    reported = true;
+  }
+  int status = 0;
+  for (pid_t child = 0; !running_.empty() && (child = ::waitpid(-1, &status, WNOHANG)) > 0;) {
+    const auto ended = running_.extract(child);
+    if (!ended) continue;  // As the first process of a container, this one inherits orphans.
+    terminal.exited({ended.mapped(), status == 0         ? ""
+                                     : WIFEXITED(status) ? fmt::format("exit status {}", WEXITSTATUS(status))
+                                                         : fmt::format("signal {}", WTERMSIG(status))});
+    reported = true;
+  }
+  return reported;
+}
+
+int Children::spawn(ctl::Terminal::Run& run, int input) {
+  std::vector<char*> arguments, variables;
+  for (std::string& word : program_) arguments.push_back(word.data());
+  for (std::string& variable : run.environment) variables.push_back(variable.data());
+  for (char** inherited = environ; *inherited != nullptr; ++inherited) {
+    const auto replaces = [&](const std::string& own) { return std::strncmp(own.c_str(), *inherited, own.find('=') + 1) == 0; };
+    if (std::ranges::none_of(run.environment, replaces)) variables.push_back(*inherited);
+  }
+  arguments.push_back(nullptr);
+  variables.push_back(nullptr);
+  posix_spawn_file_actions_t files;
+  posix_spawnattr_t attributes;
+  ::posix_spawn_file_actions_init(&files);
+  ::posix_spawnattr_init(&attributes);
+  ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP);
+  pid_t child = 0;
+  int error = ::posix_spawn_file_actions_adddup2(&files, input, STDIN_FILENO);
+  if (error == 0) error = ::posix_spawnp(&child, arguments.front(), &files, &attributes, arguments.data(), variables.data());
+  ::posix_spawnattr_destroy(&attributes);
+  ::posix_spawn_file_actions_destroy(&files);
+  if (error == 0) running_[child] = run.number;
+  return error;
+}
+
+// A short command is noticed soon, and a long one costs few looks.
+Instant Children::next_look(Instant now) const {
+  return running_.empty() ? Instant::never() : now + std::max(kMillisecond, (now - started_) / 8);
+}
+
+void Children::terminate() const {
+  for (const auto& [child, number] : running_) ::kill(-child, SIGTERM);
+}
+
+}  // namespace rq::service

@@ -1,0 +1,120 @@
+// Delays of days.
+#include <map>
+#include <set>
+
+#include "tests/declared/declared_broker.h"
+
+namespace rq::sim {
+namespace {
+
+constexpr const char* kReminders = "[[topics]]\nname = 't'\nmax_defer_seconds = '30d'\nchannels = ['c', 'd']\n";
+constexpr std::int64_t kDayMs = 86'400'000;
+
+TEST(Delays, ATopicsLimitAppliesToItsPublishesAlone) {
+  DeclaredBroker b(kReminders, 3);
+  EXPECT_EQ(b.post("/pub?topic=t&defer=2592000000", "x"), "200");
+  EXPECT_NE(b.h.http("POST", "/pub?topic=t&defer=2592000001", "x").body.find("max_defer_seconds"), std::string::npos);
+  EXPECT_EQ(b.post("/pub?topic=other&defer=3600001", "x"), "400 INVALID_DEFER");
+  Client& producer = b.h.connect();
+  producer.dpub("t", 30 * kDayMs, "x");
+  EXPECT_EQ(producer.answer().payload, "OK");
+  producer.dpub("t", 30 * kDayMs + 1, "x");
+  EXPECT_EQ(producer.answer().payload, "E_INVALID DPUB timeout 2592000001 out of range 0-2592000000");
+  b.publish("t", 1, 1);
+  Client& consumer = b.h.consumer("t", "c");
+  consumer.req(consumer.message().value().id, kDayMs);
+  b.h.run_for(1'000);
+  b.h.process().wall_offset_ns += 3'600 * kSecond;
+  EXPECT_TRUE(consumer.message());
+  EXPECT_EQ(b.logged("topics_file_doubtful"), 0u);
+  EXPECT_EQ(DeclaredBroker(kReminders, 2).logged("keeps all later segments"), 1u);
+}
+
+TEST(Delays, OneBeyondTheTtlIsAcceptedCountedAndLogged) {
+  DeclaredBroker b(std::string(kReminders) + "ttl_seconds = 2", 3);
+  for (const char* delay : {"1000", "2000", "3000"}) EXPECT_EQ(b.post(std::string("/pub?topic=t&defer=") + delay, "x"), "200");
+  EXPECT_FALSE(b.h.consumer("t", "c", 10).wait_messages(2));
+  EXPECT_NE(b.h.http("GET", "/metrics").body.find("rustqueue_delays_beyond_ttl_total 2\n"), std::string::npos);
+  EXPECT_EQ(b.logged("warn delay_beyond_ttl"), 1u);
+  EXPECT_EQ(b.logged("beyond ttl_seconds"), 1u);
+}
+
+TEST(Delays, RetentionCountsFromTheDueTime) {
+  DeclaredBroker b(kReminders, 3, [](broker::Config& c) { c.queue.message_retention_seconds = 2; });
+  b.post("/pub?topic=t&defer=3000", "x");
+  EXPECT_TRUE(b.h.consumer("t", "c").message());
+  b.h.run_for(2'100);
+  EXPECT_FALSE(b.h.consumer("t", "d").message());
+  EXPECT_EQ(b.topic("t.d.DLQ").message_count, 1u);
+}
+
+TEST(Delays, ADrainShowsTheLastDueTime) {
+  DeclaredBroker b(kReminders, 3);
+  const auto minutes_left = [&] {
+    b.post("/v1/drain", R"({"enabled":true})");
+    const HttpReply reply = b.h.http("GET", "/v1/drain");
+    b.post("/v1/drain", R"({"enabled":false})");
+    EXPECT_NE(wire::read_drain(reply.body).value().holding.find("is due at 20"), std::string::npos);
+    return (json_of(reply).at("last_due_at_ms").as_int64() - b.wall_ms() + 30'000) / 60'000;
+  };
+  b.publish("t", 1, 1);
+  Client& consumer = b.h.consumer("t", "c");
+  consumer.req(consumer.message().value().id, 600'000);
+  b.post("/pub?topic=t&defer=120000", "x");
+  EXPECT_EQ(minutes_left(), 10);
+  b.post("/pub?topic=t&defer=86400000", "x");
+  ASSERT_TRUE(b.h.restart());
+  EXPECT_EQ(minutes_left(), 1'440);
+}
+
+// Forty days pass in steps of the wall clock. Reminders are published in the first nine, between messages that are finished at
+// once. After each step, a Channel has had exactly those that are due. Returns what is wrong.
+std::string forty_days(std::uint64_t seed, const char* bug = nullptr) {
+  DeclaredBroker b(kReminders, 3);
+  if (bug != nullptr) b.plant(bug);
+  Random random(seed);
+  struct Due {
+    std::int64_t earliest_ms, latest_ms;
+  };
+  std::map<std::string, Due> due;
+  std::map<std::string, std::set<std::string>> owed;  // by Channel
+  std::uint64_t compactions = 0;
+  for (int day = 0; day <= 40; ++day) {
+    for (int i = 0; day < 9 && i < 30; ++i) {
+      const auto delay_ms = static_cast<std::int64_t>(random.chance(300) ? random.below(30 * kDayMs + 1) : 0);
+      const std::string body = DeclaredBroker::body(day * 30 + i);
+      const std::int64_t sent_ms = b.wall_ms();
+      if (b.post("/pub?topic=t&defer=" + std::to_string(delay_ms), body) != "200") return "refused";
+      due[body] = {sent_ms + delay_ms, b.wall_ms() + delay_ms};
+      for (const char* channel : {"c", "d"}) owed[channel].insert(body);
+    }
+    b.h.run_for(static_cast<std::int64_t>(random.below(6'000)));
+    compactions = std::max(compactions, b.h.broker().engine().metrics().compactions);
+    const std::uint64_t fault = random.below(5);
+    if (fault == 0 && !b.h.stop()) return "no clean stop";
+    if (fault == 1) b.h.kill();
+    if (fault == 2) b.lose_power_in("/topic/create?topic=x" + std::to_string(day), static_cast<int>(random.between(1, 20)));
+    b.h.process().wall_offset_ns += kDayMs * kMillisecond;
+    if (!b.h.running() && !b.h.start()) return b.h.last_exit_reason();
+    for (auto& [channel, bodies] : owed) {
+      if (day < 40 && random.chance(256)) continue;
+      const std::int64_t asked_ms = b.wall_ms();
+      for (const std::string& body : drain(b.h, "t", channel)) {
+        if (b.wall_ms() < due.at(body).earliest_ms) return "early";
+        bodies.erase(body);
+      }
+      if (std::ranges::any_of(bodies, [&](const std::string& body) { return due.at(body).latest_ms < asked_ms; }))
+        return "missing";
+    }
+  }
+  return compactions > 0 ? "" : "nothing was compacted";
+}
+
+TEST(Delays, NoneComesEarlyAndNoneIsMissingThroughRestartsAndCompaction) {
+  for (std::uint64_t seed = 1; seed <= 8; ++seed) EXPECT_EQ(forty_days(seed), "") << seed;
+  EXPECT_EQ(forty_days(1, "wrap_long_delays"), "early");
+  EXPECT_EQ(forty_days(1, "collect_past_a_channel"), "missing");
+}
+
+}  // namespace
+}  // namespace rq::sim

@@ -1,0 +1,94 @@
+"""A million messages that are delayed by up to 30 days, and `find` among ten million. Both print their figures.
+
+    scripts/pytest tests/oncall/millions_test.py --programs build/release/bin [--messages N]
+"""
+import argparse, random, statistics, subprocess, time
+from pathlib import Path
+
+import pytest
+
+from tests.oncall.output import table
+from tests.support.client import Nsq, sized
+from tests.support.cluster import Cluster
+from tests.support.waiting import until
+from tests.support.web import exchange
+from tests.support.workspace import Workspace
+
+pytestmark = pytest.mark.gate
+DAY, MIB, BATCH = 86_400, 1 << 20, 1_000
+
+
+def finish(consumer: Nsq, count: int) -> list[bytes]:
+    """Like Nsq.take(), with one write for many messages."""
+    bodies: list[bytes] = []
+    while len(bodies) < count:
+        messages = [message for _ in range(min(BATCH, count - len(bodies))) if (message := consumer.message()) or pytest.fail("one is missing")]
+        consumer.send("".join(f"FIN {message.id}\n" for message in messages).encode())
+        bodies += [message.body for message in messages]
+    return bodies
+
+
+def test_delays_of_thirty_days_through_restarts_and_compaction(workspace: Workspace, options: argparse.Namespace) -> None:
+    """Reminders of 100 bytes lie between finished traffic of five times their size. Each restart moves the Broker's clock on."""
+    count, draws, clock = options.messages or 1_000_000, random.Random(1), workspace.folder / "clock.so"
+    subprocess.run(["g++", "-O2", "-shared", "-fPIC", Path(__file__).with_name("shifted_clock.cpp"), "-o", clock], check=True)
+    topics = workspace.file("topics.toml", '[[topics]]\nname = "t"\nmax_defer_seconds = "30d"\nchannels = ["c"]\n')
+    storage = {"maintenance_startup_delay_seconds": 0, "max_segment_bytes": 16 * MIB}
+    broker = workspace.broker({"queue": {"topics_file": topics}, "storage": storage}, level=3).wait_open()
+    # None is due in the first two hours of a day, in which the test looks.
+    delays = [draws.randrange(30) * DAY + draws.randrange(7_200, DAY - 7_200) for _ in range(count)]
+
+    def settle(label: str, left: int) -> None:
+        until("the rest is deferred", lambda: broker.channel("t", "c")["depth"] == left)
+        until("compaction has run", lambda: broker.topic("t")["segment_bytes"] <= 2 * 172 * left + 48 * MIB, 600)
+        assert broker.channel("t", "c")["in_flight_count"] == 0, "a message came early"
+        disk = subprocess.run(["du", "-sm", broker.data / "topics"], capture_output=True, text=True).stdout.split()[0]
+        print(f"| {label} | {left} | {broker.peak_bytes() / MIB:.0f} | {disk} |", flush=True)
+        assert broker.peak_bytes() < 512 * MIB
+
+    print("\n| When | Deferred | Peak RSS (MiB) | The Topic's files (MiB) |\n" + "| --- " * 4 + "|")
+    with broker.connect() as producer, broker.connect() as consumer:
+        consumer.subscribe("t", "c", 2_500)
+        for first in range(0, count, BATCH):
+            numbers = range(first, min(first + BATCH, count))
+            producer.send(b"".join(b"DPUB t %d\n" % (1000 * delays[number]) + sized(b"%100d" % number) for number in numbers))
+            for _ in numbers:
+                producer.expect_ok("DPUB")
+            producer.mpub("t", [b"x" * 50_000] * 10)
+            assert finish(consumer, 10) == [b"x" * 50_000] * 10
+        settle("published", count)
+    assert broker.metric("rustqueue_compactions_total") > 0
+    for before, day in (0, 0), (0, 1), (1, 15), (15, 25), (25, 30):
+        for verb in "pause", "unpause":  # The answer follows every earlier FIN to the disk.
+            broker.post(f"/channel/{verb}?topic=t&channel=c")
+        broker.restart(wrapper=["env", f"LD_PRELOAD={clock}", f"SHIFT_SECONDS={day * DAY}"])
+        due = [number for number, delay in enumerate(delays) if before <= delay // DAY < day]
+        with broker.connect() as consumer:
+            consumer.subscribe("t", "c", 2_500)
+            wrong = set(map(int, finish(consumer, len(due)))) ^ set(due)
+            assert not len(wrong), f"day {day}"
+            broker.publish("t", ["prompt"])  # It comes once the Channel has looked at all others.
+            assert finish(consumer, 1) == [b"prompt"]
+            settle(f"day {day}, after SIGKILL", sum(delay // DAY >= day for delay in delays))
+
+
+def test_find_among_ten_million(workspace: Workspace, options: argparse.Namespace) -> None:
+    count, cluster = options.messages or 10_000_000, Cluster(workspace, brokers=1, admin_token="token")
+    broker, batch = cluster.brokers[0], (b"x" * 20 + b"\n") * 10_000
+    cluster.create("deep", "billing", "shipping")
+    ids = [exchange(broker.address, "POST", "/mpub?topic=deep", batch)[2]["X-RustQueue-Message-Id"] for _ in range(count // 10_000)]
+    broker.restart()
+    seconds = []
+    for first in ids[::max(1, len(ids) // 20)]:
+        begun = time.monotonic()
+        found = cluster.ctl("find", "deep", "--id", f"{int(first, 16) + 4_321:016x}")
+        seconds.append(time.monotonic() - begun)
+        assert [row["STATE"] for row in table(found)] == ["waiting"] * 2
+    print(f"\nfind --id among {count}: median {1000 * statistics.median(seconds):.0f} ms, slowest {1000 * max(seconds):.0f} ms")
+    since = str(int(time.time() * 1000))
+    for _ in range(20):
+        broker.post("/mpub?topic=deep", batch)
+    broker.publish("deep", ["needle"])
+    begun = time.monotonic()
+    assert b"read 200,001 stored messages" in cluster.ctl("find", "deep", "--contains", "needle", "--since", since).stderr
+    print(f"find --contains in the newest 200,001: {time.monotonic() - begun:.1f} s")
