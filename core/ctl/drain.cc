@@ -54,7 +54,7 @@ void Drain::on_answer(Answer answer, Now now) {
                                       count_of(count_at(answer.document, "depth"), "unfinished message"),
                                       grouped(count_at(answer.document, "in_flight"))));
     if (const auto due_ms = kube::number_at(answer.document, {"last_due_at_ms"}))
-      session_.terminal.complain("Its last deferred message is due at " + rfc3339_seconds(*due_ms / 1'000) + ".");
+      session_.terminal.complain("Its last deferred message is due by " + rfc3339_seconds(*due_ms / 1'000) + ".");
   }
   session_.end(0);
 }

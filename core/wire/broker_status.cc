@@ -54,7 +54,7 @@ std::optional<Drain> read_drain(std::string_view json) {
     return fmt::format("{}: {}{}", channel_of(item), item.messages, backlog.remark);
   });
   if (state->last_due_at_ms)
-    out.holding += "; the last deferred message is due at " + rfc3339_seconds(*state->last_due_at_ms / 1'000);
+    out.holding += "; the last deferred message is due by " + rfc3339_seconds(*state->last_due_at_ms / 1'000);
   out.holders = entries_of(state->in_flight_at, [](const Holding& item) {
     const std::string id = item.client_id.value_or("");
     return fmt::format("{} of {} at client {}{}{}", item.messages, channel_of(item), id, id.empty() ? "" : " ",

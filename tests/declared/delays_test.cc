@@ -54,7 +54,7 @@ TEST(Delays, ADrainShowsTheLastDueTime) {
     b.post("/v1/drain", R"({"enabled":true})");
     const HttpReply reply = b.h.http("GET", "/v1/drain");
     b.post("/v1/drain", R"({"enabled":false})");
-    EXPECT_NE(wire::read_drain(reply.body).value().holding.find("is due at 20"), std::string::npos);
+    EXPECT_NE(wire::read_drain(reply.body).value().holding.find("is due by 20"), std::string::npos);
     return (json_of(reply).at("last_due_at_ms").as_int64() - b.wall_ms() + 30'000) / 60'000;
   };
   b.publish("t", 1, 1);

@@ -102,12 +102,4 @@ DeferredTally::Count DeferredTally::count_after(Position after, Now now) const {
   return count;
 }
 
-WallTime DeferredTally::last_due_after(Position after) const {
-  WallTime last{};
-  for (auto at = blocks_.lower_bound((after + 1) / kBlockPositions); at != blocks_.end(); ++at)
-    for (const Group& group : at->second)
-      if (group.positions.last > after) last = std::max(last, group.latest.wall);
-  return last;
-}
-
 }  // namespace rq::queue

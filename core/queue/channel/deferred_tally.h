@@ -34,7 +34,6 @@ class DeferredTally {
     std::optional<storage::Range> uncounted;
   };
   Count count_after(Position after, Now now) const;
-  WallTime last_due_after(Position after) const;  // No message behind that position is due later.
 
   // Stored before this process started, and not added yet; empty when first > last.
   storage::Range unread{1, 0};

@@ -25,6 +25,22 @@ std::uint64_t measure_latency(Topic& topic, TopicStats& stats, std::span<const s
   return buckets / 8;
 }
 
+// A drain waits for no metadata page, so this is a bound: a segment's summary also covers messages that were emptied or moved.
+void add_last_due(Topic& topic, ChannelStats& row, Now now) {
+  if (row.depth == 0) return;
+  const ChannelLane* lane = topic.lane(row.name);
+  std::int64_t last_ms = lane != nullptr ? lane->channel().last_requeue_due().ms() : 0;
+  const auto look_at = [&](const storage::SegmentInfo& segment) {
+    if (segment.last_position > row.ack_cursor && segment.max_available_at_ms > segment.last_timestamp_ns / kMillisecond)
+      last_ms = std::max(last_ms, segment.max_available_at_ms);
+  };
+  if (const storage::TopicLog* log = topic.disk()) {
+    std::ranges::for_each(log->sealed(), look_at);
+    look_at(log->active());
+  }
+  if (last_ms > now.wall.ms()) row.last_due_ms = last_ms;
+}
+
 }  // namespace
 
 void Snapshots::advance(Now now) {
@@ -78,6 +94,8 @@ bool Snapshots::fill(Task& task, Now now) {
       measure_backlog(topic, task.done.back(), now);
       looks_ += measure_latency(topic, task.done.back(), shared_.options.latency_quantiles, now);
     }
+    if (shared_.draining && !shared_.frozen)
+      for (ChannelStats& row : task.done.back().channels) add_last_due(topic, row, now);
     other_owners_.add_pauses(topic, task.done.back());
   }
   return true;
@@ -95,10 +113,6 @@ void Snapshots::count_deferred(TopicStats& stats, Topic& topic, const DeferredCo
     const std::uint64_t not_in_flight = row.depth - std::min(row.depth, row.in_flight_count);
     row.deferred_count = std::min(requeued + figures.deferred, not_in_flight);  // R33
     row.held_deferred = std::min(figures.held, row.deferred_count);
-    if (!shared_.draining || row.deferred_count == 0) continue;
-    const ChannelLane* lane = topic.lane(row.name);
-    const WallTime published = figures.deferred > 0 ? topic.deferred.last_due_after(row.ack_cursor) : WallTime{};
-    row.last_due_ms = std::max(published, lane != nullptr ? lane->channel().last_requeue_due() : WallTime{}).ms();
   }
 }
 

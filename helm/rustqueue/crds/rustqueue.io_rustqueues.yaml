@@ -194,6 +194,9 @@ spec:
                       ttlSeconds:
                         x-kubernetes-int-or-string: true
                         description: "Messages are discarded at this age, finished or not. 0 declares that the Topic has no TTL. A prefix cannot have it."
+                      maxDeferSeconds:
+                        x-kubernetes-int-or-string: true
+                        description: "The longest delay of a publish, such as 30d. Without it the Broker's limit applies, as it always does to a REQ."
                       channels:
                         type: array
                         description: The Channels that every Broker creates with the Topic.
