@@ -16,6 +16,7 @@ from tests.support.workspace import Workspace
 
 pytestmark = pytest.mark.gate
 DAY, MIB, BATCH = 86_400, 1 << 20, 1_000
+SEGMENT_BYTES = 100 * MIB  # The newest two are not compacted.
 
 
 def finish(consumer: Nsq, count: int) -> list[bytes]:
@@ -33,14 +34,14 @@ def test_delays_of_thirty_days_through_restarts_and_compaction(workspace: Worksp
     count, draws, clock = options.messages or 1_000_000, random.Random(1), workspace.folder / "clock.so"
     subprocess.run(["g++", "-O2", "-shared", "-fPIC", Path(__file__).with_name("shifted_clock.cpp"), "-o", clock], check=True)
     topics = workspace.file("topics.toml", '[[topics]]\nname = "t"\nmax_defer_seconds = "30d"\nchannels = ["c"]\n')
-    storage = {"maintenance_startup_delay_seconds": 0, "max_segment_bytes": 16 * MIB}
+    storage = {"maintenance_startup_delay_seconds": 0}
     broker = workspace.broker({"queue": {"topics_file": topics}, "storage": storage}, level=3).wait_open()
     # None is due in the first two hours of a day, in which the test looks.
     delays = [draws.randrange(30) * DAY + draws.randrange(7_200, DAY - 7_200) for _ in range(count)]
 
     def settle(label: str, left: int) -> None:
         until("the rest is deferred", lambda: broker.channel("t", "c")["depth"] == left)
-        until("compaction has run", lambda: broker.topic("t")["segment_bytes"] <= 2 * 172 * left + 48 * MIB, 600)
+        until("compaction has run", lambda: broker.topic("t")["segment_bytes"] <= 2 * 172 * left + 2 * SEGMENT_BYTES, 600)
         assert broker.channel("t", "c")["in_flight_count"] == 0, "a message came early"
         disk = subprocess.run(["du", "-sm", broker.data / "topics"], capture_output=True, text=True).stdout.split()[0]
         print(f"| {label} | {left} | {broker.peak_bytes() / MIB:.0f} | {disk} |", flush=True)

@@ -151,6 +151,7 @@ bool DeadLetters::start(const Wanted& wanted, Now now) {
   if (lane == shared_.lanes.end() || lane->second->removing) return true;
   ChannelLane& from = *lane->second;
   if (!from.channel().take_over(wanted.message.id, wanted.token)) return true;
+  RQ_SOMETIMES(wanted.cause == DeadLetterCause::attempts, "dead letters: attempts are used up");
   move_ = Move{};
   static_cast<Wanted&>(move_) = wanted;
   Topic& topic = from.topic();

@@ -152,7 +152,6 @@ bool Dispatcher::moved_away(ChannelLane& lane, Consumer& consumer, const Reserva
   const DeadLetterCause cause = dead_letter_cause(shared_.options.dead_letters, topic_.name(), reservation.attempts,
                                                   age_origin_ns(reservation.message), now.wall, lane.max_deliveries);
   if (cause == DeadLetterCause::none) return false;
-  RQ_SOMETIMES(cause == DeadLetterCause::attempts, "dead letters: attempts are used up");
   RQ_SOMETIMES(cause == DeadLetterCause::age, "dead letters: a message is too old");
   topic_.listeners().letters->want(lane, consumer.id, reservation, cause, now);
   return true;
