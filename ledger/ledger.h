@@ -22,7 +22,7 @@
 //  L15 a declared Channel is owed every message of its Topic, and only `drop_oldest` excuses a loss, once enough has followed
 //  L16 a rewind owes its range again, and brings nothing older back
 //  L17 a search by id calls a message settled only after a FIN, unfinished only before a final one, and in flight while it is
-//  held
+//      held
 //
 // The owner reports events in the order of time. Bodies must be unique over the whole history.
 #pragma once

@@ -4,8 +4,7 @@
 // id.
 //
 //  I1 A message is reported as missing only as far as it was looked for. The output names each Broker that failed, and the span
-//  of
-//     time that was read on each other.
+//     of time that was read on each other.
 //  I2 Memory holds one page for each Broker, and the matches. Messages that are newer than a log's first page are left out.
 #pragma once
 

@@ -146,6 +146,7 @@ TEST_F(LiveFeed, B_81_AClientThatStopsReadingIsDroppedAtTheTtlOrAtTheWriteLimit)
     stuck.client().stop_reading(true);
     ASSERT_EQ(h.publish("t", large), "OK");
     EXPECT_EQ(good.next().payload.size(), 24 + large.size());
+    h.run_for(10);  // The client may have the frame before the Broker has heard that its write is done.
     EXPECT_EQ(h.broker().live_feeds().frame_bytes(), 24 + large.size());
     const std::int64_t limit = ttl_seconds == 2 ? 2'000 : 4'000;
     h.run_for(limit - 600);

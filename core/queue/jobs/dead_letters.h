@@ -13,8 +13,7 @@
 //     target is refused, its other dead letters wait as well, without any I/O.
 //  I5 Channels take turns, so a Channel with many dead letters holds up another for one move at a time.
 //  I6 A spent message moves without a consumer, a due time or an unpause. It is reserved only when its move begins, so a stop or
-//  a
-//     freeze waits for one such move at most.
+//     a freeze waits for one such move at most.
 #pragma once
 
 #include <cstdint>

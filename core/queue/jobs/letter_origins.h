@@ -2,7 +2,8 @@
 //
 //  I1 It keeps kLettersMax letters, and its file has at most twice as many records.
 //  I2 A change is recorded once the copy is durable. It is saved when idle() holds again, unless the disk fails, which only
-//  warns. I3 Nothing is appended to a file whose content is in doubt. It is replaced instead.
+//     warns.
+//  I3 Nothing is appended to a file whose content is in doubt. It is replaced instead.
 #pragma once
 
 #include <deque>
