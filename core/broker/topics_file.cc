@@ -25,8 +25,13 @@ void warn_of_excess(declared::Document& document, std::uint64_t topics_max) {
 }
 
 TopicsFile::TopicsFile(io::Host& host, std::optional<std::string> path, declared::FileParser parser, queue::Engine& engine,
-                       std::uint64_t topics_max)
-    : host_(host), path_(path == "" ? std::nullopt : std::move(path)), parser_(parser), engine_(engine), topics_max_(topics_max) {
+                       std::uint64_t topics_max, std::uint64_t feature_level)
+    : host_(host),
+      path_(path == "" ? std::nullopt : std::move(path)),
+      parser_(parser),
+      engine_(engine),
+      topics_max_(topics_max),
+      feature_level_(feature_level) {
   RQ_CHECK(!path_ || parser_ != nullptr);
   io::bind<&TopicsFile::on_op>(op_, this);
 }
@@ -68,6 +73,7 @@ void TopicsFile::parse(void* self) noexcept {
 void TopicsFile::take_parsed() {
   if (!parsed_) return reject(parsed_.error());
   warn_of_excess(*parsed_, topics_max_);
+  declared::warn_of_delays(*parsed_, feature_level_);
   const std::string file = "file=" + json_quoted(path_.value_or(""));
   if (latest_.missing) host_.log.log(io::Level::warn, "topics_file_missing", file + R"( reason="it counts as empty")");
   for (const std::string& warning : parsed_->warnings)

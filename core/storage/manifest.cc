@@ -43,6 +43,7 @@ std::string encode_manifest(const Manifest& manifest) {
     for (const Range& range : manifest.lost) json.value(range.first).value(range.last);
     json.end_array();
   }
+  if (manifest.last_timestamp_ns != 0) json.key("last_timestamp_ns").value(manifest.last_timestamp_ns);
   json.end_object();
   return out;
 }
@@ -67,6 +68,7 @@ Decoded<Manifest> decode_manifest(ConstBuf content) {
   document.add("ttl_discarded_messages", manifest.ttl_discarded_messages, Need::optional);
   document.add("holes_through_position", manifest.holes_through, Need::optional);
   document.add("lost_ranges", lost, Need::optional);
+  document.add("last_timestamp_ns", manifest.last_timestamp_ns, Need::optional);
   if (JsonDefect defect = read_json(content, document)) return tl::unexpected(*defect);
   if (format != kDataFormat) return tl::unexpected("format " + std::to_string(format) + ", this program reads 7");
   if (!nsq::valid_name(manifest.name)) return tl::unexpected(std::string("invalid Topic name"));

@@ -22,7 +22,8 @@ struct Manifest {
   std::uint64_t ttl_discarded_messages = 0;
   // Compaction may have removed messages up to here. Every Channel has finished those, and no Channel starts below it.
   Position holes_through = 0;
-  std::vector<Range> lost = {};  // at feature level 3, see segment_gaps.h
+  std::vector<Range> lost = {};        // at feature level 3, see segment_gaps.h
+  std::int64_t last_timestamp_ns = 0;  // Later ones are no lower, also when no message is left to show it.
   bool operator==(const Manifest&) const = default;
 };
 

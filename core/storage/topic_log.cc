@@ -50,7 +50,7 @@ TopicLog::TopicLog(LogShared& shared, std::uint64_t owner, TopicImage& image, vo
       if (meta.available_at_ms > meta.timestamp_ns / kMillisecond) note_delayed(meta.position, meta.position);
     }
   }
-  last_timestamp_ns_ = active_.last_timestamp_ns;
+  last_timestamp_ns_ = std::max(active_.last_timestamp_ns, image.last_timestamp_ns);
   for (const SegmentInfo& segment : sealed_) last_timestamp_ns_ = std::max(last_timestamp_ns_, segment.last_timestamp_ns);
   durable_ = in_file_ = next_position_ - 1;  // what was opened is durable, a gap at its end included
   process_first_position_ = next_position_;

@@ -110,6 +110,23 @@ TEST(Collect, Q_61_AHalfFinishedActiveSegmentStaysAndAWhollyFinishedLogGoesWithI
   EXPECT_EQ(w.stats().at(0).published_count, 3u);
 }
 
+TEST(Collect, TimestampsDoNotGoBackAfterTheWholeLogIsCollected) {
+  EngineWorld w(64, collecting());
+  w.subscribe("t", "c", 1);
+  fill(w, 1);
+  ASSERT_TRUE(w.wait_deliveries(1));
+  const std::int64_t before_ns = w.shard().deliveries[0].timestamp_ns;
+  w.finish_all();
+  w.world.run_for(20 * kSecond);
+  ASSERT_EQ(w.stats().at(0).message_count, 0u);
+  w.process->wall_offset_ns = -3600 * kSecond;
+  w.restart(true);
+  w.subscribe("t", "c", 1);
+  fill(w, 1);
+  ASSERT_TRUE(w.wait_deliveries(1));
+  EXPECT_GE(w.shard().deliveries[0].timestamp_ns, before_ns);
+}
+
 TEST(Collect, Q_62_EveryOfThreeHundredTopicsIsVisitedWithinThreeTicks) {
   EngineWorld w(62, collecting());
   w.shard().check_invariants = false;

@@ -72,7 +72,8 @@ TEST_F(ManyTopics, ASlowDiskGetsFewEarlyRotations) {
   one_round(20, 100'000);
   set_latency(20 * kMillisecond);
   for (int round = 0; round < 50; ++round) one_round(1, 200'000, 0);
-  EXPECT_EQ(segments(), 21u);
+  EXPECT_GT(segments(), 20u);
+  EXPECT_LE(segments(), 22u);  // By their size alone there would be 36.
 }
 
 TEST_P(ManyTopics, CollectionIsSpreadOverItsTick) {

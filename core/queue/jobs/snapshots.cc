@@ -25,6 +25,22 @@ std::uint64_t measure_latency(Topic& topic, TopicStats& stats, std::span<const s
   return buckets / 8;
 }
 
+// A drain waits for no metadata page, so this is a bound: a segment's summary also covers messages that were emptied or moved.
+void add_last_due(Topic& topic, ChannelStats& row, Now now) {
+  if (row.depth == 0) return;
+  const ChannelLane* lane = topic.lane(row.name);
+  std::int64_t last_ms = lane != nullptr ? lane->channel().last_requeue_due().ms() : 0;
+  const auto look_at = [&](const storage::SegmentInfo& segment) {
+    if (segment.last_position > row.ack_cursor && segment.max_available_at_ms > segment.last_timestamp_ns / kMillisecond)
+      last_ms = std::max(last_ms, segment.max_available_at_ms);
+  };
+  if (const storage::TopicLog* log = topic.disk()) {
+    std::ranges::for_each(log->sealed(), look_at);
+    look_at(log->active());
+  }
+  if (last_ms > now.wall.ms()) row.last_due_ms = last_ms;
+}
+
 }  // namespace
 
 void Snapshots::advance(Now now) {
@@ -78,6 +94,8 @@ bool Snapshots::fill(Task& task, Now now) {
       measure_backlog(topic, task.done.back(), now);
       looks_ += measure_latency(topic, task.done.back(), shared_.options.latency_quantiles, now);
     }
+    if (shared_.draining && !shared_.frozen)
+      for (ChannelStats& row : task.done.back().channels) add_last_due(topic, row, now);
     other_owners_.add_pauses(topic, task.done.back());
   }
   return true;

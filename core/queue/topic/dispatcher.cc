@@ -41,6 +41,7 @@ void Dispatcher::run(Now now) {
   for (ChannelLane* lane : lanes) {
     lane->dispatch_marked = false;
     lane->pump(now);
+    for (const Position position : lane->channel().take_spent()) topic_.listeners().letters->on_spent(*lane, position);
     dispatch(*lane, now);
   }
   lanes.clear();

@@ -43,6 +43,10 @@ void ManifestStore::add_write(storage::Script& script, storage::Manifest manifes
   RQ_CHECK(manifest.next_position >= manifest_.next_position);  // I2
   RQ_CHECK(manifest.expired_through < manifest.next_position && manifest.unrouted_from.value_or(0) <= manifest.next_position);
   manifest_.next_position = manifest.next_position;
+  // Only sealed segments are removed, so the newest message can go only while the active segment is empty.
+  if (topic_.disk() != nullptr && topic_.disk()->active_messages() == 0)
+    manifest.last_timestamp_ns = topic_.disk()->last_timestamp_ns();
+  manifest_.last_timestamp_ns = manifest.last_timestamp_ns;
   unsaved_boundary_ = false;
   if (has_file_) script.replace_file(paths_.manifest(manifest.name), storage::encode_manifest(manifest));
 }
