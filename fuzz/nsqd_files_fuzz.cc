@@ -7,6 +7,7 @@
 #include "core/base/hex.h"
 #include "core/migration/import_record.h"
 #include "core/migration/nsqd_files.h"
+#include "core/migration/topic_progress.h"
 
 using namespace rq;
 using namespace rq::migration;
@@ -57,5 +58,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (const auto names = decode_names(input); !names && names.error().empty()) std::abort();
   if (const auto record = decode_import_record(input))
     if (decode_import_record(bytes_of(encode_import_record(*record))) != record) std::abort();
+  if (const auto progress = decode_progress(input)) {
+    const std::string encoded = encode_progress(*progress);
+    const auto again = decode_progress(bytes_of(encoded));
+    if (!again || encode_progress(*again) != encoded) std::abort();
+  }
   return 0;
 }

@@ -62,6 +62,9 @@ TEST(Delays, ADrainShowsTheLastDueTime) {
   consumer.req(consumer.message().value().id, 600'000);
   b.post("/pub?topic=t&defer=120000", "x");
   EXPECT_EQ(minutes_left(), 10);
+  b.post("/v1/drain", R"({"enabled":true})");
+  EXPECT_EQ(json_of(b.h.http("GET", "/v1/drain")).at("holding").at(0).at("deferred"), 2);
+  b.post("/v1/drain", R"({"enabled":false})");
   b.post("/pub?topic=t&defer=86400000", "x");
   ASSERT_TRUE(b.h.restart());
   EXPECT_EQ(minutes_left(), 1'440);

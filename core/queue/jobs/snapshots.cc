@@ -41,6 +41,16 @@ void add_last_due(Topic& topic, ChannelStats& row, Now now) {
   if (last_ms > now.wall.ms()) row.last_due_ms = last_ms;
 }
 
+// It reads nothing, so the delays that no full snapshot has counted since the start are left out.
+void add_known_deferred(Topic& topic, ChannelStats& row, Now now) {
+  std::uint64_t deferred = topic.deferred.count_after(row.ack_cursor, now).messages;
+  if (ChannelLane* lane = topic.lane(row.name)) {
+    lane->channel().wake_requeued(now);
+    deferred += lane->channel().requeued_future_count(now);
+  }
+  row.deferred_count = std::min(deferred, row.depth - std::min(row.depth, row.in_flight_count));
+}
+
 }  // namespace
 
 void Snapshots::advance(Now now) {
@@ -95,7 +105,10 @@ bool Snapshots::fill(Task& task, Now now) {
       looks_ += measure_latency(topic, task.done.back(), shared_.options.latency_quantiles, now);
     }
     if (shared_.draining && !shared_.frozen)
-      for (ChannelStats& row : task.done.back().channels) add_last_due(topic, row, now);
+      for (ChannelStats& row : task.done.back().channels) {
+        add_last_due(topic, row, now);
+        if (!counts_deferred_) add_known_deferred(topic, row, now);
+      }
     other_owners_.add_pauses(topic, task.done.back());
   }
   return true;
