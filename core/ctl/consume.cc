@@ -170,7 +170,7 @@ void Consume::take_exit(const Terminal::Exit& exit, Now now) {
   const std::uint64_t doublings = std::clamp<std::uint64_t>(job.message.attempts, 1, 21) - 1;
   const std::int64_t delay_ms =
       std::max(command_.backoff_ms, std::min(std::min(command_.backoff_ms, kBackoffMsMax) << doublings, kBackoffMsMax));
-  session_.terminal.complain(fmt::format("message {}, attempt {}: {}; requeued with a delay of {}", id, job.message.attempts,
+  session_.terminal.complain(fmt::format("message {}, attempt {}: {}; any next attempt comes after {}", id, job.message.attempts,
                                          exit.failure, duration_text(delay_ms * kMillisecond)));
   answer(*job.owner, fmt::format("REQ {} {}", id, delay_ms));
 }

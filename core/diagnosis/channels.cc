@@ -18,6 +18,7 @@ struct Symptoms {
   std::uint64_t unanswered_seconds = 0, requeuing_seconds = 0;
   std::uint64_t waiting_seconds = 0, paused_seconds = 0, blocked_seconds = 0;
   bool blocked = false;
+  bool hung_on_an_owner = false;  // The finishes on the others must not hide that.
 };
 
 Symptoms symptoms_of(std::span<const Share> shares) {
@@ -31,6 +32,9 @@ Symptoms symptoms_of(std::span<const Share> shares) {
     is.paused = false;
     is.waiting_seconds = std::max(is.waiting_seconds, share.waited_seconds);
     if (counts.in_flight_count > 0) is.timeouts_since_finish += counts.timeouts_since_finish;
+    if (share.serves && counts.in_flight_count > 0 && counts.timeouts_since_finish > 1 && counts.rates &&
+        counts.rates->finished == 0)
+      is.hung_on_an_owner = true;
     is.unanswered_seconds = std::max(is.unanswered_seconds, counts.unanswered_seconds);
     is.requeues_since_finish += counts.requeues_since_finish;
     is.requeuing_seconds = std::max(is.requeuing_seconds, counts.requeuing_seconds);
@@ -97,7 +101,7 @@ void Diagnoser::judge_delivery(const Topic& topic, const Channel& channel) {
   const bool owners_left_out = judge_readers(topic, channel, shares);
   const wire::ChannelRates rates = channel.rates.value_or(wire::ChannelRates{});
   const std::string show_holders = fmt::format("peek {} --state in-flight", names), show_consumers = "clients " + names;
-  if (is.timeouts_since_finish > 0 && rates.finished <= rates.timed_out)
+  if (is.hung_on_an_owner || (is.timeouts_since_finish > 0 && rates.finished <= rates.timed_out))
     return tell(
         "consumers_hung", channel.in_flight,
         say("its consumers hold {} and finish none in time ({} since the last finish); restart them, and do not raise RDY",

@@ -71,9 +71,10 @@ bool Diagnoser::judge_readers(const Topic& topic, const Channel& channel, std::s
   const Text backoff = say(", or turn off their backoff if it is that high already", "；若已达到，请关闭客户端的退避");
   if (some_unready)
     report("owner_unready", topic.name, channel.name, unready.waiting,
-           say("{}, and its consumers have RDY 0 there but not elsewhere; raise their max_in_flight to {} or more{}",
-               "{}，消费者只在那里的 RDY 为 0；请将其 max_in_flight 提高到至少 {}{}", unready.backlog(),
-               topic.owners.size() + topic.missing.owners.size(), channel.requeued > 0 ? backoff : Text{}),
+           say("{}, and its consumers have RDY 0 there but not elsewhere; raise their max_in_flight to {} or more "
+               "(--parallel for `rustqueuectl consume`){}",
+               "{}，消费者只在那里的 RDY 为 0；请将其 max_in_flight 提高到至少 {}（`rustqueuectl consume` 用 `--parallel`）{}",
+               unready.backlog(), topic.owners.size() + topic.missing.owners.size(), channel.requeued > 0 ? backoff : Text{}),
            {show_consumers, {}, unready.seconds});
   return true;
 }
@@ -87,7 +88,9 @@ bool Diagnoser::judge_pace(const Topic& topic, const Channel& channel, std::span
     if (counts.waiting() == 0 || share.waited_seconds < options_.grace_seconds) continue;
     if (counts.rates->finished == 0) {
       // A slow handler that holds a message has not stalled.
-      if (counts.in_flight_count == 0 && counts.rates->requeued == 0) stalled.add(share);
+      const bool fails = counts.timeouts_since_finish > 0 ||
+                         (counts.requeues_since_finish >= kRequeuesMin && counts.requeuing_seconds >= options_.grace_seconds);
+      if (fails || (counts.in_flight_count == 0 && counts.rates->requeued == 0)) stalled.add(share);
     } else if (counts.rates->fsync_wait_percent >= kFsyncWaitPercentMin) {
       syncing.add(share);
       percent = std::max(percent, counts.rates->fsync_wait_percent);

@@ -1,6 +1,7 @@
 #include "services/rustqueuectl/children.h"
 
 #include <fmt/format.h>
+#include <poll.h>
 #include <spawn.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -29,6 +30,19 @@ int fill_file(int file, std::string_view content) {
     if (written > 0) at += static_cast<std::size_t>(written);
   }
   return 0;
+}
+
+// The commands inherit both outputs. Once a reader has left, as `head` does, every later one would fail too.
+bool an_output_is_closed() {
+  pollfd outputs[] = {{STDOUT_FILENO, 0, 0}, {STDERR_FILENO, 0, 0}};
+  return ::poll(outputs, 2, 0) > 0;
+}
+
+ctl::Terminal::Exit exit_of(std::uint64_t number, int status) {
+  if (status == 0) return {number};
+  if (an_output_is_closed()) return {number, "the command's output is closed", false};
+  return {number,
+          WIFEXITED(status) ? fmt::format("exit status {}", WEXITSTATUS(status)) : fmt::format("signal {}", WTERMSIG(status))};
 }
 
 }  // namespace
@@ -64,9 +78,7 @@ bool Children::tend(ctl::Terminal& terminal, Instant now) {
   for (pid_t child = 0; !running_.empty() && (child = ::waitpid(-1, &status, WNOHANG)) > 0;) {
     const auto ended = running_.extract(child);
     if (!ended) continue;  // As the first process of a container, this one inherits orphans.
-    terminal.exited({ended.mapped(), status == 0         ? ""
-                                     : WIFEXITED(status) ? fmt::format("exit status {}", WEXITSTATUS(status))
-                                                         : fmt::format("signal {}", WTERMSIG(status))});
+    terminal.exited(exit_of(ended.mapped(), status));
     reported = true;
   }
   return reported;

@@ -194,6 +194,23 @@ TEST_F(Harm, AReleasedBrokerThatReportsNoRdyIsNamedByItsRate) {
   EXPECT_EQ(said(), "critical broker_frozen;");
 }
 
+TEST_F(Harm, AnOwnerWhoseConsumersFailIsNotHiddenByTheOthers) {
+  topics[0] = topics[1] = {
+      {{.name = "t"}, {{.name = "c", .depth = 9, .waiting_seconds = 90, .client_count = 1, .rates = wire::ChannelRates{}}}}};
+  topics[0][0].channels[0].rates->finished = 1'000;
+  wire::ChannelCounts& failing = topics[1][0].channels[0];
+  failing.in_flight_count = 1;
+  EXPECT_EQ(said(), "");
+  failing.timeouts_since_finish = 1;
+  EXPECT_EQ(said(), "warning backlog_stalled;");
+  failing.timeouts_since_finish = failing.in_flight_count = 9;
+  EXPECT_EQ(said(), "warning consumers_hung;");
+  failing.timeouts_since_finish = failing.in_flight_count = 0;
+  failing.requeues_since_finish = failing.requeuing_seconds = 90;
+  failing.rates->requeued = 1'000;
+  EXPECT_EQ(said(), "warning backlog_stalled;");
+}
+
 TEST(Texts, PartsKeepTheirLanguageAndALongListIsCut) {
   const std::string_view names[] = {"a", "b", "c", "d", "e", "f", "g"};
   const diagnosis::Text text = diagnosis::say("{0} for {1}", "{1}：{0}", diagnosis::listed(names), diagnosis::period(180));

@@ -1,4 +1,5 @@
 """`consume`, the example consumer and `find`, as an application's developer uses them on three real Brokers."""
+import os
 import signal, subprocess, sys
 from pathlib import Path
 
@@ -38,6 +39,17 @@ def test_a_command_gets_the_body_and_its_arguments_unchanged(cluster: Cluster) -
     done = cluster.ctl("consume", "binary", "c", "-c", "1", "--", "sh", "-c", 'printf "%s|" $RUSTQUEUE_ATTEMPTS "$@"; cat', "sh", *words)
     assert done.stdout == "|".join(["1", *words, ""]).encode() + body
     cluster.ctl("consume", "binary", "unread", "-c", "1", "--", "true")
+
+
+def test_a_closed_output_ends_the_worker_instead_of_failing_every_message(cluster: Cluster) -> None:
+    cluster.create("piped", "c")
+    cluster.publish("piped", 30)
+    read_end, write_end = os.pipe()
+    os.close(read_end)
+    with open(write_end, "wb") as output:
+        done = subprocess.run(cluster.command_line("consume", "piped", "c", "--", "cat"), stdout=output, stderr=subprocess.PIPE,
+                              timeout=60, check=False)
+    assert done.returncode == 1 and b"output is closed" in done.stderr and done.stderr.count(b", attempt ") <= 3, done.stderr
 
 
 @pytest.mark.parametrize("signals", [1, 2])
