@@ -124,7 +124,7 @@ GATE = (
     Stage("workflows", Load.WAITS, ("cd tests/workflows && go run github.com/rhysd/actionlint/cmd/actionlint",), needs="go"),
     # scripts/sim counts its seeds up from the commit's seed times 65,536, so these are others.
     Stage("sim-long", Load.COMPUTES, (f"{DEV}/rustqueue-sim --seed $(commit_seed) --seconds 240",), prepare="build dev rustqueue-sim"),
-    Stage("sanitized", Load.COMPUTES, ("SIM_PRESET=asan scripts/sim",)),
+    Stage("sanitized", Load.COMPUTES, ("SIM_PRESET=asan SIM_WALK=500 scripts/sim",)),
     Stage("probes", Load.COMPUTES, (f"python3 tests/sim/probes.py {DEV}/rustqueue-sim",), prepare="build dev rustqueue-sim"),
     Stage("hashes", Load.COMPUTES, ("scripts/hashes",), needs="llvm"),
     Stage("headers", Load.COMPUTES, ("python3 -m tests.lint.headers build/dev",)),
