@@ -15,7 +15,8 @@ std::uint64_t rate_of(std::uint64_t count, std::uint64_t ms) {
 std::optional<ChannelRates> rates_of(const ChannelCounts& now, const ChannelCounts& before, std::uint64_t ms,
                                      std::uint64_t finished_max) {
   const std::uint64_t finished = grown(now.ack_cursor + now.ack_gap, before.ack_cursor + before.ack_gap);
-  if (finished > finished_max) return std::nullopt;
+  // A Channel shows a FIN at once, but the Broker counts it only after its fsync.
+  if (finished > 2 * finished_max) return std::nullopt;
   ChannelRates rates{rate_of(finished, ms), rate_of(grown(now.requeue_count, before.requeue_count), ms),
                      rate_of(grown(now.timeout_count, before.timeout_count), ms)};
   rates.depth = now.depth >= before.depth ? static_cast<std::int64_t>(rate_of(now.depth - before.depth, ms))

@@ -27,8 +27,8 @@ const std::vector<Plant>& plants() {
        "requests=500 dpub=100 dpub_ms=3000 net_us=20 stall=0 disk_us=50",
        60},
       {"answer_pause_early", "the pause of a Channel is answered before it is durable",
-       "admin_gap_ms=5 removals=0 power_loss_ms=1200 disk_us=20000 net_us=20 stall=0 kill_ms=0 stop_ms=0 crash_step=0 "
-       "safety_ms=15000",
+       "admin_gap_ms=5 removals=0 power_loss_ms=400 disk_us=4000 net_us=20 stall=0 kill_ms=0 stop_ms=0 crash_step=0 "
+       "safety_ms=15000 topics=1 channels=1",
        100},
       {"collect_past_a_channel", "collection looks at no Channel's floor",
        "collect_s=0 bootstrap_s=1 segment_bytes=700 body_bytes=600 body_bytes_max=400 think_ms=400", 60},

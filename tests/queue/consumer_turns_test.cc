@@ -111,6 +111,7 @@ TEST(ChannelTurns, OneWhosePagesLastATurnGoesOnBesideABusyOne) {
   EngineOptions options;
   options.message_index_cache_bytes = 65'536;
   EngineWorld w(4, options);
+  w.disk.faults.latency_ns_min = w.disk.faults.latency_ns_max;  // Otherwise the disk decides who is first.
   w.shard().check_invariants = false;
   std::vector<ConsumerId> consumers;
   for (const char* topic : {"a", "b", "c", "d"}) {
