@@ -36,9 +36,11 @@ std::optional<WallTime> wall_time_at(const Json& from, kube::Path path) {
 }
 
 // Admission may add containers in any position, so the operator's own are known by their names.
-bool is_own_container(const Json& container) {
+// An injected sidecar is often called "proxy" too, so the Pod's component decides.
+bool is_own_container(const Json& pod, const Json& container) {
+  const std::string_view component = kube::text_at(pod, {"metadata", "labels", kComponentLabel});
   const std::string_view name = kube::text_at(container, {"name"});
-  return name == "broker" || name == "probe" || name.empty();
+  return name == "broker" || name == "probe" || name.empty() || component.ends_with(name);
 }
 
 // True if this container explains why its Pod is not ready.
@@ -59,7 +61,7 @@ bool find_container_trouble(Pod& pod, const Json& object, const Json& container)
     return false;
   }
   pod.stuck = true;
-  pod.sidecar_stuck = !is_own_container(container);
+  pod.sidecar_stuck = !is_own_container(object, container);
   if (pod.sidecar_stuck) pod.trouble = fmt::format("sidecar {}: {}", kube::text_at(container, {"name"}), pod.trouble);
   return true;
 }
@@ -67,9 +69,10 @@ bool find_container_trouble(Pod& pod, const Json& object, const Json& container)
 void find_trouble(Pod& pod, const Json& object) {
   const auto& containers = kube::list_at(object, {"status", "containerStatuses"});
   for (const Json& container : containers)
-    if (is_own_container(container) && find_container_trouble(pod, object, container)) return;
+    if (is_own_container(object, container) && find_container_trouble(pod, object, container)) return;
   for (const Json& container : containers)
-    if (!is_own_container(container) && !kube::flag_at(container, {"ready"}) && find_container_trouble(pod, object, container))
+    if (!is_own_container(object, container) && !kube::flag_at(container, {"ready"}) &&
+        find_container_trouble(pod, object, container))
       return;
   for (const Json& condition : kube::list_at(object, {"status", "conditions"})) {
     if (kube::text_at(condition, {"status"}) == "True") continue;
@@ -103,7 +106,7 @@ Pod pod_of(const Json& object) {
   for (const Json& owner : kube::list_at(object, {"metadata", "ownerReferences"}))
     if (kube::flag_at(owner, {"controller"})) out.owner_uid = string_at(owner, {"uid"});
   for (const Json& container : kube::list_at(object, {"spec", "containers"}))
-    if (is_own_container(container) || out.image.empty()) out.image = string_at(container, {"image"});
+    if (is_own_container(object, container) || out.image.empty()) out.image = string_at(container, {"image"});
   out.topics_mark = string_at(object, {"metadata", "annotations", kTopicsAnnotation});
   out.guards_node = kube::find(object, {"metadata", "annotations", kGuardAnnotation}) != nullptr;
   out.tolerations = kube::list_at(object, {"spec", "tolerations"});

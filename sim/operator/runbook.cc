@@ -82,6 +82,11 @@ void Runbook::follow() {
   const std::string_view message = kube::text_at(*queue, {"status", "message"});
   if (message.find("allowLoneBrokerRestart") != message.npos || message.starts_with("rolling replacement needs at least two"))
     act("allow a lone restart", R"({"rollout":{"allowLoneBrokerRestart":true}})");
+  if (const Object hung = site_.k8s().find("Pod", site_.hung_pod);
+      hung != nullptr && !is_going(*hung) && message.starts_with("the rollout of discovery is stuck: " + site_.hung_pod)) {
+    site_.k8s().store().remove({&kind_named("Pod"), "default", site_.hung_pod}, {}, site_.as_user());
+    site_.count("manual: delete a stuck Pod");
+  }
   if (phase == "RolloutPaused") act("resume the rollout", R"({"rollout":{"paused":false}})");
   if (phase == "RolloutAwaitingApproval")
     act("approve the canary", fmt::format(R"({{"rollout":{{"approvedRevision":"{}"}}}})",

@@ -49,6 +49,7 @@ TEST_F(Platform, the_cluster_is_not_Ready_while_the_rollout_of_discovery_is_stuc
   world.run_for(60 * kSecond);
   change(R"({"podTemplate":{"discovery":{"nodeSelector":{"example/arch":"none"}}}})");
   ASSERT_TRUE(says("the rollout of discovery is stuck: q-discovery-", 15)) << story();
+  EXPECT_EQ(story().find("sidecar discovery"), std::string::npos) << story();
   EXPECT_NE(status("message").find("Unschedulable"), std::string::npos) << story();
   EXPECT_EQ(condition("Ready", "status"), "False");
   EXPECT_EQ(condition("Stalled", "status"), "False");
