@@ -234,7 +234,9 @@ void Broker::Impl::look_at_volume(Now at) {
   const bool disk_short = guard.pressure() || lacking > 0;
   owners.on_volume(disk_short, gates.draining && !gates.frozen, at);
   const std::uint64_t reserve = std::min(queue::kReserveBytes, config.storage.max_reserve_bytes);
+  const std::uint64_t missing = engine.reserve_missing();
   if (!guard.failed()) engine.hold_reserve(at, guard.usage().available, guard.room_for_reserve(reserve));
+  guard.set_aside(engine.reserve_missing() - missing);
   if (disk_short && !guard.failed()) engine.release_space(lacking + 1, at);  // A failed reading says nothing about the space.
   if (guard.eviction_due(at)) engine.evict_oldest(at);
 }

@@ -63,6 +63,11 @@ void DiskGuard::settle(Now now, std::uint64_t appended_bytes, std::uint64_t miss
   host_.disk.usage(op_, storage_.data_path, reading_);
 }
 
+void DiskGuard::set_aside(std::uint64_t bytes) {
+  missing_ += bytes;
+  if (charges_max_ > charges_) charges_max_ -= std::min(bytes, charges_max_ - charges_);
+}
+
 bool DiskGuard::eviction_due(Now now) const {
   if (!pressure_ || failed_ || !storage_.protective_eviction_enabled) return false;
   const auto grace = static_cast<std::int64_t>(std::min<std::uint64_t>(storage_.disk_pressure_grace_seconds, 1ull << 33));
@@ -84,7 +89,9 @@ void DiskGuard::on_usage(io::Op& op) {
   if (!failed_) usage_ = reading_;
   const io::DiskUsage free = beside_reserve(usage_, missing_);
   haste_bytes_ = bytes_until_pressure(free, storage_) / 2;
-  if (storage_.min_free_bytes > 0) charges_max_ = charges_ + std::min(free.available, UINT64_MAX - charges_);
+  // Directories, index files and partly filled blocks are in no charge.
+  const std::uint64_t chargeable = free.available - std::min(free.available, storage_.min_free_bytes / 8);
+  if (storage_.min_free_bytes > 0) charges_max_ = charges_ + std::min(chargeable, UINT64_MAX - charges_);
   const bool before = pressure_;
   pressure_ = failed_ || pressure_after(free, before, storage_);
   if (pressure_ == before) return;

@@ -51,6 +51,7 @@ class DiskGuard {
   // `appended_bytes`: what this process has written since its start; `missing`: of the reserve; `charges`: answered_charges().
   void settle(Now now, std::uint64_t appended_bytes, std::uint64_t missing, std::uint64_t charges);
   std::uint64_t charges_max() const { return charges_max_; }  // for Gates; unlimited without storage.min_free_bytes
+  void set_aside(std::uint64_t bytes);  // A new reserve takes these from what the latest reading found free.
   void end() { begun_ = false; }
   Instant next_deadline() const { return begun_ && !op_.in_flight ? next_at_ : Instant::never(); }
 

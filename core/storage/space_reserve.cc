@@ -62,6 +62,7 @@ void SpaceReserve::hold(Now now, std::uint64_t free_bytes, bool room) {
   if (!promised_) {
     if (!room || now.mono < next_) return;
     next_ = now.mono + kRetryNs;
+    making_ = true;
     return open(Step::make);
   }
   // Not all that is free on a file system can be had.
@@ -128,6 +129,7 @@ void SpaceReserve::on_open(const io::Op& op) {
     return resize(Step::look, bytes_);
   }
   looked_ = true;
+  making_ = false;
   if (op.error.code == io::Errc::not_found || op.error.code == io::Errc::no_space) return;
   unavailable(op.error);
 }
@@ -135,6 +137,7 @@ void SpaceReserve::on_open(const io::Op& op) {
 void SpaceReserve::on_taken(const io::Op& op) {
   const bool grown = op.value > held_;
   looked_ = true;
+  making_ = false;
   held_ = op.value;
   promised_ = held_ > 0 || op.error.code == io::Errc::no_space;
   if (held_ == bytes_) said_given_ = said_used_up_ = false;

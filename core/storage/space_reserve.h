@@ -57,7 +57,7 @@ class SpaceReserve {
   // How much a replay of the journal can count on after a power loss. On a nearly full volume that is little even beside a whole
   // reserve, which FINs are about to use.
   std::uint64_t for_replay() const { return std::min(promised_ ? held_ - std::min(held_, kForOpening) : free_, free_ / 2); }
-  std::uint64_t missing() const { return promised_ ? bytes_ - held_ : 0; }
+  std::uint64_t missing() const { return promised_ || making_ ? bytes_ - held_ : 0; }
   bool loaded() const { return looked_; }
   bool idle() const { return !op_.in_flight; }
 
@@ -84,6 +84,7 @@ class SpaceReserve {
   io::FileId file_ = io::FileId::none;
   bool looked_ = false;    // whether there is a file, and what it holds, is known
   bool promised_ = false;  // I1
+  bool making_ = false;    // The file is about to take its space for the first time.
   bool patient_ = false;
   std::uint64_t held_ = 0, free_ = 0;
   std::vector<Request*> waiting_;

@@ -1,4 +1,6 @@
 // A volume that fills up: pressure, protective eviction, and the reserve with which a full one is drained.
+#include <set>
+
 #include "core/broker/disk_guard.h"
 #include "tests/broker/tcp_support.h"
 
@@ -69,6 +71,23 @@ TEST_F(Volume, PublishersThatFillItWithinASecondAreThrottledBeforeItIsFull) {
   EXPECT_LT(h.now() - began, kSecond);
   EXPECT_GE(h.disk().used(), 68 * kMiB);  // at 85, and the reserve was given back
   EXPECT_EQ(h.publish("t", "the connection goes on"), "E_THROTTLED PUB disk pressure");
+}
+
+// The first reading of a new volume is older than the reserve, and all of these are admitted on its word.
+TEST_F(Volume, PublishesThatArriveTogetherAtTheFirstStartAreThrottledAtWorst) {
+  h.disk().capacity = 16 * kMiB;
+  h.disk().faults.latency_ns_min = h.disk().faults.latency_ns_max = 50 * kMillisecond;
+  h.config().storage.min_free_bytes = 2 * kMiB;
+  h.config().storage.max_reserve_bytes = 2 * kMiB;
+  ASSERT_TRUE(h.start());
+  std::vector<Client*> producers(40);
+  for (Client*& producer : producers) producer = &h.connect();
+  for (std::size_t i = 0; i < producers.size(); ++i) producers[i]->pub("t" + std::to_string(i), std::string(kMiB / 2, 'x'));
+  std::set<std::string> answers;
+  for (Client* producer : producers) answers.insert(producer->answer().payload);
+  EXPECT_EQ(answers, (std::set<std::string>{"OK", "E_THROTTLED PUB disk pressure"}));
+  ASSERT_TRUE(h.running()) << h.last_exit_reason();
+  EXPECT_EQ(h.broker().engine().reserve_held(), 2 * kMiB);
 }
 
 // R47: without the switch nothing unfinished goes.
