@@ -88,6 +88,7 @@ struct Totals {
   std::uint64_t deliveries = 0, redeliveries = 0, fins = 0, fins_durable = 0, requeues = 0, refusals = 0;
   std::uint64_t removals = 0, runs = 0, clean_stops = 0, suspects = 0;
   std::uint64_t letters = 0;  // dead letters seen
+  std::uint64_t moved = 0;    // the same without repetitions
   std::uint64_t audited = 0;  // (Channel, message) pairs that had to be there
 };
 

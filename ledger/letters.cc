@@ -18,7 +18,10 @@ void Ledger::check_letter(const Channel& channel, MessageRef source, Now now) {
     if (topic.name + "." + from.name + settings_.dead_letter_suffix != name) continue;
     Copy& copy = from.copies[source];
     if (copy.finished && untouched(from)) find("L12", describe(from, source) + " was finished and is a dead letter", now);
-    if (!copy.moved) copy.moved_at = now.mono;
+    if (!copy.moved) {
+      copy.moved_at = now.mono;
+      ++totals_.moved;
+    }
     copy.moved = true;
     copy.settled_at = now.mono;
     return;

@@ -127,6 +127,18 @@ class Run {
     return !failed();
   }
 
+  // Dead letters move one at a time, so thousands of them can outlast the limit on a slow disk. Each message that has left its
+  // Channel that way adds the disk's time for one move. A Broker that stalls, or moves the same message again, gains nothing.
+  bool wait_until_drained() {
+    constexpr std::int64_t kDiskCallsOfAMove = 10;
+    for (std::int64_t limit = kConvergeLimit; limit > 0 && !failed();) {
+      const std::uint64_t moved = ledger_.totals().moved;
+      if (wait([this] { return cast_->drained(); }, limit)) return true;
+      limit = static_cast<std::int64_t>(ledger_.totals().moved - moved) * kDiskCallsOfAMove * swarm_.disk_us * kMicrosecond;
+    }
+    return false;
+  }
+
   bool converge(const char* phase) {
     Administrator& administrator = cast_->administrator();
     administrator.forget_backlog();
@@ -136,9 +148,10 @@ class Run {
       stage_.fail(fmt::format("{}: the Broker does not serve after {} s", phase, limit / kSecond));
       return false;
     }
-    if (!wait([this] { return cast_->drained(); }, kConvergeLimit)) {
+    const Instant began = world_.now();
+    if (!wait_until_drained()) {
       stage_.fail(fmt::format("{}: not drained after {} s: {} acknowledged messages unfinished, {} in /stats", phase,
-                              kConvergeLimit / kSecond, ledger_.missing(),
+                              (world_.now() - began) / kSecond, ledger_.missing(),
                               administrator.backlog() ? std::to_string(administrator.backlog()->durable) : "nothing"));
       ledger_.audit(stage_.now());  // names them
       return false;
