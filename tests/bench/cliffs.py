@@ -172,9 +172,9 @@ def due(args: Args) -> Iterator[Goal]:
 
 def cpu_of(args: Args, name: str) -> float:
     with Rig() as rig:
-        if name == "prototype":
+        if name.endswith("prototype"):
             port = free_port()
-            pid = rig.tool("prototype", port, rig.disk.root).pid
+            pid = rig.tool("prototype", port, rig.disk.root, *name.split()[:-1]).pid
         else:
             server = rig.nsqd() if name == "nsqd" else rig.broker(args.server)
             port, pid = server.tcp, server.process.pid
@@ -187,9 +187,9 @@ def cpu_of(args: Args, name: str) -> float:
 
 
 def cpu(args: Args) -> Iterator[Goal]:
-    rounds = [{name: cpu_of(args, name) for name in ("prototype", "rustqueued", "nsqd")[::-1 if number % 2 else 1]}
+    rounds = [{name: cpu_of(args, name) for name in ("prototype", "appending prototype", "rustqueued", "nsqd")[::-1 if number % 2 else 1]}
               for number in range(args.rounds)]
-    for other, limit in ("prototype", 1.5), ("nsqd", 1):
+    for other, limit in ("prototype", 1.5), ("appending prototype", 1.5), ("nsqd", 1):
         yield Goal(f"CPU for each message with {scaled(args, 500)} x 2, of {other}'s",
                    statistics.median(costs["rustqueued"] / costs[other] for costs in rounds), limit)
 

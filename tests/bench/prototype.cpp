@@ -1,7 +1,8 @@
 // The least that a journalled NSQ server does for many Topics: a ruler for CPU, without formats, checksums, RDY or recovery.
-//   prototype PORT DIRECTORY
+//   prototype PORT DIRECTORY [appending]
 // It serves open_load with bodies of 1 KiB. An OK follows a synchronous write to the journal, and FINs join one after 250 ms. The
 // bytes of each Topic's and Channel's own file stay in memory until its turn comes, once in 5 s, to be written and synced.
+// With `appending`, each commit writes them at once. The Broker does that, so that a full volume fails a publish before its OK.
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <netinet/tcp.h>
@@ -45,6 +46,8 @@ std::string big_endian(std::size_t number) {
 
 struct File {
   std::string path, fresh, journalled;
+  int fd = -1;  // only with `appending`
+  bool unsynced = false;
 };
 
 struct Client {
@@ -94,7 +97,7 @@ void write_and_sync(const std::vector<File>& files) {
   std::vector<int> fds;
   for (const File& file : files) {
     const int fd = fds.emplace_back(open(file.path.c_str(), O_WRONLY | O_APPEND));
-    must(write(fd, file.journalled.data(), file.journalled.size()) > 0, "write");
+    if (!file.journalled.empty()) must(write(fd, file.journalled.data(), file.journalled.size()) > 0, "write");
     sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
   }
   for (const int fd : fds) must(fdatasync(fd) == 0 && close(fd) == 0, "sync");
@@ -102,7 +105,7 @@ void write_and_sync(const std::vector<File>& files) {
 
 class Server {
  public:
-  explicit Server(int port) {
+  Server(int port, bool appending) : appending_(appending) {
     must(write(journal_, block_, kJournalBytes) == kJournalBytes, "journal");
     const sockaddr_in address{AF_INET, htons(port), {htonl(INADDR_LOOPBACK)}, {}};
     const int on = 1;
@@ -137,7 +140,8 @@ class Server {
 
   File* new_file() {
     File& file = files_.emplace_back(File{std::to_string(files_.size())});
-    must(close(open(file.path.c_str(), O_WRONLY | O_CREAT, 0600)) == 0, "create");
+    file.fd = open(file.path.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600);
+    must(file.fd >= 0 && (appending_ || close(std::exchange(file.fd, -1)) == 0), "create");
     return &file;
   }
 
@@ -194,7 +198,12 @@ class Server {
     std::size_t bytes = 0;
     for (File* file : std::exchange(touched_, {})) {
       must(bytes + kJournalHeaderBytes + file->fresh.size() <= kJournalBytes, "a commit is larger than the journal");
-      file->journalled += file->fresh;
+      if (appending_) {
+        must(write(file->fd, file->fresh.data(), file->fresh.size()) > 0, "append");
+      } else {
+        file->journalled += file->fresh;
+      }
+      file->unsynced = true;
       bytes += kJournalHeaderBytes + file->fresh.copy(block_ + bytes, std::string::npos);
       file->fresh.clear();
     }
@@ -211,11 +220,12 @@ class Server {
     std::vector<File> batch;
     for (std::size_t i = 0; i < kFilesPerTurn; ++i) {
       File& file = files_[visited_++ * kStride % files_.size()];
-      if (!file.journalled.empty()) batch.push_back({file.path, "", std::exchange(file.journalled, {})});
+      if (std::exchange(file.unsynced, false)) batch.push_back({file.path, "", std::exchange(file.journalled, {})});
     }
     syncer_.start([batch = std::move(batch)] { write_and_sync(batch); });
   }
 
+  const bool appending_;
   const std::string ok_ = big_endian(6) + big_endian(0) + "OK";
   const std::string message_header_ = big_endian(30 + kBodyBytes) + big_endian(2) + std::string(26, '0');
   char* const block_ =
@@ -237,9 +247,10 @@ class Server {
 }  // namespace
 
 int main(int argc, char** argv) {
-  if (argc != 3) return std::fputs("usage: prototype PORT DIRECTORY\n", stderr), 2;
+  const bool appending = argc == 4 && std::string_view(argv[3]) == "appending";
+  if (argc != 3 && !appending) return std::fputs("usage: prototype PORT DIRECTORY [appending]\n", stderr), 2;
   must(chdir(argv[2]) == 0, argv[2]);
-  Server server(std::atoi(argv[1]));
+  Server server(std::atoi(argv[1]), appending);
   std::puts("ready");
   std::fflush(stdout);
   for (;;) server.turn();
