@@ -16,6 +16,7 @@ namespace {
 constexpr std::uint64_t kAloneBytes = 1 << 20;      // a file with so much to write gets a job of its own
 constexpr std::size_t kGroupJobs = 8;               // jobs over which the files of one barrier are spread
 constexpr std::size_t kAppendHereBytes = 64 << 10;  // longer appends are worth a worker
+constexpr std::int64_t kTailCachedNs = 30 * kSecond;
 
 }  // namespace
 
@@ -123,6 +124,7 @@ io::FileId RealDisk::adopt(const FileHandle& handle, Lane lane) {
   file.open = true;
   file.lane = lane;
   file.cached_bytes_due = 0;
+  file.tail_cached_until = handle.end == 0 ? Instant::never() : Instant{};
   file.writes_awaited = false;
   file.dirty_bytes = 0;
   return id_of(index);
@@ -303,7 +305,7 @@ void RealDisk::append_here(std::uint32_t index) {
   if (end == nullptr) file.writes_awaited = true;
   if (!file.writes_awaited) return;
   const Instant before = monotonic_now();
-  if (!stalls_.may_write(before)) return;
+  if (before > std::exchange(file.tail_cached_until, before + kTailCachedNs) || !stalls_.may_write(before)) return;
   FileCall* calls = file.head;
   FileCall* last = calls;
   while (last->next != end) last = last->next;

@@ -9,7 +9,8 @@
 //     of it.
 //  I5 Small appends to a file that gets them without a barrier, as in the relaxed modes, are written by the loop, beside a
 //     running sync of the file, too: their publishers wait for this write alone. A write that stalls sends those of the next
-//     while to workers. An append never waits for a running sync.
+//     while to workers. So does a file that has been idle, because the kernel may have to read its last block first. An append
+//     never waits for a running sync.
 #pragma once
 
 #include <deque>
@@ -80,6 +81,7 @@ class RealDisk final : public io::Disk {
     std::uint32_t reads_aside = 0;       // reads on their own way; close waits for them
     std::uint64_t dirty_bytes = 0;       // appended since the last barrier was asked for
     std::uint64_t cached_bytes_due = 0;  // It counts as cold until the page cache has answered so much in a row.
+    Instant tail_cached_until{};         // Its last block was written so recently that the page cache is trusted to hold it.
     Lane lane = Lane::slow;
     FileCall* head = nullptr;
     FileCall** tail = &head;

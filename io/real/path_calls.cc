@@ -46,6 +46,10 @@ int open_retried(const char* path, int flags) {
   return fd;
 }
 
+// An access time is a write to the file system's journal, for which even a read from the page cache can wait. Only a file's owner
+// may turn it off, so a refusal is no error.
+void keep_access_time(int fd) { ::fcntl(fd, F_SETFL, O_NONBLOCK | O_NOATIME); }
+
 io::FileKind kind_of(mode_t mode) {
   if (S_ISREG(mode)) return io::FileKind::file;
   if (S_ISDIR(mode)) return io::FileKind::directory;
@@ -87,6 +91,7 @@ void open_file(PathCall& call, int flags) {
     if (call.error.os == EWOULDBLOCK) call.error.code = io::Errc::locked;
   }
   if (!call.error) {
+    if (call.mode == io::OpenMode::read) keep_access_time(fd);
     call.opened.fd = fd;
     call.opened.end = static_cast<std::uint64_t>(facts.st_size);
     if (S_ISREG(facts.st_mode)) call.device = facts.st_dev;
@@ -113,6 +118,7 @@ void list_directory(PathCall& call) {
     call.error = error_from(errno, "list");
     return;
   }
+  keep_access_time(::dirfd(directory.get()));
   for (;;) {
     errno = 0;
     const dirent* entry = ::readdir(directory.get());

@@ -1,9 +1,11 @@
 #include "io/real/process.h"
 
+#include <fcntl.h>
 #include <sys/random.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <cstring>
 
@@ -20,6 +22,12 @@ std::uint64_t raise_file_limit() {
   limit.rlim_cur = limit.rlim_max;
   if (before == limit.rlim_max || ::setrlimit(RLIMIT_NOFILE, &limit) == 0) return limit.rlim_max;
   return before;
+}
+
+void grow_file_table(std::uint64_t file_limit) {
+  constexpr std::uint64_t kEntriesMax = 32'768;  // 256 KiB of the kernel's memory
+  const int last = ::fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, static_cast<int>(std::min(file_limit, kEntriesMax)) - 1);
+  if (last >= 0) ::close(last);
 }
 
 std::uint64_t entropy() {

@@ -8,7 +8,7 @@
 namespace rq::service {
 
 int serve(const ServerOptions& options, const std::function<io::Program*(io::Host&)>& make) {
-  static_cast<void>(real::raise_file_limit());
+  real::grow_file_table(real::raise_file_limit());
   real::RuntimeOptions ports;
   ports.log.program = options.program;
   ports.log.filter = real::LogFilter::parse(real::environment_value("RUST_LOG"), options.program);

@@ -107,6 +107,7 @@ io::End serve(const Loaded& loaded, real::LogOptions log) {
   const broker::Config& config = loaded.config;
   const std::optional<std::string> owner_lost = keep_owner(config.storage.data_path);
   const broker::Process process{real::process_id(), real::raise_file_limit(), &parse_topics_file};
+  real::grow_file_table(process.file_limit);
   real::RuntimeOptions options;
   options.disk = {strategy_of(config.storage.barrier), config.storage.data_path,
                   config.storage.feature_level >= storage::kJournalLevel};

@@ -218,6 +218,15 @@ TEST_F(RealDiskTest, AFileDoesNotInheritTheAppendsOfTheOneThatHadItsHandle) {
   EXPECT_EQ(runtime_->disk().counters().appends_here, here);
 }
 
+TEST_F(RealDiskTest, AWorkerAppendsToAFileWhoseLastBlockMayBeCold) {
+  ASSERT_EQ(append(open(root_ + "/log", io::OpenMode::append), "one"), Errc::ok);
+  const std::uint64_t here = runtime_->disk().counters().appends_here;
+  EXPECT_EQ(here, 1u);
+  ASSERT_EQ(append(open(root_ + "/log", io::OpenMode::append), "two"), Errc::ok);
+  EXPECT_EQ(runtime_->disk().counters().appends_here, here);
+  EXPECT_EQ(std::filesystem::file_size(root_ + "/log"), 6u);
+}
+
 // I1 of file_calls.h holds for a sync that runs beside appends, too.
 TEST_F(RealDiskTest, ASyncAfterAFailedAppendOfTheLoopFails) {
   const io::FileId id = open("/dev/full", io::OpenMode::append);

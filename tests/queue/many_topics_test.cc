@@ -1,6 +1,7 @@
 // What many Topics cost each other: active segments, garbage collection, administration, a stop and a recovery.
 #include <gtest/gtest.h>
 
+#include "core/queue/node/catch_up_starts.h"
 #include "tests/queue/engine_world.h"
 #include "tests/queue/one_bug.h"
 
@@ -35,6 +36,10 @@ class ManyTopics : public testing::TestWithParam<bool> {  // The parameter plant
     for (int topic = 0; topic < topics; ++topic) ASSERT_EQ(w.publish_and_wait(name(topic), {std::string(bytes, 'x')}), Code::ok);
     w.finish_all();
     w.world.run_for(pause_ns);
+  }
+  void leave_backlogs(int topics) {
+    for (int topic = 0; topic < topics; ++topic) w.engine().unsubscribe(w.subscribe(name(topic), "c", 0), w.now());
+    one_round(topics, 10, 0);
   }
   void set_latency(std::int64_t ns) { w.disk.faults.latency_ns_min = w.disk.faults.latency_ns_max = ns; }
   std::uint64_t segments() {
@@ -87,6 +92,33 @@ TEST_P(ManyTopics, CollectionIsSpreadOverItsTick) {
   w.disk.on_step = nullptr;
   EXPECT_EQ(most > 20, GetParam()) << most;
   for (const TopicStats& topic : w.stats()) EXPECT_EQ(topic.message_count, 0u);
+}
+
+TEST_P(ManyTopics, BacklogsBeginOneAfterTheOtherBesidePublishes) {
+  start(GetParam() ? "catch_up_in_a_burst" : "");
+  leave_backlogs(100);
+  subscribe(100, 1);
+  w.world.run_for(50 * kMillisecond);
+  EXPECT_GE(w.shard().deliveries.size(), 16u);
+  EXPECT_EQ(w.shard().deliveries.size() > 50, GetParam());
+  w.world.run_for(kSecond);
+  EXPECT_EQ(w.shard().deliveries.size(), 100u);
+}
+
+TEST_F(ManyTopics, BacklogsBeginAtOnceWithoutPublishes) {
+  start();
+  leave_backlogs(100);
+  w.world.run_for(kSecond);
+  subscribe(100, 1);
+  w.world.run_for(50 * kMillisecond);
+  EXPECT_EQ(w.shard().deliveries.size(), 100u);
+}
+
+TEST(CatchUpStarts, NoCrowdWaitsLongerThanTheBound) {
+  CatchUpStarts starts;
+  const Instant now{100 * kSecond};
+  starts.note_publish(now);
+  for (int channel = 0; channel < 20'000; ++channel) ASSERT_LE(starts.take(now) - now, channel < 16 ? 0 : 4 * kSecond);
 }
 
 TEST_F(ManyTopics, CreationsYieldToSlowCommitsAndStillEnd) {

@@ -18,6 +18,7 @@
 #include "core/queue/node/access.h"
 #include "core/queue/node/bootstrap_window.h"
 #include "core/queue/node/byte_holds.h"
+#include "core/queue/node/catch_up_starts.h"
 #include "core/queue/node/lane_turns.h"
 #include "core/queue/node/metadata_budget.h"
 #include "core/queue/node/pauses_elsewhere.h"
@@ -127,6 +128,7 @@ struct Shared {
   LaneTurns read_turns;            // who found the read queue full
   LaneTurns allowance_turns;       // who found the allowance used up
   TurnAllowance allowance;
+  CatchUpStarts catch_ups;
   std::optional<storage::Fault> fault;
   bool keep_for_channels = false;                        // There are nsqlookupd servers, which may know more Channels.
   std::uint64_t next_serial = 1;                         // of Topics and lanes

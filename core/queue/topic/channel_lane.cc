@@ -350,6 +350,7 @@ void ChannelLane::reschedule(Now now) {
   Instant next = io::planted(shared_.host, "sleep_through_delays") ? Instant::never() : channel_.next_deadline(now);
   if (channel_.counters_dirty() && !script_ && !shared_.committer.in_barrier(wal_))
     next = std::min(next, last_checkpoint_ + kCounterCheckpointNs);
+  if (delivers_from > now.mono) next = std::min(next, delivers_from);
   // Each delivery and each FIN moves the deadline. One look that comes too early costs less than following that.
   if (next == Instant::never() || (is_scheduled_ && scheduled_ <= next.ns)) return;
   unschedule();

@@ -71,6 +71,7 @@ class ChannelLane {
   std::vector<ConsumerId> consumers;
   std::size_t next_consumer = 0;
 
+  Instant delivers_from{};                 // its place among the CatchUpStarts
   Instant window_said = Instant::never();  // when a full ack window was last logged; never: not yet
   bool window_full = false;
   std::uint64_t timeouts_since_finish = 0;  // It tells hung consumers from slow ones.

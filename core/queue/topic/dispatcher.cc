@@ -78,7 +78,7 @@ void Dispatcher::dispatch(ChannelLane& lane, Now now) {
   if (!settled && !topic_.removes_prefix()) topic_.expiry.want();
   if (topic_.live() && access != Code::ok && !lane.removing) {
     refuse_consumers(lane, access);
-  } else if (settled && topic_.live() && !lane.removing && topic_.delivers(lane)) {
+  } else if (settled && topic_.live() && !lane.removing && topic_.delivers(lane) && now.mono >= lane.delivers_from) {
     Consumer* consumer = next_ready(lane);
     const std::uint64_t share = consumer != nullptr ? fair_share(lane, now) : 0;
     while (consumer != nullptr && fill(lane, *consumer, share, now)) consumer = next_ready(lane);

@@ -96,6 +96,9 @@ Operations::Progress Operations::enter_channel(const Operation& operation, Chann
   consumer.options = operation.options;
   consumer.rdy_since = shared_.host.clock.now();
   consumer.unsynced_max = shared_.options.unsynced_finishes * (io::planted(shared_.host, "credit_beyond_the_bound") ? 8 : 1);
+  const bool catches_up = lane.consumers.empty() && !lane.in_memory() && lane.channel().depth(*topic_.log()) > 0;
+  if (catches_up && lane.delivers_from <= consumer.rdy_since && !io::planted(shared_.host, "catch_up_in_a_burst"))
+    lane.delivers_from = shared_.catch_ups.take(consumer.rdy_since);
   lane.consumers.push_back(consumer.id);
   shared_.events.subscribed.push_back({operation.reply.waiter(), {}, consumer.id});
   return Progress::done;

@@ -176,6 +176,7 @@ void Publisher::account(Publish& request, const storage::TopicLog::Appended& app
   const auto count = static_cast<std::uint32_t>(request.bodies.size());
   const std::uint64_t body_bytes = body_bytes_of(request);
   published_bytes_ += body_bytes;
+  shared_.catch_ups.note_publish(request.since);
   shared_.allowance.published(count, body_bytes, topic_.lanes().size());
   ++group_requests_;
   group_bytes_ += request.bytes;
