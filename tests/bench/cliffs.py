@@ -57,6 +57,10 @@ def probed(rig: Rig, server: Server, name: str, action: Callable[[], Figures | N
     return figures | used
 
 
+def beside(busy: Figures, alone: Figures) -> Figures:
+    return busy | {f"{key} alone": value for key, value in alone.items()}
+
+
 def cold_start(rig: Rig, server: Server, name: str) -> Figures:
     rig.remount()
     with rig.gp3() as used:
@@ -79,13 +83,15 @@ def consumers(args: Args) -> Iterator[Goal]:
     with Rig() as rig:
         servers = [("rustqueued", rig.broker(args.server)), ("nsqd", rig.nsqd("-mem-queue-size=50000"))]
         for library in "go-nsq", "pynsq":
-            ratios = []
+            rounds = []
             for number in range(args.rounds):
                 rates = {name: consumer_rate(args, rig, server, library, f"{library}-{number}-")
                          for name, server in servers[::-1 if number % 2 else 1]}
                 show(f"{library}, messages per second", rates)
-                ratios.append(rates["rustqueued"] / rates["nsqd"])
-            yield Goal(f"{library} at its defaults, of nsqd's rate, with 0.9 as the aim", statistics.median(ratios), 0.7, at_least=True)
+                rounds.append(rates)
+            yield Goal(f"{library} at its defaults, of nsqd's rate, with 0.9 as the aim",
+                       statistics.median(rates["rustqueued"] / rates["nsqd"] for rates in rounds), 0.7, at_least=True,
+                       figures={f"{library} {name}": statistics.median(rates[name] for rates in rounds) for name, _ in servers})
 
 
 def collect(args: Args) -> Iterator[Goal]:
@@ -107,7 +113,8 @@ def collect(args: Args) -> Iterator[Goal]:
         busy = probed(rig, server, "collection", collection)
         time.sleep(args.scale)
         alone = probed(rig, server, "alone", lambda: time.sleep(8 * args.scale))
-    yield Goal("publish p99 while idle Topics are collected, of that alone", busy["p99 ms"] / alone["p99 ms"], 2)
+    yield Goal("publish p99 while idle Topics are collected, of that alone", busy["p99 ms"] / alone["p99 ms"], 2,
+               figures=beside(busy, alone))
     yield Goal("share of the Topics that were collected meanwhile", busy["collected"] / topics, 1, at_least=True)
     yield Goal("p99 alone, of its p50, because a busy machine hides the collection", alone["p99 ms"] / alone["p50 ms"], 3)
 
@@ -125,10 +132,12 @@ def drain(args: Args) -> Iterator[Goal]:
             return result(load)
         alone = probed(rig, server, "alone", lambda: time.sleep(3 * args.scale))
         busy = probed(rig, server, "drain", draining)
-    yield Goal("publish p50 while eight cold Topics drain, of that alone", busy["p50 ms"] / alone["p50 ms"], 2)
+    yield Goal("publish p50 while eight cold Topics drain, of that alone", busy["p50 ms"] / alone["p50 ms"], 2,
+               figures=beside(busy, alone))
     # Neither what a cache delivered nor what was read in vain counts.
     drained = min(busy["finished"] * LARGE_BYTES, busy["MB read"] * 1e6)
-    yield Goal("the drain, of the device's bandwidth", drained / busy["seconds"] / GP3[1], 0.5, at_least=True)
+    yield Goal("the drain, of the device's bandwidth", drained / busy["seconds"] / GP3[1], 0.5, at_least=True,
+               figures={"MB/s": drained / 1e6 / busy["seconds"]})
 
 
 def crash(args: Args) -> Iterator[Goal]:
@@ -139,20 +148,21 @@ def crash(args: Args) -> Iterator[Goal]:
         server.kill()
         stored = sum(path.stat().st_size for path in rig.disk.root.rglob("*.rqlog")) / 1e6
         used = cold_start(rig, server, f"start with {stored:.0f} MB")
-    yield Goal("bytes that a start after SIGKILL reads and writes, of those stored", (used["MB read"] + used["MB written"]) / stored, 0.3)
+    yield Goal("bytes that a start after SIGKILL reads and writes, of those stored", (used["MB read"] + used["MB written"]) / stored, 0.3,
+               figures=used | {"MB stored": stored})
 
 
 def stop(args: Args) -> Iterator[Goal]:
     topics = scaled(args, 10_000)
     with Rig() as rig:
-        # Earlier releases keep a publish worker for each idle Topic.
-        server = rig.broker(args.server, {"queue": {"max_publish_workers": 20_000}, **NO_MAINTENANCE})
+        server = rig.broker(args.server, NO_MAINTENANCE | ({"queue": {"max_publish_workers": 20_000}} if args.more_workers else {}))
         traffic(server, topics, 1, 1024, consumed=True)
         with rig.gp3() as used:
             server.stop()
     show("stop", used)
     grace = POD_GRACE_SECONDS * args.scale
-    yield Goal(f"a clean stop with {topics:,} Topics, of {grace:g} s", used["seconds"] / grace, 0.25)
+    yield Goal(f"a clean stop with {topics:,} Topics, of {grace:g} s", used["seconds"] / grace, 0.25,
+               figures=used | {"topics": topics})
 
 
 def due(args: Args) -> Iterator[Goal]:
@@ -167,7 +177,8 @@ def due(args: Args) -> Iterator[Goal]:
             figures = result(load)
             read = host.process_counters(server.process.pid)["rchar"] - before
     show("lateness", figures | used)
-    yield Goal(f"KiB read for a due message among {deferred * (1 + between):,}", read / 1024 / (figures["finished"] or math.nan), 4)
+    yield Goal(f"KiB read for a due message among {deferred * (1 + between):,}", read / 1024 / (figures["finished"] or math.nan), 4,
+               figures=figures | {"stored": deferred * (1 + between)})
 
 
 def cpu_of(args: Args, name: str) -> float:
@@ -224,6 +235,7 @@ def arguments(argv: Sequence[str]) -> Args:
     parser.add_argument("cases", nargs="*", metavar="CASE", help=", ".join(CASES))
     parser.add_argument("--rounds", type=int, default=3, help="of consumers and cpu (%(default)s)")
     parser.add_argument("--scale", type=float, default=1, help="of sizes and times; the goals are meant for 1")
+    parser.add_argument("--more-workers", action="store_true", help="for stop before 0.11.0, where each idle Topic keeps a publish worker")
     args = parser.parse_intermixed_args(argv)
     for case in args.cases:
         if case not in CASES:

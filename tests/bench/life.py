@@ -198,14 +198,17 @@ def arguments(argv: Sequence[str]) -> argparse.Namespace:
     return args
 
 
+def goals_of(figures: Figures) -> list[Goal]:
+    return [Goal(key, figures[key], limit) for key, limit in ((WORST, 3), (REFUSED, 0), (MISSING, 0))]
+
+
 def main() -> None:
     args = arguments(sys.argv[1:])
     enter(args)
     results = {name: measure(args, name) for name in args.servers}
     print(run.lines(["", *results], [[key, *(run.spread([figures[key]], 2 * isinstance(figures[key], float)) for figures in results.values())]
                                      for key in results[args.servers[0]]]))
-    goals = [Goal(key, results["rustqueued"][key], limit) for key, limit in ((WORST, 3), (REFUSED, 0), (MISSING, 0))
-             if "rustqueued" in results]
+    goals = goals_of(results["rustqueued"]) if "rustqueued" in results else []
     print(*goals, sep="\n")
     if lost := [name for name, figures in results.items() if name != "nsqd" and figures[MISSING]]:
         sys.exit(f"Error: {lost[0]} did not deliver every acknowledged message")

@@ -3,7 +3,7 @@ import contextlib, dataclasses, os, pathlib, socket, subprocess, sys, time
 from collections.abc import Callable, Iterator
 
 from tests.bench import run
-from tests.support.broker import BASE_CONFIG, merge, toml
+from tests.support.broker import BASE_CONFIG, Config, merge, toml
 from tests.support.ports import free_port, release
 
 SYNCED, WRITTEN, MEMORY = "synced", "written", "in memory"
@@ -63,9 +63,9 @@ class Peer:
             yield place
 
 
-def rustqueued(program: str, mode: str) -> Start:
+def rustqueued(program: str, mode: str, base: Config = BASE_CONFIG) -> Start:
     def start(at: Place) -> None:
-        config = merge(BASE_CONFIG, {
+        config = merge(base, {
             "queue": {"publish_ack_mode": mode}, "storage": {"data_path": str(at.directory / "data")},
             "network": {"tcp_address": f"127.0.0.1:{at.port}", "http_address": f"127.0.0.1:{at.another_port()}"}})
         at.start(os.path.abspath(program), "--config", at.file("rustqueued.toml", toml(config)))

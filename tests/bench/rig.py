@@ -1,8 +1,8 @@
-"""What life.py and cliffs.py share: servers with their defaults on the model of gp3, official clients, and goals."""
-import argparse, contextlib, os, resource, subprocess, sys, time
+"""What life.py, cliffs.py and report.py share: servers with their defaults on the model of gp3, official clients, and goals."""
+import argparse, contextlib, os, resource, subprocess, sys, tempfile, time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
-from typing import NamedTuple
+from typing import NamedTuple, Self
 
 from tests.bench import host, run
 from tests.bench.cloud_volume import GP3
@@ -15,6 +15,7 @@ from tests.support.workspace import Workspace
 from tests.volume import device
 
 MISSED = 3  # The exit status of a sound run that missed a goal.
+LEVEL, UNSYNCED_FINISHES = 3, 64  # as in helm/rustqueue/values-new.yaml
 Figures = dict[str, float]
 
 
@@ -23,6 +24,7 @@ class Goal(NamedTuple):
     value: float
     limit: float
     at_least: bool = False
+    figures: Figures | None = None  # what the value was derived from
 
     @property
     def met(self) -> bool:
@@ -75,7 +77,33 @@ def serving(server: Server) -> Server:
     return server.wait_ready() if isinstance(server, Nsqd) else server.wait_healthy()
 
 
-class Rig:
+class Site:
+    """Servers with their defaults, in a new directory of the machine's own disk."""
+
+    def __init__(self) -> None:
+        folder = tempfile.TemporaryDirectory(prefix="site-", dir=run.OUT)
+        self.workspace = Workspace(run.OUT, Path(folder.name))
+        self.workspace.enter_context(folder)
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.workspace.close()
+
+    def directory(self, name: str) -> Path:
+        return self.workspace.folder / name
+
+    def broker(self, path: Path, config: Config | None = None) -> Server:
+        """An earlier release would refuse the key of the unsynced FINs, but ignores the variable."""
+        return serving(self.workspace.broker(config, data=self.directory("data"), program=path, level=LEVEL, base={},
+                                             env={"RUSTQUEUE_UNSYNCED_FINISHES": str(UNSYNCED_FINISHES)}))
+
+    def nsqd(self, *flags: str) -> Server:
+        return serving(self.workspace.enter_context(Nsqd(run.OUT / "nsqd", self.directory("nsqd"), flags)))
+
+
+class Rig(Site):
     """A new volume, which has no limits outside of gp3(). Logs stay in memory, so that the machine's own disk delays nobody."""
 
     def __init__(self) -> None:
@@ -88,24 +116,10 @@ class Rig:
             (self.disk.block / "queue/read_ahead_kb").write_text("128")
             undo.pop_all()
 
-    def __enter__(self) -> "Rig":
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self.workspace.close()
-
     def directory(self, name: str) -> Path:
         (self.disk.root / name).mkdir()
         (self.workspace.folder / name).symlink_to(self.disk.root / name)
         return self.workspace.folder / name
-
-    def broker(self, path: Path, config: Config | None = None) -> Server:
-        """An earlier release would refuse the key of the unsynced FINs, but ignores the variable."""
-        return serving(self.workspace.broker(config, data=self.directory("data"), program=path, level=3, base={},
-                                             env={"RUSTQUEUE_UNSYNCED_FINISHES": "64"}))
-
-    def nsqd(self, *flags: str) -> Server:
-        return serving(self.workspace.enter_context(Nsqd(run.OUT / "nsqd", self.directory("nsqd"), flags)))
 
     def client(self, name: str, *argv: object) -> Program:
         return self.workspace.enter_context(Program(self.workspace.folder, name, [*clients.MEMORY_LIMIT, *map(str, argv)]))

@@ -1,4 +1,4 @@
-"""Memory and restart of the Broker with much in its directory: the table of docs/performance.md, section "Storage: memory and restart".
+"""Memory and restart of the Broker with much in its directory.
 
     python3 -m tests.bench.storage --server build/release/bin/rustqueued [--scale 1.0] [--only backlog,segments,idle,channels] [--out FILE] [--dir DIR]
 

@@ -90,8 +90,8 @@ def broken_links(files):
 
 
 def stale_figures():
-    """Rows of the README's performance table whose size, rate and ratio are in no row of the page that they are quoted from."""
-    rows = re.findall(r"(?m)^\| [^|]+ (\| \d+ K?i?B \| [\d,]+ \| [\d.]+ \|)$", text("README.md"))
+    """Rows of the README's performance table that begin no row of the page that they are quoted from."""
+    rows = re.findall(r"(?m)^\|.*\d.*\|$", text("README.md").partition("<!-- report: summary -->")[2].partition("<!-- end -->")[0])
     return [row for row in rows if row not in text("docs/performance.md")] if rows else ["the README has no figures"]
 
 

@@ -1,0 +1,121 @@
+"""Writes the results of report.py between the markers of the performance page and the README."""
+import re, textwrap
+from collections.abc import Callable, Mapping
+from pathlib import Path
+
+from tests.bench import life, run
+from tests.bench.report_chart import PANELS, chart
+from tests.bench.report_parts import PEERS, SERVERS, VOLUMES, WORKS
+from tests.bench.report_results import Results, count, number
+from tests.support import ROOT
+
+CHART = "docs/images/peers.svg"
+BLOCK = re.compile(r"(?s)<!-- report: (\w+) -->\n(?:(?!<!--).)*<!-- end -->")
+RATES = ["Workload", "Disk", "RustQueue", "`nsqd`", "Ratio"]
+TITLES = {"pub-1": "Publish 1 KiB, 1 producer", "pub-16": "Publish 1 KiB, 16 producers", "pub-64": "Publish 100 B, 64 producers",
+          "mpub-1k": "Publish batches of 64 x 1 KiB, 8 producers", "sub": "Consume 1 KiB, 4 tuned consumers"}
+LIFE_COUNTS = {"Acknowledged": "Messages acknowledged", life.MISSING: "Deliveries lost", "Repeated": "Deliveries repeated",
+               life.REFUSED: "Publishes that failed outside the restarts"}
+LIFE_FIGURES = ("Publish p50 (ms)", "Publish p99 (ms)", "Worst period: publish p99 (ms)", "Delivery p50 (ms)", "Delivery p99 (ms)",
+                "Clean stop (s)", "Clean start (s)", "Start after SIGKILL (s)", "CPU for each message (µs)", "Peak RSS (MiB)")
+
+
+def caveat(results: Results) -> str:
+    return "**These figures are from a short trial of the command, and mean nothing.**\n\n" if results.run["short"] else ""
+
+
+def run_block(results: Results) -> str:
+    words = ("The commit is {commit}, and the machine has {machine}. The next two sections give the median of each figure's "
+             "rounds ({rounds}).").format_map(results.run)
+    if results.missing:
+        words += f" The run lacks {len(results.missing)} of its {len(results.run['parts'])} parts."
+    return caveat(results) + textwrap.fill(words, 130)
+
+
+def peers_block(results: Results) -> str:
+    return run.lines(["Server", "Acknowledges after fsync", "1 producer (/s)", "64 producers (/s)", "Consumers (/s)", "Delivery p50 (ms)"], [
+        [f"{title} {results.run['versions'][name]}", "Yes" if name in results.run["fsync"] else "No",
+         *(number(results.value(f"peers-{name}", key)) for key in (*PANELS, "p50"))] for name, title in PEERS.items()])
+
+
+def rate_rows(results: Results) -> list[list[str]]:
+    def compared(ours: float, theirs: float) -> list[str]:
+        return [number(ours), number(theirs), number(ours / theirs)]
+
+    def both(work: str, disk: str, key: str) -> list[float]:
+        return [results.value(f"throughput-{work}-{disk}-{name}", key) for name in SERVERS]
+    rows = [[TITLES[work], disk, *compared(*both(work, disk, run.RATE)), *map(number, both(work, disk, run.CPU))] for work, disk, _ in WORKS]
+    return rows + [[f"Consume 200 B, 1 default {library} consumer", "gp3",
+                    *compared(*(results.value("cliffs-consumers", f"{library} {name}") for name in SERVERS)), "", ""]
+                   for library in ("go-nsq", "pynsq")]
+
+
+def summary_block(results: Results) -> str:
+    return caveat(results) + run.lines(RATES, [row[:len(RATES)] for row in rate_rows(results)])
+
+
+def throughput_block(results: Results) -> str:
+    return run.lines([*RATES, "CPU (µs)", "`nsqd` CPU (µs)"], rate_rows(results))
+
+
+def volume_block(results: Results) -> str:
+    titles = PEERS | {"level1": "RustQueue at level 1"}
+    columns = {"out/s": "Delivered/s", "pub p50": "p50 (ms)", "pub p99": "p99 (ms)", "cpu us": "CPU (µs)", "iops": "IOPS", "MB/s": "Written (MB/s)"}
+    return f"Each row lasts {results.run['volume_seconds']:g} s.\n\n" + run.lines(["Topics x Channels", "Server", "Offered/s", *columns.values()], [
+        [shape.replace("x", " x "), titles[name], count(rate), *(number(results.value(f"volume-{shape}-{rate}-{name}", key)) for key in columns)]
+        for shape, rate, name in VOLUMES])
+
+
+def life_block(results: Results) -> str:
+    rows = [[title, *(count(results.value(f"life-{name}", key)) for name in SERVERS)] for key, title in LIFE_COUNTS.items()]
+    rows += [[key, *(number(results.value(f"life-{name}", key)) for name in SERVERS)] for key in LIFE_FIGURES]
+    words = "Producers send {life_rate:,} messages per second to {life_topics:,} Topics for {life_seconds:g} s.\n\n".format_map(results.run)
+    return words + run.lines(["Measurement", "RustQueue", "`nsqd`"], rows)
+
+
+def cliffs_block(results: Results) -> str:
+    def of(case: str, key: str, form: Callable[[float], str] = number) -> str:
+        return form(results.value(f"cliffs-{case}", key))
+
+    def latency(case: str, suffix: str = "") -> str:
+        return f"p50 {of(case, 'p50 ms' + suffix)} ms, p99 {of(case, 'p99 ms' + suffix)} ms"
+    return run.lines(["Measurement", "Result"], [
+        ["Publish with no other work", latency("collect", " alone")],
+        [f"Publish while {of('collect', 'collected', count)} idle Topics are collected", latency("collect")],
+        [f"Publish in the first {of('drain', 'seconds', count)} s of draining eight backlogs from disk at {of('drain', 'MB/s')} MB/s", latency("drain")],
+        [f"Lateness of deferred messages among {of('due', 'stored', count)} on disk", latency("due")],
+        [f"Start after SIGKILL with {of('crash', 'MB stored')} MB of finished messages", f"{of('crash', 'seconds')} s"],
+        [f"Clean stop with {of('stop', 'topics', count)} Topics", f"{of('stop', 'seconds')} s"]])
+
+
+def memory_block(results: Results) -> str:
+    states = {"empty": "Empty", **{step: f"A backlog of {count(results.value('memory', step))} messages" for step in ("small", "large")},
+              "peak": "The peak until all are consumed"}
+    return run.lines(["Broker", "RSS (MiB)"], [[title, count(results.value("memory", f"{step} MiB"))] for step, title in states.items()])
+
+
+def transports_block(results: Results) -> str:
+    return run.lines(["Transport", "CPU with `PUB` (µs)", "CPU with `MPUB` of 64 (µs)"], [
+        [title, *(number(results.value("transports", f"{title.lower()} {work}")) for work in ("pub", "mpub"))]
+        for title in ("Plain", "TLS", "Snappy", "Deflate")])
+
+
+PAGES: dict[str, dict[str, Callable[[Results], str]]] = {
+    "README.md": {"summary": summary_block},
+    "docs/performance.md": {"run": run_block, "peers": peers_block, "throughput": throughput_block, "volume": volume_block,
+                            "life": life_block, "cliffs": cliffs_block, "memory": memory_block, "transports": transports_block}}
+
+
+def filled(page: str, text: str, blocks: Mapping[str, str]) -> str:
+    if sorted(found := BLOCK.findall(text)) != sorted(blocks):
+        raise SystemExit(f"Error: {page} needs the markers of {', '.join(blocks)}, but has those of {', '.join(found) or 'no block'}")
+    return BLOCK.sub(lambda block: f"<!-- report: {block[1]} -->\n\n{blocks[block[1]]}\n\n<!-- end -->", text)
+
+
+def write(results: Results, root: Path) -> None:
+    texts = {page: filled(page, (ROOT / page).read_text(), {name: block(results) for name, block in blocks.items()})
+             for page, blocks in PAGES.items()}
+    for name, text in (texts | {CHART: chart(results)}).items():
+        (root / name).parent.mkdir(parents=True, exist_ok=True)
+        (root / name).write_text(text)
+        print(f"wrote {root / name}")

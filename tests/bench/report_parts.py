@@ -1,0 +1,133 @@
+"""What report.py measures. Each part starts its own servers, and returns its figures and its goals."""
+import argparse, contextlib, dataclasses, math
+from collections.abc import Callable
+from functools import partial
+from pathlib import Path
+from typing import NamedTuple
+
+from tests.bench import cliffs, cloud_volume, host, life, peer_servers, peers, run, transports
+from tests.bench.rig import LEVEL, UNSYNCED_FINISHES, Figures, Goal, Rig, Site
+from tests.support.server import Server
+from tests.support.waiting import need
+
+Outcome = tuple[Figures, list[Goal]]
+
+
+class Sizes(NamedTuple):
+    scale: float
+    rounds: int
+    peer_seconds: float
+    volume_seconds: float
+    life_seconds: float
+    life_topics: int
+    life_rate: int
+
+
+FULL, SHORT = Sizes(1, 3, 1.5, 15, 600, 1000, 1000), Sizes(0.01, 1, 0.2, 0.3, 6, 20, 200)
+SERVERS = ("rustqueued", "nsqd")
+PEERS = {"rustqueued": "RustQueue", "nats-always": "NATS JetStream", "rabbitmq-quorum": "RabbitMQ", "redis-always": "Redis Streams",
+         "beanstalkd-always": "beanstalkd", "nsqd": "nsqd"}
+# A work of run.py, its disk, and the share of its messages that takes a second or two.
+WORKS = (("pub-1", "local", 1), ("pub-1", "gp3", 0.25), ("pub-16", "local", 0.5), ("pub-64", "local", 0.5), ("pub-64", "gp3", 0.4),
+         ("mpub-1k", "local", 1), ("sub", "local", 1))
+# Topics x Channels, messages per second, and the server.
+VOLUMES = (*((shape, rate, name) for shape, rate in (("1x1", 10_000), ("500x2", 2000), ("500x2", 10_000), ("50x3", 2000))
+             for name in ("rustqueued", "redis-always")), ("50x3", 2000, "level1"))
+CLIFFS = ("consumers", "collect", "drain", "crash", "stop", "due")
+
+
+def servers(program: Path) -> dict[str, peer_servers.Peer]:
+    known = {peer.name: peer for peer in peer_servers.peers(str(program), None)}
+    installed = {"storage": {"feature_level": LEVEL}, "queue": {"unsynced_finishes": UNSYNCED_FINISHES}}
+    return known | {name: dataclasses.replace(known["rustqueued"], start=peer_servers.rustqueued(str(program), "durable", config))
+                    for name, config in (("rustqueued", installed), ("level1", {}))}
+
+
+def build(program: Path) -> None:
+    peers.build([servers(program)[name] for name in PEERS])
+    run.build_programs([("cliff_load", []), ("open_load", [])])
+    run.go_install("transports", ".")
+
+
+def load(server: Server, arguments: list[str | int], scale: float) -> Figures:
+    figures = run.qload(arguments, server, scale)
+    need("error" not in figures and figures.get("missing", 0) <= 0, f"qload failed: {figures}")
+    del figures["mode"]
+    return figures
+
+
+def life_of(program: Path, sizes: Sizes, name: str) -> Outcome:
+    args = life.arguments([f"--server={program}", f"--seconds={sizes.life_seconds}", f"--topics={sizes.life_topics}",
+                           f"--rate={sizes.life_rate}", "--timeline", *(["--without-pynsq"] if sizes == SHORT else [])])
+    figures = life.measure(args, name)
+    return figures, life.goals_of(figures) if name == "rustqueued" else []
+
+
+def cliff(program: Path, sizes: Sizes, case: str) -> Outcome:
+    goals = list(cliffs.CASES[case](cliffs.arguments([f"--server={program}", f"--scale={sizes.scale}", f"--rounds={sizes.rounds}"])))
+    return {key: value for goal in goals for key, value in (goal.figures or {}).items()}, goals
+
+
+def throughput(program: Path, name: str, work_name: str, disk: str, scale: float) -> Outcome:
+    work = next(work for work in run.WORK if work.name == work_name)
+    with Rig() if disk == "gp3" else Site() as site:
+        server = site.nsqd() if name == "nsqd" else site.broker(program)
+        if work.fill:
+            server.create("bench", *work.channels)
+            load(server, work.fill, scale)
+        with site.gp3() if isinstance(site, Rig) else contextlib.nullcontext():
+            return load(server, work.load, scale), []
+
+
+def peer(server: peer_servers.Peer, seconds: float) -> Outcome:
+    with Site() as site, server.running(site.workspace.folder) as at:
+        return peers.measure(server, at, seconds), []
+
+
+def volume(server: peer_servers.Peer, shape: str, rate: int, seconds: float) -> Outcome:
+    with Site() as site:
+        figures = cloud_volume.measure(argparse.Namespace(seconds=seconds, rdy=200), site.workspace.folder, server, shape, rate)
+    need(figures, "open_load failed")
+    return {key: math.inf if value > 1e99 else value for key, value in figures.items()}, []
+
+
+def memory(program: Path, scale: float) -> Outcome:
+    with Site() as site:
+        server = site.broker(program)
+        server.create("bench", "c")
+        figures, stored = {"empty MiB": host.memory_bytes(server.process.pid, "VmRSS") / 2**20}, 0
+        for step, count in ("small", 3_200_000), ("large", 6_400_000):
+            filled = load(server, run.mpub(8, 200, 100, count), scale)
+            stored += int(filled["messages"])
+            figures |= {step: stored, f"{step} MiB": filled["rss_kb"] / 1024}
+        load(server, ["sub", "--channel", "c", "--conns", "4", "--rdy", "256", "--count", stored], 1)
+        return figures | {"peak MiB": server.peak_bytes() / 2**20}, []
+
+
+def transport_costs(program: Path, scale: float) -> Outcome:
+    with Site() as site:
+        keys, figures = site.directory("certificates"), {}
+        run.run([run.ROOT / "scripts/dev-certs", keys])
+        server = site.broker(program, {"security.tls": {"certificate_file": f"{keys}/node-1.pem", "private_key_file": f"{keys}/node-1.key"}})
+        server.create("bench", "c")
+        transports.load(server, "plain", "mpub", transports.WARM_UP)
+        for transport in transports.TRANSPORTS:
+            for work, batches in ("pub", 16), ("mpub", 64):
+                count, before = 1024 * math.ceil(batches * scale), host.cpu_us(server.process.pid)
+                transports.load(server, transport, work, count)
+                figures[f"{transport} {work}"] = (host.cpu_us(server.process.pid) - before) / count
+        return figures, []
+
+
+def parts(program: Path, sizes: Sizes) -> dict[str, Callable[[], Outcome]]:
+    """In the order of the run. Servers take turns as A B, B A, so that a drift of the machine favours none."""
+    known = servers(program)
+    plan = {f"life-{name}": partial(life_of, program, sizes, name) for name in SERVERS}
+    plan |= {f"cliffs-{case}": partial(cliff, program, sizes, case) for case in CLIFFS}
+    for number in range(1, sizes.rounds + 1):
+        turn = 1 if number % 2 else -1
+        plan |= {f"throughput-{work}-{disk}-{name}.{number}": partial(throughput, program, name, work, disk, share * sizes.scale)
+                 for work, disk, share in WORKS for name in SERVERS[::turn]}
+        plan |= {f"peers-{name}.{number}": partial(peer, known[name], sizes.peer_seconds) for name in list(PEERS)[::turn]}
+    plan |= {f"volume-{shape}-{rate}-{name}": partial(volume, known[name], shape, rate, sizes.volume_seconds) for shape, rate, name in VOLUMES}
+    return {**plan, "memory": partial(memory, program, sizes.scale), "transports": partial(transport_costs, program, sizes.scale)}
