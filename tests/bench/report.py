@@ -85,14 +85,15 @@ def measure(folder: Path, parts: Mapping[str, Callable[[], Outcome]]) -> None:
 
 
 def verdict(results: Results) -> int | str:
-    missed = [goal for part in results.parts.values() for goal in part["missed"]]
+    """Goals mean nothing at the sizes of a short run."""
+    missed = [] if results.run["short"] else [goal for part in results.parts.values() for goal in part["missed"]]
     for goal in missed:
         print(goal)
     if results.value("life-rustqueued", life.MISSING) > 0:
         return "Error: rustqueued did not deliver every acknowledged message"
     if results.missing:
         return f"Error: these parts have no results, and another run will measure them: {', '.join(results.missing)}"
-    return rig.MISSED if missed and not results.run["short"] else 0
+    return rig.MISSED if missed else 0
 
 
 def arguments(argv: Sequence[str]) -> argparse.Namespace:
