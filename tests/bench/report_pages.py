@@ -25,8 +25,9 @@ def caveat(results: Results) -> str:
 
 
 def run_block(results: Results) -> str:
-    words = ("The commit is {commit}, and the machine has {machine}. The next two sections give the median of each figure's "
-             "rounds ({rounds}).").format_map(results.run)
+    words = "The commit is {commit}, and the machine has {machine}.".format_map(results.run)
+    if results.run["rounds"] > 1:
+        words += f" The next two sections give the median of {results.run['rounds']} rounds."
     if results.missing:
         words += f" The run lacks {len(results.missing)} of its {len(results.run['parts'])} parts."
     return caveat(results) + textwrap.fill(words, 130)

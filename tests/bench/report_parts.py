@@ -112,8 +112,8 @@ def transport_costs(program: Path, scale: float) -> Outcome:
         server.create("bench", "c")
         transports.load(server, "plain", "mpub", transports.WARM_UP)
         for transport in transports.TRANSPORTS:
-            for work, batches in ("pub", 16), ("mpub", 64):
-                count, before = 1024 * math.ceil(batches * scale), host.cpu_us(server.process.pid)
+            for work, thousands in ("pub", 8), ("mpub", 32):
+                count, before = 1024 * math.ceil(thousands * scale), host.cpu_us(server.process.pid)
                 transports.load(server, transport, work, count)
                 figures[f"{transport} {work}"] = (host.cpu_us(server.process.pid) - before) / count
         return figures, []
