@@ -28,7 +28,7 @@ def panel(results: Results, key: str, x: int) -> list[str]:
 
 
 def chart(results: Results) -> str:
-    width, height = LEFT + PANEL * len(PANELS), TOP + ROW * len(PEERS) + MARGIN
+    width, height = LEFT + PANEL * len(PANELS) + MARGIN, TOP + ROW * len(PEERS) + MARGIN
     shapes = [f'<rect width="{width}" height="{height}" rx="6" fill="#fff"/>',  # A dark page would hide the text.
               text(MARGIN, 30, "Messages per second" + (" (short trial, not a measurement)" if results.run["short"] else ""), 17, bold=True),
               text(MARGIN, 50, "One node on a local disk, with messages of 1 KiB. Each panel has its own scale.", colour=FAINT)]
