@@ -1,3 +1,6 @@
+# A value whose name ends in Bytes, Ms, Seconds or Minutes takes units, such as 1GiB or 5m. storageSize, CPU and memory are
+# Kubernetes quantities, such as 10Gi.
+
 # Replaces the chart's name in the names of its objects.
 nameOverride: ""
 # Replaces the whole prefix of those names, which is RELEASE-rustqueue by default.

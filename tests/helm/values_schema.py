@@ -70,7 +70,7 @@ def queue() -> Schema:
         entry["type"] = ["object", "string"]    # The chart makes an object of a name alone.
     spec["brokerConfig"] = {"type": "object"}   # The chart also takes sections, booleans and lists. The operator judges the keys.
     spec["imagePullPolicy"] = PULL
-    spec["minFreeBytes"].update(type=["integer", "string", "null"], maxLength=0)
+    spec["minFreeBytes"].update(type=["integer", "string", "null"])
     spec["kodoCompatibility"]["properties"].update(brokerMemoryRequest={"type": ["string", "number"]}, brokerCpuRequest={"type": ["string", "number"]})
     # The names of its Services and Pods begin with it.
     name = {"type": "string", "pattern": "^[a-z]([-a-z0-9]*[a-z0-9])?$", "maxLength": 52}
@@ -90,6 +90,14 @@ def console() -> Schema:
                   allowedFrom=of_field("", chart.definition("rustqueues")["spec"]["properties"]["networkPolicy"]["properties"]["extraFrom"]))
 
 
+def with_units(schema: Schema) -> Schema:
+    """A size or a duration may be a text, which templates/_units.tpl reads."""
+    for name, field in schema.get("properties", {}).items():
+        if with_units(field).get("type") == "integer" and name.endswith(("Bytes", "Ms", "Seconds", "Minutes")):
+            field["type"] = ["integer", "string"]
+    return schema
+
+
 def whole() -> Schema:
     image = fields("repository pullPolicy", repository=text(), tag=text(), pullPolicy=PULL)
     operator = fields("replicas image log podDisruptionBudget", replicas=number(0), image=image, log=text(), resources=RESOURCES,
@@ -105,7 +113,7 @@ def whole() -> Schema:
                  monitoring=monitoring)
     # What Helm itself passes to a chart that another one depends on, and the usual condition for doing so.
     out["properties"].update({"global": {"type": ["object", "null"]}, "enabled": FLAG})
-    return {"$schema": "http://json-schema.org/draft-07/schema#", "title": "Values of the chart rustqueue", **out}
+    return {"$schema": "http://json-schema.org/draft-07/schema#", "title": "Values of the chart rustqueue", **with_units(out)}
 
 
 def written() -> str:

@@ -104,9 +104,11 @@ which is not what the definition does without that field. */ -}}
 {{- if not $kodo.allowedPodSelector -}}
   {{- $_ := set $all "kodoCompatibility" (omit $kodo "allowedPodSelector") -}}
 {{- end -}}
-{{- if or (kindIs "invalid" $queue.minFreeBytes) (kindIs "string" $queue.minFreeBytes) -}}
+{{- if or (kindIs "invalid" $queue.minFreeBytes) (eq (toString $queue.minFreeBytes) "") -}}
   {{- $_ := set $all "minFreeBytes" (include "rustqueue.minFreeBytes" $queue.storageSize | int64) -}}
 {{- end -}}
+{{- $definition := .Files.Get "crds/rustqueue.io_rustqueues.yaml" | fromYaml -}}
+{{- include "rustqueue.numbers" (dict "path" "queue" "value" $all "schema" (index $definition.spec.versions 0).schema.openAPIV3Schema.properties.spec) -}}
 {{- with .Values.nodeSelector -}}
   {{- $pods := default dict $all.podTemplate -}}
   {{- range $component := list "discovery" "proxy" "gateway" "probe" -}}
@@ -145,9 +147,14 @@ which is not what the definition does without that field. */ -}}
 {{- if $kodo.cleanupEnabled -}}
   {{- fail "queue.kodoCompatibility.cleanupEnabled is disabled until cluster-wide atomic deletion is available" -}}
 {{- end -}}
+{{- include "rustqueue.quantities" (dict "path" "queue" "value" (pick .Values.queue "storageSize" "brokerResources")) -}}
+{{- range $name, $pod := .Values.queue.podTemplate -}}
+  {{- include "rustqueue.quantities" (dict "path" (printf "queue.podTemplate.%s.resources" $name) "value" (default dict $pod).resources) -}}
+{{- end -}}
 {{- include "rustqueue.accessRefusals" . -}}
 {{- include "rustqueue.crdRefusals" . -}}
 {{- if $kodo.enabled -}}
+  {{- include "rustqueue.quantities" (dict "path" "queue.kodoCompatibility" "value" (pick $kodo "brokerCpuRequest" "brokerMemoryRequest")) -}}
   {{- if not (or (eq .Values.queue.imagePullPolicy "Never") (regexMatch "@sha256:[0-9a-f]{64}$" .Values.queue.image)) -}}
     {{- fail "queue.kodoCompatibility.enabled requires queue.image pinned by @sha256, or queue.imagePullPolicy=Never for a preloaded local image" -}}
   {{- end -}}

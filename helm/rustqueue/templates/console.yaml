@@ -1,6 +1,7 @@
 {{- if and .Values.queue.create .Values.console.enabled }}
 {{- $queue := .Values.queue.name }}
 {{- $name := printf "%s-console" $queue }}
+{{- include "rustqueue.quantities" (dict "path" "console.resources" "value" .Values.console.resources) }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -96,22 +97,22 @@ spec:
             - name: RUSTQUEUE_CONSOLE_TOKEN_FILE
               value: /run/secrets/rustqueue/console-token
             - name: RUSTQUEUE_CONSOLE_POLL_SECONDS
-              value: {{ .Values.console.pollIntervalSeconds | int | quote }}
+              value: {{ include "rustqueue.consoleNumber" (list "pollIntervalSeconds" .Values.console.pollIntervalSeconds 1 5) }}
             - name: RUSTQUEUE_CONSOLE_CATALOG_REFRESH_SECONDS
-              value: {{ .Values.console.catalogRefreshIntervalSeconds | int | quote }}
+              value: {{ include "rustqueue.consoleNumber" (list "catalogRefreshIntervalSeconds" .Values.console.catalogRefreshIntervalSeconds 1 300) }}
             - name: RUSTQUEUE_CONSOLE_HISTORY_MINUTES
-              value: {{ .Values.console.historyMinutes | int | quote }}
+              value: {{ include "rustqueue.consoleNumber" (list "historyMinutes" .Values.console.historyMinutes 1 60) }}
             {{- /* Values that are reused from an older chart may lack some. */}}
             {{- with .Values.console.management }}
             - name: RUSTQUEUE_CONSOLE_MANAGEMENT_ENABLED
               value: {{ default false .enabled | quote }}
             {{- with .unlockSeconds }}
             - name: RUSTQUEUE_CONSOLE_MANAGEMENT_UNLOCK_SECONDS
-              value: {{ int . | quote }}
+              value: {{ include "rustqueue.consoleNumber" (list "management.unlockSeconds" . 60 1800) }}
             {{- end }}
             {{- with .tombstoneSeconds }}
             - name: RUSTQUEUE_CONSOLE_TOMBSTONE_SECONDS
-              value: {{ int . | quote }}
+              value: {{ include "rustqueue.consoleNumber" (list "management.tombstoneSeconds" . 60 86400) }}
             {{- end }}
             {{- with .userHeader }}
             - name: RUSTQUEUE_CONSOLE_USER_HEADER

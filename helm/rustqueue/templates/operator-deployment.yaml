@@ -1,3 +1,4 @@
+{{- include "rustqueue.quantities" (dict "path" "operator.resources" "value" .Values.operator.resources) }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
