@@ -3,6 +3,26 @@
 
 namespace rq::diagnosis {
 
+// A silent Broker may be cut off only from us, so silence alone proves no outage. The fix only shows the state, because a rollout
+// or a backup may have drained the Brokers on purpose.
+std::optional<Finding> Diagnoser::judge_outage() const {
+  std::vector<std::string_view> refusing, silent;
+  for (const BrokerReport& broker : brokers_) {
+    if (broker.health != nullptr && broker.health->publish_ready) return std::nullopt;
+    (broker.health == nullptr ? silent : refusing).push_back(broker.name);
+  }
+  if (refusing.empty()) return std::nullopt;
+  const Text state = silent.empty() ? say("no Broker accepts publishes: they are refused by {}", "{} 拒绝发布", listed(refusing))
+                                    : say("publishes are refused by {}, and there is no answer from {}",
+                                          "{} 拒绝发布，{} 没有应答", listed(refusing), listed(silent));
+  const Text remark = options_.kubernetes && brokers_.size() == 1
+                          ? say("; with one Broker, every rollout causes this until the Broker is back",
+                                "；只有一个 Broker 时，每次滚动更新都会如此，直到它恢复服务")
+                          : Text{};
+  return about({.name = "cluster"}, kCritical, "publishes_refused",
+               say("{}; the causes follow{}", "{}，原因见下文{}", state, remark), options_.kubernetes ? "status" : "brokers");
+}
+
 std::optional<Finding> Diagnoser::judge_broker(const BrokerReport& broker) const {
   const std::string show_pods = options_.kubernetes ? "brokers" : "";
   if (broker.health == nullptr) return about(broker, kCritical, "broker_unreachable", quoting({}, broker.error), show_pods);

@@ -35,6 +35,7 @@ class Diagnoser {
   using Topic = wire::MergedTopic;
   using Channel = wire::MergedChannel;
 
+  std::optional<Finding> judge_outage() const;
   std::optional<Finding> judge_broker(const BrokerReport& broker) const;
   std::optional<Finding> judge_level(const BrokerReport& broker) const;
   std::optional<Finding> judge_disk(const BrokerReport& broker) const;  // which has responded

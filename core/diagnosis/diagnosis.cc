@@ -62,6 +62,7 @@ Diagnoser::Diagnoser(std::span<const BrokerReport> brokers, std::span<const Topi
 
 std::vector<Finding> Diagnoser::run() {
   std::vector<Finding> out;
+  if (std::optional<Finding> outage = judge_outage()) out.push_back(std::move(*outage));
   for (const BrokerReport& broker : brokers_)
     for (std::optional<Finding> finding :
          {judge_broker(broker), judge_evictions(broker), judge_declared(broker), judge_level(broker), judge_topics_file(broker)})

@@ -85,7 +85,8 @@ Text users_of(const Space& space, const wire::Health& health) {
     return say("{}; the volume is smaller than storage.min_free_bytes ({})", "{}；存储卷小于 storage.min_free_bytes（{}）", out,
                bytes_text(volume.min_free_bytes));
   if (space.bytes >= used_of(volume) / 2) return out;
-  return say("{}; other files take {}", "{}；其他文件占 {}", out, bytes_text(used_of(volume) - space.bytes));
+  return say("{}; other files and reserved blocks take {}", "{}；其他文件和保留块占 {}", out,
+             bytes_text(used_of(volume) - space.bytes));
 }
 
 }  // namespace

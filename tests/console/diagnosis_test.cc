@@ -125,7 +125,7 @@ TEST(Diagnosis, AFullDiskNamesTheLargestTopicAndWhatKeepsIt) {
   health.volume.available_bytes = 35 * kMiB;
   EXPECT_TRUE(said().starts_with("disk_filling: it will refuse publishes after another 5.0 MiB")) << said();
   health.volume = {2'000 * kMiB, 1'010 * kMiB, 85, 75, 1'000 * kMiB};
-  EXPECT_TRUE(said().starts_with("disk_filling") && said().ends_with("; other files take 832 MiB")) << said();
+  EXPECT_TRUE(said().starts_with("disk_filling") && said().ends_with("; other files and reserved blocks take 832 MiB")) << said();
   health.volume.min_free_bytes = 100 * kMiB;
   EXPECT_EQ(said(), "");
 }
@@ -205,6 +205,32 @@ TEST_F(Incidents, OwnersDifferInAPauseOrAChannel) {
   post(2, "/channel/delete?topic=orders&channel=billing");
   publish(1, "orders", 1);
   EXPECT_EQ(findings(), "owners_differ orders/billing: rustqueuectl channel create orders billing\n");
+}
+
+TEST_F(Incidents, DrainingTheLastBrokerIsAnOutage) {
+  for (int broker = 1; broker <= 3; ++broker) {
+    post(broker, "/v1/drain", R"({"enabled":true})");
+    EXPECT_EQ(findings().starts_with("publishes_refused cluster: rustqueuectl brokers\n"), broker == 3);
+  }
+}
+
+TEST(Diagnosis, AnOutageComesFirstWhateverItsCauses) {
+  const wire::Health well, draining{.publish_ready = false, .draining = true},
+      full{.disk_pressure = true, .publish_ready = false}, failed{.storage_healthy = false, .publish_ready = false};
+  const wire::Health* const states[] = {&well, &draining, &full, &failed, nullptr};
+  for (const wire::Health* a : states) {
+    for (const wire::Health* b : states) {
+      const diagnosis::BrokerReport reports[] = {{"a", a}, {"b", b}};
+      const auto found = diagnosis::diagnose(reports, {}, {});
+      const bool outage = a != &well && b != &well;
+      EXPECT_EQ(!found.empty() && found[0].code == "publishes_refused", outage && (a != nullptr || b != nullptr));
+      EXPECT_TRUE(!outage || found.at(0).severity == diagnosis::kCritical);
+    }
+  }
+  const diagnosis::BrokerReport lone[] = {{"a", &draining}};
+  const diagnosis::Finding rollout = diagnosis::diagnose(lone, {}, {.kubernetes = true}).at(0);
+  EXPECT_EQ(rollout.fix, "rustqueuectl status");
+  EXPECT_NE(rollout.detail.find("every rollout"), std::string::npos) << rollout.detail;
 }
 
 TEST_F(Incidents, AFrozenBrokerIsReportedAndASilentOneMakesTheChannelUnknown) {

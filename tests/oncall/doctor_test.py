@@ -109,6 +109,22 @@ def test_declared_topics_beyond_the_limit_are_reported_until_they_fit(workspace)
     until("the finding ends", lambda: not findings(small))
 
 
+def test_after_a_restart_only_the_log_tells_of_a_loss(workspace):
+    small = incidents.start_cluster(workspace, brokers=2)
+    loss = incidents.dropping_topic(small)
+    finding(small, loss)
+    until("the loss is logged", lambda: "topic_overflow" in small.brokers[1].output())
+    small.brokers[1].restart()
+    assert loss not in findings(small)
+
+
+def test_draining_every_broker_is_an_outage(workspace):
+    small = incidents.start_cluster(workspace, brokers=2)
+    for broker, first in zip(small.brokers, (("warning", "broker_draining"), ("critical", "publishes_refused"))):
+        broker.post("/v1/drain", {"enabled": True})
+        assert [(each["severity"], each["code"]) for each in findings(small).values()][0] == first
+
+
 def test_an_eviction_is_a_loss(workspace):
     small = incidents.start_cluster(workspace, brokers=1)
     broker = small.brokers[0]

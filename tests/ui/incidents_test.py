@@ -16,6 +16,13 @@ BROKEN_ADDRESSES = r"""[...document.querySelectorAll("td, th")].filter(cell => /
   range.selectNodeContents(cell);
   return new Set([...range.getClientRects()].map(line => line.top)).size > 1;
 }).map(cell => cell.innerText)"""
+BROKEN_PORTS = r"""[...document.querySelectorAll("code, code *")].flatMap(e => [...e.childNodes]).flatMap(text =>
+  [...(text.data ?? "").matchAll(/:\d{4,}/g)].filter(port => {
+    const range = new Range();
+    range.setStart(text, port.index);
+    range.setEnd(text, port.index + port[0].length);
+    return range.getClientRects().length > 1;
+  }))"""
 
 
 @pytest.fixture(scope="module")
@@ -39,7 +46,7 @@ def read(browser, world, pictures, pages):
                 text = page.locator("main").inner_text()
                 assert not re.search("[`\u202e]|lettersOldest|死信最早", text) and page.evaluate(WIDE) == 0, text
                 assert (english(page) if language == "zh" else re.findall("[\u4e00-\u9fff]+", text)) == [], name
-                assert page.evaluate(BROKEN_ADDRESSES) == []
+                assert page.evaluate(BROKEN_ADDRESSES) + page.evaluate(BROKEN_PORTS) == []
 
 
 def test_healthy(browser, world):
@@ -123,9 +130,11 @@ def test_in_both_languages(browser, world, pictures):
 def test_of_disks(browser, world):
     """a disk that fills is an anomaly before publishes stop, which names the largest Topic and its Channel"""
     with opened(browser, world.url, "#overview") as page:
-        for incident in (oncall.filling_disk, oncall.full_disk):
+        for incident, state in ((oncall.filling_disk, "nearly full"), (oncall.full_disk, "refuses publishes")):
+            page.goto(world.url + "#overview")
             anomaly(page, *incident(world.cluster)).get_by_text(re.compile("Topic blobs takes .* its Channel resize")).wait_for()
-        page.goto(world.url + "#storage")
+            page.goto(world.url + "#storage")
+            page.locator("tbody tr", has_text=world.cluster.brokers[0].address).get_by_text(state).wait_for()
         assert page.get_by_role("table", name="Largest Topics").locator("tbody th").first.text_content() == "blobs"
 
 
@@ -149,6 +158,9 @@ def test_of_brokers(browser, world):
     with opened(browser, world.url, "#overview") as page:
         for incident in oncall.BROKER_INCIDENTS:
             anomaly(page, *incident(world.cluster))
+        page.locator(".anomaly").first.get_by_text("No Broker accepts publishes", exact=True).wait_for()
+        page.goto(world.url + "#topics?topic=stranded")
+        page.locator(".tile", has=page.get_by_text("Stored", exact=True)).get_by_text("at least").first.wait_for()
     with opened(browser, world.url, "#topics?topic=stranded&channel=billing") as page:
         page.locator(".why", has_text=re.compile("^Unknown")).wait_for()
         row = page.locator("tbody tr", has_text=world.cluster.brokers[2].address)
@@ -159,3 +171,11 @@ def test_of_brokers_in_both_languages(browser, world, pictures):
     read(browser, world, pictures, {
         "brokers": ("#overview", ".anomaly--critical"), "stranded": ("#topics?topic=stranded&channel=billing", ".why"),
         "killed": ("#brokers?broker=" + world.cluster.brokers[2].address, ".why")})
+
+
+def test_of_the_topics_file_in_chinese(browser, world):
+    """a warning is translated, and a parser's error is labelled as the Broker's"""
+    with opened(browser, world.url, "#overview", 1366, {"language": "zh"}) as page:
+        for content, words in (("colour = 1\ntopics = []", '未知的键 "colour" 已被忽略'), ("topics = [", "Broker 的原始消息：topics file")):
+            world.cluster.workspace.file("topics.toml", content)
+            page.locator(".anomaly", has_text=words).first.wait_for()

@@ -13,13 +13,17 @@ import { useSay } from "../text/text";
 
 const LATENCIES = ["fsync", "group_commit_wait", "payload_read", "scrub", "gc"] as const;
 
-const state = ({ observation: there }: Broker) =>
-  there === null ? "unknown" : there.disk.pressure ? "pressure" : there.readiness.storage_healthy ? "healthy" : "failed";
-
 export function Storage() {
   const say = useSay();
   const { count, bytes, percent } = useFormat();
-  const { storage, brokers, cluster, topics } = useSnapshot();
+  const { storage, brokers, cluster, topics, anomalies, complete } = useSnapshot();
+  const state = ({ name, observation: there }: Broker) => {
+    if (there === null) return "unknown";
+    if (there.disk.pressure) return "pressure";
+    if (!there.readiness.storage_healthy) return "failed";
+    return anomalies.some((a) => a.code === "disk_filling" && a.subject === name) ? "filling" : "healthy";
+  };
+  const sum = (value: number) => (complete ? bytes(value) : say("atLeast", { value: bytes(value) }));
   const limits = brokers.find((b) => b.observation !== null)?.observation;
   const claims: Column<Broker>[] = [
     { key: "claim", title: "claim", from: "wide", by: (b) => b.pvc?.name ?? null, cell: (b) => (b.pvc === null ? "–" : `${b.pvc.name} (${b.pvc.capacity || b.pvc.requested})`) },
@@ -45,9 +49,9 @@ export function Storage() {
     <>
       <Title title={say("storage")} />
       <Tiles>
-        <Tile label={say("capacity")} value={bytes(storage.total_bytes)} />
-        <Tile label={say("free")} value={bytes(storage.available_bytes)} sub={say("usedSub", { value: percent(storage.used_percent) })} alarm={storage.pressure_brokers.length > 0} />
-        <Tile label={say("segments")} value={bytes(storage.segment_bytes)} sub={say("files", { count: count(storage.segment_count) })} />
+        <Tile label={say("capacity")} value={sum(storage.total_bytes)} />
+        <Tile label={say("free")} value={sum(storage.available_bytes)} sub={say("usedSub", { value: percent(storage.used_percent) })} alarm={storage.pressure_brokers.length > 0} />
+        <Tile label={say("segments")} value={sum(storage.segment_bytes)} sub={say("files", { count: count(storage.segment_count) })} />
       </Tiles>
       <Table title={say("brokers")} columns={columns} rows={brokers} id={(b) => b.name} sort="-disk" empty={say("noBrokers")} />
       <Table title={say("largest")} columns={space} rows={largest} id={(t) => t.name} sort="-bytes" empty={say("noTopics")} />

@@ -3,11 +3,13 @@ import { format } from "../lib/address";
 import { usePreferences } from "../lib/preferences";
 import { useFormat } from "../lib/useFormat";
 import { known, useSay } from "../text/text";
+import { chineseWarning } from "../text/topicsFile";
 import { Command } from "./Command";
-import { Reported, Sentence } from "./Words";
+import { Reported, Sentence, Verbatim } from "./Words";
 
 /** Their title and their figures say everything, so the page can do without the Console's sentence. */
 const OF_WAITING = ["no_consumer", "no_channel", "paused", "backlog_growing"];
+const OF_CLUSTER = ["cluster_not_ready", "publishes_refused"];
 
 /** `brief`: the page has the figures itself, and newer ones. */
 export function Anomalies({ of, brief = false }: { of: readonly Anomaly[]; brief?: boolean }) {
@@ -25,11 +27,11 @@ function Found({ anomaly, brief }: { anomaly: Anomaly; brief: boolean }) {
   const { count, duration } = useFormat();
   const { topic, channel, code, subject } = anomaly;
   const key = `anomaly_${code}`;
-  const about = topic != null ? format("topics", { topic, channel: channel ?? "" }) : code === "cluster_not_ready" ? null : format("brokers", { broker: subject });
+  const about = topic != null ? format("topics", { topic, channel: channel ?? "" }) : OF_CLUSTER.includes(code) ? null : format("brokers", { broker: subject });
   const waits = OF_WAITING.includes(code);
   return (
     <li className={`anomaly anomaly--${anomaly.severity}`}>
-      <strong>{known(key) ? say(key) : code}</strong> {about === null ? subject : <a href={about}>{subject}</a>}
+      <strong>{known(key) ? say(key) : code}</strong> {about === null ? code === "cluster_not_ready" && subject : <a href={about}>{subject}</a>}
       {waits && !brief && <p>{say("waitFor", { count: count(anomaly.count), time: duration(anomaly.seconds) })}</p>}
       {!waits && <Detail anomaly={anomaly} />}
       <Advice anomaly={anomaly} />
@@ -37,8 +39,19 @@ function Found({ anomaly, brief }: { anomaly: Anomaly; brief: boolean }) {
   );
 }
 
-function Detail({ anomaly: { detail, detail_zh, quote } }: { anomaly: Anomaly }) {
+function Detail({ anomaly: { code, detail, detail_zh, quote } }: { anomaly: Anomaly }) {
   const { language } = usePreferences();
+  const say = useSay();
+  if (language === "zh" && quote !== null && code.startsWith("topics_file_")) {
+    const warning = chineseWarning(quote);
+    if (warning !== null) return <p>{`${detail_zh}：${warning}。`}</p>;
+    return (
+      <p>
+        {`${detail_zh}。${say("ownMessage")}`}
+        <Verbatim text={quote} />
+      </p>
+    );
+  }
   const chinese = detail_zh === "" ? "" : detail_zh + (quote === null ? "。" : "：");
   return (
     <p>

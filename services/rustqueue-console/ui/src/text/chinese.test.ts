@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { reported } from "./reported";
 import { known } from "./text";
+import { chineseWarning } from "./topicsFile";
 import { zh } from "./zh";
 
 const CORE = new URL("../../../../../core/", import.meta.url);
@@ -39,4 +40,15 @@ test("every phase of the operator has a translation", () => {
 test("an error keeps the clauses that have no translation", () => {
   expect(reported("zh", "b:4151: it refuses the Console's token (HTTP 401)")).toBe("b:4151: 它拒绝了 Console 的令牌 (HTTP 401)");
   expect([reported("zh", "constructor"), reported("en", "timed out")]).toEqual(["constructor", "timed out"]);
+});
+
+test("every warning about the topics file has a translation", () => {
+  const warnings = [
+    ...all(source("declared/document.cc"), /\bwarn\([^"\n]*"([^"]{9,})"/g),
+    ...all(source("broker/topics_file.cc"), /(?:doubt_ = .* \+ |warnings\.begin\(\),\s*fmt::format\()"([^"]+)"/g),
+    ...all(source("base/quantities.cc"), /"( is read as [^"]+)"/g),
+  ].map((warning) => warning.replaceAll("{}", "3"));
+  expect(warnings.length).toBeGreaterThan(7);
+  expect(warnings.flatMap((warning) => english(chineseWarning(warning) ?? warning))).toEqual(["overflow"]);
+  expect(chineseWarning("something new")).toBeNull();
 });

@@ -97,6 +97,7 @@ export const en = {
   noOperation: "None.",
 
   anomaly_cluster_not_ready: "The cluster is not ready",
+  anomaly_publishes_refused: "No Broker accepts publishes",
   anomaly_broker_unreachable: "A Broker does not answer",
   anomaly_disk_pressure: "A full disk stops publishes",
   anomaly_disk_filling: "A disk is nearly full",
@@ -111,7 +112,7 @@ export const en = {
   anomaly_owners_differ: "Owners differ",
   anomaly_topics_file_invalid: "A Broker's topics file is invalid",
   anomaly_topics_file_differs: "The Brokers' topics files differ",
-  anomaly_topics_file_doubtful: "A Broker's topics file is missing or has an unknown key",
+  anomaly_topics_file_doubtful: "A Broker's topics file needs a check",
   anomaly_history_shortened: "The Topic loses history within an hour",
   anomaly_topic_full: "The Topic is full",
   anomaly_topic_filling: "The Topic is near its size limit",
@@ -132,6 +133,7 @@ export const en = {
   anomaly_messages_evicted: "A full disk has cost messages",
   anomaly_topics_not_created: "Declared Topics are missing",
   waitFor: "{count} {count?message|messages} {count?has|have} waited for up to {time}.",
+  ownMessage: "The Broker's own message:",
   lastResort: "Only if nobody needs these messages, because it discards them:",
   next_disk_pressure: "Let the consumers catch up, or enlarge the volume. This shows what takes the space:",
   next_disk_filling: "Let the consumers catch up, or enlarge the volume. This shows what takes the space:",
@@ -326,6 +328,7 @@ export const en = {
   state_pending: "pending",
   state_progressing: "in progress",
   state_degraded: "degraded",
-  state_pressure: "nearly full",
+  state_pressure: "refuses publishes",
+  state_filling: "nearly full",
   state_healthy: "healthy",
 } as const;

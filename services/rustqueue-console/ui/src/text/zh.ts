@@ -98,6 +98,7 @@ export const zh: Record<keyof typeof en, string> = {
   noOperation: "没有进行中的操作。",
 
   anomaly_cluster_not_ready: "集群未就绪",
+  anomaly_publishes_refused: "没有 Broker 接受发布",
   anomaly_broker_unreachable: "Broker 没有应答",
   anomaly_disk_pressure: "磁盘已满，发布被拒绝",
   anomaly_disk_filling: "磁盘即将写满",
@@ -112,7 +113,7 @@ export const zh: Record<keyof typeof en, string> = {
   anomaly_owners_differ: "各所有者不一致",
   anomaly_topics_file_invalid: "Broker 的 Topic 配置文件无效",
   anomaly_topics_file_differs: "各 Broker 的 Topic 配置文件不一致",
-  anomaly_topics_file_doubtful: "Broker 的 Topic 配置文件缺失或含有未知的键",
+  anomaly_topics_file_doubtful: "Broker 的 Topic 配置文件需要检查",
   anomaly_history_shortened: "Topic 的历史消息将在一小时内被删除",
   anomaly_topic_full: "Topic 已满",
   anomaly_topic_filling: "Topic 接近容量上限",
@@ -133,6 +134,7 @@ export const zh: Record<keyof typeof en, string> = {
   anomaly_messages_evicted: "磁盘已满，消息被清除",
   anomaly_topics_not_created: "已声明的 Topic 未能创建",
   waitFor: "{count} 条消息已等待最长 {time}。",
+  ownMessage: "Broker 的原始消息：",
   lastResort: "以下命令会丢弃这些消息，仅在无人需要它们时使用：",
   next_disk_pressure: "请让消费者赶上进度，或扩大存储卷。以下命令显示空间的占用情况：",
   next_disk_filling: "请让消费者赶上进度，或扩大存储卷。以下命令显示空间的占用情况：",
@@ -327,6 +329,7 @@ export const zh: Record<keyof typeof en, string> = {
   state_pending: "等待中",
   state_progressing: "进行中",
   state_degraded: "降级",
-  state_pressure: "即将写满",
+  state_pressure: "拒绝发布",
+  state_filling: "即将写满",
   state_healthy: "正常",
 };

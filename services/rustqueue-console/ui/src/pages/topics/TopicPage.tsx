@@ -26,7 +26,13 @@ export function TopicPage({ topic, topics }: { topic: Topic; topics: Topic[] }) 
   const { count, short, rate, bytes, duration } = useFormat();
   const ttl = topic.message_ttl_seconds;
   const desk = useDesk();
-  const anomalies = useSnapshot().anomalies.filter((a) => a.topic === topic.name && a.channel == null);
+  const snapshot = useSnapshot();
+  // As on the Overview, what silent Brokers last reported still counts.
+  const sum = (of: "waiting" | "in_flight" | "deferred" | "stored_messages", write: (value: number) => string) => {
+    const value = write(topic[of] + (topic.missing?.[of] ?? 0));
+    return snapshot.complete ? value : say("atLeast", { value });
+  };
+  const anomalies = snapshot.anomalies.filter((a) => a.topic === topic.name && a.channel == null);
   const actions: Column<Channel> = { key: "actions", title: "actions", number: true, cell: (c) => <Actions topic={topic} channel={c} /> };
   const columns: Column<Channel>[] = [
     { key: "name", title: "channel", by: (c) => c.name, cell: (c) => <Name topic={topic} channel={c} topics={topics} /> },
@@ -51,10 +57,10 @@ export function TopicPage({ topic, topics }: { topic: Topic; topics: Topic[] }) 
       <Unseen missing={topic.missing} />
       {anomalies.length > 0 && <Anomalies of={anomalies} />}
       <Tiles>
-        <Tile label={say("waiting")} value={short(topic.waiting)} exact={count(topic.waiting)} />
-        <Tile label={say("inFlight")} value={short(topic.in_flight)} exact={count(topic.in_flight)} sub={say("deferredSub", { count: count(topic.deferred) })} />
+        <Tile label={say("waiting")} value={sum("waiting", short)} exact={sum("waiting", count)} />
+        <Tile label={say("inFlight")} value={sum("in_flight", short)} exact={sum("in_flight", count)} sub={say("deferredSub", { count: sum("deferred", count) })} />
         <Tile label={say("published")} value={show(topic.published_per_second, rate)} sub={say("publishedSub", { count: count(topic.published_count) })} />
-        <Tile label={say("stored")} value={short(topic.stored_messages)} exact={count(topic.stored_messages)} sub={bytes(topic.segment_bytes)} />
+        <Tile label={say("stored")} value={sum("stored_messages", short)} exact={sum("stored_messages", count)} sub={bytes(topic.segment_bytes)} />
       </Tiles>
       <Table title={say("channels")} columns={columns} rows={topic.channels} id={(c) => c.name} sort="-waiting" question={topic.name} hold={desk.opened !== null} empty={say("noChannels")} />
       <MessageSearch key={topic.name} topic={topic.name} />
