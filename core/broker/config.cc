@@ -225,7 +225,10 @@ Failure apply_environment(Config& config, const Environment& environment) {
   for (const ConfigKey& key : config_table()) {
     const auto* found = key.variable_in(environment);
     if (found == nullptr) continue;
-    if (key.name.starts_with("security.tls.")) config.security.tls.present = true;
+    // A switch at its default asks for nothing. Any other value must not end in a Broker without TLS.
+    if (key.name.starts_with("security.tls.") &&
+        (key.name.ends_with("_file") || found->second != config_value_text({}, key.name)))
+      config.security.tls.present = true;
     if (Failure failure = std::visit(EnvironmentSetter{key, found->second}, key.slot(config)))
       return found->first + " (" + std::string(key.name) + "): " + *failure;
   }

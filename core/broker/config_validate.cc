@@ -247,6 +247,9 @@ Failure file_rules(const Config& c, const PathProbe* paths) {
   if (paths == nullptr) return std::nullopt;
   const auto& t = c.security.tls;
   if (t.present) {
+    if (t.certificate_file.empty() || t.private_key_file.empty())
+      return std::string("security.tls.") + (t.certificate_file.empty() ? "certificate_file" : "private_key_file") +
+             " is not set, but [security.tls] or a RUSTQUEUE_SECURITY_TLS_* variable turns TLS on";
     if (!paths->exists(t.certificate_file)) return "security.tls.certificate_file does not exist";
     if (!paths->exists(t.private_key_file)) return "security.tls.private_key_file does not exist";
     const bool verify = t.effective_client_auth() == ClientAuth::require_verify;

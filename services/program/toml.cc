@@ -60,4 +60,19 @@ toml::table parse_toml_text(std::string_view text) {
   throw toml::parse_error(text[dot] == '.' ? "a key has too many dots" : "the file has too many dotted keys", at);
 }
 
+std::string_view line_of_error(std::string_view text, const toml::parse_error& error) {
+  for (toml::source_index line = 1; line < error.source().begin.line && text.find('\n') != text.npos; ++line)
+    text.remove_prefix(text.find('\n') + 1);
+  return text.substr(0, text.find_first_of("\r\n"));
+}
+
+std::string explain_toml_error(std::string_view text, const toml::parse_error& error) {
+  const std::string description(error.description());
+  const std::string_view read = line_of_error(text, error).substr(0, error.source().begin.column);
+  const std::size_t value = read.find_last_of("=,");
+  const bool unquoted =
+      value != read.npos && read.find_first_of("\"'", value) == read.npos && description.find("redefine") == description.npos;
+  return description + (unquoted ? " (names, and values with a unit, need quotes)" : "");
+}
+
 }  // namespace rq::service

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 // Version 3.3 asserts on some malformed table headers, such as "[#", before it reports them as errors.
@@ -30,5 +31,11 @@ namespace rq::service {
 
 // Reads a document as toml::parse does, and throws toml::parse_error too for a key that is nested too deeply.
 toml::table parse_toml_text(std::string_view text);
+
+// The line of the text that has the error.
+std::string_view line_of_error(std::string_view text, const toml::parse_error& error);
+
+// The parser's description, with a hint if the value lacks its quotes.
+std::string explain_toml_error(std::string_view text, const toml::parse_error& error);
 
 }  // namespace rq::service

@@ -31,14 +31,10 @@ boost::json::value json_of_toml(const toml::node& node) {
 std::string syntax_error(std::string_view text, const toml::parse_error& error) {
   constexpr std::size_t kShownBytesMax = 100;
   const toml::source_position at = error.source().begin;
-  for (toml::source_index line = 1; line < at.line && text.find('\n') != std::string_view::npos; ++line)
-    text.remove_prefix(text.find('\n') + 1);
-  std::string line(text.substr(0, std::min(kShownBytesMax, text.find_first_of("\r\n"))));
+  std::string line(line_of_error(text, error).substr(0, kShownBytesMax));
   for (char& c : line)
     if (c < ' ' || c > '~') c = '?';
-  const bool unquoted = line.find('=') != std::string::npos && line.find_first_of("\"'") == std::string::npos;
-  return fmt::format("line {}, column {}: {}: {}{}", at.line, at.column, line, error.description(),
-                     unquoted ? " (names, and values with a unit, need quotes)" : "");
+  return fmt::format("line {}, column {}: {}: {}", at.line, at.column, line, explain_toml_error(text, error));
 }
 
 }  // namespace

@@ -5,9 +5,9 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <iostream>
-#include <numeric>
 #include <utility>
 
+#include "core/base/edit_distance.h"
 #include "core/base/quantities.h"
 #include "core/base/text.h"
 #include "core/base/time.h"
@@ -48,21 +48,6 @@ std::vector<std::string> as_meant(std::vector<std::string> arguments) {
   return out;
 }
 
-// How many characters have to be put in, taken out or changed to make one text of the other.
-std::size_t distance(std::string_view a, std::string_view b) {
-  std::vector<std::size_t> row(b.size() + 1);
-  std::iota(row.begin(), row.end(), 0);
-  for (std::size_t i = 0; i < a.size(); ++i) {
-    std::size_t diagonal = std::exchange(row[0], i + 1);
-    for (std::size_t j = 0; j < b.size(); ++j) {
-      const std::size_t changed = diagonal + (lower(a[i]) == b[j] ? 0 : 1);
-      diagonal = row[j + 1];
-      row[j + 1] = std::min({row[j] + 1, row[j + 1] + 1, changed});
-    }
-  }
-  return row.back();
-}
-
 // What is wrong, in one line, and where there is help.
 std::string complaint(const CLI::App& app, const CLI::ParseError& error) {
   const CLI::App* command = &app;
@@ -80,8 +65,8 @@ std::string complaint(const CLI::App& app, const CLI::ParseError& error) {
   } else if (!commands.empty() && word != rest.end()) {
     out = fmt::format("unknown command \"{}\"", ctl::printable(*word));
     const auto near =
-        std::ranges::min_element(commands, {}, [&](const CLI::App* each) { return distance(*word, each->get_name()); });
-    if (distance(*word, (*near)->get_name()) <= 2) out += fmt::format("; did you mean \"{}\"?", (*near)->get_name());
+        std::ranges::min_element(commands, {}, [&](const CLI::App* each) { return edit_distance(*word, each->get_name()); });
+    if (edit_distance(*word, (*near)->get_name()) <= 2) out += fmt::format("; did you mean \"{}\"?", (*near)->get_name());
   } else if (!rest.empty()) {
     out = fmt::format("unexpected argument {}", ctl::printable(rest.front()));
   }

@@ -89,7 +89,9 @@ std::string since_doubt(std::string_view text) {
   if (ago)
     return fmt::format("\"{}\" is read as {} ago; add a unit, or write a time such as 11:30", span,
                        duration_text(ms * kMillisecond));
-  if (span.size() != 12 || parse_decimal(span) != static_cast<std::uint64_t>(ms)) return {};
+  // A date with a digit too many or too few is a Unix time before 2001, or one in the future.
+  const bool plausible = ms >= 10 * kLeastUnixMs && ms / 1'000 <= std::time(nullptr) + 86'400;
+  if (plausible || read_date_ms(with_dashed_date(std::string(span))) == ms) return {};
   return fmt::format("\"{}\" is no valid date, so it is read as the Unix time {}", span, rfc3339_seconds(ms / 1'000));
 }
 

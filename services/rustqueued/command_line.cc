@@ -15,8 +15,7 @@ CommandLine parse_command_line(int argc, char** argv) {
       ->envname("RUSTQUEUE_CONFIG")
       ->type_name("PATH");
   app.add_flag("--check-config", line.check_config, "Validate the configuration and exit");
-  app.add_flag("--strict", line.strict, "Also fail if the topics file is missing or has a key without effect")
-      ->needs("--check-config");
+  app.add_flag("--strict", line.strict, "Also fail on every warning about the topics file")->needs("--check-config");
   app.add_option("--capabilities-output", line.capabilities_output, "Write this binary's capabilities to PATH as JSON and exit")
       ->type_name("PATH");
   app.add_option("--verify", line.verify_path, "Check the data directory PATH read-only, print a report and exit")

@@ -32,7 +32,7 @@ tl::expected<toml::table, std::string> parse_toml(const std::string& path, std::
     return parse_toml_text(text);
   } catch (const toml::parse_error& error) {
     const toml::source_position at = error.source().begin;
-    return tl::unexpected(fmt::format("{}: line {}, column {}: {}", path, at.line, at.column, error.description()));
+    return tl::unexpected(fmt::format("{}: line {}, column {}: {}", path, at.line, at.column, explain_toml_error(text, error)));
   }
 }
 

@@ -312,6 +312,8 @@ TEST(ConfigValidate, B_04_FilesMustExist) {
   Config c;
   c.security.tls.present = true;
   c.security.tls.private_key_file = "file";
+  EXPECT_TRUE(validate(c, &files).value_or("").starts_with("security.tls.certificate_file is not set"));
+  c.security.tls.certificate_file = "none";
   EXPECT_EQ(validate(c, &files), "security.tls.certificate_file does not exist");
   c.security.tls.certificate_file = "file";
   c.security.tls.private_key_file = "none";

@@ -1,13 +1,14 @@
 """Settings as people write them, given to the real programs."""
-import subprocess, time
+import re, subprocess, time
 
 import pytest
 
+from tests.support import ROOT
 from tests.support.cluster import Cluster
 
 
-def check_config(workspace, config="", topics=""):
-    environment = {"RUSTQUEUE_QUEUE_TOPICS_FILE": workspace.file("topics.toml", topics)}
+def check_config(workspace, config="", topics="", **variables):
+    environment = {"RUSTQUEUE_QUEUE_TOPICS_FILE": workspace.file("topics.toml", topics), **variables}
     return subprocess.run([workspace.programs / "rustqueued", "--check-config", "--config", workspace.file("c.toml", config)],
                           env=environment, capture_output=True, text=True, timeout=120)
 
@@ -15,6 +16,11 @@ def check_config(workspace, config="", topics=""):
 @pytest.mark.parametrize("config, topics, status, words", [
     ('queue.message_retention_seconds = "6M"', "", 0, 'queue.message_retention_seconds: "6M" is read as 6m0s'),
     ('queue.max_defer_ms = "soon"', "", 1, "queue.max_defer_ms: expected whole milliseconds or a duration"),
+    ("[queue]\nmax_defer_ms=7d  # it's a week", "", 1, "need quotes"),
+    ("", 'topics = [{name = "a", ttl_seconds = 7d}]', 1, "need quotes"),
+    ("", '[[topics]]\nname = orders', 1, "need quotes"),
+    ("", '[[topics]]\nname = "a"\nmax_backlog_bytes = 10GiB', 1, "need quotes"),
+    ("security.tls.required = false", "", 1, "certificate_file is not set, but [security.tls]"),
     ('[[topics]]\nname = "a"', "", 1, "queue.topics_file"),
     ("", 'topics = [{name = "a", ttl_seconds = "6M"}]', 0, "M means minutes"),
     ("", 'topics = [{name = "a", max_backlog_bytes = "0.4"}]', 1, "expected a size"),
@@ -23,6 +29,33 @@ def check_config(workspace, config="", topics=""):
 def test_a_slip_is_named(workspace, config, topics, status, words):
     done = check_config(workspace, config, topics)
     assert done.returncode == status and words in done.stderr, done
+
+
+@pytest.mark.parametrize("wrong, right", [
+    ("MAX_DEFER_MS", "QUEUE_MAX_DEFER_MS"), ("QUEUE_MAX_DEFER", "QUEUE_MAX_DEFER_MS"), ("LIMITS_MAX_DEFER_MS", "QUEUE_MAX_DEFER_MS"),
+    ("QUEUE_MAX_DEFER_SECONDS", "QUEUE_MAX_DEFER_MS"), ("ADMIN_TOKEN_FILE", "SECURITY_ADMIN_TOKEN_FILE"), ("TLS_REQUIRED", "SECURITY_TLS_REQUIRED"),
+    ("ADVERTISED_TCP_PORT", "NETWORK_ADVERTISED_TCP_PORT"), ("DATA_PAHT", "DATA_PATH"), ("max_topics", "MAX_TOPICS"), ("COLOUR", None), ("", None)])
+def test_an_unknown_variable_gets_a_warning_with_the_right_name(workspace, wrong, right):
+    done = check_config(workspace, **{"RUSTQUEUE_" + wrong: "7"})
+    hint = "; did you mean RUSTQUEUE_%s?" % right if right else ""
+    assert (done.returncode, done.stderr) == (0, "Warning: unknown variable RUSTQUEUE_%s is ignored%s\n" % (wrong, hint))
+
+
+def test_the_variables_of_Kubernetes_and_of_our_other_programs_get_none(workspace):
+    links = ("SERVICE_HOST", "SERVICE_PORT", "SERVICE_PORT_HTTP", "PORT", "PORT_4150_TCP", "PORT_4150_TCP_ADDR", "PORT_4150_TCP_PORT")
+    done = check_config(workspace, **{service + link: "tcp://127.0.0.1:4150" if link == "PORT" else "4150"
+                                      for service in ("RUSTQUEUE_", "RUSTQUEUE_PROXY_", "RUSTQUEUE_EXTERNAL_") for link in links})
+    assert (done.returncode, done.stderr) == (0, "")
+    sources = [path for pattern in ("services/*/*.cc", "core/ctl/*.cc", "core/operator/*.cc") for path in ROOT.glob(pattern)]
+    names = {name for path in sources for name in re.findall(r'"(RUSTQUEUE_\w+)', path.read_text())}
+    assert "RUSTQUEUE_LOOKUP" in names
+    assert [name for name in names if "unknown variable" in check_config(workspace, **{name: "1"}).stderr] == []
+
+
+def test_a_TLS_switch_that_is_off_needs_no_certificate(workspace):
+    assert check_config(workspace, RUSTQUEUE_SECURITY_TLS_REQUIRED="false", RUSTQUEUE_SECURITY_TLS_CLIENT_AUTH="none").returncode == 0
+    done = check_config(workspace, RUSTQUEUE_SECURITY_TLS_REQUIRED="true")
+    assert done.returncode == 1 and "certificate_file is not set" in done.stderr, done
 
 
 def test_a_file_of_dotted_keys_is_refused_and_one_of_Channels_is_not(workspace):
@@ -59,3 +92,7 @@ def test_a_compact_date_is_a_date_and_a_bare_number_gets_a_warning(workspace):
         assert time.strftime("%Y-%m-%d", day).encode() in done.stdout
     assert b"18m50s ago" in cluster.ctl("channel", "rewind", "t", "c", "--to", "1130", "--yes").stderr
     cluster.ctl("channel", "rewind", "t", "c", "--to", "-2h", "--yes")
+    for slip in ("202612301", "20261230101", "2099123010"):
+        assert b"is no valid date" in cluster.ctl("channel", "rewind", "t", "c", "--to", slip, "--yes", status=None).stderr, slip
+    for meant in ("%d" % (time.time() - 60), time.strftime("%Y%m%d", day)):
+        assert b"is no valid date" not in cluster.ctl("channel", "rewind", "t", "c", "--to", meant, "--yes").stderr, meant
