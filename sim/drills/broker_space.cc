@@ -113,8 +113,8 @@ void messages_expire_on_time(BrokerScene& s) {
   }
   s.shows({{"ttl_discarded_messages_total", static_cast<Number>(s.topic().ttl_discarded_messages)},
            {"delivery_inflight_messages", 0}});
-  // A lease can end as a timeout while the index of a sealed segment is read.
-  if (s.config.storage.max_segment_bytes > 1 << 20) s.shows({{"timed_out_messages_total", 0}});
+  s.shows({{"timed_out_messages_total", 0}});
+  s.counts(s.channel().timeout_count, 0, "timeouts of messages that expired");
   s.pass(20'000);
   s.equal(s.bytes_in(".rqlog"), 0, "bytes of an expired Topic");
 }

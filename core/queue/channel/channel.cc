@@ -288,22 +288,26 @@ Reservation Channel::reserve_spent(const MessageMeta& message, Now now) {
 
 // --- time
 
-void Channel::expire(Now now, std::vector<Released>& released, std::optional<storage::WalCommand>& out) {
+std::size_t Channel::expire(Now now, std::vector<Released>& released, std::optional<storage::WalCommand>& out,
+                            std::int64_t ttl_cutoff_ns) {
   out.reset();
   State& s = *state_;
   s.scan_goes_on = false;  // the next reservation sets it again, if there is one
   s.batches.single_out_overdue(now.mono);
-  const std::size_t count = s.outstanding.release_each(s.release_turn(), [&]() -> Outstanding::Entry* {
+  std::size_t count = 0;
+  s.outstanding.release_each(s.release_turn(), [&]() -> Outstanding::Entry* {
     Outstanding::Entry* entry = s.outstanding.earliest_in_flight();
     if (entry == nullptr || entry->deadline() > now.mono) return nullptr;
+    if (entry->timestamp_ns > ttl_cutoff_ns) ++count;
     s.note_if_spent(*entry);
     released.push_back({entry->owner->id, entry->id});
     return entry;
   });
-  if (count == 0) return;
+  if (count == 0) return 0;
   s.timeout_count += count;
   RQ_SOMETIMES(true, "channel: a message timed out");
   if (s.records() && s.counted()) out = storage::WalCommand{.kind = Kind::timeout, .count = s.timeout_count};
+  return count;
 }
 
 WallTime Channel::last_requeue_due() const { return state_->outstanding.last_wake(); }

@@ -127,7 +127,9 @@ class Channel {
     ConsumerId owner;
     MessageId id;
   };
-  void expire(Now now, std::vector<Released>& released, std::optional<storage::WalCommand>& out);
+  // Returns the number of timeouts. A message with a timestamp up to `ttl_cutoff_ns` has expired, and is not one of them.
+  std::size_t expire(Now now, std::vector<Released>& released, std::optional<storage::WalCommand>& out,
+                     std::int64_t ttl_cutoff_ns = INT64_MIN);
   void wake_requeued(Now now);  // those that are due are offered again; reserve() does it by itself
   // Earliest steady instant at which expire() or reserve() can do something that it cannot do now; wall deadlines are
   // mapped through `now`. Instant::never() if only an event can.

@@ -125,12 +125,12 @@ Position Dispatcher::lowest_fetched() const {
 }
 
 void Dispatcher::expire(ChannelLane& lane, Now now) {
-  topic_.expiry.pump_if_due(now);  // first, so that a lease which ends with its message is no timeout
+  topic_.expiry.pump_if_due(now);
   std::vector<Channel::Released> released;
   std::optional<storage::WalCommand> command;
-  lane.channel().expire(now, released, command);
+  const std::uint64_t timeouts = lane.channel().expire(now, released, command, topic_.expiry.cutoff_ns(now));
   if (!released.empty()) lane.note_changed();
-  const std::uint64_t timeouts = take_back(released);
+  take_back(released);
   RQ_SOMETIMES(timeouts > 0, "delivery: a message times out");
   shared_.metrics.timed_out_messages += timeouts;
   lane.timeouts_since_finish += timeouts;
@@ -138,16 +138,13 @@ void Dispatcher::expire(ChannelLane& lane, Now now) {
   mark(lane);
 }
 
-std::uint64_t Dispatcher::take_back(std::span<const Channel::Released> released) {
-  std::uint64_t count = 0;
+void Dispatcher::take_back(std::span<const Channel::Released> released) {
   for (const Channel::Released& entry : released) {
     Consumer* consumer = shared_.consumers.find(entry.owner);
     if (consumer == nullptr) continue;
     shared_.give_back_slot(*consumer);
     shared_.events.timed_out.push_back({entry.owner, entry.id});
-    ++count;
   }
-  return count;
 }
 
 void Dispatcher::detach(Consumer& consumer) {

@@ -23,8 +23,8 @@ class Dispatcher {
   void expire(ChannelLane& lane, Now now);  // its deadline has come
 
   // --- ends
-  std::uint64_t take_back(std::span<const Channel::Released> released);  // returns how many a consumer still had
-  void detach(Consumer& consumer);                                       // it has disconnected
+  void take_back(std::span<const Channel::Released> released);
+  void detach(Consumer& consumer);  // it has disconnected
   void close_consumers(ChannelLane& lane);
   void drop_fetches(const ChannelLane& lane);
   void unmark(ChannelLane& lane) { std::erase(marked_, &lane); }

@@ -24,6 +24,8 @@ std::int64_t Expiry::time_of(std::int64_t timestamp_ns) const {
   return __builtin_add_overflow(timestamp_ns, ttl_ns(), &at) ? kNever : at;
 }
 
+std::int64_t Expiry::cutoff_ns(Now now) const { return topic_.policy().ttl_discard ? now.wall.ns - ttl_ns() : INT64_MIN; }
+
 Instant Expiry::lease_limit(std::int64_t timestamp_ns, Now now) const {
   const std::int64_t at = time_of(timestamp_ns);
   std::int64_t limit = 0;
@@ -64,7 +66,7 @@ void Expiry::pump(Now now) {
     wanted_ = wanted_ && topic_.live() && topic_.policy().ttl_discard;
     if (!wanted_ || !topic_.work.may_start(Work::expiry)) return;
     wanted_ = false;
-    cutoff_ns_ = now.wall.ns - ttl_ns();
+    cutoff_ns_ = cutoff_ns(now);
     step_ = Step::searching;
     scheduled_.clear();
   }

@@ -16,6 +16,7 @@ class Expiry {
   // The wall time from which a message with this timestamp is expired; INT64_MAX without a TTL or beyond the range.
   std::int64_t time_of(std::int64_t timestamp_ns) const;
   bool expired(std::int64_t timestamp_ns, Now now) const { return now.wall.ns >= time_of(timestamp_ns); }
+  std::int64_t cutoff_ns(Now now) const;                          // the latest timestamp that is expired; INT64_MIN without a TTL
   Instant lease_limit(std::int64_t timestamp_ns, Now now) const;  // the steady time at which a lease on it ends at the latest
 
   bool due(Now now) const { return now.wall.ns >= due_at_ && !ran_dry_; }
