@@ -57,7 +57,10 @@ void ReplayedDisk::open_journal(io::Op& op) {
 }
 
 void ReplayedDisk::on_journal_open(io::Op& op) {
-  if (op.error) return;
+  if (op.error) {
+    op.error = {op.error.code, op.error.os, "open of the journal for its bytes"};
+    return;
+  }
   journal_ = op.file();
   read_extent(op);
 }
