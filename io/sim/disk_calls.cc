@@ -33,10 +33,24 @@ io::Error DiskPort::directory_error(const char* op) {
   return {io::Errc::no_handles, EMFILE, op};
 }
 
+io::Error DiskPort::ask_tracer(const Call& call, std::string_view name) const {
+  if (!disk_.tracer) return {};
+  const auto about = [&](const Handle& handle) {
+    return disk_.tracer({name, handle.path, call.kind == Kind::read ? call.into.size() : call.bytes, handle.node});
+  };
+  if (call.handle != kNone) return about(handles_[call.handle]);
+  if (call.files.empty()) return disk_.tracer({name, call.kind == Kind::rename ? call.to : call.path});
+  for (const std::uint32_t handle : call.files)
+    if (const io::Error error = about(handles_[handle])) return error;
+  return {};
+}
+
 DiskPort::Outcome DiskPort::execute(Call& call) {
   static constexpr std::string_view kNames[] = {"open",    "close",    "read",   "append",   "rewrite",    "truncate",
                                                 "barrier", "rename",   "unlink", "make_dir", "remove_dir", "stat",
                                                 "list",    "sync_dir", "lock",   "reserve",  "hand_over",  "usage"};
+  const std::string_view name = kNames[static_cast<std::size_t>(call.kind)];
+  if (const io::Error error = ask_tracer(call, name)) return {error};
   Outcome outcome;
   const std::uint64_t file = call.handle == kNone ? 0 : handles_[call.handle].node->id;
   switch (call.kind) {
@@ -93,7 +107,6 @@ DiskPort::Outcome DiskPort::execute(Call& call) {
       outcome = do_usage(call);
       break;
   }
-  const std::string_view name = kNames[static_cast<std::size_t>(call.kind)];
   const std::string_view whose = call.path.empty() ? std::string_view(done_.label()) : std::string_view(call.path);
   if (!call.pieces.empty()) kernel_.trace_bytes(call.pieces, outcome.value);
   if (call.kind == Kind::rewrite) kernel_.hash.add(call.at);
@@ -135,6 +148,7 @@ DiskPort::Outcome DiskPort::do_open(Call& call) {
     node.reserved = 0;
   }
   const io::FileId id = make_handle(place.node, call.mode);
+  find(id)->path = call.path;
   if (exclusive) {
     node.lock_owner = find(id)->serial;
   } else if (call.kind == Kind::lock) {

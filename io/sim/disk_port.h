@@ -72,6 +72,7 @@ class DiskPort final : public io::Disk, public EventTarget {
 
   struct Handle {
     InodePtr node;  // null: free
+    std::string path;
     std::uint32_t generation = 1;
     bool closing = false;
     bool torn = false;  // `fault` ends with a truncation
@@ -115,6 +116,7 @@ class DiskPort final : public io::Disk, public EventTarget {
   std::int64_t draw_latency();
   void schedule(std::uint32_t slot);
 
+  io::Error ask_tracer(const Call& call, std::string_view name) const;
   Outcome execute(Call& call);
   Outcome do_open(Call& call);
   Outcome do_read(Call& call);

@@ -40,6 +40,15 @@ class MachineDisk final : public SimDisk {
 
   const std::string& name() const { return name_; }
 
+  // What a tracer of system calls would see. A barrier appears once for each of its files.
+  struct TracedCall {
+    std::string_view name, path;  // A handle has the path with which it was opened, and a rename has its target.
+    std::uint64_t bytes = 0;      // to read or to write
+    InodePtr file{};              // of a handle
+  };
+  // Called just before a call takes effect. If it returns an error, the call fails with that and has no effect.
+  std::function<io::Error(const TracedCall&)> tracer;
+
   // For the ports.
   std::uint64_t next_sequence() { return ++sequence_; }
   std::uint64_t last_sequence() const { return sequence_; }

@@ -238,4 +238,36 @@ void a_drain_names_what_it_waits_for(BrokerScene& s) {
   state({R"("empty":true)"}, {R"("topic")"});
 }
 
+void returned_messages_pass_a_backlog(BrokerScene& s) {
+  s.start();
+  const Number count = s.draw(2, 5);
+  Client& consumer = s.consumer(count);
+  s.publish(100);
+  const std::vector<Message> taken = s.take(consumer);
+  consumer.rdy(0);
+  for (const Message& message : taken) consumer.req(message.id, 0);
+  s.pass(kAtOnce);
+  consumer.rdy(static_cast<std::uint64_t>(s.draw(2, 50)));
+  const std::vector<Message> next = s.take(consumer);
+  s.equal(next.at(0).attempts, 2, "the attempt of the first delivery");
+  s.equal(next.at(1).attempts, 1, "the attempt of the second delivery");
+}
+
+void a_burst_comes_in_one_batch(BrokerScene& s) {
+  s.start();
+  const Text topic = s.coin() ? "t" : "t#ephemeral";
+  const Number ready = s.draw(1, 3), each = s.draw(2, 30);
+  for (Number idle = s.draw(0, 3); idle > 0; --idle) s.consumer(0, "", "c", topic);
+  std::vector<Client*> consumers(static_cast<std::size_t>(ready));
+  for (Client*& consumer : consumers) consumer = &s.consumer(100, "", "c", topic);
+  std::set<std::string> ids;
+  for (Number round = 1; round <= 2; ++round) {
+    s.publish(ready * each, 20, topic);
+    for (Client* consumer : consumers)
+      for (const Message& message : s.take(*consumer)) ids.insert(message.id);
+    s.equal(std::ssize(ids), round * ready * each, "different ids");
+    s.shows({{"consumer_fetch_batches_total", round * ready}});
+  }
+}
+
 }  // namespace rq::sim::drills

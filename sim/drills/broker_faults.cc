@@ -23,13 +23,6 @@ bool fails_once(BrokerScene& s, Call kind, const std::function<bool()>& goes_on)
   return failures() > before;
 }
 
-void expect_refusal(BrokerScene& s, Text cause) {
-  s.await([&] { return s.process.ended().has_value(); }, 10'000, fmt::format("the Broker ends because of {}", cause));
-  s.equal(s.process.ended()->status, 1, "an exit status");
-  s.has(s.process.ended()->reason, cause, "a reason");
-  s.end(Ending::kill);
-}
-
 }  // namespace
 
 void a_failed_call_ends_the_broker(BrokerScene& s) {
@@ -49,7 +42,7 @@ void a_failed_call_ends_the_broker(BrokerScene& s) {
       load.step();
       return true;
     };
-    if (fails_once(s, static_cast<Call>(s.draw(0, 2)), works)) expect_refusal(s, "(errno 5)");
+    if (fails_once(s, static_cast<Call>(s.draw(0, 2)), works)) s.gives_up("(errno 5)");
     s.end(s.coin() ? Ending::kill : Ending::power_loss);
   }
   s.start();
@@ -67,7 +60,7 @@ void a_failed_call_ends_a_start(BrokerScene& s) {
     const auto kind = static_cast<Call>(s.draw(0, 2));
     // The last fsync of a start is that of the reserve, which has no data. An index file that cannot be read is rebuilt.
     const auto opens = [&] { return !s.process.serving() && s.process.broker().engine().reserve_held() == 0; };
-    if (fails_once(s, kind, opens) && kind != Call::read) expect_refusal(s, "(errno 5)");
+    if (fails_once(s, kind, opens) && kind != Call::read) s.gives_up("(errno 5)");
     s.pass(kAtOnce);
     s.end(Ending::kill);
   }
@@ -92,7 +85,7 @@ void a_flipped_bit_is_found(BrokerScene& s) {
   // The journal begins with two copies of its header, and one of them is enough.
   if (!s.has_journal() || block >= 2) {
     s.process.boot();
-    expect_refusal(s, path.substr(path.rfind('/') + 1));
+    s.gives_up(path.substr(path.rfind('/') + 1));
     s.has(s.process.ended()->reason, fmt::format("offset {}", block * 4'096), "a reason");
     s.expect(s.disk.content(path) == damaged, "a refused start changes nothing");
     s.disk.put(path, intact);
@@ -109,7 +102,7 @@ void a_bad_sector_is_located(BrokerScene& s) {
   const Number at = s.draw(0, std::ssize(intact) - 1);
   s.disk.spoil(path, static_cast<std::uint64_t>(at));
   s.process.boot();
-  expect_refusal(s, "(errno 5)");
+  s.gives_up("(errno 5)");
   s.between(number_after(s.process.ended()->reason, "offset "), std::max<Number>(0, at - 30'000), at, "an offset");
   s.disk.remove(path);
   s.disk.put(path, intact);
@@ -151,13 +144,13 @@ void a_failed_commit_is_named(BrokerScene& s) {
   if (finishes && s.coin()) {
     s.replies(s.request("broker", "POST", s.coin() ? "/channel/pause?topic=t&channel=c" : "/channel/empty?topic=t&channel=c"),
               503, "E_STORAGE");
-    expect_refusal(s, "(errno 5)");
+    s.gives_up("(errno 5)");
     s.disk.faults = {};
     return s.start();
   }
   finishes ? consumer.fin(message.id) : producer.pub("t", "m");
   s.answers(finishes ? consumer : producer, finishes ? "E_FIN_FAILED" : "E_PUB_FAILED");
-  expect_refusal(s, in_journal ? ".journal" : finishes ? ".wal" : ".rqlog");
+  s.gives_up(in_journal ? ".journal" : finishes ? ".wal" : ".rqlog");
   const std::string reason = s.process.ended()->reason;
   s.expect(reason.find("(errno 5)") != Text::npos && reason.find(" files") == Text::npos, "the error of one file, not " + reason);
   if (!in_journal) s.equal(number_after(reason, "offset "), finishes ? 0 : 200, "an offset");
@@ -175,11 +168,19 @@ void a_start_removes_leftovers(BrokerScene& s) {
     for (const std::string& path : s.files(suffix))
       if (s.coin()) s.disk.put(path + ".tmp", s.disk.content(path).substr(0, 30));
   const std::vector<std::string> indexes = s.files(".rqidx");
+  const auto contents = [&] {
+    std::string all;
+    for (const std::string& path : indexes) all += s.disk.content(path);
+    return all;
+  };
+  const std::string before = contents();
   for (const std::string& path : indexes)
     if (s.coin()) s.disk.remove(path);
+  s.disk.put("/data/topics/74/redriven.json.tmp", "{");
+  for (const int base : {0, 99}) s.disk.put(fmt::format("/data/topics/74/segments/segment-{:020}.rqidx", base), "of no segment");
   s.start();
   s.equal(std::ssize(s.files(".tmp")), 0, "temporary files");
-  s.expect(s.files(".rqidx") == indexes, "the index files are rebuilt");
+  s.expect(s.files(".rqidx") == indexes && contents() == before, "the index files are rebuilt");
   s.equal(s.finish_all(s.consumer(100)), 32, "deliveries");
 }
 

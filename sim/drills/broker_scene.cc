@@ -7,7 +7,7 @@
 namespace rq::sim::drills {
 
 BrokerScene::BrokerScene(World& its_world)
-    : Scene(its_world), process(add_broker("broker")), config(process.config), disk(process.process().disk()) {
+    : Scene(its_world), process(add_broker("broker")), config(process.config), disk(process.process().disk()), io(world, disk) {
   config.storage.feature_level = one_of({1, 2, 3, 3});
   config.storage.journal_bytes = 256 << 10;
   config.storage.maintenance_startup_delay_seconds = 0;
@@ -25,11 +25,24 @@ void BrokerScene::fix_latency(Number disk_call_us) {
   world.net().latency_ns_max = 10 * kMicrosecond;
 }
 
+// A write and its fsync are submitted together. The journal follows the write to the file.
+Number BrokerScene::fix_commit_us(Number disk_call_us) {
+  fix_latency(disk_call_us);
+  return (has_journal() ? 2 : 1) * disk_call_us;
+}
+
 void BrokerScene::start() {
   process.boot();
   await([this] { return process.serving() || process.ended(); }, 10'000, "the start ends");
   expect(process.serving(), "a start, not " + process.ended().value_or(io::End{}).reason);
   pass(20);
+}
+
+void BrokerScene::gives_up(Text cause) {
+  await([&] { return process.ended().has_value(); }, 10'000, fmt::format("the Broker ends because of {}", cause));
+  equal(process.ended()->status, 1, "an exit status");
+  has(process.ended()->reason, cause, "a reason");
+  end(Ending::kill);
 }
 
 void BrokerScene::end(Ending how) {
@@ -63,12 +76,21 @@ void BrokerScene::audit() {
          {"storage_errors_total", 0}});
   process.broker().check_invariants();
   check_wal_levels();
+  check_disk_calls();
   if (config.queue.topics_file) return;  // A declared Topic cannot be deleted.
   for (const wire::TopicCounts& each : topics("")) post("/topic/delete?topic=" + each.name);
   pass(kAtOnce);
   for (const std::string& path : disk.files()) expect(!path.starts_with("/data/topics/"), "the deletion of " + path);
+  equal(io.deleted_but_open(), 0, "deleted files that stay open");
   between(static_cast<Number>(disk.handles_open()), 0, has_journal() ? 5 : 3, "open files without a Topic");
   end(Ending::stop);
+}
+
+void BrokerScene::check_disk_calls() {
+  equal(io.empty_writes(), 0, "writes of no bytes");
+  counts(world.counts().stale_handles, 0, "calls on closed handles");
+  await([this] { return io.deleted_but_open() == 0 && io.names_are_durable(); }, kAtOnce,
+        "deleted files are closed, and changed folders are synced");
 }
 
 // After a rollback, a release that knows only this feature level has to read them.

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "core/wire/topic_stats.h"
+#include "sim/drills/disk_watch.h"
 #include "sim/drills/scene.h"
 
 namespace rq::sim::drills {
@@ -14,7 +15,9 @@ class BrokerScene : public Scene {
 
   void vary_storage();  // draws the sizes of segments and caches
   void fix_latency(Number disk_call_us);
+  Number fix_commit_us(Number disk_call_us);  // returns what a commit then takes
   void start();
+  void gives_up(Text cause);
   void end(Ending how);
   Ending restart();  // after any ending
   void audit();      // When the clients have left, nothing stays charged. When the Topics are deleted, no file of theirs is left.
@@ -40,8 +43,10 @@ class BrokerScene : public Scene {
   BrokerProcess& process;
   broker::Config& config;
   SimDisk& disk;
+  DiskWatch io;
 
  private:
+  void check_disk_calls();
   Client& producer();
   std::vector<wire::TopicCounts> topics(Text query);
 

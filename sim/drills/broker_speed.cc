@@ -9,12 +9,7 @@ namespace rq::sim::drills {
 
 namespace {
 
-// A write and its fsync are submitted together. The journal follows the write to the file.
-Number fix_commit_us(BrokerScene& s) {
-  const Number call_us = s.one_of({100, 500, 5'000});
-  s.fix_latency(call_us);
-  return (s.has_journal() ? 2 : 1) * call_us + 100;
-}
+Number fix_commit_us(BrokerScene& s) { return s.fix_commit_us(s.one_of({100, 500, 5'000})) + 100; }
 
 }  // namespace
 

@@ -41,6 +41,36 @@ namespace rq::sim::drills {
   X(BrokerScene, relaxed_modes_sync_at_their_limits) \
   X(BrokerScene, a_backlog_is_read_in_batches) \
   X(BrokerScene, the_wal_stays_short) \
+  X(BrokerScene, producers_fall_into_step) \
+  X(BrokerScene, a_steady_stream_keeps_the_disk_busy) \
+  X(BrokerScene, a_slow_commit_holds_up_nobody_else) \
+  X(BrokerScene, a_group_has_a_limit) \
+  X(BrokerScene, a_fin_waits_only_while_nobody_needs_it) \
+  X(BrokerScene, a_wal_records_little) \
+  X(BrokerScene, a_rotation_is_a_short_pause) \
+  X(BrokerScene, the_journal_is_kept_cheaply) \
+  X(BrokerScene, scattered_messages_are_read_sparingly) \
+  X(BrokerScene, an_index_is_read_once) \
+  X(BrokerScene, the_cache_serves_those_who_keep_up) \
+  X(BrokerScene, a_failed_read_is_located) \
+  X(BrokerScene, a_start_does_only_what_is_needed) \
+  X(BrokerScene, a_start_names_the_call_that_failed) \
+  X(BrokerScene, a_start_cuts_a_torn_end) \
+  X(BrokerScene, a_stop_keeps_the_attempts) \
+  X(BrokerScene, compaction_waits_until_a_segment_halves) \
+  X(BrokerScene, compaction_keeps_its_pace) \
+  X(BrokerScene, a_rotation_frees_space_at_once) \
+  X(BrokerScene, a_compaction_gives_way) \
+  X(BrokerScene, an_expired_message_frees_its_consumer) \
+  X(BrokerScene, a_delay_beyond_the_ttl_is_reported) \
+  X(BrokerScene, every_drop_is_logged) \
+  X(BrokerScene, counters_are_stored_once) \
+  X(BrokerScene, a_checkpoint_is_a_short_pause) \
+  X(BrokerScene, returned_messages_pass_a_backlog) \
+  X(BrokerScene, a_burst_comes_in_one_batch) \
+  X(BrokerScene, a_start_saves_a_doubtful_record) \
+  X(BrokerScene, a_late_channel_gets_the_window) \
+  X(BrokerScene, whole_segments_expire_unread) \
   X(ProxyScene, requests_find_their_route) \
   X(ProxyScene, bad_requests_are_refused) \
   X(ProxyScene, a_slow_reader_holds_the_budget) \
@@ -121,12 +151,12 @@ cluster::Result run_seed(std::uint64_t seed, const cluster::Options& options) {
 
 const std::vector<Plant>& plants() {
   static const std::vector<Plant> all = {
-      {"half_a_lease", "a message times out after half of its time", "", 200},
-      {"keep_the_expired", "a TTL removes nothing", "", 200},
-      {"compact_only_empty_segments", "compaction rewrites no segment", "", 200},
-      {"pick_the_first_broker", "the proxy gives every connection to one Broker", "", 200},
-      {"no_http_patience", "the proxy does not wait for a Broker to return", "", 200},
-      {"stay_with_a_broker_that_left", "the proxy leaves idle producers at a Broker that drains", "", 200},
+      {"half_a_lease", "a message times out after half of its time", "", 300},
+      {"keep_the_expired", "a TTL removes nothing", "", 300},
+      {"compact_only_empty_segments", "compaction rewrites no segment", "", 300},
+      {"pick_the_first_broker", "the proxy gives every connection to one Broker", "", 300},
+      {"no_http_patience", "the proxy does not wait for a Broker to return", "", 300},
+      {"stay_with_a_broker_that_left", "the proxy leaves idle producers at a Broker that drains", "", 300},
   };
   return all;
 }

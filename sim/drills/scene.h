@@ -1,6 +1,7 @@
-// The world of one drill, with a user's tools and the checks. All times are in milliseconds.
+// The world of one drill, with a user's tools and the checks. Times are in milliseconds unless a name says otherwise.
 #pragma once
 
+#include <algorithm>
 #include <deque>
 #include <functional>
 #include <optional>
@@ -37,11 +38,14 @@ class Scene {
 
   Number now() const { return world.now().ns / kMillisecond; }
   void pass(Number ms) { world.run_for(ms * kMillisecond); }
+  Number now_us() const { return world.now().ns / kMicrosecond; }
+  void pass_us(Number us) { world.run_for(us * kMicrosecond); }
   void start_watch() { watch_ = now(); }
 
   void expect(bool condition, Text promise);
   void between(Number value, Number least, Number most, Text what);
   void equal(Number value, Number wanted, Text what) { between(value, wanted, wanted, what); }
+  void at_most(Number value, Number most, Text what) { between(value, std::min<Number>(0, value), most, what); }
   void has(Text text, Text part, Text what);
   void took(Number least, Number most, Text what);  // since start_watch()
   void await(const std::function<bool()>& condition, Number limit, Text promise);

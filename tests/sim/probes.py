@@ -7,7 +7,7 @@ import collections, pathlib, re, subprocess, sys
 
 RUNS = ("--seeds 1..200", "--seeds 1..20 --set busy=1", "--seeds 1..5 --set life=1", "--seeds 1..20 --liveness", "--seeds 1..100 --cluster",
         "--seeds 1..20 --cluster --set kodo=1", "--seeds 1..60 --console", "--seeds 1..30 --operator", "--seeds 1..100 --retention",
-        "--seeds 1..200 --drills")
+        "--seeds 1..300 --drills")
 
 hits = collections.Counter()
 for run in RUNS:
