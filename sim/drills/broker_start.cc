@@ -167,7 +167,7 @@ void a_start_saves_a_doubtful_record(BrokerScene& s) {
     s.disk.put(path, std::string(intact).replace(at, bytes, bytes, with));
   };
   const bool synced = s.coin();
-  const auto flipped = static_cast<std::size_t>(4'096 + s.one_of({20, 900}));
+  const auto flipped = 4'096 + static_cast<std::size_t>(s.one_of({20, 900}));
   synced ? put(2'048 + 512, 512, '\0') : put(flipped, 1, static_cast<char>(intact[flipped] ^ 1));
   s.process.boot();
   s.gives_up(synced ? "offset 2048" : "offset 4096");

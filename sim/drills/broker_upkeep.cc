@@ -243,6 +243,9 @@ void counters_are_stored_once(BrokerScene& s) {
   consumer.rdy(0);
   s.pass(10'600);
   s.counts(s.channel().timeout_count, timeouts, "timeouts after ten seconds");
+  const std::string stats = s.must("broker", "GET", "/stats?format=json");
+  s.equal(number_after(stats.substr(stats.find("\"clients\"")), "\"in_flight_count\":"), 0,
+          "a client's messages after a timeout");
   s.pass(30'000);
   s.at_most(s.io.count("rename", ".checkpoint"), s.config.storage.feature_level == 1 ? 3 : 0, "checkpoints for some timeouts");
   s.expect(s.io.names_are_durable(), "a checkpoint syncs its folder");
