@@ -114,6 +114,16 @@ TEST_F(ManyTopics, BacklogsBeginAtOnceWithoutPublishes) {
   EXPECT_EQ(w.shard().deliveries.size(), 100u);
 }
 
+TEST_F(ManyTopics, BacklogsWithATtlOrASizeLimitNeverWait) {
+  start();
+  w.engine().declare(declared::Declarations({{.name = "t8*", .ttl_seconds = 60}, {.name = "t9*", .max_backlog_bytes = 8 << 20}}));
+  leave_backlogs(100);
+  subscribe(80, 0);
+  for (int topic = 80; topic < 100; ++topic) w.subscribe(name(topic), "c", 1);
+  w.world.run_for(50 * kMillisecond);
+  EXPECT_EQ(w.shard().deliveries.size(), 20u);
+}
+
 TEST(CatchUpStarts, NoCrowdWaitsLongerThanTheBound) {
   CatchUpStarts starts;
   const Instant now{100 * kSecond};
