@@ -71,6 +71,10 @@ namespace rq::sim::drills {
   X(BrokerScene, a_start_saves_a_doubtful_record) \
   X(BrokerScene, a_late_channel_gets_the_window) \
   X(BrokerScene, whole_segments_expire_unread) \
+  X(BrokerScene, a_stop_ends_with_the_last_lease) \
+  X(BrokerScene, a_channel_resumes_when_another_frees_the_gap_budget) \
+  X(BrokerScene, a_declared_channel_returns_after_its_fence) \
+  X(BrokerScene, an_ephemeral_topic_waits_for_its_first_channel) \
   X(ProxyScene, requests_find_their_route) \
   X(ProxyScene, bad_requests_are_refused) \
   X(ProxyScene, a_slow_reader_holds_the_budget) \
