@@ -55,7 +55,8 @@ struct Broker::Impl {
         sessions(env),
         feeds(host, config, engine, pool, counters, gates, auth),
         api({host, config, engine, node_budget, counters, gates, guard, topics_file, tokens, lookups, owners, sessions, feeds,
-             broker, host.clock.wall().ns / kSecond}) {}
+             broker, host.clock.wall().ns / kSecond}),
+        write_back(process.write_back) {}
 
   // --- life
   bool step(Now now);  // true when the phase changed
@@ -103,6 +104,8 @@ struct Broker::Impl {
   LiveFeeds feeds;
   HttpApi api;
   http::Server& http_server = api.server();
+  decltype(Process::write_back) write_back;
+  io::Op writing_back;
 
   Phase phase = Phase::idle;
   std::optional<io::End> ended;

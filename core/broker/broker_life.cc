@@ -81,6 +81,9 @@ void Broker::Impl::begin_measuring() {
   guard.begin();
   tokens.begin();
   statsd.begin();
+  if (write_back == nullptr) return;
+  writing_back.done = [](io::Op&) noexcept {};
+  host.offload.run(writing_back, write_back, &config.storage.data_path);
 }
 
 void Broker::Impl::begin_stop(Now at) {
@@ -176,7 +179,7 @@ bool Broker::Impl::step(Now at) {
         end(1, tokens.failure());
       } else if (stop_requested) {
         begin_stop(at);
-      } else if (guard.known() && tokens.known() && !statsd.starting()) {
+      } else if (guard.known() && tokens.known() && !statsd.starting() && !writing_back.in_flight) {
         phase = Phase::serving;
         listener.enable();
         lookups.begin(config.network.advertised_tcp_port, config.network.advertised_http_port);

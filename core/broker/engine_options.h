@@ -14,6 +14,9 @@ struct Process {
   std::int64_t id = 0;                           // stands in the lock file
   std::uint64_t file_limit = 1024;               // descriptors that it may have open
   declared::FileParser topics_parser = nullptr;  // for queue.topics_file
+  // Runs on a worker before the Broker serves, with storage.data_path as a std::string. A recovery leaves the metadata of every
+  // Topic in the file system's journal, and the kernel would later write it to its place in one burst, ahead of the commits.
+  void (*write_back)(void* data_path) noexcept = nullptr;
 };
 
 // At most half of the descriptors are logs being written, and no more than this: the rest is for connections and reads.

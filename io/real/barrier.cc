@@ -48,6 +48,12 @@ bool is_file_system_root(const std::string& directory) {
   return shows_file_system_root(mounts, facts.stx_mnt_id);
 }
 
+void write_back_own_volume(const std::string& directory) {
+  SyncfsGate gate(BarrierStrategy::automatic, directory);
+  gate.arm();
+  if (gate.fd() >= 0) ::syncfs(gate.fd());
+}
+
 bool kernel_reports_syncfs_errors(const char* release) {
   unsigned major = 0, minor = 0;
   if (std::sscanf(release, "%u.%u", &major, &minor) != 2) return false;

@@ -51,6 +51,8 @@ class SyncfsGate {
 bool shows_file_system_root(std::string_view mountinfo, std::uint64_t mount_id);
 // The directory is where a file system of its own begins.
 bool is_file_system_root(const std::string& directory);
+// Calls syncfs if that holds for the directory. Nothing relies on it for durability, so errors are left to each file's own sync.
+void write_back_own_volume(const std::string& directory);
 
 std::string kernel_release();  // "6.1.0-18-amd64"; empty when it cannot be had
 bool kernel_reports_syncfs_errors(const char* release);

@@ -106,7 +106,11 @@ void log_volume(real::StdoutLog& log, const broker::Config::Storage& storage) {
 io::End serve(const Loaded& loaded, real::LogOptions log) {
   const broker::Config& config = loaded.config;
   const std::optional<std::string> owner_lost = keep_owner(config.storage.data_path);
-  const broker::Process process{real::process_id(), real::raise_file_limit(), &parse_topics_file};
+  broker::Process process{real::process_id(), real::raise_file_limit(), &parse_topics_file};
+  if (config.storage.barrier != broker::BarrierStrategy::fdatasync)
+    process.write_back = [](void* data_path) noexcept {
+      real::write_back_own_volume(*static_cast<const std::string*>(data_path));
+    };
   real::grow_file_table(process.file_limit);
   real::RuntimeOptions options;
   options.disk = {strategy_of(config.storage.barrier), config.storage.data_path,

@@ -117,8 +117,10 @@ class Rig(Site):
             undo.pop_all()
 
     def directory(self, name: str) -> Path:
-        (self.disk.root / name).mkdir()
-        (self.workspace.folder / name).symlink_to(self.disk.root / name)
+        """The Broker's data is at the root of the volume, as in a Pod."""
+        place = self.disk.root if name == "data" else self.disk.root / name
+        place.mkdir(exist_ok=True)
+        (self.workspace.folder / name).symlink_to(place)
         return self.workspace.folder / name
 
     def client(self, name: str, *argv: object) -> Program:
