@@ -124,6 +124,29 @@ TEST_F(ManyTopics, BacklogsWithATtlOrASizeLimitNeverWait) {
   EXPECT_EQ(w.shard().deliveries.size(), 20u);
 }
 
+TEST_F(ManyTopics, ANewTtlEndsTheWaitOfABacklog) {
+  start();
+  leave_backlogs(100);
+  subscribe(99, 0);
+  w.subscribe(name(99), "c", 1);
+  w.world.run_for(50 * kMillisecond);
+  ASSERT_EQ(w.shard().deliveries.size(), 0u);
+  w.engine().declare(declared::Declarations({{.name = name(99), .ttl_seconds = 60}}));
+  w.world.run_for(100 * kMillisecond);
+  EXPECT_EQ(w.shard().deliveries.size(), 1u);
+}
+
+TEST_F(ManyTopics, ABacklogWhoseConsumerLeftBeforeItsTurnDoesNotWaitAgain) {
+  start();
+  leave_backlogs(100);
+  leave_backlogs(100);
+  w.world.run_for(kSecond);
+  one_round(1, 10, 0);
+  subscribe(100, 1);
+  w.world.run_for(50 * kMillisecond);
+  EXPECT_EQ(w.shard().deliveries.size(), 100u);
+}
+
 TEST(CatchUpStarts, NoCrowdWaitsLongerThanTheBound) {
   CatchUpStarts starts;
   const Instant now{100 * kSecond};

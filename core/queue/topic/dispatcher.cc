@@ -76,9 +76,12 @@ void Dispatcher::dispatch(ChannelLane& lane, Now now) {
   const Code access = shared_.access.check(topic_.name(), lane.channel().name(), now.wall);
   const bool settled = !topic_.removes_prefix() && !topic_.expiry.due(now);  // otherwise its end comes back here
   if (!settled && !topic_.removes_prefix()) topic_.expiry.want();
+  // The wait for a catch-up must not let a message expire, become a dead letter, or meet a size limit.
+  const bool begun = now.mono >= lane.delivers_from || topic_.policy().ttl_discard ||
+                     shared_.options.dead_letters.message_retention_seconds > 0 || topic_.limit.meter() != nullptr;
   if (topic_.live() && access != Code::ok && !lane.removing) {
     refuse_consumers(lane, access);
-  } else if (settled && topic_.live() && !lane.removing && topic_.delivers(lane) && now.mono >= lane.delivers_from) {
+  } else if (settled && topic_.live() && !lane.removing && topic_.delivers(lane) && begun) {
     Consumer* consumer = next_ready(lane);
     const std::uint64_t share = consumer != nullptr ? fair_share(lane, now) : 0;
     while (consumer != nullptr && fill(lane, *consumer, share, now)) consumer = next_ready(lane);

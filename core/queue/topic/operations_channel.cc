@@ -97,10 +97,8 @@ Operations::Progress Operations::enter_channel(const Operation& operation, Chann
   consumer.rdy_since = shared_.host.clock.now();
   consumer.unsynced_max = shared_.options.unsynced_finishes * (io::planted(shared_.host, "credit_beyond_the_bound") ? 8 : 1);
   const bool catches_up = lane.consumers.empty() && !lane.in_memory() && lane.channel().depth(*topic_.log()) > 0;
-  // A wait must not let a message expire, become a dead letter, or meet a size limit.
-  const bool may_wait = !topic_.policy().ttl_discard && shared_.options.dead_letters.message_retention_seconds == 0 &&
-                        topic_.limit.meter() == nullptr;
-  if (catches_up && may_wait && lane.delivers_from <= consumer.rdy_since && !io::planted(shared_.host, "catch_up_in_a_burst"))
+  // A Channel takes a place only once. Otherwise a consumer whose sessions are shorter than the wait might never be served.
+  if (catches_up && lane.delivers_from == Instant{} && !io::planted(shared_.host, "catch_up_in_a_burst"))
     lane.delivers_from = shared_.catch_ups.take(consumer.rdy_since);
   lane.consumers.push_back(consumer.id);
   shared_.events.subscribed.push_back({operation.reply.waiter(), {}, consumer.id});
