@@ -60,15 +60,15 @@ def baseline(name: str, first: int, seconds: float) -> list[tuple[float, Outcome
     return [run for run in runs if not run[1].failed]
 
 
-def verdict_on(number: int, runs: Sequence[Outcome], seconds: float) -> str:
-    verdict = "unreached"
+def verdict_on(number: int, runs: Sequence[Outcome], seconds: float, seconds_without_effect: float) -> str:
+    verdict, spent = "unreached", 0.0
     for healthy in (run for run in runs if number in run.reached):
         outcome = simulate(healthy.arguments, number, 10 + 20 * healthy.seconds)
         if outcome.failed:
             return "caught"
         verdict = "survived" if outcome.trace != healthy.trace or verdict == "survived" else "no effect"
-        seconds -= outcome.seconds
-        if seconds <= 0:
+        spent += outcome.seconds
+        if spent >= seconds or (verdict == "no effect" and spent >= seconds_without_effect):
             break
     return verdict
 
@@ -103,6 +103,8 @@ def main() -> None:
     parser.add_argument("--simulations", type=seconds_by_simulation, help="CPU seconds of each (those of CI on two cores: %(default)s)",
                         default="broker=120,busy=30,life=30,liveness=30,retention=30,cluster=60,console=60,joint=60,drills=30")
     parser.add_argument("--give-up", type=float, default=float("inf"), metavar="SECONDS", help="CPU time for one mutation at most")
+    parser.add_argument("--no-effect-after", type=float, default=float("inf"), metavar="SECONDS",
+                        help="the same for a mutation that has changed no trace so far")
     parser.add_argument("--commit", default="HEAD", help="the code to measure; uncommitted changes are never part of it (%(default)s)")
     parser.add_argument("--coverage", action="store_true", help="mutate nothing, and report the lines that the seeds reach")
     args = parser.parse_args()
@@ -118,7 +120,8 @@ def main() -> None:
         # The simulations take turns, so that each has had its share whenever a mutation's time is up.
         runs = [run for _, run in sorted((each for one in baselines for each in one), key=lambda each: each[0])]
         print(f"{len(runs)} seeds pass without a mutation", flush=True)
-        for number, verdict in enumerate(pool.map(lambda number: verdict_on(number, runs, args.give_up), range(len(sample)))):
+        verdicts = pool.map(lambda number: verdict_on(number, runs, args.give_up, args.no_effect_after), range(len(sample)))
+        for number, verdict in enumerate(verdicts):
             counts[verdict] += 1
             print(f"{verdict:9} {number:3} {sample[number]}", flush=True)
     for folder, lines in scratch.covered_lines(paths).items():
