@@ -102,8 +102,8 @@ def aarch64(assets, folder):
     programs = folder / ("rustqueue-" + VERSION) / "bin"
     for program in programs.iterdir():
         printed = chroot.run([*emulator.split(), program, "--version"])
-        expected = ["nsqd", "v1.3.0+rustqueue." + VERSION] if program.name == "rustqueue-nsqd" else [program.name, VERSION]
-        need(printed.split(" (built")[0].split() == expected, "%s --version printed %r" % (program.name, printed))
+        expected = f"nsqd v1.3.0 (built w/rustqueue{VERSION})" if program.name == "rustqueue-nsqd" else f"{program.name} {VERSION}"
+        need(printed.strip() == expected, "%s --version printed %r" % (program.name, printed))
     survives_sigkill("%s%s/rustqueued" % (emulator, programs), folder)
     finds_its_page("%s%s/rustqueue-console" % (emulator, programs))
 
