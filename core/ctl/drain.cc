@@ -47,7 +47,7 @@ void Drain::on_answer(Answer answer, Now now) {
   if (command_.format == Format::json) {
     session_.terminal.print(pretty(answer.document));
   } else if (command_.action == Action::drain_end) {
-    session_.terminal.say(answer.broker + " accepts publishes and delivers messages again");
+    session_.terminal.say(answer.broker + " is no longer draining or frozen");
   } else {
     session_.terminal.say(fmt::format("{} refuses publishes{}; it has {}, {} of them in flight", answer.broker,
                                       command_.freeze ? " and has stopped deliveries" : "",

@@ -27,7 +27,6 @@ std::optional<Finding> Diagnoser::judge_broker(const BrokerReport& broker) const
   const std::string show_pods = options_.kubernetes ? "brokers" : "";
   if (broker.health == nullptr) return about(broker, kCritical, "broker_unreachable", quoting({}, broker.error), show_pods);
   const wire::Health& health = *broker.health;
-  if (health.disk_pressure) return judge_disk(broker);
   if (!health.storage_healthy)
     return about(broker, kCritical, "storage_unhealthy",
                  say("its storage has failed; its log says how", "其存储发生故障，详情见其日志"), show_pods);
@@ -40,23 +39,30 @@ std::optional<Finding> Diagnoser::judge_broker(const BrokerReport& broker) const
     return about(broker, kWarning, "broker_draining",
                  say("it is draining: it delivers its backlog but accepts no publishes", "它继续投递积压的消息，但不接受发布"),
                  undrain);
-  if (!health.fences_ready)
-    return about(broker, kCritical, "broker_fences_stale",
-                 say("it refuses all clients until a Console with management sends it the list of deleted names; start that "
-                     "Console, or turn off security.console_management_enabled",
-                     "请启动启用了管理功能的 Console，或关闭 security.console_management_enabled"));
-  if (!health.process_ready || !health.publish_ready || !health.consume_ready)
+  const bool explained = health.disk_pressure || !health.fences_ready;  // by judge_disk() or judge_fences()
+  if (!explained && (!health.process_ready || !health.publish_ready || !health.consume_ready))
     return about(
         broker, kCritical, "broker_not_ready",
         say("it is not ready to serve clients; its /v1/health says why", "它还不能为客户端提供服务，原因见其 /v1/health"),
         show_pods);
-  if (health.bootstrap_extension_ended)
-    return about(broker, kWarning, "bootstrap_extension_ended",
-                 say("it has had no complete answer from discovery for too long, so a Channel that exists only on other Brokers "
-                     "may miss messages",
-                     "它长时间未得到发现服务的完整应答，只存在于其他 Broker 上的 Channel 可能会漏收消息"),
-                 show_pods);
-  return judge_disk(broker);
+  return std::nullopt;
+}
+
+std::optional<Finding> Diagnoser::judge_fences(const BrokerReport& broker) const {
+  if (broker.health == nullptr || broker.health->fences_ready) return std::nullopt;
+  return about(broker, kCritical, "broker_fences_stale",
+               say("it refuses all clients until a Console with management sends it the list of deleted names; start that "
+                   "Console, or turn off security.console_management_enabled",
+                   "请启动启用了管理功能的 Console，或关闭 security.console_management_enabled"));
+}
+
+std::optional<Finding> Diagnoser::judge_extension(const BrokerReport& broker) const {
+  if (broker.health == nullptr || !broker.health->bootstrap_extension_ended) return std::nullopt;
+  return about(broker, kWarning, "bootstrap_extension_ended",
+               say("it has had no complete answer from discovery for too long, so a Channel that exists only on other Brokers "
+                   "may miss messages",
+                   "它长时间未得到发现服务的完整应答，只存在于其他 Broker 上的 Channel 可能会漏收消息"),
+               options_.kubernetes ? "brokers" : "");
 }
 
 std::optional<Finding> Diagnoser::judge_level(const BrokerReport& broker) const {

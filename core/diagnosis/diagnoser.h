@@ -37,8 +37,10 @@ class Diagnoser {
 
   std::optional<Finding> judge_outage() const;
   std::optional<Finding> judge_broker(const BrokerReport& broker) const;
+  std::optional<Finding> judge_fences(const BrokerReport& broker) const;
+  std::optional<Finding> judge_extension(const BrokerReport& broker) const;
   std::optional<Finding> judge_level(const BrokerReport& broker) const;
-  std::optional<Finding> judge_disk(const BrokerReport& broker) const;  // which has responded
+  std::optional<Finding> judge_disk(const BrokerReport& broker) const;
   std::optional<Finding> judge_topics_file(const BrokerReport& broker) const;
   std::optional<Finding> judge_declared(const BrokerReport& broker) const;
   std::optional<Finding> judge_evictions(const BrokerReport& broker) const;

@@ -63,9 +63,12 @@ Diagnoser::Diagnoser(std::span<const BrokerReport> brokers, std::span<const Topi
 std::vector<Finding> Diagnoser::run() {
   std::vector<Finding> out;
   if (std::optional<Finding> outage = judge_outage()) out.push_back(std::move(*outage));
+  // Each cause with a cure of its own is a finding of its own. A full disk, for example, cannot be cured by consumers while the
+  // Broker is also frozen.
   for (const BrokerReport& broker : brokers_)
     for (std::optional<Finding> finding :
-         {judge_broker(broker), judge_evictions(broker), judge_declared(broker), judge_level(broker), judge_topics_file(broker)})
+         {judge_fences(broker), judge_broker(broker), judge_disk(broker), judge_extension(broker), judge_evictions(broker),
+          judge_declared(broker), judge_level(broker), judge_topics_file(broker)})
       if (finding) out.push_back(std::move(*finding));
   for (const Topic& topic : topics_) {
     judge_limit(topic);

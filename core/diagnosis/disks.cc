@@ -92,6 +92,7 @@ Text users_of(const Space& space, const wire::Health& health) {
 }  // namespace
 
 std::optional<Finding> Diagnoser::judge_disk(const BrokerReport& broker) const {
+  if (broker.health == nullptr) return std::nullopt;
   const wire::Health& health = *broker.health;
   const Space space = space_on(broker.name, topics_);
   if (!health.disk_pressure && !nearly_full(health.volume, space)) return std::nullopt;

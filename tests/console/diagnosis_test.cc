@@ -1,6 +1,8 @@
 // Each incident on three real Brokers gets its diagnosis, both from the Console and from an Examination as `doctor` makes it.
 #include <fmt/format.h>
 
+#include <set>
+
 #include "core/diagnosis/examination.h"
 #include "sim/broker/harness.h"
 #include "tests/console/incidents.h"
@@ -231,6 +233,29 @@ TEST(Diagnosis, AnOutageComesFirstWhateverItsCauses) {
   const diagnosis::Finding rollout = diagnosis::diagnose(lone, {}, {.kubernetes = true}).at(0);
   EXPECT_EQ(rollout.fix, "rustqueuectl status");
   EXPECT_NE(rollout.detail.find("every rollout"), std::string::npos) << rollout.detail;
+}
+
+TEST(Diagnosis, NoCauseOfABrokerHidesAnother) {
+  for (unsigned causes = 0; causes < 32; ++causes) {
+    wire::Health ill;
+    std::multiset<std::string_view> expected;
+    const auto has = [&](unsigned bit, std::string_view code) {
+      if ((causes & bit) != 0) expected.insert(code);
+      return (causes & bit) != 0;
+    };
+    ill.disk_pressure = has(1, "disk_pressure");
+    ill.fences_ready = !has(2, "broker_fences_stale");
+    ill.bootstrap_extension_ended = has(4, "bootstrap_extension_ended");
+    ill.frozen = has(8, "broker_frozen");
+    ill.draining = ill.frozen || has(16, "broker_draining");
+    ill.consume_ready = ill.fences_ready && !ill.frozen;
+    ill.publish_ready = ill.consume_ready && !ill.disk_pressure && !ill.draining;
+    const wire::Health well;
+    const diagnosis::BrokerReport reports[] = {{"a", &ill}, {"b", &well}};
+    std::multiset<std::string_view> found;
+    for (const diagnosis::Finding& finding : diagnosis::diagnose(reports, {}, {})) found.insert(finding.code);
+    EXPECT_EQ(found, expected) << causes;
+  }
 }
 
 TEST_F(Incidents, AFrozenBrokerIsReportedAndASilentOneMakesTheChannelUnknown) {

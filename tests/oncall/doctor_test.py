@@ -154,8 +154,9 @@ def test_a_filling_disk_is_reported_with_the_channel_that_holds_it(cluster):
 def test_each_broker_incident_gets_its_diagnosis(cluster):
     expected = [incident(cluster) for incident in incidents.BROKER_INCIDENTS]
     found = findings(cluster)
-    assert set(expected) <= set(found), sorted(found)
-    apply_fix(cluster, found[expected[0]])
+    assert {*expected, ("disk_pressure", expected[2][1])} <= set(found), [key for key in found if "/" not in key[1]]
+    undrained = apply_fix(cluster, found[expected[0]])
+    assert b"no longer draining or frozen" in undrained.stdout + undrained.stderr, undrained
     assert request(expected[0][1], "GET", "/v1/health")[0] == 200, "the frozen Broker is not back"
     until("discovery drops the dead Broker", lambda: len(request(cluster.lookup, "GET", "/v1/brokers")[1].get("producers", [0] * 3)) < 3)
     for command in ("topic pause stranded", "topics", "brokers", "clients", "doctor --interval 1s"):

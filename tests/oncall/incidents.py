@@ -226,9 +226,10 @@ def killed_broker(cluster):
 
 
 def stale_fences(cluster):
-    """A Broker restarts with Console management enabled, and no Console sends it the fences."""
+    """A Broker restarts with Console management enabled, and no Console sends it the fences. Its disk is short too."""
     broker = cluster.brokers[0]
-    broker.restart({"security": {"console_management_enabled": True, "console_token_file": "console.token"}})
+    broker.restart({"security": {"console_management_enabled": True, "console_token_file": "console.token"},
+                    "storage": {"min_free_bytes": 1 << 60}})
     return "broker_fences_stale", broker.address
 
 
