@@ -22,6 +22,7 @@ struct OpenOptions {
   std::uint64_t max_topics = 10'000;
   std::int64_t pid = 0;             // written into the lock file
   bool read_only = false;           // --verify: shares the lock, changes nothing, goes on after a Topic's fault
+  bool reads_sealed = false;        // --verify: also reads every byte of the sealed segments, as a scrub does
   bool locked = false;              // the caller holds the lock
   SpaceReserve* reserve = nullptr;  // for a volume without a free byte
   std::uint64_t journal_bytes = 64ull << 20;

@@ -20,6 +20,7 @@
 #include "core/storage/paths.h"
 #include "core/storage/replayed_disk.h"
 #include "core/storage/script.h"
+#include "core/storage/segment_check.h"
 #include "core/storage/tail_sync.h"
 #include "core/storage/topic_recovery.h"
 #include "core/storage/topic_repair.h"
@@ -98,6 +99,8 @@ class Opener::Impl {
     bool retired = false;  // there are not enough file handles for so many lanes
     std::size_t plan = 0;
     std::unique_ptr<TopicRecovery> recovery;
+    std::unique_ptr<SegmentCheck> check;
+    std::size_t next_sealed = 0;  // of the plan's segments, for the next check
     std::unique_ptr<TailSync> tail;
     std::unique_ptr<TopicRepair> repair;
   };
@@ -155,6 +158,8 @@ class Opener::Impl {
   bool give_work(Lane& lane);
   void on_lane(io::Op& op);
   void end_recovery(Lane& lane);
+  bool begin_check(Lane& lane);  // False when no sealed segment of its Topic is left to read.
+  void end_check(Lane& lane);
   void retire(Lane& lane);
   void check_topic_count();
   void check_ids();

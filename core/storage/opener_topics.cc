@@ -124,6 +124,11 @@ void Opener::Impl::on_lane(io::Op& op) {
   if (lane.recovery) {
     if (!lane.recovery->poll({lane.replayed, op})) return;
     end_recovery(lane);
+    if (begin_check(lane)) return;
+  } else if (lane.check) {
+    if (!lane.check->poll({lane.replayed, op})) return;
+    end_check(lane);
+    if (begin_check(lane)) return;
   } else {
     if (!lane.tail->poll({host_.disk, op})) return;
     if (lane.tail->fault()) add_fault(*lane.tail->fault());
@@ -158,7 +163,33 @@ void Opener::Impl::end_recovery(Lane& lane) {
     readable_[lane.plan] = true;
   }
   lane.recovery.reset();
+  lane.next_sealed = 0;
   ++topics_done_;
+}
+
+// A recovery takes a sealed segment's summary from its sidecar. It has read only the segments whose sidecar must be written.
+bool Opener::Impl::begin_check(Lane& lane) {
+  const TopicPlan& plan = plans_[lane.plan];
+  if (!options_.reads_sealed || plan.kind != TopicPlan::Kind::open || io::planted(host_, "verify_trusts_sidecars")) return false;
+  while (lane.next_sealed < plan.image.sealed.size()) {
+    const SegmentInfo& segment = plan.image.sealed[lane.next_sealed++];
+    if (std::ranges::find(plan.sidecars, segment.base) != plan.sidecars.end()) continue;
+    const std::string folder = plan.dir + "/segments/";
+    lane.check = std::make_unique<SegmentCheck>();
+    lane.check->begin(folder + segment_file_name(segment.base), folder + sidecar_file_name(segment.base), segment);
+    RQ_CHECK(!lane.check->poll({lane.replayed, lane.op}));
+    return true;
+  }
+  return false;
+}
+
+void Opener::Impl::end_check(Lane& lane) {
+  if (lane.check->fault()) add_fault(*lane.check->fault());
+  if (lane.check->out_of_handles()) {
+    advise("Raise the limit on open files");
+    add_fault({plans_[lane.plan].dir, std::nullopt, "a sealed segment was not checked, because no file descriptor was free"});
+  }
+  lane.check.reset();
 }
 
 void Opener::Impl::on_repair(void* self) {

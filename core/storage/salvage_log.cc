@@ -102,9 +102,16 @@ class Planner {
 
   Position next_position(const ScannedSegment& file) const { return std::max(file.last_position, last_position_) + 1; }
 
-  static std::string positions_lost(const ScannedSegment& file) {
-    if (file.first_position == 0) return "";
-    return fmt::format(" (positions {} to {} are lost)", file.first_position, file.last_position);
+  // Without a readable message in the file, only its neighbours tell which positions it may have had.
+  std::string positions_lost(const ScannedSegment& file) const {
+    if (file.first_position != 0) return fmt::format(" (positions {} to {} are lost)", file.first_position, file.last_position);
+    if (!file.fault) return "";
+    const auto next = std::ranges::find_if(
+        files_, [&](const ScannedSegment& each) { return each.base > file.base && each.first_position > last_position_; });
+    const std::string after = last_position_ == 0 ? "" : fmt::format(" after position {}", last_position_);
+    const std::string before =
+        next == files_.end() ? "" : fmt::format("{} before position {}", after.empty() ? "" : " and", next->first_position);
+    return fmt::format("; all its messages are lost{}{}{}", after.empty() && before.empty() ? "" : ", which came", after, before);
   }
 
   std::string loss_of_cut(const ScannedSegment& file, bool last) const {

@@ -39,6 +39,7 @@ int verify_directory(const std::string& path) {
   open.data_path = path;
   open.node_id = 0;
   open.read_only = true;
+  open.reads_sealed = true;
   open.pid = real::process_id();
   Verify program(ports.host(), open);
   run(ports, program, {.server = false});

@@ -36,7 +36,10 @@ struct SalvageTool final : OfflineTool {
 };
 
 struct VerifyTool final : OfflineTool {
-  explicit VerifyTool(io::Host& host) : opener(host, {.data_path = "data", .node_id = 0, .read_only = true}) { opener.start(); }
+  explicit VerifyTool(io::Host& host)
+      : opener(host, {.data_path = "data", .node_id = 0, .read_only = true, .reads_sealed = true}) {
+    opener.start();
+  }
   void settle(Now) override {
     if (!opener.done()) return;
     const storage::VerifyReport found = storage::verify_report(opener);

@@ -106,7 +106,7 @@ class DamageTrial {
  private:
   std::string follow_the_manual(const DamageSite::Report& verified, const std::string& ended) {
     const std::string directory = damage_.path.substr(0, damage_.path.rfind('/'));
-    if (!ended.empty() && verified.ok && !site_.logged("serving", "")) return "D1 --verify passes, and the Broker ends: " + ended;
+    if (!ended.empty() && verified.ok) return "D1 --verify passes, and the Broker ends: " + ended;
     if (!ended.empty() && !has_text(ended, directory)) return "D1 the Broker ends and does not name the file: " + ended;
     const bool needs_salvage = !ended.empty() || site_.logged("storage_damage", directory);
     reported_ = needs_salvage || site_.logged("storage_repair", damage_.path);

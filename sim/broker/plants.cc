@@ -37,6 +37,7 @@ const std::vector<Plant>& plants() {
       {"trust_the_disk", "a body's checksum is not looked at",
        "rot_ms=100 segment_bytes=700 body_bytes=600 body_bytes_max=400 entry_cache_bytes=1 think_ms=400", 60},
       {"keep_quiet_about_damage", "a start does not report lost files and lost messages", "damages=20 think_ms=400", 20},
+      {"verify_trusts_sidecars", "--verify does not read the sealed segments", "damages=20 think_ms=400", 20},
       {"late_channel_starts_empty", "a later Channel misses the bootstrap window",
        "late_channel_ms=2000 bootstrap_s=90 clock_step_ms=0", 60},
       {"keep_the_expired", "messages outlive their TTL",

@@ -77,9 +77,9 @@ class Machine {
     process.kill();
   }
   Opened verify() {
-    options.read_only = true;
+    options.read_only = options.reads_sealed = true;
     Opened out = open();
-    options.read_only = false;
+    options.read_only = options.reads_sealed = false;
     return out;
   }
 

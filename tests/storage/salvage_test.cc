@@ -123,10 +123,30 @@ TEST(Salvage, ABadFirstRecordSetsItsSegmentAside) {
   put_log(machine);
   const std::string path = kPaths.segment("events", 7);
   machine.put(path, flipped(machine.content(path), 60, 3));
-  EXPECT_TRUE(salvage(machine).ok);
+  const Salvaged done = salvage(machine);
+  EXPECT_TRUE(done.ok);
+  EXPECT_NE(done.report.find("all its messages are lost, which came after position 6 and before position 10"), std::string::npos)
+      << done.report;
   EXPECT_TRUE(machine.disk.exists(path + ".salvage"));
   EXPECT_FALSE(machine.disk.exists(path));
   EXPECT_EQ(stored(machine.open().topic("events")), all_but({7, 8, 9}));
+}
+
+TEST(Salvage, VerifyNamesEverySealedSegmentThatSalvageWouldRepair) {
+  Machine machine;
+  put_log(machine);
+  for (const LogIndex base : {1, 7}) {
+    const std::string path = kPaths.segment("events", base);
+    machine.put(path, flipped(machine.content(path), machine.content(path).find("body-"), 0));
+  }
+  const Opened verified = machine.verify();
+  ASSERT_EQ(verified.faults.size(), 2u) << verified.report;
+  EXPECT_TRUE(verified.faults[0].file.ends_with(segment_file_name(1)));
+  EXPECT_TRUE(verified.faults[1].file.ends_with(segment_file_name(7)));
+  EXPECT_NE(verified.faults[1].what.find("(position 7)"), std::string::npos) << verified.report;
+  const Salvaged done = salvage(machine);
+  EXPECT_NE(done.report.find("all its messages are lost, which came before position 4"), std::string::npos) << done.report;
+  EXPECT_TRUE(machine.verify().faults.empty());
 }
 
 TEST(Salvage, AMissingSegmentInTheMiddleIsBridged) {
