@@ -180,7 +180,7 @@ TEST_F(Snapshots, AChannelThatNobodyConsumesIsToldAfterTenMinutes) {
   EXPECT_EQ(kube::text_at(kube::list_at(now, {"anomalies"})[0], {"channel"}), "c");
 }
 
-TEST_F(Snapshots, EachBrokerHasItsWorstTroubleAlone) {
+TEST_F(Snapshots, EachTroubleOfABrokerIsAnAnomaly) {
   Told full, broken;
   full.pressure = true;
   full.healthy = false;
@@ -190,7 +190,7 @@ TEST_F(Snapshots, EachBrokerHasItsWorstTroubleAlone) {
   std::string codes;
   for (const kube::Json& anomaly : kube::list_at(now, {"anomalies"}))
     codes += std::string(kube::text_at(anomaly, {"code"})) + " ";
-  EXPECT_EQ(codes, "disk_pressure storage_unhealthy broker_unreachable ");
+  EXPECT_EQ(codes, "storage_unhealthy disk_pressure storage_unhealthy broker_unreachable ");
 }
 
 TEST(Observations, ADocumentThatIsNoneSaysWhatIsWrong) {
