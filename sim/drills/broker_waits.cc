@@ -69,4 +69,20 @@ void an_ephemeral_topic_waits_for_its_first_channel(BrokerScene& s) {
   s.post("/topic/delete?topic=t%23ephemeral");
 }
 
+void an_ephemeral_channel_waits_for_its_last_consumer(BrokerScene& s) {
+  s.start();
+  const Number count = s.draw(1, 9);
+  Client &leaving = s.consumer(s.draw(0, 9), "", "c#ephemeral"), &staying = s.consumer(0, "", "c#ephemeral");
+  s.publish(count);
+  s.take(leaving);
+  leaving.close();
+  s.pass(kAtOnce);
+  s.shows({{"channels", 1}});
+  staying.rdy(10);
+  s.equal(s.finish_all(staying), count, "messages for the consumer that stayed");
+  staying.close();
+  s.pass(kAtOnce);
+  s.shows({{"channels", 0}});
+}
+
 }  // namespace rq::sim::drills

@@ -75,6 +75,7 @@ namespace rq::sim::drills {
   X(BrokerScene, a_channel_resumes_when_another_frees_the_gap_budget) \
   X(BrokerScene, a_declared_channel_returns_after_its_fence) \
   X(BrokerScene, an_ephemeral_topic_waits_for_its_first_channel) \
+  X(BrokerScene, an_ephemeral_channel_waits_for_its_last_consumer) \
   X(ProxyScene, requests_find_their_route) \
   X(ProxyScene, bad_requests_are_refused) \
   X(ProxyScene, a_slow_reader_holds_the_budget) \
