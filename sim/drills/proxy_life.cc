@@ -10,10 +10,12 @@ namespace rq::sim::drills {
 void discovery_fails(ProxyScene& s) {
   s.start(2);
   Client& client = s.producer("{}");
+  const auto polls = [&] { return s.metric("proxy", "proxy_discovery_poll_duration_seconds_count"); };
+  const Number polls_of_the_start = polls();
   s.caches[0].heads.clear();
   s.pass(10'000);
   s.between(std::ssize(s.caches[0].heads), 4, 11, "requests to discovery in 10 s");
-  s.between(s.metric("proxy", "proxy_discovery_poll_duration_seconds_count"), 6, 7, "polls");
+  s.between(polls() - polls_of_the_start, 4, 6, "polls in 10 s");
   const ProxyScene::Responses good = s.cached[0];
   const Number how = s.draw(0, 3);
   for (std::size_t i = 0; i < 2; ++i) {
