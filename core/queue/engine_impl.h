@@ -31,10 +31,10 @@ struct Engine::Impl {
 
   io::Host& host;
   EngineOptions options;
-  std::unique_ptr<storage::Opener> opener;
   io::FileId lock = io::FileId::none;
   storage::BrokerImage identity;
   Shared shared{host, options, options.write_handles_max};
+  std::unique_ptr<storage::Opener> opener;  // It is destroyed first, because its scripts may wait for the reserve in `shared`.
   TopicTable topics{shared, identity.without_manifest};
   OtherOwners other_owners{shared, topics};
 
