@@ -25,7 +25,7 @@ void Endpoint::try_read(EndpointOwner& owner) {
 }
 
 void Endpoint::try_write(EndpointOwner& owner) {
-  const Step step = socket.send(pieces);
+  const Step step = socket.send({pieces.data(), pieces.size()});
   if (!step.done) return;
   writing = false;
   pieces.clear();

@@ -6,6 +6,7 @@
 //  I3 One thread owns an endpoint at a time. The loop may fill `pieces` of the next write while none waits.
 #pragma once
 
+#include <boost/container/small_vector.hpp>
 #include <memory>
 #include <vector>
 
@@ -38,7 +39,7 @@ struct alignas(64) Endpoint {  // a cache line of its own: its neighbours belong
   bool starved = false;  // the read could go on, but there was no chunk; kept by the owner
   bool unread = false;   // there may be input that nobody asked for; kept by the owner
   std::uint32_t slot = 0;
-  std::vector<iovec> pieces;  // of the write that waits
+  boost::container::small_vector<iovec, 2> pieces;  // of the write that waits
 
   void ready(std::uint32_t events, EndpointOwner& owner);
   void try_read(EndpointOwner& owner);

@@ -1,12 +1,15 @@
 #include "io/real/loop.h"
 
 #include <linux/futex.h>
+#include <sys/eventfd.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
+#include <sys/timerfd.h>
 #include <time.h>
 #include <unistd.h>
 
-#include <asio/post.hpp>
+#include <algorithm>
+#include <utility>
 
 #include "io/real/clock.h"
 #include "io/real/disk.h"
@@ -16,15 +19,23 @@
 namespace rq::real {
 namespace {
 
-constexpr unsigned kBusyStepsMax = 64;   // turns without a wait before Asio is asked for signals
-constexpr unsigned kUnseenStepsMax = 2;  // turns in which the sockets may go unseen because Asio watches them
+// The turn that takes input is followed by one that learns of its writes. A look between them would rarely find anything.
+constexpr unsigned kUnseenTurnsMax = 2;
+constexpr unsigned kUnseenTurnsWithThreads = 64;  // The loop's own sockets are then only listeners and connects.
+
+timespec timespec_of(Instant at) { return {at.ns / kSecond, at.ns % kSecond}; }
 
 }  // namespace
 
-Loop::Loop() = default;
+Loop::Loop()
+    : bell_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)), timer_(::timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK)) {
+  RQ_CHECK(bell_ >= 0 && timer_ >= 0);
+}
 
 Loop::~Loop() {
   if (sockets_.is_open()) sockets_.release();  // the set belongs to the net
+  ::close(bell_);
+  ::close(timer_);
 }
 
 Instant Loop::now() const noexcept { return monotonic_now(); }
@@ -41,67 +52,83 @@ void Loop::attach(io::Turn& turn, Pool& pool, RealDisk& disk, RealNet& net) {
   disk_ = &disk;
   net_ = &net;
   sockets_.assign(net.fd());
+  net.end_waits_on(bell_);
+  net.end_waits_on(timer_);
   ::prctl(PR_SET_TIMERSLACK, 1, 0, 0, 0);  // 50 us otherwise, nearly as much as gather() waits
 }
 
 void Loop::wake() {
   const std::uint32_t rest = rest_.exchange(kAwake);
-  if (rest == kWaiting) asio::post(context_, [] {});
+  if (rest == kWaiting) RQ_CHECK(::eventfd_write(bell_, 1) == 0);
   if (rest == kGathering) ::syscall(SYS_futex, &rest_, FUTEX_WAKE_PRIVATE, 1, nullptr, nullptr, 0);
 }
 
-bool Loop::collect() {
-  // While the watch on the sockets is armed, the next wait ends at once if they have something: what woke the loop was the pool
-  // or a network thread. With those the loop's own sockets are listeners and connects, for which the look at signals is enough.
-  const bool unseen = sockets_armed_ && (net_->threaded() || unseen_steps_ < kUnseenStepsMax);
-  unseen_steps_ = unseen ? unseen_steps_ + 1 : 0;
-  const bool more = !unseen && net_->collect();
+bool Loop::step(io::Shard& shard, Instant limit) {
+  const bool gathers = net_->take_midway() && !turn_->pending() && !poked_;
+  if (gathers) gather();
   net_->collect_results();
   if (pool_->has_finished()) {
     pool_->finish_all();
     disk_->flush();  // calls that waited behind the finished ones
   }
-  return more;
-}
-
-bool Loop::step(io::Shard& shard, Instant limit) {
-  if (net_->take_midway() && !turn_->pending() && !poked_) gather();
-  collect();
-  const bool timed = deadline_ != Instant::never() || net_->next_deadline() != Instant::never();
-  const Instant at = timed ? now() : Instant{};
-  if (timed) net_->expire(at);
-  if (turn_->pending() || poked_ || deadline_ <= at) {
+  const Instant at = now();
+  poll_asio(at);
+  if (gathers || needs_a_look(at)) look_at_sockets();
+  net_->expire(at);
+  if (has_turn(at)) {
     poked_ = false;
+    ++unseen_turns_;
     turn_->run(shard);
     disk_->flush();
     net_->flush();
-    if (++busy_steps_ >= kBusyStepsMax) {
-      busy_steps_ = 0;
-      context_.poll();
-    }
     return true;
   }
-  busy_steps_ = 0;
   if (net_->relaying()) return false;
+  if (timer_at_ <= at) timer_at_ = Instant::never();
   wait(std::min({deadline_, net_->next_deadline(), limit}));
   return false;
 }
 
+bool Loop::has_turn(Instant at) const { return turn_->pending() || poked_ || deadline_ <= at; }
+
+// Input that is there counts before a deadline does. Without a turn the loop waits, and the wait is its look.
+bool Loop::needs_a_look(Instant at) const {
+  if (net_->relaying()) return true;
+  if (std::min(deadline_, net_->next_deadline()) <= at) return unseen_turns_ > 0;
+  return has_turn(at) && unseen_turns_ >= (net_->threaded() ? kUnseenTurnsWithThreads : kUnseenTurnsMax);
+}
+
+void Loop::look_at_sockets() {
+  net_->collect();
+  unseen_turns_ = 0;
+}
+
+void Loop::poll_asio(Instant at) {
+  if (at < polled_ + kBusyMs * kMillisecond) return;
+  polled_ = at;
+  context_.poll();
+}
+
 void Loop::wait(Instant until) {
-  if (!sockets_armed_) {
-    sockets_armed_ = true;
-    sockets_.async_wait(asio::posix::descriptor_base::wait_read, [this](std::error_code) { sockets_armed_ = false; });
-  }
   arm_timer(until);
   net_->flush();  // what was called outside a turn
   rest_.store(kWaiting);
-  if (!turn_->pending() && !pool_->has_finished() && !net_->has_results()) context_.run_one();
+  if (!turn_->pending() && !pool_->has_finished() && !net_->has_results()) {
+    unseen_turns_ = 0;
+    if (!net_->collect(kBusyMs)) wait_in_asio();
+  }
   rest_.store(kAwake);
 }
 
+void Loop::wait_in_asio() {
+  if (!std::exchange(sockets_armed_, true))
+    sockets_.async_wait(asio::posix::descriptor_base::wait_read, [this](std::error_code) { sockets_armed_ = false; });
+  context_.run_one();
+  look_at_sockets();
+}
+
 void Loop::gather() {
-  const Instant until = std::min({now() + kGatherNs, deadline_, net_->next_deadline()});
-  const timespec at{until.ns / kSecond, until.ns % kSecond};
+  const timespec at = timespec_of(std::min({now() + kGatherNs, deadline_, net_->next_deadline()}));
   rest_.store(kGathering);
   if (!pool_->has_finished()) {
     ::syscall(SYS_futex, &rest_, FUTEX_WAIT_BITSET_PRIVATE, kGathering, &at, nullptr, FUTEX_BITSET_MATCH_ANY);
@@ -113,10 +140,8 @@ void Loop::arm_timer(Instant until) {
   // A timer that ends too early costs one idle step; moving it costs a system call each time.
   if (until >= timer_at_) return;
   timer_at_ = until;
-  timer_.expires_at(asio::steady_timer::time_point(std::chrono::nanoseconds(until.ns)));
-  timer_.async_wait([this](std::error_code failed) {
-    if (!failed) timer_at_ = Instant::never();
-  });
+  const itimerspec once{.it_interval = {}, .it_value = timespec_of(std::max(until, Instant{1}))};  // 0 would disarm it
+  RQ_CHECK(::timerfd_settime(timer_, TFD_TIMER_ABSTIME, &once, nullptr) == 0);
 }
 
 }  // namespace rq::real

@@ -1,16 +1,17 @@
-// The event loop: it collects what happened, runs turns while there is something to deliver, and otherwise waits in Asio for a
-// socket, a worker, the deadline or a signal. One thread; only wake() may be called from others.
+// The event loop: it collects what happened, runs turns while there is something to deliver, and otherwise waits for a socket,
+// a worker, the deadline or a signal. One thread; only wake() may be called from others.
 //
 //  I1 A turn runs when an Op is pending, when the deadline has come, or when somebody asked for one (poke), and never otherwise.
 //  I2 Workers cost at most one wake-up per wait, and none while the loop is busy.
 //  I3 Behind a turn in which every peer stopped inside a command, the sockets rest for kGatherNs, so that its pieces cost one
 //     look together; workers and deadlines end the rest at once.
+//  I4 The bell of the workers and the timer are in the epoll set of the sockets. A busy loop waits in that set itself, with one
+//     system call, and polls Asio's signals and timers every kBusyMs. After kBusyMs without an event it waits in Asio for both.
 #pragma once
 
 #include <asio/executor_work_guard.hpp>
 #include <asio/io_context.hpp>
 #include <asio/posix/stream_descriptor.hpp>
-#include <asio/steady_timer.hpp>
 #include <atomic>
 #include <functional>
 
@@ -25,6 +26,7 @@ class Pool;
 class Loop final : public io::Clock, public io::Waker {
  public:
   static constexpr std::int64_t kGatherNs = 80'000;  // docs/contributing/architecture.md
+  static constexpr int kBusyMs = 10;
 
   Loop();
   ~Loop();
@@ -43,15 +45,19 @@ class Loop final : public io::Clock, public io::Waker {
   bool step(io::Shard& shard, Instant limit = Instant::never());
 
  private:
-  bool collect();
+  bool has_turn(Instant at) const;
+  bool needs_a_look(Instant at) const;
+  void look_at_sockets();
   void wait(Instant until);
+  void wait_in_asio();
+  void poll_asio(Instant at);
   void gather();
   void arm_timer(Instant until);
 
   asio::io_context context_{1};
   asio::executor_work_guard<asio::io_context::executor_type> work_{context_.get_executor()};
-  asio::steady_timer timer_{context_};
   asio::posix::stream_descriptor sockets_{context_};
+  const int bell_, timer_;  // an eventfd and a timerfd
   io::Turn* turn_ = nullptr;
   Pool* pool_ = nullptr;
   RealDisk* disk_ = nullptr;
@@ -60,8 +66,8 @@ class Loop final : public io::Clock, public io::Waker {
   Instant timer_at_ = Instant::never();  // what timer_ is armed for
   bool sockets_armed_ = false;
   bool poked_ = true;
-  unsigned unseen_steps_ = 0;
-  unsigned busy_steps_ = 0;
+  Instant polled_{};                                      // Asio
+  unsigned unseen_turns_ = 0;                             // since the last look at the sockets
   enum : std::uint32_t { kAwake, kWaiting, kGathering };  // what wake() has to do
   std::atomic<std::uint32_t> rest_{kAwake};
 };

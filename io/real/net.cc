@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <utility>
 
+#include "core/base/prefetch.h"
 #include "io/real/errors.h"
 #include "io/real/net_thread.h"
 #include "io/real/unix_socket.h"
@@ -36,6 +37,7 @@ const RealNet::Slot* RealNet::find(io::StreamId id) const {
   const std::uint32_t index = index_of(id);
   if (index >= slots_.size()) return nullptr;
   const Slot& slot = slots_[index];
+  prefetch_object(&slot);
   const bool open = slot.kind != Kind::free && slot.kind != Kind::closing;
   return open && make_id(slot.generation, index) == id ? &slot : nullptr;
 }
@@ -88,7 +90,8 @@ void RealNet::closed(Endpoint& endpoint) {
   Slot& slot = slot_of(endpoint);
   RQ_CHECK(slot.read == nullptr && slot.write == nullptr && slot.handshake == nullptr && slot.entry == nullptr &&
            slot.dial == nullptr);
-  endpoint.pieces = {};
+  endpoint.pieces.clear();
+  endpoint.pieces.shrink_to_fit();
   slot.fd = -1;
   slot.kind = Kind::free;
   ++slot.generation;
@@ -138,7 +141,7 @@ void RealNet::write_some(io::Op& op, io::StreamId id, std::span<const ConstBuf> 
   Slot* slot = find_stream(id);
   if (slot == nullptr) return stale(op, "write_some");
   RQ_CHECK(slot->write == nullptr);
-  std::vector<iovec>& unsent = slot->endpoint.pieces;
+  auto& unsent = slot->endpoint.pieces;
   unsent.clear();
   for (const ConstBuf& piece : pieces) {
     if (piece.empty()) continue;
@@ -235,18 +238,21 @@ void RealNet::handshake_done(Endpoint& endpoint, io::Error error, std::unique_pt
 
 // ---- readiness, deadlines, threads
 
-bool RealNet::collect() {
+void RealNet::end_waits_on(int fd) { RQ_CHECK(ready_.add(fd, static_cast<std::uint64_t>(io::StreamId::none))); }
+
+bool RealNet::collect(int wait_ms) {
   if (relaying()) collect_relays();
   epoll_event events[Readiness::kBatch];
-  const int count = ready_.take(events);
+  const int count = ready_.take(events, wait_ms);
   for (int i = 0; i < count; ++i) on_ready(static_cast<io::StreamId>(events[i].data.u64), events[i].events);
-  return count == Readiness::kBatch;
+  return count > 0;
 }
 
 void RealNet::on_ready(io::StreamId id, std::uint32_t events) {
   Slot* slot = find(id);
   if (slot == nullptr) return;
   if (slot->kind == Kind::stream) {
+    prefetch_object(slot->read);  // It arrives during the system call.
     slot->endpoint.ready(events, *this);
     return look_at_relays(*slot);
   }

@@ -71,7 +71,8 @@ class RealNet final : public io::Net, private EndpointOwner {
 
   // The loop: take what became ready, and end connects and handshakes whose deadline has come.
   int fd() const { return ready_.fd(); }
-  bool collect();  // true when there may be more
+  void end_waits_on(int fd);      // Each edge of this descriptor is an event that concerns no stream.
+  bool collect(int wait_ms = 0);  // false: there was no event, or a signal came first
   void expire(Instant now);
   Instant next_deadline() const;
   // Of the reads asked for since the last call, some wait for the rest of a command (ReadOp::midway) and none for a new one.

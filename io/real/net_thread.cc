@@ -150,7 +150,7 @@ void NetThread::run() {
 // The counterpart of flush(): whoever is second of "calls are there" and "I sleep" sees the other.
 int NetThread::wait(epoll_event (&events)[Readiness::kBatch]) {
   state_.store(unread_ > 0 || !starved_.empty() ? State::hungry : State::asleep);
-  const int count = ready_.take(events, /*wait=*/!has_calls_.load());
+  const int count = ready_.take(events, has_calls_.load() ? 0 : Readiness::kForever);
   state_.store(State::awake);
   return count;
 }

@@ -22,8 +22,8 @@ void Readiness::remove(int fd) {
   ::epoll_ctl(epoll_, EPOLL_CTL_DEL, fd, &ignored);
 }
 
-int Readiness::take(epoll_event (&events)[kBatch], bool wait) {
-  const int count = ::epoll_wait(epoll_, events, kBatch, wait ? -1 : 0);
+int Readiness::take(epoll_event (&events)[kBatch], int wait_ms) {
+  const int count = ::epoll_wait(epoll_, events, kBatch, wait_ms);
   return count < 0 ? 0 : count;
 }
 
