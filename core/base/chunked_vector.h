@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/base/check.h"
+#include "core/base/prefetch.h"
 
 namespace rq {
 
@@ -33,6 +34,9 @@ class ChunkedVector {
     return chunks_[i / kChunk][i % kChunk];
   }
   const T& back() const { return (*this)[size_ - 1]; }
+  void prefetch_back() const {
+    if (size_ > 0) prefetch_object(&back());
+  }
   void clear() {
     chunks_.clear();
     chunks_.shrink_to_fit();

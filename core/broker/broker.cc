@@ -53,6 +53,7 @@ void Broker::Impl::accept_connections(Now at) {
 
 void Broker::Impl::route(Now at) {
   engine.advance(at);
+  if (engine.events().empty()) return;
   std::swap(routing, engine.events());
   if (engine.fault() != nullptr) count_storage_errors(routing);
   sessions.route(routing, at);

@@ -25,6 +25,12 @@ class ConsumerIndex {
     return machine != nullptr && machine->consumer() == consumer ? machine : nullptr;
   }
 
+  // Without a look at the machine, which may not be in the cache. It may have ceased to be that consumer in this turn.
+  const Machine* last_known(queue::ConsumerId consumer) const {
+    const auto found = slots_.find(static_cast<std::uint64_t>(consumer));
+    return found == slots_.end() ? nullptr : table_.at(found->second);
+  }
+
   // After a subscription was answered: its consumer leads here from now on, if it has one.
   void add(std::uint32_t slot) {
     const queue::ConsumerId consumer = table_.at(slot)->consumer();

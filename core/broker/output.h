@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/prefetch.h"
 #include "core/base/slice.h"
 #include "core/nsq/frames.h"
 #include "core/queue/api/engine.h"
@@ -60,6 +61,12 @@ class Output {
   void frame(nsq::FrameType type, std::string_view payload);
   void heartbeat();
   void message(const queue::Delivery& delivery, Now now);
+
+  void prefetch() const {
+    prefetch_object(staged_.bytes.data());
+    prefetch_object(staged_.pieces.data());
+    prefetch_object(staged_.handed.data());
+  }
 
   bool empty() const { return staged_.total == 0 && writing_.total == 0; }
   bool writing() const { return writing_.total != 0; }

@@ -2,6 +2,7 @@
 
 #include "core/base/check.h"
 #include "core/base/host_port.h"
+#include "core/base/prefetch.h"
 #include "core/base/probe.h"
 #include "core/nsq/rejections.h"
 
@@ -19,6 +20,11 @@ Session::Session(SessionEnv& env, std::uint32_t slot, io::StreamId stream, Now n
   next_tick_ = now.mono + settings_.heartbeat_ms * kMillisecond;
 }
 
+void Session::prefetch() const {
+  prefetch_object(this);
+  output_.prefetch();
+}
+
 void Session::mark_dirty() {
   if (dirty) return;
   dirty = true;
@@ -28,6 +34,7 @@ void Session::mark_dirty() {
 // --- what the network brought
 
 void Session::on_read(io::ReadOp& op) {
+  prefetch_object(this);
   mark_dirty();
   Slice data = std::move(op.data);
   if (phase_ == Phase::closed) return;

@@ -60,6 +60,8 @@ class Session {
   void cut();            // closes at once
   Instant next_deadline() const;
 
+  void prefetch() const;
+
   bool closed() const { return phase_ == Phase::closed; }
   bool can_be_destroyed() const {
     return closed() && !read_.in_flight && !write_.in_flight && !tls_op_.in_flight && answers_owed() == 0 && !subscribing_;
@@ -262,6 +264,7 @@ class Session {
   std::int64_t connect_ts_ = 0;
   std::uint64_t messages_sent_ = 0, finished_ = 0, requeued_ = 0;
   std::vector<std::pair<std::string, std::uint64_t>> published_;
+  std::string published_hashes_;  // one byte for each row, so that a search compares few names
 };
 
 }  // namespace rq::broker

@@ -113,10 +113,12 @@ void Session::on_consumer_closed(const std::string& frame) {
 std::uint32_t Session::published_topic(std::string_view topic) {
   if (publish_topic_ < published_.size() && published_[publish_topic_].first == topic) return publish_topic_;
   topic_of_publish_.clear();
-  for (std::uint32_t i = 0; i < published_.size(); ++i) {
-    if (published_[i].first == topic) return i;
+  const auto hash = static_cast<char>(std::hash<std::string_view>{}(topic));
+  for (std::size_t i = published_hashes_.find(hash); i != std::string::npos; i = published_hashes_.find(hash, i + 1)) {
+    if (published_[i].first == topic) return static_cast<std::uint32_t>(i);
   }
   if (published_.size() < kPublishedTopicsMax) {
+    published_hashes_.push_back(hash);
     published_.emplace_back(topic, 0);
     return static_cast<std::uint32_t>(published_.size() - 1);
   }

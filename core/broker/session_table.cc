@@ -33,8 +33,9 @@ void SessionTable::route(queue::Events& events, Now now) {
   }
   Session* session = nullptr;  // of the latest delivery: they come in runs
   const auto find = [&](queue::ConsumerId consumer) {
-    if (session == nullptr || session->consumer() != consumer) session = consumers_.find(consumer);
-    return session;
+    if (session != nullptr && session->consumer() == consumer) return session;
+    if (const Session* likely = consumers_.last_known(consumer)) likely->prefetch();
+    return session = consumers_.find(consumer);
   };
   in_order(
       events,

@@ -103,12 +103,14 @@ Outcome Engine::publish(std::string_view topic, std::vector<Slice> bodies, std::
   Topic* found = impl.topics.find(topic);
   if (found == nullptr) {
     if (Outcome allowed = impl.topics.check_creation(topic, true); !allowed.ok()) return allowed;
+  } else {
+    found->prefetch();
   }
   if (found != nullptr && found->retiring()) return {Code::topic_retiring, "the Topic is being deleted"};
   const bool commits = !nsq::ephemeral_name(topic);
   if (commits && !impl.has_worker_for(found)) return {Code::worker_limit, "all publish workers are busy"};
   if (found == nullptr) found = &impl.topics.create(std::string(topic));
-  if (commits) found->publisher.worker.set(now.mono.ns);
+  if (commits) found->publisher.use_worker(now.mono);
   found->publisher.add({waiter, std::move(bodies), defer_ms, encoded, now.mono});
   return {};
 }
@@ -123,9 +125,15 @@ bool Engine::Impl::has_worker_for(const Topic* topic) {
 
 // Retires the worker that was used longest ago, among those that have no publish in progress and none after `used_until`.
 bool Engine::Impl::retire_worker(Instant used_until) {
-  for (const auto [used_ns, id] : shared.publish_workers) {
-    if (used_ns > used_until.ns) break;
-    Publisher& publisher = topics.at(id).publisher;
+  const TopicRanking& workers = shared.publish_workers;
+  TopicRanking::Place place{};
+  for (auto at = workers.begin(); at != workers.end() && at->key <= used_until.ns; at = workers.after(place)) {
+    place = *at;
+    Publisher& publisher = topics.at(place.topic).publisher;
+    if (publisher.worker_used().ns > place.key) {
+      publisher.worker.set(publisher.worker_used().ns);
+      continue;
+    }
     if (publisher.queued() > 0 || publisher.owes_answers()) continue;
     publisher.worker.clear();
     ++shared.metrics.publish_workers_retired;
@@ -231,7 +239,10 @@ Code Engine::finish(ConsumerId id, MessageId message, Now now) { return finish(i
 Engine::Finished Engine::finish(ConsumerId id, std::span<const MessageId> messages, Now now) {
   if (impl_->shared.fault) return {0, Code::storage};
   Consumer* consumer = impl_->shared.consumers.find(id);
-  if (consumer == nullptr || consumer->lane->removing) return {0, Code::not_in_flight};
+  if (consumer == nullptr) return {0, Code::not_in_flight};
+  consumer->lane->prefetch();
+  consumer->lane->topic().prefetch();
+  if (consumer->lane->removing) return {0, Code::not_in_flight};
   if (const Code code = impl_->access_of(*consumer, now); code != Code::ok) return {0, code};
   Channel& channel = consumer->lane->channel();
   std::size_t done = 0;

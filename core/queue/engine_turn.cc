@@ -206,12 +206,16 @@ void Engine::Impl::take_advances(Now now) {
   for (const storage::Committer::Advance& advance : advances) {
     if (advance.role == storage::Committer::Role::wal) {
       const auto lane = shared.lanes.find(advance.sub);
-      if (lane != shared.lanes.end()) lane->second->on_durable(now);
+      if (lane == shared.lanes.end()) continue;
+      lane->second->prefetch();
+      lane->second->topic().prefetch();
+      lane->second->on_durable(now);
       continue;
     }
     Topic* topic = topics.find(TopicId{advance.owner});
-    if (topic != nullptr && topic->disk() != nullptr && topic->disk()->active_log() == advance.log)
-      answered += topic->publisher.on_advance(now);
+    if (topic == nullptr) continue;
+    topic->prefetch();
+    if (topic->disk() != nullptr && topic->disk()->active_log() == advance.log) answered += topic->publisher.on_advance(now);
   }
   advances.clear();
   if (answered > 0) shared.committer.note_answered(answered, now);

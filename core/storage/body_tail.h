@@ -6,6 +6,7 @@
 #include <deque>
 #include <utility>
 
+#include "core/base/prefetch.h"
 #include "core/base/slice.h"
 #include "core/storage/types.h"
 
@@ -25,6 +26,9 @@ class BodyTail {
     const Run& run = position >= runs_.back().first ? runs_.back()
                                                     : *std::prev(std::upper_bound(runs_.begin(), runs_.end(), position, before));
     return position - run.first < run.bodies.size() ? run.bodies[position - run.first] : Slice();
+  }
+  void prefetch() const {
+    if (!runs_.empty()) prefetch_object(&runs_.back().bodies.back());
   }
   // The oldest ones.
   void drop(std::uint32_t count) {

@@ -28,6 +28,7 @@
 #include <vector>
 
 #include "core/base/histogram.h"
+#include "core/base/prefetch.h"
 #include "core/io/ports.h"
 #include "core/storage/journal_format.h"
 #include "core/storage/journal_metrics.h"
@@ -78,6 +79,7 @@ class Committer {
   std::uint64_t durable(LogId log) const { return logs_[log].durable; }
   std::uint64_t written(LogId log) const { return logs_[log].written; }  // in the file: durable or not, readable
   bool in_barrier(LogId log) const { return logs_[log].in_barrier; }
+  void prefetch(LogId log) const { prefetch_object(&logs_[log]); }
   bool idle(LogId log) const;  // everything appended is durable, nothing in flight
   bool all_idle() const;
   // None unless open. It stays open while the log is not idle, and for a call that is submitted at once.

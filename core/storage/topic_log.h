@@ -9,6 +9,7 @@
 //     but for 8 bytes per 32 messages of a segment with holes.
 #pragma once
 
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <cstdint>
 #include <deque>
 #include <limits>
@@ -17,7 +18,6 @@
 #include <optional>
 #include <string>
 #include <tuple>
-#include <unordered_map>
 #include <vector>
 
 #include "core/base/chunked_vector.h"
@@ -46,10 +46,10 @@ struct LogShared {
   std::uint64_t max_segment_bytes;
   std::uint64_t next_serial = 1;
   std::uint64_t metadata_reads = 0;
-  std::unordered_map<std::uint64_t, class TopicLog*> logs;  // by serial
-  std::optional<Fault> fault;                               // of a metadata read; isolates the storage
-  std::string frame;                                        // scratch of append()
-  std::vector<MessageMeta> metas;                           // scratch of append()
+  boost::unordered_flat_map<std::uint64_t, class TopicLog*> logs;  // by serial
+  std::optional<Fault> fault;                                      // of a metadata read; isolates the storage
+  std::string frame;                                               // scratch of append()
+  std::vector<MessageMeta> metas;                                  // scratch of append()
   // Excerpts of pages have 1 MiB beside the budget, because active segments may leave nothing of that.
   static constexpr std::uint64_t kExcerptsMax = 512;
   PageCache excerpts{};
@@ -173,6 +173,7 @@ class TopicLog final : public MessageLog {
   std::vector<Range> maybe_delayed(std::int64_t now_ms) const override;
   // The oldest, in step with BodyCache::pop().
   void drop_bodies(std::uint32_t count) { tail_.drop(count); }
+  void prefetch() const;
   std::uint64_t owner() const { return owner_; }
   std::uint64_t serial() const { return serial_; }
   bool pages_loading() const { return !page_reads_.empty(); }

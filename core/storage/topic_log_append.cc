@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "core/base/crc32c.h"
+#include "core/base/prefetch.h"
 #include "core/base/probe.h"
 #include "core/storage/record.h"
 #include "core/storage/sidecar.h"
@@ -22,6 +23,14 @@ std::uint64_t TopicLog::encoded_bytes(const std::vector<Slice>& bodies) {
   std::uint64_t sum = kRecordHeaderBytes + 4;
   for (const Slice& body : bodies) sum += kBatchItemBytes + body.size();
   return sum;
+}
+
+void TopicLog::prefetch() const {
+  prefetch_object(this);
+  if (log_ != Committer::kNoLog) shared_.committer.prefetch(log_);
+  index_.records.prefetch_back();
+  index_.messages.prefetch_back();
+  tail_.prefetch();
 }
 
 bool TopicLog::needs_rotation(std::uint64_t encoded) const {

@@ -80,6 +80,20 @@ TEST(HttpStats, EveryStandardFieldIsThereInOrder) {
   EXPECT_EQ(number(producers.at(0).as_object().at("pub_counts").as_array().at(0).as_object(), "count"), 1);
 }
 
+// With 256 names, many share the byte by which a connection searches them.
+TEST(HttpStats, AProducerCountsEachOfItsFirst256TopicsApart) {
+  BrokerHarness h;
+  ASSERT_TRUE(h.start());
+  Client& producer = h.connect();
+  for (int round = 0; round < 2; ++round)
+    for (int topic = 0; topic < 260; ++topic) producer.pub("t" + std::to_string(topic) + "#ephemeral", "x");
+  h.run_for(5'000);
+  const boost::json::value stats = json_of(h.http("GET", "/stats?format=json"));
+  const auto& counts = stats.at("producers").at(0).at("pub_counts").as_array();
+  EXPECT_EQ(counts.size(), 256u);
+  for (const auto& row : counts) EXPECT_EQ(number(row.as_object(), "count"), 2) << row.at("topic").as_string();
+}
+
 // What was published since the pause counts in the Topic's depth and in no Channel's.
 TEST(HttpStats, APausedTopicHoldsBackWhatItsChannelsDoNotShow) {
   BrokerHarness h;

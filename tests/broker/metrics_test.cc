@@ -254,6 +254,22 @@ TEST(Metrics, AnIdlePublisherGivesItsSlotBackAndOneWithoutASlotIsCounted) {
   EXPECT_EQ(seen.at("publish_workers_retired_total"), 1);
 }
 
+TEST(Metrics, APublisherIsIdleSinceItsLastPublishAndNotItsFirst) {
+  BrokerHarness h(1, [](broker::Config& c) {
+    c.queue.publish_worker_idle_seconds = 10;
+    c.storage.maintenance_startup_delay_seconds = 0;
+  });
+  ASSERT_TRUE(h.start());
+  for (const char* topic : {"busy", "idle"}) ASSERT_EQ(h.publish(topic, "x"), "OK");
+  for (int second = 0; second < 30; ++second) {
+    h.run_for(1'000);
+    ASSERT_EQ(h.publish("busy", "x"), "OK");
+  }
+  EXPECT_EQ(scrape(h).at("publish_workers_retired_total"), 1);
+  h.run_for(20'000);
+  EXPECT_EQ(scrape(h).at("publish_workers"), 0);
+}
+
 TEST(Metrics, TheRemovalOfASegmentIsMeasured) {
   BrokerHarness h(1, [](broker::Config& c) {
     c.storage.maintenance_startup_delay_seconds = 0;

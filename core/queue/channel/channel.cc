@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/prefetch.h"
 #include "core/base/probe.h"
 #include "core/queue/channel/channel_state.h"
 
@@ -105,6 +106,10 @@ Channel::~Channel() = default;
 
 const std::string& Channel::name() const { return state_->name; }
 bool Channel::ephemeral() const { return state_->ephemeral; }
+void Channel::prefetch() const {
+  prefetch_object(state_.get());
+  state_->outstanding.prefetch();
+}
 bool Channel::paused() const { return state_->paused; }
 
 // --- reservations that end without a command

@@ -68,6 +68,7 @@ class Channel {
   const std::string& name() const;
   bool ephemeral() const;
   bool paused() const;
+  void prefetch() const;
 
   // --- reservation. The lease ends at now.mono + lease_ns. Pausing is checked here for the Channel; the Topic checks its own
   // pause. `owner` is the consumer that will get it.

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "core/base/deadline_lanes.h"
+#include "core/base/prefetch.h"
 #include "core/base/time.h"
 #include "core/queue/channel/channel.h"
 #include "core/queue/channel/view.h"
@@ -80,6 +81,12 @@ class Outstanding {
   std::uint64_t returned() const { return ready_.size() + waiting_.size(); }  // all that are not in flight
   std::uint64_t waiting_at(Now now) const;                                    // without those that wake() would move
   std::uint64_t held_by(ConsumerId owner) const;
+
+  void prefetch() const {
+    prefetch_object(free_);
+    if (!unsorted_.empty()) prefetch_object(&unsorted_.back());
+    if (!owners_.empty()) prefetch_object(&*owners_.begin());
+  }
 
   // --- lookup
   Position highest() const { return highest_; }  // no entry is above it

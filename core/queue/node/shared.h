@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <cstdint>
 #include <deque>
 #include <map>
@@ -10,9 +11,9 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
+#include "core/base/prefetch.h"
 #include "core/declared/declarations.h"
 #include "core/queue/api/engine.h"
 #include "core/queue/node/access.h"
@@ -72,14 +73,16 @@ class ConsumerTable {
  public:
   Consumer& add();
   Consumer* find(ConsumerId id) {
-    const std::uint64_t index = (static_cast<std::uint64_t>(id) & 0xffffffff) - 1;
+    const std::uint64_t index = index_of(id);
     return index < slots_.size() && slots_[index]->consumer.id == id ? &slots_[index]->consumer : nullptr;
   }
   const Consumer* find(ConsumerId id) const { return const_cast<ConsumerTable*>(this)->find(id); }
+  void prefetch(ConsumerId live) const { prefetch_object(slots_[index_of(live)].get()); }
   void remove(ConsumerId id);
   std::size_t size() const { return live_; }
 
  private:
+  static std::uint64_t index_of(ConsumerId id) { return (static_cast<std::uint64_t>(id) & 0xffffffff) - 1; }
   struct Slot {
     Consumer consumer;
     std::uint32_t generation = 0;
@@ -139,13 +142,13 @@ struct Shared {
   WorkList<Topic> held_back;        // They hold publishes back.
   TopicRanking syncs;               // in the relaxed modes, by the steady time at which a background sync may be due
   TopicRanking expiries;            // by the wall time of their next expiry
-  TopicRanking publish_workers;     // by their last publish, so that an idle one retires when a slot is wanted
+  TopicRanking publish_workers;     // by a time not after their last publish, so that an idle one can retire
   std::map<std::pair<std::uint64_t, TopicId>, MemoryMessages*> ephemeral_topics;  // by their bytes; each removes itself
   // Lanes by their next deadline: (nanoseconds, serial).
   std::set<std::pair<std::int64_t, std::uint64_t>> deadlines;
-  std::unordered_map<std::uint64_t, ChannelLane*> lanes;  // by serial
-  std::uint64_t active_bytes = 0;                         // of all active segments
-  std::uint32_t early_rotations = 0;                      // that are due or running
+  boost::unordered_flat_map<std::uint64_t, ChannelLane*> lanes;  // by serial
+  std::uint64_t active_bytes = 0;                                // of all active segments
+  std::uint32_t early_rotations = 0;                             // that are due or running
 
   bool serving() const { return state == EngineState::open && !fault; }
   Outcome check_open() const;  // why no call is accepted now

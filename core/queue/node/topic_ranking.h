@@ -46,6 +46,7 @@ class TopicRanking {
   Place first() const { return *places_.begin(); }
   auto begin() const { return places_.begin(); }
   auto end() const { return places_.end(); }
+  auto after(Place place) const { return places_.upper_bound(place); }
   auto first_above(std::int64_t key) const { return places_.upper_bound({key, TopicId{UINT64_MAX}}); }
 
  private:

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/prefetch.h"
 #include "core/base/probe.h"
 #include "core/nsq/names.h"
 #include "core/queue/topic/topic.h"
@@ -335,6 +336,18 @@ void ChannelLane::add_retirement(storage::Script& script) {
 void ChannelLane::declare(const declared::Channel* listed) {
   max_deliveries = listed != nullptr ? listed->max_deliveries : std::nullopt;
   channel_.allow_deliveries(deliveries_allowed(shared_.options.dead_letters, topic_.name(), max_deliveries));
+}
+
+void ChannelLane::prefetch() const {
+  prefetch_object(this);
+  prefetch_object(consumers.data());
+  if (wal_ != storage::Committer::kNoLog) shared_.committer.prefetch(wal_);
+  if (!pending_.empty()) {
+    prefetch_object(&pending_.front());
+    prefetch_object(&pending_.back());
+  }
+  channel_.prefetch();
+  if (!consumers.empty()) shared_.consumers.prefetch(consumers[next_consumer < consumers.size() ? next_consumer : 0]);
 }
 
 void ChannelLane::mark() { topic_.dispatcher.mark(*this); }

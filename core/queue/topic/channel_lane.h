@@ -104,6 +104,7 @@ class ChannelLane {
 
   // --- scheduling
   void mark();  // It may have something to deliver or to write.
+  void prefetch() const;
   bool dispatch_marked = false;
   LaneTurns::Link waits_for_slot{*this}, waits_for_read{*this}, waits_for_allowance{*this};
   bool waits_for_page = false;

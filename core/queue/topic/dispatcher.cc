@@ -20,6 +20,9 @@ void Dispatcher::mark(ChannelLane& lane) {
 }
 
 void Dispatcher::mark_all() {
+  constexpr std::size_t kPrefetchedMax = 16;  // More would push each other out of the cache before their visit.
+  if (topic_.lanes().size() <= kPrefetchedMax)
+    for (const auto& [name, lane] : topic_.lanes()) lane->prefetch();
   for (const auto& [name, lane] : topic_.lanes()) mark(*lane);
   topic_.mark();  // also without one: an operation or a pass may wait for the same thing
 }

@@ -45,6 +45,12 @@ class Publisher {
   void end_turn();                                            // of a Topic in Shared::held_back
   std::uint64_t published_bytes() const { return published_bytes_; }
   TopicRanking::Entry worker;  // its slot in Shared::publish_workers
+  // A publish does not move the slot in that ranking. The search for an idle worker does so when it comes by.
+  void use_worker(Instant now) {
+    worker_used_ = now;
+    if (!worker.listed()) worker.set(now.ns);
+  }
+  Instant worker_used() const { return worker_used_; }
 
   // --- rotation
   bool all_durable() const;  // a rotation needs that
@@ -90,7 +96,7 @@ class Publisher {
   std::deque<Unanswered> unanswered_;  // appended, not durable
   EarlyRotation early_{shared_, topic_};
   ReadersLook readers_look_;
-  Instant warn_of_delay_at_{};
+  Instant worker_used_{}, warn_of_delay_at_{};
   std::uint32_t group_requests_ = 0;
   std::uint64_t group_bytes_ = 0;
   std::uint64_t published_bytes_ = 0;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/prefetch.h"
 #include "core/base/probe.h"
 #include "core/nsq/names.h"
 
@@ -100,6 +101,12 @@ void Topic::on_page(void* self) {
   if (passed > topic.pages_passed_) topic.disk_->forget_pages_through(passed, topic.pages_passed_ + 1);
   topic.pages_passed_ = passed;
   topic.dispatcher.mark_all();
+}
+
+void Topic::prefetch() const {
+  if (dirty_.is_linked()) return;  // It was visited in this turn.
+  prefetch_object(this);
+  if (disk_ != nullptr) disk_->prefetch();
 }
 
 void Topic::advance(Now now) {

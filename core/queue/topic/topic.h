@@ -88,6 +88,7 @@ class Topic {
 
   // --- the turn
   void mark() { shared_.dirty.add(dirty_); }  // has something to do
+  void prefetch() const;                      // without its Channels
   void advance(Now now);
   bool removes_prefix() const { return expiry.running() || eviction.running(); }  // nothing is delivered meanwhile
 
