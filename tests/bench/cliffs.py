@@ -18,6 +18,7 @@ from tests.support.waiting import need
 
 Args = argparse.Namespace
 LARGE_BYTES, PROBE_RATE, POD_GRACE_SECONDS = 10_000, 500, 45
+ONE_TOPIC = "rustqueued with one Topic"
 NO_MAINTENANCE = {"storage": {"maintenance_startup_delay_seconds": 86400}}
 
 
@@ -181,7 +182,7 @@ def due(args: Args) -> Iterator[Goal]:
                figures=figures | {"stored": deferred * (1 + between)})
 
 
-def cpu_of(args: Args, name: str) -> float:
+def cpu_of(args: Args, name: str) -> Figures:
     with Rig() as rig:
         if name.endswith("prototype"):
             port = free_port()
@@ -189,20 +190,30 @@ def cpu_of(args: Args, name: str) -> float:
         else:
             server = rig.nsqd() if name == "nsqd" else rig.broker(args.server)
             port, pid = server.tcp, server.process.pid
-        load = rig.tool("open_load", "nsq", port, pid, rig.disk.block / "stat", scaled(args, 500), 2, scaled(args, 4000),
-                        5 * args.scale, 200, 1024, 1)
+        load = rig.tool("open_load", "nsq", port, pid, rig.disk.block / "stat", 1 if name == ONE_TOPIC else scaled(args, 500), 2,
+                        scaled(args, 4000), 5 * args.scale, 200, 1024, 1)
         with rig.gp3():
+            before = host.user_and_system_ticks(pid)
             figures = result(load)
+            user, system = (late - early for late, early in zip(host.user_and_system_ticks(pid), before))
+    figures["cpu us"] = figures["cpu us"] or math.nan
+    figures["kernel us"] = figures["cpu us"] * system / max(1, user + system)
     show(name, figures)
-    return figures["cpu us"] or math.nan
+    return figures
 
 
 def cpu(args: Args) -> Iterator[Goal]:
-    rounds = [{name: cpu_of(args, name) for name in ("prototype", "appending prototype", "rustqueued", "nsqd")[::-1 if number % 2 else 1]}
-              for number in range(args.rounds)]
+    names = ("prototype", "appending prototype", "rustqueued", "nsqd", ONE_TOPIC)
+    rounds = [{name: cpu_of(args, name) for name in names[::-1 if number % 2 else 1]} for number in range(args.rounds)]
+    parts = []
+    for costs in rounds:
+        kernel, user_alone = costs["rustqueued"]["kernel us"], costs[ONE_TOPIC]["cpu us"] - costs[ONE_TOPIC]["kernel us"]
+        parts.append([us / costs["prototype"]["cpu us"] for us in (kernel, user_alone, kernel + user_alone)])
+    show("the Broker, of the prototype's CPU",
+         dict(zip(("kernel time", "user time with one Topic", "their sum"), map(statistics.median, zip(*parts)))))
     for other, limit in ("prototype", 1.5), ("appending prototype", 1.5), ("nsqd", 1):
         yield Goal(f"CPU for each message with {scaled(args, 500)} x 2, of {other}'s",
-                   statistics.median(costs["rustqueued"] / costs[other] for costs in rounds), limit)
+                   statistics.median(costs["rustqueued"]["cpu us"] / costs[other]["cpu us"] for costs in rounds), limit)
 
 
 def starts_of(args: Args, name: str, program: Path, history: bool) -> Figures:

@@ -118,6 +118,12 @@ def cpu_us(pid):
     return time.clock_gettime_ns(~pid << 3 | 2) // 1000
 
 
+def user_and_system_ticks(pid):
+    """Samples of the kernel, which are good for the ratio of the two."""
+    with open("/proc/%d/stat" % pid) as f:
+        return [int(field) for field in f.read().rsplit(")", 1)[1].split()[11:13]]
+
+
 def memory_bytes(pid, key):
     with open("/proc/%d/status" % pid) as f:
         return next(int(line.split()[1]) * 1024 for line in f if line.startswith(key + ":"))
