@@ -22,6 +22,7 @@ namespace {
 // The turn that takes input is followed by one that learns of its writes. A look between them would rarely find anything.
 constexpr unsigned kUnseenTurnsMax = 2;
 constexpr unsigned kUnseenTurnsWithThreads = 64;  // The loop's own sockets are then only listeners and connects.
+constexpr std::int64_t kPollEveryNs = 10 * kMillisecond;
 
 timespec timespec_of(Instant at) { return {at.ns / kSecond, at.ns % kSecond}; }
 
@@ -104,7 +105,7 @@ void Loop::look_at_sockets() {
 }
 
 void Loop::poll_asio(Instant at) {
-  if (at < polled_ + kBusyMs * kMillisecond) return;
+  if (at < polled_ + kPollEveryNs) return;
   polled_ = at;
   context_.poll();
 }

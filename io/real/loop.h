@@ -6,7 +6,7 @@
 //  I3 Behind a turn in which every peer stopped inside a command, the sockets rest for kGatherNs, so that its pieces cost one
 //     look together; workers and deadlines end the rest at once.
 //  I4 The bell of the workers and the timer are in the epoll set of the sockets. A busy loop waits in that set itself, with one
-//     system call, and polls Asio's signals and timers every kBusyMs. After kBusyMs without an event it waits in Asio for both.
+//     system call, and polls Asio's signals and timers between its waits. After kBusyMs without an event it waits in Asio.
 #pragma once
 
 #include <asio/executor_work_guard.hpp>
@@ -26,7 +26,7 @@ class Pool;
 class Loop final : public io::Clock, public io::Waker {
  public:
   static constexpr std::int64_t kGatherNs = 80'000;  // docs/contributing/architecture.md
-  static constexpr int kBusyMs = 10;
+  static constexpr int kBusyMs = 100;
 
   Loop();
   ~Loop();

@@ -15,7 +15,7 @@ class RealLoop : public testing::Test {
  protected:
   static constexpr std::int64_t kPatienceNs = 60 * kSecond;
   // After so long, the loop has stopped waiting by itself and waits in Asio.
-  static constexpr std::int64_t kQuietNs = 5 * real::Loop::kBusyMs * kMillisecond;
+  static constexpr std::int64_t kQuietNs = 2 * real::Loop::kBusyMs * kMillisecond;
 
   real::Loop& loop() { return runtime_.loop(); }
 
