@@ -88,6 +88,9 @@ TEST(Liveness, SeedsHaveNoFinding) {
   EXPECT_GT(deliveries, 2'000u);
 }
 
+// Tens of thousands of refused dead letters come due together, ahead of messages that can be delivered.
+TEST(Liveness, RefusedDeadLettersCostNoReadsBeforeADelivery) { EXPECT_EQ(run_seed(237145471468165).failure, ""); }
+
 TEST(Liveness, TheSameSeedIsTheSameRun) { EXPECT_EQ(run_seed(7).trace_hash, run_seed(7).trace_hash); }
 
 class LivenessPlants : public testing::TestWithParam<std::size_t> {};

@@ -271,6 +271,8 @@ bool Channel::finish_position(Position position, MessageId id, std::optional<sto
 // --- spent messages
 
 void Channel::allow_deliveries(std::uint64_t most) { state_->deliveries_max = most; }
+void Channel::postpone_spent(Instant until) { state_->spent_wait_until = until; }
+std::uint64_t Channel::take_postponed() { return std::exchange(state_->postponed, 0); }
 std::vector<Position> Channel::take_spent() { return std::exchange(state_->spent, {}); }
 
 bool Channel::is_spent(Position position) const {

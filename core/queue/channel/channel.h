@@ -112,6 +112,9 @@ class Channel {
   bool release(MessageId id, Token token);
   // Takes a reservation back as cancel() does, and offers it again at `until`. That time is not stored.
   bool postpone(MessageId id, Token token, Instant until, Now now);
+  // Until then, dead letters are refused. reserve() postpones spent messages itself, without reading their index entries.
+  void postpone_spent(Instant until);
+  std::uint64_t take_postponed();  // how many since the last call
   // Finish by position for the Broker's own finishes (sampling). False if already finished.
   bool finish_position(Position position, MessageId id, std::optional<storage::WalCommand>& out);
 

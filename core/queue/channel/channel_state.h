@@ -44,6 +44,8 @@ struct Channel::State {
   std::vector<Position> finished;
   std::uint64_t deliveries_max = UINT64_MAX;
   std::vector<Position> spent;
+  Instant spent_wait_until{};
+  std::uint64_t postponed = 0;
 
   bool records() const { return !ephemeral; }
   bool counted() const { return settings.feature_level >= 2; }

@@ -283,7 +283,10 @@ bool DeadLetters::clear() {
 void DeadLetters::end_move() {
   drop(move_.file);
   if (move_.copied) ++shared_.metrics.dead_letter_messages;
-  if (ChannelLane* from = source(); from != nullptr && from->letter_backoff.target_refused) from->letter_backoff = {};
+  if (ChannelLane* from = source(); from != nullptr && from->letter_backoff.target_refused) {
+    from->letter_backoff = {};
+    from->channel().postpone_spent({});
+  }
   if (move_.cause == DeadLetterCause::age) ++shared_.metrics.retention_expired_messages;
   free_slot(move_);
   step_ = Step::idle;

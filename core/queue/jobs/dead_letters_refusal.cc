@@ -60,6 +60,7 @@ void DeadLetters::refuse(Code code, Now now) {
     log(backoff.ns);
   }
   backoff.target_refused = !depends_on_size(code);
+  from->channel().postpone_spent(backoff.target_refused ? backoff.until : Instant{});
   // The slot of a move is the move's to free, also when the message was emptied meanwhile.
   from->channel().postpone(move_.message.id, move_.token, std::max(backoff.until, move_.due), now);
   if (backoff.target_refused) on_spent(*from, move_.message.position);

@@ -89,6 +89,7 @@ void Dispatcher::dispatch(ChannelLane& lane, Now now) {
     const std::uint64_t share = consumer != nullptr ? fair_share(lane, now) : 0;
     while (consumer != nullptr && fill(lane, *consumer, share, now)) consumer = next_ready(lane);
   }
+  shared_.metrics.dead_letter_refusals += lane.channel().take_postponed();
   topic_.memory.let_go_of_finished(lane);
   note_window(lane, now);
   lane.reschedule(now);
