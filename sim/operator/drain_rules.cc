@@ -20,7 +20,8 @@ class DrainRules final : public Part {
     site_.on_start.emplace_back([this](const std::string& pod, ProgramProcess& process) {
       if (!is_broker(pod)) return;
       process.after_turn = [this, pod, &process, before = Standstill{}](Now) mutable {
-        before = judge(pod, static_cast<broker::Broker&>(process.program()), before);
+        // The Pod runs no Broker if its image is broken or its configuration is refused.
+        if (const auto* broker = dynamic_cast<broker::Broker*>(&process.program())) before = judge(pod, *broker, before);
       };
     });
   }

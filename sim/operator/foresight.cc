@@ -58,7 +58,7 @@ class Foresight final : public Part {
     const std::string leader = site_.holder();
     if (watch_current_.contains(pass.began) || !site_.operators().contains(leader) || !site_.operator_named(leader).running())
       return;
-    const op::Observation seen = static_cast<op::Operator&>(site_.operator_named(leader).program()).cache().look_at(queue);
+    const op::Observation seen = dynamic_cast<op::Operator&>(site_.operator_named(leader).program()).cache().look_at(queue);
     const auto nodes = site_.k8s().store().all(kind_named("Node"));
     watch_current_[pass.began] = std::ranges::all_of(nodes, [&](const Object& node) {
       const auto known = seen.nodes->find(std::string(kube::name_of(*node)));

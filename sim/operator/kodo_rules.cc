@@ -122,7 +122,7 @@ class KodoRules final : public Part {
   std::optional<std::string> gateway_shortage(const kube::Json& queue) {
     const auto leader = site_.operators().find(site_.holder());
     if (leader == site_.operators().end() || !leader->second->running()) return std::nullopt;
-    const op::Observation seen = static_cast<op::Operator&>(leader->second->program()).cache().look_at(queue);
+    const op::Observation seen = dynamic_cast<op::Operator&>(leader->second->program()).cache().look_at(queue);
     if (std::ranges::count_if(seen.gateways, [](const kube::Json* pod) { return is_ready(*pod); }) >= 3) return std::nullopt;
     std::string versions;
     for (const kube::Json* pod : seen.gateways) versions += fmt::format("{} ", kube::version_of(*pod));

@@ -22,7 +22,7 @@ bool begins_pass(std::string_view method, const ApiRequest& asked) {
   return method == "GET" && asked.place.kind->name == "RustQueue" && asked.place.name == kQueueName;
 }
 
-const op::Cache& cache_of(const ProgramProcess& process) { return static_cast<op::Operator&>(process.program()).cache(); }
+const op::Cache& cache_of(const ProgramProcess& process) { return dynamic_cast<op::Operator&>(process.program()).cache(); }
 
 std::string identity_of(const Json& object) { return fmt::format("{} {}", kube::name_of(object), kube::uid_of(object)); }
 
