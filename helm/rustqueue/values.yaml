@@ -134,7 +134,8 @@ queue:
   #   - {name: orders, maxBacklogBytes: 10GiB, keepFinishedSeconds: 24h, channels: [{name: billing, maxDeliveries: 5}, audit]}
   #   - {name: "logs.*", maxBacklogBytes: 1GiB, overflow: drop_oldest}
   topics: []
-  # Further keys of the Broker (docs/reference/configuration.md), such as {queue.max_defer_ms: 7d, limits: {node_gap_bytes: 1GiB}}.
+  # Further keys of the Broker (docs/reference/configuration.md), such as {limits: {node_gap_bytes: 1GiB}}.
+  # A dotted key such as queue.max_defer_ms works too, but the chart refuses two spellings of one key with different values.
   # A change restarts the Brokers. The operator refuses node.*, security.*, websocket.*, listeners, ports, paths, and the keys that
   # it sets itself. Those have a value in this file, as queue.max_topics has maxTopics, or follow from maxMessageBytes.
   brokerConfig: {}

@@ -64,7 +64,21 @@ def said(values: chart.Object, *arguments: str) -> str:
     return ""
 
 
+def two_spellings() -> Iterator[tuple[str, str | None]]:
+    """A values file has a dotted key of the Broker, and --set changes it."""
+    values = {"queue": {"brokerConfig": {"queue.max_defer_ms": 86400000}}}
+    nested, dotted = "queue.brokerConfig.queue.max_defer_ms=", "queue.brokerConfig.queue\\.max_defer_ms="
+    for value in ("7d", "0", "null"):
+        found = said(values, "--set", nested + value)
+        named = "sets queue.max_defer_ms twice" in found and dotted in found
+        yield "refused: a second spelling with the value " + value, None if named else found or "it was rendered"
+    yield "two spellings may agree", said(values, "--set-string", nested + "86400000") or None
+    changed = chart.render(values, "--set", dotted + "7d")
+    yield "the advised --set changes a dotted key", None if "queue.max_defer_ms: 7d" in changed else "the key is unchanged"
+
+
 def cases() -> Iterator[tuple[str, str | None]]:
+    yield from two_spellings()
     for values, wanted in TEMPLATES:
         found = said(values)
         yield "refused: %s" % values, None if found.splitlines()[:1] and found.splitlines()[0].endswith("): " + wanted) else found or "it was rendered"

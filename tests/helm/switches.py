@@ -115,7 +115,7 @@ SWITCHES = [
     Switch("another chart depends on this one", {"global": {"imageRegistry": "x"}, "enabled": True}),
 
     Switch("keys of the Broker in every form",
-           {"queue": {"brokerConfig": {"queue": {"max_defer_ms": "1h", "max_ack_gap": None}, "queue.max_defer_ms": "7d",
+           {"queue": {"brokerConfig": {"queue": {"max_defer_ms": "7d", "max_ack_gap": None}, "queue.max_defer_ms": "7d",
                                        "limits.node_gap_bytes": 10737418240, "limits.max_channel_consumers": 0,
                                        "metrics": {"statsd_memory": False, "statsd_prefix": "", "latency_quantiles": [0.5, 0.99]}}}},
            {SPEC + ".brokerConfig": {"queue.max_defer_ms": "7d", "limits.node_gap_bytes": "10737418240",
@@ -131,6 +131,7 @@ SWITCHES = [
             CONTAINER + ".image": "registry.example/rustqueue-operator:1.2"}),
     queue("a small volume keeps a tenth free", {"storageSize": "8Gi"}, storageSize="8Gi", minFreeBytes=858993459),
     queue("in any unit", {"storageSize": "1.5G", "minFreeBytes": None}, storageSize="1.5G", minFreeBytes=150000000),
+    queue("as a fraction of a large unit", {"storageSize": ".05T"}, storageSize=".05T", minFreeBytes=5_000_000_000),
     queue("unless another reserve is given", {"storageSize": "8Gi", "minFreeBytes": 0}, storageSize="8Gi", minFreeBytes=0),
     queue("a large volume keeps 10 GiB free", {"storageSize": "2Ti"}, storageSize="2Ti"),
     queue("no limit for in-flight messages", {"rollout": {"quiesceTimeoutSeconds": 0}}, rollout__quiesceTimeoutSeconds=GONE),

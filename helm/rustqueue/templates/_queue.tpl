@@ -39,9 +39,9 @@ Numbers pass through JSON, which writes those that are valid here without an exp
 
 {{- /* A tenth of a volume of this size in bytes, at most 10 GiB. A size that is not understood is left for the operator to refuse. */ -}}
 {{- define "rustqueue.minFreeBytes" -}}
-{{- $units := dict "" 1 "k" 1e3 "K" 1e3 "M" 1e6 "G" 1e9 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 -}}
+{{- $units := dict "" 1 "k" 1e3 "K" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 -}}
 {{- $size := trim (toString .) -}}
-{{- $number := regexFind "^[0-9]+([.][0-9]+)?" $size -}}
+{{- $number := regexFind "^([0-9]+[.]?[0-9]*|[.][0-9]+)" $size -}}
 {{- $unit := trimPrefix $number $size -}}
 {{- if and $number (hasKey $units $unit) -}}
   {{- minf 10737418240 (divf (mulf $number (get $units $unit)) 10) | int64 -}}
@@ -64,18 +64,28 @@ Numbers pass through JSON, which writes those that are valid here without an exp
 {{- toJson $entries -}}
 {{- end -}}
 
-{{- /* Adds the keys of .from to .into by their dotted names, because --set makes a map of each dot. A dotted key sorts last, and wins. */ -}}
+{{- /*
+Adds the keys of .from to .into by their dotted names, because --set makes a map of each dot. Helm keeps both spellings of a key
+and does not say which came last, so they must agree. .seen has the values so far, as the Broker would get them.
+*/ -}}
 {{- define "rustqueue.dotted" -}}
 {{- range $name, $value := .from -}}
   {{- $key := print $.prefix $name -}}
   {{- if kindIs "map" $value -}}
-    {{- include "rustqueue.dotted" (dict "from" $value "prefix" (print $key ".") "into" $.into) -}}
-  {{- else if kindIs "slice" $value -}}
-    {{- $_ := set $.into $key (join "," $value) -}}
-  {{- else if kindIs "invalid" $value -}}
-    {{- $_ := unset $.into $key -}}
+    {{- include "rustqueue.dotted" (dict "from" $value "prefix" (print $key ".") "into" $.into "seen" $.seen) -}}
   {{- else -}}
-    {{- $_ := set $.into $key $value -}}
+    {{- $text := kindIs "string" $value | ternary $value (toJson $value) -}}
+    {{- if kindIs "slice" $value -}}
+      {{- $text = join "," $value -}}
+    {{- end -}}
+    {{- if and (hasKey $.seen $key) (ne (get $.seen $key) $text) -}}
+      {{- $conflict := printf "queue.brokerConfig sets %s twice: to %q as a nested key, and to %q as a dotted key." $key (get $.seen $key) $text -}}
+      {{- fail (printf "%s Use one spelling. To change the dotted key, use --set 'queue.brokerConfig.%s=VALUE'" $conflict (replace "." "\\." $key)) -}}
+    {{- end -}}
+    {{- $_ := set $.seen $key $text -}}
+    {{- if not (kindIs "invalid" $value) -}}
+      {{- $_ := set $.into $key $text -}}
+    {{- end -}}
   {{- end -}}
 {{- end -}}
 {{- end -}}
@@ -119,7 +129,7 @@ which is not what the definition does without that field. */ -}}
 {{- end -}}
 {{- $_ := set $all "topics" (include "rustqueue.entries" $queue.topics | fromJsonArray) -}}
 {{- $_ := set $all "brokerConfig" dict -}}
-{{- include "rustqueue.dotted" (dict "from" $queue.brokerConfig "prefix" "" "into" $all.brokerConfig) -}}
+{{- include "rustqueue.dotted" (dict "from" $queue.brokerConfig "prefix" "" "into" $all.brokerConfig "seen" dict) -}}
 {{- toJson $all -}}
 {{- end -}}
 
