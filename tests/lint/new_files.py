@@ -13,6 +13,12 @@ from tests.support.report import Report
 
 HERE = pathlib.Path(__file__).resolve().parent
 INCLUDE = re.compile(r'^\s*#\s*include\s*"([^"]+)"', re.M)
+# The folders of each group use different namespaces, so clang-tidy can read them as one translation unit.
+GROUPS = {
+    "sim": ("cluster", "console", "drills", "operator"),
+    "tests": ("admin", "console", "ctl", "discovery", "flags", "gateway", "ledger", "load", "migration", "nsq", "operator", "proxy",
+              "queue", "storage", "wire"),
+}
 
 
 def new_files():
@@ -38,7 +44,9 @@ def unit_of(name):
     top, folder = name.split("/")[0], os.path.dirname(name)
     if top == "fuzz" or folder == "tests/bench":     # Each of these files has an entry point of its own.
         return name
-    return top if top == "core" else folder     # Each folder of core/ has a namespace of its own.
+    if top == "core":     # Each of its folders has a namespace of its own.
+        return top
+    return top if name.split("/")[1] in GROUPS.get(top, ()) else folder
 
 
 class Tidy:
@@ -122,6 +130,8 @@ else:
     if (build / "compile_commands.json").exists():
         tidy = Tidy(build, [n for n in cpp() if n in set(new)])
         sources = tidy.units()
+        # Each check walks a syntax tree of hundreds of megabytes, which is faster in huge pages.
+        os.environ.setdefault("GLIBC_TUNABLES", "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=%d" % (64 << 20))
         with concurrent.futures.ThreadPoolExecutor(int(os.environ.get("JOBS", os.cpu_count() or 2))) as pool:
             report.check("clang-tidy: %d new sources and headers, in %d units" % (len(tidy.new), len(sources)), (f for found in pool.map(tidy.look, sources) for f in found))
     report.check("go vet: new Go files", vet(new))
