@@ -61,6 +61,12 @@ std::uint64_t groups_behind_damage(std::string_view before, std::string_view aft
   }
 }
 
+bool gains_checkpoint(const DataFiles& before, const DataFiles& after, const std::string& directory) {
+  return std::ranges::any_of(after, [&](const auto& file) {
+    return file.first.starts_with(directory) && file.first.ends_with(".checkpoint") && !before.contains(file.first);
+  });
+}
+
 // The Broker runs on and finishes everything, and then a person puts the older journal back.
 std::string restore_the_journal(const DataFiles& files, DamageSite& newer, const DamageSetting& setting) {
   if (runs_of(files).empty() || !newer.stop()) return "";
@@ -69,9 +75,15 @@ std::string restore_the_journal(const DataFiles& files, DamageSite& newer, const
   DamageSite site(mixed, setting);
   if (site.verify().ok || !has_text(site.start(), kJournalName)) return "D7 a journal from before the last start is not refused";
   if (const DamageSite::Report report = site.salvage(); !report.ok) return "D7 salvage fails: " + report.text;
-  DataFiles salvaged = site.files();
-  for (const auto& [path, content] : mixed)
-    if (path.starts_with("topics/") && salvaged[path] != content) return "D7 an older journal has changed " + path;
+  // With any journal, salvage restores a Channel of which a crash has left only the WAL, and then records in the manifest what
+  // compaction has removed. A salvage with the current journal shows what that manifest must be.
+  if (const DamageSite::Report report = newer.salvage(); !report.ok) return "D7 salvage of intact data fails: " + report.text;
+  DataFiles salvaged = site.files(), control = newer.files();
+  for (const auto& [path, content] : mixed) {
+    const bool restores = path.ends_with("/manifest") && gains_checkpoint(mixed, control, path.substr(0, path.rfind('/') + 1));
+    if (path.starts_with("topics/") && salvaged[path] != (restores ? control[path] : content))
+      return "D7 an older journal has changed " + path;
+  }
   return "";
 }
 
