@@ -14,6 +14,10 @@ TEST(ManagementSeeds, WhateverDiesEachChangeIsMadeOnceOrSaysWhyNot) {
   }
 }
 
+TEST(ManagementSeeds, ADeleteReachesABrokerThatWasCreatingTheTopicWhenItsFenceArrived) {
+  EXPECT_EQ(run_seed(106788853055504).failure, "");
+}
+
 TEST(ManagementSeeds, TheSameSeedIsTheSameRun) {
   const cluster::Result one = run_seed(7), other = run_seed(7);
   EXPECT_EQ(one.trace_hash, other.trace_hash);

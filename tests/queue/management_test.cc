@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "core/queue/jobs/operation_log.h"
+#include "sim/kit/chaos.h"
 #include "tests/queue/managed_requests.h"
 
 namespace rq::queue {
@@ -233,6 +234,36 @@ TEST(Management, AFencedChannelRefusesItsConsumersAndTheirCommandsAndComesBackAf
   w.subscribe("t", "c", 3);
   ASSERT_TRUE(w.wait_deliveries(3));
   EXPECT_EQ(w.shard().deliveries[2].attempts, 2);  // behind the fresh ones
+}
+
+// Counts the seeds in which a name that a client was creating appears only after the Broker has confirmed its fence.
+int late_names(const std::string& channel, const std::set<std::string>& plants) {
+  int late = 0;
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    sim::SimChaos chaos(plants, Random(1), 0);
+    EngineWorld w(seed);
+    w.world.set_chaos(&chaos);
+    w.restart();
+    w.admin(Admin::create_topic, channel.empty() ? "other" : "t");
+    w.disk.faults.latency_ns_min = kMillisecond;
+    w.disk.faults.latency_ns_max = 10 * kMillisecond;
+    FenceSnapshot fences{"one", {{"t", in_ms(w, kHourMs)}}, {}};
+    if (!channel.empty()) fences = {"one", {}, {{"t", channel, in_ms(w, kHourMs)}}};
+    w.ask(channel.empty() ? Admin::create_topic : Admin::create_channel, "t", channel);
+    EXPECT_EQ(w.sync(fences), Code::ok);
+    const auto names = [&] { return channel.empty() ? w.stats().size() : w.stats().at(0).channels.size(); };
+    const std::size_t confirmed = names();
+    w.world.run_for(kSecond);
+    late += names() != confirmed;
+  }
+  return late;
+}
+
+TEST(Management, NoFencedNameAppearsAfterTheSynchronisationIsAnswered) {
+  for (const char* channel : {"", "c"}) {
+    EXPECT_EQ(late_names(channel, {}), 0) << channel;
+    EXPECT_GT(late_names(channel, {"confirm_fences_during_a_creation"}), 0) << channel;
+  }
 }
 
 // M-43

@@ -64,6 +64,10 @@ void Management::advance(Now now) {
   const bool stopping = shared_.state != EngineState::open;
   finished_.reset();
   if (shared_.fault) return;
+  if (syncing_ && !script_ && !creates_fenced_name(now)) {
+    shared_.events.admin.push_back({syncing_->waiter, {}});
+    syncing_.reset();
+  }
   while (true) {
     while (running_ && step(now)) {
     }
@@ -95,6 +99,17 @@ void Management::begin_sync(const Queued& queued, Now now) {
   std::string content = storage::encode_fences(fences);
   syncing_ = Syncing{std::move(fences), queued.waiter};
   start_script(shared_.paths.fences(), std::move(content));
+}
+
+// A creation that began before its fence still completes, and the statistics list the name only then (I4).
+bool Management::creates_fenced_name(Now now) const {
+  if (io::planted(shared_.host, "confirm_fences_during_a_creation")) return false;
+  for (const auto& [name, topic] : topics_) {
+    if (topic->phase() == Topic::Phase::creating && shared_.access.fenced(name, now.wall)) return true;
+    const std::string_view channel = topic->operations.running_channel();
+    if (!channel.empty() && shared_.access.check(name, channel, now.wall) != Code::ok) return true;
+  }
+  return false;
 }
 
 // --- up to the record nothing leaves a trace
@@ -207,8 +222,6 @@ void Management::on_written(void* self, storage::Script& script) {
   if (!management.syncing_) return;
   shared.access.set_fences(std::move(management.syncing_->fences));
   shared.access.set_ready(true);
-  shared.events.admin.push_back({management.syncing_->waiter, {}});
-  management.syncing_.reset();
   for (const auto& [name, topic] : management.topics_) topic->dispatcher.mark_all();
 }
 

@@ -9,6 +9,8 @@
 //  I2 A refusal before `recording` leaves no trace. A failure of the action that is not the storage's takes the record back,
 //     unless the Broker is stopping: then it stays for the next start.
 //  I3 A fence is durable before the deletion it belongs to (R56).
+//  I4 No fenced name appears after the answer to a synchronisation. The Console then reads which Brokers have the name, and
+//     deletes it only on those.
 #pragma once
 
 #include <deque>
@@ -72,6 +74,7 @@ class Management final : public Job, private Requester, private Snapshots::Reade
   void on_counted(const StatsDone& done) override;
   void begin(Queued queued, Now now);
   void begin_sync(const Queued& queued, Now now);
+  bool creates_fenced_name(Now now) const;
   std::optional<Outcome> precondition(const ManagedRequest& request, Now now) const;
   bool exists(const ManagedRequest& request) const;
   bool step(Now now);  // false: it has to wait

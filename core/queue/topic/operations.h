@@ -50,6 +50,7 @@ class Operations {
   void make_ordinary(const std::string& channel);  // if it is provisional
   void pump(Now now);
   bool running() const { return running_.has_value(); }
+  std::string_view running_channel() const { return running_ ? running_->channel : std::string_view(); }
   bool idle() const;
   bool configuring() const;  // A change of the policy waits or runs.
   void fail_all(const Outcome& outcome);
