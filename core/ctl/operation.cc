@@ -8,9 +8,23 @@
 #include "core/ctl/json_text.h"
 #include "core/ctl/rewind.h"
 #include "core/ctl/table.h"
+#include "core/nsq/rejections.h"
 #include "core/wire/tables.h"
 
 namespace rq::ctl {
+namespace {
+
+// A move and a redrive involve two Topics, and the Broker does not say which one is full.
+std::string cure_of_full_target(const Command& command, std::string_view failure) {
+  if (failure.find(nsq::kTopicFull) == failure.npos) return {};
+  if (command.action == Action::letters_move)
+    return fmt::format("; the dead-letter Topic of {}/{} has no room, so raise its max_backlog_bytes", command.argument,
+                       command.channel);
+  return fmt::format("; Topic {} has no room, so raise its max_backlog_bytes, or wait if its backlog is shrinking",
+                     command.argument);
+}
+
+}  // namespace
 
 void Operation::start(Now now) {
   wait_until_ = now.mono + command_.wait_ns.value_or(0);
@@ -44,6 +58,7 @@ void Operation::on_answer(Answer answer, Now now) {
 }
 
 void Operation::fail(Share& share, std::string why) {
+  why += cure_of_full_target(command_, why);
   share.holding.failure = std::move(why);
   session_.terminal.complain(share.holding.broker + ": " + share.holding.failure);
 }

@@ -7,6 +7,7 @@
 #include "core/base/utc.h"
 #include "core/diagnosis/diagnoser.h"
 #include "core/diagnosis/words.h"
+#include "core/nsq/dead_letter_name.h"
 
 namespace rq::diagnosis {
 namespace {
@@ -24,13 +25,20 @@ const wire::TopicCounts* share_on(const wire::MergedTopic& topic, std::string_vi
   return owner == topic.owners.end() ? nullptr : topic.shares[static_cast<std::size_t>(owner - topic.owners.begin())];
 }
 
-Text cure_of_limit(const wire::MergedTopic& topic) {
+Text cure_of_limit(const wire::MergedTopic& topic, std::string_view letter_suffix) {
   const wire::DeclaredFigures& figures = *topic.declared;
   const wire::TopicCounts& share = *share_on(topic, topic.fullest);
   const wire::ChannelCounts* last = share.furthest_behind();
+  if (last == nullptr && share.unrouted() > 0 && topic.name.ends_with(letter_suffix))
+    return say("redrive its letters if their own Topic has room",
+               "如果原 Topic 还有空间，请用 `dead-letters redrive` 送回其中的死信");
   if (last == nullptr)
     return share.unrouted() > 0 ? say("give it a Channel", "请为它创建 Channel")
                                 : say("keep its consumers running", "请保持消费者运行");
+  if (!last->dead_letters_refused.empty())
+    return say("its Channel {} holds dead letters that cannot be stored in {}; cure that and let the Channel catch up",
+               "其 Channel {} 中有无法存入 {} 的死信；请解决该问题并让该 Channel 赶上进度", last->name,
+               nsq::dead_letter_target(topic.name, last->name, letter_suffix));
   if (!figures.counts_from_position || last->ack_gap <= last->depth)
     return say("let its Channel {} catch up", "请让其 Channel {} 赶上进度", last->name);
   return say(
@@ -127,7 +135,7 @@ void Diagnoser::judge_limit(const Topic& topic) {
   if (!topic.declared || topic.declared->max_backlog_bytes == 0) return;
   const wire::DeclaredFigures& figures = *topic.declared;
   const auto full = std::ranges::count_if(topic.shares, refuses);
-  const Text cure = cure_of_limit(topic);
+  const Text cure = cure_of_limit(topic, dead_letter_suffix_);
   if (const bool drops = judge_drops(topic, cure); full == 0 && (drops || !nearly_at_limit(figures))) return;
   // The proxy hides a full Topic from producers while any Broker takes it.
   const bool outage = full > 0 && std::ranges::none_of(brokers_, [&](const BrokerReport& broker) {

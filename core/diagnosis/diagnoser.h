@@ -1,5 +1,5 @@
 // The state of one call of diagnose(). diagnosis.cc judges Topics, brokers.cc Brokers, disks.cc volumes, channels.cc Channels,
-// readers.cc each owner of a Channel, and declarations.cc the topics file.
+// readers.cc each owner of a Channel, refused_letters.cc its dead letters, and declarations.cc the topics file.
 #pragma once
 
 #include <map>
@@ -53,6 +53,7 @@ class Diagnoser {
   void judge_delivery(const Topic& topic, const Channel& channel);
   void judge_backlog(const Topic& topic, const Channel& channel, std::span<const Share> shares, std::uint64_t seconds);
   void judge_proxied(const Topic& topic, const Channel& channel);
+  void judge_refused_letters(const Topic& topic, const Channel& channel);
   // These return whether they have found something.
   bool judge_readers(const Topic& topic, const Channel& channel, std::span<const Share> shares);
   bool judge_pace(const Topic& topic, const Channel& channel, std::span<const Share> shares);

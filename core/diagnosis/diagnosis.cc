@@ -23,6 +23,7 @@ constexpr std::string_view kWarningsByHarm[] = {"history_shortened",
                                                 "owners_differ",
                                                 "consumers_hung",
                                                 "consumers_requeue",
+                                                "dead_letters_refused",
                                                 "channel_blocked",
                                                 "owner_unread",
                                                 "consumer_via_proxy",
@@ -79,6 +80,7 @@ std::vector<Finding> Diagnoser::run() {
       if (channel.owners.empty()) continue;
       judge_channel_owners(topic, channel);
       judge_proxied(topic, channel);
+      judge_refused_letters(topic, channel);
       judge_delivery(topic, channel);
     }
   }

@@ -169,6 +169,39 @@ TEST_F(Declared, DoctorNamesASlipInTheFileAndTheMessageThatFillsALimit) {
     EXPECT_TRUE(has(findings, part)) << part << findings;
 }
 
+TEST_F(Declared, DoctorLeadsOutOfATopicThatAFullDeadLetterTopicHasFilled) {
+  const std::string file =
+      "[[topics]]\nname = 'o'\nmax_backlog_bytes = 3000\nchannels = [{ name = 'c', max_deliveries = 1 }]\n"
+      "[[topics]]\nname = 'o.c.DLQ'\nmax_backlog_bytes = ";
+  rewrite(0, file + "3000");
+  publish(*brokers[0], "o.c.DLQ", 3, std::string(1'000, 'l'));
+  publish(*brokers[0], "o", 3, std::string(1'000, 'x'));
+  sim::Client client(world, world.make_disk("consumer"), "failing");
+  ASSERT_TRUE(client.connect(brokers[0]->process().ip() + ":4150"));
+  client.sub("o", "c");
+  client.rdy(3);
+  const std::string poison = client.message(1'000).value().id;
+  client.send("REQ " + poison + " 0\n");
+  while (const auto message = client.message(1'000)) client.fin(message->id);
+  world.run_for(150 * kSecond);
+
+  std::string findings = run("doctor").out;
+  for (const char* part : {"dead_letters_refused\to/c\t", "in o.c.DLQ on rustqueue-0,", "raise its max_backlog_bytes",
+                           "topic_full\to\t", "its Channel c holds dead letters", "redrive its letters if"})
+    EXPECT_TRUE(has(findings, part)) << part << findings;
+  EXPECT_FALSE(has(findings, "dead-letters move") || has(findings, "give it a Channel")) << findings;
+  EXPECT_TRUE(has(must("peek o c"), poison));
+  EXPECT_PRED2(has, run("dead-letters move o c " + poison).err, "the dead-letter Topic of o/c has no room");
+  EXPECT_PRED2(has, run("dead-letters redrive o c").err, "Topic o has no room");
+
+  rewrite(0, file + "30000");
+  world.run_for(60 * kSecond);
+  publish(*brokers[0], "o", 1);
+  EXPECT_EQ(depth("o c"), 1);
+  findings = run("doctor").out;
+  EXPECT_FALSE(has(findings, "dead_letters_refused") || has(findings, "topic_full")) << findings;
+}
+
 TEST_F(Declared, ARewindThatDoesNotFitOneBrokerChangesNoneAndNamesATime) {
   make_history();
   rewrite(1, "[[topics]]\nname = 'orders'\nkeep_finished_seconds = '24h'\nmax_backlog_bytes = 200\noverflow = 'drop_oldest'");

@@ -126,6 +126,17 @@ TEST_P(SizeLimit, ARedriveStopsAtThreeQuartersAndSaysHowManyItMoved) {
   EXPECT_EQ(b.consume("t", "c"), "1-24");
 }
 
+TEST(TopicLimit, AMoveToTheDeadLettersNamesTheKey) {
+  DeclaredBroker b(limited("channels = ['c']"), 3, [](broker::Config& c) { c.queue.max_topics = 1; });
+  b.publish("t", 1, 1);
+  Client& consumer = b.h.connect();
+  consumer.sub("t", "c");
+  consumer.rdy(1);
+  const std::string id = consumer.message(1'000).value().id;
+  const std::string answer = b.h.http("POST", "/v1/dead-letters/move?topic=t&channel=c&id=" + id).body;
+  EXPECT_NE(answer.find("queue.max_topics"), std::string::npos) << answer;
+}
+
 // Each gap is in a segment of its own, and no metadata page stays in the cache.
 TEST(SizeLimitAfterAStart, ALongCountHoldsUpNoPublishAndEndsExact) {
   DeclaredBroker b("[[topics]]\nname = 't'\nmax_backlog_bytes = 60000\nkeep_finished_seconds = '1h'\nchannels = ['c']", 3,

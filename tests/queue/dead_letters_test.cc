@@ -219,6 +219,7 @@ TEST(DeadLetters, RefusedLettersBackOffTogetherAndMoveOnceThereIsRoom) {
   EXPECT_EQ(retries, (std::vector<std::string>{"1000", "2000", "4000", "8000", "16000", "32000", "60000", "60000"}));
   EXPECT_EQ(w.engine().metrics().dead_letter_refusals, 80u);
   EXPECT_EQ(w.stats().at(1).channels.at(0).deferred_count, 10u);
+  EXPECT_EQ(w.stats().at(1).channels.at(0).dead_letters_refused, "topic_limit");
   EXPECT_EQ(intents(w).size(), 1u);
   ASSERT_EQ(w.admin(Admin::delete_topic, "in-the-way"), Code::ok);
   ASSERT_TRUE(w.wait([&] { return w.engine().metrics().dead_letter_messages == 10; }));

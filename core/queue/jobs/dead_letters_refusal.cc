@@ -8,26 +8,30 @@
 namespace rq::queue {
 namespace {
 
-std::string_view reason_of(Code code) {
+struct Reason {
+  std::string_view cause, text;  // for the statistics, and for the log
+};
+
+Reason reason_of(Code code) {
   switch (code) {
     case Code::topic_limit:
-      return "the dead-letter Topic is over the limit of Topics";
+      return {"topic_limit", "the dead-letter Topic is over the limit of Topics"};
     case Code::topic_tombstoned:
-      return "the dead-letter Topic is tombstoned";
+      return {"topic_tombstoned", "the dead-letter Topic is tombstoned"};
     case Code::manifest_lost:
-      return "the dead-letter Topic has lost its manifest, and waits for salvage";
+      return {"manifest_lost", "the dead-letter Topic has lost its manifest, and waits for salvage"};
     case Code::topic_full:
-      return "the dead-letter Topic has reached its size limit";
+      return {"topic_full", "the dead-letter Topic has reached its size limit"};
     case Code::topic_retiring:
-      return "the dead-letter Topic is being deleted";
+      return {"topic_retiring", "the dead-letter Topic is being deleted"};
     case Code::management_unavailable:
-      return "the dead-letter Topic waits for a management operation or for its fences";
+      return {"management_unavailable", "the dead-letter Topic waits for a management operation or for its fences"};
     case Code::message_too_large:
-      return "the message is too large for a dead letter";
+      return {"message_too_large", "the message is too large for a dead letter"};
     case Code::storage:
-      return "the volume has no room for a copy";
+      return {"storage", "the volume has no room for a copy"};
     default:
-      return "the dead-letter Topic does not accept the message";
+      return {"other", "the dead-letter Topic does not accept the message"};
   }
 }
 
@@ -42,7 +46,7 @@ void DeadLetters::refuse(Code code, Now now) {
   const auto log = [&](std::int64_t retry_ns) {
     shared_.host.log.log(io::Level::warn, "dead_letter_refused",
                          "topic=" + move_.entry.source_topic + " channel=" + move_.entry.source_channel +
-                             " target=" + move_.entry.target_topic + " reason=\"" + std::string(reason_of(code)) +
+                             " target=" + move_.entry.target_topic + " reason=\"" + std::string(reason_of(code).text) +
                              "\" retry_ms=" + std::to_string(retry_ns / kMillisecond));
   };
   ChannelLane* from = source();
@@ -59,6 +63,7 @@ void DeadLetters::refuse(Code code, Now now) {
     backoff.until = now.mono + backoff.ns;
     log(backoff.ns);
   }
+  backoff.cause = reason_of(code).cause;
   backoff.target_refused = !depends_on_size(code);
   from->channel().postpone_spent(backoff.target_refused ? backoff.until : Instant{});
   // The slot of a move is the move's to free, also when the message was emptied meanwhile.

@@ -25,6 +25,8 @@ void measure_consumers(const Shared& shared, const ChannelLane& lane, ChannelSta
 void measure_progress(const Shared& shared, const ChannelLane& lane, std::uint64_t requeued, ChannelStats& row, Now now) {
   constexpr std::int64_t kRecentNs = 10 * kSecond;
   measure_consumers(shared, lane, row, now.mono);
+  // Each retry that fails extends the backoff, so a refusal is over once no retry has followed it.
+  if (row.depth > 0 && now.mono < lane.letter_backoff.until + kRecentNs) row.dead_letters_refused = lane.letter_backoff.cause;
   // Requeues say nothing about today's consumers once their messages were emptied, have expired or are dead letters.
   const ChannelLane::Requeues& requeues = lane.requeues_since_finish;
   if (requeues.count == 0 || row.depth == 0 || (requeued == 0 && now.mono - requeues.last > kRecentNs)) return;

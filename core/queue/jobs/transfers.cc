@@ -171,7 +171,7 @@ bool Transfers::copy(Now now) {
   if (!shared_.reserve.room_for(publish.bytes)) return end({Code::busy, "the volume has no room for the copies"});
   Code why = Code::ok;
   Topic* target = topics_.target(is(TransferRequest::Kind::move) ? task.done.dead_letter_topic : task.request.topic, why);
-  if (target == nullptr) return end({why, {}});
+  if (target == nullptr) return end({why, why == Code::topic_limit ? "the dead-letter Topic would exceed queue.max_topics" : ""});
   task.copies.reset();
   task.step = Step::copying;
   ++task.awaited;

@@ -99,6 +99,7 @@ class ChannelLane {
     std::int64_t ns = 0;          // doubles with each refusal of a retry; 0 before the first
     Instant until{};              // refused dead letters wait for this
     bool target_refused = false;  // the reason applies to every dead letter of the Channel
+    std::string_view cause{};     // of the latest refusal, as the statistics name it
   };
   LetterBackoff letter_backoff;
 

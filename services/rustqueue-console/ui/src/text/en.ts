@@ -121,6 +121,7 @@ export const en = {
   anomaly_consumers_hung: "Consumers hang",
   anomaly_consumers_requeue: "Consumers requeue every message",
   anomaly_messages_time_out: "Messages time out",
+  anomaly_dead_letters_refused: "Dead letters cannot be stored",
   anomaly_channel_blocked: "The Channel is blocked",
   anomaly_paused: "Messages wait in a paused Topic or Channel",
   anomaly_backlog_stalled: "The backlog is not moving",

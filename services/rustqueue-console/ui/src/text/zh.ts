@@ -122,6 +122,7 @@ export const zh: Record<keyof typeof en, string> = {
   anomaly_consumers_hung: "消费者卡住",
   anomaly_consumers_requeue: "消费者将所有消息重新入队",
   anomaly_messages_time_out: "消息超时",
+  anomaly_dead_letters_refused: "死信无法存储",
   anomaly_channel_blocked: "该 Channel 被阻塞",
   anomaly_paused: "已暂停的 Topic 或 Channel 有消息积压",
   anomaly_backlog_stalled: "积压停滞",

@@ -1,0 +1,36 @@
+// The finding about a Channel whose dead letters cannot be stored.
+#include <fmt/format.h>
+
+#include "core/diagnosis/diagnoser.h"
+#include "core/nsq/dead_letter_name.h"
+
+namespace rq::diagnosis {
+namespace {
+
+Text cure_of_refusal(std::string_view cause) {
+  if (cause == "topic_full")
+    return say("that Topic is full, so raise its max_backlog_bytes", "该 Topic 已满，请提高其 max_backlog_bytes");
+  if (cause == "topic_limit") return say("raise queue.max_topics, or delete Topics", "请提高 queue.max_topics，或删除一些 Topic");
+  return say("dead_letter_refused in the Broker's log names the cause", "原因见 Broker 日志中的 dead_letter_refused");
+}
+
+}  // namespace
+
+// Owners with another cause than the first are named once that one is cured.
+void Diagnoser::judge_refused_letters(const Topic& topic, const Channel& channel) {
+  std::string_view cause;
+  std::vector<std::string_view> owners;
+  for (std::size_t i = 0; i < channel.owners.size(); ++i) {
+    const std::string& here = channel.shares[i]->dead_letters_refused;
+    if (cause.empty()) cause = here;
+    if (!here.empty() && here == cause) owners.push_back(channel.owners[i]);
+  }
+  if (owners.empty()) return;
+  report("dead_letters_refused", topic.name, channel.name, channel.depth,
+         say("its dead letters cannot be stored in {0} on {1}, so they stay in the Channel and are retried within a minute; {2}",
+             "其死信无法存入 {1} 上的 {0}，因此留在 Channel 中，并将在一分钟内重试；{2}",
+             nsq::dead_letter_target(topic.name, channel.name, dead_letter_suffix_), listed(owners), cure_of_refusal(cause)),
+         {fmt::format("peek {} {}", topic.name, channel.name)});
+}
+
+}  // namespace rq::diagnosis
