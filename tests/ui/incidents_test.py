@@ -16,6 +16,8 @@ BROKEN_ADDRESSES = r"""[...document.querySelectorAll("td, th")].filter(cell => /
   range.selectNodeContents(cell);
   return new Set([...range.getClientRects()].map(line => line.top)).size > 1;
 }).map(cell => cell.innerText)"""
+CUT_TABLES = """[...document.querySelectorAll(".scroll")].filter(box => box.scrollWidth > box.clientWidth)
+  .map(box => `${box.scrollWidth - box.clientWidth} px: ${box.querySelector("thead").textContent}`)"""
 BROKEN_PORTS = r"""[...document.querySelectorAll("code, code *")].flatMap(e => [...e.childNodes]).flatMap(text =>
   [...(text.data ?? "").matchAll(/:\d{4,}/g)].filter(port => {
     const range = new Range();
@@ -46,7 +48,7 @@ def read(browser, world, pictures, pages):
                 text = page.locator("main").inner_text()
                 assert not re.search("[`\u202e]|lettersOldest|死信最早", text) and page.evaluate(WIDE) == 0, text
                 assert (english(page) if language == "zh" else re.findall("[\u4e00-\u9fff]+", text)) == [], name
-                assert page.evaluate(BROKEN_ADDRESSES) + page.evaluate(BROKEN_PORTS) == []
+                assert page.evaluate(BROKEN_ADDRESSES) + page.evaluate(BROKEN_PORTS) + page.evaluate(CUT_TABLES) == [], name
 
 
 def test_healthy(browser, world):

@@ -14,7 +14,7 @@ export interface Column<Row> {
   tip?: Key;
   number?: boolean;
   /** Narrower windows leave the column out. */
-  from?: "medium" | "wide";
+  from?: "medium" | "wide" | "widest";
   /** What the column sorts by. One without has buttons instead of values, and no visible heading. */
   by?: (row: Row) => Value;
   cell: (row: Row) => ReactNode;

@@ -39,7 +39,7 @@ export function TopicPage({ topic, topics }: { topic: Topic; topics: Topic[] }) 
     { key: "waiting", title: "waiting", tip: "waitingTip", number: true, by: (c) => c.waiting, cell: (c) => <Count value={c.waiting} missing={c.missing} of="waiting" /> },
     { key: "inFlight", title: "inFlight", tip: "inFlightTip", number: true, from: "medium", by: (c) => c.in_flight, cell: (c) => <Count value={c.in_flight} missing={c.missing} of="in_flight" /> },
     { key: "deferred", title: "deferred", tip: "deferredTip", number: true, from: "medium", by: (c) => c.deferred, cell: (c) => <Count value={c.deferred} missing={c.missing} of="deferred" /> },
-    { key: "total", title: "total", tip: "totalTip", number: true, from: "wide", by: (c) => c.depth, cell: (c) => <Count value={c.depth} missing={c.missing} of="unfinished" /> },
+    { key: "total", title: "total", tip: "totalTip", number: true, from: "widest", by: (c) => c.depth, cell: (c) => <Count value={c.depth} missing={c.missing} of="unfinished" /> },
     { key: "outlook", title: "outlook", tip: "outlookTip", from: "medium", by: (c) => c.depth_change_per_second, cell: (c) => <Outlook of={c} /> },
     { key: "oldest", title: "oldest", tip: "oldestTip", number: true, from: "medium", by: (c) => c.oldest_unfinished_at_ms, cell: (c) => <Time at={c.oldest_unfinished_at_ms} /> },
     { key: "finished", title: "finished", tip: "finishedTip", number: true, from: "wide", by: (c) => c.finished_per_second, cell: (c) => (c.finished_per_second === null ? "–" : rate(c.finished_per_second)) },
