@@ -19,6 +19,8 @@ export CCACHE_DIR=${CCACHE_DIR:-$ROOT/build/.ccache}
 # Another clone, in another folder, finds what this one has compiled.
 export CCACHE_BASEDIR=$ROOT CCACHE_NOHASHDIR=1
 export CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime
+# On a miss, ccache takes the list of headers from the compiler instead of running the preprocessor first.
+export CCACHE_DEPEND=1
 
 . scripts/machine/packages.sh
 . scripts/machine/apt.sh
@@ -95,6 +97,7 @@ build() (
   configure "$preset"
   log=build/$preset/build.log
   say "building $preset ${*:-}"
+  export GLIBC_TUNABLES=${GLIBC_TUNABLES:-glibc.malloc.hugetlb=1}  # Compilers are faster in huge pages.
   if ! ninja -C "build/$preset" -j"$JOBS" -k 20 "$@" 2>&1 </dev/null | progress >"$log"; then
     grep -E -A 30 '^FAILED|error:|^ninja: error' "$log" | head -n 120 >&2
     die "build $preset failed (whole output in $log)"

@@ -24,7 +24,7 @@ packages_of() {
       has_pytest || echo python3-pytest
       ;;
     lint) unless_found shellcheck shellcheck && { ! is_debian_12 || echo clang-format-14; } ;;
-    llvm) ! is_debian_12 || echo clang-14 libclang-rt-14-dev llvm-14 clang-tidy-14 ;;
+    llvm) ! is_debian_12 || echo clang-14 libclang-rt-14-dev llvm-14 clang-tidy-22 ;;
     go) packages_of python && unless_found go golang-go ;;
     node) echo ca-certificates && unless_found node nodejs && unless_found npm npm ;;
     clients) packages_of go && packages_of node && unless_found javac default-jdk-headless && unless_found mvn maven ;;

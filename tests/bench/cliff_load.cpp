@@ -153,7 +153,7 @@ void defer(int port, long count, long between, double spread, double seconds) {
   long unanswered = 0, ordinary = count * between;
   const auto measured = [&](double time) { return time >= from && time < from + seconds; };
   dial(port, "SUB t0 c\nRDY 2500\n").on_body = [&](std::string_view data) {
-    const long number = std::atol(data.data());
+    const long number = std::atol(std::string(data.substr(0, 15)).c_str());
     if (number == kOrdinary) --ordinary;
     if (number != kOrdinary && measured(due.at(number))) times.push_back(now() - due[number]);
   };

@@ -56,7 +56,7 @@ Tally published, delivered;
 long subscribed = 0;
 
 [[noreturn]] void fail(std::string_view what) {
-  std::fprintf(stderr, "open_load: %.*s\n", static_cast<int>(std::min<std::size_t>(what.size(), 200)), what.data());
+  std::fprintf(stderr, "open_load: %s\n", std::string(what.substr(0, 200)).c_str());
   std::exit(1);
 }
 

@@ -95,7 +95,7 @@ class Tidy:
             return []
         source = self.folder / (name.replace("/", "-") + ".cxx")
         source.write_text("".join('#include "%s"\n' % member for member in members))
-        found = findings(["clang-tidy-14", "--quiet", "--config-file=.clang-tidy", "--header-filter=.*", "--line-filter=" + self.filter, str(source), "--",
+        found = findings(["clang-tidy-22", "--quiet", "--config-file=.clang-tidy", "--header-filter=.*", "--line-filter=" + self.filter, str(source), "--",
                           "-xc++", *self.flags, "-w"])
         if not found:
             stamp.touch()
