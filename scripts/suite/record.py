@@ -5,7 +5,8 @@ import pathlib
 import subprocess
 
 # Variables that change what a stage proves. A pass counts only for a run with the same values.
-SETTINGS = ("RQ_WERROR", "RQ_TOOLCHAIN", "CXX", "SIM_", "SOAK_", "FUZZ_", "HELM=", "IPV6=", "PYTEST_ADDOPTS", "GTEST_", "RC_PARAMS")
+SETTINGS = ("RQ_WERROR", "RQ_TOOLCHAIN", "CXX", "SIM_", "SOAK_", "FUZZ_", "HELM=", "IPV6=", "PYTEST_ADDOPTS", "GTEST_", "RC_PARAMS",
+            "K8S_FROM_SOURCE")
 
 
 def clean_commit(tree: pathlib.Path) -> str:
