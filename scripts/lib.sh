@@ -97,7 +97,6 @@ build() (
   configure "$preset"
   log=build/$preset/build.log
   say "building $preset ${*:-}"
-  export GLIBC_TUNABLES=${GLIBC_TUNABLES:-glibc.malloc.hugetlb=1}  # Compilers are faster in huge pages.
   if ! ninja -C "build/$preset" -j"$JOBS" -k 20 "$@" 2>&1 </dev/null | progress >"$log"; then
     grep -E -A 30 '^FAILED|error:|^ninja: error' "$log" | head -n 120 >&2
     die "build $preset failed (whole output in $log)"
