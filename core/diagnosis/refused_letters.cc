@@ -8,9 +8,10 @@ namespace rq::diagnosis {
 namespace {
 
 Text cure_of_refusal(std::string_view cause) {
-  if (cause == "topic_full")
+  if (cause == wire::kRefusedAsFull)
     return say("that Topic is full, so raise its max_backlog_bytes", "该 Topic 已满，请提高其 max_backlog_bytes");
-  if (cause == "topic_limit") return say("raise queue.max_topics, or delete Topics", "请提高 queue.max_topics，或删除一些 Topic");
+  if (cause == wire::kRefusedAtTopicLimit)
+    return say("raise queue.max_topics, or delete Topics", "请提高 queue.max_topics，或删除一些 Topic");
   return say("dead_letter_refused in the Broker's log names the cause", "原因见 Broker 日志中的 dead_letter_refused");
 }
 

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <tl/expected.hpp>
 #include <vector>
 
@@ -23,6 +24,9 @@ struct ChannelRates {
   std::uint64_t fsync_wait_percent = 0;  // of the time between the readings; only for one Broker
 };
 
+// The values of `dead_letters_refused` that have a cure of their own.
+inline constexpr std::string_view kRefusedAsFull = "topic_full", kRefusedAtTopicLimit = "topic_limit";
+
 struct ChannelCounts {
   std::string name;
   std::uint64_t depth = 0;  // all unfinished messages, including those in flight and deferred
@@ -37,7 +41,7 @@ struct ChannelCounts {
   bool provisional = false;            // The Broker holds messages for it because another owner has it.
   bool pause_pending = false;          // It is new here. If it is `paused`, that is because other owners have paused it.
   bool blocked_by_ack_window = false;  // The ack window stops the delivery of new messages.
-  std::string dead_letters_refused{};  // why its dead letters cannot be stored at present, for example "topic_full"
+  std::string dead_letters_refused{};  // why its dead letters cannot be stored at present
   std::uint64_t ack_cursor = 0, ack_gap = 0;
   std::optional<std::uint64_t> oldest_unfinished_ms{};  // the wall time since which there is an unfinished message, at least
   std::optional<std::uint64_t> waiting_seconds{};       // for so long, at least, a message that is not in flight has been due

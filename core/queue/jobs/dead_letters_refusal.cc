@@ -4,6 +4,7 @@
 
 #include "core/base/probe.h"
 #include "core/queue/jobs/dead_letters.h"
+#include "core/wire/topic_stats.h"
 
 namespace rq::queue {
 namespace {
@@ -15,13 +16,13 @@ struct Reason {
 Reason reason_of(Code code) {
   switch (code) {
     case Code::topic_limit:
-      return {"topic_limit", "the dead-letter Topic is over the limit of Topics"};
+      return {wire::kRefusedAtTopicLimit, "the dead-letter Topic is over the limit of Topics"};
     case Code::topic_tombstoned:
       return {"topic_tombstoned", "the dead-letter Topic is tombstoned"};
     case Code::manifest_lost:
       return {"manifest_lost", "the dead-letter Topic has lost its manifest, and waits for salvage"};
     case Code::topic_full:
-      return {"topic_full", "the dead-letter Topic has reached its size limit"};
+      return {wire::kRefusedAsFull, "the dead-letter Topic has reached its size limit"};
     case Code::topic_retiring:
       return {"topic_retiring", "the dead-letter Topic is being deleted"};
     case Code::management_unavailable:
