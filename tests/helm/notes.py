@@ -22,7 +22,7 @@ CASES: list[tuple[str, chart.Object, list[str], list[str]]] = [
     ("how to begin", {}, ["kubectl label node NODE rustqueue.io/eligible=true\n", "kubectl wait -n prod --for=condition=Ready --timeout=5m rustqueue/rustqueue\n",
                           "kubectl port-forward -n prod service/rustqueue-proxy 4151 &\n", "curl --retry 5 --retry-connrefused -d hello 'http://127.0.0.1:4151/pub?topic=greetings'\n",
                           "rustqueue-proxy.prod.svc:4150", "http://rustqueue-proxy.prod.svc:4151", "http://rustqueue-discovery.prod.svc:4161",
-                          "/v1/ws/topics/<topic> with subprotocol rustqueue.live.v1", "kubectl delete pvc -n prod -l app.kubernetes.io/instance=rustqueue,", " 1216Mi ", LONE, CONSOLE, READS, ALLOW, "-f helm/rustqueue/crds"],
+                          "/v1/ws/topics/<topic> with subprotocol rustqueue.live.v1", "kubectl delete pvc -n prod -l app.kubernetes.io/name=rustqueue,app.kubernetes.io/instance=rustqueue", " 1216Mi ", LONE, CONSOLE, READS, ALLOW, "-f helm/rustqueue/crds"],
      [UNLOCK, "WARNING", "outside the cluster"]),
     ("the operator alone", {"queue": {"create": False}}, ["is in namespace prod"], ["Broker", "Console"]),
     ("without a Console", {"console": {"enabled": False}}, [], ["Console"]),

@@ -95,9 +95,17 @@ def rolled_back(test: Any) -> None:
         consume(test, topic, bodies)
 
 
-@row("U6", "the manual's commands uninstall it", machine=True)
+@row("U6", "the manual's commands uninstall it, and nothing else", machine=True)
 def uninstalled(test: Any) -> None:
     test.queue.run_helm("uninstall", "rustqueue")
+    # A chart that shares its Helm release with ours has the same instance label.
+    labels = {"app.kubernetes.io/name": "other", "app.kubernetes.io/instance": "rustqueue",
+              "app.kubernetes.io/component": "broker"}
+    test.kube.apply({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "other", "labels": labels},
+                     "spec": {"accessModes": ["ReadWriteOnce"], "storageClassName": "none",
+                              "resources": {"requests": {"storage": "1Mi"}}}})
     paste(test, "Uninstall")
+    need(test.kube.get("pvc", "other"), "the PVC of another application is gone")
+    test.kube.run("delete", "pvc", "other")
     until("nothing is left", lambda: not test.kube.list("pods,pvc", "app.kubernetes.io/instance=rustqueue"), 120, 1)
     need(not test.kube.get("crd", "rustqueues.rustqueue.io"), "the CRD is still there")
