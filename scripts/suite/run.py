@@ -215,7 +215,8 @@ def main() -> int:
     phases = phases_of(["gate"] if gate else sys.argv[1:], acceptance, kodo, kodo_source)
     if not sys.argv[1:] and not os.environ.get("CI"):
         os.environ.setdefault("SIM_SECONDS", "60")  # a third of the fresh seeds that CI runs
-    record = Record(ROOT, ROOT / "build" / "gate") if gate else None
+    # Every run records its stages, so a resumed gate does not repeat what .ci/run has passed on this commit.
+    record = Record(ROOT, ROOT / "build" / "gate")
     run, began = Run(ROOT / "build" / "test", record), time.monotonic()
     whole = [stage.name for phase in phases for stage in phase]
     if gate:
@@ -248,7 +249,7 @@ def main() -> int:
     if run.stopped and not run.total.failed:
         print("FAIL the run was interrupted")
         run.total += Count(failed=1)
-    if record and record.commit:
+    if gate and record.commit:
         left = " ".join(name for name in whole if record.passed(name) is None)
         print(f"== {record.commit[:8]} " + (f"has yet to pass: {left}" if left else "has passed every stage of the gate"))
     print("\nfailed: " + " ".join(run.broken) if run.broken else "")

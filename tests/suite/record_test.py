@@ -3,6 +3,7 @@ import subprocess
 
 import pytest
 
+import run as runner
 from record import Record
 from run import Count, Run, part_of_gate
 from stages import Load, Stage
@@ -53,3 +54,16 @@ def test_a_stage_during_which_the_tree_changed_is_not_recorded(tree):
     run.all([GOOD])
     (tree / "new").unlink()
     assert gate(tree).resume([GOOD]) == [GOOD]
+
+
+def test_the_gate_does_not_repeat_what_the_suite_has_passed(tree, monkeypatch, capsys):
+    (tree / ".git/info/exclude").write_text("build\n")
+    monkeypatch.setattr(runner, "ROOT", tree)
+    monkeypatch.setattr(runner, "phases_of", lambda *_: [[GOOD]])
+    monkeypatch.setattr(runner, "set_up", lambda _: True)
+    monkeypatch.setattr("signal.signal", lambda *_: None)
+    for words in (["all"], ["gate", "--resume"]):
+        monkeypatch.setattr("sys.argv", ["run.py", *words])
+        assert runner.main() == 0
+    printed = capsys.readouterr().out
+    assert printed.count("passed earlier on this commit") == printed.count("has passed every stage of the gate") == 1
