@@ -134,7 +134,7 @@ constexpr Field kSpec[] = {
      .limits = {.least = 1}},
     {.name = "publishWorkerIdleSeconds",
      .type = Type::int64,
-     .about = "How long a Topic without publishes keeps its files open.",
+     .about = "How long a Topic without publishes keeps its publish slot.",
      .preset = "60",
      .limits = {.least = 1}},
     {.name = "publishAckMode",

@@ -91,6 +91,7 @@ queue:
     memoryLimit: ""
   # Labels, annotations, nodeSelector, tolerations, topologySpreadConstraints, priorityClassName, resources and env of the Pods of
   # broker, discovery, proxy, gateway and probe, such as {proxy: {tolerations: [{operator: Exists}]}}.
+  # The Brokers take eligibleNodeSelector instead of a nodeSelector.
   podTemplate: {}
 
   # Storage class of the volumes. Empty means the default class of the cluster. It cannot change later.
@@ -138,18 +139,20 @@ queue:
   # A dotted key such as queue.max_defer_ms works too, but the chart refuses two spellings of one key with different values.
   # A change restarts the Brokers. The operator refuses node.*, security.*, websocket.*, listeners, ports, paths, and the keys that
   # it sets itself. Those have a value in this file, as queue.max_topics has maxTopics, or follow from maxMessageBytes.
+  # The exception is limits.disconnect_on_retriable_publish_error, which is always false.
   brokerConfig: {}
   # The maximum number of Topics on each Broker.
   maxTopics: 10000
   # The maximum number of Topics that a Broker writes to at the same time.
   maxPublishWorkers: 1024
-  # How long a Topic without publishes keeps its files open.
+  # How long a Topic without publishes keeps its publish slot.
   publishWorkerIdleSeconds: 60
   # Memory of a Broker for message metadata.
   messageIndexCacheBytes: 67108864
   # A Broker's memory for messages that are not yet written to the consumers' sockets. It must be at least twice the next value.
   nodeDeliveryInflightBytes: 536870912
-  # The same limit for one consumer. It must be at least maxMessageBytes.
+  # The same limit for one consumer. It must be at least maxMessageBytes. From feature level 2, the operator raises this value to
+  # at least 100 MiB, and the previous one to at least twice this one.
   connectionDeliveryInflightBytes: 33554432
 
   # Number of discovery Pods, which answer the consumers' lookups.

@@ -246,7 +246,7 @@ spec:
                 publishWorkerIdleSeconds:
                   type: integer
                   format: int64
-                  description: How long a Topic without publishes keeps its files open.
+                  description: How long a Topic without publishes keeps its publish slot.
                   minimum: 1
                   default: 60
                 publishAckMode:
