@@ -15,10 +15,11 @@ help_if_asked() { [[ ${2:-} != @(-h|--help) ]] || exec sed -n '2,/^[^#]/s/^# //p
 JOBS=${JOBS:-$(awk -v cores="$(nproc)" '/^MemTotal/ { fit = int($2 / 1500000); print (fit < 1 ? 1 : fit < cores ? fit : cores) }' /proc/meminfo)}
 export CCACHE_DIR=${CCACHE_DIR:-${HOME:+$HOME/.cache/ccache}}
 export CCACHE_DIR=${CCACHE_DIR:-$ROOT/build/.ccache}
-# Precompiled headers are only cached when ccache may trust them.
-# Another clone, in another folder, finds what this one has compiled.
+# A clone in another folder finds what this one has compiled, except for unity files, into which CMake writes absolute paths.
 export CCACHE_BASEDIR=$ROOT CCACHE_NOHASHDIR=1
-export CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime
+# Precompiled headers are only cached when ccache may trust them. It must still look at the times of the files, or a file that is
+# saved during its compilation gets the old object from the cache in every later build.
+export CCACHE_SLOPPINESS=pch_defines,time_macros
 # On a miss, ccache takes the list of headers from the compiler instead of running the preprocessor first.
 export CCACHE_DEPEND=1
 
