@@ -65,6 +65,7 @@ NodeView HttpApi::node() const {
   node.topics_crc32c = env_.topics_file.crc32c();
   node.topics_doubt = env_.topics_file.doubt();
   node.topics_error = env_.topics_file.error();
+  node.discovery_unreachable = env_.owners.unanswered();
   node.tcp_connections = env_.sessions.size();
   node.websocket_connections = env_.feeds.connections();
   node.publish_bytes_in_flight = env_.node_budget.used_by_publishes();

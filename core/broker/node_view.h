@@ -22,6 +22,7 @@ struct NodeView {
   std::uint64_t tcp_connections = 0, websocket_connections = 0, publish_bytes_in_flight = 0;
   std::optional<std::int64_t> topics_crc32c{};
   std::string_view topics_error{}, topics_doubt{};
+  bool discovery_unreachable = false;
 };
 
 }  // namespace rq::broker

@@ -134,6 +134,7 @@ void put_head(JsonWriter& json, const NodeView& node, WallTime now) {
   json.key("collected_at_ms").value(now.ms());
   json.key("tail").value(hex16(node.engine.tail())).key("start_id").value(hex16(node.engine.start_id()));
   if (node.engine.extension_ended()) json.key("bootstrap_extension_ended").value(true);
+  if (node.discovery_unreachable) json.key("discovery_unreachable").value(true);
   if (node.topics_crc32c) json.key("topics_crc32c").value(*node.topics_crc32c);
   if (!node.topics_doubt.empty()) json.key("topics_doubt").value(node.topics_doubt);
   if (!node.topics_error.empty()) json.key("topics_error").value(node.topics_error);

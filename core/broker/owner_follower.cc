@@ -63,6 +63,7 @@ void OwnerFollower::ask(Now now) {
 }
 
 void OwnerFollower::on_answer(int status, const std::string& body) {
+  failures_ = 0;
   if (status == 404) return report("it has no route /v1/owners (HTTP 404): it is not rustqueue-discovery, or an older one");
   if (status == 507) return report("its list of Topics and Channels is longer than 16 MiB (HTTP 507)");
   if (status != 200) return report(fmt::format("HTTP {}", status));
@@ -70,7 +71,10 @@ void OwnerFollower::on_answer(int status, const std::string& body) {
   host_.offload.run(read_op_, &OwnerFollower::read, &*reading_);
 }
 
-void OwnerFollower::on_failure(std::string_view why) { report(std::string(why)); }
+void OwnerFollower::on_failure(std::string_view why) {
+  ++failures_;
+  report(std::string(why));
+}
 
 void OwnerFollower::read(void* job) noexcept {
   Reading& reading = *static_cast<Reading*>(job);

@@ -38,6 +38,8 @@ class OwnerFollower final : private http::Fetch {
   void on_volume(bool disk_short, bool emptying, Now now);
   // The Broker knows every change that the other owners made before this time. Nothing before the first complete answer.
   std::optional<Instant> known_until() const { return known_until_; }
+  // No address has answered the latest requests. Two spare ones let a restart of discovery pass unreported.
+  bool unanswered() const { return failures_ >= urls_.size() + 2; }
   using Fetch::expire;
   void settle(Now now);
   Instant next_deadline() const;
@@ -61,6 +63,7 @@ class OwnerFollower final : private http::Fetch {
   queue::Engine& engine_;
   std::vector<http::Url> urls_;
   std::size_t url_ = 0;
+  std::size_t failures_ = 0;  // requests without an answer since the last answer
   bool active_ = false;
   Instant asked_at_{}, next_at_{};
   Instant emptying_since_ = Instant::never();

@@ -23,6 +23,25 @@ std::optional<Finding> Diagnoser::judge_outage() const {
                say("{}; the causes follow{}", "{}，原因见下文{}", state, remark), options_.kubernetes ? "status" : "brokers");
 }
 
+// While some Broker reports no such trouble, the others may only be cut off from a discovery that still serves its clients.
+std::optional<Finding> Diagnoser::judge_discovery() const {
+  std::vector<std::string_view> cut_off;
+  bool all = true;
+  for (const BrokerReport& broker : brokers_) {
+    if (broker.health == nullptr) continue;
+    if (broker.health->discovery_unreachable) cut_off.push_back(broker.name);
+    all &= broker.health->discovery_unreachable;
+  }
+  if (cut_off.empty()) return std::nullopt;
+  return about({.name = "cluster"}, all ? kCritical : kWarning, "discovery_unreachable",
+               say("discovery does not answer {}; if it is down, start it, because the proxy closes new connections and new "
+                   "consumers find no Broker; otherwise see `owners_unknown` in a Broker's log",
+                   "发现服务没有应答 {}；如果它已停止，请启动它，因为代理会关闭新连接，新的消费者也找不到 Broker；"
+                   "否则请查看 Broker 日志中的 `owners_unknown`",
+                   listed(cut_off)),
+               options_.kubernetes ? "status" : "");
+}
+
 std::optional<Finding> Diagnoser::judge_broker(const BrokerReport& broker) const {
   const std::string show_pods = options_.kubernetes ? "brokers" : "";
   if (broker.health == nullptr) return about(broker, kCritical, "broker_unreachable", quoting({}, broker.error), show_pods);

@@ -36,6 +36,7 @@ class Diagnoser {
   using Channel = wire::MergedChannel;
 
   std::optional<Finding> judge_outage() const;
+  std::optional<Finding> judge_discovery() const;
   std::optional<Finding> judge_broker(const BrokerReport& broker) const;
   std::optional<Finding> judge_fences(const BrokerReport& broker) const;
   std::optional<Finding> judge_extension(const BrokerReport& broker) const;

@@ -15,6 +15,7 @@ namespace {
 // A loss or an outage that is coming, then messages that stand still, then messages that are slow. Other warnings follow.
 constexpr std::string_view kWarningsByHarm[] = {"history_shortened",
                                                 "bootstrap_extension_ended",
+                                                "discovery_unreachable",
                                                 "topic_full",
                                                 "disk_filling",
                                                 "topic_filling",
@@ -64,6 +65,7 @@ Diagnoser::Diagnoser(std::span<const BrokerReport> brokers, std::span<const Topi
 std::vector<Finding> Diagnoser::run() {
   std::vector<Finding> out;
   if (std::optional<Finding> outage = judge_outage()) out.push_back(std::move(*outage));
+  if (std::optional<Finding> silence = judge_discovery()) out.push_back(std::move(*silence));
   // Each cause with a cure of its own is a finding of its own. A full disk, for example, cannot be cured by consumers while the
   // Broker is also frozen.
   for (const BrokerReport& broker : brokers_)

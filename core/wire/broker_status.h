@@ -93,7 +93,7 @@ struct Health {
   std::uint64_t finished_messages = 0;
   bool process_ready = true, storage_healthy = true, disk_pressure = false, publish_ready = true, consume_ready = true;
   bool draining = false, frozen = false, fences_ready = true;
-  bool bootstrap_extension_ended = false;
+  bool bootstrap_extension_ended = false, discovery_unreachable = false;
   bool needs_journal = false, needs_compaction = false;  // Feature level 3 would cure slow commits, or space held by delays.
   std::optional<std::uint64_t> topics_crc32c{};          // as in ProcessState
   std::string topics_error{};

@@ -235,6 +235,18 @@ TEST(Diagnosis, AnOutageComesFirstWhateverItsCauses) {
   EXPECT_NE(rollout.detail.find("every rollout"), std::string::npos) << rollout.detail;
 }
 
+TEST(Diagnosis, ADiscoveryThatAnswersNoBrokerIsAnOutage) {
+  const wire::Health well, cut_off{.discovery_unreachable = true}, draining{.draining = true, .discovery_unreachable = true};
+  const auto first = [](const wire::Health* a, const wire::Health* b) {
+    const diagnosis::BrokerReport reports[] = {{"a", a}, {"b", b}};
+    const diagnosis::Finding found = diagnosis::diagnose(reports, {}, {}).at(0);
+    return fmt::format("{} {}", found.severity, found.code);
+  };
+  EXPECT_EQ(first(&draining, &cut_off), "critical discovery_unreachable");
+  EXPECT_EQ(first(nullptr, &cut_off), "critical discovery_unreachable");
+  EXPECT_EQ(first(&well, &draining), "warning discovery_unreachable");
+}
+
 TEST(Diagnosis, NoCauseOfABrokerHidesAnother) {
   for (unsigned causes = 0; causes < 32; ++causes) {
     wire::Health ill;

@@ -52,6 +52,21 @@ TEST_F(OtherOwners, WhileAnOwnerIsDownTheWindowIsExtendedForAnHourAndThenReporte
   EXPECT_TRUE(has(get(1, "/metrics"), "\nrustqueue_bootstrap_extension_ended 1\n"));
 }
 
+TEST_F(OtherOwners, ASilentDiscoveryIsReportedUntilItAnswersAndAnIncompleteAnswerIsNot) {
+  const auto reported = [&] { return has(get(1, "/v1/observe/head"), R"("discovery_unreachable":true)"); };
+  brokers[0]->kill();
+  run(30);
+  EXPECT_FALSE(reported());
+  lookup->kill();
+  run(2);
+  EXPECT_FALSE(reported());
+  run(13);
+  EXPECT_TRUE(reported());
+  lookup->boot();
+  run(5);
+  EXPECT_FALSE(reported());
+}
+
 TEST_F(OtherOwners, ADrainWaitsFiveMinutesForACompleteAnswer) {
   brokers[0]->kill();
   publish_and_finish(1);
