@@ -41,6 +41,13 @@ bool serves(const Snapshot::Broker& broker) {
          kube::flag_at(broker.head->members, {"readiness", "consume_ready"});
 }
 
+std::string dead_letter_suffix(const View& view) {
+  std::string out = wire::Health{}.dead_letter_suffix;
+  for (const auto& [name, broker] : view.brokers)
+    if (broker.head && !broker.head->health.dead_letter_suffix.empty()) out = broker.head->health.dead_letter_suffix;
+  return out;
+}
+
 void put_members(JsonWriter& json, const kube::Json& object) {
   for (const auto& [key, value] : object.get_object()) {
     json.key({key.data(), key.size()});
@@ -194,12 +201,13 @@ std::string snapshot_json(const View& view, Form form) {
   put_brokers(json, view, form);
   json.key("catalog").value(view.stamp);
   if (form != Form::without_topics) {
+    const std::string suffix = dead_letter_suffix(view);
     json.key("topics").begin_array();
     for (const Topic& topic : view.topics)
-      if (!topic.owners.empty()) put_topic(json, out, topic, view.objects);
+      if (!topic.owners.empty()) put_topic(json, out, topic, view.objects, suffix);
     json.end_array().key("missing_topics").begin_array();
     for (const Topic& topic : view.topics)
-      if (topic.owners.empty()) put_topic(json, out, topic, view.objects);
+      if (topic.owners.empty()) put_topic(json, out, topic, view.objects, suffix);
     json.end_array();
   }
   put_storage(json, out, view);

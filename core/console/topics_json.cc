@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "core/nsq/dead_letter_name.h"
 #include "core/wire/tables.h"
 
 namespace rq::console {
@@ -63,7 +64,8 @@ std::optional<std::uint64_t> seconds_until_empty(const Channel& channel) {
   return static_cast<std::uint64_t>(static_cast<double>(channel.depth) * 1'000 / static_cast<double>(pace));
 }
 
-void put_channel(JsonWriter& json, std::string& out, const Channel& channel, const manage::Resource* object) {
+void put_channel(JsonWriter& json, std::string& out, const Channel& channel, const manage::Resource* object,
+                 std::string_view letters) {
   json.begin_object().key("name").value(channel.name);
   put_names(json.key("owners"), channel.owners);
   json.key("depth").value(channel.depth).key("in_flight").value(channel.in_flight).key("deferred").value(channel.deferred);
@@ -86,6 +88,7 @@ void put_channel(JsonWriter& json, std::string& out, const Channel& channel, con
   }
   json.key("empty_in_seconds").or_null(seconds_until_empty(channel));
   json.key("oldest_unfinished_at_ms").or_null(channel.oldest_ms);
+  json.key("dead_letter_topic").value(letters);
   if (channel.declared) json.key("declared").value(true);
   if (channel.max_deliveries) json.key("max_deliveries").value(*channel.max_deliveries);
   put_missing(json, channel.missing);
@@ -98,14 +101,16 @@ void put_thousandths(JsonWriter& json, std::string& out, std::uint64_t thousandt
   put_plain(json, out, fmt::format("{}.{:03}", thousandths / 1'000, thousandths % 1'000));
 }
 
-void put_topic(JsonWriter& json, std::string& out, const Topic& topic, const manage::Listed& objects) {
+void put_topic(JsonWriter& json, std::string& out, const Topic& topic, const manage::Listed& objects, std::string_view suffix) {
   json.begin_object().key("name").value(topic.name);
   put_names(json.key("owners"), topic.owners);
   json.key("paused").value(topic.paused);
   topic.policy.put(json, DeliveryPolicy::NoTtl::null);
   json.key("ttl_discarded_messages").value(topic.ttl_discarded).key("stored_messages").value(topic.stored);
   json.key("segment_count").value(topic.segments).key("segment_bytes").value(topic.segment_bytes).key("channels").begin_array();
-  for (const Channel& channel : topic.channels) put_channel(json, out, channel, find_object(objects, topic.name, channel.name));
+  for (const Channel& channel : topic.channels)
+    put_channel(json, out, channel, find_object(objects, topic.name, channel.name),
+                nsq::dead_letter_target(topic.name, channel.name, suffix));
   json.end_array();
   put_managed(json, find_object(objects, topic.name));
   json.key("depth").value(topic.depth).key("waiting").value(topic.waiting).key("in_flight").value(topic.in_flight);

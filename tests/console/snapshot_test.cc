@@ -144,6 +144,18 @@ TEST_F(Snapshots, WhatNobodyAskedForIsLeftOut) {
   EXPECT_FALSE(has_key(seen(), "body"));
 }
 
+TEST_F(Snapshots, AChannelNamesItsDeadLetterTopicAlsoWhereThatNameIsShortened) {
+  Told told;
+  told.topics = {{.name = "customer-notifications.order-confirmation-emails.v2",
+                  .channels = {{.name = "sms"}, {.name = "transactional-mail-sender-eu-west"}}}};
+  take({&told});
+  const auto letters = [&](std::size_t channel) {
+    return std::string(kube::text_at(kube::list_at(topic(), {"channels"})[channel], {"dead_letter_topic"}));
+  };
+  EXPECT_EQ(letters(0), "customer-notifications.order-confirmation-emails.v2.sms.DLQ");
+  EXPECT_EQ(letters(1), "customer-notifications.order-confirmation-emails.v2.5f78dbcf.DLQ");
+}
+
 TEST_F(Snapshots, AChannelSaysHowFastItShrinksAndWhenItIsEmpty) {
   Told told;
   told.topics = {{.stored = 900, .published = 900, .channels = {{.depth = 900}}}};

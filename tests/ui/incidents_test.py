@@ -129,6 +129,18 @@ def test_in_both_languages(browser, world, pictures):
         assert not re.search("[A-Za-z]{2}", tip), tip
 
 
+def test_long_names(browser, world, pictures):
+    """a Channel finds its dead letters under their shortened name, and long names leave room for titles and figures"""
+    topic = "customer-notifications.order-confirmation-emails.europe.v2"
+    with opened(browser, world.url, "#overview", 1366) as page:
+        title = anomaly(page, *oncall.dead_letters(world.cluster, topic)).locator("strong")
+        assert title.bounding_box()["width"] > 100
+        page.goto("%s#topics?topic=%s&channel=billing" % (world.url, topic))
+        page.locator(".why", has_text="but 30 messages are dead letters").wait_for()
+        page.get_by_text("rustqueuectl dead-letters redrive %s billing" % topic).wait_for()
+    read(browser, world, pictures, {"long-names": ("#topics", "text=" + topic)})
+
+
 def test_of_disks(browser, world):
     """a disk that fills is an anomaly before publishes stop, which names the largest Topic and its Channel"""
     with opened(browser, world.url, "#overview") as page:
@@ -138,6 +150,8 @@ def test_of_disks(browser, world):
             page.goto(world.url + "#storage")
             page.locator("tbody tr", has_text=world.cluster.brokers[0].address).get_by_text(state).wait_for()
         assert page.get_by_role("table", name="Largest Topics").locator("tbody th").first.text_content() == "blobs"
+        page.goto(world.url + "#brokers?broker=" + world.cluster.brokers[0].address)
+        anomaly(page, "disk_pressure", world.cluster.brokers[0].address)
 
 
 def test_without_its_page(browser, world):

@@ -6,7 +6,7 @@ const managed = { managed_phase: "ACTIVE", management_revision: 1, tombstone_unt
 
 export function channel(name: string, change: Partial<Channel> = {}): Channel {
   const rates = { finished_per_second: null, requeued_per_second: null, timed_out_per_second: null, depth_change_per_second: null, empty_in_seconds: null };
-  return { ...counts, ...managed, ...rates, name, ack_gap: 0, ephemeral: false, requeue_count: 0, timeout_count: 0, client_count: 1, ...change };
+  return { ...counts, ...managed, ...rates, name, dead_letter_topic: "", ack_gap: 0, ephemeral: false, requeue_count: 0, timeout_count: 0, client_count: 1, ...change };
 }
 
 export function topic(name: string, channels: Channel[], change: Partial<Topic> = {}): Topic {

@@ -50,6 +50,8 @@ export interface Channel extends Counts, Managed {
   timed_out_per_second: number | null;
   depth_change_per_second: number | null;
   empty_in_seconds: number | null;
+  /** It exists only once the Channel has had a dead letter. */
+  dead_letter_topic: string;
   /** The topics file lists it. */
   declared?: boolean;
   /** As declared; 0 means no limit. */

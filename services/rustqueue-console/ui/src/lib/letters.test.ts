@@ -6,8 +6,8 @@ const letters = topic("orders.billing.DLQ", [], { stored_messages: 616, unrouted
 
 test("dead letters belong to one Channel", () => {
   const topics = [topic("orders", []), letters];
-  expect(lettersOf("orders", "billing", topics)).toBe(letters);
-  expect(lettersOf("orders", "audit", topics)).toBeUndefined();
+  expect(lettersOf(channel("billing", { dead_letter_topic: letters.name }), topics)).toBe(letters);
+  expect(lettersOf(channel("audit", { dead_letter_topic: "orders.audit.DLQ" }), topics)).toBeUndefined();
 });
 
 test("letters that were redriven are not counted", () => {

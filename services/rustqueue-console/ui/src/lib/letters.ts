@@ -1,7 +1,7 @@
 // The dead letters of a Channel: the Topic that holds them, and the commands that list and redrive them. The page itself reads no message.
-import type { Topic } from "../data/snapshot";
+import type { Channel, Topic } from "../data/snapshot";
 
-export const lettersOf = (topic: string, channel: string, topics: readonly Topic[]) => topics.find((t) => t.name === `${topic}.${channel}.DLQ`);
+export const lettersOf = (channel: Channel, topics: readonly Topic[]) => topics.find((t) => t.name === channel.dead_letter_topic);
 
 /** If the dead-letter Topic has durable Channels, the letters are the backlog of the fullest one. */
 const holder = (letters: Topic) => letters.channels.filter((c) => !c.ephemeral).sort((a, b) => b.depth - a.depth)[0];

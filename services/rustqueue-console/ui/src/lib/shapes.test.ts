@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import type { Sample } from "../data/snapshot";
+import { byBroker } from "./byBroker";
 import { flat } from "./flat";
 import { outlook } from "./outlook";
 import { points, tickLabel } from "./trend";
@@ -15,9 +16,19 @@ test("settings are lines with dotted names, and objects in lists stay readable",
   ]);
 });
 
+test("a limit names its Brokers only where they differ", () => {
+  expect(byBroker([["a", "1 GiB"], ["b", "1 GiB"]])).toBe("1 GiB");
+  expect(byBroker([["a", "1 GiB"], ["b", "1 TiB"], ["c", "1 GiB"]])).toBe("1 GiB (a, c); 1 TiB (b)");
+});
+
 test("a backlog grows, stands still, or is empty some time", () => {
-  const of = (depth: number, change: number | null, seconds: number | null = null) => outlook({ depth, depth_change_per_second: change, empty_in_seconds: seconds }).kind;
+  const of = (depth: number, change: number | null, seconds: number | null = null) => outlook({ depth, deferred: 0, depth_change_per_second: change, empty_in_seconds: seconds }).kind;
   expect([of(0, 5), of(9, null), of(9, 3), of(9, 0), of(9, -3, 3)]).toEqual(["empty", "unknown", "growing", "still", "emptying"]);
+});
+
+test("the forecast promises no time for deferred messages", () => {
+  const of = (deferred: number) => outlook({ depth: 10, deferred, depth_change_per_second: -1, empty_in_seconds: 10 });
+  expect([of(0), of(4), of(10)]).toEqual([{ kind: "emptying", seconds: 10 }, { kind: "emptyingExceptDeferred", seconds: 6 }, { kind: "unknown" }]);
 });
 
 test("a line has a gap where samples do not compare, and sums without a Broker are another line", () => {

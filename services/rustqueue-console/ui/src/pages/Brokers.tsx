@@ -4,6 +4,7 @@ import type { Broker } from "../data/snapshot";
 import { format } from "../lib/address";
 import { useAddress } from "../lib/useAddress";
 import { useFormat } from "../lib/useFormat";
+import { Anomalies } from "../parts/Anomalies";
 import { Meter } from "../parts/Meter";
 import { Facts, Panel } from "../parts/Panel";
 import { Table, type Column } from "../parts/Table";
@@ -77,6 +78,8 @@ function BrokerPage({ broker }: { broker: Broker }) {
   const say = useSay();
   const { count, short, bytes } = useFormat();
   const there = broker.observation;
+  // The error of a silent Broker is all that its anomaly says.
+  const anomalies = useSnapshot().anomalies.filter((a) => a.topic == null && a.subject === broker.name && a.code !== "broker_unreachable");
   const yes = (value: boolean | undefined) => (value === undefined ? null : say(value ? "yes" : "no"));
   return (
     <>
@@ -84,6 +87,7 @@ function BrokerPage({ broker }: { broker: Broker }) {
         <BrokerState broker={broker} />
       </Title>
       {broker.error !== null && <p className="why"><Reported text={broker.error} /></p>}
+      {anomalies.length > 0 && <Anomalies of={anomalies} />}
       {there !== null && (
         <Tiles>
           <Tile label={say("stored")} value={short(there.queue.aggregate.message_count)} exact={count(there.queue.aggregate.message_count)} sub={bytes(there.storage.segment_bytes)} />

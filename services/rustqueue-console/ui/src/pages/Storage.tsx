@@ -1,6 +1,7 @@
 import { useSnapshot } from "../data/cluster";
-import type { Broker, Topic } from "../data/snapshot";
+import type { Broker, Observation, Topic } from "../data/snapshot";
 import { format } from "../lib/address";
+import { byBroker } from "../lib/byBroker";
 import { latency, p95 } from "../lib/format";
 import { useFormat } from "../lib/useFormat";
 import { Meter } from "../parts/Meter";
@@ -24,7 +25,7 @@ export function Storage() {
     return anomalies.some((a) => a.code === "disk_filling" && a.subject === name) ? "filling" : "healthy";
   };
   const sum = (value: number) => (complete ? bytes(value) : say("atLeast", { value: bytes(value) }));
-  const limits = brokers.find((b) => b.observation !== null)?.observation;
+  const each = (write: (there: Observation) => string) => byBroker(brokers.flatMap((b) => (b.observation === null ? [] : [[b.name, write(b.observation)] as const])));
   const claims: Column<Broker>[] = [
     { key: "claim", title: "claim", from: "wide", by: (b) => b.pvc?.name ?? null, cell: (b) => (b.pvc === null ? "–" : `${b.pvc.name} (${b.pvc.capacity || b.pvc.requested})`) },
   ];
@@ -62,15 +63,15 @@ export function Storage() {
           ))}
         </Tiles>
       </Panel>
-      {limits && (
+      {brokers.some((b) => b.observation !== null) && (
         <Panel title={say("watermarks")}>
           <Facts
             of={[
-              [say("high"), `${limits.disk.high_watermark_percent} %`],
-              [say("low"), `${limits.disk.low_watermark_percent} %`],
-              [say("minFree"), bytes(limits.disk.min_free_bytes)],
+              [say("high"), each((b) => `${b.disk.high_watermark_percent} %`)],
+              [say("low"), each((b) => `${b.disk.low_watermark_percent} %`)],
+              [say("minFree"), each((b) => bytes(b.disk.min_free_bytes))],
               [say("pressure"), storage.pressure_brokers.join(", ") || say("nobodyPressed")],
-              [say("dataFormat"), limits.node.data_format],
+              [say("dataFormat"), each((b) => String(b.node.data_format))],
               [say("featureLevel"), cluster.source === "kubernetes" ? cluster.active_storage_feature_level : null],
             ]}
           />

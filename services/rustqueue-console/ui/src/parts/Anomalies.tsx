@@ -9,7 +9,7 @@ import { Reported, Sentence, Verbatim } from "./Words";
 
 /** Their title and their figures say everything, so the page can do without the Console's sentence. */
 const OF_WAITING = ["no_consumer", "no_channel", "paused", "backlog_growing"];
-const OF_CLUSTER = ["cluster_not_ready", "publishes_refused"];
+const OF_CLUSTER = ["cluster_not_ready", "publishes_refused", "discovery_unreachable"];
 
 /** `brief`: the page has the figures itself, and newer ones. */
 export function Anomalies({ of, brief = false }: { of: readonly Anomaly[]; brief?: boolean }) {

@@ -12,7 +12,8 @@ export function Outlook({ of }: { of: Channel }) {
     case "growing":
       return say("growing", { rate: rate(there.perSecond) });
     case "emptying":
-      return say("emptying", { time: duration(there.seconds) });
+    case "emptyingExceptDeferred":
+      return say(there.kind, { time: duration(there.seconds) });
     case "still":
       return say("still");
     default:

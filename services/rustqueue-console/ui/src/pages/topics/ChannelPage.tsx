@@ -80,7 +80,7 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
           <Reported text={error} />
         </InlineNotification>
       )}
-      {live !== null && <Why live={live} letters={lettersOf(topic.name, channel.name, topics)} />}
+      {live !== null && <Why live={live} letters={lettersOf(channel, topics)} />}
       {advised.map((anomaly) => (
         <div className="advice" key={anomaly.code}>
           <Advice anomaly={anomaly} />
@@ -91,7 +91,7 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
         <Tile label={say("waiting")} value={sum(waiting)} exact={count(waiting)} sub={<Outlook of={channel} />} />
         <Tile label={say("inFlight")} value={sum(in_flight)} exact={count(in_flight)} sub={say("deferredSub", { count: count(deferred) })} />
         <Tile label={say("oldest")} value={age(channel.oldest_unfinished_at_ms, live?.collected_at_ms, duration)} sub={say("redeliveredSub", { timeouts: count(channel.timeout_count), requeues: count(channel.requeue_count) })} />
-        <Tile label={say("clients")} value={live === null ? "–" : short(live.client_count)} sub={<LettersLink topic={topic.name} channel={channel.name} topics={topics} />} />
+        <Tile label={say("clients")} value={live === null ? "–" : short(live.client_count)} sub={<LettersLink channel={channel} topics={topics} />} />
       </Tiles>
       {live !== null && (
         <>
@@ -99,7 +99,7 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
           <Table title={say("brokers")} columns={owners} rows={live.owners} id={(o) => o.broker} sort="-waiting" empty={say("noBrokers")} />
         </>
       )}
-      <Letters topic={topic.name} channel={channel.name} topics={topics} />
+      <Letters topic={topic.name} channel={channel} topics={topics} />
     </>
   );
 }

@@ -1,5 +1,5 @@
 import { useSnapshot } from "../../data/cluster";
-import type { Topic } from "../../data/snapshot";
+import type { Channel, Topic } from "../../data/snapshot";
 import { lettersCommand, lettersLeft, lettersOf } from "../../lib/letters";
 import { useFormat } from "../../lib/useFormat";
 import { Command } from "../../parts/Command";
@@ -9,17 +9,16 @@ import { useSay } from "../../text/text";
 import { useLinks } from "./links";
 
 interface Props {
-  topic: string;
-  channel: string;
+  channel: Channel;
   topics: Topic[];
 }
 
 /** What this Channel gave up on is in a Topic of its own. */
-export function LettersLink({ topic, channel, topics }: Props) {
+export function LettersLink({ channel, topics }: Props) {
   const say = useSay();
   const links = useLinks();
   const { count } = useFormat();
-  const letters = lettersOf(topic, channel, topics);
+  const letters = lettersOf(channel, topics);
   if (letters === undefined) return null;
   return (
     <small>
@@ -29,15 +28,15 @@ export function LettersLink({ topic, channel, topics }: Props) {
 }
 
 /** How to look at them and how to send them back, from a terminal. */
-export function Letters({ topic, channel, topics }: Props) {
+export function Letters({ topic, channel, topics }: Props & { topic: string }) {
   const say = useSay();
   const { cluster } = useSnapshot();
-  const letters = lettersOf(topic, channel, topics);
+  const letters = lettersOf(channel, topics);
   if (letters === undefined) return null;
   return (
     <Panel title={say("letters")}>
       <p>
-        {say("lettersAbout", { name: letters.name })} <LettersLink topic={topic} channel={channel} topics={topics} />
+        {say("lettersAbout", { name: letters.name })} <LettersLink channel={channel} topics={topics} />
         {letters.oldest_unfinished_at_ms !== null && (
           <small>
             {" · "}
@@ -45,8 +44,8 @@ export function Letters({ topic, channel, topics }: Props) {
           </small>
         )}
       </p>
-      <Command about={say("lettersWatch")} line={lettersCommand("list", topic, channel, letters, cluster.ctl_flags)} />
-      <Command about={say("lettersSend", { name: channel })} line={lettersCommand("redrive", topic, channel, letters, cluster.ctl_flags)} />
+      <Command about={say("lettersWatch")} line={lettersCommand("list", topic, channel.name, letters, cluster.ctl_flags)} />
+      <Command about={say("lettersSend", { name: channel.name })} line={lettersCommand("redrive", topic, channel.name, letters, cluster.ctl_flags)} />
     </Panel>
   );
 }

@@ -24,7 +24,7 @@ const COLUMNS: Column<Topic>[] = [
   { key: "waiting", title: "waiting", tip: "waitingTip", number: true, by: (t) => t.waiting + (t.missing?.waiting ?? 0), cell: (t) => <Count value={t.waiting} missing={t.missing} of="waiting" /> },
   { key: "inFlight", title: "inFlight", tip: "inFlightTip", number: true, from: "medium", by: (t) => t.in_flight, cell: (t) => <Count value={t.in_flight} missing={t.missing} of="in_flight" /> },
   { key: "deferred", title: "deferred", tip: "deferredTip", number: true, from: "medium", by: (t) => t.deferred, cell: (t) => <Count value={t.deferred} missing={t.missing} of="deferred" /> },
-  { key: "total", title: "total", tip: "totalTip", number: true, from: "wide", by: (t) => t.depth, cell: (t) => <Count value={t.depth} missing={t.missing} of="unfinished" /> },
+  { key: "total", title: "total", tip: "totalTip", number: true, from: "widest", by: (t) => t.depth, cell: (t) => <Count value={t.depth} missing={t.missing} of="unfinished" /> },
   { key: "worst", title: "worst", tip: "worstTip", from: "wide", by: (t) => worst(t)?.name ?? null, cell: (t) => <Worst topic={t} /> },
   { key: "oldest", title: "oldest", tip: "oldestTip", number: true, from: "medium", by: (t) => t.oldest_unfinished_at_ms, cell: (t) => <Time at={t.oldest_unfinished_at_ms} /> },
   { key: "published", title: "published", tip: "publishedTip", number: true, from: "medium", by: (t) => t.published_per_second, cell: (t) => <Figure value={t.published_per_second} as="rate" /> },

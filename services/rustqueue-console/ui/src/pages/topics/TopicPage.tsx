@@ -92,7 +92,7 @@ function Name({ topic, channel, topics }: { topic: Topic; channel: Channel; topi
       <ChannelLink topic={topic.name} channel={channel.name} /> {(channel.paused || topic.paused) && <Tag size="sm">{say(channel.paused ? "paused" : "topicPaused")}</Tag>}
       {channel.ephemeral && <Tag size="sm">{say("ephemeral")}</Tag>} {channel.client_count === 0 && <Tag size="sm">{say("noConsumer")}</Tag>} <PhaseTag of={channel} />
       <PhaseNote of={channel} />
-      <LettersLink topic={topic.name} channel={channel.name} topics={topics} />
+      <LettersLink channel={channel} topics={topics} />
       <Unseen missing={channel.missing} />
     </>
   );
