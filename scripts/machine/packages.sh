@@ -33,7 +33,7 @@ packages_of() {
     # Only root can start the Nodes of k8s/cluster.
     nodes) packages_of api-server && { [ "$(id -u)" != 0 ] || echo iptables conntrack ipset socat kmod procps e2fsprogs libseccomp2 jq; } ;;
     volumes) echo bindfs btrfs-progs e2fsprogs xfsprogs ;;
-    bench) echo libbenchmark-dev faketime iproute2 e2fsprogs ;;
+    bench) echo libbenchmark-dev iproute2 e2fsprogs ;;
     docs) packages_of go && packages_of node && echo jq iproute2 ;;
     images) echo skopeo ;;
     chroots) echo debootstrap iproute2 ;;

@@ -7,9 +7,10 @@
 A volume is ext4 on a loop device, which needs root. The Broker is then killed and restarted, at last with its clock moved past the
 delay, and every deferred message has to arrive with its id and body. Exit status 1 if level 3 refuses a publish or misses a message.
 """
-import argparse, contextlib, glob, json, os, pathlib, statistics, struct, subprocess, sys, tempfile, time
+import argparse, contextlib, json, os, pathlib, statistics, struct, subprocess, sys, tempfile, time
 
 from tests.bench import host, run
+from tests.support import clock
 from tests.support.broker import Broker
 from tests.support.client import Nsq
 from tests.volume import device
@@ -97,8 +98,7 @@ def measure_broker(args, data, level):
     since = time.monotonic()
     with broker(args, data, level) as server:
         row |= {"restart s": round(time.monotonic() - since, 2), "RSS MiB": host.memory_bytes(server.process.pid, "VmRSS") >> 20}
-    later = {} if args.delay < 60 else {"LD_PRELOAD": glob.glob("/usr/lib/*/faketime/libfaketime.so.1")[0], "FAKETIME": f"+{args.delay}",
-                                        "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
+    later = {} if args.delay < 60 else clock.ahead_by(args.delay, data.parent)
     with broker(args, data, level, later) as server:
         return row | {"deferred missing": len(CHANNELS) * row["published"] // args.every - arrivals(args, server, row["published"])}
 

@@ -3,11 +3,11 @@
     scripts/pytest tests/oncall/millions_test.py --programs build/release/bin [--messages N]
 """
 import argparse, random, statistics, subprocess, time
-from pathlib import Path
 
 import pytest
 
 from tests.oncall.output import table
+from tests.support import clock
 from tests.support.client import Nsq, sized
 from tests.support.cluster import Cluster
 from tests.support.waiting import until
@@ -31,8 +31,7 @@ def finish(consumer: Nsq, count: int) -> list[bytes]:
 
 def test_delays_of_thirty_days_through_restarts_and_compaction(workspace: Workspace, options: argparse.Namespace) -> None:
     """Reminders of 100 bytes lie between finished traffic of five times their size. Each restart moves the Broker's clock on."""
-    count, draws, clock = options.messages or 1_000_000, random.Random(1), workspace.folder / "clock.so"
-    subprocess.run(["g++", "-O2", "-shared", "-fPIC", Path(__file__).with_name("shifted_clock.cpp"), "-o", clock], check=True)
+    count, draws = options.messages or 1_000_000, random.Random(1)
     topics = workspace.file("topics.toml", '[[topics]]\nname = "t"\nmax_defer_seconds = "30d"\nchannels = ["c"]\n')
     storage = {"maintenance_startup_delay_seconds": 0}
     broker = workspace.broker({"queue": {"topics_file": topics}, "storage": storage}, level=3).wait_open()
@@ -62,7 +61,8 @@ def test_delays_of_thirty_days_through_restarts_and_compaction(workspace: Worksp
     for before, day in (0, 0), (0, 1), (1, 15), (15, 25), (25, 30):
         for verb in "pause", "unpause":  # The answer follows every earlier FIN to the disk.
             broker.post(f"/channel/{verb}?topic=t&channel=c")
-        broker.restart(wrapper=["env", f"LD_PRELOAD={clock}", f"SHIFT_SECONDS={day * DAY}"])
+        broker.env |= clock.ahead_by(day * DAY, workspace.folder)
+        broker.restart()
         due = [number for number, delay in enumerate(delays) if before <= delay // DAY < day]
         with broker.connect() as consumer:
             consumer.subscribe("t", "c", 2_500)
