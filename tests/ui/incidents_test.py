@@ -137,7 +137,7 @@ def test_long_names(browser, world, pictures):
         assert title.bounding_box()["width"] > 100
         page.goto("%s#topics?topic=%s&channel=billing" % (world.url, topic))
         page.locator(".why", has_text="but 30 messages are dead letters").wait_for()
-        page.get_by_text("rustqueuectl dead-letters redrive %s billing" % topic).wait_for()
+        page.locator("code", has_text="rustqueuectl dead-letters redrive %s billing" % topic).wait_for()
     read(browser, world, pictures, {"long-names": ("#topics", "text=" + topic)})
 
 
