@@ -41,6 +41,10 @@ def use_host_mirrors(root):
     for name in ("etc/resolv.conf", "etc/hosts"):
         shutil.copy("/" + name, root / name)
     shutil.copy("/etc/ssl/certs/ca-certificates.crt", root / TRUSTED.lstrip("/"))
+    # Debian's installer and its images enable the security archive, and debootstrap does not. Only that archive has clang-tidy 22.
+    _, mirror, suite = (root / "etc/apt/sources.list").read_text().split()[:3]
+    if suite == "bookworm":
+        (root / "etc/apt/sources.list.d/security.list").write_text(f"deb {mirror}-security {suite}-security main\n")
 
 
 def base(suite):
