@@ -113,8 +113,6 @@ GATE = (
           prepare="build release rustqueued", needs="go"),
     Stage("oncall-scale", Load.WAITS, pytest(f"tests/oncall/scale_test.py tests/oncall/limits_test.py tests/oncall/millions_test.py {RELEASE}"),
           prepare="build release rustqueued rustqueue-discovery rustqueue-proxy rustqueuectl"),
-    Stage("migration-scale", Load.WAITS, pytest(f"tests/migration/scale_test.py {RELEASE}"),
-          prepare="build release rustqueued", needs="go"),
     Stage("upgrade", Load.WAITS, ("scripts/upgrade 87843ac", "scripts/upgrade e37f51d", "scripts/upgrade 7302b03",
                                   "scripts/upgrade 2c634736",
                                   *pytest("tests/upgrade/ctl_output_test.py --older build/released/e37f51d",
@@ -133,6 +131,9 @@ GATE = (
     Stage("package", Load.COMPUTES, (f"python3 -m tests.lint.fault_injection build/package/bin --control {DEV}",),
           prepare="build dev rustqueue-sim rustqueuectl rustqueued-crash && scripts/release/programs", needs="debian-12"),
     Stage("harmless", Load.WAITS, ("python3 -m tests.install.harmless",), needs="chroots"),
+    # It compares the CPU time of two imports, which other load on the machine would change by different amounts.
+    Stage("migration-scale", Load.ALONE, pytest(f"tests/migration/scale_test.py {RELEASE}"),
+          prepare="build release rustqueued", needs="go"),
     Stage("containers", Load.ALONE, ("python3 -m tests.image.build",), needs="chroots builder"),
     # Each of these runs the README's commands in a bare system, and uses the whole machine for them.
     *(Stage(name, Load.ALONE, (f"python3 -m tests.install.newcomer {name}",), prepare="build dev rustqueue-sim", needs=needs)
