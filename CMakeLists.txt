@@ -33,7 +33,7 @@ if(CCACHE)
 endif()
 # No command and no object knows where the clone lies, so that another one finds them in the compiler's cache. Tests that read files of
 # the tree include <source_dir.h>.
-add_compile_options(-fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)
+add_compile_options(-fmacro-prefix-map=${CMAKE_SOURCE_DIR}/= -fmacro-prefix-map=../../=)
 file(CONFIGURE OUTPUT generated/source_dir.h CONTENT "#define RQ_SOURCE_DIR \"${CMAKE_SOURCE_DIR}\"\n")
 include(CheckLinkerFlag)
 check_linker_flag(CXX -fuse-ld=mold RQ_HAS_MOLD)
@@ -67,7 +67,7 @@ if(RQ_EXPENSIVE_CHECKS)
 endif()
 if(RQ_FAULT_INJECTION)
   add_compile_definitions(RQ_FAULT_INJECTION)
-else()  # The linker drops the functions that only planted bugs call.
+else()  # The linker drops the functions that only the simulator and the tests call.
   add_compile_options(-ffunction-sections)
   add_link_options(-Wl,--gc-sections)
 endif()
@@ -75,6 +75,9 @@ add_compile_definitions(RQ_VERSION="${PROJECT_VERSION}")
 include_directories(${CMAKE_SOURCE_DIR})
 
 include(cmake/libraries.cmake)
+if(RQ_FAULT_INJECTION)
+  include(cmake/plants.cmake)
+endif()
 
 # rq_precompile(TARGET OWNER): TARGET takes the precompiled headers of OWNER, or makes them when it is the owner. Only what comes from
 # outside the tree is in them, so a change here never makes everything else be compiled again.
@@ -135,6 +138,9 @@ foreach(line ${lines})
   rq_part(${layer} "core/${layer}/*.cc;core/${layer}/*/*.cc" ${uses})
   if(TARGET rq_${layer})
     list(APPEND RQ_CORE_OBJECTS $<TARGET_OBJECTS:rq_${layer}>)
+    if(RQ_FAULT_INJECTION)
+      rq_plant(rq_${layer})
+    endif()
   endif()
 endforeach()
 add_library(rq_core STATIC ${RQ_CORE_OBJECTS})
@@ -352,3 +358,5 @@ if(RQ_FAULT_INJECTION)
     endif()
   endforeach()
 endif()
+
+include(cmake/unity.cmake)  # This comes last, because it needs every target.

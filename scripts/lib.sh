@@ -15,7 +15,7 @@ help_if_asked() { [[ ${2:-} != @(-h|--help) ]] || exec sed -n '2,/^[^#]/s/^# //p
 JOBS=${JOBS:-$(awk -v cores="$(nproc)" '/^MemTotal/ { fit = int($2 / 1500000); print (fit < 1 ? 1 : fit < cores ? fit : cores) }' /proc/meminfo)}
 export CCACHE_DIR=${CCACHE_DIR:-${HOME:+$HOME/.cache/ccache}}
 export CCACHE_DIR=${CCACHE_DIR:-$ROOT/build/.ccache}
-# A clone in another folder finds what this one has compiled, except for unity files, into which CMake writes absolute paths.
+# A clone in another folder finds what this one has compiled.
 export CCACHE_BASEDIR=$ROOT CCACHE_NOHASHDIR=1
 # Precompiled headers are only cached when ccache may trust them. It must still look at the times of the files, or a file that is
 # saved during its compilation gets the old object from the cache in every later build.

@@ -64,7 +64,7 @@ void Soak::write_down(Now now) {
   for (const auto& [address, each] : subscribers_) each->seal();
   writing_ = true;
   wrote_ = now.mono;
-  if (journal_->appended_bytes() < kBatchBytesMax && !io::buggify(host_, "ledger_state_anew", 100)) {
+  if (journal_->appended_bytes() < kBatchBytesMax && !io::buggify(host_, "ledger_state_anew")) {
     journal_->append(record_.take_batch(now.wall.ms()));
   } else {
     journal_->replace(record_.save(now.wall.ms()));

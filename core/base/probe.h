@@ -7,7 +7,7 @@
 
 namespace rq {
 
-// The simulator hears of each hit, to aim faults at these moments. Builds without planted bugs never call it.
+// The simulator hears of each hit, to aim faults at these moments. Builds without fault injection never call it.
 struct ProbeWatcher {
   virtual void on_hit(const char* probe) = 0;
   static inline ProbeWatcher* current = nullptr;

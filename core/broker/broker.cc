@@ -146,7 +146,7 @@ void Broker::set_drain(bool enabled, bool freeze) {
   impl_->gates.frozen = enabled && freeze;
   impl_->engine.set_frozen(frozen());
   impl_->engine.set_draining(enabled, frozen());
-  if (!enabled && !io::planted(impl_->host, "stay_handed_over")) impl_->gates.handed_over = false;
+  if (!enabled) impl_->gates.handed_over = false;
   impl_->gates_changed();
 }
 void Broker::hand_over() { impl_->gates.handed_over = true; }

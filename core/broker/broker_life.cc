@@ -73,7 +73,7 @@ void Broker::Impl::step_catch_up(Now at) {
     return;
   }
   if (grace_at == Instant::never()) grace_at = at.mono + grace_ns();
-  if (!working || at.mono >= grace_at || io::planted(host, "stop_cuts_the_catch_up")) begin_stop(at);
+  if (!working || at.mono >= grace_at) begin_stop(at);
 }
 
 void Broker::Impl::begin_measuring() {
@@ -132,7 +132,7 @@ std::vector<std::pair<const char*, const io::Listener*>> Broker::Impl::listeners
 bool Broker::Impl::step(Now at) {
   const Phase before = phase;
   if (phase == Phase::ended || phase == Phase::idle) return false;
-  gates.disk_pressure = guard.pressure() && !io::planted(host, "publish_under_pressure");
+  gates.disk_pressure = guard.pressure();
   gates.charges_max = guard.charges_max();
   check_fault(at);
   switch (phase) {

@@ -126,8 +126,7 @@ void HttpApi::act_publish(Exchange& exchange) {
   if (parsed.refusal) return respond(exchange, std::move(*parsed.refusal));
   PublishRequest& request = parsed.request;
   if (request.bodies.empty()) return respond(exchange, http::text_response("OK"));
-  if (!env_.gates.accepting() && !io::planted(env_.host, "publish_over_http_in_a_drain"))
-    return respond(exchange, http::error_response(503, "E_DRAINING"));
+  if (!env_.gates.accepting()) return respond(exchange, http::error_response(503, "E_DRAINING"));
   if (refuse_after_fault(exchange)) return;
   const std::uint64_t surplus = charge_beyond_record(exchange.charge, body.size(), request.bodies.size());
   if (env_.gates.lacks_space(env_.counters, env_.node_budget.used() - surplus))
@@ -165,7 +164,7 @@ void HttpApi::act_admin(Exchange& exchange) {
   if (parsed.tail) return env_.engine.empty(parsed.topic, parsed.channel, *parsed.tail, wait(exchange), now_, parsed.tail_start);
   if (parsed.if_tail) {
     const bool same_start = parsed.tail_start.value_or(env_.engine.start_id()) == env_.engine.start_id();
-    const bool newer = (env_.engine.tail() != *parsed.if_tail || !same_start) && !io::planted(env_.host, "ignore_if_tail");
+    const bool newer = env_.engine.tail() != *parsed.if_tail || !same_start;
     if (!env_.gates.draining || env_.node_budget.used_by_publishes() > 0 || newer)
       return respond(exchange,
                      http::error_response(409, "E_CHANNEL_NOT_IDLE", "the Broker is not draining, or has newer messages"));
@@ -230,7 +229,6 @@ void HttpApi::act_drain(Exchange& exchange) {
     env_.broker.set_drain(parsed.value.enabled, parsed.value.freeze_deliveries);
   }
   if (refuse_after_fault(exchange)) return;
-  if (io::planted(env_.host, "remove_with_deferred")) return env_.engine.stats({}, {}, wait(exchange), now_);
   env_.engine.summary({}, wait(exchange));
 }
 

@@ -49,7 +49,7 @@ HttpApi::HttpApi(const HttpApiEnv& env)
     : env_(env),
       server_(env.host, {.connections_max = env.config.limits.max_http_connections,
                          .body_ns = static_cast<std::int64_t>(env.config.limits.http_body_timeout_ms) * kMillisecond,
-                         .reserved_max = io::planted(env.host, "no_reserved_connections") ? 0 : kReservedConnections,
+                         .reserved_max = kReservedConnections,
                          .odd_heads = true}) {}
 
 // --- the turn

@@ -105,8 +105,7 @@ void HttpApi::on_done(queue::StatsDone& done) {
   if (exchange == nullptr) return;
   if (!done.outcome.ok()) return respond(*exchange, outcome_response(done.outcome));
   const Route route = exchange->routed->route;
-  if (is_lookup(route) || (route == Route::registry && !io::planted(env_.host, "register_provisional_channels")))
-    drop_provisional(done.topics);
+  if (is_lookup(route) || route == Route::registry) drop_provisional(done.topics);
   const std::uint64_t bytes = memory_of(done.topics);
   if (route == Route::registry)
     return respond(*exchange, registry_json(node(), done.revision, std::move(done.topics)), http::kJson, bytes);
@@ -136,15 +135,6 @@ void HttpApi::answer_native(Exchange& exchange, std::vector<queue::TopicStats> t
     case Route::observe_head:
       return respond(exchange, native_head(route));
     default: {
-      if (io::planted(env_.host, "remove_without_channels"))
-        std::erase_if(topics, [](const queue::TopicStats& topic) { return topic.channels.empty(); });
-      if (io::planted(env_.host, "remove_with_deferred"))
-        std::erase_if(topics, [](const queue::TopicStats& topic) {
-          const auto only_deferred = [](const queue::ChannelStats& one) {
-            return one.depth > 0 && one.depth == one.deferred_count;
-          };
-          return !topic.channels.empty() && std::ranges::all_of(topic.channels, only_deferred);
-        });
       std::vector<ClientRow> clients;
       if (!env_.gates.delivering()) env_.sessions.for_each([&](const Session& session) { clients.push_back(session.row()); });
       return respond(exchange, http::json_response(drain_json(node(), topics, clients)));

@@ -122,7 +122,6 @@ void LookupRegistration::on_stats(const queue::StatsDone& done, Now now) {
     for (const auto& peer : peers_) questions += peer->ask(fresh) ? 1 : 0;
   note_opening(done, fresh, questions, now);
   known_ = true;
-  if (io::planted(host_, "forget_name_changes")) commands.clear();
   for (const auto& peer : peers_) peer->send(commands);
 }
 

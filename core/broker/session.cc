@@ -85,7 +85,6 @@ void Session::resume(Now now) {
 // A publish that crosses a silent close looks like one that met a crash. This frame tells a proxy that nothing after the last
 // response was taken, so it can send the rest to another Broker.
 void Session::announce_close(Now now) {
-  if (io::planted(env_.host, "stop_without_notice")) return;
   stop_taking();
   answer_ready(std::string(nsq::kClosing), true, now);
 }
@@ -327,9 +326,7 @@ void Session::update_writable() {
   if (consumer_ != queue::ConsumerId::none) env_.engine.set_writable(consumer_, writable);
 }
 
-bool Session::may_deliver() const {
-  return env_.gates.delivering() || (!env_.gates.stopping && io::planted(env_.host, "deliver_while_frozen"));
-}
+bool Session::may_deliver() const { return env_.gates.delivering(); }
 
 void Session::gates_changed() {
   mark_dirty();

@@ -130,7 +130,7 @@ void Session::frame_batch() {
   parser_.frame_batch({.messages_max = nsq::mpub_messages_max(body_bytes_max),
                        .message_bytes_max = env_.config.queue.max_message_bytes,
                        .body_bytes_max = body_bytes_max,
-                       .exact = proxied_ && !proxy_frames_batches_ && !io::planted(env_.host, "trust_an_old_proxy")});
+                       .exact = proxied_ && !proxy_frames_batches_});
 }
 
 std::uint64_t Session::body_charge() const {
@@ -293,7 +293,7 @@ void Session::settle_publish(Answer& answer, const queue::Outcome& outcome, bool
       answer.fatal = !proxied_;  // A close would leave a proxy in doubt about the publishes that it has sent since.
       break;
     case Code::topic_tombstoned:
-      answer.fatal = !proxied_ || io::planted(env_.host, "close_a_proxy_at_a_fence");
+      answer.fatal = !proxied_;
       break;
     case Code::storage:
       if (at_once) ++env_.counters.storage_errors;
@@ -328,7 +328,7 @@ void Session::refuse(std::string text, Now now) {
 // A proxy that reads the responses ends its client's connection itself, and needs an answer to every publish until then.
 bool Session::ends_at_publish_error() const {
   const bool wanted = fails_all_ || env_.config.limits.close_after_publish_error;
-  return wanted && !proxied_ && !io::planted(env_.host, "broker_answers_pynsq_after_an_error");
+  return wanted && !proxied_;
 }
 
 // A proxy needs the frame to know that nothing was stored, so it is asked to disconnect its client instead.

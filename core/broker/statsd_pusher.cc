@@ -40,7 +40,7 @@ void StatsdPusher::on_stats(queue::StatsDone& done, Now now) {
   if (phase_ == Phase::off) return;
   if (!done.outcome.ok()) return end();  // The storage has failed, and the process is about to end.
   if (phase_ == Phase::starting) {
-    if (!io::planted(host_, "push_stored_counters_again")) lines_->start_from(std::move(done.topics));
+    lines_->start_from(std::move(done.topics));
     push_at_ = now.mono + interval_ns();
     return rest();
   }

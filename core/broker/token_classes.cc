@@ -21,7 +21,6 @@ TokenClasses::TokenClasses(io::Host& host, const Config::Security& security) : h
 void TokenClasses::settle(Now now) {
   if (!begun_ || reading_ || now.mono < next_at_) return;
   next_at_ = now.mono + kPeriodNs;
-  if (rounds_ > 0 && io::planted(host_, "keep_the_old_token")) return;
   round_began_ = now.mono;
   at_ = 0;
   reading_ = true;
@@ -93,7 +92,7 @@ TokenClasses::Verdict TokenClasses::check(TokenClass wanted, std::string_view au
     matched = matched || verdict == Verdict::ok;
   }
   const std::string_view previous = previous_registry_.token();
-  if (!matched && !previous.empty() && io::same_token(previous, presented) && !io::planted(host_, "refuse_the_previous_token")) {
+  if (!matched && !previous.empty() && io::same_token(previous, presented)) {
     matched = true;
     previous_in_use_until_ = now + kInUseNs;
   }

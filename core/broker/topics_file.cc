@@ -57,7 +57,7 @@ void TopicsFile::take_reading() {
   if (reading != latest_) {
     latest_ = std::move(reading);
     latest_judged_ = false;
-    if (judged_ && !io::planted(host_, "trust_a_half_written_topics_file")) return;  // I2
+    if (judged_) return;  // I2
   }
   if (std::exchange(latest_judged_, true)) return;
   if (!latest_.failure.empty()) return reject(latest_.failure);

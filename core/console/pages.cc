@@ -14,7 +14,6 @@ constexpr int kPagesLevel = 3;  // half the time of the default for a tenth more
 Pages::Pages(io::Host& host, std::size_t samples_max, std::string serial, std::uint64_t grace_seconds)
     : host_(host), snapshot_(samples_max, std::move(serial), grace_seconds), stamp_(snapshot_.stamp()) {
   op_.done = [](io::Op&) noexcept {};  // settle() comes next and looks
-  if (io::planted(host, "count_the_silent")) snapshot_.plant();
 }
 
 void Pages::take(Round round) {

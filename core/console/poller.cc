@@ -134,7 +134,6 @@ bool Poller::is_current(const Place& place, const Head& head) const {
   const auto at = known_.find(place.name);
   if (at == known_.end()) return false;
   const Known& known = at->second;
-  if (io::planted(host_, "trust_old_catalogs")) return true;
   return known.identity == place.identity && known.address == place.address && known.version == head.version &&
          known.start_id == head.health.start_id && known.revision == head.revision && known.at &&
          began_ - *known.at + kSlackNs < refresh_ns_;

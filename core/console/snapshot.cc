@@ -134,8 +134,7 @@ void Snapshot::add_up() {
   sums_ = {};
   std::set<std::pair<std::string_view, std::uint64_t>> volumes;  // A quota gives a part of a file system a size of its own.
   for (const auto& [name, broker] : brokers_) {
-    parts.push_back({name, broker.catalog ? &broker.catalog->topics : nullptr, broker.seen_at_ms,
-                     broker.answers || (io::kFaultInjection && planted_)});
+    parts.push_back({name, broker.catalog ? &broker.catalog->topics : nullptr, broker.seen_at_ms, broker.answers});
     if (!broker.answers) {
       errors_.push_back(fmt::format("{}: {}", name, broker.error));
       continue;

@@ -56,7 +56,6 @@ class Snapshot {
   Snapshot(std::size_t samples_max, std::string serial, std::uint64_t grace_seconds = diagnosis::Options{}.grace_seconds);
 
   void take(Round round);
-  void plant() { planted_ = true; }  // counts Brokers that do not answer, to test the oracle
   bool known() const { return known_; }
   const std::string& stamp() const { return stamp_; }  // of the Topics: another one when they changed
   std::string json(Form form) const;
@@ -103,7 +102,7 @@ class Snapshot {
 
   const std::string serial_;
   const std::uint64_t grace_seconds_;
-  bool known_ = false, complete_ = false, planted_ = false;
+  bool known_ = false, complete_ = false;
   std::int64_t at_ms_ = 0;
   Site site_;
   std::map<std::string, Broker> brokers_;

@@ -143,7 +143,7 @@ void Consume::tend_jobs(Now now) {
     }
     if (!job.held || now.mono < job.touch_at) continue;
     job.touch_at = now.mono + job.owner->link->lease_ns() / 3;
-    if (!io::planted(session_.host, "consume_never_touches")) job.owner->link->send("TOUCH " + job.message.id);
+    job.owner->link->send("TOUCH " + job.message.id);
   }
 }
 
@@ -230,7 +230,6 @@ void Consume::offer_behind(const Owner* previous, Now now) {
 void Consume::update_ready(Owner& owner) {
   auto ready = std::ranges::count_if(jobs_, [&](const Job& job) { return job.owner == &owner && job.held; }) +
                std::ranges::count_if(offers_, [&](const Offer& offer) { return offer.owner == &owner && !offer.withdrawn; });
-  if (ready == 0 && taken_ < command_.limit && io::planted(session_.host, "consume_asks_every_owner")) ready = 1;
   owner.link->set_ready(static_cast<std::uint64_t>(ready));
 }
 

@@ -50,7 +50,7 @@ void Find::on_answer(Answer answer, Now now) {
   } else {
     session_.report(answer);
     source.done = true;
-    source.failed = !io::planted(session_.host, "find_ignores_a_silent_broker");
+    source.failed = true;
   }
   if (std::ranges::all_of(sources_, &Source::done)) finish();
 }

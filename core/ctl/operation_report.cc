@@ -32,7 +32,7 @@ std::string Operation::resume_command() const {
   }
   std::string tails;
   for (const Share& share : shares_)
-    if (needs_tail(command_) && !share.holding.tail.empty() && !io::planted(session_.host, "ctl_resume_forgets_tails"))
+    if (needs_tail(command_) && !share.holding.tail.empty())
       tails += fmt::format("{}{}={}", tails.empty() ? "" : ",", share.holding.broker, share.holding.tail);
   std::string line = command_.invocation;
   if (const std::size_t at = line.find(" --limit"); redrives_some(command_) && at != line.npos) {
@@ -167,7 +167,7 @@ void Operation::finish() {
     if (share.failed()) failed.push_back(share.holding.broker);
     if (share.failed() && share.holding.tail.empty()) without_tail.push_back(share.holding.broker);
   }
-  if (failed.empty() || io::planted(session_.host, "ctl_skips_silent_owner")) return session_.end(0);
+  if (failed.empty()) return session_.end(0);
   if (needs_tail(command_) && !without_tail.empty())
     terminal.complain(
         fmt::format("On {}, the resumed command also affects messages that arrive until then.", fmt::join(without_tail, ", ")));

@@ -103,7 +103,7 @@ void Publish::take_result(const Answer& answer, Now now) {
     return;
   }
   const std::string failure = answer.broker + ": " + answer.failure;
-  if (answer.may_have_happened && !io::planted(session_.host, "ctl_repeats_ambiguous_publish")) return finish(failure);
+  if (answer.may_have_happened) return finish(failure);
   in_flight_ = 0;
   if (refusals_++ == 0) give_up_at_ = now.mono + kRetryNs;
   if (!answer.temporary || now.mono >= give_up_at_) return finish(failure);

@@ -23,8 +23,7 @@ void Spread::on_answer(const Answer& answer) {
   if (!answer.failure.empty()) return;
   const bool follows = kube::flag_at(answer.document, {"follows_owners"});
   const auto age_ms = kube::number_at(answer.document, {"owners_age_ms"});
-  const bool knows =
-      age_ms && (*age_ms <= (asked_at_ - paused_at_) / kMillisecond || io::planted(session_.host, "ctl_trusts_a_stale_answer"));
+  const bool knows = age_ms && *age_ms <= (asked_at_ - paused_at_) / kMillisecond;
   if (!follows) deaf_.insert(answer.broker);
   if (!follows || knows) behind_.erase(answer.broker);
 }

@@ -49,7 +49,7 @@ void Discovery::settle(Now now) {
   source_.settle(now);
   if (!stop_by_ && step_ == Step::looking && !source_.asking()) {
     log_stale_source();
-    if (source_.found() && (source_.fresh() || !io::planted(host_, "stop_without_the_api_server"))) {
+    if (source_.found()) {
       read_token(now);
     } else {
       end_cycle(now);  // who the Brokers are is not known, so nobody is asked
@@ -58,7 +58,7 @@ void Discovery::settle(Now now) {
   poller_.settle(now);
   const bool patient = poller_.reading() && now.mono < polls_began_ + kPatienceNs;
   if (!stop_by_ && step_ == Step::polling && !poller_.asking() && !patient) end_cycle(now);
-  set_ready((last_success_ && now.mono - *last_success_ <= kStaleNs) || io::planted(host_, "answer_while_unsure"));
+  set_ready(last_success_ && now.mono - *last_success_ <= kStaleNs);
   serve(now);
   outbox_.settle(now);
   server_.settle(now);
@@ -78,7 +78,7 @@ Instant Discovery::next_deadline() const {
 
 Instant Discovery::next_expiry() const {
   const Instant since = catalog_.silent_since();
-  return since == Instant::never() || io::planted(host_, "keep_the_dead") ? Instant::never() : since + kStaleNs + 1;
+  return since == Instant::never() ? Instant::never() : since + kStaleNs + 1;
 }
 
 // --- the cycle
@@ -140,7 +140,7 @@ void Discovery::end_cycle(Now now) {
   if (asked && answered && (source_ready_ || poller_.asked_all())) last_success_ = polls_began_;
   if (!last_success_) next_cycle_ = std::min(next_cycle_, now.mono + kStartNs);
   poller_.keep(now);
-  if (!io::planted(host_, "keep_the_dead")) catalog_.expire({now.mono.ns - kStaleNs});
+  catalog_.expire({now.mono.ns - kStaleNs});
   const bool was_too_long = owners_.too_long();
   owners_.refresh(catalog_, {source_.endpoints().size(), source_.expected(), !options_.service}, now.mono);
   if (owners_.too_long() && !was_too_long)

@@ -63,8 +63,7 @@ void Poller::settle(Now now) {
   serve(now);
   read_registries(now);
   while (!waiting_.empty() && heads_ < kHeadsMax) {
-    const bool trusted = round_.fresh || io::planted(host_, "trust_old_addresses");
-    ask({std::move(waiting_.back()), now.mono, trusted ? Document::head : Document::info}, now);
+    ask({std::move(waiting_.back()), now.mono, round_.fresh ? Document::head : Document::info}, now);
     waiting_.pop_back();
   }
   while (!wanted_.empty() && registries_.size() - wanted_.size() < kRegistriesMax) {
@@ -126,7 +125,7 @@ void Poller::ask(Poll poll, Now now) {
 
 void Poller::on_response(Poll poll, int status, Slice body, Now now) {
   if (poll.document == Document::info) return on_info(std::move(poll), status, body, now);
-  if (status == 401 && poll.token + 1 < round_.tokens.size() && !io::planted(host_, "forget_the_previous_token")) {
+  if (status == 401 && poll.token + 1 < round_.tokens.size()) {
     RQ_SOMETIMES(true, "discovery.previous_token");
     ++poll.token;
     return ask(std::move(poll), now);
@@ -191,7 +190,6 @@ void Poller::take(Registry& registry, Now now) {
   if (!registry.value) return fail(endpoint, began, "its registry is invalid: " + registry.value.error(), now);
   if (registry.left) return over(endpoint, began, now);
   wire::Registry& value = *registry.value;
-  if (!value.topics.empty() && io::planted(host_, "lose_the_last_topic")) value.topics.pop_back();
   if (catalog_.observe(endpoint, value, registry.heard)) return end(endpoint, began, now);
   ++answered_;  // the way to it is fine
   fail(endpoint, began, fmt::format("its data has format {}, and this program reads {}", value.head.format, wire::kFormat), now);

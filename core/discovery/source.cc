@@ -94,7 +94,7 @@ void Source::on_list(const std::vector<kube::Json>& slices, Now now) {
 void Source::fall_back(Now now) {
   RQ_SOMETIMES(true, "discovery.without_api_server");
   fresh_ = false;
-  if (!io::planted(host_, "ignore_dns")) names_.ask(now);
+  names_.ask(now);
   take_names();
   if (endpoints_.empty()) step_ = Step::resolving;
 }

@@ -132,7 +132,7 @@ void Session::on_identify(const Slice& body, Instant now) {
   if (heartbeat_ms != 0 && heartbeat_ms != -1 && (heartbeat_ms < kHeartbeatMsMin || heartbeat_ms > kHeartbeatMsMax))
     return stop("E_IDENTIFY_FAILED heartbeat_interval is outside 1000..=300000");
   identify_charge_ = std::exchange(body_charge_, 0);
-  fails_all_ = wish.fails_all_on_error && !io::planted(context_.host, "gateway_answers_pynsq_after_an_error");
+  fails_all_ = wish.fails_all_on_error;
   client_.start_heartbeats(heartbeat_ms, now);
 
   nsq::Negotiated granted;

@@ -239,10 +239,9 @@ struct Offload {
   ~Offload() = default;
 };
 
-// Switches planted bugs and forced rare paths on; null in production.
+// Switches forced rare paths on; null in production.
 struct Chaos {
-  virtual bool fire(const char* site, std::uint32_t per_1024) = 0;  // site: a string literal
-  virtual bool planted(const char* bug) = 0;                        // true: behave wrongly on purpose, to test the oracles
+  virtual bool fire(const char* site) = 0;  // site: a string literal
 
  protected:
   ~Chaos() = default;
@@ -271,8 +270,8 @@ struct Host {
   Chaos* chaos = nullptr;
 };
 
-// Only the builds for the simulator and the tests have fault injection. In every other build these two functions are constant, so
-// the compiler removes each planted bug. scripts/package refuses a program that carries the mark.
+// Only the builds for the simulator and the tests have fault injection. In every other build buggify() is constant, so the
+// compiler removes each forced path. scripts/package refuses a program that carries the mark.
 #ifdef RQ_FAULT_INJECTION
 inline constexpr bool kFaultInjection = true;
 [[gnu::used]] inline constexpr char kFaultInjectionMark[] = "built with RQ_FAULT_INJECTION";
@@ -280,11 +279,8 @@ inline constexpr bool kFaultInjection = true;
 inline constexpr bool kFaultInjection = false;
 #endif
 
-inline bool planted(const Host& host, const char* bug) {
-  return kFaultInjection && host.chaos != nullptr && host.chaos->planted(bug);
-}
-inline bool buggify(const Host& host, const char* site, std::uint32_t per_1024) {
-  return kFaultInjection && host.chaos != nullptr && host.chaos->fire(site, per_1024);
+inline bool buggify(const Host& host, const char* site) {
+  return kFaultInjection && host.chaos != nullptr && host.chaos->fire(site);
 }
 
 }  // namespace rq::io

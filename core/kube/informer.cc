@@ -76,7 +76,7 @@ bool Informer::take(Event& event) {
 
 void Informer::learn(Json object) {
   const bool overtaken = !told_.empty() && (version_of(object) == told_ || is_before(version_of(object), told_));
-  if (!overtaken || io::planted(client_.host(), "believe_a_late_answer")) renew(std::move(object));
+  if (!overtaken) renew(std::move(object));
 }
 
 void Informer::renew(Json object) {

@@ -68,7 +68,6 @@ std::optional<Refusal> Manager::trouble(Now now) const {
 }
 
 bool Manager::awaits_round(const Waiting& order) const {
-  if (io::planted(host_, "take_tails_from_an_old_round")) return false;
   return order.round_after && seen_ && seen_->began <= *order.round_after;
 }
 
@@ -149,7 +148,7 @@ void Manager::serve(Now now) {
 void Manager::refresh(Now now) {
   records_.settle();
   if (!records_.known() || std::exchange(fenced_changes_, records_.changes()) == records_.changes()) return;
-  update_fences(fences_, io::planted(host_, "forget_the_fences") ? Records::Rows() : records_.rows(), now.wall);
+  update_fences(fences_, records_.rows(), now.wall);
 }
 
 void Manager::on_probe(const admin::Reply& reply) {

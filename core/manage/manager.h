@@ -124,7 +124,7 @@ class Manager {
   void remove(const Resource& resource, Now now);
   void end_adopted(kube::Event& event, const Target& target);
   void go_on_with(const Target& target, Now now);
-  void ask(const Resource& resource, const SeenBroker& broker, Now now);
+  void ask(const Resource& resource, const SeenBroker& broker);
   void finish(const Resource& resource, Now now);
   void write(const Resource& resource, Work work, Now now);
   void answer(std::uint64_t id, Refusal refusal);

@@ -46,8 +46,6 @@ void Manager::write(const Resource& resource, Work work, Now now) {
   at_work_ = resource;
   if (resource.operation) doing_ = resource.operation->act;
   kube::Request request = write_request(resource, queue_);
-  if (io::planted(host_, "write_without_looking") && request.verb == kube::Verb::merge)
-    request.body.get_object().erase("metadata");
   writes_.emplace(kube_.start(std::move(request), now), resource.target);
 }
 
@@ -118,10 +116,8 @@ void Manager::end_apply(const kube::Failure* failure, Now now) {
     todo_.push_back(request.target);
     return tell("ConsoleManagementAccepted", *at_work_, by, now);
   }
-  if (!io::planted(host_, "trust_the_cache_after_a_lost_write")) {
-    in_doubt_ = request.target;
-    check_due_ = true;
-  }
+  in_doubt_ = request.target;
+  check_due_ = true;
   tell("ConsoleManagementFailed", *at_work_, failure->text(), now);
   if (is_outrun(*failure)) return answer(order.id, {409, "E_RESOURCE_CHANGED", "somebody else changed it since the preview"});
   answer(order.id, {503, "E_MANAGEMENT_UNAVAILABLE",
@@ -156,35 +152,30 @@ void Manager::go_on_with(const Target& target, Now now) {
     const Records::Row parent = records_.find({target.topic, {}});
     if (!parent || parent->phase != Phase::active) return;
   }
-  if (const auto late = late_owners(*row, *seen_); !late.empty() && !io::planted(host_, "ignore_late_owners")) {
+  if (const auto late = late_owners(*row, *seen_); !late.empty()) {
     RQ_SOMETIMES(true, "management: an owner appears during an operation");
     Resource wider = *row;
     wider.owners.insert(wider.owners.end(), late.begin(), late.end());
     moves_ = true;
     return write(wider, Work::recording, now);
   }
-  const std::uint64_t fences = io::planted(host_, "delete_before_fences") ? seen_->fences : fences_.serial;
-  Step step = next_step(*row, *seen_, fences);
+  Step step = next_step(*row, *seen_, fences_.serial);
   switch (step.what) {
     case Step::What::wait:
       if (!step.text.empty() && step.text != row->error) write(with_error(*row, step.text, now.wall.ms()), Work::recording, now);
       return;
     case Step::What::ask:
-      return ask(*row, *step.broker, now);
+      return ask(*row, *step.broker);
     case Step::What::finish:
-      if (io::planted(host_, "ask_the_done_again")) return ask(*row, *seen_->broker(row->owners.front()), now);
       return finish(*row, now);
     case Step::What::fail:
       return write(with_failure(*row, step.text, now.wall.ms()), Work::recording, now);
   }
 }
 
-void Manager::ask(const Resource& resource, const SeenBroker& broker, Now now) {
+void Manager::ask(const Resource& resource, const SeenBroker& broker) {
   const auto moved = revisions_.find(broker.name);
   const std::uint64_t revision = moved == revisions_.end() ? broker.revision : moved->second;
-  Resource named = resource;
-  if (io::planted(host_, "empty_without_a_tail")) named.operation->tails.clear();
-  if (io::planted(host_, "another_name_each_time")) named.operation->id += fmt::format("-{}", now.mono.ns);
   host_.log.log(io::Level::debug, "management_asked",
                 fmt::format("target={} broker={} operation={}", resource.target.text(), broker.name, resource.operation->id));
   work_ = Work::asking;
@@ -192,7 +183,7 @@ void Manager::ask(const Resource& resource, const SeenBroker& broker, Now now) {
   brokers_.start({.tag = kOperation,
                   .method = "POST",
                   .target = admin::managed_target(resource.target.is_channel(), small_act_name(resource.operation->act)),
-                  .body = Slice::copy_of(bytes_of(manage_body(named, broker, revision))),
+                  .body = Slice::copy_of(bytes_of(manage_body(resource, broker, revision))),
                   .token = token_,
                   .idempotent = true,
                   .connect_ns = kConnectNs,
@@ -205,11 +196,9 @@ void Manager::on_answer(const admin::Reply& reply, Now now) {
   const Resource before = std::move(*at_work_);
   const std::int64_t now_ms = now.wall.ms();
   Verdict verdict = judge(reply);
-  if (!reply.responded() && io::planted(host_, "take_silence_for_done")) verdict.what = Verdict::What::done;
   if (verdict.what == Verdict::What::done) {
     revisions_[reply.broker] = verdict.revision;
     moves_ = true;
-    if (io::planted(host_, "forget_an_owner")) return;
     return write(with_done(before, reply.broker, now_ms), Work::recording, now);
   }
   const std::string said = verdict.text.empty() ? std::string() : fmt::format("{}: {}", reply.broker, verdict.text);
@@ -236,9 +225,6 @@ void Manager::finish(const Resource& resource, Now now) {
 
 void Manager::begin_adoption(Now now) {
   Adoption found = adopt(*seen_, records_, settled_, now.wall, kAdoptedAtOnce);
-  if (io::planted(host_, "adopt_over_operations"))
-    for (const auto& [target, row] : records_.rows())
-      if (row->pending()) found.writes.push_back(with_end(*row));
   to_adopt_ = found.size() >= kAdoptedAtOnce;
   adoption_failure_.clear();
   if (found.size() == 0) return adoption_trouble_.clear();

@@ -30,7 +30,7 @@ bool CatchUp::poll(Now now) {
     job_.disk.remove_tree(job_.target.in_root(kProgressFolder));
     return false;
   }
-  if (!complete_ && !io::planted(job_.host, "import_forgets_a_refusal")) return true;
+  if (!complete_) return true;
   state_ = State::recorded;
   storage::Script& script = job_.disk.new_script();
   script.replace_file(job_.target.in_root(kRecordFile), encode_import_record(record_of(source_, job_.tally.newest_ns)));
@@ -39,7 +39,7 @@ bool CatchUp::poll(Now now) {
 }
 
 bool CatchUp::poll_topic(Now now) {
-  if (std::exchange(unsaved_, false) && !io::planted(job_.host, "catch_up_forgets_its_progress")) {
+  if (std::exchange(unsaved_, false)) {
     save_progress();
     return false;
   }

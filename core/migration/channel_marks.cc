@@ -19,7 +19,7 @@ void ChannelMarks::add(const SourceMessage& message) {
     if (copy.queue != kTopicQueue) {
       hold(channels_[copy.queue]);
       keep_attempts(channels_[copy.queue], copy.attempts);
-    } else if (!io::planted(job_.host, "import_skips_the_topic_queue")) {
+    } else {
       for (Marks& channel : channels_) hold(channel);
     }
   }

@@ -115,7 +115,7 @@ void TopicImport::write_manifest() {
   storage::Script& script = job_.disk.new_script();
   script.write_new(job_.target.segment(topic_.name, plan_.messages + 1), {});
   script.write_new(job_.target.manifest(topic_.name), storage::encode_manifest(manifest));
-  if (!io::planted(job_.host, "import_skips_a_directory_sync")) script.sync_dir(job_.target.segments(topic_.name));
+  script.sync_dir(job_.target.segments(topic_.name));
   script.sync_dir(job_.target.channels(topic_.name));
   script.sync_dir(job_.target.topic(topic_.name));
   script.start();

@@ -134,8 +134,7 @@ std::optional<Condition> BrokerConfig::condition(const Observation& seen, std::i
     const Answer* answer = seen.answer(pod);
     const bool answers = answer != nullptr && answer->trouble.empty();
     if (answers && !variables.empty() && !reads_every_variable(answer->binary.version)) old.push_back(pod.name);
-    if (!answers || !(has_variables(pod.inputs, variables) || seen.planted("trust_the_written_keys")))
-      pending.push_back(pod.name);
+    if (!answers || !has_variables(pod.inputs, variables)) pending.push_back(pod.name);
   }
   if (!old.empty())
     return Condition{kType, false, "BrokerTooOld",

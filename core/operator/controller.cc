@@ -39,7 +39,7 @@ void Controller::stop() {
 }
 
 void Controller::settle(Now now, bool leads) {
-  if (!leads && !io::planted(host_, "write_without_leading")) {
+  if (!leads) {
     stop();
     next_at_ = now.mono + kWithoutLeadNs;
   } else if (stage_ == Stage::resting && !gone_ && cache_.known()) {
@@ -75,7 +75,6 @@ void Controller::start(Asked asked, kube::Request request, Now now) {
   RQ_CHECK(request_ == kube::RequestId::none);
   asked_ = asked;
   request.name_space = client_.config().name_space;
-  if (request.resource == kEvents && io::planted(host_, "write_next_door")) request.name_space = "kube-system";
   request_ = client_.start(std::move(request), now);
 }
 
@@ -202,8 +201,6 @@ void Controller::ask(Now now) {
     plan_ = {.steps = {}, .status = {}, .events = {}, .again_ns = kSecretNs};
     return end(now);
   }
-  if (seen.planted("read_as_admin"))
-    for (auto& [pod, tokens] : tokens_) tokens.registry = tokens.admin;
   stage_ = Stage::asking;
   asked_pods_ = seen.brokers;
   const bool hands_over = kube::flag_at(object_, {"spec", "followOwners"}) &&
@@ -214,7 +211,6 @@ void Controller::ask(Now now) {
 Observation Controller::look(Now now) {
   Observation out = cache_.look_at(object_);
   out.wall = now.wall;
-  out.host = &host_;
   out.answers = answers_;
   while (new_tokens_.size() < 3) new_tokens_.push_back(token_source_.draw());
   out.new_tokens = new_tokens_;

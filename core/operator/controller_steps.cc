@@ -127,8 +127,6 @@ void Controller::fail(const std::string& why, Now now) {
 
 void Controller::tell(Now now) {
   if (!told_) {
-    if (!plan_.status.empty() && io::planted(host_, "claim_the_newest"))
-      plan_.status["status"].as_object()["observedGeneration"] = cache_.queues().at(queue_).at("metadata").at("generation");
     if (!plan_.status.empty())
       return start(Asked::status,
                    {.verb = kube::Verb::merge,

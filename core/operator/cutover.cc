@@ -7,8 +7,6 @@ namespace {
 
 using enum DiscoveryMode;
 
-bool cutover_bug(const CutoverInputs& in, const char* bug) { return in.host != nullptr && io::planted(*in.host, bug); }
-
 // A deleted Deployment had the mode that its Service still selects.
 DiscoveryMode live_mode(const CutoverInputs& in) { return in.deployment == none ? in.route : in.deployment; }
 
@@ -29,15 +27,13 @@ bool is_adopting(const CutoverInputs& in) {
 
 DiscoveryMode next_mode(const CutoverInputs& in, bool gateways_ready) {
   if (is_adopting(in)) return in.deployment;
-  const bool brokers_current = in.brokers_current || cutover_bug(in, "list_brokers_too_early");
-  if (!in.enabled) return live_mode(in) == kodo && gateways_in_use(in) && !brokers_current ? kodo : direct;
-  return live_mode(in) == kodo || gateways_ready || cutover_bug(in, "advertise_without_gateways") ? kodo : direct;
+  if (!in.enabled) return live_mode(in) == kodo && gateways_in_use(in) && !in.brokers_current ? kodo : direct;
+  return live_mode(in) == kodo || gateways_ready ? kodo : direct;
 }
 
 // The status says "advertised", but the Service led to direct Pods meanwhile: somebody edited it, or an operator switched it back
 // and died before it could store that.
 bool has_unrecorded_loss(const CutoverInputs& in) {
-  if (cutover_bug(in, "forget_an_edited_selector")) return false;
   return in.enabled && in.advertised_since && (in.route == direct || (in.route == none && in.ready_direct > 0));
 }
 
@@ -46,21 +42,17 @@ DiscoveryMode next_route(const CutoverInputs& in, DiscoveryMode mode) {
   if (in.deployment == none || (!in.enabled && !gateways_in_use(in))) return mode;
   // The Service is the only record of that loss, so it stays as it is until the status has it.
   if (has_unrecorded_loss(in) && all_ready_in(in, direct)) return in.route;
-  if (all_ready_in(in, mode) || cutover_bug(in, "switch_before_ready")) return mode;
+  if (all_ready_in(in, mode)) return mode;
   if (const DiscoveryMode other = mode == kodo ? direct : kodo; all_ready_in(in, other)) return other;
   return in.route == none ? in.deployment : in.route;
 }
 
 bool has_grace_elapsed(const CutoverInputs& in) {
-  if (cutover_bug(in, "skip_the_grace")) return true;
   return in.advertised_since && in.now.ns - in.advertised_since->ns >= in.grace_seconds * kSecond;
 }
 
 void set_fence(const CutoverInputs& in, Cutover& out) {
-  if (!out.advertised) {
-    if (in.enabled && cutover_bug(in, "capture_the_nonce_early")) out.baseline = in.baseline.value_or(in.nonce);
-    return;
-  }
+  if (!out.advertised) return;
   out.grace_elapsed = has_grace_elapsed(in);
   out.baseline = in.baseline.value_or(in.nonce);
   out.restart_confirmed = *out.baseline != in.nonce;
@@ -68,9 +60,7 @@ void set_fence(const CutoverInputs& in, Cutover& out) {
 
 }  // namespace
 
-bool is_decommission_blocked(const CutoverInputs& in) {
-  return !in.enabled && !in.decommission_confirmed && gateways_in_use(in) && !cutover_bug(in, "decommission_unconfirmed");
-}
+bool is_decommission_blocked(const CutoverInputs& in) { return !in.enabled && !in.decommission_confirmed && gateways_in_use(in); }
 
 Cutover next_cutover(const CutoverInputs& in) {
   RQ_CHECK(!is_decommission_blocked(in));
@@ -88,13 +78,12 @@ Cutover next_cutover(const CutoverInputs& in) {
   // The observed route counts here, not the one that this pass is about to write.
   const bool left_kodo_mode =
       next.mode == direct && in.deployment == direct && in.route == direct && in.deployment_available && all_ready_in(in, direct);
-  out.retained = !in.enabled && gateways_in_use(in) && !left_kodo_mode && !cutover_bug(in, "remove_gateways_first");
+  out.retained = !in.enabled && gateways_in_use(in) && !left_kodo_mode;
   out.direct_advertised = !in.enabled && !out.retained;
   next.profile = in.enabled || out.retained;
   next.gateways = out.gateways_active || out.retained ? kGatewayCount : 0;
 
-  const bool gateways_serve = out.gateways_ready || cutover_bug(in, "disrupt_without_a_gateway");
-  out.disruptions_allowed = !in.enabled || (gateways_serve && out.grace_elapsed && out.restart_confirmed);
+  out.disruptions_allowed = !in.enabled || (out.gateways_ready && out.grace_elapsed && out.restart_confirmed);
   return out;
 }
 

@@ -13,7 +13,6 @@
 #include <string>
 
 #include "core/base/time.h"
-#include "core/io/ports.h"
 
 namespace rq::op {
 
@@ -47,7 +46,6 @@ struct CutoverInputs {
   std::optional<std::string> baseline{};
 
   WallTime now{};
-  const io::Host* host = nullptr;  // for planted bugs
 };
 
 // The desired state of the objects that the cutover controls.

@@ -90,8 +90,7 @@ CutoverInputs cutover_inputs(const Observation& seen, const Blueprint& blueprint
                     .nonce = kodo.nonce,
                     .grace_seconds = kodo.grace_seconds,
                     .discovery_replicas = std::max<std::int64_t>(blueprint.spec.discoveries, 2),
-                    .now = seen.wall,
-                    .host = seen.host};
+                    .now = seen.wall};
   if (const Json* set = seen.object(kStatefulSets, blueprint.queue))
     out.brokers = kube::number_at(*set, {"spec", "replicas"}).value_or(1);
   out.brokers_ready = std::ranges::count_if(seen.brokers, &Pod::ready);

@@ -92,7 +92,7 @@ HandOver hand_over(const Observation& seen, const Pod& leaving) {
   for (const wire::RegistryTopic& topic : registry->topics) {
     if (nsq::ephemeral_name(topic.name) || out.steps.size() >= kHandOverStepsMax) continue;
     if (heirs.empty()) return {{}, fmt::format("no remaining Broker responds to take over the Topics of {}", leaving.name)};
-    if (!seen.planted("skip_the_hand_over") && !add_creations(topic, heirs, out.steps)) {
+    if (!add_creations(topic, heirs, out.steps)) {
       const Pod& heir = *heirs.front().pod;
       return {
           {},
@@ -103,7 +103,7 @@ HandOver hand_over(const Observation& seen, const Pod& leaving) {
       out.waiting =
           fmt::format("handing Topic {} and its Channels over from {} to the remaining Brokers", topic.name, leaving.name);
   }
-  if (!out.steps.empty() || !registry->tail || seen.planted("retain_the_channels")) return out;
+  if (!out.steps.empty() || !registry->tail) return out;
 
   for (const wire::RegistryTopic& topic : registry->topics)
     for (const std::string& channel : topic.channels) {

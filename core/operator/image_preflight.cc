@@ -153,7 +153,6 @@ Verdict judge_image(const Blueprint& blueprint, const Observation& seen) {
   // The Pod's phase is not enough: with a sidecar, the Pod runs on after the probe has ended.
   const Json* status = probe_status(pod);
   const Json* end = status == nullptr ? nullptr : kube::find(*status, {"state", "terminated"});
-  if (seen.planted("wait_for_the_sidecar")) end = nullptr;
   const bool going = kube::find(pod, {"metadata", "deletionTimestamp"}) != nullptr;
   // No kubelet will ever finish or remove it. It has no state, so it can go at once.
   if ((going || end == nullptr) && seen.lost_nodes.contains(std::string(kube::text_at(pod, {"spec", "nodeName"}))))
@@ -178,7 +177,7 @@ std::vector<Step> remove_old_probes(const Blueprint& blueprint, const Observatio
   std::vector<Step> out;
   for (const Json* pod : seen.probes) {
     const bool going = kube::find(*pod, {"metadata", "deletionTimestamp"}) != nullptr;
-    const bool own = owner_uid_of(*pod) == blueprint.uid || seen.planted("delete_a_stranger");
+    const bool own = owner_uid_of(*pod) == blueprint.uid;
     if (kube::name_of(*pod) != name && own && !going) {
       out.push_back(remove_pod(blueprint, *pod));
       out.back().best_effort = true;

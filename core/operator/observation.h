@@ -11,7 +11,6 @@
 #include <vector>
 
 #include "core/base/time.h"
-#include "core/io/ports.h"
 #include "core/kube/request.h"
 #include "core/wire/broker_status.h"
 #include "core/wire/registry.h"
@@ -105,7 +104,6 @@ struct Observation {
   std::string refusal{};                    // why Pods of Brokers are missing, after a while
   std::string proxy_refusal{};              // and of proxies
   const Definitions* definitions = nullptr;
-  const io::Host* host = nullptr;  // for planted bugs
 
   const Json* object(const kube::Resource& resource, std::string_view name) const {
     const auto at = objects.find({resource.plural, std::string(name)});
@@ -115,7 +113,6 @@ struct Observation {
     const auto at = answers.find(pod.name);
     return at == answers.end() ? nullptr : &at->second;
   }
-  bool planted(const char* bug) const { return host != nullptr && io::planted(*host, bug); }
 };
 
 // Why this Pod is not ready, in the Broker's own words where it gives a reason.

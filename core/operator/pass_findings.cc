@@ -93,7 +93,7 @@ bool Pass::is_about_to_complete() const {
 bool Pass::has_timed_out(const std::string& operation) const {
   if (was_ == nullptr) return false;
   const auto phase = api::operation_phase_of(seen_.queue);
-  if (phase && !api::is_timed(*phase) && !(phase == OperationPhase::paused && seen_.planted("time_out_a_pause"))) return false;
+  if (phase && !api::is_timed(*phase)) return false;
   const auto since = started_at(*was_, operation);
   return since && seen_.wall.ns - since->ns >= blueprint_.spec.rollout.timeout_seconds * kSecond;
 }

@@ -50,7 +50,6 @@ bool Pass::may_scale_down() const {
 void Pass::note_missing_node(const Pod& awaited) {
   const auto homeless = std::ranges::find_if(seen_.brokers, &Pod::unschedulable);
   if (homeless == seen_.brokers.end() || !cannot_deliver(seen_, awaited) || !rollout_rules().is_outdated(awaited)) return;
-  if (seen_.planted("hide_the_missing_node")) return;
   choice_.message +=
       fmt::format(". The new revision may cure {}, but no Broker is replaced until {} runs: it needs a labelled Node",
                   awaited.name, homeless->name);
@@ -98,7 +97,7 @@ void Pass::scale_down() {
 // if the status was never written, and the status shows it across a restart of the Broker.
 std::string Pass::maintained_broker() const {
   const auto& maintenance = blueprint_.spec.maintenance;
-  if (!maintenance || !maintenance->enabled || held_ || seen_.planted("lift_a_maintenance")) return {};
+  if (!maintenance || !maintenance->enabled || held_) return {};
   const auto answer = seen_.answers.find(maintenance->broker);
   const bool drained = answer != seen_.answers.end() && answer->second.drain && answer->second.drain->draining &&
                        !answer->second.drain->frozen.value_or(false);

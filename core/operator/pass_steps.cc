@@ -23,11 +23,9 @@ void Pass::apply(const kube::Resource& resource, Object wanted) {
   const std::string_view name = from_json(wanted.at("metadata").at("name").get_string());
   const Json* live = seen_.object(resource, name);
   const ObjectKey key{resource.plural, std::string(name)};
-  if (!seen_.planted("adopt_a_stranger")) {
-    if (live == nullptr && !seen_.looked_up.contains(key)) plan_.unseen.emplace_back(resource, key.second);
-    if (live != nullptr && !is_own(*live, blueprint_.queue)) foreign_.push_back(fmt::format("{}/{}", key.first, name));
-  }
-  if (live != nullptr && seen_.admitted != nullptr && !seen_.planted("fight_the_webhook"))
+  if (live == nullptr && !seen_.looked_up.contains(key)) plan_.unseen.emplace_back(resource, key.second);
+  if (live != nullptr && !is_own(*live, blueprint_.queue)) foreign_.push_back(fmt::format("{}/{}", key.first, name));
+  if (live != nullptr && seen_.admitted != nullptr)
     if (const auto last = seen_.admitted->find(key); last != seen_.admitted->end() && is_as_admitted(*live, wanted, last->second))
       return;
   if (needs_apply(live, wanted)) plan_.steps.push_back(apply_step(resource, std::move(wanted)));
@@ -50,7 +48,6 @@ void Pass::apply_if(bool wanted, const kube::Resource& resource, Object object) 
 }
 
 void Pass::put_back_all_but(std::string_view name) {
-  if (seen_.planted("forget_a_drain")) return;
   const std::string maintained = maintained_broker();
   std::vector<Step> steps;
   for (const Pod& pod : seen_.brokers) {
@@ -164,13 +161,6 @@ void Pass::add_choice() {
   if (!disruption_) return;
   needs_fresh_ = true;
   plan_.steps.push_back(std::move(*disruption_));
-  if (choice_.act && seen_.planted("replace_two"))
-    for (const Pod& pod : seen_.brokers)
-      if (pod.name != choice_.target->name && plan_.steps.back().request.name == choice_.target->name) {
-        plan_.steps.push_back(plan_.steps.back());
-        plan_.steps.back().request.name = pod.name;
-        plan_.steps.back().request.body = kube::deletion({.uid = pod.uid});
-      }
 }
 
 // A cluster is not Ready while discovery or the proxy cannot get the Pods that the spec asks for.
@@ -228,10 +218,6 @@ Plan Pass::conclude() {
   const Json none;
   const Json& was = was_ == nullptr ? none : *was_;
   Object status = status_of(was, report_, blueprint_.spec, generation, seen_.wall);
-  if (seen_.planted("stamp_every_condition"))
-    status["conditions"] = status_of(none, report_, blueprint_.spec, generation, seen_.wall)["conditions"];
-  if (const Array& history = kube::list_at(was, {"operationHistory"}); !history.empty() && seen_.planted("repeat_history"))
-    status["operationHistory"].as_array().push_back(history.back());
   plan_.status = status_patch(was, status);
   guard_baseline();
   tell_phase(was);

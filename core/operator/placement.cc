@@ -84,7 +84,7 @@ bool Placement::is_lost(const Pod& pod) const {
 
 std::optional<Hazard> Placement::claim_hazard(const Pod& pod) const {
   const Claim* own = pod.ordinal ? claim(*pod.ordinal) : nullptr;
-  if (own == nullptr || !own->terminating || pod.node.empty() || seen_.planted("ignore_a_terminating_claim")) return std::nullopt;
+  if (own == nullptr || !own->terminating || pod.node.empty()) return std::nullopt;
   return Hazard{
       Hazard::kClaim,
       fmt::format("PVC {} is being deleted and goes with its messages when Pod {} ends, so the operator does not replace "
@@ -125,7 +125,7 @@ std::optional<Hazard> Placement::hazard() const {
 std::string Placement::restart_obstacle(const Pod& pod) const {
   if (const auto found = claim_hazard(pod)) return found->message;
   const Json* home = node_named(pod.node);
-  if (home == nullptr || !pod.ordinal || seen_.planted("ignore_the_nodes")) return {};
+  if (home == nullptr || !pod.ordinal) return {};
   const std::string defect = defect_of_node(*home, &pod);
   if (defect.empty()) return {};
   for (const auto& [name, node] : *seen_.nodes)

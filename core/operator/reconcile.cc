@@ -42,7 +42,7 @@ Pass::Pass(const Observation& seen)
   blueprint_.spec = read_spec(seen.queue);
   blueprint_.image = blueprint_.spec.target_image();
   blueprint_.topics = topics_.emplace(seen, blueprint_.spec).text();
-  floor_ = seen.planted("lower_the_level") ? 1 : known_level();
+  floor_ = known_level();
   broker_config_ = read_broker_config(blueprint_.spec, floor_);
   blueprint_.variables = broker_config_.variables;
   blueprint_.shutdown_seconds = broker_config_.shutdown_seconds;
@@ -81,11 +81,10 @@ Plan Pass::run() {
   if (!keep_topology()) return stop_at_decommission();
 
   const Verdict image = judge_image(blueprint_, seen_);
-  if (image.gate != Verdict::Gate::ready && !(image.gate == Verdict::Gate::blocked && seen_.planted("trust_the_image")))
-    return stop_at_preflight(image);
+  if (image.gate != Verdict::Gate::ready) return stop_at_preflight(image);
   if (current_ > 0) {
     const BrokersVerdict brokers = judge_brokers(blueprint_, seen_);
-    if (!seen_.planted("lower_the_level")) set_level(std::max(floor_, brokers.level), secrets->revision);
+    set_level(std::max(floor_, brokers.level), secrets->revision);
     if (brokers.gate != Verdict::Gate::ready && !may_repair(brokers)) {
       grow_despite_loss(brokers);
       // A silent Broker holds back the Brokers' configuration, but not the Gateways and discovery.
@@ -103,7 +102,6 @@ Plan Pass::run() {
   report_.orphans = volumes_.orphans;
   if (volumes_.gate == Verdict::Gate::error) return fail(volumes_.message);
   if (volumes_.gate != Verdict::Gate::ready) return stop_at_volumes();
-  if (seen_.planted("delete_orphans")) add(volumes_.steps);
   report_.conditions.push_back({"StorageReady", true, "CapacityReady", "every volume has the requested size"});
   advance_cutover();
   choose_operation();
@@ -151,7 +149,6 @@ void Pass::set_level(std::int64_t level, const std::string& secrets) {
 // Who does not answer cannot start, and only the new template can help it: the way to it is open.
 bool Pass::may_repair(const BrokersVerdict& brokers) const {
   if (brokers.gate != Verdict::Gate::pending) return false;
-  if (seen_.planted("ignore_the_silent")) return true;
   // Nor does anybody start whose Pod is refused as the old template has it.
   if (seen_.brokers.empty())
     return !seen_.refusal.empty() &&
@@ -253,7 +250,7 @@ Plan Pass::stop_at_preflight(const Verdict& verdict) {
     const bool failed = has_failed(operation.id);
     const bool fails = !blocked && stuck && (failed || has_timed_out(operation.id));
     // Only another operation ends a failure. Its time would not bring it back: a block resets it, and clocks differ.
-    if (fails || (failed && !seen_.planted("forget_a_failure"))) {
+    if (fails || failed) {
       operation.phase = OperationPhase::failed;
       operation.message = failed && (is_outdated() || !fails) ? last_message() : failure_text(message);
     }
@@ -270,7 +267,6 @@ Plan Pass::stop_at_volumes() {
   const bool blocked = volumes_.gate == Verdict::Gate::blocked;
   const Phase phase = blocked ? Phase::storage_blocked : Phase::storage_resizing;
   add(volumes_.steps);
-  if (seen_.planted("ignore_the_volumes")) apply_brokers();
   report_.conditions.push_back({"StorageReady", false, std::string(api::phase_name(phase)), volumes_.message});
   return stop(phase, volumes_.message);
 }
@@ -315,7 +311,7 @@ void Pass::roll_out() {
   Operation operation = rollout_operation();
   Choice choice = choose_replacement(seen_, *placement_, rollout_rules());
   // A failure stops further disruptions. Once every Broker is ready on the revision, there is nothing left to stop or to retry.
-  const bool done = choice.outcome == Outcome::completed && !seen_.planted("fail_after_an_outage");
+  const bool done = choice.outcome == Outcome::completed;
   const bool failed = has_failed(operation.id);
   if (!done && (failed || (has_timed_out(operation.id) && !is_about_to_complete()))) {
     operation.phase = OperationPhase::failed;

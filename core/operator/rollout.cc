@@ -29,7 +29,7 @@ bool is_draining(const Observation& seen, const Pod& pod) {
 
 bool is_ailing(const Observation& seen, const Pod& pod) {
   const Answer* answer = seen.answer(pod);
-  return !pod.ready && answer != nullptr && answer->ailing && !seen.planted("wait_for_the_ailing");
+  return !pod.ready && answer != nullptr && answer->ailing;
 }
 
 std::string why_not(const Observation& seen, const Pod& pod) {
@@ -42,14 +42,13 @@ const Pod* unready_besides(const Observation& seen, std::string_view name) {
 }
 
 std::int64_t notice_left_ns(const Observation& seen, const Pod& pod) {
-  return seen.planted("delete_without_notice") ? 0 : std::max<std::int64_t>(kDrainNoticeNs - seen.answer(pod)->draining_ns, 0);
+  return std::max<std::int64_t>(kDrainNoticeNs - seen.answer(pod)->draining_ns, 0);
 }
 
 // The step that empties a Broker. Frozen, it would keep its messages for ever.
 Choice drain_backlog(const Observation& seen, const Pod& pod) {
   const Drain* drain = drain_of(seen, pod);
-  const bool told =
-      drain != nullptr && drain->draining && (!drain->frozen.value_or(false) || seen.planted("empty_a_frozen_broker"));
+  const bool told = drain != nullptr && drain->draining && !drain->frozen.value_or(false);
   std::string message = fmt::format("{} is draining its backlog", pod.name);
   if (told && !drain->holding.empty()) message += fmt::format("; messages remain in: {}", drain->holding);
   if (told && drain->unattended) message += ". Consume, empty or delete those that nobody reads";
@@ -72,7 +71,7 @@ Choice replace(const Observation& seen, const Pod& pod, const RolloutRules& rule
   if (!drain->holders.empty()) out.message += ": " + drain->holders;
   out.wait_ns = notice_left_ns(seen, pod);
   if (out.wait_ns > 0) return out;
-  if (!is_quiet(*drain) && !seen.planted("replace_without_drain")) {
+  if (!is_quiet(*drain)) {
     if (rules.quiesce_ns == 0 || !drain->frozen) return out;
     out.wait_ns = std::max<std::int64_t>(rules.quiesce_ns - seen.answer(pod)->draining_ns, 0);
     if (out.wait_ns > 0) return out;
@@ -121,8 +120,7 @@ bool may_restart_alone(const Observation& seen, const Pod& pod, const RolloutRul
 // A container that keeps crashing may still come back, and the older discovery Pods would list it, but not its replacement.
 // If its Secret is gone, waiting would never end: the new discovery Pods become ready only through a replaced Broker.
 bool must_keep_its_secret(const Observation& seen, const Pod& pod, const RolloutRules& rules) {
-  return rules.discovery_lacks_secret && seen.object(api::kSecrets, pod.secret) != nullptr &&
-         !seen.planted("replace_before_discovery");
+  return rules.discovery_lacks_secret && seen.object(api::kSecrets, pod.secret) != nullptr;
 }
 
 // The first of `candidates` that would come back.
@@ -171,7 +169,7 @@ std::set<std::string> misconfigured_brokers(const Observation& seen, const Bluep
   const std::int64_t desired = crc32c(bytes_of(blueprint.config));
   for (const Pod& pod : seen.brokers)
     if (const Answer* answer = seen.answer(pod); answer != nullptr && answer->config_crc32c.value_or(desired) != desired)
-      if (!seen.planted("trust_the_revision")) out.insert(pod.name);
+      out.insert(pod.name);
   return out;
 }
 
@@ -200,7 +198,7 @@ Choice choose_replacement(const Observation& seen, const Placement& placement, c
             .target = pod,
             .act = true};
   }
-  if (survey.unready != nullptr && !seen.planted("ignore_the_unready")) return {.message = why_not(seen, *survey.unready)};
+  if (survey.unready != nullptr) return {.message = why_not(seen, *survey.unready)};
   if (rules.brokers < 2 && !may_restart_alone(seen, *survey.old.front(), rules)) {
     if (!survey.ailing.empty()) return {.message = why_not(seen, *survey.ailing.front())};
     return {.outcome = Outcome::blocked, .message = std::string(kLoneBrokerMessage), .lone = true};
@@ -217,8 +215,7 @@ Choice choose_replacement(const Observation& seen, const Placement& placement, c
   if (rules.paused)
     return {.outcome = Outcome::paused,
             .message = fmt::format("paused; {} of {} Brokers have the old revision", survey.old.size(), rules.brokers)};
-  if (const std::size_t done = seen.brokers.size() - survey.old.size();
-      rules.needs_approval && done > 0 && !rules.approved && !seen.planted("skip_canary_approval"))
+  if (const std::size_t done = seen.brokers.size() - survey.old.size(); rules.needs_approval && done > 0 && !rules.approved)
     return {.outcome = Outcome::awaits_approval,
             .message = fmt::format("{} Brokers have revision {}: approve it to continue", done, rules.revision)};
   return replace_one_of(seen, placement, survey.ailing.empty() ? survey.old : survey.ailing, rules);
@@ -238,9 +235,7 @@ Choice choose_removal(const Observation& seen, const Placement& placement, std::
   // A drain would hide the cause.
   if (cannot_deliver(seen, *last)) return {.message = why_not(seen, *last)};
   // A Broker that only lacks a Node is the reason to go on: it gets the Node that becomes free.
-  const auto gains_node = [&](const Pod& pod) {
-    return placement.gains_node_by_scale_down(pod) && !seen.planted("keep_the_surge_broker");
-  };
+  const auto gains_node = [&](const Pod& pod) { return placement.gains_node_by_scale_down(pod); };
   // No Broker is replaced until that one runs, so an ailing one cannot be cured first.
   const bool one_lacks_node = std::ranges::any_of(seen.brokers, gains_node);
   bool another_serves = false;
@@ -256,7 +251,7 @@ Choice choose_removal(const Observation& seen, const Placement& placement, std::
   const Drain* drain = drain_of(seen, *last);
   if (drain == nullptr) return {.message = why_not(seen, *last) + "; it needs a labelled Node until its messages are consumed"};
   Choice out = drain_backlog(seen, *last);
-  if (!drain->draining || !(drain->empty.value_or(drain->drained) || seen.planted("remove_with_messages"))) return out;
+  if (!drain->draining || !drain->empty.value_or(drain->drained)) return out;
   out.wait_ns = notice_left_ns(seen, *last);
   if (out.wait_ns > 0) return out;
   return {.outcome = Outcome::completed,

@@ -110,7 +110,6 @@ tl::expected<Tokens, std::string> read_tokens(const Json& secret) {
 
 std::set<std::string> older_secrets(const Observation& seen, const std::string& current) {
   std::set<std::string> out;
-  if (seen.planted("forget_the_older_secret")) return out;
   for (const Pod& pod : seen.brokers) out.insert(pod.secret);
   if (const Json* set = seen.object(kStatefulSets, kube::name_of(seen.queue)))
     if (const Json* pod = kube::find(*set, {"spec", "template"})) out.insert(secret_of_pod(*pod));
@@ -132,7 +131,7 @@ bool discovery_lacks_secret(const Observation& seen, const Blueprint& blueprint)
 bool template_awaits_discovery(const Observation& seen, const Blueprint& blueprint) {
   const Json* set = seen.object(kStatefulSets, blueprint.queue);
   const Json* pod = set == nullptr ? nullptr : kube::find(*set, {"spec", "template"});
-  if (pod == nullptr || seen.planted("replace_before_discovery")) return false;
+  if (pod == nullptr) return false;
   const std::string mounted = secret_of_pod(*pod);
   return mounted != blueprint.secret && seen.object(kSecrets, mounted) != nullptr && discovery_lacks_secret(seen, blueprint);
 }
@@ -156,12 +155,11 @@ tl::expected<Secrets, std::string> look_at_secrets(const Observation& seen, cons
         "Secret {} has no {} and was not created for this RustQueue: rename it, or name another in spec.registrySecretName", name,
         kTokens[1]));
   const bool missing = kube::find(*secret, {"data", "console-token"}) == nullptr;
-  if ((generated || seen.planted("mend_any_secret")) && (missing || kube::find(*secret, {"data", "observer-token"}) != nullptr))
+  if (generated && (missing || kube::find(*secret, {"data", "observer-token"}) != nullptr))
     return Secrets{{}, renew_console_token(seen, name, missing)};
   if (generated && spec.requires_credentials && kube::find(*secret, {"data", "publish-token"}) == nullptr)
     return Secrets{{}, add_publish_token(seen, name, *secret)};
-  if (std::string defect = defect_of_tokens(*secret, name, tokens_for(spec).size());
-      !defect.empty() && !seen.planted("take_any_tokens"))
+  if (std::string defect = defect_of_tokens(*secret, name, tokens_for(spec).size()); !defect.empty())
     return tl::unexpected(std::move(defect));
   Secrets out{revision_of(*secret, spec, tokens_for(spec)), {}};
   if (spec.tls_secret.empty()) return out;

@@ -91,7 +91,6 @@ std::vector<Step> TopicsFile::steps(bool writes_config_map) const {
 }
 
 TopicsFile::Standing TopicsFile::standing_of(const Pod& pod) const {
-  if (seen_.planted("trust_the_written_topics") && is_stored()) return {};
   const Answer* answer = seen_.answer(pod);
   if (answer == nullptr || !answer->trouble.empty()) return {Lag::pending, "does not answer"};
   if (!answer->topics_error.empty()) return {Lag::rejected, "ignores its " + answer->topics_error};

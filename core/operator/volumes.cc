@@ -78,8 +78,8 @@ std::string defect_of(const Blueprint& from, const Observation& seen, const Clai
 }
 
 // A server lets a request be lowered only after a failure, and only to more than the volume has.
-bool needs_new_request(const Observation& seen, const Claim& claim, std::uint64_t wanted) {
-  const bool corrects = !claim.resize_error.empty() && wanted > claim.capacity && !seen.planted("keep_a_failed_request");
+bool needs_new_request(const Claim& claim, std::uint64_t wanted) {
+  const bool corrects = !claim.resize_error.empty() && wanted > claim.capacity;
   return claim.requested < wanted || (claim.requested > wanted && corrects);
 }
 
@@ -116,9 +116,6 @@ VolumesVerdict judge_volumes(const Blueprint& blueprint, const Observation& seen
       continue;
     }
     out.orphans.push_back(claim.name);  // Nothing mounts it, so nothing would make it grow.
-    if (seen.planted("delete_orphans"))
-      out.steps.push_back(
-          {.request = {.verb = kube::Verb::remove, .resource = kClaims, .name_space = blueprint.name_space, .name = claim.name}});
   }
   std::ranges::sort(out.orphans);
   // Either all claims are changed or none.
@@ -131,7 +128,7 @@ VolumesVerdict judge_volumes(const Blueprint& blueprint, const Observation& seen
   }
   for (const Claim* claim : in_use) {
     if (claim->capacity == 0) continue;  // Its first Pod brings the volume, and until then a server lets nobody change it.
-    if (needs_new_request(seen, *claim, wanted)) {
+    if (needs_new_request(*claim, wanted)) {
       out.steps.push_back(grow(blueprint, *claim));
     } else if (claim->capacity >= wanted) {
       continue;

@@ -14,14 +14,12 @@ bool BrokerPool::update(const std::vector<wire::Producer>& publishers, const std
 }
 
 bool BrokerPool::has_left(const wire::Producer& broker) const {
-  if (io::planted(host_, "stay_with_a_broker_that_left")) return false;
   return !brokers_.empty() && std::find(named_.begin(), named_.end(), broker) == named_.end();
 }
 
 std::optional<wire::Producer> BrokerPool::lease(std::span<const wire::Producer> excluded, Pick pick, Instant now) {
   std::vector<wire::Producer> candidates = backoff_.candidates(brokers_, excluded, now);
   if (candidates.empty() || (pick == Pick::healthy && backoff_.avoided(candidates.front(), now))) return std::nullopt;
-  if (io::planted(host_, "pick_the_first_broker")) candidates.resize(1);
   return candidates[leases_.take(candidates)];
 }
 

@@ -17,7 +17,7 @@ class BrokerPool {
  public:
   enum class Pick : std::uint8_t { any, healthy };  // any: an avoided Broker will do if no other remains
 
-  explicit BrokerPool(io::Host& host) : host_(host), backoff_(host, "tcp") {}
+  explicit BrokerPool(io::Host& host) : backoff_(host, "tcp") {}
 
   // `named` also has the Brokers on which the discovery instances disagree. True: one of the lists changed.
   bool update(const std::vector<wire::Producer>& publishers, const std::vector<wire::Producer>& named);
@@ -39,7 +39,6 @@ class BrokerPool {
   std::uint64_t failures() const { return backoff_.failures(); }
 
  private:
-  io::Host& host_;
   std::vector<wire::Producer> brokers_, named_;
   Leases leases_, leaving_;
   Backoff backoff_;

@@ -77,8 +77,7 @@ bool Forwarder::dispatch(Exchange& exchange, Now now) {
 
 void Forwarder::pause_or_give_up(Exchange& exchange, Now now) {
   const Instant give_up_at = std::min(exchange.began + kPatienceNs, has_publishers_ ? Instant::never() : patient_until_);
-  if (exchange.route != HttpRoute::publish || !exchange.worth_waiting || now.mono >= give_up_at ||
-      io::planted(host_, "no_http_patience"))
+  if (exchange.route != HttpRoute::publish || !exchange.worth_waiting || now.mono >= give_up_at)
     return respond(exchange, exchange.last_word.value_or(proxy_error(503, "E_NO_BROKER no publish-ready broker")));
   waiting_.erase({exchange.began, exchange.id});
   exchange.tried.clear();
@@ -199,7 +198,7 @@ void Forwarder::on_response(Exchange& exchange, std::size_t number, http::Respon
   }
   if (exchange.route != HttpRoute::publish) return respond(exchange, std::move(response));
   const std::string_view rejection = rejection_of(response);
-  if (rejection.empty() || response.body.size() > kSmallAnswerBytes || io::planted(host_, "relay_http_rejections")) {
+  if (rejection.empty() || response.body.size() > kSmallAnswerBytes) {
     if (response.status == 200) backoff_.succeed(broker);
     return respond(exchange, std::move(response));
   }
@@ -225,8 +224,7 @@ void Forwarder::on_failure(Exchange& exchange, std::size_t number, const http::C
     exchange.results[number].in_doubt = arrived;
     return conclude_fan_out(exchange);
   }
-  if (arrived && !exchange.safe && !io::planted(host_, "send_again_in_doubt")) {
-    if (io::planted(host_, "refuse_in_doubt")) return refuse(exchange, 503, "E_NO_BROKER no publish-ready broker");
+  if (arrived && !exchange.safe) {
     RQ_SOMETIMES(true, "proxy.ambiguous");
     ++ambiguous_;
     return refuse(exchange, 502, "E_AMBIGUOUS backend may have committed the request; automatic retry is unsafe");

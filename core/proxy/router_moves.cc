@@ -67,7 +67,6 @@ void Router::watch_next(Instant now) {
 }
 
 void Router::adopt_next(Instant now) {
-  if (outstanding_ > 0 && io::planted(context_.host, "move_without_waiting")) lose(Loss::rejected, {});
   if (outstanding_ > 0) return;
   RQ_SOMETIMES(voluntary_, "proxy.tcp_rotation");
   if (voluntary_) ++context_.counters.rotations;

@@ -54,14 +54,13 @@ void Router::take_replies(Instant now) {
   current_->replies.clear();
   if (current_->ended()) return fail_current(current_->cause(), current_->garbled() ? kInvalidResponse : kConnectionFailed, now);
   if (now < reply_deadline()) return;
-  if (io::planted(context_.host, "resend_after_a_timeout")) return lose(Loss::rejected, {});
   fail_current("no response to a publish", kResponseTimedOut, now);
 }
 
 // False: the connection is gone.
 bool Router::take_error(Publish& publish, std::string text, Instant now) {
   const bool whole = current_->socket.offered() >= publish.offset + publish.bytes;
-  if (whole && nsq::is_fence(text) && !io::planted(context_.host, "give_up_a_broker_at_a_fence")) {
+  if (whole && nsq::is_fence(text)) {
     RQ_SOMETIMES(outstanding_ > 1, "proxy.publishes_behind_a_fence");
     answer(publish, Outcome::Kind::fenced, std::move(text));
     if (outstanding_ > 0) return true;
@@ -69,7 +68,7 @@ bool Router::take_error(Publish& publish, std::string text, Instant now) {
     return false;
   }
   if (!nsq::is_rejection(text)) {
-    const bool unread = stops_the_parser(text) || io::planted(context_.host, "resend_behind_a_storage_error");
+    const bool unread = stops_the_parser(text);
     answer(publish, Outcome::Kind::failed, std::move(text));
     if (policy_.halt_on_failure) halt();
     lose(unread ? Loss::unread : Loss::unknown, kConnectionFailed);
@@ -87,10 +86,8 @@ bool Router::take_error(Publish& publish, std::string text, Instant now) {
 }
 
 void Router::retry(Publish& publish, const wire::Producer& broker) {
-  const bool kept = publish.kept || io::planted(context_.host, "retry_without_a_copy");
-  if (halted_ || !kept || io::planted(context_.host, "relay_the_first_rejection")) return give_up(publish);
+  if (halted_ || !publish.kept) return give_up(publish);
   RQ_SOMETIMES(true, "proxy.tcp_retry");
-  if (io::planted(context_.host, "leak_retry_budget")) publish.charge = 0;
   ++context_.counters.retries;
   --outstanding_;
   publish.state = State::waiting;
@@ -107,7 +104,6 @@ void Router::slow_a_flood(const Publish& refused, Instant now) {
 void Router::fail_current(std::string_view cause, std::string_view ambiguity, Instant now) {
   RQ_SOMETIMES(outstanding_ == 0, "proxy.idle_broker_lost");
   if (outstanding_ > 0) context_.brokers.fail(current_->broker(), cause, now);
-  if (io::planted(context_.host, "close_idle_client_of_a_lost_broker")) halt();
   lose(Loss::unknown, ambiguity);
 }
 
@@ -119,7 +115,7 @@ void Router::lose(Loss loss, std::string_view text) {
     if (publish.state != State::sent) continue;
     const bool begun = offered > publish.offset, whole = offered >= publish.offset + publish.bytes;
     if (loss == Loss::rejected) publish.outcome.text = text;
-    if (loss == Loss::unknown && whole && !io::planted(context_.host, "resend_unanswered_publish")) {
+    if (loss == Loss::unknown && whole) {
       RQ_SOMETIMES(true, "proxy.tcp_ambiguous");
       ++context_.counters.ambiguous;
       answer(publish, Outcome::Kind::ambiguous, std::string(text));
@@ -132,7 +128,7 @@ void Router::lose(Loss loss, std::string_view text) {
     }
   }
   retire(current_);
-  if (in_doubt && !io::planted(context_.host, "forward_after_ambiguous")) halt();
+  if (in_doubt) halt();
 }
 
 // Writes count as progress only while they belong to the oldest outstanding publish. Time spent waiting for the client does not

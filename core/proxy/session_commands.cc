@@ -86,7 +86,7 @@ void Session::on_size(Instant now) {
   if (size <= 0 || (name == "IDENTIFY" && size > kIdentifyBytesMax)) return begin_handover({client_.head()});
   if (name == "IDENTIFY") return client_.parser.take_body();
   const std::uint64_t most = context_.limits.message_bytes_max;
-  batched_ = name == "MPUB" && !io::planted(context_.host, "end_a_batch_at_its_announced_size");
+  batched_ = name == "MPUB";
   if (batched_) client_.parser.frame_batch({.message_bytes_max = most > 0 ? most : INT32_MAX});
   if (most > 0 && !batched_ && static_cast<std::uint64_t>(size) > most)
     return stop(fmt::format("E_BAD_MESSAGE {} message too big {} > {}", name, size, most));
@@ -117,7 +117,7 @@ void Session::on_identify(Instant now) {
   first_command_by_ = Instant::never();
   heartbeat_ms_ = wish.heartbeat_interval;
   negotiates_ = wish.feature_negotiation;
-  fails_all_ = wish.fails_all_on_error && !io::planted(context_.host, "proxy_answers_pynsq_after_an_error");
+  fails_all_ = wish.fails_all_on_error;
   granted_ = nsq::negotiate(wish, {}, {}).value_or(nsq::Negotiated{});
   greet_by_ = now + kGreetingNs;
   client_.start_heartbeats(-1, now);  // the client takes the next frame for the reply

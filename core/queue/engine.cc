@@ -99,7 +99,6 @@ Outcome Engine::publish(std::string_view topic, std::vector<Slice> bodies, std::
   const std::uint64_t payload_max = impl.options.feature_level >= 2 ? storage::kPayloadBytesMax : storage::kPayloadBytesMaxLevel1;
   if (encoded - storage::kRecordHeaderBytes > payload_max) return {Code::batch_too_large, "record payload over the limit"};
   if (defer_ms < 0 || (defer_ms > 0 && defer_ms > defer_ms_max(topic))) return {Code::batch_too_large, "delay out of range"};
-  if (defer_ms > INT32_MAX && io::planted(impl.host, "wrap_long_delays")) defer_ms &= INT32_MAX;
   Topic* found = impl.topics.find(topic);
   if (found == nullptr) {
     if (Outcome allowed = impl.topics.check_creation(topic, true); !allowed.ok()) return allowed;
@@ -170,8 +169,7 @@ void Engine::admin(Admin action, std::string_view topic, std::string_view channe
 }
 
 void Engine::hand_over(std::string_view topic, std::string_view channel, WaiterId waiter, Now now) {
-  const bool kept = !io::planted(impl_->shared.host, "shun_handed_over_channels");
-  impl_->request(topic, {.action = Admin::delete_channel, .channel = std::string(channel), .reply = waiter, .handed_over = kept},
+  impl_->request(topic, {.action = Admin::delete_channel, .channel = std::string(channel), .reply = waiter, .handed_over = true},
                  now);
 }
 
@@ -250,18 +248,17 @@ Engine::Finished Engine::finish(ConsumerId id, std::span<const MessageId> messag
     const MessageId first = messages[done];
     if (impl_->held_too_long(*consumer, first, now)) return {done, Code::not_in_flight};  // the rest of a run is no older
     std::optional<storage::WalCommand> command;
-    const ConsumerId holder = io::planted(impl_->host, "finish_for_others") ? channel.holder(first) : id;
     // Asking for the timestamp takes the message out of its batch, so each FIN is then a run of its own.
     const auto timestamp_ns = impl_->options.latency_quantiles.empty() ? std::nullopt : channel.timestamp_in_flight(first);
-    const auto [held, count] = channel.finish_run(holder, messages.subspan(done), command);
+    const auto [held, count] = channel.finish_run(id, messages.subspan(done), command);
     if (held != Held::ok) return {done, code_of(held)};
     if (timestamp_ns) {
       std::unique_ptr<LatencyWindow>& latency = consumer->lane->latency;
       if (!latency) latency = std::make_unique<LatencyWindow>(impl_->options.latency_window_ms * kMillisecond);
       latency->add(*timestamp_ns, now);
     }
-    const bool silent = consumer->options.live_feed || holder != id;
-    consumer->lane->commit(command, {.consumer = holder, .id = first, .count = count, .silent = silent}, now);
+    const bool silent = consumer->options.live_feed;
+    consumer->lane->commit(command, {.consumer = id, .id = first, .count = count, .silent = silent}, now);
     done += count;
   }
   return {done, Code::ok};

@@ -23,7 +23,7 @@ void Engine::set_draining(bool draining, bool frozen) {
   Shared& shared = impl_->shared;
   if (std::exchange(shared.draining, draining) && !draining) impl_->sweep.restart();
   const Instant ends_at = impl_->host.clock.now() + kDrainHistoryNs;
-  const bool ends = draining && !frozen && !io::planted(impl_->host, "keep_history_in_a_drain");
+  const bool ends = draining && !frozen;
   shared.history_ends_at = ends ? std::min(shared.history_ends_at, ends_at) : Instant::never();
 }
 

@@ -40,7 +40,7 @@ void Engine::stop() {
 
 void Engine::Impl::advance_stop() {
   if (shared.fault || farewell || !std::ranges::all_of(jobs, &Job::idle)) return;
-  if (!shared.committer.journal_empty() && !io::planted(host, "stop_with_a_full_journal")) return;
+  if (!shared.committer.journal_empty()) return;
   std::erase_if(flushes, [](const auto& script) { return !script->running(); });
   const std::size_t at_once =
       shared.reserve.free() >= storage::SpaceReserve::kAmpleBytes ? kFlushesAtOnce : kFlushesOnAFullVolume;

@@ -118,15 +118,14 @@ void Engine::hold_reserve(Now now, std::uint64_t free_bytes, bool room) {
 
 void Engine::set_frozen(bool frozen) {
   const bool on = frozen || impl_->shared.state == EngineState::stopping || impl_->shared.state == EngineState::stopped;
-  const bool careless = impl_->shared.state == EngineState::stopping && io::planted(impl_->host, "stop_with_a_full_journal");
-  impl_->shared.committer.sync_own_files(on && !careless);
+  impl_->shared.committer.sync_own_files(on);
   impl_->shared.frozen = on;
   impl_->compaction.set_allowed(!on);
 }
 
 bool Engine::ready_for_a_copy() const {
-  return (impl_->shared.committer.journal_empty() || io::planted(impl_->host, "quiesce_with_a_full_journal")) &&
-         impl_->compaction.idle() && impl_->dead_letters.idle() && impl_->origins.idle();
+  return impl_->shared.committer.journal_empty() && impl_->compaction.idle() && impl_->dead_letters.idle() &&
+         impl_->origins.idle();
 }
 
 std::uint64_t Engine::reserve_held() const { return impl_->shared.reserve.held(); }

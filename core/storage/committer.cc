@@ -197,7 +197,7 @@ void Committer::unlist(Log& log) {
 
 void Committer::list_if_idle(Log& log) {
   if (log.listed || log.file == io::FileId::none || log.closing || log.dirty || !idle(log.id)) return;
-  if (has_unsynced_entries(log) && !io::planted(host_, "close_an_unsynced_file")) return;
+  if (has_unsynced_entries(log)) return;
   log.listed = true;
   log.older = newest_;
   log.newer = nullptr;

@@ -66,7 +66,7 @@ void Committer::start_barriers(Role role, Now now) {
   }
   waiting_.swap(keep);
   const bool with_large = small_bytes > kLargeSetBytes || !large.empty();
-  const bool due = with_large || now.mono >= earliest_start(role) || io::planted(host_, "overlap_at_once");
+  const bool due = with_large || now.mono >= earliest_start(role);
   if (!small.empty() && due && running_barriers_ < kBarriersMax) {
     RQ_SOMETIMES(last_start(role).has_value(), "committer: a second barrier overlaps a slow one");
     start_barrier(small, with_large, now);
@@ -105,12 +105,10 @@ void Committer::start_barrier(const std::vector<LogId>& logs, bool with_large, N
   }
   job->parts.clear();
   std::vector<io::BarrierFile> files;
-  const bool forget_wals = io::planted(host_, "forget_wal_in_barrier");
   for (LogId id : logs) {
     Log& log = logs_[id];
     enter_barrier(log);
     job->parts.push_back({id, log.submitted});
-    if (forget_wals && log.role == Role::wal) continue;
     files.push_back({log.file, io::Durability::data});
   }
   if (journaling_) journaling_->metrics.own_file_syncs += logs.size();

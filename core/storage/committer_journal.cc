@@ -119,9 +119,7 @@ void Committer::start_group(Now now) {
   std::erase_if(waiting_, [&](LogId id) {
     Log& log = logs_[id];
     if (!may_join(log) || !fits(log, log.appended - log.covered)) return false;
-    Group::Part& part =
-        group.parts.emplace_back(Group::Part{id, log.covered, log.appended, group.pieces.size(), log.copy.size()});
-    if (io::planted(host_, "journal_only_the_last_append")) part.from = part.covered - log.copy.back().size();
+    group.parts.push_back({id, log.covered, log.appended, group.pieces.size(), log.copy.size()});
     group.pieces.insert(group.pieces.end(), std::make_move_iterator(log.copy.begin()), std::make_move_iterator(log.copy.end()));
     enter_barrier(log);
     if (log.role == Role::segment) expected_ = 0;
@@ -136,8 +134,7 @@ void Committer::write_group(Now now) {
   Journaling& j = *journaling_;
   if (j.groups.empty() || j.groups.back().end != 0) return;
   Group& group = j.groups.back();
-  const bool trusts = io::planted(host_, "journal_before_the_append");
-  const auto written = [&](const Group::Part& part) { return trusts || logs_[part.log].written >= part.covered; };
+  const auto written = [&](const Group::Part& part) { return logs_[part.log].written >= part.covered; };
   const auto ended = [&](const Group::Part& part) { return written(part) || logs_[part.log].no_space; };
   if (!std::ranges::all_of(group.parts, ended)) return;
   JournalGroup& encoded = j.journal.begin_group();
@@ -149,7 +146,6 @@ void Committer::write_group(Now now) {
       return true;
     }
     std::span<const Slice> pieces = std::span(group.pieces).subspan(part.first_piece, part.pieces);
-    if (io::planted(host_, "journal_only_the_last_append")) pieces = pieces.last(1);
     encoded.add_append(j.relative(log), part.from, static_cast<std::uint32_t>(part.covered - part.from));
     for (const Slice& piece : pieces) encoded.add_bytes(piece.bytes());
     j.unsynced.add({part.log, sequence, now.mono, part.covered - part.from});
@@ -197,9 +193,8 @@ void Committer::on_journal(void* self) {
 
 bool Committer::retire(LogId id, Retirement& waiter) {
   Log& log = logs_[id];
-  if (!journaling_ || io::planted(host_, "skip_retirements")) return true;
+  if (!journaling_) return true;
   RQ_CHECK(log.retirement == nullptr && log.durable == log.appended);
-  if (io::planted(host_, "retire_without_sync")) note_synced(log);
   if (log.last_entry < journaling_->journal.start()) return true;
   RQ_SOMETIMES(true, "journal: a file is retired");
   log.retirement = &waiter;
@@ -209,10 +204,8 @@ bool Committer::retire(LogId id, Retirement& waiter) {
 
 void Committer::end_retirements() {
   Journaling& j = *journaling_;
-  const bool hasty = io::planted(host_, "go_on_before_the_retirement");
   for (const LogId id : std::exchange(j.retiring, {})) {
     Log& log = logs_[id];
-    if (hasty && !has_unsynced_entries(log)) log.last_entry = 0;
     if (log.last_entry >= j.journal.start() || log.in_barrier) {
       j.retiring.push_back(id);
       continue;
@@ -241,7 +234,6 @@ void Committer::sync_in_background(Now now) {
   }
   if (files.empty()) return;
   j.metrics.file_syncs += files.size();
-  if (io::planted(host_, "reuse_the_journal_before_the_sync")) files.clear();
   host_.disk.barrier(j.sync_op, files);
 }
 
@@ -249,7 +241,7 @@ void Committer::on_synced(io::Op& op) {
   Journaling& j = *journaling_;
   const bool again = op.error.code == io::Errc::no_space &&
                      std::ranges::any_of(j.syncing, [this](const UnsyncedFiles::File& file) { return logs_[file.id].no_space; });
-  if (op.error && !again && !io::planted(host_, "ignore_a_failed_background_sync")) {
+  if (op.error && !again) {
     fail(logs_[j.syncing.front().id].path, op.error);
     fault_->what += " (the background sync of " + std::to_string(j.syncing.size()) + " files)";
   }

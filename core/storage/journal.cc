@@ -89,7 +89,7 @@ JournalGroup& Journal::begin_group() {
 void Journal::write_group() {
   Writer& writer = writers_[groups_written_++ % kWritersMax];
   RQ_SOMETIMES(durable_ < head_, "journal: two groups are on their way");
-  const ConstBuf bytes = writer.group.finish(header_.epoch, head_, io::planted(host_, "name_a_running_group") ? head_ : durable_);
+  const ConstBuf bytes = writer.group.finish(header_.epoch, head_, durable_);
   RQ_CHECK(bytes.size() / kJournalBlockBytes <= free_blocks());  // I1
   const std::uint64_t at = header_.offset_of(head_);
   const std::size_t first = std::min<std::uint64_t>(bytes.size(), header_.file_bytes() - at);
@@ -99,11 +99,11 @@ void Journal::write_group() {
   host_.disk.rewrite(writer.ops[0], writer.file, at, bytes.first(first));
   if (first < bytes.size()) host_.disk.rewrite(writer.ops[1], writer.file, header_.offset_of(1), bytes.subspan(first));
   const io::BarrierFile file{writer.file, io::Durability::data};
-  host_.disk.barrier(writer.ops[2], std::span(&file, io::planted(host_, "leave_the_journal_unsynced") ? 0 : 1));
+  host_.disk.barrier(writer.ops[2], std::span(&file, 1));
 }
 
 void Journal::on_written(io::Op& op) {
-  if (op.error && !io::planted(host_, "ignore_a_failed_journal_write")) return fail({path_, op.tag, describe(op.error)});
+  if (op.error) return fail({path_, op.tag, describe(op.error)});
   const Sequence before = durable_;
   while (!fault_ && groups_durable_ < groups_written_ && !writers_[groups_durable_ % kWritersMax].busy())
     durable_ = writers_[groups_durable_++ % kWritersMax].end;
@@ -115,7 +115,6 @@ void Journal::move_start(Sequence start) {
   RQ_CHECK(header_.start <= start && start <= durable_);  // I1
   JournalHeader next = header_;
   next.start = next_start_ = start;
-  if (io::planted(host_, "reuse_the_journal_before_its_header")) return void(header_.start = start);
   script_ = std::make_unique<Script>(host_, this, &Journal::on_header, &retries_);
   add_journal_header(*script_, path_, next);
   script_->start();

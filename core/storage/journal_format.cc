@@ -127,8 +127,7 @@ void JournalReader::begin_group(ConstBuf block) {
   const std::byte* head = block.data();
   const std::uint32_t length = load32(head + 28);
   const std::uint64_t blocks = JournalGroup::blocks_for(length);
-  const bool expected =
-      text_of(block.first(4)) == kGroupMagic && load64(head + 4) == header_.epoch && (load64(head + 12) == next_ || any_lap_);
+  const bool expected = text_of(block.first(4)) == kGroupMagic && load64(head + 4) == header_.epoch && load64(head + 12) == next_;
   if (!expected || blocks > std::min(kJournalGroupBlocksMax, header_.start + header_.blocks - next_)) {
     bad_ = bad_.value_or(next_);
     group_ = {};

@@ -97,9 +97,7 @@ struct JournalContent {
 // to find out whether that block had been durable.
 class JournalReader {
  public:
-  // Only a planted bug accepts `any_lap`.
-  explicit JournalReader(const JournalHeader& header, bool any_lap = false)
-      : header_(header), any_lap_(any_lap), next_(header.start) {}
+  explicit JournalReader(const JournalHeader& header) : header_(header), next_(header.start) {}
 
   // The part of the file that comes next. It has no bytes when the lap is complete.
   std::uint64_t wanted_offset() const { return header_.offset_of(next_); }
@@ -120,7 +118,6 @@ class JournalReader {
   void fail(Sequence at, const char* what);
 
   JournalHeader header_;
-  bool any_lap_;
   Sequence next_;
   std::optional<Sequence> bad_;
   Group group_{};  // It is being read while next_ is below its end.

@@ -57,7 +57,7 @@ bool JournalRecovery::take_header() {
   if (file_.result() != io::FileRead::Result::ok) return fail(describe(file_.error()));
   header_ = decode_journal_header(bytes_of(file_.content()), file_.file_bytes());
   if (!header_) return fail("no copy of its header is valid and fits its length");
-  reader_.emplace(*header_, io::planted(host_, "replay_an_older_lap"));
+  reader_.emplace(*header_);
   return clean_;
 }
 
@@ -76,7 +76,7 @@ bool JournalRecovery::read_piece(io::DiskCall call) {
 void JournalRecovery::take_content() {
   if (damage_) return;
   // Paths are reused, so its entries would overwrite newer files.
-  if (!reader_->content().runs.empty() && header_->epoch < last_epoch_ && !io::planted(host_, "replay_a_restored_journal")) {
+  if (!reader_->content().runs.empty() && header_->epoch < last_epoch_) {
     fail(fmt::format("it is older than the other files: it has epoch {}, and broker.meta has {}", header_->epoch, last_epoch_));
     return;
   }

@@ -15,8 +15,8 @@ namespace rq::storage {
 class JournalRecovery {
  public:
   // After a `clean` stop there is nothing to replay, and only the header is read. `last_epoch` is that of broker.meta.
-  JournalRecovery(const io::Host& host, const DataPaths& paths, bool clean, std::uint64_t last_epoch)
-      : host_(host), paths_(paths), clean_(clean), last_epoch_(last_epoch) {}
+  JournalRecovery(const DataPaths& paths, bool clean, std::uint64_t last_epoch)
+      : paths_(paths), clean_(clean), last_epoch_(last_epoch) {}
   bool poll(io::DiskCall call);
 
   // After the end.
@@ -35,7 +35,6 @@ class JournalRecovery {
   void take_stat(const io::Error& error);
   void fit(const std::string& path, JournalRun run, std::uint64_t& bytes);
 
-  const io::Host& host_;
   const DataPaths& paths_;
   const bool clean_;
   const std::uint64_t last_epoch_;

@@ -21,10 +21,7 @@ MetaStore::Ids MetaStore::take(std::uint64_t count, MessageId& first) {
   const std::uint64_t need = next_ + count;
   if (need > kSequenceEnd) return Ids::exhausted;
   if (need > reserve_wanted_) reserve_wanted_ = std::min(next_ + std::max(kSequenceBlock, count), kSequenceEnd);
-  if (need > reserved_) {
-    if (!io::planted(host_, "reuse_id_after_crash")) return Ids::wait;
-    reserved_ = reserve_wanted_;  // on purpose: settle() goes on storing the first end
-  }
+  if (need > reserved_) return Ids::wait;
   first = node_id_ << 48 | next_;
   next_ = need;
   return Ids::ok;
@@ -40,7 +37,7 @@ void MetaStore::settle() {
   BrokerMeta meta;
   meta.node_id = node_id_;
   meta.journal_epoch = journal_epoch_;
-  meta.next_sequence = io::planted(host_, "reuse_id_after_crash") ? first_ : reserve_writing_;
+  meta.next_sequence = reserve_writing_;
   meta.registry_revision = revision_writing_;
   script_->replace_file(path_, encode_broker_meta(meta));
   script_->start();

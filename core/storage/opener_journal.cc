@@ -11,7 +11,7 @@ namespace rq::storage {
 
 void Opener::Impl::read_journal() {
   if (!compatibility_.has_journal() && (!compatibility_changes_ || fresh_)) return settle_level();
-  if (!journal_) journal_ = std::make_unique<JournalRecovery>(host_, paths_, clean_, meta_.journal_epoch);
+  if (!journal_) journal_ = std::make_unique<JournalRecovery>(paths_, clean_, meta_.journal_epoch);
   if (!journal_->poll(call())) return;
   if (!compatibility_.has_journal()) {  // COMPATIBILITY is lost, and only the journal tells the level.
     if (journal_->missing()) return settle_level();
@@ -27,7 +27,7 @@ void Opener::Impl::read_journal() {
   for (const Fault& fault : journal_->misfits()) add_fault(fault);
   if (!faults_.empty() && !options_.read_only) return go_on(Phase::done);
   journal_header_ = journal_->header();
-  if (!io::planted(host_, "skip_the_replay")) runs_ = std::move(journal_->runs());
+  runs_ = std::move(journal_->runs());
   journal_.reset();
   std::uint64_t bytes = 0;
   for (const auto& [path, run] : runs_) bytes += run.bytes();
@@ -55,7 +55,7 @@ void Opener::Impl::start_epoch() {
   runs_.clear();
   if (!journal_header_) return enter(Phase::journal_room);
   script_ = std::make_unique<Script>(host_, this, &Impl::on_script, &retries_);
-  if (!io::planted(host_, "keep_the_epoch")) journal_header_ = next_header(journal_header_->file_bytes());
+  journal_header_ = next_header(journal_header_->file_bytes());
   add_journal_header(*script_, paths_.journal(), *journal_header_);
   run_script();
 }
@@ -68,7 +68,6 @@ void Opener::Impl::make_journal() {
   if (usage_.available / 2 < wanted.file_bytes()) return go_without_room();
   phase_ = Phase::journal_file;
   script_ = std::make_unique<Script>(host_, this, &Impl::on_script);
-  if (io::planted(host_, "raise_the_level_before_the_journal")) add_level(*script_);
   add_journal_creation(*script_, paths_.journal(), wanted);
   run_script();
 }

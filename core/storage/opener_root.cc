@@ -235,15 +235,14 @@ void Opener::Impl::add_marker(Script& script, const std::string& path, std::stri
 
 // Writes nothing that can stay as it is: a volume without a free byte has to open, too.
 void Opener::Impl::write_root_files() {
-  const bool rewrites = io::planted(host_, "rewrite_markers");
-  script_ = std::make_unique<Script>(host_, this, &Impl::on_script, rewrites ? nullptr : &retries_);
+  script_ = std::make_unique<Script>(host_, this, &Impl::on_script, &retries_);
   Script& script = *script_;
   if (fresh_) {
     script.write_new(paths_.in_root(kNewDataMarker), {});
     script.sync_dir(paths_.root());
     add_marker(script, paths_.format(), encode_format());
   }
-  if (compatibility_changes_ || rewrites) add_marker(script, paths_.compatibility(), encode_compatibility(compatibility_));
+  if (compatibility_changes_) add_marker(script, paths_.compatibility(), encode_compatibility(compatibility_));
   // A killed start may have left FORMAT without a sync, and topics/ without FORMAT is refused for good.
   // A marker that was written above has synced the directory already.
   if (topics_missing_ && !fresh_ && !compatibility_changes_) script.sync_dir(paths_.root());

@@ -73,8 +73,7 @@ void Opener::Impl::pump() {
 
 TopicRecovery::Circumstances Opener::Impl::circumstances() {
   unclean_.has_journal = compatibility_.has_journal();
-  unclean_.ignores_later_records = io::planted(host_, "cut_durable_records");
-  return {.unclean = clean_ || io::planted(host_, "refuse_unwritten_ends") ? nullptr : &unclean_,
+  return {.unclean = clean_ ? nullptr : &unclean_,
           .compacts = options_.feature_level >= kJournalLevel,
           .lost_is_complete = meta_.journal_epoch != 0};
 }
@@ -170,7 +169,7 @@ void Opener::Impl::end_recovery(Lane& lane) {
 // A recovery takes a sealed segment's summary from its sidecar. It has read only the segments whose sidecar must be written.
 bool Opener::Impl::begin_check(Lane& lane) {
   const TopicPlan& plan = plans_[lane.plan];
-  if (!options_.reads_sealed || plan.kind != TopicPlan::Kind::open || io::planted(host_, "verify_trusts_sidecars")) return false;
+  if (!options_.reads_sealed || plan.kind != TopicPlan::Kind::open) return false;
   while (lane.next_sealed < plan.image.sealed.size()) {
     const SegmentInfo& segment = plan.image.sealed[lane.next_sealed++];
     if (std::ranges::find(plan.sidecars, segment.base) != plan.sidecars.end()) continue;
@@ -218,7 +217,7 @@ void Opener::Impl::check_topic_count() {
                std::to_string(topics) + " Topics, configured are at most " + std::to_string(options_.max_topics)});
   }
   check_ids();
-  if (!io::planted(host_, "keep_quiet_about_damage")) note_damage();
+  note_damage();
   if (options_.read_only || !faults_.empty()) return go_on(Phase::done);
   RQ_SOMETIMES(clean_, "opener: the last stop was clean");
   RQ_SOMETIMES(!clean_ && topics > 0, "opener: the last stop was not clean");
@@ -279,7 +278,7 @@ void Opener::Impl::make_tails() {
     const bool cut = plan.cut_active.has_value();
     if (plan.tail_base != 0 && (cut || (!clean_ && plan.tail_bytes > 0))) {
       LogTail tail{plan.dir + "/segments/" + segment_file_name(plan.tail_base), plan.tail_bytes, cut, plan.tail_bytes};
-      if (!clean_ && !io::planted(host_, "skip_tail_rewrite")) tail.rewrite_from = plan.tail_synced_bytes;
+      if (!clean_) tail.rewrite_from = plan.tail_synced_bytes;
       tails_.push_back(std::move(tail));
     }
     for (const TopicPlan::ChannelRepair& channel : plan.channels) {

@@ -123,7 +123,7 @@ bool Salvage::read_next() {
   if (file_at_ == files_.size()) {
     if (!stored_has_journal_.value_or(true)) return list_topics();
     state_ = State::journal;
-    journal_ = std::make_unique<JournalRecovery>(host_, paths_, false, journal_epoch_);
+    journal_ = std::make_unique<JournalRecovery>(paths_, false, journal_epoch_);
     return true;
   }
   state_ = State::file;

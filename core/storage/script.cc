@@ -199,7 +199,6 @@ void Script::run(io::Op& op, const Step& step) {
     case Kind::make_dir:
       return host_.disk.make_dir(op, step.path);
     case Kind::sync_dir:
-      if (io::planted(host_, "skip_directory_sync")) return host_.disk.barrier(op, {});
       return host_.disk.sync_dir(op, step.path);
     case Kind::unlink:
       return host_.disk.unlink(op, step.path);

@@ -266,7 +266,7 @@ Lookup TopicLog::find_sealed(const SegmentInfo& segment, Position position, Mess
 
 Lookup TopicLog::find_alone(Position position, MessageMeta& out) {
   const SegmentInfo* segment = sealed_of(position);
-  if (segment == nullptr || !settled(segment->base) || io::planted(shared_.host, "read_a_page_for_one_message") ||
+  if (segment == nullptr || !settled(segment->base) ||
       shared_.pages.find({serial_, segment->base, page_of(*segment, position)}) != nullptr)
     return find(position, out);
   const std::uint32_t excerpt = page_of(*segment, position, kMetadataExcerptEntries);

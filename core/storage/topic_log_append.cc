@@ -44,12 +44,6 @@ bool TopicLog::needs_rotation(std::uint64_t encoded) const {
 
 TopicLog::Appended TopicLog::append(const std::vector<Slice>& bodies, MessageId first_id, std::int64_t delay_ms, Now now) {
   RQ_CHECK(!bodies.empty() && bodies.size() <= kBatchMessagesMax);
-  if (bodies.size() > 1 && io::planted(shared_.host, "split_a_batch")) {
-    const auto middle = bodies.begin() + static_cast<std::ptrdiff_t>(bodies.size() / 2);
-    const Position first = append({bodies.begin(), middle}, first_id, delay_ms, now).first;
-    const Appended rest = append({middle, bodies.end()}, first_id + bodies.size() / 2, delay_ms, now);
-    return {first, rest.last, rest.end_offset};
-  }
   const auto count = static_cast<std::uint32_t>(bodies.size());
   const std::int64_t timestamp = std::max(now.wall.ns, last_timestamp_ns_);
   RQ_SOMETIMES(now.wall.ns < last_timestamp_ns_, "log: the wall clock went back, the timestamp stays");
@@ -75,7 +69,7 @@ TopicLog::Appended TopicLog::append(const std::vector<Slice>& bodies, MessageId 
   }
   shared_.frame.clear();
   shared_.metas.clear();
-  const std::uint16_t flags = flags_of_unsynced(io::planted(shared_.host, "call_earlier_records_durable") ? 0 : marks_.size());
+  const std::uint16_t flags = flags_of_unsynced(marks_.size());
   const EncodedBatch encoded = put_batch_frame(shared_.frame, {next_index_, timestamp, first_id, available_at, first, flags},
                                                bodies, offset, &shared_.metas);
   RQ_CHECK(encoded.encoded_bytes == bytes);

@@ -13,7 +13,7 @@ void TopicLog::replace(LogIndex base, std::optional<SegmentInfo> compacted, Scri
   ++replacements_;
   forget_pages_of(base);
   for (const std::string& path : {shared_.paths.segment(name_, base), shared_.paths.sidecar(name_, base)}) {
-    if (!io::planted(shared_.host, "read_at_a_stale_offset")) shared_.reads.forget(path);
+    shared_.reads.forget(path);
     compacted ? script.rename(temporary_of(path), path) : script.unlink(path);
   }
   script.sync_dir(shared_.paths.segments(name_));

@@ -14,7 +14,7 @@ bool UncleanStop::may_be_unsynced(const std::string& path, std::uint64_t offset,
 
 bool UncleanStop::explains(const SegmentEnd& end) const {
   const bool contradicted = end.was_durable || (end.has_silent_record && !has_journal);
-  return end.zeroed && (!contradicted || ignores_later_records);
+  return end.zeroed && !contradicted;
 }
 
 bool has_unwritten_sector(ConstBuf rest, std::uint64_t offset, std::uint64_t entry_bytes) {

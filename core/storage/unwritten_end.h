@@ -35,7 +35,6 @@ struct SegmentEnd {
 struct UncleanStop {
   const JournalRuns& replayed;
   bool has_journal = false;
-  bool ignores_later_records = false;  // a planted bug
 
   bool may_be_unsynced(const std::string& path, std::uint64_t offset, std::uint64_t file_bytes) const;
   bool explains(const SegmentEnd& end) const;

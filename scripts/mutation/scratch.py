@@ -32,7 +32,10 @@ def sources(patterns: Sequence[str]) -> list[str]:
     return sorted(found)
 
 
-def build() -> None:
+def build(measured: Sequence[str]) -> None:
+    """The measured sources are compiled as they are, without the planted bugs, whose texts a mutation may have changed."""
+    with open(TREE / "cmake" / "plants.cmake", "a") as file:
+        print(f"set(RQ_UNPLANTED {' '.join(measured)})", file=file)
     if subprocess.run(["bash", "-c", ". scripts/lib.sh && build dev rustqueue-sim"], cwd=TREE).returncode != 0:
         sys.exit(1)
 

@@ -11,8 +11,8 @@ CONDITION = re.compile(r"\bif \(")
 CALL = re.compile(r"(?<=[;{}:])\s*\n +(?:if \([^\n;]*\) )?([a-z_][\w:.>\[\]-]*\([^\n;]*\);) *$", re.M)
 COMPARISON = re.compile(r" ([<>]=?) ")
 ONE = re.compile(r"(?<= [-+] )1(?![\w'.])")
-# Checks, probes, planted bugs and log lines are not the behaviour under test, and a constant expression cannot ask the switch.
-EXEMPT = re.compile(r"RQ_[A-Z]+|planted|buggify|\blog\.log\(|constexpr|static_assert")
+# Checks, probes, forced rare paths and log lines are not the behaviour under test, and a constant expression cannot ask the switch.
+EXEMPT = re.compile(r"RQ_[A-Z]+|buggify|\blog\.log\(|constexpr|static_assert")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -29,14 +29,16 @@ class Site:
         return " ".join(f"{self.path}:{self.line}: {self.kind}: `{self.before}` -> `{self.after}`".split())
 
     def overlaps(self, other: "Site") -> bool:
-        return self.path == other.path and self.begin < other.end and other.begin < self.end
+        """Mutations of the very same text do not count, because their switches can be nested."""
+        nested = (self.begin, self.end) == (other.begin, other.end)
+        return self.path == other.path and self.begin < other.end and other.begin < self.end and not nested
 
-    def switched(self, number: int) -> str:
+    def switched(self, number: int, otherwise: str) -> str:
         if self.kind == "dropped call":
             return f"{{ if (!rq_mutant({number})) {self.before} }}"
         if self.before == "1":
             return f"!rq_mutant({number})"
-        return f"rq_mutant({number}) ? static_cast<bool>({self.after}) : static_cast<bool>({self.before})"
+        return f"rq_mutant({number}) ? static_cast<bool>({self.after}) : static_cast<bool>({otherwise})"
 
 
 def top_level(code: str, begin: int) -> str:
@@ -84,6 +86,9 @@ def sites_of(path: str, source: str) -> list[Site]:
 
 
 def with_switches(source: str, numbered: Sequence[tuple[int, Site]]) -> str:
-    for number, site in sorted(numbered, key=lambda each: -each[1].begin):
-        source = source[:site.begin] + site.switched(number) + source[site.end:]
+    texts: dict[tuple[int, int], str] = {}
+    for number, site in numbered:
+        texts[site.begin, site.end] = site.switched(number, texts.get((site.begin, site.end), site.before))
+    for (begin, end), text in sorted(texts.items(), reverse=True):
+        source = source[:begin] + text + source[end:]
     return '#include "scripts/mutation/switch.h"\n' + source

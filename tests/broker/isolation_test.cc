@@ -1,5 +1,5 @@
 // Slow clients of a whole Broker: they delay nobody else, and one that keeps reading is not taken for dead.
-#include "sim/kit/chaos.h"
+#include "sim/plants/planted.h"
 #include "tests/broker/http_test_support.h"
 #include "tests/broker/tcp_support.h"
 
@@ -13,9 +13,8 @@ void begin_upload(BrokerHarness& h, std::uint64_t bytes) {
 }
 
 bool probes_pass_slow_uploads(std::set<std::string> plants) {
-  sim::SimChaos chaos(std::move(plants), Random(1), 0);
+  const sim::Planted bugs(std::move(plants));
   BrokerHarness h(1, [](Config& c) { c.limits.max_http_connections = 4; });
-  h.world().set_chaos(&chaos);
   EXPECT_TRUE(h.start());
   for (int i = 0; i < 4; ++i) begin_upload(h, 1);
   for (int i = 0; i < 70; ++i) h.client().connect(h.http_address(), "");  // these never say anything

@@ -2,8 +2,8 @@
 #include <rapidcheck/gtest.h>
 
 #include "core/broker/statsd_lines.h"
-#include "sim/kit/chaos.h"
 #include "sim/kit/scripted_server.h"
+#include "sim/plants/planted.h"
 #include "tests/broker/tcp_support.h"
 
 namespace rq::broker::test {
@@ -94,9 +94,8 @@ TEST_F(Statsd, PacketsAreSpreadOverTheIntervalAndAStopDoesNotWaitForThem) {
 // Publishes while the Broker loses power and the server comes and goes. A counter may miss what a crash or a lost packet cost,
 // but it never counts a message twice, and it is exact again once the faults have ended. Returns what went wrong.
 std::string statsd_under_faults(std::uint64_t seed, std::set<std::string> plants) {
-  sim::SimChaos chaos(std::move(plants), Random(seed), 0);
+  const sim::Planted bugs(std::move(plants));
   BrokerHarness h(seed);
-  h.world().set_chaos(&chaos);
   h.config().metrics.statsd_address = "127.0.0.1:8125";
   h.config().metrics.statsd_interval_ms = 1'000;
   h.config().metrics.statsd_prefix = "";

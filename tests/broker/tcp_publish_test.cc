@@ -1,6 +1,6 @@
 // PUB, MPUB and DPUB over a connection.
 #include "core/broker/admission.h"
-#include "sim/kit/chaos.h"
+#include "sim/plants/planted.h"
 #include "tests/broker/tcp_support.h"
 
 namespace rq::broker::test {
@@ -129,9 +129,8 @@ TEST(TcpPublish, AShortMpubIsChargedForItsTrueSizeAndItsCount) {
 
 // A proxy of 0.10.1 forwards the announced bytes, keeps the last four for a command line, and answers a heartbeat.
 bool stores_the_nop_of_an_old_proxy(std::set<std::string> plants) {
-  sim::SimChaos chaos(std::move(plants), Random(1), 0);
+  const sim::Planted bugs(std::move(plants));
   BrokerHarness h;
-  h.world().set_chaos(&chaos);
   EXPECT_TRUE(h.start());
   const std::string command = sim::mpub_command("t", {"first", "second"}, 1);
   h.connect().send(sim::identify_command(R"({"via_proxy":true})") + command.substr(0, command.size() - 4) + "NOP\n");

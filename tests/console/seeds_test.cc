@@ -1,7 +1,8 @@
 // Seeds of Brokers that are written to, killed and started again while somebody looks at the Console. An oracle that knows every
 // acknowledged message and every life of a Broker judges each snapshot; planted bugs show that it bites.
-#include "sim/kit/chaos.h"
+#include "sim/plants/planted.h"
 #include "tests/console/stage.h"
+#include "tests/support/findings.h"
 
 namespace rq::console {
 namespace {
@@ -15,8 +16,7 @@ class Seeds : public Stage {
     options = {};
     written_ = {};
     begin(3, seed);
-    sim::SimChaos chaos(std::move(plants), Random(seed), 0);
-    world->set_chaos(&chaos);
+    const sim::Planted bugs(std::move(plants));
     options.refresh_ns = 6 * kSecond;
     boot();
     Random draws(seed);
@@ -79,11 +79,9 @@ TEST_F(Seeds, EverySnapshotIsWhatBrokersHave) {
 }
 
 TEST_F(Seeds, PlantedBugsAreFound) {
-  for (const char* bug : {"trust_old_catalogs", "count_the_silent"}) {
-    std::uint64_t seed = 1;
-    while (seed <= 40 && judge(seed, {bug}).empty()) ++seed;
-    EXPECT_LE(seed, 40u) << bug;
-  }
+  const auto with = [&](const char* bug) { return [&, bug](std::uint64_t seed) { return judge(seed, {bug}); }; };
+  EXPECT_TRUE(some_seed_finds("less is shown", 40, with("trust_old_catalogs")));
+  EXPECT_TRUE(some_seed_finds("more is shown", 40, with("count_the_silent")));
 }
 
 }  // namespace

@@ -1,7 +1,7 @@
 // consume, with runs that take virtual time.
 #include <set>
 
-#include "sim/kit/chaos.h"
+#include "sim/plants/planted.h"
 #include "tests/ctl/cluster.h"
 
 namespace rq::ctl::test {
@@ -30,10 +30,7 @@ class Consuming : public ThreeBrokers {
     world.run_for(kSecond);
     return lines_of(must("dead-letters list orders billing")) - 1;
   }
-  void plant(const char* bug) {
-    static std::optional<sim::SimChaos> chaos;  // It outlives the world.
-    world.set_chaos(&chaos.emplace(sim::SimChaos({bug}, Random(1), 0)));
-  }
+  sim::Planted bugs;
   static void interrupt(sim::ProgramProcess& process) {
     process.program().request_stop();
     process.process().poke();
@@ -56,7 +53,7 @@ TEST_F(Consuming, ACountTakesNoMessageThatItDoesNotHandle) {
   EXPECT_EQ(depth("orders billing"), 0);
   EXPECT_EQ(letters(), 0u);
   fill(3);
-  plant("consume_asks_every_owner");
+  bugs.set({"consume_asks_every_owner"});
   run("consume orders billing --count 1 -- work");
   EXPECT_GT(letters(), 0u);
 }
@@ -67,7 +64,7 @@ TEST_F(Consuming, ALongRunKeepsItsMessage) {
   must("consume orders billing --count 1 -- work");
   EXPECT_EQ(letters(), 0u);
   fill(1);
-  plant("consume_never_touches");
+  bugs.set({"consume_never_touches"});
   EXPECT_EQ(run("consume orders billing --count 1 -- work").status, 1);
   EXPECT_EQ(letters(), 1u);
 }

@@ -1,21 +1,17 @@
 // Commands that are killed, interrupted, cut off and resumed at random moments, while messages keep arriving.
 #include <algorithm>
 
+#include "sim/plants/planted.h"
 #include "tests/ctl/cluster.h"
 
 namespace rq::ctl::test {
 namespace {
 
-class Faults : public ThreeBrokers, public io::Chaos {
+class Faults : public ThreeBrokers {
  protected:
   static constexpr int kRounds = 40;
 
-  Faults() {
-    tokens.admin = "the admin";
-    world.set_chaos(this);
-  }
-  bool fire(const char*, std::uint32_t) override { return false; }
-  bool planted(const char* bug) override { return plant == bug; }
+  Faults() { tokens.admin = "the admin"; }
 
   // Runs a command with one fault at a random moment, and then repairs the cluster.
   Result run_disturbed(const std::string& line) {
@@ -91,7 +87,7 @@ class Faults : public ThreeBrokers, public io::Chaos {
   }
 
   Random random = world.random("faults");
-  std::string plant;
+  sim::Planted bugs;
 };
 
 TEST_F(Faults, AResumedEmptyRemovesEverythingOlderAndNothingNewer) { EXPECT_EQ(resume_rounds("channel empty", "peek", ""), ""); }
@@ -103,18 +99,18 @@ TEST_F(Faults, AResumedRedriveLosesNothingAndLeavesNewerLetters) {
 TEST_F(Faults, PublishNeverDuplicatesAndCountsTruly) { EXPECT_EQ(publish_rounds(), ""); }
 
 TEST_F(Faults, AResumeWithoutTailsIsCaught) {
-  plant = "ctl_resume_forgets_tails";
+  bugs.set({"ctl_resume_forgets_tails"});
   EXPECT_EQ(resume_rounds("channel empty", "peek", ""), "took newer messages");
 }
 
 TEST_F(Faults, ASilentlySkippedOwnerIsCaught) {
-  plant = "ctl_skips_silent_owner";
+  bugs.set({"ctl_skips_silent_owner"});
   EXPECT_EQ(resume_rounds("channel empty", "peek", ""), "left old messages");
 }
 
 TEST_F(Faults, ARepeatedAmbiguousPublishIsCaught) {
-  plant = "ctl_repeats_ambiguous_publish";
-  EXPECT_NE(publish_rounds(), "");
+  bugs.set({"ctl_repeats_ambiguous_publish"});
+  EXPECT_EQ(publish_rounds(), "duplicated or skipped a message");
 }
 
 }  // namespace

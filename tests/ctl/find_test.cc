@@ -1,5 +1,5 @@
 // find, and the first id of a dead letter.
-#include "sim/kit/chaos.h"
+#include "sim/plants/planted.h"
 #include "tests/ctl/cluster.h"
 
 namespace rq::ctl::test {
@@ -84,10 +84,8 @@ TEST_F(Finding, NoLongerStoredIsToldFromABrokerThatIsDown) {
   brokers[1]->kill();
   EXPECT_EQ(verdict("--id " + id), "broker_down");
   EXPECT_EQ(verdict("--contains one"), "broker_down");
-  sim::SimChaos chaos({"find_ignores_a_silent_broker"}, Random(1), 0);
-  world.set_chaos(&chaos);
+  const sim::Planted bugs({"find_ignores_a_silent_broker"});
   EXPECT_EQ(verdict("--id " + id), "not_found");
-  world.set_chaos(nullptr);
 }
 
 TEST_F(Finding, ASearchByContentReadsItsSpanAndSaysSo) {

@@ -1,21 +1,19 @@
 // A pause is in force on a new owner when its command returns, or the command says that it may not be.
 #include "core/discovery/discovery.h"
+#include "sim/plants/planted.h"
 #include "tests/ctl/cluster.h"
 
 namespace rq::ctl::test {
 namespace {
 
-class PauseSpread : public Cluster, public io::Chaos {
+class PauseSpread : public Cluster {
  protected:
   PauseSpread() {
-    world.set_chaos(this);
     discovery_urls = {lookup.process().ip() + ":4161"};
     for (const char* name : {"rustqueue-0", "rustqueue-1"})
       options.brokers.insert(options.brokers.end(), add_broker(name).process().ip() + ":4151");
     lookup.boot();
   }
-  bool fire(const char*, std::uint32_t) override { return false; }
-  bool planted(const char* bug) override { return plant == bug; }
 
   // Counts the pauses that gave no warning and did not hold. Discovery is down in every third round.
   int broken_pauses() {
@@ -40,7 +38,7 @@ class PauseSpread : public Cluster, public io::Chaos {
     return broken;
   }
 
-  std::string plant;
+  sim::Planted bugs;
   discovery::Options options;
   sim::ProgramProcess lookup{world, "discovery", world.make_disk("discovery"),
                              [this](io::Host& host, io::Turn&) { return std::make_unique<discovery::Discovery>(host, options); }};
@@ -49,7 +47,7 @@ class PauseSpread : public Cluster, public io::Chaos {
 TEST_F(PauseSpread, ANewOwnerDeliversNothingOnceTheCommandHasReturned) { EXPECT_EQ(broken_pauses(), 0); }
 
 TEST_F(PauseSpread, TrustInAStaleAnswerIsCaught) {
-  plant = "ctl_trusts_a_stale_answer";
+  bugs.set({"ctl_trusts_a_stale_answer"});
   EXPECT_GT(broken_pauses(), 0);
 }
 

@@ -7,7 +7,7 @@
 #include <memory>
 
 #include "core/wire/tables.h"
-#include "sim/kit/chaos.h"
+#include "sim/plants/planted.h"
 #include "tests/broker/http_test_support.h"
 
 namespace rq::sim {
@@ -33,8 +33,7 @@ class DeclaredBroker {
     h.run_for(3'000);
   }
   void plant(const char* bug) {
-    chaos_ = SimChaos({bug}, Random(1), 0);
-    h.world().set_chaos(&chaos_);
+    bugs_.set({bug});
     EXPECT_TRUE(h.restart());
   }
   std::string post(const std::string& target, std::string_view json = "") {
@@ -95,7 +94,7 @@ class DeclaredBroker {
   }
 
  private:
-  SimChaos chaos_{{}, Random(1), 0};
+  Planted bugs_;
 
  public:
   BrokerHarness h;

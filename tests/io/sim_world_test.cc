@@ -234,16 +234,15 @@ TEST(SimProcess, ADeadlineComesInTimeAndNotEarlier) {
 
 TEST(SimProcess, ChaosReachesTheHost) {
   struct Switches final : io::Chaos {
-    bool fire(const char*, std::uint32_t) override { return false; }
-    bool planted(const char* bug) override { return std::string_view(bug) == "bug"; }
+    bool fire(const char* site) override { return std::string_view(site) == "rare"; }
   } chaos;
   World world(1);
   SimDisk& disk = world.make_disk("m");
   Process& process = idle_process(world, "p", disk);
   world.set_chaos(&chaos);
   process.start();
-  EXPECT_TRUE(io::planted(*process.host(), "bug"));
-  EXPECT_FALSE(io::planted(*process.host(), "other"));
+  EXPECT_TRUE(io::buggify(*process.host(), "rare"));
+  EXPECT_FALSE(io::buggify(*process.host(), "other"));
 }
 
 TEST(SimProcess, LogEventsGoToTheWorldWithTheNameOfTheProcess) {

@@ -8,6 +8,7 @@
 #include "sim/broker/harness.h"
 #include "sim/kit/chaos.h"
 #include "sim/kit/program_process.h"
+#include "sim/plants/planted.h"
 
 namespace rq::soak {
 namespace {
@@ -15,7 +16,7 @@ namespace {
 class SoakRun : public testing::Test {
  protected:
   explicit SoakRun(std::uint64_t seed = 1)
-      : chaos({}, Random(seed), 200), broker(seed, [](broker::Config& config) { config.queue.message_timeout_ms = 5'000; }) {}
+      : chaos(Random(seed), 200), broker(seed, [](broker::Config& config) { config.queue.message_timeout_ms = 5'000; }) {}
   void SetUp() override { ASSERT_TRUE(broker.start()); }
 
   void begin(SoakOptions with) {
@@ -165,8 +166,7 @@ TEST_F(SoakRun, ABrokerThatDiesCostsNothingThatItAcknowledged) {
 
 // A Broker with the bug that this program is for: it answers OK before the message is on disk.
 TEST_F(SoakRun, ABrokerThatAcknowledgesTooEarlyIsFound) {
-  sim::SimChaos early({"acknowledge_before_barrier"}, Random(1), 0);
-  broker.world().set_chaos(&early);
+  const sim::Planted bug({"acknowledge_before_barrier"});
   ASSERT_TRUE(broker.restart());
   SoakOptions o = small();
   o.rate = 2'000;
@@ -179,8 +179,6 @@ TEST_F(SoakRun, ABrokerThatAcknowledgesTooEarlyIsFound) {
   ASSERT_TRUE(wait());
   EXPECT_GT(report.missing, 0u);
   EXPECT_FALSE(report.proves());
-  broker.kill();  // it knows `early`
-  broker.world().set_chaos(nullptr);
 }
 
 TEST_F(SoakRun, ALostMessageIsFoundAndNamed) {

@@ -1,5 +1,5 @@
 // Going back to nsqd after an import, and then forward again.
-#include "sim/kit/chaos.h"
+#include "sim/plants/planted.h"
 #include "tests/migration/nsqd_world.h"
 
 namespace rq::migration {
@@ -85,9 +85,8 @@ int stops_that_double(const std::set<std::string>& plants) {
   bool served = false;
   for (int stop_at_ms = 1; !served && stop_at_ms < 1'000; stop_at_ms += 3) {
     SCOPED_TRACE(stop_at_ms);
-    sim::SimChaos chaos(plants, Random(1), 0);
+    const sim::Planted bugs(plants);
     NsqdWorld w;
-    w.world().set_chaos(&chaos);
     EXPECT_EQ(w.import_alone(), "");
     for (const char* queue : {"a:c", "b:c"}) w.put_queue(queue, numbered(1, 3));
     w.disk().faults.latency_ns_min = w.disk().faults.latency_ns_max = kMillisecond;
@@ -135,9 +134,8 @@ TEST(CatchUp, ABrokerWithDataStartsWithoutTheDirectoryOfNsqd) {
 // Whether the message that the first start could not publish arrives once the obstacle is gone.
 bool arrives_after_obstacle(int obstacle, std::set<std::string> plants) {
   SCOPED_TRACE(obstacle);
-  sim::SimChaos chaos(std::move(plants), Random(1), 0);
+  const sim::Planted bugs(std::move(plants));
   NsqdWorld w;
-  w.world().set_chaos(&chaos);
   w.put_queue("t:c", numbered(1, 1));
   EXPECT_EQ(w.import_alone(), "");
   w.log.clear();
@@ -204,9 +202,8 @@ std::size_t repeats_after_a_power_loss(const std::set<std::string>& plants) {
   std::size_t most = 0;
   bool served = false;
   for (int cut_at_ms = 1; !served && cut_at_ms < 2'000; cut_at_ms += 5) {
-    sim::SimChaos chaos(plants, Random(1), 0);
+    const sim::Planted bugs(plants);
     NsqdWorld w(cut_at_ms);
-    w.world().set_chaos(&chaos);
     w.config().storage.entry_cache_bytes = 1;
     EXPECT_EQ(w.import_alone(), "");
     for (const char* queue : {"a:c", "b:c"}) w.put_queue(queue, records);

@@ -3,8 +3,9 @@
 // are.
 #include <tuple>
 
-#include "sim/kit/chaos.h"
+#include "sim/plants/planted.h"
 #include "tests/migration/nsqd_world.h"
+#include "tests/support/findings.h"
 
 namespace rq::migration {
 namespace {
@@ -77,9 +78,8 @@ std::string compare_backlogs(NsqdWorld& w, const Backlogs& wanted) {
 void make_existing_directory(NsqdWorld& w) { w.disk().put("nsq/rustqueue-data/lost+found/kept", "a stranger's"); }
 
 std::string run_import_seed(std::uint64_t seed, std::set<std::string> plants) {
-  sim::SimChaos chaos(std::move(plants), Random(seed), 0);
+  const sim::Planted bugs(std::move(plants));
   NsqdWorld w(seed);
-  w.world().set_chaos(&chaos);
   Random random = w.world().random("directory");
   const Backlogs wanted = draw_directory(w, random);
   const auto before = w.nsqd_files();
@@ -124,11 +124,9 @@ TEST(ImportSeeds, EachChannelGetsItsBacklogAfterAnyCrashes) {
 }
 
 TEST(ImportSeeds, CatchTheirPlantedBugs) {
-  for (const char* plant : {"import_skips_the_topic_queue", "import_skips_a_directory_sync"}) {
-    std::uint64_t seed = 1;
-    while (seed <= kImportSeeds && run_import_seed(seed, {plant}).empty()) ++seed;
-    EXPECT_LE(seed, kImportSeeds) << plant << " is not caught";
-  }
+  const auto with = [&](const char* bug) { return [&, bug](std::uint64_t seed) { return run_import_seed(seed, {bug}); }; };
+  EXPECT_TRUE(some_seed_finds("messages that differ", kImportSeeds, with("import_skips_the_topic_queue")));
+  EXPECT_TRUE(some_seed_finds("messages that differ", kImportSeeds, with("import_skips_a_directory_sync")));
 }
 
 // Starts the Broker and kills it right after the given change on its disk. False if it served before that.

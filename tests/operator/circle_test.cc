@@ -1,12 +1,12 @@
 // A scale-down that has to free a Node, and waits for a Broker that only a rollout can cure, which in turn waits for that Node.
 #include <gtest/gtest.h>
 
-#include "sim/kit/chaos.h"
 #include "sim/operator/blunders.h"
 #include "sim/operator/errands.h"
 #include "sim/operator/part.h"
 #include "sim/operator/pod_facts.h"
 #include "sim/operator/runbook.h"
+#include "sim/plants/planted.h"
 
 namespace rq::sim::ops {
 
@@ -16,9 +16,7 @@ namespace {
 
 class CircleOfWaits {
  public:
-  explicit CircleOfWaits(std::set<std::string> plants) : chaos_(std::move(plants), world_.random("chaos"), 0) {
-    world_.set_chaos(&chaos_);
-  }
+  explicit CircleOfWaits(std::set<std::string> plants) : bugs_(std::move(plants)) {}
 
   // The Console has a new Secret, so a Broker that restarts with the old one gets no fences. Then a surge upgrade evicts q-0.
   void close(const std::string& unfenced) {
@@ -62,7 +60,7 @@ class CircleOfWaits {
 
   World world_{1};
   const Plan plan_ = small_plan();
-  SimChaos chaos_;
+  Planted bugs_;
   Site site_{world_, plan_};
   Traffic traffic_{site_};
   const std::unique_ptr<Part> console_ = console_pod(site_, traffic_);

@@ -1,7 +1,7 @@
 // Pods that cannot start, and how the cause is mended: nothing is touched while there is nothing new for them; then they go
 // first, and the others one after another.
 #include "core/base/base64.h"
-#include "sim/kit/chaos.h"
+#include "sim/plants/planted.h"
 #include "tests/operator/whole.h"
 
 namespace rq::op {
@@ -97,7 +97,7 @@ TEST_F(Stuck, not_by_a_Secret_with_other_tokens) {
 }
 
 struct OutlivesTheWorld {
-  std::optional<sim::SimChaos> chaos;
+  sim::Planted bugs;
 };
 
 // The container may yet come back, and the older discovery Pods would list it, but not its replacement.
@@ -105,7 +105,7 @@ class CrashingWithAnOldSecret : private OutlivesTheWorld, public Stuck {
  protected:
   // How many ready discovery Pods lack the new Secret when the crashing Broker has been replaced.
   int blind_discoveries(std::set<std::string> plants) {
-    world.set_chaos(&chaos.emplace(std::move(plants), world.random("chaos"), 0));
+    bugs.set(std::move(plants));
     start_operator("op-1");
     create(R"({"image":"rq:1"})");
     EXPECT_TRUE(settles());
@@ -136,7 +136,7 @@ class DeletedWithAnOldSecret : private OutlivesTheWorld, public Stuck {
  protected:
   // For how many seconds a ready discovery Pod lacked the Secret of a ready Broker.
   int blind_seconds(std::set<std::string> plants) {
-    world.set_chaos(&chaos.emplace(std::move(plants), world.random("chaos"), 0));
+    bugs.set(std::move(plants));
     start_operator("op-1");
     create(R"({"image":"rq:1"})");
     EXPECT_TRUE(settles());

@@ -1,17 +1,14 @@
 // spec.brokerConfig, from the object to the running Brokers.
 #include "core/broker/config_keys.h"
 #include "core/operator/broker_config.h"
+#include "sim/plants/planted.h"
 #include "tests/operator/incident.h"
 
 namespace rq::op {
 namespace {
 
-class WrittenKeys : public Incident, public io::Chaos {
+class WrittenKeys : public Incident {
  protected:
-  WrittenKeys() { world.set_chaos(this); }
-  bool fire(const char*, std::uint32_t) override { return false; }
-  bool planted(const char* bug) override { return plant == bug; }
-
   std::string value_on(const char* pod, std::string_view key) {
     const auto* running = k8s.program<broker::Broker>(pod);
     return running == nullptr ? "" : broker::config_value_text(running->config(), key);
@@ -35,13 +32,13 @@ class WrittenKeys : public Incident, public io::Chaos {
     return true;
   }
 
-  std::string plant;
+  sim::Planted bugs;
 };
 
 TEST_F(WrittenKeys, a_key_is_in_force_when_the_condition_says_so) { EXPECT_TRUE(condition_is_truthful()); }
 
 TEST_F(WrittenKeys, a_condition_that_follows_the_spec_is_caught) {
-  plant = "trust_the_written_keys";
+  bugs.set({"trust_the_written_keys"});
   EXPECT_FALSE(condition_is_truthful());
 }
 

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "core/queue/topic/channel_lane.h"
+#include "sim/plants/planted.h"
 #include "tests/queue/managed_requests.h"
 
 namespace rq::queue {
@@ -77,22 +78,15 @@ TEST_F(AnsweredIsDurable, ASecondUnpause) {
   EXPECT_FALSE(w.stats().at(0).channels.at(0).paused);
 }
 
-struct EarlyAnswer final : io::Chaos {
-  bool fire(const char*, std::uint32_t) override { return false; }
-  bool planted(const char* bug) override { return std::string_view(bug) == "answer_empty_early"; }
-};
-
 // The planted bug: these tests would see it.
 TEST_F(AnsweredIsDurable, AnEmptyThatIsAnsweredEarlyIsTakenBack) {
-  EarlyAnswer chaos;
-  w.world.set_chaos(&chaos);
+  const sim::Planted bug({"answer_empty_early"});
   begin(3);
   const std::uint64_t waiter = w.ask(Admin::empty_channel, "t", "c");
   w.world.run_for(kMillisecond);
   EXPECT_TRUE(answered(waiter));
   lose_power();
   EXPECT_EQ(w.stats().at(0).channels.at(0).depth, 3u);
-  w.world.set_chaos(nullptr);
 }
 
 // The commands of the Channel wait behind more than one barrier carries.

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "core/storage/paths.h"
-#include "sim/kit/chaos.h"
+#include "sim/plants/planted.h"
 #include "tests/queue/engine_world.h"
 
 namespace rq::queue {
@@ -88,12 +88,11 @@ class Compacting : public testing::Test {
     return all;
   }
   void plant(const char* bug) {
-    chaos = sim::SimChaos({bug}, Random(1), 0);
-    w.world.set_chaos(&chaos);
+    bugs.set({bug});
     restart();
   }
 
-  sim::SimChaos chaos{{}, Random(1), 0};
+  sim::Planted bugs;
   EngineWorld w{1, options()};
 };
 

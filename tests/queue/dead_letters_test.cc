@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "core/storage/outbox.h"
-#include "sim/kit/chaos.h"
+#include "sim/plants/planted.h"
 #include "tests/queue/engine_world.h"
 
 namespace rq::queue {
@@ -180,11 +180,10 @@ TEST(DeadLetters, Q_83_TheCopyIsFsyncedInEveryAckMode) {
 }
 
 bool good_messages_pass_a_refused_letter(std::set<std::string> plants) {
-  sim::SimChaos chaos(std::move(plants), Random(1), 0);
+  const sim::Planted bugs(std::move(plants));
   EngineOptions options = few_attempts(2);
   options.max_topics = 1;
   EngineWorld w(84, options);
-  w.world.set_chaos(&chaos);
   w.restart();
   exhaust(w);
   w.publish("t", std::vector<std::string>(20, "good"));

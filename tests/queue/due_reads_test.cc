@@ -2,8 +2,8 @@
 #include <gtest/gtest.h>
 
 #include "core/storage/sidecar.h"
+#include "sim/plants/planted.h"
 #include "tests/queue/engine_world.h"
-#include "tests/queue/one_bug.h"
 
 namespace rq::queue {
 namespace {
@@ -17,10 +17,9 @@ TEST_P(DueReads, TheRestOfThePageIsNotTouched) {
   options.max_segment_bytes = 64 << 10;
   options.maintenance_startup_delay_seconds = 3'600;
   options.message_index_cache_bytes = 128 << 10;
-  OneBug bug;
-  if (GetParam()) bug.name = "read_a_page_for_one_message";
+  sim::Planted bug;
+  if (GetParam()) bug.set({"read_a_page_for_one_message"});
   EngineWorld w(7, options);
-  w.world.set_chaos(&bug);
   w.restart();
   w.shard().writes_at_once = true;
   w.subscribe("t", "c", 1000);

@@ -4,8 +4,9 @@
 #include <algorithm>
 
 #include "core/storage/paths.h"
-#include "sim/kit/chaos.h"
+#include "sim/plants/planted.h"
 #include "tests/queue/engine_world.h"
+#include "tests/support/findings.h"
 
 namespace rq::queue {
 namespace {
@@ -132,8 +133,7 @@ TEST(Journal, AmongManyFilesAFinWaitsBrieflyForTheGroupOfAPublish) {
 // --- Each story returns what is wrong after a power loss at its step `crash_at`, or an empty string.
 
 struct Story {
-  Story(std::uint64_t seed, const char* plant) : chaos({plant}, Random(seed), 0), w(seed, journaled()) {
-    w.world.set_chaos(&chaos);
+  Story(std::uint64_t seed, const char* plant) : bugs({plant}), w(seed, journaled()) {
     w.restart();
     w.publish_and_wait("other", {"It keeps the journal's start where it is."});
   }
@@ -146,7 +146,7 @@ struct Story {
     w.restart(true);
     return w.engine().state() == EngineState::open;
   }
-  sim::SimChaos chaos;
+  sim::Planted bugs;
   EngineWorld w;
 };
 
@@ -200,30 +200,29 @@ std::string copying_the_files(Story& s, std::uint64_t) {
 struct Case {
   std::string (*story)(Story&, std::uint64_t);
   const char* plant;  // that it has to catch
+  const char* finding;
 };
 
-std::string first_finding(const Case& each, const char* plant, std::uint64_t seeds) {
-  for (std::uint64_t seed = 0; seed < seeds; ++seed) {
-    Story story(seed, plant);
-    if (const std::string finding = each.story(story, seed % 20); !finding.empty()) return std::to_string(seed) + ": " + finding;
-  }
-  return "";
+std::string finding_of(const Case& each, const char* plant, std::uint64_t seed) {
+  Story story(seed, plant);
+  return each.story(story, seed % 20);
 }
 
 class JournalStories : public testing::TestWithParam<Case> {};
 
 TEST_P(JournalStories, SurvivesAPowerLossAtEachStepAndItsPlantedBugDoesNot) {
-  EXPECT_EQ(first_finding(GetParam(), "none", 200), "");
-  EXPECT_NE(first_finding(GetParam(), GetParam().plant, 600), "");
+  const Case& each = GetParam();
+  for (std::uint64_t seed = 0; seed < 200; ++seed) ASSERT_EQ(finding_of(each, "none", seed), "") << seed;
+  EXPECT_TRUE(some_seed_finds(each.finding, 600, [&](std::uint64_t seed) { return finding_of(each, each.plant, seed); }));
 }
 
 INSTANTIATE_TEST_SUITE_P(Each, JournalStories,
-                         testing::Values(Case{deleting_a_topic, "skip_retirements"},
-                                         Case{deleting_a_channel, "retire_without_sync"},
-                                         Case{deleting_a_channel, "go_on_before_the_retirement"},
-                                         Case{copying_the_files, "quiesce_with_a_full_journal"},
-                                         Case{overlapping_groups, "name_a_running_group"},
-                                         Case{failing_background_sync, "ignore_a_failed_background_sync"}),
+                         testing::Values(Case{deleting_a_topic, "skip_retirements", "but the journal has"},
+                                         Case{deleting_a_channel, "retire_without_sync", "a finished message is back"},
+                                         Case{deleting_a_channel, "go_on_before_the_retirement", "but the journal has"},
+                                         Case{copying_the_files, "quiesce_with_a_full_journal", "a copy would need the journal"},
+                                         Case{overlapping_groups, "name_a_running_group", "a later one says that it was durable"},
+                                         Case{failing_background_sync, "ignore_a_failed_background_sync", "the message is lost"}),
                          [](const auto& each) { return std::string(each.param.plant); });
 
 }  // namespace

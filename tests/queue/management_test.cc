@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "core/queue/jobs/operation_log.h"
-#include "sim/kit/chaos.h"
+#include "sim/plants/planted.h"
 #include "tests/queue/managed_requests.h"
 
 namespace rq::queue {
@@ -240,9 +240,8 @@ TEST(Management, AFencedChannelRefusesItsConsumersAndTheirCommandsAndComesBackAf
 int late_names(const std::string& channel, const std::set<std::string>& plants) {
   int late = 0;
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
-    sim::SimChaos chaos(plants, Random(1), 0);
+    const sim::Planted bugs(plants);
     EngineWorld w(seed);
-    w.world.set_chaos(&chaos);
     w.restart();
     w.admin(Admin::create_topic, channel.empty() ? "other" : "t");
     w.disk.faults.latency_ns_min = kMillisecond;

@@ -2,8 +2,8 @@
 #include <gtest/gtest.h>
 
 #include "core/queue/node/catch_up_starts.h"
+#include "sim/plants/planted.h"
 #include "tests/queue/engine_world.h"
-#include "tests/queue/one_bug.h"
 
 namespace rq::queue {
 namespace {
@@ -18,8 +18,7 @@ class ManyTopics : public testing::TestWithParam<bool> {  // The parameter plant
     return options;
   }
   void start(const char* bug = "", std::uint64_t volume_bytes = 1ull << 40) {
-    bug_.name = bug;
-    w.world.set_chaos(&bug_);
+    bug_.set({bug});
     w.disk.capacity = volume_bytes;
     restart();
   }
@@ -48,7 +47,7 @@ class ManyTopics : public testing::TestWithParam<bool> {  // The parameter plant
     return sum;
   }
 
-  OneBug bug_;
+  sim::Planted bug_;
   EngineWorld w{132, options()};
 };
 INSTANTIATE_TEST_SUITE_P(Planted, ManyTopics, testing::Bool());

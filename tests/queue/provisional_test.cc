@@ -1,7 +1,7 @@
 // A provisional Channel under every operation that protects or counts the messages of a durable one.
 #include <gtest/gtest.h>
 
-#include "sim/kit/chaos.h"
+#include "sim/plants/planted.h"
 #include "tests/queue/engine_world.h"
 
 namespace rq::queue {
@@ -150,9 +150,8 @@ TEST_F(Provisional, OneThatHoldsOnlyRedrivenCopiesLeavesNoUnroutedBacklog) {
 int copies_for_channels_in_creation(const std::set<std::string>& plants) {
   int copies = 0;
   for (std::uint64_t events = 0; events < 24; ++events) {
-    sim::SimChaos chaos(plants, Random(1), 0);
+    const sim::Planted bugs(plants);
     EngineWorld w(events);
-    w.world.set_chaos(&chaos);
     w.admin(Admin::create_channel, "t", "c");
     w.publish_and_wait("t.c.DLQ", {"letter"});
     w.engine().transfer({.topic = "t", .channel = "c"}, kAdministrator);

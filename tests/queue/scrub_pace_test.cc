@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "core/base/random.h"
-#include "sim/kit/chaos.h"
+#include "sim/plants/planted.h"
 #include "tests/queue/engine_world.h"
 
 namespace rq::queue {
@@ -54,8 +54,7 @@ TEST(ScrubPace, TheLargestRatesAndCommitsDoNotOverflow) {
 class BusyBroker {
  public:
   BusyBroker(std::uint32_t level, std::int64_t latency_ns, std::set<std::string> plants = {})
-      : chaos_(std::move(plants), Random(1), 0), w(1, options(level)) {
-    w.world.set_chaos(&chaos_);
+      : bugs_(std::move(plants)), w(1, options(level)) {
     w.restart();
     w.shard().writes_at_once = true;
     EXPECT_EQ(w.admin(Admin::create_channel, "t", "c"), Code::ok);
@@ -90,7 +89,7 @@ class BusyBroker {
     options.bootstrap_retention_seconds = 1;
     return options;
   }
-  sim::SimChaos chaos_;
+  sim::Planted bugs_;
 
  public:
   EngineWorld w;

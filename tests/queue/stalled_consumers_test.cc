@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "core/queue/topic/sparse_bodies.h"
-#include "sim/kit/chaos.h"
+#include "sim/plants/planted.h"
 #include "tests/queue/engine_world.h"
 
 namespace rq::queue {
@@ -48,9 +48,8 @@ TEST(StalledConsumers, MessagesThatAreWrittenButNotFinishedDoNotCount) {
 }
 
 bool another_topic_is_served(std::set<std::string> plants) {
-  sim::SimChaos chaos(std::move(plants), Random(1), 0);
+  const sim::Planted bugs(std::move(plants));
   EngineWorld w(3, budgets(8 * kMiB, 2 * kMiB));
-  w.world.set_chaos(&chaos);
   w.restart();
   for (int i = 0; i < 24; ++i) EXPECT_EQ(w.publish_and_wait("t", {std::string(512 * kKiB, 'x')}), Code::ok);
   for (int i = 0; i < 12; ++i) stall(w, "t", "c");

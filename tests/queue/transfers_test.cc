@@ -6,8 +6,9 @@
 #include <algorithm>
 #include <set>
 
-#include "sim/kit/chaos.h"
+#include "sim/plants/planted.h"
 #include "tests/queue/engine_world.h"
+#include "tests/support/findings.h"
 
 namespace rq::queue {
 namespace {
@@ -40,9 +41,8 @@ std::string redrive_under_crashes(std::uint64_t seed, const std::set<std::string
   options.max_segment_bytes = 600;
   options.entry_cache_bytes = seed % 2 == 0 ? 1 : 1 << 20;
   options.bootstrap_retention_seconds = options.maintenance_startup_delay_seconds = 0;
-  sim::SimChaos chaos(plants, Random(seed), 0);
+  const sim::Planted bugs(plants);
   EngineWorld w(seed, options);
-  w.world.set_chaos(&chaos);
   const std::string via = seed % 4 == 3 ? "keep" : "";
   for (const char* channel : {"c", "other"}) w.admin(Admin::create_channel, "t", channel);
   if (!via.empty()) w.admin(Admin::create_channel, "t.c.DLQ", via);
@@ -103,11 +103,10 @@ TEST(Redrive, LosesNothingAcrossCrashesInEveryAckMode) {
 }
 
 TEST(Redrive, ItsPlantedBugsAreCaught) {
-  for (const char* plant : {"remove_letters_before_their_copy", "redrive_empties_newer_letters", "empty_ignores_its_tail"}) {
-    std::uint64_t seed = 1;
-    while (seed <= 200 && redrive_under_crashes(seed, {plant}).empty()) ++seed;
-    EXPECT_LE(seed, 200u) << plant;
-  }
+  const auto with = [&](const char* bug) { return [&, bug](std::uint64_t seed) { return redrive_under_crashes(seed, {bug}); }; };
+  EXPECT_TRUE(some_seed_finds("exactly the old letters", 200, with("remove_letters_before_their_copy")));
+  EXPECT_TRUE(some_seed_finds("exactly the old letters", 200, with("redrive_empties_newer_letters")));
+  EXPECT_TRUE(some_seed_finds("exactly the old letters", 200, with("empty_ignores_its_tail")));
 }
 
 // Redrives single letters from random places, and loses power at random moments. Returns what went wrong.
@@ -119,9 +118,8 @@ std::string redrive_singly_under_crashes(std::uint64_t seed, const std::set<std:
   options.max_segment_bytes = 300;
   options.entry_cache_bytes = seed % 2 == 0 ? 1 : 1 << 20;
   options.bootstrap_retention_seconds = options.maintenance_startup_delay_seconds = 0;
-  sim::SimChaos chaos(plants, Random(seed), 0);
+  const sim::Planted bugs(plants);
   EngineWorld w(seed, options);
-  w.world.set_chaos(&chaos);
   const std::string via = seed % 4 == 3 ? "keep" : "";
   w.admin(Admin::create_channel, "t", "c");
   if (!via.empty()) w.admin(Admin::create_channel, "t.c.DLQ", via);
@@ -151,11 +149,11 @@ std::string redrive_singly_under_crashes(std::uint64_t seed, const std::set<std:
 
 TEST(Redrive, OfSingleLettersLosesNothingAcrossCrashes) {
   for (std::uint64_t seed = 1; seed <= 24; ++seed) EXPECT_EQ(redrive_singly_under_crashes(seed, {}), "") << "seed " << seed;
-  for (const char* plant : {"remove_letters_before_their_copy", "redrive_empties_newer_letters"}) {
-    std::uint64_t seed = 1;
-    while (seed <= 200 && redrive_singly_under_crashes(seed, {plant}).empty()) ++seed;
-    EXPECT_LE(seed, 200u) << plant;
-  }
+  const auto with = [&](const char* bug) {
+    return [&, bug](std::uint64_t seed) { return redrive_singly_under_crashes(seed, {bug}); };
+  };
+  EXPECT_TRUE(some_seed_finds("a letter is lost", 200, with("remove_letters_before_their_copy")));
+  EXPECT_TRUE(some_seed_finds("not exactly that letter left", 200, with("redrive_empties_newer_letters")));
 }
 
 TEST(Redrive, ManyLettersMoveInBatchesAndAStopEndsItBetweenTwo) {

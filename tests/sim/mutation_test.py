@@ -18,12 +18,14 @@ EXPECTED = [("negated condition", "134"), ("dropped condition", "234"), ("droppe
             ("dropped call", ""), ("off by one", "1")]
 
 
-@pytest.mark.parametrize("index", range(len(EXPECTED)))
-def test_mutation(workspace, index):
+@pytest.mark.parametrize("indices", [(0, 1, 2, 3, 4), (5,)])  # The last one lies inside the call that the one before it drops.
+def test_mutations(workspace, indices):
     found, program = list(sites.sites_of("a.cc", SOURCE)), workspace.folder / "a"
     assert len(found) == len(EXPECTED)
+    assert found[4].overlaps(found[5]) and not found[0].overlaps(found[1])
     subprocess.run([os.environ.get("CXX", "c++"), "-std=c++20", "-I", ROOT, "-xc++", "-", "-o", program],
-                   input=sites.with_switches(SOURCE, [(3, found[index])]), text=True, check=True)
-    off, on, plain = (subprocess.check_output(program, env=env, text=True) for env in ({"RQ_MUTANT": "0"}, {"RQ_MUTANT": "3"}, {}))
-    assert (off, plain) == ("2", "reached 3\n2")
-    assert (found[index].kind, on) == EXPECTED[index]
+                   input=sites.with_switches(SOURCE, [(index, found[index]) for index in indices]), text=True, check=True)
+    assert subprocess.check_output(program, env={"RQ_MUTANT": "9"}, text=True) == "2"
+    assert sorted(subprocess.check_output(program, env={}, text=True).splitlines()) == ["2", *(f"reached {index}" for index in indices)]
+    for index in indices:
+        assert (found[index].kind, subprocess.check_output(program, env={"RQ_MUTANT": str(index)}, text=True)) == EXPECTED[index]

@@ -8,6 +8,7 @@
 #include "core/base/check.h"
 #include "core/io/turn.h"
 #include "io/sim/world.h"
+#include "sim/plants/planted.h"
 
 namespace rq::storage {
 namespace {
@@ -201,16 +202,8 @@ TEST_F(Overlap, ADiskOfThreeMillisecondsHasOneBarrierInTwo) {
   EXPECT_LE(started(), 61u);  // in 120 ms
 }
 
-struct PlantedOverlap final : io::Chaos {
-  bool fire(const char*, std::uint32_t) override { return false; }
-  bool planted(const char* bug) override { return std::string_view(bug) == "overlap_at_once"; }
-};
-
 TEST_F(Overlap, ABarrierThatDoesNotWaitBreaksTheInvariant) {
-  PlantedOverlap chaos;
-  bench.world.set_chaos(&chaos);
-  bench.process->kill();
-  bench.process->start();
+  const sim::Planted bug({"overlap_at_once"});
   slow(100 * kMillisecond, 2);
   append(0);
   run_until_ms(0.5);

@@ -7,11 +7,10 @@ CheckpointEncoder::CheckpointEncoder(io::Host& host, Channel& channel, void* sel
       channel_(channel),
       self_(self),
       when_done_(when_done),
-      as_if_large_(io::buggify(host, "checkpoint: as if it were large", 512)) {
+      as_if_large_(io::buggify(host, "checkpoint: as if it were large")) {
   io::bind<&CheckpointEncoder::on_op>(op_, this);
   channel_.begin_snapshot(snapshot_);
   if (as_if_large_) snapshot_.listed_max = 0;
-  if (io::planted(host_, "checkpoint_without_ranges")) snapshot_.image.acknowledged = {snapshot_.image.acknowledged.highest()};
   copy_slice();
 }
 

@@ -14,7 +14,7 @@ void CollectionTicks::run(Now now) {
   bool writes = false;
   auto at = topics_.upper_bound(after_);
   for (; !writes && visits_left_ > 0 && at != topics_.end(); --visits_left_, ++at) {
-    writes = visit(*at->second, now) && !io::planted(shared_.host, "collect_in_a_burst");
+    writes = visit(*at->second, now);
     after_ = at->first;
   }
   if (at == topics_.end()) {

@@ -91,7 +91,7 @@ bool Compaction::record(Now now) {
     const auto lane = shared_.lanes.find(given.first);
     return lane == shared_.lanes.end() || lane->second->commands_durable() >= given.second;
   };
-  if (!std::ranges::all_of(task.commands, durable) && !io::planted(shared_.host, "compact_an_unsynced_fin")) return false;  // I2
+  if (!std::ranges::all_of(task.commands, durable)) return false;  // I2
   if (!topic.work.may_start(Work::compaction)) return false;
   task.next = 0;
   task.step = Step::copying;

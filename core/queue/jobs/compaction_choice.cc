@@ -78,8 +78,6 @@ std::optional<storage::PositionSet> Compaction::live_set(const Topic& topic, con
   const std::uint64_t most = known != topic.compact_at.end() ? known->second : segment.message_count - 1;
   storage::PositionSet live;
   for (const auto& [name, lane] : topic.lanes()) {
-    if (topic.lanes().size() > 1 && name == topic.lanes().begin()->first && io::planted(shared_.host, "compact_past_a_channel"))
-      continue;
     const Channel& channel = lane->channel();
     for (Position first = channel.next_unfinished(segment.first_position); first <= segment.last_position; ++runs_walked_) {
       const Position end = std::min(channel.next_finished(first), segment.last_position + 1);
@@ -94,7 +92,7 @@ std::optional<storage::PositionSet> Compaction::live_set(const Topic& topic, con
 // A segment that would not halve is measured again only when so many more messages are finished that it might.
 bool Compaction::worth_it() {
   const Task& task = *task_;
-  const std::uint64_t half = io::planted(shared_.host, "compact_only_empty_segments") ? 0 : task.segment.bytes / 2;
+  const std::uint64_t half = task.segment.bytes / 2;
   if (task.size.bytes > half) {
     const std::uint64_t more = (task.size.bytes - half + task.size.largest - 1) / task.size.largest;
     task.topic->compact_at[task.segment.base] = task.size.messages - std::min(task.size.messages, more);

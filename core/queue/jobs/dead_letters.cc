@@ -229,10 +229,6 @@ bool DeadLetters::publish(Now now) {
     return true;
   }
   step_ = Step::publishing;
-  if (io::planted(shared_.host, "letter_without_copy")) {
-    on_answer({}, false);
-    return true;
-  }
   std::vector<Slice> bodies{std::move(move_.body)};
   const std::uint64_t encoded = storage::TopicLog::encoded_bytes(bodies);
   target->publisher.add({.reply = this, .bodies = std::move(bodies), .bytes = encoded, .since = now.mono, .always_sync = true});

@@ -52,7 +52,7 @@ void DeadLetters::refuse(Code code, Now now) {
   };
   ChannelLane* from = source();
   const bool reserved = from != nullptr && move_.token != 0;  // not so in a replay
-  if (!reserved || (!depends_on_size(code) && io::planted(shared_.host, "retry_letter_at_once"))) {
+  if (!reserved) {
     ++shared_.metrics.dead_letter_refusals;
     log(0);
     return give_up();

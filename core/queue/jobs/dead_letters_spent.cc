@@ -8,7 +8,7 @@ namespace rq::queue {
 
 // A frozen directory may be being copied.
 bool DeadLetters::begin_spent(Now now) {
-  if (spent_.empty() || !shared_.serving() || shared_.frozen || io::planted(shared_.host, "spent_messages_wait")) return false;
+  if (spent_.empty() || !shared_.serving() || shared_.frozen) return false;
   for (std::size_t left = spent_.size(); left > 0; --left) {
     auto turn = spent_.upper_bound(last_spent_lane_);
     if (turn == spent_.end()) turn = spent_.begin();

@@ -113,8 +113,7 @@ ConsumerId Finds::describe(const Backlog& backlog, const MessageMeta& message, w
   const RedrivenCopies& redriven = backlog.topic().redriven;
   const bool of_another = redriven.positions().contains(position) && redriven.of_others(fate.channel).contains(position);
   const Channel* channel = backlog.lane() != nullptr ? &backlog.lane()->channel() : nullptr;
-  bool finished = channel != nullptr ? channel->is_finished(position) : position <= backlog.floor() || of_another;
-  if (channel != nullptr && io::planted(shared_.host, "find_trusts_the_cursor")) finished = position < channel->cursor();
+  const bool finished = channel != nullptr ? channel->is_finished(position) : position <= backlog.floor() || of_another;
   if (finished) {
     const Position start = channel != nullptr ? channel->barrier() : backlog.provisional() ? backlog.floor() : 0;
     fate.state = of_another || position <= start ? "skipped" : "finished";

@@ -103,7 +103,6 @@ void Management::begin_sync(const Queued& queued, Now now) {
 
 // A creation that began before its fence still completes, and the statistics list the name only then (I4).
 bool Management::creates_fenced_name(Now now) const {
-  if (io::planted(shared_.host, "confirm_fences_during_a_creation")) return false;
   for (const auto& [name, topic] : topics_) {
     if (topic->phase() == Topic::Phase::creating && shared_.access.fenced(name, now.wall)) return true;
     const std::string_view channel = topic->operations.running_channel();

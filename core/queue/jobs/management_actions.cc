@@ -47,7 +47,7 @@ bool Management::step(Now now) {
       const storage::ManagementResult result{running_->revision, running_->changed || running_->replay};
       log_.complete(running_->id, running_->fingerprint, result);
       running_->phase = Phase::completing;
-      if (!io::planted(shared_.host, "forget_operation_result")) write_operations(Phase::completing);
+      write_operations(Phase::completing);
       return true;
     }
     case Phase::completing:

@@ -37,7 +37,7 @@ void OtherOwners::apply(const OwnersAnswer& answer, Now now) {
     if (inheritance.policy_pending) inherit_policy(*topic, listed.settings.policy, answer.dated, now);
     if (inheritance.pause_pending) inherit_pause(*topic, answer.dated, now);
   }
-  if (!answer.complete && !io::planted(shared_.host, "trust_incomplete_answers")) return;
+  if (!answer.complete) return;
   complete_ = answer.dated;
   shared_.window.on_complete_answer(answer.dated);
   for (const auto& [name, topic] : topics_) release_unclaimed(*topic, now);
@@ -58,19 +58,13 @@ void OtherOwners::keep_channels(Topic& topic, const ListedTopic& listed, const O
     if (topic.other_channels() >= storage::kChannelsMax) break;
     const Code access = shared_.access.check(topic.name(), name, now.wall);
     if (access == Code::topic_tombstoned || access == Code::channel_tombstoned) continue;
-    if (io::planted(shared_.host, "ignore_listed_channels")) continue;
     if (provisional.add(name, topic.retention.channel_start(false, now), answer.dated))
       shared_.host.log.log(io::Level::info, "provisional_channel", "topic=" + topic.name() + " channel=" + name);
   }
   if (provisional.entries().empty()) return;
-  const bool complete = answer.complete || io::planted(shared_.host, "trust_incomplete_answers") ||
-                        io::planted(shared_.host, "review_by_incomplete_answers");
-  ProvisionalChannels::Review review = provisional.review(listed.channels, complete, answer.dated, now.mono);
+  ProvisionalChannels::Review review = provisional.review(listed.channels, answer.complete, answer.dated, now.mono);
   for (const std::string& name : review.removed)
     shared_.host.log.log(io::Level::info, "provisional_channel_removed", "topic=" + topic.name() + " channel=" + name);
-  if (!review.removed.empty() && io::planted(shared_.host, "provisional_takes_the_backlog"))
-    topic.operations.add({.action = Admin::empty_topic});
-  if (io::planted(shared_.host, "create_listed_channels")) review.proven = listed.channels;
   for (const std::string& name : review.proven)
     if (shared_.access.check(topic.name(), name, now.wall) == Code::ok) topic.operations.make_ordinary(name);
 }

@@ -86,7 +86,7 @@ bool Scrub::next_segment() {
 
 // Collection's boundary costs a look at every Channel, so it is only found when a read is due.
 bool Scrub::delays_removal(const Topic& topic, Now now) const {
-  if (!pace_.yielded() || io::planted(shared_.host, "scrub_keeps_finished_segments")) return false;
+  if (!pace_.yielded()) return false;
   const storage::SegmentInfo& segment = *topic.disk()->leased();
   return compaction_.waits_to_replace(topic, segment.base) ||
          (now.mono >= pace_.ready_at() && segment.last_position < topic.retention.collectable_below(now));
@@ -117,7 +117,7 @@ void Scrub::end_segment(Topic& topic, Now now) {
 
 void Scrub::advance(Now now) {
   const std::uint64_t slow = shared_.committer.slow_bytes() - std::exchange(slow_bytes_, shared_.committer.slow_bytes());
-  if (running_ && !io::planted(shared_.host, "scrub_ignores_slow_commits")) pace_.note_slow_commits(slow, now.mono);
+  if (running_) pace_.note_slow_commits(slow, now.mono);
   while (!op_.in_flight && !shared_.fault) {
     if (!running_) {
       if (ended_ || (waiting_.empty() && now.mono < next_pass_)) return;

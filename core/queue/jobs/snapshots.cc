@@ -158,7 +158,7 @@ TopicStats Snapshots::topic_stats(Topic& topic, const Task& task, Now now) {
     row.depth = channel.depth(log);
     row.message_count = channel.message_count(log) - std::min(channel.message_count(log), stats.visible_unsynced);
     row.in_flight_count = channel.in_flight_count();
-    const bool volatile_counters = lane->in_memory() || io::planted(shared_.host, "show_counters_before_they_are_durable");
+    const bool volatile_counters = lane->in_memory();
     row.requeue_count = volatile_counters ? channel.requeue_count() : lane->kept().requeues;  // kept(): what no crash takes back
     row.timeout_count = volatile_counters                    ? channel.timeout_count()
                         : shared_.options.feature_level >= 2 ? lane->kept().timeouts

@@ -63,7 +63,7 @@ std::uint64_t release_space(Shared& shared, const TopicTable& topics, Compaction
   });
   std::map<std::string_view, std::uint64_t> released;
   for (const auto& [topic, segment, in_window, is_history, needs_compaction] : spare) {
-    if (leaving >= bytes && !io::planted(shared.host, "release_all_history")) break;
+    if (leaving >= bytes) break;
     const std::uint64_t gain =
         needs_compaction ? compaction.expected_gain(*topic, *segment) : topic->disk()->file_bytes(*segment);
     if (gain == 0) continue;

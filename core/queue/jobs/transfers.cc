@@ -176,8 +176,6 @@ bool Transfers::copy(Now now) {
   task.step = Step::copying;
   ++task.awaited;
   target->publisher.add(std::move(publish));
-  if (!io::planted(shared_.host, "remove_letters_before_their_copy")) return true;
-  if (const tl::expected<Backlog, Outcome> from = source(now)) remove_from(*from, now);
   return true;
 }
 
@@ -201,7 +199,7 @@ void Transfers::finish_in_other_channels(Now now) {
     if (name == task_->request.channel || lane->channel().is_finished(copies.positions.last)) continue;
     if (!lane->removing) {
       finish_in(*lane, messages, now);
-    } else if (!io::planted(shared_.host, "redrive_skips_a_channel_in_creation")) {
+    } else {
       copies.addressed = false;  // Its files are being written or removed, so it is visited again.
     }
   }
@@ -254,9 +252,7 @@ void Transfers::remove_from(const Backlog& from, Now now) {
   }
   // The letters right behind them that were redriven alone go too.
   const Position through = from.topic().redriven.positions().next_clear(last.position + 1) - 1;
-  if (!io::planted(shared_.host, "redrive_empties_newer_letters"))
-    operation.tail =
-        through == last.position ? IdSearch(last.id, through) : IdSearch(UINT64_MAX, storage::Range{through, through});
+  operation.tail = through == last.position ? IdSearch(last.id, through) : IdSearch(UINT64_MAX, storage::Range{through, through});
   ++task_->awaited;
   from.topic().operations.add(std::move(operation));
 }

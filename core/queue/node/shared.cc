@@ -33,8 +33,7 @@ Shared::Shared(io::Host& host_ref, const EngineOptions& options_ref, std::size_t
       holds(options_ref.node_delivery_inflight_bytes) {
   gap_budget.bytes_max = options.node_gap_bytes;
   channel_settings.gap_budget = &gap_budget;
-  channel_settings.max_ack_gap = io::planted(host, "count_finished_in_the_window") ? 65'536 : options.max_ack_gap;
-  if (io::planted(host, "requeued_always_first")) channel_settings.requeued_in_a_row = UINT64_MAX;
+  channel_settings.max_ack_gap = options.max_ack_gap;
   channel_settings.feature_level = options.feature_level;
 }
 
@@ -47,7 +46,6 @@ Outcome Shared::check_open() const {
 // Large batches are made only out of the first half of the node's budget. From there on each stalled connection costs little.
 std::uint64_t Shared::room_of(const Consumer& consumer) const {
   const std::uint64_t limit = std::min(options.connection_delivery_inflight_bytes, holds.limit() / 2);
-  if (io::planted(host, "hoard_deliveries")) return limit;
   const auto left_of = [unwritten = consumer.held_bytes / 2](std::uint64_t bytes) { return bytes - std::min(bytes, unwritten); };
   return std::min(left_of(limit), std::max(left_of(ByteHolds::kSmallBodyBytes), holds.plenty() / 2));
 }

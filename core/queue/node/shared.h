@@ -161,9 +161,8 @@ struct Shared {
   bool durable_mode() const { return options.ack_mode == AckMode::durable; }
   // Bytes of bodies that its next batch may have. A consumer that holds none gets one message of any size.
   std::uint64_t room_of(const Consumer& consumer) const;
-  ByteHolds::Size size_of(std::uint64_t body_bytes) const {  // called for every delivery
-    const bool small = body_bytes <= ByteHolds::kSmallBodyBytes || io::planted(host, "hoard_deliveries");
-    return small ? ByteHolds::Size::small : ByteHolds::Size::large;
+  static ByteHolds::Size size_of(std::uint64_t body_bytes) {  // called for every delivery
+    return body_bytes <= ByteHolds::kSmallBodyBytes ? ByteHolds::Size::small : ByteHolds::Size::large;
   }
   // The slot of a reservation, or of so many, came back.
   void give_back_slot(Consumer& consumer, std::uint32_t count = 1);

@@ -8,9 +8,7 @@
 namespace rq::queue {
 
 BacklogMeter::BacklogMeter(const Shared& shared, const Topic& topic)
-    : topic_(topic),
-      counts_gaps_(shared.options.feature_level < storage::kJournalLevel || io::planted(shared.host, "count_finished_messages")) {
-}
+    : topic_(topic), counts_gaps_(shared.options.feature_level < storage::kJournalLevel) {}
 
 // --- parts
 

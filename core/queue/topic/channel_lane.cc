@@ -69,8 +69,6 @@ void ChannelLane::commit(const std::optional<storage::WalCommand>& command, cons
   RQ_SOMETIMES(checkpoint_pending_, "channel: commands wait for a checkpoint");
   if (pending_.size() == group_) mark();  // what holds back earlier ones does so when it ends
   pending_.push_back({command, done, now.mono, command ? now_kept() : Kept{}});
-  if (io::planted(shared_.host, "credit_before_barrier") && !done.reply)
-    return report(std::exchange(pending_.back().done, {}), now.mono, now);
   Consumer* consumer = finishing(done);
   if (consumer == nullptr) return;
   if (consumer->finishing < consumer->unsynced_max) mark();
@@ -118,13 +116,13 @@ void ChannelLane::on_delivery(const Consumer& consumer) {
 // same state in every reader of the format. A crash between the frames leaves some of FINs that nobody was answered for.
 void ChannelLane::append_finishes(Queue::const_iterator first, Queue::const_iterator end) {
   if (first == end) return;
-  const Position floor = io::planted(shared_.host, "finish_through_a_gap") ? ~Position{0} : std::prev(end)->kept.floor;
+  const Position floor = std::prev(end)->kept.floor;
   const bool has_ranges = shared_.options.feature_level >= storage::kJournalLevel;
   std::optional<storage::WalCommand> below;
   std::optional<storage::Range> above;
   for (; first != end; ++first) {
     const storage::WalCommand& finish = *first->command;
-    const Position last = finish.position + (io::planted(shared_.host, "log_first_of_a_run") ? 0 : first->done.count - 1);
+    const Position last = finish.position + first->done.count - 1;
     if (last > floor && has_ranges) {
       if (above && above->last + 1 != finish.position) append_range(*std::exchange(above, std::nullopt));
       above = storage::Range{above ? above->first : finish.position, last};
@@ -173,7 +171,7 @@ bool ChannelLane::holds_up(const Done& done) const {
 bool ChannelLane::checkpoint_due(Now now) const {
   if (script_ || removing) return false;
   return frames_ >= storage::kWalCheckpointCommands ||
-         (frames_ > 0 && io::buggify(shared_.host, "channel: an early checkpoint", 16)) ||
+         (frames_ > 0 && io::buggify(shared_.host, "channel: an early checkpoint")) ||
          (channel_.counters_dirty() && now.mono >= last_checkpoint_ + kCounterCheckpointNs);
 }
 
@@ -197,7 +195,6 @@ void ChannelLane::prepare_checkpoint(Now now) {
   const std::string wal = shared_.committer.path(wal_);
   const std::string path = shared_.paths.checkpoint(topic_.name(), channel_.name());
   script_ = std::make_unique<storage::Script>(shared_.host, this, &ChannelLane::on_checkpoint, &shared_.retries);
-  if (io::planted(shared_.host, "truncate_wal_before_checkpoint")) script_->truncate(wal, 0);
   script_->write_new_later(storage::temporary_of(path));
   // The temporary file is written beside the last barrier of the WAL, and becomes the checkpoint only after it (I2).
   script_->hold();
@@ -316,7 +313,6 @@ void ChannelLane::add_checkpoint(storage::Script& script) {
   RQ_CHECK(idle());
   const std::string wal = shared_.committer.path(wal_);
   storage::ChannelImage image = channel_.image();
-  if (io::planted(shared_.host, "forget_attempts_at_stop")) image.attempts.clear();
   script.replace_file(shared_.paths.checkpoint(topic_.name(), channel_.name()), storage::encode_checkpoint(image));
   script.truncate(wal, 0);
   script.sync_dir(storage::parent_of(wal));
@@ -360,7 +356,7 @@ void ChannelLane::unschedule() {
 void ChannelLane::reschedule(Now now) {
   channel_.charge_gaps();
   if (removing) return unschedule();
-  Instant next = io::planted(shared_.host, "sleep_through_delays") ? Instant::never() : channel_.next_deadline(now);
+  Instant next = channel_.next_deadline(now);
   if (channel_.counters_dirty() && !script_ && !shared_.committer.in_barrier(wal_))
     next = std::min(next, last_checkpoint_ + kCounterCheckpointNs);
   if (delivers_from > now.mono) next = std::min(next, delivers_from);

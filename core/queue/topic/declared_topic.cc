@@ -54,7 +54,7 @@ std::vector<std::string> DeclaredTopic::take_missing(Now now) {
   std::vector<std::string> names;
   // A publish that was admitted before a drain began is still stored, so its Channels are created during the drain too (I1).
   const bool held_back = shared_.draining && topic_.publisher.queued() == 0;
-  if (entry_ == nullptr || !topic_.live() || held_back || io::planted(shared_.host, "ignore_declared_channels")) return names;
+  if (entry_ == nullptr || !topic_.live() || held_back) return names;
   incomplete_ = false;
   std::size_t count = topic_.other_channels();
   for (const declared::Channel& each : entry_->channels) {
@@ -72,13 +72,11 @@ std::vector<std::string> DeclaredTopic::take_missing(Now now) {
   return names;
 }
 
-bool DeclaredTopic::holds_publishes() const {
-  return (due_ || creating_) && !io::planted(shared_.host, "publish_before_declared_channels");
-}
+bool DeclaredTopic::holds_publishes() const { return due_ || creating_; }
 
 std::optional<Position> DeclaredTopic::interrupted_start() const {
   std::optional<Position> start;
-  if (!recovered_ || io::planted(shared_.host, "declared_channels_start_apart")) return start;
+  if (!recovered_) return start;
   for (const auto& [name, lane] : topic_.lanes()) {
     const Channel& sibling = lane->channel();
     if (channel(name) != nullptr && sibling.ack_floor() <= topic_.retention.view_floor(sibling.barrier()))

@@ -45,7 +45,6 @@ class Dispatcher {
   enum class Taken : std::uint8_t { one, batch_full, nothing };
   static constexpr std::size_t kLongBatchMessages = 256;
   bool fill(ChannelLane& lane, Consumer& consumer, std::uint64_t share, Now now);
-  std::int64_t lease_of(const Consumer& consumer) const;
   bool take_many(ChannelLane& lane, Consumer& consumer, Batch& batch, std::size_t most, Now now);
   Taken take_one(ChannelLane& lane, Consumer& consumer, Batch& batch, Now now);
   void admit(ChannelLane& lane, Consumer& consumer, Batch& batch, const Reservation& reservation, Slice body, Now now);

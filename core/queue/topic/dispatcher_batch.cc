@@ -46,7 +46,7 @@ bool Dispatcher::fill(ChannelLane& lane, Consumer& consumer, std::uint64_t share
   copy_sparse_bodies(std::span(shared_.events.deliveries).subspan(handed_before));
   note_fetch(batch.messages, batch.bytes, batch.fetch != nullptr);
   if (can_wait) shared_.allowance.delivered(batch.messages, batch.bytes);
-  if (can_wait && batch.messages > 0 && io::buggify(shared_.host, "delivery: a short turn", 512)) shared_.allowance.use_up();
+  if (can_wait && batch.messages > 0 && io::buggify(shared_.host, "delivery: a short turn")) shared_.allowance.use_up();
   if (batch.messages > 0) ++lane.next_consumer;
   lane.on_delivery(consumer);
   if (batch.fetch) {
@@ -57,10 +57,6 @@ bool Dispatcher::fill(ChannelLane& lane, Consumer& consumer, std::uint64_t share
   return taken != Taken::nothing;
 }
 
-std::int64_t Dispatcher::lease_of(const Consumer& consumer) const {
-  return consumer.lease_ns() / (io::planted(shared_.host, "half_a_lease") ? 2 : 1);
-}
-
 // As take_one() for up to `most`, where none of them could have to be put back. False: it took none.
 [[gnu::flatten]] bool Dispatcher::take_many(ChannelLane& lane, Consumer& consumer, Batch& batch, std::size_t most, Now now) {
   if (topic_.policy().ttl_discard || batch.bytes >= batch.bytes_max) return false;
@@ -69,7 +65,7 @@ std::int64_t Dispatcher::lease_of(const Consumer& consumer) const {
   const std::uint64_t slots = shared_.options.node_delivery_inflight_messages - shared_.slots_in_use;
   const std::span room = std::span(shared_.reserved).first(std::min({most, slots, Channel::kBatchMax}));
   const std::size_t count =
-      lane.channel().reserve_batch(*topic_.log(), now, consumer.id, lease_of(consumer), batch.bytes_max - batch.bytes, room);
+      lane.channel().reserve_batch(*topic_.log(), now, consumer.id, consumer.lease_ns(), batch.bytes_max - batch.bytes, room);
   if (count == 0) return false;
   lane.note_changed();
   for (const Reservation& reservation : room.first(count))
@@ -84,7 +80,7 @@ Dispatcher::Taken Dispatcher::take_one(ChannelLane& lane, Consumer& consumer, Ba
     return Taken::nothing;
   }
   Reservation reservation;
-  const Reserve result = lane.channel().reserve(*topic_.log(), now, consumer.id, lease_of(consumer), reservation);
+  const Reserve result = lane.channel().reserve(*topic_.log(), now, consumer.id, consumer.lease_ns(), reservation);
   lane.waits_for_page = result == Reserve::loading;
   if (result != Reserve::reserved) return Taken::nothing;
   lane.note_changed();
@@ -122,7 +118,7 @@ void Dispatcher::admit(ChannelLane& lane, Consumer& consumer, Batch& batch, cons
 void Dispatcher::pass_on(ChannelLane& lane, Consumer& consumer, Batch& batch, const Reservation& reservation, Slice body) {
   const std::uint64_t held = 2 * std::uint64_t{reservation.message.body_bytes};
   if (!body.empty()) ++shared_.metrics.payload_cache_hits;
-  if (!batch.fetch && !body.empty() && shared_.holds.take(held, shared_.size_of(body.size()))) {
+  if (!batch.fetch && !body.empty() && shared_.holds.take(held, Shared::size_of(body.size()))) {
     consumer.held_bytes += held;
     return hand_over(consumer.id, reservation, std::move(body));
   }

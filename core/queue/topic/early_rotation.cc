@@ -34,9 +34,9 @@ void EarlyRotation::on_rotated() {
 void EarlyRotation::consider(Now now) {
   if (due() || topic_.disk()->active_messages() == 0) return;
   const bool large = bytes_ >= kEarlySegmentBytesMin && bytes_ >= segment_bytes_max();
-  if (!large && !io::buggify(shared_.host, "rotation: an early one", 64)) return;
+  if (!large && !io::buggify(shared_.host, "rotation: an early one")) return;
   if (shared_.early_rotations >= kEarlyRotationsAtOnce || paid_until_ > now.mono + kAdvanceNs) return;
-  if (topic_.work.writing() || !consumers_keep_up() || io::planted(shared_.host, "never_rotate_early")) return;
+  if (topic_.work.writing() || !consumers_keep_up()) return;
   ++shared_.early_rotations;
   since_ = now.mono;
 }

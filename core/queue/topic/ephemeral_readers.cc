@@ -53,7 +53,6 @@ void EphemeralReaders::on_leaving(const ChannelLane& lane) {
   if (lane.watches || !consuming()) return;
   const Channel& channel = lane.channel();
   const Position from = std::max(*topic_.manifest->unrouted_from, channel.barrier() + 1), last = topic_.log()->written();
-  if (from <= last && io::planted(shared_.host, "leave_with_unrouted_messages")) finished_.insert(storage::Range{from, last});
   for (Position first = channel.next_finished(from); first <= last;) {
     const Position end = channel.next_unfinished(first);
     finished_.insert(storage::Range{first, end - 1});

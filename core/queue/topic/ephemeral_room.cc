@@ -10,7 +10,7 @@ namespace {
 constexpr std::uint64_t kDeferredRoom = 10'000;
 
 std::uint64_t free_rdy(const Shared& shared, ChannelLane& lane) {
-  if (!lane.topic().delivers(lane) || io::planted(shared.host, "drop_before_a_ready_consumer")) return 0;
+  if (!lane.topic().delivers(lane)) return 0;
   std::uint64_t sum = 0;
   for (const ConsumerId id : lane.consumers) sum += shared.consumers.find(id)->free_rdy();
   return sum;

@@ -19,7 +19,7 @@ std::int64_t Expiry::ttl_ns() const {
 }
 
 std::int64_t Expiry::time_of(std::int64_t timestamp_ns) const {
-  if (!topic_.policy().ttl_discard || io::planted(shared_.host, "keep_the_expired")) return kNever;
+  if (!topic_.policy().ttl_discard) return kNever;
   std::int64_t at = 0;
   return __builtin_add_overflow(timestamp_ns, ttl_ns(), &at) ? kNever : at;
 }

@@ -10,7 +10,7 @@
 namespace rq::queue {
 
 void History::restore(const storage::AppliedHistory& saved) {
-  if (saved.seconds > applied_.seconds && !io::planted(shared_.host, "forget_histories_at_a_start")) applied_ = saved;
+  if (saved.seconds > applied_.seconds) applied_ = saved;
   review();
 }
 
@@ -20,7 +20,7 @@ void History::review() {
   const std::int64_t now_ms = shared_.host.clock.wall().ms();
   const storage::AppliedHistory before = applied_;
   if (now_ms >= applied_.until_ms) applied_ = {applied_.declared_seconds, applied_.declared_seconds};
-  if (wanted >= applied_.seconds || io::planted(shared_.host, "shorten_histories_at_once")) {
+  if (wanted >= applied_.seconds) {
     applied_ = {wanted, wanted};
   } else if (wanted < std::exchange(applied_.declared_seconds, wanted) || applied_.until_ms > now_ms + 2 * kGraceMs) {
     applied_.until_ms = now_ms + kGraceMs;  // The second case is a clock that was set back.
@@ -32,8 +32,7 @@ void History::review() {
 }
 
 Position History::first(Now now) const {
-  if (applied_.seconds == 0 || now.mono >= shared_.history_ends_at || io::planted(shared_.host, "collect_the_history"))
-    return ~Position{0};
+  if (applied_.seconds == 0 || now.mono >= shared_.history_ends_at) return ~Position{0};
   const auto seconds = static_cast<std::int64_t>(std::min<std::uint64_t>(applied_.seconds, 1ull << 33));
   const WallTime cutoff{std::max<std::int64_t>(now.wall.ns, 0) - seconds * kSecond};
   return std::max(topic_.disk()->first_not_older(cutoff), given_up_through_ + 1);

@@ -14,9 +14,6 @@ void Operations::add(Operation operation) {
   const Admin action = operation.action;
   if (action == Admin::configure_topic && std::exchange(topic_.inheritance.policy_pending, false))
     shared_.meta->bump_revision();  // the registry says what is pending
-  if (action == Admin::pause_channel && topic_.provisional.contains(operation.channel) &&
-      io::planted(shared_.host, "pause_spares_provisional_channels"))
-    operation.action = Admin::create_topic;  // which only answers
   // These must survive a restart, so the Channel needs its files.
   if (action == Admin::empty_channel || operation.action == Admin::pause_channel || action == Admin::unpause_channel)
     make_ordinary(operation.channel);
@@ -161,7 +158,7 @@ bool Operations::decide_pause(const Operation& operation) {
 
 // Empty while a metadata page is being read; its arrival marks the Topic.
 std::optional<Position> Operations::emptied_through(Operation& operation) {
-  if (!operation.tail || io::planted(shared_.host, "empty_ignores_its_tail")) return topic_.log()->written();
+  if (!operation.tail) return topic_.log()->written();
   return operation.tail->advance(*topic_.log());
 }
 

@@ -98,8 +98,7 @@ class Operations {
   Position new_boundary(Now now);
   Progress empty_channel(Operation& operation, Now now);
   Progress pause_channel(const Operation& operation, Now now);
-  Progress commit(const Operation& operation, ChannelLane& lane, const std::optional<storage::WalCommand>& command, bool early,
-                  Now now);
+  Progress commit(const Operation& operation, ChannelLane& lane, const std::optional<storage::WalCommand>& command, Now now);
 
   // --- operations_rewind.cc
   Progress begin_rewind(Operation& operation, Now now);

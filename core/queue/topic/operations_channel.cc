@@ -83,7 +83,7 @@ storage::ChannelImage Operations::new_channel(const std::string& name, Position 
     topic_.provisional.remove(name);
   }
   image.ack_floor = image.message_count_origin = image.barrier;
-  if (!io::planted(shared_.host, "new_channel_gets_redriven_copies")) topic_.redriven.finish_in(image);
+  topic_.redriven.finish_in(image);
   return image;
 }
 
@@ -95,11 +95,10 @@ Operations::Progress Operations::enter_channel(const Operation& operation, Chann
   consumer.lane = &lane;
   consumer.options = operation.options;
   consumer.rdy_since = shared_.host.clock.now();
-  consumer.unsynced_max = shared_.options.unsynced_finishes * (io::planted(shared_.host, "credit_beyond_the_bound") ? 8 : 1);
+  consumer.unsynced_max = shared_.options.unsynced_finishes;
   const bool catches_up = lane.consumers.empty() && !lane.in_memory() && lane.channel().depth(*topic_.log()) > 0;
   // A Channel takes a place only once. Otherwise a consumer whose sessions are shorter than the wait might never be served.
-  if (catches_up && lane.delivers_from == Instant{} && !io::planted(shared_.host, "catch_up_in_a_burst"))
-    lane.delivers_from = shared_.catch_ups.take(consumer.rdy_since);
+  if (catches_up && lane.delivers_from == Instant{}) lane.delivers_from = shared_.catch_ups.take(consumer.rdy_since);
   lane.consumers.push_back(consumer.id);
   shared_.events.subscribed.push_back({operation.reply.waiter(), {}, consumer.id});
   return Progress::done;
@@ -148,7 +147,7 @@ void Operations::note_deletion(const Operation& operation, Now now) {
 Position Operations::new_boundary(Now now) {
   ProvisionalChannels& provisional = topic_.provisional;
   Position boundary = topic_.log()->next_position();
-  if (!provisional.empty() && !io::planted(shared_.host, "boundary_ignores_provisional_channels"))
+  if (!provisional.empty())
     boundary = topic_.redriven.positions().next_clear(topic_.retention.view_floor(provisional.lowest_start()) + 1);
   provisional.kept_for_unknown.reset();
   if (!shared_.window.awaits_answer(now) || nsq::ephemeral_name(topic_.name())) return boundary;
@@ -164,10 +163,9 @@ Operations::Progress Operations::empty_channel(Operation& operation, Now now) {
   std::vector<Channel::Released> released;
   log_discard("empty", operation, lane->channel().unfinished_through(*topic_.log(), *through));
   topic_.memory.let_go(*lane, *through);
-  const std::optional<storage::WalCommand> command =
-      lane->channel().empty_through(*through + (io::planted(shared_.host, "empty_takes_the_next") ? 1 : 0), released);
+  const std::optional<storage::WalCommand> command = lane->channel().empty_through(*through, released);
   topic_.dispatcher.take_back(released);
-  return commit(operation, *lane, command, io::planted(shared_.host, "answer_empty_early"), now);
+  return commit(operation, *lane, command, now);
 }
 
 Operations::Progress Operations::pause_channel(const Operation& operation, Now now) {
@@ -176,14 +174,13 @@ Operations::Progress Operations::pause_channel(const Operation& operation, Now n
   if (!decide_pause(operation)) return Progress::done;
   const std::optional<storage::WalCommand> command = lane->channel().set_paused(operation.action == Admin::pause_channel);
   if (command) bump_revision(operation);
-  return commit(operation, *lane, command, io::planted(shared_.host, "answer_pause_early"), now);
+  return commit(operation, *lane, command, now);
 }
 
-// The Channel answers once the command is durable. Only a planted bug answers `early`.
+// The Channel answers once the command is durable.
 Operations::Progress Operations::commit(const Operation& operation, ChannelLane& lane,
-                                        const std::optional<storage::WalCommand>& command, bool early, Now now) {
-  if (early) answer(operation);
-  lane.commit(command, {.reply = early ? ReplyTo() : operation.reply}, now);
+                                        const std::optional<storage::WalCommand>& command, Now now) {
+  lane.commit(command, {.reply = operation.reply}, now);
   topic_.dispatcher.mark(lane);
   return Progress::done;
 }

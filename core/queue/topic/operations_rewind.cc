@@ -36,7 +36,7 @@ Operations::Progress Operations::begin_rewind(Operation& operation, Now now) {
   storage::Script& script = topic_.work.new_script(Work::operation);
   lane->add_retirement(script);
   lane->note_changed();  // The WAL may hold commands that its checkpoint has too.
-  if (!io::planted(shared_.host, "rewind_over_a_full_wal")) lane->add_checkpoint(script);
+  lane->add_checkpoint(script);
   script.replace_file(shared_.paths.checkpoint(topic_.name(), operation.channel), storage::encode_checkpoint(rewind.image));
   return start(script);
 }

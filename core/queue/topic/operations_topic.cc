@@ -46,13 +46,12 @@ Operations::Progress Operations::finish_delete_topic(const Operation& operation)
 }
 
 Operations::Progress Operations::begin_empty_topic(Operation& operation) {
-  const bool spared = !topic_.provisional.empty() && !operation.takes_letters &&
-                      !io::planted(shared_.host, "topic_empty_takes_provisional_channels");
+  const bool spared = !topic_.provisional.empty() && !operation.takes_letters;
   if (!topic_.manifest->unrouted_from || spared) return answer(operation);  // with a durable Channel nothing changes
   const std::optional<Position> through = emptied_through(operation);
   if (!through) return Progress::waits;
   const Position boundary = std::max(*topic_.manifest->unrouted_from, *through + 1);
-  if (!io::planted(shared_.host, "purge_spares_provisional_channels")) topic_.provisional.start_at(boundary);
+  topic_.provisional.start_at(boundary);
   const std::uint64_t before = topic_.unrouted_depth();
   topic_.memory.end_opening();
   topic_.memory.drop_unheld(*through);

@@ -83,8 +83,7 @@ bool Publisher::publish_one(Publish& request, Now now) {
   if (verdict == SizeLimit::Verdict::wait) return false;
   if (verdict == SizeLimit::Verdict::refuse) {
     refuse(request, {Code::topic_full, std::string(nsq::kTopicFull)});
-    if (!io::planted(shared_.host, "store_what_a_full_topic_refuses")) return true;
-    request.reply = {};
+    return true;
   }
   early_.consider(now);
   if (!has_place(request) || !shared_.metadata.admit(topic_.metadata, request.bodies.size())) return false;
@@ -187,8 +186,6 @@ void Publisher::account(Publish& request, const storage::TopicLog::Appended& app
     unsynced_.emplace_back(appended.end_offset, std::exchange(request.reply, {}));
     committer.keep_room(log);
   }
-  if (io::planted(shared_.host, shared_.durable_mode() ? "acknowledge_before_barrier" : "answer_before_write"))
-    std::exchange(request.reply, {}).answer(shared_.events.published);
   unanswered_.push_back(
       {appended.end_offset, request.reply, request.more_may_follow, count, body_bytes, request.since, first_id});
   if (request.always_sync || shared_.durable_mode()) committer.want_barrier(log);
@@ -312,7 +309,7 @@ void Publisher::rotate() {
   const std::uint64_t sidecar = topic_.disk()->active_sidecar_bytes();
   const bool later = shared_.committer.has_journal() && !topic_.metadata.sealing() &&
                      sidecar <= shared_.reserve.for_replay() / 2 &&
-                     (sidecar > kLateSidecarBytes || early_.due() || io::buggify(shared_.host, "rotation: a late sidecar", 512));
+                     (sidecar > kLateSidecarBytes || early_.due() || io::buggify(shared_.host, "rotation: a late sidecar"));
   topic_.disk()->add_rotation(script, later);
   script.start();
 }

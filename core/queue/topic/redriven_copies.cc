@@ -10,7 +10,7 @@ namespace rq::queue {
 void RedrivenCopies::load(const std::string& file) {
   const auto runs = storage::decode_redriven(bytes_of(file));
   if (!runs) return warn(file.empty() ? "it is empty or unreadable" : runs.error());
-  if (!io::planted(shared_.host, "forget_redriven_copies")) unchecked_.assign(runs->rbegin(), runs->rend());
+  unchecked_.assign(runs->rbegin(), runs->rend());
 }
 
 // A run whose last message is gone lies below every start, and no longer matters.

@@ -12,7 +12,7 @@ constexpr Position kNothingHeld = ~Position{0};
 // --- the holders
 
 Position Retention::held_from(Question question) const {
-  Position lowest = std::min(unrouted(question), provisional(question));
+  Position lowest = std::min(unrouted(question), provisional());
   for (const auto& [name, lane] : topic_.lanes()) lowest = std::min(lowest, channel(question, *lane));
   if (question != Question::collection) return lowest;
   for (const auto& [name, lane] : topic_.lanes()) lowest = std::min(lowest, lane->channel().lowest_in_flight().value_or(lowest));
@@ -28,13 +28,11 @@ Position Retention::channel(Question question, const ChannelLane& lane) const {
   if (lane.ephemeral()) return kNothingHeld;
   if (question == Question::backlog) return lane.channel().ack_floor() + 1;
   if (question == Question::compaction) return lane.channel().furthest() + 1;
-  return io::planted(shared_.host, "collect_past_a_channel") ? kNothingHeld : lane.durable_floor() + 1;
+  return lane.durable_floor() + 1;
 }
 
-Position Retention::provisional(Question question) const {
+Position Retention::provisional() const {
   if (topic_.provisional.empty()) return kNothingHeld;
-  if (question == Question::collection && io::planted(shared_.host, "collect_past_a_provisional_channel")) return kNothingHeld;
-  if (question == Question::compaction && io::planted(shared_.host, "compact_past_a_provisional_channel")) return kNothingHeld;
   return view_floor(topic_.provisional.lowest_start()) + 1;
 }
 
@@ -95,7 +93,7 @@ bool Retention::may_replace(const storage::SegmentInfo& segment) const {
 Position Retention::backlog_from() const { return std::min(held_from(Question::backlog), topic_.log()->next_position()); }
 
 storage::Range Retention::next_backlog_run(Position from) const {
-  storage::Range run{std::min(unrouted(Question::backlog), provisional(Question::backlog)), kNothingHeld};
+  storage::Range run{std::min(unrouted(Question::backlog), provisional()), kNothingHeld};
   if (run.first != kNothingHeld) {
     run.first = topic_.redriven.positions().next_clear(std::max(run.first, from));
     run.last = topic_.redriven.positions().next_set(run.first).value_or(kNothingHeld) - 1;
@@ -112,7 +110,7 @@ Position Retention::channel_start(bool ephemeral, Now now) const {
   const Position routed = topic_.manifest->unrouted_from.value_or(topic_.log()->next_position()) - 1;
   if (topic_.memory.in_use()) return topic_.memory.opening() ? 0 : routed;
   Position start = ephemeral ? topic_.log()->written() : routed;
-  if (!ephemeral && !topic_.manifest->unrouted_from && !io::planted(shared_.host, "late_channel_starts_empty"))
+  if (!ephemeral && !topic_.manifest->unrouted_from)
     start = topic_.disk()->first_not_older(shared_.window.for_new_channel(now)) - 1;
   return std::max(start, gone_through(Question::channel_start));
 }

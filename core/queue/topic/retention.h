@@ -98,7 +98,7 @@ class Retention {
   Position held_from(Question question) const;
   Position unrouted(Question question) const;
   Position channel(Question question, const ChannelLane& lane) const;
-  Position provisional(Question question) const;
+  Position provisional() const;
 
   const Shared& shared_;
   const Topic& topic_;

@@ -10,8 +10,7 @@ namespace rq::queue {
 void SizeLimit::adopt() {
   const declared::Entry* entry = topic_.declared.entry();
   const std::uint64_t limit = entry != nullptr && topic_.disk() != nullptr ? entry->max_backlog_bytes : 0;
-  drops_ =
-      limit > 0 && (entry->overflow == declared::Overflow::drop_oldest || io::planted(shared_.host, "drop_instead_of_refusing"));
+  drops_ = limit > 0 && entry->overflow == declared::Overflow::drop_oldest;
   if (std::exchange(limit_, limit) != limit || !drops_) overflow_at_ = 0;
   if (limit == 0) meter_.reset();
   if (limit > 0 && !meter_) meter_ = std::make_unique<BacklogMeter>(shared_, topic_);
@@ -24,9 +23,7 @@ std::uint64_t SizeLimit::used_bytes() const {
   return meter_ ? std::min(meter_->at_most(), segments) : segments;
 }
 
-std::uint64_t SizeLimit::bytes_for_returns() const {
-  return drops_ && !io::planted(shared_.host, "overfill_with_old_messages") ? limit_ / 4 * 3 : UINT64_MAX;
-}
+std::uint64_t SizeLimit::bytes_for_returns() const { return drops_ ? limit_ / 4 * 3 : UINT64_MAX; }
 
 // Small segments let the files follow the backlog closely.
 bool SizeLimit::needs_rotation(std::uint64_t encoded) const {
@@ -43,7 +40,7 @@ SizeLimit::Verdict SizeLimit::judge(const Publish& request) {
 
 SizeLimit::Verdict SizeLimit::verdict_on(const Publish& request) {
   if (!drops_) {
-    if (meter_->at_most() < limit_ || io::planted(shared_.host, "ignore_the_size_limit")) return Verdict::accept;
+    if (meter_->at_most() < limit_) return Verdict::accept;
     if (counting()) return Verdict::wait;
     return meter_->at_least() >= limit_ ? Verdict::refuse : Verdict::accept;
   }
@@ -79,7 +76,7 @@ void SizeLimit::pump(Now now) {
 std::optional<Position> SizeLimit::choose_drop() {
   if (!meter_->count()) return std::nullopt;
   if (meter_->at_least() <= limit_) return 0;
-  const std::optional<Position> cut = meter_->cut_for(io::planted(shared_.host, "drop_too_much") ? limit_ / 2 : limit_ / 8 * 7);
+  const std::optional<Position> cut = meter_->cut_for(limit_ / 8 * 7);
   return cut ? std::optional(std::min(*cut, overflow_at_ - 1)) : std::nullopt;
 }
 
@@ -94,7 +91,6 @@ void SizeLimit::drop(Position through, Now now) {
   dropped_at_ = now.wall;
   PrefixRemoval(topic_, through).release(now);
   topic_.collection.hurry_through(std::min(through, topic_.history.first(now) - 1));
-  if (io::planted(shared_.host, "drop_the_history_too")) topic_.history.give_up_through(through);
   log_drops(now);
   if (topic_.manifest->unrouted_from.value_or(through + 1) > through) return;
   storage::Script& script = topic_.work.new_script(Work::drop);

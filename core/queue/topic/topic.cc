@@ -8,21 +8,13 @@
 #include "core/nsq/names.h"
 
 namespace rq::queue {
-namespace {
-
-storage::Manifest manifest_of(storage::Manifest stored, io::Host& host) {
-  if (io::planted(host, "forget_topic_pause")) stored.paused = false;
-  return stored;
-}
-
-}  // namespace
 
 Topic::Topic(Shared& shared, const Listeners& listeners, storage::TopicImage image)
     : shared_(shared),
       listeners_(listeners),
       name_(image.name),
       paused_at_(image.next_position - 1),
-      manifest(*this, shared.paths, manifest_of(image, shared.host), true),
+      manifest(*this, shared.paths, image, true),
       declared(shared, *this, true) {
   std::vector<storage::ChannelImage> channels = std::move(image.channels);
   use_disk(image);
@@ -222,7 +214,7 @@ void Topic::add_final_flush(storage::Script& script) {
   if (phase_ != Phase::live || disk_ == nullptr) return;
   // A checkpoint shortens the next start, but thousands of them would not fit into a Pod's grace period.
   constexpr std::size_t kManyChannels = 256;
-  const bool hurried = shared_.lanes.size() > kManyChannels || io::buggify(shared_.host, "stop: as with many Channels", 512);
+  const bool hurried = shared_.lanes.size() > kManyChannels || io::buggify(shared_.host, "stop: as with many Channels");
   for (const auto& [name, lane] : lanes_)
     if (!hurried || !lane->wal_is_enough()) lane->add_checkpoint(script);
   if (manifest.stale()) manifest.write(script);
