@@ -11,7 +11,7 @@
 namespace rq::storage {
 
 Committer::Committer(io::Host& host, std::size_t handles_max, SpaceReserve* reserve)
-    : host_(host), reserve_(reserve), handles_max_(std::max<std::size_t>(handles_max, 4)) {}
+    : host_(host), reserve_(reserve), handles_(host.disk, std::max<std::size_t>(handles_max, 4)) {}
 Committer::~Committer() = default;
 
 Committer::LogId Committer::add(std::string path, std::uint64_t bytes, Role role, std::uint64_t owner, std::uint64_t sub) {
@@ -24,15 +24,16 @@ Committer::LogId Committer::add(std::string path, std::uint64_t bytes, Role role
     logs_.emplace_back();
   }
   Log& log = logs_[id];
-  RQ_CHECK(!log.used && !log.listed);
+  RQ_CHECK(log.life == Life::free && log.handle.state() == WriteHandles::State::closed);
   log.path = std::move(path);
-  log.file = io::FileId::none;
   log.role = role;
-  log.used = true;
-  log.dirty = log.wants = log.in_barrier = log.retired = log.reports_writes = false;
+  log.life = Life::active;
+  log.reports_writes = false;
   log.room_until = 0;
-  log.space.answered = &Committer::on_space;
-  log.space.self = &log;
+  log.handle.op.done = &Committer::on_handle;
+  log.cut_op.done = &Committer::on_cut_back;
+  log.space_request.answered = &Committer::on_space;
+  log.handle.op.self = log.cut_op.self = log.space_request.self = &log;
   log.appended = log.submitted = log.written = log.covered = log.durable = log.wanted = bytes;
   log.copy_from = bytes;
   log.last_entry = 0;
@@ -45,9 +46,9 @@ Committer::LogId Committer::add(std::string path, std::uint64_t bytes, Role role
 
 void Committer::close(LogId id) {
   Log& log = logs_[id];
-  RQ_CHECK(log.used && !log.retired);
+  RQ_CHECK(log.life == Life::active);
   unpark(log);
-  log.retired = true;
+  log.life = Life::ending;
   log.pieces.clear();
   log.copy = {};
   drop_if_done(log);
@@ -55,24 +56,25 @@ void Committer::close(LogId id) {
 
 bool Committer::idle(LogId id) const {
   const Log& log = logs_[id];
-  return log.durable == log.appended && log.in_flight == 0 && !log.in_barrier && !log.opening;
+  return log.durable == log.appended && log.in_flight == 0 && !log.in_barrier &&
+         log.handle.state() != WriteHandles::State::opening;
 }
 
 bool Committer::all_idle() const {
   for (const Log& log : logs_)
-    if (log.used && !log.retired && !idle(log.id)) return false;
+    if (log.life == Life::active && !idle(log.id)) return false;
   return true;
 }
 
 void Committer::append(LogId id, Slice bytes) {
   Log& log = logs_[id];
-  RQ_CHECK(log.used && !log.retired && !bytes.empty());
+  RQ_CHECK(log.life == Life::active && !bytes.empty());
   log.appended += bytes.size();
   if (journaling_) copy_for_journal(log, bytes);
   if (!log.dirty) {
     log.dirty = true;
     dirty_.push_back(id);
-    unlist(log);
+    handles_.mark_busy(log.handle);
   }
   if (!log.pieces.empty() && log.pieces.back().joins(bytes)) {
     log.pieces.back().extend(bytes.size());
@@ -88,17 +90,21 @@ void Committer::want_barrier(LogId id, Instant not_before, Instant patient_until
   Log& log = logs_[id];
   if (not_before < log.not_before) unpark(log);
   log.wanted = log.appended;
-  log.not_before = log.wants ? std::min(log.not_before, not_before) : not_before;
-  log.patient_until = log.wants ? std::min(log.patient_until, patient_until) : patient_until;
-  if (!log.wants && log.durable < log.wanted) {
-    log.wants = true;
-    waiting_.push_back(id);
-  }
+  log.not_before = log.wish != Wish::none ? std::min(log.not_before, not_before) : not_before;
+  log.patient_until = log.wish != Wish::none ? std::min(log.patient_until, patient_until) : patient_until;
+  wait_for_barrier(log);
+}
+
+void Committer::wait_for_barrier(Log& log) {
+  if (log.wish != Wish::none || log.durable >= log.wanted) return;
+  log.wish = Wish::waiting;
+  waiting_.push_back(log.id);
 }
 
 void Committer::reset(LogId id) {
   Log& log = logs_[id];
   RQ_CHECK(idle(id));
+  RQ_VERIFY(!journaling_ || log.last_entry < journaling_->journal.start());  // I6 of journal.h
   log.appended = log.submitted = log.written = log.covered = log.durable = log.wanted = log.copy_from = 0;
 }
 
@@ -135,19 +141,19 @@ void Committer::settle(Now now) {
   start_barriers(wals_first ? Role::wal : Role::segment, now);
   start_barriers(wals_first ? Role::segment : Role::wal, now);
   park_held_logs();
-  std::erase_if(dirty_, [this](LogId id) { return !logs_[id].dirty || logs_[id].parked; });
+  std::erase_if(dirty_, [this](LogId id) { return !logs_[id].dirty || logs_[id].wish == Wish::parked; });
 }
 
 void Committer::submit_appends() {
   retry_opens_ = false;
   std::erase_if(dirty_, [this](LogId id) {
     Log& log = logs_[id];
-    if (log.retired) {
+    if (log.life != Life::active) {
       log.dirty = false;
       drop_if_done(log);
-    } else if (log.file == io::FileId::none) {
-      if (!log.opening && !log.closing) open(log);
-    } else if (!log.closing && !log.no_space && !waits_for_its_barrier(log)) {
+    } else if (log.handle.state() == WriteHandles::State::closed) {
+      handles_.open(log.handle, log.path);
+    } else if (log.handle.is_open() && !log.lacks_space() && !waits_for_its_barrier(log)) {
       submit(log);
     }
     return !log.dirty;
@@ -157,96 +163,41 @@ void Committer::submit_appends() {
 // An append that goes out ahead of its barrier is one more job and answers nobody; one large enough to be worth writing meanwhile
 // is.
 bool Committer::waits_for_its_barrier(const Log& log) const {
-  return log.wants && !log.reports_writes && log.appended - log.submitted < kEarlyAppendBytes;
+  return log.wish != Wish::none && !log.reports_writes && log.appended - log.submitted < kEarlyAppendBytes;
 }
 
-void Committer::open(Log& log) {
-  if (handles_ >= handles_max_) evict_handle();
-  log.opening = true;
-  ++handles_;
-  log.handle_op.done = &Committer::on_opened;
-  log.handle_op.self = &log;
-  host_.disk.open(log.handle_op, log.path, io::OpenMode::append);
-}
-
-void Committer::on_opened(io::Op& op) noexcept {
+void Committer::on_handle(io::Op& op) noexcept {
   Log& log = *static_cast<Log*>(op.self);
   Committer& c = *log.committer;
-  log.opening = false;
-  if (op.error) {
-    --c.handles_;
-    if (op.error.code == io::Errc::no_handles) {
-      RQ_SOMETIMES(true, "committer: out of file handles, evict and retry");
-      c.evict_handle();
-      c.retry_opens_ = true;
-    } else {
-      c.fail(log.path, op.error);
-    }
-  } else {
-    log.file = op.file();
-    c.list_if_idle(log);
-  }
+  const WriteHandles::Outcome outcome = c.handles_.complete(log.handle);
+  if (outcome == WriteHandles::Outcome::retry) c.retry_opens_ = true;
+  if (outcome == WriteHandles::Outcome::failed) c.fail(log.path, op.error);
+  c.release_if_idle(log);
   c.drop_if_done(log);
 }
 
-void Committer::unlist(Log& log) {
-  if (!std::exchange(log.listed, false)) return;
-  (log.older == nullptr ? oldest_ : log.older->newer) = log.newer;
-  (log.newer == nullptr ? newest_ : log.newer->older) = log.older;
-}
-
-void Committer::list_if_idle(Log& log) {
-  if (log.listed || log.file == io::FileId::none || log.closing || log.dirty || !idle(log.id)) return;
-  if (has_unsynced_entries(log)) return;
-  log.listed = true;
-  log.older = newest_;
-  log.newer = nullptr;
-  (newest_ == nullptr ? oldest_ : newest_->newer) = &log;
-  newest_ = &log;
-}
-
-void Committer::evict_handle() {
-  if (oldest_ == nullptr) return;
-  RQ_SOMETIMES(true, "committer: an idle write handle is closed to make room");
-  close_handle(*oldest_);
-}
-
-void Committer::close_handle(Log& log) {
-  unlist(log);
-  log.closing = true;
-  log.handle_op.done = &Committer::on_closed;
-  log.handle_op.self = &log;
-  host_.disk.close(log.handle_op, log.file);
-}
-
-void Committer::on_closed(io::Op& op) noexcept {
-  Log& log = *static_cast<Log*>(op.self);
-  Committer& c = *log.committer;
-  log.closing = false;
-  log.file = io::FileId::none;
-  --c.handles_;
-  if (op.error && op.error.code != io::Errc::cancelled) c.fail(log.path, op.error);
-  c.drop_if_done(log);
+void Committer::release_if_idle(Log& log) {
+  if (!log.dirty && idle(log.id) && !has_unsynced_entries(log)) handles_.mark_idle(log.handle);
 }
 
 void Committer::drop_if_done(Log& log) {
-  if (!log.retired || !log.used || log.in_flight > 0 || log.in_barrier || log.opening || log.closing || log.mending ||
-      log.syncing)
-    return;
+  if (log.life != Life::ending || log.in_flight > 0 || log.in_barrier || log.syncing || log.space == Space::cutting_back) return;
+  if (log.handle.state() == WriteHandles::State::opening || log.handle.state() == WriteHandles::State::closing) return;
   note_synced(log);  // Nobody needs what the journal has of it.
-  if (std::exchange(log.no_space, false)) {
-    reserve_->forget(log.space);
+  if (std::exchange(log.space, Space::enough) != Space::enough) {
+    reserve_->forget(log.space_request);
     log.again = {};
   }
-  if (log.file != io::FileId::none) return close_handle(log);
-  if (log.dirty || log.wants) return;  // still named in a list; dropped when that is walked
-  log.used = false;
+  if (log.handle.is_open()) return handles_.close(log.handle);
+  if (log.dirty || log.wish != Wish::none) return;  // A list still names it, and it is dropped when that list is walked.
+  log.life = Life::free;
   log.pieces = {};
   log.path.clear();
   free_.push_back(log.id);
 }
 
 void Committer::submit(Log& log) {
+  RQ_CHECK(log.handle.is_open() && !log.lacks_space());
   AppendJob* job;
   if (!free_append_jobs_.empty()) {
     job = free_append_jobs_.back();
@@ -273,7 +224,7 @@ void Committer::submit(Log& log) {
   ++log.in_flight;
   ++appends_;
   appended_bytes_ += job->bytes;
-  host_.disk.append(job->op, log.file, job->bufs);
+  host_.disk.append(job->op, log.handle.file(), job->bufs);
 }
 
 void Committer::on_appended(io::Op& op) noexcept {
@@ -281,7 +232,7 @@ void Committer::on_appended(io::Op& op) noexcept {
   Committer& c = *job.committer;
   Log& log = c.logs_[job.log];
   --log.in_flight;
-  if (log.no_space || (op.error.code == io::Errc::no_space && c.may_wait_for_space(log))) {
+  if (log.lacks_space() || (op.error.code == io::Errc::no_space && c.may_wait_for_space(log))) {
     c.set_aside(log, job);
     return;
   }
@@ -293,45 +244,44 @@ void Committer::on_appended(io::Op& op) noexcept {
     c.locate_fault(log.path, log.written + op.value);
   }
   log.written += op.value;  // appends to one file take effect in order
-  if (log.reports_writes && !log.retired && !c.fault_) c.advances_.push_back({log.id, log.owner, log.sub, log.role});
+  if (log.reports_writes && log.life == Life::active && !c.fault_) c.advances_.push_back({log.id, log.owner, log.sub, log.role});
   job.pieces.clear();
   c.free_append_jobs_.push_back(&job);
-  c.list_if_idle(log);
+  c.release_if_idle(log);
   c.drop_if_done(log);
 }
 
 bool Committer::may_wait_for_space(const Log& log) const {
-  return reserve_ != nullptr && !fault_ && !log.retired && (log.role == Role::wal || log.written < log.room_until);
+  return reserve_ != nullptr && !fault_ && log.life == Life::active && (log.role == Role::wal || log.written < log.room_until);
 }
 
 // I5. What was submitted behind a failed append has failed as well.
 void Committer::set_aside(Log& log, AppendJob& job) {
   RQ_SOMETIMES(true, "committer: an append finds no space and waits for some");
-  log.no_space = true;
+  log.space = Space::lacking;
   log.again.insert(log.again.end(), std::make_move_iterator(job.pieces.begin()), std::make_move_iterator(job.pieces.end()));
   job.pieces.clear();
   free_append_jobs_.push_back(&job);
-  if (log.retired) return drop_if_done(log);
+  if (log.life != Life::active) return drop_if_done(log);
   cut_back(log);
 }
 
 // The file is cut back first, so that nothing comes between what is given and the append that needs it.
 void Committer::cut_back(Log& log) {
   if (log.in_flight > 0 || log.in_barrier || log.syncing) return;
-  log.mending = true;
-  log.handle_op.done = &Committer::on_cut_back;
-  log.handle_op.self = &log;
-  host_.disk.truncate(log.handle_op, log.file, log.written);
+  RQ_VERIFY(log.space == Space::lacking);
+  log.space = Space::cutting_back;
+  host_.disk.truncate(log.cut_op, log.handle.file(), log.written);
 }
 
 void Committer::on_cut_back(io::Op& op) noexcept {
   Log& log = *static_cast<Log*>(op.self);
   Committer& c = *log.committer;
-  log.mending = false;
+  log.space = Space::asking;
   if (op.error) c.fail(log.path, op.error);
-  if (log.retired) return c.drop_if_done(log);
+  if (log.life != Life::active) return c.drop_if_done(log);
   if (!c.fault_) c.note_synced(log);  // A truncation syncs what it keeps.
-  if (!c.fault_) c.reserve_->ask(log.space, log.submitted - log.written, log.file);
+  if (!c.fault_) c.reserve_->ask(log.space_request, log.submitted - log.written, log.handle.file());
 }
 
 void Committer::on_space(void* self, bool given) {
@@ -343,7 +293,8 @@ void Committer::on_space(void* self, bool given) {
 }
 
 void Committer::repeat_appends(Log& log) {
-  log.no_space = false;
+  RQ_VERIFY(log.space == Space::asking);
+  log.space = Space::enough;
   log.submitted = log.written;
   log.covered = log.durable;
   log.again.insert(log.again.end(), std::make_move_iterator(log.pieces.begin()), std::make_move_iterator(log.pieces.end()));

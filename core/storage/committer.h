@@ -36,6 +36,7 @@
 #include "core/storage/script.h"
 #include "core/storage/space_reserve.h"
 #include "core/storage/types.h"
+#include "core/storage/write_handles.h"
 
 namespace rq::storage {
 
@@ -83,7 +84,7 @@ class Committer {
   bool idle(LogId log) const;  // everything appended is durable, nothing in flight
   bool all_idle() const;
   // None unless open. It stays open while the log is not idle, and for a call that is submitted at once.
-  io::FileId handle(LogId log) const { return logs_[log].closing ? io::FileId::none : logs_[log].file; }
+  io::FileId handle(LogId log) const { return logs_[log].handle.file(); }
   const std::string& path(LogId log) const { return logs_[log].path; }
 
   // Publish requests that were appended since the last call: they let a held barrier start early.
@@ -133,13 +134,37 @@ class Committer {
   struct Group;
   struct Journaling;
   static constexpr std::uint64_t kNoCopy = UINT64_MAX;
+  enum class Life : std::uint8_t {
+    free,    // Its id is in `free_`.
+    active,  // from add() to close()
+    ending,  // It is freed once nothing is in flight and no list names it.
+  };
+  // Whether somebody wants a barrier that has not started.
+  enum class Wish : std::uint8_t {
+    none,
+    waiting,  // It is in `waiting_`.
+    parked,   // Its barrier is not due, so it is in `parked_` instead of `waiting_` and `dirty_`.
+  };
+  // I5: a failed append leads through `lacking`, `cutting_back` and `asking` back to `enough`.
+  enum class Space : std::uint8_t {
+    enough,
+    lacking,       // The calls that are in flight must end first.
+    cutting_back,  // The file is being truncated to `written`.
+    asking,        // The reserve has not answered yet.
+  };
   struct Log {
+    bool lacks_space() const { return space != Space::enough; }
+
     std::string path;
-    io::FileId file = io::FileId::none;
     Role role = Role::segment;
-    bool used = false, opening = false, closing = false, dirty = false, wants = false, in_barrier = false, retired = false;
+    Life life = Life::free;
+    Wish wish = Wish::none;
+    Space space = Space::enough;
     bool reports_writes = false;
-    bool parked = false;          // It is dirty and wants a barrier, but is in neither of those lists.
+    // These three are independent: a log can take appends during a barrier and during a background sync.
+    bool dirty = false;  // It has queued pieces.
+    bool in_barrier = false;
+    bool syncing = false;
     std::uint32_t in_flight = 0;  // appends
     std::uint64_t appended = 0;   // queued and submitted
     std::uint64_t submitted = 0;
@@ -147,32 +172,28 @@ class Committer {
     std::uint64_t covered = 0;  // by a started or completed barrier
     std::uint64_t durable = 0;
     std::uint64_t wanted = 0;   // highest offset somebody waits for
-    Instant not_before;         // of the next barrier, while `wants`
+    Instant not_before;         // of the next barrier, while there is a wish
     Instant patient_until;      // likewise
     std::vector<Slice> pieces;  // queued
     // I5: from the first failed append until it is repeated.
-    bool no_space = false, mending = false;  // mending: it is being cut back
     std::vector<Slice> again;
     std::uint64_t room_until = 0;  // of a segment
-    SpaceReserve::Request space;
+    SpaceReserve::Request space_request;
+    io::Op cut_op;
     // For the journal: what was appended from `copy_from` on, which is of use only while that equals `covered`.
     std::vector<Slice> copy;
     std::uint64_t copy_from = 0;
     Sequence last_entry = 0;  // the newest group that has bytes of it; 0 once it is retired
-    bool syncing = false;     // in the background
     Retirement* retirement = nullptr;
     std::uint64_t owner = 0;
     std::uint64_t sub = 0;
-    bool listed = false;  // among the idle handles
-    Log *older = nullptr, *newer = nullptr;
-    io::Op handle_op;  // open and close
+    WriteHandles::Handle handle;
     Committer* committer = nullptr;
     LogId id = 0;
   };
 
   void submit_appends();
   bool waits_for_its_barrier(const Log& log) const;
-  void open(Log& log);
   void submit(Log& log);
   bool may_start(const Log& log, Now now) const;
   void enter_barrier(Log& log);
@@ -185,10 +206,8 @@ class Committer {
   void park_held_logs();
   void unpark_due_logs();
   void unpark(Log& log);
-  void evict_handle();
-  void close_handle(Log& log);
-  void list_if_idle(Log& log);
-  void unlist(Log& log);
+  void wait_for_barrier(Log& log);
+  void release_if_idle(Log& log);  // Its handle may then be closed to make room.
   void drop_if_done(Log& log);
   void fail(const std::string& path, const io::Error& error);
   void locate_fault(const std::string& path, std::uint64_t offset);  // one of that file concerns what stands from there on
@@ -198,8 +217,7 @@ class Committer {
   void repeat_appends(Log& log);
   static void on_space(void* self, bool given);
   static void on_cut_back(io::Op& op) noexcept;
-  static void on_opened(io::Op& op) noexcept;
-  static void on_closed(io::Op& op) noexcept;
+  static void on_handle(io::Op& op) noexcept;
   static void on_appended(io::Op& op) noexcept;
   static void on_barrier(io::Op& op) noexcept;
 
@@ -219,15 +237,18 @@ class Committer {
   void move_journal_start();
   Instant next_background_sync() const;
 
+  // committer_invariants.cc
+  void check_log(const Log& log) const;
+  void check_lists() const;
+  void check_barriers() const;
+  void check_journal() const;
+
   io::Host& host_;
   std::unique_ptr<Journaling> journaling_;
   bool own_files_ = false;
   SpaceReserve* reserve_;
-  std::size_t handles_max_;
-  std::size_t handles_ = 0;
+  WriteHandles handles_;
   std::deque<Log> logs_;
-  Log *oldest_ = nullptr,
-      *newest_ = nullptr;  // with an idle handle, one that may be closed, in the order in which they became so
   std::vector<LogId> free_;
   std::vector<LogId> dirty_;    // have queued pieces
   std::vector<LogId> waiting_;  // want a barrier

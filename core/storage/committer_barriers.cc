@@ -7,48 +7,47 @@
 namespace rq::storage {
 
 bool Committer::may_start(const Log& log, Now now) const {
-  return !log.in_barrier && log.file != io::FileId::none && !log.closing && !log.no_space && now.mono >= log.not_before;
+  return !log.in_barrier && log.handle.is_open() && !log.lacks_space() && now.mono >= log.not_before;
 }
 
 void Committer::enter_barrier(Log& log) {
+  RQ_CHECK(log.wish == Wish::waiting && !log.in_barrier);  // I2
   if (log.dirty) submit(log);
-  log.wants = false;
+  log.wish = Wish::none;
   log.in_barrier = true;
   log.covered = log.copy_from = log.submitted;
   log.copy.clear();
 }
 
 void Committer::leave_barrier(Log& log, std::optional<std::uint64_t> durable) {
+  RQ_CHECK(log.in_barrier);
   log.in_barrier = false;
-  if (!fault_ && !log.retired) {
+  if (!fault_ && log.life == Life::active) {
     if (durable) {
       log.durable = *durable;
       advances_.push_back({log.id, log.owner, log.sub, log.role});
     } else {
       log.covered = log.durable;
     }
-    if (log.wanted > log.durable && !log.wants) {
-      log.wants = true;
-      waiting_.push_back(log.id);
-    }
-    if (log.no_space) cut_back(log);
+    wait_for_barrier(log);
+    if (log.lacks_space()) cut_back(log);
   }
-  list_if_idle(log);
+  release_if_idle(log);
   drop_if_done(log);
 }
 
 void Committer::start_barriers(Role role, Now now) {
   const auto concerned = [&](LogId id) {
     const Log& log = logs_[id];
-    return log.role == role && (log.retired || log.durable >= log.wanted || !takes_journal(log));
+    return log.role == role && (log.life != Life::active || log.durable >= log.wanted || !takes_journal(log));
   };
   if (std::ranges::none_of(waiting_, concerned)) return;
   std::vector<LogId> keep, small, large;
   std::uint64_t small_bytes = 0;
   for (LogId id : waiting_) {
     Log& log = logs_[id];
-    if (!log.used || log.retired || log.durable >= log.wanted) {
-      log.wants = false;
+    if (log.life != Life::active || log.durable >= log.wanted) {
+      log.wish = Wish::none;
       drop_if_done(log);
       continue;
     }
@@ -109,7 +108,7 @@ void Committer::start_barrier(const std::vector<LogId>& logs, bool with_large, N
     Log& log = logs_[id];
     enter_barrier(log);
     job->parts.push_back({id, log.submitted});
-    files.push_back({log.file, io::Durability::data});
+    files.push_back({log.handle.file(), io::Durability::data});
   }
   if (journaling_) journaling_->metrics.own_file_syncs += logs.size();
   ++running_barriers_;
@@ -137,7 +136,7 @@ void Committer::on_barrier(io::Op& op) noexcept {
   const std::uint64_t took_us = c.note_end(job.started);
   const bool again =
       op.error.code == io::Errc::no_space &&
-      std::any_of(job.parts.begin(), job.parts.end(), [&c](const auto& part) { return c.logs_[part.log].no_space; });
+      std::any_of(job.parts.begin(), job.parts.end(), [&c](const auto& part) { return c.logs_[part.log].lacks_space(); });
   if (op.error && !again) {
     const Log& first = c.logs_[job.parts.front().log];
     c.fail(first.path, op.error);
@@ -157,10 +156,10 @@ void Committer::on_barrier(io::Op& op) noexcept {
 void Committer::park_held_logs() {
   std::erase_if(waiting_, [this](LogId id) {
     Log& log = logs_[id];
-    if (log.not_before <= now_ || !log.dirty || log.retired || log.file == io::FileId::none || log.closing ||
+    if (log.not_before <= now_ || !log.dirty || log.life != Life::active || !log.handle.is_open() ||
         log.durable != log.submitted || !takes_journal(log))
       return false;
-    log.parked = true;
+    log.wish = Wish::parked;
     parked_.push({log.not_before, id});
     return true;
   });
@@ -169,14 +168,15 @@ void Committer::park_held_logs() {
 void Committer::unpark_due_logs() {
   for (; !parked_.empty(); parked_.pop()) {
     Log& log = logs_[parked_.top().log];
-    if (!log.parked || log.not_before != parked_.top().until) continue;
+    if (log.wish != Wish::parked || log.not_before != parked_.top().until) continue;
     if (log.not_before > now_) return;
     unpark(log);
   }
 }
 
 void Committer::unpark(Log& log) {
-  if (!std::exchange(log.parked, false)) return;
+  if (log.wish != Wish::parked) return;
+  log.wish = Wish::waiting;
   waiting_.push_back(log.id);
   dirty_.push_back(log.id);
 }
@@ -198,24 +198,6 @@ Instant Committer::next_deadline() const {
     if (!log.in_barrier && start > now_) next = std::min(next, start);
   }
   return next;
-}
-
-void Committer::check_invariants() const {
-  for (const Log& log : logs_)
-    if (log.used) RQ_CHECK(log.durable <= log.covered && log.covered <= log.submitted && log.submitted <= log.appended);  // I1
-  std::size_t running = 0;
-  std::vector<LogId> covered;
-  for (const auto& job : barrier_jobs_) {
-    if (!job->running) continue;
-    ++running;
-    for (const BarrierJob::Part& part : job->parts) covered.push_back(part.log);
-    for (const auto& other : barrier_jobs_)
-      if (other != job && other->running && other->role == job->role && !job->may_overlap && other->started <= job->started)
-        RQ_CHECK(job->started - other->started >= kNextBarrierAfterNs);  // I2
-  }
-  RQ_CHECK(running == running_barriers_ && running <= kBarriersMax);
-  std::sort(covered.begin(), covered.end());
-  RQ_CHECK(std::adjacent_find(covered.begin(), covered.end()) == covered.end());
 }
 
 }  // namespace rq::storage

@@ -82,7 +82,7 @@ void Committer::assess_journal(Now now) {
   j.has_room = j.journal.is_open() && j.journal.free_blocks() >= (gathering ? 2 : 1) * j.group_blocks_max;
   RQ_SOMETIMES(j.journal.is_open() && !j.has_room, "journal: it is full, and commits sync their own files");
   j.takes_commits = j.has_room && !own_files_ && needed <= space;
-  j.takes_new_files = j.unsynced.size() + j.syncing.size() < handles_max_ - handles_max_ / 4 && !retry_opens_;
+  j.takes_new_files = j.unsynced.size() + j.syncing.size() < handles_.limit() - handles_.limit() / 4 && !retry_opens_;
   const bool paced = j.takes_commits && j.takes_new_files;
   j.room = paced ? std::min(j.journal.blocks() - 2 * j.group_blocks_max, space / kJournalBlockBytes) : 0;
 }
@@ -112,7 +112,7 @@ void Committer::start_group(Now now) {
     group.retirements.push_back(id);
   }
   const auto may_join = [&](const Log& log) {
-    return !log.retired && log.durable < log.wanted && may_start(log, now) && takes_journal(log);
+    return log.life == Life::active && log.durable < log.wanted && may_start(log, now) && takes_journal(log);
   };
   const auto starts_one = [&](LogId id) { return now.mono >= logs_[id].patient_until && may_join(logs_[id]); };
   if (bytes == 0 && std::ranges::none_of(waiting_, starts_one)) return;
@@ -135,13 +135,13 @@ void Committer::write_group(Now now) {
   if (j.groups.empty() || j.groups.back().end != 0) return;
   Group& group = j.groups.back();
   const auto written = [&](const Group::Part& part) { return logs_[part.log].written >= part.covered; };
-  const auto ended = [&](const Group::Part& part) { return written(part) || logs_[part.log].no_space; };
+  const auto ended = [&](const Group::Part& part) { return written(part) || logs_[part.log].lacks_space(); };
   if (!std::ranges::all_of(group.parts, ended)) return;
   JournalGroup& encoded = j.journal.begin_group();
   const Sequence sequence = j.journal.head();
   std::erase_if(group.parts, [&](const Group::Part& part) {
     Log& log = logs_[part.log];
-    if (!written(part) || log.retired) {  // I4
+    if (!written(part) || log.life != Life::active) {  // I4
       leave_barrier(log, std::nullopt);
       return true;
     }
@@ -227,10 +227,10 @@ void Committer::sync_in_background(Now now) {
   std::vector<io::BarrierFile> files;
   for (const LogId id : due) {
     Log& log = logs_[id];
-    if (log.no_space) continue;  // Cutting it back syncs it.
+    if (log.lacks_space()) continue;  // Cutting it back syncs it.
     log.syncing = true;
     j.syncing.push_back(j.unsynced.take(id));
-    files.push_back({log.file, io::Durability::data});
+    files.push_back({log.handle.file(), io::Durability::data});
   }
   if (files.empty()) return;
   j.metrics.file_syncs += files.size();
@@ -239,8 +239,9 @@ void Committer::sync_in_background(Now now) {
 
 void Committer::on_synced(io::Op& op) {
   Journaling& j = *journaling_;
-  const bool again = op.error.code == io::Errc::no_space &&
-                     std::ranges::any_of(j.syncing, [this](const UnsyncedFiles::File& file) { return logs_[file.id].no_space; });
+  const bool again =
+      op.error.code == io::Errc::no_space &&
+      std::ranges::any_of(j.syncing, [this](const UnsyncedFiles::File& file) { return logs_[file.id].lacks_space(); });
   if (op.error && !again) {
     fail(logs_[j.syncing.front().id].path, op.error);
     fault_->what += " (the background sync of " + std::to_string(j.syncing.size()) + " files)";
@@ -249,8 +250,8 @@ void Committer::on_synced(io::Op& op) {
     Log& log = logs_[file.id];
     log.syncing = false;
     if (again) j.unsynced.add(file);
-    if (log.no_space && !log.retired && !fault_) cut_back(log);
-    list_if_idle(log);
+    if (log.lacks_space() && log.life == Life::active && !fault_) cut_back(log);
+    release_if_idle(log);
     drop_if_done(log);
   }
 }
