@@ -1,7 +1,7 @@
 """The repository explains itself: docs/contributing/rules.md has a row for each rule that the code names, and nobody refers to what is not here.
 
 A comment states the rule or its reason, or names a file of this repository. An RFC's section is fine, and so are the labels of cases
-(cases.txt) and the invariants (`I1`) of a file.
+(`CTL-08`) and the invariants (`I1`) of a file.
 """
 import pathlib, re
 
@@ -14,7 +14,7 @@ DATA = ("tests/fixtures/v7/", "fuzz/corpus/")
 TEXT = CPP | {".py", ".go", ".js", ".java", ".sh", ".hpp", ".html", ".md", ".toml", ".txt", ".yaml", ".yml", ".json", ".cmake", ".plan", ".service", ""}
 PAGES = re.compile(r"(?<!\w)(?:[Pp]ages?|[Cc]hapters?) \d+\b|(?<!\w)(?:[Ss]ections?|§) ?\d+(?:\.\d+)*")
 OF_AN_RFC = re.compile(r"RFC \d+,? (?:[Ss]ections?) [\d.]+(?:(?:,| and| to) [\d.]+)*")
-# Ids with a list of their own elsewhere. The letters of cases (cases.txt) are others.
+# Ids with a list of their own elsewhere. The labels of test cases have other letters.
 IDS = re.compile(r"(?<![\w-])[DIOV]-\d{1,3}[a-z]?(?![\w-])")
 
 FILES = re.compile(r"(?<![\w./<$}-])(?:core|io|sim|services|ledger|bench|fuzz|tests|docs|scripts)/[\w./-]*\w")
