@@ -149,9 +149,9 @@ K8S_ACCEPTANCE = (
     Stage("acceptance", Load.WAITS,
           ("K8S_CLUSTER=2 scripts/k8s-multi-acceptance --part incidents", "K8S_CLUSTER=2 IPV6=1 HELM=helm4 scripts/k8s-acceptance"),
           needs="nodes prometheus"),
-    Stage("k8s-secure", Load.WAITS, ("HELM=helm4 scripts/k8s-secure-acceptance",), after=("k8s-multi", "kubernetes"), needs="nodes"),
-    Stage("k8s-declared", Load.WAITS, ("scripts/k8s-declared-acceptance",), after=("k8s-secure", "k8s-multi", "kubernetes"), needs="nodes"),
-    Stage("k8s-upgrade", Load.WAITS, ("scripts/k8s-upgrade-acceptance",), after=("k8s-declared", "k8s-secure", "k8s-multi", "kubernetes"),
+    Stage("k8s-secure", Load.WAITS, ("HELM=helm4 scripts/k8s-acceptance secure",), after=("k8s-multi", "kubernetes"), needs="nodes"),
+    Stage("k8s-declared", Load.WAITS, ("scripts/k8s-acceptance declared",), after=("k8s-secure", "k8s-multi", "kubernetes"), needs="nodes"),
+    Stage("k8s-upgrade", Load.WAITS, ("scripts/k8s-acceptance upgrade",), after=("k8s-declared", "k8s-secure", "k8s-multi", "kubernetes"),
           needs="nodes"),
 )
 
@@ -160,4 +160,4 @@ KODO = Stage("kodo", Load.WAITS,
               f"{DEV}/rustqueue-sim --operator --seed $(commit_seed) --seconds 300 --set kodo=1"),
              prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-sim", needs="go")
 KODO_REPLAY = Stage("kodo-replay", Load.WAITS, ("scripts/kodo-replay",), after=("kodo",), needs="go")
-KODO_K8S = Stage("kodo-k8s", Load.WAITS, ("K8S_CLUSTER=2 scripts/k8s-kodo-acceptance",), after=("acceptance",), needs="nodes")
+KODO_K8S = Stage("kodo-k8s", Load.WAITS, ("K8S_CLUSTER=2 scripts/k8s-acceptance kodo",), after=("acceptance",), needs="nodes")
