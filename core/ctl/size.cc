@@ -4,36 +4,19 @@
 #include <utility>
 
 #include "core/base/text.h"
+#include "core/kube/quantity.h"
 
 namespace rq::ctl {
 namespace {
-
-constexpr std::string_view kUnits = "KMGTPE";
 
 std::size_t end_of_number(std::string_view text) { return std::min(text.find_first_not_of("0123456789."), text.size()); }
 
 }  // namespace
 
 std::optional<double> size_in_bytes(std::string_view size) {
-  const std::string_view number = size.substr(0, end_of_number(size)), unit = size.substr(number.size());
-  if (number.empty() || number.front() == '.' || number.back() == '.') return std::nullopt;
-  double value = 0, parts = 1;
-  bool behind_point = false;
-  for (const char c : number) {
-    if (c == '.') {
-      if (std::exchange(behind_point, true)) return std::nullopt;
-      continue;
-    }
-    value = value * 10 + (c - '0');
-    if (behind_point) parts *= 10;
-  }
-  value /= parts;
-  if (unit.empty()) return value;
-  const std::size_t power = kUnits.find(unit[0]);
-  const bool binary = unit.substr(1) == "i";
-  if (power == kUnits.npos || (unit.size() > 1 && !binary)) return std::nullopt;
-  for (std::size_t i = 0; i <= power; ++i) value *= binary ? 1024 : 1000;
-  return value;
+  const std::string_view number = size.substr(0, end_of_number(size));
+  if (number.starts_with('.') || number.ends_with('.') || size.ends_with('k')) return std::nullopt;
+  return kube::approximate_bytes(size);
 }
 
 std::optional<std::string> read_size(std::string_view text) {

@@ -1,4 +1,4 @@
-// Amounts of storage as Kubernetes writes them: 500Gi, 1.5Ti, 100G.
+// Turns a size that a person typed into the spelling of Kubernetes: 500Gi, 1.5Ti, 100G.
 #pragma once
 
 #include <optional>

@@ -6,8 +6,8 @@
 #include <optional>
 
 #include "core/base/text.h"
+#include "core/kube/quantity.h"
 #include "core/operator/json_text.h"
-#include "core/operator/quantity.h"
 #include "core/operator/validation.h"
 
 namespace rq::op {
@@ -99,16 +99,16 @@ std::string defect_of_template(std::string_view component, const PodSettings& se
                                   fmt::format("podTemplate.{}.resources.limits.{}", component, name), amount("limits", name),
                                   least, read});
   };
-  const std::string memory = defect("memory", least_memory, storage_bytes);
-  return memory.empty() ? defect("cpu", "1", cpu_of) : memory;
+  const std::string memory = defect("memory", least_memory, kube::storage_bytes);
+  return memory.empty() ? defect("cpu", "1", kube::cpu_of) : memory;
 }
 
 std::string defect_of_kodo_resources(const Spec& spec) {
   for (std::string defect :
        {defect_of_reservation({"brokerResources.memoryRequest", spec.memory_request, "brokerResources.memoryLimit",
-                               spec.memory_limit.value_or(""), "2Gi", storage_bytes}),
+                               spec.memory_limit.value_or(""), "2Gi", kube::storage_bytes}),
         defect_of_reservation({"brokerResources.cpuRequest", spec.cpu_request, "brokerResources.cpuLimit",
-                               spec.cpu_limit.value_or(""), "1", cpu_of}),
+                               spec.cpu_limit.value_or(""), "1", kube::cpu_of}),
         defect_of_template("broker", spec.broker, "2Gi"), defect_of_template("gateway", spec.gateway, "768Mi")})
     if (!defect.empty()) return defect;
   return {};

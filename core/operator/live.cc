@@ -4,7 +4,7 @@
 #include <boost/json/serialize.hpp>
 
 #include "core/base/fingerprint.h"
-#include "core/operator/quantity.h"
+#include "core/kube/quantity.h"
 
 namespace rq::op {
 namespace {
@@ -45,8 +45,8 @@ bool covers(const Json& live, const Json& wanted) {
   }
   if (live == wanted || !live.is_string()) return live == wanted;
   // A quantity comes back as text in its canonical form, even if it was written as a number.
-  if (wanted.is_int64()) return same_amount(kube::text_at(live, {}), std::to_string(wanted.get_int64()));
-  return same_amount(kube::text_at(live, {}), kube::text_at(wanted, {}));
+  if (wanted.is_int64()) return kube::same_amount(kube::text_at(live, {}), std::to_string(wanted.get_int64()));
+  return kube::same_amount(kube::text_at(live, {}), kube::text_at(wanted, {}));
 }
 
 void sign(Object& wanted) {

@@ -6,8 +6,8 @@
 
 #include "core/base/text.h"
 #include "core/base/utc.h"
+#include "core/kube/quantity.h"
 #include "core/operator/names.h"
-#include "core/operator/quantity.h"
 
 namespace rq::op {
 namespace {
@@ -141,8 +141,8 @@ Claim claim_of(const Json& object) {
   out.name = kube::name_of(object);
   out.ordinal = ordinal_of(out.name);
   out.storage_class = string_at(object, {"spec", "storageClassName"});
-  out.requested = storage_bytes(kube::text_at(object, {"spec", "resources", "requests", "storage"})).value_or(0);
-  out.capacity = storage_bytes(kube::text_at(object, {"status", "capacity", "storage"})).value_or(0);
+  out.requested = kube::storage_bytes(kube::text_at(object, {"spec", "resources", "requests", "storage"})).value_or(0);
+  out.capacity = kube::storage_bytes(kube::text_at(object, {"status", "capacity", "storage"})).value_or(0);
   out.volume = string_at(object, {"spec", "volumeName"});
   out.terminating = kube::find(object, {"metadata", "deletionTimestamp"}) != nullptr;
   for (const Json& condition : kube::list_at(object, {"status", "conditions"})) {
@@ -153,7 +153,7 @@ Claim claim_of(const Json& object) {
   }
   // The verdict is about the size that the driver last tried, which a lowered request has not reached yet.
   const std::string_view verdict = kube::text_at(object, {"status", "allocatedResourceStatuses", "storage"});
-  const auto tried = storage_bytes(kube::text_at(object, {"status", "allocatedResources", "storage"}));
+  const auto tried = kube::storage_bytes(kube::text_at(object, {"status", "allocatedResources", "storage"}));
   out.resize_failed =
       (verdict.ends_with("Infeasible") || verdict.ends_with("Failed")) && tried.value_or(out.requested) == out.requested;
   if (out.resize_failed && out.resize_error.empty()) out.resize_error = verdict;

@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/kube/quantity.h"
 #include "core/operator/pass.h"
-#include "core/operator/quantity.h"
 #include "core/operator/validation.h"
 
 namespace rq::op {
@@ -177,7 +177,7 @@ void Pass::warn_of_memory() {
   const std::int64_t generation = kube::number_at(seen_.queue, {"metadata", "generation"}).value_or(0);
   if (!report_.phase || (was_ != nullptr && kube::number_at(*was_, {"observedGeneration"}) == generation)) return;
   const std::string limit = memory_limit_of(blueprint_.spec);
-  const auto bytes = storage_bytes(limit);
+  const auto bytes = kube::storage_bytes(limit);
   const std::int64_t needed = memory_bytes_of(blueprint_.spec);
   if (!bytes || *bytes >= static_cast<std::uint64_t>(needed)) return;
   plan_.events.push_back(

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "core/base/text.h"
-#include "core/operator/quantity.h"
+#include "core/kube/quantity.h"
 
 namespace rq::op {
 namespace {
@@ -45,7 +45,7 @@ std::string defect_of_size(const Spec& spec) {
 
 std::string defect_of_storage(const Spec& spec) {
   if (spec.storage_size.empty()) return "spec.storageSize is blank: it must be a size, such as 100Gi";
-  if (storage_bytes(spec.storage_size).value_or(0) == 0)
+  if (kube::storage_bytes(spec.storage_size).value_or(0) == 0)
     return fmt::format("spec.storageSize is \"{}\": it must be a number with Ki, Mi, Gi, Ti or Pi, such as 100Gi",
                        spec.storage_size);
   if (std::string defect = outside("storageFeatureLevel", spec.feature_level, 1); !defect.empty()) return defect;
@@ -199,10 +199,10 @@ std::string defect_of_resources(const Spec& spec) {
     return fmt::format("spec.brokerResources.{} is \"{}\": it must be a quantity, such as {}", name, text, such);
   };
   return first_of(std::array{
-      defect("cpuRequest", spec.cpu_request, cpu_of, "100m or 2"),
-      defect("memoryRequest", spec.memory_request, storage_bytes, "256Mi or 2Gi"),
-      spec.cpu_limit ? defect("cpuLimit", *spec.cpu_limit, cpu_of, "100m or 2") : std::string(),
-      spec.memory_limit ? defect("memoryLimit", *spec.memory_limit, storage_bytes, "256Mi or 2Gi") : std::string(),
+      defect("cpuRequest", spec.cpu_request, kube::cpu_of, "100m or 2"),
+      defect("memoryRequest", spec.memory_request, kube::storage_bytes, "256Mi or 2Gi"),
+      spec.cpu_limit ? defect("cpuLimit", *spec.cpu_limit, kube::cpu_of, "100m or 2") : std::string(),
+      spec.memory_limit ? defect("memoryLimit", *spec.memory_limit, kube::storage_bytes, "256Mi or 2Gi") : std::string(),
   });
 }
 
@@ -248,7 +248,7 @@ std::string defect_of_name(std::string_view queue) {
 }
 
 std::string defect_of_reserve(const Spec& spec) {
-  const std::uint64_t size = storage_bytes(spec.storage_size).value_or(0);
+  const std::uint64_t size = kube::storage_bytes(spec.storage_size).value_or(0);
   if (std::cmp_less(spec.min_free_bytes, size)) return {};
   return fmt::format(
       "spec.minFreeBytes is {} and spec.storageSize {}: a Broker would never have that much free, and would refuse "

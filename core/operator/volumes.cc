@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/kube/quantity.h"
 #include "core/operator/preflight.h"
-#include "core/operator/quantity.h"
 
 namespace rq::op {
 namespace {
@@ -108,7 +108,7 @@ VolumesVerdict judge_volumes(const Blueprint& blueprint, const Observation& seen
                     spec.storage_class, names_of_classes(seen));
     return out;
   }
-  const std::uint64_t wanted = storage_bytes(spec.storage_size).value_or(0);
+  const std::uint64_t wanted = kube::storage_bytes(spec.storage_size).value_or(0);
   std::vector<const Claim*> in_use;
   for (const Claim& claim : seen.claims) {
     if (!claim.ordinal || *claim.ordinal < desired) {

@@ -1,6 +1,7 @@
 // Commands that read or change the RustQueue object.
 #include <functional>
 
+#include "core/ctl/size.h"
 #include "tests/ctl/cluster.h"
 
 namespace rq::ctl::test {
@@ -100,12 +101,19 @@ TEST_F(Objects, StorageTakesTheSizeAndSaysWhereElseItStands) {
   EXPECT_EQ(run_words({"storage", " 1.5 tib\n"}).status, 0);
   EXPECT_EQ(kube::text_at(queue(), {"spec", "storageSize"}), "1.5Ti");
   EXPECT_NE(run("storage 200Gi").err.find("warning: 200Gi is less than 1.5Ti"), std::string::npos);
-  for (const char* wrong : {"0", "Gi", "5Xi", "500m", "-5Gi", "1.Gi", "1..5Gi", "5Gi5"}) {
+  for (const char* wrong : {"0", "Gi", "5Xi", "500m", "-5Gi", "1.Gi", "1..5Gi", "5Gi5", ".5Gi", "0.5", "0.0001Ki", "5u"}) {
     const Result refused = run_words({"storage", "--", wrong});
     EXPECT_EQ(refused.status, 1) << wrong;
     EXPECT_EQ(refused.err, std::string("Error: \"") + wrong + "\" is not a size such as 500Gi\n");
   }
   EXPECT_EQ(kube::text_at(queue(), {"spec", "storageSize"}), "200Gi");
+}
+
+TEST(TypedSize, HasNoLimitOnItsDigits) {
+  for (const char* size : {"1", "0.5K", "100Ei", "1.0000000001Gi", "10000000000000000000"}) EXPECT_EQ(read_size(size), size);
+  EXPECT_EQ(read_size("5k"), "5K");
+  EXPECT_EQ(size_in_bytes("1.5Ki"), 1'536.0);
+  EXPECT_EQ(size_in_bytes("2G"), 2e9);
 }
 
 // CTL-09

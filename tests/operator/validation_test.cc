@@ -7,8 +7,8 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
+#include "core/kube/quantity.h"
 #include "core/operator/config_text.h"
-#include "core/operator/quantity.h"
 
 namespace rq::op {
 namespace {
@@ -116,25 +116,25 @@ TEST(Config, names_the_keys_that_changed) {
 }
 
 TEST(Quantity, reads_amounts_as_Kubernetes_does) {
-  EXPECT_EQ(storage_bytes("100Gi"), 100ULL << 30);
-  EXPECT_EQ(storage_bytes("1.5Ki"), 1'536U);
-  EXPECT_EQ(storage_bytes("107374182400"), 107'374'182'400U);
-  EXPECT_EQ(storage_bytes("2G"), 2'000'000'000U);
+  EXPECT_EQ(kube::storage_bytes("100Gi"), 100ULL << 30);
+  EXPECT_EQ(kube::storage_bytes("1.5Ki"), 1'536U);
+  EXPECT_EQ(kube::storage_bytes("107374182400"), 107'374'182'400U);
+  EXPECT_EQ(kube::storage_bytes("2G"), 2'000'000'000U);
   for (const char* text : {"", "Gi", "1GiB", "1e3", "500m", "-1", " 1", "99999999999Ei"})
-    EXPECT_EQ(storage_bytes(text), std::nullopt) << text;
-  EXPECT_EQ(cpu_of("250m"), 250U);
-  EXPECT_EQ(cpu_of("1.5"), 1'500U);
-  EXPECT_EQ(cpu_of("1Gi"), std::nullopt);
-  EXPECT_TRUE(same_amount("1000m", "1"));
-  EXPECT_TRUE(same_amount("1024Mi", "1Gi"));
-  EXPECT_FALSE(same_amount("1", "2"));
-  EXPECT_FALSE(same_amount("a", "a"));
+    EXPECT_EQ(kube::storage_bytes(text), std::nullopt) << text;
+  EXPECT_EQ(kube::cpu_of("250m"), 250U);
+  EXPECT_EQ(kube::cpu_of("1.5"), 1'500U);
+  EXPECT_EQ(kube::cpu_of("1Gi"), std::nullopt);
+  EXPECT_TRUE(kube::same_amount("1000m", "1"));
+  EXPECT_TRUE(kube::same_amount("1024Mi", "1Gi"));
+  EXPECT_FALSE(kube::same_amount("1", "2"));
+  EXPECT_FALSE(kube::same_amount("a", "a"));
 }
 
 RC_GTEST_PROP(Quantity, a_larger_unit_is_so_many_smaller_ones, ()) {
   const auto number = *rc::gen::inRange<std::uint64_t>(0, 1 << 20);
-  RC_ASSERT(storage_bytes(fmt::format("{}Gi", number)) == storage_bytes(fmt::format("{}Ki", number << 20)));
-  RC_ASSERT(same_amount(fmt::format("{}", number), fmt::format("{}m", number * 1'000)));
+  RC_ASSERT(kube::storage_bytes(fmt::format("{}Gi", number)) == kube::storage_bytes(fmt::format("{}Ki", number << 20)));
+  RC_ASSERT(kube::same_amount(fmt::format("{}", number), fmt::format("{}m", number * 1'000)));
 }
 
 }  // namespace

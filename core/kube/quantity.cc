@@ -1,10 +1,10 @@
-#include "core/operator/quantity.h"
+#include "core/kube/quantity.h"
 
 #include <algorithm>
 #include <limits>
 #include <span>
 
-namespace rq::op {
+namespace rq::kube {
 namespace {
 
 __extension__ using Wide = unsigned __int128;
@@ -41,8 +41,12 @@ const Unit* find_unit(std::span<const Unit> units, std::string_view suffix) {
   return at == units.end() ? nullptr : &*at;
 }
 
-// In billionths.
-std::optional<Wide> amount_of(std::string_view text, bool sizes, bool parts) {
+struct Quantity {
+  std::string_view whole, fraction;  // the digits before and behind the point
+  const Unit* unit;
+};
+
+std::optional<Quantity> read_quantity(std::string_view text, bool sizes, bool parts) {
   const std::size_t digits = std::min(text.find_first_not_of("0123456789"), text.size());
   std::string_view fraction, suffix = text.substr(digits);
   if (suffix.starts_with('.')) {
@@ -50,12 +54,21 @@ std::optional<Wide> amount_of(std::string_view text, bool sizes, bool parts) {
     fraction = suffix.substr(1, end - 1);
     suffix.remove_prefix(end);
   }
-  if (digits + fraction.size() == 0 || digits > kDigitsMax || fraction.size() > kFractionMax) return std::nullopt;
+  if (digits + fraction.size() == 0) return std::nullopt;
   const Unit* unit = sizes ? find_unit(kSizes, suffix) : suffix.empty() ? &kSizes[0] : nullptr;
   if (unit == nullptr && parts) unit = find_unit(kParts, suffix);
   if (unit == nullptr) return std::nullopt;
+  return Quantity{text.substr(0, digits), fraction, unit};
+}
+
+// In billionths.
+std::optional<Wide> amount_of(std::string_view text, bool sizes, bool parts) {
+  const auto quantity = read_quantity(text, sizes, parts);
+  if (!quantity) return std::nullopt;
+  const auto [digits, fraction, unit] = *quantity;
+  if (digits.size() > kDigitsMax || fraction.size() > kFractionMax) return std::nullopt;
   Wide whole = 0, part = 0, one = 1;
-  for (const char c : text.substr(0, digits)) whole = whole * 10 + static_cast<unsigned>(c - '0');
+  for (const char c : digits) whole = whole * 10 + static_cast<unsigned>(c - '0');
   for (const char c : fraction) {
     part = part * 10 + static_cast<unsigned>(c - '0');
     one *= 10;
@@ -76,6 +89,21 @@ std::optional<std::uint64_t> in_units_of(std::optional<Wide> amount, std::uint64
 
 std::optional<std::uint64_t> storage_bytes(std::string_view text) { return in_units_of(amount_of(text, true, false), kNano); }
 
+std::optional<double> approximate_bytes(std::string_view text) {
+  const auto quantity = read_quantity(text, true, false);
+  if (!quantity) return std::nullopt;
+  double value = 0, one = 1;
+  for (const char c : quantity->whole) value = value * 10 + (c - '0');
+  for (const char c : quantity->fraction) {
+    value = value * 10 + (c - '0');
+    one *= 10;
+  }
+  value /= one;
+  const unsigned base = quantity->unit->suffix.ends_with('i') ? 1'024 : 1'000;
+  for (std::uint64_t factor = quantity->unit->factor; factor > 1; factor /= base) value *= base;
+  return value;
+}
+
 std::optional<std::uint64_t> cpu_of(std::string_view text) { return in_units_of(amount_of(text, false, true), kNano / 1'000); }
 
 bool same_amount(std::string_view a, std::string_view b) {
@@ -83,4 +111,4 @@ bool same_amount(std::string_view a, std::string_view b) {
   return first && first == second;
 }
 
-}  // namespace rq::op
+}  // namespace rq::kube
