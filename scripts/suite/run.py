@@ -135,10 +135,10 @@ class Run:
         print("".join("    " + line + "\n" for line in excerpt(log)), end="", flush=True)
 
     def resume(self, chosen: Sequence[Stage]) -> list[Stage]:
-        """Counts the stages that have passed, and returns the others. The build is repeated, since it may have been of other code."""
+        """Counts the stages that have passed, and returns the others."""
         rest = []
         for stage in chosen:
-            tests = self.record.passed(stage.name) if self.record and not stage.essential else None
+            tests = self.record.passed(stage.name) if self.record else None
             if tests is None:
                 rest.append(stage)
             else:
@@ -185,7 +185,7 @@ def part_of_gate(run: Run, phases: list[Sequence[Stage]], words: Sequence[str]) 
     if words and not (run.record and run.record.commit):
         sys.exit("Error: the gate runs in parts only on a commit, and `git status` shows changes")
     if names:
-        phases = [[stage for stage in phase if stage.name in names or stage.essential] for phase in phases]
+        phases = [[stage for stage in phase if stage.name in names] for phase in phases]
     return [run.resume(phase) if "--resume" in words else phase for phase in phases]
 
 
@@ -232,7 +232,7 @@ def main() -> int:
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, run.interrupt)
     for phase in phases:
-        if not run.stopped:
+        if phase and not run.stopped:
             print("== stages: " + " ".join(stage.name for stage in phase), flush=True)
             run.all(phase)
             print(f"== {minutes(time.monotonic() - began)} so far, {run.total.passed} tests passed, "

@@ -31,6 +31,7 @@ class Stage:
 
 DEV = "build/dev/bin"
 RELEASE = "--programs build/release/bin"
+API_SERVER = "k8s/cluster/build kubernetes"
 
 
 def pytest(*runs: str) -> tuple[str, ...]:
@@ -45,7 +46,8 @@ SUITE = (
     # A real API server, changes through the Console's page over one, and then a whole cluster with the chart installed.
     Stage("kubernetes", Load.WAITS,
           ("scripts/kube-conformance", "scripts/ui manage", f"python3 -m tests.k8s.run base --programs {DEV}"),
-          prepare="build dev", after=("k8s-tools",), needs="nodes browser"),
+          prepare="build dev rustqueued rustqueuectl rustqueue-{discovery,proxy,console,operator,ledger,bench}",
+          after=("k8s-tools",), needs="nodes browser"),
     Stage("ui", Load.WAITS, ("scripts/ui",), needs="browser"),
     Stage("unit", Load.WAITS, ("scripts/suite/unit",), prepare="build dev"),
     Stage("client", Load.WAITS, pytest("tests/compat/clients_test.py -k pynsq"), prepare="build dev rustqueued"),
@@ -61,7 +63,8 @@ SUITE = (
     Stage("kill", Load.WAITS, pytest("tests/kill --seed $(commit_seed)"), prepare="build dev rustqueued rustqueued-crash"),
     Stage("observe", Load.WAITS, ("scripts/observe",), needs="browser prometheus"),
     Stage("dashboard", Load.WAITS, pytest("tests/observe/dashboard_test.py"),
-          prepare="build dev", after=("k8s-tools",), needs="api-server prometheus namespaces"),
+          prepare="build dev rustqueued rustqueuectl rustqueue-{discovery,proxy,operator} && " + API_SERVER,
+          after=("k8s-tools",), needs="api-server prometheus namespaces"),
     Stage("fixtures", Load.WAITS, pytest("tests/fixtures/open_test.py"), prepare="build dev rustqueued"),
     Stage("roundtrip", Load.WAITS, pytest("tests/fixtures/roundtrip_test.py"), prepare="build dev rustqueued"),
     Stage("verify", Load.WAITS, pytest("tests/fixtures/verify_test.py"), prepare="build dev rustqueued"),
@@ -117,17 +120,17 @@ GATE = (
                                   "scripts/upgrade 2c634736", "scripts/upgrade 148b17d6",
                                   *pytest("tests/upgrade/ctl_output_test.py --older build/released/e37f51d",
                                           "tests/cluster/framing_test.py -m gate --older build/released/2c634736")),
-          after=("k8s-tools",),
-          needs="api-server namespaces debian-12"),
+          prepare=API_SERVER, after=("k8s-tools",), needs="api-server namespaces debian-12"),
     Stage("screenshots", Load.WAITS, ("scripts/ui screenshots --into build/screenshots",), after=("k8s-tools",),
-          needs="browser api-server"),
+          prepare=API_SERVER, needs="browser api-server"),
     Stage("workflows", Load.WAITS, ("cd tests/workflows && go run github.com/rhysd/actionlint/cmd/actionlint",), needs="go"),
     # scripts/sim counts its seeds up from the commit's seed times 65,536, so these are others.
     Stage("sim-long", Load.COMPUTES, (f"{DEV}/rustqueue-sim --seed $(commit_seed) --seconds 240",), prepare="build dev rustqueue-sim"),
     Stage("sanitized", Load.COMPUTES, ("SIM_PRESET=asan SIM_WALK=500 scripts/sim",)),
     Stage("probes", Load.COMPUTES, (f"python3 tests/sim/probes.py {DEV}/rustqueue-sim",), prepare="build dev rustqueue-sim"),
     Stage("hashes", Load.COMPUTES, ("scripts/hashes",), needs="llvm"),
-    Stage("headers", Load.COMPUTES, ("python3 -m tests.lint.headers build/dev",)),
+    # It needs only the headers that CMake generates.
+    Stage("headers", Load.COMPUTES, ("python3 -m tests.lint.headers build/dev",), prepare="build dev build.ninja"),
     Stage("package", Load.COMPUTES, (f"python3 -m tests.lint.fault_injection build/package/bin --control {DEV}",),
           prepare="build dev rustqueue-sim rustqueuectl rustqueued-crash && scripts/release/programs", needs="debian-12"),
     Stage("harmless", Load.WAITS, ("python3 -m tests.install.harmless",), needs="chroots"),

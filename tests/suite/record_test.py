@@ -33,8 +33,8 @@ def test_only_a_stage_that_passed_whole_is_left_out_and_still_counted(tree):
     gate(tree).all([GOOD, *OTHERS])
     run = gate(tree)
     assert part_of_gate(run, [[GOOD, *OTHERS]], []) == [[GOOD, *OTHERS]]
-    assert part_of_gate(run, [[GOOD, *OTHERS]], ["bad"]) == [OTHERS[:2]]
-    assert part_of_gate(run, [[GOOD, *OTHERS]], ["--resume"]) == [OTHERS] and run.total == Count(3)
+    assert part_of_gate(run, [[GOOD, *OTHERS]], ["bad"]) == [OTHERS[1:2]]
+    assert part_of_gate(run, [[GOOD, *OTHERS]], ["--resume"]) == [OTHERS[1:]] and run.total == Count(4)
     with pytest.raises(SystemExit, match='no stage "god"'):
         part_of_gate(run, [[GOOD]], ["god"])
 
