@@ -252,6 +252,7 @@ def main() -> int:
     if gate and record.commit:
         left = " ".join(name for name in whole if record.passed(name) is None)
         print(f"== {record.commit[:8]} " + (f"has yet to pass: {left}" if left else "has passed every stage of the gate"))
+    print(f"== {sum(run.cpu_seconds.values()):.0f} s of CPU in these stages")
     print("\nfailed: " + " ".join(run.broken) if run.broken else "")
     print(run.total)
     return 1 if run.total.failed else 0
