@@ -1,7 +1,7 @@
 """The parts of the benchmarks without servers: limits, the disk, what may become evidence, medians and ratios."""
 import argparse, contextlib, io, json, os, pathlib, signal, subprocess, sys, tempfile, time
 
-from tests.bench import aims, compare, host, limits, mixed, qualify, run
+from tests.bench import aliases, compare, host, life, limits, qualify, run
 from tests.support import ROOT
 
 
@@ -455,26 +455,22 @@ def test_wrong_use_of_compare_is_told_precisely():
         equal(refused(lambda: compare_args(*argv), words), 2)
 
 
-# mixed.py and aims.py.
+# aliases.py and run.py.
 
 
-def test_the_ledger_of_mixed_refuses_wrong_deliveries():
-    run.go("mixed", "test", ".")
+def test_a_documented_line_of_mixed_runs_with_and_without_a_loop_device(monkeypatch, capsys):
+    line = "--level 3 --rounds 5 --seconds 6 --delay 1 --servers rustqueued,nsqd,nsqd-unbuffered".split()
+    monkeypatch.setattr(aliases.device, "obstacle", lambda: "")
+    command, *rest = aliases.mixed([*line, "--server", sys.executable, "--baseline", sys.executable])
+    args = life.arguments(rest)
+    equal((command, args.seconds, args.servers), ("life", 6, ["rustqueued", "nsqd", "baseline"]))
+    assert "--rounds has no effect" in capsys.readouterr().err
+    monkeypatch.setattr(aliases.device, "obstacle", lambda: "it needs root")
+    equal(aliases.mixed(line), "--only e2e-1000 --servers rustqueued,nsqd --level 3 --rounds 5".split())
 
 
-def test_wrong_use_of_mixed_is_told_precisely():
-    for argv, words in ((["--servers", "floor"], "no server floor"), (["--seconds", "51"], "at most 50"), (["--rate", "50000"], "from 100 to 400000 messages"),
-                        (["--baseline", "/none"], "/none is no program")):
-        equal(refused(lambda argv=argv: mixed.arguments(["--server", sys.executable, *argv]), words), 2)
-
-
-def test_aims_are_ratios_within_a_round_and_a_stopped_channel_misses_its_aim():
-    rates = {"sub": [100, 200], "sub-late": [95, 190], "sub-delayed": [None, None], "sub-100": [70, 70], "fan": [80, 80]}
-    results = {(name, "rustqueued"): [{run.RATE: rate} for rate in found] for name, found in rates.items()}
-    results.update({(name, "floor-fin"): [{run.RATE: 100}] * 2 for name in aims.FLOOR_WORKS})
-    text = aims.table(results, {"rustqueued": [{mixed.CPU: 110, mixed.P99: 10}], "nsqd": [{mixed.CPU: 100, mixed.P99: 100}]})
-    equal([line.strip("| ").split(" | ")[1::2] for line in text.splitlines()[2:]],
-          [["-", "MISSED"], ["0.95", "met"], ["1.50 (1.00 to 2.00)", "met"], ["0.70", "MISSED"], ["0.80", "met"], ["1.10", "MISSED"], ["0.10", "met"]])
+def test_the_count_of_http_becomes_a_scale():
+    equal(aliases.http(["--baseline", "old", "--count", "20"])[-4:], ["--scale", "0.01", "--baseline", "old"])
 
 
 def test_only_the_baseline_may_stop_behind_a_delayed_message():

@@ -8,7 +8,7 @@ bounded in count and time and talks to loopback only. Exit status 1 when a run f
 no product; nsqd keeps messages in memory by default, so its figures are not durable. Works named relaxed run this Broker with
 `publish_ack_mode = "nsq_relaxed"` and the floor without waiting for its barriers, which is the promise that nsqd makes.
 """
-import argparse, json, os, pathlib, platform, resource, shutil, statistics, subprocess, sys, tempfile, time, urllib.request
+import argparse, contextlib, http.client, json, os, pathlib, platform, resource, shutil, statistics, subprocess, sys, tempfile, time, urllib.request
 
 from tests.bench import host
 from tests.support import ROOT
@@ -71,6 +71,11 @@ WORK = [
     Work("pace", "PUB at 100/s, 1 producer, 1 KiB", paced("pace", 100, 5)),
     Work("e2e-1000", "publish to delivery at 1,000/s, one connection", paced("e2e", 1000, 5), floor=False),
 ]
+# These run only when --only names them.
+HTTP_REQUESTS = 2000
+HTTP_WORK = [Work(name, f"{method} {path}, 10 Channels", [method, path], channels=["c%d" % i for i in range(10)], floor=False)
+             for name, method, path in (("http-pub", "POST", "/pub?topic=bench"), ("http-stats", "GET", "/stats"),
+                                        ("http-json", "GET", "/stats?format=json"))]
 
 
 # Keys of qload's JSON object, and two of ours.
@@ -115,19 +120,18 @@ class Process:
 
     def __init__(self, kind, args, directory, relaxed=False, config=None, flags=(), wrap=lambda argv: argv):
         self.tcp, self.http = free_port(), free_port()
-        http = self.http
         os.makedirs(directory)
         if kind in FLOORS:
             argv = [str(OUT / "floor"), str(self.tcp), os.path.join(directory, "log"), "relaxed" if relaxed else FLOORS[kind]]
         elif kind == "nsqd":
-            argv = [str(OUT / "nsqd"), "-data-path", directory, "-tcp-address", "127.0.0.1:%d" % self.tcp, "-http-address", "127.0.0.1:%d" % http, *flags]
+            argv = [str(OUT / "nsqd"), "-data-path", directory, "-tcp-address", "127.0.0.1:%d" % self.tcp, "-http-address", "127.0.0.1:%d" % self.http, *flags]
         else:
             path = os.path.join(directory, "rustqueued.toml")
             with open(path, "w") as f:
                 f.write(toml(merge(merge(BASE_CONFIG, {
                     "queue": {"bootstrap_retention_seconds": 90, "publish_ack_mode": "nsq_relaxed" if relaxed else "durable"},
                     "storage": {"data_path": os.path.join(directory, "data"), "feature_level": getattr(args, "level", 1) if kind != "baseline" else 1},
-                    "network": {"tcp_address": "127.0.0.1:%d" % self.tcp, "http_address": "127.0.0.1:%d" % http}}), config)))
+                    "network": {"tcp_address": "127.0.0.1:%d" % self.tcp, "http_address": "127.0.0.1:%d" % self.http}}), config)))
             argv = [os.path.abspath(args.baseline if kind == "baseline" else args.server), "--config", path]
         self.log = open(os.path.join(directory, "output"), "wb")
         self.process = subprocess.Popen(wrap(argv), stdin=subprocess.DEVNULL, stdout=self.log, stderr=self.log)
@@ -191,6 +195,19 @@ def qload(arguments, server, scale):
     return json.loads(done.stdout)
 
 
+def http_load(method, path, server, scale):
+    """The server's CPU for each request on one connection. It reports no rate, which Python would limit."""
+    count, before = max(1, round(HTTP_REQUESTS * scale)), host.cpu_us(server.process.pid)
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", server.http, timeout=ANSWER_SECONDS)) as connection:
+        for _ in range(count):
+            connection.request(method, path, b"x" * 1024 if method == "POST" else None)
+            answer = connection.getresponse()
+            text = answer.read()
+            if answer.status != 200:
+                return {"error": f"{answer.status} {text[:100]!r}"}
+    return {CPU: (host.cpu_us(server.process.pid) - before) / count}
+
+
 def measure(kind, work, args, directory):
     size = work.fill[work.fill.index("--size") + 1] if work.fill else "1024"  # the floor is not filled: it makes its messages up
     server = Process(kind, args, directory, work.relaxed, wrap=lambda argv: ["env", "BODY_BYTES=" + size, *argv])
@@ -201,6 +218,9 @@ def measure(kind, work, args, directory):
         except (subprocess.TimeoutExpired, ValueError) as e:
             return {"error": str(e)[:100]}
     try:
+        if work in HTTP_WORK:
+            server.create(work.channels)
+            return http_load(*work.load, server, args.scale)
         empty = server.rss_kb()
         if work.fill and kind not in FLOORS:
             server.create(work.channels, work.delayed)
@@ -312,12 +332,13 @@ def main():
     args = parser.parse_args()
     kinds = args.servers.split(",")
     only = [n for n in args.only.split(",") if n]
-    unknown = (set(only) - {w.name for w in WORK}) | (set(kinds) - {"rustqueued", "nsqd", *FLOORS})
+    unknown = (set(only) - {w.name for w in WORK + HTTP_WORK}) | (set(kinds) - {"rustqueued", "nsqd", *FLOORS})
     if unknown:
-        parser.error("unknown: %s; works are %s" % (", ".join(sorted(unknown)), ", ".join(w.name for w in WORK)))
+        parser.error("unknown: %s; works are %s" % (", ".join(sorted(unknown)), ", ".join(w.name for w in WORK + HTTP_WORK)))
     kinds += ["baseline"] if args.baseline else []
     build(kinds)
-    works = [w for w in WORK if not only or w.name in only]
+    works = [w for w in WORK + HTTP_WORK if w.name in only] or WORK
+    os.makedirs(args.dir, exist_ok=True)
     directory = tempfile.mkdtemp(prefix="run-", dir=args.dir)
     try:
         results = measure_all(works, lambda work: [kind for kind in kinds if work.runs_on(kind)], args, directory)
