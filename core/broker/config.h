@@ -18,7 +18,7 @@
 #include <variant>
 #include <vector>
 
-#include "core/queue/api/engine.h"
+#include "core/queue/api/ack_mode.h"
 
 namespace rq::broker {
 

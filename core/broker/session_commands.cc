@@ -192,7 +192,7 @@ bool Session::consumer_command(std::uint32_t params, Now now) {
 // FINs that arrived together. One that is refused is left to run_finish(), which says why. False: it took none.
 bool Session::run_finishes(Now now) {
   if (consumer_ == queue::ConsumerId::none) return false;
-  std::array<queue::MessageId, queue::Channel::kBatchMax> ids;
+  std::array<queue::MessageId, queue::kChannelBatchMax> ids;
   const std::size_t seen = parser_.peek_finishes(ids);
   const std::size_t count = seen == 0 ? 0 : env_.engine.finish(consumer_, std::span(ids).first(seen), now).count;
   if (count == 0) return false;

@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 
+#include "core/base/crc32c.h"
 #include "core/declared/document.h"
 #include "core/io/file_read.h"
 #include "core/queue/api/engine.h"

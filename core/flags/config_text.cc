@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "core/base/json_writer.h"
 #include "core/broker/config_keys.h"
 

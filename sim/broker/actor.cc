@@ -1,5 +1,7 @@
 #include "sim/broker/actor.h"
 
+#include <algorithm>
+
 namespace rq::sim {
 namespace {
 constexpr std::int64_t kConnectLimit = 3 * kSecond;

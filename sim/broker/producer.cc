@@ -1,5 +1,7 @@
 #include "sim/broker/producer.h"
 
+#include <algorithm>
+
 namespace rq::sim {
 
 Producer::Producer(Stage& stage, io::Host& host, std::string address, std::uint32_t number)

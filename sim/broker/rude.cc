@@ -1,5 +1,7 @@
 #include "sim/broker/rude.h"
 
+#include <algorithm>
+
 #include "core/base/bytes.h"
 
 namespace rq::sim {

@@ -5,15 +5,14 @@
 #include <string>
 #include <vector>
 
-#include "core/queue/channel/channel.h"
+#include "core/queue/api/ack_mode.h"
 #include "core/queue/channel/dead_letter_rules.h"
+#include "core/queue/channel/types.h"
 
 namespace rq::queue {
 
 // Blocks that let a full volume be drained. A large volume also keeps room for the largest checkpoint.
 inline constexpr std::uint64_t kReserveBytes = 16ull << 20;
-
-enum class AckMode : std::uint8_t { durable, write_ack, nsq_relaxed };
 
 struct EngineOptions {
   std::string data_path;

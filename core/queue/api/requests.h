@@ -9,7 +9,7 @@
 
 #include "core/base/delivery_policy.h"
 #include "core/base/time.h"
-#include "core/queue/channel/channel.h"
+#include "core/queue/channel/view.h"
 
 namespace rq::queue {
 

@@ -8,8 +8,8 @@
 
 #include "core/base/delivery_policy.h"
 #include "core/base/histogram.h"
-#include "core/queue/channel/channel.h"
 #include "core/queue/channel/latency_window.h"
+#include "core/queue/channel/types.h"
 #include "core/storage/journal_metrics.h"
 #include "core/wire/topic_stats.h"
 

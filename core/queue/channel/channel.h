@@ -17,6 +17,7 @@
 #include "core/base/hash.h"
 #include "core/base/time.h"
 #include "core/queue/channel/gap_limit.h"
+#include "core/queue/channel/types.h"
 #include "core/queue/channel/view.h"
 #include "core/storage/checkpoint.h"
 #include "core/storage/image.h"
@@ -24,11 +25,6 @@
 #include "core/storage/wal.h"  // storage::WalCommand
 
 namespace rq::queue {
-
-enum class ConsumerId : std::uint64_t { none = 0, broker = ~std::uint64_t{0} };
-using Token = std::uint64_t;  // delivery token, from a process-wide counter
-
-inline constexpr std::uint64_t kNoAckWindow = UINT64_MAX;
 
 struct ChannelSettings {
   std::uint64_t max_ack_gap = kNoAckWindow;  // positions from the oldest unfinished message to the newest delivered one
@@ -53,11 +49,9 @@ enum class Reserve {
   loading,  // a metadata page is needed first; try again when it arrived
 };
 
-enum class Held { ok, not_in_flight, not_owner };  // what FIN, REQ or TOUCH found
-
 class Channel {
  public:
-  static constexpr std::size_t kBatchMax = 64;
+  static constexpr std::size_t kBatchMax = kChannelBatchMax;
   static constexpr std::size_t kWaitingRunsMax = 16;
 
   // A Channel found on disk, or a new one: then image.barrier is its start and the rest is empty. Ephemeral Channels

@@ -16,6 +16,7 @@
 #include "core/base/prefetch.h"
 #include "core/declared/declarations.h"
 #include "core/queue/api/engine.h"
+#include "core/queue/channel/channel.h"
 #include "core/queue/node/access.h"
 #include "core/queue/node/bootstrap_window.h"
 #include "core/queue/node/byte_holds.h"
