@@ -1,16 +1,28 @@
 // The simulator's operator new: free lists by size, without locks, because the program has one thread. A seed on Kubernetes
 // spends a quarter of its time in malloc otherwise. Sanitized builds keep the sanitizer's allocator.
-#if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__) && !defined(__clang__)
+//
+// A freed block is overwritten, so that a use after free shows. io/sim/world.cc asks malloc to do the same with its blocks.
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+#define RQ_SANITIZER_ALLOCATES
+#elif defined(__has_feature)
+#if __has_feature(address_sanitizer) || __has_feature(thread_sanitizer)
+#define RQ_SANITIZER_ALLOCATES
+#endif
+#endif
+
+#ifndef RQ_SANITIZER_ALLOCATES
 
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
+#include <cstring>
 #include <new>
 
 namespace {
 
 constexpr std::size_t kStepBytes = 16, kSmallBytesMax = 2'048;
 constexpr std::size_t kPageBytes = 64 * 1'024, kPages = 4'096;  // larger blocks, and all blocks beyond these pages, are malloc's
+constexpr int kFreedByte = 0xa5;
 
 struct FreeBlock {
   FreeBlock* next;
@@ -49,7 +61,10 @@ void* operator new(std::size_t bytes) {
 void operator delete(void* block) noexcept {
   const std::uintptr_t offset = reinterpret_cast<std::uintptr_t>(block) - reinterpret_cast<std::uintptr_t>(g_pages);
   if (offset >= sizeof g_pages) return std::free(block);
-  release(block, g_steps_of_page[offset / kPageBytes]);
+  const std::size_t steps = g_steps_of_page[offset / kPageBytes];
+  // Most blocks have few steps, and a memset of a constant size needs no call.
+  for (std::size_t i = 0; i < steps; ++i) std::memset(static_cast<char*>(block) + i * kStepBytes, kFreedByte, kStepBytes);
+  release(block, steps);
 }
 
 void operator delete(void* block, std::size_t) noexcept { operator delete(block); }
