@@ -197,6 +197,7 @@ if(RQ_FAULT_INJECTION)
   rq_part(simoperator sim/operator/*.cc simpods cluster ledger ctl)
   rq_part(simconsole sim/console/*.cc cluster console)
   rq_part(simdrills sim/drills/*.cc simulator discovery proxy)
+  rq_part(simtable sim/table/*.cc simoperator simconsole simretention simdrills)
 endif()
 
 # Programs: services/<name>/*.cc becomes bin/<name>.
@@ -230,7 +231,7 @@ rq_program(rustqueue-bench bench run command_line)
 rq_program(rustqueue-qualify bench command_line)
 rq_program(rustqueue-ledger bench server)
 if(RQ_FAULT_INJECTION)
-  rq_program(rustqueue-sim simoperator simconsole simretention simdrills command_line)
+  rq_program(rustqueue-sim simtable command_line)
   set_source_files_properties(services/rustqueue-sim/allocator.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 endif()
 install(TARGETS rustqueued rustqueue-discovery rustqueue-proxy rustqueue-console rustqueue-operator rustqueuectl rustqueue-bench
@@ -331,6 +332,7 @@ else()
   rq_test(migration simulator)
   rq_test(sim cluster simdrills)
   rq_test(ledger ledger)
+  rq_test(table simtable)
   rq_test(load simulator bench)
   rq_test(allocations broker real)  # counts them through an operator new of its own
   rq_test(process base)  # the program from outside

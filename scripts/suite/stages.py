@@ -69,7 +69,7 @@ SUITE = (
     Stage("roundtrip", Load.WAITS, pytest("tests/fixtures/roundtrip_test.py"), prepare="build dev rustqueued"),
     Stage("verify", Load.WAITS, pytest("tests/fixtures/verify_test.py"), prepare="build dev rustqueued"),
     Stage("disks", Load.WAITS, pytest("tests/sim/directories_test.py"), prepare="build dev rustqueue-sim"),
-    Stage("search", Load.WAITS, pytest("tests/sim/{search,mutation}_test.py"), prepare="build dev rustqueue-sim"),
+    Stage("search", Load.WAITS, pytest("tests/sim/{search,mutation,program,allocator}_test.py"), prepare="build dev rustqueue-sim"),
     Stage("volume", Load.WAITS, pytest("tests/volume -m 'not gate'", "tests/volume/power_loss_test.py -k ext4 --level 1 --rounds 10"),
           prepare="build dev rustqueued", needs="volumes"),
     Stage("gaps", Load.WAITS, pytest("tests/gaps -m 'not gate'"), prepare="build dev rustqueued"),

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string>
 
-#include "sim/broker/runner.h"
+#include "sim/kit/run.h"
 
 namespace rq::sim {
 

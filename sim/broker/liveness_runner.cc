@@ -39,7 +39,7 @@ class Run {
     harness_.world().net().latency_ns_max = plan_.net_us * kMicrosecond;
   }
 
-  Result go() {
+  RunResult go() {
     if (const auto refused = broker::validate(harness_.config())) scene_.fail("the plan's configuration is refused: " + *refused);
     if (well() && !harness_.start()) scene_.fail("the Broker does not start");
     if (well()) {
@@ -151,7 +151,7 @@ class Run {
 
 }  // namespace
 
-Result run_seed(std::uint64_t seed, const RunOptions& options) { return Run(seed, options).go(); }
+RunResult run_seed(std::uint64_t seed, const RunOptions& options) { return Run(seed, options).go(); }
 
 const std::vector<Plant>& plants() {
   static const std::vector<Plant> all = {

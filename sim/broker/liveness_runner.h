@@ -9,23 +9,14 @@
 #pragma once
 
 #include <cstdint>
-#include <string>
 #include <vector>
 
 #include "sim/broker/plants.h"
-#include "sim/broker/runner.h"
+#include "sim/kit/run.h"
 
 namespace rq::sim::liveness {
 
-struct Result {
-  std::string failure;  // empty: no finding
-  std::string plan;
-  std::uint64_t trace_hash = 0, events = 0;
-  std::int64_t virtual_ns = 0;
-  std::uint64_t sent = 0, acknowledged = 0, deliveries = 0;
-};
-
-Result run_seed(std::uint64_t seed, const RunOptions& options = {});
+RunResult run_seed(std::uint64_t seed, const RunOptions& options = {});
 const std::vector<Plant>& plants();
 
 }  // namespace rq::sim::liveness

@@ -6,6 +6,8 @@
 #include <functional>
 #include <memory>
 
+#include "io/sim/world.h"
+#include "ledger/ledger.h"
 #include "sim/broker/aimed_faults.h"
 #include "sim/broker/broker_life.h"
 #include "sim/broker/cast.h"
@@ -15,6 +17,7 @@
 #include "sim/broker/lookups.h"
 #include "sim/broker/manager.h"
 #include "sim/broker/policies.h"
+#include "sim/broker/swarm.h"
 #include "sim/broker/trouble.h"
 #include "sim/broker/watch.h"
 #include "sim/kit/chaos.h"
@@ -339,21 +342,35 @@ class Run {
     out.trace_hash = world_.trace_hash();
     out.events = world_.events();
     out.virtual_ns = world_.now().ns;
-    out.totals = ledger_.totals();
-    out.faults = world_.counts();
-    out.quiesced = watch_->quiesced();
-    out.misdeeds = stage_.misdeeds;
-    out.feed_messages = stage_.feed_messages;
-    out.channels_learned = channels_learned_;
-    out.rots = life_->rot().flipped();
-    out.rots_found = life_->rot().found();
-    out.boots = life_->process().boots();
+    const ledger::Totals totals = ledger_.totals();
+    const FaultCounts faults = world_.counts();
     const BrokerLife::Ends& ends = life_->ends();
+    out.sends = totals.messages;
+    out.acknowledgements = totals.acknowledged;
+    out.deliveries = totals.deliveries;
     out.kills = ends.kills;
     out.power_losses = ends.power_losses;
-    out.failed_exits = ends.failed_exits;
-    out.clean_exits = ends.clean_exits;
-    out.opening_kills = ends.while_opening;
+    const auto count = [&](const char* name, std::uint64_t value) {
+      out.figures.counts[name] = static_cast<std::int64_t>(value);
+    };
+    count("ambiguous messages", totals.ambiguous);
+    count("FINs seen durable", totals.fins_durable);
+    count("copies audited", totals.audited);
+    count("Broker starts", life_->process().boots());
+    count("clean stops", ends.clean_exits);
+    count("exits after a storage fault", ends.failed_exits);
+    count("crashes while opening", ends.while_opening);
+    count("bits flipped", life_->rot().flipped());
+    count("bits flipped and named", life_->rot().found());
+    count("fsync failures", faults.sync_failures);
+    count("ENOSPC", faults.no_space);
+    count("I/O errors", faults.io_errors);
+    count("resets", faults.resets);
+    count("torn appends", faults.torn_appends);
+    count("times quiesced", watch_->quiesced());
+    count("misbehaving connections", stage_.misdeeds);
+    count("feed messages", stage_.feed_messages);
+    count("Channels learned", channels_learned_);
     return out;
   }
 

@@ -19,7 +19,7 @@ constexpr std::int64_t kConvergeNs = 300 * kSecond;
 
 class ClusterRun {
  public:
-  ClusterRun(std::uint64_t seed, const Options& options)
+  ClusterRun(std::uint64_t seed, const RunOptions& options)
       : world_(seed, WorldOptions{.trace = options.trace}),
         plan_(draw(world_, options)),
         stage_(world_, plan_),
@@ -32,7 +32,7 @@ class ClusterRun {
     watch_ = std::make_unique<Watch>(stage_, *members_);
   }
 
-  Result go() {
+  RunResult go() {
     safety();
     if (!failed()) liveness();
     if (!failed() && plan_.guests > 0 && plan_.kodo == 0 && plan_.budget_kib == 0) guests();
@@ -50,7 +50,7 @@ class ClusterRun {
   }
 
  private:
-  static Plan draw(const World& world, const Options& options) {
+  static Plan draw(const World& world, const RunOptions& options) {
     Plan plan = options.plain ? Plan() : Plan::draw(world.random("cluster"));
     std::string error;
     RQ_CHECK(plan.apply(options.overrides, error));
@@ -159,7 +159,7 @@ class ClusterRun {
 
 }  // namespace
 
-Result run_seed(std::uint64_t seed, const Options& options) {
+RunResult run_seed(std::uint64_t seed, const RunOptions& options) {
   auto run = std::make_unique<ClusterRun>(seed, options);
   return run->go();
 }

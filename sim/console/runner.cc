@@ -21,7 +21,7 @@ constexpr std::int64_t kEndNs = 120 * kSecond, kAgreeNs = 60 * kSecond;  // the 
 
 class DeskRun {
  public:
-  DeskRun(std::uint64_t seed, const cluster::Options& options)
+  DeskRun(std::uint64_t seed, const RunOptions& options)
       : world_(seed, WorldOptions{.trace = options.trace}),
         plan_(draw(world_, options)),
         chaos_(options.plants, world_.random("chaos"), 0),
@@ -43,7 +43,7 @@ class DeskRun {
     if (plan_.rush > 0) rusher_ = std::make_unique<Client>(*site_, plan_, *names_, *stock_, *effects_, disk_, "rusher");
   }
 
-  cluster::Result go() {
+  RunResult go() {
     safety();
     if (site_->failure.empty()) liveness();
     return {.failure = site_->failure,
@@ -59,7 +59,7 @@ class DeskRun {
   }
 
  private:
-  static Plan draw(const World& world, const cluster::Options& options) {
+  static Plan draw(const World& world, const RunOptions& options) {
     Plan plan = options.plain ? Plan() : Plan::draw(world.random("console"));
     std::string error;
     RQ_CHECK(plan.apply(options.overrides, error));
@@ -151,7 +151,7 @@ class DeskRun {
 
 }  // namespace
 
-cluster::Result run_seed(std::uint64_t seed, const cluster::Options& options) {
+RunResult run_seed(std::uint64_t seed, const RunOptions& options) {
   auto run = std::make_unique<DeskRun>(seed, options);
   return run->go();
 }

@@ -115,7 +115,7 @@ RQ_DRILLS(RQ_DECLARE_DRILL)
 namespace {
 
 template <class Stage>
-void perform(void (*drill)(Stage&), const char* name, World& world, cluster::Result& result) {
+void perform(void (*drill)(Stage&), const char* name, World& world, RunResult& result) {
   Stage scene(world);
   try {
     drill(scene);
@@ -127,8 +127,8 @@ void perform(void (*drill)(Stage&), const char* name, World& world, cluster::Res
   world.set_log({});
 }
 
-#define RQ_LIST_DRILL(Stage, name) [](World& world, cluster::Result& result) { perform(name, #name, world, result); },
-constexpr void (*kDrills[])(World&, cluster::Result&) = {RQ_DRILLS(RQ_LIST_DRILL)};
+#define RQ_LIST_DRILL(Stage, name) [](World& world, RunResult& result) { perform(name, #name, world, result); },
+constexpr void (*kDrills[])(World&, RunResult&) = {RQ_DRILLS(RQ_LIST_DRILL)};
 
 }  // namespace
 
@@ -137,8 +137,8 @@ std::span<const Plan::Key> Plan::keys() {
   return kAll;
 }
 
-cluster::Result run_seed(std::uint64_t seed, const cluster::Options& options) {
-  cluster::Result result;
+RunResult run_seed(std::uint64_t seed, const RunOptions& options) {
+  RunResult result;
   Plan plan;
   if (!options.plain) plan.drill = static_cast<std::int64_t>(seed % std::size(kDrills));
   if (!plan.apply(options.overrides, result.failure)) return result;

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "sim/broker/plants.h"
-#include "sim/cluster/runner.h"
 #include "sim/kit/plan_text.h"
+#include "sim/kit/run.h"
 
 namespace rq::sim::drills {
 
@@ -15,7 +15,7 @@ struct Plan : WrittenPlan<Plan> {
   static std::span<const Key> keys();
 };
 
-cluster::Result run_seed(std::uint64_t seed, const cluster::Options& options = {});
+RunResult run_seed(std::uint64_t seed, const RunOptions& options = {});
 const std::vector<Plant>& plants();
 
 }  // namespace rq::sim::drills

@@ -22,7 +22,7 @@ constexpr std::int64_t kQuietNs = 12 * kSecond;   // more than two reconcile pas
 // The last accidents end by themselves, and may show only when the cluster has looked well, such as a watch that waits.
 constexpr std::int64_t kAftermathNs = 120 * kSecond;
 
-Plan plan_of(const World& world, const cluster::Options& options) {
+Plan plan_of(const World& world, const RunOptions& options) {
   Plan plan = options.plain ? Plan() : Plan::draw(world.random("operator"));
   // Overrides tell a story of their own. Planned changes would switch off its faults, and it asks for the level that it wants.
   const bool only_the_level = options.overrides == "journal=0" || options.overrides == "journal=1";
@@ -52,7 +52,7 @@ Plan plan_of(const World& world, const cluster::Options& options) {
 
 class OperatorRun {
  public:
-  OperatorRun(std::uint64_t seed, const cluster::Options& options)
+  OperatorRun(std::uint64_t seed, const RunOptions& options)
       : world_(seed, WorldOptions{.trace = options.trace}),
         plan_(plan_of(world_, options)),
         chaos_(options.plants, world_.random("chaos"), 0),
@@ -64,7 +64,7 @@ class OperatorRun {
     world_.set_chaos(&chaos_);
   }
 
-  cluster::Result go() {
+  RunResult go() {
     for (const auto phase : {&OperatorRun::safety, &OperatorRun::settle, &OperatorRun::drain, &OperatorRun::rest})
       if (!site_.failed()) (this->*phase)();
     site_.failed();
@@ -159,8 +159,6 @@ class OperatorRun {
 
 }  // namespace
 
-cluster::Result run_seed(std::uint64_t seed, const cluster::Options& options) {
-  return std::make_unique<OperatorRun>(seed, options)->go();
-}
+RunResult run_seed(std::uint64_t seed, const RunOptions& options) { return std::make_unique<OperatorRun>(seed, options)->go(); }
 
 }  // namespace rq::sim::ops

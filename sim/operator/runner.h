@@ -9,10 +9,10 @@
 
 #include <cstdint>
 
-#include "sim/cluster/runner.h"
+#include "sim/kit/run.h"
 
 namespace rq::sim::ops {
 
-cluster::Result run_seed(std::uint64_t seed, const cluster::Options& options = {});
+RunResult run_seed(std::uint64_t seed, const RunOptions& options = {});
 
 }  // namespace rq::sim::ops

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "core/broker/broker.h"
-#include "sim/cluster/runner.h"
 #include "sim/kit/caller.h"
+#include "sim/kit/run.h"
 #include "sim/kit/timetable.h"
 #include "sim/kube/nodes/kubernetes.h"
 #include "sim/operator/cluster_ledger.h"
@@ -78,7 +78,7 @@ class Site {
   const std::string& failure() const { return failure_; }
   void count(const std::string& figure, std::int64_t by = 1) { figures.counts[figure] += by; }
   void peak(const std::string& figure, std::int64_t value) { figures.peaks[figure] = std::max(figures.peaks[figure], value); }
-  cluster::Figures figures;
+  Figures figures;
 
   // A fault that healing cannot end lasts this much longer. The cluster does not count as settled before then.
   void disturb(std::int64_t ns) { disturbed_until = std::max(disturbed_until, world_.now() + ns); }

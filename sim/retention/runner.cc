@@ -5,9 +5,9 @@
 
 namespace rq::sim::retention {
 
-cluster::Result run_seed(std::uint64_t seed, const cluster::Options& options) {
+RunResult run_seed(std::uint64_t seed, const RunOptions& options) {
   const Random random(seed);
-  cluster::Result result;
+  RunResult result;
   Plan plan = options.plain ? Plan() : Plan::draw(random);
   if (!plan.apply(options.overrides, result.failure)) return result;
   result.plan = plan.text();

@@ -3,11 +3,11 @@
 #pragma once
 
 #include "sim/broker/plants.h"
-#include "sim/cluster/runner.h"
+#include "sim/kit/run.h"
 
 namespace rq::sim::retention {
 
-cluster::Result run_seed(std::uint64_t seed, const cluster::Options& options = {});
+RunResult run_seed(std::uint64_t seed, const RunOptions& options = {});
 const std::vector<Plant>& plants();
 
 }  // namespace rq::sim::retention

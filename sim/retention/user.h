@@ -6,14 +6,14 @@
 #include "core/wire/topic_stats.h"
 #include "ledger/stock.h"
 #include "sim/broker/harness.h"
-#include "sim/cluster/runner.h"
+#include "sim/kit/run.h"
 #include "sim/retention/plan.h"
 
 namespace rq::sim::retention {
 
 class User {
  public:
-  User(const Plan& plan, Random random, BrokerHarness& harness, cluster::Result& result)
+  User(const Plan& plan, Random random, BrokerHarness& harness, RunResult& result)
       : plan_(plan), random_(random), h_(harness), result_(result) {}
   void run();
 
@@ -70,7 +70,7 @@ class User {
   const Plan& plan_;
   Random random_;
   BrokerHarness& h_;
-  cluster::Result& result_;
+  RunResult& result_;
   Stock stock_;
   std::map<std::string, std::deque<std::string>> letters_;  // by Channel
   std::set<std::string> lettered_;                          // A body becomes a letter only once.

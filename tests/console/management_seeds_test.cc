@@ -9,7 +9,7 @@ namespace {
 
 TEST(ManagementSeeds, WhateverDiesEachChangeIsMadeOnceOrSaysWhyNot) {
   for (std::uint64_t seed = 1; seed <= 60; ++seed) {
-    const cluster::Result result = run_seed(seed);
+    const RunResult result = run_seed(seed);
     ASSERT_EQ(result.failure, "") << "rustqueue-sim --console --seed " << seed << "\nplan: " << result.plan;
   }
 }
@@ -19,7 +19,7 @@ TEST(ManagementSeeds, ADeleteReachesABrokerThatWasCreatingTheTopicWhenItsFenceAr
 }
 
 TEST(ManagementSeeds, TheSameSeedIsTheSameRun) {
-  const cluster::Result one = run_seed(7), other = run_seed(7);
+  const RunResult one = run_seed(7), other = run_seed(7);
   EXPECT_EQ(one.trace_hash, other.trace_hash);
   EXPECT_EQ(one.events, other.events);
 }

@@ -12,13 +12,13 @@ TEST(OperatorSeeds, every_regression_stays_fixed) { expect_regressions_fixed("si
 
 TEST(OperatorSeeds, OP102_whatever_happens_no_message_is_lost_and_the_cluster_comes_to_rest) {
   for (std::uint64_t seed = 1; seed <= 12; ++seed) {
-    const cluster::Result result = run_seed(seed);
+    const RunResult result = run_seed(seed);
     ASSERT_EQ(result.failure, "") << "rustqueue-sim --operator --seed " << seed << "\nplan: " << result.plan;
   }
 }
 
 TEST(OperatorSeeds, a_seed_has_dense_traffic_and_reports_its_availability) {
-  const cluster::Result result = run_seed(1, {{}, "producers=2 http_producers=1 publishes=200 spec_ms=0 blunder_ms=0"});
+  const RunResult result = run_seed(1, {{}, "producers=2 http_producers=1 publishes=200 spec_ms=0 blunder_ms=0"});
   EXPECT_EQ(result.failure, "");
   EXPECT_GT(result.acknowledgements, 1'000u);
   EXPECT_TRUE(result.figures.counts.contains("publish errors"));
@@ -35,7 +35,7 @@ TEST(OperatorSeeds, a_walk_ends_at_rest_and_finds_a_planted_bug) {
 }
 
 TEST(OperatorSeeds, the_same_seed_is_the_same_run) {
-  const cluster::Result one = run_seed(7), other = run_seed(7);
+  const RunResult one = run_seed(7), other = run_seed(7);
   EXPECT_EQ(one.trace_hash, other.trace_hash);
   EXPECT_EQ(one.events, other.events);
 }

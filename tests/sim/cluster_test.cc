@@ -11,7 +11,7 @@ namespace {
 
 void run_seeds(std::uint64_t count) {
   for (std::uint64_t seed = 1; seed <= count; ++seed) {
-    const Result result = run_seed(seed);
+    const RunResult result = run_seed(seed);
     ASSERT_EQ(result.failure, "") << "rustqueue-sim --cluster --seed " << seed << "\nplan: " << result.plan;
   }
 }
@@ -30,14 +30,14 @@ TEST(Cluster, BrokersThatComeBackElsewhereAreFoundThere) {
 // G-32: an acknowledged message is stored, and only a publish in doubt can be stored twice.
 TEST(Cluster, KodoThroughGatewaysLosesAndDuplicatesNothing) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
-    const Result result = run_seed(seed, {{}, "kodo=1 kill_ms=3000 drain_ms=5000 nsq_producers=0"});
+    const RunResult result = run_seed(seed, {{}, "kodo=1 kill_ms=3000 drain_ms=5000 nsq_producers=0"});
     ASSERT_EQ(result.failure, "") << seed;
     EXPECT_GT(result.acknowledgements, 0u) << seed;
   }
 }
 
 TEST(Cluster, TheSameSeedIsTheSameRun) {
-  const Result one = run_seed(7), other = run_seed(7);
+  const RunResult one = run_seed(7), other = run_seed(7);
   EXPECT_EQ(one.trace_hash, other.trace_hash);
   EXPECT_EQ(one.events, other.events);
 }

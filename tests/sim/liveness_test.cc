@@ -81,7 +81,7 @@ TEST_F(LivenessOracle, AMessageStarvesWhileABusyConsumerGetsAnotherAgainAndAgain
 TEST(Liveness, SeedsHaveNoFinding) {
   std::uint64_t deliveries = 0;
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
-    const Result result = run_seed(seed);
+    const RunResult result = run_seed(seed);
     ASSERT_EQ(result.failure, "") << "rustqueue-sim --liveness --seed " << seed << "\nplan: " << result.plan;
     deliveries += result.deliveries;
   }

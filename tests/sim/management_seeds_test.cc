@@ -16,7 +16,7 @@ TEST(ManagementSeeds, OperationsHaveOneEffectAndAQuiescedBrokerIsStill) {
     EXPECT_EQ(result.failure, "") << "replay: rustqueue-sim --seed " << seed << " --set \"manage_gap_ms=30\"\n"
                                   << result.plan << "\n"
                                   << result.report;
-    quiesced += result.quiesced;
+    quiesced += result.figures.counts.at("times quiesced");
   }
   EXPECT_GT(quiesced, 3u);
 }

@@ -5,7 +5,9 @@
 #include <functional>
 
 #include "core/base/probe.h"
+#include "core/base/time.h"
 #include "sim/broker/runner.h"
+#include "sim/broker/swarm.h"
 #include "tests/support/regressions.h"
 
 namespace rq::sim {
@@ -44,8 +46,8 @@ TEST(Seeds, Q_94_ASeedRunTwiceGivesTheSameHash) {
 TEST(Seeds, ClientsThatMisbehaveHarmNoGoodOne) {
   std::uint64_t misdeeds = 0, acknowledged = 0;
   each_is_clean(200, 215, "layers=1024 rude=3", [&](const RunResult& result) {
-    misdeeds += result.misdeeds;
-    acknowledged += result.totals.acknowledged;
+    misdeeds += result.figures.counts.at("misbehaving connections");
+    acknowledged += result.acknowledgements;
   });
   EXPECT_GT(misdeeds, 50u);
   EXPECT_GT(acknowledged, 300u);
@@ -55,10 +57,10 @@ TEST(Seeds, EveryRegressionStaysFixed) { expect_regressions_fixed("sim/broker/re
 
 TEST(Seeds, LargePlansCarryThousandsOfMessages) {
   std::uint64_t acknowledged = 0;
-  each_is_clean(1, 11, "busy=1", [&](const RunResult& result) { acknowledged += result.totals.acknowledged; });
+  each_is_clean(1, 11, "busy=1", [&](const RunResult& result) { acknowledged += result.acknowledgements; });
   EXPECT_GT(acknowledged, 10'000u);
   each_is_clean(1, 3, "life=1", [&](const RunResult& result) {
-    EXPECT_GT(result.totals.acknowledged, 1'000u);
+    EXPECT_GT(result.acknowledgements, 1'000u);
     EXPECT_GT(result.virtual_ns, 3'600 * kSecond);
   });
 }
@@ -73,7 +75,8 @@ TEST(Seeds, EveryDrawnConfigurationPassesTheProductsValidation) {
 
 TEST(Seeds, LiveFeedsReadAmongEverythingElse) {
   std::uint64_t messages = 0;
-  each_is_clean(300, 310, "feeds=2 policy_gap_ms=400", [&](const RunResult& result) { messages += result.feed_messages; });
+  each_is_clean(300, 310, "feeds=2 policy_gap_ms=400",
+                [&](const RunResult& result) { messages += result.figures.counts.at("feed messages"); });
   EXPECT_GT(messages, 0u);
 }
 
@@ -81,7 +84,7 @@ TEST(Seeds, LiveFeedsReadAmongEverythingElse) {
 TEST(Seeds, ABrokenLookupServerHarmsNobody) {
   std::uint64_t learned = 0;
   each_is_clean(400, 412, "lookups=2 lookup_broken=1 lookup_gap_ms=1500 lookup_lies=100",
-                [&](const RunResult& result) { learned += result.channels_learned; });
+                [&](const RunResult& result) { learned += result.figures.counts.at("Channels learned"); });
   EXPECT_GT(learned, 0u);
 }
 

@@ -11,11 +11,11 @@
 #include <string>
 
 #include "sim/kit/regressions.h"
+#include "sim/kit/run.h"
 
 namespace rq::sim {
 
-template <class Result, class Options>
-void expect_regressions_fixed(const char* folder, Result (*run)(std::uint64_t, const Options&)) {
+inline void expect_regressions_fixed(const char* folder, RunResult (*run)(std::uint64_t, const RunOptions&)) {
   const std::set<std::filesystem::path> files(std::filesystem::directory_iterator(std::filesystem::path(RQ_SOURCE_DIR) / folder),
                                               {});
   ASSERT_FALSE(files.empty());
@@ -25,7 +25,7 @@ void expect_regressions_fixed(const char* folder, Result (*run)(std::uint64_t, c
     std::string error;
     ASSERT_TRUE(parse_regression(std::string(std::istreambuf_iterator<char>(in), {}), regression, error))
         << file << ": " << error;
-    Options options;
+    RunOptions options;
     options.plain = true;
     options.overrides = regression.plan;
     EXPECT_EQ(run(regression.seed, options).failure, "") << file;
