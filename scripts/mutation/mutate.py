@@ -13,15 +13,14 @@ import os
 import random
 import re
 import subprocess
+import sys
 import tempfile
 from collections.abc import Sequence
 
 import scratch
 import sites
 
-SIMULATIONS = {"broker": (), "busy": ("--set", "busy=1"), "life": ("--set", "life=1"), "liveness": ("--liveness",),
-               "retention": ("--retention",), "cluster": ("--cluster",), "console": ("--console",), "joint": ("--operator",),
-               "drills": ("--drills",)}
+SECONDS_PER_SHARE = 18  # what scripts/sim spends on two cores
 MEMORY_BYTES = 6 << 30
 
 
@@ -46,13 +45,13 @@ def simulate(arguments: tuple[str, ...], mutant: int | None = None, seconds_max:
                    set(map(int, re.findall(r"^reached (\d+)", text, re.M))), usage.ru_utime + usage.ru_stime)
 
 
-def baseline(name: str, first: int, seconds: float) -> list[tuple[float, Outcome]]:
+def baseline(arguments: tuple[str, ...], first: int, seconds: float) -> list[tuple[float, Outcome]]:
     """Seeds without a mutation, each with the share of the time at which it ended."""
     runs: list[tuple[float, Outcome]] = []
     spent = 0.0
     while spent < seconds:
         seed = first + len(runs)
-        outcome = simulate((*SIMULATIONS[name], "--seeds", f"{seed}..{seed}"))
+        outcome = simulate((*arguments, "--seeds", f"{seed}..{seed}"))
         if outcome.failed:
             print("Warning: this fails without a mutation: rustqueue-sim", *outcome.arguments, flush=True)
         spent += outcome.seconds
@@ -90,9 +89,22 @@ def plant_sample(paths: Sequence[str], count: int, seed: int) -> list[sites.Site
 
 def seconds_by_simulation(text: str) -> dict[str, float]:
     shares = [part.strip().partition("=") for part in text.split(",")]
-    if not all(name in SIMULATIONS and seconds.isdecimal() for name, _, seconds in shares):
-        raise argparse.ArgumentTypeError("must be NAME=SECONDS,... with these names: " + " ".join(SIMULATIONS))
+    if not all(name and seconds.isdecimal() for name, _, seconds in shares):
+        raise argparse.ArgumentTypeError("must be NAME=SECONDS,... with the names of scripts/sim --list")
     return {name: float(seconds) for name, _, seconds in shares}
+
+
+def seconds_by_arguments(wanted: dict[str, float] | None) -> dict[tuple[str, ...], float]:
+    """The time of each simulation, by the arguments that select it."""
+    listed = subprocess.run([scratch.SIMULATOR, "--list"], capture_output=True, text=True)
+    if listed.returncode != 0:
+        sys.exit("Error: the simulator of that commit has no --list; check the commit out, and use its own scripts/mutate")
+    rows = {name: (tuple(arguments), int(share)) for name, share, _, *arguments in map(str.split, listed.stdout.splitlines()[1:])}
+    if wanted is None:
+        return {arguments: share * SECONDS_PER_SHARE for arguments, share in rows.values()}
+    if not wanted.keys() <= rows.keys():
+        sys.exit("Error: --simulations takes these names: " + " ".join(rows))
+    return {rows[name][0]: seconds for name, seconds in wanted.items()}
 
 
 def main() -> None:
@@ -100,8 +112,8 @@ def main() -> None:
     parser.add_argument("sources", nargs="+", help="folders, files or patterns, such as core/proxy or 'core/storage/journal*'")
     parser.add_argument("--count", type=int, default=50, help="mutations to sample (%(default)s)")
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 20), help="decides the sample and the seeds (a new one)")
-    parser.add_argument("--simulations", type=seconds_by_simulation, help="CPU seconds of each (those of CI on two cores: %(default)s)",
-                        default="broker=120,busy=30,life=30,liveness=30,retention=30,cluster=60,console=60,joint=60,drills=30")
+    parser.add_argument("--simulations", type=seconds_by_simulation, metavar="NAME=SECONDS,...",
+                        help="CPU seconds of each (all of scripts/sim --list, for as long as in CI on two cores)")
     parser.add_argument("--give-up", type=float, default=float("inf"), metavar="SECONDS", help="CPU time for one mutation at most")
     parser.add_argument("--no-effect-after", type=float, default=float("inf"), metavar="SECONDS",
                         help="the same for a mutation that has changed no trace so far")
@@ -114,9 +126,10 @@ def main() -> None:
         scratch.count_lines_of(paths)
     sample = [] if args.coverage else plant_sample(paths, args.count, args.seed)
     scratch.build()
+    seconds = seconds_by_arguments(args.simulations)
     counts: collections.Counter[str] = collections.Counter()
     with concurrent.futures.ThreadPoolExecutor(int(os.environ.get("JOBS", 2))) as pool:
-        baselines = pool.map(lambda name: baseline(name, (args.seed << 16) + 1, args.simulations[name]), args.simulations)
+        baselines = pool.map(lambda arguments: baseline(arguments, (args.seed << 16) + 1, seconds[arguments]), seconds)
         # The simulations take turns, so that each has had its share whenever a mutation's time is up.
         runs = [run for _, run in sorted((each for one in baselines for each in one), key=lambda each: each[0])]
         print(f"{len(runs)} seeds pass without a mutation", flush=True)

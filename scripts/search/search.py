@@ -29,19 +29,12 @@ class Simulation:
     share: int  # of the time
 
 
-SIMULATIONS = {
-    "broker": Simulation((), 4),
-    "busy": Simulation(("--set", "busy=1"), 2),
-    "life": Simulation(("--set", "life=1"), 2),
-    "liveness": Simulation(("--liveness",), 1),
-    "retention": Simulation(("--retention",), 1),
-    "drills": Simulation(("--drills",), 1),
-    "cluster": Simulation(("--cluster",), 2),
-    "cluster-kodo": Simulation(("--cluster", "--set", "kodo=1"), 1),
-    "console": Simulation(("--console",), 2),
-    "joint": Simulation(("--operator",), 4),
-    "joint-kodo": Simulation(("--operator", "--set", "kodo=1"), 2),
-}
+def simulations_of(program: pathlib.Path) -> dict[str, Simulation]:
+    listed = subprocess.run([program, "--list"], stdin=subprocess.DEVNULL, capture_output=True, text=True)
+    rows = [line.split() for line in listed.stdout.splitlines()[1:]]
+    if listed.returncode != 0 or not rows:
+        raise SearchError("the simulator does not answer --list with its simulations")
+    return {name: Simulation(tuple(options), int(share)) for name, share, _, *options in rows}
 
 
 def commit() -> str:
@@ -57,8 +50,11 @@ def commit() -> str:
 class Search:
     def __init__(self, args: argparse.Namespace, program: pathlib.Path) -> None:
         self.args, self.program, self.commit = args, program, commit()
+        self.simulations = simulations_of(program)
+        if unknown := [name for name in args.only or () if name not in self.simulations]:
+            raise SearchError(f'no simulation "{unknown[0]}"; there are: {", ".join(self.simulations)}')
         self.state = State(args.state, args.first_seed)
-        self.seconds = dict.fromkeys(args.only or SIMULATIONS, 0.0)
+        self.seconds = dict.fromkeys(args.only or self.simulations, 0.0)
         self.seeds = dict.fromkeys(self.seconds, 0)
         self.running: list[Trial] = []
         self.failed = 0
@@ -91,10 +87,10 @@ class Search:
 
         def served(name: str) -> float:
             running = sum(now - trial.began for trial in self.running if trial.simulation == name)
-            return (self.seconds[name] + running) / SIMULATIONS[name].share
+            return (self.seconds[name] + running) / self.simulations[name].share
 
         name = min(self.seconds, key=served)
-        options = [*SIMULATIONS[name].options, *(("--plant", self.args.plant) if self.args.plant else ())]
+        options = [*self.simulations[name].options, *(("--plant", self.args.plant) if self.args.plant else ())]
         self.running.append(Trial(self.program, name, options, self.state.begin(name), self.args.hang_seconds))
 
     def judge(self, trial: Trial) -> None:
@@ -142,7 +138,7 @@ def arguments() -> argparse.Namespace:
     parser.add_argument("minutes", metavar="MINUTES", type=minutes, help="no seed starts after this time")
     parser.add_argument("--state", metavar="DIR", type=pathlib.Path, default=ROOT / "build/search",
                         help="the folder of the progress and the failures (build/search)")
-    parser.add_argument("--only", metavar="NAME", nargs="+", choices=SIMULATIONS, help="some of: " + ", ".join(SIMULATIONS))
+    parser.add_argument("--only", metavar="NAME", nargs="+", help="some of the simulations of scripts/sim --list")
     parser.add_argument("--count", metavar="N", type=above_zero, help="stop after so many seeds")
     parser.add_argument("--jobs", metavar="N", type=above_zero, default=os.environ.get("JOBS") or len(os.sched_getaffinity(0)),
                         help="seeds at a time (one per core)")

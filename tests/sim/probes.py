@@ -1,17 +1,19 @@
 #!/usr/bin/env python3
 """Fails if nothing hits a probe of any simulation: probes.py build/dev/bin/rustqueue-sim
 
-A probe counts if these seeds hit it, or if it has a row in probes_test.cc, which fails unless that row's scenario hits it.
+A probe counts if the sample of a simulation in `rustqueue-sim --list` hits it, or if it has a row in probes_test.cc, which
+fails unless that row's scenario hits it.
 """
 import collections, pathlib, re, subprocess, sys
 
-RUNS = ("--seeds 1..200", "--seeds 1..20 --set busy=1", "--seeds 1..5 --set life=1", "--seeds 1..20 --liveness", "--seeds 1..100 --cluster",
-        "--seeds 1..20 --cluster --set kodo=1", "--seeds 1..60 --console", "--seeds 1..30 --operator", "--seeds 1..100 --retention",
-        "--seeds 1..300 --drills")
+
+def simulator(*arguments):
+    return subprocess.check_output([sys.argv[1], *arguments], text=True, errors="replace")
+
 
 hits = collections.Counter()
-for run in RUNS:
-    printed = subprocess.run([sys.argv[1], "--probes", *run.split()], stdout=subprocess.PIPE, text=True, errors="replace", check=True).stdout
+for _, _, sample, *arguments in map(str.split, simulator("--list").splitlines()[1:]):
+    printed = simulator(*arguments, "--probes", "--seeds", "1.." + sample)
     for count, name in re.findall(r"^ +(\d+) (.+)$", printed, re.M):
         hits[name] += int(count)
 rows = set(re.findall(r'^    \{"([^"]+)",', pathlib.Path(__file__).with_name("probes_test.cc").read_text(), re.M))

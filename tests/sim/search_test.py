@@ -24,9 +24,10 @@ class Search(unittest.TestCase):
         return process.communicate(timeout=600)[0], process.returncode
 
     def wrapped(self, before):
-        """The simulator, behind a shell command that can misbehave. The calls are listed in a file."""
+        """The simulator, behind a shell command that can misbehave. The calls for seeds are listed in a file."""
         path = self.folder / "wrapper"
-        path.write_text('#!/bin/sh\necho "$*" >>%s/calls\n%s\nexec %s "$@"\n' % (self.folder, before, self.simulator))
+        path.write_text('#!/bin/sh\nif [ "$1" != --list ]; then\necho "$*" >>%s/calls\n%s\nfi\nexec %s "$@"\n'
+                        % (self.folder, before, self.simulator))
         path.chmod(0o755)
         return path
 
@@ -51,7 +52,7 @@ class Search(unittest.TestCase):
 
     def test_every_simulation_gets_a_seed_with_options_that_the_simulator_takes(self):
         # Only the simulator's parser runs, because a whole seed of each would take several seconds.
-        said, status = self.run_to_end("--count", "11", program=self.wrapped('set -- "$@" --list-plants'))
+        said, status = self.run_to_end("--count", "11", program=self.wrapped('all="$*"; set -- ${all%--seeds*} --list-plants'))
         self.assertEqual(status, 0, said)
         self.assertEqual([call.removesuffix("--seeds 1..1").strip() for call in self.calls()],
                          ["", "--set busy=1", "--set life=1", "--liveness", "--retention", "--drills", "--cluster",
@@ -83,6 +84,9 @@ class Search(unittest.TestCase):
         said, status = self.run_to_end("--plant", "nothing")
         self.assertEqual((status, self.failures()), (2, []))
         self.assertIn('no planted bug "nothing"', said)
+        said, status = self.run_to_end("--only", "nothing")
+        self.assertEqual(status, 2)
+        self.assertIn('no simulation "nothing"; there are: broker, busy', said)
         (self.state / "progress.json").write_text("[]")
         said, status = self.run_to_end()
         self.assertEqual(status, 2)
