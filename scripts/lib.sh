@@ -127,7 +127,8 @@ fuzz_targets() { basename -s .cc fuzz/*_fuzz.cc; }
 build_fuzzers() {
   local targets
   mapfile -t targets < <(fuzz_targets)
-  build fuzz "${targets[@]}"
+  # No fuzzer links the last three, but tests/lint/headers.py relies on this build to compile each of their files alone.
+  build fuzz "${targets[@]}" rq_operator rq_simkube rq_cluster
 }
 
 # python_with NAME [REQUIREMENTS...]: prints the path of a Python in build/NAME that has pytest and the modules of these files.
