@@ -350,6 +350,12 @@ if(RQ_FAULT_INJECTION)
   add_library(rq_replay_main OBJECT EXCLUDE_FROM_ALL fuzz/replay_main.cc)
   target_compile_options(rq_replay_main PRIVATE -O0)
   rq_precompile(rq_replay_main rq_replay_main)
+  # Both sanitizers stay on everywhere. Paths of the simulator are no goal for libFuzzer. Tracing comparisons, which triples the time
+  # of sanitized code, helps only where input is parsed.
+  if(RQ_FUZZ)
+    set_property(TARGET rq_simio rq_kit rq_simulator rq_ledger APPEND PROPERTY COMPILE_OPTIONS -fno-sanitize=fuzzer-no-link)
+    set_property(TARGET rq_io rq_queue APPEND PROPERTY COMPILE_OPTIONS -fno-sanitize-coverage=trace-cmp)
+  endif()
   # rq_fuzzers(PARTS NAME...): these targets link only those parts, so that one of them builds without the rest of the tree.
   function(rq_fuzzers parts)
     foreach(name ${ARGN})
