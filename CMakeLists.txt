@@ -231,7 +231,7 @@ rq_program(rustqueue-bench bench run command_line)
 rq_program(rustqueue-qualify bench command_line)
 rq_program(rustqueue-ledger bench server)
 if(RQ_FAULT_INJECTION)
-  rq_program(rustqueue-sim simtable command_line)
+  rq_program(rustqueue-sim simtable plants command_line)
   set_source_files_properties(services/rustqueue-sim/allocator.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 endif()
 install(TARGETS rustqueued rustqueue-discovery rustqueue-proxy rustqueue-console rustqueue-operator rustqueuectl rustqueue-bench

@@ -15,7 +15,7 @@ import re
 import subprocess
 import sys
 import tempfile
-from collections.abc import Sequence
+from collections.abc import Container, Mapping, Sequence
 
 import scratch
 import sites
@@ -72,9 +72,10 @@ def verdict_on(number: int, runs: Sequence[Outcome], seconds: float, seconds_wit
     return verdict
 
 
-def plant_sample(paths: Sequence[str], count: int, seed: int) -> list[sites.Site]:
+def plant_sample(paths: Mapping[str, Container[int]], kind: str | None, count: int, seed: int) -> list[sites.Site]:
     texts = {path: (scratch.TREE / path).read_text() for path in paths}
-    candidates = [site for path, text in texts.items() for site in sites.sites_of(path, text)]
+    candidates = [site for path, text in texts.items() for site in sites.sites_of(path, text)
+                  if site.line in paths[path] and kind in (None, site.kind)]
     random.Random(seed).shuffle(candidates)
     sample: list[sites.Site] = []
     for site in candidates:
@@ -109,7 +110,9 @@ def seconds_by_arguments(wanted: dict[str, float] | None) -> dict[tuple[str, ...
 
 def main() -> None:
     parser = argparse.ArgumentParser(prog="scripts/mutate", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("sources", nargs="+", help="folders, files or patterns, such as core/proxy or 'core/storage/journal*'")
+    parser.add_argument("sources", nargs="+", help="folders, files or patterns, such as core/proxy or 'core/storage/journal*'; "
+                        "FILE:LINE takes only the mutations that begin in that line")
+    parser.add_argument("--kind", choices=("negated condition", "dropped condition", "dropped call", "off by one"), help="take only this kind")
     parser.add_argument("--count", type=int, default=50, help="mutations to sample (%(default)s)")
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 20), help="decides the sample and the seeds (a new one)")
     parser.add_argument("--simulations", type=seconds_by_simulation, metavar="NAME=SECONDS,...",
@@ -121,11 +124,12 @@ def main() -> None:
     parser.add_argument("--coverage", action="store_true", help="mutate nothing, and report the lines that the seeds reach")
     args = parser.parse_args()
     scratch.check_out(args.commit)
-    paths = scratch.sources(args.sources)
+    lines_of = scratch.sources(args.sources)
+    paths = list(lines_of)
     if args.coverage:
         scratch.count_lines_of(paths)
-    sample = [] if args.coverage else plant_sample(paths, args.count, args.seed)
-    scratch.build()
+    sample = [] if args.coverage else plant_sample(lines_of, args.kind, args.count, args.seed)
+    scratch.build(paths if args.coverage else sorted({site.path for site in sample}))
     seconds = seconds_by_arguments(args.simulations)
     counts: collections.Counter[str] = collections.Counter()
     with concurrent.futures.ThreadPoolExecutor(int(os.environ.get("JOBS", 2))) as pool:

@@ -21,15 +21,19 @@ def check_out(commit: str) -> None:
     subprocess.run(["tar", "-x"], input=archive.stdout, cwd=TREE, check=True)
 
 
-def sources(patterns: Sequence[str]) -> list[str]:
-    found: set[str] = set()
-    for pattern in patterns:
+def sources(patterns: Sequence[str]) -> dict[str, set[int]]:
+    """The files that the patterns name, each with its chosen lines."""
+    found: dict[str, set[int]] = collections.defaultdict(set)
+    for pattern, colon, line in (each.partition(":") for each in patterns):
+        if colon and not line.isdecimal():
+            sys.exit(f"Error: {pattern}:{line} must end in the number of a line")
         paths = [] if pattern.startswith(("/", "..")) else TREE.glob(pattern.rstrip("/") + "/**/*" * (TREE / pattern).is_dir())
         matched = {str(path.relative_to(TREE)) for path in paths if path.suffix == ".cc" and path.is_relative_to(TREE / "core")}
         if not matched:
             sys.exit(f"Error: {pattern} names no .cc file of core/, as seen from the top of the tree")
-        found |= matched
-    return sorted(found)
+        for name in matched:
+            found[name].update([int(line)] if line else range(1, (TREE / name).read_text().count("\n") + 1))
+    return dict(sorted(found.items()))
 
 
 def build(measured: Sequence[str]) -> None:

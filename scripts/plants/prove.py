@@ -1,6 +1,7 @@
 """Shows that the simulations catch the planted bugs: a seed fails in the expected way, and the same seed passes without the bug."""
 import argparse
 import concurrent.futures
+import functools
 import os
 import re
 import subprocess
@@ -11,9 +12,17 @@ import catalogue
 SEED_CPU_SECONDS = 600
 
 
+@functools.cache
+def arguments_of(program: str, simulation: str) -> list[str]:
+    for name, _, _, *arguments in map(str.split, subprocess.check_output([program, "--list"], text=True).splitlines()[1:]):
+        if name == simulation:
+            return arguments
+    raise ValueError("rustqueue-sim --list has no such simulation")
+
+
 def failure_of(program: str, simulation: str, seed: int, *options: str) -> str:
     """What the seed has found, or nothing if it passes."""
-    command = ["prlimit", f"--cpu={SEED_CPU_SECONDS}", "--core=0", program, *([] if simulation == "broker" else ["--" + simulation]),
+    command = ["prlimit", f"--cpu={SEED_CPU_SECONDS}", "--core=0", program, *arguments_of(program, simulation),
                "--seeds", f"{seed}..{seed}", *options]
     done = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, errors="replace")
     if done.returncode == 0:

@@ -69,7 +69,7 @@ SUITE = (
     Stage("roundtrip", Load.WAITS, pytest("tests/fixtures/roundtrip_test.py"), prepare="build dev rustqueued"),
     Stage("verify", Load.WAITS, pytest("tests/fixtures/verify_test.py"), prepare="build dev rustqueued"),
     Stage("disks", Load.WAITS, pytest("tests/sim/directories_test.py"), prepare="build dev rustqueue-sim"),
-    Stage("search", Load.WAITS, pytest("tests/sim/{search,mutation,program,allocator}_test.py"), prepare="build dev rustqueue-sim"),
+    Stage("search", Load.WAITS, pytest("tests/sim/{catalogue,search,mutation,program,allocator}_test.py"), prepare="build dev rustqueue-sim"),
     Stage("volume", Load.WAITS, pytest("tests/volume -m 'not gate'", "tests/volume/power_loss_test.py -k ext4 --level 1 --rounds 10"),
           prepare="build dev rustqueued", needs="volumes"),
     Stage("gaps", Load.WAITS, pytest("tests/gaps -m 'not gate'"), prepare="build dev rustqueued"),
@@ -86,7 +86,7 @@ SUITE = (
            *pytest("tests/image", f"tests/package {RELEASE}")),
           prepare="build release", after=("release", "ui"), needs="images"),
     Stage("built", Load.COMPUTES, ("scripts/check --built",), needs="llvm go"),
-    Stage("plants", Load.COMPUTES, ("scripts/suite/plants",), prepare="build dev test_operator"),
+    Stage("plants", Load.COMPUTES, ("JOBS=$JOBS python3 scripts/plants/prove.py",), prepare="build dev rustqueue-sim"),
     Stage("sim", Load.COMPUTES, ("scripts/sim",)),
 )
 

@@ -10,26 +10,17 @@
 #include "core/base/text.h"
 #include "services/rustqueue-sim/command_line.h"
 #include "services/rustqueue-sim/export.h"
-#include "sim/broker/liveness_runner.h"
-#include "sim/broker/plants.h"
-#include "sim/cluster/plants.h"
-#include "sim/console/plants.h"
-#include "sim/drills/runner.h"
-#include "sim/operator/plants.h"
-#include "sim/retention/runner.h"
+#include "sim/plants/catalogue.h"
 
 namespace {
 
 namespace sim = rq::sim;
 
 std::vector<sim::Plant> plants_of(const sim::Runner& runner) {
-  if (runner.name == "liveness") return sim::liveness::plants();
-  if (runner.name == "retention") return sim::retention::plants();
-  if (runner.name == "drills") return sim::drills::plants();
-  if (runner.name == "cluster") return sim::cluster::plants();
-  if (runner.name == "console") return sim::desk::plants();
-  if (runner.name == "joint") return sim::ops::plants();
-  return sim::plants();
+  std::vector<sim::Plant> own;
+  for (const sim::Plant& each : sim::catalogue())
+    if (runner.name == each.simulation) own.push_back(each);
+  return own;
 }
 
 // The scripts skip the first line, and split the others at spaces.

@@ -50,9 +50,7 @@ struct VerifyTool final : OfflineTool {
 
 }  // namespace
 
-DamageSite::DamageSite(const DataFiles& files, const DamageSetting& setting)
-    : chaos_(setting.plants, Random(setting.seed), 0), broker_(setting.seed, {}, a_day_later()) {
-  broker_.world().set_chaos(&chaos_);
+DamageSite::DamageSite(const DataFiles& files, const DamageSetting& setting) : broker_(setting.seed, {}, a_day_later()) {
   broker::Config& config = broker_.config();
   config.storage.feature_level = setting.feature_level;
   config.storage.journal_bytes = storage::kJournalBytesMin;

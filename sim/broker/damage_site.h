@@ -8,7 +8,6 @@
 
 #include "sim/broker/damage_trials.h"
 #include "sim/broker/harness.h"
-#include "sim/kit/chaos.h"
 
 namespace rq::sim {
 
@@ -43,7 +42,6 @@ class DamageSite {
   template <class Tool>
   Report run_offline();
 
-  SimChaos chaos_;
   BrokerHarness broker_;
   int tools_ = 0;
 };

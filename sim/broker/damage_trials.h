@@ -22,7 +22,6 @@ namespace rq::sim {
 struct DamageSetting {
   std::uint64_t seed = 0;
   std::uint64_t feature_level = 1;
-  std::set<std::string> plants;
 };
 
 // Returns the first finding, or an empty string.

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "sim/broker/liveness_clients.h"
-#include "sim/kit/chaos.h"
+#include "sim/plants/planted.h"
 
 namespace rq::sim::liveness {
 namespace {
@@ -29,12 +29,11 @@ class Run {
  public:
   Run(std::uint64_t seed, const RunOptions& options)
       : plan_(plan_of(seed, options)),
-        chaos_(options.plants, Random(seed).split("chaos"), 0),
+        bugs_(options.plants),
         harness_(
             seed, [this](broker::Config& config) { config = plan_.config(); }, WorldOptions{.trace = options.trace}),
         oracle_(plan_.bound_ns(), static_cast<std::uint32_t>(harness_.config().queue.max_delivery_attempts), plan_.move_ns()),
         scene_{harness_, plan_, oracle_, Random(seed).split("clients")} {
-    harness_.world().set_chaos(&chaos_);
     harness_.disk().faults.latency_ns_max = plan_.disk_us * kMicrosecond;
     harness_.world().net().latency_ns_max = plan_.net_us * kMicrosecond;
   }
@@ -140,7 +139,7 @@ class Run {
   }
 
   const Plan plan_;
-  SimChaos chaos_;
+  const Planted bugs_;
   BrokerHarness harness_;
   Oracle oracle_;
   Scene scene_;
@@ -152,20 +151,5 @@ class Run {
 }  // namespace
 
 RunResult run_seed(std::uint64_t seed, const RunOptions& options) { return Run(seed, options).go(); }
-
-const std::vector<Plant>& plants() {
-  static const std::vector<Plant> all = {
-      {"hoard_deliveries", "stalled consumers may take the whole delivery budget",
-       "stalled=5 stall_on_backlog=1 connection_bytes=4194304 flood=0", 10},
-      {"retry_letter_at_once", "a dead letter that was refused goes first again at once",
-       "max_attempts=3 refuse_letters=1 poison=200 rdy=1 hang_up_ms=0 flood=0", 10},
-      {"count_finished_in_the_window", "65,536 finished messages behind a delayed one stop their Channel",
-       "flood=66000 stalled=0 req=0 ignore=0 hang_up_ms=0 think_ms=0", 1},
-      {"requeued_always_first", "a message that always fails stops its Channel",
-       "max_attempts=0 poison=200 rdy=1 consumers=1 think_ms=0 publish_gap_ms=100 deferred_burst=0 flood=0", 10},
-      {"sleep_through_delays", "a Channel sets no timer for the end of a delay or a lease", "dpub=300 flood=0", 10},
-  };
-  return all;
-}
 
 }  // namespace rq::sim::liveness

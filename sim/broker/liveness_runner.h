@@ -11,12 +11,10 @@
 #include <cstdint>
 #include <vector>
 
-#include "sim/broker/plants.h"
 #include "sim/kit/run.h"
 
 namespace rq::sim::liveness {
 
 RunResult run_seed(std::uint64_t seed, const RunOptions& options = {});
-const std::vector<Plant>& plants();
 
 }  // namespace rq::sim::liveness

@@ -21,6 +21,7 @@
 #include "sim/broker/trouble.h"
 #include "sim/broker/watch.h"
 #include "sim/kit/chaos.h"
+#include "sim/plants/planted.h"
 
 namespace rq::sim {
 namespace {
@@ -51,10 +52,10 @@ class Run {
         swarm_(plan(world_, options)),
         ledger_(ledger_settings(swarm_)),
         stage_(world_, swarm_, ledger_),
-        chaos_(options.plants, world_.random("chaos"), static_cast<std::uint32_t>(swarm_.buggify)),
+        bugs_(options.plants),
+        chaos_(world_.random("chaos"), static_cast<std::uint32_t>(swarm_.buggify)),
         disk_(world_.make_disk("broker")),
         client_disk_(world_.make_disk("clients")),
-        plants_(options.plants),
         keep_directories_(options.keep_directories) {
     world_.set_chaos(&chaos_);
     life_ = std::make_unique<BrokerLife>(stage_, disk_);
@@ -321,7 +322,7 @@ class Run {
   }
 
   void damage() {
-    const DamageSetting setting{world_.seed(), life_->process().config.storage.feature_level, plants_};
+    const DamageSetting setting{world_.seed(), life_->process().config.storage.feature_level};
     const std::string finding = run_damage_trials(crashed_, setting, world_.random("damage"), swarm_.damages);
     if (!finding.empty()) stage_.fail("damage: " + finding);
   }
@@ -378,6 +379,7 @@ class Run {
   const Swarm swarm_;
   ledger::Ledger ledger_;
   Stage stage_;
+  const Planted bugs_;
   SimChaos chaos_;
   SimDisk& disk_;
   SimDisk& client_disk_;
@@ -389,7 +391,6 @@ class Run {
   std::unique_ptr<Trouble> trouble_;
   std::unique_ptr<AimedFaults> aimed_;
   std::uint64_t channels_learned_ = 0;
-  const std::set<std::string> plants_;
   DataFiles crashed_;  // for the damage trials
   const bool keep_directories_;
   std::map<std::string, std::map<std::string, std::string>> directories_;  // by moment

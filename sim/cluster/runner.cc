@@ -9,8 +9,8 @@
 #include "sim/cluster/guests.h"
 #include "sim/cluster/token_rotation.h"
 #include "sim/cluster/watch.h"
-#include "sim/kit/chaos.h"
 #include "sim/kit/timetable.h"
+#include "sim/plants/planted.h"
 
 namespace rq::sim::cluster {
 namespace {
@@ -23,10 +23,9 @@ class ClusterRun {
       : world_(seed, WorldOptions{.trace = options.trace}),
         plan_(draw(world_, options)),
         stage_(world_, plan_),
-        chaos_(options.plants, world_.random("chaos"), 0),
+        bugs_(options.plants),
         clients_(stage_),
         timetable_(world_, stage_.calm) {
-    world_.set_chaos(&chaos_);
     members_ = std::make_unique<Members>(stage_);
     tokens_ = std::make_unique<TokenRotation>(stage_, *members_);
     watch_ = std::make_unique<Watch>(stage_, *members_);
@@ -149,7 +148,7 @@ class ClusterRun {
   World world_;
   const Plan plan_;
   Stage stage_;
-  SimChaos chaos_;
+  const Planted bugs_;
   Clients clients_;
   Timetable timetable_;
   std::unique_ptr<Members> members_;

@@ -11,8 +11,8 @@
 #include "sim/console/auditor.h"
 #include "sim/console/client.h"
 #include "sim/console/person.h"
-#include "sim/kit/chaos.h"
 #include "sim/kit/timetable.h"
+#include "sim/plants/planted.h"
 
 namespace rq::sim::desk {
 namespace {
@@ -24,10 +24,9 @@ class DeskRun {
   DeskRun(std::uint64_t seed, const RunOptions& options)
       : world_(seed, WorldOptions{.trace = options.trace}),
         plan_(draw(world_, options)),
-        chaos_(options.plants, world_.random("chaos"), 0),
+        bugs_(options.plants),
         ambush_(world_.random("ambush")),
         disk_(world_.make_disk("people")) {
-    world_.set_chaos(&chaos_);
     site_ = std::make_unique<Site>(world_, plan_);
     names_ = std::make_unique<Names>(*site_, disk_);
     stock_ = std::make_unique<Stock>(*site_);
@@ -134,7 +133,7 @@ class DeskRun {
 
   World world_;
   const Plan plan_;
-  SimChaos chaos_;
+  const Planted bugs_;
   Random ambush_;
   SimDisk& disk_;
   std::unique_ptr<Site> site_;

@@ -4,7 +4,7 @@
 
 #include "sim/drills/broker_scene.h"
 #include "sim/drills/proxy_scene.h"
-#include "sim/kit/chaos.h"
+#include "sim/plants/planted.h"
 
 namespace rq::sim::drills {
 
@@ -143,27 +143,14 @@ RunResult run_seed(std::uint64_t seed, const RunOptions& options) {
   if (!options.plain) plan.drill = static_cast<std::int64_t>(seed % std::size(kDrills));
   if (!plan.apply(options.overrides, result.failure)) return result;
   result.plan = plan.text();
-  SimChaos chaos(options.plants, Random(seed), 0);
+  const Planted bugs(options.plants);
   World world(seed, {.trace = options.trace});
-  world.set_chaos(&chaos);
   kDrills[plan.drill % std::ssize(kDrills)](world, result);
   result.trace_hash = world.trace_hash();
   result.events = world.events();
   result.virtual_ns = world.now().ns;
   result.kills = world.counts().kills;
   return result;
-}
-
-const std::vector<Plant>& plants() {
-  static const std::vector<Plant> all = {
-      {"half_a_lease", "a message times out after half of its time", "", 300},
-      {"keep_the_expired", "a TTL removes nothing", "", 300},
-      {"compact_only_empty_segments", "compaction rewrites no segment", "", 300},
-      {"pick_the_first_broker", "the proxy gives every connection to one Broker", "", 300},
-      {"no_http_patience", "the proxy does not wait for a Broker to return", "", 300},
-      {"stay_with_a_broker_that_left", "the proxy leaves idle producers at a Broker that drains", "", 300},
-  };
-  return all;
 }
 
 }  // namespace rq::sim::drills

@@ -2,9 +2,6 @@
 // seed draws. No other fault excuses anything, so the answers, their delays, the counters and the log are checked exactly.
 #pragma once
 
-#include <vector>
-
-#include "sim/broker/plants.h"
 #include "sim/kit/plan_text.h"
 #include "sim/kit/run.h"
 
@@ -16,6 +13,5 @@ struct Plan : WrittenPlan<Plan> {
 };
 
 RunResult run_seed(std::uint64_t seed, const RunOptions& options = {});
-const std::vector<Plant>& plants();
 
 }  // namespace rq::sim::drills

@@ -7,11 +7,11 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "sim/kit/chaos.h"
 #include "sim/operator/blunders.h"
 #include "sim/operator/runbook.h"
 #include "sim/operator/walk.h"
 #include "sim/operator/witness.h"
+#include "sim/plants/planted.h"
 
 namespace rq::sim::ops {
 namespace {
@@ -55,14 +55,12 @@ class OperatorRun {
   OperatorRun(std::uint64_t seed, const RunOptions& options)
       : world_(seed, WorldOptions{.trace = options.trace}),
         plan_(plan_of(world_, options)),
-        chaos_(options.plants, world_.random("chaos"), 0),
+        bugs_(options.plants),
         site_(world_, plan_),
         traffic_(site_),
         parts_(make_parts(site_, traffic_)),
         witness_(site_, traffic_, parts_),
-        runbook_(site_) {
-    world_.set_chaos(&chaos_);
-  }
+        runbook_(site_) {}
 
   RunResult go() {
     for (const auto phase : {&OperatorRun::safety, &OperatorRun::settle, &OperatorRun::drain, &OperatorRun::rest})
@@ -148,7 +146,7 @@ class OperatorRun {
 
   World world_;
   const Plan plan_;
-  SimChaos chaos_;
+  const Planted bugs_;
   Site site_;
   Traffic traffic_;
   const Parts parts_;

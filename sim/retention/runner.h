@@ -2,12 +2,10 @@
 // ledger/stock.h counts exactly. Faults in the middle of an action are in sim/broker.
 #pragma once
 
-#include "sim/broker/plants.h"
 #include "sim/kit/run.h"
 
 namespace rq::sim::retention {
 
 RunResult run_seed(std::uint64_t seed, const RunOptions& options = {});
-const std::vector<Plant>& plants();
 
 }  // namespace rq::sim::retention

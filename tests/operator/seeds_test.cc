@@ -1,7 +1,6 @@
-// Seeds of a RustQueue on Kubernetes, and the bugs planted in its operator.
+// Seeds of a RustQueue on Kubernetes.
 #include <gtest/gtest.h>
 
-#include "sim/operator/plants.h"
 #include "sim/operator/runner.h"
 #include "tests/support/regressions.h"
 
@@ -39,22 +38,6 @@ TEST(OperatorSeeds, the_same_seed_is_the_same_run) {
   EXPECT_EQ(one.trace_hash, other.trace_hash);
   EXPECT_EQ(one.events, other.events);
 }
-
-class OperatorPlants : public testing::TestWithParam<std::size_t> {};
-
-TEST_P(OperatorPlants, is_caught) {
-  const Plant& plant = plants()[GetParam()];
-  for (std::uint64_t attempt = 0; attempt < plant.seeds_max; ++attempt) {
-    const std::uint64_t seed = plant.seed_of_attempt(attempt);
-    if (run_seed(seed, {{plant.name}, plant.plan}).failure.empty()) continue;
-    EXPECT_EQ(run_seed(seed, {{}, plant.plan}).failure, "") << "the finding is not the planted bug's: seed " << seed;
-    return;
-  }
-  ADD_FAILURE() << plant.name << " is not caught within " << plant.seeds_max << " seeds";
-}
-
-INSTANTIATE_TEST_SUITE_P(All, OperatorPlants, testing::Range(std::size_t{0}, plants().size()),
-                         [](const auto& param) { return plants()[param.param].name; });
 
 }  // namespace
 }  // namespace rq::sim::ops

@@ -1,7 +1,6 @@
-// Seeds of the simulated cluster, and the bugs planted in discovery and proxy.
+// Seeds of the simulated cluster.
 #include <gtest/gtest.h>
 
-#include "sim/cluster/plants.h"
 #include "sim/cluster/runner.h"
 #include "tests/sim/probe_scenarios.h"
 #include "tests/support/regressions.h"
@@ -41,20 +40,6 @@ TEST(Cluster, TheSameSeedIsTheSameRun) {
   EXPECT_EQ(one.trace_hash, other.trace_hash);
   EXPECT_EQ(one.events, other.events);
 }
-
-class ClusterPlants : public testing::TestWithParam<std::size_t> {};
-
-TEST_P(ClusterPlants, IsCaught) {
-  const Plant& plant = plants()[GetParam()];
-  for (std::uint64_t attempt = 0; attempt < plant.seeds_max; ++attempt) {
-    const std::uint64_t seed = plant.seed_of_attempt(attempt);
-    if (!run_seed(seed, {{plant.name}, plant.plan}).failure.empty()) return;
-  }
-  ADD_FAILURE() << plant.name << " is not caught within " << plant.seeds_max << " seeds";
-}
-
-INSTANTIATE_TEST_SUITE_P(All, ClusterPlants, testing::Range(std::size_t{0}, plants().size()),
-                         [](const auto& param) { return plants()[param.param].name; });
 
 }  // namespace
 }  // namespace rq::sim::cluster

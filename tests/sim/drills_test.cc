@@ -12,12 +12,4 @@ TEST(Drills, PassAndRepeatThemselves) {
   }
 }
 
-TEST(Drills, CatchTheirPlantedBugs) {
-  for (const Plant& plant : plants()) {
-    std::uint64_t seed = 1;
-    while (seed <= plant.seeds_max && run_seed(seed, {{plant.name}, plant.plan}).failure.empty()) ++seed;
-    EXPECT_LE(seed, plant.seeds_max) << plant.name;
-  }
-}
-
 }  // namespace rq::sim::drills

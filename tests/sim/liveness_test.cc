@@ -1,4 +1,4 @@
-// The liveness oracle by itself, seeds of its simulation, and the bugs that are planted for it.
+// The liveness oracle by itself, and seeds of its simulation.
 #include <gtest/gtest.h>
 
 #include "sim/broker/liveness_oracle.h"
@@ -92,24 +92,6 @@ TEST(Liveness, SeedsHaveNoFinding) {
 TEST(Liveness, RefusedDeadLettersCostNoReadsBeforeADelivery) { EXPECT_EQ(run_seed(237145471468165).failure, ""); }
 
 TEST(Liveness, TheSameSeedIsTheSameRun) { EXPECT_EQ(run_seed(7).trace_hash, run_seed(7).trace_hash); }
-
-class LivenessPlants : public testing::TestWithParam<std::size_t> {};
-
-TEST_P(LivenessPlants, IsCaughtByTheOracle) {
-  const Plant& plant = plants()[GetParam()];
-  RunOptions options;
-  options.plants = {plant.name};
-  options.overrides = plant.plan;
-  std::string caught;
-  std::uint64_t seed = 0;
-  while (caught.empty() && seed < plant.seeds_max) caught = liveness::run_seed(++seed, options).failure;
-  EXPECT_TRUE(caught.starts_with("liveness: ")) << "seed " << seed << ": " << caught;
-  options.plants.clear();
-  EXPECT_EQ(liveness::run_seed(seed, options).failure, "") << "the finding is not the planted bug's: seed " << seed;
-}
-
-INSTANTIATE_TEST_SUITE_P(All, LivenessPlants, testing::Range(std::size_t{0}, plants().size()),
-                         [](const auto& param) { return plants()[param.param].name; });
 
 }  // namespace
 }  // namespace rq::sim::liveness
