@@ -22,7 +22,6 @@ namespace {
 // The turn that takes input is followed by one that learns of its writes. A look between them would rarely find anything.
 constexpr unsigned kUnseenTurnsMax = 2;
 constexpr unsigned kUnseenTurnsWithThreads = 64;  // The loop's own sockets are then only listeners and connects.
-constexpr std::int64_t kPollEveryNs = 10 * kMillisecond;
 
 timespec timespec_of(Instant at) { return {at.ns / kSecond, at.ns % kSecond}; }
 
@@ -85,7 +84,6 @@ bool Loop::step(io::Shard& shard, Instant limit) {
     return true;
   }
   if (net_->relaying()) return false;
-  if (timer_at_ <= at) timer_at_ = Instant::never();
   wait(std::min({deadline_, net_->next_deadline(), limit}));
   return false;
 }
@@ -138,6 +136,7 @@ void Loop::gather() {
 }
 
 void Loop::arm_timer(Instant until) {
+  if (timer_at_ <= now()) timer_at_ = Instant::never();  // I5
   // A timer that ends too early costs one idle step; moving it costs a system call each time.
   if (until >= timer_at_) return;
   timer_at_ = until;

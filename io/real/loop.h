@@ -7,6 +7,8 @@
 //     look together; workers and deadlines end the rest at once.
 //  I4 The bell of the workers and the timer are in the epoll set of the sockets. A busy loop waits in that set itself, with one
 //     system call, and polls Asio's signals and timers between its waits. After kBusyMs without an event it waits in Asio.
+//  I5 A wait relies on the timer only if the clock, read after the last look at the set, says that the timer has not ended.
+//     The set reports that end once, and any look may have taken the report.
 #pragma once
 
 #include <asio/executor_work_guard.hpp>
@@ -27,6 +29,7 @@ class Loop final : public io::Clock, public io::Waker {
  public:
   static constexpr std::int64_t kGatherNs = 80'000;  // docs/contributing/architecture.md
   static constexpr int kBusyMs = 100;
+  static constexpr std::int64_t kPollEveryNs = 10 * kMillisecond;
 
   Loop();
   ~Loop();
