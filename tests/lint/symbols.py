@@ -18,7 +18,7 @@ ALLOWED = [
     # the C++ runtime: exceptions that libraries may throw, type information, static initialisation
     r"__cxa_\w+", r"_Unwind_\w+", r"__gxx_personality_v0", r"__dso_handle", r"__dynamic_cast", r"_GLOBAL_OFFSET_TABLE_", r"__stack_chk_fail", r"__tls_get_addr",
     r"(vtable|typeinfo|typeinfo name|VTT) for (__cxxabiv1::.*|std::.*(exception|error|argument|range|cast|alloc|failure).*|boost::(json|system|beast|container|core|source_location).*|fmt::.*)",
-    r"abort", r"__assert_fail", r"std::terminate", r"std::__throw_\w+", r"std::uncaught_exceptions?", r"std::rethrow_exception|std::current_exception|std::__exception_ptr::.*",
+    r"abort", r"__assert_fail", r"std::__glibcxx_assert_fail", r"std::terminate", r"std::__throw_\w+", r"std::uncaught_exceptions?", r"std::rethrow_exception|std::current_exception|std::__exception_ptr::.*",
     # the standard library's values: strings, lists, number conversion, errors as values
     r"std::(__cxx11::)?basic_string.*", r"std::(exception|logic_error|runtime_error|length_error|out_of_range|invalid_argument|bad_alloc|range_error|overflow_error|domain_error|underflow_error|bad_\w+|system_error)::.*",
     r"std::(_V2::)?(error_category|error_code|generic_category|system_category|error_condition).*", r"std::__detail::_(List|Prime|Hash)\w*.*", r"std::_Rb_tree_\w+.*",
