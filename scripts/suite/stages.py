@@ -79,7 +79,8 @@ SUITE = (
     Stage("corpus", Load.WAITS, ("scripts/fuzz-smoke --replay",)),
     Stage("runner", Load.WAITS, pytest("tests/suite"), prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy"),
     Stage("chart", Load.WAITS, ("scripts/helm-lint",), after=("k8s-tools",), needs="go prometheus"),
-    Stage("release", Load.COMPUTES, (f"python3 -m tests.lint.fault_injection build/release/bin --control {DEV}",),
+    Stage("release", Load.COMPUTES, (f"python3 -m tests.lint.fault_injection build/release/bin --control {DEV}",
+                                     "python3 -m tests.lint.hardening build/release"),
           prepare="build dev rustqueue-sim rustqueuectl rustqueued-crash && build release"),
     Stage("image", Load.WAITS,
           ("python3 -m tests.image.verify --program build/release/bin/rustqueued",
@@ -121,6 +122,8 @@ GATE = (
                                   *pytest("tests/upgrade/ctl_output_test.py --older build/released/e37f51d",
                                           "tests/cluster/framing_test.py -m gate --older build/released/2c634736")),
           prepare=API_SERVER, after=("k8s-tools",), needs="api-server namespaces debian-12"),
+    Stage("sanitized-io", Load.WAITS, ("scripts/suite/sanitized tsan io process", "scripts/suite/sanitized asan io process")),
+    Stage("sanitized-unit", Load.WAITS, ("scripts/suite/sanitized asan",), after=("sanitized-io",)),
     Stage("screenshots", Load.WAITS, ("scripts/ui screenshots --into build/screenshots",), after=("k8s-tools",),
           prepare=API_SERVER, needs="browser api-server"),
     Stage("workflows", Load.WAITS, ("cd tests/workflows && go run github.com/rhysd/actionlint/cmd/actionlint",), needs="go"),
@@ -131,7 +134,8 @@ GATE = (
     Stage("hashes", Load.COMPUTES, ("scripts/hashes",), needs="llvm"),
     # It needs only the headers that CMake generates.
     Stage("headers", Load.COMPUTES, ("python3 -m tests.lint.headers build/dev",), prepare="build dev build.ninja"),
-    Stage("package", Load.COMPUTES, (f"python3 -m tests.lint.fault_injection build/package/bin --control {DEV}",),
+    Stage("package", Load.COMPUTES, (f"python3 -m tests.lint.fault_injection build/package/bin --control {DEV}",
+                                     "python3 -m tests.lint.hardening build/package"),
           prepare="build dev rustqueue-sim rustqueuectl rustqueued-crash && scripts/release/programs", needs="debian-12"),
     Stage("harmless", Load.WAITS, ("python3 -m tests.install.harmless",), needs="chroots"),
     # It compares the CPU time of two imports, which other load on the machine would change by different amounts.

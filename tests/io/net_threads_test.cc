@@ -1,5 +1,5 @@
 // Sockets on threads of their own: connections that are opened, used and closed at random moments, with and without TLS, on the
-// loop and on threads alike. What matters here is who touches what when: run it in the build of the preset `tsan` too.
+// loop and on threads alike. What matters here is who touches what when: the stage `sanitized-io` checks that.
 #include <gtest/gtest.h>
 #include <source_dir.h>
 #include <unistd.h>

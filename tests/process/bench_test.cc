@@ -39,6 +39,7 @@ class Bench : public testing::Test {
     broker = std::make_unique<Program>(std::vector<std::string>{"--config", config},
                                        std::map<std::string, std::string>{{"RUSTQUEUE_TCP_ADDRESS", "127.0.0.1:0"},
                                                                           {"RUSTQUEUE_HTTP_ADDRESS", "127.0.0.1:0"},
+                                                                          {"RUSTQUEUE_IO_THREADS", "2"},
                                                                           {"RUSTQUEUE_DATA_PATH", scratch.path("data")}});
     const std::string serving = broker->wait_for_line("serving");
     ASSERT_NE(serving, "") << broker->out() << broker->err();

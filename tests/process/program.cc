@@ -56,6 +56,10 @@ Program::Program(const std::vector<std::string>& arguments, const std::map<std::
     setting += value;
     settings.push_back(setting);
   }
+  // These say where a sanitizer writes its reports, which must be seen even if the test kills the child or expects it to fail.
+  for (const char* name : {"ASAN_OPTIONS", "TSAN_OPTIONS", "UBSAN_OPTIONS"}) {
+    if (const char* value = std::getenv(name)) settings.push_back(std::string(name) + "=" + value);
+  }
   std::vector<char*> argv, envp;
   for (std::string& word : words) argv.push_back(word.data());
   for (std::string& setting : settings) envp.push_back(setting.data());

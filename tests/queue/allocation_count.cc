@@ -15,11 +15,17 @@ std::uint64_t allocations() noexcept { return calls; }
 std::size_t bytes_in_use() noexcept { return in_use; }
 }  // namespace rq::test
 
-void* operator new(std::size_t bytes) {
+// AddressSanitizer's version of this form does not call the plain one, and its blocks must not reach free().
+void* operator new(std::size_t bytes, const std::nothrow_t&) noexcept {
   void* at = std::malloc(bytes == 0 ? 1 : bytes);
-  if (at == nullptr) throw std::bad_alloc();
+  if (at == nullptr) return nullptr;
   ++calls;
   in_use += malloc_usable_size(at);
+  return at;
+}
+void* operator new(std::size_t bytes) {
+  void* at = operator new(bytes, std::nothrow);
+  if (at == nullptr) throw std::bad_alloc();
   return at;
 }
 void operator delete(void* at) noexcept {
