@@ -76,6 +76,8 @@ def plant_sample(paths: Mapping[str, Container[int]], kind: str | None, count: i
     texts = {path: (scratch.TREE / path).read_text() for path in paths}
     candidates = [site for path, text in texts.items() for site in sites.sites_of(path, text)
                   if site.line in paths[path] and kind in (None, site.kind)]
+    if not candidates:
+        sys.exit("Error: these sources have no such mutation; FILE:LINE must name the line in which a condition or a call begins")
     random.Random(seed).shuffle(candidates)
     sample: list[sites.Site] = []
     for site in candidates:

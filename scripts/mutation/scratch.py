@@ -40,7 +40,8 @@ def build(measured: Sequence[str]) -> None:
     """The measured sources are compiled as they are, without the planted bugs, whose texts a mutation may have changed."""
     with open(TREE / "cmake" / "plants.cmake", "a") as file:
         print(f"set(RQ_UNPLANTED {' '.join(measured)})", file=file)
-    if subprocess.run(["bash", "-c", ". scripts/lib.sh && build dev rustqueue-sim"], cwd=TREE).returncode != 0:
+    command = ". scripts/lib.sh && build dev rustqueue-sim 2>&1 | sed -u '/^sim.plants: warning:/d' >&2"
+    if subprocess.run(["bash", "-c", command], cwd=TREE).returncode != 0:
         sys.exit(1)
 
 
