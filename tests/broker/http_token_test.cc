@@ -99,6 +99,16 @@ TEST(HttpToken, OnlyThePreviousRegistryTokenOutlivesARotation) {
   EXPECT_EQ(status("GET", "/v1/registry", ""), 401);
 }
 
+// The operator holds a rollout for as long as a Broker reports such a use.
+TEST(HttpToken, TheConsolesTokenIsNoUseOfAnEqualPreviousRegistryToken) {
+  Guarded g;
+  g.h.disk().put("tokens/console", "registry");
+  g.h.disk().put("tokens/registry", "new-registry");
+  g.h.world().run_for(3 * kSecond);
+  const auto capabilities = json_of(g.h.http("GET", "/v1/capabilities", "", bearer("registry")));
+  EXPECT_EQ(capabilities.at("process").at("previous_registry_token_in_use"), false);
+}
+
 TEST(HttpToken, TheSchemeOfATokenHasNoCase) {
   Guarded g;
   for (const char* scheme : {"Bearer ", "bearer ", "BEARER "}) {

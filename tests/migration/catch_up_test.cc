@@ -79,6 +79,18 @@ TEST(CatchUp, RefusesClientsUntilItHasEndedAndIsCutShortAfterTheGracePeriod) {
   EXPECT_EQ(w.bodies("c", "c"), bodies_of(numbered(1, 3)));
 }
 
+TEST(CatchUp, AStopWaitsForItsEndAndNotForTheWholeGracePeriod) {
+  NsqdWorld w;
+  w.config().shutdown.grace_seconds = 20;
+  ASSERT_EQ(w.import_alone(), "");
+  for (const char* queue : {"a:c", "b:c"}) w.put_queue(queue, numbered(1, 3));
+  w.boot();
+  ASSERT_TRUE(w.run_until([&] { return w.logged("state=catching_up") > 0 && w.broker().engine().has_topic("a"); }, 60'000));
+  const Instant asked = w.world().now();
+  EXPECT_TRUE(w.stop()) << w.last_exit_reason();
+  EXPECT_LT(w.world().now() - asked, 5 * kSecond);
+}
+
 // Stops the Broker at every third millisecond of a start that catches up, and counts the stops that double or lose a message.
 int stops_that_double(const std::set<std::string>& plants) {
   int doubling = 0;

@@ -358,6 +358,17 @@ TEST(KodoCutover, K_54_OP_92_maintenance_and_scale_down_wait_and_scale_up_does_n
   }
 }
 
+TEST(KodoCutover, a_new_wait_ends_the_drain_of_a_maintenance) {
+  KodoScene scene;
+  scene.migrate();
+  scene.set("maintenance", Object{{"broker", "q-1"}});
+  scene.run_for(10);
+  ASSERT_TRUE(scene.answers.at("q-1").drain->draining);
+  scene.discoveries_ready["kodo"] = 1;
+  scene.run_for(10);
+  EXPECT_FALSE(scene.answers.at("q-1").drain->draining);
+}
+
 TEST(KodoCutover, K_55_two_eligible_Nodes_are_insufficient_at_every_stage) {
   KodoScene scene;
   scene.install();

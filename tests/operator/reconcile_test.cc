@@ -273,6 +273,31 @@ TEST(Reconcile, a_failure_outlasts_a_blocked_preflight) {
   EXPECT_EQ(scene.phase(), "RolloutFailed");
 }
 
+TEST(Reconcile, the_operation_fails_with_a_rollout_whose_Broker_never_starts) {
+  Scene scene;
+  begin_rollout(scene);
+  scene.pass();
+  scene.start(2);
+  scene.make_unready(2, "CrashLoopBackOff", false);
+  scene.brokers.at(2).stuck = true;
+  scene.pass();
+  ASSERT_EQ(scene.phase(), "Preflight");
+  scene.wall.ns += 600 * kSecond;
+  scene.pass();
+  EXPECT_EQ(scene.phase(), "RolloutFailed");
+  EXPECT_EQ(scene.operation("phase"), "Failed");
+}
+
+TEST(Reconcile, a_rollout_also_times_out_in_a_phase_that_only_a_newer_operator_knows) {
+  Scene scene;
+  begin_rollout(scene);
+  scene.pass();
+  scene.set_status(R"({"currentOperation":{"phase":"Warming"}})");
+  scene.wall.ns += 600 * kSecond;
+  scene.pass();
+  EXPECT_EQ(scene.phase(), "RolloutFailed");
+}
+
 TEST(Reconcile, OP28_the_time_is_for_all_Brokers_together) {
   Scene scene;
   begin_rollout(scene);

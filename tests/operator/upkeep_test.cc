@@ -77,6 +77,40 @@ TEST(Reconcile, OP54_OP55_OP57_holds_one_Broker_for_maintenance) {
   EXPECT_EQ(scene.phase(), "Ready");
 }
 
+TEST(Reconcile, a_disabled_maintenance_returns_its_Broker_to_service) {
+  Scene scene;
+  scene.settle();
+  scene.set("maintenance", Object{{"broker", "q-1"}});
+  scene.pass();
+  ASSERT_EQ(scene.done, Texts{"drain q-1"});
+  scene.set("maintenance", Object{{"broker", "q-1"}, {"enabled", false}});
+  scene.pass();
+  EXPECT_EQ(scene.done, Texts{"resume q-1"});
+}
+
+TEST(Reconcile, a_deleted_PVC_is_a_hazard_only_while_its_Pod_has_a_Node) {
+  Scene scene;
+  scene.settle();
+  scene.claims.at(2).terminating = true;
+  scene.pass();
+  EXPECT_EQ(scene.condition("Stalled"), "True ClaimTerminating");
+  scene.brokers.at(2).node.clear();
+  scene.make_unready(2, "Pending", false);
+  scene.pass();
+  EXPECT_NE(scene.condition("Stalled"), "True ClaimTerminating");
+}
+
+TEST(Reconcile, written_keys_are_not_in_force_on_a_Broker_that_does_not_answer) {
+  Scene scene(R"({"brokerConfig":{"queue.max_defer_ms":360000}})");
+  scene.settle();
+  for (auto& [name, answer] : scene.answers) answer.binary.version = "0.11.0";
+  scene.pass();
+  EXPECT_EQ(scene.condition("BrokerConfigApplied"), "True InForce");
+  scene.make_unready(1, "CrashLoopBackOff", false);
+  scene.pass();
+  EXPECT_EQ(scene.condition("BrokerConfigApplied"), "False Pending");
+}
+
 TEST(Reconcile, OP56_knows_its_Brokers_by_name) {
   Scene scene;
   scene.settle();

@@ -224,6 +224,12 @@ TEST_F(Forwarding, AStorageErrorIsNoRejection) {
   EXPECT_EQ(asked(), 1u);
 }
 
+TEST_F(Forwarding, AnErrorThatIsTooLongToKeepIsRelayedAtOnce) {
+  begin(3, [](std::size_t) { return sim::WebServer::status(429, std::string(5'000, 'x')); });
+  EXPECT_EQ(ask(kPublish).body, std::string(5'000, 'x'));
+  EXPECT_EQ(asked(), 1u);
+}
+
 TEST_F(Forwarding, WithoutAnyBrokerAPublishIsRefusedAtOnce) {
   begin(0, {});
   EXPECT_EQ(begin_request(kPublish).reply(100 * kMillisecond).body, "E_NO_BROKER no publish-ready broker");

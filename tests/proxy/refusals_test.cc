@@ -1,5 +1,6 @@
 // What follows a refused publish, for each kind of client: straight at a Broker, through the proxy, and through the Gateway.
 #include "core/gateway/session.h"
+#include "core/nsq/rejections.h"
 #include "core/proxy/session.h"
 #include "sim/broker/auth_server.h"
 #include "tests/proxy/tcp_stage.h"
@@ -71,6 +72,21 @@ TEST_F(ProxyRefusal, OtherClientsKeepTheirConnection) {
   start();
   EXPECT_EQ(around(identified(direct(), kGoNsq), throttled), (Answers{"OK", kBudgetFull, "OK", "OK"}));
   EXPECT_EQ(around(identified(connect(), kGoNsq), throttled), (Answers{"OK", kBudgetFull, "OK", "OK"}));
+}
+
+TEST_F(ProxyRefusal, APublishThatIsRejectedBehindADisconnectIsNotRetried) {
+  add_scripted(2);
+  scripted[0].answer = [](const std::string& body) {
+    return test::ScriptedBroker::Answer{test::frame_of("E_THROTTLED x" + std::string(nsq::kDisconnectSuffix)),
+                                        body == "small" ? 2 * kSecond : kSecond};
+  };
+  begin({.age_seconds = 0, .retry_bytes_max = 100'000}, 100'000);
+  sim::Client& client = connect();
+  client.pub("t", std::string(200'000, 'x'));  // It is too large for a retry.
+  client.pub("t", "small");
+  EXPECT_TRUE(client.wait_closed());
+  EXPECT_EQ(scripted[0].bodies.size(), 2u);
+  EXPECT_EQ(counters().retries, 0u);
 }
 
 TEST_F(ProxyRefusal, TheBrokerTakesOverTheProxysVerdictWhenAuthMakesATunnel) {

@@ -98,6 +98,17 @@ TEST(DeadLetterReplay, AMissingSourceIsPublishedAllTheSame) {
   EXPECT_EQ(o.depth("events"), 1u);
 }
 
+TEST(DeadLetterReplay, AnIntentWithoutASourceStaysIfItsTargetIsRefused) {
+  Outbox o(70);
+  const MessageId id = o.message("poison");
+  o.w.set_options([](EngineOptions& change) { change.max_topics = 1; });
+  std::string path;
+  o.reopen([&] { path = o.put(id, "no topic", {}, "gone", "workers"); });
+  ASSERT_EQ(o.w.engine().state(), EngineState::open);
+  EXPECT_EQ(o.w.engine().metrics().dead_letter_refusals, 1u);
+  EXPECT_TRUE(o.w.disk.exists(path));
+}
+
 TEST(DeadLetterReplay, TheSourceIsFoundInSealedSegmentsByItsId) {
   EngineOptions options;
   options.max_segment_bytes = 4'096;

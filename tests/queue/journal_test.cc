@@ -66,6 +66,40 @@ TEST(Journal, AQuietBrokerEmptiesItAndAFrozenOneDoesSoAtOnce) {
   }
 }
 
+TEST(Journal, AStopEndsOnlyWhenItIsEmpty) {
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    EngineWorld w(seed, journaled());
+    ASSERT_EQ(w.publish_and_wait("t", {"m"}), Code::ok);
+    w.disk.faults.stall = 300;
+    w.engine().stop();
+    w.process->poke();
+    ASSERT_TRUE(w.wait([&] { return w.engine().state() == EngineState::stopped; }, 60 * kSecond));
+    EXPECT_EQ(w.engine().metrics().journal.used_bytes, 0u) << seed;
+    EXPECT_FALSE(durable_segment(w).empty()) << seed;
+  }
+}
+
+TEST(Journal, ABackgroundSyncBehindAFinThatFindsNoSpaceIsNoFault) {
+  EngineWorld w(1, journaled());
+  w.engine().hold_reserve(w.now(), 1 << 30, true);
+  w.subscribe("t", "c", 2);
+  w.publish_and_wait("t", {"m", "m"});
+  ASSERT_TRUE(w.wait_deliveries(2));
+  const std::vector<Delivery> deliveries = w.shard().deliveries;
+  w.engine().finish(deliveries[0].consumer, deliveries[0].id, w.now());
+  pass(w, 50 * kMillisecond);
+  w.disk.faults = {.no_space = 1024, .latency_ns_min = 100 * kMillisecond, .latency_ns_max = 100 * kMillisecond};
+  w.engine().finish(deliveries[1].consumer, deliveries[1].id, w.now());
+  pass(w, 50 * kMillisecond);
+  w.engine().set_frozen(true);  // This starts the sync.
+  pass(w, 100 * kMillisecond);
+  w.disk.faults = {};
+  pass(w, kSecond);
+  ASSERT_EQ(w.engine().fault(), nullptr) << w.engine().fault()->message();
+  w.restart(true);
+  EXPECT_EQ(depth_in(w, "t"), 0u);
+}
+
 TEST(Journal, ItStaysWithinTheLimitOnHandles) {
   EngineOptions options = journaled();
   options.write_handles_max = 8;

@@ -81,6 +81,27 @@ TEST(Rotation, NothingIsAppendedBeforeTheSidecarIsDurable) {
   EXPECT_GT(w.disk.durable_content(kSegments + "segment-00000000000000000001.rqidx").size(), storage::SidecarPieces::kPieceBytes);
 }
 
+TEST(Rotation, ARequeuedMessageReturnsWhileItsSegmentWaitsForALateSidecar) {
+  EngineOptions options = NearlyFull::small_segments();
+  options.feature_level = 3;
+  options.journal_bytes = 4 << 20;
+  EngineWorld w(1, options);
+  w.shard().check_invariants = false;
+  w.engine().hold_reserve(w.now(), 1 << 30, true);
+  w.subscribe("t", "c", 1);
+  for (int i = 0; i < 19; ++i) ASSERT_EQ(w.publish_and_wait("t", NearlyFull::batch(1'000)), Code::ok);
+  const Delivery first = w.shard().deliveries.at(0);
+  w.disk.faults.latency_ns_min = w.disk.faults.latency_ns_max = 10 * kMillisecond;
+  w.publish("t", NearlyFull::batch(2'000));
+  ASSERT_TRUE(w.wait([&] { return !w.disk.content(kSegments + "segment-00000000000000000020.rqlog").empty(); }));
+  ASSERT_FALSE(w.disk.exists(kSegments + "segment-00000000000000000001.rqidx"));
+  ASSERT_EQ(w.engine().requeue(first.consumer, first.id, 0, w.now()), Code::ok);
+  w.process->poke();
+  ASSERT_TRUE(w.wait_deliveries(2));
+  EXPECT_EQ(w.shard().deliveries[1].id, first.id);
+  EXPECT_EQ(w.engine().fault(), nullptr);
+}
+
 // The next file is created exclusively.
 // Whatever stands there was not put there by this Broker and is not overwritten.
 TEST(Rotation, AFileWhereTheNextSegmentBelongsIsAFaultAndStaysAsItIs) {

@@ -205,6 +205,12 @@ TEST_F(JournalOpening, AJournalFromBeforeTheLastStartIsRefusedAlsoAfterItsSizeHa
   EXPECT_TRUE(m.open().ok());
 }
 
+TEST_F(JournalOpening, AJournalFromBeforeTheLastStartIsAcceptedIfItHasNoEntries) {
+  for (int start = 0; start < 3; ++start) ASSERT_TRUE(m.open().ok());
+  m.put(kPaths.journal(), ring.file);
+  EXPECT_TRUE(m.open().ok());
+}
+
 TEST_F(JournalOpening, ARunOfSeveralPiecesIsReplayedWhole) {
   ASSERT_TRUE(m.open().ok());
   ring.header = JournalHeader::of_new_file(4 << 20);
