@@ -58,12 +58,12 @@ void Stock::published(const std::vector<Item>& batch, std::uint64_t dropped) {
 void Stock::redriven(const std::vector<Item>& copies, const Item* left_behind) {
   for (const Item& copy : copies) store(copy);
   Bytes bytes = backlog_bytes();
-  const std::uint64_t room = drops() ? terms_.limit_bytes / 4 * 3 : terms_.limit_bytes;
+  const std::uint64_t room = terms_.limit_bytes / 4 * 3;
   expect(!drops() || copies.empty() || backlog().size() == 1 || bytes.least <= room,
          fmt::format("S4: a redrive fills {} bytes of a limit of {}", bytes.least, terms_.limit_bytes));
   if (left_behind == nullptr) return;
-  if (drops() && bytes.most > 0) bytes.add(*left_behind);
-  expect(room > 0 && bytes.most >= room, "S4: a redrive stops although there is room");
+  if (bytes.most > 0) bytes.add(*left_behind);
+  expect(drops() && room > 0 && bytes.most >= room, "S4: a redrive stops although there is room");
 }
 
 // --- Channels and history

@@ -235,6 +235,7 @@ void Broker::Impl::look_at_volume(Now at) {
   tell_discards(at);
   const std::uint64_t lacking = bytes_short(beside_reserve(guard.usage(), engine.reserve_missing()), config.storage);
   const bool disk_short = guard.pressure() || lacking > 0;
+  engine.set_volume_room({disk_short, guard.redrive_bytes()});
   owners.on_volume(disk_short, gates.draining && !gates.frozen, at);
   const std::uint64_t reserve = std::min(queue::kReserveBytes, config.storage.max_reserve_bytes);
   const std::uint64_t missing = engine.reserve_missing();

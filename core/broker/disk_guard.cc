@@ -74,6 +74,13 @@ bool DiskGuard::eviction_due(Now now) const {
   return now.mono - pressure_since_ >= grace * kSecond;
 }
 
+std::uint64_t DiskGuard::redrive_bytes() const {
+  if (!pressure_) return UINT64_MAX;
+  if (failed_ || storage_.protective_eviction_enabled) return 0;
+  const std::uint64_t free = beside_reserve(usage_, missing_).available;
+  return free - std::min(free, free_at_pressure_ / 2);
+}
+
 bool DiskGuard::room_for_reserve(std::uint64_t bytes) const {
   constexpr std::uint64_t kLittle = 32;  // parts of the volume
   if (failed_) return false;
@@ -96,6 +103,7 @@ void DiskGuard::on_usage(io::Op& op) {
   pressure_ = failed_ || pressure_after(free, before, storage_);
   if (pressure_ == before) return;
   if (pressure_) pressure_since_ = host_.clock.now();
+  free_at_pressure_ = free.available;
   RQ_SOMETIMES(pressure_, "broker.disk_pressure");
   host_.log.log(pressure_ ? io::Level::warn : io::Level::info, pressure_ ? "disk_pressure_on" : "disk_pressure_off",
                 fmt::format("used_percent={} available={} failed={}", used_percent(usage_), usage_.available, failed_));

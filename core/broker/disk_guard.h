@@ -42,6 +42,8 @@ class DiskGuard {
   bool take_reading() { return std::exchange(fresh_, false); }
   // Pressure has lasted so long that the oldest segments go (protective eviction); not on the word of a reading that failed.
   bool eviction_due(Now now) const;
+  // Under pressure, redrives may use half of what was free when it began. They get nothing if that could cause an eviction.
+  std::uint64_t redrive_bytes() const;
   // That many bytes more in use would be no pressure either, or are next to nothing on a volume of this size.
   bool room_for_reserve(std::uint64_t bytes) const;
   // settle() may have something to do; asked first, since it is called every turn.
@@ -64,6 +66,7 @@ class DiskGuard {
   io::DiskUsage reading_, usage_;
   bool begun_ = false, failed_ = false, pressure_ = false, fresh_ = false;
   Instant pressure_since_{};
+  std::uint64_t free_at_pressure_ = 0;
   std::uint64_t readings_ = 0;
   Instant next_at_{}, last_at_{};
   std::uint64_t appended_ = 0;  // when the latest reading began

@@ -81,7 +81,8 @@ void HttpApi::act_transfer(Exchange& exchange) {
     if (auto refusal = refuse_arguments_in_body(text_of(body.bytes()))) return respond(exchange, std::move(*refusal));
   }
   // A draining Broker takes no new messages, but its own letters must have a way out: they would keep it from becoming empty.
-  if (route != Route::letters_purge && env_.gates.disk_pressure)
+  // A redrive can turn letters into free space, so the Engine allows it a part of what is left.
+  if (route == Route::letters_move && env_.gates.disk_pressure)
     return respond(exchange, http::error_response(429, "E_THROTTLED", "disk pressure"));
   env_.engine.transfer(std::move(*request), wait(exchange));
 }

@@ -19,6 +19,8 @@
 
 namespace rq::ctl {
 
+std::string pending_letters_text(std::string_view topic, std::string_view channel, std::uint64_t count);
+
 class Backlog {
  public:
   Backlog() = default;
@@ -35,6 +37,7 @@ class Backlog {
     std::int64_t ago_ns = 0;
   };
   std::string text(const Command& command, std::int64_t now_ms, const Earlier& earlier) const;
+  std::vector<std::string> pending_letters(const Command& command) const;  // one sentence for each Channel that has any
   bool has(std::string_view topic) const { return find(topic) != nullptr; }
   std::size_t topics() const { return merged().size(); }
   struct Sums {

@@ -1,4 +1,6 @@
 // `dead-letters list` without a Channel: which Channels have dead letters.
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <boost/json/value.hpp>
 
@@ -7,6 +9,23 @@
 #include "core/diagnosis/letters.h"
 
 namespace rq::ctl {
+
+std::string pending_letters_text(std::string_view topic, std::string_view channel, std::uint64_t count) {
+  return fmt::format("Channel {}/{} has {} pending for its dead letters.", topic, channel, count_of(count, "more message"));
+}
+
+std::vector<std::string> Backlog::pending_letters(const Command& command) const {
+  std::vector<std::string> sentences;
+  for (const Topic& topic : merged()) {
+    if (!command.argument.empty() && topic.name != command.argument) continue;
+    for (const wire::MergedChannel& channel : topic.channels) {
+      std::uint64_t pending = 0;
+      for (const wire::ChannelCounts* share : channel.shares) pending += share->dead_letters_pending;
+      if (pending > 0) sentences.push_back(pending_letters_text(topic.name, channel.name, pending));
+    }
+  }
+  return sentences;
+}
 
 std::string Backlog::letters(const Command& command, std::int64_t now_ms) const {
   using diagnosis::DeadLetters;

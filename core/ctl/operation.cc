@@ -70,6 +70,7 @@ void Operation::take_holding(Share& share, const Answer& answer, Now now) {
   if (share.counting) {
     share.holding.messages =
         takes_one_message(command_) ? kube::list_at(answer.document, {"messages"}).size() : count_at(answer.document, "depth");
+    share.pending = count_at(answer.document, "pending");
     const bool nothing_here = answer.target_missing() && command_.action == Action::letters_move;
     if (!answer.failure.empty() && !nothing_here) fail(share, answer.failure);
     return;

@@ -40,6 +40,7 @@ class Operation final : public Task {
     std::vector<Question> requests{};
     std::size_t done = 0;  // of the requests
     std::uint64_t moved = 0;
+    std::uint64_t pending = 0;  // messages that were on their way to the dead letters at the start
     bool failed() const { return !holding.failure.empty(); }
   };
 

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "core/base/utc.h"
+#include "core/ctl/backlog.h"
 #include "core/ctl/json_text.h"
 #include "core/ctl/operation.h"
 #include "core/ctl/rewind.h"
@@ -162,6 +163,10 @@ void Operation::finish() {
     terminal.complain(
         "Their disk space returns when no other Channel needs them and they are older than the bootstrap window (90 s by "
         "default) and any declared history.");
+  std::uint64_t pending = 0;
+  for (const Share& share : shares_) pending += share.pending;
+  if (pending > 0)
+    terminal.complain(pending_letters_text(command_.argument, command_.channel, pending) + " This command has not taken them.");
   std::vector<std::string_view> failed, without_tail;
   for (const Share& share : shares_) {
     if (share.failed()) failed.push_back(share.holding.broker);

@@ -6,6 +6,7 @@
 #include <boost/json/value.hpp>
 
 #include "core/base/utc.h"
+#include "core/ctl/backlog.h"
 #include "core/ctl/holding.h"
 #include "core/ctl/json_text.h"
 #include "core/ctl/table.h"
@@ -83,6 +84,7 @@ void Peek::take_page(Source& source, const kube::Json& page) {
   found_ = true;
   if (!source.end) {
     depth_ += count_at(page, "depth");
+    pending_ += count_at(page, "pending");
     source.end = count_at(page, "end");
     source.tail = kube::text_at(page, {"tail"});
   }
@@ -194,6 +196,7 @@ void Peek::finish(Now now) {
   if (command_.channel.empty() && depth_ == 0)
     terminal.complain(fmt::format("No messages wait for a first Channel. To see those of a Channel, run `peek {} CHANNEL`.",
                                   command_.argument));
+  if (pending_ > 0) terminal.complain(pending_letters_text(command_.argument, command_.channel, pending_));
   if (bodies_withheld_)
     terminal.complain(
         "A Broker shows bodies only if it has an admin token (security.admin_token_file), because anybody who reaches its port "

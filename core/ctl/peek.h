@@ -50,7 +50,7 @@ class Peek final : public Task {
   std::vector<Source> sources_;
   std::vector<std::string> failed_;
   std::vector<Message> rows_;  // of a table that is not printed yet
-  std::uint64_t printed_ = 0, depth_ = 0;
+  std::uint64_t printed_ = 0, depth_ = 0, pending_ = 0;
   std::size_t checking_ = 0;  // Brokers that are asked whether the Channel exists
   bool found_ = false, heading_printed_ = false, bodies_withheld_ = false;
 };

@@ -66,6 +66,8 @@ void Survey::print_topics(Now now) {
   if (command_.screen) session_.terminal.print("\x1b[H\x1b[2J");
   session_.terminal.print(
       backlog.text(command_, now.wall.ms(), {printed_at_ ? &printed_ : nullptr, printed_at_ ? now.mono - *printed_at_ : 0}));
+  if (command_.action == Action::letters_overview)
+    for (const std::string& sentence : backlog.pending_letters(command_)) session_.terminal.complain(sentence);
   if (command_.every_ns == 0) return session_.end(whole ? 0 : 1);
   printed_ = std::move(backlog);
   printed_at_ = now.mono;

@@ -30,8 +30,7 @@ Text cure_of_limit(const wire::MergedTopic& topic, std::string_view letter_suffi
   const wire::TopicCounts& share = *share_on(topic, topic.fullest);
   const wire::ChannelCounts* last = share.furthest_behind();
   if (last == nullptr && share.unrouted() > 0 && topic.name.ends_with(letter_suffix))
-    return say("redrive its letters if their own Topic has room",
-               "如果原 Topic 还有空间，请用 `dead-letters redrive` 送回其中的死信");
+    return say("redrive its letters", "请用 `dead-letters redrive` 送回其中的死信");
   if (last == nullptr)
     return share.unrouted() > 0 ? say("give it a Channel", "请为它创建 Channel")
                                 : say("keep its consumers running", "请保持消费者运行");

@@ -9,7 +9,8 @@ namespace {
 
 Text cure_of_refusal(std::string_view cause) {
   if (cause == wire::kRefusedAsFull)
-    return say("that Topic is full, so raise its max_backlog_bytes", "该 Topic 已满，请提高其 max_backlog_bytes");
+    return say("that Topic is full, so redrive or purge its letters, or raise its max_backlog_bytes",
+               "该 Topic 已满，请送回或清除其中的死信，或提高其 max_backlog_bytes");
   if (cause == wire::kRefusedAtTopicLimit)
     return say("raise queue.max_topics, or delete Topics", "请提高 queue.max_topics，或删除一些 Topic");
   return say("dead_letter_refused in the Broker's log names the cause", "原因见 Broker 日志中的 dead_letter_refused");
@@ -28,8 +29,8 @@ void Diagnoser::judge_refused_letters(const Topic& topic, const Channel& channel
   }
   if (owners.empty()) return;
   report("dead_letters_refused", topic.name, channel.name, channel.depth,
-         say("its dead letters cannot be stored in {0} on {1}, so they stay in the Channel and are retried within a minute; {2}",
-             "其死信无法存入 {1} 上的 {0}，因此留在 Channel 中，并将在一分钟内重试；{2}",
+         say("its dead letters cannot be stored in {0} on {1}, so they stay in the Channel and are retried; {2}",
+             "其死信无法存入 {1} 上的 {0}，因此留在 Channel 中，并会不断重试；{2}",
              nsq::dead_letter_target(topic.name, channel.name, dead_letter_suffix_), listed(owners), cure_of_refusal(cause)),
          {fmt::format("peek {} {}", topic.name, channel.name)});
 }

@@ -45,7 +45,7 @@ struct Engine::Impl {
   HistoryFile histories{shared, topics};
   Peeks peeks{shared, topics, origins};
   Transfers transfers{shared, topics, origins};
-  Compaction compaction{shared, topics, dead_letters};
+  Compaction compaction{shared, topics};
   Scrub scrub{shared, topics, compaction};
   Snapshots summaries{shared, topics, other_owners, false}, statistics{shared, topics, other_owners, true};
   Management management{shared, topics, statistics};

@@ -128,6 +128,11 @@ bool Engine::ready_for_a_copy() const {
          impl_->origins.idle();
 }
 
+void Engine::set_volume_room(VolumeRoom room) {
+  impl_->shared.volume = room;
+  impl_->shared.copied_bytes = 0;
+}
+
 std::uint64_t Engine::reserve_held() const { return impl_->shared.reserve.held(); }
 std::uint64_t Engine::reserve_missing() const { return impl_->shared.reserve.missing(); }
 

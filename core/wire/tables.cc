@@ -27,6 +27,7 @@ constexpr Field<ChannelCounts> kChannelCountsFields[] = {
     field<&ChannelCounts::requeuing_seconds>("requeuing_seconds", kIfSet),
     field<&ChannelCounts::blocked_by_ack_window>("blocked_by_ack_window", kAdded),
     field<&ChannelCounts::dead_letters_refused>("dead_letters_refused", kIfSet),
+    field<&ChannelCounts::dead_letters_pending>("dead_letters_pending", kIfSet),
     field<&ChannelCounts::oldest_unfinished_ms>("oldest_unfinished_at_ms", kAdded),
     field<&ChannelCounts::declared>("declared", kIfSet),
     field<&ChannelCounts::max_deliveries>("max_deliveries", kIfSet),

@@ -38,10 +38,11 @@ struct ChannelCounts {
   // of them.
   std::uint64_t requeues_since_finish = 0, requeuing_seconds = 0;
   bool paused = false, ephemeral = false;
-  bool provisional = false;            // The Broker holds messages for it because another owner has it.
-  bool pause_pending = false;          // It is new here. If it is `paused`, that is because other owners have paused it.
-  bool blocked_by_ack_window = false;  // The ack window stops the delivery of new messages.
-  std::string dead_letters_refused{};  // why its dead letters cannot be stored at present
+  bool provisional = false;                // The Broker holds messages for it because another owner has it.
+  bool pause_pending = false;              // It is new here. If it is `paused`, that is because other owners have paused it.
+  bool blocked_by_ack_window = false;      // The ack window stops the delivery of new messages.
+  std::string dead_letters_refused{};      // why its dead letters cannot be stored at present
+  std::uint64_t dead_letters_pending = 0;  // They wait for their move, and count as deferred.
   std::uint64_t ack_cursor = 0, ack_gap = 0;
   std::optional<std::uint64_t> oldest_unfinished_ms{};  // the wall time since which there is an unfinished message, at least
   std::optional<std::uint64_t> waiting_seconds{};       // for so long, at least, a message that is not in flight has been due

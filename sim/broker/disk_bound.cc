@@ -81,7 +81,6 @@ std::string check_topic(const DataFiles& files, const std::string& dir) {
 }  // namespace
 
 std::string segment_above_its_bound(const DataFiles& files) {
-  if (!files_in(files, "dlq-outbox/", ".outbox").empty()) return "";  // An intent keeps its segment.
   for (const std::string& manifest : files_in(files, "topics/", "/manifest"))
     if (std::string finding = check_topic(files, parent_of(manifest)); !finding.empty()) return finding;
   return "";

@@ -95,21 +95,11 @@ std::optional<Oracle::Serial> Oracle::due_by(Channel& channel, Instant time, std
     const Serial serial = (at++)->second;
     if (may_be_dead(channel, channel.unfinished[serial])) {
       set_due(channel, serial, Instant::never());
-      ++channel.dead;
     } else if (skip-- == 0) {
       return serial;
     }
   }
   return std::nullopt;
-}
-
-std::int64_t Oracle::bound_of(const Channel& channel) {
-  std::int64_t dead = 0;
-  for (Channel& each : channels_) {
-    due_by(each, Instant::never(), each.by_due.size());  // finds all that may be dead
-    dead += each.dead;
-  }
-  return bound_ns_ + (channel.dead > 0 ? dead * move_ns_ : 0);
 }
 
 // Each connection adds its RDY, since so many deliveries may be on their way, or be repeated when it leaves.
@@ -131,10 +121,7 @@ std::optional<std::string> Oracle::finding(Instant now) {
     if (connection.idle_since > since) continue;
     Channel& channel = channels_[connection.channel];
     const std::uint64_t unread = held_unread(channel, now);
-    if (!due_by(channel, since, unread)) continue;
-    const Instant with_moves{now.ns - bound_of(channel)};
-    if (connection.idle_since > with_moves) continue;
-    if (const std::optional<Serial> serial = due_by(channel, with_moves, unread))
+    if (const std::optional<Serial> serial = due_by(channel, since, unread))
       return fmt::format("{}/{}: message {} has been due for {} ms, and a consumer has been ready for {} ms", channel.topic,
                          channel.name, *serial, (now - channel.unfinished[*serial].due) / kMillisecond,
                          (now - connection.idle_since) / kMillisecond);

@@ -8,8 +8,6 @@
 //  I1 A message counts as due from the latest moment at which it can have become so.
 //  I2 A consumer that does not read may hold as many due messages as its RDY, until a bound after it has left.
 //  I3 A message is not expected once its attempts may be used up. Each connection that may have lost it unread adds one.
-//  I4 A move to the dead letters takes the place of a delivery and is not seen. So the bound of a Channel that may have dead
-//     letters grows by the time of one move for each that the Broker may have.
 #pragma once
 
 #include <cstdint>
@@ -35,8 +33,7 @@ class Oracle {
   };
 
   // The Broker moves a message to the dead letters instead of making attempt number `max_attempts`.
-  Oracle(std::int64_t bound_ns, std::uint32_t max_attempts, std::int64_t move_ns)
-      : bound_ns_(bound_ns), move_ns_(move_ns), max_attempts_(max_attempts) {}
+  Oracle(std::int64_t bound_ns, std::uint32_t max_attempts) : bound_ns_(bound_ns), max_attempts_(max_attempts) {}
 
   // --- consumers. Every Channel has had one before the first publish to its Topic.
   ConsumerId subscribed(const std::string& topic, const std::string& channel, std::uint64_t rdy, bool reads, Instant now);
@@ -71,7 +68,6 @@ class Oracle {
     std::map<Serial, Unfinished> unfinished;
     std::set<std::pair<Instant, Serial>> by_due;
     std::vector<ConsumerId> connections;  // past ones too
-    std::int64_t dead = 0;                // messages that may be dead letters
     std::optional<Serial> longest_due = {};
     std::int64_t deliveries_left = 0;  // before that message starves
   };
@@ -84,9 +80,8 @@ class Oracle {
   std::optional<Serial> due_by(Channel& channel, Instant time, std::uint64_t skip);
 
   bool starves(Channel& channel, Instant now);
-  std::int64_t bound_of(const Channel& channel);
 
-  std::int64_t bound_ns_, move_ns_;
+  std::int64_t bound_ns_;
   std::uint32_t max_attempts_;
   std::vector<Channel> channels_;
   std::vector<Connection> connections_;  // by ConsumerId

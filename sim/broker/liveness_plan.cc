@@ -95,6 +95,4 @@ std::int64_t Plan::bound_ns() const {
   return (500 * kMillisecond + 300 * (disk_us + net_us) * kMicrosecond) * bound_percent / 100;
 }
 
-std::int64_t Plan::move_ns() const { return refuse_letters != 0 ? 0 : 20 * disk_us * kMicrosecond; }
-
 }  // namespace rq::sim::liveness

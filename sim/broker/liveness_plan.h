@@ -51,7 +51,6 @@ struct Plan : WrittenPlan<Plan> {
   // Within this time a due message reaches a ready consumer. It covers the disk and network calls on the way, and is far below
   // any timeout that would end a stall by itself.
   std::int64_t bound_ns() const;
-  std::int64_t move_ns() const;  // of one message to the dead letters, at most; a refusal takes no time
 };
 
 }  // namespace rq::sim::liveness

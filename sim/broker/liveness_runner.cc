@@ -32,7 +32,7 @@ class Run {
         bugs_(options.plants),
         harness_(
             seed, [this](broker::Config& config) { config = plan_.config(); }, WorldOptions{.trace = options.trace}),
-        oracle_(plan_.bound_ns(), static_cast<std::uint32_t>(harness_.config().queue.max_delivery_attempts), plan_.move_ns()),
+        oracle_(plan_.bound_ns(), static_cast<std::uint32_t>(harness_.config().queue.max_delivery_attempts)),
         scene_{harness_, plan_, oracle_, Random(seed).split("clients")} {
     harness_.disk().faults.latency_ns_max = plan_.disk_us * kMicrosecond;
     harness_.world().net().latency_ns_max = plan_.net_us * kMicrosecond;

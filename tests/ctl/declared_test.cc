@@ -183,21 +183,27 @@ TEST_F(Declared, DoctorLeadsOutOfATopicThatAFullDeadLetterTopicHasFilled) {
   const std::string poison = client.message(1'000).value().id;
   client.send("REQ " + poison + " 0\n");
   while (const auto message = client.message(1'000)) client.fin(message->id);
+  client.close();
   world.run_for(150 * kSecond);
 
   std::string findings = run("doctor").out;
   for (const char* part : {"dead_letters_refused\to/c\t", "in o.c.DLQ on rustqueue-0,", "raise its max_backlog_bytes",
-                           "topic_full\to\t", "its Channel c holds dead letters", "redrive its letters if"})
+                           "topic_full\to\t", "its Channel c holds dead letters", "redrive its letters"})
     EXPECT_TRUE(has(findings, part)) << part << findings;
   EXPECT_FALSE(has(findings, "dead-letters move") || has(findings, "give it a Channel")) << findings;
   EXPECT_TRUE(has(must("peek o c"), poison));
   EXPECT_PRED2(has, run("dead-letters move o c " + poison).err, "the dead-letter Topic of o/c has no room");
-  EXPECT_PRED2(has, run("dead-letters redrive o c").err, "Topic o has no room");
+  for (const char* line : {"dead-letters list", "dead-letters list o c", "dead-letters redrive o c"})
+    EXPECT_PRED2(has, run(line).err, "Channel o/c has 1 more message pending") << line;
 
-  rewrite(0, file + "30000");
-  world.run_for(60 * kSecond);
+  sim::Client healed(world, world.make_disk("healed"), "healed");
+  ASSERT_TRUE(healed.connect(brokers[0]->process().ip() + ":4150"));
+  healed.sub("o", "c");
+  healed.rdy(3);
+  while (const auto message = healed.message(2'000)) healed.fin(message->id);
+  EXPECT_EQ(depth("o c"), 0);
   publish(*brokers[0], "o", 1);
-  EXPECT_EQ(depth("o c"), 1);
+  world.run_for(60 * kSecond);
   findings = run("doctor").out;
   EXPECT_FALSE(has(findings, "dead_letters_refused") || has(findings, "topic_full")) << findings;
 }

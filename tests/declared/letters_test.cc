@@ -63,6 +63,36 @@ TEST(Letters, ARefusedMoveIsTriedAgainWithoutAConsumer) {
   EXPECT_EQ(b.fate_after(5'000), "dead_letter attempts 1");
 }
 
+TEST(Letters, AHigherLimitOffersARefusedMessageAgainAfterItsDelay) {
+  LastDelivery b(nullptr, [](broker::Config& c) { c.queue.max_topics = 1; });
+  b.requeue();
+  b.h.run_for(2'000);
+  b.rewrite("[[topics]]\nname = 't'\nchannels = [{name = 'c', max_deliveries = 2}, 'idle']");
+  EXPECT_EQ(b.topic("t").channels.at(0).dead_letters_refused, "");
+  EXPECT_EQ(b.fate_after(260'000), "deferred");
+  EXPECT_EQ(b.fate_after(10'000), "waiting");
+}
+
+TEST(Letters, UnderDiskPressureRedrivesUseHalfOfTheFreeSpaceUnlessThatCouldEvict) {
+  for (const bool evicts : {false, true}) {
+    DeclaredBroker b("[[topics]]\nname = 't'\nchannels = ['c']", 3, [&](broker::Config& c) {
+      c.storage.max_segment_bytes = 100 << 20;
+      c.storage.min_free_bytes = 8 << 20;
+      c.storage.protective_eviction_enabled = evicts;
+    });
+    for (int i = 0; i < 40; ++i) ASSERT_EQ(b.h.publish("t.c.DLQ", std::string(100'000, 'x')), "OK");
+    b.h.run_for(2'000);
+    b.h.disk().capacity = b.h.disk().used() + 4'100'000;
+    b.h.run_for(2'000);
+    ASSERT_TRUE(b.h.broker().disk_pressure());
+    const std::string redrive = "/v1/dead-letters/redrive?topic=t&channel=c";
+    EXPECT_EQ(b.post(redrive), evicts ? "429 E_THROTTLED" : "200");
+    b.h.run_for(2'000);
+    EXPECT_EQ(b.post(redrive), "429 E_THROTTLED");
+    EXPECT_EQ(b.topic("t").channels.at(0).depth, evicts ? 0u : 20u);
+  }
+}
+
 TEST(Letters, APowerLossInAMoveNeverMakesTheMessageLookFinished) {
   std::set<std::string> fates;
   for (int steps = 1; steps < 45; ++steps) {

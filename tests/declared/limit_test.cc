@@ -74,20 +74,25 @@ TEST_P(SizeLimit, TheNewestPublishIsNeverDropped) {
   EXPECT_EQ(b.consume("t", "c"), "2");
 }
 
-TEST_P(SizeLimit, AFullTargetKeepsDeadLettersAndRedrivenMessagesWhereTheyAre) {
+TEST_P(SizeLimit, ARedriveGetsAFullTopicWithFullDeadLettersGoingAgain) {
   DeclaredBroker b(
       limited("channels = [{name = 'c', max_deliveries = 1}]\n[[topics]]\nname = 't.c.DLQ'\nmax_backlog_bytes = 100"),
       GetParam());
-  b.publish("t", 1, 2);
   Client& consumer = b.h.consumer("t", "c");
-  while (const std::optional<Message> message = consumer.message(1'000)) consumer.req(message->id, 0);
+  for (const int number : {1, 2}) {
+    b.publish("t", number, number);
+    while (const std::optional<Message> message = consumer.message(1'000)) consumer.req(message->id, 0);
+  }
   consumer.close();
   EXPECT_EQ(b.topic("t.c.DLQ").message_count, 1u);
   EXPECT_EQ(b.topic("t").channels.at(0).depth, 1u);
   EXPECT_GE(b.logged("has reached its size limit"), 1u);
   fill(b);
-  EXPECT_EQ(b.post("/v1/dead-letters/redrive?topic=t&channel=c"), "429 E_THROTTLED");
-  EXPECT_EQ(b.topic("t.c.DLQ").unrouted(), 1u);
+  EXPECT_EQ(b.post("/v1/dead-letters/redrive?topic=t&channel=c"), "200");
+  b.h.run_for(2'000);
+  b.consume("t", "c");
+  EXPECT_EQ(b.consume("t.c.DLQ", "d"), "2");
+  b.publish("t", 3, 3);
 }
 
 TEST_P(SizeLimit, ANewLimitCountsMessagesAndDropsNothingBeforeAPublish) {

@@ -109,6 +109,27 @@ TEST(DeadLetterReplay, AnIntentWithoutASourceStaysIfItsTargetIsRefused) {
   EXPECT_TRUE(o.w.disk.exists(path));
 }
 
+TEST(DeadLetterReplay, ARefusedIntentStaysOnlyIfItMayBeTheOnlyCopyAndUntilThereIsRoomOrATtl) {
+  for (const bool ttl : {false, true}) {
+    Outbox o(71);
+    const MessageId id = o.message("poison");
+    ASSERT_EQ(o.w.admin(Admin::create_topic, "in-the-way"), Code::ok);
+    o.w.set_options([](EngineOptions& change) { change.max_topics = 2; });
+    std::string held, orphan;
+    o.reopen([&] {
+      held = o.put(id, "poison");
+      orphan = o.put(id, "no channel", {}, "events", "others");
+    });
+    o.w.world.run_for(5 * kSecond);
+    EXPECT_TRUE(!o.w.disk.exists(held) && o.w.disk.exists(orphan));
+    ASSERT_EQ(ttl ? o.w.configure("events", {true, 3'600}).code : o.w.admin(Admin::delete_topic, "in-the-way"), Code::ok);
+    o.w.world.run_for(2 * kSecond);
+    EXPECT_FALSE(o.w.disk.exists(orphan));
+    EXPECT_EQ(o.messages("events.others.DLQ"), ttl ? 0u : 1u);
+    EXPECT_EQ(o.depth("events"), 1u);
+  }
+}
+
 TEST(DeadLetterReplay, TheSourceIsFoundInSealedSegmentsByItsId) {
   EngineOptions options;
   options.max_segment_bytes = 4'096;

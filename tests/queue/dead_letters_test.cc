@@ -200,68 +200,57 @@ TEST(DeadLetters, ARefusedLetterHoldsUpNoOtherMessageOfAConsumerWithRdyOne) {
   EXPECT_FALSE(good_messages_pass_a_refused_letter({"retry_letter_at_once"}));
 }
 
-TEST(DeadLetters, RefusedLettersBackOffTogetherAndMoveOnceThereIsRoom) {
+TEST(DeadLetters, RefusedLettersCostNoWritesAndMoveSoonAfterThereIsRoom) {
   EngineOptions options = few_attempts(2);
   options.max_topics = 2;
   EngineWorld w(85, options);
-  std::vector<std::string> retries;
-  w.world.set_log([&](std::string_view, io::Level, std::string_view event, std::string_view fields) {
-    if (event == "dead_letter_refused") retries.emplace_back(fields.substr(fields.rfind('=') + 1));
-  });
+  int lines = 0;
+  w.world.set_log(
+      [&](std::string_view, io::Level, std::string_view event, std::string_view) { lines += event == "dead_letter_refused"; });
   w.restart();
   ASSERT_EQ(w.admin(Admin::create_topic, "in-the-way"), Code::ok);
   ASSERT_EQ(w.publish_and_wait("t", std::vector<std::string>(10, "poison")), Code::ok);
   w.subscribe("t", "c", 10);
   ASSERT_TRUE(w.wait_deliveries(10));
   requeue_all(w);
-  w.world.run_for(130 * kSecond);
-  EXPECT_EQ(retries, (std::vector<std::string>{"1000", "2000", "4000", "8000", "16000", "32000", "60000", "60000"}));
-  EXPECT_EQ(w.engine().metrics().dead_letter_refusals, 80u);
+  w.world.run_for(10 * kSecond);
+  w.disk.on_step = [] { ADD_FAILURE() << "a retry has used the disk"; };
+  w.world.run_for(120 * kSecond);
+  w.disk.on_step = nullptr;
+  EXPECT_EQ(lines, 3);
+  EXPECT_EQ(w.stats().at(1).channels.at(0).dead_letters_pending, 10u);
   EXPECT_EQ(w.stats().at(1).channels.at(0).deferred_count, 10u);
   EXPECT_EQ(w.stats().at(1).channels.at(0).dead_letters_refused, "topic_limit");
-  EXPECT_EQ(intents(w).size(), 1u);
+  EXPECT_TRUE(intents(w).empty());
   ASSERT_EQ(w.admin(Admin::delete_topic, "in-the-way"), Code::ok);
-  ASSERT_TRUE(w.wait([&] { return w.engine().metrics().dead_letter_messages == 10; }));
+  ASSERT_TRUE(w.wait([&] { return w.engine().metrics().dead_letter_messages == 10; }, 2 * kSecond));
   EXPECT_EQ(messages_of(w, "t.c.DLQ"), 10u);
   EXPECT_TRUE(intents(w).empty() && w.shard().closed.empty() && w.shard().deliveries.empty());
 }
 
-TEST(DeadLetters, AChannelWithManyLettersHoldsUpAnotherForOneMoveAtATime) {
-  EngineWorld w(86, few_attempts(2));
-  ASSERT_EQ(w.publish_and_wait("many", std::vector<std::string>(30, "poison")), Code::ok);
-  w.subscribe("many", "c", 30);
-  ASSERT_TRUE(w.wait_deliveries(30));
-  ASSERT_EQ(w.publish_and_wait("t", {"poison", "good"}), Code::ok);
-  w.subscribe("t", "c", 1);
-  ASSERT_TRUE(w.wait_deliveries(31));
-  requeue_all(w);
-  ASSERT_TRUE(w.wait_deliveries(1));
-  EXPECT_LE(w.engine().metrics().dead_letter_messages, 3u);
-}
-
-TEST(DeadLetters, ARefusedTargetKeepsIntentAndMessageOverARestart) {
+TEST(DeadLetters, ARefusedMessageStaysInItsChannelOverARestart) {
   EngineOptions options = few_attempts(2);
   options.max_topics = 1;
   EngineWorld w(84, options);
   exhaust(w);
   requeue_all(w);
   ASSERT_TRUE(wait_for_refusals(w, 2));
-  EXPECT_EQ(intents(w).size(), 1u);
+  EXPECT_TRUE(intents(w).empty());
   EXPECT_EQ(depth_of(w, "t"), 1u);
   EXPECT_EQ(w.engine().metrics().in_flight_messages, 0u);
-  // The start goes on with the intent still there (S-66), and moves it once the target may exist.
   w.restart();
   ASSERT_EQ(w.engine().state(), EngineState::open);
-  EXPECT_EQ(intents(w).size(), 1u);
+  EXPECT_TRUE(intents(w).empty());
   EXPECT_EQ(depth_of(w, "t"), 1u);
   w.set_options([](EngineOptions& change) { change.max_topics = 10; });
   w.restart();
+  w.world.run_for(kSecond);
   EXPECT_TRUE(intents(w).empty());
   EXPECT_EQ(depth_of(w, "t"), 0u);
   EXPECT_EQ(messages_of(w, "t.c.DLQ"), 1u);
 }
 
-TEST(DeadLetters, Q_84_ATombstonedTargetKeepsIntentAndMessageUntilItsFenceIsGone) {
+TEST(DeadLetters, Q_84_ATombstonedTargetKeepsTheMessageInItsChannelUntilItsFenceIsGone) {
   EngineWorld w(84, few_attempts(2));
   exhaust(w);
   FenceSnapshot fences;
@@ -269,11 +258,10 @@ TEST(DeadLetters, Q_84_ATombstonedTargetKeepsIntentAndMessageUntilItsFenceIsGone
   ASSERT_EQ(w.sync(fences), Code::ok);
   requeue_all(w);
   ASSERT_TRUE(wait_for_refusals(w, 1));
-  EXPECT_EQ(intents(w).size(), 1u);
-  // S-66: the start keeps the file and its source while the fence holds.
+  EXPECT_TRUE(intents(w).empty());
   w.restart();
   ASSERT_EQ(w.engine().state(), EngineState::open);
-  EXPECT_EQ(intents(w).size(), 1u);
+  EXPECT_TRUE(intents(w).empty());
   EXPECT_EQ(depth_of(w, "t"), 1u);
   w.world.run_for(3'700 * kSecond);
   w.subscribe("t", "c", 1);
@@ -283,16 +271,15 @@ TEST(DeadLetters, Q_84_ATombstonedTargetKeepsIntentAndMessageUntilItsFenceIsGone
   EXPECT_EQ(messages_of(w, "t.c.DLQ"), 1u);
 }
 
-TEST(DeadLetters, EnablingTtlDropsTheIntentsOfTheTopic) {
+TEST(DeadLetters, ATtlOffersARefusedMessageAgain) {
   EngineOptions options = few_attempts(2);
   options.max_topics = 1;
   EngineWorld w(4, options);
   exhaust(w);
   requeue_all(w);
   ASSERT_TRUE(wait_for_refusals(w, 1));
-  ASSERT_EQ(intents(w).size(), 1u);
   ASSERT_EQ(w.configure("t", {true, 3'600}).code, Code::ok);
-  EXPECT_TRUE(intents(w).empty());
+  EXPECT_TRUE(w.wait_deliveries(1));
 }
 
 // R04
@@ -307,7 +294,7 @@ TEST(DeadLetters, APolicyChangeWaitsForTheMoveThatRuns) {
   EXPECT_TRUE(intents(w).empty());
 }
 
-TEST(DeadLetters, CollectionKeepsTheSegmentOfAnIntent) {
+TEST(DeadLetters, ARefusedLetterKeepsNoSegmentOnceItsChannelIsEmptied) {
   EngineOptions options = few_attempts(2);
   options.max_topics = 1;
   options.max_segment_bytes = 4'096;
@@ -318,27 +305,8 @@ TEST(DeadLetters, CollectionKeepsTheSegmentOfAnIntent) {
   for (int i = 0; i < 30; ++i) ASSERT_EQ(w.publish_and_wait("t", {std::string(500, 'x')}), Code::ok);
   ASSERT_EQ(w.admin(Admin::empty_channel, "t", "c"), Code::ok);
   w.world.run_for(60 * kSecond);
-  EXPECT_EQ(messages_of(w, "t"), 31u);
-  // The next start finds the source finished and drops the intent without a copy.
-  w.restart();
+  EXPECT_EQ(messages_of(w, "t"), 0u);
   EXPECT_TRUE(intents(w).empty());
-  EXPECT_EQ(w.stats().size(), 1u);
-  w.world.run_for(60 * kSecond);
-  EXPECT_LT(messages_of(w, "t"), 31u);
-}
-
-TEST(DeadLetters, ADeletedSourceEndsItsWaitingMoves) {
-  EngineWorld w(7, few_attempts(2));
-  for (int i = 0; i < 5; ++i) ASSERT_EQ(w.publish_and_wait("t", {"m" + std::to_string(i)}), Code::ok);
-  w.subscribe("t", "c", 5);
-  ASSERT_TRUE(w.wait_deliveries(5));
-  requeue_all(w);
-  ASSERT_TRUE(w.wait([&] { return !intents(w).empty(); }));
-  ASSERT_EQ(w.admin(Admin::delete_topic, "t"), Code::ok);
-  ASSERT_TRUE(w.wait([&] { return w.engine().quiet(); }));
-  EXPECT_TRUE(intents(w).empty());
-  EXPECT_LE(messages_of(w, "t.c.DLQ"), 5u);
-  EXPECT_EQ(w.engine().metrics().in_flight_messages, 0u);
 }
 
 TEST(DeadLetters, AStopWaitsForTheMoveThatRuns) {

@@ -9,14 +9,14 @@ namespace {
 
 Instant second(std::int64_t count) { return Instant{count * kSecond}; }
 
-// A bound of 2 s, three attempts, 5 s for a move to the dead letters, and one consumer with RDY 1.
+// A bound of 2 s, three attempts, and one consumer with RDY 1.
 class LivenessOracle : public testing::Test {
  protected:
   void publish(Oracle::Serial serial, Instant due) {
     oracle.sent("t", serial, second(0));
     oracle.acknowledged("t", serial, due);
   }
-  Oracle oracle{2 * kSecond, 3, 5 * kSecond};
+  Oracle oracle{2 * kSecond, 3};
   const Oracle::ConsumerId consumer = oracle.subscribed("t", "c", 1, true, second(0));
 };
 
@@ -59,13 +59,13 @@ TEST_F(LivenessOracle, ARequeuedMessageIsExpectedUntilItsAttemptsAreUsedUp) {
   EXPECT_EQ(oracle.finding(second(99)), std::nullopt);
 }
 
-TEST_F(LivenessOracle, EachDeadLetterAddsTheTimeOfItsMove) {
+TEST_F(LivenessOracle, ADeadLetterExcusesNoOtherMessage) {
   publish(1, second(0));
   publish(2, second(0));
   oracle.received({consumer, 1, 2}, second(0));
   oracle.returned({consumer, 1, 2}, second(1), second(1));
-  EXPECT_EQ(oracle.finding(second(7)), std::nullopt);
-  EXPECT_NE(oracle.finding(second(8)), std::nullopt);
+  EXPECT_EQ(oracle.finding(second(2)), std::nullopt);
+  EXPECT_NE(oracle.finding(second(3)), std::nullopt);
 }
 
 TEST_F(LivenessOracle, AMessageStarvesWhileABusyConsumerGetsAnotherAgainAndAgain) {

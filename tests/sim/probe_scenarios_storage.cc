@@ -1,5 +1,6 @@
 #include "core/storage/checkpoint.h"
 #include "core/storage/manifest.h"
+#include "core/storage/outbox.h"
 #include "core/storage/paths.h"
 #include "sim/broker/harness.h"
 #include "tests/sim/engine_fixture.h"
@@ -208,7 +209,7 @@ void ephemeral_bounds() {
   for (const char* channel : {"a", "b"}) w.subscribe("u#ephemeral", channel, 0);
 }
 
-// A refused target keeps the connection and the intent; the start after an Empty finds its source finished. Then both
+// A refused target keeps the connection. A start finds the source of an intent finished. Then both
 // triggers, with room for the target.
 void dead_letters() {
   BrokerHarness h(310, [](broker::Config& c) {
@@ -226,6 +227,8 @@ void dead_letters() {
   EXPECT_FALSE(refused.wait_closed(100));
   EXPECT_EQ(h.http("POST", "/channel/empty?topic=t&channel=c").status, 200);
   h.kill();
+  const storage::OutboxEntry intent{"t", "c", "t.c.DLQ", std::stoull(first->id, nullptr, 16), "often"};
+  h.disk().put("data/dlq-outbox/" + storage::outbox_file_name(intent), storage::encode_outbox(intent));
   h.config().queue.max_topics = 10;
   ASSERT_TRUE(h.start());
   EXPECT_EQ(h.broker().engine().metrics().dead_letter_messages, 0u);

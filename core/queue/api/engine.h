@@ -117,6 +117,7 @@ class Engine {
   // `room`: the blocks that let a full volume be drained fit in beside everything else (storage::SpaceReserve).
   void evict_oldest(Now now);
   void hold_reserve(Now now, std::uint64_t free_bytes, bool room);
+  void set_volume_room(VolumeRoom room);
   std::uint64_t reserve_held() const;
   std::uint64_t reserve_missing() const;  // bytes that were used for draining, and are not taken again
   // While deliveries are frozen, the Engine makes the directory ready to be copied: it empties the journal and compacts nothing.

@@ -148,7 +148,8 @@ struct PeekDone {
   Position end = 1;                      // behind the last deliverable message
   std::optional<Position> next = {};     // where the next page begins
   std::vector<PeekedMessage> messages = {};
-  std::uint64_t log_id = 0;  // changes with every start, and when the Topic is created again
+  std::uint64_t log_id = 0;   // changes with every start, and when the Topic is created again
+  std::uint64_t pending = 0;  // dead messages that have not reached these letters yet
 };
 
 struct FindDone {

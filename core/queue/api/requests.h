@@ -99,6 +99,11 @@ struct TransferRequest {
   MessageId id = 0;                              // of the message to move, or of the only letter to redrive
   std::optional<std::uint64_t> tail_start = {};  // as in ManagedRequest
 };
+// What the latest reading of the volume allows.
+struct VolumeRoom {
+  bool is_short = false;
+  std::uint64_t redrive_bytes = UINT64_MAX;  // Redrives may write so much until the next reading.
+};
 // What discovery says about the Topics of all Brokers. A setting is present only if every owner that counts has the same.
 struct AgreedSettings {
   std::optional<DeliveryPolicy> policy;

@@ -119,17 +119,15 @@ bool Channel::cancel(MessageId id, Token token) {
   if (entry == nullptr || entry->token != token) return false;
   state_->outstanding.offer(*entry);
   if (!entry->attempts_capped) --entry->attempts;
+  state_->set_aside_if_spent(*entry);  // The limit may have been lowered meanwhile.
   return true;
 }
 
 std::size_t Channel::release_all(ConsumerId owner) {
   state_->batches.single_out_through(state_->cursor);  // everybody's: when many leave, only the first has to look at all
   Outstanding& outstanding = state_->outstanding;
-  const std::size_t released = outstanding.release_each(state_->release_turn(), [&] {
-    Outstanding::Entry* entry = outstanding.first_held_by(owner);
-    if (entry != nullptr) state_->note_if_spent(*entry);
-    return entry;
-  });
+  const std::size_t released =
+      outstanding.release_each(state_->release_turn(), state_->deliveries_max, [&] { return outstanding.first_held_by(owner); });
   RQ_SOMETIMES(released > 0, "channel: a consumer left with messages in flight");
   return released;
 }
@@ -184,7 +182,6 @@ Held Channel::requeue(ConsumerId owner, MessageId id, std::int64_t delay_ms, Now
   std::int64_t target_ms = 0;
   if (__builtin_add_overflow(from_ms, delay_ms, &target_ms)) target_ms = std::numeric_limits<std::int64_t>::max();
   ++s.requeue_count;
-  s.note_if_spent(*entry);
   if (s.records()) {
     out = storage::WalCommand{.kind = s.counted() ? Kind::requeue_counted : Kind::requeue,
                               .position = entry->position(),
@@ -201,6 +198,7 @@ Held Channel::requeue(ConsumerId owner, MessageId id, std::int64_t delay_ms, Now
     s.outstanding.wait(*entry, {wall_of_ms(target_ms), now.mono + delay_ns});
   }
   entry->target_ms = target_ms;
+  s.set_aside_if_spent(*entry);
   return Held::ok;
 }
 
@@ -235,28 +233,6 @@ std::optional<std::int64_t> Channel::timestamp_in_flight(MessageId id) const {
   return entry->timestamp_ns;
 }
 
-bool Channel::take_over(MessageId id, Token token) {
-  Outstanding::Entry* entry = state_->entry_of(id);
-  if (entry == nullptr || entry->token != token) return false;
-  state_->outstanding.hand_to(*entry, ConsumerId::broker);
-  return true;
-}
-
-bool Channel::release(MessageId id, Token token) {
-  Outstanding::Entry* entry = state_->entry_of(id);
-  if (entry == nullptr || entry->token != token) return false;
-  state_->outstanding.offer(*entry);
-  return true;
-}
-
-bool Channel::postpone(MessageId id, Token token, Instant until, Now now) {
-  Outstanding::Entry* entry = state_->entry_of(id);
-  if (entry == nullptr || entry->token != token) return false;
-  state_->outstanding.wait(*entry, {WallTime{now.wall.ns + (until - now.mono)}, until});
-  if (!entry->attempts_capped) --entry->attempts;
-  return true;
-}
-
 bool Channel::finish_position(Position position, MessageId id, std::optional<storage::WalCommand>& out) {
   out.reset();
   State& s = *state_;
@@ -268,31 +244,6 @@ bool Channel::finish_position(Position position, MessageId id, std::optional<sto
   return true;
 }
 
-// --- spent messages
-
-void Channel::allow_deliveries(std::uint64_t most) { state_->deliveries_max = most; }
-void Channel::postpone_spent(Instant until) { state_->spent_wait_until = until; }
-std::uint64_t Channel::take_postponed() { return std::exchange(state_->postponed, 0); }
-std::vector<Position> Channel::take_spent() { return std::exchange(state_->spent, {}); }
-
-bool Channel::is_spent(Position position) const {
-  const Outstanding::Entry* entry = state_->outstanding.at(position);
-  return entry != nullptr && entry->state != Outstanding::State::in_flight && entry->attempts >= state_->deliveries_max;
-}
-
-void Channel::note_all_spent() {
-  state_->outstanding.for_each([this](const Outstanding::Entry& entry) { state_->note_if_spent(entry); });
-}
-
-Reservation Channel::reserve_spent(const MessageMeta& message, Now now) {
-  RQ_CHECK(is_spent(message.position));
-  Outstanding& outstanding = state_->outstanding;
-  Outstanding::Entry& entry = *outstanding.at(message.position);
-  outstanding.offer(entry);
-  outstanding.take(entry, message, ++state_->tokens, ConsumerId::broker, now.mono, Instant::never(), Outstanding::kNoLease);
-  return {message, entry.token, entry.attempts};
-}
-
 // --- time
 
 std::size_t Channel::expire(Now now, std::vector<Released>& released, std::optional<storage::WalCommand>& out,
@@ -302,11 +253,10 @@ std::size_t Channel::expire(Now now, std::vector<Released>& released, std::optio
   s.scan_goes_on = false;  // the next reservation sets it again, if there is one
   s.batches.single_out_overdue(now.mono);
   std::size_t count = 0;
-  s.outstanding.release_each(s.release_turn(), [&]() -> Outstanding::Entry* {
+  s.outstanding.release_each(s.release_turn(), s.deliveries_max, [&]() -> Outstanding::Entry* {
     Outstanding::Entry* entry = s.outstanding.earliest_in_flight();
     if (entry == nullptr || entry->deadline() > now.mono) return nullptr;
     if (entry->timestamp_ns > ttl_cutoff_ns) ++count;
-    s.note_if_spent(*entry);
     released.push_back({entry->owner->id, entry->id});
     return entry;
   });

@@ -16,6 +16,7 @@
 
 #include "core/base/hash.h"
 #include "core/base/time.h"
+#include "core/queue/channel/dead_letter_rules.h"
 #include "core/queue/channel/gap_limit.h"
 #include "core/queue/channel/types.h"
 #include "core/queue/channel/view.h"
@@ -99,25 +100,17 @@ class Channel {
   // The lease ends at `limit` at the latest. No effect on what is not in flight.
   void cap_lease(MessageId id, Instant limit);
   std::optional<std::int64_t> timestamp_in_flight(MessageId id) const;  // nanoseconds
-  // The Broker itself takes over a reservation, for a dead-letter move: no lease ends it any more, and no consumer's leaving.
-  // False if the token is not current.
-  bool take_over(MessageId id, Token token);
-  // Gives that back: offered again, attempts kept. False if it was emptied or evicted meanwhile.
-  bool release(MessageId id, Token token);
-  // Takes a reservation back as cancel() does, and offers it again at `until`. That time is not stored.
-  bool postpone(MessageId id, Token token, Instant until, Now now);
-  // Until then, dead letters are refused. reserve() postpones spent messages itself, without reading their index entries.
-  void postpone_spent(Instant until);
-  std::uint64_t take_postponed();  // how many since the last call
   // Finish by position for the Broker's own finishes (sampling). False if already finished.
   bool finish_position(Position position, MessageId id, std::optional<storage::WalCommand>& out);
 
-  // --- spent messages, whose last allowed delivery has ended without a FIN
-  void allow_deliveries(std::uint64_t most);
-  bool is_spent(Position position) const;
-  void note_all_spent();                                           // Those of a recovered Channel have no event that notes them.
-  std::vector<Position> take_spent();                              // those that were noted since the last call
-  Reservation reserve_spent(const MessageMeta& message, Now now);  // for the Broker itself, whatever its delay
+  // --- dead messages, which are not offered, and wait for their move to the dead letters. A message is dead once its last
+  // allowed delivery has ended without a FIN.
+  void allow_deliveries(std::uint64_t most);       // Dead messages with fewer attempts are offered again.
+  void set_aside(const Reservation& reservation);  // It is too old for its hand-over, so its attempt does not count.
+  std::uint64_t dead_count() const;
+  std::uint64_t aged_count() const;  // those of set_aside()
+  std::optional<Position> first_dead() const;
+  Lookup next_dead(MessageView& view, Position from, MessageMeta& out);  // absent: there is no further one
 
   // --- time. Settles every overdue in-flight entry (steady clock). `released` gets one (owner, id) per entry. At feature level
   // >= 2 `out` holds the cumulative Timeout command when anything timed out.
@@ -172,7 +165,7 @@ class Channel {
   std::uint64_t offerable(const MessageView& view, Now now);
   Position next_unfinished(Position from) const;  // the smallest position >= from that is not finished or dropped
   Position next_finished(Position from) const;    // likewise, one that is; beyond every position if there is none
-  // Requeued with a target in the future (without delayed fresh ones, which a DeferredScan counts).
+  // Dead, or requeued with a target in the future (without delayed fresh ones, which a DeferredScan counts).
   std::uint64_t requeued_future_count(Now now) const;
   WallTime last_requeue_due() const;
   bool is_finished(Position position) const;  // or dropped
@@ -184,6 +177,7 @@ class Channel {
     ConsumerId holder = ConsumerId::none;      // in flight
     Instant lease_end = Instant::never();      // in flight at a consumer
     std::optional<MessageView::Due> due = {};  // requeued with a delay
+    DeadLetterCause dead = DeadLetterCause::none;
   };
   Standing standing(Position position) const;
   Position untouched_from() const;  // no position from here on has been delivered

@@ -93,9 +93,10 @@ Channel::Standing Channel::standing(Position position) const {
   if (entry == nullptr) return s.batches.standing(position);
   Standing standing{.attempts = entry->attempts};
   if (entry->state == Outstanding::State::waiting) standing.due = entry->due;
+  if (entry->dead()) standing.dead = s.is_spent(*entry) ? DeadLetterCause::attempts : DeadLetterCause::age;
   if (entry->state != Outstanding::State::in_flight) return standing;
   standing.holder = entry->owner->id;
-  if (standing.holder != ConsumerId::broker) standing.lease_end = entry->deadline();
+  standing.lease_end = entry->deadline();
   return standing;
 }
 
@@ -221,6 +222,7 @@ void Channel::check_invariants(const MessageView& view) const {
   }
   s.outstanding.for_each([&](const Outstanding::Entry& entry) {
     RQ_CHECK(entry.position() > s.floor && !s.acks.contains(entry.position()));
+    RQ_CHECK(!s.is_spent(entry) || entry.dead() || entry.state == Outstanding::State::in_flight);
     RQ_CHECK(entry.state != Outstanding::State::in_flight || (entry.token != 0 && entry.token <= s.tokens));
   });
   s.batches.for_each([&](Position position, Token token, ConsumerId, Instant) {

@@ -92,12 +92,6 @@ Outstanding::Entry* Channel::State::first_in(Line line) {
 Reserve Channel::State::take_returned(Line line, MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns,
                                       Reservation& out) {
   while (Outstanding::Entry* entry = first_in(line)) {
-    if (now.mono < spent_wait_until && entry->attempts >= deliveries_max) {
-      outstanding.wait(*entry, {WallTime{now.wall.ns + (spent_wait_until - now.mono)}, spent_wait_until});
-      note_if_spent(*entry);
-      ++postponed;
-      continue;
-    }
     MessageMeta meta;
     const Position position = entry->position();
     switch (view.find_alone(position, meta)) {

@@ -1,5 +1,5 @@
-// The state of a Channel and the small steps that its commands (channel.cc), its selection (channel_select.cc) and its audit
-// (channel_audit.cc) share. Included by those files only.
+// The state of a Channel and the small steps that its commands (channel.cc), its selection (channel_select.cc), its dead
+// messages (channel_dead.cc) and its audit (channel_audit.cc) share. Included by those files only.
 #pragma once
 
 #include "core/queue/channel/batch_leases.h"
@@ -43,9 +43,6 @@ struct Channel::State {
   bool reports_finished = false;
   std::vector<Position> finished;
   std::uint64_t deliveries_max = UINT64_MAX;
-  std::vector<Position> spent;
-  Instant spent_wait_until{};
-  std::uint64_t postponed = 0;
 
   bool records() const { return !ephemeral; }
   bool counted() const { return settings.feature_level >= 2; }
@@ -59,8 +56,9 @@ struct Channel::State {
     return entry != nullptr ? entry : batches.single_out(id);
   }
 
-  void note_if_spent(const Outstanding::Entry& entry) {
-    if (entry.attempts >= deliveries_max) spent.push_back(entry.position());
+  bool is_spent(const Outstanding::Entry& entry) const { return entry.attempts >= deliveries_max; }
+  void set_aside_if_spent(Outstanding::Entry& entry) {
+    if (is_spent(entry)) outstanding.set_aside(entry, Outstanding::State::spent);
   }
 
   // They have no entry (any more) and are finished from now on.

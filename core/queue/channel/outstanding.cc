@@ -162,6 +162,11 @@ Outstanding::Entry* Outstanding::lowest() {
   return least;
 }
 
+Outstanding::Entry* Outstanding::next_dead(Position from) {
+  const auto at = dead_.lower_bound(from, PositionLess{});
+  return at == dead_.end() ? nullptr : &*at;
+}
+
 // --- by owner
 
 Outstanding::Owner& Outstanding::owner(ConsumerId id) {
@@ -230,16 +235,10 @@ void Outstanding::leave_holding(Entry& entry) {
   entry.owner = nullptr;
 }
 
-void Outstanding::hand_to(Entry& entry, ConsumerId id) {
-  RQ_CHECK(entry.state == State::in_flight);
-  leave_holding(entry);
-  enter_holding(entry, id);
-  renew(entry, Instant::never(), kNoLease);
-}
-
 void Outstanding::take(Entry& entry, const MessageMeta& meta, Token token, ConsumerId owner, Instant now, Instant deadline,
                        std::int64_t lease_ns) {
-  RQ_CHECK(entry.state != State::in_flight && entry.state != State::waiting && entry.position() == meta.position);
+  RQ_CHECK(entry.state != State::in_flight && entry.state != State::waiting && !entry.dead() &&
+           entry.position() == meta.position);
   leave(entry);
   entry.attempts_capped = entry.attempts == 0xffff;
   if (!entry.attempts_capped) ++entry.attempts;
@@ -290,6 +289,13 @@ void Outstanding::leave(Entry& entry) {
       waiting_.erase(waiting_.iterator_to(entry));
       released_.erase(released_.iterator_to(entry));
       return;
+    case State::aged:
+      --aged_;
+      [[fallthrough]];
+    case State::spent:
+      waiting_.erase(waiting_.iterator_to(entry));
+      dead_.erase(dead_.iterator_to(entry));
+      return;
     case State::free:
       RQ_CHECK(entry.state != State::free);
   }
@@ -315,6 +321,14 @@ void Outstanding::wait(Entry& entry, const MessageView::Due& due) {
   insert(waiting_, entry);
   by_wall_.insert(by_wall_.end(), entry);
   if (due.mono != Instant::never()) by_mono_.insert(by_mono_.end(), entry);
+}
+
+void Outstanding::set_aside(Entry& entry, State state) {
+  leave(entry);
+  entry.state = state;
+  if (state == State::aged) ++aged_;
+  insert(waiting_, entry);
+  dead_.insert(dead_.end(), entry);
 }
 
 void Outstanding::erase(Entry& entry) {
@@ -344,7 +358,7 @@ std::uint64_t Outstanding::waiting_at(Now now) const {
     if (entry.due.mono > now.mono) break;
     if (entry.due.wall > now.wall) ++due;
   }
-  return by_wall_.size() - due;
+  return by_wall_.size() - due + dead_.size();
 }
 
 Instant Outstanding::next_wake(Now now) const {
@@ -367,7 +381,7 @@ void Outstanding::check_invariants() const {
     held += count;
   }
   RQ_CHECK(held == in_flight() && lanes_.size() == held &&
-           by_wall_.size() + requeued_.size() + released_.size() == waiting_.size());
+           by_wall_.size() + requeued_.size() + released_.size() + dead_.size() == waiting_.size());
   lanes_.check_invariants();
   Position before = 0;
   for_each([&](const Entry& entry) {

@@ -1,8 +1,8 @@
-// The positions of one Channel that carry delivery state: in flight at a consumer, ready to go first, waiting for a time, or in
-// one of two lines, as requeued or as released. Everything a position needs is one entry; the containers are links inside
+// The positions of one Channel that carry delivery state: in flight at a consumer, ready to go first, waiting for a time, in one
+// of two lines as requeued or as released, or dead. Everything a position needs is one entry; the containers are links inside
 // it and spare entries are kept, so that taking, finishing and releasing a message allocates nothing in a steady state.
 //
-//  I1 A position has at most one entry, and an entry is in exactly one of the five states.
+//  I1 A position has at most one entry, and an entry is in exactly one state.
 //  I2 An entry in flight has an owner, a token and an armed deadline and is found by its id; no other entry has any of them.
 //  I3 Entries in flight are put into the order of their positions when somebody asks for it. Most are finished before.
 //  I4 A snapshot gets every entry as it was when the snapshot began: a transition first copies an entry that the snapshot has not
@@ -30,9 +30,8 @@ namespace intrusive = boost::intrusive;
 
 class Outstanding {
  public:
-  static constexpr std::int64_t kNoLease = -2;  // Entries without a deadline have a lane of their own.
-
-  enum class State : std::uint8_t { free, in_flight, ready, waiting, requeued, released };
+  // The last two are dead: a spent message has had its last delivery, and an aged one was turned down at its hand-over.
+  enum class State : std::uint8_t { free, in_flight, ready, waiting, requeued, released, spent, aged };
   using Link = intrusive::set_member_hook<intrusive::link_mode<intrusive::normal_link>, intrusive::optimize_size<true>>;
 
   struct Entry;
@@ -45,6 +44,7 @@ class Outstanding {
 
   struct Entry : DeadlineNode {
     Position position() const { return place; }
+    bool dead() const { return state == State::spent || state == State::aged; }
 
     Position place = 0;
     MessageId id = 0;               // in flight
@@ -79,7 +79,9 @@ class Outstanding {
   std::uint64_t in_flight() const { return sorted_.size() + unsorted_.size(); }
   std::uint64_t ready() const { return ready_.size(); }
   std::uint64_t returned() const { return ready_.size() + waiting_.size(); }  // all that are not in flight
-  std::uint64_t waiting_at(Now now) const;                                    // without those that wake() would move
+  std::uint64_t waiting_at(Now now) const;  // with the dead, and without those that wake() would move
+  std::uint64_t dead() const { return dead_.size(); }
+  std::uint64_t aged() const { return aged_; }
   std::uint64_t held_by(ConsumerId owner) const;
 
   void prefetch() const {
@@ -104,6 +106,7 @@ class Outstanding {
   Entry* first_held_by(ConsumerId owner);
   Entry* earliest_in_flight() { return lanes_.first(); }
   Entry* lowest();  // of all states
+  Entry* next_dead(Position from);
 
   // --- transitions
   // A new entry in state ready. The position has none yet.
@@ -114,23 +117,22 @@ class Outstanding {
   // A position without an entry -> in_flight, attempts 1.
   Entry& take_fresh(const MessageMeta& meta, Token token, ConsumerId owner, Instant now, Instant deadline, std::int64_t lease_ns);
   void renew(Entry& entry, Instant deadline, std::int64_t timeout_ns);
-  // in_flight at another owner, with the same token and without a deadline.
-  void hand_to(Entry& entry, ConsumerId owner);
-  // any -> ready / requeued / waiting / gone.
+  // any -> ready / requeued / waiting / dead / gone.
   void offer(Entry& entry);
   void requeue(Entry& entry) { line_up(entry, State::requeued, requeued_); }
   void wait(Entry& entry, const MessageView::Due& due);
+  void set_aside(Entry& entry, State state);
   void erase(Entry& entry);
   // in_flight -> released for every entry that `next()` gives before null. They queue behind those that were released earlier,
-  // lowest position first. Returns how many.
+  // lowest position first. Those that have had `deliveries_max` attempts are spent instead. Returns how many there were.
   template <class Next>
-  std::size_t release_each(std::uint64_t turn, Next&& next) {
+  std::size_t release_each(std::uint64_t turn, std::uint64_t deliveries_max, Next&& next) {
     List together;
-    while (Entry* entry = next()) {
-      line_up(*entry, State::released, together);
+    std::size_t count = 0;
+    for (; Entry* entry = next(); ++count) {
+      entry->attempts >= deliveries_max ? set_aside(*entry, State::spent) : line_up(*entry, State::released, together);
       entry->turn = turn;
     }
-    const std::size_t count = together.size();
     together.sort(PositionLess{});
     released_.splice(released_.end(), together);
     return count;
@@ -233,10 +235,12 @@ class Outstanding {
   mutable Positions sorted_;  // in flight
   mutable List unsorted_;
   Positions ready_;
-  Positions waiting_;                             // and both lines
-  List requeued_, released_;                      // in the order of their turns
-  Tree<&Entry::by_wall_, WallLess> by_wall_;      // waiting
-  Tree<&Entry::by_mono_, MonoLess> by_mono_;      // waiting, with a steady time
+  Positions waiting_;                          // and both lines, and the dead
+  List requeued_, released_;                   // in the order of their turns
+  Tree<&Entry::by_wall_, WallLess> by_wall_;   // waiting
+  Tree<&Entry::by_mono_, MonoLess> by_mono_;   // waiting, with a steady time
+  Tree<&Entry::by_wall_, PositionLess> dead_;  // They wait for no time, so that link is free.
+  std::uint64_t aged_ = 0;
   DeadlineLanes<Entry> lanes_;                    // in flight
   storage::ChannelSnapshot* snapshot_ = nullptr;  // that is being filled
   std::uint32_t snapshots_ = 0;                   // begun so far

@@ -6,7 +6,7 @@
 
 namespace rq::queue {
 
-enum class ConsumerId : std::uint64_t { none = 0, broker = ~std::uint64_t{0} };
+enum class ConsumerId : std::uint64_t { none = 0 };
 using Token = std::uint64_t;  // delivery token, from a process-wide counter
 
 inline constexpr std::uint64_t kNoAckWindow = UINT64_MAX;

@@ -157,7 +157,7 @@ bool Compaction::swap(Now now) {
   storage::TopicLog& log = *topic.disk();
   const storage::SegmentInfo& old = task.segment;
   hold(false);
-  const bool in_use = !topic.retention.may_replace(old) || letters_.has_offset_into(topic, old);  // I3
+  const bool in_use = !topic.retention.may_replace(old);  // I3
   hold(true);
   if (in_use || !topic.work.may_start(Work::compaction)) return now.mono >= task.give_up_at && abandon();
   RQ_SOMETIMES(task.copy.has_value(), "compaction: a segment is rewritten");

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "core/queue/jobs/body_reader.h"
-#include "core/queue/jobs/dead_letters.h"
+#include "core/queue/jobs/job.h"
 #include "core/storage/compacted_segment.h"
 
 namespace rq::queue {
@@ -25,8 +25,7 @@ class Compaction final : public Job, public SegmentRewriter {
   static constexpr std::uint64_t kBytesPerSecond = 64ull << 20;  // read and written together
   static constexpr std::int64_t kSwapWaitNs = 10 * kSecond;
 
-  Compaction(Shared& shared, const TopicTable& topics, const DeadLetters& letters)
-      : shared_(shared), topics_(topics), letters_(letters), reader_(shared) {}
+  Compaction(Shared& shared, const TopicTable& topics) : shared_(shared), topics_(topics), reader_(shared) {}
 
   void begin() { begun_ = true; }  // From now on, the end of each rotation looks at its Topic.
   void look_at(const Topic& topic);
@@ -83,7 +82,6 @@ class Compaction final : public Job, public SegmentRewriter {
 
   Shared& shared_;
   const TopicTable& topics_;
-  const DeadLetters& letters_;
   BodyReader reader_;
   bool begun_ = false, allowed_ = true;
   std::map<TopicId, storage::LogIndex> wanted_;  // Topics to look at, and the segment at which that goes on

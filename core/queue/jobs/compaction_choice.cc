@@ -73,7 +73,7 @@ std::uint64_t Compaction::expected_gain(const Topic& topic, const storage::Segme
 // queue is bounded.
 std::optional<storage::PositionSet> Compaction::live_set(const Topic& topic, const storage::SegmentInfo& segment) {
   // The scrub's lease is no reason to pass a segment over, since both may come at the same moment of every period.
-  if (topic.retention.has_intent_in(segment) || letters_.has_offset_into(topic, segment)) return std::nullopt;
+  if (topic.retention.has_intent_in(segment)) return std::nullopt;
   const auto known = topic.compact_at.find(segment.base);
   const std::uint64_t most = known != topic.compact_at.end() ? known->second : segment.message_count - 1;
   storage::PositionSet live;

@@ -1,6 +1,6 @@
 // A dead letter that a limit refuses: the message waits in its Channel and is tried again, and other messages go on meanwhile.
-#include <algorithm>
-#include <utility>
+#include <string>
+#include <string_view>
 
 #include "core/base/probe.h"
 #include "core/queue/jobs/dead_letters.h"
@@ -36,56 +36,55 @@ Reason reason_of(Code code) {
   }
 }
 
-// A smaller message of the same Channel may still move.
-bool depends_on_size(Code code) { return code == Code::message_too_large || code == Code::storage; }
+constexpr std::int64_t kLogRefusalEveryNs = 60 * kSecond;
 
 }  // namespace
 
-// The intent stays too, once it is stored, for the next attempt or the next start.
-void DeadLetters::refuse(Code code, Now now) {
-  RQ_SOMETIMES(true, "dead letters: the target is refused");
-  const auto log = [&](std::int64_t retry_ns) {
-    shared_.host.log.log(io::Level::warn, "dead_letter_refused",
-                         "topic=" + move_.entry.source_topic + " channel=" + move_.entry.source_channel +
-                             " target=" + move_.entry.target_topic + " reason=\"" + std::string(reason_of(code).text) +
-                             "\" retry_ms=" + std::to_string(retry_ns / kMillisecond));
-  };
-  ChannelLane* from = source();
-  const bool reserved = from != nullptr && move_.token != 0;  // not so in a replay
-  if (!reserved) {
-    ++shared_.metrics.dead_letter_refusals;
-    log(0);
-    return give_up();
-  }
-  ChannelLane::LetterBackoff& backoff = from->letter_backoff;
-  if (now.mono >= backoff.until) {
-    if (now.mono >= backoff.until + kBackoffNsMax) backoff.ns = 0;  // this is no retry of the last refusal
-    backoff.ns = std::clamp(2 * backoff.ns, kBackoffNsMin, kBackoffNsMax);
-    backoff.until = now.mono + backoff.ns;
-    log(backoff.ns);
-  }
-  backoff.cause = reason_of(code).cause;
-  backoff.target_refused = !depends_on_size(code);
-  from->channel().postpone_spent(backoff.target_refused ? backoff.until : Instant{});
-  // The slot of a move is the move's to free, also when the message was emptied meanwhile.
-  from->channel().postpone(move_.message.id, move_.token, std::max(backoff.until, move_.due), now);
-  if (backoff.target_refused) on_spent(*from, move_.message.position);
-  from->note_changed();
-  from->mark();
-  ++shared_.metrics.dead_letter_refusals;
-  give_up();
-  if (!backoff.target_refused) return;
-  if (const auto others = wanted_.extract(move_.lane))
-    for (const Wanted& wanted : others.mapped()) postpone(*from, wanted, now);
+Code DeadLetters::refusal_of_size(std::uint64_t bytes) const {
+  if (bytes > dead_letter_body_max(shared_.options.feature_level)) return Code::message_too_large;
+  return shared_.room_for_copies(2 * bytes) ? Code::ok : Code::storage;  // There may be an intent beside the copy.
 }
 
-// Of a message whose move has not begun. One that timed out or was emptied meanwhile has settled its slot on its own.
-void DeadLetters::postpone(ChannelLane& lane, const Wanted& wanted, Now now) {
-  if (!lane.channel().postpone(wanted.message.id, wanted.token, lane.letter_backoff.until, now)) return;
+// It creates the Topic if it may.
+Code DeadLetters::refusal_of_target(const std::string& name) {
+  Code why = Code::ok;
+  Topic* target = topics_.target(name, why);
+  return target != nullptr && target->limit.refuses_ahead() ? Code::topic_full : why;
+}
+
+bool DeadLetters::refuse(Code code, Now now) {
+  RQ_SOMETIMES(true, "dead letters: the target is refused");
   ++shared_.metrics.dead_letter_refusals;
-  on_spent(lane, wanted.message.position);
-  lane.note_changed();
-  free_slot(wanted);
+  move_.pause_ns = kRetryNs;
+  const storage::OutboxEntry& names = move_.names;
+  ChannelLane* from = source();
+  const bool logs = from == nullptr || now.mono >= from->letters.log_at;
+  if (logs)
+    shared_.host.log.log(io::Level::warn, "dead_letter_refused",
+                         "topic=" + names.source_topic + " channel=" + names.source_channel + " target=" + names.target_topic +
+                             " reason=\"" + std::string(reason_of(code).text) +
+                             "\" retry_ms=" + std::to_string(kRetryNs / kMillisecond));
+  if (from != nullptr && !move_.replays) {
+    if (logs) from->letters.log_at = now.mono + kLogRefusalEveryNs;
+    from->letters.refused = reason_of(code).cause;
+    from->mark();  // Its deliveries no longer wait for old messages to move.
+  }
+  if (move_.intent.empty() || (from != nullptr && !from->channel().is_finished(move_.messages.front().position)))
+    return clear(now);
+  kept_[move_.intent] = {names.source_topic, names.target_topic, move_.bytes};
+  retry_kept_at_ = now.mono + kRetryNs;
+  return end_move(now);
+}
+
+bool DeadLetters::retry_kept_intent(Now now) {
+  if (now.mono < retry_kept_at_) return false;
+  for (auto at = kept_.begin(); at != kept_.end(); ++at) {
+    if (!shared_.room_for_copies(at->second.bytes) || refusal_of_target(at->second.target_topic) != Code::ok) continue;
+    files_.push_back(kept_.extract(at).key());
+    return true;
+  }
+  retry_kept_at_ = kept_.empty() ? Instant::never() : now.mono + kRetryNs;
+  return false;
 }
 
 }  // namespace rq::queue

@@ -1,4 +1,4 @@
-// Intents that an earlier process left: each is published once more unless its source is finished already.
+// An intent that a crash or a refusal has left is published once more, unless its source is finished already.
 #include "core/base/probe.h"
 #include "core/queue/jobs/dead_letters.h"
 
@@ -6,10 +6,10 @@ namespace rq::queue {
 
 bool DeadLetters::load_next() {
   step_ = Step::loading;
-  move_ = Move{};
-  move_.file = files_.front();
+  move_.replays = true;
+  move_.intent = files_.front();
   files_.pop_front();
-  load_.begin(path_of(move_.file), storage::kOutboxBytesMax);
+  load_.begin(path_of(move_.intent), storage::kOutboxBytesMax);
   arrived_ = load_.poll({shared_.host.disk, load_op_});
   return true;
 }
@@ -20,7 +20,8 @@ void DeadLetters::on_load(io::Op& op) noexcept {
 }
 
 bool DeadLetters::take_file(Now now) {
-  const std::string path = shared_.paths.relative(path_of(move_.file));
+  const std::string path = shared_.paths.relative(path_of(move_.intent));
+  if (load_.result() == io::FileRead::Result::missing) return end_move(now);  // An operator may delete a kept one.
   if (load_.result() != io::FileRead::Result::ok) {
     shared_.set_fault({path, std::nullopt, storage::describe(load_.error())});
     return false;
@@ -31,49 +32,54 @@ bool DeadLetters::take_file(Now now) {
     shared_.set_fault({path, std::nullopt, entry.error()});
     return false;
   }
-  move_.body = Slice::copy_of(bytes_of(entry->body));
+  move_.bodies = {Slice::copy_of(bytes_of(entry->body))};
+  move_.bytes = entry->body.size();
   entry->body = {};
-  move_.entry = std::move(*entry);
-  move_.message.id = move_.entry.source_id;
-  Topic* topic = topics_.live(move_.entry.source_topic);
+  move_.names = std::move(*entry);
+  move_.messages = {{.id = move_.names.source_id}};
+  move_.causes = {LetterCause{}};
+  Topic* topic = topics_.live(move_.names.source_topic);
   if (topic == nullptr) return located(now);
   move_.topic = topic->id();
-  if (topic->policy().ttl_discard) return clear();  // a TTL Topic has no dead letters (R49)
-  ChannelLane* lane = topic->lane(move_.entry.source_channel);
-  if (lane == nullptr) return located(now);
+  if (topic->policy().ttl_discard) return clear(now);  // a TTL Topic has no dead letters (R49)
+  ChannelLane* lane = topic->lane(move_.names.source_channel);
+  if (lane == nullptr || topic->disk() == nullptr) return located(now);
   move_.lane = lane->serial();
-  const std::optional<storage::Range> range = topic->disk()->range_of(move_.message.id);
+  const std::optional<storage::Range> range = topic->disk()->range_of(move_.names.source_id);
   if (!range) return located(now);
-  search_.emplace(move_.message.id, *range);
+  search_.emplace(move_.names.source_id, *range);
   step_ = Step::locating;
   return true;
 }
 
 bool DeadLetters::locate(Now now) {
+  if (source() == nullptr) return located(now);
   storage::TopicLog& log = *source()->topic().disk();
   const std::optional<storage::Position> position = search_->advance(log);
   MessageMeta meta;
   if (!position || log.find(*position, meta) == storage::Lookup::loading) return false;
-  if (meta.id == move_.message.id) move_.message = meta;
+  if (meta.id == move_.names.source_id) move_.messages.front() = meta;
   return located(now);
 }
 
 bool DeadLetters::located(Now now) {
-  const storage::Position position = move_.message.position;
+  const storage::Position position = move_.messages.front().position;
   ChannelLane* lane = source();
-  if (position != 0 && lane->channel().is_finished(position)) {
+  const bool found = position != 0 && lane != nullptr;
+  if (found && lane->channel().is_finished(position)) {
     RQ_SOMETIMES(true, "dead letters: the source of an intent is finished");
-    return clear();
+    return clear(now);
   }
-  if (move_.body.size() > dead_letter_body_max(shared_.options.feature_level)) {
-    shared_.set_fault({shared_.paths.relative(path_of(move_.file)), std::nullopt, "the message is too large for a dead letter"});
+  if (move_.bytes > dead_letter_body_max(shared_.options.feature_level)) {
+    shared_.set_fault(
+        {shared_.paths.relative(path_of(move_.intent)), std::nullopt, "the message is too large for a dead letter"});
     return false;
   }
-  if (position != 0 && lane->channel().is_spent(position)) {  // An intent does not record its cause.
-    move_.cause = DeadLetterCause::attempts;
-    move_.deliveries = lane->channel().standing(position).attempts;
+  if (found) {
+    const Channel::Standing standing = lane->channel().standing(position);  // An intent does not record its cause.
+    if (standing.dead != DeadLetterCause::none) move_.causes.front() = {standing.dead, standing.attempts};
+    pin(position);
   }
-  if (move_.topic != TopicId::none) keep(move_.file, move_.topic, position != 0 ? position : UINT64_MAX);
   return publish(now);
 }
 

@@ -24,6 +24,8 @@ PeekedMessage describe_message(const Backlog& backlog, const MessageMeta& messag
     row.state = MessageState::in_flight;
     row.holder = standing.holder;
     if (standing.lease_end != Instant::never()) row.due_at_ms = wall_ms_of(standing.lease_end, now);
+  } else if (standing.dead != DeadLetterCause::none) {
+    row.state = MessageState::deferred;
   } else if (const MessageView::Due due = standing.due.value_or(backlog.log().due(message)); !due.reached(now)) {
     row.state = MessageState::deferred;
     row.due_at_ms = due.mono == Instant::never() ? due.wall.ms() : std::min(due.wall.ms(), wall_ms_of(due.mono, now));
@@ -57,6 +59,8 @@ void Peeks::begin(Queued queued) {
   if (request.scope == PeekRequest::Scope::dead_letters) {
     task.done.topic = dead_letter_target(request.topic, request.channel, shared_.options.dead_letters.suffix);
     task.done.channel = request.via;
+    if (Topic* topic = topics_.live(request.topic); topic != nullptr && topic->lane(request.channel) != nullptr)
+      task.done.pending = topic->lane(request.channel)->channel().dead_count();
     if (request.id) request.id = origins_.letter_id(task.done.topic, *request.id);
   }
   if (request.since_ms > 0) task.search = IdSearch::by_time(request.since_ms * kMillisecond - 1);

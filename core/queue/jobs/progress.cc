@@ -25,11 +25,12 @@ void measure_consumers(const Shared& shared, const ChannelLane& lane, ChannelSta
 void measure_progress(const Shared& shared, const ChannelLane& lane, std::uint64_t requeued, ChannelStats& row, Now now) {
   constexpr std::int64_t kRecentNs = 10 * kSecond;
   measure_consumers(shared, lane, row, now.mono);
-  // Each retry that fails extends the backoff, so a refusal is over once no retry has followed it.
-  if (row.depth > 0 && now.mono < lane.letter_backoff.until + kRecentNs) row.dead_letters_refused = lane.letter_backoff.cause;
+  row.dead_letters_pending = lane.channel().dead_count();
+  if (row.dead_letters_pending > 0) row.dead_letters_refused = lane.letters.refused;
   // Requeues say nothing about today's consumers once their messages were emptied, have expired or are dead letters.
   const ChannelLane::Requeues& requeues = lane.requeues_since_finish;
-  if (requeues.count == 0 || row.depth == 0 || (requeued == 0 && now.mono - requeues.last > kRecentNs)) return;
+  if (requeues.count == 0 || row.depth == 0 || (requeued == row.dead_letters_pending && now.mono - requeues.last > kRecentNs))
+    return;
   row.requeues_since_finish = requeues.count;
   row.requeuing_seconds = microseconds_between(requeues.first, now.mono) / 1'000'000;
 }

@@ -168,10 +168,13 @@ bool Transfers::copy(Now now) {
   if (Outcome refused = refusal(now); !refused.ok()) return end(std::move(refused));
   publish.bytes = storage::TopicLog::encoded_bytes(publish.bodies);
   publish.returns = is(TransferRequest::Kind::redrive);
-  if (!shared_.reserve.room_for(publish.bytes)) return end({Code::busy, "the volume has no room for the copies"});
+  if (publish.returns && publish.bytes > shared_.volume.redrive_bytes) return end({Code::busy, "disk pressure"});
+  if (!shared_.room_for_copies(publish.bytes)) return end({Code::busy, "the volume has no room for the copies"});
   Code why = Code::ok;
   Topic* target = topics_.target(is(TransferRequest::Kind::move) ? task.done.dead_letter_topic : task.request.topic, why);
   if (target == nullptr) return end({why, why == Code::topic_limit ? "the dead-letter Topic would exceed queue.max_topics" : ""});
+  if (publish.returns) shared_.volume.redrive_bytes -= publish.bytes;
+  shared_.copied_bytes += publish.bytes;
   task.copies.reset();
   task.step = Step::copying;
   ++task.awaited;
@@ -257,30 +260,9 @@ void Transfers::remove_from(const Backlog& from, Now now) {
   from.topic().operations.add(std::move(operation));
 }
 
-// A consumer that holds one of the messages loses it, as when its Channel is emptied.
 void Transfers::finish_in(ChannelLane& lane, std::span<const MessageMeta> messages, Now now) {
-  std::optional<storage::WalCommand> run;  // the first of `count` finishes whose positions and ids follow each other
-  std::uint32_t count = 1;
-  for (const MessageMeta& message : messages) {
-    if (lane.channel().is_finished(message.position)) continue;
-    // The lane takes the Channel's floor at each commit as durable with it, so a run is committed before the next finish.
-    if (run && (message.position != run->position + count || message.id != run->id + count))
-      lane.commit(std::exchange(run, std::nullopt), {.count = std::exchange(count, 1)}, now);
-    if (Consumer* holder = shared_.consumers.find(lane.channel().holder(message.id))) {
-      shared_.give_back_slot(*holder);
-      shared_.events.timed_out.push_back({holder->id, message.id});
-    }
-    std::optional<storage::WalCommand> command;
-    lane.channel().finish_position(message.position, message.id, command);
-    if (run) {
-      ++count;
-    } else {
-      run = command;
-    }
-  }
   ++task_->awaited;
-  lane.commit(run, {.count = count, .reply = this}, now);
-  lane.mark();
+  lane.finish_messages(messages, this, now);
 }
 
 void Transfers::fail_all(const Outcome& outcome) {

@@ -119,6 +119,8 @@ struct Shared {
   Events events;
   BootstrapWindow window{options.bootstrap_retention_seconds, options.follows_owners};
   PausesElsewhere pauses_elsewhere;
+  VolumeRoom volume;
+  std::uint64_t copied_bytes = 0;  // by moves and redrives since that reading
   declared::Declarations declarations;
   bool draining = false, frozen = false;
   bool histories_changed = false;              // since they were last saved
@@ -157,6 +159,7 @@ struct Shared {
   void set_fault(const storage::Fault& why) {
     if (!fault) fault = why;
   }
+  bool room_for_copies(std::uint64_t bytes) const { return reserve.room_for(copied_bytes + bytes); }
   bool slot_left() const { return slots_in_use < options.node_delivery_inflight_messages; }
   bool read_left() const { return reads.active() < options.payload_read_queue; }
   bool durable_mode() const { return options.ack_mode == AckMode::durable; }

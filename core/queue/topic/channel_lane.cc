@@ -76,6 +76,30 @@ void ChannelLane::commit(const std::optional<storage::WalCommand>& command, cons
   consumer->committed_at = now.mono;
 }
 
+void ChannelLane::finish_messages(std::span<const MessageMeta> messages, Requester* requester, Now now) {
+  std::optional<storage::WalCommand> run;  // the first of `count` finishes whose positions and ids follow each other
+  std::uint32_t count = 1;
+  for (const MessageMeta& message : messages) {
+    if (channel_.is_finished(message.position)) continue;
+    // The lane takes the Channel's floor at each commit as durable with it, so a run is committed before the next finish.
+    if (run && (message.position != run->position + count || message.id != run->id + count))
+      commit(std::exchange(run, std::nullopt), {.count = std::exchange(count, 1)}, now);
+    if (Consumer* holder = shared_.consumers.find(channel_.holder(message.id))) {
+      shared_.give_back_slot(*holder);
+      shared_.events.timed_out.push_back({holder->id, message.id});
+    }
+    std::optional<storage::WalCommand> command;
+    channel_.finish_position(message.position, message.id, command);
+    if (run) {
+      ++count;
+    } else {
+      run = command;
+    }
+  }
+  commit(run, {.count = count, .reply = requester}, now);
+  mark();
+}
+
 void ChannelLane::tell_limit(const storage::WalCommand& command, std::uint32_t count) {
   using Kind = storage::WalCommand::Kind;
   if (command.kind == Kind::finish) topic_.limit.on_changed({command.position, command.position + count - 1});
@@ -331,7 +355,15 @@ void ChannelLane::add_retirement(storage::Script& script) {
 
 void ChannelLane::declare(const declared::Channel* listed) {
   max_deliveries = listed != nullptr ? listed->max_deliveries : std::nullopt;
-  channel_.allow_deliveries(deliveries_allowed(shared_.options.dead_letters, topic_.name(), max_deliveries));
+  limit_deliveries();
+}
+
+// A Topic with a TTL has no dead letters (R49).
+void ChannelLane::limit_deliveries() {
+  const std::uint64_t dead_before = channel_.dead_count();
+  channel_.allow_deliveries(
+      topic_.policy().ttl_discard ? UINT64_MAX : deliveries_allowed(shared_.options.dead_letters, topic_.name(), max_deliveries));
+  if (dead_before + channel_.dead_count() > 0) mark();
 }
 
 void ChannelLane::prefetch() const {

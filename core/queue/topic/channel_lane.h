@@ -16,6 +16,7 @@
 #include <boost/container/deque.hpp>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -63,6 +64,8 @@ class ChannelLane {
   };
   // The effect is in the Channel already. Without a command nothing was left to do. An ephemeral Channel reports at once.
   void commit(const std::optional<storage::WalCommand>& command, const Done& done, Now now);
+  // Finishes them for the Broker. A consumer that holds one of them loses it, as when its Channel is emptied.
+  void finish_messages(std::span<const MessageMeta> messages, Requester* requester, Now now);
   void on_durable(Now now);                    // the WAL's durable offset moved
   void on_delivery(const Consumer& consumer);  // Its held commands may stand in its way now.
   void pump(Now now);                          // appends the commands that wait; starts a due checkpoint
@@ -85,6 +88,7 @@ class ChannelLane {
 
   std::optional<std::uint64_t> max_deliveries;  // as declared
   void declare(const declared::Channel* listed);
+  void limit_deliveries();  // Call it when the Topic's policy has changed.
 
   // --- only for an ephemeral Channel of a Topic with files
   bool watches = false;        // It neither consumes nor holds the Topic's messages.
@@ -95,13 +99,12 @@ class ChannelLane {
   };
   Inherited inherited;  // Its queue is longer by these unrouted messages until it has finished them.
 
-  struct LetterBackoff {
-    std::int64_t ns = 0;          // doubles with each refusal of a retry; 0 before the first
-    Instant until{};              // refused dead letters wait for this
-    bool target_refused = false;  // the reason applies to every dead letter of the Channel
-    std::string_view cause{};     // of the latest refusal, as the statistics name it
+  struct Letters {
+    bool has_turn = false;       // The mover will come to this Channel, or is at it.
+    std::string_view refused{};  // why the last move was refused, as the statistics name it
+    Instant log_at{};            // No refusal is logged before.
   };
-  LetterBackoff letter_backoff;
+  Letters letters;
 
   // --- scheduling
   void mark();  // It may have something to deliver or to write.

@@ -44,7 +44,6 @@ void Dispatcher::run(Now now) {
   for (ChannelLane* lane : lanes) {
     lane->dispatch_marked = false;
     lane->pump(now);
-    for (const Position position : lane->channel().take_spent()) topic_.listeners().letters->on_spent(*lane, position);
     dispatch(*lane, now);
   }
   lanes.clear();
@@ -89,7 +88,7 @@ void Dispatcher::dispatch(ChannelLane& lane, Now now) {
     const std::uint64_t share = consumer != nullptr ? fair_share(lane, now) : 0;
     while (consumer != nullptr && fill(lane, *consumer, share, now)) consumer = next_ready(lane);
   }
-  shared_.metrics.dead_letter_refusals += lane.channel().take_postponed();
+  if (lane.channel().dead_count() > 0) topic_.listeners().letters->on_dead(lane, now);
   topic_.memory.let_go_of_finished(lane);
   note_window(lane, now);
   lane.reschedule(now);
@@ -162,7 +161,6 @@ void Dispatcher::detach(Consumer& consumer) {
     fetch->consumer = ConsumerId::none;
     fetch->give_up();
   }
-  topic_.listeners().letters->forget(consumer.id);
   shared_.give_back_bytes(consumer, consumer.held_bytes);
   lane.channel().release_all(consumer.id);
   lane.note_changed();

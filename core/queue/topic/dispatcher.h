@@ -50,7 +50,7 @@ class Dispatcher {
   void admit(ChannelLane& lane, Consumer& consumer, Batch& batch, const Reservation& reservation, Slice body, Now now);
   void pass_on(ChannelLane& lane, Consumer& consumer, Batch& batch, const Reservation& reservation, Slice body);
   void note_fetch(std::uint64_t messages, std::uint64_t bytes, bool reads);
-  bool moved_away(ChannelLane& lane, Consumer& consumer, const Reservation& reservation, Now now);
+  bool set_aside_if_dead(ChannelLane& lane, const Reservation& reservation, Now now);
   bool sampled_out(ChannelLane& lane, Consumer& consumer, const Reservation& reservation, Now now);
   void hand_over(ConsumerId consumer, const Reservation& reservation, Slice body);
   bool limit_lease(ChannelLane& lane, const MessageMeta& message, Now now);

@@ -23,6 +23,8 @@ struct Dispatcher::Batch {
 // Reserves up to a batch for one consumer and hands it over, or starts reading it. False when the Channel has nothing more to
 // give now.
 bool Dispatcher::fill(ChannelLane& lane, Consumer& consumer, std::uint64_t share, Now now) {
+  // An old backlog is set aside only as fast as it moves. If it cannot move, the gap limit bounds it, and new messages pass.
+  if (lane.channel().aged_count() >= kLetterBatchMax && lane.letters.refused.empty()) return false;
   // By the next turn a page that was waited for may be gone again, and a Channel in memory may have dropped messages.
   const bool can_wait = !std::exchange(lane.waits_for_page, false) && !lane.in_memory();
   if (can_wait && (!shared_.allowance.left() || !shared_.allowance_turns.may_take(lane))) {
@@ -106,12 +108,12 @@ Dispatcher::Taken Dispatcher::take_one(ChannelLane& lane, Consumer& consumer, Ba
 }
 
 void Dispatcher::admit(ChannelLane& lane, Consumer& consumer, Batch& batch, const Reservation& reservation, Slice body, Now now) {
-  batch.bytes += reservation.message.body_bytes;
   ++batch.messages;
+  if (set_aside_if_dead(lane, reservation, now)) return;
+  batch.bytes += reservation.message.body_bytes;
   if (consumer.outstanding++ == 0) consumer.answered_at = now.mono;
   ++shared_.slots_in_use;
-  if (!moved_away(lane, consumer, reservation, now) && !sampled_out(lane, consumer, reservation, now))
-    pass_on(lane, consumer, batch, reservation, std::move(body));
+  if (!sampled_out(lane, consumer, reservation, now)) pass_on(lane, consumer, batch, reservation, std::move(body));
 }
 
 // Now, or with the batch.
@@ -142,14 +144,14 @@ void Dispatcher::note_fetch(std::uint64_t messages, std::uint64_t bytes, bool re
   if (!reads) metrics.payload_read_us.add_us(0);  // everything was in the cache
 }
 
-// A message that has been tried too often or is too old goes to the dead letters instead.
-bool Dispatcher::moved_away(ChannelLane& lane, Consumer& consumer, const Reservation& reservation, Now now) {
+// A message that is too old goes to the dead letters instead, and so does every message if no delivery is allowed.
+bool Dispatcher::set_aside_if_dead(ChannelLane& lane, const Reservation& reservation, Now now) {
   if (topic_.policy().ttl_discard) return false;
   const DeadLetterCause cause = dead_letter_cause(shared_.options.dead_letters, topic_.name(), reservation.attempts,
                                                   age_origin_ns(reservation.message), now.wall, lane.max_deliveries);
   if (cause == DeadLetterCause::none) return false;
   RQ_SOMETIMES(cause == DeadLetterCause::age, "dead letters: a message is too old");
-  topic_.listeners().letters->want(lane, consumer.id, reservation, cause, now);
+  lane.channel().set_aside(reservation);
   return true;
 }
 
@@ -215,7 +217,8 @@ void Dispatcher::fetch_done(Fetch& fetch, Now now) {
       not_handed += 2 * std::uint64_t{reservation.message.body_bytes};
       continue;
     }
-    if (moved_away(lane, *consumer, reservation, now)) {
+    if (set_aside_if_dead(lane, reservation, now)) {
+      shared_.give_back_slot(*consumer);
       not_handed += 2 * std::uint64_t{reservation.message.body_bytes};
       continue;
     }

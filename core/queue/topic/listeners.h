@@ -6,19 +6,17 @@
 
 namespace rq::queue {
 
+inline constexpr std::size_t kLetterBatchMax = 1'024;  // messages that move to the dead letters together
+
 class LetterMover {
  public:
-  // The consumer keeps the reservation and its slot until the move is over.
-  virtual void want(ChannelLane& lane, ConsumerId consumer, const Reservation& reservation, DeadLetterCause cause, Now now) = 0;
-  virtual void on_spent(const ChannelLane& lane, Position position) = 0;  // Its move needs no consumer.
-  virtual void forget(ConsumerId consumer) = 0;                           // It is gone. A move that has begun goes on.
+  virtual void on_dead(ChannelLane& lane, Now now) = 0;  // Its Channel has dead messages.
 
   // True if the change may begin now, and end_policy_change() follows. Otherwise the Topic is marked when the move is over.
   virtual bool begin_policy_change(const Topic& topic) = 0;
   virtual void end_policy_change() = 0;
   // Adds the removal of every intent whose source is this Topic, since a TTL Topic has no dead letters.
   virtual void drop_intents_of(const Topic& topic, storage::Script& script) = 0;
-  virtual void on_deleted(const Topic& topic) = 0;  // Its intents stay on disk, for the next start.
 
  protected:
   ~LetterMover() = default;

@@ -96,6 +96,7 @@ Operations::Progress Operations::finish_configure(Operation& operation, Now now)
   bump_revision(operation);
   operation.changed = true;
   topic_.expiry.on_new_policy();
+  for (const auto& [name, lane] : topic_.lanes()) lane->limit_deliveries();
   topic_.dispatcher.mark_all();
   return answer_configure(operation, now);
 }

@@ -38,8 +38,15 @@ SizeLimit::Verdict SizeLimit::judge(const Publish& request) {
   return verdict;
 }
 
+bool SizeLimit::refuses_ahead() {
+  const bool refuses = meter_ && verdict_on({}) == Verdict::refuse;
+  if (refuses) ++refused_publishes_;
+  return refuses;
+}
+
 SizeLimit::Verdict SizeLimit::verdict_on(const Publish& request) {
   if (!drops_) {
+    if (request.returns) return Verdict::accept;  // The Topic may be full of messages that wait for room among the dead letters.
     if (meter_->at_most() < limit_) return Verdict::accept;
     if (counting()) return Verdict::wait;
     return meter_->at_least() >= limit_ ? Verdict::refuse : Verdict::accept;

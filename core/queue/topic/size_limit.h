@@ -1,6 +1,7 @@
 // The size limit of one Topic, on the backlog that its BacklogMeter counts.
 //
-//  I1 A publish is refused only when the limit is already reached, so a message of any size fits an empty Topic.
+//  I1 A publish is refused only when the limit is already reached, so a message of any size fits an empty Topic. A redrive
+//     may exceed a limit that refuses.
 //  I2 Only a new message triggers a drop, and only after an exact count. The drop takes the oldest messages until seven eighths
 //     of the limit are left, and never those of the newest publish.
 //  I3 Old messages that come back fill at most three quarters of a Topic that drops, so the next publishes drop nothing.
@@ -34,6 +35,7 @@ class SizeLimit {
 
   enum class Verdict : std::uint8_t { accept, wait, refuse };
   Verdict judge(const Publish& request);
+  bool refuses_ahead();  // A publish would be refused for certain. It counts as one that was.
   bool holds_publishes() const { return holds_publishes_; }
   bool needs_rotation(std::uint64_t encoded) const;
   void on_appended(const Publish& request, storage::Range positions);

@@ -24,7 +24,6 @@ Topic::Topic(Shared& shared, const Listeners& listeners, storage::TopicImage ima
   publisher.note_tail();
   expiry.schedule();
   declared.adopt();
-  for (const auto& [name, lane] : lanes_) lane->channel().note_all_spent();
   dispatcher.mark_all();
 }
 
@@ -186,7 +185,6 @@ void Topic::begin_deletion() {
 void Topic::end_deletion() {
   phase_ = Phase::gone;
   if (history.applied().seconds > 0) shared_.histories_changed = true;
-  listeners_.letters->on_deleted(*this);
   for (const auto& [name, lane] : lanes_) dispatcher.unmark(*lane);
   lanes_.clear();
   ephemeral_lanes_ = 0;

@@ -1,0 +1,51 @@
+// Dead messages: a Channel sets aside what it will not deliver any more, so that the other messages pass it. They stay
+// unfinished until their copies are among the dead letters. Being dead is not stored, since it follows from attempts and age.
+#include <utility>
+#include <vector>
+
+#include "core/base/check.h"
+#include "core/queue/channel/channel_state.h"
+
+namespace rq::queue {
+
+// A message that may be delivered again still waits for the delay of its last REQ.
+void Channel::allow_deliveries(std::uint64_t most) {
+  State& s = *state_;
+  if (std::exchange(s.deliveries_max, most) == most && s.outstanding.aged() == 0) return;
+  std::vector<Position> changing;
+  s.outstanding.for_each([&](const Outstanding::Entry& entry) {
+    if (entry.state != Outstanding::State::in_flight && entry.dead() != s.is_spent(entry)) changing.push_back(entry.position());
+  });
+  for (const Position position : changing) {
+    Outstanding::Entry& entry = *s.outstanding.at(position);
+    entry.dead() ? s.outstanding.wait(entry, entry.due) : s.outstanding.set_aside(entry, Outstanding::State::spent);
+  }
+}
+
+void Channel::set_aside(const Reservation& reservation) {
+  Outstanding::Entry* entry = state_->entry_of(reservation.message.id);
+  RQ_CHECK(entry != nullptr);
+  state_->outstanding.set_aside(*entry, Outstanding::State::aged);
+  if (!entry->attempts_capped) --entry->attempts;
+}
+
+std::uint64_t Channel::dead_count() const { return state_->outstanding.dead(); }
+std::uint64_t Channel::aged_count() const { return state_->outstanding.aged(); }
+
+std::optional<Position> Channel::first_dead() const {
+  const Outstanding::Entry* entry = state_->outstanding.next_dead(0);
+  return entry != nullptr ? std::optional(entry->position()) : std::nullopt;
+}
+
+Lookup Channel::next_dead(MessageView& view, Position from, MessageMeta& out) {
+  State& s = *state_;
+  while (Outstanding::Entry* entry = s.outstanding.next_dead(from)) {
+    const Position position = entry->position();
+    if (const Lookup lookup = view.find_alone(position, out); lookup != Lookup::absent) return lookup;
+    s.outstanding.erase(*entry);
+    s.add_gap(position, position);
+  }
+  return Lookup::absent;
+}
+
+}  // namespace rq::queue
