@@ -1,6 +1,7 @@
 """What one version stored opens whole in the other, and in the first again afterwards."""
 import subprocess
 
+from tests.support import letter_storm
 from tests.support.client import Nsq
 from tests.support.consumer import consume
 from tests.upgrade.versions import output, start
@@ -80,6 +81,16 @@ def test_level_3_is_refused(versions, workspace):
     with start(workspace, new, 3) as server:
         got = {message.body for message in consume(server.tcp, "t", "all", len(published))}
         assert got == published, "messages are missing at level 3"
+
+
+def test_kills_in_a_storm_of_dead_letters(versions, workspace):
+    for level in versions.levels[::2]:
+        for number, programs in enumerate([versions.new, versions.old] * 3 + [versions.new]):
+            with start(workspace, programs / "rustqueued", level, letter_storm.STORMY, f"data{level}") as server:
+                if number == 0:
+                    letter_storm.fill(server, 40_000)
+                letter_storm.rage(server, 1000 if programs == versions.new else 5)
+        letter_storm.audit(server, 40_000, 7)
 
 
 def contents(program, data):
