@@ -1,4 +1,4 @@
-"""What life.py, cliffs.py and report.py share: servers with their defaults on the model of gp3, official clients, and goals."""
+"""What life.py, outage.py, cliffs.py and report.py share: servers with their defaults on the model of gp3, official clients, and goals."""
 import argparse, contextlib, os, resource, subprocess, sys, tempfile, time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
