@@ -44,6 +44,7 @@ class DiskGuard {
   bool eviction_due(Now now) const;
   // Under pressure, redrives may use half of what was free when it began. They get nothing if that could cause an eviction.
   std::uint64_t redrive_bytes() const;
+  Instant pressure_since() const { return pressure_since_; }
   // That many bytes more in use would be no pressure either, or are next to nothing on a volume of this size.
   bool room_for_reserve(std::uint64_t bytes) const;
   // settle() may have something to do; asked first, since it is called every turn.

@@ -97,11 +97,12 @@ void Engine::advance(Now now) {
   if (impl.shared.fault) impl.fault_now();
 }
 
-void Engine::evict_oldest(Now now) {
+void Engine::evict_oldest(Now now, std::int64_t pressure_ns) {
   Impl& impl = *impl_;
   if (!impl.shared.serving() || impl.shared.frozen) return;
   if (now.mono >= impl.collection.next_at()) impl.collect(now);  // what nobody needs goes first
   if (queue::release_space(impl.shared, impl.topics, impl.compaction, 1, now) > 0 || impl.compaction.may_gain_space()) return;
+  if (window_delays_release(impl.shared, impl.topics, impl.compaction, pressure_ns, now)) return;
   Topic* oldest = nullptr;
   std::int64_t timestamp_ns = std::numeric_limits<std::int64_t>::max();
   for (const auto& [name, topic] : impl.topics) {

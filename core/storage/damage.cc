@@ -64,6 +64,7 @@ std::vector<std::string> missing_messages(const TopicImage& topic) {
 std::optional<std::string> missing_last_records(const TopicImage& topic) {
   const SegmentInfo& active = topic.active.info;
   if (active.record_count > 0 || topic.sealed.empty()) return std::nullopt;
+  if (topic.sealed.back().last_position <= topic.holes_through) return std::nullopt;
   if (active.base <= std::max(topic.next_index, topic.sealed.back().base + 1)) return std::nullopt;
   return fmt::format("records are missing between {} and {}, so the messages after position {} are not in the log",
                      segment_file_name(topic.sealed.back().base), segment_file_name(active.base),

@@ -24,7 +24,7 @@ std::vector<std::string> wals_without_checkpoint(std::span<const io::DirEntry> e
 std::vector<std::string> missing_messages(const TopicImage& topic);
 
 // A segment is named after its first record. While the active one has no record, only its name shows that some are lost before
-// it.
+// it. Behind a compacted segment the name says nothing, and the manifest's next position shows such a loss.
 std::optional<std::string> missing_last_records(const TopicImage& topic);
 
 }  // namespace rq::storage

@@ -206,6 +206,9 @@ void settle_channel(ChannelImage& channel, const std::vector<Range>& absent) {
 std::optional<Fault> settle_topic(TopicPlan& plan, bool compacts) {
   TopicImage& topic = plan.image;
   if (std::optional<Fault> fault = raise_next_position(plan)) return fault;
+  // Compaction numbers its records anew, but the active segment is still named after its first one.
+  if (topic.active.info.record_count == 0 && follows_holes(topic.next_position, topic.holes_through))
+    topic.next_index = std::max<LogIndex>(1, topic.active.info.base);
   const std::vector<Range> between = absent_ranges(topic);
   topic.absent.clear();
   std::ranges::merge(between, std::exchange(plan.holes, {}), std::back_inserter(topic.absent), {}, &Range::first, &Range::first);

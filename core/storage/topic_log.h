@@ -109,11 +109,13 @@ class TopicLog final : public MessageLog {
   std::optional<std::uint64_t> bytes_before(Position position);
   const SegmentInfo& active() const { return active_; }
   const SegmentInfo* oldest_sealed() const { return sealed_.empty() ? nullptr : &sealed_.front(); }
-  // --- compaction (topic_log_compaction.cc). replace() adds the steps that put a copy in the place of a sealed segment other
-  // than the newest, or that remove it. Its messages are Lookup::loading from then on until finish_replacement().
+  // --- compaction (topic_log_compaction.cc). replace() adds the steps that put a copy in the place of a sealed segment,
+  // or that remove it. Its messages are Lookup::loading from then on until finish_replacement().
   const std::vector<SegmentInfo>& sealed() const { return sealed_; }
   void replace(LogIndex base, std::optional<SegmentInfo> compacted, Script& script);
   void finish_replacement();
+  // The last position of the segment, or of the missing ones behind it. Compaction takes them together.
+  Position end_of(const SegmentInfo& segment) const;
   std::uint64_t replacements() const { return replacements_; }  // Offsets that were found before this changed are void.
   // --- leases: a reader of whole sealed segments holds them, and collection ends before the first one held. One reader at a
   // time.

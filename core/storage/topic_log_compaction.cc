@@ -9,7 +9,7 @@ namespace rq::storage {
 // The two renames need no order: a sidecar that names another length than its segment has is rebuilt by the next start.
 void TopicLog::replace(LogIndex base, std::optional<SegmentInfo> compacted, Script& script) {
   const std::size_t index = sealed_index(base);
-  RQ_CHECK(index + 1 < sealed_.size() && sealed_[index].base == base && !replacement_);
+  RQ_CHECK(index < sealed_.size() && sealed_[index].base == base && settled(base) && !replacement_);
   ++replacements_;
   forget_pages_of(base);
   for (const std::string& path : {shared_.paths.segment(name_, base), shared_.paths.sidecar(name_, base)}) {
@@ -19,6 +19,7 @@ void TopicLog::replace(LogIndex base, std::optional<SegmentInfo> compacted, Scri
   script.sync_dir(shared_.paths.segments(name_));
   replacement_ = std::move(compacted);
   if (replacement_) return;
+  if (base == lease_through_) lease_through_ = index > 0 ? sealed_[index - 1].base : 0;
   sealed_.erase(sealed_.begin() + static_cast<std::ptrdiff_t>(index));
   sum_sealed_bytes();
 }
@@ -31,6 +32,10 @@ void TopicLog::finish_replacement() {
   const std::size_t index = sealed_index(replacement_->base);
   sealed_[index] = *std::exchange(replacement_, std::nullopt);
   sum_sealed_bytes();
+}
+
+Position TopicLog::end_of(const SegmentInfo& segment) const {
+  return std::max(segment.last_position, next_present(segment.last_position + 1) - 1);
 }
 
 void TopicLog::sum_sealed_bytes() {

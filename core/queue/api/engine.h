@@ -115,7 +115,8 @@ class Engine {
   // --- the volume. evict_oldest(): pressure has lasted; the Topic with the oldest stored message loses its oldest segment,
   // unless that is being read or the Topic is busy: then nothing this time. hold_reserve(), once a second: so much is free, and
   // `room`: the blocks that let a full volume be drained fit in beside everything else (storage::SpaceReserve).
-  void evict_oldest(Now now);
+  // Finished messages go first, and an eviction waits for them until the pressure has outlasted the bootstrap window.
+  void evict_oldest(Now now, std::int64_t pressure_ns = INT64_MAX);
   void hold_reserve(Now now, std::uint64_t free_bytes, bool room);
   void set_volume_room(VolumeRoom room);
   std::uint64_t reserve_held() const;

@@ -173,7 +173,7 @@ void Compaction::on_written() {
   Task& task = *task_;
   if (std::exchange(task.step, Step::copying) == Step::recording) return;
   task.topic->disk()->finish_replacement();
-  task.topic->compact_at.erase(task.segment.base);
+  task.topic->compaction.measured.erase(task.segment.base);
   task.topic->limit.on_changed({task.segment.first_position, task.segment.last_position});
   task.topic->expiry.schedule();
   task.topic->dispatcher.mark_all();

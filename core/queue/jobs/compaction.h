@@ -6,6 +6,7 @@
 //  I2 Nothing is dropped before every command that finished it is durable. So a hole is finished in every Channel, for good.
 //  I3 The files are swapped in a moment when nobody holds an offset into them, and nobody gets one until that has ended.
 //  I4 Up to the swap the work can be abandoned at any point, and a lack of space or of file handles does just that.
+//  I5 The newest sealed segment is usually collected soon, so it is touched only for a short volume.
 #pragma once
 
 #include <map>
@@ -29,6 +30,8 @@ class Compaction final : public Job, public SegmentRewriter {
 
   void begin() { begun_ = true; }  // From now on, the end of each rotation looks at its Topic.
   void look_at(const Topic& topic);
+  // The volume is short. If Retention still keeps this sealed segment, it is only measured.
+  void hurry(Topic& topic, const storage::SegmentInfo& segment);
   void set_allowed(bool allowed);  // Forbidding it abandons what runs.
   void on_rotated(const Topic& topic) override;
   void on_written() override;
@@ -39,8 +42,9 @@ class Compaction final : public Job, public SegmentRewriter {
   bool waits_to_replace(const Topic& topic, storage::LogIndex base) const {
     return task_ && task_->step == Step::waiting && task_->topic == &topic && task_->segment.base == base;
   }
-  // About what it would free of this segment now, if Retention allowed that.
-  std::uint64_t expected_gain(const Topic& topic, const storage::SegmentInfo& segment);
+  // About what it would free of this segment now, if that were sealed and Retention allowed it. Empty if only
+  // measuring it can tell.
+  std::optional<std::uint64_t> expected_gain(const Topic& topic, const storage::SegmentInfo& segment);
   bool may_gain_space() const;  // soon, by itself
 
  private:

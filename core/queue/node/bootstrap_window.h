@@ -25,6 +25,7 @@ class BootstrapWindow {
   void on_complete_answer(Instant dated) { complete_ = dated; }
   void set_disk_short(bool is_short) { disk_short_ = is_short; }
 
+  std::int64_t configured_ns() const { return window_ns_; }
   WallTime for_new_channel(Now now) const { return {now.wall.ns - window_ns_ - extension_ns(now)}; }
   WallTime for_collection(Now now) const { return disk_short_ ? WallTime{now.wall.ns - window_ns_} : for_new_channel(now); }
   // Messages that an unknown Channel may need are no longer kept.

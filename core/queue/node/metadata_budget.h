@@ -58,6 +58,8 @@ class MetadataBudget {
   void leave(Tail& tail);
   // Seals until the tails are within their share: what was recovered may be above it.
   void shrink() { seal_for(0); }
+  // Asks the Topic to seal its tail, which has messages and is not being sealed yet.
+  void seal(Tail& tail);
 
   std::uint64_t active_bytes() const { return active_ * kMessageBytes; }
   // What tails leave for cached pages, in bytes.
@@ -66,7 +68,6 @@ class MetadataBudget {
  private:
   bool fits(std::uint64_t tails, std::uint64_t messages) const;
   void seal_for(std::uint64_t messages);
-  void seal(Tail& tail);
   void unrank(Tail& tail);
   void wake();
 

@@ -46,13 +46,18 @@ std::uint64_t EarlyRotation::segment_bytes_max() const {
   const std::uint64_t volume = shared_.reserve.volume_bytes();
   const std::uint64_t budget = std::min(kBudgetBytesMax, volume / kVolumeParts);
   const std::uint64_t least = std::min(kWorthARotationBytes, volume / 4 / shared_.logs.logs.size());
-  return std::max(least, 4 * (budget - std::min(budget, shared_.active_bytes - bytes_)));
+  const auto left_of = [others = shared_.active_bytes - bytes_](std::uint64_t bytes) { return bytes - std::min(bytes, others); };
+  const std::uint64_t lasting = segments_last() ? volume / kLastingVolumeParts : 0;
+  return std::max({least, 4 * left_of(budget), lasting / shared_.logs.logs.size(), left_of(lasting)});
+}
+
+bool EarlyRotation::segments_last() const {
+  return topic_.history.applied().seconds > 0 || topic_.disk()->sealed().size() >= kEarlySegmentsMax;
 }
 
 bool EarlyRotation::consumers_keep_up() const {
   const storage::TopicLog& log = *topic_.disk();
-  if (topic_.history.applied().seconds > 0 || !topic_.provisional.empty() || log.sealed().size() >= kEarlySegmentsMax)
-    return false;
+  if (!topic_.provisional.empty()) return false;
   Position next = topic_.manifest->unrouted_from.value_or(log.next_position());
   for (const auto& [name, lane] : topic_.lanes())
     if (!lane->ephemeral()) next = std::min(next, lane->channel().passed_through() + 1);

@@ -2,7 +2,8 @@
 // part of one, so many Topics with steady traffic would otherwise make both the start slow and the volume full.
 //
 //  I1 The active segments share a budget. Each may grow to four times what the others leave, so one alone reaches 100 MiB.
-//  I2 A Topic with a backlog or a history keeps large segments, since its files stay.
+//  I2 A Topic with a backlog keeps large segments, since its files stay. Those with a history or long delays share an eighth of
+//     the volume, because a short volume can free a segment only once the bootstrap window has passed its end.
 //  I3 Publishes wait for a rotation. In the long run, early ones take at most 1/400 of a Topic's time, and two run at once.
 #pragma once
 
@@ -13,7 +14,8 @@ namespace rq::queue {
 class EarlyRotation {
  public:
   static constexpr std::uint64_t kBudgetBytesMax = 32 << 20;
-  static constexpr std::uint64_t kVolumeParts = 64;  // The budget is at most one of them.
+  static constexpr std::uint64_t kVolumeParts = 64;        // The budget is at most one of them.
+  static constexpr std::uint64_t kLastingVolumeParts = 8;  // I2
 
   EarlyRotation(Shared& shared, const Topic& topic) : shared_(shared), topic_(topic) {}
   EarlyRotation(const EarlyRotation&) = delete;
@@ -27,6 +29,7 @@ class EarlyRotation {
 
  private:
   std::uint64_t segment_bytes_max() const;
+  bool segments_last() const;
   bool consumers_keep_up() const;
 
   Shared& shared_;

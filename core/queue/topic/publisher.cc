@@ -310,6 +310,8 @@ void Publisher::rotate() {
   const bool later = shared_.committer.has_journal() && !topic_.metadata.sealing() &&
                      sidecar <= shared_.reserve.for_replay() / 2 &&
                      (sidecar > kLateSidecarBytes || early_.due() || io::buggify(shared_.host, "rotation: a late sidecar"));
+  // Behind a compacted segment, only the manifest's next position would show the loss of this one.
+  if (storage::follows_holes(topic_.manifest->next_position, topic_.manifest->holes_through)) topic_.manifest.write(script);
   topic_.disk()->add_rotation(script, later);
   script.start();
 }

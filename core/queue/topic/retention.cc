@@ -72,6 +72,7 @@ Position Retention::gone_through(Question question) const {
 // --- the answers
 
 Position Retention::removable_below(Question question, Spare spare, Now now) const {
+  if (spare == Spare::later) return held_from(question);
   Position kept = spare == Spare::everything ? kept_from(now) : window_from(now);
   if (shared_.options.bootstrap_window_yields) {
     if (question == Question::collection) kept = std::min(kept, lagging());

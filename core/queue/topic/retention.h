@@ -59,8 +59,13 @@ class Retention {
   bool channels_confirmed = false;  // The nsqlookupd servers have named none.
   bool may_lack_channels(Now now) const;
 
-  // --- a lack of space, which takes the history first. If the window may not yield, the last answer is that of the one before.
-  enum class Spare : std::uint8_t { everything, window, nothing };
+  // --- a lack of space, which takes the history first
+  enum class Spare : std::uint8_t {
+    everything,
+    window,
+    nothing,  // It spares the window too, unless that may yield.
+    later,    // It gives the answer for the time when the window has passed.
+  };
   void give_up_window_through(Position through) { window_given_up_ = std::max(window_given_up_, through); }
 
   // --- collection and eviction

@@ -14,6 +14,7 @@
 #include "core/queue/channel/deferred_tally.h"
 #include "core/queue/topic/channel_lane.h"
 #include "core/queue/topic/collection.h"
+#include "core/queue/topic/compaction_notes.h"
 #include "core/queue/topic/declared_topic.h"
 #include "core/queue/topic/dispatcher.h"
 #include "core/queue/topic/ephemeral_readers.h"
@@ -126,8 +127,7 @@ class Topic {
   MetadataBudget::Tail metadata{shared_.metadata, id_, shared_.dirty, dirty_};
   Retention retention{shared_, *this};
   DeferredTally deferred;
-  // By base, the sealed segments that compaction has measured: each can halve only with at most so many live messages.
-  std::map<storage::LogIndex, std::uint64_t> compact_at;
+  CompactionNotes compaction;
   RedrivenCopies redriven{shared_, *this};
   History history{shared_, *this};
   LetterCauses letter_causes;
