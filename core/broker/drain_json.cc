@@ -24,9 +24,11 @@ std::vector<Holding> holding_of(const std::vector<queue::TopicStats>& topics) {
   std::vector<Holding> all;
   for (const queue::TopicStats& topic : topics) {
     const std::size_t before = all.size();
-    for (const queue::ChannelStats& one : topic.channels)
+    for (const queue::ChannelStats& one : topic.channels) {
+      const auto deferred = one.deferred_counted ? std::optional(one.deferred_count) : std::nullopt;
       if (one.depth > 0)
-        all.push_back({topic.name, one.name, one.depth, {}, one.deferred_count, one.client_count, one.paused || topic.paused});
+        all.push_back({topic.name, one.name, one.depth, {}, deferred, one.client_count, one.paused || topic.paused});
+    }
     if (all.size() == before && topic.message_count > 0)
       all.push_back({topic.name, {}, topic.message_count, topic.channels.size()});
   }

@@ -31,6 +31,11 @@ void LookupCheck::take_answers(queue::Engine& engine) {
   const auto exists = [&](const std::string& channel) { return engine.has_channel(topic_, channel); };
   const auto confirms = [&](const auto& query) { return query->answered() && std::ranges::all_of(query->channels(), exists); };
   if (std::ranges::all_of(queries_, confirms)) engine.confirm_channels(topic_);
+  std::string_view missing;
+  for (const auto& query : queries_)
+    if (const auto found = std::ranges::find_if_not(query->channels(), exists); found != query->channels().end())
+      missing = *found;
+  engine.note_missing_channel(topic_, missing);
   // After a failure the pass ends, or a server that cannot answer would cause a warning for each Topic.
   if (!std::ranges::all_of(queries_, &LookupQuery::answered)) topic_.clear();
   queries_.clear();

@@ -75,6 +75,7 @@ void put_runtime(MetricsText& out, const MetricsInput& input) {
               engine.dead_letter_refusals);
   out.counter("rustqueue_delays_beyond_ttl_total", "Messages that were published with a delay beyond their Topic's TTL.",
               engine.delays_beyond_ttl);
+  out.counter("rustqueue_delays_refused_total", "Delayed publishes refused near the limit on gaps.", engine.delays_refused);
   out.counter("rustqueue_history_released_bytes_total", "History given up for lack of space.", engine.history_released_bytes);
   out.counter("rustqueue_bootstrap_released_bytes_total", "Bootstrap window given up for lack of space.",
               engine.window_released_bytes);

@@ -10,6 +10,7 @@ namespace {
 
 constexpr std::uint64_t kNamedFromSeconds = 300;
 constexpr std::uint64_t kNamedFromVolumeDivisor = 10;
+constexpr std::uint64_t kNamedFromGapPercent = 10;
 
 // The Channels with the largest values, largest first. Among equal ones, those offered first stay.
 class WorstChannels {
@@ -42,7 +43,7 @@ class WorstChannels {
 
 void put_backlog_metrics(MetricsText& out, const std::vector<queue::TopicStats>& topics, std::uint64_t volume_bytes) {
   std::uint64_t waiting_seconds = 0, blocked_count = 0, delayed_bytes = 0;
-  WorstChannels oldest, blocked, largest;
+  WorstChannels oldest, blocked, largest, gaps;
   for (const queue::TopicStats& topic : topics) {
     delayed_bytes += topic.delayed_retained_bytes;
     for (const queue::ChannelStats& channel : topic.channels) {
@@ -52,6 +53,7 @@ void put_backlog_metrics(MetricsText& out, const std::vector<queue::TopicStats>&
         ++blocked_count;
         blocked.offer(topic, channel, 1);
       }
+      if (channel.gap_percent >= kNamedFromGapPercent) gaps.offer(topic, channel, channel.gap_percent);
       if (channel.retained_bytes > volume_bytes / kNamedFromVolumeDivisor) largest.offer(topic, channel, channel.retained_bytes);
     }
   }
@@ -61,6 +63,7 @@ void put_backlog_metrics(MetricsText& out, const std::vector<queue::TopicStats>&
   oldest.put(out, "rustqueue_channel_oldest_waiting_age_seconds",
              "Age of the Channel's oldest waiting message, from 5 minutes on.");
   blocked.put(out, "rustqueue_channel_blocked", "1 for a Channel that delivers no new messages until older ones are finished.");
+  gaps.put(out, "rustqueue_channel_gap_percent", "How much of its limit on gaps the Channel uses, from 10 percent on.");
   largest.put(out, "rustqueue_channel_retained_bytes",
               "Disk that the Channel keeps from collection, above a tenth of the volume.");
   largest.put(out, "rustqueue_channel_delayed_retained_bytes", "The part of it that the Channel keeps only for delayed messages.",

@@ -55,6 +55,10 @@ std::string rewind_impact(const Command& command, std::int64_t since_ms, std::sp
     warnings += rewind_warnings(since_ms, each, *each.rewound);
   }
   if (brokers == 0) return {};
+  if (std::ranges::any_of(holdings, [](const Holding& each) { return each.rewound && each.rewound->long_delays; }))
+    warnings +=
+        "\nWarning: this selects by the time of the publish. It leaves out delayed messages that were published earlier, even if "
+        "they were delivered since.";
   const std::string what = fmt::format("This delivers {} {} to the {} on {}", count_of(messages, "message"),
                                        since_ms == 0 ? "from the oldest on" : "since " + since_text(since_ms),
                                        target_text(command), count_of(brokers, "Broker"));

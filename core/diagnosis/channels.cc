@@ -17,7 +17,7 @@ struct Symptoms {
   std::uint64_t timeouts_since_finish = 0, requeues_since_finish = 0;
   std::uint64_t unanswered_seconds = 0, requeuing_seconds = 0;
   std::uint64_t waiting_seconds = 0, paused_seconds = 0, blocked_seconds = 0;
-  bool blocked = false;
+  bool blocked = false, blocked_by_gaps = false;
   bool hung_on_an_owner = false;  // The finishes on the others must not hide that.
 };
 
@@ -39,6 +39,7 @@ Symptoms symptoms_of(std::span<const Share> shares) {
     is.requeues_since_finish += counts.requeues_since_finish;
     is.requeuing_seconds = std::max(is.requeuing_seconds, counts.requeuing_seconds);
     is.blocked = is.blocked || counts.blocked_by_ack_window;
+    is.blocked_by_gaps = is.blocked_by_gaps || blocked_by_gaps(counts);
     if (counts.blocked_by_ack_window) is.blocked_seconds = std::max(is.blocked_seconds, share.age_seconds);
   }
   return is;
@@ -126,6 +127,7 @@ void Diagnoser::judge_delivery(const Topic& topic, const Channel& channel) {
         say("its consumers have requeued {0} in {1} and finished none; their log should say why the handler fails",
             "消费者在 {1}内将 {0}重新入队，没有完成任何一条", messages(is.requeues_since_finish), period(is.requeuing_seconds)),
         {show_consumers, {}, is.requeuing_seconds});
+  if (is.blocked_by_gaps) return;  // judge_gaps() names the cause.
   if (is.blocked && is.blocked_seconds >= grace)
     return tell("channel_blocked", channel.waiting,
                 say("its oldest unfinished message holds the ack window, with {} behind it; peek shows that message first, and "

@@ -1,5 +1,6 @@
 // The state of one call of diagnose(). diagnosis.cc judges Topics, brokers.cc Brokers, disks.cc volumes, channels.cc Channels,
 // readers.cc each owner of a Channel, refused_letters.cc its dead letters, and declarations.cc the topics file.
+// holds.cc judges what a few unfinished messages, or a Channel that does not exist, hold up.
 #pragma once
 
 #include <map>
@@ -16,6 +17,11 @@
 namespace rq::diagnosis {
 
 inline constexpr std::uint64_t kLossSeconds = 3'600;  // A loss is reported for so long after it has ended.
+
+inline constexpr std::uint64_t kGapPercentWarned = 50;
+inline bool blocked_by_gaps(const wire::ChannelCounts& counts) {
+  return counts.blocked_by_ack_window && counts.gap_percent >= kGapPercentWarned;
+}
 
 // A Channel on one owner.
 struct Share {
@@ -53,12 +59,14 @@ class Diagnoser {
   void judge_channel_owners(const Topic& topic, const Channel& channel);
   void judge_delivery(const Topic& topic, const Channel& channel);
   void judge_backlog(const Topic& topic, const Channel& channel, std::span<const Share> shares, std::uint64_t seconds);
+  void judge_gaps(const Topic& topic, const Channel& channel);
   void judge_proxied(const Topic& topic, const Channel& channel);
   void judge_refused_letters(const Topic& topic, const Channel& channel);
   // These return whether they have found something.
   bool judge_readers(const Topic& topic, const Channel& channel, std::span<const Share> shares);
   bool judge_pace(const Topic& topic, const Channel& channel, std::span<const Share> shares);
   bool judge_drops(const Topic& topic, const Text& cure);
+  bool judge_held_topic(const Topic& topic, std::uint64_t seconds);
   std::vector<Share> shares_of(const Topic& topic, const Channel& channel) const;
 
   struct Advice {

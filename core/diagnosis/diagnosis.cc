@@ -19,6 +19,7 @@ constexpr std::string_view kWarningsByHarm[] = {"history_shortened",
                                                 "topic_full",
                                                 "disk_filling",
                                                 "topic_filling",
+                                                "gaps_filling",
                                                 "topics_file_invalid",
                                                 "topics_file_doubtful",
                                                 "owners_differ",
@@ -81,6 +82,7 @@ std::vector<Finding> Diagnoser::run() {
     for (const Channel& channel : topic.channels) {
       if (channel.owners.empty()) continue;
       judge_channel_owners(topic, channel);
+      judge_gaps(topic, channel);
       judge_proxied(topic, channel);
       judge_refused_letters(topic, channel);
       judge_delivery(topic, channel);
@@ -124,7 +126,7 @@ void Diagnoser::judge_topic(const Topic& topic) {
   std::uint64_t age = 0;
   for (std::size_t i = 0; i < topic.owners.size(); ++i)
     age = std::max(age, age_seconds(topic.owners[i], topic.shares[i]->oldest_unrouted_ms));
-  if (age < options_.grace_seconds) return;
+  if (age < options_.grace_seconds || judge_held_topic(topic, age)) return;
   const Text cure =
       topic.channels.empty()
           ? say("subscribe to it, or correct the producer if the name is a mistake", "请订阅它；如果名称有误，请修正生产者")

@@ -23,6 +23,8 @@ inline bool is_rejection(std::string_view error) {
 // The Topic has reached its size limit on this Broker, which still accepts every other Topic. It ends an E_THROTTLED frame, and
 // is the detail of an HTTP 429.
 inline constexpr std::string_view kTopicFull = "topic is full";
+// Likewise, but the Broker refuses only the delayed publishes of this Topic.
+inline constexpr std::string_view kTooManyDelays = "too many delayed messages";
 
 // The Topic is fenced. The publish is not stored either, but every other Broker would refuse it too.
 inline constexpr std::string_view kTopicFenced = "topic is tombstoned";

@@ -205,7 +205,7 @@ void Forwarder::on_response(Exchange& exchange, std::size_t number, http::Respon
   if (rejection == nsq::kTopicFull) {
     full_topics_.note(topic_of(exchange.target), broker, now.mono);
     exchange.met_full_topic = true;
-  } else {
+  } else if (response.body.find(nsq::kTooManyDelays) == std::string::npos) {
     backoff_.fail(broker, rejection, now.mono);
   }
   if (response.status != 503) exchange.worth_waiting = false;

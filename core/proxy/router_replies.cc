@@ -74,6 +74,11 @@ bool Router::take_error(Publish& publish, std::string text, Instant now) {
     lose(unread ? Loss::unread : Loss::unknown, kConnectionFailed);
     return false;
   }
+  // A retry would move the connection, and with it the ordinary publishes that this Broker still takes.
+  if (whole && text.find(nsq::kTooManyDelays) != std::string::npos) {
+    answer(publish, Outcome::Kind::not_stored, std::move(text));
+    return true;
+  }
   if (!is_full_topic(text)) {
     context_.brokers.fail(current_->broker(), code_of(text), now);
   } else if (publish.kept) {

@@ -33,4 +33,8 @@ void Engine::confirm_channels(std::string_view topic) {
   found->mark();
 }
 
+void Engine::note_missing_channel(std::string_view topic, std::string_view channel) {
+  if (Topic* found = impl_->topics.live(topic)) found->retention.missing_channel = channel;
+}
+
 }  // namespace rq::queue

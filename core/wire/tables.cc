@@ -16,6 +16,9 @@ constexpr Field<ChannelCounts> kChannelCountsFields[] = {
     field<&ChannelCounts::pause_pending>("pause_pending", kIfSet),
     field<&ChannelCounts::ack_cursor>("ack_cursor"),
     field<&ChannelCounts::ack_gap>("ack_gap"),
+    field<&ChannelCounts::gap_percent>("gap_percent", kIfSet),
+    field<&ChannelCounts::delay_gaps>("delay_gaps", kIfSet),
+    field<&ChannelCounts::requeue_gaps>("requeue_gaps", kIfSet),
     field<&ChannelCounts::client_count>("client_count", kAdded),
     field<&ChannelCounts::proxied_clients>("proxied_clients", kIfSet),
     field<&ChannelCounts::unready_seconds>("unready_seconds", kIfSet),
@@ -63,6 +66,7 @@ constexpr Field<Rewound> kRewoundFields[] = {
     field<&Rewound::beyond_retention>("beyond_retention"),
     field<&Rewound::overfills>("overfills", kIfSet),
     field<&Rewound::fits_since_ms>("fits_since_ms", kIfSet),
+    field<&Rewound::long_delays>("long_delays", kIfSet),
 };
 Fields<Rewound> fields_of(const Rewound&) { return kRewoundFields; }
 
@@ -85,6 +89,8 @@ constexpr Field<TopicFigures> kTopicFiguresFields[] = {
     field<&TopicFigures::oldest_unrouted_ms>("oldest_unrouted_at_ms", kAdded),
     field<&TopicFigures::declared>("declared", kIfSet),
     field<&TopicFigures::history_shortens_at_ms>("history_shortens_at_ms", kIfSet),
+    field<&TopicFigures::ephemeral_channels_consume>("ephemeral_channels_consume", kIfSet),
+    field<&TopicFigures::kept_for_lookupd_channel>("kept_for_lookupd_channel", kIfSet),
 };
 Fields<TopicFigures> fields_of(const TopicFigures&) { return kTopicFiguresFields; }
 

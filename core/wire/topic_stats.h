@@ -55,6 +55,10 @@ struct ChannelCounts {
   std::optional<std::uint64_t> max_deliveries{};  // as declared; 0 means no limit
   std::optional<ChannelRates> rates{};            // set by set_rates()
 
+  // At 100, its gaps stop the delivery of new messages. Delayed messages that it has yet to reach count too. From 1 on, the other
+  // two say what causes the gaps.
+  std::uint64_t gap_percent = 0, delay_gaps = 0, requeue_gaps = 0;
+
   std::uint64_t waiting() const { return depth - std::min(depth, in_flight_count + deferred_count); }
 };
 
@@ -88,6 +92,9 @@ struct TopicFigures {
   std::optional<std::uint64_t> unrouted_depth{}, oldest_unrouted_ms{};  // of the messages that no Channel holds
   std::optional<DeclaredFigures> declared{};
   std::optional<std::uint64_t> history_shortens_at_ms{};  // Until then it keeps more history than the topics file declares.
+  bool ephemeral_channels_consume = false;                // They free its unrouted messages.
+  // They may not do so yet, because nsqlookupd lists this durable Channel. The name is empty until the servers have answered.
+  std::optional<std::string> kept_for_lookupd_channel{};
 };
 
 struct TopicCounts : TopicFigures {
@@ -129,6 +136,8 @@ struct Rewound {
   bool beyond_retention = false;  // Some are older than queue.message_retention_seconds, and will become dead letters.
   bool overfills = false;         // The Topic drops its oldest messages, so the rewind is refused.
   std::optional<std::uint64_t> fits_since_ms{};  // Then this is the earliest time that fits, if any does.
+  bool long_delays =
+      false;  // Messages that were delivered since that time may have been published long before, and are left out.
 };
 
 // The error says what is wrong with the document.

@@ -160,6 +160,7 @@ class Engine {
   // While it is on, a Topic with files gives up neither its window nor its unrouted messages until its Channels are confirmed.
   std::string next_unconfirmed_topic(std::string_view after) const;  // empty if there is none, or if no setting needs that
   void confirm_channels(std::string_view topic);
+  void note_missing_channel(std::string_view topic, std::string_view channel);  // It is why the Topic is not confirmed.
   std::uint64_t registry_revision() const;
   const EngineMetrics& metrics() const;
   const storage::BrokerImage& identity() const;  // node id, levels, generation; no Topics

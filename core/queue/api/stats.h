@@ -23,6 +23,7 @@ struct ChannelStats : wire::ChannelCounts {
   std::uint64_t retained_bytes = 0;          // of the sealed segments from the oldest unfinished message on
   std::uint64_t delayed_retained_bytes = 0;  // of those of them that come before every message in flight or waiting
   std::optional<std::int64_t> last_due_ms;   // of its deferred messages, during a drain
+  bool deferred_counted = false;             // Otherwise `deferred_count` is only a lower bound.
   std::vector<ConsumerId> consumers;
   LatencyFigures latency;
 };
@@ -48,7 +49,7 @@ struct EngineMetrics {
   std::uint64_t ephemeral_dropped_messages = 0;  // once for each Channel that misses the message
   std::uint64_t finished_messages = 0, requeued_messages = 0, timed_out_messages = 0;
   std::uint64_t barriers = 0, appends = 0, appended_bytes = 0;
-  std::uint64_t ttl_discarded_messages = 0, delays_beyond_ttl = 0;
+  std::uint64_t ttl_discarded_messages = 0, delays_beyond_ttl = 0, delays_refused = 0;
   std::uint64_t protective_evictions = 0, protective_evicted_messages = 0;
   std::int64_t evicted_at_ms = 0;
   std::uint64_t declared_over_limit = 0, declared_lost = 0;  // as in wire::Health

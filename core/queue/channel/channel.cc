@@ -330,6 +330,8 @@ void Channel::reach_back(Position start, const storage::PositionSet& skipped) {
   s.advance();
 }
 
+GapLoad Channel::gap_load() const { return state_->load(); }
+
 void Channel::charge_gaps() { state_->limit.charge(state_->load()); }
 void Channel::drop(Position first, Position last) { state_->add_gap(first, last); }
 void Channel::report_finished() { state_->reports_finished = true; }

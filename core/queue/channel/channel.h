@@ -190,6 +190,7 @@ class Channel {
   bool blocked_by_ack_window(const MessageView& view) const;
   // Brings this Channel's part of the node's gap budget up to date.
   void charge_gaps();
+  GapLoad gap_load() const;
 
   // --- persistence: the state as a checkpoint, in-flight attempts included. Also the source of golden tests.
   storage::ChannelImage image() const;

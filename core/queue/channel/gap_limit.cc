@@ -14,12 +14,22 @@ static_assert(kGapsPromised * (storage::kCheckpointMessageBytes + storage::kChec
               GapLimit::kCheckpointBytes - GapLimit::kCheckpointBytes / kCheckpointHeadroomParts);
 static_assert(storage::kCheckpointRangeBytes <= storage::kCheckpointMessageBytes, "I1");
 
-std::uint64_t memory_bytes(const GapLoad& load) {
-  return load.returned * GapLimit::kReturnedBytes + load.ranges * GapLimit::kRangeBytes +
-         load.deferred_runs * GapLimit::kDeferredRunBytes;
+}  // namespace
+
+std::uint64_t GapLimit::memory_bytes(const GapLoad& load) {
+  return load.returned * kReturnedBytes + load.ranges * kRangeBytes + load.deferred_runs * kDeferredRunBytes;
 }
 
-}  // namespace
+std::uint64_t GapLimit::percent_used(const GapLoad& load, std::uint64_t checkpoint_bytes, const GapBudget& budget) {
+  const auto percent = [](std::uint64_t used, std::uint64_t most) {
+    return std::min<std::uint64_t>(100, used * 100 / std::max<std::uint64_t>(most, 1));
+  };
+  const std::uint64_t stored = load.returned * storage::kCheckpointMessageBytes + load.ranges * storage::kCheckpointRangeBytes;
+  const std::uint64_t of_checkpoint = percent(stored, checkpoint_bytes - checkpoint_bytes / kCheckpointHeadroomParts);
+  const std::uint64_t of_node = percent(budget.bytes_used, budget.bytes_max - budget.bytes_max / kBudgetHeadroomParts);
+  const std::uint64_t of_free_share = percent(memory_bytes(load), budget.bytes_max / kFreeShareParts);
+  return std::max(of_checkpoint, std::min(of_node, of_free_share));  // I3
+}
 
 std::uint64_t GapLimit::room(const GapLoad& load, Place place) const {
   const std::uint64_t limit = checkpoint_bytes_ - (place == Place::ahead ? checkpoint_bytes_ / kCheckpointHeadroomParts : 0);

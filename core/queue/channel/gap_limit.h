@@ -47,6 +47,11 @@ class GapLimit {
     ahead,
   };
 
+  static std::uint64_t memory_bytes(const GapLoad& load);
+  // How near a Channel with this load is to a pause, from 0 to 100. The budget includes the load. Messages in flight are left
+  // out.
+  static std::uint64_t percent_used(const GapLoad& load, std::uint64_t checkpoint_bytes, const GapBudget& budget);
+
   // Without a budget only the checkpoint limits the Channel.
   GapLimit(std::uint64_t checkpoint_bytes, GapBudget* budget) : checkpoint_bytes_(checkpoint_bytes), budget_(budget) {}
   ~GapLimit() { charge({}); }

@@ -43,7 +43,9 @@ void add_last_due(Topic& topic, ChannelStats& row, Now now) {
 
 // It reads nothing, so the delays that no full snapshot has counted since the start are left out.
 void add_known_deferred(Topic& topic, ChannelStats& row, Now now) {
-  std::uint64_t deferred = topic.deferred.count_after(row.ack_cursor, now).messages;
+  const DeferredTally::Count known = topic.deferred.count_after(row.ack_cursor, now);
+  row.deferred_counted = !known.uncounted && (topic.deferred.unread.last <= row.ack_cursor || !row.last_due_ms);
+  std::uint64_t deferred = known.messages;
   if (ChannelLane* lane = topic.lane(row.name)) {
     lane->channel().wake_requeued(now);
     deferred += lane->channel().requeued_future_count(now);
@@ -102,6 +104,8 @@ bool Snapshots::fill(Task& task, Now now) {
     if (counts_deferred_) {
       count_deferred(task.done.back(), topic, task.deferred, now);
       measure_backlog(topic, task.done.back(), now);
+      topic.delays.add_stats(task.done.back(), now);
+      topic.readers.add_stats(task.done.back());
       looks_ += measure_latency(topic, task.done.back(), shared_.options.latency_quantiles, now);
     }
     if (shared_.draining && !shared_.frozen)
@@ -125,6 +129,7 @@ void Snapshots::count_deferred(TopicStats& stats, Topic& topic, const DeferredCo
     const DeferredCount::Figures figures = count.of(row.name);
     const std::uint64_t not_in_flight = row.depth - std::min(row.depth, row.in_flight_count);
     row.deferred_count = std::min(requeued + figures.deferred, not_in_flight);  // R33
+    row.deferred_counted = true;
     row.held_deferred = std::min(figures.held, row.deferred_count);
   }
 }

@@ -69,4 +69,10 @@ void EphemeralReaders::save(Now now) {
   script.start();
 }
 
+void EphemeralReaders::add_stats(TopicStats& stats) const {
+  stats.ephemeral_channels_consume = consuming() && topic_.ephemeral_channels() > 0;
+  if (stats.ephemeral_channels_consume && shared_.keep_for_channels && !topic_.retention.channels_confirmed)
+    stats.kept_for_lookupd_channel = topic_.retention.missing_channel;
+}
+
 }  // namespace rq::queue

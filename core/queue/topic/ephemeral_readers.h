@@ -19,6 +19,7 @@ class EphemeralReaders {
   void pump(Now now);
   void on_leaving(const ChannelLane& lane);
   void save(Now now);  // Writes the boundary if it has moved.
+  void add_stats(TopicStats& stats) const;
 
  private:
   bool consuming() const;

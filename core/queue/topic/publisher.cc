@@ -79,6 +79,10 @@ bool Publisher::publish_one(Publish& request, Now now) {
     return true;
   }
   if (topic_.declared.holds_publishes()) return false;
+  if (request.delay_ms > 0 && !topic_.delays.admit(now)) {
+    refuse(request, {Code::topic_full, std::string(nsq::kTooManyDelays)});
+    return true;
+  }
   const SizeLimit::Verdict verdict = topic_.limit.judge(request);
   if (verdict == SizeLimit::Verdict::wait) return false;
   if (verdict == SizeLimit::Verdict::refuse) {

@@ -28,6 +28,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <set>
+#include <string>
 
 #include "core/queue/node/shared.h"
 
@@ -57,6 +58,7 @@ class Retention {
 
   // --- Channels that only other Brokers have
   bool channels_confirmed = false;  // The nsqlookupd servers have named none.
+  std::string missing_channel;      // They have named this one.
   bool may_lack_channels(Now now) const;
 
   // --- a lack of space, which takes the history first

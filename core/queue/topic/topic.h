@@ -16,6 +16,7 @@
 #include "core/queue/topic/collection.h"
 #include "core/queue/topic/compaction_notes.h"
 #include "core/queue/topic/declared_topic.h"
+#include "core/queue/topic/delay_limit.h"
 #include "core/queue/topic/dispatcher.h"
 #include "core/queue/topic/ephemeral_readers.h"
 #include "core/queue/topic/eviction.h"
@@ -136,6 +137,7 @@ class Topic {
   ManifestStore manifest;
   DeclaredTopic declared;
   SizeLimit limit{shared_, *this};
+  DelayLimit delays{shared_, *this};
   TopicWork work{shared_, *this};
   MemoryMessages memory{shared_, *this};
   EphemeralReaders readers{shared_, *this};

@@ -1,0 +1,68 @@
+// The findings about what delays and requeues hold up, and about a Topic that its ephemeral Channels cannot free.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "core/diagnosis/diagnoser.h"
+#include "core/diagnosis/words.h"
+#include "core/nsq/names.h"
+
+namespace rq::diagnosis {
+
+void Diagnoser::judge_gaps(const Topic& topic, const Channel& channel) {
+  constexpr std::uint64_t kDelaysPerRequeue = 3;  // They take about as much room.
+  const auto worst = std::ranges::max_element(channel.shares, {}, [](const wire::ChannelCounts* share) {
+    return std::pair(blocked_by_gaps(*share), share->gap_percent);
+  });
+  const wire::ChannelCounts& counts = **worst;
+  if (counts.gap_percent < kGapPercentWarned) return;
+  const std::string_view owner = channel.owners[static_cast<std::size_t>(worst - channel.shares.begin())];
+  const bool blocked = blocked_by_gaps(counts), delays = counts.delay_gaps / kDelaysPerRequeue > counts.requeue_gaps;
+  const Text state = blocked ? say("on {} it has reached the limit on gaps, and delivers no new messages",
+                                   "它在 {} 上已达到空隙上限，不再投递新消息", owner)
+                             : say("on {} it uses {} % of the limit on gaps, at which new messages stop",
+                                   "它在 {} 上已用掉空隙上限的 {}%，达到上限后新消息将暂停投递", owner, counts.gap_percent);
+  const Text cure = delays ? say("publish long delays to a Topic of their own, add Brokers, or raise limits.node_gap_bytes",
+                                 "请将长延迟消息发布到单独的 Topic、增加 Broker，或提高 limits.node_gap_bytes")
+                           : say("fix the handler that requeues them", "请修复将它们重新入队的处理程序");
+  report(blocked ? "channel_blocked" : "gaps_filling", topic.name, channel.name, counts.depth,
+         say("{}; delayed publishes cause {} and requeues {}; {}", "{}；延迟发布造成 {} 个，重新入队造成 {} 个；{}", state,
+             grouped(counts.delay_gaps), grouped(counts.requeue_gaps), cure),
+         {delays ? fmt::format("peek {} {} --state deferred", topic.name, channel.name)
+                 : fmt::format("clients {} {}", topic.name, channel.name)});
+}
+
+bool Diagnoser::judge_held_topic(const Topic& topic, std::uint64_t seconds) {
+  const auto tell = [&](const Text& cause, std::string fix) {
+    report("topic_held", topic.name, {}, topic.unrouted,
+           say("it has only ephemeral Channels, and has kept {} for up to {}, because {}",
+               "它只有临时 Channel，{}已保留最长 {}，因为{}", messages(topic.unrouted), period(seconds), cause),
+           {std::move(fix), fmt::format("topic empty {}", topic.name), seconds});
+    return true;
+  };
+  for (const wire::TopicCounts* share : topic.shares) {
+    if (!share->ephemeral_channels_consume || share->unrouted() == 0) continue;
+    if (const std::optional<std::string>& listed = share->kept_for_lookupd_channel)
+      return tell(nsq::valid_name(*listed)
+                      ? say("nsqlookupd lists the Channel {1}; subscribe to it, or POST /channel/delete?topic={0}&channel={1} to "
+                            "every nsqlookupd",
+                            " nsqlookupd 仍列有 Channel {1}；请订阅它，或向每个 nsqlookupd 发送 POST "
+                            "/channel/delete?topic={0}&channel={1}",
+                            topic.name, *listed)
+                      : say("nsqlookupd has not said which Channels it knows; let the Broker reach its TCP and HTTP ports",
+                            " nsqlookupd 尚未告知它所知的 Channel；请确保 Broker 能连接其 TCP 和 HTTP 端口"),
+                  fmt::format("topics {}", topic.name));
+    for (const wire::ChannelCounts& channel : share->channels)
+      if (channel.deferred_count > 0 && nsq::valid_name(channel.name) && !channel.name.starts_with('-'))
+        return tell(
+            say("{} has {}, and all later ones stay until that delay ends; publish delays to another Topic, or use a durable "
+                "Channel at feature level 3",
+                " {} 有 {}，延迟结束前其后的消息都会保留；请将延迟消息发布到另一个 Topic，或在功能级别 3 下使用持久 Channel",
+                channel.name, counted(channel.deferred_count, "deferred message", "条延迟消息")),
+            fmt::format("peek {} {} --state deferred", topic.name, channel.name));
+  }
+  return false;
+}
+
+}  // namespace rq::diagnosis
