@@ -34,17 +34,20 @@ bool holds_topic_data(std::span<const io::DirEntry> entries) {
   });
 }
 
-std::vector<std::string> wals_without_checkpoint(std::span<const io::DirEntry> entries) {
+LoneWals wals_without_checkpoint(std::span<const io::DirEntry> entries) {
   constexpr std::string_view kWalSuffix = ".wal";
   std::set<std::string_view> names;
   for (const io::DirEntry& entry : entries) names.insert(entry.name);
-  std::vector<std::string> stems;
-  for (const std::string_view name : names) {
+  LoneWals stems;
+  for (const io::DirEntry& entry : entries) {
+    const std::string_view name = entry.name;
     if (!name.ends_with(kWalSuffix)) continue;
     std::string stem(name.substr(0, name.size() - kWalSuffix.size()));
     const std::optional<std::string> channel = from_hex(stem);
     if (!channel || !nsq::valid_name(*channel) || nsq::ephemeral_name(*channel)) continue;
-    if (!names.contains(stem + std::string(kCheckpointSuffix))) stems.push_back(std::move(stem));
+    if (names.contains(stem + std::string(kCheckpointSuffix))) continue;
+    const bool is_new = entry.bytes == 0 && names.contains(stem + std::string(kFirstCheckpointSuffix));
+    (is_new ? stems.being_created : stems.lost).push_back(std::move(stem));
   }
   return stems;
 }

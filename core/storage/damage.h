@@ -17,7 +17,11 @@ namespace rq::storage {
 bool holds_topic_data(std::span<const io::DirEntry> entries);
 
 // The file names, without suffix, of the WALs in a `channels` directory that have no checkpoint.
-std::vector<std::string> wals_without_checkpoint(std::span<const io::DirEntry> entries);
+struct LoneWals {
+  std::vector<std::string> lost;
+  std::vector<std::string> being_created;  // Each is empty, and the draft of its first checkpoint lies beside it.
+};
+LoneWals wals_without_checkpoint(std::span<const io::DirEntry> entries);
 
 // One line for each Channel that still needs positions which the log lacks, or one for the Topic if it has no Channel. `topic`
 // has its absent ranges, and its Channels are as they were stored.

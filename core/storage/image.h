@@ -76,6 +76,7 @@ struct TopicImage : Manifest {
   std::vector<Range> absent;            // ascending, disjoint; positions 1..next_position-1 that no message covers, except holes
   std::vector<ChannelImage> channels;   // by name
   std::optional<std::string> redriven;  // the content of that file; empty if it cannot be read
+  std::vector<std::string> without_checkpoint;  // names of Channels that do not exist, although they have a WAL
 };
 
 struct BrokerImage {

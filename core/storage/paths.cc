@@ -42,6 +42,9 @@ std::string DataPaths::segment(std::string_view name, LogIndex base) const {
 std::string DataPaths::sidecar(std::string_view name, LogIndex base) const {
   return segments(name) + "/" + sidecar_file_name(base);
 }
+std::string DataPaths::first_checkpoint(std::string_view topic, std::string_view channel) const {
+  return channels(topic) + "/" + to_hex(channel) + std::string(kFirstCheckpointSuffix);
+}
 std::string DataPaths::checkpoint(std::string_view topic, std::string_view channel) const {
   return channels(topic) + "/" + to_hex(channel) + ".checkpoint";
 }

@@ -43,6 +43,7 @@ class DataPaths {
   std::string segment(std::string_view topic, LogIndex base) const;
   std::string sidecar(std::string_view topic, LogIndex base) const;
   std::string checkpoint(std::string_view topic, std::string_view channel) const;
+  std::string first_checkpoint(std::string_view topic, std::string_view channel) const;  // until its Channel is created
   std::string wal(std::string_view topic, std::string_view channel) const;
 
  private:
@@ -54,7 +55,8 @@ std::string temporary_of(std::string_view path);
 std::string parent_of(std::string_view path);
 std::string last_part(std::string_view path);
 
-constexpr std::string_view kCheckpointSuffix = ".checkpoint";  // behind a Channel's name in hex
+constexpr std::string_view kCheckpointSuffix = ".checkpoint";               // behind a Channel's name in hex
+constexpr std::string_view kFirstCheckpointSuffix = ".new.checkpoint.tmp";  // Every release removes such a leftover.
 
 std::string segment_file_name(LogIndex base);  // segment-<20 digits>.rqlog
 std::string sidecar_file_name(LogIndex base);  // segment-<20 digits>.rqidx

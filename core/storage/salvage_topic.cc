@@ -120,7 +120,7 @@ void TopicSalvage::take_channels() {
   for (const io::DirEntry& entry : entries_)
     if (entry.name.ends_with(kCheckpointSuffix))
       stems_.push_back(entry.name.substr(0, entry.name.size() - kCheckpointSuffix.size()));
-  for (const std::string& stem : wals_without_checkpoint(entries_)) restore_channel(stem, "missing, written again");
+  for (const std::string& stem : wals_without_checkpoint(entries_).lost) restore_channel(stem, "missing, written again");
 }
 
 void TopicSalvage::restore_channel(const std::string& stem, const std::string& why) {

@@ -175,15 +175,18 @@ bool TopicRecovery::take_channel_list() {
     else if (entry.name.ends_with(".checkpoint.tmp"))
       plan_.leftovers.push_back(channels_dir_ + "/" + entry.name);
   }
-  const std::vector<std::string> orphans = wals_without_checkpoint(entries_);
+  const auto [orphans, being_created] = wals_without_checkpoint(entries_);
+  for (const std::string& stem : being_created)
+    plan_.leftovers.insert(plan_.leftovers.begin(), channels_dir_ + "/" + stem + ".wal");
   // No crash leaves a Topic with neither a Channel nor a boundary. A new boundary would lie above what compaction has kept.
   if (!orphans.empty() && stems_.empty() && !plan_.stored.unrouted_from && plan_.stored.holes_through > 0)
     return fail(channels_dir_ + "/" + orphans.front() + std::string(kCheckpointSuffix), std::nullopt,
                 "missing beside its WAL, and the compacted log has no other Channel to keep its unfinished messages");
-  for (const std::string& stem : orphans)
-    plan_.damage.push_back("channels/" + stem + ".checkpoint: missing beside its WAL, so Channel " +
-                           from_hex(stem).value_or(stem) +
-                           " does not exist. Run --salvage to restore it, unless it was being created or deleted");
+  for (const std::string& stem : orphans) {
+    const std::string& name = plan_.image.without_checkpoint.emplace_back(from_hex(stem).value_or(stem));
+    plan_.damage.push_back("channels/" + stem + ".checkpoint: missing beside its WAL, so Channel " + name +
+                           " does not exist. Run --salvage to restore it, or delete the WAL if the Channel is not wanted");
+  }
   return false;
 }
 

@@ -216,7 +216,10 @@ void TopicRepair::add_rest(Script& script) {
   if (channels_changed) script.sync_dir(plan_.dir + "/channels");
   if (sync_dirs_)
     for (const char* dir : {"/channels", "/segments", ""}) script.sync_dir(plan_.dir + dir);
-  for (const std::string& path : plan_.leftovers) script.unlink(path);
+  for (const std::string& path : plan_.leftovers) {
+    script.unlink(path);
+    if (path.ends_with(".wal")) script.sync_dir(parent_of(path));  // It must not outlive the draft that explains it.
+  }
   std::vector<std::string> dirs;
   for (const std::string& path : plan_.leftovers) dirs.push_back(parent_of(path));
   dirs.erase(std::unique(dirs.begin(), dirs.end()), dirs.end());

@@ -52,9 +52,11 @@ VerifyReport verify_report(const Opener& opener) {
   for (const std::string& repair : opener.repairs()) out += "repair " + repair + "\n";
   for (const std::string& damage : opener.damage()) out += "damage " + damage + "\n";
   for (const Fault& fault : opener.faults()) out += "fault " + fault.message() + "\n";
-  report.ok = opener.faults().empty();
+  std::size_t faults = opener.faults().size();
+  for (const TopicImage& topic : image.topics) faults += topic.without_checkpoint.size();  // A start would go on without them.
+  report.ok = faults == 0;
   fmt::format_to(std::back_inserter(out), "{}: {} topics, {} repairs when opened, {} faults\n", report.ok ? "ok" : "FAILED",
-                 image.topics.size(), opener.repairs().size(), opener.faults().size());
+                 image.topics.size(), opener.repairs().size(), faults);
   return report;
 }
 

@@ -62,6 +62,7 @@ void OtherOwners::keep_channels(Topic& topic, const ListedTopic& listed, const O
       shared_.host.log.log(io::Level::info, "provisional_channel", "topic=" + topic.name() + " channel=" + name);
   }
   if (provisional.entries().empty()) return;
+  topic.limit.fit_provisional(now);
   ProvisionalChannels::Review review = provisional.review(listed.channels, answer.complete, answer.dated, now.mono);
   for (const std::string& name : review.removed)
     shared_.host.log.log(io::Level::info, "provisional_channel_removed", "topic=" + topic.name() + " channel=" + name);

@@ -58,7 +58,7 @@ void BacklogMeter::on_changed(storage::Range positions) {
 
 void BacklogMeter::follow_holders() {
   Holders holders{.unrouted_from = topic_.manifest->unrouted_from.value_or(0),
-                  .provisional_start = topic_.provisional.lowest_start()};
+                  .provisional_start = topic_.provisional.lowest_fitted_start()};
   for (const auto& [name, lane] : topic_.lanes()) {
     if (lane->ephemeral()) continue;
     ++holders.lanes;
@@ -140,6 +140,16 @@ std::optional<std::uint64_t> BacklogMeter::with_all_behind(Position after) {
   std::optional<std::uint64_t> bytes = count() ? bytes_of({after + 1, topic_.disk()->written()}) : std::nullopt;
   for (auto at = parts_.begin(); bytes && at != parts_.end() && at->first <= after; ++at) *bytes += at->second.bytes;
   return bytes;
+}
+
+bool BacklogMeter::find_start(std::uint64_t bytes, Position& too_early, Position& late_enough) {
+  while (too_early + 1 < late_enough) {
+    const Position middle = too_early + (late_enough - too_early) / 2;
+    const std::optional<std::uint64_t> backlog = with_all_behind(middle);
+    if (!backlog) return false;
+    (*backlog > std::max(bytes, total_) ? too_early : late_enough) = middle;
+  }
+  return true;
 }
 
 }  // namespace rq::queue

@@ -39,6 +39,8 @@ class BacklogMeter {
   std::optional<Position> cut_for(std::uint64_t bytes);
   // The backlog if every message behind this position were unfinished.
   std::optional<std::uint64_t> with_all_behind(Position after);
+  // Narrows the bounds down to the earliest position for which that is at most `bytes`, or no more than the backlog is anyway.
+  bool find_start(std::uint64_t bytes, Position& too_early, Position& late_enough);
 
  private:
   struct Part {

@@ -53,7 +53,7 @@ std::vector<std::string> DeclaredTopic::take_missing(Now now) {
   due_ = false;
   std::vector<std::string> names;
   // A publish that was admitted before a drain began is still stored, so its Channels are created during the drain too (I1).
-  const bool held_back = shared_.draining && topic_.publisher.queued() == 0;
+  const bool held_back = shared_.draining && topic_.publisher.queued() == 0 && !lacks_lost_channel();
   if (entry_ == nullptr || !topic_.live() || held_back) return names;
   incomplete_ = false;
   std::size_t count = topic_.other_channels();
@@ -70,6 +70,19 @@ std::vector<std::string> DeclaredTopic::take_missing(Now now) {
   }
   creating_ = !names.empty();
   return names;
+}
+
+void DeclaredTopic::put_back() {
+  due_ = incomplete_ = true;
+  creating_ = false;
+}
+
+bool DeclaredTopic::is_lost(std::string_view name) const {
+  return std::ranges::count(without_checkpoint, name) > 0 && channel(name) != nullptr;
+}
+
+bool DeclaredTopic::lacks_lost_channel() const {
+  return std::ranges::any_of(without_checkpoint, [this](const std::string& name) { return channel(name) != nullptr; });
 }
 
 bool DeclaredTopic::holds_publishes() const { return due_ || creating_; }

@@ -5,6 +5,7 @@
 //     publish.
 //  I3 Channels that are created together start together. If a crash comes between their checkpoints, those that exist have
 //     finished nothing (I1), and the others start where they stand.
+//  I4 A declared Channel that has lost its checkpoint starts as far back as a rewind reaches, also during a drain.
 #pragma once
 
 #include <optional>
@@ -34,11 +35,17 @@ class DeclaredTopic {
   void want_channels() { due_ = incomplete_; }
   void want_policy();
   bool due() const { return due_; }
-  // The Channels to create now, which ends due(). With any, created() follows.
+  // The Channels to create now, which ends due(). With any, created() or put_back() follows.
   std::vector<std::string> take_missing(Now now);
   void created() { creating_ = recovered_ = false; }
+  void put_back();
   bool holds_publishes() const;
   std::optional<Position> interrupted_start() const;  // I3
+
+  // --- I4
+  std::vector<std::string> without_checkpoint;  // The start found only their WALs, and they have not been created since.
+  bool is_lost(std::string_view name) const;
+  bool lacks_lost_channel() const;
 
   void add_stats(TopicStats& stats) const;
 

@@ -89,6 +89,7 @@ class Operations {
   bool begin_declared_channels(Now now);
   Progress finish_declared_channels();
   storage::ChannelImage new_channel(const std::string& name, Position start);
+  Progress create_durable(const std::vector<std::string>& names, Position start, Now now);
   Progress write_channels(const std::vector<storage::ChannelImage>& images);
   bool room_for_channel(const std::string& name) const;
   Progress enter_channel(const Operation& operation, ChannelLane& lane);

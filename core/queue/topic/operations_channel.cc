@@ -17,7 +17,7 @@ Operations::Progress Operations::begin_create_channel(const Operation& operation
     return answer(operation, {Code::channel_limit, nsq::ephemeral_name(name) ? "the Topic has 65536 ephemeral Channels"
                                                                              : "the Topic has 1024 Channels"});
   const Position start = topic_.retention.channel_start(nsq::ephemeral_name(name), now);
-  if (!nsq::ephemeral_name(name) && !topic_.memory.in_use()) return write_channels({new_channel(name, start)});
+  if (!nsq::ephemeral_name(name) && !topic_.memory.in_use()) return create_durable({name}, start, now);
   ChannelLane& lane = topic_.add_lane(new_channel(name, start), true);
   lane.watches = operation.options.live_feed || nsq::is_tail_channel(name);
   topic_.memory.hold_for(lane);
@@ -30,13 +30,38 @@ bool Operations::room_for_channel(const std::string& name) const {
   return topic_.provisional.contains(name) || topic_.other_channels() < storage::kChannelsMax;
 }
 
+Operations::Progress Operations::create_durable(const std::vector<std::string>& names, Position start, Now now) {
+  const auto wanted_by = [&](const std::string& name) {
+    return topic_.declared.is_lost(name) ? std::min(start, topic_.retention.rewind_floor()) : start;
+  };
+  const Position wanted = wanted_by(std::ranges::min(names, {}, wanted_by));
+  const std::optional<Position> earliest = topic_.limit.fit_start(wanted, now);
+  if (!earliest) return Progress::waits;
+  // A provisional Channel keeps what it held, so it misses nothing.
+  if (!std::ranges::all_of(names, [this](const std::string& name) { return topic_.provisional.contains(name); }))
+    topic_.limit.note_shortened(wanted, *earliest, now);
+  std::vector<storage::ChannelImage> images;
+  for (const std::string& name : names) images.push_back(new_channel(name, std::max(wanted_by(name), *earliest)));
+  return write_channels(images);
+}
+
+// Only its checkpoint makes a Channel exist, and its WAL is empty and durable before that. The draft of the checkpoint comes
+// first, so a start can tell an interrupted creation from a lost checkpoint. One that was lost stays lost until the rename.
 Operations::Progress Operations::write_channels(const std::vector<storage::ChannelImage>& images) {
-  // The WALs come first, empty and durable. Only its checkpoint makes a Channel exist.
+  const auto draft_of = [this](const std::string& name) {
+    return topic_.declared.is_lost(name) ? storage::temporary_of(shared_.paths.checkpoint(topic_.name(), name))
+                                         : shared_.paths.first_checkpoint(topic_.name(), name);
+  };
+  const std::string directory = shared_.paths.channels(topic_.name());
   storage::Script& script = topic_.work.new_script(Work::operation);
+  for (const storage::ChannelImage& image : images) script.write_new(draft_of(image.name), storage::encode_checkpoint(image));
+  script.sync_dir(directory);
   for (const storage::ChannelImage& image : images) script.write_new(shared_.paths.wal(topic_.name(), image.name), {});
-  script.sync_dir(shared_.paths.channels(topic_.name()));
+  script.sync_dir(directory);
   for (const storage::ChannelImage& image : images) {
-    script.replace_file(shared_.paths.checkpoint(topic_.name(), image.name), storage::encode_checkpoint(image));
+    script.rename(draft_of(image.name), shared_.paths.checkpoint(topic_.name(), image.name));
+    script.sync_dir(directory);
+    std::erase(topic_.declared.without_checkpoint, image.name);
     topic_.add_lane(image, false).removing = true;  // not usable before it is durable
   }
   if (topic_.manifest->unrouted_from) topic_.manifest.write_then_apply(script, {.routed = true});
@@ -49,10 +74,11 @@ bool Operations::begin_declared_channels(Now now) {
   if (creating_.empty()) return false;
   const Position usual = topic_.retention.channel_start(false, now);
   const Position start = std::min(usual, topic_.declared.interrupted_start().value_or(usual));
-  std::vector<storage::ChannelImage> images;
-  for (const std::string& name : creating_) images.push_back(new_channel(name, start));
-  write_channels(images);
-  running_ = Operation{.action = Admin::create_channel, .declared = true};
+  if (create_durable(creating_, start, now) == Progress::waits) {
+    topic_.declared.put_back();
+  } else {
+    running_ = Operation{.action = Admin::create_channel, .declared = true};
+  }
   return true;
 }
 
@@ -125,6 +151,7 @@ Operations::Progress Operations::begin_delete_channel(const Operation& operation
   lane->add_checkpoint(script);
   const std::string wal = shared_.paths.wal(topic_.name(), operation.channel);
   script.unlink(wal);
+  script.sync_dir(storage::parent_of(wal));  // A WAL that stayed alone would look like a lost checkpoint.
   script.unlink(shared_.paths.checkpoint(topic_.name(), operation.channel));
   script.sync_dir(storage::parent_of(wal));
   return start(script);

@@ -1,6 +1,7 @@
 #include "core/queue/topic/provisional_channels.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace rq::queue {
 
@@ -13,6 +14,25 @@ Position ProvisionalChannels::lowest_start() const {
   Position lowest = ~Position{0} - 1;
   for (const auto& [name, entry] : entries_) lowest = std::min(lowest, entry.start);
   return lowest;
+}
+
+Position ProvisionalChannels::lowest_fitted_start() const {
+  Position lowest = ~Position{0} - 1;
+  for (const auto& [name, entry] : entries_)
+    if (entry.fitted) lowest = std::min(lowest, entry.start);
+  return lowest;
+}
+
+std::optional<Position> ProvisionalChannels::lowest_unfitted_start() const {
+  std::optional<Position> lowest;
+  for (const auto& [name, entry] : entries_)
+    if (!entry.fitted) lowest = std::min(lowest.value_or(entry.start), entry.start);
+  return lowest;
+}
+
+void ProvisionalChannels::fit(Position earliest) {
+  for (auto& [name, entry] : entries_)
+    if (!std::exchange(entry.fitted, true)) entry.start = std::max(entry.start, earliest);
 }
 
 bool ProvisionalChannels::add(const std::string& name, Position start, Instant dated) {

@@ -31,12 +31,16 @@ class ProvisionalChannels {
     Position start = 0;  // it holds the messages behind this position
     std::optional<Instant> listed_since;
     std::optional<Instant> missed_at;  // when the first complete answer without it arrived
+    bool fitted = false;               // Its start fits the size limit. Until then, its messages are kept but are no backlog.
   };
   const std::map<std::string, Entry, std::less<>>& entries() const { return entries_; }
   bool empty() const { return entries_.empty(); }
   bool contains(std::string_view name) const { return entries_.contains(name); }
   std::optional<Position> start_of(std::string_view name) const;
-  Position lowest_start() const;  // beyond every position if there is none
+  Position lowest_start() const;         // beyond every position if there is none
+  Position lowest_fitted_start() const;  // likewise
+  std::optional<Position> lowest_unfitted_start() const;
+  void fit(Position earliest);  // Those that were not fitted yet start there or later.
 
   // Does nothing if it is there already, or if the answer may predate its deletion. True if it was added.
   bool add(const std::string& name, Position start, Instant dated);

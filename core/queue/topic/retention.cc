@@ -12,7 +12,8 @@ constexpr Position kNothingHeld = ~Position{0};
 // --- the holders
 
 Position Retention::held_from(Question question) const {
-  Position lowest = std::min(unrouted(question), provisional());
+  Position lowest = std::min(unrouted(question), provisional(question));
+  if (question != Question::backlog && topic_.declared.lacks_lost_channel()) lowest = std::min(lowest, rewind_floor() + 1);
   for (const auto& [name, lane] : topic_.lanes()) lowest = std::min(lowest, channel(question, *lane));
   if (question != Question::collection) return lowest;
   for (const auto& [name, lane] : topic_.lanes()) lowest = std::min(lowest, lane->channel().lowest_in_flight().value_or(lowest));
@@ -31,9 +32,11 @@ Position Retention::channel(Question question, const ChannelLane& lane) const {
   return lane.durable_floor() + 1;
 }
 
-Position Retention::provisional() const {
+Position Retention::provisional(Question question) const {
   if (topic_.provisional.empty()) return kNothingHeld;
-  return view_floor(topic_.provisional.lowest_start()) + 1;
+  return view_floor(question == Question::backlog ? topic_.provisional.lowest_fitted_start()
+                                                  : topic_.provisional.lowest_start()) +
+         1;
 }
 
 Position Retention::lowest_read() const {
@@ -94,7 +97,7 @@ bool Retention::may_replace(const storage::SegmentInfo& segment) const {
 Position Retention::backlog_from() const { return std::min(held_from(Question::backlog), topic_.log()->next_position()); }
 
 storage::Range Retention::next_backlog_run(Position from) const {
-  storage::Range run{std::min(unrouted(Question::backlog), provisional()), kNothingHeld};
+  storage::Range run{std::min(unrouted(Question::backlog), provisional(Question::backlog)), kNothingHeld};
   if (run.first != kNothingHeld) {
     run.first = topic_.redriven.positions().next_clear(std::max(run.first, from));
     run.last = topic_.redriven.positions().next_set(run.first).value_or(kNothingHeld) - 1;

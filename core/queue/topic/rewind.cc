@@ -105,12 +105,7 @@ bool Rewind::weigh(Topic& topic) {
     too_early = after.value_or(0);
     late_enough = result.overfills && meter->at_most() <= topic.limit.bytes_for_returns() ? log.written() : 0;
   }
-  while (too_early + 1 < late_enough) {
-    const Position middle = too_early + (late_enough - too_early) / 2;
-    const std::optional<std::uint64_t> bytes = meter->with_all_behind(middle);
-    if (!bytes) return false;
-    (*bytes > topic.limit.bytes_for_returns() ? too_early : late_enough) = middle;
-  }
+  if (!meter->find_start(topic.limit.bytes_for_returns(), too_early, late_enough)) return false;
   MessageMeta excess;  // the newest message that does not fit
   const Lookup lookup = log.find(late_enough, excess);
   if (lookup == Lookup::found) result.fits_since_ms = excess.timestamp_ns / kMillisecond + 1;

@@ -67,6 +67,7 @@ void SizeLimit::on_appended(const Publish& request, storage::Range positions) {
 
 void SizeLimit::pump(Now now) {
   cutting_ = false;
+  if (topic_.live() && fit_provisional(now) && start_search_ && topic_.operations.idle()) start_search_.reset();
   if (!meter_ || !topic_.live() || !shared_.serving()) return;
   if (uncounted_bytes_ >= kCountEveryBytes || meter_->waits() > 0) {
     uncounted_bytes_ = 0;
@@ -105,12 +106,47 @@ void SizeLimit::drop(Position through, Now now) {
   script.start();
 }
 
+std::optional<Position> SizeLimit::fit_start(Position wanted, Now now) {
+  return fit_provisional(now) ? search_start(wanted) : std::nullopt;
+}
+
+bool SizeLimit::fit_provisional(Now now) {
+  const std::optional<Position> wanted = topic_.provisional.lowest_unfitted_start();
+  if (!wanted) return true;
+  const std::optional<Position> start = search_start(*wanted);
+  if (!start) return false;
+  topic_.provisional.fit(*start);
+  note_shortened(*wanted, *start, now);
+  return true;
+}
+
+std::optional<Position> SizeLimit::search_start(Position wanted) {
+  if (!drops_ || topic_.manifest->unrouted_from) return wanted;
+  if (!start_search_ || start_search_->wanted != wanted) {
+    if (used_bytes() + topic_.disk()->segment_bytes_from(wanted + 1) <= limit_) return wanted;
+    const std::optional<std::uint64_t> bytes = meter_->with_all_behind(wanted);
+    if (!bytes) return std::nullopt;
+    if (*bytes <= std::max(limit_, meter_->at_least())) return wanted;
+    start_search_ = {wanted, wanted, topic_.log()->written()};
+  }
+  if (!meter_->find_start(limit_ / 8 * 7, start_search_->too_early, start_search_->late_enough)) return std::nullopt;
+  return std::exchange(start_search_, std::nullopt).value().late_enough;
+}
+
+void SizeLimit::note_shortened(Position wanted, Position start, Now now) {
+  if (start <= wanted) return;
+  dropped_messages_ += topic_.log()->stored_after(wanted) - topic_.log()->stored_after(start);
+  shortened_through_ = start;
+  dropped_at_ = now.wall;
+  log_drops(now);
+}
+
 void SizeLimit::log_drops(Now now) {
   if (dropped_messages_ == logged_messages_ || now.mono < log_at_) return;
   log_at_ = now.mono + kLogEveryNs;
   shared_.host.log.log(io::Level::warn, "topic_overflow",
                        "topic=" + topic_.name() + " dropped=" + std::to_string(dropped_messages_ - logged_messages_) +
-                           " through_position=" + std::to_string(dropped_through_));
+                           " through_position=" + std::to_string(std::max(dropped_through_, shortened_through_)));
   logged_messages_ = dropped_messages_;
 }
 

@@ -8,10 +8,13 @@
 //  I4 A drop empties every Channel through a position. Collection removes the files once that is durable, unless they are
 //     history.
 //  I5 A publish waits for at most kWaitsMax metadata pages. Beyond that it is accepted, and the count goes on beside it.
+//  I6 A later Channel's bootstrap window is shortened if, and only if, a Topic that drops would exceed its limit with it. That
+//     counts as a drop and leaves as much room, but takes nothing from the other Channels.
 #pragma once
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 
 #include "core/queue/topic/backlog_meter.h"
 #include "core/queue/topic/publisher.h"
@@ -45,13 +48,22 @@ class SizeLimit {
   void pump(Now now);
   void log_drops(Now now);
 
+  // --- I6. An answer is empty or false while a metadata page is being read, whose arrival marks the Topic.
+  std::optional<Position> fit_start(Position wanted, Now now);  // of a durable Channel that is created now
+  void note_shortened(Position wanted, Position start, Now now);
+  bool fit_provisional(Now now);
+
   Position dropped_through() const { return dropped_through_; }
   std::uint64_t refused_publishes() const { return refused_publishes_; }
   std::uint64_t dropped_messages() const { return dropped_messages_; }
   WallTime dropped_at() const { return dropped_at_; }
 
  private:
+  struct StartSearch {
+    Position wanted, too_early, late_enough;
+  };
   Verdict verdict_on(const Publish& request);
+  std::optional<Position> search_start(Position wanted);
   std::optional<Position> choose_drop();
   void drop(Position through, Now now);
 
@@ -64,7 +76,8 @@ class SizeLimit {
   Position overflow_at_ = 0;  // the first position of the newest publish, if that may have passed the limit
   bool cutting_ = false;      // The position of a drop is being searched.
   bool holds_publishes_ = false;
-  Position dropped_through_ = 0;
+  std::optional<StartSearch> start_search_;
+  Position dropped_through_ = 0, shortened_through_ = 0;
   std::uint64_t refused_publishes_ = 0, dropped_messages_ = 0, logged_messages_ = 0;
   Instant log_at_{};
   WallTime dropped_at_{};

@@ -20,6 +20,7 @@ Topic::Topic(Shared& shared, const Listeners& listeners, storage::TopicImage ima
   use_disk(image);
   for (storage::ChannelImage& channel : channels) add_lane(std::exchange(channel, {}), false);
   if (image.redriven) redriven.load(*image.redriven);
+  declared.without_checkpoint = std::move(image.without_checkpoint);
   deferred.unread = {1, log_->written()};
   publisher.note_tail();
   expiry.schedule();
