@@ -18,6 +18,7 @@
 
 #include "core/base/slice.h"
 #include "core/broker/lookup_names.h"
+#include "core/broker/lookup_retries.h"
 #include "core/io/ports.h"
 
 namespace rq::broker {
@@ -46,6 +47,7 @@ class LookupPeer {
   bool ask(const std::vector<std::string>& topics);
   bool can_be_asked() const { return !to_ask_.empty() && !http_address_.empty(); }
   std::string take_question();  // the oldest Topic
+  LookupRetries retries;
 
   void send(const LookupNames::Commands& commands);  // of a change
   void settle(Now now, const LookupNames& names);    // starts what can be started

@@ -26,6 +26,7 @@ class LookupQuery final : public http::Fetch {
   bool over() const { return over_ && idle(); }
   bool answered() const { return answered_; }
 
+  const std::string& server() const { return server_; }
   const std::string& topic() const { return topic_; }
   // Valid names of Channels that are not ephemeral, once it is over; none when the server could not say.
   const std::vector<std::string>& channels() const { return channels_; }

@@ -83,6 +83,8 @@ bool LookupRegistration::registered(std::string_view address) const {
 
 void LookupRegistration::removed(std::string_view topic, std::string_view channel) {
   outdated_ = asked_;  // a snapshot on its way may still name it
+  if (channel.empty()) std::erase_if(deleted_, [topic](const auto& names) { return names.first == topic; });
+  if (!channel.empty() && deleted_.size() < kDeletedMax) deleted_.emplace(topic, channel);
   if (!known_) return;
   LookupNames::Commands commands;
   names_.remove(topic, channel, commands);
@@ -153,6 +155,9 @@ void LookupRegistration::ask_for_channels(Now now) {
   for (const auto& peer : peers_)
     while (peer->can_be_asked() && queries_.size() < kQueriesMax)
       queries_.push_back(std::make_unique<LookupQuery>(host_, pool_, peer->http_address(), peer->take_question()));
+  for (const auto& peer : peers_)
+    while (peer->retries.next_at() <= now.mono && queries_.size() < kQueriesMax)
+      queries_.push_back(std::make_unique<LookupQuery>(host_, pool_, peer->http_address(), peer->retries.take(now.mono)));
   for (const auto& query : queries_) query->settle(now);
 }
 
@@ -161,12 +166,23 @@ void LookupRegistration::take_channels(Now now, queue::Engine& engine) {
     if (!query->over() || !begun_) continue;
     const auto opening = opening_.find(query->topic());
     if (opening != opening_.end() && opening->second.questions > 0) --opening->second.questions;
+    note_outcome(*query, now, engine);
     for (const std::string& channel : query->channels()) {
+      if (deleted_.contains({query->topic(), channel})) continue;
       if (engine.has_topic(query->topic()) && !engine.has_channel(query->topic(), channel))
         engine.admin(queue::Admin::create_channel, query->topic(), channel, make_waiter(WaiterKind::lookup, 0), now);
     }
   }
   std::erase_if(queries_, [](const auto& query) { return query->over(); });
+  if (queries_.empty() && std::ranges::all_of(peers_, [](const auto& peer) { return peer->retries.empty(); })) deleted_.clear();
+}
+
+void LookupRegistration::note_outcome(const LookupQuery& query, Now now, const queue::Engine& engine) {
+  const auto peer = std::ranges::find(peers_, query.server(), &LookupPeer::http_address);
+  if (peer == peers_.end()) return;
+  if (query.answered()) return (*peer)->retries.on_answer(now.mono);
+  if (engine.has_topic(query.topic()) && !nsq::ephemeral_name(query.topic()))
+    (*peer)->retries.on_failure(query.topic(), now.mono);
 }
 
 void LookupRegistration::expire(Now now) {
@@ -181,6 +197,8 @@ Instant LookupRegistration::next_deadline() const {
   if (!known_) return earliest;
   for (const auto& [topic, opening] : opening_) earliest = std::min(earliest, opening.until);
   for (const auto& peer : peers_) earliest = std::min(earliest, peer->next_deadline());
+  if (queries_.size() < kQueriesMax)
+    for (const auto& peer : peers_) earliest = std::min(earliest, peer->retries.next_at());
   for (const auto& query : queries_) earliest = std::min(earliest, query->next_deadline());
   return earliest;
 }

@@ -7,14 +7,18 @@
 //  I3 A Topic that is new here gets the durable Channels that the servers know of it. nsqd holds the first
 //     message back for that; here they may come a moment later, since the first Channel takes the whole backlog and the others
 //     what the bootstrap window holds. At most kToAskMax Topics wait, kQueriesMax questions run.
+//  I4 A question that fails is repeated while its Topic exists, unless that is ephemeral. A server still lists a Channel that was
+//     deleted here meanwhile, so a late answer does not create that one.
 #pragma once
 
 #include <cstdint>
 #include <deque>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/broker/config.h"
@@ -28,7 +32,7 @@ namespace rq::broker {
 class LookupRegistration {
  public:
   static constexpr std::size_t kServersMax = 64;
-  static constexpr std::size_t kQueriesMax = 64;
+  static constexpr std::size_t kQueriesMax = 64, kDeletedMax = 65'536;
   static constexpr std::int64_t kOpeningNs = LookupQuery::kLimitNs + kSecond;  // an ephemeral Topic keeps its messages so long
   static constexpr std::int64_t kSnapshotNs = 50 * kMillisecond, kSnapshotNsPerName = 50 * kMicrosecond;
 
@@ -57,6 +61,7 @@ class LookupRegistration {
   void adjust_peers();
   void take_snapshot(Now now, queue::Engine& engine);
   void ask_for_channels(Now now);
+  void note_outcome(const LookupQuery& query, Now now, const queue::Engine& engine);
   void take_channels(Now now, queue::Engine& engine);
   void note_opening(const queue::StatsDone& done, const std::vector<std::string>& fresh, std::size_t questions, Now now);
   void open_topics(Now now, queue::Engine& engine);
@@ -67,6 +72,7 @@ class LookupRegistration {
   std::vector<std::string> addresses_;
   std::vector<std::unique_ptr<LookupPeer>> peers_, leaving_;
   std::vector<std::unique_ptr<LookupQuery>> queries_;
+  std::set<std::pair<std::string, std::string>> deleted_;  // Topic and Channel, while any question is open (I4)
   LookupCheck check_{host_, pool_};
   std::string identity_;
   bool begun_ = false;
