@@ -7,6 +7,8 @@
 #include "sim/broker/liveness_runner.h"
 #include "sim/broker/runner.h"
 #include "sim/broker/swarm.h"
+#include "sim/bystanders/plan.h"
+#include "sim/bystanders/runner.h"
 #include "sim/cluster/plan.h"
 #include "sim/cluster/runner.h"
 #include "sim/console/plan.h"
@@ -63,6 +65,13 @@ constexpr Runner kDrills{.name = "drills",
                          .plan_defect = &defect<drills::Plan>,
                          .plan_changes = &changes<drills::Plan>,
                          .counts = "{} checks"};
+constexpr Runner kBystanders{.name = "bystanders",
+                             .flag = "--bystanders",
+                             .help = "Run a workload alone and beside troubles; healthy messages must not suffer",
+                             .run = &bystanders::run_seed,
+                             .plan_defect = &defect<bystanders::Plan>,
+                             .plan_changes = &changes<bystanders::Plan>,
+                             .counts = "{} messages, {} acknowledged, {} deliveries"};
 constexpr Runner kCluster{.name = "cluster",
                           .flag = "--cluster",
                           .help = "Simulate several Brokers with discovery, the proxy and their clients",
@@ -88,7 +97,7 @@ constexpr Simulation kSimulations[] = {
     {"broker", kBroker, "", 4, 200},    {"busy", kBroker, "busy=1", 2, 20},          {"life", kBroker, "life=1", 2, 5},
     {"liveness", kLiveness, "", 1, 20}, {"retention", kRetention, "", 1, 100},       {"drills", kDrills, "", 1, 300},
     {"cluster", kCluster, "", 2, 100},  {"cluster-kodo", kCluster, "kodo=1", 1, 20}, {"console", kConsole, "", 2, 60},
-    {"joint", kJoint, "", 4, 30},       {"joint-kodo", kJoint, "kodo=1", 2, 3},
+    {"joint", kJoint, "", 4, 30},       {"joint-kodo", kJoint, "kodo=1", 2, 3},      {"bystanders", kBystanders, "", 2, 20},
 };
 
 }  // namespace

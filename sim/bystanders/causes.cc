@@ -1,0 +1,88 @@
+#include "sim/bystanders/causes.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace rq::sim::bystanders {
+namespace {
+
+struct Cause {
+  bool possible, certain;  // It may be named only if it is possible, and must be if it is also certain.
+  Text code, subject;      // An empty subject is the Broker or the cluster.
+  Text words = {};         // of the detail
+
+  bool is(const Finding& finding) const { return finding.code == code && (subject.empty() || finding.subject == subject); }
+};
+
+// Whether that has happened to all publishes of a Topic, from well before `doctor` looked until the trouble's end.
+bool lasts(const Plan& plan, const Record& record, Text topic, bool (Publish::*refused)() const) {
+  return std::ranges::all_of(record.publishes, [&](const Publish& publish) {
+    return publish.topic != topic || publish.sent < plan.end_ms() - 15'000 || publish.answer.empty() || (publish.*refused)();
+  });
+}
+
+std::vector<Cause> causes_of(const Plan& plan, const Record& record) {
+  const bool pressure = lasts(plan, record, "mail", &Publish::met_pressure);
+  // Troubles that need new messages fade while these are refused.
+  const bool flows = std::ranges::none_of(
+      record.publishes, [](const Publish& each) { return each.topic == "orders" && (each.met_limit() || each.met_pressure()); });
+  const bool fails = plan.poison > 0 || plan.aged > 0 || plan.outage > 0;
+  const bool letters = plan.aged > 0 || (plan.outage > 0 ? plan.deliveries <= 5 : plan.poison > 0);
+  // A restart may cut off the poison on its way to the Broker.
+  const bool overflow = letters && flows && std::ranges::none_of(record.publishes, [](const Publish& each) {
+                          return each.kind == Kind::poison && each.answer.empty();
+                        });
+  return {
+      {fails, letters && flows, "dead_letters", "orders/billing"},
+      {plan.outage > 0 || (plan.poison > 0 && !flows), flows, "consumers_requeue", "orders/billing"},
+      {plan.abandoned > 0, flows, "no_consumer", "orders/legacy"},
+      {plan.full_topic > 0, false, "no_consumer", "exports/upload"},
+      {plan.full_topic == 1, true, "topic_full", "exports", "Channel upload"},
+      {plan.full_topic == 2, !plan.may_fill_volume(), "topic_dropping", "exports", "Channel upload"},
+      {plan.full_topic == 2, false, "topic_filling", "exports"},
+      {plan.full_letters > 0, overflow, "dead_letters_refused", "orders/billing", "is full"},
+      {plan.full_letters > 0, overflow, "topic_full", "orders.billing.DLQ"},
+      {plan.full_letters > 0, false, "topic_filling", "orders.billing.DLQ"},
+      {plan.full_letters > 1, lasts(plan, record, "orders", &Publish::met_limit), "topic_full", "orders"},
+      {plan.full_letters > 1, false, "topic_filling", "orders"},
+      {plan.heavy_letters > 0, true, "dead_letters", "scans/ocr"},
+      {plan.heavy_letters > 0, false, "consumers_requeue", "scans/ocr"},
+      {plan.may_fill_volume(), pressure, "publishes_refused", ""},
+      {plan.may_fill_volume(), pressure, "disk_pressure", "",
+       plan.heavy_letters == 0 ? "deferred"
+       : plan.history == 0     ? "scans"
+                               : ""},
+      {plan.short_volume(), false, "disk_filling", ""},
+      {plan.short_volume() && plan.level < 3 && (plan.delays > 0 || fails), false, "feature_level_low", ""},
+  };
+}
+
+std::string false_alarm(const Finding& finding) {
+  return fmt::format("false alarm: doctor reports {} of {}: {}", finding.code, finding.subject, finding.detail);
+}
+
+}  // namespace
+
+std::string judge_causes(const Plan& plan, const Record& record, std::span<const Finding> findings) {
+  std::vector<Cause> causes = causes_of(plan, record);
+  std::erase_if(causes, [](const Cause& cause) { return !cause.possible; });
+  for (const Cause& cause : causes) {
+    if (!cause.certain) continue;
+    const auto found = std::ranges::find_if(findings, [&](const Finding& finding) { return cause.is(finding); });
+    if (found == findings.end()) return fmt::format("unnamed: doctor does not report {} {}", cause.code, cause.subject);
+    if (found->detail.find(cause.words) == Text::npos)
+      return fmt::format("unnamed: doctor reports {} without \"{}\": {}", cause.code, cause.words, found->detail);
+  }
+  for (const Finding& finding : findings)
+    if (std::ranges::none_of(causes, [&](const Cause& cause) { return cause.is(finding); })) return false_alarm(finding);
+  return {};
+}
+
+std::string judge_silence(std::span<const Finding> findings) { return findings.empty() ? "" : false_alarm(findings.front()); }
+
+bool outlasts_trouble(const Plan& plan, const Finding& finding) {
+  return finding.code == "topic_dropping" || (finding.code == "disk_filling" && plan.long_history());
+}
+
+}  // namespace rq::sim::bystanders

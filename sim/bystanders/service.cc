@@ -1,0 +1,129 @@
+#include "sim/bystanders/service.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "sim/bystanders/agenda.h"
+
+namespace rq::sim::bystanders {
+namespace {
+
+constexpr Number kLaterMsMax = 1'000, kAgedPerMs = 5;
+constexpr Number kOvertakesMs = 10;                             // A publish on another connection may come first.
+constexpr Number kMessageOverhead = 20, kPublishOverhead = 52;  // as a size limit counts
+
+// One healthy message in one Channel. An extra message has no twin in the run alone.
+struct Passage {
+  const Reader* reader;
+  Number due, finished;
+  std::optional<Number> took_alone;
+};
+
+bool meets(Number time, Number from, Number until) { return from - kLaterMsMax <= time && time <= until; }
+
+bool is_healthy(const Publish& publish, const Reader& reader) {
+  if (publish.topic != reader.topic || publish.answer != "OK") return false;
+  if (publish.kind == Kind::poison && reader.channel != "audit") return false;
+  return !meets(publish.due, reader.down_from, reader.down_until);
+}
+
+std::vector<Passage> passages_of(const Record& alone, const Record& beside) {
+  std::vector<Passage> out;
+  auto next_twin = alone.publishes.begin();
+  for (const Publish& publish : beside.publishes) {
+    const Publish* twin = publish.kind == Kind::ordinary ? &*next_twin++ : nullptr;
+    for (const auto& [name, reader] : beside.readers) {
+      if (!is_healthy(publish, reader)) continue;
+      for (Number i = 0; i < publish.count; ++i) {
+        Passage passage{&reader, publish.due, reader.finished_at(publish.first + i), {}};
+        // A message that was discarded has waited until then.
+        if (publish.sent <= reader.discarded_until) passage.finished = std::min(passage.finished, reader.discarded_until);
+        if (twin != nullptr && alone.readers.contains(name))
+          passage.took_alone = alone.readers.at(name).finished_at(twin->first + i) - twin->sent;
+        out.push_back(passage);
+      }
+    }
+  }
+  return out;
+}
+
+Number excused_ms(const Plan& plan, const Record& record, const Passage& passage) {
+  const auto overlap = [&](Number from, Number until) {
+    return std::max<Number>(0, std::min(passage.finished, until) - std::max(passage.due, from));
+  };
+  return overlap(record.stopped, record.restarted) +
+         (passage.reader->channel == "billing" ? overlap(Plan::kPeakMs, Plan::kPeakMs + plan.aged / kAgedPerMs) : 0);
+}
+
+}  // namespace
+
+std::string judge_answers(const Plan& plan, const Record& record) {
+  std::map<std::string, Number> stored;
+  Number total = 0;
+  const auto may_be_stored = [&](const Publish& publish) {
+    return publish.answer == "OK" || (publish.answer.empty() && meets(publish.sent, record.stopped, record.restarted));
+  };
+  auto next = record.publishes.begin();
+  for (const Publish& publish : record.publishes) {
+    if (may_be_stored(publish)) continue;
+    for (; next != record.publishes.end() && next->sent <= publish.sent + kOvertakesMs; ++next) {
+      const Number bytes = may_be_stored(*next) ? kPublishOverhead + next->count * (next->bytes + kMessageOverhead) : 0;
+      stored[next->topic] += bytes;
+      total += bytes;
+    }
+    const Number limit = plan.limit_of(publish.topic);
+    const bool full = publish.met_limit() ? limit > 0 && stored[publish.topic] >= limit
+                                          : publish.met_pressure() && plan.may_fill_volume() && total >= plan.volume_bytes() / 3;
+    if (!full || publish.sent >= record.recovered)
+      return fmt::format("refused: a publish to {} at {} ms got \"{}\"", publish.topic, publish.sent, publish.answer);
+  }
+  return {};
+}
+
+std::string judge_rates(const Plan& plan, const Record& alone, const Record& beside) {
+  const std::vector<Passage> passages = passages_of(alone, beside);
+  for (const Period& period : periods_of(plan)) {
+    for (const auto& [name, reader] : beside.readers) {
+      Number usual = 0, got = 0;
+      for (const Passage& passage : passages) {
+        if (passage.reader != &reader || !passage.took_alone || passage.due < period.from) continue;
+        if (passage.due + *passage.took_alone >= period.until) continue;
+        ++usual;
+        if (passage.finished - excused_ms(plan, beside, passage) < period.until) ++got;
+      }
+      if (10 * got < 9 * usual)
+        return fmt::format("starved: {} got {} healthy messages from {} to {} ms, and {} alone", name, got, period.from,
+                           period.until, usual);
+    }
+  }
+  return {};
+}
+
+std::string judge_delays(const Plan& plan, const Record& alone, const Record& beside, Figures& figures) {
+  Number& longest = figures.peaks["added delay (ms)"];
+  for (const Passage& passage : passages_of(alone, beside)) {
+    const std::string name = passage.reader->name();
+    if (passage.finished == kNever) return fmt::format("late: {} never got a healthy message of {} ms", name, passage.due);
+    const Number later = passage.finished - passage.due - excused_ms(plan, beside, passage) - passage.took_alone.value_or(0);
+    longest = std::max(longest, later);
+    if (later > kLaterMsMax)
+      return fmt::format("late: {} got a healthy message of {} ms {} ms later than alone", name, passage.due, later);
+  }
+  return {};
+}
+
+std::string judge_losses(const Plan& plan, const Record& record) {
+  for (const Publish& publish : record.publishes) {
+    if (publish.answer != "OK" || (publish.topic == "exports" && plan.full_topic > 1)) continue;
+    for (const auto& [name, reader] : record.readers) {
+      if (reader.topic != publish.topic || publish.sent <= reader.discarded_until) continue;
+      for (Number serial = publish.first; serial < publish.first + publish.count; ++serial)
+        if (reader.finished_at(serial) == kNever)
+          return fmt::format("lost: {} never finished message {} of {} ms", name, serial, publish.sent);
+    }
+  }
+  return {};
+}
+
+}  // namespace rq::sim::bystanders
