@@ -19,6 +19,8 @@ std::optional<ChannelRates> rates_of(const ChannelCounts& now, const ChannelCoun
   if (finished > 2 * finished_max) return std::nullopt;
   ChannelRates rates{rate_of(finished, ms), rate_of(grown(now.requeue_count, before.requeue_count), ms),
                      rate_of(grown(now.timeout_count, before.timeout_count), ms)};
+  // Dead letters advance a Channel too, while its consumers may have done nothing but requeue since before the first reading.
+  if (now.requeuing_seconds > ms / 1'000) rates.finished = 0;
   rates.depth = now.depth >= before.depth ? static_cast<std::int64_t>(rate_of(now.depth - before.depth, ms))
                                           : -static_cast<std::int64_t>(rate_of(before.depth - now.depth, ms));
   if (now.fsync_wait_ms && before.fsync_wait_ms)
