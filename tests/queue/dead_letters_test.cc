@@ -257,7 +257,7 @@ TEST(DeadLetters, Q_84_ATombstonedTargetKeepsTheMessageInItsChannelUntilItsFence
   fences.topics.emplace_back("t.c.DLQ", w.now().wall.ms() + 3'600'000);
   ASSERT_EQ(w.sync(fences), Code::ok);
   requeue_all(w);
-  ASSERT_TRUE(wait_for_refusals(w, 1));
+  ASSERT_TRUE(wait_for_refusals(w, 2));  // By the second one, the REQ is durable.
   EXPECT_TRUE(intents(w).empty());
   w.restart();
   ASSERT_EQ(w.engine().state(), EngineState::open);
