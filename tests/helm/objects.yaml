@@ -574,6 +574,14 @@ spec:
         summary: '{{ $labels.pod }} no longer keeps messages for Channels that it cannot learn of'
         description: Discovery has not covered every Broker for an hour, or the disk is too full to wait. A Channel whose consumers are away can miss messages. Bring
           back the missing Broker or discovery.
+    - alert: RustQueueChannelGapsFilling
+      expr: rustqueue_channel_gap_percent{namespace="prod",service="rustqueue-brokers"} >= 50
+      for: 5m
+      labels:
+        severity: warning
+      annotations:
+        summary: Channel {{ $labels.topic }}/{{ $labels.channel }} on {{ $labels.pod }} uses half of its limit on gaps
+        description: At the limit it delivers no new messages. rustqueuectl doctor says whether delays or requeues are the cause.
     - alert: RustQueueChannelBlocked
       expr: rustqueue_channel_blocked{namespace="prod",service="rustqueue-brokers"} == 1
       for: 5m
@@ -581,7 +589,7 @@ spec:
         severity: warning
       annotations:
         summary: Channel {{ $labels.topic }}/{{ $labels.channel }} on {{ $labels.pod }} delivers no new messages
-        description: Too many older messages are unfinished. Redelivery goes on. Find the handler that requeues or holds them.
+        description: Too many older messages are unfinished. Redelivery goes on. rustqueuectl doctor names the cause.
     - alert: RustQueueStorageErrors
       expr: increase(rustqueue_storage_errors_total{namespace="prod",service="rustqueue-brokers"}[5m]) > 0
       labels:
