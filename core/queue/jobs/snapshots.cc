@@ -108,10 +108,11 @@ bool Snapshots::fill(Task& task, Now now) {
       topic.readers.add_stats(task.done.back());
       looks_ += measure_latency(topic, task.done.back(), shared_.options.latency_quantiles, now);
     }
-    if (shared_.draining && !shared_.frozen)
+    if (shared_.draining)
       for (ChannelStats& row : task.done.back().channels) {
         add_last_due(topic, row, now);
         if (!counts_deferred_) add_known_deferred(topic, row, now);
+        if (shared_.frozen) row.last_due_ms.reset();  // A freeze does not wait for it.
       }
     other_owners_.add_pauses(topic, task.done.back());
   }

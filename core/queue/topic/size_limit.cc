@@ -135,7 +135,8 @@ std::optional<Position> SizeLimit::search_start(Position wanted) {
 
 void SizeLimit::note_shortened(Position wanted, Position start, Now now) {
   if (start <= wanted) return;
-  dropped_messages_ += topic_.log()->stored_after(wanted) - topic_.log()->stored_after(start);
+  const std::uint64_t stored = topic_.log()->stored_after(wanted) - topic_.log()->stored_after(start);
+  dropped_messages_ += stored - std::min(stored, topic_.redriven.count_between(wanted, start));
   shortened_through_ = start;
   dropped_at_ = now.wall;
   log_drops(now);
