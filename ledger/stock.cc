@@ -80,11 +80,26 @@ Stock::Channel& Stock::route_to(const std::string& name) {
   return channels[name];
 }
 
-void Stock::channel_created(const std::string& name, std::uint64_t depth) {
-  std::vector<Ref> window = newest_first(name, 0);
-  window.resize(channels.contains("") ? 0 : std::min<std::size_t>(depth, window.size()));
+void Stock::channel_created(const std::string& name, std::uint64_t depth, std::uint64_t cut) {
+  const std::vector<Ref> window = channels.contains("") ? std::vector<Ref>() : newest_first(name, 0);
+  const std::uint64_t before = backlog_bytes().most, limit = terms_.limit_bytes;
   Channel& channel = route_to(name);
-  for (const Ref ref : window) channel[ref] = {items_[ref].due_ms};
+  const Channel held = channel;
+  const auto bytes_with = [&](std::uint64_t newest) {
+    channel = held;
+    for (std::size_t i = 0; i < std::min<std::size_t>(newest, window.size()); ++i)
+      channel[window[i]] = {items_[window[i]].due_ms};
+    return backlog_bytes();
+  };
+  if (cut > 0) {
+    Bytes whole = bytes_with(depth + cut);
+    for (const Item& item : items_)  // As in a rewind, the redriven copies of other Channels count.
+      if (!item.only_for.empty()) whole.add(item);
+    expect(drops() && whole.most > limit, "S3: a window is shortened although it fits");
+  }
+  const std::uint64_t after = bytes_with(depth).least;
+  expect(!drops() || after <= std::max(before, cut > 0 ? limit / 8 * 7 : limit),
+         "S3: a new Channel overfills a Topic that drops");
 }
 
 void Stock::channel_deleted(const std::string& name) {

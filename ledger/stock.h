@@ -3,6 +3,7 @@
 //  S1 Each Channel has exactly the messages that it was given and that no rule here has taken.
 //  S2 A publish is refused, and messages are dropped, only once the backlog has reached the limit. Neither fails to happen then.
 //  S3 Only a publish drops. It takes the oldest, leaves seven eighths of the limit less one message, and spares itself.
+//     A later Channel's window is shortened if, and only if, it would overfill a Topic that drops.
 //  S4 Under drop_oldest, a rewind or a redrive fills three quarters of the limit at most, and is refused for nothing else.
 //  S5 History is owed unless space was short or a TTL took it. A shortened history is owed for another hour.
 //  S6 Every count that a command announces is what then happens.
@@ -58,7 +59,7 @@ class Stock {
   void published(const std::vector<Item>& batch, std::uint64_t dropped);
   void publish_refused();
   void redriven(const std::vector<Item>& copies, const Item* left_behind);
-  void channel_created(const std::string& name, std::uint64_t depth);
+  void channel_created(const std::string& name, std::uint64_t depth, std::uint64_t cut = 0);  // `cut` from its window
   void channel_deleted(const std::string& name);
   void replayed(const Replay& replay, bool refused);
   void expired_before(std::int64_t cutoff_ms);

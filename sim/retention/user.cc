@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <utility>
+
 namespace rq::sim::retention {
 
 void User::run() {
@@ -87,7 +89,10 @@ void User::compare() {
   std::map<std::string, std::uint64_t> depths{{"", topic.unrouted()}};
   for (const wire::ChannelCounts& row : topic.channels) {
     depths[row.name] = row.depth;
-    if (!stock_.channels.contains(row.name)) stock_.channel_created(row.name, row.depth);
+    if (!stock_.channels.contains(row.name)) {
+      const std::uint64_t before = std::exchange(dropped_, topic.declared ? topic.declared->dropped_messages : dropped_);
+      stock_.channel_created(row.name, row.depth, dropped_ - before);
+    }
     check_deferred_count(row);
   }
   for (const auto& [name, channel] : stock_.channels)

@@ -104,7 +104,9 @@ void User::evict() {
   };
   h_.log.clear();
   h_.disk().claims_full = true;
-  stock_.expect(h_.run_until([&] { return evicted_through() > 0; }, 60'000), "S2: lasting pressure evicts nothing");
+  const std::int64_t patience_ms =
+      std::max<std::int64_t>(60, plan_.bootstrap_s + 15) * 1'000;  // It may wait once for the window.
+  stock_.expect(h_.run_until([&] { return evicted_through() > 0; }, patience_ms), "S2: lasting pressure evicts nothing");
   h_.disk().claims_full = false;
   h_.run_for(2'000);
   if (well()) stock_.evicted(evicted_through(), wall_ms());
