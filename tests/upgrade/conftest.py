@@ -17,7 +17,8 @@ def pytest_collection_modifyitems(config, items):
     """Leaves out the cases that do not apply to the release. They are not skipped, since the gate permits no skip."""
     if config.option.commit:
         release = versions_of(config.option)
-        applies = {"test_chart": release.had("rustqueue-operator"), "test_level_3_is_refused": 3 not in release.levels}
+        applies = {"test_chart": release.had("rustqueue-operator"), "test_level_3_is_refused": 3 not in release.levels,
+                   "test_compacted_tails": 3 in release.levels}
         items[:] = [item for item in items if applies.get(item.name, True)]
 
 

@@ -4,6 +4,7 @@ import subprocess
 from tests.support import letter_storm
 from tests.support.client import Nsq
 from tests.support.consumer import consume
+from tests.support.waiting import until
 from tests.upgrade.versions import output, start
 
 
@@ -56,6 +57,48 @@ def test_data_directories(versions, workspace):
     old, new = versions.old / "rustqueued", versions.new / "rustqueued"
     for number, (order, level, clean) in enumerate((order, level, clean) for order in ((old, new), (new, old)) for level in versions.levels for clean in (True, False)):
         carried(*order, workspace.part(str(number)), level, clean)
+
+
+def test_compacted_tails(versions, workspace):
+    """A short volume has compacted the newest sealed segment. The old version may report missing records, but none is missing."""
+    old, new = versions.old / "rustqueued", versions.new / "rustqueued"
+    roomy = {"storage": {"journal_bytes": 1 << 20}, "queue": {"bootstrap_retention_seconds": 1}}
+    short = {**roomy, "storage": {"journal_bytes": 1 << 20, "min_free_bytes": 1 << 60}}
+    owed = {"rewritten": set(), "removed": set()}
+
+    def remind(server, topic, body):
+        server.post("/pub?topic=" + topic, body)
+        owed[topic].add(body)
+
+    # The second round leaves nothing unfinished in the tail of one Topic, so that segment goes as a whole.
+    for turn, topics in enumerate((["removed"], ["rewritten"])):
+        with start(workspace, new, 3, roomy) as server:
+            for topic in owed:
+                server.create(topic, "c")
+                if topic in topics:
+                    remind(server, topic, b"unfinished")
+                for _ in range(5):
+                    server.post("/pub?topic=" + topic, b"x" * 50_000)
+                with Nsq(server.tcp) as consumer:
+                    consumer.subscribe(topic, "c", 100)
+                    for message in [consumer.message() for _ in range(5 + len(owed[topic]))]:
+                        if message.body not in owed[topic]:
+                            consumer.fin(message.id)
+                    until("the FINs have arrived", lambda: server.channel(topic, "c")["depth"] == len(owed[topic]))
+            server.stop()
+        with workspace.broker(short, program=new, data="data", level=3).wait_open() as server:
+            until("the tails are freed", lambda: all(row["segment_bytes"] < 1000 for row in server.stats().values()))
+            assert server.metric("rustqueue_compactions_total") >= turn
+    for turn, program in enumerate((new, old, old, new, old)):
+        output(new, "--verify", workspace.folder / "data")
+        with start(workspace, program, 3, roomy) as server:
+            damage = [line for line in server.output().splitlines() if "storage_damage" in line]
+            assert all(turn == 1 and "records are missing" in line for line in damage), damage
+            for topic in owed:
+                if turn > 0:
+                    remind(server, topic, b"turn %d" % turn)
+                assert {message.body for message in consume(server.tcp, topic, "c", len(owed[topic]), finish=False)} == owed[topic]
+            server.post("/v1/storage/scrub")
 
 
 def test_level_3_is_refused(versions, workspace):
