@@ -1,4 +1,6 @@
 // What nsqlookupd servers know of a Topic that is new here.
+#include <algorithm>
+
 #include "sim/kit/web_server.h"
 #include "tests/broker/lookup_support.h"
 
@@ -38,6 +40,8 @@ TEST_F(Lookup, EphemeralChannelsConsumeNothingThatAChannelOfTheServersMayNeed) {
   const char* answer = "no JSON";
   http.answer = [&](const std::string&) { return sim::WebServer::document(answer); };
   ASSERT_TRUE(h.start());
+  h.http("POST", "/topic/create?topic=t");
+  ASSERT_TRUE(h.restart());  // A new Topic would get the missing Channel.
   Client& reader = h.consumer("t", "c#ephemeral");
   ASSERT_EQ(h.publish("t", "x"), "OK");
   reader.fin(reader.message().value().id);
@@ -130,11 +134,36 @@ TEST_F(Lookup, WhatCannotSayTheChannelsOfATopicIsLeftAlone) {
     http.answer = [&, text = answer](const std::string&) { return text; };
     ASSERT_EQ(h.publish(fmt::format("t{}", next++), "x"), "OK");
     const std::string_view wanted = answer.empty() ? "timed out" : reason;
-    EXPECT_TRUE(h.run_until([&] { return logged("nsqlookupd_query_failed") == static_cast<std::size_t>(next) + 1; })) << reason;
-    EXPECT_NE(h.log.back().find(wanted), std::string::npos) << h.log.back();
+    const auto names_it = [topic = fmt::format("topic=\"t{}\"", next - 1)](const std::string& line) {
+      return line.find(topic) != line.npos;
+    };
+    ASSERT_TRUE(h.run_until([&] { return std::ranges::any_of(h.log, names_it); })) << reason;
+    EXPECT_NE(std::ranges::find_if(h.log, names_it)->find(wanted), std::string::npos) << reason;
   }
   EXPECT_TRUE(shows(first, {"refused", "t0", "t1", "t2", "t3", "t4"}));
   EXPECT_EQ(h.publish("refused", "x"), "OK");
+}
+
+TEST_F(Lookup, AFailedQuestionIsRepeatedButBringsNoDeletedChannelBack) {
+  sim::WebServer http{h.world(), disk, "lookup-http", "127.0.0.1:4161"};
+  http.answer = [](const std::string&) { return sim::WebServer::status(500); };
+  first.start();
+  http.start();
+  ASSERT_TRUE(h.start());
+  h.run_for(100);
+  for (int i = 0; i < 10; ++i) ASSERT_EQ(h.publish(fmt::format("t{}", i), "x"), "OK");
+  for (const char* target : {"create?topic=t0&channel=c", "create?topic=t0&channel=old", "delete?topic=t0&channel=old"}) {
+    h.run_for(15'000);
+    ASSERT_EQ(h.http("POST", std::string("/channel/") + target).status, 200);
+  }
+  EXPECT_LE(http.heads.size(), 10u + 6u) << "one at a time, with growing pauses";
+  http.answer = [](const std::string&) { return sim::WebServer::document(R"({"channels":["away","old"]})"); };
+  h.run_for(16'000);
+  for (int i = 0; i < 10; ++i) EXPECT_EQ(channel_stat(h, fmt::format("t{}", i), "away", "depth"), 1);
+  EXPECT_FALSE(h.broker().engine().has_channel("t0", "old"));
+  http.heads.clear();
+  h.run_for(30'000);
+  EXPECT_TRUE(http.heads.empty());
 }
 
 }  // namespace

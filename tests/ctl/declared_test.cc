@@ -57,6 +57,13 @@ class Declared : public ThreeBrokers {
   }
 };
 
+TEST_F(Declared, ARewindOfATopicWithLongDelaysSaysThatItSelectsByThePublish) {
+  make_history();
+  rewrite(1, "[[topics]]\nname = 'orders'\nkeep_finished_seconds = '24h'\nmax_defer_seconds = '30d'");
+  EXPECT_TRUE(has(run("channel rewind orders billing --to 30m").err, "selects by the time of the publish"));
+  EXPECT_FALSE(has(run("channel rewind orders billing --to oldest").err, "Warning"));
+}
+
 TEST_F(Declared, ARewindShowsItsCountAsksAndDeliversExactlyItsRangeToOneChannel) {
   make_history();
   const Result unattended = run("channel rewind orders billing --to 30m");

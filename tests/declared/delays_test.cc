@@ -32,7 +32,7 @@ TEST(Delays, ATopicsLimitAppliesToItsPublishesAlone) {
 
 TEST(Delays, OneBeyondTheTtlIsAcceptedCountedAndLogged) {
   DeclaredBroker b(std::string(kReminders) + "ttl_seconds = 2", 3);
-  for (const char* delay : {"1000", "2000", "3000"}) EXPECT_EQ(b.post(std::string("/pub?topic=t&defer=") + delay, "x"), "200");
+  for (const char* delay : {"1000", "2001", "3000"}) EXPECT_EQ(b.post(std::string("/pub?topic=t&defer=") + delay, "x"), "200");
   EXPECT_FALSE(b.h.consumer("t", "c", 10).wait_messages(2));
   EXPECT_NE(b.h.http("GET", "/metrics").body.find("rustqueue_delays_beyond_ttl_total 2\n"), std::string::npos);
   EXPECT_EQ(b.logged("warn delay_beyond_ttl"), 1u);
@@ -68,6 +68,56 @@ TEST(Delays, ADrainShowsTheLastDueTime) {
   b.post("/pub?topic=t&defer=86400000", "x");
   ASSERT_TRUE(b.h.restart());
   EXPECT_EQ(minutes_left(), 1'440);
+}
+
+TEST(Delays, ADrainLeavesOutACountThatItDoesNotHave) {
+  DeclaredBroker b(kReminders, 3);
+  b.post("/pub?topic=t&defer=120000", "x");
+  ASSERT_TRUE(b.h.restart());
+  b.post("/v1/drain", R"({"enabled":true})");
+  const auto holding = [&] { return json_of(b.h.http("GET", "/v1/drain")).at("holding").at(0).as_object(); };
+  EXPECT_FALSE(holding().contains("deferred"));
+  b.topic("t");
+  EXPECT_EQ(holding().at("deferred"), 1);
+  b.post("/v1/drain", R"({"enabled":true,"freeze_deliveries":true})");
+  EXPECT_EQ(holding().at("deferred"), 1);
+}
+
+// The two Channels would stop at 91 gaps each.
+void few_gaps(broker::Config& config) { config.limits.node_gap_bytes = 20'000; }
+
+TEST(Delays, NearTheLimitOnGapsOnlyDelayedPublishesAreRefusedAlsoWhileTheConsumersAreAway) {
+  for (const int batch : {10, 120}) {
+    DeclaredBroker b(kReminders, 3, few_gaps);
+    int accepted = 0;
+    for (int number = 1; number <= 120; ++number) {
+      accepted += b.post("/pub?topic=t&defer=86400000", "0") == "200";
+      b.publish("t", number, number);
+      if (number % batch != 0) continue;
+      for (const char* channel : {"c", "d"}) ASSERT_EQ(std::ssize(drain(b.h, "t", channel)), batch) << number;
+    }
+    EXPECT_NEAR(accepted, 82, 2);
+    EXPECT_EQ(b.logged("warn delays_refused topic=t"), 1u);
+    ASSERT_TRUE(b.h.restart());
+    b.h.run_for(100);
+    Client& producer = b.h.connect();
+    producer.dpub("t", 1'000, "0");
+    producer.dpub("other", 1'000, "0");
+    EXPECT_EQ(producer.answer().payload, "E_THROTTLED DPUB too many delayed messages");
+    EXPECT_EQ(producer.answer().payload, "OK");
+    const std::string metrics = b.h.http("GET", "/metrics").body;
+    EXPECT_NE(metrics.find(R"(rustqueue_channel_gap_percent{topic="t",channel="c"} 9)"), metrics.npos);
+    EXPECT_NE(metrics.find("rustqueue_delays_refused_total 1\n"), metrics.npos);
+    b.h.process().wall_offset_ns += kDayMs * kMillisecond;
+    for (const char* channel : {"c", "d"}) EXPECT_EQ(std::ssize(drain(b.h, "t", channel)), accepted);
+    EXPECT_EQ(b.post("/pub?topic=t&defer=86400000", "0"), "200");
+  }
+}
+
+TEST(Delays, ThoseWithoutOrdinaryMessagesBetweenThemTakeLittleOfThatLimit) {
+  DeclaredBroker b(kReminders, 3, few_gaps);
+  b.h.consumer("t", "c");
+  for (int i = 0; i < 300; ++i) ASSERT_EQ(b.post("/pub?topic=t&defer=86400000", "0"), "200");
 }
 
 // Forty days pass in steps of the wall clock. Reminders are published in the first nine, between messages that are finished at

@@ -112,5 +112,18 @@ TEST(ShortVolume, HistoryAloneNeverReachesTheMinimumOfFreeSpace) {
   EXPECT_EQ(b.logged("disk_pressure_on"), 0u);
 }
 
+TEST(ShortVolume, NewerGarbageGoesBeforeOlderHistory) {
+  for (const bool planted : {false, true}) {
+    KeptForADay b;
+    b.h.config().storage.maintenance_startup_delay_seconds = 3'600;
+    b.rewrite(std::string(kADay) + "[[topics]]\nname = 'garbage'");
+    b.plant(planted ? "release_history_first" : "none");
+    b.h.run_for(100);
+    b.flow("garbage", 50);
+    b.lack(5'000);
+    EXPECT_EQ(b.topic("t").message_count == 100, !planted);
+  }
+}
+
 }  // namespace
 }  // namespace rq::sim

@@ -49,6 +49,16 @@ TEST_F(FullAtTheProxy, ThePublishGoesToABrokerWithRoomAndNoBrokerIsAvoided) {
   for (std::size_t i = 0; i < 2; ++i) EXPECT_EQ(std::ranges::count(scripted[i].bodies, "other"), 1) << i;
 }
 
+TEST_F(FullAtTheProxy, ARefusedDelayMovesNoOrdinaryPublish) {
+  const std::string refusal = "E_THROTTLED DPUB too many delayed messages";
+  start(3, refusal);
+  sim::Client& client = connect();
+  EXPECT_EQ(flood(client), refusal);
+  EXPECT_EQ(publish(client, "ordinary"), "OK");
+  EXPECT_EQ(dialled(), 1u);
+  EXPECT_EQ(avoided_brokers(), 0u);
+}
+
 TEST_F(FullAtTheProxy, ARefusalThatAsksForACloseCountsToo) {
   start(2, std::string(kFullFrame) + " [disconnect]");
   EXPECT_EQ(flood(connect()), "OK");
@@ -169,6 +179,16 @@ TEST_F(FullOverHttp, AFloodAsksOneBrokerForEachPublishAndFindsRoomAgain) {
   refuse_on(1, false);
   world.run_for(FullTopics::kAvoidNs);
   EXPECT_EQ(post("/pub?topic=flood", "x").status, 200);
+}
+
+TEST_F(FullOverHttp, ARefusedDelayGoesElsewhereAndItsBrokerIsNotAvoided) {
+  start(0);
+  servers[0]->answer = [](const std::string&) -> std::string {
+    return "HTTP/1.1 429 Too Many Requests\r\nContent-Length: 25\r\n\r\ntoo many delayed messages";
+  };
+  for (int i = 0; i < 30; ++i) EXPECT_EQ(post("/pub?topic=t&defer=1000", "x").status, 200);
+  EXPECT_GT(servers[0]->heads.size(), 3u);
+  EXPECT_EQ(forwarder().backoff().failures(), 0u);
 }
 
 TEST(FullTopicsMemory, IsBoundedAndFreesWhatHasExpired) {

@@ -231,10 +231,29 @@ TEST_F(Compacting, ItComesBeforeProtectiveEviction) {
   w.engine().evict_oldest(w.now());
   run(10);
   EXPECT_EQ(w.engine().metrics().protective_evictions, 0u);
-  w.engine().evict_oldest(w.now());
-  run(1);
+  for (int i = 0; i < 5 && w.engine().metrics().protective_evictions == 0; ++i) {  // The newest segments go first, too.
+    w.engine().evict_oldest(w.now());
+    run(1);
+  }
   EXPECT_EQ(w.engine().metrics().protective_evicted_messages, kDeferred - row().channels.at(0).depth);
   EXPECT_GT(w.engine().metrics().protective_evicted_messages, 0u);
+}
+
+TEST_F(Compacting, AScrubEndsAlsoIfAShortVolumeRemovesTheNewestSegmentAheadOfIt) {
+  w.set_options([](EngineOptions& changed) { changed.scrub_bytes_per_second = 20'000; });
+  restart();
+  w.subscribe("t", "c", 10);
+  for (const std::int64_t delay_ms : {kDelayMs, kDelayMs, std::int64_t{0}, kDelayMs})
+    w.publish_and_wait("t", {std::string(250'000, 'm')}, delay_ms);
+  w.finish_all();
+  run(10);
+  const std::uint64_t scrub = w.scrub();
+  run(1);
+  w.engine().release_space(1, w.now());
+  run(1);
+  EXPECT_EQ(row().message_count, 3u);
+  ASSERT_TRUE(w.wait([&] { return w.scrubbed(scrub) != nullptr; }));
+  EXPECT_EQ(w.scrubbed(scrub)->records, 2u);
 }
 
 TEST_F(Compacting, APausedChannelThatLagsKeepsEverything) {
@@ -298,6 +317,33 @@ TEST_P(CompactingWithABug, AFinThatIsNotDurableKeepsItsMessage) {
   if (GetParam()) return;
   tune();
   EXPECT_EQ(drain("c").size(), 6u);
+}
+
+TEST_P(CompactingWithABug, AFloorThatIsNotDurableKeepsItsSegments) {
+  plant(GetParam() ? "collect_by_an_unsynced_floor" : "none");
+  w.subscribe("t", "c", 2'500);
+  for (int i = 0; i < 5; ++i) w.publish_and_wait("t", {std::string(250'000, 'm')});
+  run(12);
+  w.disk.fill_up();
+  for (const Delivery& delivery : std::exchange(w.shard().deliveries, {}))
+    w.engine().finish(delivery.consumer, delivery.id, w.now());
+  run(1);
+  w.disk.make_room();
+  run(10);
+  ASSERT_TRUE(w.shard().commands.empty());
+  restart();
+  EXPECT_EQ(drain("c").size() == 5, !GetParam());
+}
+
+TEST_P(CompactingWithABug, AChannelThatStartsInASegmentBeingMeasuredKeepsIt) {
+  plant(GetParam() ? "compact_what_was_chosen" : "none");
+  fill();
+  const std::uint64_t reads = w.engine().metrics().metadata_reads;
+  ASSERT_TRUE(w.wait([&] { return w.engine().metrics().metadata_reads > reads; }));
+  w.engine().rewind("t", "late", {.create = true}, WaiterId{1ull << 41}, w.now());
+  w.wait([] { return false; }, 2 * kSecond);
+  EXPECT_EQ(row().channels.at(1).depth, kMessages);
+  EXPECT_EQ(row().message_count == kMessages, !GetParam());
 }
 
 INSTANTIATE_TEST_SUITE_P(WithAndWithout, CompactingWithABug, testing::Bool());

@@ -110,6 +110,20 @@ TEST_F(Provisional, WhatWasKeptForUnknownChannelsGoesWhenTheExtensionEnds) {
   EXPECT_EQ(depths(), "");
 }
 
+TEST_F(Provisional, OnlyCompleteAnswersRemoveIt) {
+  must(Admin::create_channel, "c");
+  for (const bool planted : {false, true}) {
+    sim::Planted bugs;
+    bugs.set({planted ? "review_by_incomplete_answers" : "none"});
+    list({"c", "kept"});
+    for (int i = 0; i < 3; ++i) {
+      w.engine().follow_owners({.complete = false, .dated = w.now().mono, .topics = {}}, w.now());
+      run(1);
+    }
+    EXPECT_EQ(depths(), planted ? "c=0" : "c=0 kept?=0");
+  }
+}
+
 TEST_F(Provisional, EmptyingTheTopicSparesIt) {
   publish(3);
   list({"kept"});
