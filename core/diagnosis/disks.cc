@@ -66,6 +66,9 @@ Text keeper_of(const wire::TopicCounts& topic, const wire::Health& health) {
         "{} of its messages are finished, and their space returns when they are older than the bootstrap window{}",
         "其消息已{}完成，超出引导窗口{}后空间即会释放", needed == 0 ? say("all", "全部") : say("most", "大部分"),
         health.bootstrap_retention_seconds ? say(" of {}", "（{}）", period(*health.bootstrap_retention_seconds)) : Text{});
+  if (last == nullptr && !health.dead_letter_suffix.empty() && topic.name.ends_with(health.dead_letter_suffix))
+    return say("it keeps {} until a `dead-letters redrive` or `purge`",
+               "其中的 {}会保留到执行 `dead-letters redrive` 或 `purge` 为止", counted(needed, "dead letter", "条死信"));
   if (last == nullptr) return say("it keeps {} because it has no Channel", "它没有 Channel，因此保留着 {}", messages(needed));
   return say("its Channel {} keeps that space with {}{}", "其 Channel {} 的 {}占住了这些空间{}", last->name,
              counted(last->depth, "unfinished message", "条未完成消息"),
