@@ -26,15 +26,15 @@ void change_handler(Traffic& traffic, Number time, const char* topic, const char
 }
 
 void trouble_billing(Traffic& traffic, const Plan& plan) {
-  if (plan.aged > 0) change_handler(traffic, Plan::kBeginMs, "orders", "billing", Handler::away);
+  const Number leaves = plan.peak_ms() - 1'000 * (Plan::kAgeSeconds + 5);
+  if (plan.aged > 0) change_handler(traffic, leaves, "orders", "billing", Handler::away);
   // The backlog comes no faster than the other Channels consume it.
-  for (Number sent = 0; sent < plan.aged; sent += 100)
-    burst(traffic, Plan::kBeginMs + sent, 100, {.topic = "orders", .count = 100});
-  change_handler(traffic, Plan::kPeakMs, "orders", "billing", plan.outage > 0 ? Handler::fails : Handler::fails_on_poison);
+  for (Number sent = 0; sent < plan.aged; sent += 100) burst(traffic, leaves + sent, 100, {.topic = "orders", .count = 100});
+  change_handler(traffic, plan.peak_ms(), "orders", "billing", plan.outage > 0 ? Handler::fails : Handler::fails_on_poison);
   change_handler(traffic, plan.end_ms(), "orders", "billing", Handler::works);
   if (plan.poison == 0) return;
-  burst(traffic, Plan::kPeakMs, plan.poison, {.topic = "orders", .kind = Kind::poison, .count = 100});
-  repeat(traffic, {Plan::kPeakMs, plan.end_ms(), 4 * kSparseMs}, {.topic = "orders", .kind = Kind::poison});
+  burst(traffic, plan.peak_ms(), plan.poison, {.topic = "orders", .kind = Kind::poison, .count = 100});
+  repeat(traffic, {plan.peak_ms(), plan.end_ms(), 4 * kSparseMs}, {.topic = "orders", .kind = Kind::poison});
 }
 
 // The bootstrap window of this flow takes about three tenths of the volume, and all of it takes more than the volume.
@@ -58,9 +58,9 @@ void trouble_volume(Traffic& traffic, const Plan& plan) {
 
 std::vector<Period> periods_of(const Plan& plan) {
   const Number end = plan.end_ms();
-  return {{2 * kSparseMs, Plan::kPeakMs, kSparseMs},
-          {Plan::kPeakMs, Plan::kPeakMs + kDenseForMs, kDenseMs},
-          {Plan::kPeakMs + kDenseForMs, end, kSparseMs},
+  return {{2 * kSparseMs, plan.peak_ms(), kSparseMs},
+          {plan.peak_ms(), plan.peak_ms() + kDenseForMs, kDenseMs},
+          {plan.peak_ms() + kDenseForMs, end, kSparseMs},
           {end, end + kDenseForMs, kDenseMs},
           {end + kDenseForMs, end + 30'000, kSparseMs}};
 }
@@ -83,7 +83,7 @@ void schedule_troubles(Traffic& traffic, const Plan& plan) {
   trouble_volume(traffic, plan);
   // Ordinary messages come between the delayed ones, which leaves gaps in each Channel.
   for (Number i = 0; i < plan.delays; i += 20)
-    burst(traffic, Plan::kPeakMs + kDenseForMs * i / plan.delays, std::min<Number>(20, plan.delays - i),
+    burst(traffic, plan.peak_ms() + kDenseForMs * i / plan.delays, std::min<Number>(20, plan.delays - i),
           {.topic = "orders", .due = plan.end_ms()});
   if (plan.abandoned > 0) traffic.set_handler("orders", "legacy", Handler::away);
   if (plan.full_topic > 0) {
@@ -91,7 +91,7 @@ void schedule_troubles(Traffic& traffic, const Plan& plan) {
     repeat(traffic, {Plan::kBeginMs, plan.end_ms(), kSparseMs}, {.topic = "exports", .bytes = Plan::kExportBytes});
   }
   if (plan.restart > 0)
-    traffic.at(Plan::kPeakMs + plan.restart_ms, [&] { traffic.restart_broker(static_cast<drills::Ending>(plan.restart - 1)); });
+    traffic.at(plan.peak_ms() + plan.restart_ms, [&] { traffic.restart_broker(static_cast<drills::Ending>(plan.restart - 1)); });
 }
 
 }  // namespace rq::sim::bystanders

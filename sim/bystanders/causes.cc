@@ -51,7 +51,7 @@ std::vector<Cause> causes_of(const Plan& plan, const Record& record) {
       {plan.may_fill_volume(), pressure, "publishes_refused", ""},
       {plan.may_fill_volume(), pressure, "disk_pressure", "",
        plan.heavy_letters == 0 ? "deferred"
-       : plan.history == 0     ? "scans"
+       : plan.history == 0     ? "redrive"
                                : ""},
       {plan.short_volume(), false, "disk_filling", ""},
       {plan.short_volume() && plan.level < 3 && (plan.delays > 0 || fails), false, "feature_level_low", ""},

@@ -66,6 +66,7 @@ std::span<const Plan::Key> Plan::keys() {
       {"history_s", &Plan::history_s},
       {"restart", &Plan::restart},
       {"restart_ms", &Plan::restart_ms},
+      {"late_peak", &Plan::late_peak},
       {"discards", &Plan::discards},
   };
   return kAll;
@@ -87,12 +88,14 @@ Plan Plan::draw(const Random& random) {
   if (plan.history > 0 && plan.delays == 0) plan.delays = draws.maybe("reminders", 3, 1, 1);
   if (plan.short_volume()) plan.segments = draws.one_of("segments", {4, 16, 100});
   if (plan.short_volume() && !plan.may_fill_volume()) plan.eviction = draws.maybe("eviction", 3, 1, 1);
+  // A short volume moves letters one at a time, so no bound holds behind an aged backlog there.
+  if (plan.short_volume() && plan.aged == 0) plan.late_peak = draws.maybe("late_peak", 4, 1, 1);
   plan.restart = draws.maybe("restart", 3, 1, 3);
   // Half of the restarts hit the peak. The others leave `doctor` more than its minute of grace.
   if (plan.restart > 0)
     plan.restart_ms = draws.one_of("at_peak", {0, 1}) == 1
                           ? draws.maybe("restart_ms", 8, 0, 300)
-                          : draws.maybe("restart_ms", 8, 4'000, plan.end_ms() - kPeakMs - 80'000);
+                          : draws.maybe("restart_ms", 8, 4'000, plan.end_ms() - plan.peak_ms() - 80'000);
   return plan;
 }
 

@@ -15,7 +15,7 @@ namespace rq::sim::bystanders {
 struct Plan : WrittenPlan<Plan> {
   static constexpr std::int64_t kBodyBytes = 200, kExportBytes = 4'000;
   static constexpr std::int64_t kAgeSeconds = 20;  // queue.message_retention_seconds, with `aged`
-  static constexpr std::int64_t kBeginMs = 10'000, kPeakMs = kBeginMs + 25'000;
+  static constexpr std::int64_t kBeginMs = 10'000;
 
   // The installation and its ordinary workload.
   std::int64_t level = 3, unsynced_finishes = 0;
@@ -34,7 +34,8 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t history = 0, history_s = 86'400;  // So many Topics get more than a short volume holds, and are consumed.
   std::int64_t restart = 0, restart_ms = 0;      // A stop (1), a kill (2) or a power loss (3), so long after the peak.
 
-  std::int64_t discards = 0;  // The person on call discards what is stuck, instead of having it delivered.
+  std::int64_t late_peak = 0;  // The other troubles wait until the volume is short.
+  std::int64_t discards = 0;   // The person on call discards what is stuck, instead of having it delivered.
 
   static std::span<const Key> keys();
   static Plan draw(const Random& random);
@@ -44,7 +45,8 @@ struct Plan : WrittenPlan<Plan> {
   bool may_fill_volume() const { return heavy_letters > 0 || (history > 0 && delays > 0 && level < 3); }
   bool long_history() const { return history > 0 && history_s > 90; }  // It outlasts the bootstrap window.
   std::int64_t volume_bytes() const { return volume_kib << 10; }
-  std::int64_t end_ms() const { return kPeakMs + (short_volume() ? 300'000 : 100'000); }
+  std::int64_t peak_ms() const { return late_peak > 0 ? end_ms() - 100'000 : 35'000; }
+  std::int64_t end_ms() const { return short_volume() ? 335'000 : 135'000; }
 
   std::int64_t limit_of(std::string_view topic) const;  // in bytes, or 0
   broker::Config config() const;

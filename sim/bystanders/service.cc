@@ -53,7 +53,7 @@ Number excused_ms(const Plan& plan, const Record& record, const Passage& passage
     return std::max<Number>(0, std::min(passage.finished, until) - std::max(passage.due, from));
   };
   return overlap(record.stopped, record.restarted) +
-         (passage.reader->channel == "billing" ? overlap(Plan::kPeakMs, Plan::kPeakMs + plan.aged / kAgedPerMs) : 0);
+         (passage.reader->channel == "billing" ? overlap(plan.peak_ms(), plan.peak_ms() + plan.aged / kAgedPerMs) : 0);
 }
 
 }  // namespace
