@@ -40,7 +40,7 @@ void trouble_billing(Traffic& traffic, const Plan& plan) {
 // The bootstrap window of this flow takes about three tenths of the volume, and all of it takes more than the volume.
 void trouble_volume(Traffic& traffic, const Plan& plan) {
   const Number flows = plan.history > 0 && plan.heavy_letters > 0 ? 2 : 1;
-  const Number bytes = plan.volume_bytes() * kSparseMs / 300'000 / flows;
+  const Number bytes = Plan::kVolumeBytes * kSparseMs / 300'000 / flows;
   for (Number i = 0; i < plan.history; ++i) {
     const std::string topic = "events" + std::to_string(i);
     traffic.set_handler(topic, "index", Handler::works);

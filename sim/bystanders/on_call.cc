@@ -49,17 +49,9 @@ void OnCall::follow(const Finding& finding) {
     discards ? discard(ctl::Action::letters_purge, finding) : change(ctl::Action::letters_redrive, finding);
   } else if (finding.code == "dead_letters_refused" && discards) {
     discard(ctl::Action::empty, finding);
-  }
-  for (auto& [name, reader] : record_.readers) {
-    const bool named = finding.code == "no_consumer" ? finding.subject == name
-                                                     : finding.detail.find("its Channel " + reader.channel) != Text::npos;
-    if (!named || reader.down_until != kNever || reader.discarded_until == kNever) continue;
-    if (discards && finding.last_resort == "rustqueuectl channel delete " + reader.topic + " " + reader.channel) {
-      change(ctl::Action::remove, finding);
-      reader.discarded_until = kNever;
-    } else {
-      traffic_.set_handler(reader.topic, reader.channel, Traffic::Handler::works);
-    }
+  } else if (discards && finding.last_resort == "rustqueuectl channel delete " + finding.topic + " " + finding.channel) {
+    change(ctl::Action::remove, finding);
+    record_.readers.at(finding.subject).discarded_until = kNever;
   }
 }
 

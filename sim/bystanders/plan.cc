@@ -27,6 +27,7 @@ constexpr AddTrouble kTroubles[] = {
     add_history,
     [](Plan& plan, const PlanDraws& draws) {
       plan.aged = draws.one_of("aged", {300, 1'000, 3'000});
+      if (plan.discards == 0) plan.aged = std::min(plan.aged, 100 * plan.rdy);  // A redrive makes them the consumer's work.
     },
     [](Plan& plan, const PlanDraws& draws) { plan.delays = draw_burst(plan, draws); },
     [](Plan& plan, const PlanDraws&) { plan.outage = 1; },
@@ -51,7 +52,6 @@ std::span<const Plan::Key> Plan::keys() {
       {"batch", &Plan::batch},
       {"deliveries", &Plan::deliveries},
       {"retry_ms", &Plan::retry_ms},
-      {"volume_kib", &Plan::volume_kib},
       {"segments", &Plan::segments},
       {"eviction", &Plan::eviction},
       {"poison", &Plan::poison},
@@ -116,8 +116,8 @@ broker::Config Plan::config() const {
   out.queue.topics_file = "topics.toml";
   if (aged > 0) out.queue.message_retention_seconds = kAgeSeconds;
   if (!short_volume()) return out;
-  out.storage.max_segment_bytes = volume_bytes() / segments;
-  out.storage.min_free_bytes = volume_bytes() / 10;
+  out.storage.max_segment_bytes = kVolumeBytes / segments;
+  out.storage.min_free_bytes = kVolumeBytes / 10;
   out.storage.max_reserve_bytes = 1 << 20;
   out.storage.protective_eviction_enabled = eviction > 0;
   return out;

@@ -16,11 +16,12 @@ struct Plan : WrittenPlan<Plan> {
   static constexpr std::int64_t kBodyBytes = 200, kExportBytes = 4'000;
   static constexpr std::int64_t kAgeSeconds = 20;  // queue.message_retention_seconds, with `aged`
   static constexpr std::int64_t kBeginMs = 10'000;
+  static constexpr std::int64_t kVolumeBytes = 12 << 20;  // of a short volume
 
   // The installation and its ordinary workload.
   std::int64_t level = 3, unsynced_finishes = 0;
   std::int64_t rdy = 32, batch = 2, deliveries = 2, retry_ms = 0;
-  std::int64_t volume_kib = 12 << 10, segments = 4, eviction = 0;  // A short volume has room for so many segments.
+  std::int64_t segments = 4, eviction = 0;  // A short volume has room for so many segments.
 
   // The troubles, which are off at 0. The first three are numbers of messages that come at once.
   std::int64_t poison = 0;                       // The handler of orders/billing always fails on these.
@@ -44,7 +45,6 @@ struct Plan : WrittenPlan<Plan> {
   // The manual warns of both: letters have no limit, and below level 3 a delay keeps all that follows it.
   bool may_fill_volume() const { return heavy_letters > 0 || (history > 0 && delays > 0 && level < 3); }
   bool long_history() const { return history > 0 && history_s > 90; }  // It outlasts the bootstrap window.
-  std::int64_t volume_bytes() const { return volume_kib << 10; }
   std::int64_t peak_ms() const { return late_peak > 0 ? end_ms() - 100'000 : 35'000; }
   std::int64_t end_ms() const { return short_volume() ? 335'000 : 135'000; }
 

@@ -22,7 +22,7 @@ class Day {
   Day(std::uint64_t seed, const Plan& plan, bool trace) : plan_(plan), world_(seed, {.trace = trace}) {
     scene_.config = plan.config();
     scene_.disk.put(*scene_.config.queue.topics_file, plan.topics_file());
-    if (plan.short_volume()) scene_.disk.capacity = plan.volume_bytes();
+    if (plan.short_volume()) scene_.disk.capacity = Plan::kVolumeBytes;
     scene_.disk.faults.latency_ns_min = 700 * kMicrosecond;  // A request to gp3 takes about a millisecond.
     scene_.disk.faults.latency_ns_max = 1'300 * kMicrosecond;
   }
@@ -75,6 +75,7 @@ class Day {
     const Number deadline = scene_.now() + (plan_.may_fill_volume() ? 900'000 : 300'000);
     do {
       for (const Finding& finding : findings) on_call_.follow(finding);
+      bring_consumers_back();
       traffic_.run_for(kRoundMs);
       findings = on_call_.doctor();
       std::erase_if(findings, [&](const Finding& finding) { return outlasts_trouble(plan_, finding); });
@@ -82,6 +83,12 @@ class Day {
     for (const Finding& finding : findings)
       object(fmt::format("no cure: doctor still reports {} of {}: {} ({})", finding.code, finding.subject, finding.detail,
                          on_call_.last_error()));
+  }
+
+  // This ends the trouble of each abandoned Channel that the person has not deleted.
+  void bring_consumers_back() {
+    for (const auto& [name, reader] : record.readers)
+      if (reader.awaits_consumer()) traffic_.set_handler(reader.topic, reader.channel, Traffic::Handler::works);
   }
 
   void await_space() {

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <optional>
 
 #include "sim/bystanders/agenda.h"
 
@@ -74,7 +75,7 @@ std::string judge_answers(const Plan& plan, const Record& record) {
     }
     const Number limit = plan.limit_of(publish.topic);
     const bool full = publish.met_limit() ? limit > 0 && stored[publish.topic] >= limit
-                                          : publish.met_pressure() && plan.may_fill_volume() && total >= plan.volume_bytes() / 3;
+                                          : publish.met_pressure() && plan.may_fill_volume() && total >= Plan::kVolumeBytes / 3;
     if (!full || publish.sent >= record.recovered)
       return fmt::format("refused: a publish to {} at {} ms got \"{}\"", publish.topic, publish.sent, publish.answer);
   }

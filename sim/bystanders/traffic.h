@@ -47,6 +47,7 @@ struct Reader {
   std::map<Number, Number> finished{};        // when it first finished each serial number
 
   std::string name() const { return topic + "/" + channel; }
+  bool awaits_consumer() const { return down_until == kNever && discarded_until != kNever; }
   Number finished_at(Number serial) const;
 };
 
