@@ -19,6 +19,11 @@ bool is_askable(const Call& call) {
   return is_token(call.method) && !call.target.empty() && std::ranges::all_of(call.target, visible);
 }
 
+void time_out(ClientCall& call) {
+  if (call.connection != nullptr) call.connection->drop();
+  call.fail(kTimedOut);
+}
+
 }  // namespace
 
 struct Client::Shared {
@@ -43,8 +48,7 @@ void Client::expire(Now now) {
     watch(call, now);
     if (call.due() > now.mono) continue;  // it moved on since
     deadlines_.disarm(call);
-    if (call.connection != nullptr) call.connection->drop();
-    call.fail(kTimedOut);
+    time_out(call);
   }
   while (idle_.earliest() <= now.mono) {
     ClientConnection& connection = *idle_.first();
@@ -155,6 +159,11 @@ void Client::cancel(CallId id) {
   if (call == nullptr) return;
   if (call->connection != nullptr) call->connection->drop();
   forget(id);
+}
+
+void Client::time_out_if_silent(CallId id, Instant since) {
+  ClientCall* call = find(id);
+  if (call != nullptr && !call->over() && call->silent_since(since)) time_out(*call);
 }
 
 void Client::forget(CallId id) {

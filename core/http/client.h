@@ -131,6 +131,8 @@ class Client {
   Slice take_part(CallId id);                 // once after each `part`; the next one is read from then on
   Slice body(CallId id);                      // gathered; once, after `end`
   void cancel(CallId id);                     // nothing more is told of it
+  // The call fails with kTimedOut now, unless it has started or moved a byte after `since`.
+  void time_out_if_silent(CallId id, Instant since);
 
   // --- all of them
   void close_all();  // cancels every call

@@ -40,7 +40,8 @@ ClientCall::ClientCall(CallId id, ClientPool& pool, Call&& call, std::size_t hea
       answer_(head_bytes_max, to_head_),
       connect_at_(now.mono + limits_.connect_ns),
       phase_at_(connect_at_),
-      all_at_(now.mono + limits_.all_ns) {
+      all_at_(now.mono + limits_.all_ns),
+      moved_at_(now.mono) {
   RQ_CHECK(call.streamed ? call.body.empty() : !call.body_bytes);
   write_head(call);
   if (!call.body.empty()) pieces_.push_back(std::move(call.body));
@@ -218,6 +219,7 @@ std::int64_t ClientCall::limit_ns(Waits waits) const {
 }
 
 void ClientCall::watch(Now now) {
+  if (moved_) moved_at_ = now.mono;
   const Waits next = waits();
   const bool moved = std::exchange(moved_, false) && next != Waits::head;
   if (next == Waits::connection || (next == waits_ && !moved)) return;

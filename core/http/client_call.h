@@ -64,6 +64,7 @@ class ClientCall final : public DeadlineNode, private BodySink {
   // --- its limits
   void watch(Now now);  // at the end of each turn in which something happened
   Instant due() const { return over_ ? Instant::never() : std::min(phase_at_, all_at_); }
+  bool silent_since(Instant since) const { return !moved_ && moved_at_ <= since; }
 
  private:
   enum class Waits : std::uint8_t { connection, taking, owner, head, body };
@@ -101,7 +102,7 @@ class ClientCall final : public DeadlineNode, private BodySink {
 
   Waits waits_ = Waits::connection;
   bool moved_ = false;  // bytes went either way in this turn
-  Instant connect_at_, phase_at_, all_at_;
+  Instant connect_at_, phase_at_, all_at_, moved_at_;
 };
 
 }  // namespace rq::http
