@@ -1,0 +1,39 @@
+// GET /v1/proxy: what a proxy knows of discovery and DNS, and which Brokers it avoids.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <tl/expected.hpp>
+#include <vector>
+
+#include "core/base/bytes.h"
+
+namespace rq::wire {
+
+inline constexpr std::string_view kProxyStatusPath = "/v1/proxy";
+
+struct AvoidedBroker {
+  std::uint64_t node_id = 0;
+  std::string name;     // that it broadcasts
+  std::string address;  // that the proxy connects to: its name or its Pod's IP address
+  std::uint16_t http_port = 0;
+  std::string reason;              // "stalled", "unreachable", "timed_out", "slow", or "refused" for a pause of seconds
+  std::string detail;              // for people
+  std::uint64_t seconds_left = 0;  // of its pause; 0: until the reason ends
+  bool operator==(const AvoidedBroker&) const = default;
+};
+
+struct ProxyStatus {
+  std::uint64_t brokers = 0;  // that take publishes and are not unreachable
+  bool discovery_stale = false;
+  std::uint64_t discovery_age_seconds = 0;  // since the latest list, or since the start
+  std::vector<std::string> unresolved;      // the Brokers' names whose latest lookup failed
+  std::vector<AvoidedBroker> avoided;
+  bool operator==(const ProxyStatus&) const = default;
+};
+
+std::string proxy_status_json(const ProxyStatus& status);
+tl::expected<ProxyStatus, std::string> read_proxy_status(ConstBuf json);
+
+}  // namespace rq::wire
