@@ -124,7 +124,7 @@ void Server::render() {
 void Server::take_accepted(io::Listener& listener) {
   Shared& s = *shared_;
   for (const io::StreamId stream : listener.take_accepted()) {
-    const bool full = slots_.size() - s.reserved >= s.limits.connections_max;
+    const bool full = slots_.size() - s.reserved - s.leaving >= s.limits.connections_max;
     const bool over = !s.closing && full && !make_room();
     if (over) note_limit(stream);
     if (s.closing || (over && s.limits.reserved_max == 0)) {
@@ -144,7 +144,7 @@ bool Server::make_room() {
     if (connection.between_requests() && (idle == nullptr || connection.deadline() < idle->deadline())) idle = &connection;
   });
   if (idle == nullptr) return false;
-  idle->close();
+  idle->give_way();
   return true;
 }
 
@@ -155,11 +155,11 @@ void Server::make_reserved_room() {
   Connection* oldest = nullptr;
   std::uint64_t open = 0;
   slots_.for_each([&](Connection& connection) {
-    if (!connection.reserved() || connection.closed()) return;
+    if (!connection.reserved() || connection.closed() || connection.leaving()) return;
     ++open;
     if (oldest == nullptr || rank(connection) < rank(*oldest)) oldest = &connection;
   });
-  if (open >= shared_->limits.reserved_max) oldest->close();
+  if (open >= shared_->limits.reserved_max) oldest->give_way();
 }
 
 void Server::note_limit(io::StreamId stream) {
@@ -275,7 +275,7 @@ std::string_view Server::date() const { return shared_->date; }
 
 void Server::check_invariants() const {
   const Shared& s = *shared_;
-  RQ_CHECK(s.held <= slots_.size());
+  RQ_CHECK(s.held <= slots_.size() && s.reserved + s.leaving <= slots_.size());
   RQ_CHECK(slots_.size() > 0 || s.output_bytes == 0);
   s.deadlines.check_invariants();
 }

@@ -16,6 +16,8 @@
 //  I1 At most connections_max connections. One more takes the place of the one that has been idle longest between two requests,
 //     so that clients which keep connections lock no health check out. Without any it is closed at once, or is one
 //     of reserved_max more: those serve one request, which the owner may refuse, and the oldest gives way to a new one.
+//     Whoever gives way may have a request on its way. Unless it has been idle for long, it gets 503 E_CONNECTION_LIMIT as the
+//     response to that, and so knows that the request was not read.
 //  I2 A connection has one request at a time, and one deadline in every phase but where it waits for the owner. An idle one costs
 //     one node in a lane of deadlines and no work per turn.
 //  I3 Requests are told in the order in which their bytes came, and nothing is read while an event is with the owner: what

@@ -18,7 +18,8 @@ Server::Connection::Connection(Shared& shared, std::uint32_t slot, io::StreamId 
 }
 
 Server::Connection::~Connection() {
-  if (reserved_) --shared_.reserved;
+  if (leaving_) --shared_.leaving;
+  if (reserved_ && !leaving_) --shared_.reserved;
   if (armed()) shared_.deadlines.disarm(*this);
 }
 
@@ -110,7 +111,8 @@ std::optional<Arrived> Server::Connection::expired() {
     case Phase::head:
       // A client that began a request is told; one that is merely idle is not.
       if (parser_.started()) return bad_head(408);
-      [[fallthrough]];
+      reserved_ ? give_way() : close();
+      return take_gone();
     case Phase::giving:
     case Phase::writing:
     case Phase::linger:
@@ -271,6 +273,25 @@ void Server::Connection::stop() {
   const bool idle = phase_ == Phase::head && !parser_.started() && input_.empty();
   if (idle && (owes_farewell_ || (!served_ && shared_.farewell.close))) return respond(shared_.farewell);
   if (idle || phase_ == Phase::linger) close();
+}
+
+void Server::Connection::give_way() {
+  RQ_CHECK(!leaving_);
+  leaving_ = true;
+  ++shared_.leaving;
+  if (reserved_) --shared_.reserved;
+  const bool long_idle = between_requests() && deadline() - shared_.now.mono <= kIdleTimeoutNs - kLongIdleNs;
+  if (phase_ == Phase::head && !long_idle && !handshake_.in_flight) {
+    Response refusal = error_response(503, "E_CONNECTION_LIMIT", "too many connections");
+    refusal.headers.add("Retry-After", "1");
+    refusal.close = true;
+    respond(std::move(refusal));
+  }
+  if (phase_ == Phase::writing) {
+    write_until_ = shared_.now.mono + kLingerNs;
+    return arm(kLingerNs);
+  }
+  if (phase_ != Phase::linger || shared_.leaving > kLeavingMax) close();
 }
 
 void Server::Connection::cut() {

@@ -46,6 +46,7 @@ struct Server::Shared {
   std::uint64_t output_bytes = 0, rendered_bytes = 0;
   std::size_t held = 0;
   std::size_t reserved = 0;     // connections, closed ones that still have a slot included
+  std::size_t leaving = 0;      // connections that have given way, and count against neither limit
   std::uint64_t accepted = 0;   // connections so far
   std::uint32_t exchanges = 0;  // so far; their numbers begin again after 2^32
   bool closing = false;         // answers end their connections
@@ -64,6 +65,8 @@ class Server::Connection final : public DeadlineNode {
   // An answer has kWriteTimeoutNs and the time that it takes at this rate, so that reading a byte now and then keeps none.
   static constexpr std::int64_t kWriteBytesPerSecondMin = 64 * 1024;
   static constexpr std::int64_t kLingerNs = 1 * kSecond;
+  static constexpr std::size_t kLeavingMax = 256;            // Further ones close as soon as their answer is written.
+  static constexpr std::int64_t kLongIdleNs = 30 * kSecond;  // The proxy keeps no connection for so long.
   static constexpr std::size_t kHeadBytesMax = 64 * 1024;
   static constexpr std::uint64_t kDiscardBytesMax = 256 * 1024;
 
@@ -79,14 +82,16 @@ class Server::Connection final : public DeadlineNode {
   std::optional<Arrived> resumed();  // of a held one
   void rest() { dirty_ = false; }    // work() and what followed from it are over
 
-  bool render();  // goes on with the text of its answer, as far as this turn allows. False: there is more to make
-  void stop();    // closes at once when idle, else behind the answer
+  bool render();    // goes on with the text of its answer, as far as this turn allows. False: there is more to make
+  void stop();      // closes at once when idle, else behind the answer
+  void give_way();  // to a new connection
   void promise_farewell() { owes_farewell_ = true; }
   void close();
   std::uint32_t slot() const { return slot_; }
   io::StreamId stream() const { return stream_; }
   std::uint64_t number() const { return number_; }  // in the order of accepting
   bool reserved() const { return reserved_; }
+  bool leaving() const { return leaving_; }
   bool has_tls() const { return tls_; }
   bool closed() const { return phase_ == Phase::closed; }
   bool serving() const { return phase_ == Phase::held || phase_ == Phase::whole || phase_ == Phase::writing; }
@@ -180,6 +185,7 @@ class Server::Connection final : public DeadlineNode {
   bool served_ = false;  // at least one request was answered here
   bool close_after_ = false;
   bool owes_farewell_ = false;
+  bool leaving_ = false;
   bool peer_done_ = false;  // no more input comes
   bool lost_ = false;       // reading or writing failed
   bool write_done_ = false;

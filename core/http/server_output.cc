@@ -225,7 +225,7 @@ void Server::Connection::written() {
     phase_ = Phase::head;
     return arm(kIdleTimeoutNs);
   }
-  if (!rest || peer_done_) return close();
+  if (!rest || peer_done_ || (leaving_ && shared_.leaving > kLeavingMax)) return close();
   // Bytes that nobody reads would turn the close into a reset, which may overtake the answer.
   RQ_SOMETIMES(true, "http.lingering_close");
   phase_ = Phase::linger;

@@ -232,5 +232,32 @@ TEST(HttpServer, AnotherProtocolTakesTheStreamOverWithWhatCameBehindTheHead) {
   EXPECT_EQ(w.server().connections(), 0u);
 }
 
+TEST(HttpServer, WhoGivesWayLearnsThatItsNextRequestWasNotReadUnlessItWasIdleForLong) {
+  for (const std::int64_t idle_seconds : {1, 31}) {
+    ServerWorld w(simple, {.connections_max = 1});
+    sim::Link& kept = w.connect();
+    w.send(kept, get("/"));
+    w.run_for(idle_seconds * kSecond);
+    EXPECT_TRUE(w.talk(get("/a", kClose)).ends_with("/a"));
+    ASSERT_TRUE(w.run_until([&] { return kept.ended(); }));
+    EXPECT_EQ(count(kept.inbox, "E_CONNECTION_LIMIT"), idle_seconds == 1 ? 1u : 0u);
+    EXPECT_TRUE(w.run_until([&] { return w.server().connections() == 0; }));
+  }
+}
+
+TEST(HttpServer, EveryConnectionOfABurstBeyondTheReserveIsServedOrRefused) {
+  ServerWorld w(simple, {.connections_max = 2, .reserved_max = 2});
+  std::vector<sim::Link*> links;
+  for (int i = 0; i < 20; ++i) links.push_back(&w.connect());
+  for (sim::Link* link : links)
+    if (!link->ended()) w.send(*link, post("/p", "x", kClose));
+  ASSERT_TRUE(w.run_until([&] { return w.server().connections() == 0; }));
+  w.run_for(kSecond);
+  std::size_t refused = 0;
+  for (const sim::Link* link : links) refused += count(link->inbox, "E_CONNECTION_LIMIT");
+  EXPECT_GT(refused, 0u);
+  EXPECT_EQ(refused + w.count(What::request), links.size());
+}
+
 }  // namespace
 }  // namespace rq::http::test
