@@ -173,6 +173,7 @@ void Broker::expire(Now now) {
   m.now = now;
   if (m.phase == Impl::Phase::ended) return;
   m.feeds.begin_turn(now);
+  if (!starting()) m.vitals.expire(now);
   m.sessions.expire(now);
   m.feeds.expire(now);
   m.api.expire(now);
@@ -211,6 +212,7 @@ Instant Broker::next_deadline() const {
   earliest = std::min(earliest, m.statsd.next_deadline());
   earliest = std::min(earliest, m.feeds.next_deadline());
   earliest = std::min(earliest, m.guard.next_deadline());
+  earliest = std::min(earliest, m.vitals.next_deadline());
   earliest = std::min(earliest, m.tokens.next_deadline());
   earliest = std::min(earliest, m.topics_file.next_deadline());
   earliest = std::min(earliest, m.listener.next_deadline());

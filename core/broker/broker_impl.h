@@ -18,6 +18,7 @@
 #include "core/broker/session_table.h"
 #include "core/broker/statsd_pusher.h"
 #include "core/broker/topics_file.h"
+#include "core/broker/vitals_watch.h"
 #include "core/io/listener.h"
 #include "core/migration/migration.h"
 
@@ -41,7 +42,10 @@ struct Broker::Impl {
       : host(host_),
         config(std::move(config_)),
         node_budget(config.limits.node_publish_inflight_bytes),
-        engine(host, engine_options(config, process, host.clock.wall())),
+        disk(host.disk, turn),
+        engine_host{host.clock, host.waker, disk, host.net, host.offload, host.log, host.random, host.chaos},
+        engine(engine_host, engine_options(config, process, host.clock.wall())),
+        vitals(host.log, disk, engine),
         topics_file(host, config.queue.topics_file, process.topics_parser, engine, config.queue.max_topics,
                     config.storage.feature_level),
         guard(host, config.storage),
@@ -54,8 +58,8 @@ struct Broker::Impl {
         env{host, turn, config, engine, pool, node_budget, counters, gates, auth, dirty, identify_limits(config)},
         sessions(env),
         feeds(host, config, engine, pool, counters, gates, auth),
-        api({host, config, engine, node_budget, counters, gates, guard, topics_file, tokens, lookups, owners, sessions, feeds,
-             broker, host.clock.wall().ns / kSecond}),
+        api({host, config, engine, node_budget, counters, gates, guard, vitals, topics_file, tokens, lookups, owners, sessions,
+             feeds, broker, host.clock.wall().ns / kSecond}),
         write_back(process.write_back) {}
 
   // --- life
@@ -88,7 +92,10 @@ struct Broker::Impl {
   Gates gates;
   BrokerCounters counters;
   ByteBudget node_budget;
+  WatchedDisk disk;
+  io::Host engine_host;  // with that disk
   queue::Engine engine;
+  VitalsWatch vitals;
   TopicsFile topics_file;
   std::optional<migration::Migration> from_nsqd;  // with storage.nsqd_data_path
   DiskGuard guard;

@@ -181,6 +181,7 @@ bool Broker::Impl::step(Now at) {
         begin_stop(at);
       } else if (guard.known() && tokens.known() && !statsd.starting() && !writing_back.in_flight) {
         phase = Phase::serving;
+        vitals.expire(at);
         listener.enable();
         lookups.begin(config.network.advertised_tcp_port, config.network.advertised_http_port);
         owners.begin();

@@ -74,7 +74,8 @@ std::string drain_json(const NodeView& node, const std::vector<queue::TopicStats
       .depth = sums.depth,
       .in_flight = sums.in_flight,
       .publish_inflight_bytes = publish_bytes,
-      .delivery_inflight_bytes = delivery_bytes};
+      .delivery_inflight_bytes = delivery_bytes,
+      .stalled_seconds = node.vitals.stalled_seconds};
   if (state.draining) state.holding = holding_of(topics);
   for (const queue::TopicStats& topic : topics)
     for (const queue::ChannelStats& channel : topic.channels)

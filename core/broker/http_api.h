@@ -30,6 +30,7 @@
 #include "core/broker/stats_view.h"
 #include "core/broker/token_classes.h"
 #include "core/broker/topics_file.h"
+#include "core/broker/vitals_watch.h"
 #include "core/broker/waiter.h"
 #include "core/http/server.h"
 
@@ -44,6 +45,7 @@ struct HttpApiEnv {
   BrokerCounters& counters;
   const Gates& gates;
   const DiskGuard& guard;
+  VitalsWatch& vitals;
   const TopicsFile& topics_file;
   TokenClasses& tokens;
   LookupRegistration& lookups;
@@ -151,7 +153,7 @@ class HttpApi {
   void act_stats(Exchange& exchange);
   void act_registry(Exchange& exchange);
   void answer_native(Exchange& exchange, std::vector<queue::TopicStats> topics, std::uint64_t bytes);
-  http::Response native_head(Route route) const;
+  http::Response native_head(Route route, std::uint64_t revision) const;
   StatsView stats_view(const Exchange& exchange, std::vector<queue::TopicStats> topics) const;
   std::unique_ptr<http::Rendering> metrics(std::vector<queue::TopicStats> topics) const;
   http::Response health() const;

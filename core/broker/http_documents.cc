@@ -15,6 +15,7 @@
 #include "core/broker/native_topics.h"
 #include "core/broker/observe_json.h"
 #include "core/nsq/identify.h"
+#include "core/wire/registry.h"
 
 namespace rq::broker {
 namespace {
@@ -65,7 +66,8 @@ NodeView HttpApi::node() const {
   node.topics_crc32c = env_.topics_file.crc32c();
   node.topics_doubt = env_.topics_file.doubt();
   node.topics_error = env_.topics_file.error();
-  node.discovery_unreachable = env_.owners.unanswered();
+  node.discovery_unreachable = env_.owners.unanswered() || env_.vitals.unpolled();
+  node.vitals = env_.vitals.vitals();
   node.tcp_connections = env_.sessions.size();
   node.websocket_connections = env_.feeds.connections();
   node.publish_bytes_in_flight = env_.node_budget.used_by_publishes();
@@ -92,7 +94,8 @@ void HttpApi::act_stats(Exchange& exchange) {
 void HttpApi::act_registry(Exchange& exchange) {
   const Route route = exchange.routed->route;
   const bool head = route == Route::registry_head || route == Route::observe_head;
-  if (head && env_.engine.fault() != nullptr) return respond(exchange, native_head(route));
+  if (route == Route::registry_head) env_.vitals.on_poll(server_.request(exchange.id).header(wire::kDiscoveryHeader));
+  if (head && env_.engine.fault() != nullptr) return respond(exchange, native_head(route, env_.engine.registry_revision()));
   if (refuse_after_fault(exchange)) return;
   // Diagnoses need the deferred counts and the waiting times, which a summary lacks. The revision of this document may therefore
   // trail its Topics for a moment, which costs its reader one more poll.
@@ -109,6 +112,7 @@ void HttpApi::on_done(queue::StatsDone& done) {
   const std::uint64_t bytes = memory_of(done.topics);
   if (route == Route::registry)
     return respond(*exchange, registry_json(node(), done.revision, std::move(done.topics)), http::kJson, bytes);
+  if (route == Route::registry_head || route == Route::observe_head) return respond(*exchange, native_head(route, done.revision));
   if (token_class(route) != TokenClass::none) return answer_native(*exchange, std::move(done.topics), bytes);
   if (server_.output_bytes() > kOutputBytesMax) return respond(*exchange, too_many_unread());  // many may have asked at once
   if (route == Route::native_stats)
@@ -127,24 +131,18 @@ void HttpApi::on_done(queue::StatsDone& done) {
 }
 
 void HttpApi::answer_native(Exchange& exchange, std::vector<queue::TopicStats> topics, std::uint64_t bytes) {
-  const Route route = exchange.routed->route;
-  switch (route) {
-    case Route::observe:
-      return respond(exchange, observe_json(node(), now_.wall, std::move(topics)), http::kJson, bytes);
-    case Route::registry_head:
-    case Route::observe_head:
-      return respond(exchange, native_head(route));
-    default: {
-      std::vector<ClientRow> clients;
-      if (!env_.gates.delivering()) env_.sessions.for_each([&](const Session& session) { clients.push_back(session.row()); });
-      return respond(exchange, http::json_response(drain_json(node(), topics, clients)));
-    }
-  }
+  if (exchange.routed->route == Route::observe)
+    return respond(exchange, observe_json(node(), now_.wall, std::move(topics)), http::kJson, bytes);
+  std::vector<ClientRow> clients;
+  if (!env_.gates.delivering()) env_.sessions.for_each([&](const Session& session) { clients.push_back(session.row()); });
+  return respond(exchange, http::json_response(drain_json(node(), topics, clients)));
 }
 
-http::Response HttpApi::native_head(Route route) const {
-  if (route == Route::registry_head) return http::json_response(registry_head_json(node()));
-  return http::json_response(observe_head_json(node(), now_.wall, env_.engine.backlog_totals(now_)));
+http::Response HttpApi::native_head(Route route, std::uint64_t revision) const {
+  if (route == Route::observe_head)
+    return http::json_response(observe_head_json(node(), now_.wall, env_.engine.backlog_totals(now_)));
+  const auto left = env_.gates.accepting() ? std::nullopt : env_.engine.backlog_totals(now_);
+  return http::json_response(registry_head_json(node(), revision, left && left->stored == 0));
 }
 
 // --- what the documents are made from
@@ -189,6 +187,7 @@ std::unique_ptr<http::Rendering> HttpApi::metrics(std::vector<queue::TopicStats>
   input.extension_ended = env_.engine.extension_ended();
   input.topics_file_doubtful = !figures.topics_doubt.empty();
   input.topics_file_invalid = !figures.topics_error.empty();
+  input.vitals = figures.vitals;
   input.counters = env_.counters;
   input.engine = env_.engine.metrics();
   input.topics = std::move(topics);
@@ -203,6 +202,8 @@ http::Response HttpApi::health() const {
   std::string_view reason;
   if (opening) {
     reason = "recovering";
+  } else if (env_.vitals.unhealthy()) {
+    reason = "storage_stalled";  // It comes first, because no drain and no pressure ends while the disk hangs.
   } else if (!env_.gates.accepting()) {
     reason = "draining";
   } else if (env_.gates.disk_pressure) {
@@ -217,11 +218,18 @@ http::Response HttpApi::health() const {
   std::string body;
   JsonWriter json(body);
   json.begin_object();
+  const bool stalled = env_.vitals.stalled();
   if (reason.empty()) {
-    json.key("status").value("ready").key("node_id").value(env_.config.node.id).key("storage").value("healthy");
+    json.key("status")
+        .value("ready")
+        .key("node_id")
+        .value(env_.config.node.id)
+        .key("storage")
+        .value(stalled ? "stalled" : "healthy");
     json.key("mode").value("share-nothing").key("data_format").value(storage::kDataFormat);
   } else {
     json.key("status").value("not_ready").key("reason").value(reason).key("node_id").value(env_.config.node.id);
+    if (stalled) json.key("storage").value("stalled");
     if (opening) {
       json.key("recovered_topics").value(engine.recovered_topics());
       json.key("recoverable_topics").value(engine.recoverable_topics());
@@ -251,6 +259,7 @@ http::Response HttpApi::info() const {
   json.key("max_deflate_level").value(config.network.max_deflate_level);
   json.key("node_id").value(config.node.id).key("data_format").value(storage::kDataFormat).key("mode").value("share-nothing");
   put_lookups(json, env_.lookups);
+  if (env_.vitals.stalled()) json.key("stalled_ms").value(env_.vitals.waited_ns() / kMillisecond);
   if (!config.node.discovery_urls.empty()) json.key("follows_owners").value(true);
   if (const auto known = env_.owners.known_until())
     json.key("owners_age_ms").value((env_.host.clock.now() - *known) / kMillisecond + 1);

@@ -98,6 +98,18 @@ void put_runtime(MetricsText& out, const MetricsInput& input) {
   out.counter("rustqueue_protective_evicted_messages_total", "Messages in them.", engine.protective_evicted_messages);
 }
 
+void put_vitals(MetricsText& out, const wire::Vitals& vitals) {
+  out.gauge("rustqueue_storage_stalled", "1 from 3 s without progress of the disk until 10 s after.",
+            vitals.stalled_seconds ? 1 : 0);
+  out.gauge("rustqueue_storage_wait_seconds", "For how long the disk has made no progress.", vitals.disk_wait_seconds);
+  out.seconds("rustqueue_storage_recent_sync_seconds", "Median of the latest small syncs; 0 if there were too few.",
+              vitals.recent_sync_us);
+  out.gauge("rustqueue_returned_empty", "1 for an hour after a start without the data that discovery knew.",
+            vitals.returned_empty ? 1 : 0);
+  out.gauge("rustqueue_timestamps_ahead_seconds", "How far the newest timestamp is in the future, from a minute on.",
+            vitals.ahead_seconds);
+}
+
 void put_level_3(MetricsText& out, const queue::EngineMetrics& engine) {
   const storage::JournalMetrics& journal = engine.journal;
   out.gauge("rustqueue_journal_size_bytes", "Size of the journal's ring; 0 below feature level 3.", journal.size_bytes);
@@ -161,6 +173,7 @@ class Metrics final : public http::Rendering {
     if (series_) return series_->step(out_);
     put_histograms(out_, input_.engine);
     put_runtime(out_, input_);
+    put_vitals(out_, input_.vitals);
     put_level_3(out_, input_.engine);
     put_aggregates(out_, input_);
     put_backlog_metrics(out_, input_.topics, input_.disk.total);

@@ -14,6 +14,7 @@
 #include "core/http/rendering.h"
 #include "core/io/ports.h"
 #include "core/queue/api/engine.h"
+#include "core/wire/broker_status.h"
 
 namespace rq::broker {
 
@@ -28,6 +29,7 @@ struct MetricsInput {
   std::optional<WallTime> certificate_expiry;  // its family is left out without one: 0 would have run out long ago
   bool detailed = false;
   std::uint64_t max_detailed_series = 0;
+  wire::Vitals vitals;
   BrokerCounters counters;
   queue::EngineMetrics engine;
   std::vector<queue::TopicStats> topics;  // by name

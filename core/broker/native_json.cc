@@ -31,14 +31,22 @@ wire::BrokerCapabilities capabilities_of(const storage::BrokerImage& identity) {
           {storage::kDataFormat, identity.active_writer_level, identity.minimum_reader_level, identity.generation}};
 }
 
-wire::RegistryHead head_of(const NodeView& node, std::uint64_t revision, bool consume_ready) {
+// A new directory has the revision 1, and every start raises it.
+bool has_new_data(const queue::Engine& engine) {
+  return engine.identity().registry_revision == 2 && engine.recovered_topics() == 0;
+}
+
+wire::RegistryHead head_of(const NodeView& node, std::uint64_t revision, bool consume_ready, bool drained) {
   return {.format = storage::kDataFormat,
           .revision = revision,
           .node_id = node.config.node.id,
           .ready = consume_ready,
           .publish_ready = publish_ready(node),
           .consume_ready = consume_ready,
-          .start_id = hex16(node.engine.start_id())};
+          .start_id = hex16(node.engine.start_id()),
+          .stalled = node.vitals.stalled_seconds.has_value(),
+          .new_data = has_new_data(node.engine),
+          .drained = drained};
 }
 
 class Registry final : public StatsWalk {
@@ -50,7 +58,8 @@ class Registry final : public StatsWalk {
   void begin() override {
     const Config& config = node_.config;
     const QueueTotals sums = totals_of(view_.topics);
-    registry_ = {.head = head_of(node_, revision_, head_consume_ready(node_) && (node_.gates.accepting() || sums.any())),
+    const bool drained = !node_.gates.accepting() && !sums.any();
+    registry_ = {.head = head_of(node_, revision_, head_consume_ready(node_) && !drained, drained),
                  .broadcast_address = config.node.broadcast_address,
                  .tcp_port = static_cast<std::uint16_t>(config.network.advertised_tcp_port),
                  .http_port = static_cast<std::uint16_t>(config.network.advertised_http_port),
@@ -109,8 +118,8 @@ std::string capabilities_json(const NodeView& node, bool previous_token_in_use) 
   return wire::json_of(capabilities);
 }
 
-std::string registry_head_json(const NodeView& node) {
-  return wire::json_of(head_of(node, node.engine.registry_revision(), head_consume_ready(node)));
+std::string registry_head_json(const NodeView& node, std::uint64_t revision, bool drained) {
+  return wire::json_of(head_of(node, revision, head_consume_ready(node), drained));
 }
 
 std::unique_ptr<http::Rendering> registry_json(const NodeView& node, std::uint64_t revision,

@@ -21,7 +21,7 @@ std::string capabilities_json(const NodeView& node, bool previous_token_in_use);
 bool publish_ready(const NodeView& node);
 bool head_consume_ready(const NodeView& node);
 
-std::string registry_head_json(const NodeView& node);
+std::string registry_head_json(const NodeView& node, std::uint64_t revision, bool drained);
 // `revision` is the one that `topics` were read at. The Broker may be further by the time the text is made.
 std::unique_ptr<http::Rendering> registry_json(const NodeView& node, std::uint64_t revision,
                                                std::vector<queue::TopicStats> topics);

@@ -10,6 +10,7 @@
 #include "core/broker/counters.h"
 #include "core/io/ports.h"
 #include "core/queue/api/engine.h"
+#include "core/wire/broker_status.h"
 
 namespace rq::broker {
 
@@ -23,6 +24,7 @@ struct NodeView {
   std::optional<std::int64_t> topics_crc32c{};
   std::string_view topics_error{}, topics_doubt{};
   bool discovery_unreachable = false;
+  wire::Vitals vitals{};
 };
 
 }  // namespace rq::broker

@@ -142,6 +142,7 @@ void put_head(JsonWriter& json, const NodeView& node, WallTime now) {
   if (engine.declared_over_limit > 0) json.key("declared_over_limit").value(engine.declared_over_limit);
   if (engine.declared_lost > 0) json.key("declared_lost").value(engine.declared_lost);
   if (engine.evicted_at_ms > 0) json.key("evicted_at_ms").value(engine.evicted_at_ms);
+  wire::put_fields(json, node.vitals);
   put_level_3_remedies(json, node);
   put_node(json, node);
   put_readiness(json, node);

@@ -58,6 +58,7 @@ void Engine::follow_owners(const OwnersAnswer& answer, Now now) {
   if (impl_->shared.serving()) impl_->other_owners.apply(answer, now);
 }
 
+void Engine::set_disk_hung(bool hung) { impl_->statistics.set_disk_hung(hung); }
 void Engine::set_disk_short(bool is_short) { impl_->shared.window.set_disk_short(is_short); }
 bool Engine::extension_ended() const {
   return impl_->shared.window.extension_ended({impl_->host.clock.now(), impl_->host.clock.wall()});

@@ -42,6 +42,17 @@ std::optional<wire::BacklogTotals> Engine::backlog_totals(Now now) {
   return totals;
 }
 
+Engine::Stamped Engine::stamped_after(WallTime time) const {
+  Stamped out{.latest = time};
+  for (const auto& [name, topic] : impl_->topics) {
+    if (!topic->live() || topic->disk() == nullptr) continue;
+    const WallTime latest{topic->disk()->last_timestamp_ns()};
+    if (latest > time) ++out.topics;
+    if (latest > out.latest) out = {out.topics, name, latest};
+  }
+  return out;
+}
+
 ConsumerProgress Engine::progress_of(ConsumerId id) const {
   const Consumer* consumer = impl_->shared.consumers.find(id);
   if (consumer == nullptr) return {};

@@ -61,6 +61,7 @@ std::optional<Drain> read_drain(std::string_view json) {
                        item.remote_address.value_or(""));
   });
   out.in_flight = static_cast<std::int64_t>(state->in_flight);
+  out.stalled_seconds = state->stalled_seconds;
   return out;
 }
 
@@ -81,6 +82,7 @@ Readiness read_readiness(std::string_view json) {
   if (reason == "disk_pressure")
     return {"disk pressure: its volume is above spec.diskHighWatermarkPercent, or has less than spec.minFreeBytes free", true};
   if (reason == "recovering") return {fmt::format("it has recovered {} of {} Topics", recovered, recoverable)};
+  if (reason == "storage_stalled") return {"its disk does not answer"};
   if (reason == "draining") return {"it is drained"};
   if (reason == "storage_fault") return {"its storage failed; its log has the error"};
   return {reason.substr(0, 100)};
@@ -128,6 +130,7 @@ std::optional<Health> read_health(ConstBuf json) {
   document.add("evicted_at_ms", out.evicted_at_ms, JsonObject::Need::optional);
   document.add("tail", out.tail, JsonObject::Need::optional);
   document.add("start_id", out.start_id, JsonObject::Need::optional);
+  add_members(document, out.vitals);
   if (read_json(json, document)) return std::nullopt;
   return out;
 }

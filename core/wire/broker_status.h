@@ -58,6 +58,7 @@ struct DrainState {
   std::uint64_t stored_messages = 0, depth = 0, in_flight = 0, publish_inflight_bytes = 0, delivery_inflight_bytes = 0;
   std::optional<std::vector<Holding>> holding{}, in_flight_at{};  // the largest, while it drains and while it is frozen
   std::optional<std::int64_t> last_due_at_ms{};                   // of all deferred messages, while it drains
+  std::optional<std::uint64_t> stalled_seconds{};                 // as in Vitals
 };
 
 // A drain's state in words.
@@ -68,6 +69,7 @@ struct Drain {
   std::string holders{};                        // for people: clients that have messages in flight
   std::int64_t in_flight = 0;
   bool unattended = false;  // Some of the messages stay until a person acts, because nobody consumes them.
+  std::optional<std::uint64_t> stalled_seconds{};
 };
 std::optional<Drain> read_drain(std::string_view json);
 std::string drain_body(bool enabled, bool freeze_deliveries);  // of POST /v1/drain
@@ -85,6 +87,17 @@ struct Volume {
   std::uint64_t total_bytes = 0, available_bytes = 0;
   std::uint64_t high_watermark_percent = 100, low_watermark_percent = 100, min_free_bytes = 0;
   std::string id{};  // Brokers on one file system report the same one. It is empty if it is unknown.
+};
+
+// The faults of a Broker that make no call fail.
+struct Vitals {
+  std::optional<std::uint64_t> stalled_seconds{};  // for how long it has been stalled: its disk hangs, or did a moment ago
+  std::uint64_t disk_wait_seconds = 0;             // for how long its disk has made no progress
+  std::uint64_t recent_sync_us = 0;                // the median of its latest small syncs; 0 if there were too few
+  bool returned_empty = false;                     // Discovery knew it with data that this start did not find.
+  // The Topics whose newest timestamp is in the future, and the one that is furthest ahead.
+  std::uint64_t topics_ahead = 0, ahead_seconds = 0;
+  std::string ahead_topic{};
 };
 
 // The part of GET /v1/observe/head that tells whether the Broker serves.
@@ -106,6 +119,7 @@ struct Health {
   std::string dead_letter_suffix = ".DLQ";
   std::string tail{};      // its newest message id, up to which an empty removes; empty from a Broker that predates it
   std::string start_id{};  // counters and revisions compare only within one start; likewise
+  Vitals vitals{};
 };
 std::optional<Health> read_health(ConstBuf json);
 

@@ -18,6 +18,7 @@ struct Listed {
   std::string address, pod_ip;
   std::uint16_t tcp_port = 0, http_port = 0;
   std::uint64_t node_id = 0;
+  bool stalled = false;
 };
 
 void add_members(JsonObject& object, Listed& out) {
@@ -26,6 +27,7 @@ void add_members(JsonObject& object, Listed& out) {
   object.add("tcp_port", out.tcp_port);
   object.add("http_port", out.http_port);
   object.add("node_id", out.node_id, kOptional);
+  object.add("stalled", out.stalled, kOptional);
 }
 
 }  // namespace
@@ -66,11 +68,15 @@ tl::expected<Producers, std::string> read_producers(ConstBuf json) {
   for (const Listed& one : listed) {
     // DNS may return a restarted Pod's old address for another 30 s, which is longer than a step of a rollout.
     const std::string& address = is_ipv4(one.pod_ip) || is_ipv6(one.pod_ip) ? one.pod_ip : one.address;
-    if (one.tcp_port != 0 && one.http_port != 0 && is_host_port(join_host_port(address, 1)))
-      all.push_back({address, one.tcp_port, one.http_port, one.node_id});
+    if (one.tcp_port == 0 || one.http_port == 0 || !is_host_port(join_host_port(address, 1))) continue;
+    all.push_back({address, one.tcp_port, one.http_port, one.node_id});
+    if (address != one.address) producers.names[address] = one.address;
+    if (one.stalled) producers.stalled.push_back(all.back());
   }
-  std::sort(all.begin(), all.end(), precedes);
-  all.erase(std::unique(all.begin(), all.end()), all.end());
+  for (std::vector<Producer>* list : {&all, &producers.stalled}) {
+    std::sort(list->begin(), list->end(), precedes);
+    list->erase(std::unique(list->begin(), list->end()), list->end());
+  }
   return producers;
 }
 

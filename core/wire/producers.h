@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <tl/expected.hpp>
 #include <vector>
@@ -27,9 +28,11 @@ bool precedes(const Producer& a, const Producer& b);
 std::string open_producer_json(const Producer& producer);
 
 struct Producers {
-  std::uint64_t revision = 0;  // of all that discovery says about Brokers: equal on replicas that know the same
-  std::vector<Producer> list;  // in the order of precedes(), none twice
-  std::uint64_t expected = 0;  // how many Brokers there should be; 0: unknown
+  std::uint64_t revision = 0;                  // of all that discovery says about Brokers: equal on replicas that know the same
+  std::vector<Producer> list;                  // in the order of precedes(), none twice
+  std::uint64_t expected = 0;                  // how many Brokers there should be; 0: unknown
+  std::vector<Producer> stalled{};             // those of `list` whose disk hangs, in the same order
+  std::map<std::string, std::string> names{};  // what a Broker broadcasts, by the Pod IP that replaces it in `list`
 };
 
 // GET /v1/publishers/head says the revision alone. The failure says what is wrong with the document.

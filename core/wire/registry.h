@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <tl/expected.hpp>
 #include <vector>
 
@@ -19,12 +20,18 @@ inline constexpr std::uint64_t kFormat = 7;  // of the stored data, which decide
 inline constexpr std::size_t kRegistryHeadBytesMax = 64 * 1024;
 inline constexpr std::size_t kRegistryBytesMax = 16 * 1024 * 1024;
 
+// Discovery's polls have this header. Its value is "poll", or the start id of a Broker that has returned without its data.
+inline constexpr std::string_view kDiscoveryHeader = "X-RustQueue-Discovery";
+
 struct RegistryHead {
   std::uint8_t format = 0;
   std::uint64_t revision = 0;  // another one: the registry has changed
   std::uint64_t node_id = 0;
   bool ready = false, publish_ready = false, consume_ready = false;
   std::string start_id{};  // revisions compare only within one start; empty from an older Broker
+  bool stalled = false;    // as in Vitals
+  bool new_data = false;   // This start has created its data directory.
+  bool drained = false;    // It accepts no publishes and stores no message.
 
   bool consumes() const { return consume_ready || ready; }
   bool operator==(const RegistryHead&) const = default;

@@ -125,7 +125,8 @@ constexpr Field<RegistryHead> kRegistryHeadFields[] = {
     field<&RegistryHead::format>("format", kRequired),    field<&RegistryHead::revision>("revision", kRequired),
     field<&RegistryHead::start_id>("start_id", kAdded),   field<&RegistryHead::node_id>("node_id", kRequired),
     field<&RegistryHead::ready>("ready", kRequired),      field<&RegistryHead::publish_ready>("publish_ready"),
-    field<&RegistryHead::consume_ready>("consume_ready"),
+    field<&RegistryHead::consume_ready>("consume_ready"), field<&RegistryHead::stalled>("stalled", kIfSet),
+    field<&RegistryHead::new_data>("new_data", kIfSet),   field<&RegistryHead::drained>("drained", kIfSet),
 };
 Fields<RegistryHead> fields_of(const RegistryHead&) { return kRegistryHeadFields; }
 
@@ -229,7 +230,16 @@ constexpr Field<DrainState> kDrainStateFields[] = {
     field<&DrainState::holding>("holding", kAdded),
     field<&DrainState::in_flight_at>("in_flight_at", kAdded),
     field<&DrainState::last_due_at_ms>("last_due_at_ms", kAdded),
+    field<&DrainState::stalled_seconds>("stalled_seconds", kIfSet),
 };
 Fields<DrainState> fields_of(const DrainState&) { return kDrainStateFields; }
+
+constexpr Field<Vitals> kVitalsFields[] = {
+    field<&Vitals::stalled_seconds>("stalled_seconds", kIfSet), field<&Vitals::disk_wait_seconds>("disk_wait_seconds", kIfSet),
+    field<&Vitals::recent_sync_us>("recent_sync_us", kIfSet),   field<&Vitals::returned_empty>("returned_empty", kIfSet),
+    field<&Vitals::topics_ahead>("topics_ahead", kIfSet),       field<&Vitals::ahead_seconds>("ahead_seconds", kIfSet),
+    field<&Vitals::ahead_topic>("ahead_topic", kIfSet),
+};
+Fields<Vitals> fields_of(const Vitals&) { return kVitalsFields; }
 
 }  // namespace rq::wire

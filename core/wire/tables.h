@@ -1,4 +1,4 @@
-// The field tables of a Broker's documents: its statistics, registry, capabilities and drain.
+// The field tables of a Broker's documents: its statistics, registry, capabilities, drain and vitals.
 #pragma once
 
 #include "core/wire/broker_status.h"
@@ -28,5 +28,6 @@ Fields<BrokerCapabilities> fields_of(const BrokerCapabilities&);
 
 Fields<Holding> fields_of(const Holding&);
 Fields<DrainState> fields_of(const DrainState&);
+Fields<Vitals> fields_of(const Vitals&);
 
 }  // namespace rq::wire

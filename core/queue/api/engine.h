@@ -142,6 +142,15 @@ class Engine {
   void summary(std::string_view topic, WaiterId waiter);
   // A summary for the registry: first every change answered so far gets its revision. No Topics unless asked for.
   void registry(bool topics, WaiterId waiter);
+  // While the disk hangs, statistics leave out the delays that they would have to read.
+  void set_disk_hung(bool hung);
+  // The Topics that have stamped a message after a time, and the one with the latest timestamp.
+  struct Stamped {
+    std::uint64_t topics = 0;
+    std::string_view topic{};
+    WallTime latest{};
+  };
+  Stamped stamped_after(WallTime time) const;
 
   // --- scrub: a whole pass of its own over every sealed segment; ScrubDone follows always.
   // A mismatch is a storage fault.

@@ -77,9 +77,23 @@ void Snapshots::answer_first(StatsDone done) {
   reader != nullptr ? reader->on_counted(done) : shared_.events.stats.push_back(std::move(done));
 }
 
+Instant Snapshots::next_deadline(Now now) const {
+  if (goes_on_) return now.mono;
+  return asked() && now.mono < patient_until_ ? patient_until_ : Instant::never();
+}
+
+bool Snapshots::awaits_revision(const Task& task, Now now) {
+  if (task.revision == 0 || shared_.meta->revision() >= task.revision) return false;
+  if (shared_.meta->revision() >= awaited_revision_) {
+    awaited_revision_ = task.revision;
+    patient_until_ = now.mono + kRevisionPatienceNs;
+  }
+  return now.mono < patient_until_;
+}
+
 bool Snapshots::fill(Task& task, Now now) {
-  if (task.revision > 0 && shared_.meta->revision() < task.revision) return false;
-  if (!task.begun && shared_.meta) task.begun_at = shared_.meta->revision();
+  if (awaits_revision(task, now)) return false;
+  if (!task.begun && shared_.meta) task.begun_at = std::max(shared_.meta->revision(), task.revision);
   if (task.no_topics) return true;
   auto at = topics_.lower_bound(task.begun ? task.current : task.topic);
   bool resumed = task.begun && at != topics_.end() && at->first == task.current;
@@ -94,9 +108,10 @@ bool Snapshots::fill(Task& task, Now now) {
       task.metered = false;
     }
     if (looks_ >= kLooksPerTurn) return false;
-    if (counts_deferred_ && !task.metered && topic.limit.counting()) return false;
+    if (counts_deferred_ && !task.metered && topic.limit.counting() && !disk_hung_) return false;
     task.metered = true;
-    if (counts_deferred_ && !task.deferred.advance(topic, now, looks_, kLooksPerTurn)) return false;
+    const bool uncounted = counts_deferred_ && !task.deferred.advance(topic, now, looks_, kLooksPerTurn);
+    if (uncounted && (!disk_hung_ || looks_ >= kLooksPerTurn)) return false;
     looks_ += 1 + topic.lanes().size() + topic.provisional.entries().size();
     task.done.push_back(topic_stats(topic, task, now));
     other_owners_.add_stats(topic, task.channel, task.done.back());

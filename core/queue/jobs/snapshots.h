@@ -1,6 +1,9 @@
 // Statistics snapshots. A request goes on in the next turn when this one has looked at enough, or when it waits for a metadata
 // page: whoever asks often or for much holds up other askers, not those who publish and consume. Summaries, on which discovery
 // and a drain depend, are served by a second instance, which counts no deferred messages and so never waits for a page.
+//
+//  I1 A hung disk silences neither instance, or its Broker would look dead and leave the lookups. A revision that is not stored
+//     within kRevisionPatienceNs is reported all the same, which is safe because revisions compare only within one start.
 #pragma once
 
 #include <deque>
@@ -15,7 +18,8 @@ namespace rq::queue {
 
 class Snapshots final : public Job {
  public:
-  static constexpr std::size_t kLooksPerTurn = 8'192;  // at a Topic, a Channel or a message
+  static constexpr std::size_t kLooksPerTurn = 8'192;                      // at a Topic, a Channel or a message
+  static constexpr std::int64_t kRevisionPatienceNs = 500 * kMillisecond;  // less than discovery waits
 
   class Reader {
    public:
@@ -36,9 +40,10 @@ class Snapshots final : public Job {
       : shared_(shared), topics_(topics), other_owners_(other_owners), counts_deferred_(counts_deferred) {}
 
   void request(Request request) { queue_.push_back({std::move(request)}); }
+  void set_disk_hung(bool hung) { disk_hung_ = hung; }
   void advance(Now now) override;
   void end_turn() override { goes_on_ = std::exchange(looks_, 0) >= kLooksPerTurn && asked(); }
-  Instant next_deadline(Now now) const override { return goes_on_ ? now.mono : Instant::never(); }
+  Instant next_deadline(Now now) const override;
   bool idle() const override { return true; }
   bool asked() const override { return !queue_.empty(); }
   void fail_all(const Outcome& outcome) override;
@@ -54,6 +59,7 @@ class Snapshots final : public Job {
     DeferredCount deferred = {};
   };
   bool fill(Task& task, Now now);  // true when it is complete
+  bool awaits_revision(const Task& task, Now now);
   void answer_first(StatsDone done);
   void count_deferred(TopicStats& stats, Topic& topic, const DeferredCount& count, Now now);
   TopicStats topic_stats(Topic& topic, const Task& task, Now now);
@@ -65,6 +71,9 @@ class Snapshots final : public Job {
   std::deque<Task> queue_;
   std::size_t looks_ = 0;  // in this turn
   bool goes_on_ = false;   // It has stopped at its looks.
+  bool disk_hung_ = false;
+  std::uint64_t awaited_revision_ = 0;  // Requests share one wait until this is stored.
+  Instant patient_until_{};
 };
 
 }  // namespace rq::queue
