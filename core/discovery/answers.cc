@@ -108,7 +108,7 @@ std::string brokers_json(const View& view) {
 
 std::string head_json(const Catalog& catalog) {
   return R"({"revision":)" + std::to_string(catalog.revision()) + R"(,"broker_count":)" +
-         std::to_string(catalog.count(Who::publishers)) + "}";
+         std::to_string(catalog.count(Who::offered)) + "}";
 }
 
 std::string lookup_json(const Catalog& catalog, std::string_view topic, bool producers) {
@@ -177,7 +177,7 @@ Answer answer_of(Path path, const std::string* topic, const View& view) {
     case Path::head:
       return {http::json_response(head_json(catalog)), nullptr};
     case Path::publishers:
-      return {http::json_response(open_producers_json(catalog, Who::publishers) + "}"), nullptr};
+      return {http::json_response(open_producers_json(catalog, Who::offered) + "}"), nullptr};
     case Path::brokers:
       return {http::json_response(brokers_json(view)), nullptr};
     default:

@@ -8,6 +8,7 @@
 #include "core/base/json_writer.h"
 #include "core/discovery/names.h"
 #include "core/discovery/revision.h"
+#include "core/nsq/names.h"
 
 namespace rq::discovery {
 
@@ -36,11 +37,14 @@ struct Catalog::Broker {
   }
   bool is(Who who) const {
     if (who == Who::publishers) return head.publish_ready;
+    if (who == Who::offered) return head.publish_ready && !head.stalled;
+    if (who == Who::stalled) return head.stalled;
     return who == Who::all || head.consumes();
   }
 };
 
-Catalog::Catalog(std::string service_domain) : service_domain_(std::move(service_domain)) {}
+Catalog::Catalog(std::string service_domain, bool heeds_stalls)
+    : service_domain_(std::move(service_domain)), heeds_stalls_(heeds_stalls) {}
 Catalog::~Catalog() = default;
 
 bool Catalog::before(const Broker* a, const Broker* b) {
@@ -61,9 +65,7 @@ bool Catalog::observe(std::string_view endpoint, const wire::RegistryHead& head,
     return false;
   if (head.start_id.empty() && broker->silent) return false;  // An older Broker does not say whether it has started again.
   broker->seen_at = now;
-  if (head.publish_ready != broker->head.publish_ready) revision_ = 0;
-  set_delivering(*broker, head.consumes());
-  broker->head = head;
+  set_head(*broker, head);
   return true;
 }
 
@@ -77,9 +79,7 @@ bool Catalog::observe(std::string_view endpoint, const wire::Registry& registry,
   }
   if (broker == nullptr) broker = &add(endpoint, std::move(producer));
   broker->seen_at = now;
-  if (registry.head.publish_ready != broker->head.publish_ready) revision_ = 0;
-  set_delivering(*broker, registry.head.consumes());
-  broker->head = registry.head;
+  set_head(*broker, registry.head);
   set_topics(*broker, registry);
   return true;
 }
@@ -153,6 +153,12 @@ void Catalog::remove(Broker& broker) {
   by_node_.erase(std::lower_bound(by_node_.begin(), by_node_.end(), &broker, &Catalog::before));
   revision_ = 0;
   brokers_.erase(brokers_.find(broker.endpoint));
+}
+
+void Catalog::set_head(Broker& broker, const wire::RegistryHead& head) {
+  if (head.publish_ready != broker.head.publish_ready || head.stalled != broker.head.stalled) revision_ = 0;
+  set_delivering(broker, head.consumes());
+  broker.head = head;
 }
 
 // Before broker.head is replaced: `live` counts by what that says.
@@ -230,6 +236,8 @@ void Catalog::set_topics(Broker& broker, const wire::Registry& registry) {
 
 template <class Do>
 void Catalog::each(Who who, Do&& act) const {
+  const auto serves = [](const Broker* broker) { return broker->is(Who::offered); };
+  if (who == Who::offered && (!heeds_stalls_ || std::ranges::none_of(by_node_, serves))) who = Who::publishers;
   const Broker* last = nullptr;
   for (const Broker* broker : by_node_) {
     if (!broker->is(who) || broker->repeats(last)) continue;
@@ -256,6 +264,18 @@ const wire::Producer& Catalog::producer_at(std::string_view endpoint) const {
   return broker->producer;
 }
 
+const wire::RegistryHead& Catalog::head_at(std::string_view endpoint) const {
+  const Broker* broker = find(endpoint);
+  RQ_CHECK(broker != nullptr);
+  return broker->head;
+}
+
+bool Catalog::has_durable_topic(std::string_view endpoint) const {
+  const Broker* broker = find(endpoint);
+  const auto durable = [](const Broker::Held& held) { return !nsq::ephemeral_name(held.topic->first); };
+  return broker != nullptr && std::ranges::any_of(broker->topics, durable);
+}
+
 std::map<std::uint64_t, std::vector<std::string>> Catalog::duplicate_node_ids() const {
   std::map<std::uint64_t, std::vector<std::string>> endpoints;
   each(Who::all, [&](const Broker& broker) { endpoints[broker.head.node_id].push_back(broker.endpoint); });
@@ -266,10 +286,11 @@ std::map<std::uint64_t, std::vector<std::string>> Catalog::duplicate_node_ids() 
 std::uint64_t Catalog::revision() const {
   if (revision_ != 0) return revision_;
   std::string bytes;
-  for (const Who who : {Who::publishers, Who::all}) {
+  for (const Who who : {Who::offered, Who::all}) {
     each(who, [&](const Broker& broker) {
       put_identity(bytes, who == Who::all ? 'B' : 'P', broker.producer);
       bytes += broker.pod_ip;
+      if (heeds_stalls_ && broker.head.stalled) bytes += 'S';
     });
   }
   return revision_ = revision_of(bytes);
@@ -281,6 +302,7 @@ void Catalog::put_producers(std::string& json, Who who) const {
     if (json.back() != '[') json.push_back(',');
     json.append(broker.json);
     if (!broker.pod_ip.empty()) put_json_string(json.append(R"(,"pod_ip":)"), broker.pod_ip);
+    if (heeds_stalls_ && broker.head.stalled) json.append(R"(,"stalled":true)");
     json.push_back('}');
   });
   json.push_back(']');

@@ -6,6 +6,7 @@
 //  I2 Endpoints that report the same node id and advertised address count as one Broker, as when a Pod has just moved. Brokers
 //     that share only the node id are all listed, because each holds messages.
 //  I3 Replicas that know the same have the same revision() and give the same answers, in whatever order they learned it.
+//  I4 A stalled Broker is offered to proxies only while every publisher is stalled. It stays in every other answer.
 #pragma once
 
 #include <cstdint>
@@ -28,7 +29,8 @@ using Endpoints = std::set<std::string, std::less<>>;  // "host:port" of a Broke
 class Catalog {
  public:
   // Brokers that advertise a Pod name in `service_domain` are listed for proxies with their IP address as well.
-  explicit Catalog(std::string service_domain = {});
+  // Kodo Gateways count their Brokers, so under that profile their lists do not heed stalls.
+  explicit Catalog(std::string service_domain = {}, bool heeds_stalls = true);
   ~Catalog();
   Catalog(const Catalog&) = delete;
 
@@ -46,7 +48,7 @@ class Catalog {
   Instant silent_since() const { return silent_since_; }     // no silent Broker was last seen earlier
 
   // --- answers
-  enum class Who : std::uint8_t { all, publishers, consumers };
+  enum class Who : std::uint8_t { all, publishers, offered, consumers, stalled };
   std::size_t count(Who who) const;
   std::vector<std::uint64_t> node_ids(Who who) const;                  // ascending
   std::uint64_t revision() const;                                      // of what producers need; never 0
@@ -55,6 +57,8 @@ class Catalog {
   void put_channels(std::string& json, std::string_view topic) const;  // names, as an array
 
   const wire::Producer& producer_at(std::string_view endpoint) const;  // which is known
+  const wire::RegistryHead& head_at(std::string_view endpoint) const;
+  bool has_durable_topic(std::string_view endpoint) const;
   // For each node id that Brokers with different advertised addresses share, the endpoints of those Brokers.
   std::map<std::uint64_t, std::vector<std::string>> duplicate_node_ids() const;
 
@@ -98,6 +102,7 @@ class Catalog {
   Broker* find(std::string_view endpoint) const;
   Broker& add(std::string_view endpoint, wire::Producer producer);
   void remove(Broker& broker);
+  void set_head(Broker& broker, const wire::RegistryHead& head);
   void set_delivering(Broker& broker, bool delivering);
   void set_topics(Broker& broker, const wire::Registry& registry);
   void enter(Broker& broker, Topics::value_type& topic);
@@ -109,6 +114,7 @@ class Catalog {
   std::vector<Broker*> by_node_;                                         // by producer, then endpoint
   Topics topics_;
   std::string service_domain_;
+  const bool heeds_stalls_;
   std::uint64_t changes_ = 0;
   Instant silent_since_ = Instant::never();
   mutable std::uint64_t revision_ = 0;  // 0: to be worked out again

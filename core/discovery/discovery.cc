@@ -14,7 +14,7 @@ namespace rq::discovery {
 Discovery::Discovery(io::Host& host, Options options)
     : host_(host),
       options_(std::move(options)),
-      catalog_(options_.service ? options_.service->domain() : ""),
+      catalog_(options_.service ? options_.service->domain() : "", !options_.gateways.enabled),
       server_(host, {.connections_max = 8'192}),
       source_(host, options_.brokers, options_.service),
       poller_(host, catalog_, options_.service ? options_.service->domain() : "") {
@@ -146,6 +146,7 @@ void Discovery::end_cycle(Now now) {
   if (owners_.too_long() && !was_too_long)
     host_.log.log(io::Level::warn, "owners_too_long",
                   fmt::format("topics={} limit_bytes={}", catalog_.topics(), wire::kRegistryBytesMax));
+  if (owners_.complete()) poller_.volumes().forget_absent();
   log_duplicates();
   cycles_.add_us(static_cast<std::uint64_t>((now.mono - cycle_began_) / kMicrosecond));
 }

@@ -23,6 +23,9 @@ std::string metrics_text(const View& view) {
   text.gauge("rustqueue_discovery_lookup_ready", "1 while every answer is complete.", lookup_ready(view) ? 1 : 0);
   text.gauge("rustqueue_discovery_brokers", "Brokers that deliver.", view.catalog.count(Catalog::Who::consumers));
   text.gauge("rustqueue_discovery_publishers", "Brokers that take publishes.", view.catalog.count(Catalog::Who::publishers));
+  text.gauge("rustqueue_discovery_stalled_brokers", "Brokers whose disk hangs.", view.catalog.count(Catalog::Who::stalled));
+  text.gauge("rustqueue_discovery_unreachable_brokers", "Brokers that should answer, and are missing from lookups.",
+             view.owners != nullptr ? view.owners->unreachable() : 0);
   text.gauge("rustqueue_discovery_topics_owners_differ", "Topics whose owners have different delivery policies or pauses.",
              view.owners != nullptr ? view.owners->topics_that_differ() : 0);
   text.gauge("rustqueue_discovery_owners_complete", "1 while the answer for Brokers covers the expected number of them.",

@@ -30,6 +30,8 @@ void Owners::refresh(const Catalog& catalog, const Coverage& coverage, Instant n
   expected_ = coverage.expected;
   complete_ = expected_ && catalog.endpoints() == coverage.endpoints &&
               (coverage.listed || catalog.count(Catalog::Who::all) >= *expected_);
+  const std::size_t wanted = std::max(coverage.endpoints, expected_.value_or(0));
+  unreachable_ = wanted - std::min(wanted, catalog.endpoints());
   dated_ = std::min(catalog.oldest_poll(), now);
   if (std::exchange(catalog_changes_, catalog.changes()) == catalog.changes()) return;
   std::string topics;

@@ -38,6 +38,7 @@ class Owners {
   bool too_long() const { return too_long_; }  // there is no answer
   bool complete() const { return complete_ && !too_long_; }
   std::optional<std::size_t> expected() const { return expected_; }
+  std::size_t unreachable() const { return unreachable_; }  // Brokers that should answer, and do not
   std::uint64_t topics_that_differ() const { return differ_; }
 
  private:
@@ -47,6 +48,7 @@ class Owners {
   std::uint64_t differ_ = 0;
   bool complete_ = false, too_long_ = false;
   std::optional<std::size_t> expected_;
+  std::size_t unreachable_ = 0;
   Instant dated_{};
 };
 

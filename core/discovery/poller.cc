@@ -114,6 +114,10 @@ void Poller::ask(Poll poll, Now now) {
   call.target = whole ? "/v1/registry" : poll.document == Document::head ? "/v1/registry/head" : "/info";
   if (poll.document != Document::info && poll.token < round_.tokens.size())
     call.headers.add("Authorization", "Bearer " + round_.tokens[poll.token]);
+  if (poll.document == Document::head) {
+    const std::string_view empty_start = volumes_.empty_start(poll.endpoint);
+    call.headers.add(wire::kDiscoveryHeader, empty_start.empty() ? "poll" : empty_start);
+  }
   call.gather_bytes_max = whole ? wire::kRegistryBytesMax : wire::kRegistryHeadBytesMax;
   call.repeatable = true;
   call.limits.connect_ns = kConnectNs;
@@ -209,6 +213,9 @@ void Poller::end(const std::string& endpoint, Instant began, Now now) {
   asked_.insert(endpoint);
   catalog_.note_poll(endpoint, began);
   if (round_.fresh) identities_.confirm(endpoint, catalog_.producer_at(endpoint), now.wall);
+  if (volumes_.observe(endpoint))
+    host_.log.log(io::Level::warn, "broker_returned_empty",
+                  fmt::format("broker={} node_id={}", endpoint, catalog_.producer_at(endpoint).node_id));
   if (troubles_.erase(endpoint) > 0) host_.log.log(io::Level::info, "broker_answers", fmt::format("broker={}", endpoint));
   over(endpoint, began, now);
 }

@@ -21,6 +21,7 @@
 #include "core/base/histogram.h"
 #include "core/discovery/catalog.h"
 #include "core/discovery/identities.h"
+#include "core/discovery/volumes.h"
 #include "core/http/client.h"
 
 namespace rq::discovery {
@@ -49,6 +50,7 @@ class Poller {
   bool asked_all() const { return asked_.size() == endpoints_; }
   void forget() { asked_.clear(), failed_.clear(); }
   void keep(Now now);  // in the catalog, whose registry is on its way
+  Volumes& volumes() { return volumes_; }
 
   // --- the turn
   void expire(Now now);
@@ -88,6 +90,7 @@ class Poller {
   Catalog& catalog_;
   http::Client client_;
   Identities identities_;
+  Volumes volumes_{catalog_};
   Round round_;
   std::vector<std::string> waiting_;  // for their heads; the last is next
   std::map<http::CallId, Poll> polls_;

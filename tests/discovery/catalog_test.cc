@@ -55,6 +55,22 @@ std::vector<std::uint64_t> ids_in(const std::string& json) {
   return ids;
 }
 
+TEST(Catalog, UnderTheKodoProfileAStallChangesNoList) {
+  Catalog catalog("", false);
+  wire::Registry first = registry(1, {});
+  catalog.observe("a:1", first, {0});
+  catalog.observe("a:2", registry(2, {}), {0});
+  const auto answer = [&] {
+    std::string json = std::to_string(catalog.revision());
+    catalog.put_producers(json, Who::offered);
+    return json;
+  };
+  const std::string before = answer();
+  first.head.stalled = true;
+  EXPECT_TRUE(catalog.observe("a:1", first.head, {0}));
+  EXPECT_EQ(answer(), before);
+}
+
 TEST(Catalog, AHeadWithNothingNewNeedsNoRegistry) {
   Catalog catalog;
   const wire::Registry first = registry(1, {topic("t", {"c"})});
