@@ -45,7 +45,8 @@ class Controller {
   std::uint64_t failures() const { return failures_; }
   const std::string& phase() const { return phase_; }
   bool ready() const { return ready_; }
-  bool gone() const { return gone_; }  // the RustQueue is
+  const std::vector<Pod>& brokers() const { return asked_pods_; }  // of the latest pass
+  bool gone() const { return gone_; }                              // the RustQueue is
 
  private:
   enum class Stage : std::uint8_t { resting, reading, asking, stepping, telling };

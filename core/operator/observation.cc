@@ -116,6 +116,9 @@ Pod pod_of(const Json& object) {
     out.ready = kube::text_at(condition, {"status"}) == "True";
     out.unready_since = out.ready ? std::nullopt : wall_time_at(condition, {"lastTransitionTime"});
   }
+  for (const Json& container : kube::list_at(object, {"status", "containerStatuses"}))
+    if (is_own_container(object, container) && kube::number_at(container, {"lastState", "terminated", "exitCode"}) == 1)
+      out.failed_at = wall_time_at(container, {"lastState", "terminated", "finishedAt"});
   if (out.terminating) {
     out.ready = false;
     out.trouble = "terminating";

@@ -129,6 +129,14 @@ std::string Operator::metrics(Now now) const {
     if (!controller->phase().empty())
       text.sample("rustqueue_operator_queue_phase",
                   fmt::format("{},phase=\"{}\"", label(name), metrics_label(controller->phase())), "1");
+  // A Broker exits within 250 ms of a storage fault, so no scrape of its own shows that.
+  constexpr std::int64_t kFailedNs = 900 * kSecond;
+  text.family("rustqueue_operator_broker_failed", "gauge", "1 for 15 minutes after a Broker has exited with an error.");
+  for (const auto& [name, controller] : controllers_)
+    for (const Pod& pod : controller->brokers())
+      if (pod.failed_at && now.wall.ns - pod.failed_at->ns < kFailedNs)
+        text.sample("rustqueue_operator_broker_failed", fmt::format("{},broker=\"{}\"", label(name), metrics_label(pod.name)),
+                    "1");
   text.family("rustqueue_operator_reconcile_errors_total", "counter", "Passes that failed.");
   for (const auto& [name, controller] : controllers_)
     text.sample("rustqueue_operator_reconcile_errors_total", label(name), fmt::format("{}", controller->failures()));

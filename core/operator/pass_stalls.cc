@@ -51,6 +51,9 @@ std::optional<Stall> Pass::lasting_wait() const {
   const std::string maintained = maintained_broker();
   for (const Pod& pod : seen_.brokers) {
     const Answer* answer = seen_.answer(pod);
+    if (answer != nullptr && answer->drain && answer->drain->stalled_seconds >= std::uint64_t{kPatienceNs / kSecond})
+      return Stall{"StorageStalled",
+                   fmt::format("the disk of {} does not answer: check its volume and Node {}", pod.name, pod.node)};
     if (answer != nullptr && answer->drain && answer->drain->draining) {
       const bool is_emptied = &pod == choice_.target && !answer->drain->frozen.value_or(false);
       if (is_emptied && answer->drain->unattended && answer->draining_ns >= kPatienceNs)

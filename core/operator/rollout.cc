@@ -32,6 +32,14 @@ bool is_ailing(const Observation& seen, const Pod& pod) {
   return !pod.ready && answer != nullptr && answer->ailing;
 }
 
+// Its Pod is still ready for the first 20 s. A restart cures no hung disk, and the old process may not even end.
+bool has_stalled_disk(const Observation& seen, const Pod& pod) {
+  const Drain* drain = drain_of(seen, pod);
+  return drain != nullptr && drain->stalled_seconds;
+}
+
+std::string awaits_disk(const Pod& pod) { return fmt::format("waiting for the disk of {}, which is stalled", pod.name); }
+
 std::string why_not(const Observation& seen, const Pod& pod) {
   return fmt::format("{} is not ready: {}", pod.name, trouble_of(seen, pod));
 }
@@ -68,6 +76,7 @@ Choice replace(const Observation& seen, const Pod& pod, const RolloutRules& rule
   const Drain* drain = drain_of(seen, pod);
   out.drain = drain == nullptr || !drain->draining || !drain->frozen.value_or(true);
   if (out.drain) return out;
+  if (drain->stalled_seconds) return {.outcome = Outcome::draining, .message = awaits_disk(pod), .target = &pod};
   if (!drain->holders.empty()) out.message += ": " + drain->holders;
   out.wait_ns = notice_left_ns(seen, pod);
   if (out.wait_ns > 0) return out;
@@ -126,6 +135,9 @@ bool must_keep_its_secret(const Observation& seen, const Pod& pod, const Rollout
 // The first of `candidates` that would come back.
 Choice replace_one_of(const Observation& seen, const Placement& placement, const std::vector<const Pod*>& candidates,
                       const RolloutRules& rules) {
+  // A Broker whose freeze has stalled its disk stays the target, or every new freeze could do that again.
+  for (const Pod& pod : seen.brokers)
+    if (has_stalled_disk(seen, pod) && !(rules.is_outdated(pod) && is_draining(seen, pod))) return {.message = awaits_disk(pod)};
   for (const Pod* pod : candidates)
     if (pod->terminating || placement.restart_obstacle(*pod).empty()) return replace(seen, *pod, rules);
   return {.outcome = Outcome::blocked, .message = placement.restart_obstacle(*candidates.front())};
@@ -241,6 +253,7 @@ Choice choose_removal(const Observation& seen, const Placement& placement, std::
   bool another_serves = false;
   for (const Pod& pod : seen.brokers) {
     if (&pod == &*last) continue;
+    if (has_stalled_disk(seen, pod)) return {.message = awaits_disk(pod)};
     another_serves |= pod.ready;
     if (!pod.ready && !gains_node(pod) && !(one_lacks_node && is_ailing(seen, pod))) return {.message = why_not(seen, pod)};
   }

@@ -129,5 +129,23 @@ TEST(Names, that_no_Service_or_Pod_could_have_are_refused) {
     EXPECT_NE(defect_of_name(name), "");
 }
 
+TEST_F(Incident, a_rollout_waits_for_a_stalled_disk_and_the_condition_names_its_Broker) {
+  install();
+  const auto uids = [&] { return uid("Pod", "q-0") + uid("Pod", "q-1") + uid("Pod", "q-2"); };
+  const std::string before = uids();
+  k8s.disk("data-q-0")->faults = {.stall = 1024, .stall_ns_max = 200 * kSecond};
+  const auto producer = connect("q-0");
+  producer->pub("t", "m");
+  world.run_for(4 * kSecond);
+  change(R"({"maxTopics":77})");  // while its Pod is still ready
+  EXPECT_FALSE(stalls("StorageStalled", 115));
+  ASSERT_TRUE(stalls("StorageStalled", 30)) << story();
+  EXPECT_NE(condition("Stalled", "message").find("q-0"), std::string::npos);
+  EXPECT_EQ(uids(), before);
+  k8s.disk("data-q-0")->faults.stall = 0;
+  ASSERT_TRUE(settles(600)) << story();
+  EXPECT_NE(uids(), before);
+}
+
 }  // namespace
 }  // namespace rq::op
