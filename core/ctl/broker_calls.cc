@@ -90,9 +90,9 @@ void BrokerCalls::send(Link& link, Now now) {
   if (link.way == Way::direct) {
     const bool harmless = question.target == "/v1/health" && question.token.empty() && !on_kubernetes(command_);
     // The proxy passes /info on to some Broker, but answers /v1/health itself. Only a user can mistake it for a Broker.
-    return send_direct(link, link.identified || harmless ? Step::asking
-                             : command_.brokers.empty()  ? Step::identity
-                                                         : Step::health);
+    return send_direct(link, link.identified || harmless || question.of_proxy ? Step::asking
+                             : command_.brokers.empty()                       ? Step::identity
+                                                                              : Step::health);
   }
   kube::Request request{.verb = question.method == "GET" ? kube::Verb::get : kube::Verb::create,
                         .resource = kPods,

@@ -32,6 +32,7 @@ struct Question {
   std::int64_t limit_ns = 30 * kSecond;  // of each attempt; CallLimits::kNone: as long as it takes
   bool repeatable = true;
   Instant retry_until{};  // a temporary failure before this time is followed by another attempt
+  bool of_proxy = false;  // It has no token and changes nothing, so it needs no identity (I1).
 };
 
 struct Answer {

@@ -37,6 +37,10 @@ std::string labels_of_brokers(std::string_view queue) {
   return fmt::format("{}=rustqueue,{}", api::kNameLabel, api::selector_of(queue, api::kBroker));
 }
 
+std::string labels_of_proxies(std::string_view queue) {
+  return fmt::format("{}=rustqueue,{}", api::kNameLabel, api::selector_of(queue, api::kProxy));
+}
+
 std::vector<Broker> read_brokers(std::span<const kube::Json> pods) {
   std::vector<Broker> out;
   for (const kube::Json& pod : pods) {

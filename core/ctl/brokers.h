@@ -28,6 +28,7 @@ struct Broker {
 };
 
 std::string labels_of_brokers(std::string_view queue);  // a selector
+std::string labels_of_proxies(std::string_view queue);
 // By name, q-2 before q-10.
 std::vector<Broker> read_brokers(std::span<const kube::Json> pods);
 std::string brokers_text(std::span<const Broker> brokers, Format format);

@@ -129,6 +129,7 @@ struct Command {
   // Of doctor.
   std::int64_t interval_ns = 5 * kSecond;
   std::uint64_t grace_seconds = 60;
+  std::vector<std::string> proxies{};  // "host:port" of their HTTP ports; on Kubernetes it finds their Pods
 };
 
 constexpr bool changes(Action action) { return action >= Action::maintenance_begin && action != Action::rollout_status; }

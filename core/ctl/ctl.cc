@@ -100,6 +100,8 @@ void Ctl::take(kube::Event event, Now now) {
       return on_secret(event.object, now);
     case Step::pods:
       return on_pods(event.items, now);
+    case Step::proxies:
+      return on_proxies(event.items, now);
     case Step::patch:
       queue_ = std::move(event.object);
       return on_patched(now);

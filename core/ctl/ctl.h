@@ -45,7 +45,7 @@ class Ctl final : public io::Program {
   static constexpr std::int64_t kStuckNs = 30 * kSecond;    // then it is taken for a failure
   static constexpr std::int64_t kProgressNs = 2 * kSecond;  // between two lines of progress
 
-  enum class Step : std::uint8_t { queue, others, secret, pods, patch, status };
+  enum class Step : std::uint8_t { queue, others, secret, pods, proxies, patch, status };
 
   void ask(Step step, kube::Request request, Now now);
   void get_queue(Step step, Now now);
@@ -67,6 +67,7 @@ class Ctl final : public io::Program {
   void on_secret(const kube::Json& secret, Now now);
   void find_brokers(Now now);
   void on_pods(const std::vector<kube::Json>& pods, Now now);
+  void on_proxies(const std::vector<kube::Json>& pods, Now now);
   void on_lookup(Lookup::Result result, Now now);
   void on_brokers(std::vector<Broker> brokers, Now now);
   void drive_task(Now now);

@@ -79,6 +79,8 @@ void Ctl::on_secret(const kube::Json& secret, Now now) {
 void Ctl::find_brokers(Now now) {
   session_.find_brokers_at = Instant::never();
   if (!command_.lookups.empty()) return lookup_.start(now);
+  if (on_kubernetes(command_) && command_.action == Action::doctor && step_ != Step::proxies)
+    return ask(Step::proxies, {.verb = kube::Verb::list, .resource = kPods, .labels = labels_of_proxies(command_.name)}, now);
   if (on_kubernetes(command_))
     return ask(Step::pods, {.verb = kube::Verb::list, .resource = kPods, .labels = labels_of_brokers(command_.name)}, now);
   std::vector<Broker> brokers;
@@ -100,6 +102,11 @@ void Ctl::on_pods(const std::vector<kube::Json>& pods, Now now) {
       brokers.push_back({.name = name, .absence = "its Pod does not exist"});
   }
   on_brokers(std::move(brokers), now);
+}
+
+void Ctl::on_proxies(const std::vector<kube::Json>& pods, Now now) {
+  session_.proxies = read_brokers(pods);
+  find_brokers(now);
 }
 
 void Ctl::on_lookup(Lookup::Result result, Now now) {

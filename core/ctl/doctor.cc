@@ -40,6 +40,7 @@ void Doctor::read(Now now) {
 }
 
 void Doctor::on_answer(Answer answer, Now now) {
+  if (reading_proxies_) return on_proxy(answer);
   // A wrong token says nothing about the cluster.
   if (answer.status == 401) return session_.end(1, answer.broker + ": " + answer.failure);
   if (answer.failure.empty()) {
@@ -49,8 +50,43 @@ void Doctor::on_answer(Answer answer, Now now) {
     examination_.add_failure(answer.broker, answer.failure);
   }
   if (--unanswered_ > 0) return;
-  if (readings_ == 2) return finish();
+  if (readings_ == 2) return read_proxies(now);
   second_reading_at_ = now.mono + command_.interval_ns;
+}
+
+void Doctor::read_proxies(Now now) {
+  reading_proxies_ = true;
+  std::vector<Broker> proxies;
+  for (const std::string& address : command_.proxies) proxies.push_back({.name = address, .address = address});
+  for (const bool ready : {false, true}) {  // Those that are not ready have the most to tell.
+    for (const Broker& pod : session_.proxies) {
+      if (pod.ready != ready) continue;
+      if (pod.state.ends_with("BackOff")) examination_.add_proxy({pod.name, tl::unexpected(pod.state)});
+      if (pod.state != "Running") continue;
+      if (proxies.size() < kProxiesMax) {
+        proxies.push_back(pod);
+      } else {
+        ++unread_proxies_;
+      }
+    }
+  }
+  session_.calls.set_brokers(proxies);
+  for (const Broker& proxy : proxies)
+    session_.calls.ask(proxy.name, {.target = std::string(wire::kProxyStatusPath), .limit_ns = kProxyNs, .of_proxy = true}, now);
+  unanswered_ = proxies.size();
+  if (unanswered_ == 0) finish();
+}
+
+// An older proxy passes the request on to a Broker, which does not know the route.
+void Doctor::on_proxy(const Answer& answer) {
+  if (auto status = wire::read_proxy_status(bytes_of(compact(answer.document))); status && answer.failure.empty()) {
+    examination_.add_proxy({answer.broker, std::move(status)});
+  } else if (answer.status == 0 && !on_kubernetes(command_)) {
+    examination_.add_proxy({answer.broker, tl::unexpected(answer.failure)});
+  } else {
+    ++unread_proxies_;
+  }
+  if (--unanswered_ == 0) finish();
 }
 
 void Doctor::settle(Now now) {
@@ -89,6 +125,7 @@ void Doctor::finish() {
   const std::vector<diagnosis::Finding> findings = examination_.findings(
       {.grace_seconds = command_.grace_seconds, .kubernetes = on_kubernetes(command_), .flags = command_.cluster_flags});
   session_.terminal.print(text(findings));
+  if (unread_proxies_ > 0) session_.terminal.complain(fmt::format("The state of {} of the proxies is unknown.", unread_proxies_));
   for (const std::string& warning : exposure_.warnings(session_.queue)) session_.terminal.complain("warning: " + warning);
   session_.end(findings.empty() ? 0 : 1, findings.empty() ? "" : "found " + count_of(findings.size(), "problem"));
 }

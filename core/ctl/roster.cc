@@ -25,6 +25,7 @@ void Roster::on_answer(Answer answer, Now now) {
     const std::string_view reason = kube::text_at(answer.document, {"reason"});
     row.ready = answer.failure.empty();
     row.state = row.ready ? "ready" : reason.empty() ? answer.failure : std::string(reason);
+    if (kube::text_at(answer.document, {"storage"}) == "stalled") row.state = "storage_stalled";
     if (answer.status == 0) silent_.push_back(row.name);
     // Any filter keeps the response short.
     if (answer.status != 0 && reason != "recovering")

@@ -22,6 +22,7 @@ struct Session {
   BrokerCalls& calls;
   const kube::Json& queue;        // the RustQueue; null without Kubernetes
   std::vector<Broker> brokers{};  // every Broker that should exist, reachable or not
+  std::vector<Broker> proxies{};  // their Pods, only for `doctor`
   Tokens tokens{};
   Instant find_brokers_at = Instant::never();  // a Task sets this to have `brokers` refreshed
   std::optional<io::End> ended{};

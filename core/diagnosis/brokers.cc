@@ -34,10 +34,10 @@ std::optional<Finding> Diagnoser::judge_discovery() const {
   }
   if (cut_off.empty()) return std::nullopt;
   return about({.name = "cluster"}, all ? kCritical : kWarning, "discovery_unreachable",
-               say("discovery does not answer {}; if it is down, start it, because the proxy closes new connections and new "
-                   "consumers find no Broker; otherwise see `owners_unknown` in a Broker's log",
-                   "发现服务没有应答 {}；如果它已停止，请启动它，因为代理会关闭新连接，新的消费者也找不到 Broker；"
-                   "否则请查看 Broker 日志中的 `owners_unknown`",
+               say("discovery does not answer or poll {}; if it is down, start it, because new consumers and new proxies find no "
+                   "Broker; otherwise see `broker_poll_failed` in its log, and `owners_unknown` in a Broker's",
+                   "发现服务没有应答或轮询 {}；如果它已停止，请启动它，因为新的消费者和新的代理找不到 Broker；"
+                   "否则请查看其日志中的 `broker_poll_failed` 和 Broker 日志中的 `owners_unknown`",
                    listed(cut_off)),
                options_.kubernetes ? "status" : "");
 }

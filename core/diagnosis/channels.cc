@@ -30,6 +30,7 @@ Symptoms symptoms_of(std::span<const Share> shares) {
     }
     const wire::ChannelCounts& counts = *share.counts;
     is.paused = false;
+    if (share.stalled) continue;
     is.waiting_seconds = std::max(is.waiting_seconds, share.waited_seconds);
     if (counts.in_flight_count > 0) is.timeouts_since_finish += counts.timeouts_since_finish;
     if (share.serves && counts.in_flight_count > 0 && counts.timeouts_since_finish > 1 && counts.rates &&
@@ -79,7 +80,7 @@ std::vector<Share> Diagnoser::shares_of(const Topic& topic, const Channel& chann
     const std::uint64_t age = age_seconds(channel.owners[i], counts.oldest_unfinished_ms);
     const bool paused = counts.paused || topic.shares[owner]->paused || (counts.provisional && channel.paused);
     out.push_back({channel.owners[i], &counts, paused, !not_serving_.contains(channel.owners[i]), age,
-                   counts.waiting() == 0 ? 0 : counts.waiting_seconds.value_or(age)});
+                   counts.waiting() == 0 ? 0 : counts.waiting_seconds.value_or(age), stalled_.contains(channel.owners[i])});
   }
   return out;
 }

@@ -1,6 +1,7 @@
 // The state of one call of diagnose(). diagnosis.cc judges Topics, brokers.cc Brokers, disks.cc volumes, channels.cc Channels,
 // readers.cc each owner of a Channel, refused_letters.cc its dead letters, and declarations.cc the topics file.
 // holds.cc judges what a few unfinished messages, or a Channel that does not exist, hold up.
+// vitals.cc judges the faults that make no call fail, and proxies.cc what the proxies report.
 #pragma once
 
 #include <map>
@@ -30,12 +31,13 @@ struct Share {
   bool paused;
   bool serves;  // Otherwise the Broker has a finding of its own, and the consumers are not to blame.
   std::uint64_t age_seconds, waited_seconds;  // of its oldest unfinished message, and of its oldest waiting one
+  bool stalled;                               // Nothing can be finished there, whatever the consumers do.
 };
 
 class Diagnoser {
  public:
   Diagnoser(std::span<const BrokerReport> brokers, std::span<const wire::MergedTopic> topics, const Options& options);
-  std::vector<Finding> run();
+  std::vector<Finding> run(std::span<const ProxyReport> proxies);
 
  private:
   using Topic = wire::MergedTopic;
@@ -44,6 +46,12 @@ class Diagnoser {
   std::optional<Finding> judge_outage() const;
   std::optional<Finding> judge_discovery() const;
   std::optional<Finding> judge_broker(const BrokerReport& broker) const;
+  std::optional<Finding> judge_stall(const BrokerReport& broker) const;
+  std::optional<Finding> judge_speed(const BrokerReport& broker) const;
+  std::optional<Finding> judge_return(const BrokerReport& broker) const;
+  std::optional<Finding> judge_timestamps(const BrokerReport& broker) const;
+  void judge_proxies(std::span<const ProxyReport> proxies, std::vector<Finding>& out) const;
+  void judge_avoided(std::span<const ProxyReport> proxies, std::vector<Finding>& out) const;
   std::optional<Finding> judge_fences(const BrokerReport& broker) const;
   std::optional<Finding> judge_extension(const BrokerReport& broker) const;
   std::optional<Finding> judge_level(const BrokerReport& broker) const;
@@ -88,7 +96,7 @@ class Diagnoser {
   const Options& options_;
   std::string_view dead_letter_suffix_ = ".DLQ";
   std::map<std::string_view, std::uint64_t> counted_at_ms_;  // by Broker
-  std::set<std::string_view> not_serving_;
+  std::set<std::string_view> not_serving_, stalled_;
   std::map<std::string_view, std::vector<Finding>> by_code_;
 };
 

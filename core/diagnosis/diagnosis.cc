@@ -16,6 +16,10 @@ namespace {
 constexpr std::string_view kWarningsByHarm[] = {"history_shortened",
                                                 "bootstrap_extension_ended",
                                                 "discovery_unreachable",
+                                                "proxy_without_discovery",
+                                                "proxy_without_dns",
+                                                "broker_slow",
+                                                "broker_avoided",
                                                 "topic_full",
                                                 "disk_filling",
                                                 "topic_filling",
@@ -48,8 +52,8 @@ Text policy_text(const wire::TopicCounts& share) {
 }  // namespace
 
 std::vector<Finding> diagnose(std::span<const BrokerReport> brokers, std::span<const wire::MergedTopic> topics,
-                              const Options& options) {
-  return Diagnoser(brokers, topics, options).run();
+                              const Options& options, std::span<const ProxyReport> proxies) {
+  return Diagnoser(brokers, topics, options).run(proxies);
 }
 
 Diagnoser::Diagnoser(std::span<const BrokerReport> brokers, std::span<const Topic> topics, const Options& options)
@@ -57,13 +61,15 @@ Diagnoser::Diagnoser(std::span<const BrokerReport> brokers, std::span<const Topi
   for (const BrokerReport& broker : brokers) {
     if (broker.health == nullptr) continue;
     counted_at_ms_[broker.name] = broker.counted_at_ms;
-    if (broker.health->frozen || !broker.health->fences_ready || !broker.health->storage_healthy)
+    if (broker.health->vitals.stalled_seconds) stalled_.insert(broker.name);
+    if (broker.health->vitals.stalled_seconds || broker.health->frozen || !broker.health->fences_ready ||
+        !broker.health->storage_healthy)
       not_serving_.insert(broker.name);
     if (!broker.health->dead_letter_suffix.empty()) dead_letter_suffix_ = broker.health->dead_letter_suffix;
   }
 }
 
-std::vector<Finding> Diagnoser::run() {
+std::vector<Finding> Diagnoser::run(std::span<const ProxyReport> proxies) {
   std::vector<Finding> out;
   if (std::optional<Finding> outage = judge_outage()) out.push_back(std::move(*outage));
   if (std::optional<Finding> silence = judge_discovery()) out.push_back(std::move(*silence));
@@ -71,9 +77,12 @@ std::vector<Finding> Diagnoser::run() {
   // Broker is also frozen.
   for (const BrokerReport& broker : brokers_)
     for (std::optional<Finding> finding :
-         {judge_fences(broker), judge_broker(broker), judge_disk(broker), judge_extension(broker), judge_evictions(broker),
-          judge_declared(broker), judge_level(broker), judge_topics_file(broker)})
+         {judge_return(broker), judge_stall(broker), judge_speed(broker), judge_timestamps(broker), judge_fences(broker),
+          judge_broker(broker), judge_disk(broker), judge_extension(broker), judge_evictions(broker), judge_declared(broker),
+          judge_level(broker), judge_topics_file(broker)})
       if (finding) out.push_back(std::move(*finding));
+  judge_proxies(proxies, out);
+  judge_avoided(proxies, out);
   for (const Topic& topic : topics_) {
     judge_limit(topic);
     judge_history(topic);

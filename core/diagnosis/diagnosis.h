@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "core/wire/broker_status.h"
+#include "core/wire/proxy_status.h"
 #include "core/wire/topic_merge.h"
 
 namespace rq::diagnosis {
@@ -23,6 +24,12 @@ struct BrokerReport {
   const wire::Health* health = nullptr;  // null: it did not respond, and `error` says why
   std::string_view error{};
   std::uint64_t counted_at_ms = 0;  // when it counted its Topics, by its own clock
+  std::uint64_t node_id = 0;        // by which proxies know it
+};
+
+struct ProxyReport {
+  std::string name;
+  tl::expected<wire::ProxyStatus, std::string> status;  // or why it does not serve
 };
 
 struct Options {
@@ -51,6 +58,6 @@ inline constexpr std::size_t kFindingsPerCodeMax = 20;  // about Topics and Chan
 
 // The most harmful findings come first. `topics` is the merge of the same Brokers' statistics.
 std::vector<Finding> diagnose(std::span<const BrokerReport> brokers, std::span<const wire::MergedTopic> topics,
-                              const Options& options);
+                              const Options& options, std::span<const ProxyReport> proxies = {});
 
 }  // namespace rq::diagnosis

@@ -9,7 +9,9 @@ namespace rq::diagnosis {
 
 void Examination::add(const std::string& broker, ConstBuf observation) {
   Reading now{.health = wire::read_health(observation)};
-  JsonObject document, queue;
+  JsonObject document, node, queue;
+  node.add("id", now.node_id);
+  document.add("node", node, JsonObject::Need::optional);
   queue.add("topics", now.topics);
   document.add("queue", queue);
   if (!now.health || read_json(observation, document)) return add_failure(broker, "its response to /v1/observe is invalid");
@@ -31,13 +33,13 @@ std::vector<Finding> Examination::findings(const Options& options) const {
   std::vector<wire::Part> parts;
   for (const auto& [name, reading] : readings_) {
     if (reading.health) {
-      brokers.push_back({name, &*reading.health, {}, reading.health->collected_at_ms});
+      brokers.push_back({name, &*reading.health, {}, reading.health->collected_at_ms, reading.node_id});
       parts.push_back({name, &reading.topics});
     } else {
       brokers.push_back({name, nullptr, reading.error});
     }
   }
-  return diagnose(brokers, wire::merge_by_topic(parts), options);
+  return diagnose(brokers, wire::merge_by_topic(parts), options, proxies_);
 }
 
 }  // namespace rq::diagnosis

@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/base/bytes.h"
@@ -18,6 +19,7 @@ class Examination {
 
   void add(const std::string& broker, ConstBuf observation);  // An invalid document counts as a failure.
   void add_failure(const std::string& broker, std::string why);
+  void add_proxy(ProxyReport report) { proxies_.push_back(std::move(report)); }
   std::vector<Finding> findings(const Options& options) const;  // from the latest reading of each Broker
 
  private:
@@ -25,8 +27,10 @@ class Examination {
     std::optional<wire::Health> health{};
     std::string error{};
     std::vector<wire::TopicCounts> topics{};
+    std::uint64_t node_id = 0;
   };
   std::map<std::string, Reading> readings_;
+  std::vector<ProxyReport> proxies_;
 };
 
 }  // namespace rq::diagnosis

@@ -29,6 +29,15 @@ std::vector<std::string_view> items_of(std::string_view list) {
   return out;
 }
 
+std::string take_addresses(std::string_view flag, std::string_view list, std::vector<std::string>& out) {
+  for (const std::string_view item : items_of(list)) {
+    const auto address = ctl::read_broker_address(item);
+    if (!address) return fmt::format("{}: \"{}\" is not an HTTP address such as 10.0.0.7:4151", flag, ctl::printable(item));
+    if (std::ranges::count(out, *address) == 0) out.push_back(*address);
+  }
+  return {};
+}
+
 std::string flags_of(const CtlWords& words) {
   std::string out;
   const auto add = [&](std::string_view flag, const std::string& value) {
@@ -95,15 +104,12 @@ std::string take_environment(CtlWords& words) {
 
 std::string take_cluster_options(const CtlWords& words, ctl::Command& command) {
   command.cluster_flags = flags_of(words);
-  if (words.brokers.empty() && words.lookup.empty()) return {};
+  if (words.brokers.empty() && words.lookup.empty()) return words.proxies.empty() ? "" : "--proxies needs --brokers or --lookup";
   if (!words.brokers.empty() && !words.lookup.empty()) return "--brokers cannot be combined with --lookup";
   if (!words.kubeconfig.empty() || !words.context.empty() || !words.server.empty() || words.proxied)
     return "--brokers and --lookup cannot be combined with --kubeconfig, --context, --server or --proxied";
-  for (const std::string_view item : items_of(words.brokers)) {
-    const auto address = ctl::read_broker_address(item);
-    if (!address) return fmt::format("--brokers: \"{}\" is not an HTTP address such as 10.0.0.7:4151", ctl::printable(item));
-    if (std::ranges::count(command.brokers, *address) == 0) command.brokers.push_back(*address);
-  }
+  if (std::string error = take_addresses("--brokers", words.brokers, command.brokers); !error.empty()) return error;
+  if (std::string error = take_addresses("--proxies", words.proxies, command.proxies); !error.empty()) return error;
   for (const std::string_view item : items_of(words.lookup)) {
     const bool bare = item.find("://") == item.npos;
     auto url = http::parse_url(fmt::format("{}{}", bare ? "http://" : "", item));

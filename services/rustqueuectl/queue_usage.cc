@@ -17,6 +17,8 @@ class QueueUsage {
                                       "doctor\ndoctor --grace 10m -o json");
     value(doctor, "--grace", words_.grace, "A backlog younger than this is normal (default: 1m)", "TIME");
     value(doctor, "--interval", words_.interval, "Time over which rates are measured (default: 5s)", "TIME");
+    value(doctor, "--proxies", words_.proxies, "HTTP addresses of the proxies, separated by commas (default: their Pods)",
+          "LIST");
     value(doctor, "--console-token-file", words_.console_token_file,
           "File with the Console token, if the Brokers have one (default: the Secret)", "PATH");
     usage_.add_route(doctor);

@@ -22,7 +22,8 @@ struct CtlWords {
   bool follow = true;  // of `rollout status`
   std::string brokers{}, lookup{}, token_file{}, publish_token_file{}, console_token_file{};
   std::string ttl{}, defer{}, grace{}, interval{};  // durations
-  std::string since{};                              // of --to and --from
+  std::string proxies{};
+  std::string since{};  // of --to and --from
   std::string limit{}, body_bytes{}, up_to{}, message{};
   std::string parallel{}, backoff{};
   bool reliable = false, all = false;

@@ -18,6 +18,37 @@ TEST_F(Incidents, ABusyClusterHasNone) {
   EXPECT_EQ(findings(), "");
 }
 
+TEST_F(Incidents, AHungDiskIsNamedAndItsConsumersAreNotBlamed) {
+  publish(0, "orders", 20);
+  subscribe(2);
+  pass(1);
+  brokers[0]->process().disk().faults = {.stall = 1024, .stall_ns_max = 600 * kSecond};
+  answer = [](const std::string& id) { return "FIN " + id + "\n"; };
+  pass(130);
+  EXPECT_EQ(findings(), "storage_stalled b1:4151: rustqueuectl brokers\n");
+}
+
+TEST_F(Incidents, ASlowDiskIsNamedUnlessAllAreSlow) {
+  const sim::DiskFaults slow{.latency_ns_min = 50 * kMillisecond, .latency_ns_max = 50 * kMillisecond};
+  each_second = [&] {
+    for (std::size_t i = 0; i < 3; ++i) publish(i, "orders", 1);
+  };
+  brokers[1]->process().disk().faults = slow;
+  pass(10);
+  EXPECT_EQ(findings(), "broker_slow b2:4151: rustqueuectl brokers\n");
+  for (const auto& broker : brokers) broker->process().disk().faults = slow;
+  pass(10);
+  EXPECT_EQ(findings(), "");
+}
+
+TEST_F(Incidents, TimestampsInTheFutureAreNamed) {
+  brokers[2]->process().wall_offset_ns = 8 * 3'600 * kSecond;
+  publish(2, "orders", 1);
+  brokers[2]->process().wall_offset_ns = 0;
+  pass(12);
+  EXPECT_EQ(findings(), "timestamps_ahead b3:4151: rustqueuectl brokers\n");
+}
+
 TEST_F(Incidents, ConsumersThatHangAreNotToldToRaiseTheirRdy) {
   publish(0, "orders", 6);
   subscribe(2);

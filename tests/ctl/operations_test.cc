@@ -1,4 +1,5 @@
 // Changes to Topics, Channels and dead letters on several owners.
+#include "core/wire/proxy_status.h"
 #include "tests/ctl/cluster.h"
 #include "tests/support/backup.h"
 
@@ -150,6 +151,23 @@ TEST_F(Operations, DoctorSuggestsACommandThatFixesTheFinding) {
   EXPECT_EQ(depth("orders billing"), 0);  // The command for dead letters only lists them.
   must("dead-letters redrive orders billing");
   must("doctor");
+}
+
+TEST_F(Operations, DoctorSaysWhomTheProxiesAvoidAndWhatTheyLack) {
+  const auto proxy = [&](const std::string& name, const std::string& document) {
+    return add_web_pod(name, sim::WebServer::document(document)).process().ip();
+  };
+  const std::string sick =
+      proxy("sick", wire::proxy_status_json(
+                        {2, true, 30, {"b3"}, {{2, "b2", "b2", 4151, "slow", "", 9}, {3, "b3", "b3", 4151, "refused", "", 1}}}));
+  const Result result = run("doctor --proxies " + sick + "," + sick + ":1" + by_address());
+  for (const std::string& finding : {"broker_avoided\t" + address(1), std::string("proxy_unreachable"),
+                                     std::string("proxy_without_discovery"), std::string("proxy_without_dns")})
+    EXPECT_TRUE(has(result.out, finding)) << result.out;
+  EXPECT_TRUE(has(result.err, "found 4 problems")) << result.err;
+  const Result other = run("doctor --proxies " + address(0) + by_address());
+  EXPECT_TRUE(other.status == 0 && has(other.err, "1 of the proxies is unknown")) << other.err;
+  EXPECT_EQ(run("doctor --proxies " + sick).status, 2);
 }
 
 }  // namespace

@@ -89,5 +89,22 @@ TEST_F(WholeCluster, CommandsWaitForWhatTheOperatorDoes) {
   EXPECT_EQ(run({"scrub"}), 0) << said;
 }
 
+TEST_F(WholeCluster, DoctorReadsThePodsOfTheProxy) {
+  ASSERT_EQ(run({"rollout", "status"}), 0) << said;
+  world.run_for(30 * kSecond);
+  EXPECT_EQ(run({"doctor"}), 0) << said;
+  std::vector<std::string> proxies, discoveries;
+  for (const auto& pod : k8s.store().all(sim::kind_named("Pod"))) {
+    const std::string name(kube::name_of(*pod));
+    if (name.starts_with("q-proxy")) proxies.push_back(name);
+    if (name.starts_with("q-discovery")) discoveries.push_back(name);
+  }
+  for (const std::string& discovery : discoveries)
+    world.partition(k8s.process(proxies.at(0))->process().name(), k8s.process(discovery)->process().name());
+  world.run_for(20 * kSecond);
+  EXPECT_EQ(run({"doctor"}), 1);
+  EXPECT_NE(said.find("discovery gives no list to " + proxies[0] + ";"), std::string::npos) << said;
+}
+
 }  // namespace
 }  // namespace rq::ctl::test

@@ -104,7 +104,7 @@ function BrokerPage({ broker }: { broker: Broker }) {
             [say("image"), broker.image],
             [say("node"), broker.node_name],
             [say("started"), broker.started_at === null ? null : <Time key="started" at={broker.started_at} />],
-            [say("healthy"), yes(there?.readiness.storage_healthy)],
+            [say("healthy"), yes(anomalies.some((a) => a.code === "storage_stalled") ? false : there?.readiness.storage_healthy)],
             [say("takesPublishes"), yes(there?.readiness.publish_ready)],
             [say("servesConsumers"), yes(there?.readiness.consume_ready)],
             [say("storageErrors"), there === null ? null : count(there.runtime.storage_errors)],

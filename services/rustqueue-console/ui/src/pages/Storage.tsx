@@ -20,9 +20,11 @@ export function Storage() {
   const { storage, brokers, cluster, topics, anomalies, complete } = useSnapshot();
   const state = ({ name, observation: there }: Broker) => {
     if (there === null) return "unknown";
+    const has = (code: string) => anomalies.some((a) => a.code === code && a.subject === name);
+    if (has("storage_stalled")) return "stalled";
     if (there.disk.pressure) return "pressure";
     if (!there.readiness.storage_healthy) return "failed";
-    return anomalies.some((a) => a.code === "disk_filling" && a.subject === name) ? "filling" : "healthy";
+    return has("disk_filling") ? "filling" : has("broker_slow") ? "slow" : "healthy";
   };
   const sum = (value: number) => (complete ? bytes(value) : say("atLeast", { value: bytes(value) }));
   const each = (write: (there: Observation) => string) => byBroker(brokers.flatMap((b) => (b.observation === null ? [] : [[b.name, write(b.observation)] as const])));

@@ -107,6 +107,9 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
 function Why({ live, letters }: { live: Clients; letters: Topic | undefined }) {
   const say = useSay();
   const { count, duration } = useFormat();
+  const { anomalies } = useSnapshot();
+  const stalled = live.owners.filter((owner) => owner.why !== "empty" && anomalies.some((a) => a.code === "storage_stalled" && a.subject === owner.broker));
+  if (stalled.length > 0) return <p className="why">{say("why_stalled", { names: stalled.map((owner) => owner.broker).join(", ") })}</p>;
   const time = duration(Math.max(0, ...live.clients.map((c) => c.unanswered_seconds)));
   const left = letters === undefined ? 0 : lettersLeft(letters);
   const why = live.why === "empty" && left > 0 ? "why_dead_letters" : `why_${live.why}`;

@@ -1,0 +1,61 @@
+// The findings about a Broker that answers and refuses nothing, and yet is sick.
+#include <algorithm>
+
+#include "core/diagnosis/diagnoser.h"
+
+namespace rq::diagnosis {
+
+std::optional<Finding> Diagnoser::judge_stall(const BrokerReport& broker) const {
+  if (broker.health == nullptr || !broker.health->vitals.stalled_seconds) return std::nullopt;
+  const std::uint64_t seconds = broker.health->vitals.disk_wait_seconds;
+  const Text state = seconds == 0 ? say("its disk hung a moment ago", "其磁盘刚才没有响应")
+                                  : say("its disk has not answered for {}, so its producers and consumers wait",
+                                        "其磁盘已有 {}没有响应，它的生产者和消费者都在等待", period(seconds));
+  return about(broker, kCritical, "storage_stalled",
+               say("{}; check its volume and the kernel log, because a restart does not help",
+                   "{}；请检查其存储卷和内核日志，重启无济于事", state),
+               "brokers");
+}
+
+// These are the limits by which the proxy judges publishes. Brokers that are all equally slow are none of them sick.
+std::optional<Finding> Diagnoser::judge_speed(const BrokerReport& broker) const {
+  constexpr std::uint64_t kSlowUs = 20'000, kSlowFactor = 5;
+  const auto sync_us = [](const BrokerReport& one) { return one.health == nullptr ? 0 : one.health->vitals.recent_sync_us; };
+  if (sync_us(broker) <= kSlowUs || stalled_.contains(broker.name)) return std::nullopt;
+  std::vector<std::uint64_t> others;
+  for (const BrokerReport& other : brokers_)
+    if (&other != &broker && sync_us(other) > 0) others.push_back(sync_us(other));
+  if (others.empty()) return std::nullopt;
+  std::ranges::sort(others);
+  const std::uint64_t median_us = others[(others.size() - 1) / 2];
+  if (sync_us(broker) / kSlowFactor <= median_us) return std::nullopt;
+  return about(broker, kWarning, "broker_slow",
+               say("its disk takes {} ms for a sync, and those of the others about {} ms; check the limits and burst credits of "
+                   "its volume",
+                   "其磁盘同步一次需要 {} 毫秒，而其他 Broker 约为 {} 毫秒；请检查其存储卷的限额和突发额度",
+                   sync_us(broker) / 1'000, std::max<std::uint64_t>(1, median_us / 1'000)),
+               "brokers");
+}
+
+std::optional<Finding> Diagnoser::judge_return(const BrokerReport& broker) const {
+  if (broker.health == nullptr || !broker.health->vitals.returned_empty) return std::nullopt;
+  return about(broker, kCritical, "broker_returned_empty",
+               say("it has started again without its data, so any messages that it held are missing; unless you have replaced "
+                   "its volume, check the mount",
+                   "它重新启动后没有了原来的数据，之前保存的消息都不见了；除非更换过其存储卷，否则请检查挂载"),
+               "brokers");
+}
+
+std::optional<Finding> Diagnoser::judge_timestamps(const BrokerReport& broker) const {
+  if (broker.health == nullptr || broker.health->vitals.topics_ahead == 0) return std::nullopt;
+  const wire::Vitals& vitals = broker.health->vitals;
+  return about(broker, kWarning, "timestamps_ahead",
+               say("the timestamps of {0}, such as {1}, are up to {2} ahead of its clock; until then those messages do not age, "
+                   "expire or leave the disk, so check the clock and watch the free space",
+                   "{0}（例如 {1}）的时间戳比其时钟最多超前 {2}；在此之前这些消息不会变旧、过期或从磁盘删除，"
+                   "请检查时钟并留意可用空间",
+                   counted(vitals.topics_ahead, "Topic", "个 Topic"), vitals.ahead_topic, period(vitals.ahead_seconds)),
+               "brokers");
+}
+
+}  // namespace rq::diagnosis
