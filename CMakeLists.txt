@@ -347,6 +347,10 @@ else()
   rq_test(load simulator bench)
   rq_test(allocations broker real)  # counts them through an operator new of its own
   rq_test(process base)  # the program from outside
+  add_executable(alert_faults tests/alerts/faults.cc)  # scripts/alerts judges what it writes
+  rq_link(alert_faults simpods operator)
+  target_compile_options(alert_faults PRIVATE -O0)
+  target_link_libraries(alert_faults PRIVATE Threads::Threads GTest::gtest GTest::gtest_main)
   set_tests_properties(operator sim queue console PROPERTIES COST 100)  # The longest start first.
   if(TARGET test_process AND TARGET rustqueued)
     add_dependencies(test_process rustqueued rustqueue-bench rustqueue-qualify)

@@ -79,6 +79,7 @@ SUITE = (
     Stage("corpus", Load.WAITS, ("scripts/fuzz-smoke --replay",)),
     Stage("runner", Load.WAITS, pytest("tests/suite"), prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy"),
     Stage("chart", Load.WAITS, ("scripts/helm-lint",), after=("k8s-tools",), needs="go prometheus"),
+    Stage("alerts", Load.WAITS, ("scripts/alerts",), prepare="build dev alert_faults", after=("k8s-tools",), needs="go prometheus"),
     Stage("release", Load.COMPUTES, (f"python3 -m tests.lint.fault_injection build/release/bin --control {DEV}",
                                      "python3 -m tests.lint.hardening build/release"),
           prepare="build dev rustqueue-sim rustqueuectl rustqueued-crash && build release"),

@@ -12,6 +12,7 @@ LATER = "x60"   # that many more samples, one every 30 s
 WHEN = "20m"
 FSYNC = "rustqueue_storage_fsync_duration_seconds_bucket"
 READY, PHASE = "rustqueue_operator_queue_ready", "rustqueue_operator_queue_phase"
+SYNC, AVOIDED = "rustqueue_storage_recent_sync_seconds", "rustqueue_proxy_broker_avoided"
 RETAINED = "rustqueue_channel_retained_bytes"
 USED, DROPPED, ORDERS = "rustqueue_topic_limit_used_bytes", "rustqueue_topic_limit_dropped_messages_total", ',topic="orders"'
 
@@ -75,6 +76,12 @@ TROUBLES = [
     Trouble("no Broker gives metrics", {s: None for s in cluster() if BROKERS in s}, (("RustQueueBrokerMetricsMissing", {"namespace": chart.NAMESPACE, "service": BROKERS}),)),
     Trouble("one Broker is down", broker("up", "0"), (("RustQueueBrokerDown", ONE),)),
     Trouble("a Broker restarts", broker("rustqueue_start_time_seconds", "1000+30"), (("RustQueueBrokerRestarted", ONE),)),
+    Trouble("a hung disk", broker("rustqueue_storage_stalled", "1"), (("RustQueueBrokerStalled", ONE),)),
+    Trouble("one slow disk", {series(SYNC, BROKERS, "rustqueue-0"): "0.002", **broker(SYNC, "0.1")}, (("RustQueueBrokerSlow", ONE),)),
+    Trouble("equally slow disks", {series(SYNC, BROKERS, "rustqueue-0"): "0.05", **broker(SYNC, "0.1")}),
+    Trouble("a slow disk beside an idle one", {series(SYNC, BROKERS, "rustqueue-0"): "0", **broker(SYNC, "0.1")}),
+    Trouble("an empty volume", broker("rustqueue_returned_empty", "1"), (("RustQueueBrokerReturnedEmpty", ONE),)),
+    Trouble("timestamps in the future", broker("rustqueue_timestamps_ahead_seconds", "900"), (("RustQueueTimestampsAhead", ONE),)),
     Trouble("a failed rollout", in_phase("RolloutFailed"), (("RustQueueRolloutFailed", {"queue": "rustqueue"}),)),
     Trouble("a Broker that is pending", in_phase("Preflight"), (("RustQueueNotReady", {"queue": "rustqueue"}),)),
     Trouble("a long rollout, and another queue's failed one", {**in_phase("Rolling"), **in_phase("RolloutFailed", "other")}),
@@ -101,15 +108,18 @@ TROUBLES = [
     Trouble("no discovery", {s: None for s in cluster() if DISCOVERY in s}, (("RustQueueDiscoverySourceUnavailable", {}),)),
     Trouble("lookups that leave out a Broker", {series("rustqueue_discovery_lookup_ready", DISCOVERY, "d-1"): "0"}, (("RustQueueDiscoveryLookupIncomplete", {}),)),
     Trouble("a proxy without Brokers", {series("rustqueue_proxy_publish_backends", PROXY, "p-0"): "0"}, (("RustQueueProxyHasNoPublishBackend", {}),)),
+    Trouble("an avoided Broker", {series(AVOIDED, PROXY, "p-0", ',broker="b",reason="slow"'): "1"}, (("RustQueueProxyAvoidsBroker", {"broker": "b"}),)),
+    Trouble("a Broker that refuses", {series(AVOIDED, PROXY, "p-0", ',broker="b",reason="refused"'): "1"}),
+    Trouble("a proxy without discovery", {series("rustqueue_proxy_discovery_stale", PROXY, "p-0"): "1"}, (("RustQueueProxyWithoutDiscovery", {}),)),
     Trouble("a Gateway less", {series("rustqueue_proxy_kodo_gateway", GATEWAYS, "g-2"): None}, (("RustQueueKodoGatewayMetricsMissing", {}),)),
     Trouble("a Gateway with one Broker", {series("rustqueue_proxy_publish_backends", GATEWAYS, "g-2"): "1"}, (("RustQueueKodoGatewayBelowStartupQuorum", {}),)),
     Trouble("K-32: a Gateway that sees two Brokers", {series("rustqueue_proxy_broker_backends", GATEWAYS, "g-2"): "2"}, (("RustQueueKodoStatsInventoryIncomplete", {}),)),
 ]
 
 
-def groups(kodo: bool) -> chart.Object:
+def groups(kodo: bool, queue: str = "rustqueue") -> chart.Object:
     profile: chart.Object = {"imagePullPolicy": "Never", "kodoCompatibility": {"enabled": True}} if kodo else {}
-    manifests = chart.render({"monitoring": {"prometheusRule": {"enabled": True}}, "queue": profile}, "--show-only", "templates/monitoring.yaml")
+    manifests = chart.render({"monitoring": {"prometheusRule": {"enabled": True}}, "queue": {"name": queue, **profile}}, "--show-only", "templates/monitoring.yaml")
     spec: chart.Object = chart.objects(manifests)["PrometheusRule/try-rustqueue"]["spec"]
     return spec
 

@@ -469,6 +469,38 @@ spec:
       annotations:
         summary: '{{ $labels.pod }} restarted in its Pod'
         description: It crashed, was killed or exited after a storage fault. Read its previous log with kubectl logs --previous.
+    - alert: RustQueueBrokerStalled
+      expr: rustqueue_storage_stalled{namespace="prod",service="rustqueue-brokers"} == 1
+      for: 1m
+      labels:
+        severity: critical
+      annotations:
+        summary: The disk of {{ $labels.pod }} hangs
+        description: Its messages wait, and the proxy uses the other Brokers. Check its volume and the kernel log of its Node. A restart does not help.
+    - alert: RustQueueBrokerSlow
+      expr: rustqueue_storage_recent_sync_seconds{namespace="prod",service="rustqueue-brokers"} > 0.02 and rustqueue_storage_recent_sync_seconds{namespace="prod",service="rustqueue-brokers"}
+        > 5 * scalar(min(rustqueue_storage_recent_sync_seconds{namespace="prod",service="rustqueue-brokers"} > 0))
+      for: 5m
+      labels:
+        severity: warning
+      annotations:
+        summary: The disk of {{ $labels.pod }} is much slower than that of another Broker
+        description: Its producers and consumers wait longer. Check the limits and burst credits of its volume.
+    - alert: RustQueueBrokerReturnedEmpty
+      expr: rustqueue_returned_empty{namespace="prod",service="rustqueue-brokers"} == 1
+      labels:
+        severity: critical
+      annotations:
+        summary: '{{ $labels.pod }} has started again without its data'
+        description: Any messages that it held are missing. Unless you have replaced its volume, check the mount.
+    - alert: RustQueueTimestampsAhead
+      expr: rustqueue_timestamps_ahead_seconds{namespace="prod",service="rustqueue-brokers"} > 0
+      for: 5m
+      labels:
+        severity: warning
+      annotations:
+        summary: Messages on {{ $labels.pod }} have timestamps in the future
+        description: Until that time they do not age, expire or leave the disk. Check the clock of its Node. rustqueuectl doctor names the Topic.
     - alert: RustQueueRolloutFailed
       expr: max by (queue) (rustqueue_operator_queue_phase{namespace="prod",service="try-rustqueue-operator",queue="rustqueue",phase="RolloutFailed"}) == 1
       for: 1m
@@ -591,12 +623,13 @@ spec:
         summary: Channel {{ $labels.topic }}/{{ $labels.channel }} on {{ $labels.pod }} delivers no new messages
         description: Too many older messages are unfinished. Redelivery goes on. rustqueuectl doctor names the cause.
     - alert: RustQueueStorageErrors
-      expr: increase(rustqueue_storage_errors_total{namespace="prod",service="rustqueue-brokers"}[5m]) > 0
+      expr: increase(rustqueue_storage_errors_total{namespace="prod",service="rustqueue-brokers"}[5m]) > 0 or max by (namespace, pod) (label_replace(rustqueue_operator_broker_failed{namespace="prod",service="try-rustqueue-operator",queue="rustqueue"},
+        "pod", "$1", "broker", "(.*)")) == 1
       labels:
         severity: critical
       annotations:
-        summary: Clients of {{ $labels.pod }} met storage failures
-        description: Its log names the file and the error.
+        summary: '{{ $labels.pod }} met a storage failure, or refused to start'
+        description: The last line of kubectl logs --previous names the file and the error.
     - alert: RustQueueProtectiveEviction
       expr: increase(rustqueue_protective_evicted_messages_total{namespace="prod",service="rustqueue-brokers"}[5m]) > 0
       labels:
@@ -636,14 +669,14 @@ spec:
         summary: Discovery of rustqueue gets no EndpointSlices from the API server
         description: It serves the Brokers that it finds in DNS or already knows, and may miss a new or moved one.
     - alert: RustQueueDiscoveryLookupIncomplete
-      expr: min(rustqueue_discovery_source_ready{namespace="prod",service="rustqueue-discovery"}) == 1 and (min(rustqueue_discovery_lookup_ready{namespace="prod",service="rustqueue-discovery"})
-        or vector(0)) == 0
+      expr: min(rustqueue_discovery_source_ready{namespace="prod",service="rustqueue-discovery"}) == 1 and ((min(rustqueue_discovery_lookup_ready{namespace="prod",service="rustqueue-discovery"})
+        or vector(0)) == 0 or max(rustqueue_discovery_unreachable_brokers{namespace="prod",service="rustqueue-discovery"}) > 0)
       for: 1m
       labels:
         severity: warning
       annotations:
         summary: Discovery of rustqueue does not reach every Broker
-        description: Lookups may leave out Brokers that have messages. See which Broker is not ready.
+        description: Lookups may leave out Brokers that have messages. Its log names them in broker_poll_failed.
     - alert: RustQueueProxyHasNoPublishBackend
       expr: (min(rustqueue_proxy_publish_backends{namespace="prod",service="rustqueue-proxy"}) or vector(0)) < 1
       for: 1m
@@ -652,6 +685,22 @@ spec:
       annotations:
         summary: A proxy of rustqueue has no Broker to publish to
         description: Producers on that Node fail. See whether Brokers are ready and have disk space.
+    - alert: RustQueueProxyAvoidsBroker
+      expr: max by (broker) (rustqueue_proxy_broker_avoided{namespace="prod",service="rustqueue-proxy",reason!~"refused|stalled"}) == 1
+      for: 5m
+      labels:
+        severity: warning
+      annotations:
+        summary: A proxy avoids {{ $labels.broker }}
+        description: That Broker is slow or silent, or the way to it is. rustqueuectl doctor names the proxies and the reason.
+    - alert: RustQueueProxyWithoutDiscovery
+      expr: max(rustqueue_proxy_discovery_stale{namespace="prod",service="rustqueue-proxy"}) == 1
+      for: 1m
+      labels:
+        severity: warning
+      annotations:
+        summary: A proxy of rustqueue gets no list from discovery
+        description: It keeps the Brokers that it knows, and misses new or moved ones. Do not restart it until discovery is back.
     - alert: RustQueueFsyncP99High
       expr: histogram_quantile(0.99, sum by (namespace, service, pod, le) (rate(rustqueue_storage_fsync_duration_seconds_bucket{namespace="prod",service="rustqueue-brokers"}[5m])))
         > 1

@@ -1,5 +1,5 @@
 """The chart's alerts over series that real programs export. Each case scrapes a real cluster before and after an incident. The
-operator's alerts are in tests/k8s/incidents.py."""
+operator's alerts are in tests/k8s/incidents.py, and tests/alerts has a simulated fault for every alert."""
 import re, time
 
 import pytest
@@ -68,16 +68,19 @@ def restart(cluster):
     until("the next second", lambda: time.time() >= started + 1)
     broker.restart()
     cluster.proxy.wait_for_brokers(3)
+    until("discovery reaches it", lambda: cluster.discoveries[0].metric("rustqueue_discovery_unreachable_brokers") == 0)
 
 
 def death(cluster):
     cluster.brokers[2].kill()
+    reports(cluster.lookup, "rustqueue_discovery_unreachable_brokers")
 
 
 # An incident stays while the later ones happen. The old backlog is on the Broker that dies, which ends its alert.
 CASES = [(healthy, [], "45m"), (dead_letters, ["RustQueueDeadLetters"], "45m"), (hung_consumer, ["RustQueueMessagesTimeOut"], "45m"),
          (restart, ["RustQueueBrokerRestarted"], "10m"), (old_backlog, ["RustQueueBacklogAge"], "45m"),
-         (owners_differ, ["RustQueueBacklogAge", "RustQueueOwnersDiffer"], "45m"), (death, ["RustQueueOwnersDiffer", "RustQueueBrokerDown"], "45m")]
+         (owners_differ, ["RustQueueBacklogAge", "RustQueueOwnersDiffer"], "45m"),
+         (death, ["RustQueueOwnersDiffer", "RustQueueBrokerDown", "RustQueueDiscoveryLookupIncomplete"], "45m")]
 
 
 @pytest.fixture(scope="module")

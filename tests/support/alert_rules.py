@@ -20,7 +20,7 @@ def series_in(text: str | None, service: str, pod: str) -> dict[str, float]:
     labels, used = 'namespace="prod",service="%s",pod="%s"' % (service, pod), set(re.findall(r"rustqueue_\w+", rules()))
     series = {"up{%s}" % labels: float(text is not None)}
     for name, own, value in SAMPLE.findall(text or ""):
-        if name in used and "fsync" not in name:      # The disk of a loaded test machine may really be slow.
+        if name in used and "sync_" not in name:      # The disk of a loaded test machine may really be slow.
             series["%s{%s}" % (name, ",".join(filter(None, [labels, own])))] = float(value)
     return series
 

@@ -1,0 +1,215 @@
+// A fault for every alert of the chart. A new alert needs a case here: cause the fault, watch for longer than the alert's `for`,
+// and name what fires.
+#include "tests/alerts/scraped.h"
+
+namespace rq::op {
+namespace {
+
+constexpr std::string_view kSmallVolume =
+    R"(,"maxMessageBytes":1048576,"minFreeBytes":1048576,"maintenanceStartupDelaySeconds":0)";
+
+sim::DiskFaults taking(std::int64_t ms) { return {.latency_ns_min = ms * kMillisecond, .latency_ns_max = ms * kMillisecond}; }
+
+TEST_F(Scraped, a_healthy_cluster_and_its_rollout) {
+  begin(R"(,"followOwners":true)");
+  const auto traffic = [&] { post(pods("proxy").at(0), "/pub?topic=t", "m"); };
+  watch(1, traffic);
+  change(R"({"maxTopics":77})");
+  watch(6, traffic);
+  fires({});
+}
+
+// --- Brokers
+
+TEST_F(Scraped, a_hung_disk) {
+  begin();
+  disk("q-1").faults = {.stall = 1024, .stall_ns_max = 600 * kSecond};
+  const auto producer = connect("q-1");
+  producer->pub("t", "m");
+  watch(2);
+  fires({"BrokerStalled q-1"});
+}
+
+TEST_F(Scraped, a_slow_disk) {
+  begin();
+  disk("q-1").faults = taking(100);
+  std::vector<std::unique_ptr<sim::Client>> producers(3);
+  for (auto& producer : producers) producer = connect(pods("proxy").at(0));
+  watch(7, [&] {
+    for (const auto& producer : producers) producer->pub("t", "m");
+  });
+  fires({"BrokerSlow q-1", "ProxyAvoidsBroker"});
+}
+
+TEST_F(Scraped, a_very_slow_disk_beside_idle_ones) {
+  begin();
+  disk("q-1").faults = taking(1'500);
+  watch(12, [&] { post("q-1", "/pub?topic=t", "m"); });
+  fires({"FsyncP99High q-1"});
+}
+
+TEST_F(Scraped, a_failed_sync) {
+  begin();
+  disk("q-1").faults.sync_fail = 1024;
+  EXPECT_NE(post("q-1", "/pub?topic=t", "m"), 200);
+  disk("q-1").faults.sync_fail = 0;
+  watch(2);
+  fires({"StorageErrors q-1", "BrokerRestarted q-1"});
+}
+
+TEST_F(Scraped, a_crash_during_a_publish) {
+  begin(R"(,"maxBrokers":1)");
+  sim::SimDisk& volume = disk("q-0");
+  volume.faults = taking(1'000);
+  const auto producer = connect(pods("proxy").at(0));
+  producer->pub("t", "m");
+  world.run_for(500 * kMillisecond);
+  k8s.crash("q-0");
+  volume.faults = {};
+  watch(1);
+  fires({"AmbiguousPublish", "BrokerRestarted q-0"});
+}
+
+TEST_F(Scraped, an_empty_volume) {
+  begin();
+  remove("PersistentVolumeClaim", "data-q-1");
+  remove("Pod", "q-1");
+  watch(2);
+  fires({"BrokerReturnedEmpty q-1"});
+}
+
+TEST_F(Scraped, a_clock_that_was_ahead) {
+  begin();
+  process("q-1").wall_offset_ns += 8 * 3'600 * kSecond;
+  publish("q-1", "t");
+  process("q-1").wall_offset_ns -= 8 * 3'600 * kSecond;
+  watch(6);
+  fires({"TimestampsAhead q-1"});
+}
+
+TEST_F(Scraped, the_only_Broker_cannot_start) {
+  begin(R"(,"maxBrokers":1)");
+  disk("q-0").put("/data/FORMAT", "damaged");
+  k8s.crash("q-0");
+  watch(4);
+  fires({"BrokerDown q-0", "StorageErrors q-0", "BrokerMetricsMissing", "DiscoverySourceUnavailable", "ProxyWithoutDiscovery",
+         "ProxyHasNoPublishBackend"});
+}
+
+TEST_F(Scraped, a_full_disk) {
+  begin(R"(,"maxBrokers":1,"protectiveEvictionEnabled":false)");
+  disk("q-0").claims_full = true;
+  watch(7, [&] { post("q-0", "/pub?topic=t", "m"); });
+  fires({"BrokerDiskPressure q-0", "PublishThrottling q-0", "ProxyHasNoPublishBackend"});
+}
+
+TEST_F(Scraped, a_Channel_fills_the_disk_until_it_is_evicted) {
+  begin(std::string(kSmallVolume) + R"(,"maxBrokers":2,"protectiveEvictionEnabled":true)");
+  disk("q-0").capacity = 300 << 20;
+  for (int i = 0; i < 105; ++i) EXPECT_EQ(post("q-0", "/pub?topic=t", std::string(1 << 20, 'x')), 200);
+  watch(11);
+  disk("q-0").claims_full = true;
+  watch(5);
+  fires({"ChannelHoldsDisk q-0", "BrokerDiskPressure q-0", "ProtectiveEviction q-0"});
+}
+
+// --- Topics and Channels
+
+TEST_F(Scraped, an_old_backlog) {
+  begin(R"(,"maxBrokers":1)");
+  publish("q-0", "t");
+  process("q-0").wall_offset_ns += 1'800 * kSecond;
+  watch(6);
+  fires({"BacklogAge q-0"});
+}
+
+TEST_F(Scraped, a_hung_consumer) {
+  begin(R"(,"maxBrokers":1,"brokerConfig":{"queue.max_ack_gap":2,"queue.max_delivery_attempts":10})");
+  for (int i = 0; i < 9; ++i) publish("q-0", "t");
+  const auto consumer = connect("q-0");
+  consumer->send("SUB t c\nRDY 9\n");
+  watch(12);
+  fires({"MessagesTimeOut q-0", "ChannelBlocked q-0", "DeadLetters q-0"});
+}
+
+TEST_F(Scraped, Topics_at_their_limits) {
+  begin(R"(,"maxBrokers":1,"topics":[{"name":"t","maxBacklogBytes":"8MiB","overflow":"drop_oldest"},
+           {"name":"capped","maxBacklogBytes":"8MiB"}])");
+  for (int i = 0; i < 10; ++i) post("q-0", "/pub?topic=t", std::string(1 << 20, 'x'));
+  post("q-0", "/pub?topic=capped", std::string(7 << 20, 'x'));
+  watch(2);
+  fires({"TopicDropsMessages q-0", "TopicNearLimit q-0"});
+}
+
+TEST_F(Scraped, a_shortened_history_and_then_a_damaged_topics_file) {
+  begin(R"(,"maxBrokers":1,"topics":[{"name":"t","keepFinishedSeconds":86400}])");
+  publish("q-0", "t");
+  change(R"({"topics":[{"name":"t"}]})");
+  watch(3);
+  watch(2, [&] { disk("q-0").put("/etc/rustqueue/topics.toml", "[[damaged"); });
+  fires({"HistoryShortened q-0", "TopicsFileInvalid q-0"});
+}
+
+TEST_F(Scraped, a_pause_on_one_owner) {
+  begin();
+  EXPECT_EQ(post("q-1", "/topic/pause?topic=t"), 200);
+  watch(6);
+  fires({"OwnersDiffer"});
+}
+
+// --- discovery and the operator
+
+TEST_F(Scraped, discovery_misses_a_Broker_while_another_has_no_room_to_wait) {
+  begin(R"(,"followOwners":true,"protectiveEvictionEnabled":false)");
+  cut(pods("discovery"), {"q-1"});
+  disk("q-0").claims_full = true;
+  watch(4);
+  fires({"DiscoveryLookupIncomplete", "BrokerDiskPressure q-0", "BootstrapExtensionEnded q-0"});
+}
+
+TEST_F(Scraped, a_proxy_is_cut_from_discovery) {
+  begin();
+  cut({pods("proxy").at(0)}, pods("discovery"));
+  watch(2);
+  fires({"ProxyWithoutDiscovery"});
+}
+
+TEST_F(Scraped, the_API_server_is_out_of_reach) {
+  begin(R"(,"maxBrokers":1)");
+  cut_off("op-1");
+  for (const std::string& pod : pods("discovery")) cut_off(process(pod).name());
+  watch(6);
+  fires({"OperatorHasNoLeader", "DiscoverySourceStale"});
+}
+
+TEST_F(Scraped, too_few_Nodes) {
+  begin();
+  change(R"({"minBrokers":4})");
+  watch(16);
+  fires({"NotReady"});
+}
+
+TEST_F(Scraped, a_failed_rollout) {
+  begin(R"(,"rollout":{"timeoutSeconds":60},"protectiveEvictionEnabled":false)");
+  change(R"({"minFreeBytes":2199023255552})");
+  watch(4);
+  fires({"RolloutFailed", "BrokerDiskPressure q-2"});
+}
+
+TEST_F(Scraped, Kodo_loses_a_Gateway_and_two_Brokers) {
+  world.net().fragment = false;
+  start_operator("op-1");
+  create(R"({"image":"rq:1","minBrokers":3,"maxBrokers":3,"storageFeatureLevel":2,"maxMessageBytes":104857600,
+      "connectionDeliveryInflightBytes":134217728,"brokerResources":{"cpuRequest":"1","memoryRequest":"2Gi"},
+      "imagePullPolicy":"Never","kodoCompatibility":{"enabled":true}})");
+  ASSERT_TRUE(reaches("WaitingForKodoCutover", 600)) << story();
+  scrape();
+  cut(pods("discovery"), {"q-1", "q-2"});
+  world.partition("prometheus", process(pods(kGateway).at(0)).name());
+  watch(2);
+  fires({"KodoGatewayMetricsMissing", "KodoGatewayBelowStartupQuorum", "KodoStatsInventoryIncomplete",
+         "DiscoveryLookupIncomplete"});
+}
+
+}  // namespace
+}  // namespace rq::op

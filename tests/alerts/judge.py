@@ -1,0 +1,60 @@
+"""Has promtool evaluate the chart's alerts over what the programs exported in each fault of faults.cc.  judge.py [PATTERN]
+
+No sample is made up or continued: the simulated cluster runs for as long as the alert waits.
+"""
+import json, pathlib, re, subprocess, sys, tempfile
+
+from tests.helm import alerts, chart
+from tests.support import ROOT
+from tests.support.report import Report
+
+SAMPLE = re.compile(r"(\w+)(?:\{(.*)\})? (\S+)")
+FIRED = ('group by (alertname, named) (label_replace(max_over_time(ALERTS{alertstate="firing"}[1d]), '
+         '"named", "$1", "pod", "(q-[0-9]+)"))')
+
+
+def test_of(scrapes: str, metrics: set[str]) -> chart.Object:
+    series: dict[str, dict[int, str]] = {}
+    last, target, expected = -1, "", []
+    for line in scrapes.splitlines():
+        if line == "# ROUND":
+            last += 1
+        elif line.startswith("# TARGET "):
+            service, pod, address = line.split()[2:]
+            service = alerts.OPERATOR if service == "operator" else service
+            target = f'namespace="{chart.NAMESPACE}",service="{service}",pod="{pod}",instance="{address}"'
+        elif line.startswith("# FIRES "):
+            name, *named = line.split()[2:]
+            labels = [f'alertname="RustQueue{name}"', *(f'named="{pod}"' for pod in named)]
+            expected.append({"labels": "{%s}" % ",".join(labels), "value": 1})
+        elif (sample := SAMPLE.fullmatch(line)) and sample[1] in metrics:
+            series.setdefault("%s{%s,%s}" % (sample[1], target, sample[2] or ""), {})[last] = sample[3]
+    inputs = [{"series": name, "values": " ".join(values.get(at, "stale") for at in range(last + 1))} for name, values in series.items()]
+    return {"interval": "30s", "input_series": inputs,
+            "promql_expr_test": [{"expr": FIRED, "eval_time": f"{30 * last}s", "exp_samples": expected}]}
+
+
+def main() -> None:
+    report, pattern = Report(), "".join(sys.argv[1:])
+    rules = {kodo: json.dumps(alerts.groups(kodo, queue="q")) for kodo in (False, True)}
+    unproven = set(re.findall(r'"alert": "RustQueue(\w+)"', rules[True]))
+    metrics = {"up", *re.findall(r"rustqueue_\w+", rules[True])}
+    with tempfile.TemporaryDirectory() as name:
+        folder = pathlib.Path(name)
+        done = subprocess.run([ROOT / "build" / "dev" / "bin" / "alert_faults", f"--gtest_filter=*{pattern}*", "--gtest_brief=1"],
+                              cwd=folder, capture_output=True, text=True, timeout=1800)
+        report.check("the faults take place", [] if done.returncode == 0 else [done.stdout + done.stderr])
+        for path in sorted(folder.glob("*.scrapes")):
+            scrapes = path.read_text()
+            unproven -= set(re.findall(r"^# FIRES (\w+)", scrapes, re.M))
+            (folder / "rules.yaml").write_text(rules["-kodo-publish " in scrapes])
+            whole = {"rule_files": ["rules.yaml"], "evaluation_interval": "30s", "tests": [test_of(scrapes, metrics)]}
+            (folder / "test.yaml").write_text(json.dumps(whole))
+            report.check(path.stem.replace("_", " "), filter(None, [alerts.promtool(folder, "test", "rules", "test.yaml")]))
+    if not pattern:
+        report.check("every alert has a fault in tests/alerts/faults.cc", sorted(unproven))
+    report.end()
+
+
+if __name__ == "__main__":
+    main()
