@@ -29,6 +29,8 @@ class Vitals : public testing::TestWithParam<int> {
 TEST_P(Vitals, AHungDiskStallsAfter3SecondsFailsHealthAfter20AndRefusesNothing) {
   Client& producer = h.connect();
   hang(30);
+  for (int tenths = 1; tenths <= 300; ++tenths)  // so that later calls end at the same time
+    h.world().at(tenths * 100 * kMillisecond, [this] { h.disk().faults.stall_ns_max -= 100 * kMillisecond; });
   producer.pub("t", "m");
   h.run_for(2'800);
   EXPECT_FALSE(stalled());
