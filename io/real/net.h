@@ -20,6 +20,7 @@
 #include "core/io/turn.h"
 #include "io/real/dial.h"
 #include "io/real/endpoint.h"
+#include "io/real/local_ports.h"
 #include "io/real/lookups.h"
 #include "io/real/readiness.h"
 #include "io/real/relay.h"
@@ -175,6 +176,7 @@ class RealNet final : public io::Net, private EndpointOwner {
   TlsContext tls_server_, tls_client_;
   bool asked_midway_ = false, asked_afresh_ = false;  // since take_midway()
   Lookups lookups_;
+  LocalPorts local_ports_;
   Pool* pool_ = nullptr;
   std::vector<std::unique_ptr<NetThread>> threads_;
   bool stopped_ = false;

@@ -193,18 +193,12 @@ void RealNet::go_on(std::unique_ptr<Dial> dial) {
 }
 
 io::Error RealNet::begin_connect(const SocketAddress& address, io::StreamId& id) {
-  const int fd = open_socket(address);
-  if (fd < 0) return error_from(errno, "socket");
-  int result = 0;
-  do result = ::connect(fd, address.get(), address.length);
-  while (result != 0 && errno == EINTR);
-  io::Error error{};
-  if (result != 0 && errno != EINPROGRESS) {
-    error = error_from(errno, "connect");
-  } else if (id = add(fd, Kind::connecting); id == io::StreamId::none) {
-    error = {io::Errc::no_handles, errno, "connect"};
-  }
-  if (error) ::close(fd);
+  const int fd = local_ports_.connect(address, open_socket, monotonic_now());
+  if (fd < 0) return error_from(errno, errno == EADDRNOTAVAIL ? "connect: no local port or address is available" : "connect");
+  id = add(fd, Kind::connecting);
+  if (id != io::StreamId::none) return {};
+  const io::Error error{io::Errc::no_handles, errno, "connect"};
+  ::close(fd);
   return error;
 }
 
