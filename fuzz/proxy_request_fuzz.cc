@@ -47,7 +47,8 @@ class Broker final : public sim::ScriptedServer {
 
 struct Front final : io::Shard {
   explicit Front(io::Host& host)
-      : forwarder(host, inventory,
+      : health(host.log),
+        forwarder(host, inventory, health,
                   {.connections_max = 4, .body_bytes_max = 2'000, .inflight_bytes_max = 4'000, .message_bytes_max = 100}) {
     const std::vector<wire::Producer> brokers{{"10.0.0.2", 4150, 4151, 1}};
     inventory.learn(0, 1, brokers, brokers, {});
@@ -62,6 +63,7 @@ struct Front final : io::Shard {
   }
   Instant next_deadline() const override { return forwarder.next_deadline(); }
   proxy::Inventory inventory{1};
+  proxy::Health health;
   proxy::Forwarder forwarder;
 };
 

@@ -21,7 +21,8 @@ constexpr std::uint8_t kGateway = 1, kDrain = 2, kStop = 4, kTinyBudget = 8, kLi
 
 template <class Session>
 struct Front final : io::Program {
-  Front(io::Host& host, const proxy::TcpLimits& limits, std::uint64_t bytes) : budget(bytes), port(host, limits, budget) {}
+  Front(io::Host& host, const proxy::TcpLimits& limits, std::uint64_t bytes)
+      : budget(bytes), health(host.log), port(host, limits, budget, health) {}
   void start(Now now) override {
     port.listen("0.0.0.0:4150");
     const std::vector<wire::Producer> brokers = {{"broker-0", 4150, 4151, 1}, {"broker-1", 4150, 4151, 2}};
@@ -32,6 +33,7 @@ struct Front final : io::Program {
   void settle(Now now) override { port.settle(now); }
   Instant next_deadline() const override { return port.next_deadline(); }
   ByteBudget budget;
+  proxy::Health health;
   proxy::TcpPort<Session> port;
 };
 

@@ -22,7 +22,8 @@ Gateway::Gateway(io::Host& host, proxy::Options options)
       inventory_(options_.discoveries.size()),
       sources_(host, inventory_, options_.discoveries),
       budget_(options_.forwards.inflight_bytes_max),
-      tcp_(host, options_.tcp, budget_),
+      health_(host.log),
+      tcp_(host, options_.tcp, budget_, health_),
       http_(host, budget_),
       shutdown_(options_.linger_ns, 0, options_.grace_ns) {}
 
@@ -46,8 +47,9 @@ void Gateway::settle(Now now) {
   }
   tcp_.settle(now);
   while (const auto own = http_.next_own(inventory_, now)) {
-    http_.answer(*own, own->path == "/metrics" ? http::text_response(metrics_text())
-                                               : proxy::probe_response(own->path, inventory_, shutdown_.requested()));
+    http_.answer(*own, own->path == "/metrics"
+                           ? http::text_response(metrics_text())
+                           : proxy::probe_response(own->path, inventory_.publishers().size(), shutdown_.requested()));
   }
   http_.settle(now);
   look_after_end();
@@ -60,7 +62,7 @@ Instant Gateway::next_deadline() const {
 std::string Gateway::metrics_text() const {
   std::string out;
   MetricsText text(out);
-  proxy::put_metrics(text, inventory_, sources_, tcp_.counters(), tcp_.size(), true);
+  proxy::put_metrics(text, inventory_.publishers().size(), inventory_, sources_, tcp_.counters(), tcp_.size(), true);
   text.gauge("rustqueue_proxy_gateway_budget_bytes", "Bytes of the Gateway's budget that are in use.", budget_.used());
   text.counter("rustqueue_proxy_gateway_over_budget_total", "Connections closed because the Gateway's budget was full.",
                tcp_.counters().over_budget);

@@ -36,7 +36,6 @@ class Session {
                                               .total_ns = 55 * kSecond,
                                               .attempt_by_ns = 21 * kSecond,
                                               .brokers_max = 3};
-  static constexpr bool kNeedsBrokerAtAccept = false;
 
   Session(proxy::TcpContext& context, proxy::Wakeup& wakeup, io::StreamId stream, Instant now);
 

@@ -4,17 +4,9 @@
 
 #include "core/base/check.h"
 #include "core/base/host_port.h"
+#include "core/io/error_text.h"
 
 namespace rq::http {
-namespace {
-
-// The real TLS layer explains a failure in the place of the call's name.
-std::string_view cause_of(const io::Error& error) {
-  const std::string_view explained = error.op;
-  return error.code == io::Errc::tls && explained.starts_with("tls: ") ? explained : io::errc_name(error.code);
-}
-
-}  // namespace
 
 ClientConnection::ClientConnection(io::Host& host, ChunkPool& chunks, std::vector<ClientConnection*>& touched, ClientPool& pool)
     : host_(host), chunks_(chunks), touched_list_(touched), pool_(pool) {
@@ -150,7 +142,7 @@ void ClientConnection::lose(const io::Error& error) {
   if (used_ && call.can_be_sent_again()) {
     returned_ = call.id();
   } else {
-    call.fail(cause_of(error));
+    call.fail(io::cause_of(error));
   }
   close();
 }

@@ -19,7 +19,8 @@ bool BrokerPool::has_left(const wire::Producer& broker) const {
 
 std::optional<wire::Producer> BrokerPool::lease(std::span<const wire::Producer> excluded, Pick pick, Instant now) {
   std::vector<wire::Producer> candidates = backoff_.candidates(brokers_, excluded, now);
-  if (candidates.empty() || (pick == Pick::healthy && backoff_.avoided(candidates.front(), now))) return std::nullopt;
+  if (candidates.empty() || (pick != Pick::any && !backoff_.promising(candidates.front(), now))) return std::nullopt;
+  if (pick == Pick::healthy && health_.avoids(candidates.front())) return std::nullopt;
   return candidates[leases_.take(candidates)];
 }
 

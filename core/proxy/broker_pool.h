@@ -15,17 +15,22 @@ namespace rq::proxy {
 
 class BrokerPool {
  public:
-  enum class Pick : std::uint8_t { any, healthy };  // any: an avoided Broker will do if no other remains
+  // What will do if no better Broker remains.
+  enum class Pick : std::uint8_t {
+    any,
+    promising,  // a slow one, but none that has just failed or may hang
+    healthy,    // none that is avoided for any reason
+  };
 
-  explicit BrokerPool(io::Host& host) : backoff_(host, "tcp") {}
+  BrokerPool(io::Host& host, const Health& health) : health_(health), backoff_(host, health, "tcp") {}
 
   // `named` also has the Brokers on which the discovery instances disagree. True: one of the lists changed.
   bool update(const std::vector<wire::Producer>& publishers, const std::vector<wire::Producer>& named);
-  bool empty() const { return brokers_.empty(); }
   bool has_left(const wire::Producer& broker) const;
 
   // Leases the least used Broker outside `excluded`. release() ends the lease.
   std::optional<wire::Producer> lease(std::span<const wire::Producer> excluded, Pick pick, Instant now);
+  void lease(const wire::Producer& broker) { leases_.take({broker}); }
   void release(const wire::Producer& broker) { leases_.give(broker); }
   std::uint32_t connections_to(std::uint64_t node_id) const { return leases_.of_node(node_id); }
 
@@ -37,8 +42,10 @@ class BrokerPool {
   void fail(const wire::Producer& broker, std::string_view cause, Instant now) { backoff_.fail(broker, cause, now); }
   void succeed(const wire::Producer& broker, Instant now);
   std::uint64_t failures() const { return backoff_.failures(); }
+  const Backoff& backoff() const { return backoff_; }
 
  private:
+  const Health& health_;
   std::vector<wire::Producer> brokers_, named_;
   Leases leases_, leaving_;
   Backoff backoff_;

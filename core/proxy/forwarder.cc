@@ -29,15 +29,16 @@ std::string broker_required(const Inventory& inventory) {
 
 }  // namespace
 
-Forwarder::Forwarder(io::Host& host, const Inventory& inventory, const ForwardLimits& limits)
+Forwarder::Forwarder(io::Host& host, const Inventory& inventory, Health& health, const ForwardLimits& limits)
     : host_(host),
       inventory_(inventory),
+      health_(health),
       limits_(limits),
       server_(host, {.connections_max = limits.connections_max, .body_ns = limits.body_ns, .odd_heads = true}),
       client_(host, {.connections_max = limits.connections_max + kFanOutCallsMax,
                      .connections_by_origin_max = std::size_t{2} * kAttemptsPerBrokerMax,
                      .calls_max = limits.connections_max + kFanOutCallsMax}),
-      backoff_(host, "http"),
+      backoff_(host, health, "http"),
       choice_(host.random.split("proxy.broker")),
       via_(fmt::format("1.1 rustqueue-proxy-{:x}", choice_.below(UINT64_MAX))) {}
 
@@ -46,6 +47,7 @@ Forwarder::Forwarder(io::Host& host, const Inventory& inventory, const ForwardLi
 void Forwarder::expire(Now now) {
   server_.expire(now);
   client_.expire(now);
+  if (now.mono >= watch_at_) watch_publishes(now.mono);
   serve_calls(now);
 }
 
@@ -59,12 +61,14 @@ void Forwarder::settle(Now now) {
 Instant Forwarder::next_deadline() const {
   const Instant queue = waiting_.empty() ? Instant::never() : waiting_.begin()->first + kQueueNs;
   const Instant pause = paused_.empty() ? Instant::never() : paused_.begin()->first;
-  return std::min({server_.next_deadline(), client_.next_deadline(), queue, pause});
+  const Instant watch = attempts_.empty() ? Instant::never() : watch_at_;
+  return std::min({server_.next_deadline(), client_.next_deadline(), queue, pause, watch});
 }
 
 http::ExchangeId Forwarder::next_own(Now now) {
   using What = http::Arrived::What;
-  if (std::exchange(has_publishers_, !inventory_.publishers().empty())) patient_until_ = now.mono + kPatienceNs;
+  if (std::exchange(has_publishers_, inventory_.publishers().size() > health_.unreachable_publishers()))
+    patient_until_ = now.mono + kPatienceNs;
   while (const auto arrived = server_.next()) {
     if (arrived->what == What::head) {
       begin(arrived->id);
@@ -170,6 +174,10 @@ void Forwarder::forward(Exchange& exchange, Now now) {
   if (exchange.route == HttpRoute::publish && limits_.message_bytes_max > 0 &&
       has_long_message(exchange.target, exchange.body.bytes(), limits_.message_bytes_max))
     return refuse(exchange, 413, "E_BAD_MESSAGE message exceeds proxy limit");
+  // A Broker that is missed keeps what the request would remove or pause. What it lacks after a creation comes with its clients.
+  const bool needs_all = exchange.route == HttpRoute::every_broker && !exchange.target.path.ends_with("/create");
+  if (inventory_.stale() && !all.empty() && (needs_all || exchange.route == HttpRoute::only_broker))
+    return refuse(exchange, 503, "E_NO_BROKER no discovery confirms that the list of brokers is complete");
   if (exchange.route == HttpRoute::only_broker && !all.empty() && all.size() + inventory_.missing() > 1)
     return refuse(exchange, 409, broker_required(inventory_));
   if (exchange.route != HttpRoute::every_broker || all.empty()) return dispatch_or_wait(exchange, now);
@@ -177,8 +185,7 @@ void Forwarder::forward(Exchange& exchange, Now now) {
     exchange.results.push_back({join_host_port(broker.address, broker.http_port)});
     start_attempt(exchange, broker, true, now);
   }
-  // A Broker that is down keeps what the request would remove or pause. What it lacks after a creation comes with its clients.
-  if (inventory_.missing() > 0 && !exchange.target.path.ends_with("/create"))
+  if (inventory_.missing() > 0 && needs_all)
     exchange.results.push_back(
         {.broker = fmt::format("{} of {} brokers", inventory_.missing(), all.size() + inventory_.missing()),
          .failure = "not listed by discovery"});

@@ -53,7 +53,7 @@ class Forwarder {
   // Responses up to this size are relayed even when the budget is full, because the OK of a stored publish must not be lost.
   static constexpr std::uint32_t kSmallAnswerBytes = 4 * 1024;
 
-  Forwarder(io::Host& host, const Inventory& inventory, const ForwardLimits& limits);
+  Forwarder(io::Host& host, const Inventory& inventory, Health& health, const ForwardLimits& limits);
 
   void listen(std::string_view address) { server_.listen(address); }
   const http::Server& server() const { return server_; }
@@ -87,7 +87,7 @@ class Forwarder {
     Slice body;
     std::uint64_t charge = 0;  // for the body
     Instant began{};           // when the request was complete
-    Instant paused_until{};
+    Instant attempted_at{}, paused_until{};
     bool worth_waiting = true;  // no Broker has refused it for a lasting reason
     bool met_full_topic = false;
     std::vector<http::CallId> calls;
@@ -98,8 +98,7 @@ class Forwarder {
   };
   struct Attempt {
     http::ExchangeId exchange = http::ExchangeId::none;
-    std::size_t number = 0;  // its Broker in Exchange::tried
-    Instant began{};
+    std::size_t number = 0;    // its Broker in Exchange::tried
     std::string body;          // of the response, so far
     std::uint64_t charge = 0;  // for it
   };
@@ -122,13 +121,14 @@ class Forwarder {
   // forwarder_attempts.cc
   const Inventory::Brokers& pool_of(const Exchange& exchange) const;
   std::uint32_t load_of(const wire::Producer& broker) const;
-  std::vector<wire::Producer> candidates_for(const Exchange& exchange, Instant now) const;
+  std::vector<wire::Producer> candidates_for(const Exchange& exchange, Instant now);
   bool dispatch(Exchange& exchange, Now now);
   void pause_or_give_up(Exchange& exchange, Now now);
   void dispatch_or_wait(Exchange& exchange, Now now);
   void dispatch_waiting(Now now);
   void start_attempt(Exchange& exchange, const wire::Producer& broker, bool last, Now now);
   Attempt end_attempt(Exchange& exchange, http::CallId call);
+  void watch_publishes(Instant now);
   void serve_calls(Now now);
   std::string_view take_part(const http::CallEvent& event, Attempt& attempt);
   http::Response response_of(const Exchange& exchange, http::CallId call, Attempt&& attempt) const;
@@ -138,6 +138,7 @@ class Forwarder {
 
   io::Host& host_;
   const Inventory& inventory_;
+  Health& health_;
   const ForwardLimits limits_;
   http::Server server_;
   http::Client client_;
@@ -150,6 +151,7 @@ class Forwarder {
   std::map<wire::Producer, std::uint32_t, BrokerOrder> loads_;  // attempts in flight; no entry is 0
   std::set<std::pair<Instant, http::ExchangeId>> waiting_;      // for a Broker with room, by Exchange::began
   std::set<std::pair<Instant, http::ExchangeId>> paused_;       // between two rounds, by Exchange::paused_until
+  Instant watch_at_{};
   bool has_publishers_ = false;
   Instant patient_until_{};  // kPatienceNs after the last publisher has left
   std::uint64_t request_bytes_ = 0, gathered_bytes_ = 0;

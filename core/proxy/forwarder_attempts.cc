@@ -32,11 +32,14 @@ std::uint32_t Forwarder::load_of(const wire::Producer& broker) const {
   return at == loads_.end() ? 0 : at->second;
 }
 
-std::vector<wire::Producer> Forwarder::candidates_for(const Exchange& exchange, Instant now) const {
+std::vector<wire::Producer> Forwarder::candidates_for(const Exchange& exchange, Instant now) {
+  if (exchange.route == HttpRoute::publish && exchange.tried.empty() && exchange.body.size() <= Health::kSmallBytes) {
+    if (auto tested = health_.take_test(nullptr, now)) return {std::move(*tested)};
+  }
   const Inventory::Brokers& pool = pool_of(exchange);
   if (exchange.route == HttpRoute::publish && full_topics_.any(now)) {
     auto with_room = backoff_.candidates(pool, full_topics_.with_full(exchange.tried, topic_of(exchange.target), now), now);
-    const bool usable = !with_room.empty() && !backoff_.avoided(with_room.front(), now);
+    const bool usable = !with_room.empty() && backoff_.promising(with_room.front(), now);
     if (usable || exchange.met_full_topic) return with_room;
   }
   return backoff_.candidates(pool, exchange.tried, now);
@@ -51,7 +54,7 @@ bool Forwarder::dispatch(Exchange& exchange, Now now) {
   }
   const std::vector<wire::Producer> candidates = candidates_for(exchange, now.mono);
   const bool too_late = exchange.tried.size() > 1 && now.mono - exchange.began >= kRequestNs;
-  if (candidates.empty() || too_late) {
+  if (candidates.empty() || too_late || (!exchange.worth_waiting && backoff_.may_hang(candidates.front()))) {
     pause_or_give_up(exchange, now);
     return true;
   }
@@ -120,7 +123,8 @@ void Forwarder::start_attempt(Exchange& exchange, const wire::Producer& broker, 
   call.limits.connect_ns = last ? kLastConnectNs : kConnectNs;
   call.limits.all_ns = kRequestNs;
   const http::CallId id = client_.start(std::move(call), now);
-  attempts_.emplace(id, Attempt{exchange.id, exchange.tried.size(), now.mono, {}, 0});
+  attempts_.emplace(id, Attempt{exchange.id, exchange.tried.size(), {}, 0});
+  exchange.attempted_at = now.mono;
   exchange.calls.push_back(id);
   exchange.tried.push_back(broker);
   ++loads_[broker];
@@ -133,6 +137,17 @@ Forwarder::Attempt Forwarder::end_attempt(Exchange& exchange, http::CallId call)
   const auto load = loads_.find(exchange.tried[attempt.number]);
   if (--load->second == 0) loads_.erase(load);
   return attempt;
+}
+
+void Forwarder::watch_publishes(Instant now) {
+  watch_at_ = now + kSecond;
+  for (const auto& [call, attempt] : attempts_) {
+    const Exchange& exchange = *find(attempt.exchange);
+    if (exchange.route != HttpRoute::publish || now - exchange.attempted_at < Health::kSuspectNs) continue;
+    const wire::Producer& broker = exchange.tried[attempt.number];
+    health_.suspect(broker);
+    if (health_.gives_up_on(broker)) client_.time_out_if_silent(call, now + -Health::kGiveUpNs);
+  }
 }
 
 void Forwarder::serve_calls(Now now) {
@@ -149,7 +164,7 @@ void Forwarder::serve_calls(Now now) {
     Exchange& exchange = *find(at->second.exchange);
     Attempt attempt = end_attempt(exchange, event->id);
     const std::size_t number = attempt.number;
-    durations_.add_us(static_cast<std::uint64_t>((now.mono - attempt.began) / kMicrosecond));
+    durations_.add_us(static_cast<std::uint64_t>((now.mono - exchange.attempted_at) / kMicrosecond));
     if (event->what == What::end) {
       on_response(exchange, number, response_of(exchange, event->id, std::move(attempt)), now);
     } else {
@@ -199,7 +214,11 @@ void Forwarder::on_response(Exchange& exchange, std::size_t number, http::Respon
   if (exchange.route != HttpRoute::publish) return respond(exchange, std::move(response));
   const std::string_view rejection = rejection_of(response);
   if (rejection.empty() || response.body.size() > kSmallAnswerBytes) {
-    if (response.status == 200) backoff_.succeed(broker);
+    if (response.status == 200) {
+      const bool small = exchange.body.size() <= Health::kSmallBytes;
+      health_.on_stored(broker, small ? std::optional(exchange.attempted_at) : std::nullopt, now.mono);
+      backoff_.succeed(broker);
+    }
     return respond(exchange, std::move(response));
   }
   if (rejection == nsq::kTopicFull) {
@@ -219,6 +238,11 @@ void Forwarder::on_failure(Exchange& exchange, std::size_t number, const http::C
   const bool arrived = failure.request_bytes > exchange.body.size();
   const bool own_limit = failure.reason == kResponseOverBudget || failure.reason == kResponseTooLong;
   if (!own_limit) backoff_.fail(broker, failure.reason, now.mono);
+  // A burst of connects can outlast kConnectNs on a healthy Broker, and an administrative request can take long.
+  if (failure.reason == http::kTimedOut) {
+    const bool conclusive = exchange.route == HttpRoute::publish && failure.may_have_arrived();
+    conclusive ? health_.on_timeout(broker, "no response to a publish", now.mono) : health_.suspect(broker);
+  }
   if (!exchange.results.empty()) {
     exchange.results[number].failure = failure.reason;
     exchange.results[number].in_doubt = arrived;

@@ -9,6 +9,7 @@
 #include "core/base/check.h"
 #include "core/base/text.h"
 #include "core/nsq/rejections.h"
+#include "core/wire/proxy_status.h"
 
 namespace rq::proxy {
 namespace {
@@ -22,7 +23,9 @@ bool is_hop_by_hop(const http::Headers& headers, std::string_view name) {
          headers.lists("Connection", name);
 }
 
-bool is_own_path(std::string_view path) { return path == "/ping" || path == "/v1/health" || path == "/metrics"; }
+bool is_own_path(std::string_view path) {
+  return path == "/ping" || path == "/v1/health" || path == "/metrics" || path == wire::kProxyStatusPath;
+}
 
 bool has_long_line(std::string_view text, std::uint64_t bytes_max) {
   for (std::size_t at = 0; at < text.size();) {

@@ -1,6 +1,6 @@
 // Which Brokers the proxy may use, combined from the lists of several discovery instances.
 //
-//  I1 An instance counts for kStaleNs after its last response. Without any, both lists are empty.
+//  I1 An instance counts for kStaleNs after its last response. Without any, the lists are stale, and WhenStale applies.
 //  I2 When instances disagree, publishes go to the Brokers that all of them name, or to those that any names if there are none.
 //     all() is always the union, so that administration and statistics miss no Broker.
 //  I3 A Broker has left when no instance names it any more. Silence does not count, so its connections outlive discovery.
@@ -9,7 +9,9 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "core/base/time.h"
@@ -23,12 +25,16 @@ class Inventory {
   static constexpr std::int64_t kStaleNs = 5 * kSecond;
   static constexpr std::int64_t kFullNs = 3 * kSecond;  // lists are fetched again after this, whatever their revision says
 
-  explicit Inventory(std::size_t sources) : sources_(sources) {}
+  using Names = std::map<std::string, std::string>;  // by the Pod IP that stands in for one
+  enum class WhenStale : std::uint8_t { forget, remember };
+
+  explicit Inventory(std::size_t sources, WhenStale when_stale = WhenStale::forget)
+      : sources_(sources), when_stale_(when_stale) {}
 
   // True: that source says nothing new, and counts as seen now. False: its lists are wanted.
   bool confirm(std::size_t source, std::uint64_t revision, Instant now);
-  void learn(std::size_t source, std::uint64_t revision, Brokers publishers, Brokers all, Instant now,
-             std::uint64_t expected = 0);
+  void learn(std::size_t source, std::uint64_t revision, Brokers publishers, Brokers all, Instant now, std::uint64_t expected = 0,
+             Brokers stalled = {}, Names names = {});
 
   // Ends a round over all sources, and returns the publishers that have left. One that changed its address has left, too.
   std::vector<wire::Producer> end_round(Instant now);
@@ -38,6 +44,10 @@ class Inventory {
   const Brokers& named() const { return named_; }  // the publishers that have not left
   std::uint64_t missing() const { return expected_ - std::min<std::uint64_t>(expected_, all_.size()); }  // from all()
   bool sources_agree() const { return agree_; }
+  const Brokers& stalled() const { return stalled_; }              // by any instance; empty while stale
+  const std::string& name_of(const wire::Producer& broker) const;  // that it broadcasts
+  bool stale() const { return stale_; }
+  Instant confirmed_at() const { return confirmed_at_; }  // the latest response that the lists contain
 
  private:
   struct Source {
@@ -45,12 +55,17 @@ class Inventory {
     Brokers publishers, all;
     Instant seen_at, full_at;
     std::uint64_t expected = 0;
+    Brokers stalled;
+    Names names;
   };
   std::vector<std::optional<Source>> sources_;
-  Brokers publishers_, all_;
+  const WhenStale when_stale_;
+  Brokers publishers_, all_, stalled_;
+  Names names_;
+  Instant confirmed_at_{};
   Brokers named_;  // the publishers of any source, in the latest round that had a source
   std::uint64_t expected_ = 0;
-  bool agree_ = true;
+  bool agree_ = true, stale_ = true;
 };
 
 }  // namespace rq::proxy

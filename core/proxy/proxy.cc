@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "core/proxy/status.h"
@@ -12,14 +13,20 @@ namespace rq::proxy {
 Proxy::Proxy(io::Host& host, Options options)
     : host_(host),
       options_(std::move(options)),
-      inventory_(options_.discoveries.size()),
+      inventory_(options_.discoveries.size(), Inventory::WhenStale::remember),
       sources_(host, inventory_, options_.discoveries),
+      addresses_(host),
+      dialer_(host, inventory_, addresses_),
+      dialing_host_(dialer_.in(host)),
+      health_(host.log),
+      checks_(dialing_host_, inventory_, health_),
       retry_budget_(options_.tcp.retry_bytes_max),
-      tcp_(host, options_.tcp, retry_budget_),
-      forwarder_(host, inventory_, options_.forwards),
+      tcp_(dialing_host_, options_.tcp, retry_budget_, health_),
+      forwarder_(dialing_host_, inventory_, health_, options_.forwards),
       shutdown_(options_.linger_ns, options_.grace_ns - std::min(5 * kSecond, options_.grace_ns / 6), options_.grace_ns) {}
 
-void Proxy::start(Now) {
+void Proxy::start(Now now) {
+  started_at_ = now.mono;
   tcp_.listen(options_.tcp_address);
   forwarder_.listen(options_.http_address);
 }
@@ -28,6 +35,9 @@ void Proxy::start(Now) {
 
 void Proxy::expire(Now now) {
   sources_.expire(now);
+  dialer_.expire(now);
+  checks_.expire(now);
+  health_.expire(now.mono);
   tcp_.expire(now);
   forwarder_.expire(now);
 }
@@ -35,35 +45,79 @@ void Proxy::expire(Now now) {
 void Proxy::settle(Now now) {
   while (const auto step = shutdown_.take(now.mono)) take_step(*step);
   sources_.settle(now);
-  if (sources_.take_round()) {
-    end_round(inventory_, host_.log, now.mono);
-    tcp_.set_brokers(inventory_.publishers(), inventory_.named(), now);
-  }
+  if (sources_.take_round()) take_lists(now);
+  checks_.settle(now);
   tcp_.settle(now);
-  for (auto own = forwarder_.next_own(now); own != http::ExchangeId::none; own = forwarder_.next_own(now)) {
-    const std::string_view path = forwarder_.path_of(own);
-    forwarder_.answer(
-        own, path == "/metrics" ? http::text_response(metrics_text()) : probe_response(path, inventory_, shutdown_.requested()));
-  }
+  for (auto own = forwarder_.next_own(now); own != http::ExchangeId::none; own = forwarder_.next_own(now))
+    forwarder_.answer(own, own_response(forwarder_.path_of(own), now.mono));
   forwarder_.settle(now);
   look_after_end();
 }
 
 Instant Proxy::next_deadline() const {
-  return std::min({sources_.next_deadline(), tcp_.next_deadline(), forwarder_.next_deadline(), shutdown_.next_deadline()});
+  return std::min({sources_.next_deadline(), dialer_.next_deadline(), checks_.next_deadline(), health_.next_deadline(),
+                   tcp_.next_deadline(), forwarder_.next_deadline(), shutdown_.next_deadline()});
 }
 
-std::string Proxy::metrics_text() const {
+void Proxy::take_lists(Now now) {
+  const bool was_stale = inventory_.stale();
+  end_round(inventory_, host_.log, now.mono);
+  if (inventory_.stale() && !was_stale)
+    host_.log.log(io::Level::warn, "brokers_remembered", fmt::format("publishers={}", inventory_.publishers().size()));
+  addresses_.refresh(inventory_.all(), now.mono);
+  health_.set_brokers(inventory_, now.mono);
+  // Discovery omits a stalled Broker from the publishers, but it has not left, and may still answer what it has taken.
+  Inventory::Brokers staying = inventory_.named();
+  staying.insert(staying.end(), inventory_.stalled().begin(), inventory_.stalled().end());
+  tcp_.set_brokers(inventory_.publishers(), staying, now);
+}
+
+// --- what it says of itself
+
+http::Response Proxy::own_response(std::string_view path, Instant now) const {
+  if (path == "/metrics") return http::text_response(metrics_text(now));
+  if (path == wire::kProxyStatusPath) return http::json_response(wire::proxy_status_json(status(now)));
+  return probe_response(path, usable_brokers(), shutdown_.requested());
+}
+
+wire::ProxyStatus Proxy::status(Instant now) const {
+  const auto age_seconds = static_cast<std::uint64_t>((now - std::max(started_at_, inventory_.confirmed_at())) / kSecond);
+  wire::ProxyStatus status{usable_brokers(), inventory_.stale(), age_seconds, addresses_.unresolved(), {}};
+  for (const wire::Producer& broker : inventory_.all()) {
+    auto avoided = health_.report(broker, now);
+    if (!avoided) avoided = tcp_.brokers().backoff().report(broker, now);
+    if (!avoided) avoided = forwarder_.backoff().report(broker, now);
+    if (!avoided) continue;
+    avoided->node_id = broker.node_id;
+    avoided->name = inventory_.name_of(broker);
+    avoided->address = broker.address;
+    avoided->http_port = broker.http_port;
+    status.avoided.push_back(std::move(*avoided));
+  }
+  return status;
+}
+
+std::string Proxy::metrics_text(Instant now) const {
   TcpCounters counters = tcp_.counters();
   counters.connects.add(forwarder_.attempts());
   counters.retries += forwarder_.retries();
   counters.ambiguous += forwarder_.ambiguous();
   std::string out;
   MetricsText text(out);
-  put_metrics(text, inventory_, sources_, counters, tcp_.size(), false);
+  put_metrics(text, usable_brokers(), inventory_, sources_, counters, tcp_.size(), false);
   text.counter("rustqueue_proxy_tcp_unbuffered_publishes_total",
                "TCP publishes that could not be retried because the retry buffer was full.", counters.unkept);
   text.gauge("rustqueue_proxy_tcp_retry_buffer_bytes", "Bytes of TCP publishes that are kept for a retry.", retry_budget_.used());
+  const wire::ProxyStatus known = status(now);
+  text.gauge("rustqueue_proxy_discovery_stale", "1 while no discovery answers, so that the proxy uses its last list.",
+             known.discovery_stale ? 1 : 0);
+  text.gauge("rustqueue_proxy_unresolved_brokers", "Host names of Brokers whose latest lookup failed.", known.unresolved.size());
+  text.family("rustqueue_proxy_broker_avoided", "gauge", "1 for each Broker that the proxy avoids, with the reason.");
+  std::set<std::string> series;  // Two discoveries can list one Broker at two addresses.
+  for (const wire::AvoidedBroker& broker : known.avoided)
+    series.insert(
+        fmt::format(R"(node_id="{}",broker="{}",reason="{}")", broker.node_id, metrics_label(broker.name), broker.reason));
+  for (const std::string& labels : series) text.sample("rustqueue_proxy_broker_avoided", labels, "1");
   return out;
 }
 

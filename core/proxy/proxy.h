@@ -12,6 +12,8 @@
 
 #include "core/http/url.h"
 #include "core/io/program.h"
+#include "core/proxy/checks.h"
+#include "core/proxy/dialer.h"
 #include "core/proxy/forwarder.h"
 #include "core/proxy/inventory.h"
 #include "core/proxy/session.h"
@@ -33,6 +35,7 @@ struct Options {
 class Proxy final : public io::Program {
  public:
   Proxy(io::Host& host, Options options);
+  ~Proxy() override { dialer_.abandon(); }
 
   void start(Now now) override;
   void request_stop() override { shutdown_.request(); }
@@ -45,9 +48,13 @@ class Proxy final : public io::Program {
   const TcpPort<Session>& tcp() const { return tcp_; }
   std::uint64_t retry_budget_used() const { return retry_budget_.used(); }
   const Forwarder& forwarder() const { return forwarder_; }
+  wire::ProxyStatus status(Instant now) const;
 
  private:
-  std::string metrics_text() const;
+  void take_lists(Now now);
+  std::size_t usable_brokers() const { return inventory_.publishers().size() - health_.unreachable_publishers(); }
+  http::Response own_response(std::string_view path, Instant now) const;
+  std::string metrics_text(Instant now) const;
   void take_step(Shutdown::Step step);
   void look_after_end();
 
@@ -55,10 +62,16 @@ class Proxy final : public io::Program {
   const Options options_;
   Inventory inventory_;
   Sources sources_;
+  AddressBook addresses_;
+  Dialer dialer_;
+  io::Host dialing_host_;  // for everything that connects to Brokers
+  Health health_;
+  Checks checks_;
   ByteBudget retry_budget_;
   TcpPort<Session> tcp_;
   Forwarder forwarder_;
   Shutdown shutdown_;
+  Instant started_at_;
   bool serving_ = false;
   std::optional<io::End> ended_;
 };

@@ -46,7 +46,7 @@ void Router::begin(Slice head, std::uint32_t body_bytes, Instant now) {
   publish.bytes = publish.missing = std::uint64_t{head.size()} + body_bytes;
   publish.since = now;
   publish.pieces.reserve(2);
-  append(std::move(head));
+  append(std::move(head), now);
 }
 
 void Router::expect(std::uint64_t bytes) {
@@ -56,7 +56,7 @@ void Router::expect(std::uint64_t bytes) {
   publish.missing = bytes;
 }
 
-void Router::append(Slice piece) {
+void Router::append(Slice piece, Instant now) {
   Publish& publish = queue_.back();
   RQ_CHECK(piece.size() <= publish.missing);
   publish.missing -= piece.size();
@@ -69,6 +69,7 @@ void Router::append(Slice piece) {
     context_.budget.give(std::exchange(publish.charge, 0));
   }
   if (publish.state == State::sent) {
+    publish.sent_at = now;
     current_->socket.send(piece);
     current_->mid_command = publish.missing > 0;
     if (!publish.kept) return publish.pieces.clear();
@@ -109,6 +110,7 @@ Router::Publish* Router::first(State state) { return const_cast<Publish*>(std::a
 void Router::send(Publish& publish, Instant now) {
   if (outstanding_++ == 0) progress_at_ = now;
   publish.state = State::sent;
+  publish.sent_at = now;
   publish.offset = current_->socket.queued();
   for (const Slice& piece : publish.pieces) current_->socket.send(piece);
   current_->mid_command = publish.missing > 0;
@@ -140,12 +142,17 @@ void Router::receive(Instant now) {
 void Router::forward(Instant now) {
   if (poisoned_ && outstanding_ == 0) retire(current_);
   if (halted_ || paused_until_) return;
+  if (test_ == Test::running && outstanding_ == 0) {
+    test_ = Test::none;
+    reconsider(now);
+  }
   if (next_ != nullptr && next_->ready()) adopt_next(now);
   if (next_ == nullptr && now >= move_at_) move_voluntarily(now);
   // A move by age keeps using the old connection until the new one is ready, so an unreachable Broker delays nobody.
-  const bool leaving = next_ != nullptr && (next_->ready() || departed_ || !voluntary_);
+  const bool leaving = next_ != nullptr && (next_->ready() || departed_ || repelled_ || !voluntary_);
   for (Publish& publish : queue_) {
     if (publish.state != State::waiting) continue;
+    if (test_ == Test::running ? outstanding_ > 0 : begin_test(publish, now)) return;
     if (!leaving && accepts(publish)) {
       send(publish, now);
     } else if (next_ != nullptr || search(&publish, now)) {
@@ -168,6 +175,7 @@ void Router::flush() {
 
 Instant Router::next_deadline() const {
   Instant next = reply_deadline();
+  if (next != Instant::never()) next = std::min(next, suspicion_deadline());
   if (next_ != nullptr) return std::min(next, next_->next_deadline());
   if (halted_) return next;
   return std::min(next, paused_until_.value_or(move_at_));

@@ -11,6 +11,7 @@
 //  I5 A Topic at its size limit counts against that pair of Broker and Topic, never against the Broker.
 //  I6 A client that has got nothing but "topic is full" for kFloodNs waits kFloodPauseNs after each further refusal. A refusal
 //     needs no fsync, so a producer that retries at once would otherwise take more CPU than it did while it succeeded.
+//  I7 A connection that tests a Broker for Health sends one publish there, and stays only if that Broker is well afterwards.
 #pragma once
 
 #include <cstdint>
@@ -52,7 +53,6 @@ struct Outcome {
 class Router {
  public:
   static constexpr std::int64_t kRoundNs = 500 * kMillisecond;  // between attempts while no Broker is usable
-  static constexpr std::int64_t kDepartedNs = 10 * kSecond;     // replaces longer timeouts once the Broker has left the list
   static constexpr std::int64_t kFloodNs = kSecond, kFloodPauseNs = 10 * kMillisecond;
 
   Router(TcpContext& context, Wakeup& wakeup, const RoutePolicy& policy);
@@ -67,7 +67,7 @@ class Router {
   // A publish that is forwarded while it arrives. It is charged piece by piece; if the budget is full, it cannot be retried.
   void begin(Slice head, std::uint32_t body_bytes, Instant now);
   void expect(std::uint64_t bytes);  // at least so many are still to be appended, which an MPUB reveals on its way
-  void append(Slice piece);
+  void append(Slice piece, Instant now);
   void abandon();  // the rest of its body will not come
   bool receiving() const { return !queue_.empty() && queue_.back().missing > 0; }
   std::size_t size() const { return queue_.size(); }
@@ -106,7 +106,7 @@ class Router {
     bool kept = true;
     std::uint64_t bytes = 0, missing = 0, charge = 0;  // missing: what the client has still to send
     std::uint64_t offset = 0;                          // in the current connection's stream, once sent
-    Instant since;
+    Instant since, sent_at;                            // sent_at: when the current connection got its latest piece
     std::vector<wire::Producer> tried;
     Outcome outcome;  // until it is answered: the last rejection
 
@@ -114,6 +114,7 @@ class Router {
   };
   // What is known about the outstanding publishes when their connection is given up.
   enum class Loss : std::uint8_t { unknown, rejected, unread };
+  enum class Test : std::uint8_t { none, connecting, running };
 
   // router.cc: the queue
   const Publish* first(State state) const;
@@ -131,9 +132,13 @@ class Router {
   void lose(Loss loss, std::string_view text);
   void fail_current(std::string_view cause, std::string_view ambiguity, Instant now);
   void note_progress(Instant now);
+  void note_stored(const Publish& publish, Instant now);
   Instant reply_deadline() const;
+  Instant suspicion_deadline() const;
 
   // router_moves.cc: finding the next Broker
+  void reconsider(Instant now);
+  bool begin_test(const Publish& publish, Instant now);
   void watch_next(Instant now);
   const char* objection(const Upstream& upstream) const;
   void adopt_next(Instant now);
@@ -153,7 +158,7 @@ class Router {
 
   std::vector<Publish> queue_;
   std::size_t outstanding_ = 0;  // in state sent
-  Instant progress_at_;
+  Instant progress_at_, suspected_at_, large_stored_at_;
   std::uint64_t written_seen_ = 0;
 
   std::unique_ptr<Upstream> current_, next_;
@@ -163,8 +168,11 @@ class Router {
   Instant move_at_ = Instant::never();
   std::optional<Instant> stranded_since_, flooding_since_, paused_until_;
   bool departed_ = false;   // the current Broker has left the list
+  bool repelled_ = false;   // it is sick, and another one is better
+  bool hopeless_ = false;   // its publishes are given up early, as of suspected_at_
   bool poisoned_ = false;   // the current connection ends in an abandoned publish
-  bool voluntary_ = false;  // next_ is for a move by age or by the list
+  bool voluntary_ = false;  // next_ is for a move by age, by the list or by health
+  Test test_ = Test::none;
   bool required_ = false, gave_up_ = false, halted_ = false;
 };
 

@@ -1,4 +1,4 @@
-// Finding the next Broker: for a publish that has none, by age, and when the current one leaves the list.
+// Finding the next Broker: for a publish that has none, by age, for a test, and when the current one leaves or is sick.
 #include <algorithm>
 #include <utility>
 
@@ -23,10 +23,18 @@ bool turns_on(std::string_view greeting, std::string_view key) {
 void Router::on_brokers_changed(Instant now) {
   paused_until_.reset();
   if (stranded_since_ && now - *stranded_since_ >= policy_.patience_ns) stranded_since_.reset();
-  if (current_ == nullptr) return;
-  const bool before = std::exchange(departed_, context_.brokers.has_left(current_->broker()));
-  if (departed_) move_at_ = now;
-  if (before && !departed_) move_at_ = context_.draw_age(now);
+  if (current_ != nullptr) reconsider(now);
+}
+
+void Router::reconsider(Instant now) {
+  const bool had_left = std::exchange(departed_, context_.brokers.has_left(current_->broker()));
+  const bool was_sick = std::exchange(repelled_, test_ != Test::running && context_.health.repels(current_->broker()));
+  if (departed_ || repelled_) {
+    move_at_ = now;
+  } else if (had_left || was_sick) {
+    move_at_ = context_.draw_age(now);
+    if (was_sick && voluntary_) retire(next_);
+  }
 }
 
 // --- the next connection
@@ -80,16 +88,18 @@ void Router::adopt_next(Instant now) {
   unreachable_.clear();
   written_seen_ = 0;
   required_ = false;
-  departed_ = context_.brokers.has_left(current_->broker());
-  move_at_ = departed_ ? now : context_.draw_age(now);
+  if (test_ == Test::connecting) test_ = Test::running;
+  move_at_ = context_.draw_age(now);
+  reconsider(now);
 }
 
 void Router::retire(std::unique_ptr<Upstream>& upstream) {
   if (upstream == nullptr) return;
   end_move();
+  if (test_ == (upstream == current_ ? Test::running : Test::connecting)) test_ = Test::none;
   if (upstream == current_) {
     move_at_ = Instant::never();
-    departed_ = poisoned_ = false;
+    departed_ = repelled_ = hopeless_ = poisoned_ = false;
   }
   upstream->close();
   closing_.push_back(std::move(upstream));
@@ -98,6 +108,7 @@ void Router::retire(std::unique_ptr<Upstream>& upstream) {
 std::unique_ptr<Upstream> Router::release_connection() {
   RQ_CHECK(queue_.empty());
   if (!connected() || current_->mid_frame()) return nullptr;
+  test_ = Test::none;
   return std::move(current_);
 }
 
@@ -107,12 +118,26 @@ std::unique_ptr<Upstream> Router::release_connection() {
 void Router::move_voluntarily(Instant now) {
   voluntary_ = true;
   const wire::Producer& broker = current_->broker();
-  if (dial(departed_ ? std::vector{broker} : context_.brokers.at_least_as_busy_as(broker), BrokerPool::Pick::healthy, now)) {
+  const bool urgent = departed_ || repelled_;
+  const BrokerPool::Pick pick = departed_ ? BrokerPool::Pick::promising : BrokerPool::Pick::healthy;
+  if (dial(urgent ? std::vector{broker} : context_.brokers.at_least_as_busy_as(broker), pick, now)) {
     context_.brokers.begin_leaving(leaving_.emplace(broker));
     return;
   }
   unreachable_.clear();
-  move_at_ = departed_ ? now + kRoundNs : context_.draw_age(now);
+  move_at_ = urgent ? now + kRoundNs : context_.draw_age(now);
+}
+
+// True: `publish` waits for a connection to the Broker that it is to test.
+bool Router::begin_test(const Publish& publish, Instant now) {
+  if (next_ != nullptr || !publish.tried.empty() || !publish.kept || publish.bytes > Health::kSmallBytes) return false;
+  auto broker = context_.health.take_test(current_ != nullptr ? &current_->broker() : nullptr, now);
+  if (!broker) return false;
+  context_.brokers.lease(*broker);
+  next_ = std::make_unique<Upstream>(context_, wakeup_, std::move(*broker), handshake_, now);
+  voluntary_ = false;
+  test_ = Test::connecting;
+  return true;
 }
 
 void Router::end_move() {
@@ -131,7 +156,7 @@ bool Router::search(Publish* publish, Instant now) {
   const std::string& rejection = publish->outcome.text;
   const bool overload = !rejection.empty() && !nsq::is_departure(rejection);
   if (!overload) return dial(publish->tried, BrokerPool::Pick::any, now) || wait_for_broker(publish, now);
-  if (dial(context_.full_topics.with_full(publish->tried, publish->topic(), now), BrokerPool::Pick::healthy, now)) return true;
+  if (dial(context_.full_topics.with_full(publish->tried, publish->topic(), now), BrokerPool::Pick::promising, now)) return true;
   unreachable_.clear();
   return false;
 }

@@ -47,14 +47,28 @@ void Router::take_replies(Instant now) {
     if (reply.text != nsq::kOk || current_->socket.offered() < oldest->offset + oldest->bytes)
       return fail_current("invalid publish response", kInvalidResponse, now);
     answer(*oldest, Outcome::Kind::stored, {});
-    context_.brokers.succeed(current_->broker(), now);
-    stranded_since_.reset();
-    flooding_since_.reset();
+    note_stored(*oldest, now);
   }
   current_->replies.clear();
   if (current_->ended()) return fail_current(current_->cause(), current_->garbled() ? kInvalidResponse : kConnectionFailed, now);
+  if (now >= suspicion_deadline() && reply_deadline() != Instant::never()) {
+    suspected_at_ = now;
+    context_.health.suspect(current_->broker());
+    hopeless_ = context_.health.gives_up_on(current_->broker());
+  }
   if (now < reply_deadline()) return;
   fail_current("no response to a publish", kResponseTimedOut, now);
+}
+
+// A small publish that was pipelined behind a large one has taken that one's time.
+void Router::note_stored(const Publish& publish, Instant now) {
+  const bool small = publish.bytes <= Health::kSmallBytes;
+  if (!small) large_stored_at_ = now;
+  const bool timed = small && publish.sent_at >= large_stored_at_;
+  context_.health.on_stored(current_->broker(), timed ? std::optional(publish.sent_at) : std::nullopt, now);
+  context_.brokers.succeed(current_->broker(), now);
+  stranded_since_.reset();
+  flooding_since_.reset();
 }
 
 // False: the connection is gone.
@@ -109,6 +123,8 @@ void Router::slow_a_flood(const Publish& refused, Instant now) {
 void Router::fail_current(std::string_view cause, std::string_view ambiguity, Instant now) {
   RQ_SOMETIMES(outstanding_ == 0, "proxy.idle_broker_lost");
   if (outstanding_ > 0) context_.brokers.fail(current_->broker(), cause, now);
+  // A Broker whose disk hangs may close the connection just before the proxy's own timeout.
+  if (outstanding_ > 0 && now - progress_at_ >= Health::kGiveUpNs) context_.health.on_timeout(current_->broker(), cause, now);
   lose(Loss::unknown, ambiguity);
 }
 
@@ -146,6 +162,8 @@ void Router::note_progress(Instant now) {
   if (socket.written() != before || socket.unsent() == 0) progress_at_ = now;
 }
 
+Instant Router::suspicion_deadline() const { return std::max(progress_at_ + Health::kSuspectNs, suspected_at_ + kSecond); }
+
 Instant Router::reply_deadline() const {
   const Publish* oldest = first(State::sent);
   if (oldest == nullptr) return Instant::never();
@@ -153,7 +171,8 @@ Instant Router::reply_deadline() const {
   const bool writing = socket.written() < oldest->offset + oldest->bytes;
   if (writing && socket.unsent() == 0) return Instant::never();
   const std::int64_t limit_ns = writing ? policy_.write_ns : policy_.reply_ns;
-  return std::min(progress_at_ + (departed_ ? std::min(limit_ns, kDepartedNs) : limit_ns), oldest->since + policy_.total_ns);
+  return std::min(progress_at_ + (departed_ || hopeless_ ? std::min(limit_ns, Health::kGiveUpNs) : limit_ns),
+                  oldest->since + policy_.total_ns);
 }
 
 }  // namespace rq::proxy

@@ -34,7 +34,6 @@ class Session {
                                        .patience_ns = 8 * kSecond,
                                        .resend_partial = true,
                                        .halt_on_failure = true};
-  static constexpr bool kNeedsBrokerAtAccept = true;
 
   Session(TcpContext& context, Wakeup& wakeup, io::StreamId stream, Instant now);
 
@@ -66,7 +65,7 @@ class Session {
   void on_line(Instant now);
   void on_size(Instant now);
   void on_identify(Instant now);
-  void take_body();
+  void take_body(Instant now);
   void on_end_of_input();
   void begin_handover(std::vector<Slice> consumed);
 

@@ -35,7 +35,7 @@ void Session::take_commands(Instant now) {
     if (!context_.auth_required) await_commands(now);
   }
   while (phase_ == Phase::commands && client_.taking()) {
-    if (streaming_) take_body();
+    if (streaming_) take_body(now);
     if (!client_.taking() || (!streaming_ && (finishing_ || router_.size() >= kPipelineMax))) return;
     switch (client_.parser.next()) {
       case Step::line:
@@ -100,11 +100,11 @@ void Session::on_size(Instant now) {
   streaming_ = true;
 }
 
-void Session::take_body() {
+void Session::take_body(Instant now) {
   nsq::CommandParser& parser = client_.parser;
   for (Slice piece = parser.take_skipped(); !piece.empty(); piece = parser.take_skipped()) {
     if (batched_) router_.expect(piece.size() + parser.batch().bytes_min() - parser.batch().taken());
-    router_.append(std::move(piece));
+    router_.append(std::move(piece), now);
   }
 }
 

@@ -16,7 +16,7 @@ void Socket::connect(std::string_view address, Instant deadline) { host_.net.con
 void Socket::on_connect(io::Op& op) {
   wakeup_.set();
   if (op.error) {
-    input_end_ = op.error.code;
+    input_end_ = op.error;
     return;
   }
   stream_ = op.stream();
@@ -31,7 +31,7 @@ void Socket::read(ChunkPool& chunks) {
 void Socket::on_read(io::ReadOp& op) {
   wakeup_.set();
   Slice data = std::move(op.data);
-  if (op.error) input_end_ = op.error.code;
+  if (op.error) input_end_ = op.error;
   if (!closed_) received_ = std::move(data);
 }
 

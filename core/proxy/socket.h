@@ -45,9 +45,9 @@ class Socket {
   void read(ChunkPool& chunks);  // does nothing while a read is running or the input has ended
   Slice take() { return std::move(received_); }
   bool reading() const { return read_.in_flight; }
-  bool input_ended() const { return input_end_ != io::Errc::ok; }
-  io::Errc input_end() const { return input_end_; }  // eof, or why the connect or a read failed
-  bool broken() const { return input_ended() && input_end_ != io::Errc::eof; }
+  bool input_ended() const { return static_cast<bool>(input_end_); }
+  const io::Error& input_end() const { return input_end_; }  // eof, or why the connect or a read failed
+  bool broken() const { return input_ended() && input_end_.code != io::Errc::eof; }
 
   // --- output; the three counters are offsets in the stream
   void send(Slice bytes);
@@ -76,7 +76,7 @@ class Socket {
   Slice received_;
   std::vector<Slice> output_;
   std::uint64_t queued_ = 0, offered_ = 0, written_ = 0;
-  io::Errc input_end_ = io::Errc::ok;
+  io::Error input_end_;
   bool write_failed_ = false, end_wanted_ = false, output_ended_ = false, closed_ = false;
 };
 

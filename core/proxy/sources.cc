@@ -125,8 +125,8 @@ void Sources::on_brokers(std::size_t number, wire::Producers brokers) {
   learned_ = true;
   source.has_publishers = !source.publishers.list.empty();
   succeed(number);
-  inventory_.learn(number, revision, std::move(source.publishers.list), std::move(brokers.list), source.head_at,
-                   brokers.expected);
+  inventory_.learn(number, revision, std::move(source.publishers.list), std::move(brokers.list), source.head_at, brokers.expected,
+                   std::move(brokers.stalled), std::move(brokers.names));
 }
 
 void Sources::succeed(std::size_t number) {

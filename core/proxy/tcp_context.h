@@ -20,7 +20,7 @@ struct TcpLimits {
 };
 
 struct TcpCounters {
-  std::uint64_t rotations = 0;    // connections moved, or tunnels closed, by age or because their Broker left
+  std::uint64_t rotations = 0;    // connections moved, or tunnels closed, by age or because their Broker left or is sick
   std::uint64_t retries = 0;      // publishes that a Broker rejected or did not receive whole
   std::uint64_t ambiguous = 0;    // publishes with an unknown outcome
   std::uint64_t unkept = 0;       // publishes forwarded without a copy, because the budget was full
@@ -29,8 +29,13 @@ struct TcpCounters {
 };
 
 struct TcpContext {
-  TcpContext(io::Host& its_host, const TcpLimits& its_limits, ByteBudget& its_budget)
-      : host(its_host), limits(its_limits), budget(its_budget), brokers(its_host), ages(its_host.random.split("tcp.age")) {}
+  TcpContext(io::Host& its_host, const TcpLimits& its_limits, ByteBudget& its_budget, Health& its_health)
+      : host(its_host),
+        limits(its_limits),
+        budget(its_budget),
+        health(its_health),
+        brokers(its_host, its_health),
+        ages(its_host.random.split("tcp.age")) {}
 
   // When a Broker connection made at `now` reaches its age. Ages vary by a tenth, so that producers that connected together do
   // not all move together.
@@ -43,6 +48,7 @@ struct TcpContext {
   io::Host& host;
   const TcpLimits limits;
   ByteBudget& budget;  // for the bodies of publishes
+  Health& health;
   ChunkPool chunks;
   BrokerPool brokers;
   FullTopics full_topics;

@@ -22,7 +22,8 @@ namespace rq::proxy {
 template <class SessionType>
 class TcpPort {
  public:
-  TcpPort(io::Host& host, const TcpLimits& limits, ByteBudget& budget) : context_(host, limits, budget), listener_(host) {}
+  TcpPort(io::Host& host, const TcpLimits& limits, ByteBudget& budget, Health& health)
+      : context_(host, limits, budget, health), listener_(host) {}
 
   void listen(std::string_view address) {
     listener_.listen(address);
@@ -32,12 +33,13 @@ class TcpPort {
 
   // --- the turn
   void set_brokers(const std::vector<wire::Producer>& publishers, const std::vector<wire::Producer>& named, Now now) {
-    if (context_.brokers.update(publishers, named)) tell_all([&](SessionType& session) { session.on_brokers_changed(now.mono); });
+    if (context_.brokers.update(publishers, named)) tell_of_brokers(now);
   }
   void expire(Now now) {
     while (deadlines_.earliest() <= now.mono) entries_.at(deadlines_.pop())->wakeup.set();
   }
   void settle(Now now) {
+    if (context_.health.take_change()) tell_of_brokers(now);
     for (const io::StreamId client : listener_.take_accepted()) accept(client, now.mono);
     listener_.settle(now);
     for (const std::uint32_t slot : due_) run(slot, now.mono);
@@ -71,7 +73,7 @@ class TcpPort {
     const bool full = entries_.size() >= limit;
     if (full && !at_limit_) context_.host.log.log(io::Level::warn, "connection_limit", "limit=" + std::to_string(limit));
     at_limit_ = full;
-    if (full || (SessionType::kNeedsBrokerAtAccept && context_.brokers.empty())) return context_.host.net.close(client);
+    if (full) return context_.host.net.close(client);
     entries_.add([&](std::uint32_t slot) { return std::make_unique<Entry>(*this, slot, client, now); }).wakeup.set();
   }
 
@@ -82,6 +84,10 @@ class TcpPort {
     if (!entry.session.can_be_destroyed()) return deadlines_.lower(slot, entry.session.next_deadline());
     deadlines_.remove(slot);
     entries_.remove(slot);
+  }
+
+  void tell_of_brokers(Now now) {
+    tell_all([&](SessionType& session) { session.on_brokers_changed(now.mono); });
   }
 
   template <class Tell>

@@ -21,6 +21,11 @@ void Tunnel::run(Instant now) {
   if (client_.closed()) return;
   if (now >= look_at_) close_when_quiet(now);
   if (client_.closed() || !connect(now)) return;
+  if (!std::exchange(established_, true)) context_.health.add_tunnel(upstream_->broker());
+  if (context_.health.ends_tunnels(upstream_->broker())) {
+    ++context_.counters.rotations;
+    return close();
+  }
   Socket& broker = upstream_->socket;
   for (Slice& bytes : std::exchange(first_, {})) broker.send(std::move(bytes));
   if (!pump(up_, client_, broker) || !pump(down_, broker, client_) || (up_.done && down_.done)) close();
@@ -74,11 +79,13 @@ void Tunnel::close_when_quiet(Instant now) {
   close_by_ = std::min(close_by_, now + (departed() ? kDepartedNs : kOverdueNs));
   look_at_ = now + kQuietNs;
   if (!quiet && now < close_by_) return;
+  if (established_ && !departed() && context_.health.state_of(upstream_->broker()) == Health::State::stalled) return;
   ++context_.counters.rotations;
   close();
 }
 
 void Tunnel::close() {
+  if (std::exchange(established_, false)) context_.health.remove_tunnel(upstream_->broker());
   client_.close();
   if (upstream_ != nullptr) upstream_->close();
 }

@@ -4,6 +4,7 @@
 //  I1 Until a Broker has accepted the connection, nothing was sent, and a failure moves on to the next Broker.
 //  I2 When one side has finished writing, the other side sees that after the last byte, and its own bytes still get through.
 //  I3 A tunnel cannot move. When it has to, it closes at a quiet moment, so that the client is unlikely to lose a response.
+//  I4 A tunnel to a stalled Broker is quiet because it waits. It closes only when Health says so.
 #pragma once
 
 #include <cstdint>
@@ -53,6 +54,7 @@ class Tunnel {
   Instant look_at_;
   Instant close_by_ = Instant::never();  // set once it has to move
   std::uint64_t traffic_seen_ = 0;
+  bool established_ = false;  // and counted by Health
 };
 
 }  // namespace rq::proxy

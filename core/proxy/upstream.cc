@@ -6,6 +6,7 @@
 
 #include "core/base/host_port.h"
 #include "core/base/probe.h"
+#include "core/io/error_text.h"
 #include "core/nsq/frames.h"
 
 namespace rq::proxy {
@@ -19,7 +20,8 @@ void Upstream::receive(Instant now) {
   if (state_ == State::ended || socket.connecting()) return;
   if (state_ == State::connecting) {
     RQ_SOMETIMES(socket.broken(), "proxy.broker_unreachable");
-    if (socket.broken()) return end(fmt::format("connect failed: {}", io::errc_name(socket.input_end())), now);
+    if (socket.input_end().code == io::Errc::timed_out) return time_out("connect failed: timed out", now);
+    if (socket.broken()) return end(fmt::format("connect failed: {}", io::cause_of(socket.input_end())), now);
     if (handshake_.bytes.empty()) return become_ready(now);
     socket.send(handshake_.bytes);
     state_ = State::identifying;
@@ -28,8 +30,13 @@ void Upstream::receive(Instant now) {
   const Slice data = socket.take();
   if (!frames_.feed(data.bytes(), [&](const nsq::Frame& frame) { on_frame(frame, now); })) garbled_ = true;
   if (garbled_) return end("invalid frame", now);
-  if (socket.input_ended()) return end(fmt::format("connection ended: {}", io::errc_name(socket.input_end())), now);
-  if (now >= next_deadline()) end("no reply to IDENTIFY", now);
+  if (socket.input_ended()) return end(fmt::format("connection ended: {}", io::cause_of(socket.input_end())), now);
+  if (now >= next_deadline()) time_out("no reply to IDENTIFY", now);
+}
+
+void Upstream::time_out(const char* cause, Instant now) {
+  context_.health.on_timeout(broker_, cause, now);
+  end(cause, now);
 }
 
 void Upstream::on_frame(const nsq::Frame& frame, Instant now) {

@@ -55,6 +55,7 @@ class Upstream {
   enum class State : std::uint8_t { connecting, identifying, ready, ended };
   void on_frame(const nsq::Frame& frame, Instant now);
   void become_ready(Instant now);
+  void time_out(const char* cause, Instant now);
   void end(std::string cause, Instant now);
 
   TcpContext& context_;

@@ -77,7 +77,12 @@ void Watch::look_at(const proxy::Proxy& proxy, std::size_t number) {
   const auto& brokers = members_.brokers();
   const bool reason = std::any_of(brokers.begin(), brokers.end(),
                                   [&](const auto& broker) { return broker.leaving || !undisturbed(broker.since); });
-  if (more && stage_.plan.age_s == 0 && !reason && undisturbed({}))
+  const auto pauses_a_broker = [&] {
+    const auto avoided = proxy.status(stage_.world.now()).avoided;
+    return stage_.plan.cut_ms + stage_.plan.freeze_ms > 0 &&
+           std::ranges::any_of(avoided, [](const auto& broker) { return broker.reason != "refused"; });
+  };
+  if (more && stage_.plan.age_s == 0 && !reason && !pauses_a_broker() && undisturbed({}))
     stage_.fail(members_.proxies()[number].name + " moved a connection without a reason");
   for (std::size_t i = 0; i < members_.discoveries().size(); ++i) {
     const discovery::Discovery* discovery = members_.discovery(i);

@@ -4,7 +4,7 @@
 //     Neither an outage of the API server nor a rotation of the registry token counts as a disturbance.
 //  W2 It names none that has been gone for as long, and no address that one left by then.
 //  W3 It says that it is not ready, instead of an empty list, when no Broker has been there for kSilenceNs.
-//  W4 A proxy moves no connection without a reason: its age, or that the Broker leaves.
+//  W4 A proxy moves no connection without a reason: its age, that the Broker leaves, or a pause after a cut or a standstill.
 //  W5 It has no connection to a Broker that has been leaving for kBoundNs, if the discoveries could say so and another Broker
 //     has been ready for as long.
 #pragma once

@@ -123,8 +123,9 @@ void a_request_is_in_doubt(ProxyScene& s) {
   for (auto& node : s.nodes) s.freeze(node, 100'000);
   const Number asked = kind == 0 ? std::min<Number>(2, std::ssize(s.nodes)) : 1;
   Client& client = kind == 0 ? s.request("proxy", "GET", "/stats") : kind == 1 ? s.post() : s.post("/topic/create?topic=t", "");
-  s.replies(client, kind == 0 ? 503 : 502, kind == 0 ? "E_BROKER_FAILED" : "E_AMBIGUOUS", asked * 30'000,
-            asked * 30'000 + kAtOnce);
+  const bool early = kind == 1 && s.nodes.size() > 1;  // Nothing has shown yet that the other Brokers are frozen too.
+  s.replies(client, kind == 0 ? 503 : 502, kind == 0 ? "E_BROKER_FAILED" : "E_AMBIGUOUS", early ? 10'000 : asked * 30'000,
+            (early ? 11'000 : asked * 30'000) + kAtOnce);
   s.equal(s.avoidances(), kind == 2 ? std::ssize(s.nodes) : asked, "avoided Brokers");
   s.ambiguous = kind == 1 ? 1 : 0;
   for (auto& node : s.nodes) node.process.kill();

@@ -29,12 +29,23 @@ void discovery_fails(ProxyScene& s) {
     s.equal(s.lines("proxy discovery_failed"), static_cast<Number>(i) + 1, "lines about discovery");
     s.has(s.logged("proxy discovery_failed")[i], how == 0 ? "connect" : how == 1 ? "HTTP 500" : "not a list", "a line");
   }
-  s.replies(s.request("proxy", "GET", "/v1/health"), 503, "not_ready");
-  s.closes(s.producer());
+  s.replies(s.request("proxy", "GET", "/v1/health"), 200, R"("brokers":2)");
+  s.replies(s.request("proxy", "GET", "/v1/proxy"), 200, R"("discovery_stale":true)");
+  s.metrics("proxy", {{"proxy_discovery_stale", 1}, {"proxy_publish_backends", 2}});
+  s.publish(&s.producer());
   s.publish(&client);
-  for (const Text target : {"/topic/create?topic=t", "/v1/drain"}) s.replies(s.post(target, ""), 503, "E_NO_BROKER");
+  s.publish(nullptr);
+  s.replies(s.post("/topic/create?topic=t", ""), 200, "");
+  for (const Text target : {"/topic/delete?topic=t", "/v1/drain"}) s.replies(s.post(target, ""), 503, "E_NO_BROKER");
+  for (auto& node : s.nodes) s.ail(node, Ailment::dead);
+  s.pass(5'000);
+  s.replies(s.request("proxy", "GET", "/v1/health"), 503, "not_ready");
   s.replies(s.post(), 503, "E_NO_BROKER", 4'000, 8'600);
   s.replies(s.post(), 503, "E_NO_BROKER");
+  for (auto& node : s.nodes) s.cure(node, Ailment::dead);
+  s.pass(3'000);
+  s.replies(s.request("proxy", "GET", "/v1/health"), 200, R"("brokers":2)");
+  s.publish(&client);
   s.cached[1] = good;
   for (const char* optional : {"/v1/publishers/head", "/v1/brokers"})
     if (s.coin()) s.cached[1].erase(optional);
@@ -43,7 +54,9 @@ void discovery_fails(ProxyScene& s) {
   s.publish(&s.producer());
   s.pass(4'000);
   s.equal(s.lines("proxy discovery_answers"), 1, "lines about its return");
-  s.equal(s.lines("proxy brokers "), 3, "lines about the list");
+  s.equal(s.lines("proxy brokers "), 1, "lines about the list");
+  s.equal(s.lines("proxy brokers_remembered"), 1, "lines about the outage");
+  s.metrics("proxy", {{"proxy_discovery_stale", 0}});
   s.equal(s.rotations() + s.lines("proxy discoveries_"), 0, "moves and disagreements");
 }
 

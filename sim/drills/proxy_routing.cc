@@ -36,7 +36,8 @@ void connections_move_by_age(ProxyScene& s) {
   Client& client = s.producer();
   auto* home = &s.publish(&client);
   if (situation == 1) s.publish(&s.producer());
-  if (situation == 2) s.ail(s.other(*home), s.coin() ? Ailment::cut_off : Ailment::dead);
+  const bool cut_off = s.coin();
+  if (situation == 2) s.ail(s.other(*home), cut_off ? Ailment::cut_off : Ailment::dead);
   const auto moves_within = [&](Number seconds) {
     Number moves = 0;
     for (const Number end = s.now() + seconds * 1'000; s.now() < end;) {
@@ -52,7 +53,7 @@ void connections_move_by_age(ProxyScene& s) {
   s.equal(s.retries(), 0, "retries");
   if (situation != 2) return;
   s.cure(s.other(*home), Ailment::dead);
-  s.expect(moves_within(age + 12) > 0, "a move to a Broker that is back");
+  s.expect(moves_within(cut_off ? 32 : age + 12) > 0, "a move to a Broker that is back");
 }
 
 void connections_follow_the_list(ProxyScene& s) {
@@ -100,7 +101,7 @@ void one_broker_refuses(ProxyScene& s) {
   // A kept connection would make a publish ambiguous when the way is cut again.
   for (int round = ailment == Ailment::cut_off ? 1 : 0; round < 2; ++round) {
     s.log.clear();
-    const Number retries = s.retries(), pauses = s.draw(1, 3);
+    const Number retries = s.retries(), pauses = ailment == Ailment::cut_off ? 1 : s.draw(1, 3);
     s.ail(s.nodes[0], ailment);
     for (int i = 0; i < 200 && s.avoidances() < pauses; ++i) publish();
     s.equal(s.avoidances(), pauses, "lines about the avoided Broker");
@@ -112,6 +113,10 @@ void one_broker_refuses(ProxyScene& s) {
       if (ailment > Ailment::throttling) s.has(line, ailment == Ailment::dead ? "connect" : "timed out", "a cause");
     }
     s.equal(s.retries() - retries, http || ailment <= Ailment::throttling ? pauses : 0, "retries, one for each pause,");
+    if (ailment == Ailment::cut_off && !http) {
+      for (int i = 0; i < 100; ++i) publish();
+      s.equal(s.avoidances(), 1, "timeouts within 20 s");
+    }
     s.cure(s.nodes[0], ailment);
     for (int i = 0; !publish(); ++i) s.expect(i < 100, "a Broker that has recovered gets publishes again");
   }
@@ -201,7 +206,7 @@ void a_tcp_publish_is_in_doubt(ProxyScene& s) {
   s.pass(10);
   if (situation == 0) home.process.kill();
   if (situation == 1) s.refresh();
-  const Number left = situation == 0 ? 0 : sent + (situation == 1 ? 10'000 : 60'000) - s.now();
+  const Number left = situation == 0 ? 0 : sent + 10'000 - s.now();
   s.answers(client, situation == 0 ? "E_AMBIGUOUS Broker connection failed" : "E_AMBIGUOUS Broker publish response timed out",
             left, left + kAtOnce);
   for (Number i = 1; i < s.ambiguous; ++i) s.answers(client, "E_AMBIGUOUS");

@@ -152,12 +152,12 @@ void a_slow_broker_slows_its_producer(ProxyScene& s) {
   auto& home = s.publish(&client);
   const Number count = s.one_of({1, 1'000}), bytes = count == 1 ? 1'500'000 : 10;
   const bool for_good = count == 1 && s.coin();
-  s.freeze(home, for_good ? 61'000 : 6'000);
+  s.freeze(home, for_good ? 11'000 : 6'000);
   for (Number i = 0; i < count; ++i) client.pub("t", s.body(bytes));
   s.pass(5'000);
   s.between(s.metric("proxy", "proxy_tcp_retry_buffer_bytes"), 1, count == 1 ? 1'000'000 : 30'000,
             "bytes that the proxy has taken");
-  s.answers(client, "OK", for_good ? 54'900 : 900, for_good ? 55'500 : 1'500);
+  s.answers(client, "OK", for_good ? 4'900 : 900, for_good ? 5'500 : 1'500);
   for (Number i = 1; i < count; ++i) s.answers(client, "OK");
   s.pass(2'000);
   s.equal(s.stored(), count + 1, "stored messages");

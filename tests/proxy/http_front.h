@@ -7,7 +7,9 @@
 namespace rq::proxy::test {
 
 struct HttpFront final : io::Shard {
-  HttpFront(io::Host& host, const ForwardLimits& limits) : forwarder(host, inventory, limits) { forwarder.listen("0.0.0.0:80"); }
+  HttpFront(io::Host& host, const ForwardLimits& limits) : health(host.log), forwarder(host, inventory, health, limits) {
+    forwarder.listen("0.0.0.0:80");
+  }
   void set(const Inventory::Brokers& publishers, const Inventory::Brokers& all, std::uint64_t expected = 0) {
     inventory.learn(0, 1, publishers, all, {}, expected);
     inventory.end_round({});
@@ -20,6 +22,7 @@ struct HttpFront final : io::Shard {
   }
   Instant next_deadline() const override { return forwarder.next_deadline(); }
   Inventory inventory{1};
+  Health health;
   Forwarder forwarder;
 };
 

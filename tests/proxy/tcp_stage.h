@@ -61,7 +61,8 @@ template <class SessionType>
 class TcpStage {
  public:
   struct Front final : io::Shard {
-    Front(io::Host& host, TcpLimits limits, std::uint64_t budget_bytes) : budget(budget_bytes), port(host, limits, budget) {
+    Front(io::Host& host, TcpLimits limits, std::uint64_t budget_bytes)
+        : budget(budget_bytes), health(host.log), port(host, limits, budget, health) {
       port.listen("0.0.0.0:4150");
     }
     void expire(Now now) override { port.expire(now); }
@@ -71,6 +72,7 @@ class TcpStage {
     }
     Instant next_deadline() const override { return port.next_deadline(); }
     ByteBudget budget;
+    Health health;
     TcpPort<SessionType> port;
     std::vector<wire::Producer> brokers;
   };
