@@ -22,10 +22,19 @@ void Clients::begin() {
   const Plan& plan = stage_.plan;
   const auto count = [](std::int64_t value) { return static_cast<std::uint64_t>(value); };
   std::uint32_t number = 0;
-  for (std::uint64_t i = 0; i < count(plan.nsq_producers); ++i, ++number)
-    publishers_.push_back(add<NsqPublisher>("producer-" + std::to_string(number), number));
+  using Style = NsqPublisher::Style;
+  const auto add_nsq = [&](const char* kind, Style style) {
+    serial_.push_back({kind, add<NsqPublisher>("producer-" + std::to_string(number), number, style), style == Style::tunnelled});
+    ++number;
+  };
+  for (std::uint64_t i = 0; i < count(plan.nsq_producers); ++i) add_nsq("a plain producer", Style::lasting);
+  if (plan.bystanders > 0 && plan.nsq_producers > 1) {
+    add_nsq("a producer with short connections", Style::brief);
+    for (int i = 0; i < 2; ++i) add_nsq("a producer in a tunnel", Style::tunnelled);
+  }
   for (std::uint64_t i = 0; i < count(plan.http_producers); ++i, ++number)
-    publishers_.push_back(add<HttpPublisher>("producer-" + std::to_string(number), number));
+    serial_.push_back({"an HTTP producer", add<HttpPublisher>("producer-" + std::to_string(number), number)});
+  for (const Serial& each : serial_) publishers_.push_back(each.publisher);
   const std::string lookupd = discovery_name(0) + ":4161";
   for (std::uint64_t i = 0; i < count(plan.steady_producers); ++i, ++number) {
     const std::string name = "producer-" + std::to_string(number);

@@ -17,6 +17,13 @@ class Clients {
   void begin();       // as many as the plan says
   bool idle() const;  // no publish is under way
 
+  struct Serial {
+    std::string name;
+    Publisher* publisher;
+    bool tunnelled = false;
+  };
+  const std::vector<Serial>& serial() const { return serial_; }  // the producers that publish one message at a time
+
  private:
   template <class Client, class... Args>
   Client* add(const std::string& name, Args... args);
@@ -24,6 +31,7 @@ class Clients {
   Stage& stage_;
   SimDisk& disk_;
   std::vector<const Workload*> publishers_;
+  std::vector<Serial> serial_;
 };
 
 }  // namespace rq::sim::cluster

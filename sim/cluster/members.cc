@@ -58,9 +58,10 @@ Members::Members(Stage& stage)
   options.tcp.age_seconds = count(stage.plan.age_s);
   if (stage.plan.retry_bytes > 0) options.tcp.retry_bytes_max = count(stage.plan.retry_bytes);
   options.grace_ns = 2 * kSecond;
-  const auto make = [options, kodo](io::Host& host, io::Turn&) -> std::unique_ptr<io::Program> {
+  const auto make = [this, options, kodo](io::Host& host, io::Turn&) -> std::unique_ptr<io::Program> {
     if (kodo) return std::make_unique<gateway::Gateway>(host, options);
-    return std::make_unique<proxy::Proxy>(host, options);
+    name_servers_.push_back(std::make_unique<NameServer>(host, names_silent_));
+    return std::make_unique<proxy::Proxy>(name_servers_.back()->host, options);
   };
   std::vector<std::string> names;
   for (std::uint64_t i = 0; i < count(stage.plan.proxies); ++i) {
@@ -289,6 +290,7 @@ void Members::cut(Random& draws) {
 }
 
 void Members::heal() {
+  names_silent_ = false;
   if (api_ != nullptr) {
     api_->faults = {};
     api_->start();

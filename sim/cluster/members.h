@@ -11,6 +11,7 @@
 #include "core/discovery/discovery.h"
 #include "core/proxy/proxy.h"
 #include "sim/broker/broker_process.h"
+#include "sim/cluster/name_server.h"
 #include "sim/cluster/stage.h"
 #include "sim/kit/program_process.h"
 #include "sim/kit/web_server.h"
@@ -48,9 +49,10 @@ class Members {
   void freeze(Random& draws);             // one Broker, at times for longer than a proxy waits for its responses
   void fail_sync(Broker& broker);         // its next one, which ends it; and a start later
   void kill(Program& program);
-  void kill_api();          // the API server; it comes back
-  void cut(Random& draws);  // the way between two of them, for a while
-  void heal();              // all of them run, and every way is open
+  void kill_api();                                // the API server; it comes back
+  void cut(Random& draws);                        // the way between two of them, for a while
+  void silence_names() { names_silent_ = true; }  // for the proxies
+  void heal();                                    // all of them run, and every way is open
   bool all_serve() const;
   bool budgets_are_free() const;  // of all proxies
 
@@ -78,6 +80,8 @@ class Members {
   std::unique_ptr<ApiServer> api_;  // null without Kubernetes
   std::unique_ptr<WebServer> stranger_;
   Random draws_;
+  bool names_silent_ = false;
+  std::vector<std::unique_ptr<NameServer>> name_servers_;  // one for each start of a proxy
   std::vector<Broker> brokers_;
   std::vector<Program> discoveries_, proxies_;
   Instant cut_at_{}, disturbed_at_{}, api_needed_until_{}, frozen_until_{};

@@ -48,6 +48,8 @@ constexpr Plan::Key kPlanKeys[] = {
     {"reset", &Plan::reset},
     {"net_us", &Plan::net_us},
     {"disk_us", &Plan::disk_us},
+    {"bystanders", &Plan::bystanders},
+    {"sickness", &Plan::sickness},
 };
 
 }  // namespace
@@ -99,6 +101,7 @@ Plan Plan::draw(const Random& random) {
   plan.freeze_ms = draws.maybe("freeze_ms", 2, 8'000, 30'000);
   plan.sync_error_ms = draws.maybe("sync_error_ms", 2, 3'000, 20'000);
   plan.guests = draws.maybe("guests", 5, 1, 1);
+  plan.sickness = draws.one_of("sickness", {0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10});
   return plan;
 }
 

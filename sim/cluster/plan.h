@@ -46,6 +46,7 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t token_ms = 0;          // the registry token is rotated
   std::int64_t reset = 0;             // per 1024 calls
   std::int64_t net_us = 200, disk_us = 300;
+  std::int64_t bystanders = 0, sickness = 0;  // 1: the only fault is this Sickness of bystanders.h
 
   static Plan draw(const Random& random);
   static std::span<const Key> keys();

@@ -1,6 +1,7 @@
 #include "sim/cluster/producer.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "sim/cluster/steady_producer.h"
 #include "sim/kit/http_text.h"
@@ -58,11 +59,17 @@ void Publisher::settle(Now now) {
 void Publisher::settle_fate(Fate fate, Now now) {
   outstanding_ = false;
   give_up_at_ = Instant::never();
-  if (fate == Fate::stored) stage_.account.acknowledged(body_);
+  ++(fate == Fate::stored ? tally.stored : tally.failed);
+  if (fate == Fate::stored) {
+    stage_.account.acknowledged(body_);
+    if (now.mono - stored_at_ > kBlockedNs) tally.waits_ns.push_back(now.mono - stored_at_);
+    stored_at_ = now.mono;
+  }
   if (fate == Fate::not_stored) stage_.account.refused(body_);
   if (fate == Fate::stored || !again(fate)) body_.clear();
   const auto gap_ms = static_cast<std::uint64_t>(stage_.plan.gap_ms);
-  next_at_ = now.mono + static_cast<std::int64_t>(1 + random_.below(2 * gap_ms)) * kMillisecond;
+  const std::uint64_t pause_ms = stage_.plan.bystanders > 0 ? gap_ms : 1 + random_.below(2 * gap_ms);  // Rates are compared.
+  next_at_ = now.mono + static_cast<std::int64_t>(pause_ms) * kMillisecond;
   if (!keeps_connection()) link_->close();
 }
 
@@ -74,6 +81,14 @@ Instant Publisher::next_deadline() const {
 
 // --- NSQ
 
+// The proxy treats an IDENTIFY of this length as it treats TLS. Heartbeats come within its 10 s, and must not pass for progress.
+// The Broker itself gives up after two intervals, which is too late for a producer.
+void NsqPublisher::greet() {
+  link_->send("  V2");
+  identifying_ = style_ == Style::tunnelled;
+  if (identifying_) link_->send(identify_command(R"({"heartbeat_interval":9000)" + std::string(17'000, ' ') + "}"));
+}
+
 void NsqPublisher::send(const std::string& topic, const std::string& body) { link_->send(pub_command(topic, body)); }
 
 Publisher::Fate NsqPublisher::judge(bool closed, Now now) {
@@ -82,7 +97,7 @@ Publisher::Fate NsqPublisher::judge(bool closed, Now now) {
     if (frame->type == 0 && frame->payload == "_heartbeat_") {
       link_->send("NOP\n");
     } else if (frame->type == 0) {
-      return Fate::stored;
+      if (!std::exchange(identifying_, false)) return Fate::stored;
     } else {
       return proves_not_stored(frame->payload) ? Fate::not_stored : Fate::in_doubt;
     }

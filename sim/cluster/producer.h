@@ -27,6 +27,13 @@ class Publisher : public Workload {
   Instant next_deadline() const override;
   bool idle() const override { return !outstanding_ && body_.empty(); }
 
+  struct Tally {
+    std::int64_t stored = 0, failed = 0;
+    std::vector<std::int64_t> waits_ns;  // between two stored publishes, if more than kBlockedNs
+  };
+  static constexpr std::int64_t kBlockedNs = 3 * kSecond;
+  Tally tally;
+
  protected:
   enum class Fate : std::uint8_t { unknown, stored, not_stored, in_doubt };
   virtual void send(const std::string& topic, const std::string& body) = 0;
@@ -51,19 +58,24 @@ class Publisher : public Workload {
   std::uint32_t published_ = 0;
   std::string topic_, body_;  // to be sent, or outstanding
   bool outstanding_ = false, greeted_ = false;
-  Instant next_at_{}, give_up_at_ = Instant::never();
+  Instant stored_at_{}, next_at_{}, give_up_at_ = Instant::never();
 };
 
 class NsqPublisher final : public Publisher {
  public:
-  NsqPublisher(Stage& stage, io::Host& host, std::uint32_t number) : Publisher(stage, host, number, 4150) {}
+  enum class Style : std::uint8_t { lasting, brief, tunnelled };  // brief: a connection for each publish
+  NsqPublisher(Stage& stage, io::Host& host, std::uint32_t number, Style style = Style::lasting)
+      : Publisher(stage, host, number, 4150), style_(style) {}
 
  private:
-  void greet() override { link_->send("  V2"); }
+  void greet() override;
   void send(const std::string& topic, const std::string& body) override;
   Fate judge(bool closed, Now now) override;
   bool again(Fate) const override { return true; }
-  bool keeps_connection() const override { return true; }
+  bool keeps_connection() const override { return style_ != Style::brief; }
+
+  const Style style_;
+  bool identifying_ = false;
 };
 
 class HttpPublisher final : public Publisher {

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <functional>
 #include <memory>
+#include <optional>
 
 #include "core/base/check.h"
+#include "sim/cluster/bystanders.h"
 #include "sim/cluster/clients.h"
 #include "sim/cluster/guests.h"
 #include "sim/cluster/token_rotation.h"
@@ -31,8 +33,15 @@ class ClusterRun {
     watch_ = std::make_unique<Watch>(stage_, *members_);
   }
 
-  RunResult go() {
-    safety();
+  bool needs_control() const { return plan_.bystanders > 0 && plan_.sickness > 0; }
+
+  Bystanders::Rates bystanders(const Bystanders::Rates& control) {
+    begin();
+    return bystanders_.emplace(stage_, *members_, clients_).run(control);
+  }
+
+  RunResult go(const Bystanders::Rates& control) {
+    plan_.bystanders > 0 ? void(bystanders(control)) : safety();
     if (!failed()) liveness();
     if (!failed() && plan_.guests > 0 && plan_.kodo == 0 && plan_.budget_kib == 0) guests();
     failed();
@@ -53,6 +62,7 @@ class ClusterRun {
     Plan plan = options.plain ? Plan() : Plan::draw(world.random("cluster"));
     std::string error;
     RQ_CHECK(plan.apply(options.overrides, error));
+    if (plan.bystanders > 0) return Bystanders::confine(plan);
     if (plan.kodo > 0) {
       plan.brokers = 3;
       plan.http_producers = 0;
@@ -78,7 +88,7 @@ class ClusterRun {
     return list[draws.below(list.size())];
   }
 
-  void safety() {
+  void begin() {
     NetFaults& net = world_.net();
     net.reset = static_cast<std::uint32_t>(plan_.reset);
     net.latency_ns_max = std::max(net.latency_ns_min, plan_.net_us * kMicrosecond);
@@ -86,6 +96,10 @@ class ClusterRun {
     members_->boot();
     if (plan_.fenced > 0) fence();
     clients_.begin();
+  }
+
+  void safety() {
+    begin();
     watch_->begin();
     timetable_.every("kill", plan_.kill_ms, [this](Random& draws) { members_->kill(one_of(members_->brokers(), draws), false); });
     timetable_.every("power", plan_.power_loss_ms,
@@ -154,13 +168,17 @@ class ClusterRun {
   std::unique_ptr<Members> members_;
   std::unique_ptr<TokenRotation> tokens_;
   std::unique_ptr<Watch> watch_;
+  std::optional<Bystanders> bystanders_;
 };
 
 }  // namespace
 
 RunResult run_seed(std::uint64_t seed, const RunOptions& options) {
   auto run = std::make_unique<ClusterRun>(seed, options);
-  return run->go();
+  if (!run->needs_control()) return run->go({});
+  const Bystanders::Rates control = run->bystanders({});
+  run.reset();
+  return std::make_unique<ClusterRun>(seed, options)->go(control);
 }
 
 }  // namespace rq::sim::cluster

@@ -1,7 +1,7 @@
 // One seed of a cluster: Brokers, discoveries and proxies, producers that know the proxies and consumers that know the
 // discoveries, in one simulated world.
 //
-//  safety    the plan's faults are on, and Watch looks at everybody
+//  safety    the plan's faults are on, and Watch looks at everybody; or one part is sick, and Bystanders judges
 //  liveness  everything heals; within bounded virtual time every acknowledged message has reached every Channel
 #pragma once
 

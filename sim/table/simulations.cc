@@ -94,10 +94,19 @@ constexpr Runner kJoint{.name = "joint",
 
 constexpr Simulation kSimulations[] = {
     // name, runner, plan, share, sample_seeds
-    {"broker", kBroker, "", 4, 200},    {"busy", kBroker, "busy=1", 2, 20},          {"life", kBroker, "life=1", 2, 5},
-    {"liveness", kLiveness, "", 1, 20}, {"retention", kRetention, "", 1, 100},       {"drills", kDrills, "", 1, 300},
-    {"cluster", kCluster, "", 2, 100},  {"cluster-kodo", kCluster, "kodo=1", 1, 20}, {"console", kConsole, "", 2, 60},
-    {"joint", kJoint, "", 4, 30},       {"joint-kodo", kJoint, "kodo=1", 2, 3},      {"bystanders", kBystanders, "", 2, 20},
+    {"broker", kBroker, "", 4, 200},
+    {"busy", kBroker, "busy=1", 2, 20},
+    {"life", kBroker, "life=1", 2, 5},
+    {"liveness", kLiveness, "", 1, 20},
+    {"retention", kRetention, "", 1, 100},
+    {"drills", kDrills, "", 1, 300},
+    {"cluster", kCluster, "", 2, 100},
+    {"cluster-kodo", kCluster, "kodo=1", 1, 20},
+    {"console", kConsole, "", 2, 60},
+    {"joint", kJoint, "", 4, 30},
+    {"joint-kodo", kJoint, "kodo=1", 2, 3},
+    {"bystanders", kBystanders, "", 2, 20},
+    {"cluster-bystanders", kCluster, "bystanders=1", 1, 10},
 };
 
 }  // namespace
