@@ -121,6 +121,7 @@ GATE = (
     Stage("upgrade", Load.WAITS, ("scripts/upgrade 87843ac", "scripts/upgrade e37f51d", "scripts/upgrade 7302b03",
                                   "scripts/upgrade 2c634736", "scripts/upgrade 148b17d6",
                                   *pytest("tests/upgrade/ctl_output_test.py --older build/released/e37f51d",
+                                          "tests/cluster/sick_broker_test.py --older build/released/148b17d6",
                                           "tests/cluster/framing_test.py -m gate --older build/released/2c634736")),
           prepare=API_SERVER, after=("k8s-tools",), needs="api-server namespaces debian-12"),
     Stage("sanitized-io", Load.WAITS, ("scripts/suite/sanitized tsan io process", "scripts/suite/sanitized asan io process")),

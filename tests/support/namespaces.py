@@ -14,7 +14,8 @@ SIOCSIFFLAGS, IFF_UP = 0x8914, 1
 def mount(workspace: Workspace, at: Path, *how: Word) -> None:
     """Mounts a tmpfs, unless `how` has other arguments for mount(8). The case is skipped if the machine refuses."""
     workers.require("--mount")
-    at.mkdir(parents=True, exist_ok=True)
+    if not at.exists():
+        at.mkdir(parents=True)
     done = subprocess.run(["mount", *(how or ("-t", "tmpfs", "tmpfs")), at], stderr=subprocess.PIPE, text=True)
     if done.returncode != 0:
         pytest.skip("this machine refuses the mount: " + done.stderr.strip().splitlines()[0])

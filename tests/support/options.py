@@ -23,7 +23,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     add("--snapshots", action="store_true", help="power loss: keep unflushed writes, as a snapshot of the volume does")
     add("--seeds", default="1..40", help="disks: the simulator's seeds (1..40)")
     add("--profile", default="strict", help="fixtures: `reference` expects the behaviour of the reference implementation")
-    add("--full", action="store_true", help="gaps: the sizes of the release gate")
+    add("--full", action="store_true", help="gaps: the sizes of the release gate; sick Broker: faults of five minutes")
     add("--nsqd", type=absolute, help="clients: test this nsqd, which shows that the cases are right")
     add("--as-nsqd", action="store_true", help="clients: test rustqueue-nsqd")
     add("--letters", type=int, default=100_000, help="on-call scale: how many dead letters (100000)")
