@@ -182,9 +182,9 @@ TEST_F(Scraped, the_API_server_is_out_of_reach) {
   fires({"OperatorHasNoLeader", "DiscoverySourceStale"});
 }
 
-TEST_F(Scraped, too_few_Nodes) {
-  begin();
-  change(R"({"minBrokers":4})");
+TEST_F(Scraped, an_invalid_spec) {
+  begin(R"(,"maxBrokers":1)");
+  change(R"({"maxTopics":1,"topics":[{"name":"a"},{"name":"b"}]})");
   watch(16);
   fires({"NotReady"});
 }
@@ -201,8 +201,9 @@ TEST_F(Scraped, Kodo_loses_a_Gateway_and_two_Brokers) {
   start_operator("op-1");
   create(R"({"image":"rq:1","minBrokers":3,"maxBrokers":3,"storageFeatureLevel":2,"maxMessageBytes":104857600,
       "connectionDeliveryInflightBytes":134217728,"brokerResources":{"cpuRequest":"1","memoryRequest":"2Gi"},
-      "imagePullPolicy":"Never","kodoCompatibility":{"enabled":true}})");
-  ASSERT_TRUE(reaches("WaitingForKodoCutover", 600)) << story();
+      "bootstrapRetentionSeconds":180,"imagePullPolicy":"Never","kodoCompatibility":{"enabled":true}})");
+  world.run_for(180 * kSecond);
+  ASSERT_EQ(pods(kGateway).size(), 3u) << story();
   scrape();
   cut(pods("discovery"), {"q-1", "q-2"});
   world.partition("prometheus", process(pods(kGateway).at(0)).name());
