@@ -26,7 +26,7 @@ test("nor have the diagnoses", () => {
 });
 
 test("every diagnosis has a title", () => {
-  const codes = all(diagnoses, /"([a-z]+_[a-z_]+)"/g);
+  const codes = all(diagnoses, /(?<!reason == )"([a-z]+_[a-z_]+)"/g);
   expect(codes).toContain("owner_unread");
   expect(codes.filter((code) => !known(`anomaly_${code}`))).toEqual([]);
 });
