@@ -144,6 +144,18 @@ TEST_F(ProxyRefusal, BehindTheFenceOfAnOlderBrokerOnlyOutstandingPublishesAreAmb
   EXPECT_TRUE(client.wait_closed());
 }
 
+TEST_F(ProxyRefusal, WithoutAnyBrokerIdentifyIsAnsweredAndTheConnectionServesLater) {
+  start();
+  list({});
+  sim::Client& client = connect();
+  client.identify("{}");
+  EXPECT_EQ(client.answer(4'000).payload, "OK");
+  EXPECT_EQ(publish(client, "a"), "E_NO_BROKER no publish-ready broker");
+  EXPECT_FALSE(client.wait_closed(100'000));
+  list(all);
+  EXPECT_EQ(publish(client, "b", 100), "OK");
+}
+
 TEST_F(GatewayRefusal, AFenceFailsOnlyItsOwnPublish) {
   start();
   EXPECT_EQ(around(identified(connect(), kGoNsq), fenced), (Answers{"OK", kTombstoned, "OK", "OK"}));

@@ -584,18 +584,5 @@ TEST_F(Following, ALateFirstPublishIsStillRetried) {
   EXPECT_EQ(publish(client, "m"), "OK");
 }
 
-TEST_F(Following, WithoutAnyBrokerIdentifyIsAnsweredAndTheConnectionServesLater) {
-  add_real(1);
-  start();
-  list({});
-  sim::Client& client = connect();
-  client.identify("{}");
-  EXPECT_EQ(client.answer(4'000).payload, "OK");
-  EXPECT_EQ(publish(client, "a"), "E_NO_BROKER no publish-ready broker");
-  EXPECT_FALSE(client.wait_closed(100'000));
-  list(all);
-  EXPECT_EQ(publish(client, "b", 100), "OK");
-}
-
 }  // namespace
 }  // namespace rq::proxy
