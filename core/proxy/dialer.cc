@@ -74,6 +74,8 @@ void Dialer::resolve(Dial& dial, Instant now) {
 
 // Each address has an equal share of the time that is left, so that a silent one leaves some for the others.
 void Dialer::choose(Dial& dial, Now now) {
+  if (dial.stream() != io::StreamId::none) host_.net.close(dial.stream());  // It has failed its second verification.
+  dial.value = 0;
   std::vector<std::string>& ips = dial.left.ips;
   if (now.mono >= dial.deadline) fail_address(dial, io::Errc::timed_out);
   if (now.mono >= dial.deadline || ips.empty()) {
@@ -84,7 +86,8 @@ void Dialer::choose(Dial& dial, Now now) {
   dial.share_ends = now.mono + share_ns;
   dial.ip = std::move(ips.front());
   ips.erase(ips.begin());
-  if (!dial.left.remembered && !list_is_remembered(now.mono)) return begin_connect(dial);
+  dial.left.remembered = dial.left.remembered || list_is_remembered(now.mono);
+  if (!dial.left.remembered) return begin_connect(dial);
   dial.step = Step::verifying;
   verifying_.emplace(client_.start(BrokerInfo::call(join_host_port(dial.ip, dial.broker.http_port), share_ns), now), &dial);
 }
@@ -94,7 +97,12 @@ void Dialer::on_info(Dial& dial, const http::CallEvent& event, Now now) {
     return fail_address(dial, event.failure.reason == http::kTimedOut ? io::Errc::timed_out : io::Errc::refused);
   if (client_.head(event.id).status != 200) return fail_address(dial, io::Errc::refused, "connect: its /info is not available");
   const BrokerInfo info = BrokerInfo::read(client_.body(event.id).bytes());
-  if (info.is(dial.broker, inventory_, now)) return begin_connect(dial);
+  if (info.is(dial.broker, inventory_, now)) {
+    if (dial.stream() == io::StreamId::none) return begin_connect(dial);
+    dial.failure = {};
+    dial.step = Step::done;
+    return;
+  }
   fail_address(dial, io::Errc::refused, "connect: another process has its address");
   if (now.mono < log_at_) return;
   log_at_ = now.mono + kLogNs;
@@ -110,6 +118,14 @@ void Dialer::begin_connect(Dial& dial) {
 
 void Dialer::on_connect(Dial& dial) {
   if (dial.error) return fail_address(dial, dial.error.code, dial.error.op);
+  // The address may have changed hands between /info and the connect, so the Broker is asked again before any byte is sent.
+  const Now now{host_.clock.now(), host_.clock.wall()};
+  if (dial.left.remembered) {
+    dial.step = Step::verifying;
+    const std::int64_t left_ns = std::max(dial.share_ends - now.mono, kMillisecond);
+    verifying_.emplace(client_.start(BrokerInfo::call(join_host_port(dial.ip, dial.broker.http_port), left_ns), now), &dial);
+    return;
+  }
   dial.failure = {};
   dial.step = Step::done;
 }
