@@ -182,6 +182,16 @@ TEST_F(Scraped, the_API_server_is_out_of_reach) {
   fires({"OperatorHasNoLeader", "DiscoverySourceStale"});
 }
 
+TEST_F(Scraped, many_requeued_messages) {
+  begin(R"(,"maxBrokers":1,"brokerConfig":{"limits.node_gap_bytes":100000})");
+  for (int i = 0; i < 200; ++i) publish("q-0", "t");
+  const auto consumer = connect("q-0");
+  consumer->send("SUB t c\nRDY 1\n");
+  while (const auto message = consumer->message(1'000)) consumer->req(message->id, 3'000'000);
+  watch(6);
+  fires({"ChannelGapsFilling q-0"});
+}
+
 TEST_F(Scraped, an_invalid_spec) {
   begin(R"(,"maxBrokers":1)");
   change(R"({"maxTopics":1,"topics":[{"name":"a"},{"name":"b"}]})");
