@@ -65,7 +65,8 @@ TEST(Eviction, S_67_TheOldestSegmentGoesWithAnAuditFileAndEveryFloorBehindIt) {
             std::string::npos);
   EXPECT_NE(audit.find("segment-00000000000000000001.rqlog"), std::string::npos);
   w.restart(true);
-  for (const ChannelStats& channel : w.stats().at(0).channels) {
+  const TopicStats restarted = w.stats().at(0);
+  for (const ChannelStats& channel : restarted.channels) {
     EXPECT_EQ(channel.ack_cursor, evicted);
     EXPECT_EQ(channel.depth, 30 - evicted);
     EXPECT_EQ(channel.message_count, 30u);
