@@ -77,7 +77,7 @@ Lookup::Result Lookup::read(const http::CallEvent& event) {
     const std::string name(kube::text_at(endpoint, {}));
     if (found.brokers.size() >= expected || !is_host_port(name) || std::ranges::count(found.brokers, name, &Broker::name) > 0)
       continue;
-    found.brokers.push_back({.name = name, .absence = "discovery cannot reach it"});
+    found.brokers.push_back({.name = name, .absence = "discovery cannot reach it, or it is still starting"});
     ++found.missing;
   }
   while (found.brokers.size() < expected)

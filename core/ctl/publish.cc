@@ -21,8 +21,7 @@ void put_size(std::string& out, std::size_t size) {
 void Publish::start(Now now) {
   if (command_.message) messages_.push_back(*command_.message);
   unanswered_ = session_.brokers.size();
-  for (const Broker& broker : session_.brokers)
-    session_.calls.ask(broker.name, {.target = target_of("/v1/stats", {{"topic", command_.argument}}), .limit_ns = kReadNs}, now);
+  for (const Broker& broker : session_.brokers) session_.calls.ask(broker.name, {.target = "/info", .limit_ns = kReadNs}, now);
 }
 
 void Publish::on_answer(Answer answer, Now now) {
@@ -32,15 +31,22 @@ void Publish::on_answer(Answer answer, Now now) {
 
 // A Broker that hangs delays the first batch only briefly if an owner has answered. It becomes a last resort if it answers later.
 void Publish::take_candidate(const Answer& answer, Now now) {
+  if (answer.failure.empty() && !stalled_.contains(answer.broker)) {
+    stalled_[answer.broker] = kube::number_at(answer.document, {"stalled_ms"}).has_value();
+    return session_.calls.ask(answer.broker,
+                              {.target = target_of("/v1/stats", {{"topic", command_.argument}}), .limit_ns = kReadNs}, now);
+  }
   --unanswered_;
   if (!answer.failure.empty()) {
     session_.report(answer);
-  } else if (!sending_ && holding_of(command_, answer.broker, answer.document).has_topic) {
+  } else if (!sending_ && !stalled_[answer.broker] && holding_of(command_, answer.broker, answer.document).has_topic) {
     candidates_.push_front(answer.broker);
     retry_at_ = std::min(retry_at_, now.mono + kChoiceNs);
   } else {
     candidates_.push_back(answer.broker);
   }
+  if (!sending_)
+    std::stable_partition(candidates_.begin(), candidates_.end(), [this](const std::string& each) { return !stalled_[each]; });
   if (unanswered_ > 0 || sending_) return;
   if (candidates_.empty()) return finish("no Broker could be asked");
   retry_at_ = now.mono;

@@ -3,10 +3,11 @@
 //  I1 A batch goes to another Broker only if it is certain that the last one stored nothing. Otherwise the command stops and says
 //     which messages are in doubt, so it never duplicates one.
 //  I2 Input is read only while nothing is left to send. Memory holds one read and one message.
-//  I3 Owners of the Topic are preferred, because consumers are already connected to them.
+//  I3 Owners of the Topic are preferred, because consumers are already connected to them. A stalled Broker comes last.
 #pragma once
 
 #include <deque>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -37,10 +38,11 @@ class Publish final : public Task {
   void finish(const std::string& failure);
   std::string outcome() const;
 
-  std::size_t unanswered_ = 0;          // Brokers that were asked whether they own the Topic
-  std::deque<std::string> candidates_;  // the first one gets the next batch
-  std::deque<std::string> messages_;    // the batch in flight is at the front
-  std::string partial_;                 // the input behind the last line end
+  std::size_t unanswered_ = 0;           // Brokers that were asked whether they own the Topic
+  std::map<std::string, bool> stalled_;  // by Broker, once it has said so or not
+  std::deque<std::string> candidates_;   // the first one gets the next batch
+  std::deque<std::string> messages_;     // the batch in flight is at the front
+  std::string partial_;                  // the input behind the last line end
   std::size_t in_flight_ = 0, refusals_ = 0;
   std::uint64_t published_ = 0;
   bool sending_ = false;

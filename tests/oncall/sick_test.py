@@ -30,6 +30,7 @@ def test_a_broker_with_a_hung_disk_is_named_and_leaves_only_the_publishers(clust
     until("it is no publisher", lambda: sick.tcp not in discovery.listed("/v1/publishers"))
     until("it is an owner", lambda: discovery.listed("/lookup?topic=orders") == [sick.tcp])
     assert "storage_stalled" in sick.output() and b"storage_stalled" in cluster.ctl("brokers", "-o", "json").stdout
+    cluster.ctl("pub", "orders", "goes to another Broker")
     hung.unlink()
     until("it is a publisher again", lambda: sick.tcp in discovery.listed("/v1/publishers"))
     assert sick.channel("orders", "billing")["depth"] == 1
