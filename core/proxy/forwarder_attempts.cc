@@ -216,7 +216,8 @@ void Forwarder::on_response(Exchange& exchange, std::size_t number, http::Respon
   if (rejection.empty() || response.body.size() > kSmallAnswerBytes) {
     if (response.status == 200) {
       const bool small = exchange.body.size() <= Health::kSmallBytes;
-      health_.on_stored(broker, small ? std::optional(exchange.attempted_at) : std::nullopt, now.mono);
+      health_.on_stored(broker, small ? std::optional(exchange.attempted_at) : std::nullopt, now.mono,
+                        now.mono - exchange.attempted_at > Health::kSlowNs ? topic_of(exchange.target) : "");
       backoff_.succeed(broker);
     }
     return respond(exchange, std::move(response));

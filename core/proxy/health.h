@@ -11,6 +11,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -45,7 +46,8 @@ class Health {
   bool take_change() { return std::exchange(changed_, false); }  // of repels() or ends_tunnels()
 
   // --- what the ports observe
-  void on_stored(const wire::Producer& broker, std::optional<Instant> small_sent_at, Instant now);
+  // The Topic matters only if the publish has taken longer than kSlowNs.
+  void on_stored(const wire::Producer& broker, std::optional<Instant> small_sent_at, Instant now, std::string_view topic = {});
   void on_timeout(const wire::Producer& broker, std::string_view cause, Instant now);
   void suspect(const wire::Producer& broker);  // asks for a check
   // Nobody can see whether a tunnel waits, so its Broker is checked all the time.
@@ -90,6 +92,7 @@ class Health {
     Checked checked;
     Pause pause;
     Latencies latencies;
+    std::set<std::string, std::less<>> slow_topics;  // They have had a slow publish there.
     Instant storing_until;
     State state = State::well;
     bool repels = false, ends_tunnels = false;

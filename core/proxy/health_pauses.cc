@@ -8,6 +8,8 @@
 namespace rq::proxy {
 namespace {
 
+constexpr std::size_t kSlowTopicsMax = 1'024;
+
 bool is_slow(std::int64_t took_ns, std::int64_t others_ns) {
   return took_ns > Health::kSlowNs && took_ns > Health::kSlowFactor * others_ns;
 }
@@ -19,12 +21,18 @@ std::string slowness_text(std::int64_t took_ns, std::int64_t others_ns) {
 
 }  // namespace
 
-void Health::on_stored(const wire::Producer& broker, std::optional<Instant> small_sent_at, Instant now) {
+void Health::on_stored(const wire::Producer& broker, std::optional<Instant> small_sent_at, Instant now, std::string_view topic) {
   Record* record = find(broker);
   if (record == nullptr) return;
   record->storing_until = now + kSuspectNs;
   if (!small_sent_at) return;
   if (*small_sent_at >= record->pause.tested_at) return conclude_test(*record, now - *small_sent_at, now);
+  // A Topic's first slow publish may have created it, which takes many fsyncs on a healthy disk too.
+  if (now - *small_sent_at > kSlowNs && !topic.empty() && !record->slow_topics.contains(topic)) {
+    if (record->slow_topics.size() == kSlowTopicsMax) record->slow_topics.clear();
+    record->slow_topics.emplace(topic);
+    return;
+  }
   record->latencies.add(now - *small_sent_at);
 }
 

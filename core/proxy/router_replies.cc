@@ -46,8 +46,8 @@ void Router::take_replies(Instant now) {
     }
     if (reply.text != nsq::kOk || current_->socket.offered() < oldest->offset + oldest->bytes)
       return fail_current("invalid publish response", kInvalidResponse, now);
-    answer(*oldest, Outcome::Kind::stored, {});
     note_stored(*oldest, now);
+    answer(*oldest, Outcome::Kind::stored, {});
   }
   current_->replies.clear();
   if (current_->ended()) return fail_current(current_->cause(), current_->garbled() ? kInvalidResponse : kConnectionFailed, now);
@@ -65,7 +65,8 @@ void Router::note_stored(const Publish& publish, Instant now) {
   const bool small = publish.bytes <= Health::kSmallBytes;
   if (!small) large_stored_at_ = now;
   const bool timed = small && publish.sent_at >= large_stored_at_;
-  context_.health.on_stored(current_->broker(), timed ? std::optional(publish.sent_at) : std::nullopt, now);
+  context_.health.on_stored(current_->broker(), timed ? std::optional(publish.sent_at) : std::nullopt, now,
+                            now - publish.sent_at > Health::kSlowNs ? publish.topic() : "");
   context_.brokers.succeed(current_->broker(), now);
   stranded_since_.reset();
   flooding_since_.reset();

@@ -53,6 +53,15 @@ TEST_F(Judging, SlowIsAboveTwentyMillisecondsAndFiveTimesTheOthersForTenSeconds)
   EXPECT_FALSE(health.gives_up_on(all[0]));
 }
 
+TEST_F(Judging, CreatingTopicsIsNotSlowness) {
+  list(3);
+  for (int second = 0; second < 60; ++second) {
+    health.on_stored(all[0], now, now + 99 * kMillisecond, std::to_string(second % 45));
+    pass(1, {0, 1, 1});
+    EXPECT_EQ(avoided(), second < 55 ? 0 : 1) << second;
+  }
+}
+
 TEST_F(Judging, AtMostAThirdAreAvoidedAsSlow) {
   list(8);
   pass(20, {99, 99, 99, 1, 1, 1, 1, 1});
