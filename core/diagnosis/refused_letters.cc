@@ -13,6 +13,7 @@ Text cure_of_refusal(std::string_view cause) {
                "该 Topic 已满，请送回或清除其中的死信，或提高其 max_backlog_bytes");
   if (cause == wire::kRefusedAtTopicLimit)
     return say("raise queue.max_topics, or delete Topics", "请提高 queue.max_topics，或删除一些 Topic");
+  if (cause == "storage") return say("the volume is full, so grow it, or purge the letters", "存储卷已满，请扩容，或清除死信");
   return say("dead_letter_refused in the Broker's log names the cause", "原因见 Broker 日志中的 dead_letter_refused");
 }
 

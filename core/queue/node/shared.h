@@ -159,7 +159,7 @@ struct Shared {
   void set_fault(const storage::Fault& why) {
     if (!fault) fault = why;
   }
-  bool room_for_copies(std::uint64_t bytes) const { return reserve.room_for(copied_bytes + bytes); }
+  bool room_for_copies(std::uint64_t bytes) const;
   bool slot_left() const { return slots_in_use < options.node_delivery_inflight_messages; }
   bool read_left() const { return reads.active() < options.payload_read_queue; }
   bool durable_mode() const { return options.ack_mode == AckMode::durable; }
