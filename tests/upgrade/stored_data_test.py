@@ -84,7 +84,7 @@ def test_compacted_tails(versions, workspace):
                     for message in [consumer.message() for _ in range(5 + len(owed[topic]))]:
                         if message.body not in owed[topic]:
                             consumer.fin(message.id)
-                    until("the FINs have arrived", lambda: server.channel(topic, "c")["depth"] == len(owed[topic]))
+                    until("the FINs have arrived", lambda topic=topic: server.channel(topic, "c")["depth"] == len(owed[topic]))
             server.stop()
         with workspace.broker(short, program=new, data="data", level=3).wait_open() as server:
             until("the tails are freed", lambda: all(row["segment_bytes"] < 1000 for row in server.stats().values()))
