@@ -48,7 +48,7 @@ bool Diagnoser::judge_held_topic(const Topic& topic, std::uint64_t seconds) {
                       ? say("nsqlookupd lists the Channel {1}; subscribe to it, or POST /channel/delete?topic={0}&channel={1} to "
                             "every nsqlookupd",
                             " nsqlookupd 仍列有 Channel {1}；请订阅它，或向每个 nsqlookupd 发送 POST "
-                            "/channel/delete?topic={0}&channel={1}",
+                            "`/channel/delete?topic={0}&channel={1}`",
                             topic.name, *listed)
                       : say("nsqlookupd has not said which Channels it knows; let the Broker reach its TCP and HTTP ports",
                             " nsqlookupd 尚未告知它所知的 Channel；请确保 Broker 能连接其 TCP 和 HTTP 端口"),
