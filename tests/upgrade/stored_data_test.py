@@ -156,6 +156,13 @@ def seeds_at(level, versions, workspace):
     for number, data in enumerate(directories):
         for program in (old, new) if number % 4 < 2 else (new, old):
             assert contents(old, data) == contents(new, data), "%s: the versions read different contents" % data.parent.name
+            drafts = list(data.glob("topics/*/channels/*.new.checkpoint.tmp")) if program == old else []
             start(workspace, program, level, data=data).kill()
+            # Of an interrupted Channel creation, an old version leaves only the WAL. The changelog says to delete that.
+            for draft in drafts:
+                wal = draft.with_name(draft.name.split(".")[0] + ".wal")
+                if wal.exists() and not wal.with_suffix(".checkpoint").exists():
+                    assert wal.stat().st_size == 0
+                    wal.unlink()
         assert contents(old, data) == contents(new, data), \
             "%s: the versions read different contents in the end" % data.parent.name
