@@ -186,10 +186,9 @@ void Publisher::account(Publish& request, const storage::TopicLog::Appended& app
   committer.note_publishers(1);
   ++shared_.metrics.publish_requests;
   shared_.metrics.publish_wait_us.add_us(microseconds_between(request.since, now.mono));
-  if (request.always_sync) {
-    unsynced_.emplace_back(appended.end_offset, std::exchange(request.reply, {}));
-    committer.keep_room(log);
-  }
+  if (request.always_sync) unsynced_.emplace_back(appended.end_offset, std::exchange(request.reply, {}));
+  // Copies go on under disk pressure, by a reading of the volume that may lack the batch before them.
+  if (request.always_sync || request.returns) committer.keep_room(log);
   unanswered_.push_back(
       {appended.end_offset, request.reply, request.more_may_follow, count, body_bytes, request.since, first_id});
   if (request.always_sync || shared_.durable_mode()) committer.want_barrier(log);
