@@ -15,6 +15,13 @@
 
 namespace rq::queue {
 
+// How the deliveries of one Channel have ended since the Broker started. They are not stored.
+struct Outcomes {
+  std::uint64_t finished = 0, requeued = 0;  // FINs and REQs that are durable, also of a consumer that has left meanwhile
+  std::uint64_t timed_out = 0;
+  std::uint64_t dead_letters = 0;  // messages that have left it for its dead-letter Topic
+};
+
 // What /v1/stats reports, and what only the Broker itself needs. The Engine always sets `unrouted_depth`, `waiting_seconds` and
 // `client_count`.
 struct ChannelStats : wire::ChannelCounts {
@@ -26,6 +33,7 @@ struct ChannelStats : wire::ChannelCounts {
   bool deferred_counted = false;             // Otherwise `deferred_count` is only a lower bound.
   std::vector<ConsumerId> consumers;
   LatencyFigures latency;
+  Outcomes outcomes;
 };
 struct TopicStats : wire::TopicFigures {
   TopicStats() { unrouted_depth = 0; }

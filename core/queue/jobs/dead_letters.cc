@@ -152,6 +152,8 @@ bool DeadLetters::end_move(Now now) {
   if (!move.replays) turns_.emplace(now.mono + move.pause_ns, move.lane);
   if (!move.copied) return true;
   shared_.metrics.dead_letter_messages += move.messages.size();
+  if (const auto lane = shared_.lanes.find(move.lane); lane != shared_.lanes.end())
+    lane->second->outcomes.dead_letters += move.messages.size();
   for (const LetterCause& each : move.causes)
     if (each.cause == DeadLetterCause::age) ++shared_.metrics.retention_expired_messages;
   return true;

@@ -185,6 +185,7 @@ TopicStats Snapshots::topic_stats(Topic& topic, const Task& task, Now now) {
                         : shared_.options.feature_level >= 2 ? lane->kept().timeouts
                                                              : channel.stored_timeout_count();
     row.timeouts_since_finish = lane->timeouts_since_finish;
+    row.outcomes = lane->outcomes;
     row.paused = channel.paused();
     row.ephemeral = lane->ephemeral();
     row.blocked_by_ack_window = channel.blocked_by_ack_window(log);

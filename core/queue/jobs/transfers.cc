@@ -231,6 +231,7 @@ bool Transfers::sync(Now now) {
   if (!from) return end(from.error());
   task.removing = reader_.messages().size();
   task.step = Step::removing;
+  if (is(TransferRequest::Kind::move) && from->lane() != nullptr) ++from->lane()->outcomes.dead_letters;
   remove_from(*from, now);
   return true;
 }

@@ -295,6 +295,7 @@ void ChannelLane::answer_first(Now now) {
 void ChannelLane::report(const Done& done, Instant since, Now now) {
   if (done.reply) done.reply.answer(shared_.events.admin);
   if (done.id == 0) return;
+  if (!done.silent) (done.requeue ? outcomes.requeued : outcomes.finished) += done.count;
   Consumer* consumer = shared_.consumers.find(done.consumer);
   if (consumer == nullptr) return;
   shared_.give_back_slot(*consumer, done.count);

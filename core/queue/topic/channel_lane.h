@@ -20,6 +20,7 @@
 #include <string>
 #include <vector>
 
+#include "core/queue/api/stats.h"
 #include "core/queue/channel/channel.h"
 #include "core/queue/channel/checkpoint_encoder.h"
 #include "core/queue/channel/latency_window.h"
@@ -83,6 +84,7 @@ class ChannelLane {
     Instant first{}, last{};
   };
   Requeues requeues_since_finish;
+  Outcomes outcomes;
   std::int64_t fsync_wait_ns = 0;          // as in wire::ChannelCounts
   std::unique_ptr<LatencyWindow> latency;  // from the first FIN on, if latency is measured
 

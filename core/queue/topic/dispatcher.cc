@@ -140,6 +140,7 @@ void Dispatcher::expire(ChannelLane& lane, Now now) {
   RQ_SOMETIMES(timeouts > 0, "delivery: a message times out");
   shared_.metrics.timed_out_messages += timeouts;
   lane.timeouts_since_finish += timeouts;
+  lane.outcomes.timed_out += timeouts;
   if (command) lane.commit(command, {}, now);
   mark(lane);
 }

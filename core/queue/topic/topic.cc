@@ -137,8 +137,11 @@ ChannelLane& Topic::replace_lane(const storage::ChannelImage& image) {
   ChannelLane& old = *lane(image.name);
   dispatcher.drop_fetches(old);
   dispatcher.unmark(old);
+  const Outcomes outcomes = old.outcomes;
   lanes_.erase(image.name);
-  return add_lane(image, false);
+  ChannelLane& replacement = add_lane(image, false);
+  replacement.outcomes = outcomes;
+  return replacement;
 }
 
 void Topic::remove_lane(std::string_view channel) {
