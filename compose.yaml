@@ -16,12 +16,17 @@ x-development-disk-limits: &development-disk-limits
   RUSTQUEUE_MIN_FREE_BYTES: "67108864"
 
 # New data gets feature level 3, and keeps it. Older data has the level of the configuration, because raising it cannot be undone.
+# A consumer of new data need not wait for the fsync of each FIN either. The file .unsynced-finishes remembers that choice.
 x-broker-entrypoint: &broker-entrypoint
   - sh
   - -c
   - |
     if [ ! -e /data/FORMAT ] || grep -qs '"active_writer_feature_level": *3' /data/COMPATIBILITY; then
       export RUSTQUEUE_STORAGE_FEATURE_LEVEL="$${RUSTQUEUE_STORAGE_FEATURE_LEVEL:-3}"
+    fi
+    [ -e /data/FORMAT ] || touch /data/.unsynced-finishes
+    if [ -e /data/.unsynced-finishes ] && ! grep -qs '^ *unsynced_finishes' /etc/rustqueue/rustqueue.toml; then
+      export RUSTQUEUE_UNSYNCED_FINISHES="$${RUSTQUEUE_UNSYNCED_FINISHES:-64}"
     fi
     exec /usr/local/bin/rustqueued "$$@"
   - rustqueued
@@ -34,6 +39,11 @@ x-broker: &broker
   command: ["--config", "/etc/rustqueue/rustqueue.toml"]
   restart: unless-stopped
   stop_grace_period: 45s
+
+# A Channel whose consumers are away then misses nothing on a Broker that gets the Topic later (docs/owners.md).
+x-cluster-environment: &cluster-environment
+  <<: *development-disk-limits
+  RUSTQUEUE_BROKER_DISCOVERY_URLS: http://discovery:4161,http://discovery-2:4161
 
 services:
   rustqueue:
@@ -80,15 +90,15 @@ services:
     <<: *broker
     build: .
     pull_policy: build
-    environment: {<<: *development-disk-limits, RUSTQUEUE_NODE_ID: "1", RUSTQUEUE_BROADCAST_ADDRESS: broker-1}
+    environment: {<<: *cluster-environment, RUSTQUEUE_NODE_ID: "1", RUSTQUEUE_BROADCAST_ADDRESS: broker-1}
     volumes: ["broker-1:/data"]
   broker-2:
     <<: *broker
-    environment: {<<: *development-disk-limits, RUSTQUEUE_NODE_ID: "2", RUSTQUEUE_BROADCAST_ADDRESS: broker-2}
+    environment: {<<: *cluster-environment, RUSTQUEUE_NODE_ID: "2", RUSTQUEUE_BROADCAST_ADDRESS: broker-2}
     volumes: ["broker-2:/data"]
   broker-3:
     <<: *broker
-    environment: {<<: *development-disk-limits, RUSTQUEUE_NODE_ID: "3", RUSTQUEUE_BROADCAST_ADDRESS: broker-3}
+    environment: {<<: *cluster-environment, RUSTQUEUE_NODE_ID: "3", RUSTQUEUE_BROADCAST_ADDRESS: broker-3}
     volumes: ["broker-3:/data"]
   discovery: &discovery
     image: rustqueue:dev

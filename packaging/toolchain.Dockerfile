@@ -1,7 +1,9 @@
-# The toolchain of `make check` and `make test` on a host that is not Linux, or with CONTAINER=1. scripts/container builds and runs it.
+# The toolchain of the Makefile and the release gate on a host that is not Linux, or with CONTAINER=1. scripts/container builds and runs it.
 FROM debian:12.11-slim
 WORKDIR /src
 COPY scripts scripts
-RUN scripts/setup test lint llvm go && rm -rf /var/lib/apt/lists/* scripts build \
+ARG SETUP="test lint llvm go"
+# hadolint ignore=SC2086
+RUN scripts/setup $SETUP && rm -rf /var/lib/apt/lists/* scripts build \
     && install -d -m 1777 build build/home && git config --system safe.directory /src
 ENV HOME=/src/build/home

@@ -6,10 +6,12 @@ cd "$ROOT"
 
 say() { printf '== %s\n' "$*" >&2; }
 die() { printf 'Error: %s\n' "$*" >&2; exit 1; }
+
+# The bash 3.2 of a Mac must be able to parse everything up to here.
+[ "$(uname -s)" = Linux ] || die "RustQueue runs only on Linux. Here, \`docker compose up -d\` starts it in a container, and \`make test\` tests it in one."
+
 # help_if_asked SCRIPT ARGUMENT...: prints the first lines of a script of this folder, and ends it.
 help_if_asked() { [[ ${2:-} != @(-h|--help) ]] || exec sed -n '2,/^[^#]/s/^# //p' "scripts/$1"; }
-
-[ "$(uname -s)" = Linux ] || die "RustQueue runs only on Linux. Here, \`docker compose up -d\` starts it in a container, and \`make test\` tests it in one."
 
 # One job for each core, as long as each has the 1.5 GB that a compiler may take.
 JOBS=${JOBS:-$(awk -v cores="$(nproc)" '/^MemTotal/ { fit = int($2 / 1500000); print (fit < 1 ? 1 : fit < cores ? fit : cores) }' /proc/meminfo)}

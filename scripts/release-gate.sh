@@ -6,6 +6,16 @@
 #                                               KODO_SOURCE_DIR names its source
 #   scripts/release-gate.sh --resume            leaves out the stages that have passed on this commit, which build/gate records
 #   scripts/release-gate.sh STAGE...            runs and records only these stages, and names those that remain
+# On a host that is not Linux, or with CONTAINER=1, it runs in the toolchain image, and skips the stages that need root.
+# shellcheck source=scripts/machine/host.sh
+. "$(dirname "$0")/machine/host.sh"
+if wants_container; then
+  if [ "${K8S_ACCEPTANCE:-0}" != 0 ]; then
+    echo "Error: K8S_ACCEPTANCE starts its own Nodes, which needs root on Linux. Run the gate without it, and then: make k8s-acceptance" >&2
+    exit 1
+  fi
+  exec "$(dirname "$0")/container" --all scripts/release-gate.sh "$@"
+fi
 [[ -z ${KODO_SOURCE_DIR:-} ]] || KODO_SOURCE_DIR=$(realpath -m "$KODO_SOURCE_DIR")
 # shellcheck source=scripts/lib.sh
 . "$(dirname "$0")/lib.sh"

@@ -7,6 +7,10 @@ on:
   workflow_call:
 permissions:
   contents: read
+# A push to a pull request cancels the run of the push before it. Every other run has a group of its own.
+concurrency:
+  group: gate-${{ github.event.pull_request.number || github.run_id }}
+  cancel-in-progress: true
 jobs:
   plan:
     runs-on: ubuntu-24.04
@@ -59,6 +63,13 @@ jobs:
           restore-keys: compiler/${{ matrix.name }}/
       - run: scripts/setup all
       - run: scripts/release-gate.sh ${{ matrix.stages }}
+      - uses: actions/upload-artifact@v6
+        if: failure()
+        with:
+          name: logs-${{ strategy.job-index }}-${{ github.run_attempt }}
+          path: build/test/*.log
+          if-no-files-found: ignore
+          retention-days: 14
   # This is the one result for a branch rule to require. It always runs, because such a rule accepts a skipped job.
   gate:
     needs: stages

@@ -1,4 +1,5 @@
 # A tag vV on main publishes release V with all of its assets, or with none: the release stays a draft until they are uploaded.
+# It also pushes the images and the chart to the registry of this repository, ghcr.io/OWNER/REPOSITORY.
 name: release
 on:
   push:
@@ -32,6 +33,7 @@ jobs:
     runs-on: ubuntu-24.04
     permissions:
       contents: write
+      packages: write
     env:
       GH_TOKEN: ${{ github.token }}
     steps:
@@ -39,8 +41,10 @@ jobs:
         with:
           fetch-depth: 0
       - uses: actions/download-artifact@v7
+        # Only the assets, and not the logs of a gate job that was repeated.
         with:
           path: build/assets
+          pattern: ubuntu-*
           merge-multiple: true
       - run: |
           git merge-base --is-ancestor HEAD origin/main
@@ -48,5 +52,8 @@ jobs:
           ls build/assets/rustqueue{,-operator}-"${GITHUB_REF_NAME#v}"-image.tar
           (cd build/assets && sha256sum --check --strict "SHA256SUMS-${GITHUB_REF_NAME#v}")
           awk '/^## / { sections++; next } sections == 1' CHANGELOG.md >build/notes.md
+          skopeo login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
+          helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
+          scripts/release/push "${GITHUB_REF_NAME#v}" "ghcr.io/$GITHUB_REPOSITORY"
           gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes-file build/notes.md build/assets/*
           gh release edit "$GITHUB_REF_NAME" --draft=false

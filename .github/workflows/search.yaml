@@ -13,6 +13,8 @@ permissions:
 concurrency: search
 jobs:
   search:
+    # A private repository pays for these 5,400 minutes a month, so there the variable NIGHTLY_SEARCH must be `true`.
+    if: github.event_name != 'schedule' || !github.event.repository.private || vars.NIGHTLY_SEARCH == 'true'
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     container: debian:12

@@ -137,6 +137,7 @@ queue:
   topics: []
   # Further keys of the Broker (docs/reference/configuration.md), such as {limits: {node_gap_bytes: 1GiB}}.
   # A dotted key such as queue.max_defer_ms works too, but the chart refuses two spellings of one key with different values.
+  # It also refuses an unknown key. To remove a key, set it to null with --reset-then-reuse-values.
   # A change restarts the Brokers. The operator refuses node.*, security.*, websocket.*, listeners, ports, paths, and the keys that
   # it sets itself. Those have a value in this file, as queue.max_topics has maxTopics, or follow from maxMessageBytes.
   # The exception is limits.disconnect_on_retriable_publish_error, which is always false.
@@ -307,6 +308,13 @@ console:
   tolerations: []
   # Priority class of its Pod.
   priorityClassName: ""
+
+# `helm test` publishes a few messages with rustqueue-ledger, and reads them back. Its Pod runs where the operator may run.
+test:
+  # A Secret with the credentials of a client, which the Pod mounts at /secret.
+  secretName: ""
+  # Further arguments, such as [--tls-ca=/secret/ca.crt, --auth-secret-file=/secret/auth] for a cluster with TLS and AUTH.
+  args: []
 
 # For the Prometheus operator and Grafana.
 monitoring:

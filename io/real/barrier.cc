@@ -6,12 +6,22 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdio>
+#include <cstring>
 #include <fstream>
 #include <iterator>
 
 namespace rq::real {
 namespace {
+
+// What Linux 5.8 added to statx(2). A program that is built with older headers may still run on such a kernel.
+constexpr unsigned kStatxMountId = 0x1000, kStatxMountRoot = 0x2000;
+constexpr std::size_t kStatxMountIdOffset = 0x90;
+#ifdef STATX_MNT_ID
+static_assert(kStatxMountId == STATX_MNT_ID && kStatxMountRoot == STATX_ATTR_MOUNT_ROOT &&
+              kStatxMountIdOffset == offsetof(struct statx, stx_mnt_id));
+#endif
 
 // The next word of a line, which loses it.
 std::string_view take_word(std::string_view& line) {
@@ -41,11 +51,13 @@ bool shows_file_system_root(std::string_view mountinfo, std::uint64_t mount_id) 
 
 bool is_file_system_root(const std::string& directory) {
   struct statx facts {};
-  if (::statx(AT_FDCWD, directory.c_str(), 0, STATX_MNT_ID, &facts) != 0) return false;
-  if ((facts.stx_mask & STATX_MNT_ID) == 0 || (facts.stx_attributes & STATX_ATTR_MOUNT_ROOT) == 0) return false;
+  if (::statx(AT_FDCWD, directory.c_str(), 0, kStatxMountId, &facts) != 0) return false;
+  if ((facts.stx_mask & kStatxMountId) == 0 || (facts.stx_attributes & kStatxMountRoot) == 0) return false;
+  std::uint64_t mount_id = 0;
+  std::memcpy(&mount_id, reinterpret_cast<const char*>(&facts) + kStatxMountIdOffset, sizeof mount_id);
   std::ifstream file("/proc/self/mountinfo");
   const std::string mounts((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>());
-  return shows_file_system_root(mounts, facts.stx_mnt_id);
+  return shows_file_system_root(mounts, mount_id);
 }
 
 void write_back_own_volume(const std::string& directory) {

@@ -42,15 +42,18 @@ case $RQ_TOOLCHAIN in
 esac
 
 create_conda_environment() (
-  local program log=build/setup.log
+  local program glibc log=build/setup.log
   mkdir -p build "${CONDA_ENVIRONMENT%/*}"
   exec 8>"$CONDA_ENVIRONMENT.lock"
   flock 8
   if [ ! -e "$CONDA_ENVIRONMENT/complete" ]; then
     program=$(conda_program) || die "RQ_TOOLCHAIN=conda needs micromamba, mamba or conda on PATH"
+    glibc=$(getconf GNU_LIBC_VERSION 2>/dev/null) || glibc='another C library'
+    [[ $glibc =~ ^glibc\ 2\.([0-9]+) && ${BASH_REMATCH[1]} -ge 28 ]] ||
+      die "the conda toolchain needs glibc 2.28 or newer, and this machine has $glibc. Use a container: \`docker compose up -d\` starts a Broker."
     say "installing with ${program##*/} from conda-forge into $CONDA_ENVIRONMENT (2 GB): $(sed '/^#/d' packaging/conda.txt | paste -sd' ')"
     rm -rf "$CONDA_ENVIRONMENT"
-    "$program" create --yes --prefix "$CONDA_ENVIRONMENT" --override-channels --channel conda-forge --file packaging/conda.txt \
+    CONDA_OVERRIDE_GLIBC=2.28 "$program" create --yes --prefix "$CONDA_ENVIRONMENT" --override-channels --channel conda-forge --file packaging/conda.txt \
       >"$log" 2>&1 </dev/null || { tail -n 20 "$log" >&2; die "${program##*/} failed (whole output in $log)"; }
     touch "$CONDA_ENVIRONMENT/complete"
   fi

@@ -159,7 +159,7 @@ K8S_ACCEPTANCE = (
           ("K8S_CLUSTER=2 scripts/k8s-multi-acceptance --part incidents", "K8S_CLUSTER=2 IPV6=1 HELM=helm4 scripts/k8s-acceptance"),
           needs="nodes prometheus"),
     Stage("k8s-secure", Load.WAITS, ("HELM=helm4 scripts/k8s-acceptance secure",), after=("k8s-multi", "kubernetes"), needs="nodes"),
-    Stage("k8s-declared", Load.WAITS, ("scripts/k8s-acceptance declared",), after=("k8s-secure", "k8s-multi", "kubernetes"), needs="nodes"),
+    Stage("k8s-declared", Load.WAITS, ("scripts/k8s-acceptance declared", "scripts/k8s-acceptance trial"), after=("k8s-secure", "k8s-multi", "kubernetes"), needs="nodes"),
     Stage("k8s-upgrade", Load.WAITS, ("scripts/k8s-acceptance upgrade",), after=("k8s-declared", "k8s-secure", "k8s-multi", "kubernetes"),
           needs="nodes"),
 )

@@ -32,7 +32,7 @@ def helm(*arguments: str, stdin: str = "") -> str:
 
 def render(values: Object | None = None, *arguments: str, release: str = RELEASE, of: pathlib.Path = CHART) -> str:
     """The manifests of an installation with these values, in the form that `kubectl apply` takes."""
-    return helm("template", release, str(of), "--namespace", NAMESPACE, "--values", "-", *arguments, stdin=yaml.safe_dump(values or {}))
+    return helm("template", release, str(of), "--namespace", NAMESPACE, "--values", "-", "--skip-tests", *arguments, stdin=yaml.safe_dump(values or {}))
 
 
 def name_of(thing: Object) -> str:

@@ -72,6 +72,15 @@ def unknown_metrics(text: str) -> list[str]:
     return sorted({name for name in METRIC.findall(text) if name not in known and re.sub(r"_(bucket|sum|count)$", "", name) not in known})
 
 
+def flux() -> Iterator[tuple[str, str | None]]:
+    release = chart.objects((chart.ROOT / "k8s" / "flux.yaml").read_text())["HelmRelease/rustqueue"]["spec"]
+    source = release["chart"]["spec"]
+    files = [word for name in source["valuesFiles"] for word in ("-f", str(chart.ROOT / name))]
+    spec = chart.objects(chart.render(release["values"], *files, "--set", "queue.image=" + release["values"]["queue"]["image"]))["RustQueue/rustqueue"]["spec"]
+    yield "Flux installs this chart with the recommended settings", None if chart.ROOT / source["chart"] == chart.CHART and spec["storageFeatureLevel"] == 3 else str(source)
+    yield "Flux waits for longer than a rollout may take", None if 60 * int(release["timeout"].removesuffix("m")) > spec["rollout"]["timeoutSeconds"] else release["timeout"]
+
+
 def cases() -> Iterator[tuple[str, str | None]]:
     found = {path.name: path.read_bytes() for path in (chart.CHART / "crds").iterdir()}
     yield "the definitions are those of k8s/crds", None if found == copies() else "run scripts/helm-lint --fix"
@@ -101,6 +110,10 @@ def cases() -> Iterator[tuple[str, str | None]]:
     new = chart.objects(chart.render({"queue": {"image": plain["spec"]["image"]}}, "-f", str(chart.CHART / "values-new.yaml")))
     specs = [completed(each["spec"], chart.definition("rustqueues")["spec"]) for each in (plain, new["RustQueue/rustqueue"])]
     yield "k8s/rustqueue.yaml is what values-new.yaml installs", faults({}, difference(*specs))
+
+    recommended, trial = (yaml.safe_load((chart.CHART / name).read_text())["queue"] for name in ("values-new.yaml", "values-trial.yaml"))
+    yield "values-trial.yaml has the settings of values-new.yaml", ", ".join(name for name in recommended if trial.get(name) != recommended[name]) or None
+    yield from flux()
 
     dashboard = (chart.CHART / "dashboards" / "rustqueue.json").read_text()
     panels = json.loads(dashboard)["panels"]

@@ -16,6 +16,13 @@ LONE = "A single Broker is not restarted"
 OPEN, DELETE = "WARNING: without queue.requireCredentials=true", "- delete Topics through the Console"
 TLS = {"clientTlsSecretName": "tls"}
 VERIFIED = {**TLS, "clientTls": {"clientAuth": "require-verify"}}
+LEVEL, FINISHES = "- queue.storageFeatureLevel=3:", "- queue.brokerConfig.queue.unsynced_finishes=64:"
+
+
+def values_of(name: str) -> chart.Object:
+    values: chart.Object = yaml.safe_load((chart.CHART / name).read_text())
+    return values
+
 
 # Values, what the notes say then, and what they do not.
 CASES: list[tuple[str, chart.Object, list[str], list[str]]] = [
@@ -24,6 +31,10 @@ CASES: list[tuple[str, chart.Object, list[str], list[str]]] = [
                           "rustqueue-proxy.prod.svc:4150", "http://rustqueue-proxy.prod.svc:4151", "http://rustqueue-discovery.prod.svc:4161",
                           "/v1/ws/topics/<topic> with subprotocol rustqueue.live.v1", "kubectl delete pvc -n prod -l app.kubernetes.io/name=rustqueue,app.kubernetes.io/instance=rustqueue", " 1216Mi ", LONE, CONSOLE, READS, ALLOW, "-f helm/rustqueue/crds"],
      [UNLOCK, "WARNING", "outside the cluster"]),
+    ("the recommended settings are missing", {}, [LEVEL, FINISHES, "at level 1,", "helm test -n prod try --logs\n", " peek greetings\n"], ["test.args"]),
+    ("they are there", values_of("values-new.yaml"), [], ["NOTE", LEVEL, FINISHES]),
+    ("one is declined", {"queue": {"brokerConfig": {"queue.unsynced_finishes": 0}}}, [LEVEL], [FINISHES]),
+    ("a trial", values_of("values-trial.yaml"), ["minute:\n  kubectl wait"], ["NOTE", "kubectl label", LONE]),
     ("the operator alone", {"queue": {"create": False}}, ["is in namespace prod"], ["Broker", "Console"]),
     ("without a Console", {"console": {"enabled": False}}, [], ["Console"]),
     ("a Console that changes things", {"console": {"management": {"enabled": True}}}, [CONSOLE, UNLOCK, RESTART, "console.management.hosts"], [READS]),
@@ -35,7 +46,7 @@ CASES: list[tuple[str, chart.Object, list[str], list[str]]] = [
     ("no need to count them", {"rbac": {"clusterRead": False}, "queue": {"minBrokers": 2, "maxBrokers": 2}}, [], ["WARNING"]),
     ("producers outside the cluster", {"queue": {"proxyService": {"type": "NodePort"}}}, ["\nProducers outside the cluster: kubectl get -n prod service/rustqueue-external\n"], []),
     ("the Kodo profile", {"queue": {"imagePullPolicy": "Never", "kodoCompatibility": {"enabled": True}}},
-     ["--for=condition=KodoGatewaysAdvertised", "helm upgrade try CHART -n prod --reuse-values --set-string queue.kodoCompatibility.producerRestartNonce="], ["WARNING"]),
+     ["--for=condition=KodoGatewaysAdvertised", "helm upgrade try CHART -n prod --reset-then-reuse-values --set-string queue.kodoCompatibility.producerRestartNonce="], ["WARNING"]),
     ("the Kodo profile without NetworkPolicies", {"queue": {"imagePullPolicy": "Never", "kodoCompatibility": {"enabled": True}, "networkPolicy": {"enabled": False}}},
      ["WARNING: without queue.networkPolicy.enabled"], []),
     ("a login proxy that every Pod can bypass", {"console": {"management": {"enabled": True, "userHeader": "X-User"}}}, ["WARNING: every Pod can reach the Console"], []),

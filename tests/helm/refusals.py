@@ -10,6 +10,7 @@ CLEANUP = "queue.kodoCompatibility.cleanupEnabled is disabled until cluster-wide
 PINNED = "queue.kodoCompatibility.enabled requires queue.image pinned by @sha256, or queue.imagePullPolicy=Never for a preloaded local image"
 DURABLE = "queue.kodoCompatibility.enabled requires queue.publishAckMode=durable"
 NAMELESS = "console.management.users requires console.management.userHeader, the header in which a proxy names them"
+UNKNOWN = 'queue.brokerConfig has the unknown key "%s".%s To remove a key, use --reset-then-reuse-values and set it to null'
 SWITCH = {"requireCredentials": True, "clientTlsSecretName": "tls"}
 VERIFIED = {**SWITCH, "clientTls": {"clientAuth": "require-verify"}}
 
@@ -21,6 +22,9 @@ TEMPLATES: list[tuple[chart.Object, str]] = [
     ({"queue": {"kodoCompatibility": KODO, "image": "rustqueue:0.10.1"}}, PINNED),
     ({"queue": {"kodoCompatibility": KODO, "image": DIGEST + "0"}}, PINNED),
     ({"queue": {"kodoCompatibility": KODO, "image": DIGEST, "publishAckMode": "nsq_relaxed"}}, DURABLE),
+    ({"queue": {"brokerConfig": {"queue": {"max_defer": "7d"}}}}, UNKNOWN % ("queue.max_defer", " Did you mean queue.max_defer_ms?")),
+    ({"queue": {"brokerConfig": {"node_gap_bytes": "1Gi"}}}, UNKNOWN % ("node_gap_bytes", " Did you mean limits.node_gap_bytes?")),
+    ({"queue": {"brokerConfig": {"queue.colour": "red"}}}, UNKNOWN % ("queue.colour", "")),
     ({"console": {"management": {"enabled": True, "users": ["operations"]}}}, NAMELESS),
     ({"queue": {"clientTls": {"required": True}}}, "queue.clientTls.required requires queue.clientTlsSecretName"),
     ({"queue": {"requireCredentials": True, "auth": {"addresses": ["auth:80"]}}}, "queue.requireCredentials requires queue.clientTlsSecretName"),
@@ -79,6 +83,7 @@ def two_spellings() -> Iterator[tuple[str, str | None]]:
 
 def cases() -> Iterator[tuple[str, str | None]]:
     yield from two_spellings()
+    yield "an unknown key can be removed", said({"queue": {"brokerConfig": {"queue": {"max_defer": "7d"}}}}, "--set", "queue.brokerConfig.queue.max_defer=null") or None
     for values, wanted in TEMPLATES:
         found = said(values)
         yield "refused: %s" % values, None if found.splitlines()[:1] and found.splitlines()[0].endswith("): " + wanted) else found or "it was rendered"

@@ -35,6 +35,17 @@ def fix() -> None:
     OBJECTS.write_text(HEAD + yaml.safe_dump_all([everything[name] for name in sorted(everything)], sort_keys=False, width=160))
 
 
+def test_pod(folder: pathlib.Path) -> Iterator[Case]:
+    values = {"imagePullSecrets": [{"name": "r"}], "queue": {"name": "q", "image": "r.example/rustqueue:1"},
+              "test": {"secretName": "client", "args": ["--tls-ca=/secret/ca.crt"]}}
+    manifest = chart.render(values, "--skip-tests=false", "--show-only", "templates/test-pod.yaml")
+    (folder / "test.yaml").write_text(manifest)
+    pod = chart.objects(manifest)["Pod/q-test"]["spec"]
+    found = [pod["imagePullSecrets"], pod["volumes"][0]["secret"], pod["containers"][0]["image"], pod["containers"][0]["args"]]
+    wanted = [[{"name": "r"}], {"secretName": "client"}, "r.example/rustqueue:1", ["--publish=q-proxy:4150", "--lookup=q-discovery:4161", "--tls-ca=/secret/ca.crt"]]
+    yield "the Pod of helm test has the queue's image and addresses, and the user's credentials", None if found == wanted else str(found)
+
+
 def switches(folder: pathlib.Path) -> Iterator[Case]:
     known = chart.objects(OBJECTS.read_text())
     everything = chart.render(ALL_OPTIONAL, "--include-crds")
@@ -46,6 +57,7 @@ def switches(folder: pathlib.Path) -> Iterator[Case]:
         manifests = chart.render(switch.values)
         (folder / ("%02d.yaml" % number)).write_text(manifests)
         yield switch.name, faults(switch.changes, difference({**plain, **{name: known[name] for name in switch.more}}, objects(manifests)))
+    yield from test_pod(folder)
     long = chart.objects(chart.render(ALL_OPTIONAL, release=53 * "r"))
     yield "a release with the longest name", "; ".join(name for name in long if len(name.partition("/")[2]) > (63 if name.startswith(("Service/", "Job/")) else 253)) or None
 

@@ -110,7 +110,7 @@ def whole() -> Schema:
     secrets = {"type": "array", "items": fields("name", name={"type": "string", "minLength": 1})}
     out = fields("operator rbac crds queue console monitoring", nameOverride=text(), fullnameOverride=text(), imagePullSecrets=secrets, podSecurity=text("Fixed", "Platform"),
                  nodeSelector=LABELS, operator=operator, rbac=fields("clusterRead", clusterRead=FLAG), crds=fields("upgradeJob", upgradeJob=switch()), queue=queue(), console=console(),
-                 monitoring=monitoring)
+                 monitoring=monitoring, test=fields(secretName=text(), args={"type": "array", "items": text()}))
     # What Helm itself passes to a chart that another one depends on, and the usual condition for doing so.
     out["properties"].update({"global": {"type": ["object", "null"]}, "enabled": FLAG})
     return {"$schema": "http://json-schema.org/draft-07/schema#", "title": "Values of the chart rustqueue", **with_units(out)}

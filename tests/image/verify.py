@@ -82,6 +82,8 @@ def compose(_):
     discoveries = [name for name, one in cluster.items() if one.get("entrypoint") == ["/usr/local/bin/rustqueue-discovery"]]
     need(len(discoveries) == 2 and sorted(cluster["proxy"]["depends_on"]) == sorted(discoveries), "discoveries: %s" % discoveries)
     need(cluster["proxy"]["command"] == ["--discovery-urls", ",".join("http://%s:4161" % name for name in discoveries)], "the proxy's discoveries")
+    for name in ("broker-1", "broker-2", "broker-3"):
+        need(cluster[name]["environment"]["RUSTQUEUE_BROKER_DISCOVERY_URLS"] == cluster["proxy"]["command"][1], "%s does not follow discovery" % name)
     with open(ROOT / "rustqueued.example.toml", "rb") as f:
         need(tomllib.load(f)["storage"]["data_path"] == "/data", "the example's data_path is not the volume")
 

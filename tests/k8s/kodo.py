@@ -49,7 +49,7 @@ class Kodo:
 
 
 def upgrade(test, *settings):
-    test.queue.run_helm("upgrade", "rustqueue", test.queue.chart, "--reuse-values", *settings)
+    test.queue.run_helm("upgrade", "rustqueue", test.queue.chart, "--reset-then-reuse-values", *settings)
 
 
 def profile(test, **values):

@@ -8,6 +8,8 @@ from tests.support import ROOT
 TOOLS = ROOT / "k8s" / "cluster"
 STORAGE = "disks"
 CLUSTER = os.environ.get("K8S_CLUSTER", "")     # as in k8s/cluster/common.sh
+FOLDER = pathlib.Path(os.environ.get("K8S_DIR") or pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "k8s")
+IMAGES = FOLDER / ("images" + CLUSTER)
 
 
 def tool(name, *arguments, check=True):
@@ -16,14 +18,21 @@ def tool(name, *arguments, check=True):
     return done.stdout
 
 
+def use_clients():
+    """For a cluster that runs elsewhere: installs or builds kubectl and Helm, unless they are on PATH."""
+    os.environ["PATH"] += ":%s" % (FOLDER / "bin")
+    for program, part in (("kubectl", "kubectl"), (HELM, "helm4" if HELM_4 else "tools")):
+        if not shutil.which(program):
+            tool("build", part)
+
+
 class Machine:
     def __init__(self, nodes, policies=False):
         """policies: the nodes enforce NetworkPolicies."""
         self.nodes, self.policies, self.ipv6 = nodes, policies, os.environ.get("IPV6") == "1"
         os.environ.update(POLICIES=str(int(policies)), IPV6=str(int(self.ipv6)))
-        folder = pathlib.Path(os.environ.get("K8S_DIR") or pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "k8s")
-        self.state, self.images = folder / ("run" + CLUSTER), folder / ("images" + CLUSTER)
-        os.environ.update(NODES=" ".join(nodes), KUBECONFIG=str(self.state / "admin.kubeconfig"), PATH="%s:%s" % (folder / "bin", os.environ["PATH"]))
+        self.state, self.images = FOLDER / ("run" + CLUSTER), IMAGES
+        os.environ.update(NODES=" ".join(nodes), KUBECONFIG=str(self.state / "admin.kubeconfig"), PATH="%s:%s" % (FOLDER / "bin", os.environ["PATH"]))
 
     def up(self, again):
         """again: what runs already is taken if it has these nodes."""

@@ -1,10 +1,12 @@
 """Installs the chart on a real Kubernetes as a user would, and tries what happens to clusters.
 
     python3 -m tests.k8s.run base|multi [--only A1,A2] [--programs build/release/bin] [--keep]     on a cluster that it starts on this machine (k8s/cluster)
-    python3 -m tests.k8s.run base|multi --context NAME                                             on one that is there, which has the images of images.py and a default storage class
+    python3 -m tests.k8s.run base|multi --context NAME                                             on one that is there, which has the images and a default storage class
+    python3 -m tests.k8s.run base|multi --images FOLDER                                            only writes those images
 
 base has one Broker and multi three; kodo, which runs like them, takes the Kodo profile through its life on six Nodes that enforce NetworkPolicies.
 secure tries queue.requireCredentials on three such Nodes, declared tries queue.topics, and upgrade comes from the last release.
+trial pastes the manual's page of that name.
 IPV6=1 starts a cluster without IPv4, and HELM=helm4 uses Helm 4.
 The rows N1 to N8 of multi (incidents.py) can each run alone. `--part incidents` runs only those, and `--part main` only the others.
 One line a row; logs and objects of what failed are kept; a last line `N passed, N failed`.
@@ -12,11 +14,11 @@ One line a row; logs and objects of what failed are kept; a last line `N passed,
 import argparse, os, pathlib, shutil, subprocess, sys, time
 
 from tests.compat import build
-from tests.k8s import base, declared, incidents, kodo, multi, secure, upgrade  # noqa: F401  They hold the rows.
+from tests.k8s import base, declared, incidents, kodo, multi, secure, trial, upgrade  # noqa: F401  They hold the rows.
 from tests.k8s.cluster_under_test import Queue
 from tests.k8s.images import OLDER, OLDER_RELEASE, Images
 from tests.k8s.kube import Kube, until
-from tests.k8s.machine import TOOLS, Machine
+from tests.k8s.machine import IMAGES, TOOLS, Machine, tool, use_clients
 from tests.k8s.pods import Clients, Ledger
 from tests.k8s.rows import Runner
 from tests.support import ROOT
@@ -63,17 +65,48 @@ def refused():
     return tried.stderr.strip() or groups.stderr.strip().removeprefix("Error: ")
 
 
+def make_images(line, folder):
+    """The images, and their archives."""
+    images = Images(folder, line.programs, build.go_client() + (build.kodo_standin() if line.which in ("kodo", "secure") else []))
+    archives = images.make()
+    if line.which in ("multi", "declared") and line.part != "incidents":
+        archives.append(images.released(OLDER_RELEASE, OLDER)[0])
+    return images, archives
+
+
+def write_images(line):
+    unpack_busybox = ["bash", "-c", ". scripts/lib.sh && unpack_packages busybox-static"]
+    subprocess.run(unpack_busybox, cwd=ROOT, check=True)
+    tool("images")
+    line.images.mkdir(parents=True, exist_ok=True)
+    for number, archive in enumerate(make_images(line, IMAGES / "test")[1]):
+        shutil.copy(archive, line.images / ("%d-%s" % (number, archive.name)))
+
+
+def check_context(kube, nodes):
+    """The rows change the labels of Nodes and the CRDs, which would disturb a real installation."""
+    use_clients()
+    found = len(kube.list("nodes"))
+    if found < nodes:
+        sys.exit("Error: this acceptance needs %d Nodes, and the context %s has %d. kind can start several Nodes on one machine." % (nodes, kube.context, found))
+    if kube.get("crd", "rustqueues.rustqueue.io") and (queues := kube.run("get", "rustqueues", "--all-namespaces", "--no-headers")):
+        sys.exit("Error: the acceptance needs a cluster without a RustQueue, and the context %s has:\n%s" % (kube.context, queues))
+
+
 def main():
     parser = argparse.ArgumentParser(usage=__doc__)
-    parser.add_argument("which", choices=("base", "multi", "kodo", "secure", "declared", "upgrade"))
+    parser.add_argument("which", choices=("base", "multi", "kodo", "secure", "declared", "upgrade", "trial"))
     parser.add_argument("--only", default="")
     parser.add_argument("--part", choices=("main", "incidents"))
     parser.add_argument("--context")
+    parser.add_argument("--images", type=pathlib.Path)
     parser.add_argument("--programs", default=ROOT / "build" / "release" / "bin", type=pathlib.Path)
     parser.add_argument("--nodes", default="")
     parser.add_argument("--keep", action="store_true", help="leave the cluster running, for a look or the next run")
     line = parser.parse_args()
-    nodes = (line.nodes or {"base": "n1 n2", "kodo": "n1 n2 n3 n4 n5 n6"}.get(line.which, "n1 n2 n3")).split()
+    if line.images:
+        return write_images(line)
+    nodes = (line.nodes or {"base": "n1 n2", "trial": "n1", "kodo": "n1 n2 n3 n4 n5 n6"}.get(line.which, "n1 n2 n3")).split()
     folder = ROOT / "build" / "k8s" / ("incidents" if line.part == "incidents" else line.which)
     shutil.rmtree(folder, ignore_errors=True)
     folder.mkdir(parents=True)
@@ -83,17 +116,16 @@ def main():
     machine = None if line.context else Machine(nodes, policies=line.which in ("kodo", "secure"))
     name = "acceptance-%d" % (time.time() % 1e6)
     kube = Kube(line.context, name)
+    if line.context:
+        check_context(kube, 1 if line.which == "base" else len(nodes))
     try:
         if machine:
             machine.up(line.keep)
-            clients = build.go_client() + (build.kodo_standin() if machine.policies else [])
-            images = Images(machine.images / "test", line.programs, clients)
-            archives = images.make()
-            if line.which in ("multi", "declared") and line.part != "incidents":
-                archives.append(images.released(OLDER_RELEASE, OLDER)[0])
+            images, archives = make_images(line, IMAGES / "test")
             for node in nodes:
                 machine.load(node, *archives)
-            machine.disks(name, megabytes=multi.DISK_MEGABYTES if line.which == "multi" else None)
+            megabytes = {"multi": multi.DISK_MEGABYTES, "trial": trial.DISK_MEGABYTES}.get(line.which)
+            machine.disks(name, "8Gi" if line.which == "trial" else "1Gi", megabytes)
         kube.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name, "labels": {"pod-security.kubernetes.io/enforce": "restricted"}}})
         until("the namespace can have Pods", lambda: kube.get("serviceaccount", "default"), 30)
         test = Test(kube, machine, folder, line.programs)
@@ -114,6 +146,8 @@ def main():
         elif machine:
             machine.drop_disks(name)
             kube.run("delete", "namespace", name, "--ignore-not-found", "--wait=false", check=False)
+        elif not line.keep:
+            kube.run("delete", "namespace", name, "--ignore-not-found", check=False)
     sys.exit(0 if good else 1)
 
 

@@ -69,9 +69,9 @@ def wrong_key(test: Any) -> None:
     def state() -> object:
         return test.queue.uids(), test.kube.get("statefulset", "rustqueue")["metadata"]["generation"]
     before = state()
-    test.queue.run_helm("upgrade", "rustqueue", str(test.chart), "--reuse-values", "--set", "queue.brokerConfig.queue.max_defer=7d")
+    test.queue.set(brokerConfig={"queue.max_defer": "7d"})     # The chart would refuse it.
     message = test.queue.wait("ReconcileError")["message"]
-    test.queue.run_helm("rollback", "rustqueue")
+    test.queue.set(brokerConfig={"queue.max_defer": None})
     test.queue.settled(3)
     need('unknown key "queue.max_defer"' in message, message)
     need(state() == before, "the Brokers have changed")

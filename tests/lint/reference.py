@@ -14,6 +14,7 @@ from tests.support.report import Report
 
 EXAMPLE, CONFIGURATION = "rustqueued.example.toml", "docs/reference/configuration.md"
 HTTP_API, METRICS, RUNBOOK = "docs/reference/http-api.md", "docs/reference/metrics.md", "docs/operations/runbook.md"
+CHART_KEYS = "helm/rustqueue/broker-keys.txt"
 INTERNAL_API = "docs/contributing/internal-api.md"
 GENERATED = "<!-- The rest is generated from rustqueued.example.toml by `python3 -m tests.lint.reference --fix`. -->\n"
 FLAGS = "docs/reference/nsqd-flags.md"
@@ -70,6 +71,12 @@ def topics_file_tables():
     return page
 
 
+def chart_keys():
+    """The chart refuses every other key of queue.brokerConfig."""
+    keys = "".join((section + "." + key).lstrip(".") + "\n" for section, key, *_ in example_settings())
+    return "# The keys of the Broker. `python3 -m tests.lint.reference --fix` writes this file.\n" + keys
+
+
 def settings():
     def named(key, variable):
         return "%s (%s)" % (key, variable or "no variable")
@@ -77,8 +84,9 @@ def settings():
     shown = list(example_settings())
     yield from differences(EXAMPLE, [named((s + "." + key).lstrip("."), v) for s, key, _, _, v in shown], [named(*row) for row in table])
     yield from ("%s: %s needs a sentence above it" % (EXAMPLE, key) for _, key, _, description, _ in shown if not description.endswith("."))
-    if text(CONFIGURATION) != configuration_page():
-        yield "%s is out of date: run python3 -m tests.lint.reference --fix" % CONFIGURATION
+    for name, wanted in ((CONFIGURATION, configuration_page()), (CHART_KEYS, chart_keys())):
+        if text(name) != wanted:
+            yield "%s is out of date: run python3 -m tests.lint.reference --fix" % name
 
 
 def http_pages():
@@ -146,6 +154,7 @@ def alerts():
 
 if "--fix" in sys.argv[1:]:
     (ROOT / CONFIGURATION).write_text(configuration_page())
+    (ROOT / CHART_KEYS).write_text(chart_keys())
     (ROOT / FLAGS).write_text(flags_page())
 report, exported = Report(), exported_metrics()
 report.check("the configuration reference describes every key", settings())

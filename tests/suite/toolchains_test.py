@@ -37,3 +37,9 @@ class BareMachine(unittest.TestCase):
         self.assertIn("docker compose up -d", self.refusal("scripts/run"))
         if make := shutil.which("make"):
             self.assertIn("no container engine", self.refusal(make, "-f", ROOT / "Makefile", "test"))
+
+    def test_conda_refuses_an_old_glibc_before_it_downloads(self):
+        for name, text in (("getconf", "echo glibc 2.17"), ("micromamba", "exit 1")):
+            (self.tree / "bin" / name).write_text("#!/bin/sh\n%s\n" % text)
+            (self.tree / "bin" / name).chmod(0o755)
+        self.assertIn("needs glibc 2.28 or newer, and this machine has glibc 2.17", self.refusal("scripts/run", RQ_TOOLCHAIN="conda"))

@@ -66,3 +66,21 @@ allowPrivilegeEscalation: false
 readOnlyRootFilesystem: true
 capabilities: {drop: [ALL]}
 {{- end -}}
+
+{{- /* For the notes: which settings of values-new.yaml these values of the object lack, and what that costs. */ -}}
+{{- define "rustqueue.missingSettings" -}}
+{{- $low := lt (int .storageFeatureLevel) 3 -}}
+{{- $waits := not (hasKey .brokerConfig "queue.unsynced_finishes") -}}
+{{- if or $low $waits }}
+
+NOTE: these values lack settings that values-new.yaml recommends, and that the published performance figures assume.
+{{- if $low }}
+  - queue.storageFeatureLevel=3: at level {{ .storageFeatureLevel }}, each busy Topic and Channel needs its own fsyncs, which use up a cloud volume's IOPS,
+    and a delayed message keeps later messages on disk. Raising the level restarts the Brokers, and cannot be undone.
+{{- end }}
+{{- if $waits }}
+  - queue.brokerConfig.queue.unsynced_finishes=64: without it, a consumer with a small RDY waits for an fsync after each message.
+    With it, a crash can repeat 64 more messages for each consumer, and loses none. Set it to 0 to keep the wait without this note.
+{{- end }}
+{{- end }}
+{{- end -}}

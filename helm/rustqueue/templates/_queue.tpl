@@ -151,6 +151,23 @@ which is not what the definition does without that field. */ -}}
 {{- toYaml $spec -}}
 {{- end -}}
 
+{{- /* The operator would stop all its work at such a key, after Helm has reported success. */ -}}
+{{- define "rustqueue.keyRefusals" -}}
+{{- $known := without (.Files.Lines "broker-keys.txt") "" | rest -}}
+{{- range $key := keys (include "rustqueue.values" . | fromJson).brokerConfig | sortAlpha -}}
+  {{- if not (has $key $known) -}}
+    {{- $similar := list -}}
+    {{- range $known -}}
+      {{- if contains (print "." (splitList "." $key | last)) . -}}
+        {{- $similar = append $similar . -}}
+      {{- end -}}
+    {{- end -}}
+    {{- $hint := empty $similar | ternary "" (printf " Did you mean %s?" (join " or " $similar)) -}}
+    {{- fail (printf "queue.brokerConfig has the unknown key %q.%s To remove a key, use --reset-then-reuse-values and set it to null" $key $hint) -}}
+  {{- end -}}
+{{- end -}}
+{{- end -}}
+
 {{- /* What is refused before anything is installed; everything else the definition and the operator judge. */ -}}
 {{- define "rustqueue.refusals" -}}
 {{- $kodo := default dict .Values.queue.kodoCompatibility -}}
@@ -161,6 +178,7 @@ which is not what the definition does without that field. */ -}}
 {{- range $name, $pod := .Values.queue.podTemplate -}}
   {{- include "rustqueue.quantities" (dict "path" (printf "queue.podTemplate.%s.resources" $name) "value" (default dict $pod).resources) -}}
 {{- end -}}
+{{- include "rustqueue.keyRefusals" . -}}
 {{- include "rustqueue.accessRefusals" . -}}
 {{- include "rustqueue.crdRefusals" . -}}
 {{- if $kodo.enabled -}}

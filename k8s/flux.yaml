@@ -1,0 +1,42 @@
+# RustQueue under Flux (docs/operations/gitops.md). Set the URL of your copy of this repository, and your image.
+apiVersion: source.toolkit.fluxcd.io/v1
+kind: GitRepository
+metadata:
+  name: rustqueue
+  namespace: prod
+spec:
+  interval: 1h
+  url: https://git.example/rustqueue.git
+  ref:
+    tag: v0.12.0
+---
+apiVersion: helm.toolkit.fluxcd.io/v2
+kind: HelmRelease
+metadata:
+  name: rustqueue
+  namespace: prod
+spec:
+  interval: 10m
+  # Longer than queue.rollout.timeoutSeconds, which values-production.yaml sets to an hour. Flux's default is 5 minutes.
+  timeout: 70m
+  chart:
+    spec:
+      chart: helm/rustqueue
+      sourceRef: {kind: GitRepository, name: rustqueue}
+      # This list replaces values.yaml, so it names that file first. Leave out values-new.yaml for a cluster that was installed without it.
+      valuesFiles:
+        - helm/rustqueue/values.yaml
+        - helm/rustqueue/values-new.yaml
+        - helm/rustqueue/values-production.yaml
+  install:
+    crds: CreateReplace
+  upgrade:
+    # By default Flux skips the CRDs in an upgrade, and the chart then refuses every field that they lack.
+    crds: CreateReplace
+    # A canary, maintenance or a scale-down can wait for days, which no timeout covers. The RustQueue's status shows the rollout.
+    disableWait: true
+    # A rollback would restart the Brokers again, and cannot lower a raised feature level.
+    remediation: {retries: 0, remediateLastFailure: false}
+  values:
+    queue:
+      image: registry.example/rustqueue:0.12.0

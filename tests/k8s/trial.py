@@ -1,0 +1,52 @@
+"""The manual's trial, pasted as it is written, on one Node whose volume has 8 GiB."""
+import re, subprocess
+from typing import Any
+
+from tests.k8s.cluster_under_test import HELM
+from tests.k8s.kube import Kube, need
+from tests.k8s.rows import row
+from tests.support import ROOT
+
+DISK_MEGABYTES = 8192
+
+
+def paste(start: str) -> str:
+    """Runs the block of the page that begins like this."""
+    blocks = re.findall(r"^```sh\n(.*?)^```$", (ROOT / "docs/operations/trial.md").read_text(), re.M | re.S)
+    block = re.sub(r"(?m)^helm ", HELM + " ", next(block for block in blocks if block.startswith(start)))
+    done = subprocess.run(["timeout", "900", "bash", "-ec", block], cwd=ROOT, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+    need(done.returncode == 0, (done.stdout + done.stderr)[-800:])
+    return done.stdout
+
+
+@row("T1", "the chart is installed, and helm test reads its messages back", machine=True)
+def install(test: Any) -> None:
+    folder = test.images.folder / "trial"
+    subprocess.run([ROOT / "k8s/images/build", "--programs", test.images.programs, "--into", folder], check=True, stdout=subprocess.DEVNULL)
+    test.machine.load(test.nodes[0], *folder.glob("*.tar"))
+    said = paste("helm install")
+    need('"missing":0' in said and re.search(r'"consumed_unique":[1-9]', said), said[-800:])
+
+
+@row("T2", "a message of one's own is published and shown", machine=True)
+def own_message(_: Any) -> None:
+    said = paste("ctl()")
+    need("hello" in said, said)
+
+
+@row("T3", "a changed setting restarts the lone Broker, and a mistyped one is refused", machine=True)
+def changed(test: Any) -> None:
+    queue = type(test.queue)(Kube(namespace="trial"), test.queue.chart, test.queue.folder, test.queue.program)
+    before = queue.uids()
+    need("Did you mean queue.max_defer_ms?" in queue.refusal("upgrade", {}, "--reset-then-reuse-values", "--set", "queue.brokerConfig.queue.max_defer=7d"), "no hint")
+    for value, keys in (("7d", 2), ("null", 1)):
+        queue.helm("upgrade", {}, "--reset-then-reuse-values", "--set", "queue.brokerConfig.queue.max_defer_ms=" + value)
+        need(len(queue.object()["spec"]["brokerConfig"]) == keys, "with %s: %s" % (value, queue.object()["spec"]["brokerConfig"]))
+        queue.settled(1)
+    need(queue.uids() != before, "the Broker was not replaced")
+
+
+@row("T4", "the trial is removed", machine=True)
+def removed(test: Any) -> None:
+    paste("helm uninstall")
+    need(test.kube.get("namespace", "trial") is None, "its namespace is still there")
