@@ -97,6 +97,8 @@ void BrokerClient::send(Waiting waiting, Now now) {
                   .gather_bytes_max = request.response_bytes_max,
                   .repeatable = request.idempotent || request.method == "GET",
                   .limits = {.connect_ns = request.connect_ns, .all_ns = request.timeout_ns}};
+  call.origin.tls = waiting.broker.tls.has_value();
+  if (waiting.broker.tls) call.origin.tls_options = std::move(*waiting.broker.tls);
   if (!request.token.empty()) call.headers.add("Authorization", "Bearer " + request.token);
   if (!request.body.empty()) call.headers.add("Content-Type", request.content_type);
   call.body = std::move(request.body);

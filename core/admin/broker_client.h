@@ -26,7 +26,8 @@ namespace rq::admin {
 
 struct Broker {
   std::string name;
-  std::string address;  // "host:port" of its HTTP port; empty while its Pod has no IP address
+  std::string address;                        // "host:port" of its HTTP port; empty while its Pod has no IP address
+  std::optional<io::TlsClientOptions> tls{};  // if that port speaks HTTPS
 };
 
 struct Request {

@@ -187,8 +187,10 @@ std::vector<const Backlog::Topic*> Backlog::chosen(const Command& command) const
   return out;
 }
 
-bool Backlog::tells_ages() const {
-  return std::ranges::any_of(merged(), [](const Topic& topic) { return topic.oldest_ms.has_value(); });
+// Scripts count columns, so only a table leaves out one that is empty.
+bool Backlog::tells_ages(const Command& command) const {
+  return command.format != Format::table ||
+         std::ranges::any_of(merged(), [](const Topic& topic) { return topic.oldest_ms.has_value(); });
 }
 
 // Sums over other Brokers than before say nothing about what happened meanwhile.
@@ -205,7 +207,7 @@ std::string Backlog::change_of(const Topic& topic, const Earlier& earlier) const
 }
 
 std::string Backlog::overview(const Command& command, std::int64_t now_ms, const Earlier& earlier) const {
-  const bool ages = tells_ages(), trends = command.every_ns > 0;
+  const bool ages = tells_ages(command), trends = command.every_ns > 0;
   std::vector<Table::Column> columns{{"TOPIC"}, {"WAITING", true}};
   if (trends) columns.push_back({"CHANGE/S", true});
   if (ages) columns.push_back({"OLDEST", true});
@@ -231,7 +233,7 @@ std::string Backlog::overview(const Command& command, std::int64_t now_ms, const
 }
 
 std::string Backlog::detail(const Command& command, std::int64_t now_ms) const {
-  const bool ages = tells_ages();
+  const bool ages = tells_ages(command);
   std::vector<Table::Column> columns{{"CHANNEL"}, {"BROKER"}, {"WAITING", true}};
   if (ages) columns.push_back({"OLDEST", true});
   columns.insert(columns.end(), {{"IN FLIGHT", true},

@@ -53,7 +53,7 @@ class Backlog {
   std::vector<const Topic*> chosen(const Command& command) const;
   std::string overview(const Command& command, std::int64_t now_ms, const Earlier& earlier) const;
   std::string detail(const Command& command, std::int64_t now_ms) const;
-  bool tells_ages() const;
+  bool tells_ages(const Command& command) const;
   std::string change_of(const Topic& topic, const Earlier& earlier) const;
   std::string json(const Command& command) const;
   std::string letters(const Command& command, std::int64_t now_ms) const;  // backlog_letters.cc

@@ -54,7 +54,7 @@ std::string BrokerCalls::awaited() const {
   return out;
 }
 
-const std::string& BrokerCalls::nsq_address(const std::string& broker) const { return links_.at(broker).nsq_address; }
+const NsqPort& BrokerCalls::nsq_port(const std::string& broker) const { return links_.at(broker).nsq_port; }
 
 // ---- the turn
 
@@ -124,7 +124,9 @@ void BrokerCalls::send_direct(Link& link, Step step) {
                .connect_ns = kConnectNs,
                .timeout_ns = question.limit_ns};
   }
-  direct_.start(std::move(request), admin::Broker{link.broker.name, link.broker.address});
+  admin::Broker to{link.broker.name, link.broker.address};
+  if (command_.https.contains(to.address)) to.tls = tls_of(command_, host_of(to.address));
+  direct_.start(std::move(request), std::move(to));
 }
 
 void BrokerCalls::take_direct(const admin::Reply& reply, Now now) {
@@ -149,7 +151,11 @@ void BrokerCalls::check_identity(Link& link, Answer answer, Now now) {
   }
   link.identified = true;
   const auto port = static_cast<std::uint16_t>(kube::number_at(answer.document, {"tcp_port"}).value_or(0));
-  link.nsq_address = join_host_port(host_of(link.broker.address), port);
+  const std::string_view host = host_of(link.broker.address);
+  link.nsq_port = {join_host_port(host, port)};
+  // A Pod is reached by its IP address, but its certificate has the name that identity_mismatch() has just accepted.
+  if (command_.credentials.want_tls() || command_.https.contains(link.broker.address))
+    link.nsq_port.tls = tls_of(command_, on_kubernetes(command_) ? kube::text_at(answer.document, {"broadcast_address"}) : host);
   send_direct(link, Step::asking);
 }
 

@@ -58,8 +58,8 @@ class BrokerCalls {
   void set_brokers(std::span<const Broker> brokers);  // adds new ones, and takes the new addresses of known ones
   void ask(const std::string& broker, Question question, Now now);
   std::optional<Answer> next();
-  std::string awaited() const;                                      // the Brokers that owe an answer, each with its last failure
-  const std::string& nsq_address(const std::string& broker) const;  // of one that has answered directly
+  std::string awaited() const;                               // the Brokers that owe an answer, each with its last failure
+  const NsqPort& nsq_port(const std::string& broker) const;  // of one that has answered directly
 
   // --- the turn
   void expire(Now now) { direct_.expire(now); }
@@ -79,7 +79,7 @@ class BrokerCalls {
     kube::RequestId request = kube::RequestId::none;
     bool identified = false;  // at its direct address
     bool uncertain = false;   // an attempt at this question may have had its effect
-    std::string nsq_address{};
+    NsqPort nsq_port{};
     std::string other_failure{};  // of the way that this attempt took first
     std::string last_failure{};
   };

@@ -59,6 +59,18 @@ std::vector<Broker> read_brokers(std::span<const kube::Json> pods) {
   return out;
 }
 
+io::TlsClientOptions tls_of(const Command& command, std::string_view server_name) {
+  const Credentials& own = command.credentials;
+  return {.server_name = std::string(server_name),
+          .roots = {.file = own.ca_file},
+          .certificate = {.file = own.certificate_file},
+          .private_key = {.file = own.key_file}};
+}
+
+NsqPort nsq_port_of(const Command& command, const std::string& address) {
+  return {address, command.credentials.want_tls() ? std::optional(tls_of(command, host_of(address))) : std::nullopt};
+}
+
 std::string brokers_text(std::span<const Broker> brokers, Format format) {
   if (format == Format::json) {
     boost::json::array out;

@@ -9,13 +9,14 @@
 
 #include "core/api/resources.h"
 #include "core/ctl/command.h"
+#include "core/io/ports.h"
 #include "core/kube/json.h"
 
 namespace rq::ctl {
 
 using api::kPods;
 
-inline constexpr std::uint16_t kBrokerHttpPort = 4151;
+inline constexpr std::uint16_t kBrokerHttpPort = 4151, kBrokerHttpsPort = 4152;
 
 struct Broker {
   std::string name{}, node{}, ip{}, revision{};  // empty: it has none yet
@@ -25,7 +26,16 @@ struct Broker {
   std::string absence{};                     // why it has no address
   std::uint64_t node_id = 0;                 // that discovery lists; 0 if it is unknown
   std::optional<std::int64_t> free_bytes{};  // on its volume, where `brokers` asks it
+  std::string nsq_address{};                 // if the lookup lists only the owners of the command's Topic, by their NSQ ports
 };
+
+// How a subscription reaches a Broker.
+struct NsqPort {
+  std::string address{};
+  std::optional<io::TlsClientOptions> tls{};
+};
+io::TlsClientOptions tls_of(const Command& command, std::string_view server_name);
+NsqPort nsq_port_of(const Command& command, const std::string& address);  // The certificate must prove the address's host.
 
 std::string labels_of_brokers(std::string_view queue);  // a selector
 std::string labels_of_proxies(std::string_view queue);

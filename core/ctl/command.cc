@@ -56,17 +56,18 @@ std::string check_place(Command& command) {
     return drains ? "on Kubernetes the operator drains Brokers; use `maintenance`, or name Brokers with --brokers or --lookup"
                   : "";
   }
-  command.broker = read_broker_address(command.broker).value_or(command.broker);
+  if (const auto url = read_broker_address(command.broker)) command.broker = url->address();
   return asks_brokers(command.action) ? "" : "this command needs Kubernetes, so it cannot be combined with --brokers or --lookup";
 }
 
 }  // namespace
 
-std::optional<std::string> read_broker_address(std::string_view text) {
+std::optional<http::Url> read_broker_address(std::string_view text) {
   text = trimmed(text, kBlanks);
-  const auto url = http::parse_url(text.find("://") == text.npos ? "http://" + std::string(text) : std::string(text));
-  if (!url || url->https || url->target != "/") return std::nullopt;
-  return split_host_port(url->authority) ? url->address() : join_host_port(url->host, kBrokerHttpPort);
+  auto url = http::parse_url(text.find("://") == text.npos ? "http://" + std::string(text) : std::string(text));
+  if (!url || url->target != "/") return std::nullopt;
+  if (!split_host_port(url->authority)) url->port = url->https ? kBrokerHttpsPort : kBrokerHttpPort;
+  return std::move(*url);
 }
 
 std::optional<std::string> read_token(std::string_view text) {

@@ -4,12 +4,14 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "core/base/delivery_policy.h"
 #include "core/base/time.h"
+#include "core/http/headers.h"
 #include "core/http/url.h"
 
 namespace rq::ctl {
@@ -82,6 +84,21 @@ struct Tokens {
   std::string local_admin{};  // of scripts/run and scripts/cluster; used only if all Brokers are on this machine
 };
 
+// For the NSQ port, and the files also for Brokers that are named with https://.
+struct Credentials {
+  std::string ca_file{}, certificate_file{}, key_file{};  // Without a CA, the system's are trusted.
+  std::string secret{};                                   // for AUTH
+  bool want_tls() const { return !ca_file.empty() || !certificate_file.empty(); }
+};
+
+// Where `consume --post` sends each message.
+struct Endpoint {
+  http::Url url;
+  http::Headers headers{};
+  std::string ca_file{};                 // empty: the system's CAs are trusted
+  std::int64_t hold_ns = 300 * kSecond;  // for which a refused message is tried again
+};
+
 struct Command {
   Action action = Action::status;
   std::string name_space = "default", name = "rustqueue";  // of the RustQueue object
@@ -96,10 +113,13 @@ struct Command {
 
   // Where the Brokers are. Without `brokers` and `lookups`, they are the Pods of the RustQueue object.
   std::vector<std::string> brokers{};  // "host:port" of their HTTP ports
+  std::set<std::string> https{};       // those of them that were named with https://
   std::vector<http::Url> lookups{};
   std::string broker{};  // only this one is asked
   bool in_pod = false;   // the program runs in the cluster
   Tokens tokens{};
+  Credentials credentials{};
+  std::string host_name{};      // of this machine, which Brokers show for its subscriptions
   std::string cluster_flags{};  // the flags that name this cluster, for commands that are suggested
   std::string invocation{};     // the whole command line without --up-to, for the command that resumes it
 
@@ -123,6 +143,8 @@ struct Command {
 
   // Of consume.
   std::vector<std::string> program{};  // with its arguments
+  std::optional<Endpoint> post{};      // instead of it
+  std::int64_t timeout_ns = 0;         // of one run or request; 0: none
   std::uint64_t parallel = 1;
   std::int64_t backoff_ms = 1'000;  // after the first failure
 
@@ -137,6 +159,7 @@ constexpr bool asks_brokers(Action action) { return action >= Action::brokers &&
 constexpr bool is_survey(Action action) { return action >= Action::brokers && action <= Action::scrub; }
 constexpr bool names_topic(Action action) { return action >= Action::publish && action <= Action::letters_move; }
 constexpr bool is_operation(Action action) { return action >= Action::create && action <= Action::letters_move; }
+constexpr bool subscribes(Action action) { return action == Action::tail || action == Action::consume; }
 inline bool on_kubernetes(const Command& command) { return command.brokers.empty() && command.lookups.empty(); }
 
 // What can be said before anything is asked; empty: nothing is wrong. It puts right what has one meaning only: "500gi",
@@ -144,8 +167,8 @@ inline bool on_kubernetes(const Command& command) { return command.brokers.empty
 std::string check(Command& command);
 
 bool is_kube_name(std::string_view text);  // of a namespace, an object, a Pod
-// "host:port" of "host", "host:port" or "http://host:port/"; nothing for anything else.
-std::optional<std::string> read_broker_address(std::string_view text);
+// Of "host", "host:port", "http://host:port/" or "https://host:port/"; nothing for anything else.
+std::optional<http::Url> read_broker_address(std::string_view text);
 std::optional<std::string> read_token(std::string_view text);  // nothing if it is blank or cannot stand in a header
 std::string shell_word(std::string_view text);                 // quoted where a shell needs that
 std::string no_brokers_text(const Command& command);

@@ -20,7 +20,7 @@ using kube::Verb;
 Ctl::Ctl(io::Host& host, kube::Config config, Command command)
     : command_(std::move(command)),
       api_(host, std::move(config), {.object_bytes_max = 256 << 20}),
-      lookup_(host, command_.lookups),
+      lookup_(host, command_),
       calls_(host, api_, command_),
       session_{
           .host = host, .command = command_, .terminal = terminal_, .calls = calls_, .queue = queue_, .tokens = command_.tokens} {

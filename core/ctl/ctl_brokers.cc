@@ -121,22 +121,36 @@ void Ctl::on_lookup(Lookup::Result result, Now now) {
   if (!task_ && !result->counted && (is_operation(command_.action) || command_.action == Action::doctor))
     terminal_.complain(
         "This lookup server cannot tell whether a Broker is down and unlisted. To be sure, name them with --brokers.");
-  on_brokers(std::move(result->brokers), now);
+  on_brokers(std::move(result->brokers), now, result->owners_only);
 }
 
-void Ctl::on_brokers(std::vector<Broker> brokers, Now now) {
+// With the flags for TLS, a user would believe that the bodies are protected.
+void Ctl::warn_of_clear_text() {
+  const Action action = command_.action;
+  const bool has_bodies = action >= Action::publish && action <= Action::letters_list && action != Action::consume &&
+                          (action == Action::publish || !session_.tokens.admin.empty());
+  const auto is_exposed = [this](const Broker& broker) {
+    return !is_on_this_machine(broker) && !command_.https.contains(broker.address);
+  };
+  const bool direct = !on_kubernetes(command_) || command_.in_pod || command_.route == Route::direct;
+  if (command_.credentials.want_tls() && has_bodies && direct && std::ranges::any_of(session_.brokers, is_exposed))
+    terminal_.complain("Warning: this command uses plain HTTP. TLS applies to the NSQ port and to --brokers https://HOST.");
+}
+
+void Ctl::on_brokers(std::vector<Broker> brokers, Now now, bool may_be_none) {
   if (!command_.broker.empty()) {
     std::string names;
     for (const Broker& broker : brokers) names += (names.empty() ? "; the Brokers are " : ", ") + broker.name;
     std::erase_if(brokers, [&](const Broker& broker) { return broker.name != command_.broker; });
     if (brokers.empty() && !task_) return end(1, fmt::format("there is no Broker \"{}\"{}", command_.broker, names));
   }
-  if (brokers.empty() && !task_ && !is_survey(command_.action)) return end(1, no_brokers_text(command_));
+  if (brokers.empty() && !task_ && !may_be_none && !is_survey(command_.action)) return end(1, no_brokers_text(command_));
   if (!on_kubernetes(command_) && command_.tokens.admin.empty())
     session_.tokens.admin = std::ranges::all_of(brokers, is_on_this_machine) ? command_.tokens.local_admin : "";
   calls_.set_brokers(brokers);
   session_.brokers = std::move(brokers);
   if (task_) return task_->on_brokers(now);
+  warn_of_clear_text();
   task_ = make_task(session_);
   progress_at_ = now.mono + kProgressNs;
   task_->start(now);

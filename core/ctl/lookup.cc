@@ -5,26 +5,47 @@
 #include <boost/json/parse.hpp>
 #include <utility>
 
+#include "core/admin/changes.h"
 #include "core/base/host_port.h"
 #include "core/ctl/holding.h"
 #include "core/ctl/table.h"
 #include "core/wire/producers.h"
 
 namespace rq::ctl {
+namespace {
+
+std::string address_in(const kube::Json& producer, std::string_view port) {
+  return join_host_port(kube::text_at(producer, {"broadcast_address"}), static_cast<std::uint16_t>(count_at(producer, port)));
+}
+
+Lookup::Result read_owners(const kube::Json& document) {
+  Lookup::Found found{.owners_only = true};
+  for (const kube::Json& producer : kube::list_at(document, {"producers"})) {
+    const std::string address = address_in(producer, "tcp_port");
+    if (!is_host_port(address)) return tl::unexpected<std::string>("it lists a Broker without a valid address");
+    found.brokers.push_back({.name = address, .absence = "the lookup lists only its NSQ port", .nsq_address = address});
+  }
+  return found;
+}
+
+}  // namespace
 
 void Lookup::start(Now now) {
   asked_ = 0;
   best_.reset();
   failures_.clear();
-  ask(false, now);
+  ask(List::brokers, now);
 }
 
-void Lookup::ask(bool nodes, Now now) {
-  nodes_ = nodes;
+void Lookup::ask(List list, Now now) {
+  list_ = list;
+  const std::string target = list == List::brokers ? "/v1/brokers"
+                             : list == List::nodes ? "/nodes"
+                                                   : admin::target_of("/lookup", {{"topic", command_.argument}});
   const http::Url& server = servers_[asked_];
   const std::string prefix = server.target.substr(0, server.target.find_last_not_of('/') + 1);
   http_.start({.origin = {.address = server.address(), .tls = server.https},
-               .target = prefix + (nodes ? "/nodes" : "/v1/brokers"),
+               .target = prefix + target,
                .gather_bytes_max = 16 * wire::kProducersBytesMax,  // /nodes lists the Topics too
                .repeatable = true,
                .limits = {.connect_ns = 2 * kSecond, .all_ns = 10 * kSecond}},
@@ -34,15 +55,16 @@ void Lookup::ask(bool nodes, Now now) {
 std::optional<Lookup::Result> Lookup::settle(Now now) {
   std::optional<Result> out;
   while (const auto event = http_.next()) {
-    if (!nodes_ && event->what == http::CallEvent::What::end && http_.head(event->id).status == 404) {
-      ask(true, now);
+    const List last = subscribes(command_.action) ? List::owners : List::nodes;
+    if (list_ != last && event->what == http::CallEvent::What::end && http_.head(event->id).status == 404) {
+      ask(list_ == List::brokers ? List::nodes : List::owners, now);
       continue;
     }
     Result result = read(*event);
     if (!result) failures_ += fmt::format("{}{}: {}", failures_.empty() ? "" : "; ", servers_[asked_].authority, result.error());
     if (result && (!best_ || result->missing < best_->missing)) best_ = std::move(*result);
     if ((!best_ || best_->missing > 0) && ++asked_ < servers_.size()) {
-      ask(false, now);
+      ask(List::brokers, now);
     } else {
       out = best_ ? Result(*best_) : tl::unexpected("--lookup " + failures_);
     }
@@ -55,15 +77,17 @@ Lookup::Result Lookup::read(const http::CallEvent& event) {
   if (event.what != http::CallEvent::What::end) return tl::unexpected(std::string(event.failure.reason));
   const Slice body = http_.body(event.id);
   const std::string_view text = text_of(body.bytes());
+  if (list_ == List::owners && text.find("TOPIC_NOT_FOUND") != text.npos && http_.head(event.id).status == 404)
+    return Found{.owners_only = true};
   if (const int status = http_.head(event.id).status; status != 200)
     return tl::unexpected(fmt::format("{} {}", status, printable(text.substr(0, std::min<std::size_t>(text.find('\n'), 200)))));
   boost::system::error_code ec;
   const kube::Json document = boost::json::parse({text.data(), text.size()}, ec);
   if (kube::find(document, {"producers"}) == nullptr) return tl::unexpected<std::string>("the response is not a list of Brokers");
+  if (list_ == List::owners) return read_owners(document);
   Found found;
   for (const kube::Json& producer : kube::list_at(document, {"producers"})) {
-    const std::string address = join_host_port(kube::text_at(producer, {"broadcast_address"}),
-                                               static_cast<std::uint16_t>(count_at(producer, "http_port")));
+    const std::string address = address_in(producer, "http_port");
     if (!is_host_port(address)) return tl::unexpected<std::string>("it lists a Broker without a valid address");
     // Commands change and count per Broker, so two of them must not hide behind one address.
     if (std::ranges::count(found.brokers, address, &Broker::name) > 0)

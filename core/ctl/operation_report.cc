@@ -94,8 +94,10 @@ std::string Operation::summary() const {
     messages += messages_of(share);
     if ((!share.failed() && !share.requests.empty()) || share.moved > 0) ++changed;
   }
-  const std::string target = target_text(command_),
-                    where = fmt::format("on {} of {}", changed, count_of(shares_.size(), "Broker"));
+  const std::string target = target_text(command_);
+  std::string where = fmt::format("on {} of {}", changed, count_of(shares_.size(), "Broker"));
+  if (changed > 0 && changed < shares_.size() && std::ranges::none_of(shares_, &Share::failed))
+    where += fmt::format(" (the other{} had nothing to do)", shares_.size() - changed == 1 ? "" : "s");
   const bool of_letters = command_.action == Action::letters_redrive || command_.action == Action::letters_purge;
   if (of_letters && changed == 0 && std::ranges::none_of(shares_, &Share::failed)) return target + " has no dead letters";
   switch (command_.action) {

@@ -59,7 +59,9 @@ Answer answer_of(const Broker& broker, const Command& command, const admin::Repl
   if (reply.responded()) return response_of(broker, command, reply.status, text_of(reply.body.bytes()));
   std::string failure =
       broker.address == broker.name ? std::string(reply.reason) : fmt::format("{}: {}", broker.address, reply.reason);
-  if (command.route == Route::direct && on_kubernetes(command)) failure += " (omit --direct to connect through the API server)";
+  if (command.route == Route::direct && on_kubernetes(command))
+    failure += command.action == Action::consume ? " (consume connects to the Pods, so run it in the cluster or use --lookup)"
+                                                 : " (omit --direct to connect through the API server)";
   return {.broker = broker.name,
           .failure = std::move(failure),
           .temporary = true,

@@ -13,10 +13,13 @@ namespace rq::ctl {
 
 void Tail::on_brokers(Now now) {
   if (feeds_.empty()) begun_ns_ = now.wall.ns;
+  for (auto& [name, feed] : feeds_) feed.listed = false;
   for (const Broker& broker : session_.brokers) {
-    if (feeds_.contains(broker.name)) continue;
-    Feed& feed = feeds_[broker.name];
-    if (!announced_) continue;
+    const auto [entry, is_new] = feeds_.try_emplace(broker.name);
+    Feed& feed = entry->second;
+    feed.listed = true;
+    if (!broker.nsq_address.empty()) feed.port = nsq_port_of(command_, broker.nsq_address);
+    if (!is_new || !announced_) continue;
     feed.from = 1;
     feed.since_ns = begun_ns_;
   }
@@ -25,7 +28,7 @@ void Tail::on_brokers(Now now) {
 
 void Tail::settle(Now now) {
   for (auto& [broker, feed] : feeds_) {
-    if (feed.subscribes) {
+    if (!feed.port.address.empty()) {
       tend_subscription(broker, feed, now);
     } else if (feed.ask_at <= now.mono) {
       poll(broker, feed, now);
@@ -62,7 +65,7 @@ void Tail::on_answer(Answer answer, Now now) {
   const bool withheld =
       answer.failure.empty() ? !kube::flag_at(answer.document, {"bodies"}) : answer.status == 401 || answer.code == "NOT_FOUND";
   if (withheld && !on_kubernetes(command_)) {
-    feed.subscribes = true;
+    feed.port = session_.calls.nsq_port(answer.broker);
     feed.ask_at = now.mono;
   } else if (withheld) {
     session_.end(
@@ -135,9 +138,11 @@ void Tail::start_over(Feed& feed) const {
 void Tail::tend_subscription(const std::string& broker, Feed& feed, Now now) {
   if (!feed.subscription) {
     if (now.mono < feed.ask_at) return;
+    feed.ask_at = now.mono + kRetryNs;
+    if (!feed.listed) return;
     const std::string channel = nsq::tail_channel(static_cast<std::uint32_t>(session_.host.random.below(1ull << 32)));
     feed.subscription =
-        std::make_unique<Subscription>(session_.host, session_.calls.nsq_address(broker), command_.argument, channel, now);
+        std::make_unique<Subscription>(session_.host, command_, feed.port, channel, Subscription::Role::watcher, now);
   }
   Subscription& subscription = *feed.subscription;
   subscription.settle(now);
@@ -166,7 +171,7 @@ void Tail::announce() {
   if (announced_ || session_.ended || !std::ranges::all_of(feeds_, [](const auto& entry) { return entry.second.tried; })) return;
   announced_ = true;
   const auto following = std::ranges::count_if(feeds_, [](const auto& entry) { return entry.second.trouble.empty(); });
-  if (following == 0) return session_.end(1, "no Broker could be followed");
+  if (following == 0 && !feeds_.empty()) return session_.end(1, "no Broker could be followed");
   session_.terminal.complain(fmt::format("following Topic {} on {} of {}{}", command_.argument, following,
                                          count_of(feeds_.size(), "Broker"), topic_seen_ ? "" : "; it does not exist yet"));
 }

@@ -41,6 +41,7 @@ class Terminal {
   std::string take_input() { return std::exchange(input_, {}); }
   bool input_ended() const { return input_ended_; }
   void run(Run run) { runs_.push_back(std::move(run)); }
+  void end_run(std::uint64_t number) { overdue_.push_back(number); }  // with its children; its Exit follows
   std::vector<Exit> take_exits() { return std::exchange(exits_, {}); }
 
   // --- the owner's side
@@ -48,6 +49,7 @@ class Terminal {
   std::string take_errors() { return std::exchange(errors_, {}); }
   Input wanted() const { return wanted_; }
   std::vector<Run> take_runs() { return std::exchange(runs_, {}); }
+  std::vector<std::uint64_t> take_overdue() { return std::exchange(overdue_, {}); }
   void exited(Exit exit) { exits_.push_back(std::move(exit)); }  // A turn has to follow.
   // The result of one read. No bytes mean the end of the input. A turn has to follow.
   void give(std::string_view bytes) {
@@ -59,6 +61,7 @@ class Terminal {
  private:
   std::string output_, errors_, input_;
   std::vector<Run> runs_;
+  std::vector<std::uint64_t> overdue_;
   std::vector<Exit> exits_;
   Input wanted_ = Input::none;
   bool input_ended_ = false;

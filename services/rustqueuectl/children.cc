@@ -13,6 +13,9 @@
 #include <csignal>
 #include <cstdlib>
 #include <cstring>
+#include <filesystem>
+#include <fstream>
+#include <sstream>
 
 namespace rq::service {
 namespace {
@@ -45,6 +48,41 @@ ctl::Terminal::Exit exit_of(std::uint64_t number, int status) {
           WIFEXITED(status) ? fmt::format("exit status {}", WEXITSTATUS(status)) : fmt::format("signal {}", WTERMSIG(status))};
 }
 
+struct Process {
+  pid_t id = 0, parent = 0, group = 0;
+};
+
+std::vector<Process> all_processes() {
+  std::vector<Process> out;
+  std::error_code error;
+  for (std::filesystem::directory_iterator at("/proc", error), end; !error && at != end; at.increment(error)) {
+    Process process{.id = std::atoi(at->path().filename().c_str())};
+    std::string line;  // "ID (NAME) STATE PARENT GROUP ...", where the name may contain anything
+    if (process.id <= 0 || !std::getline(std::ifstream(at->path() / "stat"), line, '\0')) continue;
+    char state = 0;
+    if (std::istringstream(line.substr(line.rfind(')') + 1)) >> state >> process.parent >> process.group) out.push_back(process);
+  }
+  return out;
+}
+
+// Programs such as `timeout` and `setsid` leave their parent's group.
+std::set<pid_t> with_groups_of_descendants(std::set<pid_t> groups) {
+  const std::vector<Process> all = all_processes();
+  std::set<pid_t> members;
+  for (std::size_t before = SIZE_MAX; std::exchange(before, members.size()) != members.size();) {
+    for (const Process& process : all) {
+      if (process.group == ::getpgrp() || (!groups.contains(process.group) && !members.contains(process.parent))) continue;
+      members.insert(process.id);
+      if (process.group > 1) groups.insert(process.group);
+    }
+  }
+  return groups;
+}
+
+void signal_groups(const std::set<pid_t>& groups, int number) {
+  for (const pid_t group : groups) ::kill(-group, number);
+}
+
 }  // namespace
 
 bool is_runnable(const std::string& program) {
@@ -65,7 +103,7 @@ Children::Children(std::vector<std::string> program) : program_(std::move(progra
 bool Children::tend(ctl::Terminal& terminal, Instant now) {
   bool reported = false;
   for (ctl::Terminal::Run& run : terminal.take_runs()) {
-    started_ = now;
+    changed_ = now;
     const int input = ::memfd_create("message", MFD_CLOEXEC);
     int error = input < 0 ? errno : fill_file(input, run.input);
     if (error == 0) error = spawn(run, input);
@@ -74,14 +112,38 @@ bool Children::tend(ctl::Terminal& terminal, Instant now) {
     terminal.exited({run.number, fmt::format("cannot run {}: {}", program_.front(), std::strerror(error)), false});
     reported = true;
   }
+  for (const std::uint64_t number : terminal.take_overdue()) end(number, now);
   int status = 0;
-  for (pid_t child = 0; !running_.empty() && (child = ::waitpid(-1, &status, WNOHANG)) > 0;) {
+  for (pid_t child = 0; (!running_.empty() || !ending_.empty()) && (child = ::waitpid(-1, &status, WNOHANG)) > 0;) {
     const auto ended = running_.extract(child);
     if (!ended) continue;  // As the first process of a container, this one inherits orphans.
     terminal.exited(exit_of(ended.mapped(), status));
     reported = true;
   }
-  return reported;
+  const auto report = [&](const Ending& ending) {
+    if (!is_over(ending, now)) return false;
+    terminal.exited({ending.number, "ended"});
+    return true;
+  };
+  return std::erase_if(ending_, report) > 0 || reported;
+}
+
+void Children::end(std::uint64_t number, Instant now) {
+  const auto child = std::ranges::find_if(running_, [&](const auto& entry) { return entry.second == number; });
+  if (child == running_.end()) return;  // Its exit is on the way.
+  changed_ = now;
+  ending_.push_back({number, with_groups_of_descendants({child->first}), now + kGraceNs});
+  running_.erase(child);
+  signal_groups(ending_.back().groups, SIGTERM);
+}
+
+// Nothing runs on after SIGKILL, and a process that is stuck in the kernel must not hold its message.
+bool Children::is_over(const Ending& ending, Instant now) {
+  if (now >= ending.kill_at) {
+    signal_groups(with_groups_of_descendants(ending.groups), SIGKILL);
+    return true;
+  }
+  return std::ranges::none_of(ending.groups, [](pid_t group) { return ::kill(-group, 0) == 0; });
 }
 
 int Children::spawn(ctl::Terminal::Run& run, int input) {
@@ -110,11 +172,14 @@ int Children::spawn(ctl::Terminal::Run& run, int input) {
 
 // A short command is noticed soon, and a long one costs few looks.
 Instant Children::next_look(Instant now) const {
-  return running_.empty() ? Instant::never() : now + std::max(kMillisecond, (now - started_) / 8);
+  return running_.empty() && ending_.empty() ? Instant::never() : now + std::max(kMillisecond, (now - changed_) / 8);
 }
 
 void Children::terminate() const {
-  for (const auto& [child, number] : running_) ::kill(-child, SIGTERM);
+  std::set<pid_t> groups;
+  for (const auto& [child, number] : running_) groups.insert(child);
+  if (!groups.empty()) signal_groups(with_groups_of_descendants(groups), SIGTERM);
+  for (const Ending& ending : ending_) signal_groups(ending.groups, SIGKILL);
 }
 
 }  // namespace rq::service

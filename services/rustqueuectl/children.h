@@ -3,11 +3,14 @@
 //  I1 No shell is involved, and a message is never part of a command line.
 //  I2 Standard input is a file in memory, so a child gets the whole body even if this process dies, and need not read it.
 //  I3 Each child leads a process group, so Ctrl-C at the terminal lets it finish.
+//  I4 A run that is ended gets SIGTERM, and SIGKILL after kGraceNs. So do the groups that its descendants have made. Its exit is
+//     reported when they are gone.
 #pragma once
 
 #include <sys/types.h>
 
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -28,11 +31,22 @@ class Children {
   void terminate() const;
 
  private:
+  static constexpr std::int64_t kGraceNs = 5 * kSecond;
+
+  struct Ending {
+    std::uint64_t number;
+    std::set<pid_t> groups;
+    Instant kill_at;
+  };
+
+  void end(std::uint64_t number, Instant now);
+  static bool is_over(const Ending& ending, Instant now);
   int spawn(ctl::Terminal::Run& run, int input);  // returns 0 or an errno
 
   std::vector<std::string> program_;
   std::map<pid_t, std::uint64_t> running_;  // the numbers of their runs
-  Instant started_{};                       // the latest one
+  std::vector<Ending> ending_;
+  Instant changed_{};  // when a run was last started or ended
 };
 
 }  // namespace rq::service

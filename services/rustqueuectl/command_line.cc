@@ -122,9 +122,7 @@ std::string take(const CtlWords& words, bool terminal, CtlLine& out) {
     if (std::string wrong = duration("--watch", words.every, command.every_ns); !wrong.empty()) return wrong;
     command.screen = terminal && command.format == Format::table;
   }
-  out.token_file = words.token_file;
-  out.publish_token_file = words.publish_token_file;
-  out.console_token_file = words.console_token_file;
+  out.files = words.files;
   const std::string wrong = take_cluster_options(words, command);
   return wrong.empty() ? take_queue_options(words, terminal, command) : wrong;
 }
@@ -133,8 +131,8 @@ void warn_of_doubtful_times(const CtlWords& words) {
   const auto warn = [](const std::string& doubt) {
     if (!doubt.empty()) std::cerr << "Warning: " << doubt << "\n";
   };
-  for (const std::string* text :
-       {&words.wait, &words.every, &words.ttl, &words.grace, &words.interval, &words.defer, &words.backoff})
+  for (const std::string* text : {&words.wait, &words.every, &words.ttl, &words.grace, &words.interval, &words.defer,
+                                  &words.backoff, &words.timeout, &words.hold})
     warn(duration_doubt(*text));
   if (!words.since.empty()) warn(since_doubt(words.since));
 }
@@ -176,10 +174,11 @@ std::variant<CtlLine, int> parse_ctl_line(std::string_view program, std::vector<
     std::cout << completion_script(words.shell);
     return 0;
   }
-  if (words.command.action == ctl::Action::consume) {  // CLI11 would split an argument such as [a,b].
-    std::vector<std::string>& command = words.command.program;
+  std::vector<std::string>& command = words.command.program;
+  if (!words.post.empty() && !command.empty()) return refuse("--post cannot be combined with a command", 2);
+  if (words.command.action == ctl::Action::consume && words.post.empty()) {  // CLI11 would split an argument such as [a,b].
     if (verbatim.size() < 2 || command.empty() || command.front() != verbatim[1])
-      return refuse("expected consume TOPIC CHANNEL -- COMMAND", 2);
+      return refuse("expected consume TOPIC CHANNEL -- COMMAND, or consume TOPIC CHANNEL --post URL", 2);
     command.assign(verbatim.begin() + 1, verbatim.end());
   }
   CtlLine line;

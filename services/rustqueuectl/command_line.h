@@ -13,12 +13,17 @@
 
 namespace rq::service {
 
+// The files whose content a Command needs.
+struct SecretFiles {
+  std::string token{}, publish_token{}, console_token{}, auth_secret{}, headers{};
+};
+
 struct CtlLine {
   ctl::Command command;
   bool name_space_given = false;  // otherwise the context has it
   std::string kubeconfig{}, context{};
   std::optional<http::Url> server{};  // instead of these
-  std::string token_file{}, publish_token_file{}, console_token_file{};
+  SecretFiles files{};
 };
 
 // What was asked for, or the exit status of a process that has said all it was to say: 0 after --help, 2 after wrong use.

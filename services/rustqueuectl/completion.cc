@@ -89,7 +89,7 @@ class Completion {
     }
     const auto commands = command_->get_subcommands([&](const CLI::App* each) { return each->get_name() == word; });
     if (commands.empty()) {
-      ++positionals_;
+      if (positionals_++ == 0) topic_ = word;
     } else {
       command_ = commands.front();
     }
@@ -117,9 +117,10 @@ class Completion {
     if (positionals_ >= all.size()) return;
     const std::string name = all[positionals_]->get_name();
     offer_choices(name);
-    if (name != "BROKER" && name != "TOPIC") return;
+    if (name != "BROKER" && name != "TOPIC" && name != "CHANNEL") return;
     out_.more = context_;
     out_.more.insert(out_.more.end(), {name == "BROKER" ? "brokers" : "topics", "--output", "plain"});
+    if (name == "CHANNEL") out_.more.insert(out_.more.end(), {"--", topic_});
   }
 
   CLI::App app_{"", "rustqueuectl"};
@@ -127,7 +128,7 @@ class Completion {
   const CLI::App* command_ = &app_;
   const CLI::Option* value_of_ = nullptr;  // the flag whose value comes next
   std::size_t positionals_ = 0;
-  std::string last_;
+  std::string last_, topic_;
   std::vector<std::string> context_;
   Candidates out_;
 };

@@ -1,22 +1,20 @@
 // rustqueuectl: reads its command line, finds the cluster and runs one command on the real ports.
 #include <unistd.h>
 
-#include <cerrno>
+#include <array>
 #include <cstdio>
-#include <cstring>
-#include <fstream>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "core/ctl/ctl.h"
-#include "core/io/token_file.h"
-#include "io/real/process.h"
 #include "services/program/kube_config.h"
 #include "services/program/run.h"
 #include "services/rustqueuectl/command_line.h"
 #include "services/rustqueuectl/completion.h"
+#include "services/rustqueuectl/credentials.h"
 #include "services/rustqueuectl/real_terminal.h"
 
 namespace {
@@ -39,32 +37,16 @@ tl::expected<kube::Config, std::string> find_cluster(const service::CtlLine& lin
   return service::find_kube_config(sources);
 }
 
-// The token in a file that the user has named.
-tl::expected<std::string, std::string> token_in(const std::string& path) {
-  if (path.empty()) return "";
-  std::ifstream file(path, std::ios::binary);
-  if (!file) return tl::unexpected(path + ": " + std::strerror(errno));
-  std::string text(64 << 10, '\0');
-  text.resize(static_cast<std::size_t>(file.read(text.data(), static_cast<std::streamsize>(text.size())).gcount()));
-  const auto token = io::parse_token(text);
-  if (!token) return tl::unexpected("token file " + path + " " + token.error());
-  return std::string(*token);
-}
-
-// Where `scripts/run --admin-token` and `scripts/cluster --admin-token` put theirs.
-std::string local_token_path() {
-  const std::string state = real::environment_value("XDG_STATE_HOME");
-  return (state.empty() ? real::environment_value("HOME") + "/.local/state" : state) + "/rustqueue/admin.token";
+std::string host_name() {
+  std::array<char, 256> name{};
+  return ::gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "";
 }
 
 // The command, or why there is none.
 tl::expected<ctl::Ctl*, std::string> make(const service::CtlLine& line) {
   ctl::Command command = line.command;
-  const auto admin = token_in(line.token_file), publish = token_in(line.publish_token_file),
-             console = token_in(line.console_token_file);
-  for (const auto* token : {&admin, &publish, &console})
-    if (!*token) return tl::unexpected(token->error());
-  command.tokens = {.admin = *admin, .publish = *publish, .console = *console};
+  if (std::string wrong = service::read_credentials(line.files, command); !wrong.empty()) return tl::unexpected(std::move(wrong));
+  command.host_name = host_name();
   command.can_ask = service::can_ask();
   kube::Config config;
   if (ctl::on_kubernetes(command)) {
@@ -77,8 +59,6 @@ tl::expected<ctl::Ctl*, std::string> make(const service::CtlLine& line) {
     if (!line.name_space_given) command.name_space = config.name_space;
     if (const std::string wrong = ctl::check(command); !wrong.empty()) return tl::unexpected("the kubeconfig's " + wrong);
     command.in_pod = config.token_file.starts_with(service::KubeSources{}.pod_account);
-  } else {
-    command.tokens.local_admin = token_in(local_token_path()).value_or("");
   }
   config.user_agent = "rustqueuectl/" RQ_VERSION;
   g_ports = &service::real_ports({.log = {.program = "rustqueuectl", .fd = STDERR_FILENO}});
@@ -95,7 +75,7 @@ int run(const service::CtlLine& line) {
 }
 
 // The first column of what a command prints, without its heading; nothing of one that takes too long for somebody who types.
-std::string names_from(const std::vector<std::string>& arguments) {
+std::set<std::string> names_from(const std::vector<std::string>& arguments) {
   constexpr int kSecondsMax = 3;
   const auto line = service::parse_ctl_line("rustqueuectl", arguments, false);
   const auto program =
@@ -108,9 +88,10 @@ std::string names_from(const std::vector<std::string>& arguments) {
                                        service::leave(0);
                                      }});
   const std::string text = (*program)->terminal().take_output();
-  std::string out;
+  std::set<std::string> out;
   for (std::size_t at = text.find('\n') + 1; at != 0 && at < text.size(); at = text.find('\n', at) + 1)
-    out.append(text, at, text.find_first_of("\t\n", at) - at).append("\n");
+    out.insert(text.substr(at, text.find_first_of("\t\n", at) - at));
+  out.erase("(no Channel)");
   return out;
 }
 
@@ -118,10 +99,8 @@ int complete(const std::vector<std::string>& words) {
   const service::Candidates found = service::complete(words);
   for (const std::string& line : found.lines) print(stdout, line + "\n");
   if (!found.more.empty()) {
-    const std::string names = names_from(found.more);
-    for (std::size_t at = 0; at < names.size(); at = names.find('\n', at) + 1)
-      if (names.compare(at, words.back().size(), words.back()) == 0)
-        print(stdout, names.substr(at, names.find('\n', at) + 1 - at));
+    for (const std::string& name : names_from(found.more))
+      if (name.starts_with(words.back())) print(stdout, name + "\n");
   }
   print(stdout, ":4\n");
   return 0;

@@ -29,11 +29,13 @@ std::vector<std::string_view> items_of(std::string_view list) {
   return out;
 }
 
-std::string take_addresses(std::string_view flag, std::string_view list, std::vector<std::string>& out) {
+std::string take_addresses(std::string_view flag, std::string_view list, std::vector<std::string>& out,
+                           std::set<std::string>& https) {
   for (const std::string_view item : items_of(list)) {
-    const auto address = ctl::read_broker_address(item);
-    if (!address) return fmt::format("{}: \"{}\" is not an HTTP address such as 10.0.0.7:4151", flag, ctl::printable(item));
-    if (std::ranges::count(out, *address) == 0) out.push_back(*address);
+    const auto url = ctl::read_broker_address(item);
+    if (!url) return fmt::format("{}: \"{}\" is not an HTTP address such as 10.0.0.7:4151", flag, ctl::printable(item));
+    if (std::ranges::count(out, url->address()) == 0) out.push_back(url->address());
+    if (url->https) https.insert(url->address());
   }
   return {};
 }
@@ -45,7 +47,12 @@ std::string flags_of(const CtlWords& words) {
   };
   add("--brokers", words.brokers);
   add("--lookup", words.lookup);
-  add("--token-file", words.token_file);
+  add("--token-file", words.files.token);
+  if (words.brokers.find("https://") != words.brokers.npos) {
+    add("--tls-ca", words.command.credentials.ca_file);
+    add("--tls-cert", words.command.credentials.certificate_file);
+    add("--tls-key", words.command.credentials.key_file);
+  }
   if (words.brokers.empty() && words.lookup.empty()) {
     add("-n", words.name_space);
     add("--name", words.name == "rustqueue" ? "" : words.name);
@@ -80,6 +87,25 @@ struct Values {
   }
 };
 
+std::string take_worker_options(const CtlWords& words, ctl::Command& command) {
+  constexpr std::int64_t kPostTimeoutNs = 60 * kSecond;
+  command.route = ctl::Route::direct;  // The API server relays only HTTP.
+  Values values;
+  if (const auto backoff = values.duration_ns("--backoff", words.backoff, 0)) command.backoff_ms = *backoff / kMillisecond;
+  command.timeout_ns =
+      values.duration_ns("--timeout", words.timeout, kMillisecond).value_or(words.post.empty() ? 0 : kPostTimeoutNs);
+  command.parallel = values.number("--parallel", words.parallel, 1).value_or(1);
+  if (command.parallel > ctl::Consume::kParallelMax)
+    return fmt::format("--parallel must be at most {}", ctl::Consume::kParallelMax);
+  if (words.post.empty()) return values.wrong;
+  auto url = http::parse_url(trimmed(words.post, " \t\r\n"));
+  if (!url) return "--post: " + url.error();  // The URL may contain a secret.
+  if (!url->https && !words.post_ca.empty()) return "--post-ca has no effect without an https:// URL";
+  ctl::Endpoint& endpoint = command.post.emplace(ctl::Endpoint{.url = std::move(*url), .ca_file = words.post_ca});
+  endpoint.hold_ns = values.duration_ns("--hold", words.hold).value_or(endpoint.hold_ns);
+  return values.wrong;
+}
+
 }  // namespace
 
 std::string take_environment(CtlWords& words) {
@@ -93,13 +119,17 @@ std::string take_environment(CtlWords& words) {
   if (words.name.empty()) words.name = variable("RUSTQUEUE_NAME");
   if (!named && !words.direct && !words.proxied && ctl::asks_brokers(words.command.action)) {
     words.lookup = variable("RUSTQUEUE_LOOKUP");
+    if ((words.lookup + words.name_space + words.name).empty()) words.brokers = variable("RUSTQUEUE_BROKERS");
     // A guess could send a delete to the wrong cluster.
     if (!words.lookup.empty() && !(words.name_space + words.name).empty())
       return fmt::format("RUSTQUEUE_LOOKUP and {} name two clusters; unset one, or choose with --lookup or -n",
                          words.name_space.empty() ? "RUSTQUEUE_NAME" : "RUSTQUEUE_NAMESPACE");
   }
   if (words.name.empty()) words.name = "rustqueue";
-  return {};
+  for (const FileFlag& flag : file_flags(words))
+    if (flag.value.empty()) flag.value = variable(flag.variable);
+  const ctl::Credentials& own = words.command.credentials;
+  return own.certificate_file.empty() == own.key_file.empty() ? "" : "--tls-cert and --tls-key must be given together";
 }
 
 std::string take_cluster_options(const CtlWords& words, ctl::Command& command) {
@@ -108,8 +138,10 @@ std::string take_cluster_options(const CtlWords& words, ctl::Command& command) {
   if (!words.brokers.empty() && !words.lookup.empty()) return "--brokers cannot be combined with --lookup";
   if (!words.kubeconfig.empty() || !words.context.empty() || !words.server.empty() || words.proxied)
     return "--brokers and --lookup cannot be combined with --kubeconfig, --context, --server or --proxied";
-  if (std::string error = take_addresses("--brokers", words.brokers, command.brokers); !error.empty()) return error;
-  if (std::string error = take_addresses("--proxies", words.proxies, command.proxies); !error.empty()) return error;
+  if (std::string error = take_addresses("--brokers", words.brokers, command.brokers, command.https); !error.empty())
+    return error;
+  if (std::string error = take_addresses("--proxies", words.proxies, command.proxies, command.https); !error.empty())
+    return error;
   for (const std::string_view item : items_of(words.lookup)) {
     const bool bare = item.find("://") == item.npos;
     auto url = http::parse_url(fmt::format("{}{}", bare ? "http://" : "", item));
@@ -126,7 +158,9 @@ std::string take_queue_options(const CtlWords& words, bool terminal, ctl::Comman
   if (command.action == Action::drain_end && command.freeze) return "--freeze applies only to enable";
   if (command.action == Action::configure && words.ttl.empty() && !words.reliable) return "--ttl or --reliable is required";
   if (command.action == Action::find && command.id.empty() && command.contains.empty()) return "--id or --contains is required";
-  if (command.action == Action::consume) command.route = ctl::Route::direct;  // The API server relays only HTTP.
+  if (command.action == Action::consume) {
+    if (std::string wrong = take_worker_options(words, command); !wrong.empty()) return wrong;
+  }
   if (command.action == Action::letters_list && command.channel.empty()) {
     if (command.raw || words.all || !(command.id + command.via + words.limit + words.body_bytes).empty())
       return "name a TOPIC and a CHANNEL to see their dead letters";
@@ -154,16 +188,12 @@ std::string take_queue_options(const CtlWords& words, bool terminal, ctl::Comman
     command.grace_seconds = static_cast<std::uint64_t>(*grace / kSecond);
   command.interval_ns = values.duration_ns("--interval", words.interval).value_or(command.interval_ns);
   command.defer_ms = values.duration_ns("--defer", words.defer, 0).value_or(0) / kMillisecond;
-  const bool tails = command.action == Action::tail || command.action == Action::consume;
+  const bool tails = ctl::subscribes(command.action);
   command.limit = values.number(tails ? "--count" : "--limit", words.limit, 1)
                       .value_or(tails || words.all || command.action == Action::letters_redrive ? UINT64_MAX : 20);
   const bool brief = command.format == ctl::Format::table && !command.raw && command.id.empty();
   command.body_bytes =
       std::min(values.number("--body-bytes", words.body_bytes, 0).value_or(brief ? 200 : UINT64_MAX), ctl::kMessageBytesMax);
-  if (const auto backoff = values.duration_ns("--backoff", words.backoff, 0)) command.backoff_ms = *backoff / kMillisecond;
-  command.parallel = values.number("--parallel", words.parallel, 1).value_or(1);
-  if (command.parallel > ctl::Consume::kParallelMax)
-    return fmt::format("--parallel must be at most {}", ctl::Consume::kParallelMax);
 
   for (const std::string_view item : items_of(words.up_to)) {
     const std::size_t equals = item.rfind('=');

@@ -19,8 +19,6 @@ class QueueUsage {
     value(doctor, "--interval", words_.interval, "Time over which rates are measured (default: 5s)", "TIME");
     value(doctor, "--proxies", words_.proxies, "HTTP addresses of the proxies, separated by commas (default: their Pods)",
           "LIST");
-    value(doctor, "--console-token-file", words_.console_token_file,
-          "File with the Console token, if the Brokers have one (default: the Secret)", "PATH");
     usage_.add_route(doctor);
   }
 
@@ -39,7 +37,6 @@ class QueueUsage {
     message->check([](const std::string& body) { return std::string(body.empty() ? "a message cannot be empty" : ""); });
     pub->add_flag("--whole", command_.whole, "Publish all of standard input as one message")->excludes(message);
     value(pub, "--defer", words_.defer, "Deliver only after this time, such as 30s", "TIME");
-    value(pub, "--publish-token-file", words_.publish_token_file, "File with the publish token, if the Brokers have one", "PATH");
 
     CLI::App* tail = on_topic(&app_, "tail", Action::tail, "Print a Topic's new messages without taking them from its Channels",
                               "tail orders\ntail orders --count 10 -o json");
@@ -67,17 +64,29 @@ class QueueUsage {
 
   void add_consume() {
     CLI::App* consume = usage_.command(
-        &app_, "consume", Action::consume, "Run a command for each message; exit 0 finishes it, any other requeues it",
-        "consume orders billing --parallel 4 -- ./bill.sh\nconsume orders billing --count 1 -- cat");
+        &app_, "consume", Action::consume, "Run a command for each message, or post it to a URL; a failure requeues it",
+        "consume orders billing --parallel 4 --timeout 5m -- ./bill.sh\nconsume orders billing --count 1 -- cat\n"
+        "consume orders billing --parallel 16 --post http://127.0.0.1:8080/bill");
     value(consume, "TOPIC", command_.argument, "Name of the Topic", "")->required();
     with_channel(consume);
     consume
         ->add_option("COMMAND", command_.program,
                      "Follows --; gets the body on standard input, RUSTQUEUE_MESSAGE_ID and RUSTQUEUE_ATTEMPTS")
-        ->type_name("")
-        ->required();
-    value(consume, "--parallel", words_.parallel, "Run so many commands at once (default: 1)", "N");
-    value(consume, "-c,--count", words_.limit, "Exit after this many commands, with 1 if one has failed", "N");
+        ->type_name("");
+    CLI::Option* post =
+        value(consume, "--post", words_.post, "Post each body to this URL instead; a 2xx finishes the message", "URL");
+    value(consume, "--header-file", words_.files.headers, "File with further headers for --post, as lines \"Name: value\"",
+          "PATH")
+        ->needs(post);
+    value(consume, "--post-ca", words_.post_ca, "CA that signs the certificate of an https:// URL (default: the system's)",
+          "PATH")
+        ->needs(post);
+    value(consume, "--hold", words_.hold, "Try a message for so long while the URL is unavailable (default: 5m)", "TIME")
+        ->needs(post);
+    value(consume, "--timeout", words_.timeout, "End a command or request after this time (default: none, or 1m with --post)",
+          "TIME");
+    value(consume, "--parallel", words_.parallel, "Handle so many messages at once (default: 1)", "N");
+    value(consume, "-c,--count", words_.limit, "Exit after this many messages, with 1 if one has failed", "N");
     value(consume, "--backoff", words_.backoff, "Delay after a first failure, which doubles up to 10m (default: 1s)", "TIME");
     value(consume, "--broker", command_.broker, "Use only this Broker", "NAME");
   }

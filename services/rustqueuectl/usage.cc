@@ -1,5 +1,7 @@
 #include "services/rustqueuectl/usage.h"
 
+#include <fmt/format.h>
+
 #include "services/rustqueuectl/help_format.h"
 #include "services/rustqueuectl/usage_builder.h"
 
@@ -54,18 +56,36 @@ void add_global(CLI::App& app, CtlWords& words) {
        "Kubeconfig file (default: KUBECONFIG, then ~/.kube/config, then the Pod's service account)", "PATH");
   text("-s,--server", words.server,
        "API server URL to use without a kubeconfig, such as http://127.0.0.1:8001 for `kubectl proxy`", "URL");
-  text("--brokers", words.brokers, "HTTP addresses of the Brokers, separated by commas, instead of Kubernetes", "LIST")
+  text("--brokers", words.brokers,
+       "HTTP addresses of the Brokers, separated by commas, instead of Kubernetes (default: RUSTQUEUE_BROKERS)", "LIST")
       ->check(not_blank());
   text("--lookup", words.lookup, "HTTP addresses of discovery or nsqlookupd, separated by commas (default: RUSTQUEUE_LOOKUP)",
        "LIST")
       ->check(not_blank());
-  text("--token-file", words.token_file,
-       "File with the admin token (default: the Secret, or the token of scripts/run and scripts/cluster)", "PATH");
+  for (const FileFlag& flag : file_flags(words))
+    app.add_option(flag.name, flag.value, fmt::format("{} (default: {}{})", flag.what, flag.variable, flag.otherwise))
+        ->type_name("PATH")
+        ->take_last();
   text("-o,--output", words.output, "Output as table, plain or json (default: table on a terminal, otherwise plain)", "FORMAT")
       ->check(CLI::IsMember({"table", "plain", "json"}, CLI::ignore_case));
 }
 
 }  // namespace
+
+std::vector<FileFlag> file_flags(CtlWords& words) {
+  ctl::Credentials& own = words.command.credentials;
+  return {
+      {"--token-file", "RUSTQUEUE_TOKEN_FILE", words.files.token, "File with the admin token",
+       ", then the Secret or the token of scripts/run"},
+      {"--publish-token-file", "RUSTQUEUE_PUBLISH_TOKEN_FILE", words.files.publish_token, "File with the token for pub",
+       ", then the Secret"},
+      {"--console-token-file", "RUSTQUEUE_CONSOLE_TOKEN_FILE", words.files.console_token, "File with the token for doctor",
+       ", then the Secret"},
+      {"--tls-ca", "RUSTQUEUE_TLS_CA", own.ca_file, "Use TLS on the NSQ port, and trust this CA there and for https:// Brokers"},
+      {"--tls-cert", "RUSTQUEUE_TLS_CERT", own.certificate_file, "Client certificate"},
+      {"--tls-key", "RUSTQUEUE_TLS_KEY", own.key_file, "Key of the client certificate"},
+      {"--auth-secret-file", "RUSTQUEUE_AUTH_SECRET_FILE", words.files.auth_secret, "File with the secret for AUTH"}};
+}
 
 void describe_usage(CLI::App& app, CtlWords& words) {
   UsageBuilder usage(app, words);

@@ -2,8 +2,10 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "core/ctl/command.h"
+#include "services/rustqueuectl/command_line.h"
 
 namespace CLI {
 class App;
@@ -20,14 +22,23 @@ struct CtlWords {
   std::string shell{};          // of `completion`
   bool direct = false, proxied = false;
   bool follow = true;  // of `rollout status`
-  std::string brokers{}, lookup{}, token_file{}, publish_token_file{}, console_token_file{};
+  std::string brokers{}, lookup{};
+  SecretFiles files{};
   std::string ttl{}, defer{}, grace{}, interval{};  // durations
   std::string proxies{};
   std::string since{};  // of --to and --from
   std::string limit{}, body_bytes{}, up_to{}, message{};
-  std::string parallel{}, backoff{};
+  std::string parallel{}, backoff{}, timeout{}, hold{}, post{}, post_ca{};
   bool reliable = false, all = false;
 };
+
+// A global flag that names a file of credentials. Every command takes all of them, so that one alias serves a cluster.
+struct FileFlag {
+  const char *name, *variable;
+  std::string& value;
+  const char *what, *otherwise = "";
+};
+std::vector<FileFlag> file_flags(CtlWords& words);
 
 // `app` has the name that the program was called by. It writes into `words`, which outlives it.
 void describe_usage(CLI::App& app, CtlWords& words);

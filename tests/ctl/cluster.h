@@ -128,6 +128,7 @@ class Cluster : public testing::Test {
       config.queue.topics_file = "topics.toml";
       disk.put("topics.toml", *topics_file);
     }
+    if (configure) configure(config);
     brokers.push_back(std::make_unique<sim::BrokerProcess>(world, name, disk, config));
     brokers.back()->boot();
     EXPECT_TRUE(world.run_until([&] { return brokers.back()->serving(); }, 10 * kSecond));
@@ -170,6 +171,8 @@ class Cluster : public testing::Test {
     command.in_pod = in_pod;
     command.can_ask = !typed.empty();
     command.tokens = tokens;
+    command.credentials.secret = auth_secret;
+    command.host_name = name;
     sim::ProgramProcess process(world, name, world.make_disk(name),
                                 [&](io::Host& host, io::Turn&) { return std::make_unique<Ctl>(host, kube, command); });
     process.after_turn = [&](Now) {
@@ -177,6 +180,7 @@ class Cluster : public testing::Test {
       result.out += streams.take_output();
       result.err += streams.take_errors();
       for (const Terminal::Run& each : streams.take_runs()) on_run(process, each);
+      for (const std::uint64_t number : streams.take_overdue()) on_overdue(process, number);
       if (streams.wanted() == Terminal::Input::none) return;
       std::string& source = streams.wanted() == Terminal::Input::answer ? typed : input;
       streams.give(source.substr(0, read_bytes));
@@ -209,22 +213,26 @@ class Cluster : public testing::Test {
   kube::Json first_spec;
   std::vector<std::unique_ptr<sim::BrokerProcess>> brokers;
   std::vector<std::unique_ptr<sim::WebServer>> webs;
-  std::vector<std::string> out_of_reach;    // Brokers whose addresses lead nowhere from where the program runs
-  std::optional<std::string> topics_file;   // of the Brokers that are added from now on
-  std::vector<std::string> discovery_urls;  // likewise
+  std::vector<std::string> out_of_reach;           // Brokers whose addresses lead nowhere from where the program runs
+  std::optional<std::string> topics_file;          // of the Brokers that are added from now on
+  std::vector<std::string> discovery_urls;         // likewise
+  std::function<void(broker::Config&)> configure;  // likewise
   bool in_pod = false;
+  std::string auth_secret;
   Tokens tokens;
   std::string typed, input;  // at the terminal, and on standard input; the program takes from the front
   std::size_t read_bytes = 1'000;
   std::function<void(sim::ProgramProcess&, const Result&)> meanwhile;  // runs the world once the next command has started
   std::function<void(sim::ProgramProcess&, const Terminal::Run&)> on_run;
+  std::function<void(sim::ProgramProcess&, std::uint64_t)> on_overdue;
   int processes = 0;
 };
 
 // Three Brokers, each with the Channels billing and shipping of the Topic orders.
 class ThreeBrokers : public Cluster {
  protected:
-  explicit ThreeBrokers(std::optional<std::string> file = {}) {
+  explicit ThreeBrokers(std::optional<std::string> file = {}, std::function<void(broker::Config&)> change = {}) {
+    configure = std::move(change);
     topics_file = std::move(file);
     for (const char* name : {"rustqueue-0", "rustqueue-1", "rustqueue-2"}) add_broker(name);
     create("orders");

@@ -1,55 +1,17 @@
 // consume, with runs that take virtual time.
 #include <set>
 
-#include "sim/plants/planted.h"
-#include "tests/ctl/cluster.h"
+#include "tests/ctl/worker.h"
 
 namespace rq::ctl::test {
 namespace {
-
-// In billing, a single wasted delivery makes a dead letter.
-class Consuming : public ThreeBrokers {
- protected:
-  Consuming() : ThreeBrokers("[[topics]]\nname = 'orders'\nchannels = [{name = 'billing', max_deliveries = 1}]") {
-    on_run = [this](sim::ProgramProcess& process, const Terminal::Run& each) {
-      most_running = std::max(most_running, ++running);
-      started.push_back(world.now());
-      world.at(run_ns, [this, &process, each] {
-        --running;
-        const bool fails = random.chance(failures);
-        if (!fails) handled.insert(each.input);
-        static_cast<Ctl&>(process.program()).terminal().exited({each.number, fails ? "exit status 1" : ""});
-        process.process().poke();
-      });
-    };
-  }
-  void fill(std::size_t count) {
-    for (std::size_t i = 0; i < count; ++i) publish(*brokers[i % 3], "orders", 1, std::to_string(i));
-  }
-  std::size_t letters() {
-    world.run_for(kSecond);
-    return lines_of(must("dead-letters list orders billing")) - 1;
-  }
-  sim::Planted bugs;
-  static void interrupt(sim::ProgramProcess& process) {
-    process.program().request_stop();
-    process.process().poke();
-  }
-
-  Random random = world.random("runs");
-  std::int64_t run_ns = 10 * kMillisecond;
-  std::uint32_t failures = 0;  // in 1,024
-  int running = 0, most_running = 0;
-  std::multiset<std::string> handled;
-  std::vector<Instant> started;
-};
 
 TEST_F(Consuming, ACountTakesNoMessageThatItDoesNotHandle) {
   fill(30);
   must("consume orders billing --count 7 --parallel 5 -- work");
   for (int i = 0; i < 23; ++i) must("consume orders billing --count 1 -- work");
   EXPECT_EQ(handled.size(), 30u);
-  EXPECT_EQ(most_running, 5);
+  EXPECT_EQ(most_running, 5u);
   EXPECT_EQ(depth("orders billing"), 0);
   EXPECT_EQ(letters(), 0u);
   fill(3);
@@ -82,7 +44,7 @@ TEST_F(Consuming, ABusyOwnerStarvesNoOtherAndAStopWaitsForTheRuns) {
   meanwhile = [&](sim::ProgramProcess& process, const Result&) {
     world.run_for(3 * kSecond);
     publish(add_broker("rustqueue-3"), "orders", 1, "late");
-    EXPECT_TRUE(world.run_until([&] { return handled.contains("late") && running > 0; }, 15 * kSecond));
+    EXPECT_TRUE(world.run_until([&] { return handled.contains("late") && !running.empty(); }, 15 * kSecond));
     interrupt(process);
   };
   must("consume orders billing -- work");
@@ -108,13 +70,81 @@ TEST_F(Consuming, EveryMessageIsHandledThroughFailuresCrashesAndPartitions) {
   };
   must("consume orders shipping --parallel 2 -- work");
   EXPECT_EQ(std::set(handled.begin(), handled.end()).size(), 300u);
-  EXPECT_EQ(most_running, 2);
+  EXPECT_EQ(most_running, 2u);
   EXPECT_EQ(depth("orders shipping"), 0);
+}
+
+TEST_F(Consuming, AHungRunIsEndedAndFailsWhateverItsStatus) {
+  run_ns = 3'600 * kSecond;
+  fill(1);
+  const Instant begun = world.now();
+  const Result result = run("consume orders shipping --count 2 --timeout 90s -- work");
+  EXPECT_EQ(result.status, 1);
+  EXPECT_TRUE(has(result.err, "attempt 2: it was ended after 1m30s (--timeout)")) << result.err;
+  EXPECT_LT(world.now() - begun, 190 * kSecond);
+  EXPECT_EQ(depth("orders shipping"), 1);
+}
+
+TEST_F(Consuming, ARunBeyondTheBrokersLimitIsReportedAndNotRepeated) {
+  run_ns = 1'200 * kSecond;
+  fill(1);
+  meanwhile = [&](sim::ProgramProcess& process, const Result& so_far) {
+    world.run_for(907 * kSecond);
+    EXPECT_TRUE(has(so_far.err, "is lost: the Broker takes a message back after 15m0s (queue.max_message_timeout_ms)"))
+        << so_far.err;
+    world.run_for(300 * kSecond);
+    interrupt(process);
+  };
+  must("consume orders shipping -- work");
+  EXPECT_EQ(started.size(), 1u);
+  EXPECT_EQ(depth("orders shipping"), 0);
+}
+
+TEST_F(Consuming, ANewChannelIsAnnouncedOnceAndTheWorkerHasItsHostName) {
+  fill(3);
+  meanwhile = [&, name = "ctl-" + std::to_string(processes + 1)](sim::ProgramProcess& process, const Result&) {
+    world.run_for(2 * kSecond);
+    EXPECT_TRUE(has(must("clients orders biling"), "\t" + name + "\t"));
+    interrupt(process);
+  };
+  const std::string said = run("consume orders biling -- work").err;
+  EXPECT_TRUE(said.starts_with("created the Channel orders/biling beside billing, shipping.")) << said;
+  EXPECT_EQ(lines_of(said), 1u);
+  EXPECT_EQ(run("consume orders billing --count 3 -- work").err, "");
+}
+
+TEST_F(Consuming, ALookupWithOnlyTheOwnersNsqPortsIsEnough) {
+  std::string producers;
+  sim::WebServer& lookup = add_web_pod("outside", "");
+  lookup.answer = [&](const std::string& head) {
+    if (!head.starts_with("GET /lookup?topic=orders ")) return sim::WebServer::status(404, R"({"message":"NOT_FOUND"})");
+    return producers.empty() ? sim::WebServer::status(404, R"({"message":"TOPIC_NOT_FOUND"})")
+                             : sim::WebServer::document(R"({"channels":[],"producers":[)" + producers.substr(1) + "]}");
+  };
+  const std::string place = " --lookup " + lookup.process().ip() + ":4151";
+  fill(9);
+  meanwhile = [&](sim::ProgramProcess&, const Result& so_far) {
+    world.run_for(3 * kSecond);
+    EXPECT_EQ(so_far.err, "waiting for a Broker with the Topic orders\n");
+    for (const auto& broker : brokers)
+      producers += R"(,{"tcp_port":4150,"http_port":0,"broadcast_address":")" + broker->process().ip() + "\"}";
+  };
+  must("consume orders billing --count 9" + place + " -- work");
+  EXPECT_EQ(handled.size(), 9u);
+  meanwhile = [&](sim::ProgramProcess&, const Result&) {
+    world.run_for(kSecond);
+    publish(*brokers[2], "orders", 1, "new");
+  };
+  EXPECT_EQ(must("tail orders --count 1" + place), "new\n");
+  EXPECT_EQ(run("topics" + place).status, 1);
 }
 
 TEST_F(Consuming, ALineWithoutItsPartsOrAClusterWithoutBrokersIsRefused) {
   for (const char* line : {"consume orders billing", "consume orders billing work", "consume orders -- work now",
-                           "consume orders billing --parallel 0 -- work"})
+                           "consume orders billing --parallel 0 -- work", "consume orders billing --timeout 0 -- work",
+                           "consume orders billing --post http://a/ -- work", "consume orders billing --hold 1m -- work",
+                           "consume orders billing --post a/b", "consume orders billing --post http://a/ --post-ca ca.pem",
+                           "consume orders billing --tls-cert own.pem -- work"})
     EXPECT_EQ(run(line).status, 2) << line;
   for (const auto& broker : brokers) broker->kill();
   EXPECT_TRUE(has(run("consume orders billing -- work").err, "no Broker could be followed"));

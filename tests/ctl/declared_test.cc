@@ -237,7 +237,7 @@ TEST_F(Declared, OnlyATerminalIsAskedBeforeHistoryGoesOrLettersReturn) {
   }
   typed = {};
   EXPECT_EQ(must("dead-letters redrive orders billing --limit 4"),
-            "redrove 4 dead letters to Channel orders/billing on 2 of 3 Brokers\n");
+            "redrove 4 dead letters to Channel orders/billing on 2 of 3 Brokers (the other had nothing to do)\n");
   EXPECT_EQ(depth("orders billing"), 4);
   must("channel empty orders billing --yes");
   must("topic configure orders --ttl 2s");

@@ -97,6 +97,38 @@ TEST(CtlLine, TheEnvironmentNamesDiscoveryUnlessAFlagNamesACluster) {
   ::unsetenv("RUSTQUEUE_LOOKUP");
 }
 
+TEST(CtlLine, EveryCommandTakesEveryConnectionFlagAndEachHasAVariable) {
+  const std::vector<std::string> flags{"--brokers=https://a",    "--token-file=1",       "--publish-token-file=2",
+                                       "--console-token-file=3", "--auth-secret-file=4", "--tls-ca=5",
+                                       "--tls-cert=6",           "--tls-key=7"};
+  const auto paths = [](const Parsed& parsed) {
+    const SecretFiles& files = std::get<CtlLine>(parsed.line).files;
+    const ctl::Credentials& own = parsed.command().credentials;
+    EXPECT_EQ(parsed.command().https, std::set<std::string>{"a:4152"});
+    return files.token + files.publish_token + files.console_token + files.auth_secret + own.ca_file + own.certificate_file +
+           own.key_file;
+  };
+  for (std::vector<std::string> line : std::vector<std::vector<std::string>>{{"topics"},
+                                                                             {"doctor"},
+                                                                             {"pub", "t", "x"},
+                                                                             {"tail", "t"},
+                                                                             {"consume", "t", "c", "--post=http://b"},
+                                                                             {"topic", "pause", "t"}}) {
+    line.insert(line.begin(), flags.begin(), flags.end());
+    EXPECT_EQ(paths(parse(line)), "1234567") << line.back();
+  }
+  const auto variable_of = [](const std::string& flag) {
+    std::string name = "RUSTQUEUE_";
+    for (const char c : flag.substr(2, flag.find('=') - 2)) name += c == '-' ? '_' : static_cast<char>(c - 'a' + 'A');
+    return name;
+  };
+  for (const std::string& flag : flags) ::setenv(variable_of(flag).c_str(), flag.substr(flag.find('=') + 1).c_str(), 1);
+  EXPECT_EQ(paths(parse({"topics"})), "1234567");
+  EXPECT_EQ(paths(parse({"topics", "--token-file=9"})), "9234567");
+  EXPECT_TRUE(parse({"topics", "-nprod"}).command().brokers.empty());
+  for (const std::string& flag : flags) ::unsetenv(variable_of(flag).c_str());
+}
+
 TEST(CtlLine, HelpHasNoNotationOfTheParser) {
   for (std::vector<std::string> command : std::vector<std::vector<std::string>>{
            {}, {"topics"}, {"peek"}, {"drain"}, {"maintenance"}, {"completion"}, {"topic", "create"}, {"rollout", "status"}}) {
@@ -194,6 +226,7 @@ TEST(Completion, OffersWhatMayComeNext) {
   EXPECT_EQ(words({"maintenance", "q-1", "e"}), Words{"enable"});
   EXPECT_EQ(complete({"--context", "east", "maintenance", ""}).more,
             (Words{"--context", "east", "brokers", "--output", "plain"}));
+  EXPECT_EQ(complete({"channel", "pause", "orders", ""}).more, (Words{"topics", "--output", "plain", "--", "orders"}));
   EXPECT_EQ(words({"nonsense", ""}), Words{});
 }
 

@@ -56,8 +56,8 @@ TEST_F(OnCall, APausedTopicShowsInEachOfItsRows) {
   must("topic pause orders");
   must("channel pause orders billing");
   const std::string shown = must("topics orders");
-  EXPECT_TRUE(has(shown, "billing\trustqueue-1\t0\t0\t0\t0\t0\ttrue\t") &&
-              has(shown, "shipping\trustqueue-1\t0\t0\t0\t0\t0\ttopic\t"))
+  EXPECT_TRUE(has(shown, "billing\trustqueue-1\t0\t-\t0\t0\t0\t0\ttrue\t") &&
+              has(shown, "shipping\trustqueue-1\t0\t-\t0\t0\t0\t0\ttopic\t"))
       << shown;
   EXPECT_FALSE(has(shown, "false"));
 }
@@ -123,7 +123,7 @@ TEST_F(OnCall, OneLetterIsRedrivenFromAnyPlace) {
   add_letters({"a", "b", "c", "d"});
   const std::string b = letter(1);
   const Result middle = run("dead-letters redrive orders billing --id " + b);
-  EXPECT_EQ(middle.out, "redrove 1 dead letter to Channel orders/billing on 1 of 3 Brokers\n");
+  EXPECT_EQ(middle.out, "redrove 1 dead letter to Channel orders/billing on 1 of 3 Brokers (the others had nothing to do)\n");
   EXPECT_TRUE(has(middle.err, "If it restarts before that")) << middle.err;
   EXPECT_EQ(letters(), "a\nc\nd\n");
   EXPECT_TRUE(has(must("dead-letters list"), "\tbilling\t3\t"));

@@ -14,7 +14,7 @@ TEST_F(Operations, PauseReachesEveryOwnerOnEveryWay) {
     EXPECT_EQ(must("channel pause orders billing" + way), "paused Channel orders/billing on 3 of 3 Brokers\n");
     const std::string paused = must("topics orders");
     for (const char* name : {"rustqueue-0", "rustqueue-1", "rustqueue-2"})
-      EXPECT_TRUE(has(paused, std::string("billing\t") + name + "\t0\t0\t0\t0\t0\ttrue\t0\t-\n")) << paused;
+      EXPECT_TRUE(has(paused, std::string("billing\t") + name + "\t0\t-\t0\t0\t0\t0\ttrue\t0\t-\n")) << paused;
     must("channel unpause orders billing" + way);
     EXPECT_FALSE(has(must("topics orders"), "true"));
   }
@@ -45,7 +45,8 @@ TEST_F(Operations, ATopicIsEmptiedWithOrWithoutChannelsAndDeleted) {
   EXPECT_TRUE(has(run("topic empty orders --yes --up-to other=0001000000000001").err, "--up-to names none of these Brokers"));
   must("topic empty orders --yes");
   EXPECT_EQ(depth("orders billing") + depth("orders shipping"), 0);
-  EXPECT_EQ(must("topic empty ordres --yes"), "emptied Topic ordres on 1 of 3 Brokers, where it had 4 messages\n");
+  EXPECT_EQ(must("topic empty ordres --yes"),
+            "emptied Topic ordres on 1 of 3 Brokers (the others had nothing to do), where it had 4 messages\n");
   EXPECT_EQ(depth("ordres"), 0);
   EXPECT_TRUE(has(run("topic delete orders --yes").err, "A client that still uses this name creates it again."));
   EXPECT_EQ(run("topics orders").status, 1);
@@ -124,7 +125,8 @@ TEST_F(Operations, AMessageBecomesADeadLetterAndReturnsToItsChannelOnly) {
   EXPECT_TRUE(has(run("dead-letters move orders billing " + id).err, "no Broker has an unfinished message " + id));
   EXPECT_EQ(depth("orders billing"), 5);
   EXPECT_EQ(lines_of(must("dead-letters list orders billing")), 2u);
-  EXPECT_EQ(must("dead-letters redrive orders billing"), "redrove 1 dead letter to Channel orders/billing on 1 of 3 Brokers\n");
+  EXPECT_EQ(must("dead-letters redrive orders billing"),
+            "redrove 1 dead letter to Channel orders/billing on 1 of 3 Brokers (the others had nothing to do)\n");
   EXPECT_EQ(depth("orders billing"), 6);
   EXPECT_EQ(depth("orders shipping"), 6);
 

@@ -1,0 +1,220 @@
+// consume --post, against a simulated endpoint.
+#include <fmt/format.h>
+
+#include "core/ctl/outage.h"
+#include "tests/ctl/worker.h"
+
+namespace rq::ctl::test {
+namespace {
+
+// An HTTP function that keeps its connections.
+class Function final : public sim::ScriptedServer {
+ public:
+  using ScriptedServer::ScriptedServer;
+
+  static constexpr std::string_view kCrash = "crash", kHang = "hang";
+  struct Request {
+    std::string head, body;
+    Instant at;
+  };
+  std::function<std::string(const std::string& body)> answer;  // a status, perhaps with further lines of the head
+  std::vector<Request> requests;
+  std::multiset<std::string> accepted;
+
+ private:
+  void on_bytes(Conversation& conversation, Instant now) override {
+    const std::size_t end = conversation.input.find("\r\n\r\n");
+    if (end == std::string::npos) return;
+    const std::size_t bytes = std::stoul(conversation.input.substr(conversation.input.find("Content-Length: ") + 16));
+    if (conversation.input.size() < end + 4 + bytes) return;
+    requests.push_back({conversation.input.substr(0, end + 2), conversation.input.substr(end + 4, bytes), now});
+    conversation.input.clear();
+    const std::string status = answer ? answer(requests.back().body) : "200";
+    if (status == kCrash) return conversation.close();
+    if (status == kHang) return;
+    if (status.starts_with('2')) accepted.insert(requests.back().body);
+    conversation.say(fmt::format("HTTP/1.1 {} Status{}\r\nContent-Length: 2\r\n\r\nok", status.substr(0, 3), status.substr(3)),
+                     20 * kMillisecond);
+  }
+};
+
+class Posting : public Consuming {
+ protected:
+  Posting() { function.start(); }
+  std::string line(const std::string& rest) {
+    return "consume orders " + rest + " --post http://" + function.process().ip() + "/run?a=b";
+  }
+  void answer_all(const std::string& status) {
+    function.answer = [status](const std::string&) { return status; };
+  }
+  std::int64_t seconds_between_requests() { return (function.requests.at(1).at - function.requests.at(0).at) / kSecond; }
+
+  Function function{world, world.make_disk("function"), "function", "0.0.0.0:80"};
+};
+
+TEST_F(Posting, ARequestHasTheBodyTheIdAndTheAttempts) {
+  fill(1);
+  const std::string id = must("peek orders billing").substr(must("peek orders billing").find('\n') + 1, 16);
+  answer_all("202");
+  must(line("billing --count 1"));
+  const Function::Request& request = function.requests.at(0);
+  EXPECT_TRUE(request.head.starts_with("POST /run?a=b HTTP/1.1\r\n"));
+  EXPECT_TRUE(has(request.head, "\r\nX-RustQueue-Message-Id: " + id + "\r\nX-RustQueue-Attempts: 1\r\n")) << request.head;
+  EXPECT_EQ(request.body, "0");
+  EXPECT_EQ(depth("orders billing"), 0);
+}
+
+TEST_F(Posting, AnythingButARefusalRequeuesAtOnce) {
+  for (const auto& [status, said] : std::map<std::string, std::string>{{"307\r\nLocation: /run", "redirects are not followed"},
+                                                                       {"400", "HTTP 400"},
+                                                                       {"500", "HTTP 500"},
+                                                                       {"504", "HTTP 504"},
+                                                                       {"hang", "no response within 1m0s"}}) {
+    fill(1);
+    answer_all(status);
+    function.requests.clear();
+    const Result result = run(line("billing --count 1"));
+    EXPECT_TRUE(has(result.err, said) && has(result.err, "the request failed for 1 of 1")) << result.err;
+    EXPECT_EQ(function.requests.size(), 1u) << status;
+  }
+  EXPECT_EQ(letters(), 5u);
+}
+
+TEST_F(Posting, RetryAfterOnlyLengthensAWait) {
+  const auto wait_after = [&](const std::string& status, const std::string& flags) {
+    fill(1);
+    function.requests.clear();
+    function.answer = [&](const std::string&) { return function.requests.size() == 1 ? status : "200"; };
+    run(line("shipping --backoff 10s " + flags));
+    return seconds_between_requests();
+  };
+  EXPECT_EQ(wait_after("500\r\nRetry-After: 0", "--count 2"), 10);
+  EXPECT_EQ(wait_after("500\r\nRetry-After: soon", "--count 2"), 10);
+  EXPECT_EQ(wait_after("500\r\nRetry-After: 40", "--count 2"), 40);
+  EXPECT_EQ(wait_after("429\r\nRetry-After: 7", "--count 1"), 7);
+  EXPECT_EQ(wait_after("503\r\nRetry-After: 100", "--count 2 --hold 30s"), 100);
+  EXPECT_TRUE(has(function.requests.at(1).head, "X-RustQueue-Attempts: 2"));
+}
+
+TEST_F(Posting, AnEndpointThatIsDownCostsNoDelivery) {
+  const auto through_an_outage = [&](const std::string& kind) {
+    fill(60);
+    meanwhile = [&, name = "ctl-" + std::to_string(processes + 1)](sim::ProgramProcess& process, const Result& so_far) {
+      if (kind == "silent") world.partition(name, "function");
+      kind == "closed" ? function.stop() : answer_all(kind);
+      world.run_for(200 * kSecond);
+      EXPECT_LE(of_clients("in_flight"), 4) << kind;
+      EXPECT_TRUE(has(so_far.err, "the endpoint is unavailable")) << kind << ": " << so_far.err;
+      world.heal();
+      if (kind == "closed") function.start();
+      answer_all("200");
+      world.run_for(15 * kSecond);
+      EXPECT_TRUE(so_far.err.ends_with("the endpoint answers again\n")) << kind << ": " << so_far.err;
+      interrupt(process);
+    };
+    must(line("billing --parallel 4"));
+    EXPECT_EQ(depth("orders billing"), 0) << kind;
+  };
+  for (const char* kind : {"closed", "silent", "crash", "429", "502", "503"}) through_an_outage(kind);
+  EXPECT_EQ(function.accepted.size(), 360u);
+  EXPECT_EQ(letters(), 0u);
+  fill(1);
+  answer_all("503");
+  bugs.set({"post_requeues_a_refused_message"});
+  meanwhile = [&](sim::ProgramProcess&, const Result&) { world.at(10 * kSecond, [&] { answer_all("200"); }); };
+  run(line("billing --count 1"));
+  EXPECT_EQ(letters(), 1u);
+}
+
+TEST_F(Posting, FreePlacesStayEmptyDuringAnOutage) {
+  fill(1);
+  answer_all("429");
+  meanwhile = [&](sim::ProgramProcess& process, const Result&) {
+    world.run_for(2 * kSecond);
+    fill(30);
+    world.run_for(120 * kSecond);
+    EXPECT_EQ(of_clients("in_flight"), 1);
+    EXPECT_EQ(of_clients("ready_count"), 0);
+    interrupt(process);
+    EXPECT_TRUE(world.run_until([&] { return !process.running(); }, kSecond));
+  };
+  must(line("shipping --parallel 8"));
+  EXPECT_EQ(depth("orders shipping"), 31);
+}
+
+TEST_F(Posting, AnOutageBeyondTheHoldCostsOneDeliveryForEachHold) {
+  fill(60);
+  function.stop();
+  meanwhile = [&](sim::ProgramProcess& process, const Result&) {
+    world.run_for(1'550 * kSecond);
+    function.start();
+    world.run_for(15 * kSecond);
+    interrupt(process);
+  };
+  must(line("billing --parallel 8"));
+  EXPECT_EQ(letters(), 8u + 4u);
+  EXPECT_EQ(function.accepted.size(), 48u);
+}
+
+TEST_F(Posting, AMessageThatCrashesTheEndpointDoesNotStopTheOthers) {
+  for (const char* status : {"crash", "502", "503"}) {
+    function.answer = [&](const std::string& body) { return std::string(body == "poison" ? status : "200"); };
+    function.accepted.clear();
+    publish(*brokers[0], "orders", 1, "poison");
+    meanwhile = [&](sim::ProgramProcess& process, const Result& so_far) {
+      world.run_for(3 * kSecond);
+      for (std::size_t round = 1; round <= 20; ++round) {
+        fill(3);
+        world.run_for(3 * kSecond);
+        EXPECT_EQ(function.accepted.size(), 3 * round) << status;
+      }
+      EXPECT_TRUE(has(so_far.err, "while the endpoint answers other messages")) << so_far.err;
+      interrupt(process);
+    };
+    must(line("billing --parallel 2"));
+  }
+  EXPECT_EQ(letters(), 3u);
+}
+
+TEST_F(Posting, EveryMessageIsAcceptedThroughRandomFaultsOfEndpointAndBrokers) {
+  const std::vector<std::string> answers{"200", "200", "200", "200", "204", "500", "429", "502", "503", "crash", "hang"};
+  function.answer = [&](const std::string&) { return answers[random.below(answers.size())]; };
+  fill(300);
+  meanwhile = [&](sim::ProgramProcess& process, const Result&) {
+    for (int round = 0; round < 30; ++round) {
+      world.run_for(static_cast<std::int64_t>(random.between(1, 3'000)) * kMillisecond);
+      sim::BrokerProcess& victim = *brokers[random.below(3)];
+      const bool of_function = random.chance(512);
+      of_function ? function.stop() : victim.kill();
+      world.run_for(static_cast<std::int64_t>(random.below(20'000)) * kMillisecond);
+      of_function ? function.start() : restart(victim);
+    }
+    answer_all("200");
+    for (int look = 0; look < 100 && depth("orders shipping") > 0; ++look) world.run_for(10 * kSecond);
+    interrupt(process);
+  };
+  must(line("shipping --parallel 5 --timeout 2s --hold 10s"));
+  EXPECT_EQ(std::set(function.accepted.begin(), function.accepted.end()).size(), 300u);
+  EXPECT_EQ(depth("orders shipping"), 0);
+}
+
+TEST(Outages, OnlyTheAnswerToALaterRequestEndsOneAndProbesBecomeRare) {
+  const auto at = [](std::int64_t seconds) { return Instant{seconds * kSecond}; };
+  Outage outage;
+  outage.refused(true, at(10));
+  EXPECT_FALSE(outage.answered(at(9)));
+  std::vector<std::int64_t> probes;
+  for (std::int64_t second = 10; second < 300; ++second) {
+    outage.refused(true, at(second));
+    if (outage.intake(true, at(second)) == 0) continue;
+    probes.push_back(second);
+    outage.message_taken(at(second));
+  }
+  EXPECT_EQ(probes, (std::vector<std::int64_t>{11, 19, 83}));
+  EXPECT_EQ(outage.intake(false, at(300)), 1u);
+  EXPECT_TRUE(outage.answered(at(300)));
+  EXPECT_EQ(outage.intake(true, at(300)), UINT64_MAX);
+}
+
+}  // namespace
+}  // namespace rq::ctl::test
