@@ -116,7 +116,7 @@ GATE = (
     Stage("applications-long", Load.WAITS,
           pytest(f"tests/compat/applications {RELEASE} --seed $(($(commit_seed) + 1000)) --rounds 500"),
           prepare="build release rustqueued", needs="go"),
-    Stage("oncall-scale", Load.WAITS, pytest(f"tests/oncall/scale_test.py tests/oncall/limits_test.py tests/oncall/millions_test.py {RELEASE}"),
+    Stage("oncall-scale", Load.WAITS, pytest(f"tests/oncall/{{scale,limits,millions,secured_workers}}_test.py {RELEASE}"),
           prepare="build release rustqueued rustqueue-discovery rustqueue-proxy rustqueuectl"),
     Stage("upgrade", Load.WAITS, ("scripts/upgrade 87843ac", "scripts/upgrade e37f51d", "scripts/upgrade 7302b03",
                                   "scripts/upgrade 2c634736", "scripts/upgrade 148b17d6",
