@@ -10,7 +10,8 @@
 
 namespace rq::broker {
 
-// The detailed series and their two gauges: six series a Topic, four a Channel, by name, at most `budget` in all.
+// The detailed series and their two gauges: six series a Topic, four a Channel, by name, at most `budget` in all. The four
+// counters of each Channel's outcomes get only what those leave of the budget, so they never displace a backlog's gauge.
 class DetailedSeries {
  public:
   // Writes the gauges. `topics` outlive it.
@@ -20,6 +21,7 @@ class DetailedSeries {
  private:
   std::vector<const queue::TopicStats*> topics_;
   std::vector<std::pair<const queue::TopicStats*, const queue::ChannelStats*>> channels_;
+  std::size_t counted_ = 0;           // So many of the first Channels have their counters.
   std::size_t family_ = 0, row_ = 0;  // of the next series
 };
 

@@ -70,6 +70,9 @@ class StatsJson final : public StatsWalk {
     json_.key("timeouts_since_finish").value(channel.timeouts_since_finish);
     if (channel.requeues_since_finish > 0) json_.key("requeues_since_finish").value(channel.requeues_since_finish);
     if (channel.requeuing_seconds > 0) json_.key("requeuing_seconds").value(channel.requeuing_seconds);
+    const queue::Outcomes& ended = channel.outcomes;
+    json_.key("outcomes").begin_object().key("finished").value(ended.finished).key("requeued").value(ended.requeued);
+    json_.key("timed_out").value(ended.timed_out).key("dead_letters").value(ended.dead_letters).end_object();
     json_.end_object();
   }
   void end_topic(const queue::TopicStats& topic) override {

@@ -296,11 +296,9 @@ TEST(Metrics, B_89_DetailedSeriesKeepToTheirBudget) {
     double emitted, omitted;
     bool topic_series, channel_series;
   };
-  const Row rows[] = {{false, 1'000, 0, 10, false, false},
-                      {true, 5, 0, 10, false, false},
-                      {true, 6, 6, 4, true, false},
-                      {true, 9, 6, 4, true, false},
-                      {true, 10, 10, 0, true, true}};
+  const Row rows[] = {{false, 1'000, 0, 14, false, false}, {true, 5, 0, 14, false, false}, {true, 6, 6, 8, true, false},
+                      {true, 9, 6, 8, true, false},        {true, 10, 10, 4, true, true},  {true, 13, 10, 4, true, true},
+                      {true, 14, 14, 0, true, true}};
   for (const Row& row : rows) {
     BrokerHarness h(1, [&](broker::Config& c) {
       c.metrics.detailed_queue_metrics = row.detailed;
@@ -336,9 +334,65 @@ TEST(Metrics, ATopicThatDoesNotFitTakesItsChannelsWithItAndTheNextMayFit) {
   }
   const Scrape seen(text);
   EXPECT_EQ(seen.at("detailed_queue_metric_series"), 16);
-  EXPECT_EQ(seen.at("detailed_queue_metric_series_omitted"), 30 - 16);
+  EXPECT_EQ(seen.at("detailed_queue_metric_series_omitted"), 42 - 16);
   EXPECT_TRUE(seen.values.contains("rustqueue_topic_messages{topic=\"b\"}"));
   EXPECT_FALSE(seen.values.contains("rustqueue_topic_messages{topic=\"c\"}"));
+}
+
+TEST(Metrics, TheCountersOfAChannelGetOnlyWhatTheGaugesLeaveOfTheBudget) {
+  std::vector<queue::TopicStats> topics(2);
+  for (std::size_t i = 0; i < topics.size(); ++i) {
+    topics[i].name = std::to_string(i);
+    topics[i].channels.resize(1);
+  }
+  for (std::uint64_t budget = 20; budget <= 28; ++budget) {
+    std::string text;
+    MetricsText out(text);
+    broker::DetailedSeries series(out, topics, budget);
+    while (series.step(out)) {
+    }
+    const Scrape seen(text);
+    EXPECT_EQ(seen.values.size() - 2, budget / 4 * 4);
+    EXPECT_EQ(seen.at("detailed_queue_metric_series"), budget / 4 * 4);
+    EXPECT_TRUE(seen.values.contains(R"(rustqueue_channel_ack_gap{topic="1",channel=""})"));
+    EXPECT_EQ(seen.values.contains(R"(rustqueue_channel_dead_letter_messages_total{topic="0",channel=""})"), budget >= 24);
+  }
+}
+
+TEST(Metrics, EachChannelCountsItsOwnOutcomesAlsoThroughARewind) {
+  BrokerHarness h(1, [](broker::Config& c) {
+    c.metrics.detailed_queue_metrics = true;
+    c.queue.max_delivery_attempts = 3;  // two deliveries
+  });
+  ASSERT_TRUE(h.start());
+  h.http("POST", "/topic/create?topic=t");
+  for (const std::string name : {"c", "idle"}) h.http("POST", "/channel/create?topic=t&channel=" + name);
+  for (int i = 0; i < 8; ++i) ASSERT_EQ(h.publish("t", "x"), "OK");
+  Client& worker = h.consumer("t", "c", 8, R"({"msg_timeout":1000})");
+  ASSERT_TRUE(worker.wait_messages(8));
+  const auto first = worker.messages();
+  for (std::size_t i = 0; i < 3; ++i) worker.req(first[i].id, 0);
+  for (std::size_t i = 3; i < 7; ++i) worker.fin(first[i].id);
+  ASSERT_EQ(h.http("POST", "/v1/dead-letters/move?topic=t&channel=c&id=" + first[7].id).status, 200);
+  ASSERT_TRUE(worker.wait_messages(11));
+  worker.fin(first[0].id);
+  worker.req(first[1].id, 0);
+  h.run_for(3'000);
+  worker.rdy(0);
+  const auto outcomes = [&](std::string_view channel) {
+    const Scrape seen = scrape(h);
+    std::vector<double> out;
+    for (const std::string name : {"finished", "requeued", "timed_out", "dead_letter"})
+      out.push_back(seen.at("channel_" + name + "_messages_total{topic=\"t\",channel=\"" + std::string(channel) + "\"}"));
+    return out;
+  };
+  EXPECT_EQ(outcomes("c"), (std::vector<double>{5, 4, 1, 3}));
+  EXPECT_EQ(outcomes("idle"), (std::vector<double>{0, 0, 0, 0}));
+  ASSERT_EQ(h.http("POST", "/v1/channels/rewind?topic=t&channel=c&since_ms=0").status, 200);
+  EXPECT_EQ(outcomes("c"), (std::vector<double>{5, 4, 1, 3}));
+  EXPECT_NE(
+      h.http("GET", "/stats?format=json").body.find(R"("outcomes":{"finished":5,"requeued":4,"timed_out":1,"dead_letters":3})"),
+      std::string::npos);
 }
 
 TEST(Metrics, B_90_AnObservationCountsInItsBucketAndAllAbove) {

@@ -60,9 +60,19 @@ def targets(cluster, operator):
             (operator, {"namespace": SPACE, "service": "rustqueue-operator", "pod": "o"})]
 
 
-def work(cluster):
+def work(cluster, prometheus):
     """Returns what each query must then answer, by panel and legend. The others must answer with any number."""
     _, second, third = cluster.brokers
+    cluster.create("failing", "billing", "shipping")
+    cluster.create("slow", "billing")
+    # A rate shows only what a counter gains after its first scrape.
+    assert prometheus.wait_for('count(rustqueue_channel_finished_messages_total{topic="slow"}) == 7')
+    with second.connect() as client:
+        client.identify(msg_timeout=1000)
+        client.subscribe("slow", "billing", 1)
+        second.post("/pub?topic=slow", b"x")
+        client.message()
+        client.fin(client.message()[0])
     oncall.dead_letters(cluster)
     oncall.blocked_channel(cluster)
     for _ in range(12):
@@ -91,11 +101,13 @@ def work(cluster):
             "Channels that hold disk space": names("blobs", 6 * MIB), "Topic size limits in use": names("capped", 0.9),
             "Refused or dropped at a Topic's limit: {{topic}} refused": names("capped"), "Refused or dropped at a Topic's limit: {{topic}} dropped": names("ring"),
             "Brokers at their limits: blocked Channels": total(lambda: 1), "Dead letters and redeliveries: requeued": positive(1),
-            "Dead letters and redeliveries: became dead letters": positive(1), "Dead letters and redeliveries: redriven": positive(1)}
+            "Dead letters and redeliveries: became dead letters": positive(1), "Dead letters and redeliveries: redriven": positive(1),
+            "Backlog of each Channel": names("blobs", 11), "Finishes of each Channel": names("failing"), "Requeues of each Channel": names("failing"),
+            "Dead letters of each Channel": names("failing"), "Timeouts of each Channel": names("slow"), "Series left out": total(lambda: 0)}
 
 
 def answer(prometheus, query, space, queue):
-    for name, value in (("$__rate_interval", "5m"), ("$__range", "1h"), ("$namespace", space), ("$queue", queue)):
+    for name, value in (("$__rate_interval", "5m"), ("$__range", "1h"), ("$namespace", space), ("$queue", queue), ("$topic", ".*"), ("$channel", ".*")):
         query = query.replace(name, value)
     return [(row["metric"], float(row["value"][1])) for row in prometheus.query(query)]
 
@@ -114,7 +126,7 @@ def why_not(prometheus, query, holds, space, queue):
 @pytest.fixture(scope="module")
 def cluster(shared):
     enter_own_network()
-    return oncall.start_cluster(shared)
+    return oncall.start_cluster(shared, {"metrics": {"detailed_queue_metrics": True}})
 
 
 @pytest.fixture(scope="module")
@@ -128,7 +140,7 @@ def prometheus(shared, cluster):
 
 @pytest.fixture(scope="module")
 def expected(cluster, prometheus):
-    return work(cluster)
+    return work(cluster, prometheus)
 
 
 @pytest.mark.usefixtures("expected")
@@ -138,6 +150,14 @@ def test_variable(prometheus, variable, label, wanted):
     query = next(one["query"]["query"] for one in DASHBOARD["templating"]["list"] if one["name"] == variable)
     rows = answer(prometheus, query.removeprefix("label_values(").removesuffix(", %s)" % label), SPACE, QUEUE)
     assert {labels.get(label) for labels, _ in rows} == wanted
+
+
+@pytest.mark.usefixtures("expected")
+@pytest.mark.parametrize("variable, wanted", [("topic", "failing"), ("channel", "shipping")])
+def test_variable_of_a_team(prometheus, variable, wanted):
+    query = next(one["query"]["query"] for one in DASHBOARD["templating"]["list"] if one["name"] == variable)
+    rows = answer(prometheus, query.removeprefix("label_values(").removesuffix(", %s)" % variable), SPACE, QUEUE)
+    assert wanted in {labels[variable] for labels, _ in rows}
 
 
 @pytest.mark.parametrize("panel, name, query", QUERIES, ids=[name for _, name, _ in QUERIES])
