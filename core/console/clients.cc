@@ -36,11 +36,24 @@ void add_members(JsonObject& object, Client& out) {
   object.add("unanswered_seconds", out.unanswered_seconds, kOptional);
 }
 
+// Of a Channel, since its Broker started.
+struct Outcomes {
+  std::uint64_t finished = 0, requeued = 0, timed_out = 0, dead_letters = 0;
+};
+
+void add_members(JsonObject& object, Outcomes& out) {
+  object.add("finished", out.finished, kOptional);
+  object.add("requeued", out.requeued, kOptional);
+  object.add("timed_out", out.timed_out, kOptional);
+  object.add("dead_letters", out.dead_letters, kOptional);
+}
+
 struct Holding {
   std::string name;
   std::uint64_t depth = 0, in_flight = 0, deferred = 0, timeouts_since_finish = 0, requeues_since_finish = 0,
                 requeuing_seconds = 0;
   bool paused = false, blocked = false;
+  std::optional<Outcomes> outcomes;  // Older Brokers do not count them.
   std::vector<Client> clients;
 };
 
@@ -54,6 +67,7 @@ void add_members(JsonObject& object, Holding& out) {
   object.add("requeuing_seconds", out.requeuing_seconds, kOptional);
   object.add("paused", out.paused, kOptional);
   object.add("blocked_by_ack_window", out.blocked, kOptional);
+  object.add("outcomes", out.outcomes, kOptional);
   object.add("clients", out.clients, kOptional);
 }
 
@@ -78,6 +92,7 @@ struct Owner {
   std::uint64_t unanswered_seconds = 0, requeues_since_finish = 0, requeuing_seconds = 0;
   bool paused = false, any_ready = false;
   std::string_view why = "unknown";
+  std::optional<Outcomes> outcomes;
 };
 
 // Why messages wait on this Broker. Its clients are those of this Channel.
@@ -115,6 +130,7 @@ std::optional<Owner> read_owner(const StatsAnswer& answer, std::string_view topi
       owner.in_flight = channel.in_flight;
       owner.deferred = channel.deferred;
       owner.clients = channel.clients.size();
+      owner.outcomes = channel.outcomes;
       owner.paused = channel.paused || topic.paused;
       owner.why = reason_of(topic, channel, owner.waiting);
       if (!owner.paused && owner.clients > 0) {
@@ -178,6 +194,10 @@ void put_owner(JsonWriter& json, const Owner& owner) {
   json.begin_object().key("broker").value(owner.broker).key("waiting").value(owner.waiting);
   json.key("in_flight").value(owner.in_flight).key("deferred").value(owner.deferred).key("paused").value(owner.paused);
   json.key("client_count").value(owner.clients).key("why").value(owner.why).key("error").text_or_null(owner.error);
+  if (const std::optional<Outcomes>& ended = owner.outcomes) {
+    json.key("outcomes").begin_object().key("finished").value(ended->finished).key("requeued").value(ended->requeued);
+    json.key("timed_out").value(ended->timed_out).key("dead_letters").value(ended->dead_letters).end_object();
+  }
   json.end_object();
 }
 

@@ -13,7 +13,7 @@ PAGES = {
     "topics": ("#topics", "tbody tr"),
     "topic": ("#topics?topic=orders", "tbody tr"),
     "long-names": ("#topics?topic=%s&channel=%s" % (LONG, LONG), ".why"),
-    "channel": ("#topics?topic=orders&channel=billing", ".why"),
+    "channel": ("#topics?topic=orders&channel=billing", ".trend + .trend svg path.line"),
     "brokers": ("#brokers", "tbody tr"),
     "storage": ("#storage", "tbody tr"),
     "operations": ("#operations", ".empty"),

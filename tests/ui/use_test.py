@@ -109,6 +109,20 @@ def test_who_holds_it(browser, world):
             assert page.locator("section", has=page.get_by_role("heading", name=re.compile("^Clients"))).locator("tbody tr").count() == clients
 
 
+def test_a_channel_has_charts(browser, world):
+    """a Channel's page shows how its own deliveries end, in both languages"""
+    for language, title, table, names in (("en", "How deliveries end", "Show as table", ["Finished", "Requeued", "Timed out", "Dead letters"]),
+                                          ("zh", "投递结果", "以表格显示", ["完成", "重新入队", "超时", "死信"])):
+        for channel, finishes in (("shipping", True), ("audit", False)):
+            with opened(browser, world.url, "#topics?topic=orders&channel=" + channel, choices={"language": language}) as page:
+                chart = page.get_by_role("region", name=title)
+                chart.locator("svg path.line").first.wait_for(state="attached")
+                chart.get_by_role("button", name=table).click()
+                assert chart.locator("thead th").all_text_contents()[1:] == names
+                rates = chart.locator("tbody td:nth-child(2)").all_text_contents()
+                assert rates and any(re.search("[1-9]", rate) for rate in rates) == finishes, rates
+
+
 def test_choices_stay(browser, world):
     """CO-38: language, theme and times are kept, and the page's language is named"""
     with opened(browser, world.url, "#overview", timezone_id="Asia/Shanghai") as page:

@@ -15,6 +15,14 @@ export interface Client {
   last_finish_at_ms: number | null;
 }
 
+/** How a Channel's deliveries have ended since its Broker started. */
+export interface Outcomes {
+  finished: number;
+  requeued: number;
+  timed_out: number;
+  dead_letters: number;
+}
+
 export interface Owner {
   broker: string;
   waiting: number;
@@ -24,6 +32,7 @@ export interface Owner {
   why: string;
   client_count: number;
   error: string | null;
+  outcomes?: Outcomes;
 }
 
 export interface Clients {

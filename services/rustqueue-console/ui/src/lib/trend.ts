@@ -1,5 +1,12 @@
 // The history as lines of a chart. Where samples do not compare, a line has a gap instead of a fall.
-import type { Sample } from "../data/snapshot";
+export interface Moment {
+  at_ms: number;
+  gap: boolean;
+  /** Some Brokers are missing from its sums. */
+  partial: boolean;
+}
+
+export type Sample<Key extends string> = Moment & Record<Key, number>;
 
 export interface Point {
   group: string;
@@ -7,16 +14,16 @@ export interface Point {
   value: number | null;
 }
 
-export type Series = readonly (readonly [string, "publish_per_second" | "deliver_per_second" | "finish_per_second" | "waiting"])[];
+export type Series<Key extends string> = readonly (readonly [string, Key])[];
 
 /** A line that has only begun stands at the right of a quarter of an hour. */
-const SPAN_MS = 15 * 60_000;
+export const SPAN_MS = 15 * 60_000;
 
 /** Sums of which a Broker is missing are lines of their own, with a name of their own. */
-export function points(history: readonly Sample[], series: Series, atLeast: (name: string) => string): Point[] {
-  const begin = (history.at(-1)?.at_ms ?? 0) - SPAN_MS;
+export function points<Key extends string>(history: readonly Sample<NoInfer<Key>>[], series: Series<Key>, atLeast: (name: string) => string, leastSpanMs = SPAN_MS): Point[] {
+  const begin = (history.at(-1)?.at_ms ?? 0) - leastSpanMs;
   const early = (history[0]?.at_ms ?? begin) > begin;
-  const line = (group: string, key: Series[number][1], partial: boolean): Point[] => [
+  const line = (group: string, key: Key, partial: boolean): Point[] => [
     ...(early ? [{ group, date: begin, value: null }] : []),
     ...history.map((s) => ({ group, date: s.at_ms, value: s.gap || s.partial !== partial ? null : s[key] })),
   ];
@@ -30,6 +37,6 @@ export function tickLabel(value: number, write: (value: number) => string): stri
 }
 
 /** The same as a table: a line a sample, the newest first. */
-export function rows(history: readonly Sample[], series: Series): [number, ...(number | null)[]][] {
+export function rows<Key extends string>(history: readonly Sample<NoInfer<Key>>[], series: Series<Key>): [number, ...(number | null)[]][] {
   return history.map((s): [number, ...(number | null)[]] => [s.at_ms, ...series.map(([, key]) => (s.gap ? null : s[key]))]).reverse();
 }

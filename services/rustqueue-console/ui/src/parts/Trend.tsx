@@ -1,34 +1,34 @@
 import { ChartLine, Download, DataTable as List } from "@carbon/icons-react";
 import { Button } from "@carbon/react";
 import { Component, lazy, Suspense, useId, useMemo, useState, type ReactNode } from "react";
-import type { Sample } from "../data/snapshot";
 import { csv, save, time } from "../lib/csv";
-import { points, rows, type Series } from "../lib/trend";
+import { points, rows, type Sample, type Series } from "../lib/trend";
 import { useSay } from "../text/text";
 import { Time } from "./Time";
 
 // The chart library is larger than all the rest, so it comes by itself.
 const Chart = lazy(() => import("./Chart"));
 
-interface Props {
+interface Props<Key extends string> {
   title: string;
-  history: Sample[];
-  series: Series;
+  history: Sample<NoInfer<Key>>[];
+  series: Series<Key>;
+  leastSpanMs?: number;
   /** How a value is written. */
   write: (value: number) => string;
 }
 
 /** The last minutes as lines, as a table or as a file. */
-export function Trend({ title, history, series, write }: Props) {
+export function Trend<Key extends string>({ title, history, series, write, leastSpanMs }: Props<Key>) {
   const say = useSay();
   const heading = useId();
   // The table is of the moment when it was asked for: nothing moves while it is read.
-  const [listed, setListed] = useState<Sample[] | null>(null);
+  const [listed, setListed] = useState<Sample<Key>[] | null>(null);
   const names = series.map(([name]) => name);
   const language = names.join();
   // The rest of a series never changes.
   // eslint-disable-next-line react-hooks/exhaustive-deps
-  const drawn = useMemo(() => points(history, series, (name) => say("atLeastName", { name })), [history, language]);
+  const drawn = useMemo(() => points(history, series, (name) => say("atLeastName", { name }), leastSpanMs), [history, language]);
   const download = () => save("trend.csv", csv([["time", ...series.map(([, key]) => key)], ...rows(history, series).map(([at, ...values]) => [time(at), ...values])]));
   return (
     <section className="panel trend" aria-labelledby={heading}>
@@ -58,7 +58,7 @@ export function Trend({ title, history, series, write }: Props) {
   );
 }
 
-function Listed({ samples, series, names, write }: { samples: Sample[]; series: Series; names: string[]; write: (value: number) => string }) {
+function Listed<Key extends string>({ samples, series, names, write }: { samples: Sample<NoInfer<Key>>[]; series: Series<Key>; names: string[]; write: (value: number) => string }) {
   const say = useSay();
   return (
     <table className="table">

@@ -246,6 +246,8 @@ export const en = {
   client: "Client",
   ready: "RDY",
   requeued: "Requeued",
+  timedOut: "Timed out",
+  outcomes: "How deliveries end",
   address: "Address",
   agent: "Library",
   broker: "Broker",

@@ -247,6 +247,8 @@ export const zh: Record<keyof typeof en, string> = {
   client: "客户端",
   ready: "RDY",
   requeued: "重新入队",
+  timedOut: "超时",
+  outcomes: "投递结果",
   address: "地址",
   agent: "客户端库",
   broker: "Broker",

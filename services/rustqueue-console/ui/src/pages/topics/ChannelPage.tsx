@@ -3,6 +3,7 @@ import type { Client, Clients, Owner } from "../../data/clients";
 import { useSnapshot } from "../../data/cluster";
 import type { Channel, Topic } from "../../data/snapshot";
 import { usePoller } from "../../data/usePoller";
+import { watch, type Watched } from "../../lib/channelHistory";
 import { beside } from "../../lib/diagnoses";
 import { visible } from "../../lib/format";
 import { lettersLeft, lettersOf } from "../../lib/letters";
@@ -19,6 +20,7 @@ import { Time } from "../../parts/Time";
 import { Title } from "../../parts/Title";
 import { Address, Reported } from "../../parts/Words";
 import { known, useSay } from "../../text/text";
+import { ChannelTrends } from "./ChannelTrends";
 import { Letters, LettersLink } from "./Letters";
 import { useLinks } from "./links";
 
@@ -28,9 +30,9 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
   const links = useLinks();
   const { count, short, duration } = useFormat();
   const address = `api/v1/clients?topic=${encodeURIComponent(topic.name)}&channel=${encodeURIComponent(channel.name)}`;
-  const { data: live, error } = usePoller<Clients>(
+  const { data: live, error } = usePoller<Watched>(
     () => address,
-    (answer) => answer as Clients,
+    (answer, before) => watch(answer as Clients, before),
   );
   const { waiting, in_flight, deferred } = live ?? channel;
   const sum = (value: number) => (live?.complete === false ? say("atLeast", { value: short(value) }) : short(value));
@@ -96,6 +98,7 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
       {live !== null && (
         <>
           {live.clients.length > 0 && <Table title={say("clients") + held} columns={clients} rows={live.clients} id={(c) => `${c.broker} ${c.remote_address} ${c.client_id}`} sort="-inFlight" empty={say("none")} />}
+          <ChannelTrends of={live} />
           <Table title={say("brokers")} columns={owners} rows={live.owners} id={(o) => o.broker} sort="-waiting" empty={say("noBrokers")} />
         </>
       )}
