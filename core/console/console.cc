@@ -135,6 +135,7 @@ void Console::begin_polls(Now now) {
   }
   fences_ = fences == nullptr ? 0 : fences->serial;
   if (management_ && management_->manager().needs_fresh_round()) poller_.expire_catalogs();
+  for (const std::string& name : pages_.outdated()) poller_.hasten_catalog(name, now);
   poller_.begin(source_.site().places, token_ ? *token_->token() : std::string(), fences, now);
 }
 

@@ -57,6 +57,7 @@ void Pages::end_job() {
     texts_ = {};
     known_ = snapshot_.known();
     stamp_ = snapshot_.stamp();
+    outdated_ = snapshot_.outdated();
     seen_ = std::move(job_->seen);
   } else {
     const auto at = static_cast<std::size_t>(job_->form);

@@ -8,6 +8,7 @@
 #include <array>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -27,6 +28,7 @@ class Pages {
 
   void take(Round round);                                                                 // not while taking()
   std::optional<manage::Seen> take_seen() { return std::exchange(seen_, std::nullopt); }  // of the latest round
+  const std::set<std::string>& outdated() const { return outdated_; }  // as in Snapshot, after the latest round
   bool taking() const { return next_round_ || (job_ && job_->round); }
   const Text* find(Form form);                         // null: it is being made; ask again later
   bool known() const { return known_; }                // a round was complete enough to show
@@ -55,6 +57,7 @@ class Pages {
   std::array<bool, kForms> wanted_{};
   bool known_ = false;
   std::string stamp_;
+  std::set<std::string> outdated_;
   std::optional<manage::Seen> seen_;
 };
 

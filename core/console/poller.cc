@@ -54,6 +54,13 @@ void Poller::expire_catalogs() {
   for (auto& [name, known] : known_) known.at.reset();
 }
 
+void Poller::hasten_catalog(std::string_view name, Now now) {
+  const auto at = known_.find(name);
+  if (at == known_.end() || now.mono < at->second.hasten_from) return;
+  at->second.at.reset();
+  at->second.hasten_from = now.mono + refresh_ns_;
+}
+
 std::vector<Heard> Poller::take() {
   RQ_CHECK(!asking());
   return std::exchange(heard_, {});
@@ -192,8 +199,9 @@ void Poller::read_next() {
     const Place& from = places_[place];
     // The revision is that of the head: a change during the count may be missing from the catalog, but not from its revision.
     const Head& head = *heard_[place].head;
-    known_[from.name] = {from.identity, from.address, head.version, head.health.start_id,
-                         head.revision, began_,       fences_,      heard_[place].unmanaged};
+    Known& known = known_[from.name];
+    known = {from.identity,           from.address,     head.version, head.health.start_id, head.revision, began_, fences_,
+             heard_[place].unmanaged, known.hasten_from};
     heard_[place].catalog = std::move(*value);
     end(place);
   }

@@ -33,6 +33,8 @@ class Poller {
   // `fences`: names that nobody may use; null: this Console does not manage them.
   void begin(const std::vector<Place>& places, std::string_view token, const manage::Fences* fences, Now now);
   void expire_catalogs();  // The next round reads every catalog again.
+  // The next round reads this one's again. It has an effect once in a refresh period, so it at most doubles the Broker's work.
+  void hasten_catalog(std::string_view name, Now now);
   bool asking() const { return left_ > 0; }
   std::vector<Heard> take();  // once, behind a round; one for each place, in their order
 
@@ -54,6 +56,7 @@ class Poller {
     std::optional<Instant> at;  // when its round began; nothing: it has expired
     std::uint64_t fences = 0;   // that it was given; 0: none
     bool unmanaged = false;     // and did not want
+    Instant hasten_from{};
   };
   struct Question {
     enum class What : std::uint8_t { head, fences, catalog } what;

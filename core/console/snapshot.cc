@@ -87,6 +87,7 @@ void Snapshot::take(Round round) {
   }
   RQ_CHECK(round.heard.size() == round.site.places.size());
   known_ = true;
+  ++round_;
   at_ms_ = round.at.ms();
   site_ = std::move(round.site);
   const std::uint64_t changes = changes_;
@@ -125,6 +126,7 @@ void Snapshot::take_broker(const Place& place, Heard heard, std::int64_t at_ms) 
   broker.finished = finished;
   broker.catalog = std::move(heard.catalog);
   broker.catalog_at_ms = at_ms;
+  broker.catalog_round = round_;
   ++changes_;
 }
 
@@ -209,9 +211,27 @@ void Snapshot::judge() {
     reports.push_back({name, broker.answers ? &broker.head->health : nullptr, broker.error,
                        broker.catalog ? broker.catalog->collected_at_ms : 0});
   const diagnosis::Options options{.grace_seconds = grace_seconds_, .kubernetes = !site_.listed, .flags = ctl_flags(site_)};
-  for (Anomaly& anomaly : diagnosis::diagnose(reports, topics_, options)) anomalies_.push_back(std::move(anomaly));
+  add_confirmed(diagnosis::diagnose(reports, topics_, options));
   std::stable_partition(anomalies_.begin(), anomalies_.end(),
                         [](const Anomaly& anomaly) { return anomaly.severity == "critical"; });
+}
+
+void Snapshot::add_confirmed(std::vector<Anomaly> suspected) {
+  const auto before = std::exchange(raised_in_, {});
+  outdated_.clear();
+  for (Anomaly& anomaly : suspected) {
+    std::vector<const Broker*> owners;
+    if (const auto topic = std::ranges::lower_bound(topics_, anomaly.topic, {}, &Topic::name);
+        topic != topics_.end() && topic->name == anomaly.topic)
+      for (const std::string_view owner : topic->owners) owners.push_back(&brokers_.at(std::string(owner)));
+    const std::string key = fmt::format("{} {}", anomaly.code, anomaly.subject);
+    std::uint64_t& raised = raised_in_[key];
+    for (const Broker* owner : owners) raised = std::max(raised, owner->catalog_round);
+    if (const auto known = before.find(key); known != before.end()) raised = known->second;
+    std::erase_if(owners, [&](const Broker* owner) { return owner->catalog_round >= raised; });
+    for (const Broker* owner : owners) outdated_.insert(owner->place.name);
+    if (owners.empty()) anomalies_.push_back(std::move(anomaly));
+  }
 }
 
 void Snapshot::add_sample() {

@@ -3,11 +3,14 @@
 //
 //  I1 A Broker that does not answer keeps what it said last, which is in no sum.
 //  I2 A round that could not learn who the Brokers are changes nothing but that: it is not complete, and why.
+//  I3 Catalogs of different rounds may show a state that never was, such as consumers on only some owners. So a new anomaly of
+//     a Topic appears only once each of its owners has been read in the round that raised it, or later.
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -60,12 +63,14 @@ class Snapshot {
   const std::string& stamp() const { return stamp_; }  // of the Topics: another one when they changed
   std::string json(Form form) const;
   std::optional<manage::Seen> take_seen() { return std::exchange(seen_, std::nullopt); }  // of a round with `managed`
+  const std::set<std::string>& outdated() const { return outdated_; }  // Brokers for whose next catalog an anomaly waits (I3)
 
   struct Broker {
     Place place;
     std::optional<Head> head;
     std::optional<Catalog> catalog;
     std::int64_t seen_at_ms = 0, catalog_at_ms = 0;
+    std::uint64_t catalog_round = 0;
     std::uint64_t finished = 0;  // when the catalog was read
     bool answers = false, unmanaged = false;
     std::string error;
@@ -98,6 +103,7 @@ class Snapshot {
   void add_up();
   void look_at_management(Managed managed, bool counted);
   void judge();
+  void add_confirmed(std::vector<Anomaly> suspected);
   void add_sample();
 
   const std::string serial_;
@@ -111,6 +117,9 @@ class Snapshot {
   std::string stamp_;
   std::vector<std::string> errors_;
   std::vector<Anomaly> anomalies_;
+  std::uint64_t round_ = 0;
+  std::map<std::string, std::uint64_t> raised_in_;  // "code subject": the newest catalog's round when it was first suspected
+  std::set<std::string> outdated_;
   Sums sums_;
   Trend trend_;
   std::optional<Managed> managed_;

@@ -44,6 +44,55 @@ TEST_F(Readers, OwnersWithoutAConsumerAreNamedAfterTheGracePeriod) {
   EXPECT_EQ(findings(), "");
 }
 
+// The first Broker's catalog is read at other times than the rest, as after any change of its Topics.
+class CatalogsOfDifferentAges : public Readers {
+ protected:
+  void SetUp() override {
+    Readers::SetUp();
+    options.refresh_ns = 30 * kSecond;
+    process->kill();
+    boot();
+    for (std::size_t i = 0; i < 3; ++i) publish(i, "orders", 4);
+    pass(74);
+    post(1, "/topic/create?topic=other");
+  }
+  int seconds_with(std::string_view code, int seconds) {
+    int shown = 0;
+    for (int i = 0; i < seconds; ++i) {
+      pass(1);
+      shown += get("/api/v1/snapshot").body.find(fmt::format(R"("code":"{}")", code)) != std::string::npos;
+    }
+    return shown;
+  }
+};
+
+TEST_F(CatalogsOfDifferentAges, AWorkerThatJoinsEveryOwnerAtOnceIsNotAccused) {
+  pass(4);
+  for (std::size_t i = 0; i < 3; ++i) join(i, 5);
+  EXPECT_EQ(seconds_with("owner_unread", 40), 0);
+}
+
+TEST_F(CatalogsOfDifferentAges, NorIsOneThatLeavesEveryOwnerAtOnce) {
+  for (std::size_t i = 0; i < 3; ++i) join(i, 0);
+  pass(34);
+  for (auto& reader : readers) reader.reset();
+  EXPECT_EQ(seconds_with("owner_unread", 40), 0);
+}
+
+TEST_F(CatalogsOfDifferentAges, NorOneThatRaisesItsRdyEverywhereAtOnce) {
+  for (std::size_t i = 0; i < 3; ++i) join(i, 0);
+  pass(34);
+  for (const auto& reader : readers) reader->rdy(5);
+  EXPECT_EQ(seconds_with("owner_unready", 40), 0);
+}
+
+TEST_F(CatalogsOfDifferentAges, AnOwnerThatIsLeftOutIsNamedOneRoundLaterAndStaysNamed) {
+  pass(4);
+  join(1, 5);
+  pass(16);  // The other two are read 12 s later, and the first would be only after 26 s.
+  EXPECT_EQ(seconds_with("owner_unread", 70), 70);
+}
+
 TEST_F(Readers, TooLittleRdyIsFoundLongBeforeTheGracePeriodEnds) {
   for (std::size_t i = 0; i < 3; ++i) join(i, i == 0 ? 1 : 0);
   pass(70);
