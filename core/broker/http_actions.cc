@@ -125,7 +125,7 @@ void HttpApi::act_publish(Exchange& exchange) {
       routed.route == Route::pub ? parse_pub(routed.target.query, body, limits) : parse_mpub(routed.target.query, body, limits);
   if (parsed.refusal) return respond(exchange, std::move(*parsed.refusal));
   PublishRequest& request = parsed.request;
-  if (request.bodies.empty()) return respond(exchange, http::text_response("OK"));
+  if (request.bodies.empty()) return respond(exchange, published_response(routed.target.query, 0, 0));
   if (!env_.gates.accepting()) return respond(exchange, http::error_response(503, "E_DRAINING"));
   if (refuse_after_fault(exchange)) return;
   const std::uint64_t surplus = charge_beyond_record(exchange.charge, body.size(), request.bodies.size());
@@ -150,9 +150,7 @@ void HttpApi::on_done(const queue::PublishDone& done) {
   Exchange* exchange = find_alive(waiter.exchange);
   if (exchange == nullptr) return;
   if (!done.outcome.ok()) return respond(*exchange, outcome_response(done.outcome));
-  http::Response response = http::text_response("OK");
-  response.headers.add("X-RustQueue-Message-Id", hex16(done.first_id));
-  respond(*exchange, std::move(response));
+  respond(*exchange, published_response(exchange->routed->target.query, done.first_id, waiter.messages));
 }
 
 // --- administration

@@ -3,6 +3,8 @@
 #include <charconv>
 
 #include "core/base/bytes.h"
+#include "core/base/hex.h"
+#include "core/base/json_writer.h"
 #include "core/http/query.h"
 #include "core/nsq/names.h"
 #include "core/storage/types.h"
@@ -97,6 +99,23 @@ PublishParse parse_pub(std::string_view query, const Slice& body, const PublishL
   }
   request.bodies.push_back(body);
   return {std::nullopt, std::move(request)};
+}
+
+http::Response published_response(std::string_view query, std::uint64_t first_id, std::uint64_t count) {
+  // Most publishes have no such parameter, and are spared a second parse.
+  const auto parsed = query.find("ids=") == std::string_view::npos ? std::nullopt : std::optional(parse_topic(query).query);
+  const std::string* ids = parsed ? parsed->find("ids") : nullptr;
+  http::Response response = http::text_response("OK");
+  if (ids != nullptr && (*ids == "true" || *ids == "1")) {
+    std::string body;
+    JsonWriter json(body);
+    json.begin_object().key("count").value(count);
+    if (count > 0) json.key("first_id").value(hex16(first_id)).key("last_id").value(hex16(first_id + count - 1));
+    json.end_object();
+    response = http::json_response(std::move(body));
+  }
+  if (count > 0) response.headers.add("X-RustQueue-Message-Id", hex16(first_id));
+  return response;
 }
 
 std::optional<http::Response> mpub_topic_refusal(std::string_view query) { return parse_topic(query).refusal; }

@@ -35,6 +35,8 @@ PublishParse parse_mpub(std::string_view query, const Slice& body, const Publish
 // The Topic of a batch is looked at before its body is read.
 std::optional<http::Response> mpub_topic_refusal(std::string_view query);
 
+// "OK", or with ids=true a JSON object, for clients that cannot read the header with the first id.
+http::Response published_response(std::string_view query, std::uint64_t first_id, std::uint64_t count);
 // The body of a request is longer than its route allows.
 http::Response body_too_long(bool batch);
 http::Response outcome_response(const queue::Outcome& outcome);  // of a failed engine call

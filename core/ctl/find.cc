@@ -6,11 +6,15 @@
 #include <utility>
 
 #include "core/base/hex.h"
+#include "core/ctl/excerpt.h"
 #include "core/ctl/holding.h"
 #include "core/ctl/json_text.h"
 #include "core/ctl/table.h"
 
 namespace rq::ctl {
+namespace {
+constexpr const char* kShowsNoBodies = "it has no admin token (security.admin_token_file), so it shows no bodies";
+}  // namespace
 
 void Find::start(Now now) {
   const Since since = command_.since.value_or(Since{});
@@ -26,6 +30,11 @@ void Find::ask(Source& source, Now now) {
   if (!source.first || !source.matches.empty()) {
     const std::string id = by_id() ? command_.id : source.first ? source.matches.front().id : hex16(0);
     question.target = target_of("/v1/find", {{"topic", command_.argument}, {"id", id}});
+  } else if (!source.copies.empty()) {
+    question.target = target_of("/v1/peek", {{"topic", source.copies.front().topic},
+                                             {"scope", "log"},
+                                             {"id", source.copies.front().id},
+                                             {"body_bytes", std::to_string(kMessageBytesMax)}});
   } else if (!source.logs.empty() && matches_ < command_.limit) {
     question.target = target_of("/v1/peek", {{"topic", source.logs.front()},
                                              {"scope", "log"},
@@ -42,9 +51,13 @@ void Find::ask(Source& source, Now now) {
 
 void Find::on_answer(Answer answer, Now now) {
   Source& source = *std::ranges::find(sources_, answer.broker, &Source::broker);
-  if (answer.failure.empty())
+  if (!source.copies.empty()) {
+    take_copy(source, answer);
+    answer.failure.clear();  // The message's state is known even if its body is not.
+  } else if (answer.failure.empty()) {
     answer.failure =
         source.first && source.matches.empty() ? take_page(source, answer.document) : take_whereabouts(source, answer.document);
+  }
   if (answer.failure.empty()) {
     ask(source, now);
   } else {
@@ -59,11 +72,13 @@ std::string Find::take_whereabouts(Source& source, const kube::Json& document) {
   std::optional<wire::Whereabouts> message = wire::read_whereabouts(compact(document));
   if (!message) return "its answer cannot be read";
   if (source.first) {
-    found_.push_back({source.broker, std::move(*message), std::move(source.matches.front().body)});
+    Match& match = source.matches.front();
+    found_.push_back({source.broker, std::move(*message), std::move(match.excerpt), std::move(match.body)});
     source.matches.pop_front();
     return {};
   }
   if (by_id() && (message->found() || !message->channels.empty())) found_.push_back({source.broker, *message});
+  if (by_id() && message->found() && shows_bodies()) list_copies(source, *message);
   if (!by_id() && message->has_topic) {
     source.logs.assign(message->letter_topics.begin(), message->letter_topics.end());
     source.logs.push_front(command_.argument);
@@ -72,9 +87,31 @@ std::string Find::take_whereabouts(Source& source, const kube::Json& document) {
   return {};
 }
 
+// An id is unique on its Broker, so a letter that is looked for in the wrong Topic is merely not found.
+void Find::list_copies(Source& source, const wire::Whereabouts& message) const {
+  if (message.status == "stored") source.copies.push_back({command_.argument, message.id});
+  for (const wire::Fate& fate : message.channels) {
+    if (!fate.redriven_id.empty()) source.copies.push_back({command_.argument, fate.redriven_id});
+    if (fate.letter_id.empty()) continue;
+    for (const std::string& topic : message.letter_topics) source.copies.push_back({topic, fate.letter_id});
+  }
+}
+
+void Find::take_copy(Source& source, const Answer& answer) {
+  source.copies.pop_front();
+  if (answer.target_missing()) return;
+  if (!answer.failure.empty() || !kube::flag_at(answer.document, {"bodies"})) {
+    why_no_body_ = fmt::format("{}: {}", source.broker, answer.failure.empty() ? kShowsNoBodies : answer.failure);
+    return source.copies.clear();
+  }
+  for (const kube::Json& row : kube::list_at(answer.document, {"messages"})) {
+    std::ranges::find(found_, source.broker, &Found::broker)->body = message_of(source.broker, row).body;
+    source.copies.clear();
+  }
+}
+
 std::string Find::take_page(Source& source, const kube::Json& page) {
-  constexpr std::size_t kAroundBytes = 40;
-  if (!kube::flag_at(page, {"bodies"})) return "it has no admin token (security.admin_token_file), so it shows no bodies";
+  if (!kube::flag_at(page, {"bodies"})) return kShowsNoBodies;
   const std::string_view log_id = kube::text_at(page, {"log_id"});
   if (std::exchange(source.log_id, log_id) != log_id && source.from > 0) {
     source.from = 0;  // After a restart, positions may mean other messages.
@@ -90,12 +127,10 @@ std::string Find::take_page(Source& source, const kube::Json& page) {
       source.newest_ms = message.timestamp_ns / kMillisecond;
       if (!source.oldest_ms) source.oldest_ms = source.newest_ms;
     }
-    const std::size_t at = message.body ? message.body->find(command_.contains) : std::string::npos;
-    if (at == std::string::npos || !source.matched.insert(message.first_id.empty() ? message.id : message.first_id).second)
-      continue;
-    const std::size_t before = std::min(at, kAroundBytes);
-    std::string part = message.body->substr(at - before, before + command_.contains.size() + kAroundBytes);
-    source.matches.push_back({.id = message.id, .body = std::move(part)});
+    std::optional<std::string> excerpt = message.body ? excerpt_around(*message.body, command_.contains) : std::nullopt;
+    if (!excerpt || !source.matched.insert(message.first_id.empty() ? message.id : message.first_id).second) continue;
+    if (!shows_bodies()) message.body.reset();
+    source.matches.push_back({message.id, std::move(*excerpt), std::move(message.body)});
     ++matches_;
   }
   const std::uint64_t next = count_at(page, "next");

@@ -5,6 +5,7 @@
 #include <boost/json/parse.hpp>
 #include <tuple>
 
+#include "core/base/base64.h"
 #include "core/base/utc.h"
 #include "core/ctl/find.h"
 #include "core/ctl/holding.h"
@@ -41,15 +42,19 @@ std::string_view Find::verdict() const {
 std::string Find::table() const {
   std::vector<Table::Column> columns{{"ID"}, {"BROKER"}, {"PUBLISHED"}, {"CHANNEL"}, {"STATE"}, {"ATTEMPTS", true}, {"DETAIL"}};
   if (!by_id()) columns.push_back({"MATCH"});
+  if (shows_bodies()) columns.push_back({"BODY"});
   Table table(command_.format, std::move(columns));
   for (const Found& found : found_) {
     const wire::Whereabouts& message = found.message;
     const std::vector<wire::Fate> none{{.state = message.status}};
+    std::string body = escaped_controls(found.body.value_or(""));
     for (const wire::Fate& fate : message.channels.empty() ? none : message.channels) {
       std::vector<std::string> cells{message.id,     found.broker, moment_text(message.published_at_ms),
                                      fate.channel,   fate.state,   fate.attempts > 0 ? table.number(fate.attempts) : "",
                                      detail_of(fate)};
-      if (!by_id()) cells.push_back(escaped_controls(found.body.value_or("")));
+      if (!by_id()) cells.push_back(escaped_controls(found.excerpt.value_or("")));
+      if (shows_bodies()) cells.push_back(body);
+      if (command_.format == Format::table) body.clear();  // People read it once, and a script may pick any row.
       table.add(std::move(cells));
     }
   }
@@ -62,7 +67,12 @@ std::string Find::json() const {
     boost::json::object row = boost::json::parse(wire::whereabouts_json(found.message)).as_object();
     for (const char* key : {"has_topic", "letter_topics", "stored_since_ms"}) row.erase(key);
     row["broker"] = found.broker;
-    if (found.body) row["match"] = escaped_controls(*found.body);
+    if (found.excerpt) row["match"] = escaped_controls(*found.excerpt);
+    if (found.body) {
+      row["size"] = found.body->size();
+      row["body"] = is_utf8(*found.body) ? kube::Json(*found.body) : kube::Json();
+      row["body_base64"] = to_base64(*found.body);
+    }
     messages.push_back(std::move(row));
   }
   for (const Source& source : sources_) {
@@ -80,12 +90,21 @@ std::string Find::json() const {
       {"result", std::string(verdict())}, {"messages", messages}, {"covered", covered}, {"missing_brokers", missing}});
 }
 
+bool Find::lacks_a_body() const {
+  return shows_bodies() && std::ranges::any_of(found_, [](const Found& found) { return found.message.found() && !found.body; });
+}
+
 void Find::print() {
   Terminal& terminal = session_.terminal;
   std::ranges::sort(found_, {},
                     [](const Found& found) { return std::tie(found.message.published_at_ms, found.message.id, found.broker); });
+  if (lacks_a_body()) terminal.complain(fmt::format("The body cannot be shown: {}.", why_no_body_));
   if (command_.format == Format::json) return terminal.print(json());
-  if (!found_.empty()) terminal.print(table());
+  for (const Found& found : found_)
+    if (command_.raw && found.body) terminal.say(*found.body);
+  if (!command_.raw && !found_.empty()) terminal.print(table());
+  if (command_.format == Format::table && !shows_bodies() && verdict() == "found")
+    terminal.complain("Add --body to see the whole body.");
   for (const Source& source : sources_) {
     if (!source.first || !source.first->has_topic) continue;
     const std::optional<std::int64_t> since = source.first->stored_since_ms;
@@ -104,7 +123,8 @@ void Find::print() {
 void Find::finish() {
   print();
   const std::string_view result = verdict();
-  if (result == "found") return session_.end(!by_id() && std::ranges::any_of(sources_, &Source::failed) ? 1 : 0);
+  const bool incomplete = by_id() ? command_.raw && lacks_a_body() : std::ranges::any_of(sources_, &Source::failed);
+  if (result == "found") return session_.end(incomplete ? 1 : 0);
   if (result == "no_topic") return session_.end(1, missing_target_text(command_, true));
   if (result == "broker_down") return session_.end(1, "the message may be on a Broker that is down or could not be searched");
   if (!by_id()) return session_.end(1, "no stored message of that span contains this text");

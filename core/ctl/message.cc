@@ -4,6 +4,7 @@
 
 #include "core/base/base64.h"
 #include "core/base/utf8.h"
+#include "core/ctl/excerpt.h"
 #include "core/ctl/holding.h"
 #include "core/ctl/json_text.h"
 
@@ -44,8 +45,10 @@ std::string message_json(const Message& message) {
   if (!message.first_id.empty()) out["first_id"] = message.first_id;
   out["size"] = message.size;
   if (message.body) {
-    out["truncated"] = message.body->size() < message.size;
-    out["body"] = is_utf8(*message.body) ? kube::Json(*message.body) : kube::Json();
+    const bool truncated = message.body->size() < message.size;
+    const std::string text(truncated ? whole_characters(*message.body) : *message.body);
+    out["truncated"] = truncated;
+    out["body"] = is_utf8(text) ? kube::Json(text) : kube::Json();
     out["body_base64"] = to_base64(*message.body);
   }
   return compact(out);

@@ -7,6 +7,7 @@
 
 #include "core/base/utc.h"
 #include "core/ctl/backlog.h"
+#include "core/ctl/excerpt.h"
 #include "core/ctl/holding.h"
 #include "core/ctl/json_text.h"
 #include "core/ctl/table.h"
@@ -27,6 +28,19 @@ std::string time_text(std::int64_t at_ms, WallTime now, Format format) {
   constexpr std::int64_t kSecondsMax = 3'000'000'000;
   const std::int64_t seconds = std::clamp(at_ms / 1'000 - now.ms() / 1'000, -kSecondsMax, kSecondsMax);
   return seconds > 0 ? "in " + duration_text(seconds * kSecond) : duration_text(-seconds * kSecond) + " ago";
+}
+
+std::string body_cell(const Message& message) {
+  if (!message.body) return {};
+  if (message.body->size() >= message.size) return escaped_controls(*message.body);
+  return escaped_controls(whole_characters(*message.body)) + "...";
+}
+
+// What a listing by id has looked at.
+std::string_view listed_text(const Command& command) {
+  if (command.action != Action::peek) return "the Channel's dead letters";
+  if (!command.state.empty()) return "the messages in that state";
+  return command.channel.empty() ? "the messages that wait for a first Channel" : "the Channel's unfinished messages";
 }
 
 }  // namespace
@@ -163,7 +177,7 @@ void Peek::print_rows(Now now) {
                                    row.due_at_ms ? time_text(*row.due_at_ms, now.wall, format) : "",
                                    holder_text(row.holder),
                                    table.number(row.size),
-                                   row.body ? escaped_controls(*row.body) + (row.body->size() < row.size ? "..." : "") : ""};
+                                   body_cell(row)};
     if (letters) cells.insert(cells.begin() + kCauseColumn, row.cause.empty() ? "unknown" : row.cause);
     if (letters) cells.insert(cells.begin() + kCauseColumn + 1, row.first_id);
     table.add(std::move(cells));
@@ -193,7 +207,7 @@ void Peek::finish(Now now) {
   if (command_.format == Format::table && !command_.raw)
     terminal.say(fmt::format("\n{} of {}{}", grouped(printed_), failed_.empty() ? "" : "at least ",
                              count_of(depth_, command_.action == Action::peek ? "unfinished message" : "dead letter")));
-  if (command_.channel.empty() && depth_ == 0)
+  if (command_.channel.empty() && depth_ == 0 && command_.id.empty())
     terminal.complain(fmt::format("No messages wait for a first Channel. To see those of a Channel, run `peek {} CHANNEL`.",
                                   command_.argument));
   if (pending_ > 0) terminal.complain(pending_letters_text(command_.argument, command_.channel, pending_));
@@ -202,8 +216,9 @@ void Peek::finish(Now now) {
         "A Broker shows bodies only if it has an admin token (security.admin_token_file), because anybody who reaches its port "
         "could read them otherwise. `tail` shows new messages without one.");
   if (!command_.id.empty() && printed_ == 0)
-    return session_.end(
-        1, fmt::format("message {0} was not found; `find {1} --id {0}` says where it is", command_.id, command_.argument));
+    return session_.end(1, fmt::format("message {0} was not found among {2}; `find {1} --id {0} --body` shows its state and its "
+                                       "body, even if it is finished",
+                                       command_.id, command_.argument, listed_text(command_)));
   session_.end(failed_.empty() && !(command_.raw && bodies_withheld_) ? 0 : 1);
 }
 

@@ -87,11 +87,12 @@ void Publish::send_batch(Now now) {
     bytes += messages_[in_flight_].size();
   Question request{.method = "POST", .token = session_.tokens.publish, .limit_ns = 60 * kSecond, .repeatable = false};
   if (in_flight_ == 1) {
-    request.target = target_of(
-        "/pub", {{"topic", command_.argument}, {"defer", command_.defer_ms > 0 ? std::to_string(command_.defer_ms) : ""}});
+    request.target = target_of("/pub", {{"topic", command_.argument},
+                                        {"defer", command_.defer_ms > 0 ? std::to_string(command_.defer_ms) : ""},
+                                        {"ids", "true"}});
     request.body = messages_.front();
   } else {
-    request.target = target_of("/mpub", {{"topic", command_.argument}, {"binary", "true"}});
+    request.target = target_of("/mpub", {{"topic", command_.argument}, {"binary", "true"}, {"ids", "true"}});
     put_size(request.body, in_flight_);
     for (std::size_t i = 0; i < in_flight_; ++i) {
       put_size(request.body, messages_[i].size());
@@ -104,6 +105,8 @@ void Publish::send_batch(Now now) {
 void Publish::take_result(const Answer& answer, Now now) {
   if (answer.failure.empty()) {
     messages_.erase(messages_.begin(), messages_.begin() + static_cast<std::ptrdiff_t>(in_flight_));
+    if (published_ == 0) first_id_ = kube::text_at(answer.document, {"first_id"});
+    last_id_ = kube::text_at(answer.document, {"last_id"});
     published_ += std::exchange(in_flight_, 0);
     refusals_ = 0;
     return;
@@ -123,6 +126,13 @@ std::string Publish::outcome() const {
   return out;
 }
 
+// Scripts may compare the line of the plain format, so only people get the ids there.
+std::string Publish::ids_text() const {
+  if (command_.format != Format::table || first_id_.empty() || last_id_.empty()) return {};
+  if (published_ == 1) return ", with the id " + printable(first_id_);
+  return fmt::format("; the first has the id {}, and the last {}", printable(first_id_), printable(last_id_));
+}
+
 // Somebody who types the messages does not want lines in between.
 std::string Publish::progress(Now) const {
   return published_ < kBatchMessagesMax ? "" : fmt::format("published {} so far", count_of(published_, "message"));
@@ -132,10 +142,13 @@ void Publish::interrupt() { session_.terminal.complain("Interrupted: " + outcome
 
 void Publish::finish(const std::string& failure) {
   if (command_.format == Format::json) {
-    session_.terminal.print(pretty(boost::json::object{
-        {"topic", command_.argument}, {"complete", failure.empty()}, {"published", published_}, {"in_doubt", in_flight_}}));
+    boost::json::object report{
+        {"topic", command_.argument}, {"complete", failure.empty()}, {"published", published_}, {"in_doubt", in_flight_}};
+    if (!first_id_.empty()) report["first_id"] = first_id_;
+    if (!last_id_.empty()) report["last_id"] = last_id_;
+    session_.terminal.print(pretty(report));
   } else if (failure.empty()) {
-    session_.terminal.say(outcome());
+    session_.terminal.say(outcome() + ids_text());
   }
   session_.end(failure.empty() ? 0 : 1, failure.empty() ? "" : fmt::format("{} ({})", failure, outcome()));
 }

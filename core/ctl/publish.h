@@ -37,6 +37,7 @@ class Publish final : public Task {
   void take_result(const Answer& answer, Now now);
   void finish(const std::string& failure);
   std::string outcome() const;
+  std::string ids_text() const;
 
   std::size_t unanswered_ = 0;           // Brokers that were asked whether they own the Topic
   std::map<std::string, bool> stalled_;  // by Broker, once it has said so or not
@@ -45,6 +46,7 @@ class Publish final : public Task {
   std::string partial_;                  // the input behind the last line end
   std::size_t in_flight_ = 0, refusals_ = 0;
   std::uint64_t published_ = 0;
+  std::string first_id_, last_id_;  // empty if the Broker is too old to report them
   bool sending_ = false;
   Instant retry_at_ = Instant::never(), give_up_at_ = Instant::never();
 };

@@ -194,6 +194,8 @@ std::string take_queue_options(const CtlWords& words, bool terminal, ctl::Comman
   const bool brief = command.format == ctl::Format::table && !command.raw && command.id.empty();
   command.body_bytes =
       std::min(values.number("--body-bytes", words.body_bytes, 0).value_or(brief ? 200 : UINT64_MAX), ctl::kMessageBytesMax);
+  const bool one_as_json = command.format == ctl::Format::json && !command.id.empty();
+  if (command.action == Action::find && !words.body && !command.raw && !one_as_json) command.body_bytes = 0;
 
   for (const std::string_view item : items_of(words.up_to)) {
     const std::size_t equals = item.rfind('=');

@@ -54,12 +54,14 @@ class QueueUsage {
 
   void add_find() {
     CLI::App* find = on_topic(&app_, "find", Action::find, "Show what each Channel has done with a message",
-                              "find orders --id 0001000000000038\nfind orders --contains order-1234 --since 2h");
+                              "find orders --id 0001000000000038 --body\nfind orders --contains order-1234 --since 2h");
     CLI::Option* id = value(find, "--id", command_.id, "Id of the message, or of its dead letter", "ID");
     value(find, "--contains", command_.contains, "Read the stored messages and dead letters, and look for this text", "TEXT")
         ->excludes(id);
     value(find, "--since", words_.since, "Read only those since then (default: oldest)", "2h|TIME|oldest")->excludes(id);
     value(find, "--limit", words_.limit, "Stop after this many matches (default: 20)", "N")->excludes(id);
+    find->add_flag("--body", words_.body, "Show each message's whole body, even if it is finished");
+    add_raw(find);
   }
 
   void add_consume() {

@@ -29,7 +29,7 @@ struct CtlWords {
   std::string since{};  // of --to and --from
   std::string limit{}, body_bytes{}, up_to{}, message{};
   std::string parallel{}, backoff{}, timeout{}, hold{}, post{}, post_ca{};
-  bool reliable = false, all = false;
+  bool reliable = false, all = false, body = false;
 };
 
 // A global flag that names a file of credentials. Every command takes all of them, so that one alias serves a cluster.

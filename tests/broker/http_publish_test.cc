@@ -16,6 +16,19 @@ TEST(HttpPublish, C_84_ChecksComeInOrderEmptyBodyFirst) {
   EXPECT_EQ(result_of(h.http("POST", "/pub?topic=%zz", "x")), "400 INVALID_REQUEST");
 }
 
+TEST(HttpPublish, TheIdsAreInTheBodyOnlyForWhoAsks) {
+  BrokerHarness h;
+  ASSERT_TRUE(h.start());
+  const HttpReply reply = h.http("POST", "/mpub?topic=t&ids=true", "a\nb\nc");
+  Client& reader = h.consumer("t", "c", 3);
+  ASSERT_TRUE(reader.wait_messages(3));
+  const auto read = reader.messages();
+  EXPECT_EQ(reply.body, R"({"count":3,"first_id":")" + read[0].id + R"(","last_id":")" + read[2].id + "\"}");
+  EXPECT_EQ(h.http("POST", "/mpub?topic=t&ids=true", "\n").body, R"({"count":0})");
+  for (const std::string rest : {"", "&ids=false", "&bids=true"})
+    EXPECT_EQ(h.http("POST", "/pub?topic=t" + rest, "a").body, "OK");
+}
+
 TEST(HttpPublish, C_85_AFormBodyIsPublishedAsItIs) {
   BrokerHarness h;
   ASSERT_TRUE(h.start());

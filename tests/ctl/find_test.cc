@@ -72,6 +72,48 @@ TEST_F(Finding, ALetterIsFollowedByEitherIdThroughRestartsAndARedrive) {
   EXPECT_EQ(states("--id " + other), "letter_removed");
 }
 
+TEST_F(Finding, TheBodyIsShownForAsLongAsAnyCopyIsStored) {
+  const std::string body = "poison" + std::string(5'000, '.'), id = add(body);
+  const std::string line = "find orders --raw --id " + id;
+  must("dead-letters move orders billing " + id);
+  must("channel empty orders shipping --yes");
+  EXPECT_EQ(must(line), body + "\n");
+  EXPECT_EQ(must("find orders --raw --contains poison"), body + "\n");
+  EXPECT_EQ(of_first("find orders --id " + id, "body"), body);
+  EXPECT_TRUE(has(must("find orders --body --id " + id), "\t" + body + "\n"));
+  EXPECT_FALSE(has(must("find orders --id " + id), "poison"));
+  EXPECT_TRUE(has(run("peek orders billing --id " + id).err, "`find orders --id " + id + " --body`"));
+  collect();
+  EXPECT_EQ(of_first("find orders --id " + id, "status"), "gone");
+  EXPECT_EQ(must(line), body + "\n");
+  must("dead-letters redrive orders billing --yes");
+  world.run_for(200 * kSecond);
+  EXPECT_EQ(must(line), body + "\n");
+  collect();
+  const Result gone = run(line);
+  EXPECT_TRUE(gone.status == 1 && gone.out.empty() && has(gone.err, "no longer stored")) << gone.err;
+}
+
+TEST_F(Finding, ABrokerThatWithholdsBodiesStillTellsTheStateOfThePublishedId) {
+  add_broker("rustqueue-3", false);
+  const std::string place = " --brokers " + address(3);
+  const kube::Json published = boost::json::parse(must("pub open secret -o json" + place));
+  const std::string flags = " --id " + std::string(kube::text_at(published, {"first_id"})) + place;
+  const Result shown = run("find open --body" + flags);
+  EXPECT_TRUE(shown.status == 0 && has(shown.out, "waiting") && has(shown.err, "no admin token")) << shown.err;
+  EXPECT_EQ(run("find open --raw" + flags).status, 1);
+}
+
+TEST_F(Finding, PubTellsTheIdsThatFindTakes) {
+  input = "one\ntwo\nthree\n";
+  const kube::Json published = boost::json::parse(must("pub orders -o json --proxied"));
+  EXPECT_EQ(must("find orders --raw --id " + std::string(kube::text_at(published, {"first_id"}))), "one\n");
+  EXPECT_EQ(must("find orders --raw --id " + std::string(kube::text_at(published, {"last_id"}))), "three\n");
+  const std::string told = run_words({"pub", "orders", "订单"}, true).out;
+  EXPECT_EQ(told, "published 1 message to orders, with the id " + of_first("find orders --contains 订单") + "\n");
+  EXPECT_TRUE(has(must("peek orders billing --body-bytes 4"), "\t订...\n"));
+}
+
 TEST_F(Finding, NoLongerStoredIsToldFromABrokerThatIsDown) {
   const std::string id = add("one"), foreign = add("two", "other");
   EXPECT_TRUE(has(run("find orders --id " + foreign).err, "Topic orders has no message"));

@@ -170,3 +170,16 @@ def test_a_rewind_by_time_delivers_exactly_its_range_to_one_channel(cluster):
     assert (received("billing"), received("shipping")) == (newer, []), "after the rewind"
     cluster.ctl("channel", "create", "ledger", "audit", "--from", "oldest", "--yes")
     assert received("audit") == sorted(older + newer), "create --from"
+
+
+def test_read_a_finished_message(cluster):
+    order = json.dumps({"before": "订单" * 30, "name": "张三", "after": "订单" * 30})  # As Python writes it, with escapes.
+    cluster.create("named", "billing")
+    cluster.consume("named", "billing", finish)
+    message_id = json.loads(cluster.ctl("pub", "named", order, "-o", "json").stdout)["first_id"]
+    until("it is finished", lambda: sum(cluster.depths("named", "billing")) == 0)
+    advice = cluster.ctl("peek", "named", "billing", "--id", message_id, status=1).stderr.decode().split("`")[1]
+    assert order in cluster.ctl(*advice.split()).stdout.decode()
+    assert cluster.ctl("find", "named", "--id", message_id, "--raw").stdout.decode() == order + "\n"
+    [found] = json.loads(cluster.ctl("find", "named", "--contains", "张三", "-o", "json").stdout)["messages"]
+    assert found["id"] == message_id and '单", "name": "张三", "after": "订' in found["match"] and "\\" not in found["match"]
