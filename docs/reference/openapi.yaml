@@ -1,0 +1,1190 @@
+# tests/openapi holds this file against the Broker's table of routes and its real responses.
+openapi: 3.0.3
+info:
+  title: RustQueue
+  version: "1"
+  description: |
+    The public routes of a Broker's HTTP port. A request affects only the Broker that receives it. Messages cannot be consumed
+    over HTTP: use an NSQ client or `rustqueuectl consume`.
+
+    The proxy takes the same requests. It sends `/topic/*` and `/channel/*` to every Broker, and any other request to one of
+    them. So ask each Broker itself for its statistics and its messages.
+
+    `x-tokens` names the tokens that a route accepts. The route is open if none of them is configured. Later versions may add
+    keys to any response.
+servers:
+  - url: http://127.0.0.1:4151
+paths:
+  /pub:
+    post:
+      operationId: publish
+      tags: [publishing]
+      summary: Publish one message
+      description: It creates a missing Topic, and responds once the message is durable.
+      x-tokens: [publish]
+      security: [{bearer: []}, {header: []}, {}]
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+        - name: defer
+          in: query
+          description: The delay of its delivery, in milliseconds.
+          schema: {type: integer, format: int64}
+        - $ref: "#/components/parameters/Ids"
+      requestBody:
+        description: The message, which must not be empty.
+        required: true
+        content:
+          application/octet-stream: {schema: {type: string, format: binary}}
+      responses:
+        "200": {$ref: "#/components/responses/Published"}
+        default: {$ref: "#/components/responses/Refused"}
+  /mpub:
+    post:
+      operationId: publishBatch
+      tags: [publishing]
+      summary: Publish a batch
+      x-tokens: [publish]
+      security: [{bearer: []}, {header: []}, {}]
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+        - name: binary
+          in: query
+          description: >-
+            With true, the body is a message count followed by each message's size and bytes. Counts and sizes are 32-bit
+            big-endian.
+          schema: {type: boolean}
+        - $ref: "#/components/parameters/Ids"
+      requestBody:
+        description: Each line that is not empty is a message, unless `binary` is true.
+        required: true
+        content:
+          application/octet-stream: {schema: {type: string, format: binary}}
+      responses:
+        "200": {$ref: "#/components/responses/Published"}
+        default: {$ref: "#/components/responses/Refused"}
+  /topic/create:
+    post:
+      operationId: createTopic
+      tags: [topics]
+      summary: Create a Topic
+      x-tokens: [admin]
+      security: [{bearer: []}, {header: []}, {}]
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+      responses:
+        "200": {$ref: "#/components/responses/Done"}
+        default: {$ref: "#/components/responses/Refused"}
+  /topic/delete:
+    post:
+      operationId: deleteTopic
+      tags: [topics]
+      summary: Delete a Topic with its Channels and messages
+      x-tokens: [admin]
+      security: [{bearer: []}, {header: []}, {}]
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+      responses:
+        "200": {$ref: "#/components/responses/Done"}
+        default: {$ref: "#/components/responses/Refused"}
+  /topic/empty:
+    post:
+      operationId: emptyTopic
+      tags: [topics]
+      summary: Discard the messages of a Topic that has no durable Channel
+      x-tokens: [admin]
+      security: [{bearer: []}, {header: []}, {}]
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+        - $ref: "#/components/parameters/Tail"
+      responses:
+        "200": {$ref: "#/components/responses/Done"}
+        default: {$ref: "#/components/responses/Refused"}
+  /topic/pause:
+    post:
+      operationId: pauseTopic
+      tags: [topics]
+      summary: Stop delivery on all Channels of a Topic
+      x-tokens: [admin]
+      security: [{bearer: []}, {header: []}, {}]
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+      responses:
+        "200": {$ref: "#/components/responses/Done"}
+        default: {$ref: "#/components/responses/Refused"}
+  /topic/unpause:
+    post:
+      operationId: unpauseTopic
+      tags: [topics]
+      summary: Resume delivery of a Topic
+      x-tokens: [admin]
+      security: [{bearer: []}, {header: []}, {}]
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+      responses:
+        "200": {$ref: "#/components/responses/Done"}
+        default: {$ref: "#/components/responses/Refused"}
+  /v1/topics/policy:
+    post:
+      operationId: setTopicPolicy
+      tags: [topics]
+      summary: Set a Topic's delivery mode
+      x-tokens: [admin]
+      security: [{bearer: []}, {header: []}, {}]
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+        - name: delivery_mode
+          in: query
+          required: true
+          description: "`RELIABLE` removes the TTL."
+          schema: {$ref: "#/components/schemas/DeliveryMode"}
+        - name: message_ttl_seconds
+          in: query
+          description: Required for `TTL_DISCARD`, and refused otherwise.
+          schema: {type: integer, format: int64}
+        - name: create
+          in: query
+          description: Create a missing Topic.
+          schema: {type: boolean}
+      responses:
+        "200":
+          description: The mode is in force.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/PolicyChange"}}
+        default: {$ref: "#/components/responses/Refused"}
+  /channel/create:
+    post:
+      operationId: createChannel
+      tags: [channels]
+      summary: Create a Channel of an existing Topic
+      x-tokens: [admin]
+      security: [{bearer: []}, {header: []}, {}]
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+        - $ref: "#/components/parameters/Channel"
+      responses:
+        "200": {$ref: "#/components/responses/Done"}
+        default: {$ref: "#/components/responses/Refused"}
+  /channel/delete:
+    post:
+      operationId: deleteChannel
+      tags: [channels]
+      summary: Delete a Channel and disconnect its consumers
+      x-tokens: [admin]
+      security: [{bearer: []}, {header: []}, {}]
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+        - $ref: "#/components/parameters/Channel"
+      responses:
+        "200": {$ref: "#/components/responses/Done"}
+        default: {$ref: "#/components/responses/Refused"}
+  /channel/empty:
+    post:
+      operationId: emptyChannel
+      tags: [channels]
+      summary: Discard a Channel's unfinished messages
+      x-tokens: [admin]
+      security: [{bearer: []}, {header: []}, {}]
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+        - $ref: "#/components/parameters/Channel"
+        - $ref: "#/components/parameters/Tail"
+      responses:
+        "200": {$ref: "#/components/responses/Done"}
+        default: {$ref: "#/components/responses/Refused"}
+  /channel/pause:
+    post:
+      operationId: pauseChannel
+      tags: [channels]
+      summary: Stop delivery on a Channel
+      x-tokens: [admin]
+      security: [{bearer: []}, {header: []}, {}]
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+        - $ref: "#/components/parameters/Channel"
+      responses:
+        "200": {$ref: "#/components/responses/Done"}
+        default: {$ref: "#/components/responses/Refused"}
+  /channel/unpause:
+    post:
+      operationId: unpauseChannel
+      tags: [channels]
+      summary: Resume delivery on a Channel
+      x-tokens: [admin]
+      security: [{bearer: []}, {header: []}, {}]
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+        - $ref: "#/components/parameters/Channel"
+      responses:
+        "200": {$ref: "#/components/responses/Done"}
+        default: {$ref: "#/components/responses/Refused"}
+  /v1/channels/rewind:
+    post:
+      operationId: rewindChannel
+      tags: [channels]
+      summary: Deliver a Channel's stored messages again
+      x-tokens: [admin]
+      security: [{bearer: []}, {header: []}, {}]
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+        - $ref: "#/components/parameters/Channel"
+        - name: since_ms
+          in: query
+          required: true
+          description: A Unix time in milliseconds, or 0 for the oldest message.
+          schema: {type: integer, format: int64}
+        - name: create
+          in: query
+          description: Create a missing Channel at that time.
+          schema: {type: boolean}
+        - name: dry_run
+          in: query
+          description: Change nothing.
+          schema: {type: boolean}
+      responses:
+        "200":
+          description: What the rewind did, or would do.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Rewound"}}
+        default: {$ref: "#/components/responses/Refused"}
+  /v1/find:
+    get:
+      operationId: findMessage
+      tags: [messages]
+      summary: The state of one message in each Channel
+      description: For its body, call `/v1/peek` with `scope=log` and the same `id`.
+      x-tokens: [admin, console]
+      security: [{bearer: []}, {header: []}, {}]
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: What this Broker knows of the message.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Whereabouts"}}
+        default: {$ref: "#/components/responses/Refused"}
+  /v1/peek:
+    get:
+      operationId: peekMessages
+      tags: [messages]
+      summary: Look at messages without consuming them
+      x-tokens: [admin]
+      security: [{bearer: []}, {header: []}, {}]
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+        - name: channel
+          in: query
+          description: List this Channel's unfinished messages. Without it, list those that no Channel holds.
+          schema: {$ref: "#/components/schemas/Name"}
+        - name: scope
+          in: query
+          description: With `log`, list all stored messages, finished or not. It excludes `channel` and `state`.
+          schema: {type: string, enum: [backlog, log]}
+        - $ref: "#/components/parameters/State"
+        - $ref: "#/components/parameters/OnlyId"
+        - $ref: "#/components/parameters/SinceMs"
+        - $ref: "#/components/parameters/From"
+        - $ref: "#/components/parameters/PageLimit"
+        - $ref: "#/components/parameters/BodyBytes"
+      responses:
+        "200":
+          description: One page, the oldest message first.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Page"}}
+        default: {$ref: "#/components/responses/Refused"}
+  /v1/dead-letters:
+    get:
+      operationId: listDeadLetters
+      tags: [dead_letters]
+      summary: List a Channel's dead letters
+      x-tokens: [admin]
+      security: [{bearer: []}, {header: []}, {}]
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+        - $ref: "#/components/parameters/Channel"
+        - $ref: "#/components/parameters/Via"
+        - $ref: "#/components/parameters/State"
+        - $ref: "#/components/parameters/OnlyId"
+        - $ref: "#/components/parameters/SinceMs"
+        - $ref: "#/components/parameters/From"
+        - $ref: "#/components/parameters/PageLimit"
+        - $ref: "#/components/parameters/BodyBytes"
+      responses:
+        "200":
+          description: One page, the oldest letter first.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Page"}}
+        default: {$ref: "#/components/responses/Refused"}
+  /v1/dead-letters/redrive:
+    post:
+      operationId: redriveDeadLetters
+      tags: [dead_letters]
+      summary: Move dead letters back into their Channel
+      description: Repeat it with the returned `tail` until `remaining` is 0.
+      x-tokens: [admin]
+      security: [{bearer: []}, {header: []}, {}]
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+        - $ref: "#/components/parameters/Channel"
+        - $ref: "#/components/parameters/Via"
+        - $ref: "#/components/parameters/Tail"
+        - name: limit
+          in: query
+          description: The most letters to move. The default is 10,000.
+          schema: {type: integer, minimum: 1, maximum: 100000}
+      responses:
+        "200":
+          description: What was moved or discarded.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Transfer"}}
+        default: {$ref: "#/components/responses/Refused"}
+  /v1/dead-letters/redrive-one:
+    post:
+      operationId: redriveDeadLetter
+      tags: [dead_letters]
+      summary: Move one dead letter back
+      x-tokens: [admin]
+      security: [{bearer: []}, {header: []}, {}]
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+        - $ref: "#/components/parameters/Channel"
+        - $ref: "#/components/parameters/Via"
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: What was moved or discarded.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Transfer"}}
+        default: {$ref: "#/components/responses/Refused"}
+  /v1/dead-letters/purge:
+    post:
+      operationId: purgeDeadLetters
+      tags: [dead_letters]
+      summary: Discard dead letters
+      x-tokens: [admin]
+      security: [{bearer: []}, {header: []}, {}]
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+        - $ref: "#/components/parameters/Channel"
+        - $ref: "#/components/parameters/Via"
+        - $ref: "#/components/parameters/Tail"
+      responses:
+        "200":
+          description: What was moved or discarded.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Transfer"}}
+        default: {$ref: "#/components/responses/Refused"}
+  /v1/dead-letters/move:
+    post:
+      operationId: moveToDeadLetters
+      tags: [dead_letters]
+      summary: Move one unfinished message to the dead letters
+      x-tokens: [admin]
+      security: [{bearer: []}, {header: []}, {}]
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+        - $ref: "#/components/parameters/Channel"
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: What was moved or discarded.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Transfer"}}
+        default: {$ref: "#/components/responses/Refused"}
+  /stats:
+    get:
+      operationId: getNsqStatistics
+      tags: [statistics]
+      summary: Statistics in nsqd's format, with clients
+      parameters:
+        - name: format
+          in: query
+          required: true
+          description: Without it the response is text for people, which is not described here.
+          schema: {type: string, enum: [json]}
+        - $ref: "#/components/parameters/OnlyTopic"
+        - $ref: "#/components/parameters/OnlyChannel"
+        - name: include_clients
+          in: query
+          description: With false, clients are left out.
+          schema: {type: boolean}
+        - name: include_mem
+          in: query
+          description: With false, `memory` is left out.
+          schema: {type: boolean}
+      responses:
+        "200":
+          description: The statistics of this Broker.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/NsqStatistics"}}
+        default: {$ref: "#/components/responses/Refused"}
+  /v1/stats:
+    get:
+      operationId: getStatistics
+      tags: [statistics]
+      summary: Statistics with storage details
+      parameters:
+        - $ref: "#/components/parameters/OnlyTopic"
+        - $ref: "#/components/parameters/OnlyChannel"
+      responses:
+        "200":
+          description: The statistics of this Broker.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Statistics"}}
+        default: {$ref: "#/components/responses/Refused"}
+  /metrics:
+    get:
+      operationId: getMetrics
+      tags: [statistics]
+      summary: Prometheus metrics
+      responses:
+        "200":
+          description: The metrics in Prometheus's text format.
+          content:
+            text/plain: {schema: {type: string}}
+        default: {$ref: "#/components/responses/Refused"}
+  /lookup:
+    get:
+      operationId: lookupTopic
+      tags: [lookup]
+      summary: This Broker's address and Channels for a Topic
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+      responses:
+        "200":
+          description: A draining Broker returns no `producers`.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Lookup"}}
+        default: {$ref: "#/components/responses/Refused"}
+  /topics:
+    get:
+      operationId: listTopics
+      tags: [lookup]
+      summary: Topic names
+      responses:
+        "200":
+          description: The Topics of this Broker.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/TopicNames"}}
+        default: {$ref: "#/components/responses/Refused"}
+  /channels:
+    get:
+      operationId: listChannels
+      tags: [lookup]
+      summary: Channel names of a Topic
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+      responses:
+        "200":
+          description: The Topic's Channels on this Broker.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/ChannelNames"}}
+        default: {$ref: "#/components/responses/Refused"}
+  /nodes:
+    get:
+      operationId: listNodes
+      tags: [lookup]
+      summary: This Broker and its Topics
+      responses:
+        "200":
+          description: A draining Broker returns no `producers`.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Nodes"}}
+        default: {$ref: "#/components/responses/Refused"}
+  /ping:
+    get:
+      operationId: ping
+      tags: [broker]
+      summary: Liveness
+      responses:
+        "200":
+          description: "`OK`."
+          content:
+            text/plain: {schema: {type: string}}
+        default: {$ref: "#/components/responses/Refused"}
+  /v1/health:
+    get:
+      operationId: getHealth
+      tags: [broker]
+      summary: Readiness
+      responses:
+        "200":
+          description: The Broker accepts publishes.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Health"}}
+        "503":
+          description: It does not, and `reason` says why.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Health"}}
+        default: {$ref: "#/components/responses/Refused"}
+  /info:
+    get:
+      operationId: getInfo
+      tags: [broker]
+      summary: Version, addresses and node ID
+      responses:
+        "200":
+          description: What the Broker is.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Info"}}
+        default: {$ref: "#/components/responses/Refused"}
+  /config/{option}:
+    get:
+      operationId: getSetting
+      tags: [broker]
+      summary: Read a setting
+      parameters:
+        - $ref: "#/components/parameters/Option"
+      responses:
+        "200":
+          description: A setting that is text comes as plain text, and any other as JSON. Durations are in nanoseconds.
+          content:
+            text/plain: {schema: {type: string}}
+            application/json: {schema: {}}
+        default: {$ref: "#/components/responses/Refused"}
+    put:
+      operationId: changeSetting
+      tags: [broker]
+      summary: Change a setting until the next restart
+      x-tokens: [admin]
+      security: [{bearer: []}, {header: []}, {}]
+      parameters:
+        - $ref: "#/components/parameters/Option"
+      requestBody:
+        description: A level such as `debug` for `log_level`, or a JSON array for `nsqlookupd_tcp_addresses`.
+        required: true
+        content:
+          application/octet-stream: {schema: {type: string, format: binary}}
+      responses:
+        "200":
+          description: The new value.
+          content:
+            application/json: {schema: {}}
+        default: {$ref: "#/components/responses/Refused"}
+  /v1/drain:
+    get:
+      operationId: getDrain
+      tags: [broker]
+      summary: Read the state of a drain
+      x-tokens: [registry, console]
+      security: [{bearer: []}, {header: []}, {}]
+      responses:
+        "200":
+          description: The state of the drain.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Drain"}}
+        default: {$ref: "#/components/responses/Refused"}
+    post:
+      operationId: setDrain
+      tags: [broker]
+      summary: Start or end a drain
+      x-tokens: [admin]
+      security: [{bearer: []}, {header: []}, {}]
+      requestBody:
+        description: What the Broker is to do.
+        required: true
+        content:
+          application/json: {schema: {$ref: "#/components/schemas/DrainRequest"}}
+      responses:
+        "200":
+          description: The state of the drain.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Drain"}}
+        default: {$ref: "#/components/responses/Refused"}
+  /v1/storage/scrub:
+    post:
+      operationId: scrubStorage
+      tags: [broker]
+      summary: Verify all sealed segments
+      x-tokens: [admin]
+      security: [{bearer: []}, {header: []}, {}]
+      responses:
+        "200":
+          description: Every record is intact. A large volume takes its time.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Scrub"}}
+        default: {$ref: "#/components/responses/Refused"}
+  /v1/ws/topics/{topic}:
+    get:
+      operationId: openLiveFeed
+      tags: [messages]
+      summary: Open a WebSocket live feed of a TTL Topic
+      description: >-
+        It needs `websocket.enabled` and a WebSocket client. The manual's page on the live feed describes the frames.
+      parameters:
+        - name: topic
+          in: path
+          required: true
+          description: The Topic.
+          schema: {$ref: "#/components/schemas/Name"}
+      responses:
+        "101":
+          description: The connection is a WebSocket from here on.
+        default: {$ref: "#/components/responses/Refused"}
+components:
+  securitySchemes:
+    bearer: {type: http, scheme: bearer}
+    header: {type: apiKey, in: header, name: X-RustQueue-Token}
+  parameters:
+    Topic:
+      name: topic
+      in: query
+      required: true
+      description: The Topic.
+      schema: {$ref: "#/components/schemas/Name"}
+    Channel:
+      name: channel
+      in: query
+      required: true
+      description: The Channel.
+      schema: {$ref: "#/components/schemas/Name"}
+    OnlyTopic:
+      name: topic
+      in: query
+      description: Only this Topic.
+      schema: {$ref: "#/components/schemas/Name"}
+    OnlyChannel:
+      name: channel
+      in: query
+      description: Only this Channel.
+      schema: {$ref: "#/components/schemas/Name"}
+    Ids:
+      name: ids
+      in: query
+      description: With true, the response is a JSON object with the IDs instead of `OK`.
+      schema: {type: boolean}
+    Id:
+      name: id
+      in: query
+      required: true
+      description: The ID of the message, or of its dead letter.
+      schema: {$ref: "#/components/schemas/MessageId"}
+    OnlyId:
+      name: id
+      in: query
+      description: Only this message.
+      schema: {$ref: "#/components/schemas/MessageId"}
+    Tail:
+      name: tail
+      in: query
+      description: >-
+        Leave newer messages alone, so that the request is safe to repeat. It is the `tail` of an earlier response, optionally
+        followed by `-` and the `start_id`.
+      schema: {type: string}
+    Via:
+      name: via
+      in: query
+      description: The Channel of the dead-letter Topic that holds the letters. Required if that Topic has durable Channels.
+      schema: {$ref: "#/components/schemas/Name"}
+    State:
+      name: state
+      in: query
+      description: Only messages in this state.
+      schema: {type: string, enum: [waiting, in_flight, deferred]}
+    SinceMs:
+      name: since_ms
+      in: query
+      description: Only messages since this Unix time.
+      schema: {type: integer, format: int64}
+    From:
+      name: from
+      in: query
+      description: "The position at which the page begins: the `next` of the page before."
+      schema: {type: integer, format: int64}
+    PageLimit:
+      name: limit
+      in: query
+      description: Messages in the page. The default is 20.
+      schema: {type: integer, minimum: 1, maximum: 1000}
+    BodyBytes:
+      name: body_bytes
+      in: query
+      description: The most bytes of each body. The default is 4096.
+      schema: {type: integer, minimum: 0, maximum: 104857600}
+    Option:
+      name: option
+      in: path
+      required: true
+      description: The name that nsqd has for the setting, such as `log_level`.
+      schema: {type: string}
+  responses:
+    Done:
+      description: The change is durable. The body is empty.
+    Published:
+      description: The messages are durable. The body is `OK`, or with `ids=true` a JSON object.
+      headers:
+        X-RustQueue-Message-Id:
+          description: The ID of the first message. The others count up from it. A batch without messages has none.
+          schema: {$ref: "#/components/schemas/MessageId"}
+      content:
+        text/plain: {schema: {type: string}}
+        application/json: {schema: {$ref: "#/components/schemas/PublishedIds"}}
+    Refused:
+      description: The request was refused or has failed. The manual's HTTP reference lists the codes.
+      content:
+        application/json: {schema: {$ref: "#/components/schemas/Error"}}
+  schemas:
+    Name: {type: string, maxLength: 64, pattern: "^[.a-zA-Z0-9_-]+(#ephemeral)?$"}
+    MessageId: {type: string, pattern: "^[0-9a-f]{16}$"}
+    DeliveryMode: {type: string, enum: [RELIABLE, TTL_DISCARD]}
+    Error:
+      type: object
+      required: [message]
+      properties:
+        message: {type: string, description: "A stable code, such as `E_THROTTLED`."}
+        detail: {type: string, description: An explanation for people.}
+        https_port: {type: integer, format: int64, description: "With `TLS_REQUIRED`, the port to use."}
+    PublishedIds:
+      type: object
+      required: [count]
+      properties:
+        count: {type: integer, format: int64}
+        first_id: {$ref: "#/components/schemas/MessageId"}
+        last_id: {$ref: "#/components/schemas/MessageId"}
+    PolicyChange:
+      type: object
+      required: [changed]
+      properties:
+        changed: {type: boolean}
+    Rewound:
+      type: object
+      required: [messages, finished, depth, reached_ms, complete, created, backlog_bytes, max_backlog_bytes, drop_oldest,
+        beyond_retention]
+      properties:
+        messages:
+          type: integer
+          format: int64
+          description: The stored messages from `reached_ms` on, all of which the Channel gets.
+        finished: {type: integer, format: int64, description: Those of them that it no longer held.}
+        depth: {type: integer, format: int64, description: Its unfinished messages afterwards.}
+        reached_ms:
+          type: integer
+          format: int64
+          description: The time that was asked for, or that of the oldest stored message.
+        complete: {type: boolean, description: False if older messages were asked for and may be gone.}
+        created: {type: boolean}
+        backlog_bytes: {type: integer, format: int64}
+        max_backlog_bytes: {type: integer, format: int64}
+        drop_oldest: {type: boolean}
+        beyond_retention: {type: boolean, description: Some are so old that they will become dead letters.}
+        overfills: {type: boolean, description: "They do not fit the size limit, so the rewind would be refused."}
+        fits_since_ms: {type: integer, format: int64, description: The earliest time that fits.}
+        long_delays: {type: boolean, description: "The Topic allows long delays, while a rewind selects by publish time."}
+    Whereabouts:
+      type: object
+      required: [id, status, has_topic, channels]
+      properties:
+        id: {$ref: "#/components/schemas/MessageId"}
+        status:
+          type: string
+          description: >-
+            One of `stored`, `gone` (no longer stored), `absent` (not of this Topic) and `elsewhere` (of another Broker).
+        published_at_ms: {type: integer, format: int64}
+        stored_since_ms: {type: integer, format: int64, description: The time of the Topic's oldest stored message.}
+        has_topic: {type: boolean}
+        channels: {type: array, items: {$ref: "#/components/schemas/Fate"}}
+        letter_topics: {type: array, items: {type: string}}
+    Fate:
+      type: object
+      description: What one Channel has done with a message.
+      required: [channel, state]
+      properties:
+        channel: {type: string, description: Empty while the Topic has none.}
+        state:
+          type: string
+          description: >-
+            One of `waiting`, `in_flight`, `deferred`, `finished`, `skipped`, `dead_letter`, `redriven`, `letter_removed` and
+            `finished_or_letter`.
+        attempts: {type: integer, format: int64}
+        due_at_ms: {type: integer, format: int64}
+        holder: {type: string}
+        cause: {type: string}
+        letter_id: {$ref: "#/components/schemas/MessageId"}
+        redriven_id: {$ref: "#/components/schemas/MessageId"}
+    Page:
+      type: object
+      required: [node_id, topic, channel, tail, depth, end, log_id, bodies, next, messages]
+      properties:
+        node_id: {type: integer, format: int64}
+        topic: {type: string}
+        channel: {type: string}
+        tail: {$ref: "#/components/schemas/MessageId"}
+        depth: {type: integer, format: int64, description: "The size of the whole backlog, whatever the filter."}
+        end: {type: integer, format: int64, description: The position of the next published message.}
+        log_id: {type: string, description: It changes when positions may mean other messages.}
+        bodies: {type: boolean, description: "False on a Broker without an admin token, which shows none."}
+        next:
+          type: integer
+          format: int64
+          nullable: true
+          description: The `from` of the next page. A page can be empty and not the last.
+        pending: {type: integer, format: int64, description: Messages that still wait for their move to the dead letters.}
+        messages: {type: array, items: {$ref: "#/components/schemas/Message"}}
+    Message:
+      type: object
+      required: [id, position, timestamp_ns, state, attempts, size]
+      properties:
+        id: {$ref: "#/components/schemas/MessageId"}
+        position: {type: integer, format: int64}
+        timestamp_ns: {type: integer, format: int64}
+        state: {type: string, description: "One of `waiting`, `in_flight` and `deferred`, or `stored` with `scope=log`."}
+        attempts: {type: integer, format: int64}
+        size: {type: integer, format: int64}
+        cause: {type: string, description: "Of a dead letter: `attempts`, `age` or `moved`."}
+        deliveries: {type: integer, format: int64, description: "Of a dead letter: how often its Channel had delivered it."}
+        first_id: {$ref: "#/components/schemas/MessageId"}
+        due_at_ms: {type: integer, format: int64, description: "When a deferred message is due, or one in flight times out."}
+        holder: {$ref: "#/components/schemas/Holder"}
+        truncated: {type: boolean}
+        body_base64: {type: string, format: byte}
+    Holder:
+      type: object
+      required: [client_id, hostname, remote_address]
+      properties:
+        client_id: {type: string}
+        hostname: {type: string}
+        remote_address: {type: string}
+    Transfer:
+      type: object
+      required: [dead_letter_topic, tail, remaining]
+      properties:
+        dead_letter_topic: {type: string}
+        tail: {$ref: "#/components/schemas/MessageId"}
+        moved: {type: integer, format: int64}
+        purged: {type: integer, format: int64}
+        remaining: {type: integer, format: int64}
+        stopped: {type: string, description: Why it ended early.}
+        behind_others: {type: boolean, description: A restart lists the letter again.}
+    Statistics:
+      type: object
+      required: [complete, node_id, collected_at_ms, tail, start_id, topics, disk_total_bytes, disk_available_bytes,
+        dead_letter_suffix]
+      properties:
+        complete: {type: boolean}
+        node_id: {type: integer, format: int64}
+        collected_at_ms: {type: integer, format: int64}
+        tail: {$ref: "#/components/schemas/MessageId"}
+        start_id: {type: string}
+        topics: {type: array, items: {$ref: "#/components/schemas/TopicStatistics"}}
+        disk_total_bytes: {type: integer, format: int64}
+        disk_available_bytes: {type: integer, format: int64}
+        dead_letter_suffix: {type: string}
+    TopicStatistics:
+      type: object
+      required: [name, paused, delivery_mode, message_ttl_seconds, ttl_discarded_messages, published_count, message_count,
+        segment_count, segment_bytes, last_durable_position, unsynced_messages, unsynced_bytes, sync_lag_ms, unrouted_depth,
+        channels]
+      properties:
+        name: {type: string}
+        paused: {type: boolean}
+        delivery_mode: {$ref: "#/components/schemas/DeliveryMode"}
+        message_ttl_seconds: {type: integer, format: int64, nullable: true}
+        policy_pending: {type: boolean, description: It may still inherit this setting from other owners.}
+        pause_pending: {type: boolean, description: It may still inherit this setting from other owners.}
+        ttl_discarded_messages: {type: integer, format: int64}
+        published_count: {type: integer, format: int64}
+        message_count:
+          type: integer
+          format: int64
+          description: Messages on disk, including finished ones that are not yet deleted.
+        segment_count: {type: integer, format: int64}
+        segment_bytes: {type: integer, format: int64}
+        last_durable_position: {type: integer, format: int64}
+        unsynced_messages: {type: integer, format: int64}
+        unsynced_bytes: {type: integer, format: int64}
+        sync_lag_ms: {type: integer, format: int64}
+        unrouted_depth: {type: integer, format: int64, description: Messages that no Channel holds yet.}
+        oldest_unrouted_at_ms: {type: integer, format: int64}
+        declared: {$ref: "#/components/schemas/Declaration"}
+        history_shortens_at_ms: {type: integer, format: int64}
+        ephemeral_channels_consume: {type: boolean}
+        kept_for_lookupd_channel: {type: string}
+        channels: {type: array, items: {$ref: "#/components/schemas/ChannelStatistics"}}
+    Declaration:
+      type: object
+      description: The entry of the topics file that matches a Topic, and what it has done since the start.
+      required: [entry, max_backlog_bytes, backlog_bytes, drop_oldest, refused_publishes, dropped_messages,
+        keep_finished_seconds]
+      properties:
+        entry: {type: string}
+        max_backlog_bytes: {type: integer, format: int64, description: 0 means no limit.}
+        backlog_bytes: {type: integer, format: int64}
+        drop_oldest: {type: boolean}
+        refused_publishes: {type: integer, format: int64}
+        dropped_messages: {type: integer, format: int64}
+        dropped_at_ms: {type: integer, format: int64}
+        keep_finished_seconds: {type: integer, format: int64}
+        ttl_seconds: {type: integer, format: int64}
+        rewindable_since_ms: {type: integer, format: int64}
+        counts_from_position: {type: integer, format: int64}
+        counts_from_id: {type: string}
+    ChannelStatistics:
+      type: object
+      required: [name, depth, message_count, in_flight_count, deferred_count, requeue_count, timeout_count, paused, ephemeral,
+        ack_cursor, ack_gap, client_count, waiting_seconds, timeouts_since_finish, blocked_by_ack_window]
+      properties:
+        name: {type: string}
+        depth: {type: integer, format: int64, description: "All unfinished messages: waiting, in flight and deferred."}
+        message_count: {type: integer, format: int64}
+        in_flight_count: {type: integer, format: int64}
+        deferred_count: {type: integer, format: int64}
+        requeue_count: {type: integer, format: int64}
+        timeout_count: {type: integer, format: int64}
+        paused: {type: boolean}
+        ephemeral: {type: boolean}
+        provisional: {type: boolean}
+        pause_pending: {type: boolean}
+        ack_cursor: {type: integer, format: int64, description: The position up to which everything is finished.}
+        ack_gap: {type: integer, format: int64, description: The number of finished messages above `ack_cursor`.}
+        gap_percent: {type: integer, format: int64}
+        delay_gaps: {type: integer, format: int64}
+        requeue_gaps: {type: integer, format: int64}
+        client_count: {type: integer, format: int64}
+        proxied_clients: {type: integer, format: int64}
+        unready_seconds: {type: integer, format: int64}
+        fsync_wait_ms: {type: integer, format: int64}
+        waiting_seconds:
+          type: integer
+          format: int64
+          description: For so long, at least, a message that is not in flight has been due.
+        timeouts_since_finish: {type: integer, format: int64}
+        unanswered_seconds: {type: integer, format: int64}
+        requeues_since_finish: {type: integer, format: int64}
+        requeuing_seconds: {type: integer, format: int64}
+        blocked_by_ack_window: {type: boolean}
+        dead_letters_refused: {type: string, description: Why its dead letters cannot be stored at present.}
+        dead_letters_pending: {type: integer, format: int64}
+        oldest_unfinished_at_ms: {type: integer, format: int64}
+        declared: {type: boolean}
+        max_deliveries: {type: integer, format: int64}
+    NsqStatistics:
+      type: object
+      required: [version, health, start_time, topics, producers]
+      properties:
+        version: {type: string}
+        health: {type: string}
+        start_time: {type: integer, format: int64}
+        topics: {type: array, items: {$ref: "#/components/schemas/NsqTopic"}}
+        memory: {type: object, additionalProperties: {type: integer, format: int64}}
+        producers: {type: array, items: {$ref: "#/components/schemas/Client"}}
+    NsqTopic:
+      type: object
+      required: [topic_name, name, channels, depth, backend_depth, memory_depth, message_count, message_bytes, paused,
+        e2e_processing_latency]
+      properties:
+        topic_name: {type: string}
+        name: {type: string}
+        channels: {type: array, items: {$ref: "#/components/schemas/NsqChannel"}}
+        depth: {type: integer, format: int64, description: Messages that no Channel holds yet.}
+        backend_depth: {type: integer, format: int64}
+        memory_depth: {type: integer, format: int64}
+        message_count: {type: integer, format: int64, description: Messages published so far.}
+        message_bytes: {type: integer, format: int64}
+        paused: {type: boolean}
+        e2e_processing_latency: {$ref: "#/components/schemas/Latency"}
+    NsqChannel:
+      type: object
+      required: [channel_name, name, depth, backend_depth, memory_depth, in_flight_count, deferred_count, message_count,
+        requeue_count, timeout_count, client_count, clients, paused, blocked_by_ack_window, e2e_processing_latency,
+        timeouts_since_finish, outcomes]
+      properties:
+        channel_name: {type: string}
+        name: {type: string}
+        depth: {type: integer, format: int64, description: "Waiting messages, without those in flight and deferred."}
+        backend_depth: {type: integer, format: int64}
+        memory_depth: {type: integer, format: int64}
+        in_flight_count: {type: integer, format: int64}
+        deferred_count: {type: integer, format: int64}
+        message_count: {type: integer, format: int64}
+        requeue_count: {type: integer, format: int64}
+        timeout_count: {type: integer, format: int64}
+        client_count: {type: integer, format: int64}
+        clients: {type: array, items: {$ref: "#/components/schemas/Client"}}
+        paused: {type: boolean}
+        provisional: {type: boolean}
+        blocked_by_ack_window: {type: boolean}
+        e2e_processing_latency: {$ref: "#/components/schemas/Latency"}
+        timeouts_since_finish: {type: integer, format: int64}
+        requeues_since_finish: {type: integer, format: int64}
+        requeuing_seconds: {type: integer, format: int64}
+        outcomes: {$ref: "#/components/schemas/Outcomes"}
+    Outcomes:
+      type: object
+      description: How a Channel's deliveries have ended since the Broker started.
+      required: [finished, requeued, timed_out, dead_letters]
+      properties:
+        finished: {type: integer, format: int64}
+        requeued: {type: integer, format: int64}
+        timed_out: {type: integer, format: int64}
+        dead_letters: {type: integer, format: int64}
+    Latency:
+      type: object
+      required: [count, percentiles]
+      properties:
+        count: {type: integer, format: int64}
+        percentiles: {type: array, items: {$ref: "#/components/schemas/Percentile"}, nullable: true}
+    Percentile:
+      type: object
+      required: [quantile, value]
+      properties:
+        quantile: {type: number}
+        value: {type: number, description: In nanoseconds.}
+    Client:
+      type: object
+      required: [client_id, hostname, version, remote_address, user_agent, state, ready_count, in_flight_count, message_count,
+        finish_count, requeue_count, connect_ts, sample_rate, deflate, snappy, tls, tls_negotiated_protocol_is_mutual,
+        tls_cipher_suite, tls_version, tls_negotiated_protocol]
+      properties:
+        client_id: {type: string}
+        hostname: {type: string}
+        version: {type: string}
+        remote_address: {type: string}
+        user_agent: {type: string}
+        state: {type: integer, format: int64}
+        ready_count: {type: integer, format: int64}
+        in_flight_count: {type: integer, format: int64}
+        message_count: {type: integer, format: int64}
+        finish_count: {type: integer, format: int64}
+        requeue_count: {type: integer, format: int64}
+        connect_ts: {type: integer, format: int64}
+        sample_rate: {type: integer, format: int64}
+        deflate: {type: boolean}
+        snappy: {type: boolean}
+        authed: {type: boolean}
+        auth_identity: {type: string}
+        auth_identity_url: {type: string}
+        pub_counts: {type: array, items: {$ref: "#/components/schemas/PublishCount"}}
+        tls: {type: boolean}
+        tls_negotiated_protocol_is_mutual: {type: boolean}
+        tls_cipher_suite: {type: string}
+        tls_version: {type: string}
+        tls_negotiated_protocol: {type: string}
+        last_finish_ts: {type: integer, format: int64}
+        unanswered_seconds: {type: integer, format: int64}
+    PublishCount:
+      type: object
+      required: [topic, count]
+      properties:
+        topic: {type: string}
+        count: {type: integer, format: int64}
+    Lookup:
+      type: object
+      required: [channels, producers]
+      properties:
+        channels: {type: array, items: {type: string}}
+        producers: {type: array, items: {$ref: "#/components/schemas/Node"}}
+    TopicNames:
+      type: object
+      required: [topics]
+      properties:
+        topics: {type: array, items: {type: string}}
+    ChannelNames:
+      type: object
+      required: [channels]
+      properties:
+        channels: {type: array, items: {type: string}}
+    Nodes:
+      type: object
+      required: [producers]
+      properties:
+        producers: {type: array, items: {$ref: "#/components/schemas/Node"}}
+    Node:
+      type: object
+      required: [remote_address, hostname, broadcast_address, version, tcp_port, http_port]
+      properties:
+        remote_address: {type: string}
+        hostname: {type: string}
+        broadcast_address: {type: string}
+        version: {type: string}
+        tcp_port: {type: integer, format: int64}
+        http_port: {type: integer, format: int64}
+        tombstones: {type: array, items: {type: boolean}}
+        topics: {type: array, items: {type: string}}
+    Health:
+      type: object
+      required: [status, node_id]
+      properties:
+        status: {type: string, enum: [ready, not_ready]}
+        node_id: {type: integer, format: int64}
+        reason: {type: string, description: "Such as `recovering`, `draining` or `disk_pressure`."}
+        storage: {type: string}
+        mode: {type: string}
+        data_format: {type: integer, format: int64}
+        recovered_topics: {type: integer, format: int64}
+        recoverable_topics: {type: integer, format: int64}
+        management_fences_ready: {type: boolean}
+    Info:
+      type: object
+      required: [version, broadcast_address, hostname, mode, http_port, tcp_port, start_time, max_heartbeat_interval,
+        max_output_buffer_size, max_output_buffer_timeout, max_deflate_level, node_id, data_format]
+      properties:
+        version: {type: string}
+        broadcast_address: {type: string}
+        hostname: {type: string}
+        mode: {type: string}
+        http_port: {type: integer, format: int64}
+        tcp_port: {type: integer, format: int64}
+        start_time: {type: integer, format: int64}
+        max_heartbeat_interval: {type: integer, format: int64}
+        max_output_buffer_size: {type: integer, format: int64}
+        max_output_buffer_timeout: {type: integer, format: int64}
+        max_deflate_level: {type: integer, format: int64}
+        node_id: {type: integer, format: int64}
+        data_format: {type: integer, format: int64}
+        nsqlookupd: {type: array, items: {$ref: "#/components/schemas/Registration"}}
+        stalled_ms: {type: integer, format: int64}
+        owners_age_ms: {type: integer, format: int64}
+        follows_owners: {type: boolean}
+    Registration:
+      type: object
+      required: [address, registered]
+      properties:
+        address: {type: string}
+        registered: {type: boolean}
+    DrainRequest:
+      type: object
+      required: [enabled]
+      properties:
+        enabled: {type: boolean}
+        freeze_deliveries: {type: boolean, description: Also stop new deliveries.}
+    Drain:
+      type: object
+      required: [draining, delivery_frozen, quiesced, empty, drained, stored_messages, depth, in_flight, publish_inflight_bytes,
+        delivery_inflight_bytes]
+      properties:
+        draining: {type: boolean}
+        delivery_frozen: {type: boolean}
+        quiesced:
+          type: boolean
+          description: Deliveries are frozen and nothing is in flight, so a restart causes no duplicates.
+        empty: {type: boolean}
+        drained: {type: boolean, description: The Broker stores no messages and can be removed.}
+        stored_messages: {type: integer, format: int64}
+        depth: {type: integer, format: int64}
+        in_flight: {type: integer, format: int64}
+        publish_inflight_bytes: {type: integer, format: int64}
+        delivery_inflight_bytes: {type: integer, format: int64}
+        holding: {type: array, items: {$ref: "#/components/schemas/Holding"}}
+        in_flight_at: {type: array, items: {$ref: "#/components/schemas/Holding"}}
+        last_due_at_ms: {type: integer, format: int64}
+        stalled_seconds: {type: integer, format: int64}
+    Holding:
+      type: object
+      description: A Topic, a Channel or a client whose messages hold up a drain.
+      required: [topic, messages]
+      properties:
+        topic: {type: string}
+        channel: {type: string}
+        messages: {type: integer, format: int64}
+        channels: {type: integer, format: int64}
+        deferred: {type: integer, format: int64}
+        consumers: {type: integer, format: int64}
+        paused: {type: boolean}
+        client_id: {type: string}
+        remote_address: {type: string}
+    Scrub:
+      type: object
+      required: [status, records_checked]
+      properties:
+        status: {type: string}
+        records_checked: {type: integer, format: int64}

@@ -1,0 +1,154 @@
+"""The OpenAPI description against the code's tables, the HTTP reference, and what a real Broker responds."""
+import re
+
+import pytest
+from openapi_spec_validator import validate
+
+from tests.openapi.description import DESCRIPTION, OPERATIONS, Judge, faults
+from tests.support import ROOT
+from tests.support.waiting import until
+from tests.support.web import exchange
+
+TOKENS = {name: name + "-secret" for name in ("admin", "publish", "registry", "console")}
+TOPICS = '[[topics]]\nname = "orders"\nmax_backlog_bytes = "1GiB"\nkeep_finished_seconds = 600\n'
+ORDERS, BILLING = {"topic": "orders"}, {"topic": "orders", "channel": "billing"}
+UPGRADE = {"Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Version": "13",
+           "Sec-WebSocket-Key": "MDEyMzQ1Njc4OWFiY2RlZg==", "Sec-WebSocket-Protocol": "rustqueue.live.v1"}
+
+
+def rows_of(page):
+    return re.findall(r"^\| `([A-Z]+) (/[^`]*)` \| ([a-z ]+) \|", (ROOT / page).read_text(), re.M)
+
+
+def test_it_is_valid_openapi():
+    validate(DESCRIPTION)
+
+
+def test_it_has_every_public_route_of_the_code():
+    """A route with an argument in its path is compared by its prefix, as the code has no table of its methods."""
+    source = (ROOT / "core/broker/http_routes.cc").read_text()
+    actual = {(method, path) for path, method in re.findall(r'\{"(/[^"]*)", "([A-Z]+)", Route::', source)}
+    actual |= {("", prefix) for prefix in re.findall(r'k\w+Prefix = "(/[^"]*)"', source)}
+    internal = [(method, path) for method, path, _ in rows_of("docs/contributing/internal-api.md")]
+    listed = [(each["method"], each["path"]) for each in OPERATIONS.values()] + internal
+    assert {("", path.split("{")[0]) if "{" in path else (method, path) for method, path in listed} == actual
+    assert len(set(listed)) == len(listed)
+
+
+def test_it_has_the_routes_and_tokens_of_the_reference():
+    described = [(each["method"], each["path"], " or ".join(each.get("x-tokens", ["none"]))) for each in OPERATIONS.values()]
+    assert sorted(described) == sorted(rows_of("docs/reference/http-api.md"))
+
+
+@pytest.mark.parametrize("table, schema", [
+    ("ChannelCounts", "ChannelStatistics"), ("TopicFigures|TopicCounts", "TopicStatistics"), ("DeclaredFigures", "Declaration"),
+    ("Statistics", "Statistics"), ("Rewound", "Rewound"), ("DrainState", "Drain"), ("Holding", "Holding"),
+    ("Whereabouts", "Whereabouts"), ("Fate", "Fate")])
+def test_it_has_the_keys_of_each_table_of_fields(table, schema):
+    """Many keys appear only in trouble, which a test of responses does not reach."""
+    source = "".join((ROOT / "core/wire" / name).read_text() for name in ("tables.cc", "whereabouts.cc"))
+    keys = set(re.findall(r'field<&(?:%s)::\w+>\("(\w+)"' % table, source))
+    if re.search("policy_fields<&(?:%s)::" % table, source):
+        keys |= {"delivery_mode", "message_ttl_seconds"}
+    assert set(DESCRIPTION["components"]["schemas"][schema]["properties"]) == keys
+
+
+@pytest.fixture
+def broker(workspace):
+    security = {name + "_token_file": workspace.file(name + ".token", token) for name, token in TOKENS.items()}
+    return workspace.broker({"security": security, "websocket": {"enabled": True}, "metrics": {"latency_quantiles": [0.5]},
+                             "queue": {"topics_file": workspace.file("topics.toml", TOPICS)}}).wait_ready()
+
+
+def use_topics(call):
+    call("createTopic", topic="trial")
+    call("createChannel", topic="trial", channel="c")
+    tail = call("getStatistics")["tail"]
+    for kind, names in (("Channel", {"topic": "trial", "channel": "c"}), ("Topic", {"topic": "trial"})):
+        call("pause" + kind, **names)
+        call("unpause" + kind, **names)
+        call("empty" + kind, tail=tail, **names)
+        call("delete" + kind, **names)
+    assert call("setTopicPolicy", topic="prices", create=True, delivery_mode="TTL_DISCARD", message_ttl_seconds=30)["changed"]
+    call("openLiveFeed", want=101, headers=UPGRADE, topic="prices")
+
+
+def use_messages(call, client):
+    """Leaves a message in flight, a deferred one, and a consumer."""
+    call("createTopic", **ORDERS)
+    call("createChannel", **BILLING)
+    assert call("publish", b"first", **ORDERS) == b"OK"
+    assert call("publish", b"later", defer=600_000, ids=True, **ORDERS)["count"] == 1
+    call("publishBatch", b"\0\0\0\1\0\0\0\1x", binary=True, **ORDERS)
+    batch = call("publishBatch", b"a\nb\nc", ids=True, **ORDERS)
+    client.pub("orders", b"over NSQ")
+    client.subscribe("orders", "billing", 1)
+    client.fin(client.message()[0])
+    client.message()
+    assert call("peekMessages", state="in_flight", **BILLING)["messages"][0]["holder"]
+    page = call("peekMessages", scope="log", since_ms=1, limit=2, body_bytes=1, **ORDERS, **{"from": 1})
+    assert page["next"] and page["messages"][0]["truncated"]
+    assert len(call("peekMessages", id=batch["last_id"], **BILLING)["messages"]) == 1
+    return batch["first_id"], batch["last_id"]
+
+
+def use_dead_letters(call, ids):
+    for each in ids:
+        call("moveToDeadLetters", id=each, **BILLING)
+    call("createChannel", topic="orders.billing.DLQ", channel="triage")
+    letters = dict(BILLING, via="triage")
+    listed = call("listDeadLetters", state="waiting", id=ids[0], since_ms=1, limit=5, body_bytes=9, **letters, **{"from": 1})
+    assert listed["messages"][0]["cause"] == "moved"
+    assert call("redriveDeadLetter", id=ids[0], **letters)["moved"] == 1
+    assert call("findMessage", id=ids[0], **ORDERS)["channels"][0]["state"] == "redriven"
+    tail = call("getStatistics")["tail"]
+    assert call("redriveDeadLetters", tail=tail, limit=10, **letters)["moved"] == 1
+    assert call("purgeDeadLetters", tail=tail, **letters)["purged"] == 0
+    assert call("rewindChannel", since_ms=0, create=True, dry_run=True, **BILLING)["messages"]
+
+
+def use_the_broker(call):
+    until("a latency is known", lambda: call("getNsqStatistics", format="json", **BILLING)["topics"][0]["e2e_processing_latency"]["count"])
+    call("getNsqStatistics", format="json", include_clients=False, include_mem=False)
+    assert call("getStatistics", **BILLING)["topics"][0]["declared"]
+    for name in ("lookupTopic", "listChannels"):
+        assert call(name, **ORDERS)["channels"] == ["billing"]
+    for name in ("getMetrics", "listTopics", "listNodes", "ping", "getHealth", "getInfo", "getDrain", "scrubStorage"):
+        call(name)
+    for option in ("log_level", "data_path", "snappy", "nsqlookupd_tcp_addresses", "tls_cert"):
+        call("getSetting", option=option)
+    call("changeSetting", b"debug", option="log_level")
+    assert call("setDrain", {"enabled": True, "freeze_deliveries": True})["in_flight_at"]
+    call("getHealth", want=503)
+    assert call("publish", b"x", want=503, **ORDERS)["message"] == "E_DRAINING"
+    call("setDrain", {"enabled": False})
+
+
+def test_every_operation_and_parameter_works_as_described(broker):
+    call = Judge(broker.address, TOKENS)
+    use_topics(call)
+    with broker.connect() as client:
+        use_dead_letters(call, use_messages(call, client))
+        use_the_broker(call)
+    parameters = {"%s %s" % (name, each["name"]) for name, operation in OPERATIONS.items() for each in operation.get("parameters", [])}
+    assert {*OPERATIONS, *parameters} - call.succeeded == set()
+
+
+def test_refusals_are_as_described(broker):
+    """Without its arguments, an operation that requires some is refused. Each takes exactly its tokens, in both headers."""
+    call = Judge(broker.address, TOKENS)
+    for name, operation in OPERATIONS.items():
+        required = [each for each in operation.get("parameters", []) if each.get("required") and each["name"] != "format"]
+        if name in ("getNsqStatistics", "openLiveFeed"):
+            continue
+        arguments = {each["name"]: "x" for each in required if each["in"] == "path"}
+        assert call(name, want=None, **arguments) in ((400, 413, 415) if required or "requestBody" in operation else (200,)), name
+        accepted = {token for token, secret in TOKENS.items() if call(name, want=None, headers={"X-RustQueue-Token": secret}, **arguments) != 401}
+        assert accepted == set(operation.get("x-tokens", TOKENS)), name
+
+
+def test_the_judge_notices_a_key_that_is_not_described(broker):
+    status, body, headers = exchange(broker.address, "GET", "/info")
+    assert not list(faults(OPERATIONS["getInfo"], status, body, headers))
+    for changed in (body.replace(b"{", b'{"new":1,', 1), body.replace(b'"node_id":1', b'"node_id":"1"')):
+        assert list(faults(OPERATIONS["getInfo"], status, changed, headers))
