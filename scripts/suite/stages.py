@@ -39,6 +39,11 @@ def pytest(*runs: str) -> tuple[str, ...]:
     return tuple("scripts/pytest " + run for run in runs)
 
 
+def pytest_with(run: str, requirements: str) -> tuple[str, ...]:
+    """The same in an environment with the modules of that file, which is named after the file's folder."""
+    return (f"TEST_PYTHON=$(python_with {requirements.split('/')[-2]} {requirements}) scripts/pytest {run}",)
+
+
 SUITE = (
     Stage("check", Load.ALONE, ("scripts/check --static",), needs="lint"),
     Stage("build", Load.ALONE, ("build dev",), essential=True),
@@ -65,6 +70,10 @@ SUITE = (
     Stage("dashboard", Load.WAITS, pytest("tests/observe/dashboard_test.py"),
           prepare="build dev rustqueued rustqueuectl rustqueue-{discovery,proxy,operator} && " + API_SERVER,
           after=("k8s-tools",), needs="api-server prometheus namespaces"),
+    Stage("scaling", Load.WAITS, pytest_with("tests/observe/scaling_test.py", "tests/openapi/requirements.txt"),
+          prepare="build dev rustqueued rustqueue-discovery rustqueuectl", needs="prometheus"),
+    Stage("openapi", Load.WAITS, pytest_with("tests/openapi", "tests/openapi/requirements.txt"),
+          prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy"),
     Stage("fixtures", Load.WAITS, pytest("tests/fixtures/open_test.py"), prepare="build dev rustqueued"),
     Stage("roundtrip", Load.WAITS, pytest("tests/fixtures/roundtrip_test.py"), prepare="build dev rustqueued"),
     Stage("verify", Load.WAITS, pytest("tests/fixtures/verify_test.py"), prepare="build dev rustqueued"),

@@ -78,6 +78,8 @@ def conform(folder: pathlib.Path) -> Iterator[Case]:
     command = ["kubeconform", "-strict", "-schema-location", "%s/%s" % (where, schemas.LOCATION)]
     done = subprocess.run([*command, str(folder)], capture_output=True, text=True)
     yield "kubeconform: all that was rendered", None if done.returncode == 0 else done.stdout + done.stderr
+    done = subprocess.run([*command, str(chart.ROOT / "examples" / "kubernetes")], capture_output=True, text=True)
+    yield "kubeconform: the worker of examples/kubernetes", None if done.returncode == 0 else done.stdout + done.stderr
     wrong = (folder / "all.yaml").read_text().replace("maxBrokers: 500", "maxBroker: 500")
     done = subprocess.run([*command, "-"], input=wrong, capture_output=True, text=True)
     yield "kubeconform notices an unknown field", None if "maxBroker" in done.stdout else "it said nothing"

@@ -9,6 +9,7 @@ from tests.helm import chart
 Schema = dict[str, Any]
 
 PROMETHEUS_OPERATOR = "github.com/prometheus-operator/prometheus-operator@v0.92.1"
+KEDA = "github.com/kedacore/keda/v2@v2.17.2"
 LOCATION = "{{.Group}}-{{.ResourceAPIVersion}}-{{.ResourceKind}}.json"
 KEPT = ("type", "required", "enum", "minimum", "maximum", "minLength", "maxLength", "minItems", "maxItems", "pattern")
 EITHER: Schema = {"type": ["string", "integer"]}
@@ -95,6 +96,7 @@ def write(folder: pathlib.Path) -> None:
     if not stamp.exists() or stamp.read_text() != wanted:
         examples = module(PROMETHEUS_OPERATOR, folder=pathlib.Path("/")) / "example" / "prometheus-operator-crd"
         sources += [of_kubernetes(), *(of_definition(examples / ("monitoring.coreos.com_%s.yaml" % kind)) for kind in ("prometheusrules", "servicemonitors"))]
+        sources.append(of_definition(module(KEDA, folder=pathlib.Path("/")) / "config" / "crd" / "bases" / "keda.sh_scaledobjects.yaml"))
     for source in sources:
         for name, schema in source:
             (folder / name).write_text(json.dumps(schema))
