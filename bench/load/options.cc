@@ -25,7 +25,14 @@ std::optional<std::string> outside(const Bounds& b) {
 
 }  // namespace
 
+std::optional<std::string> refusal(const Credentials& credentials) {
+  if (credentials.certificate_file.empty() != credentials.key_file.empty()) return "--tls-cert and --tls-key need each other";
+  if (!credentials.key_file.empty() && credentials.ca_file.empty()) return "--tls-cert needs --tls-ca";
+  return {};
+}
+
 std::optional<std::string> refusal(const LoadOptions& o) {
+  if (auto why = refusal(o.credentials)) return why;
   const Bounds all[] = {
       {"--messages", o.duration_seconds ? 1 : o.messages, 1, kMessagesMax},
       {"--message-bytes", o.message_bytes, 1, kMessageBytesMax},

@@ -8,6 +8,14 @@
 
 namespace rq::load {
 
+struct Credentials {
+  std::string ca_file{};                       // empty: no TLS
+  std::string certificate_file{}, key_file{};  // of the client; empty: none
+  std::string secret{};                        // for AUTH; empty: none
+};
+
+std::optional<std::string> refusal(const Credentials& credentials);
+
 struct LoadOptions {
   std::string address = "127.0.0.1:4150";  // "ip:port" or "name:port"
   std::string topic = "benchmark";
@@ -21,6 +29,7 @@ struct LoadOptions {
   std::optional<std::uint64_t> rate;  // messages per second over all producers; unset: as fast as answers allow
   std::uint64_t drain_timeout_seconds = 300;
   bool reuse_topic = false;
+  Credentials credentials{};
 
   bool fixed_rate() const { return rate.has_value(); }
 };

@@ -23,6 +23,8 @@ Phase::Phase(io::Host& host, const LoadOptions& options, RunNames names, std::ui
     producers_.emplace_back(host_, pool_, active_, index++, names_.topic, body_, batch);
   for (std::uint64_t i = 0; i < options_.consumers; ++i)
     consumers_.emplace_back(host_, pool_, active_, index++, body_, deliveries_);
+  if (!options_.credentials.ca_file.empty() || !options_.credentials.secret.empty())
+    for (std::uint32_t i = 0; i < index; ++i) securing_.push_back({Greeting(options_.address, options_.credentials)});
   for (Producing& each : producers_) each.link.open(options_.address, now.mono + kConnectNsMax);
   for (Consuming& each : consumers_) each.link.open(options_.address, now.mono + kConnectNsMax);
 }
@@ -55,7 +57,23 @@ void Phase::lost(const char* what, std::size_t index, const Link& link) {
   fail(what, index, fmt::format("cannot connect to {}: {}", options_.address, why));
 }
 
+// False while the greeting has the connection.
+bool Phase::secure(Link& link) {
+  if (securing_.empty()) return true;
+  Securing& its = securing_[link.index()];
+  if (its.greeting.done() || !link.connected()) return true;
+  if (!its.greeting.begun()) its.greeting.begin(link, R"("client_id":"rustqueue-bench","user_agent":"rustqueue-bench")");
+  const Slice data = link.take();
+  const auto take = [&](const nsq::Frame& frame) { its.greeting.on_frame(frame, link, began_ + kSubscribeNsMax); };
+  std::string why = its.frames.feed(data.bytes(), take) ? its.greeting.error() : "it sent what is no frame";
+  if (why.empty() && link.ended() && !its.greeting.done())
+    why = fmt::format("{}; check the certificates and the name in --address", io::errc_name(link.why().code));
+  if (!why.empty()) fail(fmt::format("TLS or AUTH with {} failed: {}", options_.address, why));
+  return its.greeting.done();
+}
+
 void Phase::handle(Link& link, Now now) {
+  if (!secure(link)) return;
   if (link.index() < producers_.size()) return handle_producer(producers_[link.index()], now);
   handle_consumer(consumers_[link.index() - producers_.size()]);
 }

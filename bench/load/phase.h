@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "bench/load/consumer.h"
+#include "bench/load/greeting.h"
 #include "bench/load/latency.h"
 #include "bench/load/link.h"
 #include "bench/load/options.h"
@@ -74,7 +75,13 @@ class Phase {
     bool asked = false, ready = false, done = false;
   };
 
+  struct Securing {
+    Greeting greeting;
+    nsq::FrameReader frames{};
+  };
+
   void handle(Link& link, Now now);
+  bool secure(Link& link);
   void handle_producer(Producing& producer, Now now);
   void handle_consumer(Consuming& consumer);
   void drive(Now now);
@@ -98,6 +105,7 @@ class Phase {
   const Schedule schedule_;
   ChunkPool pool_{64 * 1024, 64};
   std::vector<Link*> active_;
+  std::deque<Securing> securing_;  // by the index of the Link; empty without credentials
   std::deque<Producing> producers_;
   std::deque<Consuming> consumers_;
   Deliveries deliveries_;

@@ -25,8 +25,7 @@ std::optional<std::string> refusal(const SoakOptions& o) {
   if (o.grace_ns <= 0) return "--grace must be above 0";
   if (o.rate < 0 || o.rate > kRateMax) return fmt::format("--rate must be between 0 and {}, not {}", kRateMax, o.rate);
   if (!is_host_port(o.lookup)) return fmt::format("--lookup \"{}\" is not a valid HOST:PORT", o.lookup);
-  if (o.credentials.certificate_file.empty() != o.credentials.key_file.empty()) return "--tls-cert and --tls-key need each other";
-  if (!o.credentials.key_file.empty() && o.credentials.ca_file.empty()) return "--tls-cert needs --tls-ca";
+  if (auto why = load::refusal(o.credentials)) return why;
   const std::vector<std::string> all = o.publishers();
   if (all.empty()) return "no address to publish to: set --tcp or --publish";
   if (all.size() > kAddressesMax) return fmt::format("more than {} addresses to publish to", kAddressesMax);

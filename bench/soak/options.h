@@ -7,15 +7,12 @@
 #include <string_view>
 #include <vector>
 
+#include "bench/load/options.h"
 #include "core/base/time.h"
 
 namespace rq::soak {
 
-struct Credentials {
-  std::string ca_file{};                       // empty: no TLS
-  std::string certificate_file{}, key_file{};  // of the client; empty: none
-  std::string secret{};                        // for AUTH; empty: none
-};
+using load::Credentials;
 
 struct SoakOptions {
   std::string lookup;                // "host:port" of discovery, or of any nsqlookupd

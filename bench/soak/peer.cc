@@ -4,32 +4,17 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "core/base/host_port.h"
-#include "core/base/json_reader.h"
 
 namespace rq::soak {
 namespace {
 
-constexpr std::string_view kIdentify =
-    R"({"client_id":"rustqueue-ledger","hostname":"rustqueue-ledger","user_agent":"rustqueue-soak/0.4","heartbeat_interval":5000,"msg_timeout":30000)";
-
-void put_command(std::string& out, std::string_view name, std::string_view body) {
-  out.append(name).append("\n");
-  put32(out, static_cast<std::uint32_t>(body.size()));
-  out += body;
-}
+constexpr std::string_view kIdentity =
+    R"("client_id":"rustqueue-ledger","hostname":"rustqueue-ledger","user_agent":"rustqueue-soak/0.4","heartbeat_interval":5000,"msg_timeout":30000)";
 
 }  // namespace
 
 Peer::Peer(io::Host& host, ChunkPool& pool, std::string address, const Credentials& credentials)
-    : host_(host),
-      pool_(pool),
-      address_(std::move(address)),
-      secret_(credentials.secret),
-      tls_{.server_name = std::string(host_of(address_)),
-           .roots = {.file = credentials.ca_file},
-           .certificate = {.file = credentials.certificate_file},
-           .private_key = {.file = credentials.key_file}} {}
+    : host_(host), pool_(pool), address_(std::move(address)), greeting_(address_, credentials) {}
 
 void Peer::connect(Now now) {
   RQ_CHECK(can_connect(now));
@@ -45,33 +30,7 @@ void Peer::connect(Now now) {
 void Peer::greet(Now now) {
   greeted_ = true;
   heard_ = now.mono;
-  awaited_ = Reply::identify;
-  auth_required_ = false;
-  std::string body(kIdentify);
-  if (!tls_.roots.empty() || !secret_.empty()) body += R"(,"feature_negotiation":true)";
-  if (!tls_.roots.empty()) body += R"(,"tls_v1":true)";
-  put_command(link_->text(), "IDENTIFY", body + "}");
-}
-
-void Peer::go_on(std::string_view reply) {
-  if (awaited_ == Reply::identify && reply != nsq::kOk) {
-    bool offers_tls = false;
-    JsonObject features;
-    features.add("tls_v1", offers_tls, JsonObject::Need::optional);
-    features.add("auth_required", auth_required_, JsonObject::Need::optional);
-    if (read_json(bytes_of(reply), features)) return drop("its answer to IDENTIFY is invalid");
-    if (offers_tls && !tls_.roots.empty()) {
-      awaited_ = Reply::tls;
-      return link_->start_tls(tls_, heard_ + kConnectNs);
-    }
-  }
-  if (awaited_ == Reply::identify && !tls_.roots.empty()) return drop("it does not offer TLS");
-  if (awaited_ != Reply::auth && auth_required_ && !secret_.empty()) {
-    awaited_ = Reply::auth;
-    return put_command(link_->text(), "AUTH", secret_);
-  }
-  state_ = State::up;
-  rest_ns_ = kRestNs;
+  greeting_.begin(*link_, kIdentity);
 }
 
 bool Peer::answer(const nsq::Frame& frame) {
@@ -81,10 +40,11 @@ bool Peer::answer(const nsq::Frame& frame) {
     return true;
   }
   if (state_ != State::connecting) return false;
-  if (frame.type == 0) {
-    go_on(payload);
-  } else {
-    drop((awaited_ == Reply::auth ? "it answers AUTH with " : "it answers IDENTIFY with ") + std::string(payload.substr(0, 200)));
+  greeting_.on_frame(frame, *link_, heard_ + kConnectNs);
+  if (!greeting_.error().empty()) drop(greeting_.error());
+  if (greeting_.done()) {
+    state_ = State::up;
+    rest_ns_ = kRestNs;
   }
   return true;
 }

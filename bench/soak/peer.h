@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "bench/load/greeting.h"
 #include "bench/load/link.h"
 #include "bench/soak/options.h"
 #include "core/nsq/frame_reader.h"
@@ -55,18 +56,14 @@ class Peer {
 
  private:
   enum class State : std::uint8_t { down, connecting, up };
-  enum class Reply : std::uint8_t { identify, tls, auth };  // that a new connection waits for
   void greet(Now now);
-  void go_on(std::string_view reply);
   bool answer(const nsq::Frame& frame);  // false: it is the owner's
   void fall(Now now);
 
   io::Host& host_;
   ChunkPool& pool_;
-  const std::string address_, secret_;
-  const io::TlsClientOptions tls_;  // without roots: no TLS
-  Reply awaited_ = Reply::identify;
-  bool auth_required_ = false;
+  const std::string address_;
+  load::Greeting greeting_;
   std::vector<load::Link*> active_;
   std::unique_ptr<load::Link> link_;
   nsq::FrameReader frames_;

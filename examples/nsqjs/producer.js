@@ -7,6 +7,7 @@ const { randomUUID } = require('node:crypto');
 const readline = require('node:readline');
 const { setTimeout: sleep } = require('node:timers/promises');
 const { Writer } = require('nsqjs');
+const { parseCommandLine } = require('./credentials');
 
 const PATIENCE_MS = 120_000;
 const RESPONSE_MS = 70_000; // The proxy gives up on a silent Broker after 60 s.
@@ -17,9 +18,10 @@ class Producer {
   #writer = null;
   #fail = () => {};
 
-  constructor(host, port) {
+  constructor(host, port, options) {
     this.host = host;
     this.port = port;
+    this.options = options;
   }
 
   // Await one at a time for each Producer, because nsqjs gives one publish's error to all that are pending.
@@ -54,7 +56,7 @@ class Producer {
   }
 
   #connect(onReady) {
-    const writer = (this.#writer = new Writer(this.host, this.port));
+    const writer = (this.#writer = new Writer(this.host, this.port, this.options));
     const lose = (error) => {
       if (this.#writer !== writer) return;
       this.#fail(error);
@@ -66,10 +68,10 @@ class Producer {
   }
 }
 
-async function main(topic, address = '') {
+async function main({ positionals: [topic, address = ''], secured }) {
   const [, host, port] = /^\[?(.+?)\]?:(\d+)$/.exec(address) ?? [];
-  if (!port) throw new Error('usage: producer.js TOPIC HOST:PORT');
-  const producer = new Producer(host, Number(port));
+  if (!port) throw new Error('usage: producer.js [FLAGS] TOPIC HOST:PORT');
+  const producer = new Producer(host, Number(port), secured);
   for await (const text of readline.createInterface({ input: process.stdin })) {
     // A retry can store the job twice, so every attempt has the same key. Prefer one of your own, such as an order number.
     await producer.publish(topic, JSON.stringify({ key: randomUUID(), text }));
@@ -77,7 +79,7 @@ async function main(topic, address = '') {
   producer.close();
 }
 
-main(...process.argv.slice(2)).catch((error) => {
+main(parseCommandLine()).catch((error) => {
   console.error(error.message);
   process.exit(1);
 });

@@ -5,6 +5,7 @@
 'use strict';
 const { setTimeout: sleep } = require('node:timers/promises');
 const { Reader } = require('nsqjs');
+const { parseCommandLine } = require('./credentials');
 
 const CONCURRENCY = 32; // at least the number of Brokers
 // A handler must end within the message timeout of 60 s, and within the 30 s that Kubernetes allows for a shutdown.
@@ -22,9 +23,10 @@ async function handle(url, body) {
   if (!response.ok) throw new Error(`HTTP ${response.status}`);
 }
 
-const [topic, channel, url, ...lookups] = process.argv.slice(2);
+const { positionals, secured } = parseCommandLine();
+const [topic, channel, url, ...lookups] = positionals;
 if (lookups.length === 0) {
-  console.error('usage: worker.js TOPIC CHANNEL URL LOOKUP_ADDRESS...');
+  console.error('usage: worker.js [FLAGS] TOPIC CHANNEL URL LOOKUP_ADDRESS...');
   process.exit(1);
 }
 const reader = new Reader(topic, channel, {
@@ -32,6 +34,8 @@ const reader = new Reader(topic, channel, {
   lookupdPollInterval: 5,
   maxInFlight: CONCURRENCY,
   maxAttempts: 0, // The Broker makes a dead letter, where the library would discard the message.
+  idleTimeout: 70, // Two missed heartbeats. A Broker that loses power closes no connection.
+  ...secured,
 });
 let running = 0;
 

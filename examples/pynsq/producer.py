@@ -3,6 +3,7 @@
     pip install -r requirements.txt
     echo hello | python3 producer.py orders 127.0.0.1:4150
 """
+import argparse
 import asyncio
 import json
 import logging
@@ -10,7 +11,9 @@ import re
 import sys
 import time
 import uuid
+from typing import Any
 
+import credentials
 import nsq  # type: ignore[import-not-found]
 
 PATIENCE_SECONDS = 120
@@ -44,8 +47,8 @@ async def publish(writer: nsq.Writer, topic: str, body: bytes) -> None:
         pause = min(2 * pause, 3)
 
 
-async def main(topic: str, address: str) -> None:
-    writer = nsq.Writer([address], reconnect_interval=1)
+async def main(topic: str, address: str, options: dict[str, Any]) -> None:
+    writer = nsq.Writer([address], reconnect_interval=1, **options)
     # A blocked event loop would miss the heartbeats.
     while line := await asyncio.to_thread(sys.stdin.readline):
         # A retry can store the job twice, so every attempt has the same key. Prefer one of your own, such as an order number.
@@ -54,9 +57,11 @@ async def main(topic: str, address: str) -> None:
 
 
 if __name__ == "__main__":
-    if len(sys.argv) != 3:
-        sys.exit("usage: producer.py TOPIC HOST:PORT")
+    parser = argparse.ArgumentParser(description="Publishes each line of standard input as a job.")
+    parser.add_argument("topic")
+    parser.add_argument("address", help="HOST:PORT of the proxy or of a Broker")
+    args, secured = credentials.parse(parser)
     try:
-        asyncio.run(main(sys.argv[1], sys.argv[2]))
+        asyncio.run(main(args.topic, args.address, secured))
     except PublishError as failure:
         sys.exit(str(failure))

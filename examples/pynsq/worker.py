@@ -3,14 +3,16 @@
     pip install -r requirements.txt
     python3 worker.py orders billing http://127.0.0.1:8080/ 127.0.0.1:4161
 """
+import argparse
 import asyncio
 import json
 import logging
 import signal
-import sys
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
+from typing import Any
 
+import credentials
 import nsq  # type: ignore[import-not-found]
 
 CONCURRENCY = 32  # at least the number of Brokers
@@ -27,7 +29,7 @@ def handle(url: str, body: bytes) -> None:
             raise OSError(f"redirected to {response.url}")
 
 
-async def main(topic: str, channel: str, url: str, *lookups: str) -> None:
+async def main(topic: str, channel: str, url: str, lookups: list[str], options: dict[str, Any]) -> None:
     loop, stop = asyncio.get_running_loop(), asyncio.Event()
     threads = ThreadPoolExecutor(CONCURRENCY)  # A blocked event loop would miss the heartbeats.
     running: set[asyncio.Task[None]] = set()
@@ -51,8 +53,8 @@ async def main(topic: str, channel: str, url: str, *lookups: str) -> None:
     for number in (signal.SIGINT, signal.SIGTERM):
         loop.add_signal_handler(number, stop.set)
     # With max_tries=0 the Broker makes a dead letter, where the library would discard the message.
-    reader = nsq.Reader(topic, channel, message_handler=on_message, lookupd_http_addresses=list(lookups),
-                        lookupd_poll_interval=5, max_in_flight=CONCURRENCY, max_tries=0)
+    reader = nsq.Reader(topic, channel, message_handler=on_message, lookupd_http_addresses=lookups,
+                        lookupd_poll_interval=5, max_in_flight=CONCURRENCY, max_tries=0, **options)
     await stop.wait()
     reader.set_max_in_flight(0)
     await asyncio.sleep(0.5)  # Messages may be on their way.
@@ -62,6 +64,9 @@ async def main(topic: str, channel: str, url: str, *lookups: str) -> None:
 
 
 if __name__ == "__main__":
-    if len(sys.argv) < 5:
-        sys.exit("usage: worker.py TOPIC CHANNEL URL LOOKUP_ADDRESS...")
-    asyncio.run(main(*sys.argv[1:]))
+    parser = argparse.ArgumentParser(description="Posts each job to a URL.")
+    for name in ("topic", "channel", "url"):
+        parser.add_argument(name)
+    parser.add_argument("lookup_address", nargs="+")
+    args, secured = credentials.parse(parser)
+    asyncio.run(main(args.topic, args.channel, args.url, args.lookup_address, secured))

@@ -4,6 +4,7 @@
 
 #include "core/base/text.h"
 #include "services/program/command_line.h"
+#include "services/program/credential_flags.h"
 
 namespace rq::service {
 namespace {
@@ -40,6 +41,7 @@ BenchCommandLine parse_bench_command_line(int argc, char** argv) {
   number("--drain-timeout-seconds", o.drain_timeout_seconds, "Time to wait for deliveries after the last acknowledgement");
   app.add_flag("--reuse-topic", o.reuse_topic,
                "Use the Topic name without a suffix; with consumers, needs bodies of 16 bytes or more");
+  add_credential_flags(app, o.credentials);
   app.add_flag("--json", line.json, "Print the report as one JSON object");
   line.exit_status = parse(app, argc, argv);
   return line;

@@ -3,12 +3,10 @@
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>
-#include <fstream>
-#include <sstream>
 
 #include "core/base/quantities.h"
-#include "core/io/token_file.h"
 #include "services/program/command_line.h"
+#include "services/program/credential_flags.h"
 #include "services/program/lists.h"
 
 namespace rq::service {
@@ -54,30 +52,20 @@ std::variant<soak::SoakOptions, int> parse_ledger_line(int argc, char** argv) {
       ->type_name("FILE");
   app.add_option("--state", options.state_file, "Save progress in this file and resume from it after a restart")
       ->type_name("FILE");
-  soak::Credentials& own = options.credentials;
-  app.add_option("--tls-ca", own.ca_file, "Use TLS, and trust the certificates in this file")->check(CLI::ExistingFile);
-  app.add_option("--tls-cert", own.certificate_file, "Client certificate")->check(CLI::ExistingFile);
-  app.add_option("--tls-key", own.key_file, "Key of the client certificate")->check(CLI::ExistingFile);
-  std::string secret_file;
-  app.add_option("--auth-secret-file", secret_file, "File with the secret for AUTH")->check(CLI::ExistingFile);
+  add_credential_flags(app, options.credentials);
   std::vector<std::string> words = with_two_dashes(argc, argv);
   std::vector<char*> arguments;
   for (std::string& each : words) arguments.push_back(each.data());
   if (const auto status = parse(app, argc, arguments.data())) return *status;
-  if (!secret_file.empty()) {
-    std::ostringstream content;
-    content << std::ifstream(secret_file).rdbuf();
-    const std::string text = content.str();
-    const auto secret = io::parse_token(text);
-    if (!secret) {
-      fmt::print(stderr, "Error: --auth-secret-file {} {}\n", secret_file, secret.error());
-      return 2;
-    }
-    own.secret = *secret;
-  }
   options.lookup = lookup;
   if (direct->count() > 0 || only->count() == 0) options.tcp = items_of(tcp);
   options.publish = items_of(publish);
+  if (app.count("--lookup") == 0) fmt::print(stderr, "Warning: --lookup is not set, so the consumers ask {}\n", lookup);
+  if (direct->count() == 0 && only->count() == 0)
+    fmt::print(stderr,
+               "Warning: neither --tcp nor --publish is set, so this publishes to {} for {}. Ctrl-C ends it, and --help lists "
+               "the flags.\n",
+               tcp, duration_text);
   for (const std::string& doubt : {duration_doubt(duration_text), duration_doubt(grace)})
     if (!doubt.empty()) fmt::print(stderr, "Warning: {}\n", doubt);
   options.duration_ns = *soak::parse_duration(duration_text);

@@ -1,9 +1,10 @@
 """Runs each producer and worker of examples/ as it stands, on three Brokers. The failures come from the URL that a worker calls."""
-import json, subprocess, threading
+import json, socket, subprocess, threading
 
 import pytest
 
 from tests.compat import build
+from tests.compat.certificates import certificates
 from tests.support import ROOT
 from tests.support.cluster import Cluster
 from tests.support.program import Program
@@ -123,6 +124,85 @@ def test_a_permanent_error_ends_the_producer(workspace, commands):
     feed(producer, ["x" * 2000])
     producer.process.stdin.close()
     assert producer.wait() == 1 and "E_BAD_MESSAGE" in producer.output().splitlines()[-1], producer.tail()
+
+
+class Secured:
+    """A Broker that requires mutual TLS and AUTH."""
+
+    def __init__(self, workspace):
+        file = certificates(str(workspace.folder / "certificates"))
+        grant = {"ttl": 3600, "identity": "app", "authorizations": [{"topic": ".*", "channels": [".*"], "permissions": ["publish", "subscribe"]}]}
+        auth = Site(lambda _method, _path, query, _body: (200, json.dumps(grant).encode()) if query["secret"] == "the secret" else (403, b""))
+        workspace.callback(auth.close)
+        self.broker = workspace.broker({"security": {"auth_http_addresses": [auth.address]}, "security.tls": {
+            "certificate_file": file("node-1.pem"), "private_key_file": file("node-1.key"), "client_ca_file": file("ca.pem"),
+            "client_auth": "require-verify", "required": True}}).wait_open()
+        self.flags = {"--tls-ca": file("ca.pem"), "--tls-cert": file("node-1.pem"), "--tls-key": file("node-1.key"),
+                      "--auth-secret-file": workspace.file("secret", "\ufeffthe secret\r\n")}
+        self.other_ca = {"--tls-ca": certificates(str(workspace.folder / "others"))("ca.pem")}
+        self.wrong_secret = {"--auth-secret-file": workspace.file("wrong", "wrong")}
+
+    def words(self, changes=None):
+        return [word for pair in (self.flags | (changes or {})).items() for word in pair]
+
+
+def test_the_examples_work_on_a_secured_Broker(workspace, commands):
+    secured, handled = Secured(workspace), []
+    site = Site(lambda _method, _path, _query, body: handled.append(body) or (200, b""))
+    workspace.callback(site.close)
+
+    def start(name, role, changes, *arguments):
+        argv = [*build.MEMORY_LIMIT, *commands[role], *secured.words(changes), "orders", *arguments]
+        return workspace.enter_context(Program(workspace.folder, name, argv, subprocess.PIPE, {"no_proxy": "*"}))
+    doubting = start("doubting", "producer", secured.other_ca, secured.broker.tcp_address)
+    feed(doubting, ["never"])
+    doubting.wait_until("distrusts the Broker", lambda: "certificate" in doubting.output()).kill()
+    producer = start("producer", "producer", None, secured.broker.tcp_address)
+    feed(producer, ["one", "two"])
+    producer.process.stdin.close()
+    assert producer.wait() == 0, producer.tail()
+    worker = start("worker", "worker", None, "billing", "http://%s/" % site.address, secured.broker.address)
+    worker.wait_until("has handled the jobs", lambda: sorted(handled) == [b"one", b"two"]).stop()
+
+
+def test_the_benchmark_and_the_ledger_work_on_a_secured_Broker(workspace):
+    secured, plain = Secured(workspace), workspace.broker(data="plain", name="plain").wait_open()
+
+    def run(program, *words):
+        return subprocess.run([workspace.programs / program, *words], capture_output=True, text=True, timeout=120)
+
+    def bench(broker, changes=None):
+        return run("rustqueue-bench", "--address", broker.tcp_address, "--messages", "500", "--producers", "3", "--consumers", "2", *secured.words(changes))
+    assert (done := bench(secured.broker)).returncode == 0, done
+    assert sum(topic["published_count"] for topic in secured.broker.stats().values()) == 500
+    for done, cause in ((bench(secured.broker, secured.wrong_secret), "E_UNAUTHORIZED"), (bench(plain), "does not offer TLS"),
+                        (bench(secured.broker, secured.other_ca), "check the certificates")):
+        assert done.returncode == 1 and cause in done.stderr, done
+    done = run("rustqueue-ledger", "--lookup", secured.broker.address, "--tcp", secured.broker.tcp_address, "--duration", "1s", *secured.words())
+    assert done.returncode == 0, done
+
+
+def test_the_nsqjs_worker_leaves_a_connection_that_has_gone_silent(workspace):
+    """As after a power cut, the Broker's port accepts and says nothing. The worker's long socket timeouts run 100 times as fast."""
+    silent = workspace.enter_context(socket.create_server(("127.0.0.1", 0)))
+    silent.settimeout(60)
+    broker = workspace.broker().wait_open()
+    broker.create("orders")
+    lookup = json.loads(broker.get("/lookup?topic=orders")[1])
+    lookup["producers"][0]["tcp_port"] = silent.getsockname()[1]
+    site = Site(lambda *_: (200, json.dumps(lookup).encode(), "application/json"))
+    workspace.callback(site.close)
+    hurry = workspace.file("hurry.js", """const { prototype } = require('node:net').Socket, { setTimeout: set } = prototype;
+        prototype.setTimeout = function (ms, then) { return set.call(this, ms > 60000 ? ms / 100 : 0, then); };""")
+    workspace.enter_context(Program(workspace.folder, "worker", [
+        *build.MEMORY_LIMIT, *build.node(), "--require", hurry, EXAMPLES / "nsqjs/worker.js", "orders", "billing", "unused", site.address]))
+    with silent.accept()[0] as first, first.makefile("rb") as heard:
+        assert heard.readline().endswith(b"IDENTIFY\n")
+        first.sendall(b"\0\0\0\6\0\0\0\0OK")
+        while b"SUB orders billing" not in heard.readline():
+            pass
+        first.sendall(b"\0\0\0\6\0\0\0\0OK")
+        silent.accept()[0].close()
 
 
 def test_doctor_finds_go_nsq_at_its_default(workspace):

@@ -8,12 +8,15 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"encoding/json"
+	"flag"
 	"log"
 	"os"
 	"regexp"
 	"time"
 
 	"github.com/nsqio/go-nsq"
+
+	"rustqueue.example/go-nsq/credentials"
 )
 
 const patience = 2 * time.Minute
@@ -47,12 +50,16 @@ func publish(producer *nsq.Producer, topic string, body []byte) error {
 }
 
 func main() {
-	if len(os.Args) != 3 {
-		log.Fatal("usage: producer TOPIC HOST:PORT")
+	flag.Parse()
+	if flag.NArg() != 2 {
+		log.Fatal("usage: producer [FLAGS] TOPIC HOST:PORT")
 	}
-	config := nsq.NewConfig()
+	config, err := credentials.NewConfig()
+	if err != nil {
+		log.Fatal(err)
+	}
 	config.WriteTimeout = 15 * time.Second // The proxy may look for a Broker for 8 s.
-	producer, err := nsq.NewProducer(os.Args[2], config)
+	producer, err := nsq.NewProducer(flag.Arg(1), config)
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -64,7 +71,7 @@ func main() {
 	for lines.Scan() {
 		body, err := newJob(lines.Text())
 		if err == nil {
-			err = publish(producer, os.Args[1], body)
+			err = publish(producer, flag.Arg(0), body)
 		}
 		if err != nil {
 			log.Fatal(err)

@@ -6,6 +6,7 @@ package main
 import (
 	"encoding/json"
 	"errors"
+	"flag"
 	"fmt"
 	"io"
 	"log"
@@ -18,6 +19,8 @@ import (
 	"time"
 
 	"github.com/nsqio/go-nsq"
+
+	"rustqueue.example/go-nsq/credentials"
 )
 
 const concurrency = 32 // at least the number of Brokers
@@ -58,21 +61,25 @@ func retryDelay(attempts uint16) time.Duration {
 }
 
 func main() {
-	if len(os.Args) < 5 {
-		log.Fatal("usage: worker TOPIC CHANNEL URL LOOKUP_ADDRESS...")
+	flag.Parse()
+	if flag.NArg() < 4 {
+		log.Fatal("usage: worker [FLAGS] TOPIC CHANNEL URL LOOKUP_ADDRESS...")
 	}
-	config := nsq.NewConfig()
+	config, err := credentials.NewConfig()
+	if err != nil {
+		log.Fatal(err)
+	}
 	config.MaxInFlight = concurrency
 	config.MaxAttempts = 0 // The Broker makes a dead letter, where the library would discard the message.
 	config.LookupdPollInterval = 5 * time.Second
-	consumer, err := nsq.NewConsumer(os.Args[1], os.Args[2], config)
+	consumer, err := nsq.NewConsumer(flag.Arg(0), flag.Arg(1), config)
 	if err != nil {
 		log.Fatal(err)
 	}
 	consumer.SetLoggerLevel(nsq.LogLevelWarning)
 	consumer.AddConcurrentHandlers(nsq.HandlerFunc(func(message *nsq.Message) error {
 		message.DisableAutoResponse()
-		if err := handle(os.Args[3], message.Body); err != nil {
+		if err := handle(flag.Arg(2), message.Body); err != nil {
 			log.Printf("message %s failed on attempt %d: %v", message.ID[:], message.Attempts, err)
 			message.RequeueWithoutBackoff(retryDelay(message.Attempts)) // A backoff would hold up the good messages too.
 		} else {
@@ -83,7 +90,7 @@ func main() {
 
 	stop := make(chan os.Signal, 1)
 	signal.Notify(stop, syscall.SIGINT, syscall.SIGTERM)
-	if err := consumer.ConnectToNSQLookupds(os.Args[4:]); err != nil {
+	if err := consumer.ConnectToNSQLookupds(flag.Args()[3:]); err != nil {
 		log.Fatal(err)
 	}
 	<-stop
