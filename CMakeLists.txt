@@ -165,7 +165,7 @@ rq_part(bench "bench/*.cc;bench/*/*.cc" nsq http)
 # What main() of any program needs.
 rq_part(run services/program/run.cc real)
 target_compile_definitions(rq_run PRIVATE ASIO_STANDALONE ASIO_NO_DEPRECATED)
-rq_part(command_line services/program/command_line.cc base)
+rq_part(command_line "services/program/command_line.cc;services/program/stray_variables.cc" base)
 rq_part(lists services/program/lists.cc base)
 rq_part(topics_file "services/program/topics_file.cc;services/program/toml.cc" declared)
 # Where a program finds its API server. Only those that ask one are linked with it, and so with a reader of YAML.

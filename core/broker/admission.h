@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <string_view>
 
 #include "core/broker/counters.h"
 
@@ -42,11 +43,12 @@ constexpr std::uint64_t answered_charges(const BrokerCounters& counters) {
 }
 
 struct Gates {
-  bool draining = false;       // publishes refused
-  bool frozen = false;         // deliveries stopped
-  bool stopping = false;       // both
-  bool handed_over = false;    // it drains for good and has given up its Channels: SUB is refused
-  bool disk_pressure = false;  // publishes throttled
+  bool draining = false;        // publishes refused
+  bool frozen = false;          // deliveries stopped
+  bool stopping = false;        // both
+  bool handed_over = false;     // it drains for good and has given up its Channels: SUB is refused
+  bool disk_pressure = false;   // publishes throttled
+  std::string_view disk_key{};  // DiskGuard::key()
   // Publishes that arrive together can exceed a small storage.min_free_bytes between two readings of the volume. So the charges
   // of those that were answered and of those in flight must stay below this.
   std::uint64_t charges_max = UINT64_MAX;

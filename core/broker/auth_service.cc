@@ -82,7 +82,7 @@ void AuthService::ask(std::uint32_t slot, AuthQuestion question, Now now) {
       std::max<std::uint64_t>(kAnswersCharged * config_.limits.auth_response_bytes, kSecretsCharged * question.secret.size()));
   if (!reserve(charge)) {
     RQ_SOMETIMES(true, "broker.auth_memory_short");
-    host_.log.log(io::Level::warn, "auth_overloaded", "");
+    host_.log.log(io::Level::warn, "auth_overloaded", "key=limits.auth_memory_bytes");
     ready_.push_back({slot, AuthVerdict::overloaded, {}});
     return;
   }

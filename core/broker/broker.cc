@@ -45,7 +45,8 @@ void Broker::Impl::accept_connections(Now at) {
     }
     if (phase == Phase::serving && !at_limit) {
       at_limit = true;
-      host.log.log(io::Level::warn, "connection_limit", fmt::format("limit={} peer={}", most, host.net.info(stream).address));
+      host.log.log(io::Level::warn, "connection_limit",
+                   fmt::format("limit={} peer={} key=limits.max_connections", most, host.net.info(stream).address));
     }
     host.net.close(stream);
   }

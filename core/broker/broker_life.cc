@@ -133,8 +133,10 @@ bool Broker::Impl::step(Now at) {
   const Phase before = phase;
   if (phase == Phase::ended || phase == Phase::idle) return false;
   gates.disk_pressure = guard.pressure();
+  gates.disk_key = guard.key();
   gates.charges_max = guard.charges_max();
   check_fault(at);
+  if (stop_requested && config.throwaway && grace_ns() == 0) end(0, "");  // Nothing is worth a flush.
   switch (phase) {
     case Phase::binding:
       if (const auto all = listeners(); const io::Listener* failed = first_failed(all)) {

@@ -1,6 +1,7 @@
 // Loading: the flat file and the environment over the defaults.
 #include "core/broker/config.h"
 
+#include <algorithm>
 #include <charconv>
 
 #include "core/base/host_port.h"
@@ -208,6 +209,7 @@ Failure apply_file(Config& config, const ConfigFile& file) {
       return (table ? "unknown section or type of value: " : "unknown key: ") + name;
     }
     if (Failure failure = std::visit(FileSetter{*key, value}, key->slot(config))) return name + ": " + *failure;
+    config.given_keys.push_back(key->name);
   }
   return std::nullopt;
 }
@@ -231,13 +233,21 @@ Failure apply_environment(Config& config, const Environment& environment) {
       config.security.tls.present = true;
     if (Failure failure = std::visit(EnvironmentSetter{key, found->second}, key.slot(config)))
       return found->first + " (" + std::string(key.name) + "): " + *failure;
+    config.given_keys.push_back(key.name);
   }
   const auto pod = environment.find("POD_NAME");
   if (pod == environment.end() || environment.contains("RUSTQUEUE_NODE_ID")) return std::nullopt;
   return apply_pod_name(config, pod->second);
 }
 
+// An env file or a Compose list can leave these around a value, and no host name has them.
+void unwrap_host(std::string& host) {
+  if (const std::string_view inner = trimmed(host, " \t\r\n\"'"); !inner.empty()) host = std::string(inner);
+}
+
 }  // namespace
+
+bool Config::gives(std::string_view key) const { return std::ranges::find(given_keys, key) != given_keys.end(); }
 
 bool is_socket_address(std::string_view text) {
   const auto parts = split_host_port(text);
@@ -256,6 +266,7 @@ tl::expected<Config, std::string> load_config(const ConfigFile& file, const Envi
     config.storage.data_path = usual->second;
   if (Failure failure = apply_file(config, file)) return tl::unexpected(*failure);
   if (Failure failure = apply_environment(config, environment)) return tl::unexpected(*failure);
+  unwrap_host(config.node.broadcast_address);
   return config;
 }
 

@@ -193,6 +193,12 @@ struct Config {
 
   std::optional<std::uint32_t> file_crc32c;  // of the text that these values were read from; no key sets it
 
+  // The keys that the file or a variable has set, perhaps to their defaults. The names are those of the table.
+  std::vector<std::string_view> given_keys;
+  bool gives(std::string_view key) const;
+
+  bool throwaway = false;  // `rustqueued --dev` (throwaway.h)
+
   // No key sets these either. They hold when the Broker was started with the command line of nsqd.
   bool logs_listeners = false;
   struct GivenOption {

@@ -24,7 +24,7 @@ std::vector<Override> overrides(const Config& file_alone, const Config& config, 
 // Settings that are permitted and hardly ever meant, each as a sentence.
 std::vector<std::string> doubts(const Config& config);
 
-// The same for the way in which they are written: an ambiguous unit, or two variables for one key.
+// The same for the way in which they are written: an ambiguous unit, two variables for one key, or one that is not read.
 std::vector<std::string> spelling_doubts(const ConfigFile& file, const Environment& environment);
 
 }  // namespace rq::broker

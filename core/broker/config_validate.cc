@@ -4,6 +4,7 @@
 
 #include "core/broker/admission.h"
 #include "core/broker/config.h"
+#include "core/broker/config_sizes.h"
 #include "core/http/cors.h"
 #include "core/storage/journal_format.h"
 #include "core/storage/types.h"
@@ -19,8 +20,6 @@ constexpr std::uint64_t kPublishPermitsMax = std::uint64_t{4'294'967'295} * 4'09
 constexpr std::uint64_t kU32Max = std::numeric_limits<std::uint32_t>::max();
 constexpr std::uint64_t kIndexCacheBytesMin = 65'536;
 constexpr std::uint64_t kReserveBytesMin = 1'048'576;
-constexpr std::uint64_t kRecordBytesMax = 167'772'160, kRecordBytesMaxLevel1 = 75'497'472;  // by feature level
-constexpr std::uint64_t kBatchOverheadBytes = 1'048'576;
 // A duration may be added to any monotonic time below 146 years without leaving 64 signed bits of nanoseconds.
 constexpr std::uint64_t kTimerMsMax = kI64Max / 2 / 1'000'000;
 
@@ -67,7 +66,7 @@ Failure queue_rules(const Config& c) {
   return first_of({
       between("queue.max_message_bytes", q.max_message_bytes, 1, kMessageBytesCeiling),
       in_order(c, "queue.max_message_bytes", q.max_message_bytes, "limits.max_body_bytes", c.limits.max_body_bytes),
-      at_least("queue.bootstrap_retention_seconds", q.bootstrap_retention_seconds, 1),
+      at_least("queue.bootstrap_retention_seconds", q.bootstrap_retention_seconds, c.throwaway ? 0 : 1),
       at_least("queue.message_timeout_ms", q.message_timeout_ms, 1),
       between("queue.max_message_timeout_ms", q.max_message_timeout_ms, 1'000, kI64Max),
       in_order(c, "queue.message_timeout_ms", q.message_timeout_ms, "queue.max_message_timeout_ms", q.max_message_timeout_ms),
@@ -86,9 +85,6 @@ Failure queue_rules(const Config& c) {
 Failure budget_rules(const Config& c) {
   const auto& l = c.limits;
   if (Failure failure = between("limits.max_body_bytes", l.max_body_bytes, 1, kBatchBytesCeiling)) return failure;
-  // Raising the level to 3 must need no other change. A consumer that holds nothing gets one message of any size anyway.
-  const bool large = c.storage.feature_level == 2;
-  const std::uint64_t largest = large ? kMessageBytesCeiling : c.queue.max_message_bytes;
   const std::uint64_t connection = l.connection_delivery_inflight_bytes;
   return first_of({
       at_least("limits.connection_publish_inflight_bytes", l.connection_publish_inflight_bytes, publish_working_set(c)),
@@ -98,7 +94,7 @@ Failure budget_rules(const Config& c) {
       at_most("limits.auth_memory_bytes", l.auth_memory_bytes, kPublishPermitsMax),
       ordered("limits.auth_response_bytes", l.auth_response_bytes, "a quarter of limits.auth_memory_bytes",
               l.auth_memory_bytes / 4),
-      at_least("limits.connection_delivery_inflight_bytes", connection, largest),
+      at_least("limits.connection_delivery_inflight_bytes", connection, least_delivery_bytes(c)),
       ordered("limits.connection_delivery_inflight_bytes", connection, "half of limits.node_delivery_inflight_bytes",
               l.node_delivery_inflight_bytes / 2),
       at_most("limits.node_delivery_inflight_bytes", l.node_delivery_inflight_bytes, kU32Max),
@@ -119,8 +115,7 @@ Failure storage_rules(const Config& c) {
           at_least("storage.entry_cache_bytes", s.entry_cache_bytes, 1),
           at_least("storage.message_index_cache_bytes", s.message_index_cache_bytes, kIndexCacheBytesMin),
           suffix_rule(c),
-          at_least("storage.max_segment_bytes", s.max_segment_bytes,
-                   std::max(c.limits.max_body_bytes, c.queue.max_message_bytes) + 64),
+          at_least("storage.max_segment_bytes", s.max_segment_bytes, least_segment_bytes(c)),
           between("storage.feature_level", s.feature_level, 1, kWriterLevelMax),
           between("storage.journal_bytes", s.journal_bytes, storage::kJournalBytesMin, storage::kJournalBytesMax),
           at_least("storage.max_reserve_bytes", s.max_reserve_bytes, kReserveBytesMin),
@@ -150,7 +145,7 @@ Failure positive_rules(const Config& c) {
       at_least("limits.max_rdy_count", l.max_rdy_count, 1),
       at_least("limits.node_ephemeral_bytes", l.node_ephemeral_bytes, 1),
       at_least("limits.node_gap_bytes", l.node_gap_bytes, 1),
-      at_least("shutdown.grace_seconds", c.shutdown.grace_seconds, 1),
+      at_least("shutdown.grace_seconds", c.shutdown.grace_seconds, c.throwaway ? 0 : 1),
       at_least("metrics.max_detailed_series", c.metrics.max_detailed_series, 1),
       at_least("metrics.latency_window_ms", c.metrics.latency_window_ms, 1),
       at_least("metrics.statsd_interval_ms", c.metrics.statsd_interval_ms, kStatsdIntervalMsMin),
@@ -167,7 +162,7 @@ Failure websocket_rules(const Config& c) {
           at_least("websocket.max_connections_per_topic", w.max_connections_per_topic, 1),
           ordered("websocket.max_connections_per_topic", w.max_connections_per_topic, "websocket.max_connections",
                   w.max_connections),
-          between("websocket.frame_inflight_bytes", w.frame_inflight_bytes, c.queue.max_message_bytes + 24, kU32Max),
+          between("websocket.frame_inflight_bytes", w.frame_inflight_bytes, least_frame_bytes(c), kU32Max),
       }))
     return failure;
   for (const std::string& origin : w.allowed_origins)
@@ -272,7 +267,7 @@ Failure last_rules(const Config& c) {
   if (c.network.https_address && !c.security.tls.present) return "network.https_address needs a certificate in [security.tls]";
   if (c.security.console_management_enabled && !c.security.console_token_file)
     return "security.console_management_enabled needs security.console_token_file";
-  const std::uint64_t record = std::max(c.queue.max_message_bytes + 24, c.limits.max_body_bytes + kBatchOverheadBytes);
+  const std::uint64_t record = largest_record_bytes(c);
   const std::uint64_t most = c.storage.feature_level >= 2 ? kRecordBytesMax : kRecordBytesMaxLevel1;
   if (record <= most) return std::nullopt;
   return "the largest record of queue.max_message_bytes and limits.max_body_bytes is " + std::to_string(record) +

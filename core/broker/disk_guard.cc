@@ -68,6 +68,14 @@ void DiskGuard::set_aside(std::uint64_t bytes) {
   if (charges_max_ > charges_) charges_max_ -= std::min(bytes, charges_max_ - charges_);
 }
 
+std::string_view DiskGuard::key() const {
+  if (failed_) return {};
+  const io::DiskUsage free = beside_reserve(usage_, missing_);
+  if (!pressure_ || free.available <= storage_.min_free_bytes) return "storage.min_free_bytes";
+  return used_percent(free) >= storage_.disk_high_watermark_percent ? "storage.disk_high_watermark_percent"
+                                                                    : "storage.disk_low_watermark_percent";
+}
+
 bool DiskGuard::eviction_due(Now now) const {
   if (!pressure_ || failed_ || !storage_.protective_eviction_enabled) return false;
   const auto grace = static_cast<std::int64_t>(std::min<std::uint64_t>(storage_.disk_pressure_grace_seconds, 1ull << 33));
@@ -106,7 +114,8 @@ void DiskGuard::on_usage(io::Op& op) {
   free_at_pressure_ = free.available;
   RQ_SOMETIMES(pressure_, "broker.disk_pressure");
   host_.log.log(pressure_ ? io::Level::warn : io::Level::info, pressure_ ? "disk_pressure_on" : "disk_pressure_off",
-                fmt::format("used_percent={} available={} failed={}", used_percent(usage_), usage_.available, failed_));
+                fmt::format("used_percent={} available={} failed={}{}", used_percent(usage_), usage_.available, failed_,
+                            pressure_ && !failed_ ? fmt::format(" key={}", key()) : ""));
 }
 
 }  // namespace rq::broker

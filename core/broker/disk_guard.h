@@ -37,6 +37,7 @@ class DiskGuard {
   bool known() const { return readings_ > 0; }  // a first reading is there, good or bad
   bool failed() const { return failed_; }       // the latest reading failed
   bool pressure() const { return pressure_; }
+  std::string_view key() const;  // the setting that a lack of space is measured against; empty after a failed reading
   const io::DiskUsage& usage() const { return usage_; }  // of the latest good reading
   // Once after each reading.
   bool take_reading() { return std::exchange(fresh_, false); }

@@ -13,6 +13,7 @@
 #include "core/broker/json_body.h"
 #include "core/broker/live_handshake.h"
 #include "core/broker/native_json.h"
+#include "core/broker/refusals.h"
 #include "core/wire/narrowing.h"
 #include "core/wire/tables.h"
 #include "core/ws/handshake.h"
@@ -130,7 +131,7 @@ void HttpApi::act_publish(Exchange& exchange) {
   if (refuse_after_fault(exchange)) return;
   const std::uint64_t surplus = charge_beyond_record(exchange.charge, body.size(), request.bodies.size());
   if (env_.gates.lacks_space(env_.counters, env_.node_budget.used() - surplus))
-    return respond(exchange, http::error_response(429, "E_THROTTLED", "disk pressure"));
+    return respond(exchange, disk_pressure_response(env_.gates));
   Waiter waiter;
   waiter.messages = request.bodies.size();
   for (const Slice& message : request.bodies) waiter.bytes += message.size();
@@ -203,6 +204,8 @@ void HttpApi::act_config(Exchange& exchange) {
   const std::string& option = exchange.routed->argument;
   if (option == "log_level") return act_log_level(exchange);
   if (exchange.routed->route == Route::config_get) return respond(exchange, config_option(env_.config, env_.lookups, option));
+  if (env_.config.throwaway && option == "nsqlookupd_tcp_addresses")
+    return respond(exchange, http::error_response(400, "INVALID_OPTION", "a Broker with --dev registers with no nsqlookupd"));
   const Slice body = server_.body(exchange.id);
   respond(exchange, set_config_option(env_.lookups, option, body.bytes()));
 }

@@ -11,6 +11,7 @@
 #include "core/broker/http_admin.h"
 #include "core/broker/http_publish.h"
 #include "core/broker/json_body.h"
+#include "core/broker/refusals.h"
 #include "core/http/cors.h"
 #include "core/nsq/rejections.h"
 #include "core/storage/types.h"
@@ -166,14 +167,20 @@ void HttpApi::begin(Exchange& exchange) {
 // Before a body is read: an unknown client learns nothing about it.
 std::optional<http::Response> HttpApi::refusal(const Exchange& exchange) const {
   const Route route = exchange.routed->route;
-  if (is_management(route) && !env_.config.security.console_management_enabled) return http::error_response(404, "NOT_FOUND");
-  if (route == Route::live_feed && !env_.config.websocket.enabled) return http::error_response(404, "NOT_FOUND");
+  const auto switched_off = [&](std::string_view key) {
+    log_refusal(env_.host, key);
+    return http::error_response(404, "NOT_FOUND");
+  };
+  if (is_management(route) && !env_.config.security.console_management_enabled)
+    return switched_off("security.console_management_enabled");
+  if (route == Route::live_feed && !env_.config.websocket.enabled) return switched_off("websocket.enabled");
   const http::Request& request = server_.request(exchange.id);
   switch (
       env_.tokens.check(token_class(route), request.header("Authorization"), request.header("X-RustQueue-Token"), now_.mono)) {
     case TokenClasses::Verdict::ok:
       return std::nullopt;
     case TokenClasses::Verdict::unauthorized:
+      log_refusal(env_.host, keys_of(token_class(route)));
       return http::error_response(401, "E_UNAUTHORIZED", is_publish(route) ? "publish authorization required" : "");
     case TokenClasses::Verdict::unavailable:
       break;
@@ -217,8 +224,9 @@ bool HttpApi::charge_body(Exchange& exchange, std::uint64_t bytes) {
   RQ_SOMETIMES(true, "http.publish_throttled");
   ++env_.counters.publish_throttled_requests;
   env_.counters.publish_throttled_bytes += charge;
-  http::Response response =
-      http::error_response(429, "E_THROTTLED", env_.gates.disk_pressure ? "disk pressure" : "publish budget");
+  http::Response response = env_.gates.disk_pressure
+                                ? disk_pressure_response(env_.gates)
+                                : http::error_response(429, "E_THROTTLED", "publish budget (limits.node_publish_inflight_bytes)");
   response.close = server_.request(exchange.id).has_body();  // at once, and not when the body has gone
   respond(exchange, std::move(response));
   return false;
@@ -265,6 +273,7 @@ void HttpApi::allow_origin(const Exchange& exchange, http::Response& response) c
 }
 
 void HttpApi::respond(Exchange& exchange, http::Response response) {
+  if (response.status >= 400) log_refusal(env_.host, key_behind(response.body, env_.gates));
   allow_origin(exchange, response);
   server_.answer(exchange.id, std::move(response));
   end(exchange);

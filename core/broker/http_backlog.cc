@@ -10,6 +10,8 @@
 #include "core/broker/http_arguments.h"
 #include "core/broker/http_publish.h"
 #include "core/broker/peek_json.h"
+#include "core/broker/refusals.h"
+#include "core/broker/throwaway.h"
 
 namespace rq::broker {
 namespace {
@@ -44,8 +46,7 @@ void HttpApi::act_peek(Exchange& exchange) {
   auto request = parse_peek(exchange.routed->route, exchange.routed->target.query);
   if (!request) return respond(exchange, std::move(request.error()));
   if (server_.output_bytes() > kOutputBytesMax) return respond(exchange, peeks_unread());
-  // Without an admin token these routes are open to everybody who reaches the port.
-  if (!env_.config.security.admin_token_file) request->body_bytes = 0;
+  if (!shows_bodies(env_.config)) request->body_bytes = 0;
   Waiter waiter;
   waiter.bodies = request->body_bytes > 0;
   waiter.whole_log = request->scope == queue::PeekRequest::Scope::log;
@@ -82,8 +83,7 @@ void HttpApi::act_transfer(Exchange& exchange) {
   }
   // A draining Broker takes no new messages, but its own letters must have a way out: they would keep it from becoming empty.
   // A redrive can turn letters into free space, so the Engine allows it a part of what is left.
-  if (route == Route::letters_move && env_.gates.disk_pressure)
-    return respond(exchange, http::error_response(429, "E_THROTTLED", "disk pressure"));
+  if (route == Route::letters_move && env_.gates.disk_pressure) return respond(exchange, disk_pressure_response(env_.gates));
   env_.engine.transfer(std::move(*request), wait(exchange));
 }
 

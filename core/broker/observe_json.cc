@@ -2,6 +2,7 @@
 
 #include "core/base/hex.h"
 #include "core/base/json_writer.h"
+#include "core/broker/config_notes.h"
 #include "core/broker/disk_guard.h"
 #include "core/broker/native_json.h"
 #include "core/broker/native_topics.h"
@@ -108,15 +109,25 @@ void put_limits(JsonWriter& json, const Config& config) {
   json.key("max_connections").value(config.limits.max_connections).end_object();
 }
 
-// What the Broker asks of its clients, for `rustqueuectl doctor`. Without TLS and AUTH it asks nothing of them.
+// What the Broker asks of its clients, for `rustqueuectl doctor`.
 void put_access(JsonWriter& json, const Config& config) {
   const Config::Security& security = config.security;
-  if (!security.tls.present && security.auth_http_addresses.empty()) return;
   json.key("access").begin_object().key("tls").value(security.tls.present).key("tls_required").value(security.tls.required);
   json.key("verifies_certificates").value(security.tls.effective_client_auth() == ClientAuth::require_verify);
   json.key("auth").value(!security.auth_http_addresses.empty()).key("live_feed").value(config.websocket.enabled);
   json.key("publish_token").value(security.publish_token_file.has_value());
   json.key("admin_token").value(security.admin_token_file.has_value()).end_object();
+}
+
+// For `rustqueuectl doctor` too. A Broker with neither kind of lookup service never learns of the other owners' Channels.
+void put_doubts(JsonWriter& json, const Config& config) {
+  if (config.node.discovery_urls.empty() && config.network.nsqlookupd_tcp_addresses.empty())
+    json.key("follows_nobody").value(true);
+  const std::vector<std::string> sentences = doubts(config);
+  if (sentences.empty()) return;
+  json.key("configuration_doubts").begin_array();
+  for (const std::string& sentence : sentences) json.value(sentence);
+  json.end_array();
 }
 
 // What feature level 3 would cure. A slow disk alone stays well below this mean, which takes a queue in front of the device.
@@ -151,6 +162,7 @@ void put_head(JsonWriter& json, const NodeView& node, WallTime now) {
   put_delivery_budget(json, node.engine.metrics());
   put_limits(json, node.config);
   put_access(json, node.config);
+  put_doubts(json, node.config);
 }
 
 struct Committers {

@@ -3,6 +3,7 @@
 
 #include "core/base/check.h"
 #include "core/base/probe.h"
+#include "core/broker/refusals.h"
 #include "core/broker/session.h"
 #include "core/nsq/error_log.h"
 #include "core/nsq/rejections.h"
@@ -52,6 +53,7 @@ void Session::pop_answers(Now now) {
     ++first_sequence_;
     if (answer.fatal && !answer.error.empty() && answer.error != nsq::kClosing)
       nsq::log_closing_error(env_.host, remote_, answer.error);
+    if (!answer.error.empty()) log_refusal(env_.host, key_behind(answer.error, env_.gates));
     if (phase_ != Phase::commands) continue;
     last_done_ = now.mono;
     if (answer.ok) {

@@ -6,6 +6,7 @@
 
 #include "core/base/check.h"
 #include "core/base/probe.h"
+#include "core/broker/refusals.h"
 #include "core/broker/session.h"
 #include "core/nsq/names.h"
 #include "core/nsq/numbers.h"
@@ -339,6 +340,7 @@ void Session::reject(Answer& answer, std::string text) const {
   } else if (proxied_) {
     answer.error = text.append(nsq::kDisconnectSuffix);
   } else {
+    log_refusal(env_.host, key_behind(text, env_.gates));
     answer.fatal = true;
   }
 }

@@ -7,6 +7,24 @@
 
 namespace rq::broker {
 
+std::string_view keys_of(TokenClass routes) {
+  switch (routes) {
+    case TokenClass::none:
+      break;
+    case TokenClass::publish:
+      return "security.publish_token_file";
+    case TokenClass::admin:
+      return "security.admin_token_file";
+    case TokenClass::registry_or_console:
+      return "security.registry_token_file,security.console_token_file";
+    case TokenClass::console:
+      return "security.console_token_file";
+    case TokenClass::admin_or_console:
+      return "security.admin_token_file,security.console_token_file";
+  }
+  return {};
+}
+
 TokenClasses::TokenClasses(io::Host& host, const Config::Security& security) : host_(host) {
   io::bind<&TokenClasses::on_step>(op_, this);
   const auto file = [](const std::optional<std::string>& path) {
@@ -78,8 +96,8 @@ TokenClasses::Verdict TokenClasses::check(TokenClass wanted, std::string_view au
       return one(kAdmin);
     case TokenClass::console:
       return one(kConsole);
-    case TokenClass::admin_or_console:
-      return one(kAdmin) == Verdict::ok ? Verdict::ok : one(kConsole);
+    case TokenClass::admin_or_console:  // It is open with the Console's other routes, since that Console has no token to show.
+      return sources_[kAdmin].file && one(kAdmin) == Verdict::ok ? Verdict::ok : one(kConsole);
     case TokenClass::registry_or_console:
       break;
   }

@@ -19,6 +19,9 @@ namespace rq::broker {
 
 enum class TokenClass : std::uint8_t { none, publish, admin, registry_or_console, console, admin_or_console };
 
+// The keys whose tokens open a class, with commas.
+std::string_view keys_of(TokenClass routes);
+
 class TokenClasses {
  public:
   static constexpr std::int64_t kPeriodNs = kSecond;

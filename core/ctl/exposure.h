@@ -1,10 +1,11 @@
-// What stays open in a cluster that uses TLS, AUTH or Console management, whose owner may therefore take it for closed.
+// What the configuration of a cluster leaves open or unprotected, although its owner may take it for safe.
 //
 //  I1 The running Brokers count, not the spec, which may not have reached them yet.
 //  I2 These are warnings and no findings: a cluster on a trusted network is healthy with them.
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -19,7 +20,11 @@ class Exposure {
   std::vector<std::string> warnings(const kube::Json& queue) const;
 
  private:
-  std::map<std::string, kube::Json> access_;  // by Broker; null: it has neither TLS nor AUTH, or is too old to say
+  void warn_of_access(const kube::Json& queue, std::vector<std::string>& out) const;
+
+  std::map<std::string, kube::Json> access_;  // by Broker; null: it is too old to say
+  std::set<std::string> following_nobody_;
+  std::map<std::string, std::set<std::string>> doubts_;  // the Brokers of each sentence
 };
 
 }  // namespace rq::ctl

@@ -29,6 +29,7 @@ void Find::ask(Source& source, Now now) {
   if (source.first) question.retry_until = now.mono + kReadNs;
   if (!source.first || !source.matches.empty()) {
     const std::string id = by_id() ? command_.id : source.first ? source.matches.front().id : hex16(0);
+    if (question.token.empty()) question.token = session_.tokens.console;
     question.target = target_of("/v1/find", {{"topic", command_.argument}, {"id", id}});
   } else if (!source.copies.empty()) {
     question.target = target_of("/v1/peek", {{"topic", source.copies.front().topic},

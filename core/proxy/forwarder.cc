@@ -14,7 +14,7 @@ namespace rq::proxy {
 namespace {
 
 constexpr std::string_view kBadRequest = "E_BAD_REQUEST invalid proxy request";
-constexpr std::string_view kBodyTooLong = "E_BAD_BODY body exceeds proxy limit";
+constexpr std::string_view kBodyTooLong = "E_BAD_BODY body exceeds proxy limit (--max-body-bytes)";
 constexpr std::uint64_t kFanOutCallsMax = 4'096;  // in addition to one call for each client connection
 
 // A Broker that is down counts too: the response of the remaining one would pass for that of the whole queue.
@@ -141,7 +141,7 @@ void Forwarder::begin(http::ExchangeId id) {
 bool Forwarder::charge_body(Exchange& exchange, std::uint64_t bytes) {
   if (bytes <= exchange.charge) return true;
   if (budget_used() + (bytes - exchange.charge) > limits_.inflight_bytes_max) {
-    refuse(exchange, 429, "E_THROTTLED proxy publish byte budget is exhausted", true);
+    refuse(exchange, 429, "E_THROTTLED proxy publish byte budget is exhausted (--max-inflight-bytes)", true);
     return false;
   }
   request_bytes_ += bytes - exchange.charge;
@@ -162,7 +162,8 @@ bool Forwarder::charge_response(Attempt& attempt, std::uint64_t bytes) {
 }
 
 void Forwarder::on_bad_body(Exchange& exchange, int status) {
-  if (status == 408) return refuse(exchange, 408, "E_BODY_TIMEOUT proxy request body read timed out", true);
+  if (status == 408)
+    return refuse(exchange, 408, "E_BODY_TIMEOUT proxy request body read timed out (--http-body-timeout-ms)", true);
   if (status == 413) return refuse(exchange, 413, kBodyTooLong, true);
   refuse(exchange, 400, kBadRequest, true);
 }
@@ -173,7 +174,7 @@ void Forwarder::forward(Exchange& exchange, Now now) {
   const Inventory::Brokers& all = inventory_.all();
   if (exchange.route == HttpRoute::publish && limits_.message_bytes_max > 0 &&
       has_long_message(exchange.target, exchange.body.bytes(), limits_.message_bytes_max))
-    return refuse(exchange, 413, "E_BAD_MESSAGE message exceeds proxy limit");
+    return refuse(exchange, 413, "E_BAD_MESSAGE message exceeds proxy limit (--max-message-bytes)");
   // A Broker that is missed keeps what the request would remove or pause. What it lacks after a creation comes with its clients.
   const bool needs_all = exchange.route == HttpRoute::every_broker && !exchange.target.path.ends_with("/create");
   if (inventory_.stale() && !all.empty() && (needs_all || exchange.route == HttpRoute::only_broker))

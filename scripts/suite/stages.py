@@ -63,7 +63,8 @@ SUITE = (
     Stage("cluster", Load.WAITS, pytest("tests/cluster -m 'not gate' --ignore tests/cluster/kubernetes_test.py"),
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-ledger rustqueue-bench", needs="clients"),
     Stage("oncall", Load.WAITS, pytest("tests/oncall -m 'not gate'"),
-          prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-console rustqueuectl"),
+          prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-console rustqueuectl "
+                  "rustqueue-operator rustqueue-ledger"),
     Stage("migration", Load.WAITS, pytest("tests/migration -m 'not gate'"), prepare="build dev rustqueued", needs="go"),
     Stage("kill", Load.WAITS, pytest("tests/kill --seed $(commit_seed)"), prepare="build dev rustqueued rustqueued-crash"),
     Stage("observe", Load.WAITS, ("scripts/observe",), needs="browser prometheus"),
@@ -84,7 +85,8 @@ SUITE = (
     Stage("gaps", Load.WAITS, pytest("tests/gaps -m 'not gate'"), prepare="build dev rustqueued"),
     Stage("bench", Load.WAITS, ("scripts/bench smoke",), needs="bench go"),
     Stage("docs", Load.WAITS, pytest("tests/docs"),
-          prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-console rustqueuectl", needs="docs"),
+          prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-console rustqueuectl "
+                  "rustqueue-bench rustqueue-ledger", needs="docs"),
     Stage("corpus", Load.WAITS, ("scripts/fuzz-smoke --replay",)),
     Stage("runner", Load.WAITS, pytest("tests/suite"), prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy"),
     Stage("chart", Load.WAITS, ("scripts/helm-lint",), after=("k8s-tools",), needs="go prometheus"),

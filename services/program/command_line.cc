@@ -1,10 +1,13 @@
 #include "services/program/command_line.h"
 
+#include <unistd.h>
+
 #include <CLI/CLI.hpp>
 #include <iostream>
 
 #include "core/base/quantities.h"
 #include "services/program/help_text.h"
+#include "services/program/stray_variables.h"
 
 namespace rq::service {
 namespace {
@@ -35,6 +38,17 @@ std::optional<int> parse(CLI::App& app, int argc, char** argv) {
     std::cerr << "error: " << error.what() << "\n\n" << app.help();
     return 2;
   }
+  return std::nullopt;
+}
+
+std::optional<int> parse_server(CLI::App& app, int argc, char** argv) {
+  if (const auto status = parse(app, argc, argv)) return status;
+  std::vector<OwnVariable> own;
+  for (const CLI::Option* option : app.get_options())
+    if (!option->get_envname().empty()) own.push_back({option->get_envname(), option->count() > 0});
+  for (char** entry = environ; *entry != nullptr; ++entry)
+    if (const std::string doubt = stray_variable_doubt(app.get_name(), own, *entry); !doubt.empty())
+      std::cerr << "Warning: " << doubt << "\n";
   return std::nullopt;
 }
 

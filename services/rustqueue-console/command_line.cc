@@ -58,7 +58,7 @@ std::variant<ConsoleLine, int> parse_console_line(int argc, char** argv) {
       ->envname("RUSTQUEUE_LOG_FORMAT")
       ->check(CLI::IsMember({"text", "json"}))
       ->capture_default_str();
-  if (const auto status = parse(app, argc, argv)) return *status;
+  if (const auto status = parse_server(app, argc, argv)) return *status;
   return line;
 }
 

@@ -2,11 +2,14 @@
 
 #include <CLI/CLI.hpp>
 #include <cstdlib>
+#include <iostream>
 
 #include "services/program/command_line.h"
 
 namespace rq::service {
 namespace {
+
+constexpr const char* kUnusedFlags[] = {"--kodo-cleanup-token-file", "--registry-token-file"};
 
 template <class Value>
 void add(CLI::App& app, const char* flag, const char* variable, Value& value, const char* what) {
@@ -20,7 +23,7 @@ std::variant<ProxyLine, int> parse_proxy_line(int argc, char** argv) {
   CLI::App app{"The RustQueue producer proxy: load-balances producers across the Brokers that accept publishes"};
   app.name("rustqueue-proxy");
   add(app, "--discovery-urls", "RUSTQUEUE_DISCOVERY_URLS", line.discovery_urls,
-      "Comma-separated URLs of rustqueue-discovery instances");
+      "Comma-separated rustqueue-discovery instances, each as HOST:PORT or a URL");
   add(app, "--tcp-address", "RUSTQUEUE_PROXY_TCP_ADDRESS", line.tcp_address,
       "Listen address for NSQ producers, IP:PORT or :PORT for all interfaces");
   add(app, "--http-address", "RUSTQUEUE_PROXY_HTTP_ADDRESS", line.http_address,
@@ -60,12 +63,14 @@ std::variant<ProxyLine, int> parse_proxy_line(int argc, char** argv) {
   if (const char* name = std::getenv("POD_NAME")) line.pod_name = name;
   // Kodo's cleanup is not supported. Its flags are known, so that an attempt to enable it gets a clear error.
   app.add_flag("--kodo-cleanup-enabled", line.kodo_cleanup)->envname("RUSTQUEUE_KODO_CLEANUP_ENABLED")->group("");
-  for (const char* flag : {"--kodo-cleanup-token-file", "--registry-token-file"}) app.add_option(flag)->group("");
+  for (const char* flag : kUnusedFlags) app.add_option(flag)->group("");
   app.add_option("--log-format", line.log_format, "Format of the log on stdout; RUST_LOG sets the level")
       ->envname("RUSTQUEUE_LOG_FORMAT")
       ->check(CLI::IsMember({"text", "json"}))
       ->capture_default_str();
-  if (const auto status = parse(app, argc, argv)) return *status;
+  if (const auto status = parse_server(app, argc, argv)) return *status;
+  for (const char* flag : kUnusedFlags)
+    if (app.count(flag) > 0) std::cerr << "Warning: " << flag << " has no effect on rustqueue-proxy\n";
   return line;
 }
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/host_port.h"
 #include "core/gateway/gateway.h"
 #include "services/program/lists.h"
 #include "services/rustqueue-proxy/command_line.h"
@@ -63,7 +64,7 @@ tl::expected<proxy::Options, std::string> proxy_options(const ProxyLine& line) {
   if (std::string wrong = complaint(line); !wrong.empty()) return tl::unexpected(std::move(wrong));
   proxy::Options options = line.kodo ? gateway::default_options() : proxy::Options{};
   for (const std::string& item : items_of(line.discovery_urls)) {
-    auto url = http::parse_url(item);
+    auto url = http::parse_url(is_host_port(item) ? "http://" + item : item);
     if (!url) return tl::unexpected(fmt::format("--discovery-urls: \"{}\": {}", item, url.error()));
     options.discoveries.push_back(std::move(*url));
   }

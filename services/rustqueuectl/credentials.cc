@@ -75,7 +75,8 @@ std::string read_credentials(const SecretFiles& files, ctl::Command& command) {
   const Action action = command.action;
   for (const Row& row : {Row{"--token-file", files.token, command.tokens.admin, action != Action::consume},
                          Row{"--publish-token-file", files.publish_token, command.tokens.publish, action == Action::publish},
-                         Row{"--console-token-file", files.console_token, command.tokens.console, action == Action::doctor},
+                         Row{"--console-token-file", files.console_token, command.tokens.console,
+                             action == Action::doctor || (action == Action::find && files.token.empty())},
                          Row{"--auth-secret-file", files.auth_secret, command.credentials.secret, ctl::subscribes(action)}}) {
     Text token = row.needed ? token_in(row.path) : "";
     if (!token) return fmt::format("{}: {}", row.flag, token.error());

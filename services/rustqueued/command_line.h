@@ -9,6 +9,7 @@ namespace rq::service {
 struct CommandLine {
   std::string config_path;  // empty: built-in defaults plus environment
   bool check_config = false, strict = false;
+  bool dev = false;
   std::string capabilities_output;
   std::string import_path;
   std::string salvage_path;

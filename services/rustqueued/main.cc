@@ -8,7 +8,9 @@
 #include <vector>
 
 #include "core/broker/config.h"
+#include "core/broker/config_sizes.h"
 #include "core/broker/native_json.h"
+#include "core/broker/throwaway.h"
 #include "core/flags/table.h"
 #include "io/real/process.h"
 #include "services/program/run.h"
@@ -18,6 +20,7 @@
 #include "services/rustqueued/data_directory.h"
 #include "services/rustqueued/import_nsqd.h"
 #include "services/rustqueued/salvage.h"
+#include "services/rustqueued/scratch_directory.h"
 #include "services/rustqueued/serve.h"
 #include "services/rustqueued/verify.h"
 
@@ -48,6 +51,20 @@ int approve(const rq::service::Loaded& loaded, bool strict) {
   return 0;
 }
 
+int serve_until_stopped(const rq::service::Loaded& loaded) {
+  const auto filter = rq::real::LogFilter::parse(rq::real::environment_value("RUST_LOG"), "rustqueued");
+  const rq::io::End end = rq::service::serve(loaded, {.program = "rustqueued", .filter = filter});
+  return end.status == 0 ? 0 : fail(end.reason, end.status);
+}
+
+int serve_throwaway(rq::service::Loaded loaded) {
+  const auto directory = rq::service::make_scratch_directory();
+  if (!directory) return fail(directory.error());
+  loaded.config.storage.data_path = *directory + "/data";
+  const int status = serve_until_stopped(loaded);
+  return rq::service::remove_scratch_directory(*directory) ? status : fail("cannot remove " + *directory);
+}
+
 int run(int argc, char** argv) {
   using namespace rq;
   const std::vector<std::string> words(argv + (argc > 0 ? 1 : 0), argv + argc);
@@ -60,17 +77,20 @@ int run(int argc, char** argv) {
   if (!line.verify_path.empty()) return service::verify_directory(line.verify_path);
   if (!line.salvage_path.empty()) return service::salvage_directory(line.salvage_path);
 
-  const broker::Environment environment = service::config_environment();
-  const auto loaded = service::load(line.config_path, environment);
+  broker::Environment environment = service::config_environment();
+  if (line.dev) environment.erase("POD_NAME");  // The Pod of a CI job has no ordinal.
+  auto loaded = service::load(line.config_path, environment);
   if (!loaded) return fail(loaded.error());
+  if (const auto refused = line.dev ? broker::make_throwaway(loaded->config) : std::nullopt) return fail(*refused);
+  broker::raise_unset_sizes(loaded->config);
   const service::FileProbe files;
-  if (const auto violated = broker::validate(loaded->config, &files)) return fail("invalid configuration: " + *violated);
+  if (const auto violated = broker::validate(loaded->config, &files))
+    return fail("invalid configuration: " + *violated + broker::size_advice(loaded->config));
   if (line.check_config) return approve(*loaded, line.strict);
+  if (line.dev) return serve_throwaway(*loaded);
   if (const auto wrong = service::wrong_directory(loaded->config.storage.data_path, environment)) return fail(*wrong);
   if (!line.import_path.empty()) return service::import_nsqd(loaded->config, line.import_path);
-  const auto filter = real::LogFilter::parse(real::environment_value("RUST_LOG"), "rustqueued");
-  const io::End end = service::serve(*loaded, {.program = "rustqueued", .filter = filter});
-  return end.status == 0 ? 0 : fail(end.reason, end.status);
+  return serve_until_stopped(*loaded);
 }
 
 }  // namespace

@@ -69,6 +69,7 @@ void log_start(real::StdoutLog& log, const broker::Config& config, const broker:
           fmt::format("version={} node_id={} tcp={} http={} format=7 data_path=\"{}\" file_limit={} write_handles={}", RQ_VERSION,
                       config.node.id, config.network.tcp_address, config.network.http_address, config.storage.data_path,
                       process.file_limit, broker::engine_options(config, process).write_handles_max));
+  if (config.throwaway) log.log(io::Level::warn, "throwaway", "reason=\"--dev removes all messages when the Broker stops\"");
   std::string names;
   for (const std::string& name : broker::without_effect(config)) names += (names.empty() ? "" : ",") + name;
   const auto& tls = config.security.tls;

@@ -13,8 +13,8 @@ Keys keys_of(const boost::json::value& value) {
   return keys;
 }
 
-const Keys kHead = {"schema_version", "registry_revision", "collected_at_ms", "tail",  "start_id", "node", "readiness",
-                    "disk",           "runtime",           "delivery_budget", "limits"};
+const Keys kHead = {"schema_version", "registry_revision", "collected_at_ms", "tail",   "start_id", "node",          "readiness",
+                    "disk",           "runtime",           "delivery_budget", "limits", "access",   "follows_nobody"};
 const Keys kRuntime = {"tcp_connections",
                        "websocket_connections",
                        "websocket_messages",

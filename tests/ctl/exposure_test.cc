@@ -18,7 +18,7 @@ Warnings warnings_for(std::initializer_list<const char*> access, const std::stri
   return exposure.warnings(spec.empty() ? kube::Json() : boost::json::parse(R"({"spec":)" + spec + "}"));
 }
 
-TEST(Exposures, NothingIsSaidOfAClusterThatIsClosedOrDoesNotTryToBe) {
+TEST(Exposures, NothingIsSaidOfAClusterThatIsClosedOrTooOldToSay) {
   EXPECT_EQ(warnings_for({}), Warnings{});
   EXPECT_EQ(warnings_for({}, "{}"), Warnings{});
   EXPECT_EQ(warnings_for({"tls", "tls_required", "verifies_certificates", "publish_token", "admin_token"}), Warnings{});
@@ -44,6 +44,21 @@ TEST(Exposures, ASwitchThatHasNotReachedABrokerIsNoProtection) {
   const std::string spec = R"({"requireCredentials":true})";
   EXPECT_TRUE(warnings_for({}, spec).at(0).starts_with("1 of 1 Brokers do not confirm"));
   EXPECT_TRUE(warnings_for({"tls", "auth", "admin_token"}, spec).at(0).ends_with("when the rollout has replaced them"));
+}
+
+TEST(Exposures, AWhollyOpenBrokerGetsOneSentence) {
+  EXPECT_EQ(warnings_for({"live_feed"}), Warnings{"anyone who reaches b can publish, consume and delete; set tokens and TLS in "
+                                                  "[security] (docs/security.md)"});
+}
+
+TEST(Exposures, BrokersThatFollowNobodyAreNamedUnlessThatIsAllTheyCanDo) {
+  Exposure exposure;
+  exposure.add("a", boost::json::parse(R"({"follows_nobody":true})"));
+  EXPECT_EQ(exposure.warnings({}), Warnings{});
+  exposure.add("b", boost::json::object{});
+  EXPECT_TRUE(exposure.warnings({}).at(0).starts_with("no discovery is followed by a, so"));
+  EXPECT_TRUE(exposure.warnings(boost::json::parse(R"({"spec":{}})")).at(0).ends_with("set queue.followOwners"));
+  EXPECT_EQ(exposure.warnings(boost::json::parse(R"({"spec":{"kodoCompatibility":{"enabled":true}}})")), Warnings{});
 }
 
 using Secured = Cluster;

@@ -88,6 +88,10 @@ def compose(builder):
             need(len(consume(tcp, "greetings", "readers", 1)) == 1, "the message is gone")
         stored = json.loads((root / "data/COMPATIBILITY").read_text())["active_writer_feature_level"]
         need(stored == level, "level %d instead of %d" % (stored, level))
+    run(["mount", "-t", "tmpfs", "-o", "size=64m", "tmpfs", root / "dev/shm"])
+    with running(root, ["rustqueued", "--dev"], {name: value for name, value in variables.items() if name.endswith("_ADDRESS")}):
+        wait_for(http, "/v1/health")
+    need(not list((root / "dev/shm").iterdir()), "--dev has left its directory")
     need(VERSION in run(["chroot", root, "rustqueue-nsqd", "--version"]), "the version of rustqueue-nsqd")
 
 

@@ -1,0 +1,19 @@
+// Variables that a server does not read, although they look like its settings. Our programs often share one environment, so a
+// variable that plainly belongs to another one gets no warning.
+#pragma once
+
+#include <span>
+#include <string>
+#include <string_view>
+
+namespace rq::service {
+
+struct OwnVariable {
+  std::string name;
+  bool set = false;  // by itself or by its flag
+};
+
+// The warning about one NAME=VALUE of the environment of a program such as "rustqueue-proxy". It is empty if there is none.
+std::string stray_variable_doubt(std::string_view program, std::span<const OwnVariable> own, std::string_view entry);
+
+}  // namespace rq::service

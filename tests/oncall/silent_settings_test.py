@@ -1,0 +1,168 @@
+"""No setting seems to work and does not without a warning, and every refusal names its key."""
+import json, re, shutil, subprocess
+
+import pytest
+
+from tests.support.client import batch, sized
+from tests.support.cluster import Cluster
+from tests.support.consumer import consume
+
+
+def check_config(workspace, config="", **variables):
+    return subprocess.run([workspace.programs / "rustqueued", "--check-config", "--config", workspace.file("c.toml", config)],
+                          env=variables, capture_output=True, text=True, timeout=120)
+
+
+@pytest.mark.parametrize("stray, meant", [
+    ("ADMIN_TOKEN", "SECURITY_ADMIN_TOKEN_FILE"), ("REGISTRY_TOKEN_FILE", "SECURITY_REGISTRY_TOKEN_FILE"),
+    ("CONSOLE_TOKEN_FILE", "SECURITY_CONSOLE_TOKEN_FILE"), ("CONSOLE_TOKEN", "SECURITY_CONSOLE_TOKEN_FILE"),
+    ("DISCOVERY_URLS", "BROKER_DISCOVERY_URLS"), ("BIND", "TCP_ADDRESS"), ("TOKEN_FILE", "SECURITY_ADMIN_TOKEN_FILE"),
+    ("PUBLISH_TOKEN_FILE", "SECURITY_PUBLISH_TOKEN_FILE"), ("TLS_CERT", "SECURITY_TLS_CERTIFICATE_FILE"),
+    ("TLS_KEY", "SECURITY_TLS_PRIVATE_KEY_FILE"), ("AUTH_SECRET_FILE", "SECURITY_AUTH_HTTP_ADDRESSES")])
+def test_a_Broker_warns_of_another_programs_variable_that_looks_like_its_own(workspace, stray, meant):
+    done = check_config(workspace, **{"RUSTQUEUE_" + stray: "x"})
+    assert done.returncode == 0 and re.search(f"RUSTQUEUE_{stray} .*did you mean RUSTQUEUE_{meant}[?]", done.stderr), done
+
+
+def test_the_warning_ends_when_the_Brokers_own_key_is_set(workspace):
+    shared = {"RUSTQUEUE_DISCOVERY_URLS": "127.0.0.1:1", "RUSTQUEUE_CONSOLE_TOKEN_FILE": workspace.file("token", "x")}
+    assert "DISCOVERY_URLS" in check_config(workspace, "node.discovery_urls = []", **shared).stderr
+    assert check_config(workspace, 'node.discovery_urls = ["127.0.0.1:1"]', **shared,
+                        RUSTQUEUE_SECURITY_CONSOLE_TOKEN_FILE=shared["RUSTQUEUE_CONSOLE_TOKEN_FILE"]).stderr == ""
+
+
+# Each command line is wrong in a way that ends the program after it has read its environment, and before it opens a socket.
+ENDING = {"proxy": ["--max-connections", "0"], "discovery": ["--brokers", ","], "console": ["--brokers", ","], "operator": ["crd"]}
+
+
+@pytest.mark.parametrize("program, variables, warning", [
+    ("proxy", {"SECURITY_PUBLISH_TOKEN_FILE": "x"}, "RUSTQUEUE_SECURITY_PUBLISH_TOKEN_FILE has no effect on rustqueue-proxy"),
+    ("proxy", {"HTTP_ADDRESS": "127.0.0.1:1"}, "did you mean RUSTQUEUE_PROXY_HTTP_ADDRESS?"),
+    ("proxy", {"PROXY_MAX_BODY_BYTE": "1"}, "did you mean RUSTQUEUE_PROXY_MAX_BODY_BYTES?"),
+    ("proxy", {"BROKER_DISCOVERY_URLS": "x"}, "did you mean RUSTQUEUE_DISCOVERY_URLS?"),
+    ("proxy", {"HTTP_ADDRESS": "x", "PROXY_HTTP_ADDRESS": "127.0.0.1:0", "DATA_PATH": "x", "PROXY_PORT": "tcp://127.0.0.1:1"}, ""),
+    ("discovery", {"SECURITY_REGISTRY_TOKEN_FILE": "x"}, "did you mean RUSTQUEUE_REGISTRY_TOKEN_FILE?"),
+    ("discovery", {"DISCOVERY_URLS": "x", "DISCOVERY_SERVICE_HOST": "x", "CONSOLE_BROKERS": "x"}, ""),
+    ("console", {"CONSOLE_PASSWORD": "x"}, "RUSTQUEUE_CONSOLE_PASSWORD has no effect on rustqueue-console"),
+    ("console", {"CONSOLE_MANAGEMENT_USER": "x"}, "did you mean RUSTQUEUE_CONSOLE_MANAGEMENT_USERS?"),
+    ("operator", {"ADMIN_TOKEN": "x"}, "RUSTQUEUE_ADMIN_TOKEN has no effect on rustqueue-operator")])
+def test_the_other_servers_warn_too(workspace, program, variables, warning):
+    said = subprocess.run([workspace.programs / ("rustqueue-" + program), *ENDING[program]], capture_output=True, text=True, timeout=60,
+                          env={"RUSTQUEUE_" + name: value for name, value in variables.items()}).stderr
+    assert warning in said and said.count("Warning:") == bool(warning), said
+
+
+def test_a_CA_that_verifies_nobody_gets_a_warning(workspace):
+    tls = "[security.tls]\n" + "".join(f'{key}_file = "{workspace.file("pem", "")}"\n' for key in ("certificate", "private_key", "client_ca"))
+    for policy, warned in ("", True), ('client_auth = "require"', True), ('client_auth = "require-verify"', False), ('client_auth = "none"', False):
+        assert ("client_ca_file is set" in check_config(workspace, tls + policy).stderr) == warned, policy
+
+
+@pytest.mark.parametrize("address, warning", [
+    ("localhost:4150", "has a port"), ("[::1]:4150", "has a port"), ("http://localhost", "has a scheme"), ("0.0.0.0", "to listen on"),
+    ("a.test,b.test", "neither"), ("queue_1.test", ""), ("fd00::1", ""), ("[::1]", "")])
+def test_a_broadcast_address_that_nobody_can_dial_gets_a_warning(workspace, address, warning):
+    done = check_config(workspace, RUSTQUEUE_BROADCAST_ADDRESS=address)
+    assert done.returncode == 0 and warning in done.stderr and ("node.broadcast_address" in done.stderr) == bool(warning), done
+
+
+def test_what_an_env_file_leaves_around_a_broadcast_address_is_removed(workspace):
+    broker = workspace.broker(env={"RUSTQUEUE_BROADCAST_ADDRESS": ' "queue.test"\r'}).wait_open()
+    assert json.loads(broker.get("/info")[1])["broadcast_address"] == "queue.test"
+
+
+def test_doctor_warns_of_open_Brokers_of_those_that_follow_nobody_and_of_their_doubts(workspace):
+    cluster = Cluster(workspace, brokers=2)
+    follower, other = cluster.brokers
+    discovery = cluster.add_discovery().wait_healthy()
+    follower.restart({"node": {"discovery_urls": [discovery.address], "broadcast_address": "localhost:4150"}})
+    said = cluster.ctl("doctor", "--interval", "1s").stderr.decode()
+    assert "can publish, consume and delete" in said and f"no discovery is followed by {other.address}, so" in said, said
+    assert f'{follower.address}: node.broadcast_address "localhost:4150" has a port' in said, said
+
+
+def test_find_takes_the_console_token_without_an_admin_token(workspace):
+    token = workspace.file("token", "the console")
+    cluster = Cluster(workspace, {"security": {"console_token_file": token}}, brokers=1)
+    broker = cluster.brokers[0]
+    broker.publish("t", ["x"])
+    wanted = json.loads(broker.get("/v1/peek?topic=t")[1])["messages"][0]["id"]
+    assert broker.get("/v1/find?topic=t&id=" + wanted)[0] == 401
+    assert broker.request("GET", "/v1/find?topic=t&id=" + wanted, headers={"Authorization": "Bearer the console"})[0] == 200
+    cluster.ctl("find", "t", "--id", wanted, "--console-token-file", token)
+
+
+def test_unset_limits_follow_the_largest_message(workspace):
+    assert check_config(workspace, "storage.feature_level = 2").returncode == 0
+    broker = workspace.broker({"queue": {"max_message_bytes": "100MiB"}}, level=3).wait_open()
+    with broker.connect() as client:
+        client.pub("t", bytes(100 << 20))
+    assert broker.topic("t")["published_count"] == 1
+
+
+def test_limits_that_are_set_too_low_are_named_together(workspace):
+    low = {"queue.max_message_bytes": 100 << 20, "storage.feature_level": 1, "limits.max_body_bytes": 64 << 20,
+           "limits.connection_publish_inflight_bytes": 80 << 20, "limits.connection_delivery_inflight_bytes": 32 << 20,
+           "storage.max_segment_bytes": 100 << 20}
+    refused = check_config(workspace, "".join("%s = %s\n" % each for each in low.items()))
+    advice = dict(re.findall(r"([\w.]+) = (\d+)", refused.stderr))
+    assert refused.returncode == 1 and len(advice) == 5, refused
+    assert check_config(workspace, "".join("%s = %s\n" % each for each in (low | advice).items())).returncode == 0
+
+
+@pytest.mark.parametrize("key", ["min_free_bytes", "disk_high_watermark_percent"])
+def test_disk_pressure_names_its_key(workspace, key):
+    settings = {"min_free_bytes": 2 * shutil.disk_usage(workspace.folder).total} if key == "min_free_bytes" else {
+        "disk_high_watermark_percent": 1, "disk_low_watermark_percent": 0}
+    broker = workspace.broker({"storage": settings}).wait_open()
+    assert b"disk pressure (storage.%s)" % key.encode() in broker.post("/pub?topic=t", b"x", want=429)[1]
+    broker.wait_until("logs it", lambda: re.search("disk_pressure_on .*key=storage." + key, broker.output()))
+
+
+def test_the_log_names_the_key_behind_each_refusal(workspace):
+    broker = workspace.broker({
+        "queue": {"max_message_bytes": 100, "max_topics": 1}, "security": {"admin_token_file": workspace.file("token", "x")},
+        "limits": {"max_body_bytes": 150, "max_channel_consumers": 1}}).wait_open()
+    holder = workspace.enter_context(broker.connect())
+    holder.subscribe("t", "c")
+
+    def identify(**fields):
+        return b"IDENTIFY\n" + sized(json.dumps(fields).encode())
+
+    def keys():
+        return re.findall(r"refused_by_setting key=(\S+)", broker.output())
+    refusals = [
+        (b"PUB t\n" + sized(bytes(101)), "queue.max_message_bytes"), (("POST", "/pub?topic=t", bytes(101)), "queue.max_message_bytes"),
+        (b"MPUB t\n" + sized(batch([bytes(90)] * 2)), "limits.max_body_bytes"), (("POST", "/mpub?topic=t", b"x\n" * 90), "limits.max_body_bytes"),
+        (b"PUB u\n" + sized(b"x"), "queue.max_topics"), (b"DPUB t 9999999\n" + sized(b"x"), "queue.max_defer_ms"),
+        (b"SUB t c\n", "limits.max_channel_consumers"), (b"SUB t d\nRDY 9999\n", "limits.max_rdy_count"),
+        (identify(heartbeat_interval=99999), "limits.max_heartbeat_interval_ms"), (identify(msg_timeout=9999999), "queue.max_message_timeout_ms"),
+        (identify(output_buffer_size=999999), "limits.max_output_buffer_size"),
+        (identify(output_buffer_timeout=1), "limits.min_output_buffer_timeout_ms"), (b"AUTH\n" + sized(b"x"), "security.auth_http_addresses"),
+        (("POST", "/topic/delete?topic=t"), "security.admin_token_file"), (("GET", "/v1/ws/topics/t"), "websocket.enabled")]
+    for count, (request, key) in enumerate(refusals):
+        with broker.connect() as client:
+            client.send(request) if isinstance(request, bytes) else broker.request(*request)
+            broker.wait_until("names " + key, lambda count=count: len(keys()) > count)
+        assert key in keys()[count].split(","), request
+
+
+def test_the_proxy_takes_discovery_as_Brokers_do_and_names_its_flags(workspace):
+    cluster = Cluster(workspace, brokers=1)
+    discovery = cluster.add_discovery().wait_healthy()
+    proxy = cluster.add_proxy("--max-body-bytes", "100", "--registry-token-file", "token")
+    proxy.kill()
+    proxy.argv[proxy.argv.index("--discovery-urls") + 1] = discovery.address
+    proxy.start().wait_for_brokers(1)
+    proxy.publish("t", ["x"])
+    assert len(consume(cluster.brokers[0].tcp, "t", "c", 1)) == 1
+    assert b"--max-body-bytes" in proxy.post("/pub?topic=t", bytes(101), want=413)[1]
+    assert "--registry-token-file has no effect" in proxy.output()
+
+
+def test_the_ledger_says_where_its_default_addresses_lead(workspace):
+    def said(*flags):
+        """The rate is refused, so nothing is dialled."""
+        return subprocess.run([workspace.programs / "rustqueue-ledger", "--rate", "-1", *flags], capture_output=True, text=True, timeout=60).stderr
+    assert re.search("neither --tcp nor --publish is set, .* for 24h", said())
+    assert "Warning" not in said("--lookup", "127.0.0.1:1", "--publish", "127.0.0.1:1")
