@@ -142,7 +142,7 @@ TEST(LoadOptionsCheck, DefaultsAreThoseOfTheSpecification) {
 }
 
 TEST(LoadOptionsCheck, DefaultsAreAcceptedAndEachRuleNamesItsFlag) {
-  EXPECT_EQ(refusal({}), std::nullopt);
+  EXPECT_EQ(refusal(LoadOptions{}), std::nullopt);
   const auto refused = [](const char* flag, auto change) {
     LoadOptions options;
     change(options);
