@@ -7,6 +7,7 @@
 #include <set>
 
 #include "core/api/phase.h"
+#include "core/api/scale_down.h"
 #include "core/base/check.h"
 #include "core/base/hash.h"
 #include "core/console/pick.h"
@@ -210,7 +211,10 @@ void Snapshot::judge() {
   for (const auto& [name, broker] : brokers_)
     reports.push_back({name, broker.answers ? &broker.head->health : nullptr, broker.error,
                        broker.catalog ? broker.catalog->collected_at_ms : 0});
-  const diagnosis::Options options{.grace_seconds = grace_seconds_, .kubernetes = !site_.listed, .flags = ctl_flags(site_)};
+  const diagnosis::Options options{.grace_seconds = grace_seconds_,
+                                   .kubernetes = !site_.listed,
+                                   .flags = ctl_flags(site_),
+                                   .leaving = std::string(api::leaving_broker(kube::list_at(site_.conditions, {})))};
   add_confirmed(diagnosis::diagnose(reports, topics_, options));
   std::stable_partition(anomalies_.begin(), anomalies_.end(),
                         [](const Anomaly& anomaly) { return anomaly.severity == "critical"; });

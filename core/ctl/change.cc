@@ -1,13 +1,16 @@
 #include "core/ctl/change.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <boost/json/value.hpp>
 #include <utility>
 
 #include "core/api/phase.h"
+#include "core/api/scale_down.h"
 #include "core/base/text.h"
 #include "core/ctl/size.h"
+#include "core/ctl/table.h"
 
 namespace rq::ctl {
 namespace {
@@ -68,11 +71,25 @@ Change restart(const Json& queue, WallTime now) {
   return out;
 }
 
+// The entries of spec.topics that declare a history. A duration is a number or a text, and zero may have a unit.
+std::vector<std::string> topics_with_history(const Json& queue) {
+  std::vector<std::string> out;
+  for (const Json& entry : kube::list_at(queue, {"spec", "topics"}))
+    if (kube::number_at(entry, {"keepFinishedSeconds"}) > 0 ||
+        kube::text_at(entry, {"keepFinishedSeconds"}).find_first_of("123456789") != std::string_view::npos)
+      out.push_back(printable(kube::text_at(entry, {"name"})));
+  return out;
+}
+
 tl::expected<Change, std::string> maintenance(const Command& command, const Json& queue, bool begin) {
   std::string_view held = kube::text_at(queue, {"spec", "maintenance", "broker"});
   if (!kube::flag_at(queue, {"spec", "maintenance", "enabled"}, true)) held = {};
   if (!begin && !held.empty() && held != command.argument)
     return tl::unexpected(fmt::format("{} is not in maintenance, but {} is", command.argument, held));
+  if (command.argument == api::leaving_broker_of(queue) && held != command.argument)
+    return tl::unexpected(fmt::format(
+        "{} is being emptied by a scale-down, not by a maintenance; to keep it, label its Node again or raise maxBrokers",
+        command.argument));
   const auto brokers = static_cast<std::uint64_t>(kube::number_at(queue, {"status", "desiredBrokers"}).value_or(0));
   const auto ordinal = command.argument.starts_with(command.name + "-")
                            ? parse_decimal(command.argument.substr(command.name.size() + 1))
@@ -86,6 +103,13 @@ tl::expected<Change, std::string> maintenance(const Command& command, const Json
                    : fmt::format("ending maintenance of {}: it will accept publishes again", command.argument)};
   if (!held.empty() && held != command.argument)
     out.notes.push_back(fmt::format("this ends maintenance of {}: only one Broker can be in maintenance at a time", held));
+  const std::vector<std::string> topics = topics_with_history(queue);
+  out.asks = begin && held != command.argument && !topics.empty();
+  if (out.asks)
+    out.notes.push_back(
+        fmt::format("Maintenance empties {}: after five minutes it deletes its history of {}, which no rewind then reaches. "
+                    "To reboot its Node and keep the history, use `kubectl drain` alone.",
+                    command.argument, fmt::join(topics, ", ")));
   return out;
 }
 

@@ -56,6 +56,7 @@ void Ctl::settle(Now now) {
       calls_.take(*event, now);
     }
   }
+  if (!ended() && unconfirmed_) settle_confirmation(now);
   if (ended()) return;
   if (now.mono >= look_at_) {
     look_at_ = Instant::never();
@@ -99,7 +100,7 @@ void Ctl::take(kube::Event event, Now now) {
     case Step::secret:
       return on_secret(event.object, now);
     case Step::pods:
-      return on_pods(event.items, now);
+      return unconfirmed_ ? count_history(event.items, now) : on_pods(event.items, now);
     case Step::proxies:
       return on_proxies(event.items, now);
     case Step::patch:
@@ -113,6 +114,7 @@ void Ctl::take(kube::Event event, Now now) {
 
 void Ctl::take_failure(const kube::Failure& failure, Now now) {
   using Kind = kube::Failure::Kind;
+  if (unconfirmed_) return ask_to_continue({});
   const bool missing = failure.kind == Kind::not_found;
   // A server that is new every now and then does not end what is waited for.
   const bool passing = failure.kind == Kind::unreachable || failure.kind == Kind::unavailable || failure.kind == Kind::throttled;
@@ -157,11 +159,17 @@ void Ctl::on_queue(Now now) {
   if (!change) return end(1, change.error());
   told_ = command_.format == Format::plain ? plain_confirmation(command_, queue_, *change) : change->done;
   for (const std::string& note : change->notes) terminal_.complain(note);
+  if (!change->asks || command_.yes || !command_.can_ask) return send_patch(std::move(change->patch), now);
+  unconfirmed_ = std::move(change->patch);
+  find_brokers(now);
+}
+
+void Ctl::send_patch(Json patch, Now now) {
   ask(Step::patch,
       {.verb = Verb::merge,
        .resource = api::kRustQueues,
        .name = command_.name,
-       .body = std::move(change->patch),
+       .body = std::move(patch),
        .manager = "rustqueuectl"},
       now);
 }

@@ -4,6 +4,7 @@
 
 #include <boost/json/value.hpp>
 
+#include "core/api/scale_down.h"
 #include "core/base/utc.h"
 #include "core/ctl/json_text.h"
 #include "core/ctl/table.h"
@@ -122,8 +123,11 @@ std::string Doctor::text(const std::vector<diagnosis::Finding>& findings) const 
 }
 
 void Doctor::finish() {
-  const std::vector<diagnosis::Finding> findings = examination_.findings(
-      {.grace_seconds = command_.grace_seconds, .kubernetes = on_kubernetes(command_), .flags = command_.cluster_flags});
+  const std::vector<diagnosis::Finding> findings =
+      examination_.findings({.grace_seconds = command_.grace_seconds,
+                             .kubernetes = on_kubernetes(command_),
+                             .flags = command_.cluster_flags,
+                             .leaving = std::string(api::leaving_broker_of(session_.queue))});
   session_.terminal.print(text(findings));
   if (unread_proxies_ > 0) session_.terminal.complain(fmt::format("The state of {} of the proxies is unknown.", unread_proxies_));
   for (const std::string& warning : exposure_.warnings(session_.queue)) session_.terminal.complain("warning: " + warning);

@@ -6,6 +6,7 @@
 
 #include "core/api/names.h"
 #include "core/api/phase.h"
+#include "core/api/scale_down.h"
 #include "core/ctl/table.h"
 
 namespace rq::ctl {
@@ -26,6 +27,12 @@ bool holds(const Json* condition, std::int64_t generation) {
          kube::number_at(*condition, {"observedGeneration"}).value_or(generation) >= generation;
 }
 
+// A scale-down may wait for weeks after the rollout is complete.
+bool waits_only_for_scale_down(const Json& queue, std::int64_t generation) {
+  const Json* leaving = condition(queue, api::kScalingDown);
+  return holds(leaving, generation) && kube::text_at(*leaving, {"reason"}) == api::kOnlyScaleDown;
+}
+
 bool is_done(const Json& queue, Action action, std::string_view argument, std::int64_t generation) {
   const auto phase = api::phase_of(queue);
   switch (action) {
@@ -39,9 +46,11 @@ bool is_done(const Json& queue, Action action, std::string_view argument, std::i
       return kube::text_at(queue, {"status", "desiredStorageSize"}) == argument && phase != Phase::storage_resizing &&
              holds(condition(queue, "StorageReady"), generation);
     case Action::rollout_pause:
-      return phase == Phase::rollout_paused || phase == Phase::ready;
+      return phase == Phase::rollout_paused || phase == Phase::ready || waits_only_for_scale_down(queue, generation);
     default:
-      return phase == Phase::ready && holds(condition(queue, "Ready"), generation);
+      // After `rollout status`, a script may destroy the Node of the Broker that has left.
+      return (phase == Phase::ready && holds(condition(queue, "Ready"), generation)) ||
+             (action != Action::rollout_status && waits_only_for_scale_down(queue, generation));
   }
 }
 
@@ -63,6 +72,8 @@ Progress progress_of(const Json& queue, Action action, std::string_view argument
   if (const std::string_view why = kube::text_at(queue, {"status", "message"}); !why.empty()) out.text += ": " + printable(why);
   if (phase == Phase::rollout_awaiting_approval) out.text += " (run `rollout approve` to continue)";
   if (phase == Phase::rollout_paused && action != Action::rollout_pause) out.text += " (run `rollout resume` to continue)";
+  if (action == Action::rollout_status && waits_only_for_scale_down(queue, generation))
+    out.text += " (the other Brokers are up to date)";
   const bool maintains = action == Action::maintenance_begin || action == Action::maintenance_end;
   if (phase == Phase::maintenance && !maintains) out.text += " (other operations wait for `maintenance BROKER disable`)";
   if (is_done(queue, action, argument, generation)) {

@@ -54,6 +54,11 @@ std::optional<Finding> Diagnoser::judge_broker(const BrokerReport& broker) const
     return about(broker, kCritical, "broker_frozen",
                  say("it is frozen: it accepts no publishes and delivers no messages", "它既不接受发布，也不投递消息"),
                  options_.kubernetes ? "rollout status" : undrain);
+  if (health.draining && broker.name == options_.leaving)
+    return about(broker, kWarning, "broker_draining",
+                 say("a scale-down removes it once it is empty; to keep it, label its Node again or raise maxBrokers",
+                     "缩容会在它排空后将其移除；如需保留它，请重新为其 Node 添加标签或调高 maxBrokers"),
+                 "status");
   if (health.draining)
     return about(broker, kWarning, "broker_draining",
                  say("it is draining: it delivers its backlog but accepts no publishes", "它继续投递积压的消息，但不接受发布"),

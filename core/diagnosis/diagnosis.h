@@ -36,6 +36,7 @@ struct Options {
   std::uint64_t grace_seconds = 60;  // A backlog younger than this is normal.
   bool kubernetes = false;           // The operator runs the Brokers, so other commands apply.
   std::string flags{};               // appended to each command so that it reaches this cluster, such as "-n prod"
+  std::string leaving{};             // the Broker that the operator is emptying for a scale-down
 };
 
 inline constexpr std::string_view kCritical = "critical", kWarning = "warning";  // An outage or a loss is critical.

@@ -62,7 +62,8 @@ Object service_of(const Blueprint& from, std::string_view name, std::string_view
 
 Object config_map(const Blueprint& from);
 Object broker_set(const Blueprint& from);
-Object broker_budget(const Blueprint& from);
+Object broker_budget(const Blueprint& from, std::string_view emptied = {});  // It does not count that Broker.
+std::string_view excluded_from(const kube::Json& budget);                    // that Broker; empty: none
 bool has_broker_budget(const Blueprint& from);
 
 Object runtime_account(const Blueprint& from);

@@ -116,12 +116,23 @@ bool has_broker_budget(const Blueprint& from) {
   return from.spec.budget == "Always" || (from.spec.budget != "Never" && from.brokers >= 2);
 }
 
-Object broker_budget(const Blueprint& from) {
+Object broker_budget(const Blueprint& from, std::string_view emptied) {
+  Object selector{{"matchLabels", labels_of(from.queue, kBroker)}};
+  if (!emptied.empty())
+    selector["matchExpressions"] =
+        Array{Object{{"key", "statefulset.kubernetes.io/pod-name"}, {"operator", "NotIn"}, {"values", Array{to_json(emptied)}}}};
+  const std::int64_t counted = emptied.empty() ? from.brokers : from.brokers - 1;
   Object out = head_of(from, "policy/v1", "PodDisruptionBudget", brokers_name(from.queue), kBroker);
-  out["spec"] = Object{{"minAvailable", std::max<std::int64_t>(from.brokers - 1, 1)},
+  out["spec"] = Object{{"minAvailable", std::max<std::int64_t>(counted - 1, 1)},
                        {"unhealthyPodEvictionPolicy", "AlwaysAllow"},
-                       {"selector", Object{{"matchLabels", labels_of(from.queue, kBroker)}}}};
+                       {"selector", std::move(selector)}};
   return out;
+}
+
+std::string_view excluded_from(const kube::Json& budget) {
+  for (const kube::Json& rule : kube::list_at(budget, {"spec", "selector", "matchExpressions"}))
+    for (const kube::Json& name : kube::list_at(rule, {"values"})) return kube::text_at(name, {});
+  return {};
 }
 
 }  // namespace rq::op

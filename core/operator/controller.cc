@@ -205,7 +205,7 @@ void Controller::ask(Now now) {
   asked_pods_ = seen.brokers;
   const bool hands_over = kube::flag_at(object_, {"spec", "followOwners"}) &&
                           kube::text_at(object_, {"status", "currentOperation", "kind"}) == "ScaleDown";
-  interview_.ask(seen.brokers, tokens_, hands_over);
+  interview_.ask(seen.brokers, tokens_, hands_over, kube::text_at(object_, {"spec", "brokerConfig", "queue.dead_letter_suffix"}));
 }
 
 Observation Controller::look(Now now) {

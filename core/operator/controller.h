@@ -44,6 +44,7 @@ class Controller {
   std::uint64_t passes() const { return passes_; }
   std::uint64_t failures() const { return failures_; }
   const std::string& phase() const { return phase_; }
+  const std::string& stall() const { return stall_; }  // the reason of the condition Stalled; empty: it is false
   bool ready() const { return ready_; }
   const std::vector<Pod>& brokers() const { return asked_pods_; }  // of the latest pass
   bool gone() const { return gone_; }                              // the RustQueue is
@@ -121,7 +122,7 @@ class Controller {
   std::size_t next_step_ = 0, next_event_ = 0;
   bool told_ = false, failing_ = false, fresh_ = false, woken_ = false, gone_ = false, ready_ = false;
   Instant next_at_{}, ended_at_{};
-  std::string phase_, trouble_;  // trouble_: the one that was logged last
+  std::string phase_, stall_, trouble_;  // trouble_: the one that was logged last
   std::uint64_t passes_ = 0, failures_ = 0, events_ = 0;
 };
 

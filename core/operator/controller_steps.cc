@@ -171,6 +171,10 @@ void Controller::end(Now now) {
   const Json* status = kube::find(plan_.status.empty() ? object_ : written, {"status"});
   if (status != nullptr) {
     phase_ = kube::text_at(*status, {"phase"});
+    stall_.clear();
+    for (const Json& condition : kube::list_at(*status, {"conditions"}))
+      if (kube::text_at(condition, {"type"}) == "Stalled" && kube::text_at(condition, {"status"}) == "True")
+        stall_ = kube::text_at(condition, {"reason"});
     ready_ = api::parse_phase(phase_) == api::Phase::ready &&
              kube::number_at(*status, {"readyBrokers"}) == kube::number_at(*status, {"desiredBrokers"});
   }

@@ -15,7 +15,9 @@ std::string failure_of(const admin::Reply& reply) {
 
 std::string Interview::address_of(const std::string& ip) { return join_host_port(ip, api::kBrokerHttpPort); }
 
-void Interview::ask(const std::vector<Pod>& brokers, const std::map<std::string, Tokens>& tokens, bool hands_over) {
+void Interview::ask(const std::vector<Pod>& brokers, const std::map<std::string, Tokens>& tokens, bool hands_over,
+                    std::string_view letters_suffix) {
+  letters_suffix_ = letters_suffix;
   answers_.clear();
   registry_requests_.clear();
   for (const Pod& pod : brokers) {
@@ -81,7 +83,7 @@ void Interview::take(const admin::Reply& reply) {
   } else if (!reply.done()) {
     answer.trouble = failure_of(reply);
   } else if (reply.tag == kDrain) {
-    answer.drain = wire::read_drain(body);
+    answer.drain = wire::read_drain(body, letters_suffix_);
     if (!answer.drain) answer.trouble = "its drain status response is invalid";
     if (answer.drain && answer.drain->draining && answer.drain->empty.value_or(answer.drain->drained))
       for (auto& [request, broker] : std::exchange(registry_requests_, {})) client_.start(std::move(request), std::move(broker));

@@ -24,7 +24,8 @@ class Interview {
 
   // Asks every Broker that has an address and tokens. `tokens` is keyed by Pod.
   // With `hands_over`, it also reads their registries if one of them is drained and empty.
-  void ask(const std::vector<Pod>& brokers, const std::map<std::string, Tokens>& tokens, bool hands_over);
+  void ask(const std::vector<Pod>& brokers, const std::map<std::string, Tokens>& tokens, bool hands_over,
+           std::string_view letters_suffix);
   void tell(const Command& command, const std::string& ip, const Tokens& tokens);
   bool busy() const { return client_.open() > 0; }
 
@@ -47,6 +48,7 @@ class Interview {
   admin::BrokerClient client_;
   std::map<std::string, Answer> answers_;
   std::vector<std::pair<admin::Request, admin::Broker>> registry_requests_;  // not sent yet
+  std::string letters_suffix_;
   std::string refusal_;
   bool commanded_ = false;
 };

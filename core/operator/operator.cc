@@ -129,6 +129,11 @@ std::string Operator::metrics(Now now) const {
     if (!controller->phase().empty())
       text.sample("rustqueue_operator_queue_phase",
                   fmt::format("{},phase=\"{}\"", label(name), metrics_label(controller->phase())), "1");
+  text.family("rustqueue_operator_queue_stalled", "gauge", "1 for the reason why the cluster needs a person.");
+  for (const auto& [name, controller] : controllers_)
+    if (!controller->stall().empty())
+      text.sample("rustqueue_operator_queue_stalled",
+                  fmt::format("{},reason=\"{}\"", label(name), metrics_label(controller->stall())), "1");
   // A Broker exits within 250 ms of a storage fault, so no scrape of its own shows that.
   constexpr std::int64_t kFailedNs = 900 * kSecond;
   text.family("rustqueue_operator_broker_failed", "gauge", "1 for 15 minutes after a Broker has exited with an error.");

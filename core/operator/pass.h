@@ -54,17 +54,32 @@ class Pass {
   void note_missing_node(const Pod& awaited);
   std::string maintained_broker() const;
   void maintain();
+  void warn_of_history();
+
+  // ---- pass_leaving.cc
+  const Pod* broker_named(std::string_view name) const;
+  std::string_view requested_maintenance() const;
+  std::string leaving_broker() const;
+  std::string emptied_broker() const;
+  bool has_stand_in(std::string_view leaving) const;
+  bool is_removable(std::string_view leaving) const;
+  bool rollout_goes_first() const;
+  void renew_drain();
+  void repair_budget();
+  void note_leaving();
+  std::string way_back() const;
 
   // ---- pass_stalls.cc
   void note_stalls();
   void note_hazard();
   std::optional<Stall> lasting_wait() const;
+  std::optional<Stall> lasting_backlog(const Pod& pod) const;
 
   // ---- pass_steps.cc
   Plan finish();    // all objects, and what was chosen
   Plan conclude();  // the status
   void add_choice();
-  void put_back_all_but(std::string_view pod);  // and the Broker in maintenance
+  void put_back_all_but(std::string_view name, std::string_view emptied);  // and the Broker in maintenance
   void note_level();
   void apply_brokers();
   void apply_front(const Blueprint& from);

@@ -84,9 +84,11 @@ bool Pass::is_outdated() const {
 
 // Every Broker is on the revision and says that it is ready. Only a kubelet has yet to notice.
 bool Pass::is_about_to_complete() const {
+  const std::string leaving = rollout_rules().leaving;
   return !is_outdated() && is_exact_set(seen_.brokers, current_) && std::ranges::all_of(seen_.brokers, [&](const Pod& pod) {
     const Answer* answer = seen_.answer(pod);
-    return pod.ready || (!pod.sidecar_stuck && answer != nullptr && answer->health && answer->health->reason.empty());
+    return pod.ready || pod.name == leaving ||
+           (!pod.sidecar_stuck && answer != nullptr && answer->health && answer->health->reason.empty());
   });
 }
 

@@ -60,8 +60,7 @@ void Pass::scale_down() {
   take(choose_removal(seen_, *placement_, current_, blueprint_.spec.rollout.restarts_lone));
   const auto leaving = std::ranges::find_if(seen_.brokers, [this](const Pod& pod) { return pod.ordinal == current_ - 1; });
   if (!choice_.act && leaving != seen_.brokers.end()) note_missing_node(*leaving);
-  if (choice_.outcome == Outcome::draining && topics_->keeps_history())
-    report_.message = choice_.message += ". History for rewinds stays for the first five minutes of the drain";
+  warn_of_history();
   // Brokers that are all waiting for the leaving one's Node can take nothing over, and would wait for ever.
   const bool has_heirs =
       std::ranges::any_of(seen_.brokers, [&](const Pod& pod) { return &pod != choice_.target && !pod.unschedulable; });
@@ -91,6 +90,19 @@ void Pass::scale_down() {
                                 .broker = choice_.target == nullptr ? std::string() : target};
 }
 
+// For a drain that empties a Broker.
+void Pass::warn_of_history() {
+  if (choice_.outcome != Outcome::draining || !topics_->keeps_history()) return;
+  report_.message = choice_.message += ". History for rewinds stays for the first five minutes of the drain";
+  if (choice_.drain)
+    plan_.events.push_back(
+        {"HistoryGivenUp",
+         fmt::format("{} is being emptied: after five minutes it deletes the history that spec.topics declares, "
+                     "and no rewind reaches those messages again",
+                     choice_.target->name),
+         true});
+}
+
 // ---- maintenance
 
 // The Broker whose maintenance has begun and is still requested; empty: there is none. Its drain shows that it has begun even
@@ -116,7 +128,8 @@ void Pass::maintain() {
                          name, blueprint_.queue, blueprint_.queue);
     return;
   }
-  take(choose_maintenance(seen_, current_, name, !maintained_broker().empty()));
+  take(choose_maintenance(seen_, current_, name, !maintained_broker().empty(), emptied_broker()));
+  warn_of_history();
   report_.phase = choice_.outcome == Outcome::blocked ? Phase::maintenance_blocked : Phase::maintenance;
   report_.operation = Operation{.id = operation_id("maintenance", name, "enabled"),
                                 .kind = "Maintenance",

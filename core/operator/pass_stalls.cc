@@ -47,6 +47,23 @@ void Pass::note_hazard() {
   if (stored(seen_.queue, kType, "message") != hazard->message) plan_.events.push_back({reason, hazard->message, true});
 }
 
+// Of a Broker that a scale-down or a maintenance is emptying.
+std::optional<Stall> Pass::lasting_backlog(const Pod& pod) const {
+  if (!is_emptying(seen_, pod) || (&pod != choice_.target && pod.name != emptied_broker())) return std::nullopt;
+  const Answer& answer = *seen_.answer(pod);
+  const std::string backlog = drain_backlog(seen_, pod).message;
+  const std::string back = pod.name == requested_maintenance()
+                               ? "A reboot needs no empty Broker: end the maintenance, and use kubectl drain alone"
+                               : way_back();
+  if (answer.drain->dead_letters) return Stall{"DeadLettersRemain", fmt::format("{}. {}", backlog, back)};
+  if (answer.drain->last_due_at_ms.value_or(0) / 1'000 - seen_.wall.ns / kSecond > blueprint_.spec.rollout.timeout_seconds)
+    return Stall{"BacklogNotDue",
+                 fmt::format("{}. Wait until then, or empty the Channel to discard its messages. {}", backlog, back)};
+  if (answer.drain->unattended && answer.draining_ns >= kPatienceNs)
+    return Stall{"BacklogNotConsumed", fmt::format("{}. {}", backlog, back)};
+  return std::nullopt;
+}
+
 std::optional<Stall> Pass::lasting_wait() const {
   const std::string maintained = maintained_broker();
   for (const Pod& pod : seen_.brokers) {
@@ -55,9 +72,7 @@ std::optional<Stall> Pass::lasting_wait() const {
       return Stall{"StorageStalled",
                    fmt::format("the disk of {} does not answer: check its volume and Node {}", pod.name, pod.node)};
     if (answer != nullptr && answer->drain && answer->drain->draining) {
-      const bool is_emptied = &pod == choice_.target && !answer->drain->frozen.value_or(false);
-      if (is_emptied && answer->drain->unattended && answer->draining_ns >= kPatienceNs)
-        return Stall{"BacklogNotConsumed", choice_.message};
+      if (auto stall = lasting_backlog(pod)) return stall;
       continue;
     }
     const bool lasts = is_broken(seen_, pod) || placement_->is_lost(pod) || (answer != nullptr && answer->ailing);

@@ -47,13 +47,11 @@ void Pass::apply_if(bool wanted, const kube::Resource& resource, Object object) 
                                      .body = kube::deletion({.uid = kube::uid_of(*live)})}});
 }
 
-void Pass::put_back_all_but(std::string_view name) {
+void Pass::put_back_all_but(std::string_view name, std::string_view emptied) {
   const std::string maintained = maintained_broker();
   std::vector<Step> steps;
   for (const Pod& pod : seen_.brokers) {
-    const Answer* answer = seen_.answer(pod);
-    const bool out = answer != nullptr && answer->drain && (answer->drain->draining || answer->drain->frozen.value_or(false));
-    if (out && pod.name != name && pod.name != maintained)
+    if (is_out_of_service(seen_, pod) && pod.name != name && pod.name != emptied && pod.name != maintained)
       steps.push_back({.what = Step::What::command, .command = {.pod = pod.name}, .best_effort = true});
   }
   plan_.steps.insert(plan_.steps.begin(), std::make_move_iterator(steps.begin()), std::make_move_iterator(steps.end()));
@@ -89,7 +87,7 @@ void Pass::apply_brokers() {
   apply_if(blueprint_.spec.has_policies, kPolicies, broker_policy(blueprint_));
   if (!waits) apply(kStatefulSets, broker_set(blueprint_));
   if (waits && growth_.brokers > current_) add({scale_to(growth_.brokers)});
-  apply_if(has_broker_budget(blueprint_), kBudgets, broker_budget(blueprint_));
+  apply_if(has_broker_budget(blueprint_), kBudgets, broker_budget(blueprint_, emptied_broker()));
 }
 
 void Pass::apply_front(const Blueprint& from) {
@@ -149,8 +147,9 @@ void Pass::add_choice() {
   // A Broker in maintenance that has restarted is drained again, whatever else this pass is about.
   const bool may_drain = cutover_ || !blueprint_.topology.profile;  // The Kodo gates are known only where a pass reaches them.
   if (const std::string maintained = maintained_broker(); !maintained.empty() && choice_.target == nullptr && may_drain)
-    choice_ = choose_maintenance(seen_, current_, maintained, true);
-  put_back_all_but(choice_.target == nullptr ? std::string_view() : std::string_view(choice_.target->name));
+    choice_ = choose_maintenance(seen_, current_, maintained, true, emptied_broker());
+  put_back_all_but(choice_.target == nullptr ? std::string_view() : std::string_view(choice_.target->name), emptied_broker());
+  if (may_drain) renew_drain();
   if (choice_.wait_ns > 0) plan_.again_ns = std::min(plan_.again_ns, choice_.wait_ns);
   if (choice_.drain) {
     disruption_ = Step{.what = Step::What::command,
@@ -212,6 +211,7 @@ Plan Pass::conclude() {
   if (auto applied = topics_->condition(current_)) report_.conditions.push_back(std::move(*applied));
   if (auto applied = broker_config_.condition(seen_, current_)) report_.conditions.push_back(std::move(*applied));
   if (auto guarded = nodes_protected(seen_)) report_.conditions.push_back(std::move(*guarded));
+  note_leaving();
   note_refusals();
   note_stalls();
   warn_of_memory();

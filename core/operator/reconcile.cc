@@ -168,8 +168,9 @@ Plan Pass::fail(const std::string& why, std::string_view stall) {
   report_ = {};
   foreign_.clear();
   needs_fresh_ = false;
+  choice_ = {};
   if (!stall.empty()) report_.stall = Stall{std::string(stall), why};
-  put_back_all_but({});
+  put_back_all_but({}, emptied_broker());
   report_.phase = Phase::reconcile_error;
   report_.message = why;
   if (was_ == nullptr || kube::number_at(*was_, {"observedGeneration"}).value_or(-1) < 0) {
@@ -186,7 +187,7 @@ Plan Pass::pause() {
   const bool rests = std::ranges::any_of(kube::list_at(seen_.queue, {"status", "conditions"}), [&](const Json& condition) {
     return kube::text_at(condition, {"type"}) == kPaused && kube::text_at(condition, {"reason"}) == kRests;
   });
-  if (!rests) put_back_all_but({});
+  if (!rests) put_back_all_but({}, {});
   const bool ends = !rests && (!plan_.steps.empty() || is_own_drain_unknown());
   report_.conditions.push_back({kPaused, true, ends ? "EndingDrains" : std::string(kRests),
                                 fmt::format("nothing is changed while the annotation {} is true", kPauseAnnotation)});
@@ -211,6 +212,7 @@ Plan Pass::stop(Phase phase, std::string message) {
   const bool lost = seen_.object(kube::kConfigMaps, config_name(blueprint_.queue)) == nullptr;
   if (current_ > 0 && lost && !seen_.fresh) return look_first();
   if (current_ > 0 && !repair_front()) return fail(fmt::format("StatefulSet {} has no container named broker", blueprint_.queue));
+  repair_budget();
   add_choice();
   return conclude();
 }
@@ -278,7 +280,7 @@ void Pass::choose_operation() {
   if (eligible_ < desired_) return want_nodes();
   if (spec.maintenance && spec.maintenance->enabled) return held_ ? hold() : maintain();
   // A scale-down would wait for ever for a Broker that only its new revision can cure.
-  if (may_scale_down() && !needs_repair(seen_, rollout_rules())) return scale_down();
+  if (may_scale_down() && !needs_repair(seen_, rollout_rules()) && !rollout_goes_first()) return scale_down();
   if (current_ < growth_.brokers) return scale_up();
   if (held_) return hold();
   roll_out();
@@ -293,6 +295,9 @@ void Pass::want_nodes() {
 
 RolloutRules Pass::rollout_rules() const {
   const Spec::Rollout& rollout = blueprint_.spec.rollout;
+  std::string leaving = emptied_broker();
+  // One that cannot start may need its new revision to deliver its backlog.
+  if (const Pod* pod = broker_named(leaving); pod != nullptr && is_broken(seen_, *pod)) leaving.clear();
   return {.revision = blueprint_.revision,
           .inputs = blueprint_.inputs,
           .brokers = current_,
@@ -304,7 +309,8 @@ RolloutRules Pass::rollout_rules() const {
           .needs_approval = rollout.needs_approval,
           .approved = rollout.approved == blueprint_.revision,
           .restarts_lone = rollout.restarts_lone,
-          .quiesce_ns = rollout.quiesce_seconds * kSecond};
+          .quiesce_ns = rollout.quiesce_seconds * kSecond,
+          .leaving = std::move(leaving)};
 }
 
 void Pass::roll_out() {
@@ -332,7 +338,7 @@ void Pass::roll_out() {
   report_.operation = std::move(operation);
   switch (choice_.outcome) {
     case Outcome::completed:
-      report_.phase = current_ < desired_ ? Phase::scaling : Phase::ready;
+      report_.phase = current_ < desired_ ? Phase::scaling : current_ > desired_ ? Phase::draining : Phase::ready;
       if (current_ < desired_) report_.message = fmt::format("{} of {} Brokers exist: {}", current_, desired_, growth_.hold);
       break;
     case Outcome::blocked:

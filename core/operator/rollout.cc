@@ -44,23 +44,14 @@ std::string why_not(const Observation& seen, const Pod& pod) {
   return fmt::format("{} is not ready: {}", pod.name, trouble_of(seen, pod));
 }
 
-const Pod* unready_besides(const Observation& seen, std::string_view name) {
-  const auto at = std::ranges::find_if(seen.brokers, [&](const Pod& pod) { return !pod.ready && pod.name != name; });
+const Pod* unready_besides(const Observation& seen, std::string_view name, std::string_view leaving) {
+  const auto at =
+      std::ranges::find_if(seen.brokers, [&](const Pod& pod) { return !pod.ready && pod.name != name && pod.name != leaving; });
   return at == seen.brokers.end() ? nullptr : &*at;
 }
 
 std::int64_t notice_left_ns(const Observation& seen, const Pod& pod) {
   return std::max<std::int64_t>(kDrainNoticeNs - seen.answer(pod)->draining_ns, 0);
-}
-
-// The step that empties a Broker. Frozen, it would keep its messages for ever.
-Choice drain_backlog(const Observation& seen, const Pod& pod) {
-  const Drain* drain = drain_of(seen, pod);
-  const bool told = drain != nullptr && drain->draining && !drain->frozen.value_or(false);
-  std::string message = fmt::format("{} is draining its backlog", pod.name);
-  if (told && !drain->holding.empty()) message += fmt::format("; messages remain in: {}", drain->holding);
-  if (told && drain->unattended) message += ". Consume, empty or delete those that nobody reads";
-  return {.outcome = Outcome::draining, .message = std::move(message), .target = &pod, .drain = !told};
 }
 
 // Nothing is with consumers and nothing comes in; a Broker that cannot freeze has to be empty.
@@ -106,7 +97,7 @@ Survey survey_of(const Observation& seen, const RolloutRules& rules) {
     const bool old = rules.is_outdated(*pod);
     if (old) out.old.push_back(&*pod);
     if (old && is_broken(seen, *pod)) out.broken.push_back(&*pod);
-    if (pod->ready) continue;
+    if (pod->ready || pod->name == rules.leaving) continue;
     if (old && is_draining(seen, *pod)) {
       out.drained.push_back(&*pod);
     } else if (old && is_ailing(seen, *pod) && !pod->terminating) {
@@ -168,9 +159,28 @@ bool is_exact_set(const std::vector<Pod>& brokers, std::int64_t n) {
   return static_cast<std::int64_t>(ordinals.size()) == n;
 }
 
-bool others_ready(const std::vector<Pod>& brokers, const Pod& target, std::int64_t n) {
-  if (!is_exact_set(brokers, n) || !target.ordinal || *target.ordinal >= n) return false;
-  return std::ranges::all_of(brokers, [&](const Pod& pod) { return pod.ready || pod.name == target.name; });
+bool is_out_of_service(const Observation& seen, const Pod& pod) {
+  const Drain* drain = drain_of(seen, pod);
+  return drain != nullptr && (drain->draining || drain->frozen.value_or(false));
+}
+
+bool is_emptying(const Observation& seen, const Pod& pod) {
+  const Drain* drain = drain_of(seen, pod);
+  return drain != nullptr && drain->draining && !drain->frozen.value_or(false);
+}
+
+Choice drain_backlog(const Observation& seen, const Pod& pod) {
+  const Drain* drain = drain_of(seen, pod);
+  const bool told = is_emptying(seen, pod);
+  std::string message = fmt::format("{} is draining its backlog", pod.name);
+  if (told && !drain->holding.empty()) message += fmt::format("; messages remain in: {}", drain->holding);
+  if (told && drain->dead_letters) {
+    message +=
+        ". Send the dead letters back with `rustqueuectl dead-letters redrive`, which works during a drain, or delete them";
+  } else if (told && drain->unattended) {
+    message += ". Consume, empty or delete those that nobody reads";
+  }
+  return {.outcome = Outcome::draining, .message = std::move(message), .target = &pod, .drain = !told};
 }
 
 std::set<std::string> misconfigured_brokers(const Observation& seen, const Blueprint& blueprint) {
@@ -211,7 +221,7 @@ Choice choose_replacement(const Observation& seen, const Placement& placement, c
             .act = true};
   }
   if (survey.unready != nullptr) return {.message = why_not(seen, *survey.unready)};
-  if (rules.brokers < 2 && !may_restart_alone(seen, *survey.old.front(), rules)) {
+  if (rules.staying() < 2 && !may_restart_alone(seen, *survey.old.front(), rules)) {
     if (!survey.ailing.empty()) return {.message = why_not(seen, *survey.ailing.front())};
     return {.outcome = Outcome::blocked, .message = std::string(kLoneBrokerMessage), .lone = true};
   }
@@ -226,8 +236,8 @@ Choice choose_replacement(const Observation& seen, const Placement& placement, c
   }
   if (rules.paused)
     return {.outcome = Outcome::paused,
-            .message = fmt::format("paused; {} of {} Brokers have the old revision", survey.old.size(), rules.brokers)};
-  if (const std::size_t done = seen.brokers.size() - survey.old.size(); rules.needs_approval && done > 0 && !rules.approved)
+            .message = fmt::format("paused; {} of {} Brokers have the old revision", survey.old.size(), rules.staying())};
+  if (const std::int64_t done = rules.staying() - std::ssize(survey.old); rules.needs_approval && done > 0 && !rules.approved)
     return {.outcome = Outcome::awaits_approval,
             .message = fmt::format("{} Brokers have revision {}: approve it to continue", done, rules.revision)};
   return replace_one_of(seen, placement, survey.ailing.empty() ? survey.old : survey.ailing, rules);
@@ -273,10 +283,11 @@ Choice choose_removal(const Observation& seen, const Placement& placement, std::
           .act = true};
 }
 
-Choice choose_maintenance(const Observation& seen, std::int64_t brokers, const std::string& name, bool has_begun) {
+Choice choose_maintenance(const Observation& seen, std::int64_t brokers, const std::string& name, bool has_begun,
+                          std::string_view leaving) {
   const auto target = std::ranges::find(seen.brokers, name, &Pod::name);
-  const Pod* unready = unready_besides(seen, name);
-  const bool alone = target != seen.brokers.end() && others_ready(seen.brokers, *target, brokers);
+  const Pod* unready = unready_besides(seen, name, leaving);
+  const bool alone = target != seen.brokers.end() && is_exact_set(seen.brokers, brokers) && unready == nullptr;
   if (!alone && !has_begun)
     return {
         .outcome = Outcome::blocked,

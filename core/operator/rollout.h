@@ -3,6 +3,7 @@
 //  I1 A Broker that serves is taken out of service only while every other one of the set is ready, or to give its Node to one
 //     that has none.
 //  I2 At most one is out of service on purpose. choose_*() names it; whoever else is gets back into service.
+//  I3 A Broker that a scale-down is emptying counts as gone for I1 and I2, because its backlog may take weeks.
 #pragma once
 
 #include <cstdint>
@@ -42,9 +43,11 @@ struct RolloutRules {
   bool discovery_lacks_token = false, discovery_lacks_secret = false;
   bool paused = false, needs_approval = false, approved = false, restarts_lone = false;
   std::int64_t quiesce_ns = 0;  // the longest wait for in-flight messages; 0: no limit
+  std::string leaving{};        // The rollout skips this Broker (I3).
 
+  std::int64_t staying() const { return leaving.empty() ? brokers : brokers - 1; }
   bool is_outdated(const Pod& pod) const {
-    return pod.revision != revision || resized.contains(pod.name) || misconfigured.contains(pod.name);
+    return pod.name != leaving && (pod.revision != revision || resized.contains(pod.name) || misconfigured.contains(pod.name));
   }
 };
 
@@ -56,7 +59,10 @@ bool is_stuck(const Observation& seen, const Pod& pod);
 bool is_broken(const Observation& seen, const Pod& pod);
 // It runs without the Console's fences, so it delivers nothing and changes no Topic or Channel.
 bool cannot_deliver(const Observation& seen, const Pod& pod);
-bool others_ready(const std::vector<Pod>& brokers, const Pod& target, std::int64_t n);
+// It is drained or frozen, whatever its Pod's readiness says so far.
+bool is_out_of_service(const Observation& seen, const Pod& pod);
+// It refuses publishes and delivers its backlog.
+bool is_emptying(const Observation& seen, const Pod& pod);
 
 // An outdated Broker does not serve, and its new revision may be the cure.
 bool needs_repair(const Observation& seen, const RolloutRules& rules);
@@ -69,6 +75,9 @@ Choice choose_replacement(const Observation& seen, const Placement& placement, c
 // Of the highest ordinal, once it is empty. `may_stop_all`: it may be drained although no other Broker is ready.
 Choice choose_removal(const Observation& seen, const Placement& placement, std::int64_t brokers, bool may_stop_all);
 // `has_begun`: the Broker stays out of service, whatever happens to the others.
-Choice choose_maintenance(const Observation& seen, std::int64_t brokers, const std::string& name, bool has_begun);
+Choice choose_maintenance(const Observation& seen, std::int64_t brokers, const std::string& name, bool has_begun,
+                          std::string_view leaving);
+// The step that empties a Broker. Frozen, it would keep its messages for ever.
+Choice drain_backlog(const Observation& seen, const Pod& pod);
 
 }  // namespace rq::op

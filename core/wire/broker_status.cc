@@ -44,15 +44,18 @@ Backlog backlog_of(const Holding& item) {
 std::optional<Capabilities> read_capabilities(std::string_view json) { return read<Capabilities>(json); }
 std::optional<BrokerCapabilities> read_broker_capabilities(std::string_view json) { return read<BrokerCapabilities>(json); }
 
-std::optional<Drain> read_drain(std::string_view json) {
+std::optional<Drain> read_drain(std::string_view json, std::string_view letters_suffix) {
   const std::optional<DrainState> state = read<DrainState>(json);
   if (!state) return std::nullopt;
   Drain out{state->draining, state->drained, state->quiesced, state->frozen, state->empty, {}};
   out.holding = entries_of(state->holding, [&](const Holding& item) {
     const Backlog backlog = backlog_of(item);
     out.unattended |= backlog.unattended;
-    return fmt::format("{}: {}{}", channel_of(item), item.messages, backlog.remark);
+    const bool letters = backlog.unattended && item.topic.ends_with(letters_suffix.empty() ? ".DLQ" : letters_suffix);
+    out.dead_letters |= letters;
+    return fmt::format("{}: {}{}", channel_of(item), item.messages, letters ? " (dead letters)" : backlog.remark);
   });
+  out.last_due_at_ms = state->last_due_at_ms;
   if (state->last_due_at_ms)
     out.holding += "; the last deferred message is due by " + rfc3339_seconds(*state->last_due_at_ms / 1'000);
   out.holders = entries_of(state->in_flight_at, [](const Holding& item) {

@@ -70,8 +70,11 @@ struct Drain {
   std::int64_t in_flight = 0;
   bool unattended = false;  // Some of the messages stay until a person acts, because nobody consumes them.
   std::optional<std::uint64_t> stalled_seconds{};
+  bool dead_letters = false;  // Some of those are dead letters.
+  std::optional<std::int64_t> last_due_at_ms{};
 };
-std::optional<Drain> read_drain(std::string_view json);
+// `letters_suffix` is the Broker's queue.dead_letter_suffix; empty: the default.
+std::optional<Drain> read_drain(std::string_view json, std::string_view letters_suffix = {});
 std::string drain_body(bool enabled, bool freeze_deliveries);  // of POST /v1/drain
 
 // The response to GET /v1/health, whatever its status.
@@ -108,6 +111,7 @@ struct Health {
   bool draining = false, frozen = false, fences_ready = true;
   bool bootstrap_extension_ended = false, discovery_unreachable = false;
   bool needs_journal = false, needs_compaction = false;  // Feature level 3 would cure slow commits, or space held by delays.
+  bool journal_without_room = false;                     // It was to start at feature level 3, and its volume had no room.
   std::optional<std::uint64_t> topics_crc32c{};          // as in ProcessState
   std::string topics_error{};
   std::string topics_doubt{};                                // That file is missing, or has a key without effect.

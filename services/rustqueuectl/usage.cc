@@ -123,13 +123,14 @@ void describe_usage(CLI::App& app, CtlWords& words) {
   add_queue_commands(usage, app, words);
 
   CLI::App* maintenance =
-      usage.command(&app, "maintenance", Action::maintenance_begin, "Drain a Broker for maintenance, or return it to service",
+      usage.command(&app, "maintenance", Action::maintenance_begin, "Empty a Broker for maintenance, or return it to service",
                     "maintenance rustqueue-4 enable --wait=1h\nmaintenance rustqueue-4 disable");
   maintenance->add_option("BROKER", words.command.argument, "Pod name or ordinal of the Broker")->type_name("")->required();
   maintenance->add_option("enable|disable", words.switched, "enable drains the Broker, disable returns it to service")
       ->type_name("")
       ->required()
       ->check(CLI::IsMember({"enable", "disable"}, CLI::ignore_case));
+  maintenance->add_flag("-y,--yes", words.command.yes, "Do not ask before a history is given up");
   usage.add_wait(maintenance);
   add_rollout(usage, app, words);
   CLI::App* storage = usage.command(&app, "storage", Action::storage, "Expand each Broker's volume", "storage 500Gi --wait");

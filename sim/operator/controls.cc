@@ -9,10 +9,13 @@
 //     limits, the storage feature level and the volume size of the spec.
 //  U6 No drain begins while another Broker is down, except that of a Broker which is unready itself or already in maintenance.
 //     A scale-down that frees a Node for a waiting Broker may also begin while others run but are unready.
+//
+// A Broker that is leaving in a scale-down is no other Broker for U6 and no canary, and its drain may be renewed at any time.
 #include <fmt/format.h>
 
 #include <algorithm>
 
+#include "core/api/scale_down.h"
 #include "core/base/base64.h"
 #include "sim/kube/quantity.h"
 #include "sim/operator/part.h"
@@ -65,9 +68,10 @@ class Controls final : public Part {
     const std::string name(kube::name_of(**pod));
     if (is_halted(queue)) return fmt::format("U4: it drains {} while reconciliation is paused", name);
     const bool rolls = call.body.find(R"("freeze_deliveries":true)") != call.body.npos;
+    if (!rolls && api::leaving_broker_of(queue) == name && name == fmt::format("q-{}", site_.replicas() - 1)) return {};
     const bool frees_node = !rolls && !kube::flag_at(queue, {"spec", "maintenance", "enabled"}) &&
                             std::ranges::any_of(pass.brokers, [](const Object& one) { return node_of(*one).empty(); });
-    if (const std::string other = unready_beside(name, pass);
+    if (const std::string other = unready_beside(name, pass, queue);
         !other.empty() && !may_go_anyway(**pod, queue) && !(frees_node && site_.broker(other) != nullptr))
       return fmt::format("U6: it drains {} while {} is not ready", name, other);
     if (kube::flag_at(queue, {"spec", "maintenance", "enabled"})) {
@@ -143,12 +147,12 @@ class Controls final : public Part {
   }
 
   // Another Broker that has a Node and has been unready throughout the pass. It counts only when this drain is a new one.
-  std::string unready_beside(const std::string& name, const SeenPass& pass) {
+  std::string unready_beside(const std::string& name, const SeenPass& pass, const kube::Json& queue) {
     if (pass.draining.contains(name) || site_.broker(name) == nullptr || site_.broker(name)->draining()) return {};
     for (const Object& pod : pass.brokers) {
       const std::string other(kube::name_of(*pod));
       const bool unready = !is_ready(*pod) && !node_of(*pod).empty() && site_.k8s().find("Pod", other) == pod;
-      if (other != name && unready && !pass.draining.contains(other)) return other;
+      if (other != name && unready && !pass.draining.contains(other) && other != api::leaving_broker_of(queue)) return other;
     }
     return {};
   }
@@ -161,6 +165,7 @@ class Controls final : public Part {
     const Object set = site_.k8s().find("StatefulSet", kQueueName);
     const std::string_view revision = revision_in(set->at("spec").at("template"));
     const auto is_canary = [&](const Object& pod) {
+      if (site_.is_leaving(kube::name_of(*pod)) || kube::name_of(*pod) == api::leaving_broker_of(queue)) return false;
       const Object now = site_.k8s().find("Pod", kube::name_of(*pod));
       return now != nullptr && kube::uid_of(*now) == kube::uid_of(*pod) && !site_.is_outdated(*pod);
     };

@@ -6,6 +6,7 @@
 #include <boost/json/parse.hpp>
 
 #include "core/base/text.h"
+#include "core/operator/blueprint.h"
 #include "core/operator/names.h"
 #include "sim/kube/quantity.h"
 #include "sim/operator/pod_facts.h"
@@ -46,10 +47,17 @@ std::pair<std::string, std::uint64_t> Gates::life_of(const Deed& deed) const {
   return {std::string(deed.agent), site_.operator_named(deed.agent).boots};
 }
 
+// Against the budget as the operator's watch showed it at some time of the pass.
+bool Gates::changes_exclusion(const Deed& deed) {
+  const std::string wanted(op::excluded_from(deed.body));
+  return deed.method == "PATCH" &&
+         std::ranges::any_of(deed.pass.exclusions, [&](const std::string& seen) { return seen != wanted; });
+}
+
 bool Gates::is_for_brokers(const Deed& deed) {
   // The topics file alone restarts nobody, and must get through while a Broker is down.
   if (deed.kind() == "ConfigMap") return !deed.pass.misses_config && kube::find(deed.body, {"data", "rustqueue.toml"}) != nullptr;
-  if (deed.kind() == "PodDisruptionBudget") return deed.name() == op::brokers_name(kQueueName);
+  if (deed.kind() == "PodDisruptionBudget") return deed.name() == op::brokers_name(kQueueName) && !changes_exclusion(deed);
   return (deed.kind() == "StatefulSet" && deed.name() == kQueueName) || deed.name() == op::broker_policy_name(kQueueName);
 }
 

@@ -6,6 +6,7 @@
 //  P4 Not in a pass that says that it waits for a preflight or for storage.
 //
 // Two changes wait for less: a configuration that is gone is put back at any time, and another number of Brokers needs P1 alone.
+// The budget also follows at any time which Broker a scale-down is emptying.
 #pragma once
 
 #include <map>
@@ -28,6 +29,7 @@ class Gates {
 
  private:
   static bool is_for_brokers(const Deed& deed);
+  static bool changes_exclusion(const Deed& deed);
   std::string defect_of_image(const Deed& deed, const kube::Json& queue) const;
   std::string defect_of_brokers(const Deed& deed) const;
   std::string defect_of_volume(const Deed& deed, const kube::Json& queue) const;

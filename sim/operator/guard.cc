@@ -33,6 +33,7 @@ void Guard::look() {
     const bool ready = site_.k8s().ready(pod);
     if (fresh || ready != seen.ready) seen.changed = world.now();
     seen.ready = ready;
+    if (site_.is_leaving(pod)) seen.leaving = world.now();
     broker::Broker* broker = site_.broker(pod);
     const ProgramProcess* process = site_.k8s().process(pod);
     const std::uint64_t boots = process == nullptr ? 0 : process->boots;
@@ -46,9 +47,14 @@ void Guard::look() {
     if (!out || seen.drained != Instant{}) continue;
     seen.drained = world.now();
     for (const auto& [other, state] : brokers_)
-      if (other != pod && state.drained != Instant{} && world.now() - state.drained > kGraceNs && !site_.calm)
+      if (other != pod && state.drained != Instant{} && world.now() - state.drained > kGraceNs && !site_.calm &&
+          !was_leaving(state) && !was_leaving(seen))
         site_.fail(fmt::format("{} and {} are out of service at once", other, pod));
   }
+}
+
+bool Guard::was_leaving(const Broker& broker) {
+  return broker.leaving != Instant{} && site_.world().now() - broker.leaving < kGraceNs;
 }
 
 broker::Broker* Guard::known_to(const SeenPass& pass, const std::string& pod) {
@@ -81,7 +87,8 @@ void Guard::judge_deletion(const Deed& deed) {
   const bool ailed = own.ailed != Instant{} && own.drained - own.ailed < 2 * kGraceNs;
   if (serves && !ailed && !may && site_.replicas() == 1) site_.fail(fmt::format("it deletes {}, the only Broker", pod));
   for (const auto& [other, state] : brokers_)
-    if (serves && !ailed && other != pod && !state.ready && state.changed < deed.pass.began)
+    if (serves && !ailed && other != pod && !state.ready && state.changed < deed.pass.began &&
+        !(was_leaving(state) && (may || site_.replicas() > 2)))
       site_.fail(fmt::format("it deletes {} while {} is not ready", pod, other));
   if (serves && !broker->draining()) site_.fail(fmt::format("it deletes {}, which takes messages", pod));
   const std::int64_t quiesce_ns = site_.plan().quiesce_s * kSecond;

@@ -9,6 +9,7 @@
 //  G5 The level of the data format in the configuration never goes down.
 //  G6 It takes no Broker out of service while another one is.
 //
+// G2 and G6 do not count a Broker that is leaving in a scale-down as another one.
 // A look is never newer than the time that it takes: what changed since a pass began does not count against it.
 #pragma once
 
@@ -35,11 +36,13 @@ class Guard {
     Instant began{};    // this process, to serve
     Instant drained{};  // since when it is out of service; 0: it is not
     Instant ailed{};    // when it last was starting, under disk pressure or without fences
+    Instant leaving{};  // when it last was; 0: never
     const ProgramProcess* process = nullptr;
     std::uint64_t boots = 0;
     bool ready = false;
   };
   void look();
+  bool was_leaving(const Broker& broker);
   void judge_deletion(const Deed& deed);
   void judge_size(const Deed& deed);
   void judge_claim(const ApiRequest& asked, const kube::Json& body);

@@ -27,6 +27,7 @@ MakePart searches;
 MakePart shrink_drill;
 MakePart slips;
 MakePart spec_topics;
+MakePart waiting_scale_down;
 
 Parts make_parts(Site& site, Traffic& traffic) {
   Parts parts;
@@ -55,6 +56,7 @@ Parts make_parts(Site& site, Traffic& traffic) {
            shrink_drill,
            slips,
            spec_topics,
+           waiting_scale_down,
        })
     parts.push_back(make(site, traffic));
   // clang-format on

@@ -87,6 +87,7 @@ class RestState final : public Part {
                                                        {"Degraded", false},
                                                        {"Stalled", false},
                                                        {"Maintenance", false},
+                                                       {"ScalingDown", false},
                                                        {"ReconciliationPaused", false},
                                                        {"OrphanedPVCs", retained > 0}};
     for (const auto& [type, value] : conditions)

@@ -6,6 +6,7 @@
 #include <boost/json/parse.hpp>
 #include <optional>
 
+#include "core/api/scale_down.h"
 #include "core/base/check.h"
 #include "core/base/crc32c.h"
 #include "sim/kube/json_edit.h"
@@ -149,6 +150,15 @@ std::string Site::secret_name() const {
 std::int64_t Site::replicas() const {
   const Object set = k8s_.find("StatefulSet", kQueueName);
   return set == nullptr ? 0 : kube::number_at(*set, {"spec", "replicas"}).value_or(0);
+}
+
+bool Site::is_leaving(std::string_view pod) const {
+  if (pod != fmt::format("q-{}", replicas() - 1)) return false;
+  const Object object = queue();
+  const auto labelled = std::ranges::count_if(nodes_, [this](const std::string& node) { return eligible(node); });
+  const std::int64_t wanted = std::max(std::min<std::int64_t>(labelled, kube::number_at(*object, {"spec", "maxBrokers"}).value()),
+                                       kube::number_at(*object, {"spec", "minBrokers"}).value());
+  return replicas() > wanted || api::leaving_broker_of(*object) == pod;
 }
 
 bool Site::eligible(const std::string& node) const { return label_of(*k8s_.find("Node", node), kEligibleLabel) == "true"; }

@@ -57,6 +57,8 @@ class Site {
   std::string_view target_image() const;
   std::string secret_name() const;
   std::int64_t replicas() const;  // of the StatefulSet
+  // It is the highest Broker and one too many, or the operator has yet to learn that it is not.
+  bool is_leaving(std::string_view pod) const;
   bool eligible(const std::string& node) const;
   bool is_outdated(const kube::Json& broker_pod);  // in its revision, or in the configuration that its process has read
   const std::vector<std::string>& nodes() const { return nodes_; }  // those that may run Brokers

@@ -38,6 +38,8 @@ void Witness::begin() {
   for (const auto& [agent, one] : site_.operators())
     one->after_turn = [&process = *one, &pass = passes_[agent], name = op::config_name(kQueueName)](Now) {
       pass.misses_config |= cache_of(process).child(kube::kConfigMaps, name) == nullptr;
+      if (const Json* budget = cache_of(process).child(op::kBudgets, op::brokers_name(kQueueName)))
+        pass.exclusions.emplace(op::excluded_from(*budget));
     };
   guard_.begin();
 }

@@ -199,6 +199,14 @@ TEST_F(Scraped, an_invalid_spec) {
   fires({"NotReady"});
 }
 
+TEST_F(Scraped, a_scale_down_waits_for_a_long_delay) {
+  begin(R"(,"maxBrokers":2)");
+  EXPECT_EQ(post("q-1", "/pub?topic=t&defer=3500000", "m"), 200);
+  change(R"({"maxBrokers":1})");
+  watch(7);
+  fires({"Stalled"});
+}
+
 TEST_F(Scraped, a_failed_rollout) {
   begin(R"(,"rollout":{"timeoutSeconds":60},"protectiveEvictionEnabled":false)");
   change(R"({"minFreeBytes":2199023255552})");

@@ -266,6 +266,15 @@ TEST(Diagnosis, AnOutageComesFirstWhateverItsCauses) {
   EXPECT_NE(rollout.detail.find("every rollout"), std::string::npos) << rollout.detail;
 }
 
+TEST(Diagnosis, ABrokerThatIsLeavingHasNoMaintenanceToEnd) {
+  const wire::Health well, draining{.draining = true};
+  const diagnosis::BrokerReport brokers[] = {{"q-0", &well}, {"q-1", &draining}};
+  EXPECT_EQ(diagnosis::diagnose(brokers, {}, {.kubernetes = true}).at(0).fix, "rustqueuectl maintenance q-1 disable");
+  const diagnosis::Finding leaving = diagnosis::diagnose(brokers, {}, {.kubernetes = true, .leaving = "q-1"}).at(0);
+  EXPECT_EQ(leaving.fix, "rustqueuectl status");
+  EXPECT_NE(leaving.detail.find("label its Node again"), std::string::npos) << leaving.detail;
+}
+
 TEST(Diagnosis, ADiscoveryThatAnswersNoBrokerIsAnOutage) {
   const wire::Health well, cut_off{.discovery_unreachable = true}, draining{.draining = true, .discovery_unreachable = true};
   const auto first = [](const wire::Health* a, const wire::Health* b) {

@@ -243,6 +243,15 @@ TEST_F(Declared, OnlyATerminalIsAskedBeforeHistoryGoesOrLettersReturn) {
   must("topic configure orders --ttl 2s");
 }
 
+TEST_F(Declared, AMaintenanceCountsTheHistoryOfItsBroker) {
+  make_history();
+  const kube::Json topics = boost::json::parse(R"({"spec":{"topics":[{"name":"orders","keepFinishedSeconds":86400}]}})");
+  ASSERT_EQ(api.store().merge(place("rustqueues", "rustqueue"), topics, {}).status, 200);
+  typed = "n\n";
+  const Result asked = run("maintenance 1 enable");
+  EXPECT_TRUE(has(asked.err, "rustqueue-1 keeps a history of 3 messages") && has(asked.err, "cancelled")) << asked.err;
+}
+
 TEST_F(Declared, ARedriveThatMeetsTheLimitResumesWithTheRestOfItsCount) {
   create("small");
   rewrite(0, "[[topics]]\nname = 'small'\nmax_backlog_bytes = 3000\noverflow = 'drop_oldest'");

@@ -37,6 +37,20 @@ TEST_F(Waits, ARestartIsFollowedToItsEnd) {
             "done\n");
 }
 
+TEST_F(Waits, ARestartEndsBesideAScaleDownWhichOnlyTheStatusWaitsFor) {
+  const auto draining = [](const std::string& reason) {
+    return phase("Draining") + R"(,"conditions":[{"type":"ScalingDown","status":"True","reason":")" + reason + "\"}]";
+  };
+  later(3, draining("BesideOtherWork"));
+  later(60, draining("OnlyOperation"));
+  const Instant began = world.now();
+  EXPECT_EQ(run("rollout restart --wait").status, 0);
+  EXPECT_GE(world.now() - began, 60 * kSecond);
+  const Result status = run("rollout status --timeout 10s");
+  EXPECT_EQ(status.status, 1);
+  EXPECT_NE(status.out.find("the other Brokers are up to date"), std::string::npos) << status.out << status.err;
+}
+
 TEST_F(Waits, AFailedRolloutIsAFailure) {
   later(5, phase("RolloutFailed", "the deadline passed"));
   const Result failed = run("rollout retry --wait 10m");

@@ -12,6 +12,7 @@ LATER = "x60"   # that many more samples, one every 30 s
 WHEN = "20m"
 FSYNC = "rustqueue_storage_fsync_duration_seconds_bucket"
 READY, PHASE = "rustqueue_operator_queue_ready", "rustqueue_operator_queue_phase"
+STALLED, NOT_DUE = "rustqueue_operator_queue_stalled", ',queue="rustqueue",reason="BacklogNotDue"'
 SYNC, AVOIDED = "rustqueue_storage_recent_sync_seconds", "rustqueue_proxy_broker_avoided"
 RETAINED = "rustqueue_channel_retained_bytes"
 USED, DROPPED, ORDERS = "rustqueue_topic_limit_used_bytes", "rustqueue_topic_limit_dropped_messages_total", ',topic="orders"'
@@ -84,6 +85,8 @@ TROUBLES = [
     Trouble("timestamps in the future", broker("rustqueue_timestamps_ahead_seconds", "900"), (("RustQueueTimestampsAhead", ONE),)),
     Trouble("a failed rollout", in_phase("RolloutFailed"), (("RustQueueRolloutFailed", {"queue": "rustqueue"}),)),
     Trouble("a Broker that is pending", in_phase("Preflight"), (("RustQueueNotReady", {"queue": "rustqueue"}),)),
+    Trouble("a scale-down that waits for a month", {**in_phase("Draining"), series(STALLED, OPERATOR, "op-0", NOT_DUE): "1"},
+            (("RustQueueStalled", {"queue": "rustqueue", "reason": "BacklogNotDue"}),)),
     Trouble("a long rollout, and another queue's failed one", {**in_phase("Rolling"), **in_phase("RolloutFailed", "other")}),
     Trouble("an old backlog", broker("rustqueue_oldest_waiting_age_seconds", "1801"), (("RustQueueBacklogAge", ONE),)),
     Trouble("timeouts", broker("rustqueue_timed_out_messages_total", "0+1"), (("RustQueueMessagesTimeOut", ONE),)),

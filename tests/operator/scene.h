@@ -231,6 +231,7 @@ class Scene {
       return;
     }
     Json& object = objects[key];
+    if (request.resource == kBudgets && object.is_object()) object.get_object().erase("spec");  // An apply replaces a selector.
     merge(object, request.body);
     Object& metadata = object.as_object()["metadata"].as_object();
     if (!metadata.contains("uid")) metadata["uid"] = fmt::format("uid{}", ++uids);

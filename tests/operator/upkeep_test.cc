@@ -20,7 +20,7 @@ TEST(Reconcile, OP49_OP50_scales_down_from_the_top_once_it_is_empty) {
   EXPECT_TRUE(scene.done.empty());
   scene.brokers.at(1).ready = true;
   scene.pass();
-  EXPECT_EQ(scene.done, Texts{"drain q-4"});
+  EXPECT_EQ(scene.done, (Texts{"apply poddisruptionbudgets/q-brokers", "drain q-4"}));
   scene.answers["q-4"].drain->holding = "orders/billing: 12";
   scene.pass();
   EXPECT_TRUE(scene.done.empty());
@@ -44,10 +44,10 @@ TEST(Reconcile, OP52_puts_a_Broker_back_that_is_wanted_again) {
   scene.settle();
   scene.nodes = 3;
   scene.pass();
-  EXPECT_EQ(scene.done, Texts{"drain q-3"});
+  EXPECT_EQ(scene.done, (Texts{"apply poddisruptionbudgets/q-brokers", "drain q-3"}));
   scene.nodes = 4;
   scene.pass();
-  EXPECT_EQ(scene.done, Texts{"resume q-3"});
+  EXPECT_EQ(scene.done, (Texts{"resume q-3", "apply poddisruptionbudgets/q-brokers"}));
 }
 
 TEST(Reconcile, OP54_OP55_OP57_holds_one_Broker_for_maintenance) {

@@ -81,6 +81,13 @@
   annotations:
     summary: "{{ $queue }} has not matched its spec for 15 minutes"
     description: A Broker may be pending, or the operator may be blocked. rustqueuectl status gives the cause.
+- alert: RustQueueStalled
+  expr: max by (queue, reason) (rustqueue_operator_queue_stalled{ {{- $ofQueue -}} }) == 1 and on (queue) rustqueue_operator_queue_phase{ {{- $ofQueue }},phase=~"Rolling|RolloutPaused|RolloutAwaitingApproval|Maintenance|Draining"}
+  for: 5m
+  labels: {severity: warning}
+  annotations:
+    summary: "A drain or a rollout of {{ $queue }} needs a person: {{ "{{ $labels.reason }}" }}"
+    description: Delayed messages, dead letters or a Channel without consumers may hold a Broker. The condition Stalled in rustqueuectl status names the ways out.
 - alert: RustQueueBacklogAge
   expr: rustqueue_oldest_waiting_age_seconds{{ $brokers }} > 1800
   for: 5m

@@ -152,7 +152,7 @@ export const en = {
   next_disk_filling: "Let the consumers catch up, or enlarge the volume. This shows what takes the space:",
   next_no_consumer: "Start the program that reads this Channel. This shows its messages:",
   next_broker_frozen: "If no rollout or backup is running, return it to service:",
-  next_broker_draining: "When its maintenance is over, return it to service:",
+  next_broker_draining: "This command ends its maintenance, or shows what its scale-down waits for:",
   next_broker_fences_stale: "It serves no client until a Console with management sends it the deleted names.",
   next_owners_differ: "Every owner needs the same setting:",
   next_no_channel: "Subscribe to it, or correct the producer if the name is a mistake. This shows its messages:",

@@ -153,7 +153,7 @@ export const zh: Record<keyof typeof en, string> = {
   next_disk_filling: "请让消费者赶上进度，或扩大存储卷。以下命令显示空间的占用情况：",
   next_no_consumer: "请启动读取该 Channel 的程序。以下命令显示其中的消息：",
   next_broker_frozen: "如果没有正在进行的滚动更新或备份，请恢复其服务：",
-  next_broker_draining: "维护结束后请恢复其服务：",
+  next_broker_draining: "此命令可结束其维护，或显示其缩容在等待什么：",
   next_broker_fences_stale: "在启用管理的 Console 发来已删除名称列表之前，它不会为客户端提供服务。",
   next_owners_differ: "每个所有者都需要相同的设置：",
   next_no_channel: "请订阅它；如果名称有误，请修正生产者。以下命令显示其中的消息：",

@@ -1,0 +1,183 @@
+// A settled cluster is to give up its last Broker, which has a message that nobody can take. Meanwhile `linger` events happen:
+// rollouts, evictions, maintenance, and crashes of Brokers and operators.
+//
+//  E1 A rollout reaches every other Broker, and neither freezes nor replaces the leaving one.
+//  E2 Of two or more other Brokers, one can be evicted or maintained, and never two at once.
+//  E3 The leaving Broker is not returned to service, and is drained again after a restart.
+//  E4 The condition Stalled reports the wait.
+//  E5 Once the message is gone, the Broker goes, even beside a paused rollout.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+
+#include "sim/operator/errands.h"
+#include "sim/operator/part.h"
+#include "sim/operator/pod_facts.h"
+
+namespace rq::sim::ops {
+namespace {
+
+class WaitingScaleDown final : public Part {
+ public:
+  using Part::Part;
+
+  // With management, the Console would own the Topic.
+  void probe() override {
+    const Plan& plan = site_.plan();
+    others_ = site_.replicas() - 1;
+    if (plan.linger == 0 || plan.console == 2 || plan.lost != 0 || others_ < 1) return;
+    leaving_ = fmt::format("q-{}", others_);
+    const Object queue = site_.queue();
+    const std::string as_before = fmt::format(R"({{"minBrokers":{},"maxBrokers":{},"rollout":{{"paused":false}}}})",
+                                              kube::number_at(*queue, {"spec", "minBrokers"}).value(),
+                                              kube::number_at(*queue, {"spec", "maxBrokers"}).value());
+    errands_.emplace(site_).run([] {});
+    Random draws = site_.world().random("waiting scale-down");
+    bool well = begin_wait();
+    for (std::int64_t i = 0; well && i < plan.linger; ++i) well = happen(i == 0 ? 0 : draws.below(6), draws) && rests();
+    well = well && await([this] { return has_condition(*site_.queue(), "Stalled"); }, "E4: it is not Stalled");
+    holds_drain_ = false;
+    if (well && (draws.chance(512) ? finish() : forget_message())) {
+      site_.patch(as_before);
+      await([this] { return is_observed() && has_condition(*site_.queue(), "Ready"); }, "it does not return to service");
+      site_.count("scale-downs that waited");
+    }
+    errands_->stop();
+  }
+
+  std::string defect_of_call(const Tap::Request& call, const SeenPass&, const kube::Json&) override {
+    if (!holds_drain_ || call.target != "/v1/drain" || call.method != "POST" || site_.broker_at(call.host) != leaving_) return {};
+    if (call.body.find(R"("freeze_deliveries":true)") != call.body.npos) return "E1: it freezes the leaving " + leaving_;
+    return call.body.find(R"("enabled":true)") == call.body.npos ? "E3: it returns the leaving " + leaving_ + " to service" : "";
+  }
+
+ private:
+  static constexpr std::int64_t kStepNs = 900 * kSecond;
+
+  bool holds(bool condition, std::string_view otherwise) {
+    if (!condition) site_.fail(fmt::format("while the scale-down of {} waits: {}", leaving_, otherwise));
+    return condition;
+  }
+  bool await(const std::function<bool()>& condition, std::string_view otherwise) {
+    return holds(site_.wait(condition, kStepNs), otherwise);
+  }
+  bool drains(const std::string& pod) { return site_.broker(pod) != nullptr && site_.broker(pod)->draining(); }
+  bool is_observed() {
+    const Object queue = site_.queue();
+    return kube::number_at(*queue, {"status", "observedGeneration"}) == kube::number_at(*queue, {"metadata", "generation"});
+  }
+  bool is_in(std::string_view phase) { return is_observed() && kube::text_at(*site_.queue(), {"status", "phase"}) == phase; }
+  std::string uid_of(const std::string& pod) {
+    const Object found = site_.k8s().find("Pod", pod);
+    return found == nullptr ? std::string() : std::string(kube::uid_of(*found));
+  }
+  std::string other(std::int64_t number) const { return fmt::format("q-{}", number % others_); }
+
+  bool post(const std::string& target, const std::string& body = {}) {
+    int status = 0;
+    errands_->add({leaving_, "POST", target, [&status](const HttpReply& reply) { status = reply.status; }, body});
+    site_.wait([this] { return errands_->idle(); }, kStepNs);
+    errands_->abandon();
+    return holds(status == 200, target + " fails");
+  }
+
+  bool others_serve() {
+    for (std::int64_t i = 0; i < others_; ++i)
+      if (!site_.k8s().ready(other(i)) || site_.broker(other(i)) == nullptr || drains(other(i))) return false;
+    return true;
+  }
+
+  // The kubelets and the budget's controller get time to notice.
+  bool rests() {
+    const auto at_rest = [this] { return is_in("Draining") && drains(leaving_) && others_serve(); };
+    site_.world().run_for(10 * kSecond);
+    if (!await(at_rest, "E3: it is not drained beside Brokers that serve")) return false;
+    site_.world().run_for(10 * kSecond);
+    return await(at_rest, "E3: it does not stay drained");
+  }
+
+  bool begin_wait() {
+    if (!post("/topic/create?topic=reminders") || !post("/channel/create?topic=reminders&channel=mail") ||
+        !post("/pub?topic=reminders&defer=3500000", "later"))
+      return false;
+    site_.patch(fmt::format(R"({{"minBrokers":1,"maxBrokers":{},"rollout":{{"paused":false,"requireCanaryApproval":false,
+                                "timeoutSeconds":1200,"allowLoneBrokerRestart":{}}}}})",
+                            others_, others_ == 1));
+    holds_drain_ = rests();
+    return holds_drain_;
+  }
+
+  // Beside a single other Broker, the leaving one rightly serves when that is lost.
+  bool happen(std::uint64_t kind, Random& draws) {
+    const auto one = static_cast<std::int64_t>(draws.below(4));
+    if (kind == 0) return roll_out();
+    if (kind == 1) return crash_operator();
+    if (kind == 2 || others_ == 1) {
+      site_.k8s().crash(leaving_);
+      return true;
+    }
+    if (kind == 3) return evict(other(one), other(one + 1));
+    if (kind == 4) return maintain(other(one));
+    site_.k8s().crash(other(one));
+    site_.k8s().crash(leaving_);
+    return true;
+  }
+
+  bool roll_out() {
+    const std::string spared = uid_of(leaving_);
+    std::set<std::string> old;
+    for (std::int64_t i = 0; i < others_; ++i) old.insert(uid_of(other(i)));
+    site_.patch(fmt::format(R"({{"rollout":{{"restartNonce":"{}"}}}})", site_.next_nonce()));
+    const auto replaced = [&] {
+      return std::ranges::none_of(site_.broker_pods(), [&](const std::string& pod) { return old.contains(uid_of(pod)); });
+    };
+    return await(replaced, "E1: the rollout does not reach the others") &&
+           holds(uid_of(leaving_) == spared, "E1: it is replaced");
+  }
+
+  bool crash_operator() {
+    ProgramProcess& leader = site_.operator_named(site_.holder());
+    leader.kill();
+    site_.world().run_for(20 * kSecond);
+    leader.boot();
+    return true;
+  }
+
+  bool evict(const std::string& first, const std::string& second) {
+    const auto goes = [this](const std::string& pod) {
+      return site_.k8s().store().evict({&kind_named("Pod"), "default", pod}, {}, site_.as_user()).status < 300;
+    };
+    return await([&] { return goes(first); }, "E2: the budget refuses the eviction of " + first) &&
+           holds(!goes(second), "E2: the budget lets a second Broker go");
+  }
+
+  bool maintain(const std::string& pod) {
+    site_.patch(fmt::format(R"({{"maintenance":{{"broker":"{}","enabled":true}}}})", pod));
+    if (!await([&] { return drains(pod); }, "E2: the maintenance does not begin")) return false;
+    site_.world().run_for(10 * kSecond);
+    return site_.patch(R"({"maintenance":null})");
+  }
+
+  bool forget_message() { return post("/topic/delete?topic=reminders"); }
+
+  bool finish() {
+    site_.patch(
+        fmt::format(R"({{"rollout":{{"paused":true,"allowLoneBrokerRestart":true,"restartNonce":"{}"}}}})", site_.next_nonce()));
+    return await([this] { return is_in("RolloutPaused"); }, "E1: the rollout is not paused") && forget_message() &&
+           await([this] { return uid_of(leaving_).empty(); }, "E5: it stays");
+  }
+
+  std::optional<Errands> errands_;
+  std::int64_t others_ = 0;
+  std::string leaving_;
+  bool holds_drain_ = false;
+};
+
+}  // namespace
+
+std::unique_ptr<Part> waiting_scale_down(Site& site, Traffic& traffic) {
+  return std::make_unique<WaitingScaleDown>(site, traffic);
+}
+
+}  // namespace rq::sim::ops

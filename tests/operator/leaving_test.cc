@@ -1,0 +1,158 @@
+// A scale-down that waits for its Broker's backlog holds up nothing else.
+#include "tests/operator/incident.h"
+
+namespace rq::op {
+namespace {
+
+class Leaving : public Incident {
+ protected:
+  // The highest of `brokers` gets a message that is due in 30 days and has a consumer, and its Node loses the label.
+  void begin(int brokers = 3, std::string_view more = "") {
+    install(fmt::format(R"(,"maxBrokers":{},"brokerConfig":{{"queue.max_defer_ms":"31d"}}{})", brokers, more));
+    last = fmt::format("q-{}", brokers - 1);
+    consumer = connect(last);
+    consumer->sub("reminders", "mail");
+    const auto producer = connect(last);
+    producer->dpub("reminders", std::int64_t{30} * 86'400'000, "later");
+    ASSERT_EQ(producer->answer().payload, "OK");
+    brokers == 3 ? label(node_of(last), false) : change(R"({"maxBrokers":1})");
+    ASSERT_TRUE(stalls("BacklogNotDue", 60)) << story();
+  }
+  bool drains(std::string_view pod) {
+    const auto* broker = k8s.program<broker::Broker>(pod);
+    return broker != nullptr && broker->draining();
+  }
+  // False if the leaving Broker takes publishes or is frozen before `condition` holds.
+  bool stays_drained_until(const std::function<bool()>& condition, std::int64_t seconds = 300) {
+    const auto fails = [&] { return !drains(last) || k8s.program<broker::Broker>(last)->frozen(); };
+    return world.run_until([&] { return fails() || condition(); }, seconds * kSecond) && !fails();
+  }
+  bool rolls_to_rq2() {
+    const auto has_it = [&](std::string_view pod) { return k8s.ready(pod) && image(pod) == "rq:2"; };
+    return stays_drained_until([&] { return has_it("q-0") && status("phase") == "Draining"; });
+  }
+  bool evicts(std::string_view pod) { return k8s.store().evict(place("Pod", pod), {}, write()).status < 300; }
+  std::string_view excluded() { return excluded_from(*k8s.find("PodDisruptionBudget", "q-brokers")); }
+
+  std::string last;
+  std::unique_ptr<sim::Client> consumer;
+};
+
+TEST_F(Leaving, a_far_due_time_names_the_ways_out_and_the_label_calls_it_off) {
+  begin();
+  for (const char* part : {"reminders/mail: 1", "is due by", "empty the Channel", "give 3 Nodes the label rustqueue.io/eligible"})
+    EXPECT_NE(condition("Stalled", "message").find(part), std::string::npos) << condition("Stalled", "message");
+  EXPECT_EQ(warnings("BacklogNotDue").size(), 1U);
+  expect_no_writes();
+  label(node_of(last), true);
+  ASSERT_TRUE(settles()) << story();
+  EXPECT_EQ(condition("ScalingDown", "status"), "False");
+  EXPECT_EQ(excluded(), "");
+}
+
+TEST_F(Leaving, an_upgrade_completes_on_the_others) {
+  begin();
+  change(R"({"image":"rq:2"})");
+  ASSERT_TRUE(rolls_to_rq2()) << story();
+  EXPECT_EQ(image("q-1") + image("q-2"), "rq:2rq:1");
+  expect_no_writes();
+  const Json& rollout = kube::list_at(*k8s.find("RustQueue", "q"), {"status", "operationHistory"}).back();
+  EXPECT_EQ(kube::text_at(rollout, {"kind"}), "Rollout");
+  EXPECT_EQ(kube::text_at(rollout, {"phase"}), "Completed");
+  EXPECT_EQ(condition("ScalingDown"), "OnlyOperation");
+  label(node_of(last), true);
+  ASSERT_TRUE(settles()) << story();
+  EXPECT_EQ(image("q-2"), "rq:2");
+}
+
+TEST_F(Leaving, the_canary_is_one_of_the_others) {
+  begin();
+  change(R"({"image":"rq:2","rollout":{"requireCanaryApproval":true}})");
+  ASSERT_TRUE(stays_drained_until([&] { return status("phase") == "RolloutAwaitingApproval"; })) << story();
+  EXPECT_EQ(image("q-0") + image("q-1"), "rq:1rq:2");
+  EXPECT_EQ(condition("Stalled"), "BacklogNotDue");
+}
+
+TEST_F(Leaving, a_single_other_Broker_is_a_lone_one) {
+  begin(2);
+  change(R"({"image":"rq:2"})");
+  ASSERT_TRUE(stays_drained_until([&] { return status("phase") == "RolloutBlocked"; })) << story();
+  EXPECT_FALSE(evicts("q-0"));
+  change(R"({"rollout":{"allowLoneBrokerRestart":true}})");
+  EXPECT_TRUE(rolls_to_rq2()) << story();
+}
+
+TEST_F(Leaving, a_failed_rollout_stays_failed_across_its_restart) {
+  begin(3, R"(,"rollout":{"timeoutSeconds":60})");
+  const auto holder = connect("q-1");
+  holder->send("SUB t c\nRDY 1\n");
+  publish("q-1", "t");
+  const std::string id = holder->message().value().id;
+  change(R"({"image":"rq:2"})");
+  for (int i = 0; i < 9 && status("phase") != "RolloutFailed"; ++i) {
+    holder->send(fmt::format("TOUCH {}\n", id));
+    world.run_for(10 * kSecond);
+  }
+  ASSERT_EQ(status("phase"), "RolloutFailed") << story();
+  holder->fin(id);
+  k8s.crash(last);
+  world.run_for(200 * kSecond);
+  EXPECT_EQ(status("phase"), "RolloutFailed") << story();
+  EXPECT_EQ(image("q-1"), "rq:1");
+  EXPECT_TRUE(drains(last));
+}
+
+TEST_F(Leaving, one_other_Broker_can_be_evicted_at_a_time) {
+  begin();
+  world.run_for(20 * kSecond);
+  EXPECT_EQ(excluded(), "q-2");
+  const std::string before = uid("Pod", "q-0");
+  ASSERT_TRUE(evicts("q-0"));
+  EXPECT_FALSE(evicts("q-1"));
+  EXPECT_TRUE(stays_drained_until([&] { return k8s.ready("q-0") && uid("Pod", "q-0") != before; })) << story();
+}
+
+TEST_F(Leaving, its_drain_outlasts_passes_that_stop_early_and_its_own_restart) {
+  begin();
+  change(R"({"image":"rq:nowhere"})");
+  ASSERT_TRUE(stays_drained_until([&] { return status("phase") == "PreflightBlocked"; })) << story();
+  k8s.crash(last);
+  world.run_for(20 * kSecond);
+  change(R"({"image":"rq:1","maxTopics":1,"topics":[{"name":"a"},{"name":"b"}]})");
+  ASSERT_TRUE(stays_drained_until([&] { return status("phase") == "ReconcileError"; })) << story();
+  world.run_for(30 * kSecond);
+  EXPECT_TRUE(drains(last));
+}
+
+TEST_F(Leaving, it_serves_under_the_budget_while_no_other_Broker_does) {
+  begin(2, R"(,"rollout":{"allowLoneBrokerRestart":true})");
+  const std::string node = node_of("q-0");
+  k8s.lose_node(node, sim::Kubelet::Loss::power);
+  ASSERT_TRUE(world.run_until([&] { return k8s.ready(last) && !drains(last) && excluded().empty(); }, 120 * kSecond)) << story();
+  EXPECT_FALSE(evicts(last));
+  k8s.return_node(node);
+  EXPECT_TRUE(world.run_until([&] { return drains(last); }, 120 * kSecond)) << story();
+}
+
+TEST_F(Leaving, dead_letters_are_called_so_and_name_the_redrive) {
+  install(R"(,"brokerConfig":{"queue.dead_letter_suffix":".dead"})");
+  publish("q-2", "orders.mail.dead");
+  change(R"({"maxBrokers":2})");
+  ASSERT_TRUE(stalls("DeadLettersRemain", 30)) << story();
+  for (const char* part : {"orders.mail.dead: 1 (dead letters)", "dead-letters redrive", "raise spec.maxBrokers to 3"})
+    EXPECT_NE(condition("Stalled", "message").find(part), std::string::npos) << condition("Stalled", "message");
+}
+
+TEST_F(Incident, a_maintenance_names_the_history_that_it_gives_up) {
+  install(R"(,"topics":[{"name":"orders","keepFinishedSeconds":86400}])");
+  publish("q-1", "orders");
+  change(R"({"maintenance":{"broker":"q-1"}})");
+  ASSERT_TRUE(says("History for rewinds stays for the first five minutes")) << story();
+  world.run_for(30 * kSecond);
+  const auto told = warnings("HistoryGivenUp");
+  ASSERT_EQ(told.size(), 1U);
+  EXPECT_TRUE(told[0].starts_with("q-1 is being emptied")) << told[0];
+}
+
+}  // namespace
+}  // namespace rq::op
