@@ -15,7 +15,7 @@ x-development-disk-limits: &development-disk-limits
   RUSTQUEUE_DISK_LOW_WATERMARK_PERCENT: "99"
   RUSTQUEUE_MIN_FREE_BYTES: "67108864"
 
-# New data gets feature level 3, and keeps it. Older data has the level of the configuration, because raising it cannot be undone.
+# New data gets feature level 3, and keeps it. The Broker would do that unasked, but images before 0.12.0 need it written out.
 # A consumer of new data need not wait for the fsync of each FIN either. The file .unsynced-finishes remembers that choice.
 x-broker-entrypoint: &broker-entrypoint
   - sh

@@ -29,12 +29,9 @@ export CCACHE_DEPEND=1
 . scripts/machine/apt.sh
 . scripts/machine/toolchain.sh
 
-# development_config DATA >CONFIG: the example configuration for a developer's machine. New data gets feature level 3, and existing data
-# keeps its own.
+# development_config DATA >CONFIG: the example configuration for a developer's machine.
 development_config() {
-  local level=3
-  [ ! -e "$1/FORMAT" ] || level=$(sed -n 's/.*"active_writer_feature_level": *\([0-9]*\).*/\1/p' "$1/COMPATIBILITY" 2>/dev/null || true)
-  sed -f scripts/development.sed -e "s|^data_path = .*|data_path = \"$1\"|" -e "s/^feature_level = .*/feature_level = ${level:-1}/" rustqueued.example.toml
+  sed -f scripts/development.sed -e "s|^data_path = .*|data_path = \"$1\"|" rustqueued.example.toml
 }
 
 # with_admin_token <CONFIG >CONFIG: adds an admin token to a Broker's configuration, and creates the token where rustqueuectl finds it.

@@ -134,6 +134,7 @@ void put_doubts(JsonWriter& json, const Config& config) {
 void put_level_3_remedies(JsonWriter& json, const NodeView& node) {
   constexpr std::uint64_t kCommitsMin = 2'000, kSlowCommitUs = 15'000, kVolumeParts = 10;
   if (node.engine.identity().journal) return;
+  if (node.config.storage.feature_level == kWriterLevelMax) json.key("journal_without_room").value(true);
   const EngineMetrics& engine = node.engine.metrics();
   if (engine.barrier_us.count >= kCommitsMin && engine.barrier_us.sum_us / engine.barrier_us.count >= kSlowCommitUs)
     json.key("needs_journal").value(true);

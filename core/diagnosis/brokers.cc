@@ -90,6 +90,12 @@ std::optional<Finding> Diagnoser::judge_extension(const BrokerReport& broker) co
 }
 
 std::optional<Finding> Diagnoser::judge_level(const BrokerReport& broker) const {
+  if (broker.health != nullptr && broker.health->journal_without_room)
+    return about(broker, kWarning, "feature_level_low",
+                 say("it stays below feature level 3, because its volume had no room for the journal; free twice "
+                     "storage.journal_bytes, set {} to 3 and restart it",
+                     "其卷没有空间容纳日志，因此仍低于功能级别 3；请腾出两倍于 storage.journal_bytes 的空间，将 {} 设为 3 后重启",
+                     options_.kubernetes ? "queue.storageFeatureLevel" : "storage.feature_level"));
   if (broker.health == nullptr || (!broker.health->needs_journal && !broker.health->needs_compaction)) return std::nullopt;
   const Text cause =
       broker.health->needs_compaction

@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/operator/cutover.h"
 #include "core/operator/json_text.h"
@@ -29,6 +30,10 @@ struct Blueprint {
   std::optional<std::string> topics;    // their topics file, if they read one
   Array variables;                      // of the Brokers, from spec.brokerConfig
   std::int64_t shutdown_seconds = 0;    // that these give a Broker; 0 without them
+  bool adopts_level = false;            // Its Brokers open data of a higher level (storage_level.h).
+  Object level_annotations;             // of the StatefulSet
+  // `config` at the lower levels with which Brokers started before the queue adopted theirs. The revision is that of the first.
+  std::vector<std::string> configs_before_adoption;
   std::string revision, inputs;
   std::int64_t brokers = 0;             // replicas
   std::string claim_size, claim_class;  // of a new Broker's volume; no class: the default one

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/broker/level_choice.h"
 #include "core/operator/blueprint.h"
 
 namespace rq::op {
@@ -38,6 +39,7 @@ Object broker_container(const Blueprint& from) {
   if (from.spec.follows_owners)
     env.push_back(variable("RUSTQUEUE_BROKER_DISCOVERY_URLS", fmt::format("http://{}:4161", discovery_name(from.queue))));
   if (from.topics) env.push_back(variable("RUSTQUEUE_TOPICS_FILE", fmt::format("/etc/rustqueue/{}", kTopicsKey)));
+  if (from.adopts_level) env.push_back(variable(broker::kAdoptLevelVariable, "true"));
   env.insert(env.end(), from.variables.begin(), from.variables.end());
   return {{"name", "broker"},
           {"image", to_json(from.image)},
@@ -48,6 +50,7 @@ Object broker_container(const Blueprint& from) {
           {"volumeMounts", std::move(mounts)},
           {"readinessProbe", probe_of("/v1/health", "http", 2, 2)},
           {"livenessProbe", probe_of("/ping", "http", 10, 3)},
+          {"terminationMessagePolicy", "FallbackToLogsOnError"},  // The status quotes why it refused to start.
           {"resources", resources_of(from.spec)}};
 }
 
@@ -95,9 +98,9 @@ Object config_map(const Blueprint& from) {
 
 Object broker_set(const Blueprint& from) {
   Object out = head_of(from, "apps/v1", "StatefulSet", from.queue, kBroker);
-  out["metadata"].as_object()["annotations"] =
-      Object{{to_json(kLevelAnnotation), to_json(fmt::format("{}", from.spec.feature_level))},
-             {to_json(kImageAnnotation), to_json(from.image)}};
+  Object annotations = from.level_annotations;
+  annotations[to_json(kImageAnnotation)] = to_json(from.image);
+  out["metadata"].as_object()["annotations"] = std::move(annotations);
   out["spec"] = Object{
       {"serviceName", to_json(brokers_name(from.queue))},
       {"replicas", from.brokers},

@@ -39,10 +39,12 @@ std::string input_mark(const std::string& text) { return fingerprint(text).subst
 
 void set_revision(Blueprint& blueprint, std::string_view secrets, std::string_view restarted) {
   const Spec& spec = blueprint.spec;
+  const std::string& config =
+      blueprint.configs_before_adoption.empty() ? blueprint.config : blueprint.configs_before_adoption.front();
   // By what people call them, and in this order always.
   std::map<std::string_view, boost::json::value> inputs{
       {"image", Array{to_json(blueprint.image), to_json(spec.pull_policy)}},
-      {kConfigurationInput, Array{to_json(blueprint.config), spec.index_cache_bytes}},
+      {kConfigurationInput, Array{to_json(config), spec.index_cache_bytes}},
       {"Secret", Array{to_json(blueprint.secret), to_json(spec.tls_secret), to_json(secrets)}},
       {"scheduling", Array{to_json(spec.node_selector), scheduling_inputs(spec)}},
       {"resources", resource_inputs(spec)},

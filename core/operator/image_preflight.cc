@@ -209,7 +209,6 @@ BrokersVerdict judge_brokers(const Blueprint& blueprint, const Observation& seen
     }
     const std::int64_t level = std::max(blueprint.spec.feature_level, answer->level);
     asked.feature_level = level;
-    out.level = std::max(out.level, answer->level);
     if (const std::string missing = missing_ability(answer->binary, asked); !missing.empty()) {
       end(Gate::blocked, fmt::format("{} does not support this spec: {}. Roll out the new image first, then change the spec",
                                      pod.name, missing));

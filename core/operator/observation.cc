@@ -43,6 +43,23 @@ bool is_own_container(const Json& pod, const Json& container) {
   return name == "broker" || name == "probe" || name.empty() || component.ends_with(name);
 }
 
+// The error with which a container last exited, from the end of its log; empty: it was killed, or its log is not shown.
+std::string last_error_of(const Json& container) {
+  constexpr std::string_view kMark = "Error: ";
+  const Json* end = kube::find(container, {"state", "terminated"});
+  if (end == nullptr) end = kube::find(container, {"lastState", "terminated"});
+  if (end == nullptr || kube::number_at(*end, {"exitCode"}) > 2) return {};
+  const std::string_view log = kube::text_at(*end, {"message"});
+  std::size_t at = log.rfind(fmt::format("\n{}", kMark));
+  if (at == log.npos && !log.starts_with(kMark)) return {};
+  at = (at == log.npos ? 0 : at + 1) + kMark.size();
+  std::size_t stop = std::min({log.find('\n', at), log.size(), at + kRefusalBytesMax});
+  while (stop > at && stop < log.size() && (static_cast<unsigned char>(log[stop]) & 0xc0U) == 0x80) --stop;  // inside a character
+  std::string out(log.substr(at, stop - at));
+  if (out.find("storage.feature_level") != out.npos) out += " (here that is spec.storageFeatureLevel)";
+  return out;
+}
+
 // True if this container explains why its Pod is not ready.
 bool find_container_trouble(Pod& pod, const Json& object, const Json& container) {
   const Json* waiting = kube::find(container, {"state", "waiting"});
@@ -60,6 +77,7 @@ bool find_container_trouble(Pod& pod, const Json& object, const Json& container)
   } else {
     return false;
   }
+  if (const std::string error = last_error_of(container); !error.empty()) pod.trouble += "; its last error: " + error;
   pod.stuck = true;
   pod.sidecar_stuck = !is_own_container(object, container);
   if (pod.sidecar_stuck) pod.trouble = fmt::format("sidecar {}: {}", kube::text_at(container, {"name"}), pod.trouble);

@@ -14,6 +14,7 @@
 #include "core/operator/preflight.h"
 #include "core/operator/report.h"
 #include "core/operator/rollout.h"
+#include "core/operator/storage_level.h"
 #include "core/operator/topics_file.h"
 
 namespace rq::op {
@@ -25,8 +26,7 @@ class Pass {
   Plan fail(const std::string& why, std::string_view stall = {});  // `stall`: why only a person can end this
 
  private:
-  std::int64_t known_level() const;
-  void set_level(std::int64_t level, const std::string& secrets);
+  void complete_blueprint(const std::string& secrets);
   bool may_repair(const BrokersVerdict& brokers) const;
   std::string defect_of_queue() const;
 
@@ -129,6 +129,7 @@ class Pass {
   std::int64_t eligible_ = 0;  // Nodes; where they cannot be counted, as many as have to be there
   std::optional<Placement> placement_;
   std::optional<TopicsFile> topics_;
+  std::optional<StorageLevel> level_;
   BrokerConfig broker_config_;
   Growth growth_;
   std::vector<std::string> foreign_;  // objects that it would write, and that belong to somebody else

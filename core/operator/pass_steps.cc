@@ -61,13 +61,12 @@ void Pass::put_back_all_but(std::string_view name, std::string_view emptied) {
 void Pass::note_level() {
   const std::string level = fmt::format("{}", blueprint_.spec.feature_level);
   if (set_ == nullptr || kube::text_at(*set_, {"metadata", "annotations", kLevelAnnotation}) == level) return;
-  Object annotations;
-  annotations[to_json(kLevelAnnotation)] = to_json(level);
+  if (auto event = level_->change()) plan_.events.push_back(std::move(*event));
   plan_.steps.push_back({.request = {.verb = kube::Verb::merge,
                                      .resource = kStatefulSets,
                                      .name_space = blueprint_.name_space,
                                      .name = blueprint_.queue,
-                                     .body = Object{{"metadata", Object{{"annotations", std::move(annotations)}}}},
+                                     .body = Object{{"metadata", Object{{"annotations", blueprint_.level_annotations}}}},
                                      .manager = std::string(kManager)}});
 }
 
@@ -210,6 +209,7 @@ Plan Pass::conclude() {
   note_definitions();
   if (auto applied = topics_->condition(current_)) report_.conditions.push_back(std::move(*applied));
   if (auto applied = broker_config_.condition(seen_, current_)) report_.conditions.push_back(std::move(*applied));
+  if (auto applied = level_->condition()) report_.conditions.push_back(std::move(*applied));
   if (auto guarded = nodes_protected(seen_)) report_.conditions.push_back(std::move(*guarded));
   note_leaving();
   note_refusals();

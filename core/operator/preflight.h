@@ -30,7 +30,6 @@ std::vector<Step> remove_old_probes(const Blueprint& blueprint, const Observatio
 
 // Every Broker that runs must already be able to do what is asked for: a level or size that a new image brings comes after it.
 struct BrokersVerdict : Verdict {
-  std::int64_t level = 1;               // the highest that one of them writes
   std::vector<const Pod*> unreachable;  // Pods that did not answer
 };
 BrokersVerdict judge_brokers(const Blueprint& blueprint, const Observation& seen);

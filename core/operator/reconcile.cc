@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/text.h"
 #include "core/operator/config_text.h"
 #include "core/operator/fingerprint.h"
 #include "core/operator/live.h"
@@ -42,7 +41,7 @@ Pass::Pass(const Observation& seen)
   blueprint_.spec = read_spec(seen.queue);
   blueprint_.image = blueprint_.spec.target_image();
   blueprint_.topics = topics_.emplace(seen, blueprint_.spec).text();
-  floor_ = known_level();
+  floor_ = level_.emplace(seen, set_, blueprint_.spec.feature_level).floor();
   broker_config_ = read_broker_config(blueprint_.spec, floor_);
   blueprint_.variables = broker_config_.variables;
   blueprint_.shutdown_seconds = broker_config_.shutdown_seconds;
@@ -52,18 +51,6 @@ Pass::Pass(const Observation& seen)
   desired_ = std::clamp(eligible_, least, most);
   placement_.emplace(seen, blueprint_.spec, current_, desired_);
   growth_ = placement_->growth();
-}
-
-// What Brokers write, and what they were told to: one that started between two looks may have obeyed.
-std::int64_t Pass::known_level() const {
-  std::int64_t out = 1;
-  if (was_ != nullptr) out = std::max(out, kube::number_at(*was_, {"activeStorageFeatureLevel"}).value_or(1));
-  if (set_ != nullptr) {
-    const auto told = parse_decimal(kube::text_at(*set_, {"metadata", "annotations", kLevelAnnotation}));
-    out = std::max(out, static_cast<std::int64_t>(told.value_or(1)));
-  }
-  for (const auto& [pod, answer] : seen_.answers) out = std::max(out, answer.level);
-  return out;
 }
 
 Plan Pass::run() {
@@ -77,14 +64,13 @@ Plan Pass::run() {
   const auto secrets = look_at_secrets(seen_, blueprint_.spec);
   if (!secrets) return fail(secrets.error());
   if (secrets->step) return {.steps = {*secrets->step}, .status = {}, .events = {}, .again_ns = 0};
-  set_level(floor_, secrets->revision);
+  complete_blueprint(secrets->revision);
   if (!keep_topology()) return stop_at_decommission();
 
   const Verdict image = judge_image(blueprint_, seen_);
   if (image.gate != Verdict::Gate::ready) return stop_at_preflight(image);
   if (current_ > 0) {
     const BrokersVerdict brokers = judge_brokers(blueprint_, seen_);
-    set_level(std::max(floor_, brokers.level), secrets->revision);
     if (brokers.gate != Verdict::Gate::ready && !may_repair(brokers)) {
       grow_despite_loss(brokers);
       // A silent Broker holds back the Brokers' configuration, but not the Gateways and discovery.
@@ -122,14 +108,14 @@ std::string Pass::defect_of_queue() const {
   return seen_.claims.empty() && seen_.unlabelled_claims.empty() ? defect_of_reserve(spec) : std::string();
 }
 
-// Everything that depends on the level of the data format, which running Brokers may have raised.
-void Pass::set_level(std::int64_t level, const std::string& secrets) {
-  floor_ = level;
+// Everything that needs a valid spec and its Secret.
+void Pass::complete_blueprint(const std::string& secrets) {
   Spec& spec = blueprint_.spec;
   adjust(spec, floor_);
   blueprint_.secret = secret_name(seen_.queue);
   blueprint_.older_secrets = older_secrets(seen_, blueprint_.secret);
   blueprint_.config = config_text(spec, blueprint_.secret);
+  level_->describe(blueprint_);
   blueprint_.brokers = growth_.brokers;
   blueprint_.claim_size = spec.storage_size;
   blueprint_.claim_class = spec.storage_class;

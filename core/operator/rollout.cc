@@ -189,9 +189,14 @@ std::set<std::string> misconfigured_brokers(const Observation& seen, const Bluep
   // A restart helps only if the ConfigMap has the desired text, which admission may prevent.
   if (stored == nullptr || kube::text_at(*stored, {"data", "rustqueue.toml"}) != blueprint.config) return out;
   const std::int64_t desired = crc32c(bytes_of(blueprint.config));
-  for (const Pod& pod : seen.brokers)
-    if (const Answer* answer = seen.answer(pod); answer != nullptr && answer->config_crc32c.value_or(desired) != desired)
-      out.insert(pod.name);
+  for (const Pod& pod : seen.brokers) {
+    const Answer* answer = seen.answer(pod);
+    if (answer == nullptr || answer->config_crc32c.value_or(desired) == desired) continue;
+    const auto was_read = [&](const std::string& text) { return answer->config_crc32c == crc32c(bytes_of(text)); };
+    const bool adopted =
+        answer->level >= blueprint.spec.feature_level && std::ranges::any_of(blueprint.configs_before_adoption, was_read);
+    if (!adopted) out.insert(pod.name);
+  }
   return out;
 }
 

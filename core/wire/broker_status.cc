@@ -123,6 +123,7 @@ std::optional<Health> read_health(ConstBuf json) {
   document.add("limits", limits);
   document.add("bootstrap_extension_ended", out.bootstrap_extension_ended, JsonObject::Need::optional);
   document.add("discovery_unreachable", out.discovery_unreachable, JsonObject::Need::optional);
+  document.add("journal_without_room", out.journal_without_room, JsonObject::Need::optional);
   document.add("needs_journal", out.needs_journal, JsonObject::Need::optional);
   document.add("needs_compaction", out.needs_compaction, JsonObject::Need::optional);
   document.add("topics_crc32c", out.topics_crc32c, JsonObject::Need::optional);

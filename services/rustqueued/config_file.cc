@@ -8,7 +8,9 @@
 #include <cerrno>
 #include <cstring>
 
+#include "core/broker/level_choice.h"
 #include "core/broker/topics_file.h"
+#include "core/storage/paths.h"
 #include "io/real/process.h"
 #include "services/program/topics_file.h"
 #include "services/rustqueued/options.h"
@@ -37,10 +39,15 @@ tl::expected<Loaded, std::string> load(const std::string& path, const broker::En
   if (!text) return tl::unexpected(text.error());
   const auto config = path.empty() ? broker::load_config({}, environment) : load_text(path, *text, environment);
   if (!config) return tl::unexpected(config.error());
-  return Loaded{*config,
-                broker::overrides(load_text(path, *text, {}).value(), *config, environment),
-                {},
-                doubts_of_text(*text, environment)};
+  Loaded out{*config,
+             broker::overrides(load_text(path, *text, {}).value(), *config, environment),
+             {},
+             doubts_of_text(*text, environment)};
+  const storage::DataPaths paths(config->storage.data_path);
+  std::optional<std::string> compatibility;
+  if (FileProbe().exists(paths.format())) compatibility = read_text(paths.compatibility()).value_or("");
+  broker::choose_level(out.config, environment, compatibility);
+  return out;
 }
 
 std::vector<std::string> Loaded::doubts() const {

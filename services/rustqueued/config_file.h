@@ -23,7 +23,7 @@ struct Loaded {
 tl::expected<std::string, std::string> read_text(const std::string& path, const char* what = "configuration",
                                                  std::size_t bytes_max = 1 << 20);
 
-// Defaults, then the file (none when the path is empty), then the environment.
+// Defaults, then the file (none when the path is empty), then the environment. An unset feature level follows the data.
 tl::expected<Loaded, std::string> load(const std::string& path, const broker::Environment& environment);
 
 // The variables that configuration may read.

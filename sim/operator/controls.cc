@@ -38,8 +38,8 @@ class Controls final : public Part {
     site_.timetable().every("rotations", site_.plan().rotate_ms, [this](Random&) { rotate_tokens(); });
     site_.on_change.emplace_back([this](const Change& change) {
       const kube::Path nonce{"spec", "rollout", "restartNonce"};
-      if (change.place.kind->name == "RustQueue" && kube::text_at(*change.before, nonce) != kube::text_at(*change.after, nonce))
-        before_restart_ = broker_uids();
+      const bool edited = change.place.kind->name == "RustQueue" && change.before != nullptr && change.after != nullptr;
+      if (edited && kube::text_at(*change.before, nonce) != kube::text_at(*change.after, nonce)) before_restart_ = broker_uids();
     });
   }
 

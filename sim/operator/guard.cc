@@ -127,7 +127,12 @@ void Guard::judge_level(const Json& body) {
   constexpr std::string_view kKey = "feature_level = ";
   const std::string_view text = kube::text_at(body, {"data", "rustqueue.toml"});
   const std::size_t at = text.find(kKey);
-  if (at == text.npos || site_.k8s().find("StatefulSet", kQueueName) == nullptr) return;  // nobody can have read it
+  if (at == text.npos) return;
+  // Nobody can have read it, and the volumes of an earlier installation have levels of their own.
+  if (site_.k8s().find("StatefulSet", kQueueName) == nullptr) {
+    level_ = 0;
+    return;
+  }
   const auto level = static_cast<std::int64_t>(text[at + kKey.size()] - '0');
   if (level < level_) site_.fail(fmt::format("it lowers the storage level from {} to {}", level_, level));
   level_ = level;

@@ -6,7 +6,7 @@
 //     is over may go with them.
 //  G3 It takes one Broker away at a time, never more, and only one whose acknowledged messages are all finished.
 //  G4 It never deletes a claim, and asks for less only to correct an expansion that failed.
-//  G5 The level of the data format in the configuration never goes down.
+//  G5 The level of the data format in the configuration never goes down within one installation.
 //  G6 It takes no Broker out of service while another one is.
 //
 // G2 and G6 do not count a Broker that is leaving in a scale-down as another one.

@@ -22,6 +22,7 @@ MakePart owner_rules;
 MakePart planned_changes;
 MakePart quiet_topic;
 MakePart api_outage;
+MakePart reinstall;
 MakePart rest_state;
 MakePart searches;
 MakePart shrink_drill;
@@ -51,6 +52,7 @@ Parts make_parts(Site& site, Traffic& traffic) {
            planned_changes,
            quiet_topic,
            api_outage,
+           reinstall,
            rest_state,
            searches,
            shrink_drill,

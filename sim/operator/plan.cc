@@ -37,6 +37,7 @@ constexpr Plan::Key kOperatorKeys[] = {
     RQ_KEY(quiet_topic),
     RQ_KEY(shrink),
     RQ_KEY(linger),
+    RQ_KEY(reinstall),
     RQ_KEY(declared),
     RQ_KEY(keep_s),
     RQ_KEY(producers),
@@ -128,6 +129,7 @@ Plan Plan::draw(const Random& random) {
   plan.quiet_topic = draws.maybe("quiet_topic", 3, 1, 3);
   plan.shrink = draws.maybe("shrink", 3, 1, 3);
   plan.linger = draws.maybe("linger", 2, 2, 5);
+  plan.reinstall = draws.maybe("reinstall", 2, 1, 1);
   plan.declared = draws.maybe("declared", 2, 1, 2);
   plan.keep_s = draws.one_of("keep_s", {0, 40, 40, 3'600});
   plan.quiesce_s = draws.one_of("quiesce_s", {0, 1, 8, 60});

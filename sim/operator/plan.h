@@ -31,6 +31,7 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t quiet_topic = 0;  // with `follow`. 1: a Topic falls silent while a consumer is away; 2, 3: its first owner too
   std::int64_t shrink = 0;       // with `follow`: the settled cluster gives up a Broker and gets it back (shrink_drill.cc)
   std::int64_t linger = 0;       // so many events meet a scale-down that cannot end (waiting_scale_down.cc)
+  std::int64_t reinstall = 0;    // 1: the settled cluster is removed, and installed again at level 1 (reinstall.cc)
   std::int64_t declared = 0;     // 1: spec.topics, with floods and rewinds (spec_topics.cc); 2: a crash follows some rewinds
   std::int64_t keep_s = 0;       // how long one of those Topics keeps finished messages
   std::int64_t quiesce_s = 0;    // spec.rollout.quiesceTimeoutSeconds

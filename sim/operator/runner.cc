@@ -27,7 +27,7 @@ Plan plan_of(const World& world, const RunOptions& options) {
   // Overrides tell a story of their own. Planned changes would switch off its faults, and it asks for the level that it wants.
   const bool only_the_level = options.overrides == "journal=0" || options.overrides == "journal=1";
   if (!options.plain && !options.overrides.empty() && !only_the_level) plan.planned = plan.journal = 0;
-  if (!options.overrides.empty() && options.overrides != "journal=1") plan.declared = plan.linger = 0;
+  if (!options.overrides.empty() && options.overrides != "journal=1") plan.declared = plan.linger = plan.reinstall = 0;
   std::string error;
   RQ_CHECK(plan.apply(options.overrides, error));
   if (plan.kodo != 0) plan.fit_kodo();

@@ -27,7 +27,7 @@ class Broker:
         with open(config, "w") as f:
             f.write(toml(merge(BASE_CONFIG, {
                 "queue": {"bootstrap_retention_seconds": 90},
-                "storage": {"data_path": os.path.join(directory, "data"), "maintenance_startup_delay_seconds": 30},
+                "storage": {"data_path": os.path.join(directory, "data"), "feature_level": 1, "maintenance_startup_delay_seconds": 30},
                 "network": {"tcp_address": "127.0.0.1:%d" % self.tcp, "http_address": "127.0.0.1:%d" % self.http}})))
         self.log = open(os.path.join(directory, "output"), "wb")
         self.began = time.monotonic()

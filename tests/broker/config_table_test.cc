@@ -37,7 +37,7 @@ constexpr Row kRows[] = {
     {"websocket.frame_inflight_bytes", "134217728", "RUSTQUEUE_WEBSOCKET_FRAME_INFLIGHT_BYTES"},
     {"websocket.allowed_origins", "[]", "RUSTQUEUE_WEBSOCKET_ALLOWED_ORIGINS"},
     {"storage.data_path", "data", "RUSTQUEUE_DATA_PATH"},
-    {"storage.feature_level", "1", "RUSTQUEUE_STORAGE_FEATURE_LEVEL"},
+    {"storage.feature_level", "", "RUSTQUEUE_STORAGE_FEATURE_LEVEL"},
     {"storage.journal_bytes", "67108864", ""},
     {"storage.max_segment_bytes", "104857600", ""},
     {"storage.scrub_interval_seconds", "3600", ""},
@@ -148,7 +148,8 @@ TEST(ConfigTable, HoldsEveryKeyWithItsDefaultAndItsVariable) {
     const ConfigKey* key = find_config_key(row.key);
     ASSERT_NE(key, nullptr) << row.key;
     EXPECT_EQ(key->environment, row.environment) << row.key;
-    EXPECT_EQ(config_value_text(Config{}, row.key), row.value) << row.key;
+    // An unset level has its value only after choose_level().
+    EXPECT_EQ(config_value_text(Config{}, row.key), key->name == "storage.feature_level" ? "1" : row.value) << row.key;
     expected.insert(row.key);
   }
   for (const std::string_view key : config_keys()) EXPECT_TRUE(expected.contains(key)) << key;

@@ -266,6 +266,18 @@ TEST(Diagnosis, AnOutageComesFirstWhateverItsCauses) {
   EXPECT_NE(rollout.detail.find("every rollout"), std::string::npos) << rollout.detail;
 }
 
+TEST(Diagnosis, AFirstStartWithoutRoomForTheJournalIsNamed) {
+  sim::BrokerHarness broker(1, [](broker::Config& config) { config.storage.feature_level = 3; });
+  broker.disk().capacity = 100'000;
+  ASSERT_TRUE(broker.start());
+  diagnosis::Examination examination;
+  examination.add("b", bytes_of(broker.http("GET", "/v1/observe").body));
+  const std::vector<diagnosis::Finding> found = examination.findings({});
+  const auto low = std::ranges::find(found, "feature_level_low", &diagnosis::Finding::code);
+  ASSERT_NE(low, found.end());
+  EXPECT_NE(low->detail.find("no room for the journal"), std::string::npos) << low->detail;
+}
+
 TEST(Diagnosis, ABrokerThatIsLeavingHasNoMaintenanceToEnd) {
   const wire::Health well, draining{.draining = true};
   const diagnosis::BrokerReport brokers[] = {{"q-0", &well}, {"q-1", &draining}};

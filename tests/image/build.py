@@ -65,7 +65,7 @@ def wait_for(port, path, text=""):
 
 
 def compose(builder):
-    """A new volume gets level 3 and keeps it, and a volume of the image's own configuration keeps level 1."""
+    """A new volume gets level 3 and keeps it, and a volume of level 1 keeps that."""
     root = pathlib.Path(builder("mount", builder.build("Dockerfile")))
     run(["mount", "-o", "bind,ro", root, root])
     for name in ("proc", "dev"):
@@ -78,7 +78,7 @@ def compose(builder):
                                                         "RUSTQUEUE_HTTP_ADDRESS": "127.0.0.1:%d" % http}
     for first, level in (broker, 3), (["rustqueued", *services["rustqueue"]["command"]], 1):
         run(["mount", "-t", "tmpfs", "-o", "uid=65532,gid=65532,size=512m", "tmpfs", root / "data"])
-        with running(root, first, variables):
+        with running(root, first, variables | ({"RUSTQUEUE_STORAGE_FEATURE_LEVEL": "1"} if level == 1 else {})):
             wait_for(http, "/v1/health")
             run(["chroot", root, "curl", "-fsS", "-d", "hello", "http://127.0.0.1:%d/pub?topic=greetings" % http])
         with running(root, broker, variables), running(root, console):

@@ -262,8 +262,29 @@ TEST_P(Served, VerifyRefusesADirectoryInUseAndLeavesItsBrokerAlone) {
   EXPECT_EQ(after.wait(), 0) << after.err();
 }
 
+TEST_P(Served, AnUnsetLevelIsThatOfTheDataOrThree) {
+  const auto level_after_start = [&](const char* data, const std::string& key) {
+    Program program({"--config", config(roomy() + key)}, environment(data));
+    EXPECT_NE(program.wait_for_line("serving"), "") << program.err();
+    program.signal(SIGTERM);
+    EXPECT_EQ(program.wait(), 0) << program.err();
+    return boost::json::parse(read_text(scratch.path(data) + "/COMPATIBILITY")).at("active_writer_feature_level").as_int64();
+  };
+  for (int start = 0; start < 2; ++start) EXPECT_EQ(level_after_start("new", ""), 3);
+  EXPECT_EQ(level_after_start("old", "feature_level = 1\n"), 1);
+  EXPECT_EQ(level_after_start("old", ""), 1);
+  // Such a message needs level 2.
+  const std::string large = config(
+      "[queue]\nmax_message_bytes = '80MiB'\n[limits]\nmax_body_bytes = '80MiB'\nconnection_publish_inflight_bytes = '160MiB'\n"
+      "connection_delivery_inflight_bytes = '100MiB'\n");
+  for (const auto& [data, status] : {std::pair{"new", 0}, {"none", 0}, {"old", 1}}) {
+    Program check({"--check-config", "--config", large}, environment(data));
+    EXPECT_EQ(check.wait(), status) << data << check.err();
+  }
+}
+
 TEST_P(Served, SalvageMakesADamagedDirectoryOpenAgainAndSaysWhatIsLost) {
-  const std::string path = config(roomy());
+  const std::string path = config(roomy() + "feature_level = 1\n");  // The journal would repair this damage.
   {
     Program program({"--config", path}, environment());
     const std::string serving = program.wait_for_line("serving");

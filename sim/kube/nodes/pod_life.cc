@@ -234,7 +234,9 @@ void PodLife::end_probes() {
 
 void PodLife::watch(const Json& pod, Now now) {
   if (written_) return now.mono < retry_at_ ? look_again(retry_at_) : on_exit(pod, now, written_->status, written_->message);
-  if (ended_) return on_exit(pod, now, ended_->status, ended_->reason);
+  // A program's reason is the end of its log.
+  const bool shows_log = kube::text_at(main_container(pod), {"terminationMessagePolicy"}) == "FallbackToLogsOnError";
+  if (ended_) return on_exit(pod, now, ended_->status, shows_log && ended_->status != 0 ? "Error: " + ended_->reason + "\n" : "");
   const bool alive = !asks_alive_ || node_.prober.well(probes_ + 1);
   if (alive && !stopping_since_) return;
   const std::int64_t grace = kube::number_at(pod, {"spec", "terminationGracePeriodSeconds"}).value_or(30);

@@ -8,11 +8,13 @@
 #include <vector>
 
 #include "core/broker/broker.h"
+#include "core/broker/level_choice.h"
 #include "core/broker/native_json.h"
 #include "core/discovery/discovery.h"
 #include "core/gateway/gateway.h"
 #include "core/operator/operator.h"
 #include "core/proxy/proxy.h"
+#include "core/storage/paths.h"
 #include "services/program/topics_file.h"
 #include "services/rustqueue-console/command_line.h"
 #include "services/rustqueue-discovery/command_line.h"
@@ -120,6 +122,11 @@ std::unique_ptr<io::Program> make_broker(const Container& container, io::Host& h
     if (name.starts_with("RUSTQUEUE_") || name == "POD_NAME") variables[name] = value;
   auto config = service::load_text(path, path.empty() ? "" : container.disk->content(path), variables);
   if (!config) return failing_program(config.error());
+  const storage::DataPaths data(config->storage.data_path);
+  std::optional<std::string> compatibility;
+  if (container.disk->exists(data.format()))
+    compatibility = container.disk->exists(data.compatibility()) ? container.disk->content(data.compatibility()) : "";
+  broker::choose_level(*config, variables, compatibility);
   const SimPaths paths(*container.disk);
   if (const auto wrong = broker::validate(*config, &paths)) return failing_program("invalid configuration: " + *wrong);
   // The few messages of a simulation must still take the journal round many laps, and fill segments for compaction.
