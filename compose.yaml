@@ -4,7 +4,8 @@
 #   4180 the Console      on loopback only
 #
 # `docker compose up -d proxy` starts a cluster instead: three Brokers, two discoveries on ports 4161 and 4163, and the producer proxy in front of the
-# Brokers on 4150 and 4151. Consumers follow discovery to the Brokers by name, so they run in containers of the same network.
+# Brokers on 4150 and 4151. Those two ports of discovery name the Brokers for consumers in containers of the same network. A consumer on
+# the host looks them up at 127.0.0.1:4162 and 127.0.0.1:4164 instead, which lead it to the Brokers' NSQ ports 4351 to 4353 on loopback.
 # `docker compose --profile cluster up -d` starts both, with the proxy on 4250 and 4251.
 # `docker compose --profile cluster --profile proxy down` stops everything.
 
@@ -91,14 +92,17 @@ services:
     build: .
     pull_policy: build
     environment: {<<: *cluster-environment, RUSTQUEUE_NODE_ID: "1", RUSTQUEUE_BROADCAST_ADDRESS: broker-1}
+    ports: ["127.0.0.1:4351:4150"]
     volumes: ["broker-1:/data"]
   broker-2:
     <<: *broker
     environment: {<<: *cluster-environment, RUSTQUEUE_NODE_ID: "2", RUSTQUEUE_BROADCAST_ADDRESS: broker-2}
+    ports: ["127.0.0.1:4352:4150"]
     volumes: ["broker-2:/data"]
   broker-3:
     <<: *broker
     environment: {<<: *cluster-environment, RUSTQUEUE_NODE_ID: "3", RUSTQUEUE_BROADCAST_ADDRESS: broker-3}
+    ports: ["127.0.0.1:4353:4150"]
     volumes: ["broker-3:/data"]
   discovery: &discovery
     image: rustqueue:dev
@@ -107,12 +111,16 @@ services:
     depends_on: [broker-1, broker-2, broker-3]
     entrypoint: ["/usr/local/bin/rustqueue-discovery"]
     command: ["--brokers", "broker-1:4151,broker-2:4151,broker-3:4151"]
-    ports: ["${RUSTQUEUE_BIND:-}:4161:4161"]
+    environment:
+      RUSTQUEUE_DISCOVERY_EXTERNAL_ADDRESS: ":4162"
+      RUSTQUEUE_DISCOVERY_EXTERNAL_BROKERS_FILE: /etc/rustqueue/brokers.txt
+    volumes: ["./packaging/compose-brokers.txt:/etc/rustqueue/brokers.txt:ro"]
+    ports: ["${RUSTQUEUE_BIND:-}:4161:4161", "127.0.0.1:4162:4162"]
     restart: unless-stopped
     stop_grace_period: 15s
   discovery-2:
     <<: *discovery
-    ports: ["${RUSTQUEUE_BIND:-}:4163:4161"]
+    ports: ["${RUSTQUEUE_BIND:-}:4163:4161", "127.0.0.1:4164:4162"]
   proxy: &proxy
     image: rustqueue:dev
     pull_policy: never

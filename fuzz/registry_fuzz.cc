@@ -4,7 +4,9 @@
 #include <cstdint>
 
 #include "core/base/check.h"
+#include "core/base/host_port.h"
 #include "core/discovery/catalog.h"
+#include "core/discovery/external_addresses.h"
 #include "core/discovery/identities.h"
 #include "core/discovery/owners.h"
 #include "core/nsq/names.h"
@@ -43,6 +45,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
         *owners->topics, [](const wire::RegistryTopic& topic) -> const auto& { return topic.name; });
     for (const wire::RegistryTopic& topic : *owners->topics) RQ_CHECK(!topic.policy || topic.policy->valid());
   }
+  if (const auto addresses = discovery::ExternalAddresses::parse(text_of(text)))
+    if (const auto outside = addresses->of({"a", 4150, 4151, 1}))
+      RQ_CHECK(is_host_port(join_host_port(outside->address, outside->tcp_port)) && outside->http_port == 0);
   static_cast<void>(discovery::Identities("brokers.default.svc").objection(text));
   const auto registry = wire::read_registry(text);
   if (!registry) return 0;

@@ -225,7 +225,40 @@ Answer route(const http::Request& request, const View& view) {
   return answer_of(path, topic, view);
 }
 
+std::string external_lookup_json(std::string_view topic, const View& view) {
+  std::string out = R"({"channels":)";
+  view.catalog.put_channels(out, topic);
+  out += R"(,"producers":[)";
+  for (const wire::Producer* owner : view.catalog.owners(topic)) {
+    const std::optional<wire::Producer> outside = view.external->of(*owner);
+    if (!outside) continue;
+    if (out.back() != '[') out.push_back(',');
+    out.append(wire::open_producer_json(*outside)).push_back('}');
+  }
+  return out + "]}";
+}
+
+http::Response route_external(const http::Request& request, const View& view) {
+  const auto target = http::parse_target(request.target);
+  if (!target) return http::error_response(400, "INVALID_REQUEST");
+  if (target->path != "/lookup" && target->path != "/ping") return with_status(404);
+  if (request.method != "GET" && request.method != "HEAD") return with_status(405);
+  if (target->path == "/ping") return http::text_response("OK");
+  const std::optional<http::Query> query = http::Query::parse(target->query);
+  const std::string* topic = query ? query->find("topic") : nullptr;
+  if (topic == nullptr || topic->empty()) return http::error_response(400, "MISSING_ARG_TOPIC");
+  if (!view.source_ready) return http::error_response(503, "discovery source is not ready");
+  if (view.external == nullptr) return http::error_response(503, "the external addresses are not known");
+  return http::json_response(external_lookup_json(*topic, view));
+}
+
 }  // namespace
+
+http::Response external_answer(const http::Request& request, const View& view) {
+  http::Response response = route_external(request, view);
+  if (view.stopping) response.close = true;
+  return response;
+}
 
 bool lookup_ready(const View& view) {
   if (!view.source_ready || !view.gateways.enabled) return view.source_ready;

@@ -9,6 +9,7 @@
 
 #include "core/base/histogram.h"
 #include "core/discovery/catalog.h"
+#include "core/discovery/external_addresses.h"
 #include "core/discovery/owners.h"
 #include "core/http/rendering.h"
 #include "core/http/request_parser.h"
@@ -35,7 +36,9 @@ struct View {
   bool stopping = false;      // after SIGTERM: unready, but still serving
   const Owners* owners = nullptr;
   Instant now{};
-  const Endpoints* endpoints = nullptr;  // where Brokers should be
+  const Endpoints* endpoints = nullptr;         // where Brokers should be
+  bool serves_external = false;                 // the second listener is on
+  const ExternalAddresses* external = nullptr;  // once its file has been read
 };
 
 // All that producers of the Kodo profile count on is there: each of the three Gateways has a Broker behind it, and the
@@ -48,5 +51,6 @@ struct Answer {
   Slice shared{};                         // behind its body
 };
 Answer answer(const http::Request& request, const View& view);
+http::Response external_answer(const http::Request& request, const View& view);  // of the second listener
 
 }  // namespace rq::discovery

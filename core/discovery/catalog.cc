@@ -308,19 +308,37 @@ void Catalog::put_producers(std::string& json, Who who) const {
   json.push_back(']');
 }
 
+template <class Do>
+void Catalog::each_owner(std::string_view topic, Do&& act) const {
+  const auto at = topics_.find(topic);
+  if (at == topics_.end()) return;
+  const Broker* last = nullptr;
+  for (const Broker* broker : at->second.owners) {
+    if (!broker->head.consumes() || broker->repeats(last)) continue;
+    act(*broker);
+    last = broker;
+  }
+}
+
 void Catalog::put_owners(std::string& json, std::string_view topic) const {
   json.push_back('[');
-  const auto at = topics_.find(topic);
-  if (at != topics_.end()) {
-    const Broker* last = nullptr;
-    for (const Broker* broker : at->second.owners) {
-      if (!broker->head.consumes() || broker->repeats(last)) continue;
-      if (last != nullptr) json.push_back(',');
-      json.append(broker->json).push_back('}');
-      last = broker;
-    }
-  }
+  each_owner(topic, [&](const Broker& broker) {
+    if (json.back() != '[') json.push_back(',');
+    json.append(broker.json).push_back('}');
+  });
   json.push_back(']');
+}
+
+std::vector<const wire::Producer*> Catalog::owners(std::string_view topic) const {
+  std::vector<const wire::Producer*> out;
+  each_owner(topic, [&](const Broker& broker) { out.push_back(&broker.producer); });
+  return out;
+}
+
+std::vector<const wire::Producer*> Catalog::producers(Who who) const {
+  std::vector<const wire::Producer*> out;
+  each(who, [&](const Broker& broker) { out.push_back(&broker.producer); });
+  return out;
 }
 
 void Catalog::put_channels(std::string& json, std::string_view topic) const {

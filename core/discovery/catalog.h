@@ -56,6 +56,9 @@ class Catalog {
   void put_owners(std::string& json, std::string_view topic) const;    // that deliver it, as an array
   void put_channels(std::string& json, std::string_view topic) const;  // names, as an array
 
+  std::vector<const wire::Producer*> owners(std::string_view topic) const;  // those of put_owners()
+  std::vector<const wire::Producer*> producers(Who who) const;
+
   const wire::Producer& producer_at(std::string_view endpoint) const;  // which is known
   const wire::RegistryHead& head_at(std::string_view endpoint) const;
   bool has_durable_topic(std::string_view endpoint) const;
@@ -109,6 +112,8 @@ class Catalog {
   void leave(Broker& broker, Topics::value_type& topic);
   template <class Do>
   void each(Who who, Do&& act) const;
+  template <class Do>
+  void each_owner(std::string_view topic, Do&& act) const;
 
   std::map<std::string, std::unique_ptr<Broker>, std::less<>> brokers_;  // by endpoint
   std::vector<Broker*> by_node_;                                         // by producer, then endpoint

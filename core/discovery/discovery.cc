@@ -22,11 +22,13 @@ Discovery::Discovery(io::Host& host, Options options)
     tokens_.emplace_back(*options_.registry_token_file);
     for (const std::string& path : options_.fallback_token_files) tokens_.emplace_back(path);
   }
+  if (options_.external) external_.emplace(host, *options_.external);
   io::bind<&Discovery::on_token_step>(token_step_, this);
 }
 
 void Discovery::start(Now now) {
   server_.listen(options_.address);
+  if (external_) external_->start();
   next_cycle_ = now.mono;
 }
 
@@ -34,6 +36,7 @@ void Discovery::start(Now now) {
 
 void Discovery::expire(Now now) {
   server_.expire(now);
+  if (external_) external_->expire(now);
   source_.expire(now);
   poller_.expire(now);
   // A Broker whose poll is merely late is judged at the end of its cycle.
@@ -62,11 +65,13 @@ void Discovery::settle(Now now) {
   serve(now);
   outbox_.settle(now);
   server_.settle(now);
+  if (external_) external_->settle(now);
   look_after_end(now);
 }
 
 Instant Discovery::next_deadline() const {
   Instant next = std::min({server_.next_deadline(), outbox_.next_deadline(), source_.next_deadline(), poller_.next_deadline()});
+  if (external_) next = std::min(next, external_->next_deadline());
   if (stop_by_) return std::min(next, *stop_by_);
   next = std::min(next, next_expiry());
   if (serve_until_) next = std::min(next, *serve_until_);
@@ -184,8 +189,11 @@ void Discovery::set_ready(bool ready) {
 // --- answers
 
 View Discovery::view() const {
-  return {catalog_, options_.gateways,  options_.allowed_origins, server_.port(),  source_ready_, poller_.durations(),
-          cycles_,  source_.timeouts(), poller_.failures(),       source_.stale(), stop_asked_};
+  View out{catalog_, options_.gateways,  options_.allowed_origins, server_.port(),  source_ready_, poller_.durations(),
+           cycles_,  source_.timeouts(), poller_.failures(),       source_.stale(), stop_asked_};
+  out.serves_external = external_.has_value();
+  out.external = external_ ? external_->addresses() : nullptr;
+  return out;
 }
 
 void Discovery::serve(Now now) {
@@ -197,14 +205,15 @@ void Discovery::serve(Now now) {
     known.endpoints = &source_.endpoints();
     outbox_.give(arrived->id, answer(server_.request(arrived->id), known), now);
   }
+  if (external_) external_->serve(view());
 }
 
 // --- the end
 
 void Discovery::look_after_end(Now now) {
   if (ended_) return;
-  if (server_.failed()) {
-    ended_ = io::End{1, server_.failure()};
+  if (const http::Server& server = external_ && !server_.failed() ? external_->server() : server_; server.failed()) {
+    ended_ = io::End{1, server.failure()};
     return;
   }
   if (server_.listening() && !told_) {
@@ -217,9 +226,12 @@ void Discovery::look_after_end(Now now) {
     source_.stop();
     poller_.stop();
     server_.stop_accepting();
+    if (external_) external_->stop();
   }
   if (!stop_by_) return;
   if (now.mono >= *stop_by_) server_.close_all();
+  if (external_ && now.mono >= *stop_by_) external_->close_all();
+  if (external_ && !external_->at_rest()) return;
   if (server_.connections() == 0 && source_.at_rest() && poller_.at_rest() && !token_step_.in_flight) ended_ = io::End{0, {}};
 }
 

@@ -16,6 +16,7 @@
 
 #include "core/discovery/answers.h"
 #include "core/discovery/catalog.h"
+#include "core/discovery/external_listener.h"
 #include "core/discovery/outbox.h"
 #include "core/discovery/owners.h"
 #include "core/discovery/poller.h"
@@ -35,6 +36,7 @@ struct Options {
   std::vector<std::string> allowed_origins;
   Gateways gateways;
   std::int64_t shutdown_delay_ns = 0;
+  std::optional<ExternalOptions> external{};
 };
 
 class Discovery final : public io::Program {
@@ -82,6 +84,7 @@ class Discovery final : public io::Program {
   Catalog catalog_;  // before the server, whose long answers read it
   http::Server server_;
   Outbox outbox_{server_};
+  std::optional<ExternalListener> external_;
   Source source_;
   Poller poller_;
   Owners owners_;

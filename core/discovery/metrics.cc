@@ -1,9 +1,26 @@
 #include "core/discovery/metrics.h"
 
+#include <fmt/format.h>
+
+#include "core/base/host_port.h"
+#include "core/base/json_writer.h"
 #include "core/base/metrics_text.h"
 #include "core/discovery/answers.h"
 
 namespace rq::discovery {
+namespace {
+
+void put_external_addresses(MetricsText& text, const View& view) {
+  constexpr std::string_view kName = "rustqueue_discovery_external_address_missing";
+  text.family(kName, "gauge", "1 for a Broker that delivers, and that consumers outside the cluster cannot find.");
+  for (const wire::Producer* broker : view.catalog.producers(Catalog::Who::consumers)) {
+    const std::string labels =
+        fmt::format(R"(broker={},node_id="{}")", json_quoted(join_host_port(broker->address, broker->tcp_port)), broker->node_id);
+    text.sample(kName, labels, view.external != nullptr && view.external->of(*broker) ? "0" : "1");
+  }
+}
+
+}  // namespace
 
 std::string metrics_text(const View& view) {
   std::string out;
@@ -30,6 +47,7 @@ std::string metrics_text(const View& view) {
              view.owners != nullptr ? view.owners->topics_that_differ() : 0);
   text.gauge("rustqueue_discovery_owners_complete", "1 while the answer for Brokers covers the expected number of them.",
              view.owners != nullptr && view.owners->complete() ? 1 : 0);
+  if (view.serves_external) put_external_addresses(text, view);
   return out;
 }
 

@@ -1,44 +1,13 @@
 #include "core/operator/blueprint.h"
 
-#include <algorithm>
 #include <utility>
+
+#include "core/operator/pod_settings.h"
 
 namespace rq::op {
 namespace {
 
 constexpr std::int64_t kUser = 65'532;
-
-void add_settings(const Blueprint& from, std::string_view component, const PodSettings& settings, Object& container,
-                  Object& pod) {
-  if (!settings.resources.empty()) container["resources"] = settings.resources;
-  if (!settings.env.empty()) {
-    Array& env = container["env"].is_array() ? container["env"].get_array() : container["env"].emplace_array();
-    for (const auto& item : settings.env) {
-      const auto same = std::ranges::find_if(env, [&](const auto& own) { return own.at("name") == item.at("name"); });
-      if (same == env.end()) {
-        env.push_back(item);
-      } else {
-        *same = item;
-      }
-    }
-  }
-  for (const auto& [label, value] : settings.nodes) {
-    kube::Json& selector = pod["nodeSelector"];
-    (selector.is_object() ? selector.get_object() : selector.emplace_object())[label] = value;
-  }
-  if (!settings.priority_class.empty()) pod["priorityClassName"] = to_json(settings.priority_class);
-  if (!settings.tolerations.empty()) {
-    Array& all = pod["tolerations"].is_array() ? pod["tolerations"].get_array() : pod["tolerations"].emplace_array();
-    all.insert(all.end(), settings.tolerations.begin(), settings.tolerations.end());
-  }
-  if (settings.spread.empty()) return;
-  Array& spread = pod["topologySpreadConstraints"].emplace_array();
-  for (const auto& item : settings.spread) {
-    Object constraint = item.get_object();
-    constraint["labelSelector"] = Object{{"matchLabels", labels_of(from.queue, component)}};
-    spread.push_back(std::move(constraint));
-  }
-}
 
 }  // namespace
 

@@ -78,6 +78,7 @@ Object runtime_binding(const Blueprint& from);
 Object discovery_labels(std::string_view queue, DiscoveryMode mode);
 Object brokers_service(const Blueprint& from);
 Object discovery_service(const Blueprint& from);
+Object lookupd_service(const Blueprint& from);
 Object proxy_service(const Blueprint& from);
 Object external_service(const Blueprint& from);
 

@@ -49,7 +49,8 @@ bool is_reserved(const broker::ConfigKey& key, const broker::ConfigFile& own) {
 std::string unknown_key_text(std::string_view name) {
   const std::string ending = fmt::format(".{}", name.substr(name.rfind('.') + 1));
   for (const broker::ConfigKey& key : broker::config_table())
-    if (key.name.ends_with(ending)) return fmt::format("unknown key {}; did you mean {}?", json_quoted(name), key.name);
+    if (key.name.ends_with(ending) || key.name.starts_with(fmt::format("{}_", name)))
+      return fmt::format("unknown key {}; did you mean {}?", json_quoted(name), key.name);
   return "unknown key " + json_quoted(name);
 }
 
@@ -61,7 +62,10 @@ std::string variable_of(const broker::ConfigKey& key) {
 tl::expected<broker::Environment, std::string> written_variables(const Spec& spec, const broker::ConfigFile& own) {
   constexpr std::size_t kValueBytesMax = 32'768;
   broker::Environment out;
-  for (const Json& item : spec.broker.env) out[std::string(kube::text_at(item, {"name"}))] = kube::text_at(item, {"value"});
+  for (const Json& item : spec.broker.env) {
+    const bool indirect = kube::find(item, {"valueFrom"}) != nullptr;
+    out[std::string(kube::text_at(item, {"name"}))] = indirect ? "$(valueFrom)" : kube::text_at(item, {"value"});
+  }
   for (const auto& member : spec.broker_config) {
     const broker::ConfigKey* key = broker::find_config_key(from_json(member.key()));
     if (key == nullptr) return tl::unexpected(unknown_key_text(from_json(member.key())));

@@ -12,6 +12,10 @@ namespace {
 constexpr std::array<kube::Resource, 10> kChildren{kStatefulSets, kDeployments, kDaemonSets,   kServices, kube::kConfigMaps,
                                                    kAccounts,     kRoles,       kRoleBindings, kPolicies, kBudgets};
 
+std::size_t child_index(const kube::Resource& resource) {
+  return static_cast<std::size_t>(std::ranges::find(kChildren, resource) - kChildren.begin());
+}
+
 kube::Request watch_of(const kube::Resource& resource, const std::string& name_space, bool own) {
   kube::Request out{.verb = kube::Verb::watch, .resource = resource, .name_space = name_space};
   if (own) out.labels = fmt::format("{}={}", kManagedByLabel, kManager);
@@ -33,7 +37,8 @@ void trim_node(Json& node) {
   Array conditions;
   if (is_node_ready(node)) conditions.push_back(Object{{"type", "Ready"}, {"status", "True"}});
   const bool guarded = kube::text_at(node, {"metadata", "annotations", kGuardAnnotation}) == "true";
-  trim_to(node, {"unschedulable", "taints"}, Object{{"conditions", std::move(conditions)}});
+  trim_to(node, {"unschedulable", "taints"},
+          Object{{"conditions", std::move(conditions)}, {"addresses", kube::list_at(node, {"status", "addresses"})}});
   if (guarded) node.at("metadata").as_object()["annotations"].emplace_object()[to_json(kGuardAnnotation)] = "true";
 }
 
@@ -146,6 +151,10 @@ std::vector<std::pair<kube::Resource, std::string>> children_of(std::string_view
           {kDaemonSets, proxy_name(queue)},
           {kServices, brokers_name(queue)},
           {kServices, discovery_name(queue)},
+          {kServices, lookupd_name(queue)},
+          {kube::kConfigMaps, external_brokers_name(queue)},
+          {kPolicies, external_brokers_name(queue)},
+          {kPolicies, external_lookup_name(queue)},
           {kServices, proxy_name(queue)},
           {kServices, external_name(queue)},
           {kube::kConfigMaps, config_name(queue)},
@@ -165,7 +174,7 @@ std::vector<std::pair<kube::Resource, std::string>> children_of(std::string_view
 }
 
 const Json* Cache::child(const kube::Resource& resource, const std::string& name) const {
-  return children_.at(static_cast<std::size_t>(std::ranges::find(kChildren, resource) - kChildren.begin())).find(name);
+  return children_.at(child_index(resource)).find(name);
 }
 
 Observation Cache::look_at(const Json& queue) const {
@@ -181,6 +190,8 @@ Observation Cache::look_at(const Json& queue) const {
     return kube::text_at(object, {"metadata", "labels", kInstanceLabel}) == name &&
            kube::text_at(object, {"metadata", "labels", kComponentLabel}) == component;
   };
+  for (const auto& [service, object] : children_.at(child_index(kServices)).objects())
+    if (is_own(object, kExternal)) out.objects[{kServices.plural, service}] = &object;
   for (const auto& [pod, object] : pods_.objects()) {
     if (is_own(object, kBroker)) out.brokers.push_back(pod_of(object));
     if (is_own(object, kProbe)) out.probes.push_back(&object);

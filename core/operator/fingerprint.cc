@@ -24,13 +24,16 @@ Object resource_inputs(const Spec& spec) {
 }
 
 Object setting_inputs(const PodSettings& settings) {
-  return {{"labels", settings.labels},
-          {"annotations", settings.annotations},
-          {"resources", settings.resources},
-          {"tolerations", settings.tolerations},
-          {"spread", settings.spread},
-          {"env", settings.env},
-          {"priorityClassName", to_json(settings.priority_class)}};
+  Object out{{"labels", settings.labels},
+             {"annotations", settings.annotations},
+             {"resources", settings.resources},
+             {"tolerations", settings.tolerations},
+             {"spread", settings.spread},
+             {"env", settings.env},
+             {"priorityClassName", to_json(settings.priority_class)}};
+  if (!settings.affinity.empty()) out["affinity"] = settings.affinity;
+  if (!settings.volumes.empty()) out["volumes"] = Array{settings.volumes, settings.mounts};
+  return out;
 }
 
 std::string input_mark(const std::string& text) { return fingerprint(text).substr(0, 8); }

@@ -7,6 +7,7 @@
 
 #include "core/base/fingerprint.h"
 #include "core/operator/blueprint.h"
+#include "core/operator/external_access.h"
 #include "core/operator/kodo_objects.h"
 #include "core/operator/validation.h"
 
@@ -101,6 +102,7 @@ Object discovery_deployment(const Blueprint& from) {
   Array volumes;
   volumes.push_back(registry_token_volume("auth", from.secret));
   mount_older_secrets(from, container, volumes);
+  if (from.spec.external.enabled) add_external_listener(from, container, volumes);
   Object pod{{"serviceAccountName", to_json(runtime_name(from.queue))}, {"volumes", std::move(volumes)}};
   Object out = head_of(from, "apps/v1", "Deployment", discovery_name(from.queue), kDiscovery);
   out["spec"] = Object{

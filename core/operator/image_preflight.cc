@@ -24,6 +24,8 @@ std::string contract_of(const Blueprint& from) {
   if (!spec.probe.empty() || !spec.pull_secrets.empty())
     text += boost::json::serialize(Array{spec.probe.tolerations, spec.probe.labels, spec.probe.resources, spec.pull_secrets});
   if (!spec.probe.nodes.empty()) text += boost::json::serialize(spec.probe.nodes);
+  if (!spec.probe.affinity.empty() || !spec.probe.env.empty() || !spec.probe.volumes.empty())
+    text += boost::json::serialize(Array{spec.probe.affinity, spec.probe.env, spec.probe.volumes, spec.probe.mounts});
   if (spec.platform_user) text += "\nPlatform";
   return fingerprint(text);
 }

@@ -35,10 +35,14 @@ inline constexpr std::string_view kModeLabel = "rustqueue.io/discovery-publisher
 inline constexpr std::string_view kTopicsKey = "topics.toml";  // in the Brokers' ConfigMap
 
 inline constexpr std::string_view kGateway = "kodo-gateway", kRuntime = "runtime", kProbe = "capability-preflight";
+inline constexpr std::string_view kExternal = "external-access";
 
 inline std::string config_name(std::string_view queue) { return fmt::format("{}-config", queue); }
 inline std::string brokers_name(std::string_view queue) { return fmt::format("{}-brokers", queue); }
 inline std::string discovery_name(std::string_view queue) { return fmt::format("{}-discovery", queue); }
+inline std::string lookupd_name(std::string_view queue) { return fmt::format("{}-lookupd", queue); }
+inline std::string external_lookup_name(std::string_view queue) { return fmt::format("{}-ext-lookup", queue); }
+inline std::string external_brokers_name(std::string_view queue) { return fmt::format("{}-ext-brokers", queue); }
 inline std::string proxy_name(std::string_view queue) { return fmt::format("{}-proxy", queue); }
 inline std::string external_name(std::string_view queue) { return fmt::format("{}-external", queue); }
 inline std::string broker_policy_name(std::string_view queue) { return fmt::format("{}-broker-ingress", queue); }

@@ -25,6 +25,14 @@ Object discovery_service(const Blueprint& from) {
   return out;
 }
 
+// Its name has the address of each ready replica. It is of no program's component, so that Prometheus scrapes no Pod twice.
+Object lookupd_service(const Blueprint& from) {
+  Object out = service_of(from, lookupd_name(from.queue), kRuntime, {{"http", 4161}}, true);
+  out["spec"].as_object()["selector"] = discovery_labels(from.queue, from.topology.route);
+  out["spec"].as_object().erase("publishNotReadyAddresses");
+  return out;
+}
+
 Object proxy_service(const Blueprint& from) {
   Object out = service_of(from, proxy_name(from.queue), kProxy, {{"tcp", 4150}, {"http", 4151}}, false);
   const Spec::ProxyService& service = from.spec.proxy_service;

@@ -116,6 +116,7 @@ Pod pod_of(const Json& object) {
   out.uid = kube::uid_of(object);
   out.ordinal = ordinal_of(out.name);
   out.ip = string_at(object, {"status", "podIP"});
+  out.host_ip = string_at(object, {"status", "hostIP"});
   out.node = string_at(object, {"spec", "nodeName"});
   out.secret = secret_of_pod(object);
   out.revision = string_at(object, {"metadata", "annotations", kRevisionAnnotation});
@@ -164,6 +165,8 @@ Claim claim_of(const Json& object) {
   out.storage_class = string_at(object, {"spec", "storageClassName"});
   out.requested = kube::storage_bytes(kube::text_at(object, {"spec", "resources", "requests", "storage"})).value_or(0);
   out.capacity = kube::storage_bytes(kube::text_at(object, {"status", "capacity", "storage"})).value_or(0);
+  if (const Json* given = kube::find(object, {"metadata", "annotations"}); given != nullptr && given->is_object())
+    out.annotations = given->get_object();
   out.volume = string_at(object, {"spec", "volumeName"});
   out.terminating = kube::find(object, {"metadata", "deletionTimestamp"}) != nullptr;
   for (const Json& condition : kube::list_at(object, {"status", "conditions"})) {

@@ -28,11 +28,12 @@ struct Pod {
   bool stuck = false;   // and that will not pass by itself
   std::optional<WallTime> creating_since{};  // its container: an image is pulled, or what it mounts is not there
   std::optional<WallTime> unready_since{};
-  bool unschedulable = false;           // The scheduler has found no Node for it.
-  bool sidecar_stuck = false;           // `trouble` is that of a container which admission added.
-  boost::json::array tolerations{};     // with those that admission added
-  bool guards_node = false;             // It has Karpenter's annotation, with any value.
-  std::string topics_mark{};            // its annotation rustqueue.io/topics
+  bool unschedulable = false;        // The scheduler has found no Node for it.
+  bool sidecar_stuck = false;        // `trouble` is that of a container which admission added.
+  boost::json::array tolerations{};  // with those that admission added
+  bool guards_node = false;          // It has Karpenter's annotation, with any value.
+  std::string topics_mark{};         // its annotation rustqueue.io/topics
+  std::string host_ip{};
   std::optional<WallTime> failed_at{};  // Its container last ended then, with the status 1.
 };
 Pod pod_of(const Json& object);
@@ -51,6 +52,7 @@ struct Claim {
   bool resize_failed = false;           // The driver has given up on the requested size.
   bool terminating = false;             // Somebody deleted it. It goes, with its data, when its Pod ends.
   bool foreign = false;                 // Its labels name another application.
+  boost::json::object annotations{};
   bool has_volume() const { return capacity > 0 || !volume.empty(); }
 };
 Claim claim_of(const Json& object);

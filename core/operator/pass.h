@@ -90,6 +90,9 @@ class Pass {
   void add(std::vector<Step> steps);
   Step scale_to(std::int64_t brokers) const;
 
+  // ---- pass_external.cc
+  void apply_external();  // before the Brokers' configuration
+
   // ---- pass_kodo.cc
   bool keep_topology();  // false: the decommission is blocked
   Plan stop_at_decommission();

@@ -11,6 +11,7 @@
 #include "core/operator/live.h"
 #include "core/operator/node_guard.h"
 #include "core/operator/pass.h"
+#include "core/operator/pod_settings.h"
 #include "core/operator/reconcile.h"
 #include "core/operator/secrets.h"
 #include "core/operator/validation.h"
@@ -97,6 +98,7 @@ void Pass::apply_front(const Blueprint& from) {
   apply_topology(from, from.spec.has_policies, kPolicies, internal_policy(from));
   apply(kServices, brokers_service(from));
   apply_topology(from, true, kServices, discovery_service(from));
+  apply_topology(from, true, kServices, lookupd_service(from));
   apply(kServices, proxy_service(from));
   apply_if(from.spec.proxy_service.external() && !from.topology.profile, kServices, external_service(from));
   apply_topology(from, true, kDeployments, discovery_deployment(from));
@@ -141,8 +143,10 @@ Step Pass::scale_to(std::int64_t brokers) const {
 // Returns every Broker to service that has no reason to be out, and ends the plan with the step that was chosen.
 void Pass::add_choice() {
   add(guard_nodes(seen_));
-  add(topics_->steps(
-      std::ranges::any_of(plan_.steps, [](const Step& step) { return step.request.resource == kube::kConfigMaps; })));
+  add(annotate_claims(seen_, blueprint_.spec));
+  add(topics_->steps(std::ranges::any_of(plan_.steps, [&](const Step& step) {
+    return step.request.resource == kube::kConfigMaps && step.request.name == config_name(blueprint_.queue);
+  })));
   // A Broker in maintenance that has restarted is drained again, whatever else this pass is about.
   const bool may_drain = cutover_ || !blueprint_.topology.profile;  // The Kodo gates are known only where a pass reaches them.
   if (const std::string maintained = maintained_broker(); !maintained.empty() && choice_.target == nullptr && may_drain)
@@ -173,6 +177,7 @@ void Pass::wait_for_front() {
 
 Plan Pass::finish() {
   if (!error_.empty()) return fail(error_, "InvalidSpec");
+  apply_external();
   apply_brokers();
   // What Brokers start with is written from a fresh look only: another operator may have told them more than this one knows.
   needs_fresh_ |= std::ranges::any_of(plan_.steps, [](const Step& step) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/operator/blueprint.h"
+#include "core/operator/external_access.h"
 
 namespace rq::op {
 namespace {
@@ -13,6 +14,13 @@ Object ingress_rule(Array peers, std::initializer_list<std::int64_t> numbers) {
   for (const std::int64_t number : numbers) ports.push_back(Object{{"protocol", "TCP"}, {"port", number}});
   Object out{{"ports", std::move(ports)}};
   if (!peers.empty()) out["from"] = std::move(peers);
+  return out;
+}
+
+// Without ranges a rule has no peers, and admits everybody.
+Array network_peers(const Array& ranges) {
+  Array out;
+  for (const auto& range : ranges) out.push_back(Object{{"ipBlock", Object{{"cidr", range}}}});
   return out;
 }
 
@@ -59,8 +67,7 @@ Object internal_policy(const Blueprint& from) {
     components.emplace_back(to_json(kProxy));
     // Only proxies listen on this port. Without networks it is open to everybody, as the Service is.
     const Spec::ProxyService& service = from.spec.proxy_service;
-    Array networks;
-    for (const auto& range : service.ranges) networks.push_back(Object{{"ipBlock", Object{{"cidr", range}}}});
+    Array networks = network_peers(service.ranges);
     if (service.external() || !networks.empty()) rules.push_back(ingress_rule(std::move(networks), {4150}));
   }
   Object labels = labels_of(from.queue, {});
@@ -69,6 +76,23 @@ Object internal_policy(const Blueprint& from) {
   pods["matchExpressions"] =
       Array{Object{{"key", to_json(kComponentLabel)}, {"operator", "In"}, {"values", std::move(components)}}};
   return policy_of(from, internal_policy_name(from.queue), kRuntime, std::move(pods), std::move(rules));
+}
+
+// These two repeat the rule for the cluster's own Pods, so that they shut nobody out where they are the first policy of a Pod.
+Object external_broker_policy(const Blueprint& from, Array pod_names) {
+  Object pods = matching(labels_of(from.queue, kBroker));
+  pods["matchExpressions"].emplace_array().push_back(
+      Object{{"key", to_json(kPodOfSetLabel)}, {"operator", "In"}, {"values", std::move(pod_names)}});
+  Array rules{ingress_rule(cluster_peers(from.spec), {4150, 4151}),
+              ingress_rule(network_peers(from.spec.external.ranges), {4150})};
+  return policy_of(from, external_brokers_name(from.queue), kExternal, std::move(pods), std::move(rules));
+}
+
+Object external_lookup_policy(const Blueprint& from) {
+  Array rules{ingress_rule(cluster_peers(from.spec), {4161}),
+              ingress_rule(network_peers(from.spec.external.ranges), {kExternalLookupPort})};
+  return policy_of(from, external_lookup_name(from.queue), kExternal, matching(labels_of(from.queue, kDiscovery)),
+                   std::move(rules));
 }
 
 Object proxy_policy(const Blueprint& from) {

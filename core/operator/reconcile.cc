@@ -197,6 +197,7 @@ Plan Pass::stop(Phase phase, std::string message) {
   report_.ready = std::min(count_ready(), current_);
   const bool lost = seen_.object(kube::kConfigMaps, config_name(blueprint_.queue)) == nullptr;
   if (current_ > 0 && lost && !seen_.fresh) return look_first();
+  if (current_ > 0) apply_external();
   if (current_ > 0 && !repair_front()) return fail(fmt::format("StatefulSet {} has no container named broker", blueprint_.queue));
   repair_budget();
   add_choice();

@@ -4,6 +4,7 @@
 #include "core/operator/schema.h"
 #include "core/operator/schema_groups.h"
 #include "core/operator/schema_parts.h"
+#include "core/operator/schema_pods.h"
 #include "core/operator/schema_status.h"
 
 namespace rq::op {
@@ -50,6 +51,10 @@ constexpr Field kSpec[] = {
      .type = Type::text,
      .about = "Size of each Broker's volume. It can grow where the storage class allows it, and never shrink.",
      .preset = R"("100Gi")"},
+    {.name = "volumeAnnotations",
+     .type = Type::map,
+     .about = "Annotations that are patched onto the Brokers' PVCs once these exist. A change restarts nothing.",
+     .preset = "{}"},
     {.name = "storageFeatureLevel",
      .type = Type::int32,
      .about = "Level of the data format that Brokers write. Once raised it stays: older Brokers cannot read it.",
@@ -204,6 +209,11 @@ constexpr Field kSpec[] = {
      .about = "How producers outside the cluster reach the proxy.",
      .preset = "{}",
      .members = parts::kProxyService},
+    {.name = "externalAccess",
+     .type = Type::object,
+     .about = "How consumers outside the cluster reach the Brokers. A change restarts no Broker.",
+     .preset = "{}",
+     .members = parts::kExternalAccess},
     {.name = "networkPolicy",
      .type = Type::object,
      .about = "Who may connect, where the cluster enforces network policies.",

@@ -11,6 +11,8 @@ inline constexpr std::string_view kFalseOnly[] = {"false"};
 inline constexpr std::string_view kSecretRevisions[] = {"ResourceVersion", "Content"};
 inline constexpr std::string_view kClientAuths[] = {"none", "request", "require", "require-verify"};
 inline constexpr std::string_view kServiceTypes[] = {"ClusterIP", "NodePort", "LoadBalancer"};
+inline constexpr std::string_view kExternalTypes[] = {"LoadBalancer", "NodePort"};
+inline constexpr std::string_view kTrafficPolicies[] = {"Local", "Cluster"};
 
 inline constexpr Field kWebsocket[] = {
     {.name = "enabled", .type = Type::flag, .about = "Offers /v1/ws/topics/TOPIC on every Broker.", .preset = "false"},
@@ -195,6 +197,40 @@ inline constexpr Field kProxyService[] = {
               "have a proxy take connections.",
      .preset = "[]",
      .limits = {.pattern = kNetwork}},
+};
+inline constexpr Field kExternalAccess[] = {
+    {.name = "enabled",
+     .type = Type::flag,
+     .about = "Makes a Service NAME-ext-N for each Broker, and NAME-ext-lookup. It needs followOwners, and sourceRanges or "
+              "requireCredentials.",
+     .preset = "false"},
+    {.name = "type",
+     .type = Type::text,
+     .about = "The type of these Services. A NodePort advertises the Broker's current Node.",
+     .preset = R"("LoadBalancer")",
+     .limits = {.choices = kExternalTypes}},
+    {.name = "hostTemplate",
+     .type = Type::text,
+     .about = "The host of each Broker, in which {ordinal} and {node} are replaced. Empty means the address of its load balancer "
+              "or Node.",
+     .preset = R"("")",
+     .limits = {.most = 200, .pattern = R"(^([-A-Za-z0-9.]|\{ordinal\}|\{node\})*$)"}},
+    {.name = "annotations",
+     .type = Type::map,
+     .about = "Annotations of the Brokers' Services. {ordinal} in a value is replaced.",
+     .preset = "{}"},
+    {.name = "lookupAnnotations", .type = Type::map, .about = "Annotations of the Service NAME-ext-lookup.", .preset = "{}"},
+    {.name = "sourceRanges",
+     .type = Type::list,
+     .about =
+         "Networks that may connect, such as 203.0.113.0/24. They need networkPolicy.enabled and externalTrafficPolicy Local.",
+     .preset = "[]",
+     .limits = {.pattern = kNetwork}},
+    {.name = "externalTrafficPolicy",
+     .type = Type::text,
+     .about = "Local keeps a consumer's address, and only a Node that has the Pod takes its connections.",
+     .preset = R"("Local")",
+     .limits = {.choices = kTrafficPolicies}},
 };
 inline constexpr Field kNetworkPolicy[] = {
     {.name = "enabled",

@@ -37,15 +37,19 @@ PodSettings settings_of(const Members& from) {
           .annotations = from["annotations"].object(),
           .nodes = from["nodeSelector"].object(),
           .resources = from["resources"].object(),
+          .affinity = from["affinity"].object(),
           .tolerations = from["tolerations"].list(),
           .spread = from["topologySpreadConstraints"].list(),
           .env = from["env"].list(),
+          .volumes = from["volumes"].list(),
+          .mounts = from["volumeMounts"].list(),
           .priority_class = from["priorityClassName"].text()};
 }
 
 void read_storage(Spec& out, const Members& from) {
   out.storage_class = trimmed(from["storageClassName"].text(), " \t\r\n");
   out.storage_size = trimmed(from["storageSize"].text(), " \t\r\n");
+  out.volume_annotations = from["volumeAnnotations"].object();
   out.feature_level = from["storageFeatureLevel"].number();
   out.index_cache_bytes = from["messageIndexCacheBytes"].number();
   out.startup_delay_seconds = from["maintenanceStartupDelaySeconds"].number();
@@ -89,6 +93,14 @@ void read_access(Spec& out, const Members& from) {
 void read_network(Spec& out, const Members& from) {
   const Members service = from["proxyService"], policy = from["networkPolicy"];
   out.proxy_service = {service["type"].text(), service["annotations"].object(), service["sourceRanges"].list()};
+  const Members external = from["externalAccess"];
+  out.external = {.enabled = external["enabled"].flag(),
+                  .type = external["type"].text(),
+                  .host_template = external["hostTemplate"].text(),
+                  .traffic_policy = external["externalTrafficPolicy"].text(),
+                  .annotations = external["annotations"].object(),
+                  .lookup_annotations = external["lookupAnnotations"].object(),
+                  .ranges = external["sourceRanges"].list()};
   out.has_policies = policy["enabled"].flag();
   out.more_peers = policy["extraFrom"].list();
   out.family_policy = from["ipFamilyPolicy"].text();
@@ -129,7 +141,7 @@ void read_pods(Spec& out, const Members& from) {
 
 bool PodSettings::empty() const {
   return labels.empty() && annotations.empty() && nodes.empty() && resources.empty() && tolerations.empty() && spread.empty() &&
-         env.empty() && priority_class.empty();
+         env.empty() && priority_class.empty() && affinity.empty() && volumes.empty() && mounts.empty();
 }
 
 Spec read_spec(const Json& object) {

@@ -13,8 +13,8 @@ namespace rq::op {
 
 // Further settings of one component's Pods, as their specification has them.
 struct PodSettings {
-  boost::json::object labels, annotations, nodes, resources;
-  boost::json::array tolerations, spread, env;
+  boost::json::object labels, annotations, nodes, resources, affinity;
+  boost::json::array tolerations, spread, env, volumes, mounts;
   std::string priority_class;
   bool empty() const;
 };
@@ -25,6 +25,7 @@ struct Spec {
   std::int64_t min_brokers = 0, max_brokers = 0;
   std::string node_selector;
   std::string storage_class, storage_size;
+  boost::json::object volume_annotations;
   std::int64_t feature_level = 0;
   std::int64_t index_cache_bytes = 0, startup_delay_seconds = 0;
   std::int64_t node_delivery_bytes = 0, connection_delivery_bytes = 0;
@@ -56,6 +57,15 @@ struct Spec {
     boost::json::array ranges;
     bool external() const { return type != "ClusterIP"; }
   } proxy_service;
+
+  // Consumers outside the cluster.
+  struct ExternalAccess {
+    bool enabled = false;
+    std::string type, host_template, traffic_policy;
+    boost::json::object annotations, lookup_annotations;
+    boost::json::array ranges;
+  } external;
+
   bool has_policies = true;
   boost::json::array more_peers;  // of these policies
 

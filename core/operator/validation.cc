@@ -9,6 +9,7 @@
 
 #include "core/base/text.h"
 #include "core/kube/quantity.h"
+#include "core/operator/pod_settings.h"
 
 namespace rq::op {
 namespace {
@@ -177,6 +178,31 @@ std::string defect_of_network(const Spec& spec) {
   return {};
 }
 
+std::string defect_of_external(const Spec& spec) {
+  const Spec::ExternalAccess& external = spec.external;
+  if (!external.enabled) return {};
+  if (spec.kodo.enabled) return "spec.externalAccess.enabled is true: the Kodo profile requires false";
+  if (!spec.follows_owners)
+    return "spec.externalAccess.enabled is true: it needs spec.followOwners, because a new Broker takes publishes before its "
+           "address exists";
+  if (external.ranges.empty() && !spec.requires_credentials)
+    return "spec.externalAccess.enabled is true: it needs spec.externalAccess.sourceRanges or spec.requireCredentials";
+  if (!external.ranges.empty() && (!spec.has_policies || external.traffic_policy != "Local"))
+    return "spec.externalAccess.sourceRanges is set: it needs spec.networkPolicy.enabled and externalTrafficPolicy Local, "
+           "because node ports bypass the ranges of a Service";
+  for (const kube::Json& range : external.ranges)
+    if (!is_network(kube::text_at(range, {})))
+      return fmt::format("spec.externalAccess.sourceRanges has \"{}\": each must be a CIDR, such as 203.0.113.0/24",
+                         kube::text_at(range, {}));
+  const bool one_host = !external.host_template.empty() && external.host_template.find("{ordinal}") == std::string::npos;
+  if (one_host && external.type == "LoadBalancer")
+    return fmt::format(
+        "spec.externalAccess.hostTemplate is \"{}\": it needs {{ordinal}}, because each Broker has its own load "
+        "balancer",
+        external.host_template);
+  return {};
+}
+
 std::string defect_of_rollout(const Spec& spec) {
   if (std::string defect = first_of(std::array{
           outside("kodoCompatibility.cutoverGraceSeconds", spec.kodo.grace_seconds, 630, 86'400),
@@ -232,8 +258,10 @@ std::string defect_of(const Spec& spec, std::int64_t floor) {
       defect_of_level(spec, std::max(spec.feature_level, floor)),
       defect_of_access(spec),
       defect_of_network(spec),
+      defect_of_external(spec),
       defect_of_rollout(spec),
       defect_of_resources(spec),
+      defect_of_settings(spec),
       defect_of_kodo(spec),
   });
 }

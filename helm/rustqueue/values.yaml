@@ -34,6 +34,12 @@ operator:
   nodeSelector: {}
   # Taints that it tolerates.
   tolerations: []
+  # Its affinity. Empty means that its Pods prefer different Nodes.
+  affinity: {}
+  # How its Pods are spread over zones. The chart fills in labelSelector.
+  topologySpreadConstraints: []
+  # Further annotations of its Pods.
+  podAnnotations: {}
   # Priority class of its Pods.
   priorityClassName: ""
   podDisruptionBudget:
@@ -89,8 +95,8 @@ queue:
     cpuLimit: ""
     # Memory limit of each Broker. Empty means no limit.
     memoryLimit: ""
-  # Labels, annotations, nodeSelector, tolerations, topologySpreadConstraints, priorityClassName, resources and env of the Pods of
-  # broker, discovery, proxy, gateway and probe, such as {proxy: {tolerations: [{operator: Exists}]}}.
+  # Labels, annotations, nodeSelector, affinity, tolerations, topologySpreadConstraints, priorityClassName, resources, env, volumes
+  # and volumeMounts of the Pods of broker, discovery, proxy, gateway and probe, such as {proxy: {tolerations: [{operator: Exists}]}}.
   # The Brokers take eligibleNodeSelector instead of a nodeSelector.
   podTemplate: {}
 
@@ -98,6 +104,8 @@ queue:
   storageClassName: ""
   # Size of each Broker's volume. It can grow where the storage class allows it, and never shrink.
   storageSize: 100Gi
+  # Annotations that the operator patches onto the Brokers' PVCs, for example for a backup tool. A change restarts nothing.
+  volumeAnnotations: {}
   # The feature level of the data (docs/storage.md). It cannot be lowered, and a Broker that does not know it refuses the data.
   # values-new.yaml sets 3 for a new installation.
   storageFeatureLevel: 1
@@ -170,6 +178,23 @@ queue:
     annotations: {}
     # Networks that may connect, such as 203.0.113.0/24. Empty means all.
     sourceRanges: []
+  # Consumers outside the cluster (docs/operations/external-consumers.md). A change restarts no Broker.
+  externalAccess:
+    # Creates the Service NAME-ext-N for each Broker, and NAME-ext-lookup. It needs followOwners, and sourceRanges or
+    # requireCredentials.
+    enabled: false
+    # LoadBalancer or NodePort.
+    type: LoadBalancer
+    # The host of each Broker, such as "broker-{ordinal}.queue.example". Empty means the address of its load balancer or Node.
+    hostTemplate: ""
+    # Annotations of the Brokers' Services. {ordinal} in a value is replaced.
+    annotations: {}
+    # Annotations of NAME-ext-lookup.
+    lookupAnnotations: {}
+    # Networks that may connect, such as 203.0.113.0/24. They need networkPolicy.enabled and externalTrafficPolicy: Local.
+    sourceRanges: []
+    # Local or Cluster. Local keeps a consumer's address, and only a Node that has the Pod takes its connections.
+    externalTrafficPolicy: Local
   networkPolicy:
     # Creates NetworkPolicies that admit every Pod of the cluster and nothing else.
     enabled: true
@@ -306,6 +331,10 @@ console:
   nodeSelector: {}
   # Taints that it tolerates.
   tolerations: []
+  # Its affinity.
+  affinity: {}
+  # Annotations of its Pod.
+  podAnnotations: {}
   # Priority class of its Pod.
   priorityClassName: ""
 

@@ -95,6 +95,12 @@ spec:
                   type: string
                   description: "Size of each Broker's volume. It can grow where the storage class allows it, and never shrink."
                   default: "100Gi"
+                volumeAnnotations:
+                  type: object
+                  description: "Annotations that are patched onto the Brokers' PVCs once these exist. A change restarts nothing."
+                  default: {}
+                  additionalProperties:
+                    type: string
                 storageFeatureLevel:
                   type: integer
                   format: int32
@@ -375,6 +381,54 @@ spec:
                       items:
                         type: string
                         pattern: "^[0-9A-Fa-f.:]+/[0-9]{1,3}$"
+                externalAccess:
+                  type: object
+                  description: How consumers outside the cluster reach the Brokers. A change restarts no Broker.
+                  default: {}
+                  properties:
+                    enabled:
+                      type: boolean
+                      description: "Makes a Service NAME-ext-N for each Broker, and NAME-ext-lookup. It needs followOwners, and sourceRanges or requireCredentials."
+                      default: false
+                    type:
+                      type: string
+                      description: "The type of these Services. A NodePort advertises the Broker's current Node."
+                      enum:
+                        - LoadBalancer
+                        - NodePort
+                      default: LoadBalancer
+                    hostTemplate:
+                      type: string
+                      description: "The host of each Broker, in which {ordinal} and {node} are replaced. Empty means the address of its load balancer or Node."
+                      maxLength: 200
+                      pattern: "^([-A-Za-z0-9.]|\\{ordinal\\}|\\{node\\})*$"
+                      default: ""
+                    annotations:
+                      type: object
+                      description: "Annotations of the Brokers' Services. {ordinal} in a value is replaced."
+                      default: {}
+                      additionalProperties:
+                        type: string
+                    lookupAnnotations:
+                      type: object
+                      description: Annotations of the Service NAME-ext-lookup.
+                      default: {}
+                      additionalProperties:
+                        type: string
+                    sourceRanges:
+                      type: array
+                      description: "Networks that may connect, such as 203.0.113.0/24. They need networkPolicy.enabled and externalTrafficPolicy Local."
+                      default: []
+                      items:
+                        type: string
+                        pattern: "^[0-9A-Fa-f.:]+/[0-9]{1,3}$"
+                    externalTrafficPolicy:
+                      type: string
+                      description: "Local keeps a consumer's address, and only a Node that has the Pod takes its connections."
+                      enum:
+                        - Local
+                        - Cluster
+                      default: Local
                 networkPolicy:
                   type: object
                   description: "Who may connect, where the cluster enforces network policies."
@@ -831,8 +885,560 @@ spec:
                                 type: string
                                 description: Its value.
                                 default: ""
+                              valueFrom:
+                                type: object
+                                description: Where its value comes from instead.
+                                properties:
+                                  secretKeyRef:
+                                    type: object
+                                    description: A key of a Secret.
+                                    properties:
+                                      name:
+                                        type: string
+                                        description: Name of the object.
+                                        minLength: 1
+                                      key:
+                                        type: string
+                                        description: Its key.
+                                        minLength: 1
+                                      optional:
+                                        type: boolean
+                                        description: The Pod also starts without it.
+                                    required:
+                                      - name
+                                      - key
+                                  configMapKeyRef:
+                                    type: object
+                                    description: A key of a ConfigMap.
+                                    properties:
+                                      name:
+                                        type: string
+                                        description: Name of the object.
+                                        minLength: 1
+                                      key:
+                                        type: string
+                                        description: Its key.
+                                        minLength: 1
+                                      optional:
+                                        type: boolean
+                                        description: The Pod also starts without it.
+                                    required:
+                                      - name
+                                      - key
+                                  fieldRef:
+                                    type: object
+                                    description: A field of the Pod.
+                                    properties:
+                                      fieldPath:
+                                        type: string
+                                        description: Such as spec.nodeName.
+                                        minLength: 1
+                                    required:
+                                      - fieldPath
+                                  resourceFieldRef:
+                                    type: object
+                                    description: A request or limit of the container.
+                                    properties:
+                                      resource:
+                                        type: string
+                                        description: Such as limits.memory.
+                                        minLength: 1
+                                      divisor:
+                                        x-kubernetes-int-or-string: true
+                                        description: "Its unit, such as 1Mi."
+                                    required:
+                                      - resource
                             required:
                               - name
+                        affinity:
+                          type: object
+                          description: Is added to the affinity that these Pods have otherwise.
+                          properties:
+                            nodeAffinity:
+                              type: object
+                              description: To Nodes.
+                              properties:
+                                requiredDuringSchedulingIgnoredDuringExecution:
+                                  type: object
+                                  description: What must hold. Brokers take eligibleNodeSelector instead.
+                                  properties:
+                                    nodeSelectorTerms:
+                                      type: array
+                                      description: A Node must meet one of these.
+                                      minItems: 1
+                                      items:
+                                        type: object
+                                        properties:
+                                          matchExpressions:
+                                            type: array
+                                            description: Conditions that a Node must all meet.
+                                            minItems: 1
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                  description: The label.
+                                                  minLength: 1
+                                                operator:
+                                                  type: string
+                                                  description: How it is compared with values.
+                                                  enum:
+                                                    - In
+                                                    - NotIn
+                                                    - Exists
+                                                    - DoesNotExist
+                                                    - Gt
+                                                    - Lt
+                                                values:
+                                                  type: array
+                                                  description: Values of the label.
+                                                  items:
+                                                    type: string
+                                              required:
+                                                - key
+                                                - operator
+                                        required:
+                                          - matchExpressions
+                                  required:
+                                    - nodeSelectorTerms
+                                preferredDuringSchedulingIgnoredDuringExecution:
+                                  type: array
+                                  description: What should hold.
+                                  items:
+                                    type: object
+                                    properties:
+                                      weight:
+                                        type: integer
+                                        format: int32
+                                        description: How much it counts.
+                                        minimum: 1
+                                        maximum: 100
+                                      preference:
+                                        type: object
+                                        description: Which Nodes.
+                                        properties:
+                                          matchExpressions:
+                                            type: array
+                                            description: Conditions that a Node must all meet.
+                                            minItems: 1
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                  description: The label.
+                                                  minLength: 1
+                                                operator:
+                                                  type: string
+                                                  description: How it is compared with values.
+                                                  enum:
+                                                    - In
+                                                    - NotIn
+                                                    - Exists
+                                                    - DoesNotExist
+                                                    - Gt
+                                                    - Lt
+                                                values:
+                                                  type: array
+                                                  description: Values of the label.
+                                                  items:
+                                                    type: string
+                                              required:
+                                                - key
+                                                - operator
+                                        required:
+                                          - matchExpressions
+                                    required:
+                                      - weight
+                                      - preference
+                            podAffinity:
+                              type: object
+                              description: To other Pods.
+                              properties:
+                                requiredDuringSchedulingIgnoredDuringExecution:
+                                  type: array
+                                  description: What must hold.
+                                  items:
+                                    type: object
+                                    properties:
+                                      labelSelector:
+                                        type: object
+                                        description: Which Pods.
+                                        properties:
+                                          matchLabels:
+                                            type: object
+                                            description: Labels with their values.
+                                            additionalProperties:
+                                              type: string
+                                          matchExpressions:
+                                            type: array
+                                            description: Further conditions on labels.
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                  description: The label.
+                                                  minLength: 1
+                                                operator:
+                                                  type: string
+                                                  description: "In and NotIn compare its value with values; Exists and DoesNotExist take none."
+                                                  enum:
+                                                    - In
+                                                    - NotIn
+                                                    - Exists
+                                                    - DoesNotExist
+                                                values:
+                                                  type: array
+                                                  description: Values of the label.
+                                                  items:
+                                                    type: string
+                                              required:
+                                                - key
+                                                - operator
+                                      namespaces:
+                                        type: array
+                                        description: "Their namespaces; empty means this one."
+                                        items:
+                                          type: string
+                                      topologyKey:
+                                        type: string
+                                        description: Node label that names the place.
+                                        minLength: 1
+                                    required:
+                                      - topologyKey
+                                preferredDuringSchedulingIgnoredDuringExecution:
+                                  type: array
+                                  description: What should hold.
+                                  items:
+                                    type: object
+                                    properties:
+                                      weight:
+                                        type: integer
+                                        format: int32
+                                        description: How much it counts.
+                                        minimum: 1
+                                        maximum: 100
+                                      podAffinityTerm:
+                                        type: object
+                                        description: "Which Pods, and where."
+                                        properties:
+                                          labelSelector:
+                                            type: object
+                                            description: Which Pods.
+                                            properties:
+                                              matchLabels:
+                                                type: object
+                                                description: Labels with their values.
+                                                additionalProperties:
+                                                  type: string
+                                              matchExpressions:
+                                                type: array
+                                                description: Further conditions on labels.
+                                                items:
+                                                  type: object
+                                                  properties:
+                                                    key:
+                                                      type: string
+                                                      description: The label.
+                                                      minLength: 1
+                                                    operator:
+                                                      type: string
+                                                      description: "In and NotIn compare its value with values; Exists and DoesNotExist take none."
+                                                      enum:
+                                                        - In
+                                                        - NotIn
+                                                        - Exists
+                                                        - DoesNotExist
+                                                    values:
+                                                      type: array
+                                                      description: Values of the label.
+                                                      items:
+                                                        type: string
+                                                  required:
+                                                    - key
+                                                    - operator
+                                          namespaces:
+                                            type: array
+                                            description: "Their namespaces; empty means this one."
+                                            items:
+                                              type: string
+                                          topologyKey:
+                                            type: string
+                                            description: Node label that names the place.
+                                            minLength: 1
+                                        required:
+                                          - topologyKey
+                                    required:
+                                      - weight
+                                      - podAffinityTerm
+                            podAntiAffinity:
+                              type: object
+                              description: Away from other Pods.
+                              properties:
+                                requiredDuringSchedulingIgnoredDuringExecution:
+                                  type: array
+                                  description: What must hold.
+                                  items:
+                                    type: object
+                                    properties:
+                                      labelSelector:
+                                        type: object
+                                        description: Which Pods.
+                                        properties:
+                                          matchLabels:
+                                            type: object
+                                            description: Labels with their values.
+                                            additionalProperties:
+                                              type: string
+                                          matchExpressions:
+                                            type: array
+                                            description: Further conditions on labels.
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                  description: The label.
+                                                  minLength: 1
+                                                operator:
+                                                  type: string
+                                                  description: "In and NotIn compare its value with values; Exists and DoesNotExist take none."
+                                                  enum:
+                                                    - In
+                                                    - NotIn
+                                                    - Exists
+                                                    - DoesNotExist
+                                                values:
+                                                  type: array
+                                                  description: Values of the label.
+                                                  items:
+                                                    type: string
+                                              required:
+                                                - key
+                                                - operator
+                                      namespaces:
+                                        type: array
+                                        description: "Their namespaces; empty means this one."
+                                        items:
+                                          type: string
+                                      topologyKey:
+                                        type: string
+                                        description: Node label that names the place.
+                                        minLength: 1
+                                    required:
+                                      - topologyKey
+                                preferredDuringSchedulingIgnoredDuringExecution:
+                                  type: array
+                                  description: What should hold.
+                                  items:
+                                    type: object
+                                    properties:
+                                      weight:
+                                        type: integer
+                                        format: int32
+                                        description: How much it counts.
+                                        minimum: 1
+                                        maximum: 100
+                                      podAffinityTerm:
+                                        type: object
+                                        description: "Which Pods, and where."
+                                        properties:
+                                          labelSelector:
+                                            type: object
+                                            description: Which Pods.
+                                            properties:
+                                              matchLabels:
+                                                type: object
+                                                description: Labels with their values.
+                                                additionalProperties:
+                                                  type: string
+                                              matchExpressions:
+                                                type: array
+                                                description: Further conditions on labels.
+                                                items:
+                                                  type: object
+                                                  properties:
+                                                    key:
+                                                      type: string
+                                                      description: The label.
+                                                      minLength: 1
+                                                    operator:
+                                                      type: string
+                                                      description: "In and NotIn compare its value with values; Exists and DoesNotExist take none."
+                                                      enum:
+                                                        - In
+                                                        - NotIn
+                                                        - Exists
+                                                        - DoesNotExist
+                                                    values:
+                                                      type: array
+                                                      description: Values of the label.
+                                                      items:
+                                                        type: string
+                                                  required:
+                                                    - key
+                                                    - operator
+                                          namespaces:
+                                            type: array
+                                            description: "Their namespaces; empty means this one."
+                                            items:
+                                              type: string
+                                          topologyKey:
+                                            type: string
+                                            description: Node label that names the place.
+                                            minLength: 1
+                                        required:
+                                          - topologyKey
+                                    required:
+                                      - weight
+                                      - podAffinityTerm
+                        volumes:
+                          type: array
+                          description: Further volumes of these Pods.
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                type: string
+                                description: Its name in volumeMounts.
+                                maxLength: 63
+                                pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
+                              secret:
+                                type: object
+                                description: A Secret.
+                                properties:
+                                  secretName:
+                                    type: string
+                                    description: Name of the Secret.
+                                    minLength: 1
+                                  items:
+                                    type: array
+                                    description: "The keys to mount; empty means all."
+                                    items:
+                                      type: object
+                                      properties:
+                                        key:
+                                          type: string
+                                          description: The key.
+                                          minLength: 1
+                                        path:
+                                          type: string
+                                          description: Name of its file.
+                                          minLength: 1
+                                      required:
+                                        - key
+                                        - path
+                                  defaultMode:
+                                    type: integer
+                                    format: int32
+                                    description: Mode of the files.
+                                  optional:
+                                    type: boolean
+                                    description: The Pod also starts without it.
+                                required:
+                                  - secretName
+                              configMap:
+                                type: object
+                                description: A ConfigMap.
+                                properties:
+                                  name:
+                                    type: string
+                                    description: Name of the ConfigMap.
+                                    minLength: 1
+                                  items:
+                                    type: array
+                                    description: "The keys to mount; empty means all."
+                                    items:
+                                      type: object
+                                      properties:
+                                        key:
+                                          type: string
+                                          description: The key.
+                                          minLength: 1
+                                        path:
+                                          type: string
+                                          description: Name of its file.
+                                          minLength: 1
+                                      required:
+                                        - key
+                                        - path
+                                  defaultMode:
+                                    type: integer
+                                    format: int32
+                                    description: Mode of the files.
+                                  optional:
+                                    type: boolean
+                                    description: The Pod also starts without it.
+                                required:
+                                  - name
+                              emptyDir:
+                                type: object
+                                description: A directory that goes with the Pod.
+                                properties:
+                                  medium:
+                                    type: string
+                                    description: "Memory, or empty for the Node's disk."
+                                  sizeLimit:
+                                    x-kubernetes-int-or-string: true
+                                    description: Its size at most.
+                              persistentVolumeClaim:
+                                type: object
+                                description: A PVC that all these Pods share.
+                                properties:
+                                  claimName:
+                                    type: string
+                                    description: Name of the PVC.
+                                    minLength: 1
+                                  readOnly:
+                                    type: boolean
+                                    description: Forbids writing.
+                                required:
+                                  - claimName
+                              csi:
+                                type: object
+                                description: An inline volume of a CSI driver.
+                                properties:
+                                  driver:
+                                    type: string
+                                    description: Name of the driver.
+                                    minLength: 1
+                                  readOnly:
+                                    type: boolean
+                                    description: Forbids writing.
+                                  volumeAttributes:
+                                    type: object
+                                    description: Settings for the driver.
+                                    additionalProperties:
+                                      type: string
+                                required:
+                                  - driver
+                            required:
+                              - name
+                        volumeMounts:
+                          type: array
+                          description: Where the container has them.
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                type: string
+                                description: An entry of volumes.
+                                minLength: 1
+                              mountPath:
+                                type: string
+                                description: Where the container sees it.
+                                pattern: "^/"
+                              subPath:
+                                type: string
+                                description: Mounts only this part of it.
+                              readOnly:
+                                type: boolean
+                                description: Forbids writing.
+                            required:
+                              - name
+                              - mountPath
                     discovery:
                       type: object
                       description: Discovery Pods.
@@ -932,8 +1538,560 @@ spec:
                                 type: string
                                 description: Its value.
                                 default: ""
+                              valueFrom:
+                                type: object
+                                description: Where its value comes from instead.
+                                properties:
+                                  secretKeyRef:
+                                    type: object
+                                    description: A key of a Secret.
+                                    properties:
+                                      name:
+                                        type: string
+                                        description: Name of the object.
+                                        minLength: 1
+                                      key:
+                                        type: string
+                                        description: Its key.
+                                        minLength: 1
+                                      optional:
+                                        type: boolean
+                                        description: The Pod also starts without it.
+                                    required:
+                                      - name
+                                      - key
+                                  configMapKeyRef:
+                                    type: object
+                                    description: A key of a ConfigMap.
+                                    properties:
+                                      name:
+                                        type: string
+                                        description: Name of the object.
+                                        minLength: 1
+                                      key:
+                                        type: string
+                                        description: Its key.
+                                        minLength: 1
+                                      optional:
+                                        type: boolean
+                                        description: The Pod also starts without it.
+                                    required:
+                                      - name
+                                      - key
+                                  fieldRef:
+                                    type: object
+                                    description: A field of the Pod.
+                                    properties:
+                                      fieldPath:
+                                        type: string
+                                        description: Such as spec.nodeName.
+                                        minLength: 1
+                                    required:
+                                      - fieldPath
+                                  resourceFieldRef:
+                                    type: object
+                                    description: A request or limit of the container.
+                                    properties:
+                                      resource:
+                                        type: string
+                                        description: Such as limits.memory.
+                                        minLength: 1
+                                      divisor:
+                                        x-kubernetes-int-or-string: true
+                                        description: "Its unit, such as 1Mi."
+                                    required:
+                                      - resource
                             required:
                               - name
+                        affinity:
+                          type: object
+                          description: Is added to the affinity that these Pods have otherwise.
+                          properties:
+                            nodeAffinity:
+                              type: object
+                              description: To Nodes.
+                              properties:
+                                requiredDuringSchedulingIgnoredDuringExecution:
+                                  type: object
+                                  description: What must hold. Brokers take eligibleNodeSelector instead.
+                                  properties:
+                                    nodeSelectorTerms:
+                                      type: array
+                                      description: A Node must meet one of these.
+                                      minItems: 1
+                                      items:
+                                        type: object
+                                        properties:
+                                          matchExpressions:
+                                            type: array
+                                            description: Conditions that a Node must all meet.
+                                            minItems: 1
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                  description: The label.
+                                                  minLength: 1
+                                                operator:
+                                                  type: string
+                                                  description: How it is compared with values.
+                                                  enum:
+                                                    - In
+                                                    - NotIn
+                                                    - Exists
+                                                    - DoesNotExist
+                                                    - Gt
+                                                    - Lt
+                                                values:
+                                                  type: array
+                                                  description: Values of the label.
+                                                  items:
+                                                    type: string
+                                              required:
+                                                - key
+                                                - operator
+                                        required:
+                                          - matchExpressions
+                                  required:
+                                    - nodeSelectorTerms
+                                preferredDuringSchedulingIgnoredDuringExecution:
+                                  type: array
+                                  description: What should hold.
+                                  items:
+                                    type: object
+                                    properties:
+                                      weight:
+                                        type: integer
+                                        format: int32
+                                        description: How much it counts.
+                                        minimum: 1
+                                        maximum: 100
+                                      preference:
+                                        type: object
+                                        description: Which Nodes.
+                                        properties:
+                                          matchExpressions:
+                                            type: array
+                                            description: Conditions that a Node must all meet.
+                                            minItems: 1
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                  description: The label.
+                                                  minLength: 1
+                                                operator:
+                                                  type: string
+                                                  description: How it is compared with values.
+                                                  enum:
+                                                    - In
+                                                    - NotIn
+                                                    - Exists
+                                                    - DoesNotExist
+                                                    - Gt
+                                                    - Lt
+                                                values:
+                                                  type: array
+                                                  description: Values of the label.
+                                                  items:
+                                                    type: string
+                                              required:
+                                                - key
+                                                - operator
+                                        required:
+                                          - matchExpressions
+                                    required:
+                                      - weight
+                                      - preference
+                            podAffinity:
+                              type: object
+                              description: To other Pods.
+                              properties:
+                                requiredDuringSchedulingIgnoredDuringExecution:
+                                  type: array
+                                  description: What must hold.
+                                  items:
+                                    type: object
+                                    properties:
+                                      labelSelector:
+                                        type: object
+                                        description: Which Pods.
+                                        properties:
+                                          matchLabels:
+                                            type: object
+                                            description: Labels with their values.
+                                            additionalProperties:
+                                              type: string
+                                          matchExpressions:
+                                            type: array
+                                            description: Further conditions on labels.
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                  description: The label.
+                                                  minLength: 1
+                                                operator:
+                                                  type: string
+                                                  description: "In and NotIn compare its value with values; Exists and DoesNotExist take none."
+                                                  enum:
+                                                    - In
+                                                    - NotIn
+                                                    - Exists
+                                                    - DoesNotExist
+                                                values:
+                                                  type: array
+                                                  description: Values of the label.
+                                                  items:
+                                                    type: string
+                                              required:
+                                                - key
+                                                - operator
+                                      namespaces:
+                                        type: array
+                                        description: "Their namespaces; empty means this one."
+                                        items:
+                                          type: string
+                                      topologyKey:
+                                        type: string
+                                        description: Node label that names the place.
+                                        minLength: 1
+                                    required:
+                                      - topologyKey
+                                preferredDuringSchedulingIgnoredDuringExecution:
+                                  type: array
+                                  description: What should hold.
+                                  items:
+                                    type: object
+                                    properties:
+                                      weight:
+                                        type: integer
+                                        format: int32
+                                        description: How much it counts.
+                                        minimum: 1
+                                        maximum: 100
+                                      podAffinityTerm:
+                                        type: object
+                                        description: "Which Pods, and where."
+                                        properties:
+                                          labelSelector:
+                                            type: object
+                                            description: Which Pods.
+                                            properties:
+                                              matchLabels:
+                                                type: object
+                                                description: Labels with their values.
+                                                additionalProperties:
+                                                  type: string
+                                              matchExpressions:
+                                                type: array
+                                                description: Further conditions on labels.
+                                                items:
+                                                  type: object
+                                                  properties:
+                                                    key:
+                                                      type: string
+                                                      description: The label.
+                                                      minLength: 1
+                                                    operator:
+                                                      type: string
+                                                      description: "In and NotIn compare its value with values; Exists and DoesNotExist take none."
+                                                      enum:
+                                                        - In
+                                                        - NotIn
+                                                        - Exists
+                                                        - DoesNotExist
+                                                    values:
+                                                      type: array
+                                                      description: Values of the label.
+                                                      items:
+                                                        type: string
+                                                  required:
+                                                    - key
+                                                    - operator
+                                          namespaces:
+                                            type: array
+                                            description: "Their namespaces; empty means this one."
+                                            items:
+                                              type: string
+                                          topologyKey:
+                                            type: string
+                                            description: Node label that names the place.
+                                            minLength: 1
+                                        required:
+                                          - topologyKey
+                                    required:
+                                      - weight
+                                      - podAffinityTerm
+                            podAntiAffinity:
+                              type: object
+                              description: Away from other Pods.
+                              properties:
+                                requiredDuringSchedulingIgnoredDuringExecution:
+                                  type: array
+                                  description: What must hold.
+                                  items:
+                                    type: object
+                                    properties:
+                                      labelSelector:
+                                        type: object
+                                        description: Which Pods.
+                                        properties:
+                                          matchLabels:
+                                            type: object
+                                            description: Labels with their values.
+                                            additionalProperties:
+                                              type: string
+                                          matchExpressions:
+                                            type: array
+                                            description: Further conditions on labels.
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                  description: The label.
+                                                  minLength: 1
+                                                operator:
+                                                  type: string
+                                                  description: "In and NotIn compare its value with values; Exists and DoesNotExist take none."
+                                                  enum:
+                                                    - In
+                                                    - NotIn
+                                                    - Exists
+                                                    - DoesNotExist
+                                                values:
+                                                  type: array
+                                                  description: Values of the label.
+                                                  items:
+                                                    type: string
+                                              required:
+                                                - key
+                                                - operator
+                                      namespaces:
+                                        type: array
+                                        description: "Their namespaces; empty means this one."
+                                        items:
+                                          type: string
+                                      topologyKey:
+                                        type: string
+                                        description: Node label that names the place.
+                                        minLength: 1
+                                    required:
+                                      - topologyKey
+                                preferredDuringSchedulingIgnoredDuringExecution:
+                                  type: array
+                                  description: What should hold.
+                                  items:
+                                    type: object
+                                    properties:
+                                      weight:
+                                        type: integer
+                                        format: int32
+                                        description: How much it counts.
+                                        minimum: 1
+                                        maximum: 100
+                                      podAffinityTerm:
+                                        type: object
+                                        description: "Which Pods, and where."
+                                        properties:
+                                          labelSelector:
+                                            type: object
+                                            description: Which Pods.
+                                            properties:
+                                              matchLabels:
+                                                type: object
+                                                description: Labels with their values.
+                                                additionalProperties:
+                                                  type: string
+                                              matchExpressions:
+                                                type: array
+                                                description: Further conditions on labels.
+                                                items:
+                                                  type: object
+                                                  properties:
+                                                    key:
+                                                      type: string
+                                                      description: The label.
+                                                      minLength: 1
+                                                    operator:
+                                                      type: string
+                                                      description: "In and NotIn compare its value with values; Exists and DoesNotExist take none."
+                                                      enum:
+                                                        - In
+                                                        - NotIn
+                                                        - Exists
+                                                        - DoesNotExist
+                                                    values:
+                                                      type: array
+                                                      description: Values of the label.
+                                                      items:
+                                                        type: string
+                                                  required:
+                                                    - key
+                                                    - operator
+                                          namespaces:
+                                            type: array
+                                            description: "Their namespaces; empty means this one."
+                                            items:
+                                              type: string
+                                          topologyKey:
+                                            type: string
+                                            description: Node label that names the place.
+                                            minLength: 1
+                                        required:
+                                          - topologyKey
+                                    required:
+                                      - weight
+                                      - podAffinityTerm
+                        volumes:
+                          type: array
+                          description: Further volumes of these Pods.
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                type: string
+                                description: Its name in volumeMounts.
+                                maxLength: 63
+                                pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
+                              secret:
+                                type: object
+                                description: A Secret.
+                                properties:
+                                  secretName:
+                                    type: string
+                                    description: Name of the Secret.
+                                    minLength: 1
+                                  items:
+                                    type: array
+                                    description: "The keys to mount; empty means all."
+                                    items:
+                                      type: object
+                                      properties:
+                                        key:
+                                          type: string
+                                          description: The key.
+                                          minLength: 1
+                                        path:
+                                          type: string
+                                          description: Name of its file.
+                                          minLength: 1
+                                      required:
+                                        - key
+                                        - path
+                                  defaultMode:
+                                    type: integer
+                                    format: int32
+                                    description: Mode of the files.
+                                  optional:
+                                    type: boolean
+                                    description: The Pod also starts without it.
+                                required:
+                                  - secretName
+                              configMap:
+                                type: object
+                                description: A ConfigMap.
+                                properties:
+                                  name:
+                                    type: string
+                                    description: Name of the ConfigMap.
+                                    minLength: 1
+                                  items:
+                                    type: array
+                                    description: "The keys to mount; empty means all."
+                                    items:
+                                      type: object
+                                      properties:
+                                        key:
+                                          type: string
+                                          description: The key.
+                                          minLength: 1
+                                        path:
+                                          type: string
+                                          description: Name of its file.
+                                          minLength: 1
+                                      required:
+                                        - key
+                                        - path
+                                  defaultMode:
+                                    type: integer
+                                    format: int32
+                                    description: Mode of the files.
+                                  optional:
+                                    type: boolean
+                                    description: The Pod also starts without it.
+                                required:
+                                  - name
+                              emptyDir:
+                                type: object
+                                description: A directory that goes with the Pod.
+                                properties:
+                                  medium:
+                                    type: string
+                                    description: "Memory, or empty for the Node's disk."
+                                  sizeLimit:
+                                    x-kubernetes-int-or-string: true
+                                    description: Its size at most.
+                              persistentVolumeClaim:
+                                type: object
+                                description: A PVC that all these Pods share.
+                                properties:
+                                  claimName:
+                                    type: string
+                                    description: Name of the PVC.
+                                    minLength: 1
+                                  readOnly:
+                                    type: boolean
+                                    description: Forbids writing.
+                                required:
+                                  - claimName
+                              csi:
+                                type: object
+                                description: An inline volume of a CSI driver.
+                                properties:
+                                  driver:
+                                    type: string
+                                    description: Name of the driver.
+                                    minLength: 1
+                                  readOnly:
+                                    type: boolean
+                                    description: Forbids writing.
+                                  volumeAttributes:
+                                    type: object
+                                    description: Settings for the driver.
+                                    additionalProperties:
+                                      type: string
+                                required:
+                                  - driver
+                            required:
+                              - name
+                        volumeMounts:
+                          type: array
+                          description: Where the container has them.
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                type: string
+                                description: An entry of volumes.
+                                minLength: 1
+                              mountPath:
+                                type: string
+                                description: Where the container sees it.
+                                pattern: "^/"
+                              subPath:
+                                type: string
+                                description: Mounts only this part of it.
+                              readOnly:
+                                type: boolean
+                                description: Forbids writing.
+                            required:
+                              - name
+                              - mountPath
                     proxy:
                       type: object
                       description: Proxy Pods.
@@ -1033,8 +2191,560 @@ spec:
                                 type: string
                                 description: Its value.
                                 default: ""
+                              valueFrom:
+                                type: object
+                                description: Where its value comes from instead.
+                                properties:
+                                  secretKeyRef:
+                                    type: object
+                                    description: A key of a Secret.
+                                    properties:
+                                      name:
+                                        type: string
+                                        description: Name of the object.
+                                        minLength: 1
+                                      key:
+                                        type: string
+                                        description: Its key.
+                                        minLength: 1
+                                      optional:
+                                        type: boolean
+                                        description: The Pod also starts without it.
+                                    required:
+                                      - name
+                                      - key
+                                  configMapKeyRef:
+                                    type: object
+                                    description: A key of a ConfigMap.
+                                    properties:
+                                      name:
+                                        type: string
+                                        description: Name of the object.
+                                        minLength: 1
+                                      key:
+                                        type: string
+                                        description: Its key.
+                                        minLength: 1
+                                      optional:
+                                        type: boolean
+                                        description: The Pod also starts without it.
+                                    required:
+                                      - name
+                                      - key
+                                  fieldRef:
+                                    type: object
+                                    description: A field of the Pod.
+                                    properties:
+                                      fieldPath:
+                                        type: string
+                                        description: Such as spec.nodeName.
+                                        minLength: 1
+                                    required:
+                                      - fieldPath
+                                  resourceFieldRef:
+                                    type: object
+                                    description: A request or limit of the container.
+                                    properties:
+                                      resource:
+                                        type: string
+                                        description: Such as limits.memory.
+                                        minLength: 1
+                                      divisor:
+                                        x-kubernetes-int-or-string: true
+                                        description: "Its unit, such as 1Mi."
+                                    required:
+                                      - resource
                             required:
                               - name
+                        affinity:
+                          type: object
+                          description: Is added to the affinity that these Pods have otherwise.
+                          properties:
+                            nodeAffinity:
+                              type: object
+                              description: To Nodes.
+                              properties:
+                                requiredDuringSchedulingIgnoredDuringExecution:
+                                  type: object
+                                  description: What must hold. Brokers take eligibleNodeSelector instead.
+                                  properties:
+                                    nodeSelectorTerms:
+                                      type: array
+                                      description: A Node must meet one of these.
+                                      minItems: 1
+                                      items:
+                                        type: object
+                                        properties:
+                                          matchExpressions:
+                                            type: array
+                                            description: Conditions that a Node must all meet.
+                                            minItems: 1
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                  description: The label.
+                                                  minLength: 1
+                                                operator:
+                                                  type: string
+                                                  description: How it is compared with values.
+                                                  enum:
+                                                    - In
+                                                    - NotIn
+                                                    - Exists
+                                                    - DoesNotExist
+                                                    - Gt
+                                                    - Lt
+                                                values:
+                                                  type: array
+                                                  description: Values of the label.
+                                                  items:
+                                                    type: string
+                                              required:
+                                                - key
+                                                - operator
+                                        required:
+                                          - matchExpressions
+                                  required:
+                                    - nodeSelectorTerms
+                                preferredDuringSchedulingIgnoredDuringExecution:
+                                  type: array
+                                  description: What should hold.
+                                  items:
+                                    type: object
+                                    properties:
+                                      weight:
+                                        type: integer
+                                        format: int32
+                                        description: How much it counts.
+                                        minimum: 1
+                                        maximum: 100
+                                      preference:
+                                        type: object
+                                        description: Which Nodes.
+                                        properties:
+                                          matchExpressions:
+                                            type: array
+                                            description: Conditions that a Node must all meet.
+                                            minItems: 1
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                  description: The label.
+                                                  minLength: 1
+                                                operator:
+                                                  type: string
+                                                  description: How it is compared with values.
+                                                  enum:
+                                                    - In
+                                                    - NotIn
+                                                    - Exists
+                                                    - DoesNotExist
+                                                    - Gt
+                                                    - Lt
+                                                values:
+                                                  type: array
+                                                  description: Values of the label.
+                                                  items:
+                                                    type: string
+                                              required:
+                                                - key
+                                                - operator
+                                        required:
+                                          - matchExpressions
+                                    required:
+                                      - weight
+                                      - preference
+                            podAffinity:
+                              type: object
+                              description: To other Pods.
+                              properties:
+                                requiredDuringSchedulingIgnoredDuringExecution:
+                                  type: array
+                                  description: What must hold.
+                                  items:
+                                    type: object
+                                    properties:
+                                      labelSelector:
+                                        type: object
+                                        description: Which Pods.
+                                        properties:
+                                          matchLabels:
+                                            type: object
+                                            description: Labels with their values.
+                                            additionalProperties:
+                                              type: string
+                                          matchExpressions:
+                                            type: array
+                                            description: Further conditions on labels.
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                  description: The label.
+                                                  minLength: 1
+                                                operator:
+                                                  type: string
+                                                  description: "In and NotIn compare its value with values; Exists and DoesNotExist take none."
+                                                  enum:
+                                                    - In
+                                                    - NotIn
+                                                    - Exists
+                                                    - DoesNotExist
+                                                values:
+                                                  type: array
+                                                  description: Values of the label.
+                                                  items:
+                                                    type: string
+                                              required:
+                                                - key
+                                                - operator
+                                      namespaces:
+                                        type: array
+                                        description: "Their namespaces; empty means this one."
+                                        items:
+                                          type: string
+                                      topologyKey:
+                                        type: string
+                                        description: Node label that names the place.
+                                        minLength: 1
+                                    required:
+                                      - topologyKey
+                                preferredDuringSchedulingIgnoredDuringExecution:
+                                  type: array
+                                  description: What should hold.
+                                  items:
+                                    type: object
+                                    properties:
+                                      weight:
+                                        type: integer
+                                        format: int32
+                                        description: How much it counts.
+                                        minimum: 1
+                                        maximum: 100
+                                      podAffinityTerm:
+                                        type: object
+                                        description: "Which Pods, and where."
+                                        properties:
+                                          labelSelector:
+                                            type: object
+                                            description: Which Pods.
+                                            properties:
+                                              matchLabels:
+                                                type: object
+                                                description: Labels with their values.
+                                                additionalProperties:
+                                                  type: string
+                                              matchExpressions:
+                                                type: array
+                                                description: Further conditions on labels.
+                                                items:
+                                                  type: object
+                                                  properties:
+                                                    key:
+                                                      type: string
+                                                      description: The label.
+                                                      minLength: 1
+                                                    operator:
+                                                      type: string
+                                                      description: "In and NotIn compare its value with values; Exists and DoesNotExist take none."
+                                                      enum:
+                                                        - In
+                                                        - NotIn
+                                                        - Exists
+                                                        - DoesNotExist
+                                                    values:
+                                                      type: array
+                                                      description: Values of the label.
+                                                      items:
+                                                        type: string
+                                                  required:
+                                                    - key
+                                                    - operator
+                                          namespaces:
+                                            type: array
+                                            description: "Their namespaces; empty means this one."
+                                            items:
+                                              type: string
+                                          topologyKey:
+                                            type: string
+                                            description: Node label that names the place.
+                                            minLength: 1
+                                        required:
+                                          - topologyKey
+                                    required:
+                                      - weight
+                                      - podAffinityTerm
+                            podAntiAffinity:
+                              type: object
+                              description: Away from other Pods.
+                              properties:
+                                requiredDuringSchedulingIgnoredDuringExecution:
+                                  type: array
+                                  description: What must hold.
+                                  items:
+                                    type: object
+                                    properties:
+                                      labelSelector:
+                                        type: object
+                                        description: Which Pods.
+                                        properties:
+                                          matchLabels:
+                                            type: object
+                                            description: Labels with their values.
+                                            additionalProperties:
+                                              type: string
+                                          matchExpressions:
+                                            type: array
+                                            description: Further conditions on labels.
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                  description: The label.
+                                                  minLength: 1
+                                                operator:
+                                                  type: string
+                                                  description: "In and NotIn compare its value with values; Exists and DoesNotExist take none."
+                                                  enum:
+                                                    - In
+                                                    - NotIn
+                                                    - Exists
+                                                    - DoesNotExist
+                                                values:
+                                                  type: array
+                                                  description: Values of the label.
+                                                  items:
+                                                    type: string
+                                              required:
+                                                - key
+                                                - operator
+                                      namespaces:
+                                        type: array
+                                        description: "Their namespaces; empty means this one."
+                                        items:
+                                          type: string
+                                      topologyKey:
+                                        type: string
+                                        description: Node label that names the place.
+                                        minLength: 1
+                                    required:
+                                      - topologyKey
+                                preferredDuringSchedulingIgnoredDuringExecution:
+                                  type: array
+                                  description: What should hold.
+                                  items:
+                                    type: object
+                                    properties:
+                                      weight:
+                                        type: integer
+                                        format: int32
+                                        description: How much it counts.
+                                        minimum: 1
+                                        maximum: 100
+                                      podAffinityTerm:
+                                        type: object
+                                        description: "Which Pods, and where."
+                                        properties:
+                                          labelSelector:
+                                            type: object
+                                            description: Which Pods.
+                                            properties:
+                                              matchLabels:
+                                                type: object
+                                                description: Labels with their values.
+                                                additionalProperties:
+                                                  type: string
+                                              matchExpressions:
+                                                type: array
+                                                description: Further conditions on labels.
+                                                items:
+                                                  type: object
+                                                  properties:
+                                                    key:
+                                                      type: string
+                                                      description: The label.
+                                                      minLength: 1
+                                                    operator:
+                                                      type: string
+                                                      description: "In and NotIn compare its value with values; Exists and DoesNotExist take none."
+                                                      enum:
+                                                        - In
+                                                        - NotIn
+                                                        - Exists
+                                                        - DoesNotExist
+                                                    values:
+                                                      type: array
+                                                      description: Values of the label.
+                                                      items:
+                                                        type: string
+                                                  required:
+                                                    - key
+                                                    - operator
+                                          namespaces:
+                                            type: array
+                                            description: "Their namespaces; empty means this one."
+                                            items:
+                                              type: string
+                                          topologyKey:
+                                            type: string
+                                            description: Node label that names the place.
+                                            minLength: 1
+                                        required:
+                                          - topologyKey
+                                    required:
+                                      - weight
+                                      - podAffinityTerm
+                        volumes:
+                          type: array
+                          description: Further volumes of these Pods.
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                type: string
+                                description: Its name in volumeMounts.
+                                maxLength: 63
+                                pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
+                              secret:
+                                type: object
+                                description: A Secret.
+                                properties:
+                                  secretName:
+                                    type: string
+                                    description: Name of the Secret.
+                                    minLength: 1
+                                  items:
+                                    type: array
+                                    description: "The keys to mount; empty means all."
+                                    items:
+                                      type: object
+                                      properties:
+                                        key:
+                                          type: string
+                                          description: The key.
+                                          minLength: 1
+                                        path:
+                                          type: string
+                                          description: Name of its file.
+                                          minLength: 1
+                                      required:
+                                        - key
+                                        - path
+                                  defaultMode:
+                                    type: integer
+                                    format: int32
+                                    description: Mode of the files.
+                                  optional:
+                                    type: boolean
+                                    description: The Pod also starts without it.
+                                required:
+                                  - secretName
+                              configMap:
+                                type: object
+                                description: A ConfigMap.
+                                properties:
+                                  name:
+                                    type: string
+                                    description: Name of the ConfigMap.
+                                    minLength: 1
+                                  items:
+                                    type: array
+                                    description: "The keys to mount; empty means all."
+                                    items:
+                                      type: object
+                                      properties:
+                                        key:
+                                          type: string
+                                          description: The key.
+                                          minLength: 1
+                                        path:
+                                          type: string
+                                          description: Name of its file.
+                                          minLength: 1
+                                      required:
+                                        - key
+                                        - path
+                                  defaultMode:
+                                    type: integer
+                                    format: int32
+                                    description: Mode of the files.
+                                  optional:
+                                    type: boolean
+                                    description: The Pod also starts without it.
+                                required:
+                                  - name
+                              emptyDir:
+                                type: object
+                                description: A directory that goes with the Pod.
+                                properties:
+                                  medium:
+                                    type: string
+                                    description: "Memory, or empty for the Node's disk."
+                                  sizeLimit:
+                                    x-kubernetes-int-or-string: true
+                                    description: Its size at most.
+                              persistentVolumeClaim:
+                                type: object
+                                description: A PVC that all these Pods share.
+                                properties:
+                                  claimName:
+                                    type: string
+                                    description: Name of the PVC.
+                                    minLength: 1
+                                  readOnly:
+                                    type: boolean
+                                    description: Forbids writing.
+                                required:
+                                  - claimName
+                              csi:
+                                type: object
+                                description: An inline volume of a CSI driver.
+                                properties:
+                                  driver:
+                                    type: string
+                                    description: Name of the driver.
+                                    minLength: 1
+                                  readOnly:
+                                    type: boolean
+                                    description: Forbids writing.
+                                  volumeAttributes:
+                                    type: object
+                                    description: Settings for the driver.
+                                    additionalProperties:
+                                      type: string
+                                required:
+                                  - driver
+                            required:
+                              - name
+                        volumeMounts:
+                          type: array
+                          description: Where the container has them.
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                type: string
+                                description: An entry of volumes.
+                                minLength: 1
+                              mountPath:
+                                type: string
+                                description: Where the container sees it.
+                                pattern: "^/"
+                              subPath:
+                                type: string
+                                description: Mounts only this part of it.
+                              readOnly:
+                                type: boolean
+                                description: Forbids writing.
+                            required:
+                              - name
+                              - mountPath
                     gateway:
                       type: object
                       description: Kodo Gateway Pods.
@@ -1134,8 +2844,560 @@ spec:
                                 type: string
                                 description: Its value.
                                 default: ""
+                              valueFrom:
+                                type: object
+                                description: Where its value comes from instead.
+                                properties:
+                                  secretKeyRef:
+                                    type: object
+                                    description: A key of a Secret.
+                                    properties:
+                                      name:
+                                        type: string
+                                        description: Name of the object.
+                                        minLength: 1
+                                      key:
+                                        type: string
+                                        description: Its key.
+                                        minLength: 1
+                                      optional:
+                                        type: boolean
+                                        description: The Pod also starts without it.
+                                    required:
+                                      - name
+                                      - key
+                                  configMapKeyRef:
+                                    type: object
+                                    description: A key of a ConfigMap.
+                                    properties:
+                                      name:
+                                        type: string
+                                        description: Name of the object.
+                                        minLength: 1
+                                      key:
+                                        type: string
+                                        description: Its key.
+                                        minLength: 1
+                                      optional:
+                                        type: boolean
+                                        description: The Pod also starts without it.
+                                    required:
+                                      - name
+                                      - key
+                                  fieldRef:
+                                    type: object
+                                    description: A field of the Pod.
+                                    properties:
+                                      fieldPath:
+                                        type: string
+                                        description: Such as spec.nodeName.
+                                        minLength: 1
+                                    required:
+                                      - fieldPath
+                                  resourceFieldRef:
+                                    type: object
+                                    description: A request or limit of the container.
+                                    properties:
+                                      resource:
+                                        type: string
+                                        description: Such as limits.memory.
+                                        minLength: 1
+                                      divisor:
+                                        x-kubernetes-int-or-string: true
+                                        description: "Its unit, such as 1Mi."
+                                    required:
+                                      - resource
                             required:
                               - name
+                        affinity:
+                          type: object
+                          description: Is added to the affinity that these Pods have otherwise.
+                          properties:
+                            nodeAffinity:
+                              type: object
+                              description: To Nodes.
+                              properties:
+                                requiredDuringSchedulingIgnoredDuringExecution:
+                                  type: object
+                                  description: What must hold. Brokers take eligibleNodeSelector instead.
+                                  properties:
+                                    nodeSelectorTerms:
+                                      type: array
+                                      description: A Node must meet one of these.
+                                      minItems: 1
+                                      items:
+                                        type: object
+                                        properties:
+                                          matchExpressions:
+                                            type: array
+                                            description: Conditions that a Node must all meet.
+                                            minItems: 1
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                  description: The label.
+                                                  minLength: 1
+                                                operator:
+                                                  type: string
+                                                  description: How it is compared with values.
+                                                  enum:
+                                                    - In
+                                                    - NotIn
+                                                    - Exists
+                                                    - DoesNotExist
+                                                    - Gt
+                                                    - Lt
+                                                values:
+                                                  type: array
+                                                  description: Values of the label.
+                                                  items:
+                                                    type: string
+                                              required:
+                                                - key
+                                                - operator
+                                        required:
+                                          - matchExpressions
+                                  required:
+                                    - nodeSelectorTerms
+                                preferredDuringSchedulingIgnoredDuringExecution:
+                                  type: array
+                                  description: What should hold.
+                                  items:
+                                    type: object
+                                    properties:
+                                      weight:
+                                        type: integer
+                                        format: int32
+                                        description: How much it counts.
+                                        minimum: 1
+                                        maximum: 100
+                                      preference:
+                                        type: object
+                                        description: Which Nodes.
+                                        properties:
+                                          matchExpressions:
+                                            type: array
+                                            description: Conditions that a Node must all meet.
+                                            minItems: 1
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                  description: The label.
+                                                  minLength: 1
+                                                operator:
+                                                  type: string
+                                                  description: How it is compared with values.
+                                                  enum:
+                                                    - In
+                                                    - NotIn
+                                                    - Exists
+                                                    - DoesNotExist
+                                                    - Gt
+                                                    - Lt
+                                                values:
+                                                  type: array
+                                                  description: Values of the label.
+                                                  items:
+                                                    type: string
+                                              required:
+                                                - key
+                                                - operator
+                                        required:
+                                          - matchExpressions
+                                    required:
+                                      - weight
+                                      - preference
+                            podAffinity:
+                              type: object
+                              description: To other Pods.
+                              properties:
+                                requiredDuringSchedulingIgnoredDuringExecution:
+                                  type: array
+                                  description: What must hold.
+                                  items:
+                                    type: object
+                                    properties:
+                                      labelSelector:
+                                        type: object
+                                        description: Which Pods.
+                                        properties:
+                                          matchLabels:
+                                            type: object
+                                            description: Labels with their values.
+                                            additionalProperties:
+                                              type: string
+                                          matchExpressions:
+                                            type: array
+                                            description: Further conditions on labels.
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                  description: The label.
+                                                  minLength: 1
+                                                operator:
+                                                  type: string
+                                                  description: "In and NotIn compare its value with values; Exists and DoesNotExist take none."
+                                                  enum:
+                                                    - In
+                                                    - NotIn
+                                                    - Exists
+                                                    - DoesNotExist
+                                                values:
+                                                  type: array
+                                                  description: Values of the label.
+                                                  items:
+                                                    type: string
+                                              required:
+                                                - key
+                                                - operator
+                                      namespaces:
+                                        type: array
+                                        description: "Their namespaces; empty means this one."
+                                        items:
+                                          type: string
+                                      topologyKey:
+                                        type: string
+                                        description: Node label that names the place.
+                                        minLength: 1
+                                    required:
+                                      - topologyKey
+                                preferredDuringSchedulingIgnoredDuringExecution:
+                                  type: array
+                                  description: What should hold.
+                                  items:
+                                    type: object
+                                    properties:
+                                      weight:
+                                        type: integer
+                                        format: int32
+                                        description: How much it counts.
+                                        minimum: 1
+                                        maximum: 100
+                                      podAffinityTerm:
+                                        type: object
+                                        description: "Which Pods, and where."
+                                        properties:
+                                          labelSelector:
+                                            type: object
+                                            description: Which Pods.
+                                            properties:
+                                              matchLabels:
+                                                type: object
+                                                description: Labels with their values.
+                                                additionalProperties:
+                                                  type: string
+                                              matchExpressions:
+                                                type: array
+                                                description: Further conditions on labels.
+                                                items:
+                                                  type: object
+                                                  properties:
+                                                    key:
+                                                      type: string
+                                                      description: The label.
+                                                      minLength: 1
+                                                    operator:
+                                                      type: string
+                                                      description: "In and NotIn compare its value with values; Exists and DoesNotExist take none."
+                                                      enum:
+                                                        - In
+                                                        - NotIn
+                                                        - Exists
+                                                        - DoesNotExist
+                                                    values:
+                                                      type: array
+                                                      description: Values of the label.
+                                                      items:
+                                                        type: string
+                                                  required:
+                                                    - key
+                                                    - operator
+                                          namespaces:
+                                            type: array
+                                            description: "Their namespaces; empty means this one."
+                                            items:
+                                              type: string
+                                          topologyKey:
+                                            type: string
+                                            description: Node label that names the place.
+                                            minLength: 1
+                                        required:
+                                          - topologyKey
+                                    required:
+                                      - weight
+                                      - podAffinityTerm
+                            podAntiAffinity:
+                              type: object
+                              description: Away from other Pods.
+                              properties:
+                                requiredDuringSchedulingIgnoredDuringExecution:
+                                  type: array
+                                  description: What must hold.
+                                  items:
+                                    type: object
+                                    properties:
+                                      labelSelector:
+                                        type: object
+                                        description: Which Pods.
+                                        properties:
+                                          matchLabels:
+                                            type: object
+                                            description: Labels with their values.
+                                            additionalProperties:
+                                              type: string
+                                          matchExpressions:
+                                            type: array
+                                            description: Further conditions on labels.
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                  description: The label.
+                                                  minLength: 1
+                                                operator:
+                                                  type: string
+                                                  description: "In and NotIn compare its value with values; Exists and DoesNotExist take none."
+                                                  enum:
+                                                    - In
+                                                    - NotIn
+                                                    - Exists
+                                                    - DoesNotExist
+                                                values:
+                                                  type: array
+                                                  description: Values of the label.
+                                                  items:
+                                                    type: string
+                                              required:
+                                                - key
+                                                - operator
+                                      namespaces:
+                                        type: array
+                                        description: "Their namespaces; empty means this one."
+                                        items:
+                                          type: string
+                                      topologyKey:
+                                        type: string
+                                        description: Node label that names the place.
+                                        minLength: 1
+                                    required:
+                                      - topologyKey
+                                preferredDuringSchedulingIgnoredDuringExecution:
+                                  type: array
+                                  description: What should hold.
+                                  items:
+                                    type: object
+                                    properties:
+                                      weight:
+                                        type: integer
+                                        format: int32
+                                        description: How much it counts.
+                                        minimum: 1
+                                        maximum: 100
+                                      podAffinityTerm:
+                                        type: object
+                                        description: "Which Pods, and where."
+                                        properties:
+                                          labelSelector:
+                                            type: object
+                                            description: Which Pods.
+                                            properties:
+                                              matchLabels:
+                                                type: object
+                                                description: Labels with their values.
+                                                additionalProperties:
+                                                  type: string
+                                              matchExpressions:
+                                                type: array
+                                                description: Further conditions on labels.
+                                                items:
+                                                  type: object
+                                                  properties:
+                                                    key:
+                                                      type: string
+                                                      description: The label.
+                                                      minLength: 1
+                                                    operator:
+                                                      type: string
+                                                      description: "In and NotIn compare its value with values; Exists and DoesNotExist take none."
+                                                      enum:
+                                                        - In
+                                                        - NotIn
+                                                        - Exists
+                                                        - DoesNotExist
+                                                    values:
+                                                      type: array
+                                                      description: Values of the label.
+                                                      items:
+                                                        type: string
+                                                  required:
+                                                    - key
+                                                    - operator
+                                          namespaces:
+                                            type: array
+                                            description: "Their namespaces; empty means this one."
+                                            items:
+                                              type: string
+                                          topologyKey:
+                                            type: string
+                                            description: Node label that names the place.
+                                            minLength: 1
+                                        required:
+                                          - topologyKey
+                                    required:
+                                      - weight
+                                      - podAffinityTerm
+                        volumes:
+                          type: array
+                          description: Further volumes of these Pods.
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                type: string
+                                description: Its name in volumeMounts.
+                                maxLength: 63
+                                pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
+                              secret:
+                                type: object
+                                description: A Secret.
+                                properties:
+                                  secretName:
+                                    type: string
+                                    description: Name of the Secret.
+                                    minLength: 1
+                                  items:
+                                    type: array
+                                    description: "The keys to mount; empty means all."
+                                    items:
+                                      type: object
+                                      properties:
+                                        key:
+                                          type: string
+                                          description: The key.
+                                          minLength: 1
+                                        path:
+                                          type: string
+                                          description: Name of its file.
+                                          minLength: 1
+                                      required:
+                                        - key
+                                        - path
+                                  defaultMode:
+                                    type: integer
+                                    format: int32
+                                    description: Mode of the files.
+                                  optional:
+                                    type: boolean
+                                    description: The Pod also starts without it.
+                                required:
+                                  - secretName
+                              configMap:
+                                type: object
+                                description: A ConfigMap.
+                                properties:
+                                  name:
+                                    type: string
+                                    description: Name of the ConfigMap.
+                                    minLength: 1
+                                  items:
+                                    type: array
+                                    description: "The keys to mount; empty means all."
+                                    items:
+                                      type: object
+                                      properties:
+                                        key:
+                                          type: string
+                                          description: The key.
+                                          minLength: 1
+                                        path:
+                                          type: string
+                                          description: Name of its file.
+                                          minLength: 1
+                                      required:
+                                        - key
+                                        - path
+                                  defaultMode:
+                                    type: integer
+                                    format: int32
+                                    description: Mode of the files.
+                                  optional:
+                                    type: boolean
+                                    description: The Pod also starts without it.
+                                required:
+                                  - name
+                              emptyDir:
+                                type: object
+                                description: A directory that goes with the Pod.
+                                properties:
+                                  medium:
+                                    type: string
+                                    description: "Memory, or empty for the Node's disk."
+                                  sizeLimit:
+                                    x-kubernetes-int-or-string: true
+                                    description: Its size at most.
+                              persistentVolumeClaim:
+                                type: object
+                                description: A PVC that all these Pods share.
+                                properties:
+                                  claimName:
+                                    type: string
+                                    description: Name of the PVC.
+                                    minLength: 1
+                                  readOnly:
+                                    type: boolean
+                                    description: Forbids writing.
+                                required:
+                                  - claimName
+                              csi:
+                                type: object
+                                description: An inline volume of a CSI driver.
+                                properties:
+                                  driver:
+                                    type: string
+                                    description: Name of the driver.
+                                    minLength: 1
+                                  readOnly:
+                                    type: boolean
+                                    description: Forbids writing.
+                                  volumeAttributes:
+                                    type: object
+                                    description: Settings for the driver.
+                                    additionalProperties:
+                                      type: string
+                                required:
+                                  - driver
+                            required:
+                              - name
+                        volumeMounts:
+                          type: array
+                          description: Where the container has them.
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                type: string
+                                description: An entry of volumes.
+                                minLength: 1
+                              mountPath:
+                                type: string
+                                description: Where the container sees it.
+                                pattern: "^/"
+                              subPath:
+                                type: string
+                                description: Mounts only this part of it.
+                              readOnly:
+                                type: boolean
+                                description: Forbids writing.
+                            required:
+                              - name
+                              - mountPath
                     probe:
                       type: object
                       description: The Pod that asks a new image what it can do before any Broker gets it.
@@ -1235,8 +3497,560 @@ spec:
                                 type: string
                                 description: Its value.
                                 default: ""
+                              valueFrom:
+                                type: object
+                                description: Where its value comes from instead.
+                                properties:
+                                  secretKeyRef:
+                                    type: object
+                                    description: A key of a Secret.
+                                    properties:
+                                      name:
+                                        type: string
+                                        description: Name of the object.
+                                        minLength: 1
+                                      key:
+                                        type: string
+                                        description: Its key.
+                                        minLength: 1
+                                      optional:
+                                        type: boolean
+                                        description: The Pod also starts without it.
+                                    required:
+                                      - name
+                                      - key
+                                  configMapKeyRef:
+                                    type: object
+                                    description: A key of a ConfigMap.
+                                    properties:
+                                      name:
+                                        type: string
+                                        description: Name of the object.
+                                        minLength: 1
+                                      key:
+                                        type: string
+                                        description: Its key.
+                                        minLength: 1
+                                      optional:
+                                        type: boolean
+                                        description: The Pod also starts without it.
+                                    required:
+                                      - name
+                                      - key
+                                  fieldRef:
+                                    type: object
+                                    description: A field of the Pod.
+                                    properties:
+                                      fieldPath:
+                                        type: string
+                                        description: Such as spec.nodeName.
+                                        minLength: 1
+                                    required:
+                                      - fieldPath
+                                  resourceFieldRef:
+                                    type: object
+                                    description: A request or limit of the container.
+                                    properties:
+                                      resource:
+                                        type: string
+                                        description: Such as limits.memory.
+                                        minLength: 1
+                                      divisor:
+                                        x-kubernetes-int-or-string: true
+                                        description: "Its unit, such as 1Mi."
+                                    required:
+                                      - resource
                             required:
                               - name
+                        affinity:
+                          type: object
+                          description: Is added to the affinity that these Pods have otherwise.
+                          properties:
+                            nodeAffinity:
+                              type: object
+                              description: To Nodes.
+                              properties:
+                                requiredDuringSchedulingIgnoredDuringExecution:
+                                  type: object
+                                  description: What must hold. Brokers take eligibleNodeSelector instead.
+                                  properties:
+                                    nodeSelectorTerms:
+                                      type: array
+                                      description: A Node must meet one of these.
+                                      minItems: 1
+                                      items:
+                                        type: object
+                                        properties:
+                                          matchExpressions:
+                                            type: array
+                                            description: Conditions that a Node must all meet.
+                                            minItems: 1
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                  description: The label.
+                                                  minLength: 1
+                                                operator:
+                                                  type: string
+                                                  description: How it is compared with values.
+                                                  enum:
+                                                    - In
+                                                    - NotIn
+                                                    - Exists
+                                                    - DoesNotExist
+                                                    - Gt
+                                                    - Lt
+                                                values:
+                                                  type: array
+                                                  description: Values of the label.
+                                                  items:
+                                                    type: string
+                                              required:
+                                                - key
+                                                - operator
+                                        required:
+                                          - matchExpressions
+                                  required:
+                                    - nodeSelectorTerms
+                                preferredDuringSchedulingIgnoredDuringExecution:
+                                  type: array
+                                  description: What should hold.
+                                  items:
+                                    type: object
+                                    properties:
+                                      weight:
+                                        type: integer
+                                        format: int32
+                                        description: How much it counts.
+                                        minimum: 1
+                                        maximum: 100
+                                      preference:
+                                        type: object
+                                        description: Which Nodes.
+                                        properties:
+                                          matchExpressions:
+                                            type: array
+                                            description: Conditions that a Node must all meet.
+                                            minItems: 1
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                  description: The label.
+                                                  minLength: 1
+                                                operator:
+                                                  type: string
+                                                  description: How it is compared with values.
+                                                  enum:
+                                                    - In
+                                                    - NotIn
+                                                    - Exists
+                                                    - DoesNotExist
+                                                    - Gt
+                                                    - Lt
+                                                values:
+                                                  type: array
+                                                  description: Values of the label.
+                                                  items:
+                                                    type: string
+                                              required:
+                                                - key
+                                                - operator
+                                        required:
+                                          - matchExpressions
+                                    required:
+                                      - weight
+                                      - preference
+                            podAffinity:
+                              type: object
+                              description: To other Pods.
+                              properties:
+                                requiredDuringSchedulingIgnoredDuringExecution:
+                                  type: array
+                                  description: What must hold.
+                                  items:
+                                    type: object
+                                    properties:
+                                      labelSelector:
+                                        type: object
+                                        description: Which Pods.
+                                        properties:
+                                          matchLabels:
+                                            type: object
+                                            description: Labels with their values.
+                                            additionalProperties:
+                                              type: string
+                                          matchExpressions:
+                                            type: array
+                                            description: Further conditions on labels.
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                  description: The label.
+                                                  minLength: 1
+                                                operator:
+                                                  type: string
+                                                  description: "In and NotIn compare its value with values; Exists and DoesNotExist take none."
+                                                  enum:
+                                                    - In
+                                                    - NotIn
+                                                    - Exists
+                                                    - DoesNotExist
+                                                values:
+                                                  type: array
+                                                  description: Values of the label.
+                                                  items:
+                                                    type: string
+                                              required:
+                                                - key
+                                                - operator
+                                      namespaces:
+                                        type: array
+                                        description: "Their namespaces; empty means this one."
+                                        items:
+                                          type: string
+                                      topologyKey:
+                                        type: string
+                                        description: Node label that names the place.
+                                        minLength: 1
+                                    required:
+                                      - topologyKey
+                                preferredDuringSchedulingIgnoredDuringExecution:
+                                  type: array
+                                  description: What should hold.
+                                  items:
+                                    type: object
+                                    properties:
+                                      weight:
+                                        type: integer
+                                        format: int32
+                                        description: How much it counts.
+                                        minimum: 1
+                                        maximum: 100
+                                      podAffinityTerm:
+                                        type: object
+                                        description: "Which Pods, and where."
+                                        properties:
+                                          labelSelector:
+                                            type: object
+                                            description: Which Pods.
+                                            properties:
+                                              matchLabels:
+                                                type: object
+                                                description: Labels with their values.
+                                                additionalProperties:
+                                                  type: string
+                                              matchExpressions:
+                                                type: array
+                                                description: Further conditions on labels.
+                                                items:
+                                                  type: object
+                                                  properties:
+                                                    key:
+                                                      type: string
+                                                      description: The label.
+                                                      minLength: 1
+                                                    operator:
+                                                      type: string
+                                                      description: "In and NotIn compare its value with values; Exists and DoesNotExist take none."
+                                                      enum:
+                                                        - In
+                                                        - NotIn
+                                                        - Exists
+                                                        - DoesNotExist
+                                                    values:
+                                                      type: array
+                                                      description: Values of the label.
+                                                      items:
+                                                        type: string
+                                                  required:
+                                                    - key
+                                                    - operator
+                                          namespaces:
+                                            type: array
+                                            description: "Their namespaces; empty means this one."
+                                            items:
+                                              type: string
+                                          topologyKey:
+                                            type: string
+                                            description: Node label that names the place.
+                                            minLength: 1
+                                        required:
+                                          - topologyKey
+                                    required:
+                                      - weight
+                                      - podAffinityTerm
+                            podAntiAffinity:
+                              type: object
+                              description: Away from other Pods.
+                              properties:
+                                requiredDuringSchedulingIgnoredDuringExecution:
+                                  type: array
+                                  description: What must hold.
+                                  items:
+                                    type: object
+                                    properties:
+                                      labelSelector:
+                                        type: object
+                                        description: Which Pods.
+                                        properties:
+                                          matchLabels:
+                                            type: object
+                                            description: Labels with their values.
+                                            additionalProperties:
+                                              type: string
+                                          matchExpressions:
+                                            type: array
+                                            description: Further conditions on labels.
+                                            items:
+                                              type: object
+                                              properties:
+                                                key:
+                                                  type: string
+                                                  description: The label.
+                                                  minLength: 1
+                                                operator:
+                                                  type: string
+                                                  description: "In and NotIn compare its value with values; Exists and DoesNotExist take none."
+                                                  enum:
+                                                    - In
+                                                    - NotIn
+                                                    - Exists
+                                                    - DoesNotExist
+                                                values:
+                                                  type: array
+                                                  description: Values of the label.
+                                                  items:
+                                                    type: string
+                                              required:
+                                                - key
+                                                - operator
+                                      namespaces:
+                                        type: array
+                                        description: "Their namespaces; empty means this one."
+                                        items:
+                                          type: string
+                                      topologyKey:
+                                        type: string
+                                        description: Node label that names the place.
+                                        minLength: 1
+                                    required:
+                                      - topologyKey
+                                preferredDuringSchedulingIgnoredDuringExecution:
+                                  type: array
+                                  description: What should hold.
+                                  items:
+                                    type: object
+                                    properties:
+                                      weight:
+                                        type: integer
+                                        format: int32
+                                        description: How much it counts.
+                                        minimum: 1
+                                        maximum: 100
+                                      podAffinityTerm:
+                                        type: object
+                                        description: "Which Pods, and where."
+                                        properties:
+                                          labelSelector:
+                                            type: object
+                                            description: Which Pods.
+                                            properties:
+                                              matchLabels:
+                                                type: object
+                                                description: Labels with their values.
+                                                additionalProperties:
+                                                  type: string
+                                              matchExpressions:
+                                                type: array
+                                                description: Further conditions on labels.
+                                                items:
+                                                  type: object
+                                                  properties:
+                                                    key:
+                                                      type: string
+                                                      description: The label.
+                                                      minLength: 1
+                                                    operator:
+                                                      type: string
+                                                      description: "In and NotIn compare its value with values; Exists and DoesNotExist take none."
+                                                      enum:
+                                                        - In
+                                                        - NotIn
+                                                        - Exists
+                                                        - DoesNotExist
+                                                    values:
+                                                      type: array
+                                                      description: Values of the label.
+                                                      items:
+                                                        type: string
+                                                  required:
+                                                    - key
+                                                    - operator
+                                          namespaces:
+                                            type: array
+                                            description: "Their namespaces; empty means this one."
+                                            items:
+                                              type: string
+                                          topologyKey:
+                                            type: string
+                                            description: Node label that names the place.
+                                            minLength: 1
+                                        required:
+                                          - topologyKey
+                                    required:
+                                      - weight
+                                      - podAffinityTerm
+                        volumes:
+                          type: array
+                          description: Further volumes of these Pods.
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                type: string
+                                description: Its name in volumeMounts.
+                                maxLength: 63
+                                pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
+                              secret:
+                                type: object
+                                description: A Secret.
+                                properties:
+                                  secretName:
+                                    type: string
+                                    description: Name of the Secret.
+                                    minLength: 1
+                                  items:
+                                    type: array
+                                    description: "The keys to mount; empty means all."
+                                    items:
+                                      type: object
+                                      properties:
+                                        key:
+                                          type: string
+                                          description: The key.
+                                          minLength: 1
+                                        path:
+                                          type: string
+                                          description: Name of its file.
+                                          minLength: 1
+                                      required:
+                                        - key
+                                        - path
+                                  defaultMode:
+                                    type: integer
+                                    format: int32
+                                    description: Mode of the files.
+                                  optional:
+                                    type: boolean
+                                    description: The Pod also starts without it.
+                                required:
+                                  - secretName
+                              configMap:
+                                type: object
+                                description: A ConfigMap.
+                                properties:
+                                  name:
+                                    type: string
+                                    description: Name of the ConfigMap.
+                                    minLength: 1
+                                  items:
+                                    type: array
+                                    description: "The keys to mount; empty means all."
+                                    items:
+                                      type: object
+                                      properties:
+                                        key:
+                                          type: string
+                                          description: The key.
+                                          minLength: 1
+                                        path:
+                                          type: string
+                                          description: Name of its file.
+                                          minLength: 1
+                                      required:
+                                        - key
+                                        - path
+                                  defaultMode:
+                                    type: integer
+                                    format: int32
+                                    description: Mode of the files.
+                                  optional:
+                                    type: boolean
+                                    description: The Pod also starts without it.
+                                required:
+                                  - name
+                              emptyDir:
+                                type: object
+                                description: A directory that goes with the Pod.
+                                properties:
+                                  medium:
+                                    type: string
+                                    description: "Memory, or empty for the Node's disk."
+                                  sizeLimit:
+                                    x-kubernetes-int-or-string: true
+                                    description: Its size at most.
+                              persistentVolumeClaim:
+                                type: object
+                                description: A PVC that all these Pods share.
+                                properties:
+                                  claimName:
+                                    type: string
+                                    description: Name of the PVC.
+                                    minLength: 1
+                                  readOnly:
+                                    type: boolean
+                                    description: Forbids writing.
+                                required:
+                                  - claimName
+                              csi:
+                                type: object
+                                description: An inline volume of a CSI driver.
+                                properties:
+                                  driver:
+                                    type: string
+                                    description: Name of the driver.
+                                    minLength: 1
+                                  readOnly:
+                                    type: boolean
+                                    description: Forbids writing.
+                                  volumeAttributes:
+                                    type: object
+                                    description: Settings for the driver.
+                                    additionalProperties:
+                                      type: string
+                                required:
+                                  - driver
+                            required:
+                              - name
+                        volumeMounts:
+                          type: array
+                          description: Where the container has them.
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                type: string
+                                description: An entry of volumes.
+                                minLength: 1
+                              mountPath:
+                                type: string
+                                description: Where the container sees it.
+                                pattern: "^/"
+                              subPath:
+                                type: string
+                                description: Mounts only this part of it.
+                              readOnly:
+                                type: boolean
+                                description: Forbids writing.
+                            required:
+                              - name
+                              - mountPath
               required:
                 - image
             status:

@@ -37,6 +37,14 @@ std::variant<DiscoveryLine, int> parse_discovery_line(int argc, char** argv) {
       ->envname("RUSTQUEUE_DISCOVERY_ADDRESS")
       ->type_name("ADDRESS")
       ->capture_default_str();
+  app.add_option("--external-address", line.external_address,
+                 "Second listen address, which serves /lookup to consumers outside the cluster")
+      ->envname("RUSTQUEUE_DISCOVERY_EXTERNAL_ADDRESS")
+      ->type_name("ADDRESS");
+  app.add_option("--external-brokers-file", line.external_file,
+                 "File with a line BROADCAST_ADDRESS EXTERNAL_HOST:PORT for each Broker; it is read every 2 s")
+      ->envname("RUSTQUEUE_DISCOVERY_EXTERNAL_BROKERS_FILE")
+      ->type_name("PATH");
   app.add_option("--registry-token-file", line.registry_token_file, "File with the Brokers' registry token")
       ->envname("RUSTQUEUE_REGISTRY_TOKEN_FILE")
       ->type_name("PATH");

@@ -13,6 +13,7 @@ namespace rq::service {
 struct DiscoveryLine {
   std::string log_format = "text";
   std::string address = ":4161";
+  std::string external_address, external_file;
   std::string brokers;
   std::string name_space, service = "rustqueue-brokers";
   std::uint64_t slice_timeout_ms = 1'500;

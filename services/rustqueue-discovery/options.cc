@@ -54,6 +54,9 @@ tl::expected<discovery::Options, std::string> discovery_options(const DiscoveryL
   options.fallback_token_files = items_of(line.fallback_token_files);
   if (!options.fallback_token_files.empty() && !options.registry_token_file)
     return tl::unexpected<std::string>("--fallback-token-files needs --registry-token-file");
+  if (line.external_address.empty() != line.external_file.empty())
+    return tl::unexpected<std::string>("--external-address and --external-brokers-file must be set together");
+  if (!line.external_address.empty()) options.external = {line.external_address, line.external_file};
   if (line.kodo_cleanup) return tl::unexpected<std::string>("--kodo-cleanup-enabled is not supported; remove the flag");
   options.gateways = {line.kodo, std::string(trimmed(line.kodo_gateway, " \t\r\n"))};
   if (line.kodo == options.gateways.address.empty())

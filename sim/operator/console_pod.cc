@@ -29,7 +29,7 @@ class ConsolePod final : public Part {
                                            pod_template()));
     // Helm sets the Secret's name in the RustQueue and in the Deployment together.
     site_.on_change.emplace_back([this](const Change& change) {
-      if (change.place.kind->name != "RustQueue" || site_.secret_name() == secret_) return;
+      if (change.place.kind->name != "RustQueue" || change.after == nullptr || site_.secret_name() == secret_) return;
       site_.world().at(
           0, [this] { site_.merge("Deployment", "q-console", fmt::format(R"({{"spec":{{"template":{}}}}})", pod_template())); });
     });

@@ -167,6 +167,12 @@ TEST_F(Scraped, discovery_misses_a_Broker_while_another_has_no_room_to_wait) {
   fires({"DiscoveryLookupIncomplete", "BrokerDiskPressure q-0", "BootstrapExtensionEnded q-0"});
 }
 
+TEST_F(Scraped, a_load_balancer_gets_no_address) {
+  begin(R"(,"maxBrokers":1,"followOwners":true,"externalAccess":{"enabled":true,"sourceRanges":["203.0.113.0/24"]})");
+  watch(6);
+  fires({"BrokerWithoutExternalAddress"});
+}
+
 TEST_F(Scraped, a_proxy_is_cut_from_discovery) {
   begin();
   cut({pods("proxy").at(0)}, pods("discovery"));

@@ -110,6 +110,8 @@ TROUBLES = [
     Trouble("a discovery without the API server", {series("rustqueue_discovery_source_stale", DISCOVERY, "d-1"): "1"}, (("RustQueueDiscoverySourceStale", {}),)),
     Trouble("no discovery", {s: None for s in cluster() if DISCOVERY in s}, (("RustQueueDiscoverySourceUnavailable", {}),)),
     Trouble("lookups that leave out a Broker", {series("rustqueue_discovery_lookup_ready", DISCOVERY, "d-1"): "0"}, (("RustQueueDiscoveryLookupIncomplete", {}),)),
+    Trouble("a Broker without an external address", {series("rustqueue_discovery_external_address_missing", DISCOVERY, "d-1", ',broker="b"'): "1"},
+            (("RustQueueBrokerWithoutExternalAddress", {"broker": "b"}),)),
     Trouble("a proxy without Brokers", {series("rustqueue_proxy_publish_backends", PROXY, "p-0"): "0"}, (("RustQueueProxyHasNoPublishBackend", {}),)),
     Trouble("an avoided Broker", {series(AVOIDED, PROXY, "p-0", ',broker="b",reason="slow"'): "1"}, (("RustQueueProxyAvoidsBroker", {"broker": "b"}),)),
     Trouble("a Broker that refuses", {series(AVOIDED, PROXY, "p-0", ',broker="b",reason="refused"'): "1"}),

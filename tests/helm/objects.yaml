@@ -264,9 +264,9 @@ spec:
         helm.sh/chart: rustqueue-0.12.0
         app.kubernetes.io/component: operator
       annotations:
-        prometheus.io/scrape: 'true'
-        prometheus.io/port: '8080'
         prometheus.io/path: /metrics
+        prometheus.io/port: '8080'
+        prometheus.io/scrape: 'true'
     spec:
       serviceAccountName: try-rustqueue-operator
       terminationGracePeriodSeconds: 30
@@ -686,6 +686,14 @@ spec:
       annotations:
         summary: Discovery of rustqueue does not reach every Broker
         description: Lookups may leave out Brokers that have messages. Its log names them in broker_poll_failed.
+    - alert: RustQueueBrokerWithoutExternalAddress
+      expr: max by (broker) (rustqueue_discovery_external_address_missing{namespace="prod",service="rustqueue-discovery"}) == 1
+      for: 5m
+      labels:
+        severity: warning
+      annotations:
+        summary: Consumers outside the cluster cannot find {{ $labels.broker }}
+        description: Their messages wait on that Broker. The condition ExternalAccessReady of rustqueue says what is missing.
     - alert: RustQueueProxyHasNoPublishBackend
       expr: (min(rustqueue_proxy_publish_backends{namespace="prod",service="rustqueue-proxy"}) or vector(0)) < 1
       for: 1m

@@ -11,6 +11,8 @@ PINNED = "queue.kodoCompatibility.enabled requires queue.image pinned by @sha256
 DURABLE = "queue.kodoCompatibility.enabled requires queue.publishAckMode=durable"
 NAMELESS = "console.management.users requires console.management.userHeader, the header in which a proxy names them"
 UNKNOWN = 'queue.brokerConfig has the unknown key "%s".%s To remove a key, use --reset-then-reuse-values and set it to null'
+OUTSIDE = {"enabled": True, "sourceRanges": ["203.0.113.0/24"]}
+BYPASSED = "queue.externalAccess.sourceRanges requires queue.networkPolicy.enabled and externalTrafficPolicy=Local, because node ports bypass the ranges of a Service"
 SWITCH = {"requireCredentials": True, "clientTlsSecretName": "tls"}
 VERIFIED = {**SWITCH, "clientTls": {"clientAuth": "require-verify"}}
 
@@ -26,6 +28,14 @@ TEMPLATES: list[tuple[chart.Object, str]] = [
     ({"queue": {"brokerConfig": {"node_gap_bytes": "1Gi"}}}, UNKNOWN % ("node_gap_bytes", " Did you mean limits.node_gap_bytes?")),
     ({"queue": {"brokerConfig": {"queue.colour": "red"}}}, UNKNOWN % ("queue.colour", "")),
     ({"console": {"management": {"enabled": True, "users": ["operations"]}}}, NAMELESS),
+    ({"queue": {"externalAccess": {"enabled": True}}}, "queue.externalAccess.enabled requires queue.externalAccess.sourceRanges or queue.requireCredentials"),
+    ({"queue": {"externalAccess": OUTSIDE, "kodoCompatibility": KODO}}, "queue.externalAccess.enabled cannot be used with queue.kodoCompatibility.enabled"),
+    ({"queue": {"externalAccess": OUTSIDE, "followOwners": False}},
+     "queue.externalAccess.enabled requires queue.followOwners, because a new Broker takes publishes before its address exists"),
+    ({"queue": {"externalAccess": OUTSIDE, "networkPolicy": {"enabled": False}}}, BYPASSED),
+    ({"queue": {"externalAccess": {**OUTSIDE, "externalTrafficPolicy": "Cluster"}}}, BYPASSED),
+    ({"queue": {"externalAccess": {**OUTSIDE, "hostTemplate": "queue.example"}}},
+     "queue.externalAccess.hostTemplate requires {ordinal}, because each Broker has its own load balancer"),
     ({"queue": {"clientTls": {"required": True}}}, "queue.clientTls.required requires queue.clientTlsSecretName"),
     ({"queue": {"requireCredentials": True, "auth": {"addresses": ["auth:80"]}}}, "queue.requireCredentials requires queue.clientTlsSecretName"),
     ({"queue": {**SWITCH, "clientTls": {"clientAuth": "require"}}}, "queue.requireCredentials requires queue.auth.addresses or queue.clientTls.clientAuth=require-verify"),

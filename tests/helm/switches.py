@@ -54,6 +54,11 @@ def queue(name: str, values: Object, **fields: object) -> Switch:
 TOLERATION = {"key": "dedicated", "operator": "Exists", "effect": "NoSchedule"}
 PEER = {"namespaceSelector": {"matchExpressions": [{"key": "team", "operator": "In", "values": ["a", "b"]}]}, "podSelector": {"matchLabels": {"app": "x"}}}
 ORDERS = {"name": "orders", "maxBacklogBytes": 10 << 30, "overflow": "drop_oldest", "keepFinishedSeconds": "24h", "ttlSeconds": 0, "maxDeferSeconds": "30d", "channels": [{"name": "billing", "maxDeliveries": 0}]}
+ZONES = {"topologyKey": "topology.kubernetes.io/zone", "whenUnsatisfiable": "ScheduleAnyway"}
+AFFINITY = {"nodeAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": [{"weight": 1, "preference": {"matchExpressions": [{"key": "pool", "operator": "Exists"}]}}]}}
+ADDITIONS = {"affinity": AFFINITY, "env": [{"name": "A", "valueFrom": {"secretKeyRef": {"name": "s", "key": "a"}}}],
+             "volumes": [{"name": "scratch", "emptyDir": {}}], "volumeMounts": [{"name": "scratch", "mountPath": "/scratch"}]}
+OUTSIDE = {"enabled": True, "hostTemplate": "b{ordinal}.example", "annotations": {"a": "b"}, "sourceRanges": ["203.0.113.0/24"]}
 SECRETS = [{"name": "my-registry"}]
 RELABELING = {"action": "labeldrop", "regex": "endpoint"}
 
@@ -122,7 +127,7 @@ SWITCHES = [
                                      "limits.max_channel_consumers": "0", "metrics.statsd_memory": "false",
                                      "metrics.statsd_prefix": "", "metrics.latency_quantiles": "0.5,0.99"}}),
     Switch("values-production.yaml", yaml.safe_load((CHART / "values-production.yaml").read_text()),
-           {SPEC + ".minBrokers": 3, SPEC + ".rollout.timeoutSeconds": 3600,
+           {SPEC + ".minBrokers": 3, SPEC + ".rollout.timeoutSeconds": 3600, SPEC + ".podTemplate": dict.fromkeys(("broker", "discovery"), {"topologySpreadConstraints": [ZONES]}),
             SPEC + ".brokerResources.cpuRequest": "1", SPEC + ".brokerResources.memoryRequest": "2Gi", SPEC + ".brokerResources.memoryLimit": "2Gi"}),
     queue("image and size", {"image": "registry.example/queue@sha256:" + 64 * "a", "storageSize": "200Gi", "storageClassName": "fast", "minBrokers": 3},
           image="registry.example/queue@sha256:" + 64 * "a", storageSize="200Gi", storageClassName="fast", minBrokers=3),
@@ -164,6 +169,13 @@ SWITCHES = [
           brokerScheduling__priorityClassName="high", brokerScheduling__tolerations=[TOLERATION], proxyNodeSelector__pool="apps"),
     queue("a template for Pods", {"podTemplate": {"probe": {"tolerations": [TOLERATION]}, "proxy": {"labels": {"a": "b"}, "resources": {"requests": {"cpu": 0.5, "memory": "1Gi"}}}}},
           podTemplate={"probe": {"tolerations": [TOLERATION]}, "proxy": {"labels": {"a": "b"}, "resources": {"requests": {"cpu": "0.5", "memory": "1Gi"}}}}),
+    queue("what platform teams add", {"podTemplate": {"broker": ADDITIONS}, "volumeAnnotations": {"a": "b"}}, podTemplate={"broker": ADDITIONS}, volumeAnnotations={"a": "b"}),
+    Switch("and to the operator and the Console", {"operator": {"affinity": AFFINITY, "topologySpreadConstraints": [{**ZONES, "maxSkew": 1}], "podAnnotations": {"a": "b"}},
+                                                   "console": {"affinity": AFFINITY, "podAnnotations": {"a": "b"}}},
+           {POD + ".affinity.podAntiAffinity": GONE, POD + ".affinity.nodeAffinity": AFFINITY["nodeAffinity"], DEPLOYMENT + ".spec.template.metadata.annotations.a": "b",
+            POD + ".topologySpreadConstraints": [{**ZONES, "maxSkew": 1, "labelSelector": {"matchLabels": {"app.kubernetes.io/instance": "try", "app.kubernetes.io/component": "operator"}}}],
+            CONSOLE_POD + ".affinity": AFFINITY, CONSOLE[-1] + ".spec.template.metadata.annotations": {"a": "b"}}),
+    queue("consumers outside the cluster", {"externalAccess": OUTSIDE}, externalAccess=OUTSIDE),
     queue("Brokers that do not follow other owners", {"followOwners": False}, followOwners=GONE),
     queue("declared Topics", {"topics": [ORDERS, "events", {"name": "logs.*", "maxBacklogBytes": "1 GB", "channels": ["archive"]}]},
           topics=[ORDERS, {"name": "events"}, {"name": "logs.*", "maxBacklogBytes": "1 GB", "channels": [{"name": "archive"}]}]),

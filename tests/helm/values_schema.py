@@ -86,7 +86,7 @@ def console() -> Schema:
     return fields("enabled pollIntervalSeconds catalogRefreshIntervalSeconds historyMinutes", enabled=FLAG, image=text(), imagePullPolicy=text("", "Always", "IfNotPresent", "Never"),
                   resources=RESOURCES, pollIntervalSeconds={**number(1), "maximum": 5}, catalogRefreshIntervalSeconds={**number(1), "maximum": 300},
                   historyMinutes={**number(1), "maximum": 60}, basePath=text(), management=management,
-                  nodeSelector=LABELS, tolerations=TOLERATIONS, priorityClassName=text(),
+                  nodeSelector=LABELS, tolerations=TOLERATIONS, priorityClassName=text(), affinity={"type": "object"}, podAnnotations=LABELS,
                   allowedFrom=of_field("", chart.definition("rustqueues")["spec"]["properties"]["networkPolicy"]["properties"]["extraFrom"]))
 
 
@@ -101,7 +101,8 @@ def with_units(schema: Schema) -> Schema:
 def whole() -> Schema:
     image = fields("repository pullPolicy", repository=text(), tag=text(), pullPolicy=PULL)
     operator = fields("replicas image log podDisruptionBudget", replicas=number(0), image=image, log=text(), resources=RESOURCES,
-                      nodeSelector=LABELS, tolerations=TOLERATIONS, priorityClassName=text(), podDisruptionBudget=switch())
+                      nodeSelector=LABELS, tolerations=TOLERATIONS, priorityClassName=text(), podDisruptionBudget=switch(),
+                      affinity={"type": "object"}, topologySpreadConstraints={"type": "array", "items": {"type": "object"}}, podAnnotations=LABELS)
     monitoring = fields(
         "serviceMonitor prometheusRule dashboards",
         serviceMonitor={**switch(interval=text(), scrapeTimeout=text(), labels=LABELS, relabelings={"type": "array", "items": {"type": "object"}}), "required": ["enabled", "interval"]},

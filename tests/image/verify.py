@@ -84,6 +84,12 @@ def compose(_):
     need(cluster["proxy"]["command"] == ["--discovery-urls", ",".join("http://%s:4161" % name for name in discoveries)], "the proxy's discoveries")
     for name in ("broker-1", "broker-2", "broker-3"):
         need(cluster[name]["environment"]["RUSTQUEUE_BROKER_DISCOVERY_URLS"] == cluster["proxy"]["command"][1], "%s does not follow discovery" % name)
+    published = ["%s %s" % (one["environment"]["RUSTQUEUE_BROADCAST_ADDRESS"], one["ports"][0].removesuffix(":4150"))
+                 for name, one in cluster.items() if name.startswith("broker-")]
+    for name in discoveries:
+        source, target, _ = cluster[name]["volumes"][0].split(":")
+        need(cluster[name]["environment"]["RUSTQUEUE_DISCOVERY_EXTERNAL_BROKERS_FILE"] == target, "%s does not read %s" % (name, target))
+        need((ROOT / source).read_text().splitlines()[1:] == published, "%s lacks the ports that the Brokers publish" % source)
     with open(ROOT / "rustqueued.example.toml", "rb") as f:
         need(tomllib.load(f)["storage"]["data_path"] == "/data", "the example's data_path is not the volume")
 

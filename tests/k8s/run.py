@@ -6,15 +6,15 @@
 
 base has one Broker and multi three; kodo, which runs like them, takes the Kodo profile through its life on six Nodes that enforce NetworkPolicies.
 secure tries queue.requireCredentials on three such Nodes, declared tries queue.topics, and upgrade comes from the last release.
-trial pastes the manual's page of that name.
+external tries queue.externalAccess, and trial pastes the manual's page of that name.
 IPV6=1 starts a cluster without IPv4, and HELM=helm4 uses Helm 4.
 The rows N1 to N8 of multi (incidents.py) can each run alone. `--part incidents` runs only those, and `--part main` only the others.
 One line a row; logs and objects of what failed are kept; a last line `N passed, N failed`.
 """
-import argparse, os, pathlib, shutil, subprocess, sys, time
+import argparse, contextlib, os, pathlib, shutil, subprocess, sys, time
 
 from tests.compat import build
-from tests.k8s import base, declared, incidents, kodo, multi, secure, trial, upgrade  # noqa: F401  They hold the rows.
+from tests.k8s import base, declared, external, incidents, kodo, multi, secure, trial, upgrade  # noqa: F401  They hold the rows.
 from tests.k8s.cluster_under_test import Queue
 from tests.k8s.images import OLDER, OLDER_RELEASE, Images
 from tests.k8s.kube import Kube, until
@@ -23,6 +23,8 @@ from tests.k8s.pods import Clients, Ledger
 from tests.k8s.rows import Runner
 from tests.support import ROOT
 from tests.support.report import Report
+
+WITH_POLICIES = ("kodo", "secure", "external")
 
 
 class Test:
@@ -67,7 +69,7 @@ def refused():
 
 def make_images(line, folder):
     """The images, and their archives."""
-    images = Images(folder, line.programs, build.go_client() + (build.kodo_standin() if line.which in ("kodo", "secure") else []))
+    images = Images(folder, line.programs, build.go_client() + (build.kodo_standin() if line.which in WITH_POLICIES else []))
     archives = images.make()
     if line.which in ("multi", "declared") and line.part != "incidents":
         archives.append(images.released(OLDER_RELEASE, OLDER)[0])
@@ -95,7 +97,7 @@ def check_context(kube, nodes):
 
 def main():
     parser = argparse.ArgumentParser(usage=__doc__)
-    parser.add_argument("which", choices=("base", "multi", "kodo", "secure", "declared", "upgrade", "trial"))
+    parser.add_argument("which", choices=("base", "multi", "kodo", "secure", "declared", "upgrade", "trial", "external"))
     parser.add_argument("--only", default="")
     parser.add_argument("--part", choices=("main", "incidents"))
     parser.add_argument("--context")
@@ -113,11 +115,12 @@ def main():
     if not line.context and refused():
         print("skipped: %s\n%s" % (refused(), Report(skipped=1)))
         return
-    machine = None if line.context else Machine(nodes, policies=line.which in ("kodo", "secure"))
+    machine = None if line.context else Machine(nodes, policies=line.which in WITH_POLICIES)
     name = "acceptance-%d" % (time.time() % 1e6)
     kube = Kube(line.context, name)
     if line.context:
         check_context(kube, 1 if line.which == "base" else len(nodes))
+    cleanup = contextlib.ExitStack()
     try:
         if machine:
             machine.up(line.keep)
@@ -129,6 +132,7 @@ def main():
         kube.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name, "labels": {"pod-security.kubernetes.io/enforce": "restricted"}}})
         until("the namespace can have Pods", lambda: kube.get("serviceaccount", "default"), 30)
         test = Test(kube, machine, folder, line.programs)
+        test.cleanup = cleanup
         test.images = images if machine else None
         for node in test.nodes:
             kube.run("label", "node", node, "rustqueue.io/eligible-", check=False)
@@ -141,6 +145,7 @@ def main():
             runner.run("incidents", only, independent=True)
         good = runner.end()
     finally:
+        cleanup.close()
         if machine and not line.keep:
             machine.down()
         elif machine:

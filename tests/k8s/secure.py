@@ -35,7 +35,7 @@ WITHOUT_SECRET = {"a client with a certificate and no secret": "--tls-ca ca.crt 
                   "a client with a certificate and a wrong secret": "--tls-ca ca.crt --tls-cert member.crt --tls-key member.key --auth-secret guess"}
 
 
-def certificates(test):
+def certificates(test, more_names=""):
     """File name -> content: a CA, the Brokers' certificate, a client's, and one that the CA has not signed."""
     def make(name, subject, *more):
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "2", "-subj", "/CN=" + subject,
@@ -44,7 +44,7 @@ def certificates(test):
     make("ca", "ca")
     make("forged", "ca")    # With the CA's name, a client offers it.
     make("member", "member", *signed)
-    make("tls", "rustqueue", *signed, "-addext", "subjectAltName=DNS:rustqueue-proxy,DNS:*.rustqueue-brokers.%s.svc" % test.kube.namespace)
+    make("tls", "rustqueue", *signed, "-addext", "subjectAltName=DNS:rustqueue-proxy,DNS:*.rustqueue-brokers.%s.svc%s" % (test.kube.namespace, more_names))
     return {path.name: path.read_text() for path in test.folder.iterdir() if path.suffix in (".crt", ".key")}
 
 

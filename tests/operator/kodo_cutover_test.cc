@@ -23,7 +23,8 @@ TEST(KodoCutover, K_31_OP_84_a_new_installation_starts_direct_and_advances_in_or
   EXPECT_EQ(scene.phase(), "WaitingForKodoAdvertisement");
   scene.discoveries_ready["kodo"] = 2;
   scene.turn();
-  EXPECT_EQ(scene.done, std::vector{fmt::format("apply {}/q-discovery", kServices.plural)});
+  EXPECT_EQ(scene.done, (std::vector{fmt::format("apply {}/q-discovery", kServices.plural),
+                                     fmt::format("apply {}/q-lookupd", kServices.plural)}));
   EXPECT_EQ(scene.route(), "kodo");
   EXPECT_EQ(scene.phase(), "WaitingForKodoCutover");
   scene.skip(630);

@@ -33,6 +33,7 @@ TEST(Reconcile, OP01_asks_the_image_first_and_then_makes_everything) {
                                                                      {kPolicies, "q-internal"},
                                                                      {kServices, "q-brokers"},
                                                                      {kServices, "q-discovery"},
+                                                                     {kServices, "q-lookupd"},
                                                                      {kServices, "q-proxy"},
                                                                      {kDeployments, "q-discovery"},
                                                                      {kDaemonSets, "q-proxy"},

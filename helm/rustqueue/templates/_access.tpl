@@ -10,6 +10,24 @@
     {{- fail (printf "%s requires queue.clientTlsSecretName" $setting) -}}
   {{- end -}}
 {{- end -}}
+{{- if ($queue.externalAccess).enabled -}}
+  {{- $external := $queue.externalAccess -}}
+  {{- if ($queue.kodoCompatibility).enabled -}}
+    {{- fail "queue.externalAccess.enabled cannot be used with queue.kodoCompatibility.enabled" -}}
+  {{- end -}}
+  {{- if not $queue.followOwners -}}
+    {{- fail "queue.externalAccess.enabled requires queue.followOwners, because a new Broker takes publishes before its address exists" -}}
+  {{- end -}}
+  {{- if not (or $external.sourceRanges $queue.requireCredentials) -}}
+    {{- fail "queue.externalAccess.enabled requires queue.externalAccess.sourceRanges or queue.requireCredentials" -}}
+  {{- end -}}
+  {{- if and $external.sourceRanges (or (eq (toString ($queue.networkPolicy).enabled) "false") (eq (toString $external.externalTrafficPolicy) "Cluster")) -}}
+    {{- fail "queue.externalAccess.sourceRanges requires queue.networkPolicy.enabled and externalTrafficPolicy=Local, because node ports bypass the ranges of a Service" -}}
+  {{- end -}}
+  {{- if and $external.hostTemplate (ne (toString $external.type) "NodePort") (not (contains "{ordinal}" $external.hostTemplate)) -}}
+    {{- fail "queue.externalAccess.hostTemplate requires {ordinal}, because each Broker has its own load balancer" -}}
+  {{- end -}}
+{{- end -}}
 {{- if $queue.requireCredentials -}}
   {{- if not (or ($queue.auth).addresses (eq (toString ($queue.clientTls).clientAuth) "require-verify")) -}}
     {{- fail "queue.requireCredentials requires queue.auth.addresses or queue.clientTls.clientAuth=require-verify" -}}

@@ -223,6 +223,13 @@
   annotations:
     summary: Discovery of {{ $queue }} does not reach every Broker
     description: Lookups may leave out Brokers that have messages. Its log names them in broker_poll_failed.
+- alert: RustQueueBrokerWithoutExternalAddress
+  expr: max by (broker) (rustqueue_discovery_external_address_missing{{ $discovery }}) == 1
+  for: 5m
+  labels: {severity: warning}
+  annotations:
+    summary: "Consumers outside the cluster cannot find {{ $broker }}"
+    description: Their messages wait on that Broker. The condition ExternalAccessReady of {{ $queue }} says what is missing.
 - alert: RustQueueProxyHasNoPublishBackend
   expr: (min(rustqueue_proxy_publish_backends{{ $proxy }}) or vector(0)) < 1
   for: 1m

@@ -90,6 +90,14 @@ and does not say which came last, so they must agree. .seen has the values so fa
 {{- end -}}
 {{- end -}}
 
+{{- /* Puts the schema of spec into .specSchema. The definition is large, so it is parsed only once. */ -}}
+{{- define "rustqueue.readSchema" -}}
+{{- if not .specSchema -}}
+  {{- $definition := .Files.Get "crds/rustqueue.io_rustqueues.yaml" | fromYaml -}}
+  {{- $_ := set . "specSchema" (index $definition.spec.versions 0).schema.openAPIV3Schema.properties.spec -}}
+{{- end -}}
+{{- end -}}
+
 {{- /* The values of the object: those below queue, what holds for every Pod, what the Console needs, and what the Kodo profile fixes. No storage class is the default one,
 which is not what the definition does without that field. */ -}}
 {{- define "rustqueue.values" -}}
@@ -117,8 +125,8 @@ which is not what the definition does without that field. */ -}}
 {{- if or (kindIs "invalid" $queue.minFreeBytes) (eq (toString $queue.minFreeBytes) "") -}}
   {{- $_ := set $all "minFreeBytes" (include "rustqueue.minFreeBytes" $queue.storageSize | int64) -}}
 {{- end -}}
-{{- $definition := .Files.Get "crds/rustqueue.io_rustqueues.yaml" | fromYaml -}}
-{{- include "rustqueue.numbers" (dict "path" "queue" "value" $all "schema" (index $definition.spec.versions 0).schema.openAPIV3Schema.properties.spec) -}}
+{{- include "rustqueue.readSchema" . -}}
+{{- include "rustqueue.numbers" (dict "path" "queue" "value" $all "schema" .specSchema) -}}
 {{- with .Values.nodeSelector -}}
   {{- $pods := default dict $all.podTemplate -}}
   {{- range $component := list "discovery" "proxy" "gateway" "probe" -}}
@@ -134,11 +142,11 @@ which is not what the definition does without that field. */ -}}
 {{- end -}}
 
 {{- define "rustqueue.spec" -}}
-{{- $definition := .Files.Get "crds/rustqueue.io_rustqueues.yaml" | fromYaml -}}
-{{- $fields := (index $definition.spec.versions 0).schema.openAPIV3Schema.properties.spec.properties -}}
+{{- include "rustqueue.readSchema" . -}}
+{{- $fields := .specSchema.properties -}}
 {{- $values := include "rustqueue.values" . | fromJson -}}
 {{- /* What the command line sets as well, or an older definition does not know, is written only where it says something. */ -}}
-{{- $sparse := list "auth" "brokerConfig" "brokerDisruptionBudget" "clientTls" "consoleManagementEnabled" "followOwners" "imagePullSecrets" "ipFamilies" "ipFamilyPolicy" "kodoCompatibility" "networkPolicy" "podSecurity" "podTemplate" "proxyService" "requireCredentials" "rollout" "topics" -}}
+{{- $sparse := list "auth" "brokerConfig" "brokerDisruptionBudget" "clientTls" "consoleManagementEnabled" "externalAccess" "followOwners" "imagePullSecrets" "ipFamilies" "ipFamilyPolicy" "kodoCompatibility" "networkPolicy" "podSecurity" "podTemplate" "proxyService" "requireCredentials" "rollout" "topics" "volumeAnnotations" -}}
 {{- /* Were rollout to go when its last value does, Helm would take with it what the command line has set there. */ -}}
 {{- $spec := dict "rollout" dict -}}
 {{- range $name, $schema := omit $fields "maintenance" -}}

@@ -67,6 +67,9 @@ spec:
   template:
     metadata:
       labels: {{- include "rustqueue.consoleLabels" . | nindent 8 }}
+      {{- with .Values.console.podAnnotations }}
+      annotations: {{- toYaml . | nindent 8 }}
+      {{- end }}
     spec:
       serviceAccountName: {{ $name }}
       {{- with .Values.imagePullSecrets }}
@@ -74,6 +77,9 @@ spec:
       {{- end }}
       {{- with merge (dict) (default dict .Values.console.nodeSelector) (default dict .Values.nodeSelector) }}
       nodeSelector: {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- with .Values.console.affinity }}
+      affinity: {{- toYaml . | nindent 8 }}
       {{- end }}
       {{- with .Values.console.tolerations }}
       tolerations: {{- toYaml . | nindent 8 }}

@@ -18,10 +18,8 @@ spec:
       labels:
         {{- include "rustqueue.labels" . | nindent 8 }}
         app.kubernetes.io/component: operator
-      annotations:
-        prometheus.io/scrape: "true"
-        prometheus.io/port: "8080"
-        prometheus.io/path: /metrics
+      {{- $scraped := dict "prometheus.io/scrape" "true" "prometheus.io/port" "8080" "prometheus.io/path" "/metrics" }}
+      annotations: {{- merge (dict) (default dict .Values.operator.podAnnotations) $scraped | toYaml | nindent 8 }}
     spec:
       serviceAccountName: {{ include "rustqueue.operator" . }}
       terminationGracePeriodSeconds: 30
@@ -37,6 +35,16 @@ spec:
       {{- with .Values.operator.tolerations }}
       tolerations: {{- toYaml . | nindent 8 }}
       {{- end }}
+      {{- with .Values.operator.topologySpreadConstraints }}
+      topologySpreadConstraints:
+        {{- $own := dict "labelSelector" (dict "matchLabels" (include "rustqueue.operatorSelector" $ | fromYaml)) }}
+        {{- range . }}
+        - {{ merge (dict) . $own | toJson }}
+        {{- end }}
+      {{- end }}
+      {{- with .Values.operator.affinity }}
+      affinity: {{- toYaml . | nindent 8 }}
+      {{- else }}
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -45,6 +53,7 @@ spec:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
                   matchLabels: {{- include "rustqueue.operatorSelector" . | nindent 20 }}
+      {{- end }}
       securityContext: {{- include "rustqueue.podSecurity" . | nindent 8 }}
       containers:
         - name: operator
