@@ -50,8 +50,10 @@ bool Pass::has_stand_in(std::string_view leaving) const {
   if (std::ranges::any_of(seen_.brokers, serves)) return true;
   const auto stays_away = [&](const Pod& pod) {
     const Answer* answer = seen_.answer(pod);
-    return pod.name != leaving && (is_stuck(seen_, pod) || placement_->is_lost(pod) || (answer != nullptr && answer->ailing));
+    return pod.name != leaving && (pod.stuck || placement_->is_lost(pod) || (answer != nullptr && answer->ailing));
   };
+  // A container that is never created shows only by the failure of its rollout.
+  if (api::operation_phase_of(seen_.queue) == OperationPhase::failed) return false;
   return lone && blueprint_.spec.rollout.restarts_lone && seen_.refusal.empty() &&
          std::ranges::none_of(seen_.brokers, stays_away);
 }
