@@ -83,6 +83,7 @@ class Consume final : public Task {
 
   // The messages (consume_jobs.cc).
   void take(Owner& owner, Message message, Now now);
+  static std::string loss_text(const Job& job, Now now);
   void take_loss(Owner& owner, const std::string& id, Now now);
   void tend_jobs(Now now);
   void take_outcome(const Handler::Outcome& outcome, Now now);

@@ -39,6 +39,9 @@ void Consume::take(Owner& owner, Message message, Now now) {
   }
   // A message comes again during its run if that has outlasted a connection, or the longest time for which it can be touched.
   auto job = std::ranges::find_if(jobs_, is_same, &Job::message);
+  if (job != jobs_.end() && job->held)
+    session_.terminal.complain(
+        fmt::format("message {} has come again, and goes on in its run: {}", message.id, loss_text(*job, now)));
   if (job == jobs_.end()) {
     if (taken_ == command_.limit || !fatal_.empty()) return answer(owner, fmt::format("REQ {} 0", message.id), now);
     ++taken_;
@@ -49,15 +52,16 @@ void Consume::take(Owner& owner, Message message, Now now) {
   job->kept_until = now.mono + (owner.link->hold_ns_max() - kArrivalNs);
 }
 
+std::string Consume::loss_text(const Job& job, Now now) {
+  if (now.mono < job.kept_until) return "it has expired or timed out, or was emptied, rewound or moved";
+  return fmt::format("the Broker takes a message back after {} (queue.max_message_timeout_ms), and delivers it again",
+                     duration_text(job.owner->link->hold_ns_max()));
+}
+
 void Consume::take_loss(Owner& owner, const std::string& id, Now now) {
   const auto job = std::ranges::find_if(jobs_, [&](const Job& each) { return each.owner == &owner && each.message.id == id; });
   if (job == jobs_.end() || !std::exchange(job->held, false)) return;
-  const std::string why =
-      now.mono >= job->kept_until
-          ? fmt::format("the Broker takes a message back after {} (queue.max_message_timeout_ms), and delivers it again",
-                        duration_text(owner.link->hold_ns_max()))
-          : "it has expired or timed out, or was emptied, rewound or moved";
-  session_.terminal.complain(fmt::format("message {} is lost: {}", id, why));
+  session_.terminal.complain(fmt::format("message {} is lost: {}", id, loss_text(*job, now)));
   if (job->run != 0) return handler_->give_up(job->run);
   jobs_.erase(job);
   --taken_;

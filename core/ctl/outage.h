@@ -2,8 +2,9 @@
 //
 //  I1 An outage begins with a refusal. It ends when the endpoint answers a request that was sent after that refusal.
 //  I2 During an outage the worker takes no message while it holds one to try the endpoint with. Without one it takes one.
-//  I3 A refusal may be the message's own fault, as when a gateway answers 502 because the function has crashed on it. Such a
-//     message must not stop the others, so the worker then tries one more message, after pauses that grow quickly.
+//  I3 A refusal from an endpoint that was reached may concern only that message, as when a function crashes on it or its tenant
+//  is
+//     over a limit. Such a message must not stop the others, so the worker then tries one more, after pauses that grow quickly.
 #pragma once
 
 #include <algorithm>
@@ -16,18 +17,19 @@ namespace rq::ctl {
 
 class Outage {
  public:
-  static constexpr std::int64_t kProbeNsFirst = kSecond, kProbeNsMax = 600 * kSecond, kProbeGrowth = 8;
+  static constexpr std::int64_t kProbeNsFirst = kSecond, kProbeNsMax = 600 * kSecond, kProbeGrowth = 4;
 
   bool lasts() const { return since_.has_value(); }
   bool covers(Instant sent) const { return since_ && sent >= *since_; }
   Instant probe_at() const { return probe_at_; }
 
-  void refused(bool maybe_own_fault, Instant now) {
-    if (!lasts()) {
-      since_ = now;
-      probe_ns_ = kProbeNsFirst;
-    }
-    probe_at_ = maybe_own_fault ? std::min(probe_at_, now + probe_ns_) : Instant::never();
+  void begin(Instant now) {
+    if (lasts()) return;
+    since_ = now;
+    probe_ns_ = kProbeNsFirst;
+  }
+  void doubt(Instant now) {
+    if (lasts()) probe_at_ = std::min(probe_at_, now + probe_ns_);
   }
   // True if the outage ends with it.
   bool answered(Instant sent) {

@@ -17,12 +17,27 @@
 #include <fstream>
 #include <sstream>
 
+#include "core/ctl/table.h"
+
 namespace rq::service {
 namespace {
 
 bool is_executable_file(const std::string& path) {
   struct stat facts {};
   return ::stat(path.c_str(), &facts) == 0 && S_ISREG(facts.st_mode) && ::access(path.c_str(), X_OK) == 0;
+}
+
+// Empty if there is none.
+std::string find_executable(const std::string& program) {
+  if (program.find('/') != program.npos) return is_executable_file(program) ? program : "";
+  const char* given = std::getenv("PATH");
+  const std::string path = given != nullptr ? given : "/bin:/usr/bin";
+  for (std::size_t at = 0, end = 0; at <= path.size(); at = end + 1) {
+    end = std::min(path.find(':', at), path.size());
+    std::string candidate = end == at ? program : path.substr(at, end - at) + "/" + program;
+    if (is_executable_file(candidate)) return candidate;
+  }
+  return {};
 }
 
 // Leaves the file's offset at its start. Returns 0 or an errno.
@@ -85,15 +100,24 @@ void signal_groups(const std::set<pid_t>& groups, int number) {
 
 }  // namespace
 
-bool is_runnable(const std::string& program) {
-  if (program.find('/') != program.npos) return is_executable_file(program);
-  const char* given = std::getenv("PATH");
-  const std::string path = given != nullptr ? given : "/bin:/usr/bin";
-  for (std::size_t at = 0, end = 0; at <= path.size(); at = end + 1) {
-    end = std::min(path.find(':', at), path.size());
-    if (is_executable_file(end == at ? program : path.substr(at, end - at) + "/" + program)) return true;
+std::string why_not_runnable(const std::string& program) {
+  const std::string path = find_executable(program);
+  if (path.empty()) return "there is no such executable file";
+  std::string start(256, '\0');
+  start.resize(static_cast<std::size_t>(std::ifstream(path, std::ios::binary).read(start.data(), std::ssize(start)).gcount()));
+  if (start.starts_with("\xef\xbb\xbf")) return "it begins with a byte order mark; save it as UTF-8 without one";
+  if (!start.starts_with("#!")) {
+    // The kernel can be told to run other text files by their suffix.
+    const std::string suffix = std::filesystem::path(path).extension();
+    const bool is_script =
+        !start.empty() && start.find('\0') == start.npos && (suffix.empty() || suffix == ".sh" || suffix == ".py");
+    return is_script ? "its first line must name an interpreter, such as #!/bin/sh" : "";
   }
-  return false;
+  const std::string line = start.substr(2, start.find('\n') - 2);
+  if (line.ends_with('\r')) return "it has Windows line ends; save it with LF";
+  std::string interpreter;
+  std::istringstream(line) >> interpreter;
+  return is_executable_file(interpreter) ? "" : fmt::format("its interpreter {} does not exist", ctl::printable(interpreter));
 }
 
 Children::Children(std::vector<std::string> program) : program_(std::move(program)) {

@@ -20,7 +20,8 @@
 
 namespace rq::service {
 
-bool is_runnable(const std::string& program);  // by its path, or on PATH
+// Empty if it can be started, by its path or from PATH. A start that fails later has used up a delivery.
+std::string why_not_runnable(const std::string& program);
 
 class Children {
  public:

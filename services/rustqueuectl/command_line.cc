@@ -1,6 +1,7 @@
 #include "services/rustqueuectl/command_line.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -137,6 +138,18 @@ void warn_of_doubtful_times(const CtlWords& words) {
   if (!words.since.empty()) warn(since_doubt(words.since));
 }
 
+// A misspelled variable for TLS would leave the connection in clear text.
+void warn_of_stray_variables(CtlWords& words) {
+  if (!ctl::subscribes(words.command.action) || words.command.credentials.want_tls()) return;
+  for (char** entry = environ; *entry != nullptr; ++entry) {
+    const std::string_view name = std::string_view(*entry).substr(0, std::string_view(*entry).find('='));
+    const bool is_about_tls =
+        name.starts_with("RUSTQUEUE_TLS") || name.starts_with("RUSTQUEUE_SSL") || name.starts_with("RUSTQUEUE_CA");
+    if (is_about_tls && std::ranges::none_of(file_flags(words), [&](const FileFlag& flag) { return flag.variable == name; }))
+      std::cerr << "Warning: " << ctl::printable(name) << " is ignored. RUSTQUEUE_TLS_CA or --tls-ca turns on TLS.\n";
+  }
+}
+
 int refuse(std::string_view why, int status) {
   std::cerr << "Error: " << why << "\n";
   return status;
@@ -186,6 +199,7 @@ std::variant<CtlLine, int> parse_ctl_line(std::string_view program, std::vector<
   if (const std::string wrong = take(words, terminal, line); !wrong.empty()) return refuse(wrong, 2);
   if (const std::string wrong = ctl::check(line.command); !wrong.empty()) return refuse(wrong, 1);
   warn_of_doubtful_times(words);
+  warn_of_stray_variables(words);
   return line;
 }
 

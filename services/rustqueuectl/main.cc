@@ -67,8 +67,8 @@ tl::expected<ctl::Ctl*, std::string> make(const service::CtlLine& line) {
 
 int run(const service::CtlLine& line) {
   const std::vector<std::string>& worker = line.command.program;
-  if (!worker.empty() && !service::is_runnable(worker.front()))
-    return service::fail("cannot run " + worker.front() + ": there is no such executable file");
+  if (const std::string why = worker.empty() ? "" : service::why_not_runnable(worker.front()); !why.empty())
+    return service::fail("cannot run " + worker.front() + ": " + why);
   service::Children children(worker);
   const auto program = make(line);
   return program ? service::run_on_terminal(*g_ports, **program, children) : service::fail(program.error());

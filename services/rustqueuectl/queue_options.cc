@@ -97,7 +97,9 @@ std::string take_worker_options(const CtlWords& words, ctl::Command& command) {
   command.parallel = values.number("--parallel", words.parallel, 1).value_or(1);
   if (command.parallel > ctl::Consume::kParallelMax)
     return fmt::format("--parallel must be at most {}", ctl::Consume::kParallelMax);
-  if (words.post.empty()) return values.wrong;
+  if (words.post.empty())
+    return (words.files.headers + words.post_ca + words.hold).empty() ? values.wrong
+                                                                      : "--header-file, --post-ca and --hold need --post";
   auto url = http::parse_url(trimmed(words.post, " \t\r\n"));
   if (!url) return "--post: " + url.error();  // The URL may contain a secret.
   if (!url->https && !words.post_ca.empty()) return "--post-ca has no effect without an https:// URL";

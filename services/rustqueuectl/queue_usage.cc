@@ -75,16 +75,12 @@ class QueueUsage {
         ->add_option("COMMAND", command_.program,
                      "Follows --; gets the body on standard input, RUSTQUEUE_MESSAGE_ID and RUSTQUEUE_ATTEMPTS")
         ->type_name("");
-    CLI::Option* post =
-        value(consume, "--post", words_.post, "Post each body to this URL instead; a 2xx finishes the message", "URL");
+    value(consume, "--post", words_.post, "Post each body to this URL instead; a 2xx finishes the message", "URL");
     value(consume, "--header-file", words_.files.headers, "File with further headers for --post, as lines \"Name: value\"",
-          "PATH")
-        ->needs(post);
+          "PATH");
     value(consume, "--post-ca", words_.post_ca, "CA that signs the certificate of an https:// URL (default: the system's)",
-          "PATH")
-        ->needs(post);
-    value(consume, "--hold", words_.hold, "Try a message for so long while the URL is unavailable (default: 5m)", "TIME")
-        ->needs(post);
+          "PATH");
+    value(consume, "--hold", words_.hold, "Try a message for so long while the URL is unavailable (default: 5m)", "TIME");
     value(consume, "--timeout", words_.timeout, "End a command or request after this time (default: none, or 1m with --post)",
           "TIME");
     value(consume, "--parallel", words_.parallel, "Handle so many messages at once (default: 1)", "N");

@@ -129,6 +129,13 @@ TEST(CtlLine, EveryCommandTakesEveryConnectionFlagAndEachHasAVariable) {
   for (const std::string& flag : flags) ::unsetenv(variable_of(flag).c_str());
 }
 
+TEST(CtlLine, AMisspelledVariableForTlsIsNotSilent) {
+  ::setenv("RUSTQUEUE_TLS_CA_FILE", "ca.pem", 1);
+  EXPECT_TRUE(parse({"tail", "orders"}).err.starts_with("Warning: RUSTQUEUE_TLS_CA_FILE is ignored"));
+  EXPECT_EQ(parse({"tail", "orders", "--tls-ca", "ca.pem"}).err, "");
+  ::unsetenv("RUSTQUEUE_TLS_CA_FILE");
+}
+
 TEST(CtlLine, HelpHasNoNotationOfTheParser) {
   for (std::vector<std::string> command : std::vector<std::vector<std::string>>{
            {}, {"topics"}, {"peek"}, {"drain"}, {"maintenance"}, {"completion"}, {"topic", "create"}, {"rollout", "status"}}) {

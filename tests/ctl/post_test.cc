@@ -18,6 +18,7 @@ class Function final : public sim::ScriptedServer {
     Instant at;
   };
   std::function<std::string(const std::string& body)> answer;  // a status, perhaps with further lines of the head
+  std::int64_t answer_ns = 20 * kMillisecond;
   std::vector<Request> requests;
   std::multiset<std::string> accepted;
 
@@ -34,7 +35,7 @@ class Function final : public sim::ScriptedServer {
     if (status == kHang) return;
     if (status.starts_with('2')) accepted.insert(requests.back().body);
     conversation.say(fmt::format("HTTP/1.1 {} Status{}\r\nContent-Length: 2\r\n\r\nok", status.substr(0, 3), status.substr(3)),
-                     20 * kMillisecond);
+                     answer_ns);
   }
 };
 
@@ -128,7 +129,7 @@ TEST_F(Posting, AnEndpointThatIsDownCostsNoDelivery) {
 
 TEST_F(Posting, FreePlacesStayEmptyDuringAnOutage) {
   fill(1);
-  answer_all("429");
+  function.stop();
   meanwhile = [&](sim::ProgramProcess& process, const Result&) {
     world.run_for(2 * kSecond);
     fill(30);
@@ -156,8 +157,8 @@ TEST_F(Posting, AnOutageBeyondTheHoldCostsOneDeliveryForEachHold) {
   EXPECT_EQ(function.accepted.size(), 48u);
 }
 
-TEST_F(Posting, AMessageThatCrashesTheEndpointDoesNotStopTheOthers) {
-  for (const char* status : {"crash", "502", "503"}) {
+TEST_F(Posting, AMessageThatIsAlwaysRefusedDoesNotStopTheOthers) {
+  for (const char* status : {"crash", "502", "503", "503\r\nRetry-After: 2", "429\r\nRetry-After: 3600"}) {
     function.answer = [&](const std::string& body) { return std::string(body == "poison" ? status : "200"); };
     function.accepted.clear();
     publish(*brokers[0], "orders", 1, "poison");
@@ -168,12 +169,48 @@ TEST_F(Posting, AMessageThatCrashesTheEndpointDoesNotStopTheOthers) {
         world.run_for(3 * kSecond);
         EXPECT_EQ(function.accepted.size(), 3 * round) << status;
       }
-      EXPECT_TRUE(has(so_far.err, "while the endpoint answers other messages")) << so_far.err;
+      const bool crashes = status == Function::kCrash || has(status, "502");
+      EXPECT_EQ(has(so_far.err, "while the endpoint answers other messages"), crashes) << so_far.err;
       interrupt(process);
     };
     must(line("billing --parallel 2"));
   }
-  EXPECT_EQ(letters(), 3u);
+  EXPECT_EQ(letters(), 5u);
+}
+
+TEST_F(Posting, AMessageThatKillsTheEndpointCostsItsNeighboursNoDelivery) {
+  function.answer = [&](const std::string& body) {
+    function.answer_ns = body == "long" ? 8 * kSecond : 50 * kMillisecond;
+    if (body != "poison") return "200";
+    world.at(kMillisecond, [&] { function.stop(); });
+    world.at(400 * kMillisecond, [&] { function.start(); });
+    return "hang";
+  };
+  for (const char* body : {"poison", "short", "long"}) publish(*brokers[0], "orders", 1, body);
+  meanwhile = [&](sim::ProgramProcess& process, const Result&) {
+    for (int round = 0; round < 100; ++round) {
+      fill(2);
+      world.run_for(kSecond);
+    }
+    world.run_for(10 * kSecond);
+    EXPECT_EQ(depth("orders billing"), 0);
+    interrupt(process);
+  };
+  must(line("billing --parallel 4"));
+  EXPECT_EQ(letters(), 1u);
+  EXPECT_TRUE(has(must("dead-letters list orders billing"), "poison"));
+}
+
+TEST_F(Posting, ABusyEndpointCostsNoDelivery) {
+  Instant free_at{};
+  function.answer = [&](const std::string&) {
+    if (world.now() < free_at) return "503";
+    free_at = world.now() + 400 * kMillisecond;
+    return "200";
+  };
+  fill(120);
+  must(line("billing --parallel 8 --count 120"));
+  EXPECT_EQ(letters(), 0u);
 }
 
 TEST_F(Posting, EveryMessageIsAcceptedThroughRandomFaultsOfEndpointAndBrokers) {
@@ -201,16 +238,16 @@ TEST_F(Posting, EveryMessageIsAcceptedThroughRandomFaultsOfEndpointAndBrokers) {
 TEST(Outages, OnlyTheAnswerToALaterRequestEndsOneAndProbesBecomeRare) {
   const auto at = [](std::int64_t seconds) { return Instant{seconds * kSecond}; };
   Outage outage;
-  outage.refused(true, at(10));
+  outage.begin(at(10));
   EXPECT_FALSE(outage.answered(at(9)));
   std::vector<std::int64_t> probes;
   for (std::int64_t second = 10; second < 300; ++second) {
-    outage.refused(true, at(second));
+    outage.doubt(at(second));
     if (outage.intake(true, at(second)) == 0) continue;
     probes.push_back(second);
     outage.message_taken(at(second));
   }
-  EXPECT_EQ(probes, (std::vector<std::int64_t>{11, 19, 83}));
+  EXPECT_EQ(probes, (std::vector<std::int64_t>{11, 15, 31, 95}));
   EXPECT_EQ(outage.intake(false, at(300)), 1u);
   EXPECT_TRUE(outage.answered(at(300)));
   EXPECT_EQ(outage.intake(true, at(300)), UINT64_MAX);

@@ -41,6 +41,18 @@ def test_a_command_gets_the_body_and_its_arguments_unchanged(cluster: Cluster) -
     cluster.ctl("consume", "binary", "unread", "-c", "1", "--", "true")
 
 
+@pytest.mark.parametrize(("start", "said"), [(b"#!/bin/sh\r\n", b"Windows line ends"), (b"\xef\xbb\xbf#!/bin/sh\n", b"byte order mark"),
+                                             (b"#!/no/such/shell\n", b"its interpreter /no/such/shell"), (b"", b"must name an interpreter")])
+def test_a_script_that_cannot_start_is_refused_before_it_costs_a_delivery(cluster: Cluster, tmp_path: Path, start: bytes, said: bytes) -> None:
+    cluster.create("unstarted", "c")
+    cluster.publish("unstarted", 1)
+    script = tmp_path / "job.sh"
+    script.write_bytes(start + b"cat\n")
+    script.chmod(0o755)
+    assert said in cluster.ctl("consume", "unstarted", "c", "--", str(script), status=1).stderr
+    assert {row["attempts"] for row in rows(cluster, "peek", "unstarted", "c")} == {0}
+
+
 def test_a_closed_output_ends_the_worker_instead_of_failing_every_message(cluster: Cluster) -> None:
     cluster.create("piped", "c")
     cluster.publish("piped", 30)
