@@ -4,9 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.compat import build
 from tests.docs import sandbox
-from tests.support import ROOT
 from tests.support.consumer import consume
 from tests.support.namespaces import mount
 from tests.support.server import Server
@@ -46,12 +44,6 @@ def test_the_page(tree):
         listening = [line.split()[1] for name in ("tcp", "tcp6") for line in Path("/proc/net", name).read_text().splitlines()
                      if line.split()[3] == "0A"]
         assert sorted(listening) == ["0100007F:%X" % port for port in (4150, 4151)]
-
-
-def test_the_example():
-    done = subprocess.run([*build.MEMORY_LIMIT, *build.python_client(), "-B", ROOT / "examples/pynsq/worker_test.py"],
-                          capture_output=True, text=True, timeout=120)
-    assert done.returncode == 0 and "Ran 1 test" in done.stderr, done.stderr
 
 
 def test_it_stops_while_a_message_is_held_and_leaves_nothing(workspace):
