@@ -140,11 +140,12 @@ void warn_of_doubtful_times(const CtlWords& words) {
 
 // A misspelled variable for TLS would leave the connection in clear text.
 void warn_of_stray_variables(CtlWords& words) {
+  constexpr std::string_view kPrefix = "RUSTQUEUE_";
   if (!ctl::subscribes(words.command.action) || words.command.credentials.want_tls()) return;
   for (char** entry = environ; *entry != nullptr; ++entry) {
     const std::string_view name = std::string_view(*entry).substr(0, std::string_view(*entry).find('='));
-    const bool is_about_tls =
-        name.starts_with("RUSTQUEUE_TLS") || name.starts_with("RUSTQUEUE_SSL") || name.starts_with("RUSTQUEUE_CA");
+    const std::string_view own = name.starts_with(kPrefix) ? name.substr(kPrefix.size()) : "";
+    const bool is_about_tls = own.starts_with("TLS") || own.starts_with("SSL") || own.starts_with("CA");
     if (is_about_tls && std::ranges::none_of(file_flags(words), [&](const FileFlag& flag) { return flag.variable == name; }))
       std::cerr << "Warning: " << ctl::printable(name) << " is ignored. RUSTQUEUE_TLS_CA or --tls-ca turns on TLS.\n";
   }

@@ -61,6 +61,7 @@ class Pods : public testing::Test {
           "affinity":{{"podAntiAffinity":{{"requiredDuringSchedulingIgnoredDuringExecution":[
             {{"topologyKey":"kubernetes.io/hostname","labelSelector":{{"matchLabels":{{"app":"q"}}}}}}]}}}},
           "containers":[{{"name":"broker","image":"{}","command":["rustqueued"],"args":["--config","/etc/rustqueue/rustqueue.toml"],
+            "terminationMessagePolicy":"FallbackToLogsOnError",
             "ports":[{{"name":"tcp","containerPort":4150}},{{"name":"http","containerPort":4151}}],
             "env":[{{"name":"POD_NAME","valueFrom":{{"fieldRef":{{"fieldPath":"metadata.name"}}}}}},
                    {{"name":"RUSTQUEUE_BROADCAST_ADDRESS","value":"$(POD_NAME).q-brokers.default.svc"}},

@@ -179,7 +179,7 @@ def test_without_a_broker(place):
     for arguments in (("--import-nsqd", place.data), ("--import-nsqd", place.data), ("--verify", place.folder / "imported")):
         done = run(*arguments)
         assert done.returncode == 0, done
-    broker = place.workspace.broker(data="imported")
+    broker = place.workspace.broker(data="imported", level=3)  # Without the key, new data gets that level.
     compare(place.of_a_copy(), backlogs(broker.wait_ready()))
 
 

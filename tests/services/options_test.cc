@@ -108,7 +108,9 @@ TEST(ProxyLine, NumbersThatCannotBeAreRefusedByName) {
   EXPECT_EQ(with(&ProxyLine::tcp_max_connection_age_seconds, 0), "");
   ProxyLine line;
   line.discovery_urls = "discovery:4161";
-  EXPECT_NE(refusal(line).find("\"discovery:4161\""), std::string::npos);
+  EXPECT_EQ(refusal(line), "");
+  line.discovery_urls = "tcp://discovery:4161";
+  EXPECT_NE(refusal(line).find("\"tcp://discovery:4161\""), std::string::npos);
 }
 
 }  // namespace
