@@ -57,7 +57,7 @@ std::optional<Finding> Diagnoser::judge_broker(const BrokerReport& broker) const
   if (health.draining && broker.name == options_.leaving)
     return about(broker, kWarning, "broker_draining",
                  say("a scale-down removes it once it is empty; to keep it, label its Node again or raise maxBrokers",
-                     "缩容会在它排空后将其移除；如需保留它，请重新为其 Node 添加标签或调高 maxBrokers"),
+                     "缩容会在它排空后将其移除；如需保留它，请重新为其节点添加标签或调高 `maxBrokers`"),
                  "status");
   if (health.draining)
     return about(broker, kWarning, "broker_draining",
