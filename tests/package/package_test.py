@@ -12,7 +12,7 @@ from tests.support import ROOT
 pytestmark = pytest.mark.steps
 
 UI = "services/rustqueue-console/ui"
-READ = ("CMakeLists.txt", "README.md", "rustqueued.example.toml", "helm", "k8s/operator.yaml", "k8s/images/archive.py", "docs/operations/kubernetes.md", "CHANGELOG.md", "scripts", "packaging",
+READ = ("CMakeLists.txt", "README.md", "rustqueued.example.toml", "helm", "k8s/operator.yaml", "k8s/flux.yaml", "k8s/images/archive.py", "docs/operations/kubernetes.md", "CHANGELOG.md", "scripts", "packaging",
         "docs/operations/rustqueued.service", "docs/install.md", "docs/from-nsqd.md", "version.txt",
         UI + "/package.json", UI + "/package-lock.json")
 VERSION = (ROOT / "version.txt").read_text().strip()
