@@ -19,6 +19,7 @@ class QueueUsage {
     value(doctor, "--interval", words_.interval, "Time over which rates are measured (default: 5s)", "TIME");
     value(doctor, "--proxies", words_.proxies, "HTTP addresses of the proxies, separated by commas (default: their Pods)",
           "LIST");
+    repeat_file_flag(doctor, "--console-token-file");
     usage_.add_route(doctor);
   }
 
@@ -37,6 +38,7 @@ class QueueUsage {
     message->check([](const std::string& body) { return std::string(body.empty() ? "a message cannot be empty" : ""); });
     pub->add_flag("--whole", command_.whole, "Publish all of standard input as one message")->excludes(message);
     value(pub, "--defer", words_.defer, "Deliver only after this time, such as 30s", "TIME");
+    repeat_file_flag(pub, "--publish-token-file");
 
     CLI::App* tail = on_topic(&app_, "tail", Action::tail, "Print a Topic's new messages without taking them from its Channels",
                               "tail orders\ntail orders --count 10 -o json");
@@ -162,6 +164,11 @@ class QueueUsage {
  private:
   static CLI::Option* value(CLI::App* to, const char* name, std::string& into, const char* what, const char* type) {
     return to->add_option(name, into, what)->type_name(type)->check(not_blank());
+  }
+  // The flag is global, but the help of the command that needs it shows it too.
+  void repeat_file_flag(CLI::App* to, std::string_view name) {
+    for (const FileFlag& flag : file_flags(words_))
+      if (flag.name == name) value(to, flag.name, flag.value, flag.what, "PATH")->take_last();
   }
   CLI::App* group(const char* name, const char* what, const char* examples) {
     CLI::App* out = app_.add_subcommand(name, what);
