@@ -2,9 +2,9 @@
 //
 //  I1 An outage begins with a refusal. It ends when the endpoint answers a request that was sent after that refusal.
 //  I2 During an outage the worker takes no message while it holds one to try the endpoint with. Without one it takes one.
-//  I3 A refusal from an endpoint that was reached may concern only that message, as when a function crashes on it or its tenant
-//  is
-//     over a limit. Such a message must not stop the others, so the worker then tries one more, after pauses that grow quickly.
+//  I3 A refusal from an endpoint that was reached may concern only that message, as when a function crashes on it or its
+//     tenant is over a limit. Such a message must not stop the others, so the worker then tries one more, after pauses that
+//     grow quickly.
 #pragma once
 
 #include <algorithm>

@@ -6,9 +6,8 @@
 //     intake. So an endpoint that is down uses up few deliveries, however long the backlog is.
 //  I3 A broken connection or a 502 makes its message a suspect: it may have crashed the endpoint, or been beside one that has.
 //     Suspects are posted again in turns, one at first and one more at a time with each answer, so the innocent get through.
-//  I4 A suspect fails before its hold ends if it keeps crashing the endpoint in turns of its own, while others are answered. A
-//  429
-//     or a 503 never shortens a hold, since a busy endpoint refuses healthy messages too.
+//  I4 A suspect fails before its hold ends if it keeps crashing the endpoint in turns of its own, while others are answered.
+//     A 429 or a 503 never shortens a hold, since a busy endpoint refuses healthy messages too.
 //  I5 Retry-After only ever lengthens a wait.
 #pragma once
 
