@@ -122,9 +122,11 @@ void ChannelLane::append_group(Now now) {
   append_finishes(run, end);
   if (urgent) return shared_.committer.want_barrier(wal_);
   if (shared_.options.unsynced_finishes == 0 && shared_.committer.journaled_files() > 0) {
-    // The commands join any group that starts within their kHoldNs. Among few files one is unlikely, so a lone FIN does not wait.
+    // The commands join a group that starts within their kHoldNs. Among few files one is unlikely, so a lone FIN does not wait.
+    // After its last commit the lane rests for half that time, or on a fast disk every group would write every busy WAL.
     const Instant first = pending_.front().since;
-    return shared_.committer.want_barrier(wal_, {}, (hold_ns() > kHoldNs ? first : std::min(first, answered_)) + kHoldNs);
+    const Instant latest = (hold_ns() > kHoldNs ? first : std::min(first, answered_)) + kHoldNs;
+    return shared_.committer.want_barrier(wal_, std::min(answered_ + kHoldNs / 2, latest), latest);
   }
   // With many Channels, some hold ends all the time. Each of them would take an fsync that the next publish has anyway.
   const Instant held_until = answered_ + hold_ns();
