@@ -34,7 +34,7 @@ void producers_fall_into_step(BrokerScene& s) {
   s.at_most(fsyncs, 52, "fsyncs for 40 rounds of prompt producers");
   s.at_most(took / fsyncs - commit, 300, "microseconds in which the disk waits for prompt producers");
   s.at_most(s.io.count("append", ".rqlog") - topics * fsyncs, 0, "writes beyond one for each Topic and commit");
-  if (topics == 1) s.between(s.shown("publish_group_commits_total") - before - fsyncs, -1, 0, "an error of the count of groups");
+  if (topics == 1) s.shows({{"publish_group_commits_total", before + fsyncs}});
 }
 
 void a_steady_stream_keeps_the_disk_busy(BrokerScene& s) {

@@ -12,4 +12,17 @@ TEST(Drills, PassAndRepeatThemselves) {
   }
 }
 
+// In these seeds, a fast disk at level 3 starts a group of the journal for almost every FIN of many Channels.
+TEST(Drills, BusyChannelsDoNotJoinEveryGroup) {
+  RunOptions options;
+  options.overrides = "drill=26";
+  for (const std::uint64_t seed : {7, 8, 22}) EXPECT_EQ(run_seed(seed, options).failure, "") << "seed " << seed;
+}
+
+TEST(Drills, TheMetricsIncludeTheLastGroups) {
+  RunOptions options;
+  options.overrides = "drill=34";
+  EXPECT_EQ(run_seed(1'198, options).failure, "");
+}
+
 }  // namespace rq::sim::drills

@@ -127,11 +127,6 @@ bool Publisher::has_place(const Publish& request) {
   const storage::Committer& committer = shared_.committer;
   const storage::Committer::LogId log = topic_.disk()->active_log();
   if (committer.barrier_started(log) == committer.appended(log) || !shared_.durable_mode()) {
-    if (group_requests_ > 0) {
-      shared_.metrics.publish_commits += (group_requests_ + kGroupRequestsMax - 1) / kGroupRequestsMax;
-      shared_.metrics.publish_group_max =
-          std::max<std::uint64_t>(shared_.metrics.publish_group_max, std::min(group_requests_, kGroupRequestsMax));
-    }
     group_requests_ = 0;
     group_bytes_ = 0;
   }
@@ -183,7 +178,9 @@ void Publisher::account(Publish& request, const storage::TopicLog::Appended& app
   published_bytes_ += body_bytes;
   shared_.catch_ups.note_publish(request.since);
   shared_.allowance.published(count, body_bytes, topic_.lanes().size());
-  ++group_requests_;
+  const std::uint64_t place_in_group = group_requests_++ % kGroupRequestsMax + 1;
+  if (place_in_group == 1) ++shared_.metrics.publish_commits;
+  shared_.metrics.publish_group_max = std::max(shared_.metrics.publish_group_max, place_in_group);
   group_bytes_ += request.bytes;
   committer.note_publishers(1);
   ++shared_.metrics.publish_requests;
