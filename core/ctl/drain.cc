@@ -7,8 +7,19 @@
 #include "core/ctl/holding.h"
 #include "core/ctl/json_text.h"
 #include "core/ctl/table.h"
+#include "core/wire/broker_status.h"
 
 namespace rq::ctl {
+namespace {
+
+std::string removal_text(const kube::Json& state) {
+  const auto drain = wire::read_drain(compact(state));
+  if (drain && drain->drained) return "It stores no messages, and can be removed.";
+  return fmt::format("It cannot be removed yet, and stores {}. It deletes any history after five minutes of this drain.",
+                     count_of(count_at(state, "stored_messages"), "message"));
+}
+
+}  // namespace
 
 void Drain::start(Now now) {
   if (command_.action == Action::drain_end || command_.freeze || command_.yes || !command_.can_ask) return change(now);
@@ -55,6 +66,7 @@ void Drain::on_answer(Answer answer, Now now) {
                                       grouped(count_at(answer.document, "in_flight"))));
     if (const auto due_ms = kube::number_at(answer.document, {"last_due_at_ms"}))
       session_.terminal.complain("Its last deferred message is due by " + rfc3339_seconds(*due_ms / 1'000) + ".");
+    if (!command_.freeze) session_.terminal.complain(removal_text(answer.document));
   }
   session_.end(0);
 }

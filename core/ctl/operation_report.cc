@@ -26,9 +26,17 @@ std::string delivery_text(const DeliveryPolicy& policy) {
 std::string Operation::resume_command() const {
   if (command_.since) {
     std::vector<std::string> commands;
-    for (const Share& share : shares_)
-      if (share.failed() || share.done < share.requests.size())
-        commands.push_back(rewind_resume(command_, since_ms_, share.holding.broker));
+    // A worker of a new Channel may reach the missing Broker first. It creates the Channel there without the history, and only a
+    // rewind adds that. A Channel that was not new anywhere must not be rewound.
+    const bool is_new = command_.action == Action::create &&
+                        std::ranges::any_of(shares_, [](const Share& share) { return share.holding.rewound.has_value(); });
+    Command rewind = command_;
+    rewind.action = Action::rewind;
+    for (const Share& share : shares_) {
+      if (!share.failed() && share.done >= share.requests.size()) continue;
+      commands.push_back(rewind_resume(command_, since_ms_, share.holding.broker));
+      if (is_new) commands.push_back(rewind_resume(rewind, since_ms_, share.holding.broker));
+    }
     return fmt::format("{}", fmt::join(commands, "; "));
   }
   std::string tails;

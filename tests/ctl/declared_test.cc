@@ -111,6 +111,37 @@ TEST_F(Declared, CreateFromStartsInThePastAndNeverRewindsAChannelThatExists) {
   EXPECT_EQ(consume_all("audit"), "");
 }
 
+TEST_F(Declared, AResumedCreateFromDeliversTheHistoryEvenIfAWorkerCameFirst) {
+  make_history();
+  world.run_for(600 * kSecond);
+  for (const std::string channel : {"subscribed", "untouched"}) {
+    brokers[1]->kill();
+    const Result partly = run("channel create orders " + channel + " --from oldest --yes");
+    ASSERT_EQ(partly.status, 1);
+    EXPECT_FALSE(has(run("channel create orders billing --from oldest --yes").err, "rustqueuectl channel rewind"));
+    restart(*brokers[1]);
+    world.run_for(600 * kSecond);
+    std::string bodies = channel == "subscribed" ? consume_all(channel) : "";
+    constexpr std::string_view kProgram = " rustqueuectl ";
+    for (std::size_t at = 0; (at = partly.err.find(kProgram, at)) != std::string::npos;) {
+      at += kProgram.size();
+      must(partly.err.substr(at, partly.err.find(';', at) - at));
+    }
+    bodies += consume_all(channel);
+    std::ranges::sort(bodies);
+    EXPECT_EQ(bodies, "aaabbbbbb") << channel;
+  }
+}
+
+TEST_F(Declared, ADrainSaysWhetherItsBrokerCanBeRemoved) {
+  tokens.admin = "the admin";
+  make_history();
+  const std::string line = "drain " + address(1) + " enable" + by_address();
+  EXPECT_TRUE(has(run(line).err, "It cannot be removed yet, and stores 3 messages. It deletes any history after five minutes"));
+  world.run_for(600 * kSecond);
+  EXPECT_EQ(run(line).err, "It stores no messages, and can be removed.\n");
+}
+
 TEST_F(Declared, ARewindWarnsOfAShortHistoryAndOfTheLimit) {
   create("small");
   for (int round = 0; round < 4; ++round) {
