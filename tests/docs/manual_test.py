@@ -181,6 +181,18 @@ def test_secured_without_kubernetes(tree):
         assert "security" not in sandbox.paste("rustqueuectl doctor --interval 1s 2>&1", tree, **variables)
 
 
+def test_cluster_on_one_machine(tree):
+    first = re.search(r"^\[node\]\n.*?(?=^```)", (ROOT / "docs/operations/cluster.md").read_text(), re.M | re.S)[0] + "min_free_bytes = 0\n"
+    (tree / "broker-1.toml").write_text(first)
+    (tree / "broker-2.toml").write_text(first.replace("id = 1", "id = 2").replace(":426", ":427").replace("broker-1", "broker-2"))
+    block = next(block for block in sandbox.blocks("docs/operations/cluster.md") if "broker-2.toml" in block)
+    with contextlib.ExitStack() as running:
+        for line, ready in zip(block.splitlines(), ("serving", "serving", "ready", "brokers"), strict=True):
+            running.enter_context(sandbox.terminal("$PROGRAMS/" + line, tree, ready))
+        assert sandbox.paste("curl -d hello 'http://127.0.0.1:4151/pub?topic=greetings'", tree) == "OK"
+        assert "hello" in sandbox.paste("examples/consume.py greetings readers --count 1 --lookup 127.0.0.1:4161", tree)
+
+
 def test_cluster_under_systemd(tree):
     """The cluster page's unit starts discovery, the proxy and the Console with its environment file, and they find the Broker."""
     page = re.sub(r"10\.0\.0\.1:4151[\d.:,]*", "127.0.0.1:4261", (ROOT / "docs/operations/cluster.md").read_text())
@@ -188,7 +200,7 @@ def test_cluster_under_systemd(tree):
     [variables] = re.findall(r"^```ini\n(.*?)^```$", page, re.M | re.S)
     unit = (ROOT / "docs/operations" / "rustqueue@.service").read_text()
     command = re.search(r"^ExecStart=/usr/bin/(.*)", unit, re.M)[1]
-    follow = re.search(r"^discovery_urls = .*", page, re.M)[0]
+    follow = re.findall(r"^discovery_urls = .*", page, re.M)[-1]
     (tree / "member.toml").write_text("[node]\n%s\n[network]\ntcp_address = ':4260'\nhttp_address = ':4261'\n"
                                       "[storage]\ndata_path = 'member-data'\nmin_free_bytes = 0\n" % follow)
     with contextlib.ExitStack() as running:
