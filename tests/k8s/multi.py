@@ -154,6 +154,7 @@ def maintenance(test):
 @row("M9", "producers spread again, as the proxy ends connections that are old")
 def rotation(test):
     test.queue.set(proxyTcpMaxConnectionAgeSeconds=2)
+    test.queue.settled(3)  # Until the operator has written the DaemonSet, its previous rollout counts as complete.
     test.rolled_out()
     pods = [pod for pod in test.kube.list("pods", "app.kubernetes.io/component=proxy") if ready(pod)]
     test.clients.run("go-client", "produce", "--tcp", "rustqueue-proxy:4150", "--topic", "rotation", "--ledger", "/tmp/rotation", "--count", "3000")
