@@ -2,6 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
+#include "core/base/check.h"
 #include "sim/drills/broker_scene.h"
 #include "sim/drills/proxy_scene.h"
 #include "sim/plants/planted.h"
@@ -130,11 +133,22 @@ void perform(void (*drill)(Stage&), const char* name, World& world, RunResult& r
 #define RQ_LIST_DRILL(Stage, name) [](World& world, RunResult& result) { perform(name, #name, world, result); },
 constexpr void (*kDrills[])(World&, RunResult&) = {RQ_DRILLS(RQ_LIST_DRILL)};
 
+#define RQ_NAME_DRILL(Stage, name) #name,
+constexpr std::string_view kDrillNames[] = {RQ_DRILLS(RQ_NAME_DRILL)};
+
 }  // namespace
 
 std::span<const Plan::Key> Plan::keys() {
   static constexpr Key kAll[] = {{"drill", &Plan::drill}};
   return kAll;
+}
+
+RunOptions only(std::string_view drill) {
+  const auto found = std::ranges::find(kDrillNames, drill);
+  RQ_CHECK(found != std::end(kDrillNames));
+  RunOptions options;
+  options.overrides = fmt::format("drill={}", found - kDrillNames);
+  return options;
 }
 
 RunResult run_seed(std::uint64_t seed, const RunOptions& options) {

@@ -12,6 +12,9 @@ struct Plan : WrittenPlan<Plan> {
   static std::span<const Key> keys();
 };
 
+// Options with which every seed performs this drill, wherever it stands in the list.
+RunOptions only(std::string_view drill);
+
 RunResult run_seed(std::uint64_t seed, const RunOptions& options = {});
 
 }  // namespace rq::sim::drills

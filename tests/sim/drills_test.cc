@@ -14,14 +14,12 @@ TEST(Drills, PassAndRepeatThemselves) {
 
 // In these seeds, a fast disk at level 3 starts a group of the journal for almost every FIN of many Channels.
 TEST(Drills, BusyChannelsDoNotJoinEveryGroup) {
-  RunOptions options;
-  options.overrides = "drill=26";
+  const RunOptions options = only("many_channels_keep_their_pace");
   for (const std::uint64_t seed : {7, 8, 22}) EXPECT_EQ(run_seed(seed, options).failure, "") << "seed " << seed;
 }
 
 TEST(Drills, TheMetricsIncludeTheLastGroups) {
-  RunOptions options;
-  options.overrides = "drill=34";
+  const RunOptions options = only("a_group_has_a_limit");
   EXPECT_EQ(run_seed(1'198, options).failure, "");
 }
 
