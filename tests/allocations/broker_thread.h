@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <string>
 #include <thread>
+#include <vector>
 
 #include "core/broker/broker.h"
 #include "io/real/runtime.h"
@@ -43,6 +44,9 @@ class BrokerThread {
     // Never freed, as in the program: calls may be in flight at the end.
     runtime_ = new real::Runtime(options);
     broker::Broker& broker = *new broker::Broker(runtime_->host(), runtime_->turn(), config);
+    // Both stay reachable, so LeakSanitizer reports only what they have lost.
+    static auto& kept = *new std::vector<const void*>;
+    kept.insert(kept.end(), {runtime_, &broker});
     const CountAllocations counted;
     broker.start({runtime_->loop().now(), runtime_->loop().wall()});
     while (broker.ended() == nullptr) {
