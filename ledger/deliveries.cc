@@ -47,6 +47,7 @@ void Ledger::take_credit(Consumer& consumer, Now now) {
       copy.finished = true;
       copy.finished_attempts = held.attempts;
       copy.finished_at = now.mono;
+      copy.crash_before_finish = last_crash_;
       ++totals_.fins_durable;
     }
     consumer.held.erase(certain[i]->first);
@@ -69,7 +70,7 @@ void Ledger::delivered(ConsumerRef ref, std::string_view id, std::int64_t timest
   }
   MessageRef message = known->second;
   if (topics_[channel.topic].letters) {
-    check_letter(channel, message, now);
+    check_letter(channel, message, WallTime{timestamp_ns}, now);
     message = letter(channel, message, id, timestamp_ns, now);
   }
   check_identity(channel, message, id, timestamp_ns, now);
@@ -150,7 +151,7 @@ void Ledger::check_copy(ConsumerRef ref, MessageRef message, std::uint16_t attem
   if (moves && attempts >= attempts_max)
     find("L12", fmt::format("{} shows attempts {}, which nobody may see", describe(channel, message), attempts), now);
   // A start finishes the move of a single message. A batch has no intent, so after a crash it may be delivered again.
-  const bool settled = run_ == 0 || (!settings_.moves_may_wait && channel.copies.size() == 1);
+  const bool settled = copy.letter_stored.ns > last_crash_.ns || (!settings_.moves_may_wait && channel.copies.size() == 1);
   if (copy.moved && settled && consumer.opened.mono > copy.moved_at && untouched(channel))
     find("L12", describe(channel, message) + " is a dead letter and is delivered again", now);
   if (attempts == 0) find("L6", describe(channel, message) + " shows attempts 0", now);

@@ -178,6 +178,7 @@ void Ledger::broker_stopped(Stop how, Now now, bool served) {
   if (served) unsynced_from_ = now.mono + -settings_.relaxed_ns;
   if (how == Stop::power_loss && settings_.relaxed_ns > 0) doubt_unsynced(now);
   if (how == Stop::clean) ++totals_.clean_stops;
+  if (how != Stop::clean) last_crash_ = WallTime{now.wall.ns + jumps_ns_};
   last_stop_ = how;
   for (Channel& channel : channels_)
     for (ConsumerRef ref : std::vector<ConsumerRef>(channel.open)) {

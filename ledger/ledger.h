@@ -15,8 +15,8 @@
 //  L9  what was acknowledged before Empty is not delivered after its answer
 //  L10 never more outstanding than RDY
 //  L11 nothing is delivered at or after its deadline while a TTL policy is certainly in force (R48)
-//  L12 what moved to the dead letters was unfinished, and is not delivered again; no client sees the last attempt; a letter is
-//      the finish that L4 asks for
+//  L12 what moved to the dead letters was unfinished, and is not delivered again unless a crash followed its letter; no client
+//      sees the last attempt; a letter is the finish that L4 asks for
 //  L13 a FIN within its lease is taken, and one for what another connection holds by now is refused
 //  L14 a paused Topic delivers nothing
 //  L15 a declared Channel is owed every message of its Topic, and only `drop_oldest` excuses a loss, once enough has followed
@@ -199,8 +199,10 @@ class Ledger {
     bool finished = false;              // durably
     std::uint16_t finished_attempts = 0;
     Instant finished_at;
+    WallTime crash_before_finish{-1};
     bool moved = false;  // its dead letter was seen
     Instant moved_at;
+    WallTime letter_stored;  // the timestamp of that letter
     Instant settled_at{-1};  // its latest FIN was sent, or its latest letter was seen
     Instant rewound_at{-1};  // a rewind that brought it back was sent
     bool settled() const { return (fins_open > 0 || moved) && settled_at >= rewound_at; }
@@ -305,7 +307,7 @@ class Ledger {
   bool lease_certain(const Consumer& consumer, const Held& held, Instant now) const;
   void take_credit(Consumer& consumer, Now now);
   MessageRef letter(const Channel& channel, MessageRef source, std::string_view id, std::int64_t timestamp_ns, Now now);
-  void check_letter(const Channel& channel, MessageRef source, Now now);
+  void check_letter(const Channel& channel, MessageRef source, WallTime stored, Now now);
   bool untouched(const Channel& channel) const;
   void check_identity(const Channel& channel, MessageRef ref, std::string_view id, std::int64_t timestamp_ns, Now now);
   void check_copy(ConsumerRef ref, MessageRef message, std::uint16_t attempts, Now now);
@@ -328,6 +330,7 @@ class Ledger {
   std::vector<RemovalRecord> removals_;
   std::uint32_t run_ = 0;
   Stop last_stop_ = Stop::clean;
+  WallTime last_crash_{-1};  // No timestamp from before the last crash is higher, however the Broker's clock was stepped.
   Instant power_lost_{-1};
   Instant unsynced_from_{};  // relaxed modes: what was answered from then on is not durable if the power fails now
   std::int64_t jumps_ns_ = 0;

@@ -8,8 +8,10 @@ bool Ledger::untouched(const Channel& channel) const {
   return channel.removed == Instant{} && channel.trust_from == Instant{} && topics_[channel.topic].removed == Instant{};
 }
 
-// The letter belongs to a Channel of the Topic on which the message was published, and left it unfinished.
-void Ledger::check_letter(const Channel& channel, MessageRef source, Now now) {
+// The letter belongs to a Channel of the Topic on which the message was published, and left it unfinished. A crash between the
+// letter and the end of its move leaves the message in its Channel too. A consumer may then finish it before anybody reads the
+// letter, so the letter's timestamp decides which came first.
+void Ledger::check_letter(const Channel& channel, MessageRef source, WallTime stored, Now now) {
   ++totals_.letters;
   const std::string& name = topics_[channel.topic].name;
   const Topic& topic = topics_[publishes_[messages_[source].publish].topic];
@@ -17,9 +19,11 @@ void Ledger::check_letter(const Channel& channel, MessageRef source, Now now) {
     Channel& from = channels_[ref];
     if (topic.name + "." + from.name + settings_.dead_letter_suffix != name) continue;
     Copy& copy = from.copies[source];
-    if (copy.finished && untouched(from)) find("L12", describe(from, source) + " was finished and is a dead letter", now);
+    if (copy.finished && stored.ns > copy.crash_before_finish.ns && untouched(from))
+      find("L12", describe(from, source) + " was finished and is a dead letter", now);
     if (!copy.moved) {
       copy.moved_at = now.mono;
+      copy.letter_stored = stored;
       ++totals_.moved;
     }
     copy.moved = true;

@@ -81,5 +81,70 @@ TEST_F(Letters, AnIdOfAMessageIsNotThatOfALetter) {
   EXPECT_EQ(rule(), "L2");
 }
 
+// The Channel has a second message, so the move may have been a batch.
+struct BatchOfLetters : Letters {
+  BatchOfLetters() {
+    const std::string other = "other";
+    ledger.publish_answered(ledger.publish_sent("t", {&other, 1}, 0, at(2)), Answer::ok, at(2));
+    ledger.delivered(source, kOther, 0, 1, other, at(3));
+    ledger.closed(source, at(3));
+  }
+  void read_letter(std::int64_t stored_s, std::int64_t seconds) {
+    letters = ledger.subscribed("t.c.DLQ", "letters", 60 * kSecond, at(seconds));
+    ledger.ready(letters, 1);
+    ledger.delivered(letters, kLetter, stored_s * kSecond, 1, "body", at(seconds));
+  }
+  // With RDY 1, the next delivery shows that the FIN is final.
+  void receive_and_finish(std::int64_t seconds) {
+    source = ledger.subscribed("t", "c", 60 * kSecond, at(seconds));
+    ledger.ready(source, 1);
+    deliver(source, kId, 1, seconds);
+    ledger.fin_sent(source, kId, at(seconds));
+    const std::string next = "next";
+    ledger.publish_answered(ledger.publish_sent("t", {&next, 1}, 0, at(seconds)), Answer::ok, at(seconds));
+    ledger.delivered(source, kNext, 0, 1, next, at(seconds));
+    EXPECT_EQ(ledger.totals().fins_durable, 1u);
+  }
+  static constexpr const char* kOther = "0001000000000008";
+  static constexpr const char* kNext = "0001000000000009";
+};
+
+struct Interruption {
+  Stop stop;  // at 10 s
+  std::int64_t clock_step_s, letter_stored_s;
+  const char* rule;
+};
+
+struct InterruptedMove : BatchOfLetters, ::testing::WithParamInterface<Interruption> {
+  InterruptedMove() {
+    ledger.wall_stepped(GetParam().clock_step_s * kSecond);
+    ledger.broker_stopped(GetParam().stop, at(10));
+  }
+};
+
+INSTANTIATE_TEST_SUITE_P(OnlyACrashAfterTheLetterExcusesIt, InterruptedMove,
+                         ::testing::Values(Interruption{Stop::crash, 0, 9, ""}, Interruption{Stop::power_loss, 0, 10, ""},
+                                           Interruption{Stop::crash, 5, 14, ""}, Interruption{Stop::crash, 5, 16, "L12"},
+                                           Interruption{Stop::crash, 0, 11, "L12"}, Interruption{Stop::clean, 0, 9, "L12"}));
+
+TEST_P(InterruptedMove, TheLetterIsReadFirst) {
+  read_letter(GetParam().letter_stored_s, 20);
+  receive_and_finish(21);
+  EXPECT_EQ(rule(), GetParam().rule);
+}
+
+TEST_P(InterruptedMove, TheMessageIsFinishedFirst) {
+  receive_and_finish(20);
+  read_letter(GetParam().letter_stored_s, 21);
+  EXPECT_EQ(rule(), GetParam().rule);
+}
+
+TEST_F(BatchOfLetters, ACrashAfterAFinalFinExcusesNoLetter) {
+  receive_and_finish(5);
+  ledger.broker_stopped(Stop::crash, at(10));
+  read_letter(9, 20);
+  EXPECT_EQ(rule(), "L12");
+}
+
 }  // namespace
 }  // namespace rq::ledger
