@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "core/base/check.h"
-#include "core/broker/auth_grants.h"
+#include "core/broker/peers/auth_grants.h"
 #include "core/nsq/quote.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

@@ -2,8 +2,8 @@
 #include <cstdlib>
 #include <string>
 
-#include "core/storage/checkpoint.h"
-#include "core/storage/frame.h"
+#include "core/storage/format/checkpoint.h"
+#include "core/storage/format/frame.h"
 
 using namespace rq;
 using namespace rq::storage;

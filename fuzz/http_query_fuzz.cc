@@ -3,8 +3,8 @@
 #include <string>
 
 #include "core/base/check.h"
-#include "core/broker/http_arguments.h"
-#include "core/broker/http_publish.h"
+#include "core/broker/http/http_arguments.h"
+#include "core/broker/http/http_publish.h"
 #include "core/http/query.h"
 #include "core/nsq/names.h"
 

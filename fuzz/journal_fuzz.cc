@@ -3,8 +3,8 @@
 #include <cstdlib>
 #include <string>
 
-#include "core/storage/journal_format.h"
-#include "core/storage/paths.h"
+#include "core/storage/format/journal_format.h"
+#include "core/storage/format/paths.h"
 
 using namespace rq;
 using namespace rq::storage;

@@ -2,11 +2,11 @@
 #include <cstdlib>
 #include <string>
 
-#include "core/storage/management_files.h"
-#include "core/storage/manifest.h"
-#include "core/storage/origin_records.h"
-#include "core/storage/outbox.h"
-#include "core/storage/retention_files.h"
+#include "core/storage/format/management_files.h"
+#include "core/storage/format/manifest.h"
+#include "core/storage/format/origin_records.h"
+#include "core/storage/format/outbox.h"
+#include "core/storage/format/retention_files.h"
 
 using namespace rq;
 using namespace rq::storage;

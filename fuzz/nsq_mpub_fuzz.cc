@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "core/base/check.h"
-#include "core/broker/http_publish.h"
+#include "core/broker/http/http_publish.h"
 #include "core/nsq/mpub.h"
 
 namespace {

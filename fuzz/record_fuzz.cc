@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "core/storage/record.h"
+#include "core/storage/format/record.h"
 
 using namespace rq;
 using namespace rq::storage;

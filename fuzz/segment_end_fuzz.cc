@@ -4,7 +4,7 @@
 #include <cstdlib>
 #include <string>
 
-#include "core/storage/unwritten_end.h"
+#include "core/storage/recovery/unwritten_end.h"
 
 using namespace rq;
 using namespace rq::storage;

@@ -3,7 +3,7 @@
 #include <string>
 
 #include "core/base/crc32c.h"
-#include "core/storage/sidecar.h"
+#include "core/storage/format/sidecar.h"
 
 using namespace rq;
 using namespace rq::storage;

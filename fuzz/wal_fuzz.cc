@@ -2,9 +2,9 @@
 #include <cstdlib>
 #include <string>
 
-#include "core/storage/checkpoint.h"
-#include "core/storage/replay.h"
-#include "core/storage/wal.h"
+#include "core/storage/format/checkpoint.h"
+#include "core/storage/format/wal.h"
+#include "core/storage/recovery/replay.h"
 
 using namespace rq;
 using namespace rq::storage;

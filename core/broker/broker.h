@@ -15,10 +15,10 @@
 #include <string>
 
 #include "core/base/byte_budget.h"
-#include "core/broker/config.h"
-#include "core/broker/counters.h"
 #include "core/broker/engine_options.h"
-#include "core/broker/server_view.h"
+#include "core/broker/node/counters.h"
+#include "core/broker/node/server_view.h"
+#include "core/config/config.h"
 #include "core/http/server.h"
 #include "core/io/program.h"
 

@@ -2,9 +2,10 @@
 
 #include <algorithm>
 
-#include "core/broker/latency_text.h"
+#include "core/broker/node/latency_text.h"
+#include "core/config/values.h"
 #include "core/storage/new_data.h"
-#include "core/storage/space_reserve.h"
+#include "core/storage/write/space_reserve.h"
 
 namespace rq::broker {
 

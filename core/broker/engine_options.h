@@ -3,8 +3,8 @@
 
 #include <cstdint>
 
-#include "core/broker/config.h"
-#include "core/broker/loop_load.h"
+#include "core/broker/node/loop_load.h"
+#include "core/config/config.h"
 #include "core/declared/document.h"
 #include "core/queue/api/engine.h"
 

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <string>
 
-#include "core/broker/config.h"
+#include "core/config/config.h"
 #include "core/migration/options.h"
 
 namespace rq::broker {

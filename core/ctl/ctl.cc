@@ -7,9 +7,9 @@
 
 #include "core/api/names.h"
 #include "core/base/utc.h"
-#include "core/ctl/change.h"
-#include "core/ctl/json_text.h"
-#include "core/ctl/progress.h"
+#include "core/ctl/change/change.h"
+#include "core/ctl/change/progress.h"
+#include "core/ctl/common/json_text.h"
 #include "core/ctl/summary.h"
 
 namespace rq::ctl {

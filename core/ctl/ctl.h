@@ -15,11 +15,11 @@
 #include <string_view>
 #include <vector>
 
-#include "core/ctl/broker_calls.h"
-#include "core/ctl/command.h"
+#include "core/ctl/common/broker_calls.h"
+#include "core/ctl/common/command.h"
+#include "core/ctl/common/task.h"
+#include "core/ctl/common/terminal.h"
 #include "core/ctl/lookup.h"
-#include "core/ctl/task.h"
-#include "core/ctl/terminal.h"
 #include "core/io/program.h"
 #include "core/kube/client.h"
 

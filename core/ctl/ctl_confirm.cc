@@ -6,10 +6,10 @@
 #include <utility>
 
 #include "core/base/text.h"
+#include "core/ctl/common/holding.h"
+#include "core/ctl/common/json_text.h"
+#include "core/ctl/common/table.h"
 #include "core/ctl/ctl.h"
-#include "core/ctl/holding.h"
-#include "core/ctl/json_text.h"
-#include "core/ctl/table.h"
 
 namespace rq::ctl {
 namespace {

@@ -7,8 +7,8 @@
 
 #include "core/admin/changes.h"
 #include "core/base/host_port.h"
-#include "core/ctl/holding.h"
-#include "core/ctl/table.h"
+#include "core/ctl/common/holding.h"
+#include "core/ctl/common/table.h"
 #include "core/wire/producers.h"
 
 namespace rq::ctl {

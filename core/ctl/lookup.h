@@ -12,7 +12,7 @@
 #include <tl/expected.hpp>
 #include <vector>
 
-#include "core/ctl/brokers.h"
+#include "core/ctl/common/brokers.h"
 #include "core/http/client.h"
 
 namespace rq::ctl {

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "core/ctl/table.h"
+#include "core/ctl/common/table.h"
 
 namespace rq::ctl {
 namespace {

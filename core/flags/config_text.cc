@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "core/base/json_writer.h"
-#include "core/broker/config_keys.h"
+#include "core/config/config_keys.h"
 
 namespace rq::flags {
 namespace {

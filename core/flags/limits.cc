@@ -6,7 +6,7 @@
 #include <limits>
 
 #include "core/base/time.h"
-#include "core/storage/types.h"
+#include "core/storage/format/types.h"
 
 namespace rq::flags {
 namespace {

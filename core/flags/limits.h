@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "core/broker/config.h"
+#include "core/config/config.h"
 #include "core/flags/table.h"
 
 namespace rq::flags {

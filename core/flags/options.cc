@@ -9,8 +9,7 @@
 #include "core/base/json_writer.h"
 #include "core/base/text.h"
 #include "core/base/time.h"
-#include "core/broker/http_options.h"
-#include "core/broker/latency_text.h"
+#include "core/config/values.h"
 #include "core/flags/literals.h"
 
 namespace rq::flags {

@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "core/broker/config.h"
+#include "core/config/config.h"
 
 namespace rq::flags {
 

@@ -9,11 +9,11 @@
 #include "core/base/host_port.h"
 #include "core/base/json_writer.h"
 #include "core/base/text.h"
-#include "core/broker/auth_query.h"
+#include "core/config/values.h"
 #include "core/flags/addresses.h"
 #include "core/flags/limits.h"
 #include "core/io/address_forms.h"
-#include "core/storage/format_files.h"
+#include "core/storage/format/format_files.h"
 
 namespace rq::flags {
 namespace {

@@ -14,8 +14,8 @@
 #include <tl/expected.hpp>
 #include <vector>
 
-#include "core/broker/config.h"
-#include "core/broker/config_notes.h"
+#include "core/config/config.h"
+#include "core/config/config_notes.h"
 #include "core/flags/options.h"
 #include "core/flags/resources.h"
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "core/base/hex.h"
-#include "core/storage/sidecar.h"
+#include "core/storage/format/sidecar.h"
 
 namespace rq::migration {
 namespace {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/migration/topic_messages.h"
-#include "core/storage/image.h"
+#include "core/storage/format/image.h"
 
 namespace rq::migration {
 

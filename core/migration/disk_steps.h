@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "core/io/ports.h"
-#include "core/storage/script.h"
-#include "core/storage/tree_removal.h"
+#include "core/storage/write/script.h"
+#include "core/storage/write/tree_removal.h"
 
 namespace rq::migration {
 

@@ -6,9 +6,9 @@
 #include <array>
 
 #include "core/migration/import_record.h"
-#include "core/storage/format_files.h"
-#include "core/storage/journal.h"
+#include "core/storage/format/format_files.h"
 #include "core/storage/new_data.h"
+#include "core/storage/write/journal.h"
 
 namespace rq::migration {
 namespace {

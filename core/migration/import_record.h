@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/storage/format_files.h"
+#include "core/storage/format/format_files.h"
 
 namespace rq::migration {
 

@@ -8,7 +8,7 @@
 
 #include "core/migration/disk_steps.h"
 #include "core/migration/options.h"
-#include "core/storage/paths.h"
+#include "core/storage/format/paths.h"
 
 namespace rq::migration {
 

@@ -9,7 +9,7 @@
 
 #include "core/base/slice.h"
 #include "core/migration/job.h"
-#include "core/storage/sidecar.h"
+#include "core/storage/format/sidecar.h"
 
 namespace rq::migration {
 

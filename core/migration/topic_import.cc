@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "core/storage/checkpoint.h"
-#include "core/storage/manifest.h"
+#include "core/storage/format/checkpoint.h"
+#include "core/storage/format/manifest.h"
 
 namespace rq::migration {
 

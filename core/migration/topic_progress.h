@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "core/migration/entry_sort.h"
-#include "core/storage/format_files.h"
+#include "core/storage/format/format_files.h"
 
 namespace rq::migration {
 

@@ -8,8 +8,8 @@
 #include <optional>
 #include <string>
 
-#include "core/operator/observation.h"
-#include "core/operator/plan.h"
+#include "core/operator/objects/observation.h"
+#include "core/operator/objects/plan.h"
 
 namespace rq::op {
 

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "core/operator/blueprint.h"
-#include "core/operator/names.h"
-#include "core/operator/spec.h"
+#include "core/operator/objects/blueprint.h"
+#include "core/operator/objects/names.h"
+#include "core/operator/schema/spec.h"
 
 namespace rq::op {
 namespace {

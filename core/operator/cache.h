@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "core/kube/informer.h"
-#include "core/operator/observation.h"
+#include "core/operator/objects/observation.h"
 
 namespace rq::op {
 

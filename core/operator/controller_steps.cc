@@ -8,7 +8,7 @@
 #include "core/base/json_writer.h"
 #include "core/kube/object_event.h"
 #include "core/operator/controller.h"
-#include "core/operator/live.h"
+#include "core/operator/objects/live.h"
 
 namespace rq::op {
 namespace {

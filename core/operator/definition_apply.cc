@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "core/operator/definitions.h"
-#include "core/operator/names.h"
+#include "core/operator/objects/names.h"
 
 namespace rq::op {
 

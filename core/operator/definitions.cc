@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "core/operator/json_text.h"
+#include "core/operator/schema/json_text.h"
 
 namespace rq::op {
 namespace {

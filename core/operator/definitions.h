@@ -7,8 +7,8 @@
 #include <string>
 
 #include "core/kube/client.h"
-#include "core/operator/observation.h"
-#include "core/operator/schema.h"
+#include "core/operator/objects/observation.h"
+#include "core/operator/schema/schema.h"
 
 namespace rq::op {
 

@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "core/admin/broker_client.h"
-#include "core/operator/observation.h"
-#include "core/operator/plan.h"
-#include "core/operator/reconcile.h"
+#include "core/operator/objects/observation.h"
+#include "core/operator/objects/plan.h"
+#include "core/operator/pass/reconcile.h"
 
 namespace rq::op {
 

@@ -1,7 +1,7 @@
 // The clean stop (Engine::stop): one barrier over everything, an empty journal, checkpoints, manifests, and last the marker that
 // tells the next start that the ends of the logs need no second look.
 #include "core/queue/engine_impl.h"
-#include "core/storage/format_files.h"
+#include "core/storage/format/format_files.h"
 
 namespace rq::queue {
 namespace {

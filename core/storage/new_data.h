@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "core/base/time.h"
-#include "core/storage/types.h"
+#include "core/storage/format/types.h"
 
 namespace rq::storage {
 

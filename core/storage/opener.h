@@ -10,8 +10,8 @@
 #include <string>
 
 #include "core/io/ports.h"
-#include "core/storage/image.h"
-#include "core/storage/space_reserve.h"
+#include "core/storage/format/image.h"
+#include "core/storage/write/space_reserve.h"
 
 namespace rq::storage {
 

@@ -14,18 +14,18 @@
 #include <string>
 #include <vector>
 
-#include "core/storage/format_files.h"
-#include "core/storage/journal_recovery.h"
-#include "core/storage/log_rewrite.h"
+#include "core/storage/format/format_files.h"
+#include "core/storage/format/paths.h"
 #include "core/storage/opener.h"
-#include "core/storage/paths.h"
-#include "core/storage/replayed_disk.h"
-#include "core/storage/script.h"
-#include "core/storage/segment_check.h"
-#include "core/storage/tail_sync.h"
-#include "core/storage/topic_recovery.h"
-#include "core/storage/topic_repair.h"
-#include "core/storage/tree_removal.h"
+#include "core/storage/recovery/journal_recovery.h"
+#include "core/storage/recovery/log_rewrite.h"
+#include "core/storage/recovery/replayed_disk.h"
+#include "core/storage/recovery/segment_check.h"
+#include "core/storage/recovery/topic_recovery.h"
+#include "core/storage/recovery/topic_repair.h"
+#include "core/storage/write/script.h"
+#include "core/storage/write/tail_sync.h"
+#include "core/storage/write/tree_removal.h"
 
 namespace rq::storage {
 

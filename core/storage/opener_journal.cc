@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "core/base/probe.h"
-#include "core/storage/journal.h"
 #include "core/storage/opener_impl.h"
+#include "core/storage/write/journal.h"
 
 namespace rq::storage {
 

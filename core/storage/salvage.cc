@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "core/storage/management_files.h"
-#include "core/storage/outbox.h"
+#include "core/storage/format/management_files.h"
+#include "core/storage/format/outbox.h"
 
 namespace rq::storage {
 

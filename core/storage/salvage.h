@@ -12,13 +12,13 @@
 #include <string>
 #include <vector>
 
-#include "core/storage/file_copy.h"
-#include "core/storage/journal_recovery.h"
-#include "core/storage/log_rewrite.h"
+#include "core/storage/format/paths.h"
 #include "core/storage/opener.h"
-#include "core/storage/paths.h"
+#include "core/storage/recovery/journal_recovery.h"
+#include "core/storage/recovery/log_rewrite.h"
 #include "core/storage/salvage_topic.h"
-#include "core/storage/script.h"
+#include "core/storage/write/file_copy.h"
+#include "core/storage/write/script.h"
 
 namespace rq::storage {
 

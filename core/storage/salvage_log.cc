@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
-#include "core/storage/manifest.h"
-#include "core/storage/paths.h"
-#include "core/storage/record.h"
+#include "core/storage/format/manifest.h"
+#include "core/storage/format/paths.h"
+#include "core/storage/format/record.h"
 
 namespace rq::storage {
 namespace {
@@ -138,12 +138,6 @@ class Planner {
 };
 
 // An earlier run may have saved something of that name, and may not overwrite it.
-std::string free_name(const std::string& name, const std::set<std::string>& taken) {
-  std::string free = name;
-  for (int number = 2; taken.contains(free); ++number) free = fmt::format("{}.{}", name, number);
-  return free;
-}
-
 void add_noops(Script& script, const std::string& path, const SegmentRemedy& remedy) {
   std::string content;
   for (LogIndex index = remedy.noop_from; index <= remedy.noop_to; ++index) {
@@ -162,13 +156,6 @@ void add_noops(Script& script, const std::string& path, const SegmentRemedy& rem
 
 LogRemedy plan_log_remedy(const std::vector<ScannedSegment>& files, const std::set<std::string>& taken, const Holes& holes) {
   return Planner(files, taken, holes).plan();
-}
-
-std::string salvage_name(const std::string& path, const std::set<std::string>& taken) {
-  return free_name(path + ".salvage", taken);
-}
-std::string salvage_name(const std::string& path, std::uint64_t offset, const std::set<std::string>& taken) {
-  return free_name(fmt::format("{}.salvage-{}", path, offset), taken);
 }
 
 void add_log_steps(Script& script, const std::string& segments_dir, const LogRemedy& remedy) {

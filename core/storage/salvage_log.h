@@ -21,8 +21,8 @@
 #include <string>
 #include <vector>
 
-#include "core/storage/script.h"
-#include "core/storage/types.h"
+#include "core/storage/format/types.h"
+#include "core/storage/write/script.h"
 
 namespace rq::storage {
 
@@ -61,11 +61,6 @@ struct LogRemedy {
 };
 
 inline constexpr std::uint64_t kNoopRecordsMax = 1u << 22;  // of one gap: 192 MiB of records
-
-// Under what name a damaged file is kept as a whole, or what is cut of it at an offset: one that is not in `taken`, in which
-// names are full like `path` or not at all.
-std::string salvage_name(const std::string& path, const std::set<std::string>& taken);
-std::string salvage_name(const std::string& path, std::uint64_t offset, const std::set<std::string>& taken);
 
 struct Holes {
   Position through = 0;  // as the manifest has it

@@ -6,10 +6,10 @@
 
 #include "core/base/hex.h"
 #include "core/nsq/names.h"
-#include "core/storage/checkpoint.h"
-#include "core/storage/damage.h"
-#include "core/storage/paths.h"
-#include "core/storage/segment_gaps.h"
+#include "core/storage/format/checkpoint.h"
+#include "core/storage/format/paths.h"
+#include "core/storage/recovery/damage.h"
+#include "core/storage/recovery/segment_gaps.h"
 
 namespace rq::storage {
 

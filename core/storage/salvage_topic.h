@@ -8,11 +8,11 @@
 #include <string>
 #include <vector>
 
-#include "core/storage/channel_load.h"
-#include "core/storage/manifest.h"
+#include "core/storage/format/manifest.h"
+#include "core/storage/recovery/channel_load.h"
+#include "core/storage/recovery/segment_scan.h"
+#include "core/storage/recovery/sidecar_load.h"
 #include "core/storage/salvage_log.h"
-#include "core/storage/segment_scan.h"
-#include "core/storage/sidecar_load.h"
 
 namespace rq::storage {
 

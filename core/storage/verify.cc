@@ -4,8 +4,8 @@
 
 #include <iterator>
 
-#include "core/storage/checkpoint.h"
-#include "core/storage/recovery.h"
+#include "core/storage/format/checkpoint.h"
+#include "core/storage/recovery/recovery.h"
 
 namespace rq::storage {
 namespace {

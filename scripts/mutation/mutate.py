@@ -112,7 +112,7 @@ def seconds_by_arguments(wanted: dict[str, float] | None) -> dict[tuple[str, ...
 
 def main() -> None:
     parser = argparse.ArgumentParser(prog="scripts/mutate", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("sources", nargs="+", help="folders, files or patterns, such as core/proxy or 'core/storage/journal*'; "
+    parser.add_argument("sources", nargs="+", help="folders, files or patterns, such as core/proxy or 'core/storage/write/committer*'; "
                         "FILE:LINE takes only the mutations that begin in that line")
     parser.add_argument("--kind", choices=("negated condition", "dropped condition", "dropped call", "off by one"), help="take only this kind")
     parser.add_argument("--count", type=int, default=50, help="mutations to sample (%(default)s)")

@@ -11,7 +11,7 @@
 #include "core/kube/yaml.h"
 #include "core/operator/definition_apply.h"
 #include "core/operator/operator.h"
-#include "core/operator/schema.h"
+#include "core/operator/schema/schema.h"
 #include "io/real/process.h"
 #include "services/program/kube_config.h"
 #include "services/program/run.h"

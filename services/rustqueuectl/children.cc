@@ -17,7 +17,7 @@
 #include <fstream>
 #include <sstream>
 
-#include "core/ctl/table.h"
+#include "core/ctl/common/table.h"
 
 namespace rq::service {
 namespace {

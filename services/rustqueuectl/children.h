@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "core/base/time.h"
-#include "core/ctl/terminal.h"
+#include "core/ctl/common/terminal.h"
 
 namespace rq::service {
 

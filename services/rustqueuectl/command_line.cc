@@ -12,7 +12,7 @@
 #include "core/base/quantities.h"
 #include "core/base/text.h"
 #include "core/base/time.h"
-#include "core/ctl/table.h"
+#include "core/ctl/common/table.h"
 #include "services/rustqueuectl/completion.h"
 #include "services/rustqueuectl/queue_options.h"
 #include "services/rustqueuectl/since.h"

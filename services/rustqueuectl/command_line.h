@@ -8,7 +8,7 @@
 #include <variant>
 #include <vector>
 
-#include "core/ctl/command.h"
+#include "core/ctl/common/command.h"
 #include "core/http/url.h"
 
 namespace rq::service {

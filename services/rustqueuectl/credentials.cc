@@ -7,7 +7,7 @@
 #include <fstream>
 #include <utility>
 
-#include "core/ctl/brokers.h"
+#include "core/ctl/common/brokers.h"
 #include "core/http/fields.h"
 #include "core/io/token_file.h"
 #include "io/real/process.h"

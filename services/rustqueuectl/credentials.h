@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "core/ctl/command.h"
+#include "core/ctl/common/command.h"
 #include "services/rustqueuectl/command_line.h"
 
 namespace rq::service {

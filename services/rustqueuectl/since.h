@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "core/ctl/command.h"
+#include "core/ctl/common/command.h"
 
 namespace rq::service {
 

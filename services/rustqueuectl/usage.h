@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "core/ctl/command.h"
+#include "core/ctl/common/command.h"
 #include "services/rustqueuectl/command_line.h"
 
 namespace CLI {

@@ -9,13 +9,13 @@
 #include <filesystem>
 
 #include "core/base/host_port.h"
-#include "core/broker/http_options.h"
+#include "core/config/values.h"
 #include "core/flags/config_text.h"
 #include "core/flags/translate.h"
 #include "core/migration/options.h"
-#include "core/storage/format_files.h"
+#include "core/storage/format/format_files.h"
+#include "core/storage/format/paths.h"
 #include "core/storage/new_data.h"
-#include "core/storage/paths.h"
 #include "io/real/look_up.h"
 #include "io/real/process.h"
 #include "services/rustqueued/allowance.h"

@@ -8,9 +8,9 @@
 #include <cerrno>
 #include <cstring>
 
-#include "core/broker/level_choice.h"
-#include "core/broker/topics_file.h"
-#include "core/storage/paths.h"
+#include "core/broker/node/topics_file.h"
+#include "core/config/level_choice.h"
+#include "core/storage/format/paths.h"
 #include "io/real/process.h"
 #include "services/program/topics_file.h"
 #include "services/rustqueued/options.h"

@@ -5,8 +5,8 @@
 #include <tl/expected.hpp>
 #include <vector>
 
-#include "core/broker/config.h"
-#include "core/broker/config_notes.h"
+#include "core/config/config.h"
+#include "core/config/config_notes.h"
 
 namespace rq::service {
 

@@ -11,8 +11,8 @@
 #include <filesystem>
 #include <vector>
 
-#include "core/broker/config_keys.h"
-#include "core/broker/config_notes.h"
+#include "core/config/config_keys.h"
+#include "core/config/config_notes.h"
 #include "core/flags/translate.h"
 #include "core/storage/foreign_data.h"
 

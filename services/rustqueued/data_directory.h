@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "core/broker/config.h"
+#include "core/config/config.h"
 
 namespace rq::service {
 

@@ -6,7 +6,7 @@
 #include "core/base/json_writer.h"
 #include "core/broker/migration_options.h"
 #include "core/migration/import_program.h"
-#include "core/storage/paths.h"
+#include "core/storage/format/paths.h"
 #include "services/program/run.h"
 #include "services/rustqueued/data_directory.h"
 

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "core/broker/config.h"
+#include "core/config/config.h"
 
 namespace rq::service {
 

@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
-#include "core/broker/config.h"
-#include "core/broker/config_sizes.h"
-#include "core/broker/native_json.h"
-#include "core/broker/throwaway.h"
+#include "core/broker/http/native_json.h"
+#include "core/config/config.h"
+#include "core/config/config_sizes.h"
+#include "core/config/throwaway.h"
 #include "core/flags/table.h"
 #include "io/real/process.h"
 #include "services/program/run.h"

@@ -5,8 +5,8 @@
 #include <optional>
 
 #include "core/base/crc32c.h"
-#include "core/broker/config_notes.h"
-#include "core/broker/latency_text.h"
+#include "core/config/config_notes.h"
+#include "core/config/values.h"
 #include "services/program/toml.h"
 
 namespace rq::service {

@@ -7,7 +7,7 @@
 #include <tl/expected.hpp>
 #include <vector>
 
-#include "core/broker/config.h"
+#include "core/config/config.h"
 #include "core/flags/options.h"
 
 namespace rq::service {

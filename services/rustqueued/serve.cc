@@ -8,10 +8,10 @@
 #include <utility>
 
 #include "core/base/json_writer.h"
-#include "core/broker/auth_query.h"
 #include "core/broker/broker.h"
 #include "core/broker/engine_options.h"
-#include "core/broker/token_classes.h"
+#include "core/broker/http/token_classes.h"
+#include "core/config/values.h"
 #include "io/real/cores.h"
 #include "io/real/process.h"
 #include "services/program/run.h"

@@ -7,7 +7,7 @@
 #include <iterator>
 #include <vector>
 
-#include "core/storage/record.h"
+#include "core/storage/format/record.h"
 
 namespace rq::sim {
 namespace {

@@ -7,8 +7,8 @@
 
 #include "core/base/crc32c.h"
 #include "core/base/hex.h"
-#include "core/storage/journal_format.h"
-#include "core/storage/record.h"
+#include "core/storage/format/journal_format.h"
+#include "core/storage/format/record.h"
 #include "sim/broker/damage_site.h"
 
 namespace rq::sim {

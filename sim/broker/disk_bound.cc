@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <vector>
 
-#include "core/storage/checkpoint.h"
-#include "core/storage/manifest.h"
-#include "core/storage/paths.h"
-#include "core/storage/record.h"
-#include "core/storage/replay.h"
+#include "core/storage/format/checkpoint.h"
+#include "core/storage/format/manifest.h"
+#include "core/storage/format/paths.h"
+#include "core/storage/format/record.h"
+#include "core/storage/recovery/replay.h"
 
 namespace rq::sim {
 namespace {

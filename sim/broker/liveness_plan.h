@@ -8,7 +8,7 @@
 #include <span>
 
 #include "core/base/random.h"
-#include "core/broker/config.h"
+#include "core/config/config.h"
 #include "sim/kit/plan_text.h"
 
 namespace rq::sim::liveness {

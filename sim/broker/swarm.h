@@ -12,7 +12,7 @@
 #include <string_view>
 
 #include "core/base/random.h"
-#include "core/broker/config.h"
+#include "core/config/config.h"
 #include "io/sim/world.h"
 
 namespace rq::sim {

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "core/broker/disk_guard.h"
-#include "core/storage/journal_format.h"
-#include "core/storage/paths.h"
+#include "core/broker/node/disk_guard.h"
+#include "core/storage/format/journal_format.h"
+#include "core/storage/format/paths.h"
 
 namespace rq::sim {
 namespace {

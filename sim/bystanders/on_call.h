@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "core/ctl/command.h"
+#include "core/ctl/common/command.h"
 #include "sim/bystanders/traffic.h"
 #include "sim/kit/program_process.h"
 

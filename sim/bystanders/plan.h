@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "core/base/random.h"
-#include "core/broker/config.h"
+#include "core/config/config.h"
 #include "sim/kit/plan_text.h"
 
 namespace rq::sim::bystanders {

@@ -8,7 +8,7 @@
 
 #include "core/base/check.h"
 #include "core/console/console.h"
-#include "core/storage/management_files.h"
+#include "core/storage/format/management_files.h"
 
 namespace rq::sim::desk {
 namespace {

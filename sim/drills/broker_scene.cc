@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "core/storage/wal.h"
+#include "core/storage/format/wal.h"
 
 namespace rq::sim::drills {
 

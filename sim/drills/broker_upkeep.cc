@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "core/storage/sidecar.h"
+#include "core/storage/format/sidecar.h"
 #include "sim/drills/broker_scene.h"
 
 namespace rq::sim::drills {

@@ -6,7 +6,7 @@
 
 #include "core/base/base64.h"
 #include "core/base/hash.h"
-#include "core/operator/schema.h"
+#include "core/operator/schema/schema.h"
 #include "sim/kube/json_edit.h"
 
 namespace rq::sim {

@@ -1,7 +1,7 @@
 // What the API server adds to an object that leaves it out. Only what somebody here reads: a real server adds more.
 #pragma once
 
-#include "core/operator/schema.h"
+#include "core/operator/schema/schema.h"
 #include "sim/kube/kinds.h"
 
 namespace rq::sim {

@@ -7,7 +7,7 @@
 
 #include "core/base/base64.h"
 #include "core/base/text.h"
-#include "core/operator/names.h"
+#include "core/operator/objects/names.h"
 
 namespace rq::sim::ops {
 

@@ -7,7 +7,7 @@
 
 #include "core/base/check.h"
 #include "core/operator/cache.h"
-#include "core/operator/names.h"
+#include "core/operator/objects/names.h"
 #include "sim/operator/events.h"
 
 namespace rq::sim::ops {

@@ -5,7 +5,7 @@
 #include <functional>
 #include <string>
 
-#include "core/ctl/command.h"
+#include "core/ctl/common/command.h"
 #include "sim/kit/program_process.h"
 #include "sim/operator/site.h"
 

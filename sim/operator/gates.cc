@@ -6,8 +6,8 @@
 #include <boost/json/parse.hpp>
 
 #include "core/base/text.h"
-#include "core/operator/blueprint.h"
-#include "core/operator/names.h"
+#include "core/operator/objects/blueprint.h"
+#include "core/operator/objects/names.h"
 #include "sim/kube/quantity.h"
 #include "sim/operator/pod_facts.h"
 

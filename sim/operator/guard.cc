@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "core/operator/names.h"
+#include "core/operator/objects/names.h"
 #include "sim/kube/quantity.h"
 #include "sim/operator/pod_facts.h"
 

@@ -7,7 +7,7 @@
 #include <set>
 
 #include "core/base/check.h"
-#include "core/operator/names.h"
+#include "core/operator/objects/names.h"
 #include "core/operator/operator.h"
 #include "sim/operator/access_rules.h"
 #include "sim/operator/status_rules.h"

@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "core/base/random.h"
-#include "core/broker/config.h"
+#include "core/config/config.h"
 #include "sim/kit/plan_text.h"
 
 namespace rq::sim::retention {

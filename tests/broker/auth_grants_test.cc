@@ -1,5 +1,5 @@
 // Documents of auth servers: what they grant, and what makes them invalid.
-#include "core/broker/auth_grants.h"
+#include "core/broker/peers/auth_grants.h"
 
 #include <gtest/gtest.h>
 

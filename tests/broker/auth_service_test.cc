@@ -1,5 +1,5 @@
 // What AUTH keeps and asks, without connections: the cache, its memory, and questions that nobody waits for any more.
-#include "core/broker/auth_service.h"
+#include "core/broker/peers/auth_service.h"
 
 #include <gtest/gtest.h>
 

@@ -3,7 +3,7 @@
 
 #include <set>
 
-#include "core/broker/config.h"
+#include "core/config/config.h"
 
 namespace rq::broker {
 namespace {

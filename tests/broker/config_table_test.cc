@@ -7,7 +7,7 @@
 #include <fstream>
 #include <set>
 
-#include "core/broker/config_keys.h"
+#include "core/config/config_keys.h"
 
 namespace rq::broker {
 namespace {

@@ -1,7 +1,7 @@
 // What must hold of a configuration: each rule broken alone, at both bounds.
 #include <gtest/gtest.h>
 
-#include "core/broker/config.h"
+#include "core/config/config.h"
 
 namespace rq::broker {
 namespace {

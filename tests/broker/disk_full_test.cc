@@ -1,7 +1,7 @@
 // A volume that fills up: pressure, protective eviction, and the reserve with which a full one is drained.
 #include <set>
 
-#include "core/broker/disk_guard.h"
+#include "core/broker/node/disk_guard.h"
 #include "tests/broker/tcp_support.h"
 
 namespace rq::broker::test {

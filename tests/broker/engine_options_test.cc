@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "core/broker/config_keys.h"
+#include "core/config/config_keys.h"
 
 namespace rq::broker {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "core/broker/node_view.h"
+#include "core/broker/node/node_view.h"
 #include "tests/queue/engine_world.h"
 
 namespace rq::broker::test {

@@ -1,7 +1,9 @@
 // Options of /config in nsqd's words.
-#include "core/broker/http_options.h"
+#include "core/broker/http/http_options.h"
 
 #include <gtest/gtest.h>
+
+#include "core/config/values.h"
 
 namespace rq::broker {
 namespace {

@@ -1,7 +1,7 @@
 // Tokens of the HTTP routes.
 #include <gtest/gtest.h>
 
-#include "core/broker/token_classes.h"
+#include "core/broker/http/token_classes.h"
 #include "tests/broker/http_test_support.h"
 
 namespace rq::sim {

@@ -1,7 +1,8 @@
 // End-to-end latency: the estimate against sorted samples, its window, and what /stats shows.
 #include <rapidcheck/gtest.h>
 
-#include "core/broker/latency_text.h"
+#include "core/broker/node/latency_text.h"
+#include "core/config/values.h"
 #include "tests/broker/http_test_support.h"
 #include "tests/broker/tcp_support.h"
 

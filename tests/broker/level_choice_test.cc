@@ -1,9 +1,9 @@
 // The feature level that a configuration and its data come to.
-#include "core/broker/level_choice.h"
+#include "core/config/level_choice.h"
 
 #include <gtest/gtest.h>
 
-#include "core/storage/format_files.h"
+#include "core/storage/format/format_files.h"
 
 namespace rq::broker {
 namespace {

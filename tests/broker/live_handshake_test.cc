@@ -1,5 +1,5 @@
 // The opening handshake of live feeds and their limits.
-#include "core/broker/live_text.h"
+#include "core/broker/clients/live_text.h"
 #include "sim/broker/auth_server.h"
 #include "tests/broker/live_support.h"
 

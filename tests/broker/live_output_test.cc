@@ -1,5 +1,5 @@
 // What a live feed writes, against a network that takes as little as it likes.
-#include "core/broker/live_output.h"
+#include "core/broker/clients/live_output.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>

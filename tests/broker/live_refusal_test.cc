@@ -1,6 +1,6 @@
 // The checks before a live feed, each by itself:
 // a request that fails one of them and all behind it gets the answer of that one.
-#include "core/broker/live_handshake.h"
+#include "core/broker/clients/live_handshake.h"
 #include "tests/broker/fake_node.h"
 
 namespace rq::broker::test {

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/broker/live_feeds.h"
+#include "core/broker/clients/live_feeds.h"
 #include "tests/broker/http_test_support.h"
 #include "tests/ws/client_frames.h"
 

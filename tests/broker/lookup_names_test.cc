@@ -1,5 +1,5 @@
 // The names as nsqlookupd servers hear of them, by themselves.
-#include "core/broker/lookup_names.h"
+#include "core/broker/peers/lookup_names.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>

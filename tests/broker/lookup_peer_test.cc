@@ -1,5 +1,5 @@
 // One nsqlookupd server as the Broker sees it, by itself: its address, and more to say than may wait.
-#include "core/broker/lookup_peer.h"
+#include "core/broker/peers/lookup_peer.h"
 
 #include <gtest/gtest.h>
 

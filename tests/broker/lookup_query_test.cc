@@ -1,5 +1,5 @@
 // One question for the Channels of a Topic, by itself.
-#include "core/broker/lookup_query.h"
+#include "core/broker/peers/lookup_query.h"
 
 #include <gtest/gtest.h>
 

@@ -1,9 +1,9 @@
 // Registration by itself, beside an engine and a simulated nsqlookupd, without a Broker around them.
-#include "core/broker/lookup_registration.h"
+#include "core/broker/peers/lookup_registration.h"
 
 #include <gtest/gtest.h>
 
-#include "core/broker/waiter.h"
+#include "core/broker/node/waiter.h"
 #include "io/sim/world.h"
 #include "sim/broker/lookup_server.h"
 

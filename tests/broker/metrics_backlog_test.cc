@@ -1,5 +1,5 @@
 // The metrics of timeouts and backlogs: what counts as waiting, who is blocked, and which disk only delayed messages hold.
-#include "core/broker/metrics_backlog.h"
+#include "core/broker/stats/metrics_backlog.h"
 
 #include <gtest/gtest.h>
 

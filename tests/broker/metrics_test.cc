@@ -1,11 +1,11 @@
 // /metrics: every name with its type, buckets, detailed series and their budget, label escaping.
-#include "core/broker/metrics.h"
+#include "core/broker/stats/metrics.h"
 
 #include <map>
 #include <set>
 #include <sstream>
 
-#include "core/broker/metrics_series.h"
+#include "core/broker/stats/metrics_series.h"
 #include "tests/broker/http_test_support.h"
 
 namespace rq::sim {

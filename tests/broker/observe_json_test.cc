@@ -1,5 +1,5 @@
 // /v1/observe by itself: every figure stands under its own key.
-#include "core/broker/observe_json.h"
+#include "core/broker/http/observe_json.h"
 
 #include <boost/json.hpp>
 

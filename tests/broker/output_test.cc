@@ -1,5 +1,5 @@
 // Output: what a connection stages messages in.
-#include "core/broker/output.h"
+#include "core/broker/clients/output.h"
 
 #include <gtest/gtest.h>
 

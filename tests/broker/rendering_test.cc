@@ -1,10 +1,10 @@
 // Long answers are made in parts over several turns: the parts of each form make the same text, and no turn makes much of it.
 #include <rapidcheck/gtest.h>
 
-#include "core/broker/http_lookup.h"
-#include "core/broker/metrics.h"
-#include "core/broker/native_topics.h"
-#include "core/broker/stats_view.h"
+#include "core/broker/http/http_lookup.h"
+#include "core/broker/http/native_topics.h"
+#include "core/broker/stats/metrics.h"
+#include "core/broker/stats/stats_view.h"
 #include "tests/broker/http_test_support.h"
 
 namespace rq::broker {

@@ -1,7 +1,7 @@
 // Pushes to statsd: names, counters across restarts, pauses and deletions, packets, and a server that is absent.
 #include <rapidcheck/gtest.h>
 
-#include "core/broker/statsd_lines.h"
+#include "core/broker/stats/statsd_lines.h"
 #include "sim/kit/scripted_server.h"
 #include "sim/plants/planted.h"
 #include "tests/broker/tcp_support.h"

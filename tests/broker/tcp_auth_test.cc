@@ -1,7 +1,8 @@
 // AUTH over a connection, with auth servers in the simulated world.
 #include <fmt/format.h>
 
-#include "core/broker/auth_query.h"
+#include "core/broker/peers/auth_query.h"
+#include "core/config/values.h"
 #include "sim/broker/auth_server.h"
 #include "tests/broker/tcp_support.h"
 

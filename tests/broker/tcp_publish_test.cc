@@ -1,5 +1,5 @@
 // PUB, MPUB and DPUB over a connection.
-#include "core/broker/admission.h"
+#include "core/broker/node/admission.h"
 #include "sim/plants/planted.h"
 #include "tests/broker/tcp_support.h"
 

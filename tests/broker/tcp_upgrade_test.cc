@@ -1,6 +1,6 @@
 // TLS and compression over a connection. TLS is the simulator's model of it (io/sim/sim_tls.cc); OpenSSL itself is tried in
 // tests/process/tls_test.cc.
-#include "core/broker/admission.h"
+#include "core/broker/node/admission.h"
 #include "core/codec/codec.h"
 #include "tests/broker/tcp_support.h"
 

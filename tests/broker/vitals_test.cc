@@ -1,5 +1,5 @@
 // What a Broker says while its disk hangs, and after its clock was ahead.
-#include "core/broker/loop_load.h"
+#include "core/broker/node/loop_load.h"
 #include "tests/broker/http_test_support.h"
 
 namespace rq::sim {

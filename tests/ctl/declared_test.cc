@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include "core/ctl/rewind.h"
+#include "core/ctl/change/rewind.h"
 #include "services/rustqueuectl/since.h"
 #include "tests/ctl/cluster.h"
 

@@ -1,5 +1,5 @@
 // Parts of bodies are cut between characters, and text is found however JSON has escaped it.
-#include "core/ctl/excerpt.h"
+#include "core/ctl/common/excerpt.h"
 
 #include <gtest/gtest.h>
 

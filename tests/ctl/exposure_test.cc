@@ -1,5 +1,5 @@
 // What `doctor` says about the ways that stay open, and how `pub` gets through when they are closed.
-#include "core/ctl/exposure.h"
+#include "core/ctl/inspect/exposure.h"
 
 #include "tests/ctl/cluster.h"
 

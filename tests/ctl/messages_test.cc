@@ -1,5 +1,5 @@
 // pub, tail and peek.
-#include "core/ctl/message.h"
+#include "core/ctl/common/message.h"
 #include "tests/ctl/cluster.h"
 #include "tests/support/backup.h"
 

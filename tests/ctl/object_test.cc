@@ -1,7 +1,7 @@
 // Commands that read or change the RustQueue object.
 #include <functional>
 
-#include "core/ctl/size.h"
+#include "core/ctl/common/size.h"
 #include "tests/ctl/cluster.h"
 
 namespace rq::ctl::test {

@@ -1,7 +1,7 @@
 // consume --post, against a simulated endpoint.
 #include <fmt/format.h>
 
-#include "core/ctl/outage.h"
+#include "core/ctl/worker/outage.h"
 #include "tests/ctl/worker.h"
 
 namespace rq::ctl::test {

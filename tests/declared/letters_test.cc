@@ -1,6 +1,6 @@
 // When a message becomes a dead letter, and what its Broker remembers of that.
 #include "core/base/hex.h"
-#include "core/storage/origin_records.h"
+#include "core/storage/format/origin_records.h"
 #include "tests/declared/declared_broker.h"
 
 namespace rq::sim {

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "core/base/time.h"
-#include "core/broker/config_keys.h"
+#include "core/config/config_keys.h"
 #include "services/rustqueued/options.h"
 
 namespace rq::flags {

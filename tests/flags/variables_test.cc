@@ -3,7 +3,7 @@
 
 #include <set>
 
-#include "core/broker/config_keys.h"
+#include "core/config/config_keys.h"
 #include "services/rustqueued/options.h"
 
 namespace rq::broker {

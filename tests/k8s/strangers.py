@@ -25,7 +25,7 @@ done"""
 
 
 def source(*folders, files="*.cc"):
-    return "".join(path.read_text() for folder in folders for path in sorted((ROOT / "core" / folder).glob(files)))
+    return "".join(path.read_text() for folder in folders for path in sorted((ROOT / "core" / folder).rglob(files)))
 
 
 @functools.cache

@@ -2,7 +2,7 @@
 
 core/layers.txt says it for the folders of core/; the worlds see ports only; programs never include each other.
 """
-import re
+import fnmatch, re
 
 from tests.lint.common import cpp, text, without_comments
 from tests.support.report import Report
@@ -16,12 +16,12 @@ def layers():
     for number, line in enumerate(text(MAP).splitlines(), 1):
         if line.startswith("#") or not line.strip():
             continue
-        m = re.fullmatch(r"([a-z/]+):((?: [a-z/]+)*)", line)
+        m = re.fullmatch(r"([a-z/]+):((?: [a-z/*]+)*)", line)
         if m is None:
             wrong.append("%s:%d: not `folder: folder folder`" % (MAP, number))
             continue
-        wrong += ["%s:%d: %s does not stand above" % (MAP, number, n) for n in m[2].split() if n not in may]
-        may[m[1]] = {m[1], *m[2].split(), *[n for n in ("base", "io") if n in may]}
+        wrong += ["%s:%d: %s does not stand above" % (MAP, number, n) for n in m[2].split() if not fnmatch.filter(may, n)]
+        may[m[1]] = {m[1], *(folder for n in ("base", "io", *m[2].split()) for folder in fnmatch.filter(may, n))}
     return may, wrong
 
 

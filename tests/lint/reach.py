@@ -10,7 +10,7 @@ from tests.lint.common import cpp, text
 from tests.support.report import Report
 
 CHANNEL, CHANNEL_SOURCES_LIMIT = "core/queue/channel/channel.h", 150
-ENGINE, CONFIG = "core/queue/api/engine.h", "core/broker/config.h"
+ENGINE, CONFIG = "core/queue/api/engine.h", "core/config/config.h"
 
 
 def include_graph() -> dict[str, list[str]]:

@@ -80,7 +80,7 @@ def chart_keys():
 def settings():
     def named(key, variable):
         return "%s (%s)" % (key, variable or "no variable")
-    table = re.findall(r'^ +RQ_(?:INT|VAL|ADDR)\(([\w.]+),(?: \w+,)? "(\w*)"\)', text("core/broker/config_keys.cc"), re.M)
+    table = re.findall(r'^ +RQ_(?:INT|VAL|ADDR)\(([\w.]+),(?: \w+,)? "(\w*)"\)', text("core/config/config_keys.cc"), re.M)
     shown = list(example_settings())
     yield from differences(EXAMPLE, [named((s + "." + key).lstrip("."), v) for s, key, _, _, v in shown], [named(*row) for row in table])
     yield from ("%s: %s needs a sentence above it" % (EXAMPLE, key) for _, key, _, description, _ in shown if not description.endswith("."))
@@ -119,7 +119,7 @@ def flags():
 
 def routes():
     """A route with an argument in its path is compared by its prefix, since the code has no table of its methods."""
-    source = text("core/broker/http_routes.cc")
+    source = text("core/broker/http/http_routes.cc")
     actual = ["%s %s" % (method, path) for path, method in re.findall(r'\{"(/[^"]*)", "([A-Z]+)", Route::', source)]
     actual += re.findall(r'k\w+Prefix = "(/[^"]*)"', source)
     rows = re.findall(r"^\| `([A-Z]+) (/[^`]*)` \|", http_pages(), re.M)
@@ -127,7 +127,7 @@ def routes():
 
 
 def error_codes():
-    sources = "".join(text(name) for name in cpp("core") if re.match(r"core/broker/(http_|json_body|native_json)", name))
+    sources = "".join(text(name) for name in cpp("core") if re.match(r"core/broker/http/(http_|json_body|native_json)", name))
     actual = set(re.findall(r'(?:error_response|_refused)\([^"()]*(?:\(\)[^"()]*)?"([A-Z_]+)"(?: : "([A-Z_]+)")?', sources))
     actual = {code for pair in actual for code in pair if code}
     documented = set(re.findall(r"`([A-Z][A-Z_]+)`", http_pages()))

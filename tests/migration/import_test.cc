@@ -1,5 +1,5 @@
 // The first import: what it takes, what it leaves out, and what it refuses.
-#include "core/storage/format_files.h"
+#include "core/storage/format/format_files.h"
 #include "tests/migration/nsqd_world.h"
 
 namespace rq::migration {

@@ -46,7 +46,7 @@ def test_the_variables_of_Kubernetes_and_of_our_other_programs_get_none(workspac
     done = check_config(workspace, **{service + link: "tcp://127.0.0.1:4150" if link == "PORT" else "4150"
                                       for service in ("RUSTQUEUE_", "RUSTQUEUE_PROXY_", "RUSTQUEUE_EXTERNAL_") for link in links})
     assert (done.returncode, done.stderr) == (0, "")
-    sources = [path for pattern in ("services/*/*.cc", "core/ctl/*.cc", "core/operator/*.cc") for path in ROOT.glob(pattern)]
+    sources = [path for pattern in ("services/*/*.cc", "core/ctl/**/*.cc", "core/operator/**/*.cc") for path in ROOT.glob(pattern)]
     names = {name for path in sources for name in re.findall(r'"(RUSTQUEUE_\w+)', path.read_text())}
     assert "RUSTQUEUE_LOOKUP" in names
     assert [name for name in names if "unknown variable" in check_config(workspace, **{name: "1"}).stderr] == []

@@ -26,7 +26,7 @@ def test_it_is_valid_openapi():
 
 def test_it_has_every_public_route_of_the_code():
     """A route with an argument in its path is compared by its prefix, as the code has no table of its methods."""
-    source = (ROOT / "core/broker/http_routes.cc").read_text()
+    source = (ROOT / "core/broker/http/http_routes.cc").read_text()
     actual = {(method, path) for path, method in re.findall(r'\{"(/[^"]*)", "([A-Z]+)", Route::', source)}
     actual |= {("", prefix) for prefix in re.findall(r'k\w+Prefix = "(/[^"]*)"', source)}
     internal = [(method, path) for method, path, _ in rows_of("docs/contributing/internal-api.md")]

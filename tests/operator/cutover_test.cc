@@ -1,10 +1,10 @@
 // The invariants of the cutover function, for arbitrary inputs and for arbitrary histories.
-#include "core/operator/cutover.h"
+#include "core/operator/objects/cutover.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
-#include "core/operator/cutover_report.h"
+#include "core/operator/pass/cutover_report.h"
 
 namespace rq::op {
 namespace {

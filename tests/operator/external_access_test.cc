@@ -1,8 +1,8 @@
 // spec.externalAccess, with real Brokers and discoveries. The tests play the cloud that gives out addresses.
-#include "core/operator/external_access.h"
+#include "core/operator/objects/external_access.h"
 
 #include "core/base/crc32c.h"
-#include "core/operator/validation.h"
+#include "core/operator/objects/validation.h"
 #include "sim/kit/caller.h"
 #include "tests/operator/incident.h"
 #include "tests/operator/scene.h"

@@ -1,5 +1,5 @@
 // The hand-over of a leaving Broker's Topics and Channels, as a function of the registries.
-#include "core/operator/hand_over.h"
+#include "core/operator/pass/hand_over.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "core/operator/live.h"
+#include "core/operator/objects/live.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Nodes that come and go, and slips with labels and PVCs: no step of the operator costs a Broker its volume or its Node.
-#include "core/operator/node_fit.h"
+#include "core/operator/pass/node_fit.h"
 #include "tests/operator/incident.h"
 
 namespace rq::op {

@@ -1,5 +1,5 @@
 // Clusters with several kinds of Nodes, and with an autoscaler that deletes Nodes.
-#include "core/operator/node_fit.h"
+#include "core/operator/pass/node_fit.h"
 #include "tests/operator/incident.h"
 
 namespace rq::op {

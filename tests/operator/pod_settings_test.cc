@@ -1,5 +1,5 @@
 // What platform teams add to Pods and PVCs.
-#include "core/operator/validation.h"
+#include "core/operator/objects/validation.h"
 #include "tests/operator/incident.h"
 
 namespace rq::op {

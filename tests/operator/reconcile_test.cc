@@ -1,4 +1,4 @@
-#include "core/operator/reconcile.h"
+#include "core/operator/pass/reconcile.h"
 
 #include <gtest/gtest.h>
 

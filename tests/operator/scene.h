@@ -10,7 +10,7 @@
 #include "core/base/base64.h"
 #include "core/operator/broker_history.h"
 #include "core/operator/cache.h"
-#include "core/operator/reconcile.h"
+#include "core/operator/pass/reconcile.h"
 
 namespace rq::op {
 

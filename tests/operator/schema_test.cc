@@ -1,4 +1,4 @@
-#include "core/operator/schema.h"
+#include "core/operator/schema/schema.h"
 
 #include <gtest/gtest.h>
 #include <source_dir.h>

@@ -1,5 +1,5 @@
 // spec.topics, from the object to the running Brokers.
-#include "core/operator/topics_file.h"
+#include "core/operator/pass/topics_file.h"
 
 #include "core/base/crc32c.h"
 #include "tests/operator/scene.h"

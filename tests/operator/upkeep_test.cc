@@ -1,7 +1,7 @@
 // Changes of size and storage, maintenance, and what a pass makes of trouble.
 #include <gtest/gtest.h>
 
-#include "core/operator/reconcile.h"
+#include "core/operator/pass/reconcile.h"
 #include "tests/operator/scene.h"
 
 namespace rq::op {

@@ -1,4 +1,4 @@
-#include "core/operator/validation.h"
+#include "core/operator/objects/validation.h"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
@@ -8,7 +8,7 @@
 #include <boost/json/serialize.hpp>
 
 #include "core/kube/quantity.h"
-#include "core/operator/config_text.h"
+#include "core/operator/objects/config_text.h"
 
 namespace rq::op {
 namespace {

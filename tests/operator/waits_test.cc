@@ -1,5 +1,5 @@
 // Every wait has a cause that the status names, and an end.
-#include "core/operator/validation.h"
+#include "core/operator/objects/validation.h"
 #include "tests/operator/incident.h"
 
 namespace rq::op {

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "core/broker/broker.h"
-#include "core/operator/names.h"
+#include "core/operator/objects/names.h"
 #include "core/operator/operator.h"
 #include "sim/kit/program_process.h"
 #include "sim/kube/nodes/kubernetes.h"

@@ -1,6 +1,6 @@
 // spec.brokerConfig, from the object to the running Brokers.
-#include "core/broker/config_keys.h"
-#include "core/operator/broker_config.h"
+#include "core/config/config_keys.h"
+#include "core/operator/pass/broker_config.h"
 #include "sim/plants/planted.h"
 #include "tests/operator/incident.h"
 

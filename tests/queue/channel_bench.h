@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/queue/channel/channel.h"
-#include "core/storage/replay.h"
+#include "core/storage/recovery/replay.h"
 #include "tests/queue/vector_view.h"
 
 namespace rq::queue::test {

@@ -1,7 +1,7 @@
 // A Channel with gaps: when first deliveries pause and go on (R23), and where released messages queue (R22).
 #include <gtest/gtest.h>
 
-#include "core/storage/checkpoint.h"
+#include "core/storage/format/checkpoint.h"
 #include "tests/queue/channel_bench.h"
 
 namespace rq::queue::test {

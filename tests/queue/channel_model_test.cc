@@ -7,7 +7,7 @@
 
 #include <algorithm>
 
-#include "core/storage/replay.h"
+#include "core/storage/recovery/replay.h"
 
 namespace rq::queue::test {
 namespace {

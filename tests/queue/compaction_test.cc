@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "core/storage/paths.h"
+#include "core/storage/format/paths.h"
 #include "sim/plants/planted.h"
 #include "tests/queue/engine_world.h"
 

@@ -1,7 +1,7 @@
 // The outbox of an earlier process at the start.
 #include <gtest/gtest.h>
 
-#include "core/storage/outbox.h"
+#include "core/storage/format/outbox.h"
 #include "tests/queue/engine_world.h"
 
 namespace rq::queue {

@@ -1,7 +1,7 @@
 // Dead-letter moves: triggers, crashes between the steps, refused targets.
 #include <gtest/gtest.h>
 
-#include "core/storage/outbox.h"
+#include "core/storage/format/outbox.h"
 #include "sim/plants/planted.h"
 #include "tests/queue/engine_world.h"
 

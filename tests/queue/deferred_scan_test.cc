@@ -6,7 +6,7 @@
 
 #include <map>
 
-#include "core/storage/position_set.h"
+#include "core/storage/format/position_set.h"
 
 namespace rq::queue {
 namespace {

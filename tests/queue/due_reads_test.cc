@@ -1,7 +1,7 @@
 // A message that comes due reads only the index entries around its own.
 #include <gtest/gtest.h>
 
-#include "core/storage/sidecar.h"
+#include "core/storage/format/sidecar.h"
 #include "sim/plants/planted.h"
 #include "tests/queue/engine_world.h"
 

@@ -5,7 +5,7 @@
 #include <set>
 
 #include "core/base/random.h"
-#include "core/storage/wal.h"
+#include "core/storage/format/wal.h"
 #include "tests/queue/engine_world.h"
 
 namespace rq::queue {

@@ -2,9 +2,9 @@
 #include <gtest/gtest.h>
 
 #include "core/nsq/numbers.h"
-#include "core/storage/checkpoint.h"
-#include "core/storage/paths.h"
-#include "core/storage/record.h"
+#include "core/storage/format/checkpoint.h"
+#include "core/storage/format/paths.h"
+#include "core/storage/format/record.h"
 #include "tests/queue/engine_world.h"
 
 namespace rq::queue {

@@ -1,7 +1,7 @@
 // Sealing a segment: its sidecar is written piece by piece, from memory and at opening alike.
 #include <gtest/gtest.h>
 
-#include "core/storage/sidecar.h"
+#include "core/storage/format/sidecar.h"
 #include "tests/queue/engine_world.h"
 
 namespace rq::queue {

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "core/base/random.h"
-#include "core/storage/paths.h"
+#include "core/storage/format/paths.h"
 #include "sim/plants/planted.h"
 #include "tests/queue/engine_world.h"
 

@@ -1,7 +1,7 @@
 // What goes on while a barrier runs, and what a crash leaves of FIN and attempts.
 #include <set>
 
-#include "core/storage/paths.h"
+#include "core/storage/format/paths.h"
 #include "sim/broker/harness.h"
 #include "tests/sim/engine_fixture.h"
 

@@ -1,7 +1,7 @@
 // Live feeds whose reader does not read.
 #include <gtest/gtest.h>
 
-#include "core/broker/live_feeds.h"
+#include "core/broker/clients/live_feeds.h"
 #include "sim/broker/harness.h"
 #include "tests/sim/probe_scenarios.h"
 

@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <set>
 
-#include "core/storage/format_files.h"
-#include "core/storage/paths.h"
+#include "core/storage/format/format_files.h"
+#include "core/storage/format/paths.h"
 #include "sim/broker/harness.h"
 #include "tests/sim/engine_fixture.h"
 

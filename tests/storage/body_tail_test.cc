@@ -1,5 +1,5 @@
 // The bodies of one log in memory, against a plain map.
-#include "core/storage/body_tail.h"
+#include "core/storage/log/body_tail.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>

@@ -3,10 +3,10 @@
 #include <rapidcheck.h>
 #include <rapidcheck/gtest.h>
 
-#include "core/storage/checkpoint.h"
-#include "core/storage/manifest.h"
-#include "core/storage/paths.h"
-#include "core/storage/wal.h"
+#include "core/storage/format/checkpoint.h"
+#include "core/storage/format/manifest.h"
+#include "core/storage/format/paths.h"
+#include "core/storage/format/wal.h"
 #include "tests/storage/examples.h"
 
 namespace rq::storage {

@@ -1,5 +1,5 @@
 // The committer: when its barriers start and what they promise, and its file handles, which are bounded.
-#include "core/storage/committer.h"
+#include "core/storage/write/committer.h"
 
 #include <gtest/gtest.h>
 

@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "core/base/slice.h"
-#include "core/storage/checkpoint.h"
-#include "core/storage/record.h"
-#include "core/storage/sidecar.h"
+#include "core/storage/format/checkpoint.h"
+#include "core/storage/format/record.h"
+#include "core/storage/format/sidecar.h"
 
 namespace rq::storage::examples {
 

@@ -1,9 +1,9 @@
 // The worked examples of format v7, byte for byte.
 #include <gtest/gtest.h>
 
-#include "core/storage/format_files.h"
-#include "core/storage/manifest.h"
-#include "core/storage/wal.h"
+#include "core/storage/format/format_files.h"
+#include "core/storage/format/manifest.h"
+#include "core/storage/format/wal.h"
 #include "tests/storage/examples.h"
 
 namespace rq::storage {

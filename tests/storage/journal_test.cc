@@ -5,10 +5,10 @@
 #include <map>
 #include <set>
 
-#include "core/storage/format_files.h"
-#include "core/storage/journal_format.h"
-#include "core/storage/recovery.h"
-#include "core/storage/unsynced_files.h"
+#include "core/storage/format/format_files.h"
+#include "core/storage/format/journal_format.h"
+#include "core/storage/recovery/recovery.h"
+#include "core/storage/write/unsynced_files.h"
 #include "io/sim/machine_disk.h"
 #include "sim/plants/planted.h"
 #include "tests/storage/directory.h"

@@ -1,7 +1,7 @@
 // Opening: checkpoints, WALs, lost positions and floors.
 #include <gtest/gtest.h>
 
-#include "core/storage/recovery.h"
+#include "core/storage/recovery/recovery.h"
 #include "tests/storage/directory.h"
 
 namespace rq::storage::testing {

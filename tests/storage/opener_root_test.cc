@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "core/storage/foreign_data.h"
-#include "core/storage/outbox.h"
+#include "core/storage/format/outbox.h"
 #include "tests/storage/directory.h"
 
 namespace rq::storage::testing {

@@ -1,7 +1,7 @@
 // Opening: directories that no crash leaves, but a rotten disk, an operator or another program does.
 #include <gtest/gtest.h>
 
-#include "core/storage/meta_store.h"
+#include "core/storage/write/meta_store.h"
 #include "tests/storage/directory.h"
 
 namespace rq::storage::testing {

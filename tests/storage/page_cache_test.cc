@@ -1,5 +1,5 @@
 // The cache of metadata pages, against a plain map.
-#include "core/storage/page_cache.h"
+#include "core/storage/log/page_cache.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>

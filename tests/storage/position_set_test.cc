@@ -1,5 +1,5 @@
 // The set of positions as ranges: examples, and a property against one flag for each position.
-#include "core/storage/position_set.h"
+#include "core/storage/format/position_set.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>

@@ -1,5 +1,5 @@
 // Reads behind a bounded cache of handles.
-#include "core/storage/read_pool.h"
+#include "core/storage/log/read_pool.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Replay of Channel WAL commands.
-#include "core/storage/replay.h"
+#include "core/storage/recovery/replay.h"
 
 #include <gtest/gtest.h>
 

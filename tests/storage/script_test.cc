@@ -1,12 +1,12 @@
 // Scripts of disk steps: their order, what a failure leaves, and how many round trips they take.
-#include "core/storage/script.h"
+#include "core/storage/write/script.h"
 
 #include <gtest/gtest.h>
 
 #include <memory>
 #include <string>
 
-#include "core/storage/paths.h"
+#include "core/storage/format/paths.h"
 #include "io/sim/world.h"
 
 namespace rq::storage {

@@ -1,13 +1,13 @@
 // Writes on a volume without a free byte: what the reserve gives, to whom, and what is there afterwards.
-#include "core/storage/space_reserve.h"
+#include "core/storage/write/space_reserve.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 #include <vector>
 
-#include "core/storage/committer.h"
-#include "core/storage/script.h"
+#include "core/storage/write/committer.h"
+#include "core/storage/write/script.h"
 #include "io/sim/world.h"
 
 namespace rq::storage {

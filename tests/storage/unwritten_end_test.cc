@@ -1,5 +1,5 @@
 // What a start does with zeros in an active segment or a WAL, at every feature level.
-#include "core/storage/unwritten_end.h"
+#include "core/storage/recovery/unwritten_end.h"
 
 #include <rapidcheck/gtest.h>
 

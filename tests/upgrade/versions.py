@@ -19,7 +19,8 @@ class Versions:
     @property
     def levels(self):
         """The feature levels that the old version writes."""
-        return (1, 2, 3) if output("git", "-C", ROOT, "ls-tree", self.commit, "core/storage/journal.h") else (1, 2)
+        files = output("git", "-C", ROOT, "ls-tree", "-r", "--name-only", self.commit, "core/storage").split()
+        return (1, 2, 3) if any(name.endswith("/journal.h") for name in files) else (1, 2)
 
     def had(self, program):
         return (self.old / program).exists()

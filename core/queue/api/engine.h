@@ -19,7 +19,7 @@
 #include "core/io/ports.h"
 #include "core/queue/api/engine_options.h"
 #include "core/queue/api/events.h"
-#include "core/storage/image.h"
+#include "core/storage/format/image.h"
 
 namespace rq::queue {
 

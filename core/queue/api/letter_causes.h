@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "core/queue/channel/dead_letter_rules.h"
-#include "core/storage/types.h"
+#include "core/storage/format/types.h"
 
 namespace rq::queue {
 

@@ -10,7 +10,7 @@
 #include "core/base/histogram.h"
 #include "core/queue/channel/latency_window.h"
 #include "core/queue/channel/types.h"
-#include "core/storage/journal_metrics.h"
+#include "core/storage/write/journal_metrics.h"
 #include "core/wire/topic_stats.h"
 
 namespace rq::queue {

@@ -20,10 +20,10 @@
 #include "core/queue/channel/gap_limit.h"
 #include "core/queue/channel/types.h"
 #include "core/queue/channel/view.h"
-#include "core/storage/checkpoint.h"
-#include "core/storage/image.h"
-#include "core/storage/message_log.h"
-#include "core/storage/wal.h"  // storage::WalCommand
+#include "core/storage/format/checkpoint.h"
+#include "core/storage/format/image.h"
+#include "core/storage/format/wal.h"  // storage::WalCommand
+#include "core/storage/log/message_log.h"
 
 namespace rq::queue {
 

@@ -8,7 +8,7 @@
 #include "core/queue/channel/gap_limit.h"
 #include "core/queue/channel/gap_list.h"
 #include "core/queue/channel/outstanding.h"
-#include "core/storage/position_set.h"
+#include "core/storage/format/position_set.h"
 
 namespace rq::queue {
 

@@ -11,7 +11,7 @@
 
 #include "core/io/ports.h"
 #include "core/queue/channel/channel.h"
-#include "core/storage/checkpoint.h"
+#include "core/storage/format/checkpoint.h"
 
 namespace rq::queue {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "core/nsq/names.h"
-#include "core/storage/record.h"
+#include "core/storage/format/record.h"
 
 namespace rq::queue {
 

@@ -8,7 +8,7 @@
 
 #include "core/base/time.h"
 #include "core/nsq/dead_letter_name.h"
-#include "core/storage/types.h"
+#include "core/storage/format/types.h"
 
 namespace rq::queue {
 

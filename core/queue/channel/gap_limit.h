@@ -10,7 +10,7 @@
 
 #include <cstdint>
 
-#include "core/storage/checkpoint.h"
+#include "core/storage/format/checkpoint.h"
 
 namespace rq::queue {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "core/base/check.h"
-#include "core/storage/types.h"
+#include "core/storage/format/types.h"
 
 namespace rq::queue {
 

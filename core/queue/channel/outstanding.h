@@ -22,7 +22,7 @@
 #include "core/base/time.h"
 #include "core/queue/channel/channel.h"
 #include "core/queue/channel/view.h"
-#include "core/storage/checkpoint.h"
+#include "core/storage/format/checkpoint.h"
 
 namespace rq::queue {
 

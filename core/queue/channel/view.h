@@ -1,7 +1,7 @@
 // The names of the storage layer that Channels use, in their own namespace.
 #pragma once
 
-#include "core/storage/message_view.h"
+#include "core/storage/log/message_view.h"
 
 namespace rq::queue {
 

@@ -17,7 +17,7 @@
 
 #include "core/queue/jobs/body_reader.h"
 #include "core/queue/jobs/job.h"
-#include "core/storage/compacted_segment.h"
+#include "core/storage/log/compacted_segment.h"
 
 namespace rq::queue {
 

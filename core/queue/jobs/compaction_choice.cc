@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "core/queue/jobs/compaction.h"
-#include "core/storage/record.h"
+#include "core/storage/format/record.h"
 
 namespace rq::queue {
 namespace {

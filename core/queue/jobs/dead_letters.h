@@ -31,8 +31,8 @@
 #include "core/queue/jobs/job.h"
 #include "core/queue/jobs/letter_origins.h"
 #include "core/queue/topic/id_search.h"
-#include "core/storage/outbox.h"
-#include "core/storage/script.h"
+#include "core/storage/format/outbox.h"
+#include "core/storage/write/script.h"
 
 namespace rq::queue {
 

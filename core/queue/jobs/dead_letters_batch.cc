@@ -3,7 +3,7 @@
 
 #include "core/base/probe.h"
 #include "core/queue/jobs/dead_letters.h"
-#include "core/storage/record.h"
+#include "core/storage/format/record.h"
 
 namespace rq::queue {
 namespace {

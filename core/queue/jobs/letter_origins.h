@@ -14,7 +14,7 @@
 
 #include "core/io/file_read.h"
 #include "core/queue/jobs/job.h"
-#include "core/storage/origin_records.h"
+#include "core/storage/format/origin_records.h"
 
 namespace rq::queue {
 

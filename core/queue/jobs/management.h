@@ -22,7 +22,7 @@
 
 #include "core/queue/jobs/operation_log.h"
 #include "core/queue/jobs/snapshots.h"
-#include "core/storage/script.h"
+#include "core/storage/write/script.h"
 
 namespace rq::queue {
 

@@ -14,7 +14,7 @@
 
 #include "core/queue/jobs/compaction.h"
 #include "core/queue/jobs/scrub_pace.h"
-#include "core/storage/segment_check.h"
+#include "core/storage/recovery/segment_check.h"
 
 namespace rq::queue {
 

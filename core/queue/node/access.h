@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "core/queue/api/engine.h"
-#include "core/storage/management_files.h"
+#include "core/storage/format/management_files.h"
 
 namespace rq::queue {
 

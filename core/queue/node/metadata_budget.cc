@@ -5,7 +5,7 @@
 
 #include "core/base/check.h"
 #include "core/base/probe.h"
-#include "core/storage/page_cache.h"
+#include "core/storage/log/page_cache.h"
 
 namespace rq::queue {
 

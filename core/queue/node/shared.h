@@ -25,13 +25,13 @@
 #include "core/queue/node/metadata_budget.h"
 #include "core/queue/node/pauses_elsewhere.h"
 #include "core/queue/node/turn_allowance.h"
-#include "core/storage/committer.h"
-#include "core/storage/memory_log.h"
-#include "core/storage/meta_store.h"
-#include "core/storage/paths.h"
-#include "core/storage/read_pool.h"
-#include "core/storage/space_reserve.h"
-#include "core/storage/topic_log.h"
+#include "core/storage/format/paths.h"
+#include "core/storage/log/memory_log.h"
+#include "core/storage/log/read_pool.h"
+#include "core/storage/log/topic_log.h"
+#include "core/storage/write/committer.h"
+#include "core/storage/write/meta_store.h"
+#include "core/storage/write/space_reserve.h"
 
 namespace rq::queue {
 

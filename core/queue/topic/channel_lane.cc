@@ -7,8 +7,8 @@
 #include "core/base/probe.h"
 #include "core/nsq/names.h"
 #include "core/queue/topic/topic.h"
-#include "core/storage/checkpoint.h"
-#include "core/storage/paths.h"
+#include "core/storage/format/checkpoint.h"
+#include "core/storage/format/paths.h"
 
 namespace rq::queue {
 namespace {

@@ -25,7 +25,7 @@
 #include "core/queue/channel/checkpoint_encoder.h"
 #include "core/queue/channel/latency_window.h"
 #include "core/queue/node/reply_to.h"
-#include "core/storage/script.h"
+#include "core/storage/write/script.h"
 
 namespace rq::queue {
 

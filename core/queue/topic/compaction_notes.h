@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <map>
 
-#include "core/storage/types.h"
+#include "core/storage/format/types.h"
 
 namespace rq::queue {
 

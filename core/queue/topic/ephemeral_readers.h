@@ -8,7 +8,7 @@
 #pragma once
 
 #include "core/queue/node/shared.h"
-#include "core/storage/position_set.h"
+#include "core/storage/format/position_set.h"
 
 namespace rq::queue {
 

@@ -8,7 +8,7 @@
 #pragma once
 
 #include "core/queue/node/shared.h"
-#include "core/storage/audit_file.h"
+#include "core/storage/format/audit_file.h"
 
 namespace rq::queue {
 

@@ -6,7 +6,7 @@
 #pragma once
 
 #include "core/queue/node/shared.h"
-#include "core/storage/retention_files.h"
+#include "core/storage/format/retention_files.h"
 
 namespace rq::queue {
 

@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "core/queue/channel/view.h"
-#include "core/storage/message_log.h"
+#include "core/storage/log/message_log.h"
 
 namespace rq::queue {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "core/queue/node/shared.h"
-#include "core/storage/script.h"
+#include "core/storage/write/script.h"
 
 namespace rq::queue {
 

@@ -8,8 +8,8 @@
 #include <optional>
 
 #include "core/queue/node/shared.h"
-#include "core/storage/manifest.h"
-#include "core/storage/script.h"
+#include "core/storage/format/manifest.h"
+#include "core/storage/write/script.h"
 
 namespace rq::queue {
 

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "core/queue/topic/publisher.h"
-#include "core/storage/memory_log.h"
+#include "core/storage/log/memory_log.h"
 
 namespace rq::queue {
 

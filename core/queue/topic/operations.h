@@ -11,7 +11,7 @@
 #include "core/queue/node/reply_to.h"
 #include "core/queue/topic/id_search.h"
 #include "core/queue/topic/rewind.h"
-#include "core/storage/script.h"
+#include "core/storage/write/script.h"
 
 namespace rq::queue {
 

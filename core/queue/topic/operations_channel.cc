@@ -5,7 +5,7 @@
 #include "core/nsq/tail_channel.h"
 #include "core/queue/topic/operations.h"
 #include "core/queue/topic/topic.h"
-#include "core/storage/checkpoint.h"
+#include "core/storage/format/checkpoint.h"
 
 namespace rq::queue {
 

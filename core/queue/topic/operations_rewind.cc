@@ -10,7 +10,7 @@
 
 #include "core/queue/topic/operations.h"
 #include "core/queue/topic/topic.h"
-#include "core/storage/checkpoint.h"
+#include "core/storage/format/checkpoint.h"
 
 namespace rq::queue {
 

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "core/queue/node/shared.h"
-#include "core/storage/retention_files.h"
+#include "core/storage/format/retention_files.h"
 
 namespace rq::queue {
 

@@ -9,7 +9,7 @@
 #include <optional>
 
 #include "core/queue/node/shared.h"
-#include "core/storage/image.h"
+#include "core/storage/format/image.h"
 
 namespace rq::queue {
 

@@ -6,7 +6,7 @@
 #include "core/base/prefetch.h"
 #include "core/base/probe.h"
 #include "core/nsq/names.h"
-#include "core/storage/recovery.h"
+#include "core/storage/recovery/recovery.h"
 
 namespace rq::queue {
 

@@ -33,7 +33,7 @@
 #include "core/queue/topic/retention.h"
 #include "core/queue/topic/size_limit.h"
 #include "core/queue/topic/topic_work.h"
-#include "core/storage/image.h"
+#include "core/storage/format/image.h"
 
 namespace rq::queue {
 

@@ -7,7 +7,7 @@
 #include <memory>
 
 #include "core/queue/node/shared.h"
-#include "core/storage/script.h"
+#include "core/storage/write/script.h"
 
 namespace rq::queue {
 

@@ -8,13 +8,13 @@
 #include <vector>
 
 #include "core/broker/broker.h"
-#include "core/broker/level_choice.h"
-#include "core/broker/native_json.h"
+#include "core/broker/http/native_json.h"
+#include "core/config/level_choice.h"
 #include "core/discovery/discovery.h"
 #include "core/gateway/gateway.h"
 #include "core/operator/operator.h"
 #include "core/proxy/proxy.h"
-#include "core/storage/paths.h"
+#include "core/storage/format/paths.h"
 #include "services/program/topics_file.h"
 #include "services/rustqueue-console/command_line.h"
 #include "services/rustqueue-discovery/command_line.h"

@@ -4,8 +4,8 @@
 #include "core/base/crc32c.h"
 #include "core/nsq/command_parser.h"
 #include "core/nsq/frames.h"
-#include "core/storage/record.h"
-#include "core/storage/wal.h"
+#include "core/storage/format/record.h"
+#include "core/storage/format/wal.h"
 
 namespace rq {
 namespace {

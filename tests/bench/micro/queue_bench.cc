@@ -5,7 +5,7 @@
 
 #include "core/base/deadline_lanes.h"
 #include "core/queue/channel/channel.h"
-#include "core/storage/position_set.h"
+#include "core/storage/format/position_set.h"
 
 namespace rq::queue {
 namespace {

@@ -1,0 +1,171 @@
+// The HTTP API of a Broker: which request means what for the queue, and how it is answered. http::Server has the connections.
+//
+//  I1 Publish bytes are reserved before a body is read and given back when it is refused, or when the engine is done with it,
+//     even if the client is gone by then. Without a declared length they are reserved as the body's buffer grows, before it
+//     does; what does not fit is answered at once, so that half bodies never wait for each other.
+//  I2 Each call of the engine has a Waiter until it is answered. The answer to an exchange that is gone is dropped.
+//  I3 While the data directory is being opened, only what can do without it is answered; other requests wait for kOpeningWaitNs.
+#pragma once
+
+#include <boost/unordered/unordered_flat_map.hpp>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/byte_budget.h"
+#include "core/broker/clients/live_feeds.h"
+#include "core/broker/clients/session_table.h"
+#include "core/broker/http/http_options.h"
+#include "core/broker/http/http_routes.h"
+#include "core/broker/http/token_classes.h"
+#include "core/broker/node/admission.h"
+#include "core/broker/node/client_row.h"
+#include "core/broker/node/disk_guard.h"
+#include "core/broker/node/node_view.h"
+#include "core/broker/node/server_view.h"
+#include "core/broker/node/topics_file.h"
+#include "core/broker/node/vitals_watch.h"
+#include "core/broker/node/waiter.h"
+#include "core/broker/peers/lookup_registration.h"
+#include "core/broker/peers/owner_follower.h"
+#include "core/broker/stats/stats_view.h"
+#include "core/http/server.h"
+
+namespace rq::broker {
+
+// The parts of a Broker that the API uses.
+struct HttpApiEnv {
+  io::Host& host;
+  const Config& config;
+  queue::Engine& engine;
+  ByteBudget& node_budget;
+  BrokerCounters& counters;
+  const Gates& gates;
+  const DiskGuard& guard;
+  VitalsWatch& vitals;
+  const TopicsFile& topics_file;
+  TokenClasses& tokens;
+  LookupRegistration& lookups;
+  const OwnerFollower& owners;
+  const SessionTable& sessions;
+  LiveFeeds& feeds;
+  ServerView& broker;
+  std::int64_t start_time_unix;
+};
+
+class HttpApi {
+ public:
+  static constexpr std::int64_t kOpeningWaitNs = 2 * kSecond;
+  static constexpr std::uint64_t kReservedConnections = 64;       // for probes, beyond limits.max_http_connections
+  static constexpr std::uint64_t kOutputBytesMax = 256ull << 20;  // of http::Server; beyond it statistics are refused
+
+  explicit HttpApi(const HttpApiEnv& env);
+  HttpApi(const HttpApi&) = delete;
+
+  http::Server& server() { return server_; }
+  const http::Server& server() const { return server_; }
+
+  void expire(Now now);
+  void settle(Now now);
+  Instant next_deadline() const;
+  std::uint64_t budget_used() const;  // of the node's, for bodies that come and publishes that the engine has
+
+  // The engine's answers to waiters of WaiterKind::http.
+  void on_done(const queue::PublishDone& done);
+  void on_done(const queue::AdminDone& done);
+  void on_done(const queue::ManagedDone& done);
+  void on_done(const queue::ScrubDone& done);
+  void on_done(queue::StatsDone& done);
+  void on_done(queue::PeekDone& done);
+  void on_done(queue::FindDone& done);
+  void on_done(const queue::TransferDone& done);
+
+ private:
+  // One request, from its head to its answer; by slot of its connection.
+  struct Exchange {
+    http::ExchangeId id = http::ExchangeId::none;  // none: it is over
+    std::optional<Routed> routed;                  // nothing: `refusal` is the answer
+    std::optional<http::Response> refusal;         // once the unwanted body is gone
+    std::uint64_t charge = 0;                      // of the node's budget, for its body
+    std::string operation;                         // for the log: what the management operation under way concerns
+  };
+  // What a request deletes; without a Channel it is the Topic.
+  struct RemovedName {
+    std::string topic, channel;
+  };
+  // An engine call that has not been answered. Outlives its exchange, so that its budget is given back when the engine is done.
+  struct Waiter {
+    http::ExchangeId exchange = http::ExchangeId::none;
+    std::uint64_t charge = 0;  // of the node's budget
+    std::uint64_t messages = 0, bytes = 0;
+    std::unique_ptr<RemovedName> removes;    // the lookups hear of it once it is done
+    bool bodies = false, whole_log = false;  // of a peek
+  };
+
+  // http_api.cc: from the head to the whole request, and back
+  void serve();
+  void on_head(http::ExchangeId id);
+  void begin(Exchange& exchange);
+  void begin_body(Exchange& exchange);
+  std::uint64_t body_limit(Route route) const;
+  bool charge_body(Exchange& exchange, std::uint64_t bytes);
+  void on_bad_head(http::ExchangeId id, int status);
+  void on_bad_body(Exchange& exchange, int status);
+  Exchange* find(http::ExchangeId id);
+  Exchange* find_alive(http::ExchangeId id);
+  void allow_origin(const Exchange& exchange, http::Response& response) const;
+  void respond(Exchange& exchange, http::Response response);
+  void respond_closing(Exchange& exchange, http::Response response);
+  void respond(Exchange& exchange, std::unique_ptr<http::Rendering> text, std::string_view content_type,
+               std::uint64_t source_bytes);
+  void end(Exchange& exchange);
+  std::optional<http::Response> refusal(const Exchange& exchange) const;
+
+  // http_actions.cc: what each route does
+  void act(Exchange& exchange);
+  void act_publish(Exchange& exchange);
+  void act_admin(Exchange& exchange);
+  void act_config(Exchange& exchange);
+  void act_log_level(Exchange& exchange);
+  void act_drain(Exchange& exchange);
+  void act_managed(Exchange& exchange);
+  void act_fences(Exchange& exchange);
+  void act_live_feed(Exchange& exchange);
+  void hand_over_feed(Exchange& exchange, std::optional<std::string> secret);
+  bool refuse_after_fault(Exchange& exchange);
+  queue::WaiterId wait(Exchange& exchange) { return wait(exchange, Waiter()); }
+  queue::WaiterId wait(Exchange& exchange, Waiter waiter);
+  Waiter take_waiter(queue::WaiterId id);
+  void note_removal(const Waiter& waiter, const queue::Outcome& outcome);
+
+  // http_backlog.cc: peek, dead letters, rewinds and policies
+  void act_find(Exchange& exchange);
+  void act_peek(Exchange& exchange);
+  void act_transfer(Exchange& exchange);
+  void act_rewind(Exchange& exchange);
+  void act_policy(Exchange& exchange);
+  void answer_policy(Exchange& exchange, const queue::AdminDone& done);
+
+  // http_documents.cc: what the Broker says about itself
+  void act_stats(Exchange& exchange);
+  void act_registry(Exchange& exchange);
+  void answer_native(Exchange& exchange, std::vector<queue::TopicStats> topics, std::uint64_t bytes);
+  http::Response native_head(Route route, std::uint64_t revision) const;
+  StatsView stats_view(const Exchange& exchange, std::vector<queue::TopicStats> topics) const;
+  std::unique_ptr<http::Rendering> metrics(std::vector<queue::TopicStats> topics) const;
+  http::Response health() const;
+  http::Response info() const;
+  NodeView node() const;
+
+  HttpApiEnv env_;
+  http::Server server_;
+  std::vector<Exchange> exchanges_;
+  boost::unordered_flat_map<std::uint64_t, Waiter> waiters_;  // by number
+  std::uint64_t waiter_ = 0;                                  // number of the latest one
+  Now now_{};
+};
+
+}  // namespace rq::broker

@@ -1,0 +1,217 @@
+#include "core/broker/http/http_arguments.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <initializer_list>
+#include <utility>
+
+#include "core/base/hex.h"
+#include "core/base/text.h"
+#include "core/nsq/names.h"
+#include "core/wire/narrowing.h"
+#include "core/wire/tail.h"
+
+namespace rq::broker {
+namespace {
+
+// Reads the arguments of one query and keeps the first refusal.
+class Arguments {
+ public:
+  explicit Arguments(std::string_view text) {
+    if (auto parsed = http::Query::parse(text)) {
+      query_ = std::move(*parsed);
+    } else {
+      refuse("INVALID_REQUEST");
+    }
+  }
+
+  std::string topic() { return name("topic", "MISSING_ARG_TOPIC", "INVALID_TOPIC"); }
+  std::string channel() { return name("channel", "MISSING_ARG_CHANNEL", "INVALID_ARG_CHANNEL"); }
+  std::string optional_channel(std::string_view key) { return name(key, {}, "INVALID_ARG_CHANNEL"); }
+
+  std::uint64_t number(std::string_view key, std::uint64_t least, std::uint64_t most, std::uint64_t otherwise) {
+    const std::string* text = query_.find(key);
+    if (text == nullptr) return otherwise;
+    const std::optional<std::uint64_t> value = parse_decimal(*text);
+    if (value && *value >= least && *value <= most) return *value;
+    refuse("E_BAD_ARGUMENT", fmt::format("{} must be a number from {} to {}", key, least, most));
+    return otherwise;
+  }
+
+  std::optional<storage::MessageId> id(std::string_view key) {
+    const std::string* text = query_.find(key);
+    if (text == nullptr) return std::nullopt;
+    const std::optional<std::uint64_t> value = parse_hex16(*text);
+    if (!value) refuse("E_BAD_ARGUMENT", fmt::format("{} must be 16 lowercase hexadecimal digits", key));
+    return value;
+  }
+
+  std::optional<wire::Tail> tail() {
+    const std::string* text = query_.find("tail");
+    if (text == nullptr) return std::nullopt;
+    const std::optional<wire::Tail> value = wire::parse_tail(*text);
+    if (!value) refuse("E_BAD_ARGUMENT", fmt::format("tail must be {}", wire::kTailSyntax));
+    return value;
+  }
+
+  template <class Value>
+  std::optional<Value> choice(std::string_view key, std::initializer_list<std::pair<std::string_view, Value>> choices) {
+    const std::string* text = query_.find(key);
+    if (text == nullptr) return std::nullopt;
+    std::string names;
+    for (const auto& [word, value] : choices) {
+      if (word == *text) return value;
+      names.append(names.empty() ? "" : ", ").append(word);
+    }
+    refuse("E_BAD_ARGUMENT", fmt::format("{} must be one of {}", key, names));
+    return std::nullopt;
+  }
+
+  // For a destructive route. Any other argument, or a second value of one, may be meant to spare some messages.
+  void take_only(std::initializer_list<std::string_view> keys) {
+    if (const auto narrowing = narrowing_argument(query_, keys)) refuse("E_BAD_ARGUMENT", wire::narrowing_refusal(*narrowing));
+    std::size_t known = 0;
+    std::string names;
+    for (const std::string_view key : keys) {
+      if (query_.find(key) != nullptr) ++known;
+      names.append(names.empty() ? "" : ", ").append(key);
+    }
+    if (known < query_.size()) refuse("E_BAD_ARGUMENT", fmt::format("this route takes only {}, each at most once", names));
+  }
+
+  void refuse(std::string_view code, std::string_view detail = {}) {
+    if (!refusal_) refusal_ = http::error_response(400, code, detail);
+  }
+  template <class Request>
+  tl::expected<Request, http::Response> result(Request request) {
+    if (refusal_) return tl::unexpected(std::move(*refusal_));
+    return request;
+  }
+
+ private:
+  std::string name(std::string_view key, std::string_view missing, std::string_view invalid) {
+    const std::string* text = query_.find(key);
+    if (text == nullptr && !missing.empty()) refuse(missing);
+    if (text != nullptr && !nsq::valid_name(*text)) refuse(invalid);
+    return text == nullptr ? std::string() : *text;
+  }
+
+  http::Query query_;
+  std::optional<http::Response> refusal_;
+};
+
+}  // namespace
+
+std::optional<std::string_view> narrowing_argument(const http::Query& query,
+                                                   std::initializer_list<std::string_view> implemented) {
+  for (const std::string_view key : wire::kNarrowingArguments) {
+    const std::string* value = query.find(key);
+    if (value != nullptr && !value->empty() && std::ranges::find(implemented, key) == implemented.end()) return key;
+  }
+  return std::nullopt;
+}
+
+std::optional<http::Response> refuse_arguments_in_body(std::string_view body) {
+  body = trimmed(body, " \t\r\n");
+  if (body.empty() || body == "{}" || body == "null") return std::nullopt;
+  return http::error_response(400, "E_BAD_ARGUMENT", "this route takes its arguments in the query, and no body");
+}
+
+tl::expected<FindArguments, http::Response> parse_find(std::string_view query) {
+  Arguments arguments(query);
+  std::string topic = arguments.topic();
+  const std::optional<storage::MessageId> id = arguments.id("id");
+  if (!id) arguments.refuse("E_BAD_ARGUMENT", "id must name the message to find");
+  return arguments.result(FindArguments{std::move(topic), id.value_or(0)});
+}
+
+tl::expected<queue::PeekRequest, http::Response> parse_peek(Route route, std::string_view query) {
+  using Scope = queue::PeekRequest::Scope;
+  using State = queue::MessageState;
+  Arguments arguments(query);
+  queue::PeekRequest request;
+  request.topic = arguments.topic();
+  if (route == Route::dead_letters) {
+    request.scope = Scope::dead_letters;
+    request.channel = arguments.channel();
+    request.via = arguments.optional_channel("via");
+  } else {
+    request.scope = arguments.choice<Scope>("scope", {{"backlog", Scope::backlog}, {"log", Scope::log}}).value_or(Scope::backlog);
+    request.channel = arguments.optional_channel("channel");
+  }
+  request.state = arguments.choice<State>(
+      "state", {{"waiting", State::waiting}, {"in_flight", State::in_flight}, {"deferred", State::deferred}});
+  if (request.scope == Scope::log && (request.state || !request.channel.empty()))
+    arguments.refuse("E_BAD_ARGUMENT", "scope=log takes neither channel nor state");
+  request.id = arguments.id("id");
+  request.since_ms = static_cast<std::int64_t>(arguments.number("since_ms", 0, INT64_MAX / kMillisecond, 0));
+  request.from = arguments.number("from", 0, INT64_MAX, 1);
+  request.limit = static_cast<std::uint32_t>(arguments.number("limit", 1, kPeekMessagesMax, request.limit));
+  request.body_bytes = static_cast<std::uint32_t>(arguments.number("body_bytes", 0, kMessageBytesCeiling, kPeekBodyBytesDefault));
+  return arguments.result(std::move(request));
+}
+
+tl::expected<queue::TransferRequest, http::Response> parse_transfer(Route route, std::string_view query) {
+  using Kind = queue::TransferRequest::Kind;
+  Arguments arguments(query);
+  queue::TransferRequest request;
+  request.kind = route == Route::letters_move ? Kind::move : route == Route::letters_purge ? Kind::purge : Kind::redrive;
+  request.topic = arguments.topic();
+  request.channel = arguments.channel();
+  if (request.kind == Kind::move) {
+    request.id = arguments.id("id").value_or(0);
+    if (request.id == 0) arguments.refuse("E_BAD_ARGUMENT", "id must name the message to move");
+  } else if (route == Route::letters_redrive_one) {
+    request.via = arguments.optional_channel("via");
+    request.id = arguments.id("id").value_or(0);
+    if (request.id == 0) arguments.refuse("E_BAD_ARGUMENT", "id must name the dead letter to redrive");
+    arguments.take_only({"topic", "channel", "via", "id"});
+  } else {
+    request.via = arguments.optional_channel("via");
+    if (const std::optional<wire::Tail> tail = arguments.tail()) {
+      request.tail = tail->id;
+      request.tail_start = tail->start;
+    }
+  }
+  if (route == Route::letters_redrive) request.limit = arguments.number("limit", 1, kRedriveMessagesMax, request.limit);
+  if (route == Route::letters_redrive) arguments.take_only({"topic", "channel", "via", "tail", "limit"});
+  if (request.kind == Kind::purge) arguments.take_only({"topic", "channel", "via", "tail"});
+  if (request.kind == Kind::move) arguments.take_only({"topic", "channel", "id"});
+  return arguments.result(std::move(request));
+}
+
+tl::expected<RewindArguments, http::Response> parse_rewind(std::string_view query) {
+  // Every time in seconds lies below the least time in milliseconds, and would rewind to the oldest message without a word.
+  constexpr std::uint64_t kLeastMs = 100'000'000'000, kMostMs = INT64_MAX / kMillisecond;
+  Arguments arguments(query);
+  RewindArguments parsed;
+  parsed.topic = arguments.topic();
+  parsed.channel = arguments.channel();
+  const std::uint64_t since_ms = arguments.number("since_ms", 0, kMostMs, 1);
+  if (since_ms > 0 && since_ms < kLeastMs)
+    arguments.refuse("E_BAD_ARGUMENT", "since_ms must be a Unix time in milliseconds, or 0 for the oldest message");
+  parsed.request.since_ms = static_cast<std::int64_t>(since_ms);
+  parsed.request.create = arguments.choice<bool>("create", {{"true", true}, {"false", false}}).value_or(false);
+  parsed.request.dry_run = arguments.choice<bool>("dry_run", {{"true", true}, {"false", false}}).value_or(false);
+  arguments.take_only({"topic", "channel", "since_ms", "create", "dry_run"});
+  return arguments.result(std::move(parsed));
+}
+
+tl::expected<PolicyRequest, http::Response> parse_policy(std::string_view query) {
+  Arguments arguments(query);
+  PolicyRequest request;
+  request.topic = arguments.topic();
+  const std::optional<bool> discards =
+      arguments.choice<bool>("delivery_mode", {{DeliveryPolicy::kReliable, false}, {DeliveryPolicy::kTtlDiscard, true}});
+  if (!discards) arguments.refuse("E_BAD_TOPIC_POLICY", policy_message("delivery_mode must be {reliable} or {discard}"));
+  request.policy = {discards.value_or(false), arguments.number("message_ttl_seconds", 0, UINT64_MAX, 0)};
+  if (!request.policy.valid())
+    arguments.refuse("E_BAD_TOPIC_POLICY",
+                     policy_message("message_ttl_seconds must be 1 to {max} for {discard}, and absent for {reliable}"));
+  request.create = arguments.choice<bool>("create", {{"true", true}, {"false", false}}).value_or(false);
+  arguments.take_only({"topic", "delivery_mode", "message_ttl_seconds", "create"});
+  return arguments.result(std::move(request));
+}
+
+}  // namespace rq::broker

@@ -1,0 +1,130 @@
+// The routes for the engineer on call: peek, dead letters, rewinds and a Topic's policy.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/hex.h"
+#include "core/base/json_writer.h"
+#include "core/broker/http/http_api.h"
+#include "core/broker/http/http_arguments.h"
+#include "core/broker/http/http_publish.h"
+#include "core/broker/http/peek_json.h"
+#include "core/broker/node/refusals.h"
+#include "core/config/throwaway.h"
+
+namespace rq::broker {
+namespace {
+
+http::Response peeks_unread() { return http::error_response(429, "E_THROTTLED", "too many unread answers"); }
+
+}  // namespace
+
+void HttpApi::act_find(Exchange& exchange) {
+  auto request = parse_find(exchange.routed->target.query);
+  if (!request) return respond(exchange, std::move(request.error()));
+  env_.engine.find(std::move(request->topic), request->id, wait(exchange));
+}
+
+void HttpApi::on_done(queue::FindDone& done) {
+  Exchange* exchange = find_alive(take_waiter(done.waiter).exchange);
+  if (exchange == nullptr) return;
+  if (!done.outcome.ok()) return respond(*exchange, outcome_response(done.outcome));
+  if (server_.output_bytes() > kOutputBytesMax) return respond(*exchange, peeks_unread());
+  for (std::size_t i = 0; i < done.holders.size(); ++i) {
+    const Session* session = done.holders[i] == queue::ConsumerId::none ? nullptr : env_.sessions.of_consumer(done.holders[i]);
+    if (session == nullptr) continue;
+    const ClientRow client = session->row();
+    const std::string& name = client.hostname.empty() ? client.client_id : client.hostname;
+    const bool named = !name.empty() && name.size() <= 255;  // The client chooses it.
+    done.message.channels[i].holder = named ? fmt::format("{} ({})", name, client.remote_address) : client.remote_address;
+  }
+  respond(*exchange, http::json_response(wire::whereabouts_json(done.message)));
+}
+
+void HttpApi::act_peek(Exchange& exchange) {
+  auto request = parse_peek(exchange.routed->route, exchange.routed->target.query);
+  if (!request) return respond(exchange, std::move(request.error()));
+  if (server_.output_bytes() > kOutputBytesMax) return respond(exchange, peeks_unread());
+  if (!shows_bodies(env_.config)) request->body_bytes = 0;
+  Waiter waiter;
+  waiter.bodies = request->body_bytes > 0;
+  waiter.whole_log = request->scope == queue::PeekRequest::Scope::log;
+  env_.engine.peek(std::move(*request), wait(exchange, std::move(waiter)));
+}
+
+void HttpApi::on_done(queue::PeekDone& done) {
+  const Waiter waiter = take_waiter(done.waiter);
+  Exchange* exchange = find_alive(waiter.exchange);
+  if (exchange == nullptr) return;
+  if (!done.outcome.ok()) return respond(*exchange, outcome_response(done.outcome));
+  if (server_.output_bytes() > kOutputBytesMax) return respond(*exchange, peeks_unread());  // many may have asked at once
+  std::uint64_t bytes = 0;
+  std::vector<queue::ConsumerId> holders;
+  for (const queue::PeekedMessage& message : done.messages) {
+    bytes += sizeof(message) + message.body.size();
+    if (message.holder != queue::ConsumerId::none) holders.push_back(message.holder);
+  }
+  std::sort(holders.begin(), holders.end());
+  holders.erase(std::unique(holders.begin(), holders.end()), holders.end());
+  PeekView view{std::move(done), env_.config.node.id, env_.engine.tail(), waiter.bodies, waiter.whole_log, {}};
+  for (const queue::ConsumerId holder : holders)
+    if (const Session* session = env_.sessions.of_consumer(holder)) view.holders.push_back(session->row());
+  respond(*exchange, peek_json(std::move(view)), http::kJson, bytes);
+}
+
+void HttpApi::act_transfer(Exchange& exchange) {
+  const Route route = exchange.routed->route;
+  auto request = parse_transfer(route, exchange.routed->target.query);
+  if (!request) return respond(exchange, std::move(request.error()));
+  if (takes_body(route)) {
+    const Slice body = server_.body(exchange.id);
+    if (auto refusal = refuse_arguments_in_body(text_of(body.bytes()))) return respond(exchange, std::move(*refusal));
+  }
+  // A draining Broker takes no new messages, but its own letters must have a way out: they would keep it from becoming empty.
+  // A redrive can turn letters into free space, so the Engine allows it a part of what is left.
+  if (route == Route::letters_move && env_.gates.disk_pressure) return respond(exchange, disk_pressure_response(env_.gates));
+  env_.engine.transfer(std::move(*request), wait(exchange));
+}
+
+void HttpApi::on_done(const queue::TransferDone& done) {
+  Exchange* exchange = find_alive(take_waiter(done.waiter).exchange);
+  if (exchange == nullptr) return;
+  if (!done.outcome.ok()) return respond(*exchange, outcome_response(done.outcome));
+  std::string body;
+  JsonWriter json(body);
+  json.begin_object().key("dead_letter_topic").value(done.dead_letter_topic).key("tail").value(hex16(done.tail));
+  json.key(exchange->routed->route == Route::letters_purge ? "purged" : "moved").value(done.count);
+  json.key("remaining").value(done.remaining);
+  if (!done.stopped_by.ok())
+    json.key("stopped").value(done.stopped_by.detail.empty() ? "the next batch was refused" : done.stopped_by.detail);
+  if (done.behind_others) json.key("behind_others").value(true);
+  json.end_object();
+  respond(*exchange, http::json_response(std::move(body)));
+}
+
+// A drain may already have found the Channel empty, and would then delete it with the messages that the rewind brought back.
+void HttpApi::act_rewind(Exchange& exchange) {
+  auto parsed = parse_rewind(exchange.routed->target.query);
+  if (!parsed) return respond(exchange, std::move(parsed.error()));
+  const Slice body = server_.body(exchange.id);
+  if (auto refusal = refuse_arguments_in_body(text_of(body.bytes()))) return respond(exchange, std::move(*refusal));
+  if (!env_.gates.accepting())
+    return respond(exchange, http::error_response(503, "E_DRAINING", "a draining Broker rewinds nothing"));
+  env_.engine.rewind(parsed->topic, parsed->channel, parsed->request, wait(exchange), now_);
+}
+
+void HttpApi::act_policy(Exchange& exchange) {
+  auto request = parse_policy(exchange.routed->target.query);
+  if (!request) return respond(exchange, std::move(request.error()));
+  exchange.operation = fmt::format("topic={} {}", request->topic, request->policy.log_fields());
+  env_.engine.configure(request->topic, request->policy, request->create, wait(exchange), now_);
+}
+
+void HttpApi::answer_policy(Exchange& exchange, const queue::AdminDone& done) {
+  if (!done.outcome.ok()) return respond(exchange, outcome_response(done.outcome));
+  if (done.changed) env_.host.log.log(io::Level::info, "policy_set", exchange.operation);
+  respond(exchange, http::json_response(done.changed ? R"({"changed":true})" : R"({"changed":false})"));
+}
+
+}  // namespace rq::broker

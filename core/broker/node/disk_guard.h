@@ -1,0 +1,81 @@
+// Looks at the volume once a second and says whether publishing must wait. Between the two watermarks the last answer holds; a
+// failed reading counts as pressure. What is missing of the reserve (core/storage/write/space_reserve.h) is not free for
+// publishing: here it counts as used until the reserve is whole again. Writers that could fill the volume within that second
+// bring the next reading forward, so that they are throttled before they meet its end.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "core/config/config.h"
+#include "core/io/ports.h"
+
+namespace rq::broker {
+
+// floor((total - available) * 100 / total); 100 for an empty total.
+std::uint64_t used_percent(const io::DiskUsage& usage);
+// What publishers have of this volume while so much of the reserve is missing.
+io::DiskUsage beside_reserve(const io::DiskUsage& usage, std::uint64_t missing);
+// What holds after this reading, given what held before it.
+bool pressure_after(const io::DiskUsage& usage, bool before, const Config::Storage& storage);
+// How many more bytes may come into use before pressure starts; 0 when it holds.
+std::uint64_t bytes_until_pressure(const io::DiskUsage& usage, const Config::Storage& storage);
+// How many bytes must become free to be below the low watermark and above the minimum of free space. That minimum gets the
+// same margin as lies between the watermarks, so that space is freed before publishes are refused.
+std::uint64_t bytes_short(const io::DiskUsage& usage, const Config::Storage& storage);
+
+class DiskGuard {
+ public:
+  static constexpr std::int64_t kPeriodNs = kSecond;
+  static constexpr std::int64_t kHastePeriodNs = 10 * kMillisecond;  // of readings that were brought forward
+
+  DiskGuard(io::Host& host, const Config::Storage& storage);
+
+  void begin() { begun_ = true; }               // the data directory exists
+  bool known() const { return readings_ > 0; }  // a first reading is there, good or bad
+  bool failed() const { return failed_; }       // the latest reading failed
+  bool pressure() const { return pressure_; }
+  std::string_view key() const;  // the setting that a lack of space is measured against; empty after a failed reading
+  const io::DiskUsage& usage() const { return usage_; }  // of the latest good reading
+  // Once after each reading.
+  bool take_reading() { return std::exchange(fresh_, false); }
+  // Pressure has lasted so long that the oldest segments go (protective eviction); not on the word of a reading that failed.
+  bool eviction_due(Now now) const;
+  // Under pressure, redrives may use half of what was free when it began. They get nothing if that could cause an eviction.
+  std::uint64_t redrive_bytes() const;
+  Instant pressure_since() const { return pressure_since_; }
+  // That many bytes more in use would be no pressure either, or are next to nothing on a volume of this size.
+  bool room_for_reserve(std::uint64_t bytes) const;
+  // settle() may have something to do; asked first, since it is called every turn.
+  bool ready(Now now) const {
+    return begun_ && !op_.in_flight && (now.mono >= next_at_ || now.mono - last_at_ >= kHastePeriodNs);
+  }
+  // `appended_bytes`: what this process has written since its start; `missing`: of the reserve; `charges`: answered_charges().
+  void settle(Now now, std::uint64_t appended_bytes, std::uint64_t missing, std::uint64_t charges);
+  std::uint64_t charges_max() const { return charges_max_; }  // for Gates; unlimited without storage.min_free_bytes
+  void set_aside(std::uint64_t bytes);  // A new reserve takes these from what the latest reading found free.
+  void end() { begun_ = false; }
+  Instant next_deadline() const { return begun_ && !op_.in_flight ? next_at_ : Instant::never(); }
+
+ private:
+  void on_usage(io::Op& op);
+
+  io::Host& host_;
+  const Config::Storage& storage_;
+  io::Op op_;
+  io::DiskUsage reading_, usage_;
+  bool begun_ = false, failed_ = false, pressure_ = false, fresh_ = false;
+  Instant pressure_since_{};
+  std::uint64_t free_at_pressure_ = 0;
+  std::uint64_t readings_ = 0;
+  Instant next_at_{}, last_at_{};
+  std::uint64_t appended_ = 0;  // when the latest reading began
+  std::uint64_t missing_ = 0;   // the same
+  std::uint64_t charges_ = 0;   // the same
+  std::uint64_t charges_max_ = UINT64_MAX;
+  std::uint64_t haste_bytes_ = UINT64_MAX;  // so many more bring the next one forward
+};
+
+}  // namespace rq::broker

@@ -1,0 +1,20 @@
+// Tells which setting is behind a refusal. Clients compare the texts of NSQ's errors, so those cannot name it, and the log does.
+#pragma once
+
+#include <string_view>
+
+#include "core/broker/node/admission.h"
+#include "core/http/response.h"
+#include "core/io/ports.h"
+
+namespace rq::broker {
+
+// The key behind an error frame, or behind the body of an HTTP error. It is empty if no setting would change the answer.
+std::string_view key_behind(std::string_view error, const Gates& gates);
+
+// Logs `refused_by_setting` unless `key` is empty. The log throttles it, like every warning.
+void log_refusal(io::Host& host, std::string_view key);
+
+http::Response disk_pressure_response(const Gates& gates);
+
+}  // namespace rq::broker

@@ -1,0 +1,73 @@
+#include "core/broker/stats/metrics_backlog.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <string>
+
+namespace rq::broker {
+namespace {
+
+constexpr std::uint64_t kNamedFromSeconds = 300;
+constexpr std::uint64_t kNamedFromVolumeDivisor = 10;
+constexpr std::uint64_t kNamedFromGapPercent = 10;
+
+// The Channels with the largest values, largest first. Among equal ones, those offered first stay.
+class WorstChannels {
+ public:
+  void offer(const queue::TopicStats& topic, const queue::ChannelStats& channel, std::uint64_t value) {
+    const auto at = std::ranges::find_if(rows_, [value](const Row& row) { return row.value < value; });
+    rows_.insert(at, Row{&topic, &channel, value});
+    if (rows_.size() > kNamedChannelsMax) rows_.pop_back();
+  }
+
+  // Shows the value that they were ranked by, or another field.
+  void put(MetricsText& out, const char* name, const char* help, std::uint64_t queue::ChannelStats::*field = nullptr) const {
+    out.family(name, "gauge", help);
+    for (const Row& row : rows_)
+      out.sample(name,
+                 fmt::format(R"(topic="{}",channel="{}")", metrics_label(row.topic->name), metrics_label(row.channel->name)),
+                 std::to_string(field != nullptr ? row.channel->*field : row.value));
+  }
+
+ private:
+  struct Row {
+    const queue::TopicStats* topic;
+    const queue::ChannelStats* channel;
+    std::uint64_t value;
+  };
+  std::vector<Row> rows_;
+};
+
+}  // namespace
+
+void put_backlog_metrics(MetricsText& out, const std::vector<queue::TopicStats>& topics, std::uint64_t volume_bytes) {
+  std::uint64_t waiting_seconds = 0, blocked_count = 0, delayed_bytes = 0;
+  WorstChannels oldest, blocked, largest, gaps;
+  for (const queue::TopicStats& topic : topics) {
+    delayed_bytes += topic.delayed_retained_bytes;
+    for (const queue::ChannelStats& channel : topic.channels) {
+      waiting_seconds = std::max(waiting_seconds, *channel.waiting_seconds);
+      if (*channel.waiting_seconds >= kNamedFromSeconds) oldest.offer(topic, channel, *channel.waiting_seconds);
+      if (channel.blocked_by_ack_window) {
+        ++blocked_count;
+        blocked.offer(topic, channel, 1);
+      }
+      if (channel.gap_percent >= kNamedFromGapPercent) gaps.offer(topic, channel, channel.gap_percent);
+      if (channel.retained_bytes > volume_bytes / kNamedFromVolumeDivisor) largest.offer(topic, channel, channel.retained_bytes);
+    }
+  }
+  out.gauge("rustqueue_oldest_waiting_age_seconds", "Age of the oldest message that waits for a consumer.", waiting_seconds);
+  out.gauge("rustqueue_blocked_channels", "Channels that deliver no new messages until older ones are finished.", blocked_count);
+  out.gauge("rustqueue_delayed_retained_bytes", "Disk that only delayed messages keep from collection.", delayed_bytes);
+  oldest.put(out, "rustqueue_channel_oldest_waiting_age_seconds",
+             "Age of the Channel's oldest waiting message, from 5 minutes on.");
+  blocked.put(out, "rustqueue_channel_blocked", "1 for a Channel that delivers no new messages until older ones are finished.");
+  gaps.put(out, "rustqueue_channel_gap_percent", "How much of its limit on gaps the Channel uses, from 10 percent on.");
+  largest.put(out, "rustqueue_channel_retained_bytes",
+              "Disk that the Channel keeps from collection, above a tenth of the volume.");
+  largest.put(out, "rustqueue_channel_delayed_retained_bytes", "The part of it that the Channel keeps only for delayed messages.",
+              &queue::ChannelStats::delayed_retained_bytes);
+}
+
+}  // namespace rq::broker

@@ -1,0 +1,39 @@
+#include "core/broker/stats/metrics_declared.h"
+
+#include <algorithm>
+#include <string>
+
+namespace rq::broker {
+
+void put_declared_metrics(MetricsText& out, const std::vector<queue::TopicStats>& topics, bool file_invalid, bool file_doubtful) {
+  out.gauge("rustqueue_topics_file_invalid", "1 while the topics file is ignored because it is invalid.", file_invalid ? 1 : 0);
+  out.gauge("rustqueue_topics_file_doubtful", "1 while the topics file is missing or has a key without effect.",
+            file_doubtful ? 1 : 0);
+  const auto shortened =
+      std::ranges::count_if(topics, [](const queue::TopicStats& each) { return each.history_shortens_at_ms.has_value(); });
+  out.gauge("rustqueue_history_shortened_topics", "Topics whose history gets shorter within an hour.",
+            static_cast<std::uint64_t>(shortened));
+  struct Limited {
+    const std::string* topic;
+    const wire::DeclaredFigures* figures;
+  };
+  std::vector<Limited> limited;
+  for (const queue::TopicStats& topic : topics)
+    if (topic.declared && topic.declared->max_backlog_bytes > 0) limited.push_back({&topic.name, &*topic.declared});
+  std::ranges::stable_sort(limited, std::ranges::greater{}, [](const Limited& each) {
+    return each.figures->backlog_bytes / (each.figures->max_backlog_bytes / 1'000 + 1);
+  });
+  limited.resize(std::min(limited.size(), kLimitSeriesTopicsMax));
+  const auto put = [&](const char* name, const char* type, const char* help, std::uint64_t wire::DeclaredFigures::*figure) {
+    out.family(name, type, help);
+    for (const Limited& each : limited)
+      out.sample(name, "topic=\"" + metrics_label(*each.topic) + "\"", std::to_string(each.figures->*figure));
+  };
+  put("rustqueue_topic_limit_bytes", "gauge", "The Topic's size limit.", &wire::DeclaredFigures::max_backlog_bytes);
+  put("rustqueue_topic_limit_used_bytes", "gauge", "The bytes that count against it.", &wire::DeclaredFigures::backlog_bytes);
+  put("rustqueue_topic_limit_refused_total", "counter", "Publishes refused at it.", &wire::DeclaredFigures::refused_publishes);
+  put("rustqueue_topic_limit_dropped_messages_total", "counter", "Messages dropped at it.",
+      &wire::DeclaredFigures::dropped_messages);
+}
+
+}  // namespace rq::broker

@@ -1,0 +1,90 @@
+#include "core/config/values.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+#include "core/base/base64.h"
+#include "core/base/host_port.h"
+#include "core/base/text.h"
+#include "core/http/query.h"
+#include "core/queue/api/stats.h"
+
+namespace rq::broker {
+namespace {
+
+// "user:password", percent-encoded, as the header that carries it.
+std::string basic_authorization(std::string_view user_info) {
+  std::string text;
+  const std::size_t colon = user_info.find(':');
+  const std::string_view password = colon == std::string_view::npos ? "" : user_info.substr(colon + 1);
+  text += http::percent_decode(user_info.substr(0, colon), false).value_or("");
+  text += ':';
+  text += http::percent_decode(password, false).value_or("");
+  return "Basic " + to_base64(text);
+}
+
+}  // namespace
+
+std::optional<AuthServer> parse_auth_server(std::string_view text) {
+  if (!std::ranges::all_of(text, [](char c) { return c > ' ' && c <= '~'; })) return std::nullopt;
+  constexpr std::string_view kMark = "://";
+  std::string url(text.substr(0, text.find('#')));
+  if (text.find(kMark) == std::string_view::npos) {
+    if (url.ends_with('/')) url.pop_back();
+    url = "http://" + url + "/auth";
+  }
+  AuthServer out;
+  const std::size_t authority = url.find(kMark) + kMark.size();
+  const std::size_t at = url.substr(0, url.find_first_of("/?", authority)).rfind('@');
+  if (at != std::string::npos && at >= authority) {
+    out.authorization = basic_authorization(std::string_view(url).substr(authority, at - authority));
+    url.erase(authority, at + 1 - authority);
+  }
+  auto parsed = http::parse_url(url);
+  if (!parsed) return std::nullopt;
+  out.url = std::move(*parsed);
+  return out;
+}
+
+std::optional<http::Url> parse_discovery_url(std::string_view text) {
+  auto url = http::parse_url(is_host_port(text) ? "http://" + std::string(text) : std::string(text));
+  if (!url || url->target.find('?') != std::string::npos) return std::nullopt;
+  while (url->target.ends_with('/')) url->target.pop_back();
+  return std::move(*url);
+}
+
+std::optional<std::uint64_t> parse_quantile(std::string_view text) {
+  if (text.starts_with('+')) text.remove_prefix(1);
+  double value = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
+  if (error != std::errc() || end != text.data() + text.size() || !(value > 0 && value <= 1)) return std::nullopt;
+  const auto halves = static_cast<std::uint64_t>(value * 2 * static_cast<double>(queue::kWholeQuantile));
+  return std::max<std::uint64_t>(1, (halves + 1) / 2);
+}
+
+std::vector<std::uint64_t> parse_quantiles(const std::vector<std::string>& texts) {
+  std::vector<std::uint64_t> out;
+  for (const std::string& text : texts) out.push_back(parse_quantile(text).value_or(queue::kWholeQuantile));
+  return out;
+}
+
+std::string quantile_text(std::uint64_t quantile) {
+  if (quantile >= queue::kWholeQuantile) return "1";
+  const std::string digits = fmt::format("{:09}", quantile);
+  return "0." + digits.substr(0, digits.find_last_not_of('0') + 1);
+}
+
+std::optional<LogLevel> parse_log_level(std::string_view text) {
+  const std::string name = lower(text);
+  if (name == "debug") return LogLevel{io::Level::debug};
+  if (name == "info") return LogLevel{io::Level::info};
+  if (name == "warn") return LogLevel{io::Level::warn};
+  if (name == "error") return LogLevel{io::Level::error};
+  if (name == "fatal") return LogLevel{std::nullopt};
+  return std::nullopt;
+}
+
+}  // namespace rq::broker

@@ -1,0 +1,28 @@
+// What a command changes of the RustQueue object: a merge patch of its spec, which the operator carries out. What a patch does
+// not name stays as it is.
+#pragma once
+
+#include <string>
+#include <tl/expected.hpp>
+#include <vector>
+
+#include "core/base/time.h"
+#include "core/ctl/common/command.h"
+#include "core/kube/json.h"
+
+namespace rq::ctl {
+
+struct Change {
+  kube::Json patch;
+  std::string done;                  // one line, once the API server has it
+  std::vector<std::string> notes{};  // a line each, for people
+  bool asks = false;                 // It gives up data, so somebody at a terminal confirms the notes first.
+};
+
+// The failure says why this cannot be asked of the queue as it is now.
+tl::expected<Change, std::string> change_of(const Command& command, const kube::Json& queue, WallTime now);
+
+// The line that `-o plain` prints instead of Change::done. Scripts may match it, so it keeps the wording that was released.
+std::string plain_confirmation(const Command& command, const kube::Json& queue, const Change& change);
+
+}  // namespace rq::ctl

@@ -1,0 +1,72 @@
+// Changes a Topic, a Channel or its dead letters on every Broker:
+//
+//   read what each Broker holds -> plan (plan.h) -> ask for confirmation -> send each Broker its requests -> report
+//
+//  I1 Nothing changes before every Broker has answered or failed, and the user has confirmed the impact.
+//  I2 A Broker that fails does not stop the others. It is named, the exit status is 1, and the command that resumes is printed.
+//  I3 The command that resumes carries every tail that is known, so it affects no message that was published since.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/ctl/change/plan.h"
+#include "core/ctl/change/spread.h"
+#include "core/ctl/common/task.h"
+
+namespace rq::ctl {
+
+class Operation final : public Task {
+ public:
+  using Task::Task;
+
+  void start(Now now) override;
+  void on_answer(Answer answer, Now now) override;
+  void on_brokers(Now now) override { session_.find_brokers_at = now.mono + kRefreshNs; }
+  void settle(Now now) override;
+  Instant next_deadline() const override { return spread_ ? spread_->next_deadline() : Instant::never(); }
+  std::string progress(Now now) const override;
+  void interrupt() override;
+
+ private:
+  static constexpr std::int64_t kRetryNs = 5 * kSecond;  // for which a failing change is repeated, without --wait
+
+  enum class Step : std::uint8_t { reading, confirming, changing };
+  struct Share {  // of one Broker
+    Holding holding;
+    bool counting = false;  // the count request is the one in flight
+    std::vector<Question> requests{};
+    std::size_t done = 0;  // of the requests
+    std::uint64_t moved = 0;
+    std::uint64_t pending = 0;  // messages that were on their way to the dead letters at the start
+    bool failed() const { return !holding.failure.empty(); }
+  };
+
+  void send(const Share& share, Question request, Now now);
+  void take_holding(Share& share, const Answer& answer, Now now);
+  void take_rewound(Share& share, const Answer& answer);
+  void make_plan(Now now);
+  void begin_changes(Now now);
+  void take_result(Share& share, const Answer& answer, Now now);
+  void fail(Share& share, std::string why);
+  void end_changes(Now now);
+  void finish();
+  std::uint64_t messages_of(const Share& share) const;
+  std::string replaced_policies() const;
+  std::string creation_summary() const;
+  std::string rewind_summary() const;
+  std::string summary() const;
+  std::string json() const;
+  std::string resume_command() const;
+
+  Step step_ = Step::reading;
+  Instant wait_until_{};
+  std::int64_t since_ms_ = 0;     // of a rewind
+  std::optional<Spread> spread_;  // after a pause
+  std::vector<Share> shares_;
+  std::size_t busy_ = 0;  // shares with a request in flight
+};
+
+}  // namespace rq::ctl

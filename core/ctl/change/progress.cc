@@ -1,0 +1,89 @@
+#include "core/ctl/change/progress.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "core/api/names.h"
+#include "core/api/phase.h"
+#include "core/api/scale_down.h"
+#include "core/ctl/common/table.h"
+
+namespace rq::ctl {
+namespace {
+
+using api::Phase;
+using kube::Json;
+using State = Progress::State;
+
+const Json* condition(const Json& queue, std::string_view type) {
+  const auto& all = kube::list_at(queue, {"status", "conditions"});
+  const auto found = std::ranges::find_if(all, [&](const Json& each) { return kube::text_at(each, {"type"}) == type; });
+  return found == all.end() ? nullptr : &*found;
+}
+
+bool holds(const Json* condition, std::int64_t generation) {
+  return condition != nullptr && kube::text_at(*condition, {"status"}) == "True" &&
+         kube::number_at(*condition, {"observedGeneration"}).value_or(generation) >= generation;
+}
+
+// A scale-down may wait for weeks after the rollout is complete.
+bool waits_only_for_scale_down(const Json& queue, std::int64_t generation) {
+  const Json* leaving = condition(queue, api::kScalingDown);
+  return holds(leaving, generation) && kube::text_at(*leaving, {"reason"}) == api::kOnlyScaleDown;
+}
+
+bool is_done(const Json& queue, Action action, std::string_view argument, std::int64_t generation) {
+  const auto phase = api::phase_of(queue);
+  switch (action) {
+    case Action::maintenance_begin:
+      return kube::text_at(queue, {"status", "currentOperation", "kind"}) == "Maintenance" &&
+             kube::text_at(queue, {"status", "currentOperation", "target"}) == argument &&
+             api::operation_phase_of(queue) == api::OperationPhase::completed;
+    case Action::maintenance_end:
+      return phase != Phase::maintenance && phase != Phase::maintenance_blocked && phase != Phase::reconcile_error;
+    case Action::storage:
+      return kube::text_at(queue, {"status", "desiredStorageSize"}) == argument && phase != Phase::storage_resizing &&
+             holds(condition(queue, "StorageReady"), generation);
+    case Action::rollout_pause:
+      return phase == Phase::rollout_paused || phase == Phase::ready || waits_only_for_scale_down(queue, generation);
+    default:
+      // After `rollout status`, a script may destroy the Node of the Broker that has left.
+      return (phase == Phase::ready && holds(condition(queue, "Ready"), generation)) ||
+             (action != Action::rollout_status && waits_only_for_scale_down(queue, generation));
+  }
+}
+
+}  // namespace
+
+Progress progress_of(const Json& queue, Action action, std::string_view argument, std::int64_t generation) {
+  if (kube::number_at(queue, {"status", "observedGeneration"}).value_or(-1) < generation) {
+    const bool left_alone = kube::text_at(queue, {"metadata", "annotations", api::kPauseAnnotation}) == "true";
+    return {State::going, left_alone ? "the operator waits until the annotation rustqueue.io/pause-reconciliation is removed"
+                                     : "waiting for the operator to observe the change"};
+  }
+  const std::string_view name = kube::text_at(queue, {"status", "phase"});
+  const auto phase = api::parse_phase(name);
+  Progress out;
+  out.text = name.empty() ? "no phase yet" : std::string(name);
+  const auto ready = kube::number_at(queue, {"status", "readyBrokers"}),
+             wanted = kube::number_at(queue, {"status", "desiredBrokers"});
+  if (ready && wanted) out.text += fmt::format(", {} of {} Brokers ready", *ready, *wanted);
+  if (const std::string_view why = kube::text_at(queue, {"status", "message"}); !why.empty()) out.text += ": " + printable(why);
+  if (phase == Phase::rollout_awaiting_approval) out.text += " (run `rollout approve` to continue)";
+  if (phase == Phase::rollout_paused && action != Action::rollout_pause) out.text += " (run `rollout resume` to continue)";
+  if (action == Action::rollout_status && waits_only_for_scale_down(queue, generation))
+    out.text += " (the other Brokers are up to date)";
+  const bool maintains = action == Action::maintenance_begin || action == Action::maintenance_end;
+  if (phase == Phase::maintenance && !maintains) out.text += " (other operations wait for `maintenance BROKER disable`)";
+  if (is_done(queue, action, argument, generation)) {
+    out.state = State::done;
+  } else if (phase && api::outlook_of(*phase) == api::Outlook::blocked) {
+    out.state = State::failed;
+  } else if (phase && api::is_degraded(*phase)) {
+    out.state = State::stuck;
+  }
+  return out;
+}
+
+}  // namespace rq::ctl

@@ -1,0 +1,27 @@
+// How far the operator is with what it was asked for, by what it writes into the status.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "core/ctl/common/command.h"
+#include "core/kube/json.h"
+
+namespace rq::ctl {
+
+struct Progress {
+  enum class State : std::uint8_t {
+    going,
+    stuck,  // it may still get over this by itself, such as a Broker that is not ready
+    done,
+    failed,  // somebody has to do something
+  };
+  State state = State::going;
+  std::string text;  // one line
+};
+
+// Of `action` with `argument`. What the operator wrote before it saw `generation` of the object does not count.
+Progress progress_of(const kube::Json& queue, Action action, std::string_view argument, std::int64_t generation);
+
+}  // namespace rq::ctl

@@ -1,0 +1,111 @@
+#include "core/ctl/inspect/consumers.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/json/value.hpp>
+#include <tuple>
+
+#include "core/base/utc.h"
+#include "core/base/utf8.h"
+#include "core/ctl/common/holding.h"
+#include "core/ctl/common/json_text.h"
+#include "core/ctl/common/table.h"
+
+namespace rq::ctl {
+
+void Consumers::start(Now now) {
+  const std::string target = target_of(
+      "/stats", {{"format", "json"}, {"include_mem", "false"}, {"topic", command_.argument}, {"channel", command_.channel}});
+  unanswered_ = session_.brokers.size();
+  for (const Broker& broker : session_.brokers) session_.calls.ask(broker.name, {.target = target}, now);
+}
+
+void Consumers::on_answer(Answer answer, Now now) {
+  if (answer.failure.empty()) {
+    add_rows(answer);
+  } else {
+    session_.report(answer);
+    failed_.push_back(answer.broker);
+  }
+  if (--unanswered_ == 0) finish(now);
+}
+
+void Consumers::add_rows(const Answer& answer) {
+  const auto text = [](const kube::Json& from, std::string_view key) { return std::string(kube::text_at(from, {key})); };
+  for (const kube::Json& topic : kube::list_at(answer.document, {"topics"})) {
+    found_ = true;
+    for (const kube::Json& channel : kube::list_at(topic, {"channels"}))
+      for (const kube::Json& client : kube::list_at(channel, {"clients"}))
+        rows_.push_back({text(topic, "topic_name"), text(channel, "channel_name"), answer.broker, text(client, "client_id"),
+                         text(client, "hostname"), text(client, "remote_address"), text(client, "user_agent"),
+                         count_at(client, "in_flight_count"), count_at(client, "ready_count"), count_at(client, "finish_count"),
+                         count_at(client, "requeue_count"), count_at(client, "unanswered_seconds"),
+                         kube::number_at(client, {"connect_ts"}).value_or(0), kube::number_at(client, {"last_finish_ts"})});
+  }
+}
+
+std::string Consumers::table(Now now) const {
+  Table table(command_.format, {{"TOPIC"},
+                                {"CHANNEL"},
+                                {"BROKER"},
+                                {"CLIENT"},
+                                {"ADDRESS"},
+                                {"IN FLIGHT", true},
+                                {"RDY", true},
+                                {"HELD FOR", true},
+                                {"FINISHED", true},
+                                {"REQUEUED", true},
+                                {"LAST FINISH"}});
+  const auto last_finish = [&](const Row& row) -> std::string {
+    if (!row.finished_s) return row.finished == 0 ? "never" : "";
+    if (command_.format != Format::table) return rfc3339_seconds(*row.finished_s);
+    const std::int64_t now_s = now.wall.ns / kSecond;
+    return Table::age(static_cast<std::uint64_t>(now_s - std::clamp<std::int64_t>(*row.finished_s, 0, now_s))) + " ago";
+  };
+  for (const Row& row : rows_)
+    table.add({row.topic, row.channel, row.broker, escaped_controls(row.hostname.empty() ? row.client_id : row.hostname),
+               row.address, table.number(row.in_flight), table.number(row.ready),
+               row.unanswered_seconds == 0 ? "" : Table::age(row.unanswered_seconds), table.number(row.finished),
+               table.number(row.requeued), last_finish(row)});
+  if (command_.format != Format::table) return table.text();
+  return table.text() +
+         fmt::format("\n{}{}\n", failed_.empty() ? "" : "at least ", count_of(rows_.size(), "consumer connection"));
+}
+
+std::string Consumers::json() const {
+  boost::json::array clients;
+  for (const Row& row : rows_)
+    clients.push_back({{"topic", row.topic},
+                       {"channel", row.channel},
+                       {"broker", row.broker},
+                       {"client_id", row.client_id},
+                       {"hostname", row.hostname},
+                       {"remote_address", row.address},
+                       {"user_agent", row.user_agent},
+                       {"in_flight", row.in_flight},
+                       {"ready_count", row.ready},
+                       {"unanswered_seconds", row.unanswered_seconds},
+                       {"finish_count", row.finished},
+                       {"requeue_count", row.requeued},
+                       {"connect_ts", row.connected_s},
+                       {"last_finish_ts", row.finished_s ? kube::Json(*row.finished_s) : kube::Json()}});
+  boost::json::object out;
+  out["clients"] = std::move(clients);
+  out["missing_brokers"] = boost::json::array(failed_.begin(), failed_.end());
+  return pretty(out);
+}
+
+void Consumers::finish(Now now) {
+  if (failed_.size() == session_.brokers.size()) return session_.end(1, "no Broker could be asked");
+  if (!found_ && !command_.argument.empty()) return session_.end(1, missing_target_text(command_, failed_.empty()));
+  std::ranges::sort(failed_);
+  std::ranges::sort(rows_, [](const Row& a, const Row& b) {
+    return std::tie(b.unanswered_seconds, a.topic, a.channel, a.broker, a.address) <
+           std::tie(a.unanswered_seconds, b.topic, b.channel, b.broker, b.address);
+  });
+  session_.terminal.print(command_.format == Format::json ? json() : table(now));
+  session_.end(failed_.empty() ? 0 : 1);
+}
+
+}  // namespace rq::ctl

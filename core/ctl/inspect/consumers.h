@@ -1,0 +1,43 @@
+// `clients`: the consumers of all Brokers, with what they hold and when they last finished a message.
+//
+//  I1 The consumer that has held messages for longest without an answer comes first.
+//  I2 A Broker that fails is named and makes the exit status 1. The consumers of the others are still printed.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/ctl/common/task.h"
+
+namespace rq::ctl {
+
+class Consumers final : public Task {
+ public:
+  using Task::Task;
+
+  void start(Now now) override;
+  void on_answer(Answer answer, Now now) override;
+  std::string progress(Now) const override { return "waiting for " + session_.calls.awaited(); }
+
+ private:
+  struct Row {
+    std::string topic, channel, broker, client_id, hostname, address, user_agent;
+    std::uint64_t in_flight, ready, finished, requeued, unanswered_seconds;
+    std::int64_t connected_s;
+    std::optional<std::int64_t> finished_s;  // nothing if it has finished none, or its Broker is too old to say
+  };
+
+  void add_rows(const Answer& answer);
+  void finish(Now now);
+  std::string table(Now now) const;
+  std::string json() const;
+
+  std::vector<Row> rows_;
+  std::vector<std::string> failed_;
+  std::size_t unanswered_ = 0;
+  bool found_ = false;  // the Topic or Channel that the command names
+};
+
+}  // namespace rq::ctl

@@ -1,0 +1,187 @@
+// How `consume` follows the owners of its Topic, and how it ends.
+#include "core/ctl/worker/consume.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "core/ctl/common/holding.h"
+#include "core/ctl/common/table.h"
+#include "core/ctl/worker/command_runs.h"
+#include "core/ctl/worker/poster.h"
+#include "core/nsq/names.h"
+
+namespace rq::ctl {
+namespace {
+
+std::unique_ptr<Handler> make_handler(Session& session) {
+  if (session.command.post) return std::make_unique<Poster>(session.host, session.terminal, session.command);
+  return std::make_unique<CommandRuns>(session.terminal, session.command.timeout_ns);
+}
+
+std::string_view work_noun(const Command& command) { return command.post ? "request" : "command"; }
+
+// A mistyped name would collect messages until the disk is full.
+std::string new_channel_note(const Command& command, const kube::Json& stats) {
+  Command whole_topic;
+  whole_topic.argument = command.argument;
+  const std::vector<std::string> others = holding_of(whole_topic, {}, stats).channels;
+  return fmt::format(
+      "created the {}{}. It collects messages also without a worker; if its name is a mistake, use `channel delete`",
+      target_text(command), others.empty() ? "" : fmt::format(" beside {}", fmt::join(others, ", ")));
+}
+
+}  // namespace
+
+Consume::Consume(Session& session)
+    : Task(session), handler_(make_handler(session)), channel_known_(command_.channel.ends_with(nsq::kEphemeralSuffix)) {}
+
+void Consume::start(Now now) {
+  begin_at_ = now.mono + kRetryNs;
+  on_brokers(now);
+}
+
+void Consume::on_brokers(Now now) {
+  for (auto& [name, owner] : owners_) owner.listed = false;
+  for (const Broker& broker : session_.brokers) {
+    Owner& owner = owners_.try_emplace(broker.name, Owner{broker.name}).first->second;
+    owner.listed = true;
+    if (!broker.nsq_address.empty()) owner.port = nsq_port_of(command_, broker.nsq_address);
+  }
+  session_.find_brokers_at = now.mono + kRefreshNs;
+}
+
+void Consume::interrupt() {
+  if (std::exchange(stopping_, true) || jobs_.empty()) return;
+  session_.terminal.complain(
+      fmt::format("waiting for {}; a second signal ends them", count_of(jobs_.size(), work_noun(command_))));
+  for (const Job& job : jobs_) handler_->give_up(job.run);
+}
+
+void Consume::settle(Now now) {
+  for (auto& [name, owner] : owners_) tend(owner, now);
+  for (const Handler::Outcome& outcome : handler_->take_outcomes(now)) take_outcome(outcome, now);
+  announce();
+  if (session_.ended) return;
+  // Otherwise the fastest Broker would serve every run of --count 1.
+  if (announced_ || now.mono >= begin_at_) begin_at_ = Instant::never();
+  tend_jobs(now);
+  if (begin_at_ == Instant::never()) tend_offers(now);
+  end_when_done(now);
+  handler_->settle(now);
+  for (auto& [name, owner] : owners_) {
+    if (!owner.link) continue;
+    if (owner.confirm_at <= now.mono || (owner.confirm_at != Instant::never() && end_at_ != Instant::never())) {
+      owner.confirm_at = Instant::never();
+      owner.link->ask_for_receipt();
+    }
+    owner.link->settle(now);
+  }
+}
+
+Instant Consume::next_deadline() const {
+  Instant next = std::min({begin_at_, end_at_, handler_->next_deadline()});
+  for (const auto& [name, owner] : owners_)
+    next = std::min({next, owner.confirm_at, owner.link ? owner.link->next_deadline() : owner.listed ? owner.ask_at : next});
+  for (const Offer& offer : offers_) next = std::min(next, offer.until);
+  for (const Job& job : jobs_) next = std::min(next, job.held ? job.touch_at : next);
+  return next;
+}
+
+// ---- the owners
+
+// A SUB would create the Topic on a Broker that lacks it.
+void Consume::on_answer(Answer answer, Now now) {
+  Owner& owner = owners_.at(answer.broker);
+  const Holding holding = answer.failure.empty() ? holding_of(command_, owner.name, answer.document) : Holding{};
+  if (!holding.has_topic) {
+    owner.ask_at = now.mono + kRetryNs;
+    return note(owner, answer.failure);
+  }
+  channel_known_ = channel_known_ || holding.has_target;
+  if (!channel_known_) new_channel_note_ = new_channel_note(command_, answer.document);
+  connect(owner, session_.calls.nsq_port(owner.name), now);
+}
+
+void Consume::connect(Owner& owner, const NsqPort& port, Now now) {
+  owner.link = std::make_unique<Subscription>(session_.host, command_, port, command_.channel, Subscription::Role::worker, now);
+}
+
+void Consume::tend(Owner& owner, Now now) {
+  if (!owner.link) {
+    if (!owner.listed || now.mono < owner.ask_at) return;
+    owner.ask_at = Instant::never();
+    if (!owner.port.address.empty()) return connect(owner, owner.port, now);
+    return session_.calls.ask(owner.name, {.target = target_of("/v1/stats", {{"topic", command_.argument}}), .limit_ns = kReadNs},
+                              now);
+  }
+  Subscription& link = *owner.link;
+  for (const std::string& id : link.take_lost()) take_loss(owner, id, now);
+  for (const std::string& refusal : link.take_refusals()) {
+    in_doubt_ = true;
+    session_.terminal.complain(fmt::format("{}: {}; the Broker had taken the message back", owner.name, refusal));
+  }
+  owner.unconfirmed = owner.unconfirmed && (owner.confirm_at != Instant::never() || link.awaits_receipt());
+  served_ = served_ || link.subscribed();
+  if (link.subscribed() || !link.failure().empty()) note(owner, link.failure());
+  if (!link.failure().empty()) return disconnect(owner, now);
+  for (Message& message : link.take_messages()) take(owner, std::move(message), now);
+}
+
+void Consume::disconnect(Owner& owner, Now now) {
+  if (owner.link->hopeless()) hopeless_ = fmt::format("{}: {}", owner.name, owner.link->failure());
+  in_doubt_ = std::exchange(owner.unconfirmed, false) || in_doubt_;
+  owner.confirm_at = Instant::never();
+  std::erase_if(offers_, [&](const Offer& offer) { return offer.owner == &owner; });
+  taken_ -= jobs_.remove_if([&](const Job& job) { return job.owner == &owner && job.run == 0; });
+  for (Job& job : jobs_) {
+    if (job.owner != &owner || !std::exchange(job.held, false)) continue;
+    session_.terminal.complain(fmt::format("message {} is lost with its connection, and may run twice", job.message.id));
+    handler_->give_up(job.run);
+  }
+  if (!owner.link->at_rest()) return;
+  owner.link.reset();
+  owner.ask_at = now.mono + kRetryNs;
+}
+
+// A Broker that returns with other requirements is named again, since the reason then needs an action.
+void Consume::note(Owner& owner, const std::string& trouble) {
+  owner.tried = true;
+  const std::string before = std::exchange(owner.trouble, trouble);
+  if (before.empty() != trouble.empty() || (before != trouble && owner.link && owner.link->hopeless()))
+    session_.terminal.complain(owner.name + ": " + (trouble.empty() ? "following again" : trouble));
+}
+
+// ---- the beginning and the end
+
+// Wrong credentials end a worker that has never been admitted. One that has goes on, because Brokers change one at a time.
+void Consume::announce() {
+  const auto all = [this](auto holds) {
+    return std::ranges::all_of(owners_, [&](const auto& entry) { return holds(entry.second); });
+  };
+  if (!all([](const Owner& owner) { return owner.tried || !owner.listed; })) return;
+  if (!served_ && !hopeless_.empty()) return session_.end(1, hopeless_);
+  if (served_ && !new_channel_note_.empty() && !std::exchange(channel_known_, true))
+    session_.terminal.complain(new_channel_note_);
+  if (std::exchange(announced_, true)) return;
+  if (!owners_.empty() && fatal_.empty() && jobs_.empty() && all([](const Owner& owner) { return !owner.trouble.empty(); }))
+    return session_.end(1, "no Broker could be followed");
+  if (!stopping_ && all([](const Owner& owner) { return !owner.serves(); }))
+    session_.terminal.complain(fmt::format("waiting for a Broker with the Topic {}", command_.argument));
+}
+
+void Consume::end_when_done(Now now) {
+  const bool done = (stopping_ || taken_ == command_.limit) && jobs_.empty() && offers_.empty();
+  end_at_ = done ? std::min(end_at_, now.mono + kReceiptNs) : Instant::never();
+  const bool waits = std::ranges::any_of(owners_, [](const auto& entry) { return entry.second.unconfirmed; });
+  if (!done || (waits && now.mono < end_at_)) return;
+  if (!fatal_.empty()) return session_.end(1, fatal_);
+  if (waits || (in_doubt_ && !stopping_)) return session_.end(1, "a Broker has not taken an answer, so a message may come again");
+  if (failed_ > 0 && !stopping_)
+    return session_.end(1, fmt::format("the {} failed for {} of {}", work_noun(command_), failed_, count_of(taken_, "message")));
+  session_.end(0);
+}
+
+}  // namespace rq::ctl

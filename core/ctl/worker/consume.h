@@ -1,0 +1,111 @@
+// `consume`: gives each message of a Channel to a Handler, from every owner of its Topic.
+//
+// Each free place for a run is offered to one owner, as one more RDY. An offer that brings no message is withdrawn, and goes to
+// the next owner when the first has confirmed that.
+//
+//  I1 A message is finished only after its run has succeeded, and is touched until then.
+//  I2 It asks for no message that it cannot start at once, because a message that is handed back has used up a delivery. One that
+//     comes all the same waits for a place, and is handed back only beyond --count.
+//  I3 The RDY counts add up to --parallel at most, and an owner without an offer has RDY 0. A Broker can take a message back
+//     without a word, and would refill any other count.
+//  I4 A busy owner keeps a place for kTurnNs, so it starves no other.
+//  I5 A run that succeeds after the Broker's limit on touching would do so at every delivery. Its message is finished without
+//     another run when it comes again.
+//  I6 It ends when every run has ended and the Brokers have confirmed the answers.
+#pragma once
+
+#include <deque>
+#include <list>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "core/ctl/common/subscription.h"
+#include "core/ctl/common/task.h"
+#include "core/ctl/worker/handler.h"
+
+namespace rq::ctl {
+
+class Consume final : public Task {
+ public:
+  static constexpr std::uint64_t kParallelMax = 1'000;
+  static constexpr std::int64_t kBackoffMsMax = 600'000;  // unless the first one is longer
+
+  explicit Consume(Session& session);
+
+  void start(Now now) override;
+  void on_brokers(Now now) override;
+  void on_answer(Answer answer, Now now) override;
+  void settle(Now now) override;
+  Instant next_deadline() const override;
+  void interrupt() override;
+  bool winds_down() const override { return true; }
+
+ private:
+  static constexpr std::int64_t kOfferNs = 100 * kMillisecond, kTurnNs = 2 * kSecond, kRetryNs = kSecond;
+  static constexpr std::int64_t kTouchNsMax = 5 * kSecond;       // so that a lost message is noticed soon
+  static constexpr std::int64_t kConfirmNs = 20 * kMillisecond;  // The answers of this time share one receipt.
+  static constexpr std::int64_t kReceiptNs = 10 * kSecond;       // then a Broker counts as hung
+
+  struct Owner {
+    std::string name;
+    NsqPort port{};    // if the lookup has said that it has the Topic; otherwise the Broker is asked
+    Instant ask_at{};  // whether it has the Topic; never during a request or a connection
+    std::unique_ptr<Subscription> link{};
+    bool tried = false, listed = true;
+    bool unconfirmed = false;               // It has been sent answers, and no receipt has followed.
+    Instant confirm_at = Instant::never();  // when that receipt is asked for
+    std::string trouble{};                  // as it was last reported
+    bool serves() const { return link && link->subscribed() && link->failure().empty(); }
+  };
+  struct Offer {
+    Owner* owner;
+    Instant until, turn_end;
+    bool withdrawn = false;
+  };
+  struct Job {
+    Owner* owner;
+    Message message;
+    Instant turn_end;
+    Instant touch_at{}, kept_until{};  // The Broker takes the message back at `kept_until`, however it is touched.
+    std::uint64_t run = 0;             // 0 until it starts
+    bool held = true;                  // as far as this worker knows
+  };
+
+  // The owners (consume.cc).
+  void tend(Owner& owner, Now now);
+  void connect(Owner& owner, const NsqPort& port, Now now);
+  void disconnect(Owner& owner, Now now);
+  void note(Owner& owner, const std::string& trouble);
+  void announce();
+  void end_when_done(Now now);
+
+  // The messages (consume_jobs.cc).
+  void take(Owner& owner, Message message, Now now);
+  static std::string loss_text(const Job& job, Now now);
+  void take_loss(Owner& owner, const std::string& id, Now now);
+  void tend_jobs(Now now);
+  void take_outcome(const Handler::Outcome& outcome, Now now);
+  void answer(Owner& owner, const std::string& line, Now now);
+
+  // The offers (consume_offers.cc).
+  std::uint64_t offers_max(Now now) const;
+  void tend_offers(Now now);
+  void offer_behind(const Owner* previous, Now now);
+  void update_ready(Owner& owner);
+
+  const std::unique_ptr<Handler> handler_;
+  std::map<std::string, Owner> owners_;
+  std::vector<Offer> offers_;
+  std::list<Job> jobs_;          // in the order of their arrival, which is also that of their starts
+  std::deque<Message> overdue_;  // the latest messages of I5, without their bodies
+  std::uint64_t running_ = 0;    // of the jobs
+  Instant begin_at_{}, end_at_ = Instant::never();
+  std::uint64_t taken_ = 0, runs_ = 0, failed_ = 0;
+  bool announced_ = false, served_ = false, stopping_ = false, in_doubt_ = false;
+  bool channel_known_ = false;  // An owner had the Channel, or the user was told that it is new.
+  std::string new_channel_note_, hopeless_, fatal_;
+};
+
+}  // namespace rq::ctl

@@ -1,0 +1,126 @@
+// What `consume` does with a message, from its arrival to its answer.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/utc.h"
+#include "core/ctl/worker/consume.h"
+
+namespace rq::ctl {
+namespace {
+
+// The Broker's time for a message begins before the worker's does, by the time that the message takes to arrive.
+constexpr std::int64_t kArrivalNs = 250 * kMillisecond;
+
+std::int64_t backoff_ms(const Command& command, std::uint64_t attempts) {
+  const std::uint64_t doublings = std::clamp<std::uint64_t>(attempts, 1, 21) - 1;
+  return std::max(command.backoff_ms,
+                  std::min(std::min(command.backoff_ms, Consume::kBackoffMsMax) << doublings, Consume::kBackoffMsMax));
+}
+
+}  // namespace
+
+void Consume::take(Owner& owner, Message message, Now now) {
+  Instant turn_end{};
+  if (const auto offer = std::ranges::find(offers_, &owner, &Offer::owner); offer != offers_.end()) {
+    turn_end = offer->turn_end;
+    offers_.erase(offer);
+  }
+  message.broker = owner.name;
+  const auto is_same = [&](const Message& other) {
+    return other.id == message.id && other.timestamp_ns == message.timestamp_ns && other.broker == message.broker;
+  };
+  // A rewind starts the attempts again, and asks for another run.
+  if (const auto done = std::ranges::find_if(overdue_, is_same); done != overdue_.end()) {
+    const bool same_round = message.attempts > done->attempts;
+    overdue_.erase(done);
+    if (same_round) return answer(owner, "FIN " + message.id, now);
+  }
+  // A message comes again during its run if that has outlasted a connection, or the longest time for which it can be touched.
+  auto job = std::ranges::find_if(jobs_, is_same, &Job::message);
+  if (job != jobs_.end() && job->held)
+    session_.terminal.complain(
+        fmt::format("message {} has come again, and goes on in its run: {}", message.id, loss_text(*job, now)));
+  if (job == jobs_.end()) {
+    if (taken_ == command_.limit || !fatal_.empty()) return answer(owner, fmt::format("REQ {} 0", message.id), now);
+    ++taken_;
+    job = jobs_.insert(jobs_.end(), {&owner, std::move(message), turn_end});
+  }
+  job->held = true;
+  job->touch_at = now.mono + std::min(owner.link->lease_ns() / 3, kTouchNsMax);
+  job->kept_until = now.mono + (owner.link->hold_ns_max() - kArrivalNs);
+}
+
+std::string Consume::loss_text(const Job& job, Now now) {
+  if (now.mono < job.kept_until) return "it has expired or timed out, or was emptied, rewound or moved";
+  return fmt::format("the Broker takes a message back after {} (queue.max_message_timeout_ms), and delivers it again",
+                     duration_text(job.owner->link->hold_ns_max()));
+}
+
+void Consume::take_loss(Owner& owner, const std::string& id, Now now) {
+  const auto job = std::ranges::find_if(jobs_, [&](const Job& each) { return each.owner == &owner && each.message.id == id; });
+  if (job == jobs_.end() || !std::exchange(job->held, false)) return;
+  session_.terminal.complain(fmt::format("message {} is lost: {}", id, loss_text(*job, now)));
+  if (job->run != 0) return handler_->give_up(job->run);
+  jobs_.erase(job);
+  --taken_;
+}
+
+void Consume::tend_jobs(Now now) {
+  for (Job& job : jobs_) {
+    if (job.run == 0 && running_ < command_.parallel) {
+      job.run = ++runs_;
+      ++running_;
+      handler_->start(job.run, job.message, now);
+      if (stopping_) handler_->give_up(job.run);
+    }
+    if (!job.held || now.mono < job.touch_at) continue;
+    job.touch_at = now.mono + std::min(job.owner->link->lease_ns() / 3, kTouchNsMax);
+    job.owner->link->send("TOUCH " + job.message.id);
+  }
+}
+
+void Consume::take_outcome(const Handler::Outcome& outcome, Now now) {
+  const auto at = std::ranges::find(jobs_, outcome.number, &Job::run);
+  const Job job = std::move(*at);
+  jobs_.erase(at);
+  --running_;
+  if (outcome.fatal) {  // Going on would use up the deliveries of every message.
+    stopping_ = true;
+    fatal_ = outcome.failure;
+  }
+  if (offers_.size() < offers_max(now) && job.held && now.mono < job.turn_end) {
+    offers_.push_back({job.owner, now.mono + kOfferNs, job.turn_end});
+  } else {
+    offer_behind(job.owner, now);
+  }
+  const Message& message = job.message;
+  const bool succeeded = outcome.failure.empty();
+  if (!succeeded) ++failed_;
+  if (succeeded && now.mono >= job.kept_until) {
+    if (overdue_.size() == kParallelMax) overdue_.pop_front();
+    overdue_.push_back(message);
+  }
+  if (!job.held) {
+    in_doubt_ = true;
+    return session_.terminal.complain(fmt::format("message {}: {}; it was lost before, so it gets no answer", message.id,
+                                                  succeeded ? "it has succeeded" : outcome.failure));
+  }
+  if (succeeded) return answer(*job.owner, "FIN " + message.id, now);
+  const std::int64_t delay_ms =
+      std::max(backoff_ms(command_, message.attempts), (outcome.least_delay_ns + kMillisecond - 1) / kMillisecond);
+  session_.terminal.complain(fmt::format("message {}, attempt {}: {}; any next attempt comes after {}", message.id,
+                                         message.attempts, outcome.failure, duration_text(delay_ms * kMillisecond)));
+  answer(*job.owner, fmt::format("REQ {} {}", message.id, delay_ms), now);
+}
+
+// A RDY that falls goes first, or the answer would make room for another message.
+void Consume::answer(Owner& owner, const std::string& line, Now now) {
+  update_ready(owner);
+  owner.link->send(line);
+  owner.unconfirmed = true;
+  owner.confirm_at = std::min(owner.confirm_at, now.mono + kConfirmNs);
+}
+
+}  // namespace rq::ctl

@@ -1,0 +1,110 @@
+// The NetworkPolicies: who may connect to which port. Each selects Pods by all of the operator's labels, so that none applies to
+// another application that has the same instance name. The Console's policy belongs to the chart, as the Console does.
+#include <initializer_list>
+#include <utility>
+
+#include "core/operator/objects/blueprint.h"
+#include "core/operator/objects/external_access.h"
+
+namespace rq::op {
+namespace {
+
+Object ingress_rule(Array peers, std::initializer_list<std::int64_t> numbers) {
+  Array ports;
+  for (const std::int64_t number : numbers) ports.push_back(Object{{"protocol", "TCP"}, {"port", number}});
+  Object out{{"ports", std::move(ports)}};
+  if (!peers.empty()) out["from"] = std::move(peers);
+  return out;
+}
+
+// Without ranges a rule has no peers, and admits everybody.
+Array network_peers(const Array& ranges) {
+  Array out;
+  for (const auto& range : ranges) out.push_back(Object{{"ipBlock", Object{{"cidr", range}}}});
+  return out;
+}
+
+Object matching(Object labels) { return {{"matchLabels", std::move(labels)}}; }
+
+// Every Pod of the cluster, and the peers that the user adds.
+Array cluster_peers(const Spec& spec) {
+  Array out{Object{{"namespaceSelector", Object()}}};
+  out.insert(out.end(), spec.more_peers.begin(), spec.more_peers.end());
+  return out;
+}
+
+// Both selectors are in one peer, so a Pod must match both. An empty Pod selector would admit every Pod, so the default applies.
+Object kodo_peer(const Spec::Kodo& kodo) {
+  Object out{{"podSelector", matching(kodo.pods.empty() ? Object{{to_json(kNameLabel), "kodo"}} : kodo.pods)}};
+  if (!kodo.namespaces.empty()) out["namespaceSelector"] = matching(kodo.namespaces);
+  return out;
+}
+
+// Under the Kodo profile only RustQueue and Kodo speak NSQ. HTTP stays open, since publishing there needs the admin token.
+Array kodo_rules(const Blueprint& from) {
+  Object own{{"podSelector", matching({{to_json(kNameLabel), "rustqueue"}, {to_json(kInstanceLabel), to_json(from.queue)}})}};
+  return {ingress_rule({std::move(own), kodo_peer(from.spec.kodo)}, {4150}), ingress_rule(cluster_peers(from.spec), {4151})};
+}
+
+Object policy_of(const Blueprint& from, std::string_view name, std::string_view component, Object pods, Array rules) {
+  Object out = head_of(from, "networking.k8s.io/v1", "NetworkPolicy", name, component);
+  out["spec"] = Object{{"podSelector", std::move(pods)}, {"policyTypes", Array{"Ingress"}}, {"ingress", std::move(rules)}};
+  return out;
+}
+
+}  // namespace
+
+Object broker_policy(const Blueprint& from) {
+  Array rules = from.spec.kodo.enabled ? kodo_rules(from) : Array{ingress_rule(cluster_peers(from.spec), {4150, 4151})};
+  return policy_of(from, broker_policy_name(from.queue), kBroker, matching(labels_of(from.queue, kBroker)), std::move(rules));
+}
+
+// For discovery, and for the proxy unless the Kodo profile gives it a policy of its own.
+Object internal_policy(const Blueprint& from) {
+  Array components{to_json(kDiscovery)};
+  Array rules{Object{{"from", cluster_peers(from.spec)}}};
+  if (!from.topology.profile) {
+    components.emplace_back(to_json(kProxy));
+    // Only proxies listen on this port. Without networks it is open to everybody, as the Service is.
+    const Spec::ProxyService& service = from.spec.proxy_service;
+    Array networks = network_peers(service.ranges);
+    if (service.external() || !networks.empty()) rules.push_back(ingress_rule(std::move(networks), {4150}));
+  }
+  Object labels = labels_of(from.queue, {});
+  labels.erase(to_json(kComponentLabel));
+  Object pods = matching(std::move(labels));
+  pods["matchExpressions"] =
+      Array{Object{{"key", to_json(kComponentLabel)}, {"operator", "In"}, {"values", std::move(components)}}};
+  return policy_of(from, internal_policy_name(from.queue), kRuntime, std::move(pods), std::move(rules));
+}
+
+// These two repeat the rule for the cluster's own Pods, so that they shut nobody out where they are the first policy of a Pod.
+Object external_broker_policy(const Blueprint& from, Array pod_names) {
+  Object pods = matching(labels_of(from.queue, kBroker));
+  pods["matchExpressions"].emplace_array().push_back(
+      Object{{"key", to_json(kPodOfSetLabel)}, {"operator", "In"}, {"values", std::move(pod_names)}});
+  Array rules{ingress_rule(cluster_peers(from.spec), {4150, 4151}),
+              ingress_rule(network_peers(from.spec.external.ranges), {4150})};
+  return policy_of(from, external_brokers_name(from.queue), kExternal, std::move(pods), std::move(rules));
+}
+
+Object external_lookup_policy(const Blueprint& from) {
+  Array rules{ingress_rule(cluster_peers(from.spec), {4161}),
+              ingress_rule(network_peers(from.spec.external.ranges), {kExternalLookupPort})};
+  return policy_of(from, external_lookup_name(from.queue), kExternal, matching(labels_of(from.queue, kDiscovery)),
+                   std::move(rules));
+}
+
+Object proxy_policy(const Blueprint& from) {
+  return policy_of(from, proxy_policy_name(from.queue), kProxy, matching(labels_of(from.queue, kProxy)), kodo_rules(from));
+}
+
+Object gateway_policy(const Blueprint& from) {
+  Array kodo;
+  kodo.push_back(kodo_peer(from.spec.kodo));
+  Array rules{ingress_rule(std::move(kodo), {4150, 4152, 4153, 4151, 4154, 4155}),
+              ingress_rule(cluster_peers(from.spec), {4160})};
+  return policy_of(from, gateway_policy_name(from.queue), kGateway, matching(labels_of(from.queue, kGateway)), std::move(rules));
+}
+
+}  // namespace rq::op

@@ -1,0 +1,178 @@
+#include "core/operator/pass/secrets.h"
+
+#include <algorithm>
+#include <array>
+#include <span>
+#include <utility>
+
+#include "core/base/base64.h"
+#include "core/base/check.h"
+#include "core/base/fingerprint.h"
+#include "core/base/text.h"
+#include "core/operator/objects/live.h"
+#include "core/operator/objects/names.h"
+#include "core/operator/pass/reconcile.h"
+
+namespace rq::op {
+namespace {
+
+constexpr std::array<std::string_view, 4> kTokens{"admin-token", "registry-token", "console-token", "publish-token"};
+constexpr std::size_t kTokensAlways = 3;
+
+// The publish token is added only when it is needed, because a changed Secret restarts the Brokers.
+std::span<const std::string_view> tokens_for(const Spec& spec) {
+  return std::span(kTokens).first(spec.requires_credentials ? kTokens.size() : kTokensAlways);
+}
+
+std::string decoded(const Json& secret, std::string_view key) {
+  return from_base64(kube::text_at(secret, {"data", key})).value_or(std::string());
+}
+
+std::string token_of(const Json& secret, std::string_view key) { return std::string(trimmed(decoded(secret, key), " \t\r\n")); }
+
+// Of a header's value.
+bool is_plain(std::string_view text) {
+  return std::ranges::all_of(text, [](char c) { return c > 0x20 && c < 0x7f; });
+}
+
+Step make_secret(const Observation& seen, const std::string& name) {
+  RQ_CHECK(seen.new_tokens.size() >= kTokensAlways);
+  Object values;
+  for (std::size_t i = 0; i < kTokensAlways; ++i) values[to_json(kTokens[i])] = to_json(seen.new_tokens[i]);
+  Object metadata{{"name", to_json(name)},
+                  {"ownerReferences", Array{owner_of(kube::name_of(seen.queue), kube::uid_of(seen.queue))}}};
+  Object body{{"apiVersion", "v1"},
+              {"kind", "Secret"},
+              {"metadata", std::move(metadata)},
+              {"type", "Opaque"},
+              {"stringData", std::move(values)}};
+  return {.request = {.verb = kube::Verb::create,
+                      .resource = kSecrets,
+                      .name_space = std::string(kube::text_at(seen.queue, {"metadata", "namespace"})),
+                      .body = std::move(body),
+                      .manager = std::string(kManager)}};
+}
+
+Step merge_into_secret(const Observation& seen, const std::string& name, Object body) {
+  return {.request = {.verb = kube::Verb::merge,
+                      .resource = kSecrets,
+                      .name_space = std::string(kube::text_at(seen.queue, {"metadata", "namespace"})),
+                      .name = name,
+                      .body = std::move(body),
+                      .manager = std::string(kManager)}};
+}
+
+// A Secret of an earlier release has another name for the Console's token.
+Step renew_console_token(const Observation& seen, const std::string& name, bool missing) {
+  Object body;
+  if (missing) body["stringData"] = Object{{"console-token", to_json(seen.new_tokens.at(0))}};
+  body["data"] = Object{{"observer-token", nullptr}};
+  return merge_into_secret(seen, name, std::move(body));
+}
+
+// Only into the Secret as it was seen: a late watch must not replace a token that producers already have.
+Step add_publish_token(const Observation& seen, const std::string& name, const Json& secret) {
+  return merge_into_secret(seen, name,
+                           {{"metadata", Object{{"resourceVersion", to_json(kube::version_of(secret))}}},
+                            {"stringData", Object{{"publish-token", to_json(seen.new_tokens.at(0))}}}});
+}
+
+// Of the first `count` tokens.
+std::string defect_of_tokens(const Json& secret, const std::string& name, std::size_t count) {
+  std::array<std::string, kTokens.size()> tokens;
+  for (std::size_t i = 0; i < count; ++i) {
+    tokens[i] = token_of(secret, kTokens[i]);
+    if (tokens[i].empty()) return fmt::format("Secret {} has no {}", name, kTokens[i]);
+    if (!is_plain(tokens[i]))
+      return fmt::format("{} of Secret {} is not a valid token: it must be printable ASCII without spaces", kTokens[i], name);
+    for (std::size_t other = 0; other < i; ++other)
+      if (tokens[other] == tokens[i])
+        return fmt::format("{} and {} of Secret {} are equal: the tokens must differ", kTokens[other], kTokens[i], name);
+  }
+  return {};
+}
+
+std::string revision_of(const Json& secret, const Spec& spec, std::span<const std::string_view> keys) {
+  if (!spec.rollout.by_content) return std::string(kube::version_of(secret));
+  std::string all;
+  for (const std::string_view key : keys) all += fmt::format("{}={}\n", key, kube::text_at(secret, {"data", key}));
+  return fingerprint(all);
+}
+
+}  // namespace
+
+tl::expected<Tokens, std::string> read_tokens(const Json& secret) {
+  const std::string name(kube::name_of(secret));
+  if (std::string defect = defect_of_tokens(secret, name, kTokensAlways); !defect.empty())
+    return tl::unexpected(std::move(defect));
+  return Tokens{token_of(secret, kTokens[0]), token_of(secret, kTokens[1])};
+}
+
+std::set<std::string> older_secrets(const Observation& seen, const std::string& current) {
+  std::set<std::string> out;
+  for (const Pod& pod : seen.brokers) out.insert(pod.secret);
+  if (const Json* set = seen.object(kStatefulSets, kube::name_of(seen.queue)))
+    if (const Json* pod = kube::find(*set, {"spec", "template"})) out.insert(secret_of_pod(*pod));
+  out.erase(current);
+  out.erase("");
+  return out;
+}
+
+bool discovery_lacks_secret(const Observation& seen, const Blueprint& blueprint) {
+  const auto lacks_secret = [&](const Json* pod) {
+    const auto mounts_it = [&](const Json& volume) {
+      return kube::text_at(volume, {"secret", "secretName"}) == blueprint.secret;
+    };
+    return pod_of(*pod).ready && std::ranges::none_of(kube::list_at(*pod, {"spec", "volumes"}), mounts_it);
+  };
+  return !blueprint.older_secrets.empty() && std::ranges::any_of(seen.discoveries, lacks_secret);
+}
+
+bool template_awaits_discovery(const Observation& seen, const Blueprint& blueprint) {
+  const Json* set = seen.object(kStatefulSets, blueprint.queue);
+  const Json* pod = set == nullptr ? nullptr : kube::find(*set, {"spec", "template"});
+  if (pod == nullptr) return false;
+  const std::string mounted = secret_of_pod(*pod);
+  return mounted != blueprint.secret && seen.object(kSecrets, mounted) != nullptr && discovery_lacks_secret(seen, blueprint);
+}
+
+bool discovery_lacks_token(const Observation& seen, const Blueprint& blueprint) {
+  return std::ranges::any_of(seen.answers, [](const auto& entry) { return entry.second.previous_token_in_use; }) ||
+         discovery_lacks_secret(seen, blueprint);
+}
+
+tl::expected<Secrets, std::string> look_at_secrets(const Observation& seen, const Spec& spec) {
+  const std::string name = secret_name(seen.queue);
+  const Json* secret = seen.object(kSecrets, name);
+  const bool generated = spec.secret.empty();
+  if (secret == nullptr) {
+    if (!generated) return tl::unexpected(fmt::format("Secret {} of spec.registrySecretName does not exist", name));
+    return Secrets{{}, make_secret(seen, name)};
+  }
+  // One that was restored or created by hand has the tokens. Another application's is never written.
+  if (generated && !is_own(*secret, kube::name_of(seen.queue)) && token_of(*secret, kTokens[1]).empty())
+    return tl::unexpected(fmt::format(
+        "Secret {} has no {} and was not created for this RustQueue: rename it, or name another in spec.registrySecretName", name,
+        kTokens[1]));
+  const bool missing = kube::find(*secret, {"data", "console-token"}) == nullptr;
+  if (generated && (missing || kube::find(*secret, {"data", "observer-token"}) != nullptr))
+    return Secrets{{}, renew_console_token(seen, name, missing)};
+  if (generated && spec.requires_credentials && kube::find(*secret, {"data", "publish-token"}) == nullptr)
+    return Secrets{{}, add_publish_token(seen, name, *secret)};
+  if (std::string defect = defect_of_tokens(*secret, name, tokens_for(spec).size()); !defect.empty())
+    return tl::unexpected(std::move(defect));
+  Secrets out{revision_of(*secret, spec, tokens_for(spec)), {}};
+  if (spec.tls_secret.empty()) return out;
+  const Json* tls = seen.object(kSecrets, spec.tls_secret);
+  if (tls == nullptr) return tl::unexpected(fmt::format("Secret {} of spec.clientTlsSecretName does not exist", spec.tls_secret));
+  constexpr std::array<std::string_view, 3> kTlsKeys{"tls.crt", "tls.key", "ca.crt"};
+  for (const std::string_view key : kTlsKeys) {
+    const bool needed = key != "ca.crt" || spec.tls_client_auth != "none";
+    if (needed && trimmed(decoded(*tls, key), " \t\r\n").empty())
+      return tl::unexpected(fmt::format("Secret {} of spec.clientTlsSecretName has no {}", spec.tls_secret, key));
+  }
+  out.revision += ":" + revision_of(*tls, spec, kTlsKeys);
+  return out;
+}
+
+}  // namespace rq::op

@@ -1,0 +1,132 @@
+#include "core/operator/pass/topics_file.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/bytes.h"
+#include "core/base/crc32c.h"
+#include "core/declared/document.h"
+#include "core/operator/objects/fingerprint.h"
+#include "core/operator/objects/live.h"
+
+namespace rq::op {
+namespace {
+
+constexpr std::string_view kTopicsApplied = "TopicsApplied";
+
+bool inputs_name_topics(std::string_view inputs) { return inputs.find(fmt::format("\"{}\"", kTopicsInput)) != inputs.npos; }
+
+// The Pods decide, so that taking back a first use also ends a rollout that has not begun.
+bool brokers_read_topics(const Observation& seen) {
+  if (!seen.brokers.empty()) return std::ranges::any_of(seen.brokers, inputs_name_topics, &Pod::inputs);
+  const Json* set = seen.object(kStatefulSets, kube::name_of(seen.queue));
+  return set != nullptr &&
+         inputs_name_topics(kube::text_at(*set, {"spec", "template", "metadata", "annotations", kInputsAnnotation}));
+}
+
+Step merge_into(const Observation& seen, const kube::Resource& resource, std::string_view name, Object patch) {
+  return {.request = {.verb = kube::Verb::merge,
+                      .resource = resource,
+                      .name_space = std::string(kube::text_at(seen.queue, {"metadata", "namespace"})),
+                      .name = std::string(name),
+                      .body = std::move(patch),
+                      .manager = std::string(kManager)}};
+}
+
+}  // namespace
+
+TopicsFile::TopicsFile(const Observation& seen, const Spec& spec)
+    : seen_(seen), config_map_(seen.object(kube::kConfigMaps, config_name(kube::name_of(seen.queue)))) {
+  const declared::Parsed parsed =
+      declared::read_entries(Json(spec.declared_topics), {.spelling = declared::Reading::Spelling::object});
+  if (!parsed) {
+    defect_ = "spec." + parsed.error();
+    return;
+  }
+  const std::vector<declared::Entry>& entries = parsed->declarations.entries();
+  std::string text = "# Written by the operator from spec.topics.\n" + declared::file_text(parsed->declarations);
+  if (const auto exact = std::ranges::count_if(entries, &declared::Entry::exact); exact > spec.topics)
+    defect_ = fmt::format("spec.topics names {} Topics, but spec.maxTopics is {}", exact, spec.topics);
+  if (text.size() > kBytesMax)
+    defect_ = fmt::format("spec.topics makes a file of {} bytes, but the Brokers' ConfigMap has room for {}: use prefixes",
+                          text.size(), kBytesMax);
+  has_entries_ = !entries.empty();
+  if (!defect_.empty() || !(has_entries_ || brokers_read_topics(seen))) return;
+  keeps_history_ = std::ranges::any_of(entries, [](const declared::Entry& entry) { return entry.keep_finished_seconds > 0; });
+  if (!parsed->warnings.empty()) warning_ = "; spec." + parsed->warnings.front();
+  crc32c_ = crc32c(bytes_of(text));
+  text_ = std::move(text);
+}
+
+bool TopicsFile::is_stored() const {
+  return config_map_ != nullptr && kube::text_at(*config_map_, {"data", kTopicsKey}) == text_;
+}
+
+// A kubelet refreshes a mounted ConfigMap about once a minute, and at once when the Pod changes.
+std::vector<Step> TopicsFile::steps(bool writes_config_map) const {
+  constexpr std::size_t kStepsMax = 32;  // Each change of a Pod brings the next pass.
+  std::vector<Step> out;
+  if (!text_ || config_map_ == nullptr || !is_own(*config_map_, kube::name_of(seen_.queue))) return out;
+  if (!is_stored()) {
+    Object data;
+    data[to_json(kTopicsKey)] = to_json(*text_);
+    if (!writes_config_map)
+      out.push_back(merge_into(seen_, kube::kConfigMaps, kube::name_of(*config_map_), Object{{"data", std::move(data)}}));
+    return out;
+  }
+  const std::string mark = fmt::format("{:08x}", crc32c_);
+  for (const Pod& pod : seen_.brokers) {
+    const Answer* answer = seen_.answer(pod);
+    const bool lags = answer != nullptr && answer->topics_crc32c.value_or(crc32c_) != crc32c_;
+    if (!lags || pod.terminating || pod.topics_mark == mark || out.size() == kStepsMax) continue;
+    Object annotations;
+    annotations[to_json(kTopicsAnnotation)] = to_json(mark);
+    out.push_back(merge_into(seen_, kPods, pod.name, Object{{"metadata", Object{{"annotations", std::move(annotations)}}}}));
+    out.back().best_effort = true;
+  }
+  return out;
+}
+
+TopicsFile::Standing TopicsFile::standing_of(const Pod& pod) const {
+  const Answer* answer = seen_.answer(pod);
+  if (answer == nullptr || !answer->trouble.empty()) return {Lag::pending, "does not answer"};
+  if (!answer->topics_error.empty()) return {Lag::rejected, "ignores its " + answer->topics_error};
+  if (answer->topics_crc32c) return answer->topics_crc32c == crc32c_ ? Standing{} : Standing{Lag::pending, "has another file"};
+  if (!has_entries_) return {};
+  if (!inputs_name_topics(pod.inputs)) return {Lag::pending, "must be replaced once to read them"};
+  return {Lag::unsupported, fmt::format("runs {}, which is too old for them", pod.image)};
+}
+
+std::optional<Condition> TopicsFile::condition(std::int64_t brokers) const {
+  constexpr std::size_t kShownMax = 5;
+  constexpr const char* kReasons[] = {"InForce", "Pending", "BrokerTooOld", "Rejected"};
+  if (!defect_.empty()) return Condition{kTopicsApplied, false, "Invalid", defect_};
+  if (!text_) {
+    const bool shown = shows_condition(seen_.queue, kTopicsApplied);
+    return shown ? std::optional(Condition{kTopicsApplied, true, "NoneDeclared", "spec.topics is empty"}) : std::nullopt;
+  }
+  std::vector<std::string> behind;
+  Lag worst = Lag::none;
+  if (std::ssize(seen_.brokers) < std::max<std::int64_t>(brokers, 1)) {
+    behind.emplace_back("not all Broker Pods exist");
+    worst = Lag::pending;
+  }
+  for (const Pod& pod : seen_.brokers) {
+    const Standing standing = standing_of(pod);
+    if (standing.lag == Lag::none) continue;
+    behind.insert(standing.lag > worst ? behind.begin() : behind.end(), fmt::format("{} {}", pod.name, standing.why));
+    worst = std::max(worst, standing.lag);
+  }
+  if (const std::size_t all = behind.size(); all > kShownMax) {
+    behind.resize(kShownMax);
+    behind.push_back(fmt::format("and {} more", all - kShownMax));
+  }
+  const std::string message = behind.empty() ? "every Broker follows spec.topics"
+                                             : fmt::format("spec.topics is not in force: {}", fmt::join(behind, "; "));
+  return Condition{kTopicsApplied, behind.empty(), kReasons[static_cast<std::size_t>(worst)], message + warning_};
+}
+
+}  // namespace rq::op

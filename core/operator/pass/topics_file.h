@@ -1,0 +1,51 @@
+// The way of spec.topics to the Brokers: a file in their ConfigMap, which they reload without a restart.
+//
+//  I1 Only the first use changes the revision. A Broker that reads the file keeps it in use, also when it has no entries.
+//  I2 Invalid entries are never written, so the last valid file stays.
+//  I3 A change waits for no silent Broker and no preflight, because somebody may be raising a limit during an incident.
+//  I4 TopicsApplied follows what the Brokers report, and not what was written.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/operator/objects/observation.h"
+#include "core/operator/objects/plan.h"
+#include "core/operator/objects/report.h"
+
+namespace rq::op {
+
+class TopicsFile {
+ public:
+  static constexpr std::size_t kBytesMax = 960 << 10;  // A ConfigMap holds 1 MiB.
+
+  TopicsFile(const Observation& seen, const Spec& spec);
+
+  const std::string& defect() const { return defect_; }             // names the entry and the key; empty: none
+  const std::optional<std::string>& text() const { return text_; }  // while it is valid and in use
+  bool keeps_history() const { return keeps_history_; }
+
+  // For a pass that does not write the whole ConfigMap, and to make kubelets refresh it.
+  std::vector<Step> steps(bool writes_config_map) const;
+  std::optional<Condition> condition(std::int64_t brokers) const;
+
+ private:
+  enum class Lag : std::uint8_t { none, pending, unsupported, rejected };  // from the least to the most lasting
+  struct Standing {
+    Lag lag = Lag::none;
+    std::string why{};
+  };
+  Standing standing_of(const Pod& pod) const;
+  bool is_stored() const;
+
+  const Observation& seen_;
+  const Json* const config_map_;
+  std::string defect_, warning_;
+  std::optional<std::string> text_;
+  std::int64_t crc32c_ = 0;
+  bool has_entries_ = false, keeps_history_ = false;
+};
+
+}  // namespace rq::op

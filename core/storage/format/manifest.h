@@ -1,0 +1,39 @@
+// The Topic manifest.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/base/delivery_policy.h"
+#include "core/storage/format/format_files.h"
+#include "core/storage/format/types.h"
+
+namespace rq::storage {
+
+struct Manifest {
+  std::string name;
+  bool paused = false;
+  bool deleted = false;
+  Position next_position = 1;
+  std::optional<Position> unrouted_from;
+  DeliveryPolicy policy{};
+  Position expired_through = 0;
+  std::uint64_t ttl_discarded_messages = 0;
+  // Compaction may have removed messages up to here. Every Channel has finished those, and no Channel starts below it.
+  Position holes_through = 0;
+  std::vector<Range> lost = {};        // at feature level 3, see segment_gaps.h
+  std::int64_t last_timestamp_ns = 0;  // Later ones are no lower, also when no message is left to show it.
+  bool operator==(const Manifest&) const = default;
+};
+
+// The record indexes of a segment that begins at this position need not go on from those of the file before.
+inline bool follows_holes(Position first_position, Position holes_through) {
+  return first_position > 1 && first_position - 1 <= holes_through;
+}
+
+std::string encode_manifest(const Manifest& manifest);
+// All checks but that of the directory's name; of a deleted Topic only the form counts.
+Decoded<Manifest> decode_manifest(ConstBuf content);
+
+}  // namespace rq::storage
