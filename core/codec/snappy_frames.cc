@@ -14,6 +14,7 @@
 
 #include "core/base/check.h"
 #include "core/base/crc32c.h"
+#include "core/base/free_buffer.h"
 #include "core/codec/codec.h"
 
 namespace rq::codec {
@@ -183,7 +184,7 @@ class SnappyDecoder final : public Decoder {
 
   static void release(std::string& buffer) {
     buffer.clear();
-    if (buffer.capacity() > 4'096) buffer = std::string();
+    if (buffer.capacity() > 4'096) free_buffer(buffer);
   }
 
   std::array<std::byte, kHeadBytes> head_{};

@@ -4,9 +4,12 @@
 #include <openssl/x509v3.h>
 
 #include "core/base/check.h"
+#include "core/base/free_buffer.h"
 
 namespace rq::real {
 namespace {
+
+constexpr std::size_t kIdleOutputBytes = 4'096;  // A connection keeps a buffer of this size between its writes.
 
 const char* explain_client_failure(const SSL& ssl) {
   switch (ERR_GET_REASON(ERR_peek_error())) {
@@ -144,7 +147,8 @@ ConstBuf TlsMachine::pending() const { return bytes_of(outgoing_).subspan(outgoi
 void TlsMachine::sent(std::size_t bytes) {
   outgoing_done_ += bytes;
   if (outgoing_done_ < outgoing_.size()) return;
-  outgoing_ = std::string();
+  outgoing_.clear();
+  if (outgoing_.capacity() > kIdleOutputBytes) free_buffer(outgoing_);
   outgoing_done_ = 0;
 }
 

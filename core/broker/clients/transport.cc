@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/base/check.h"
+#include "core/base/free_buffer.h"
 #include "core/base/probe.h"
 #include "core/broker/clients/session_env.h"
 #include "core/codec/codec.h"
@@ -131,7 +132,7 @@ std::size_t Transport::written(std::size_t bytes) {
   RQ_CHECK(encoded_done_ <= encoded.size());
   if (encoded_done_ < encoded.size()) return 0;
   encoded.clear();
-  if (encoded.capacity() > Output::kIdleCapacityBytes) encoded = std::string();
+  if (encoded.capacity() > Output::kIdleCapacityBytes) free_buffer(encoded);
   encoded_done_ = 0;
   return std::exchange(plain_bytes_, 0);
 }

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/base/crc32c.h"
+#include "core/base/free_buffer.h"
 #include "core/storage/write/script.h"
 
 namespace rq::storage {
@@ -155,7 +156,7 @@ bool SegmentCheck::take_sidecar_piece(io::DiskCall call) {
     }
     if (!fault_ && body_crc_ != header_.body_crc) wrong(kSidecarHeaderBytes, "checksum of the sidecar's body does not match");
   }
-  buffer_ = {};
+  free_buffer(buffer_);
   state_ = State::sidecar_close;
   call.disk.close(call.op, std::exchange(file_, io::FileId::none));
   return false;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/free_buffer.h"
 #include "core/storage/write/script.h"
 
 namespace rq::storage {
@@ -66,7 +67,7 @@ bool SegmentScan::poll(io::DiskCall call) {
     call.disk.read(call.op, file_, read_, MutBuf(buffer_).first(std::min<std::uint64_t>(buffer_.size(), file_bytes_ - read_)));
     return false;
   }
-  buffer_ = {};
+  free_buffer(buffer_);
   info_.end_messages();
   state_ = State::close;
   call.disk.close(call.op, file_);

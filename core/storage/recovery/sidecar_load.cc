@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/crc32c.h"
+#include "core/base/free_buffer.h"
 
 namespace rq::storage {
 namespace {
@@ -84,7 +85,7 @@ bool SidecarLoad::poll(io::DiskCall call) {
     info_.crc = header_.segment_crc;
     info_.end_messages();
   }
-  buffer_ = {};
+  free_buffer(buffer_);
   state_ = State::close;
   call.disk.close(call.op, file_);
   return false;

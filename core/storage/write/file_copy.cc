@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/free_buffer.h"
 #include "core/storage/write/script.h"
 
 namespace rq::storage {
@@ -26,7 +27,7 @@ bool FileCopy::fail(io::DiskCall call, const std::string& path, const io::Error&
 
 // Closes what is open; true when nothing is.
 bool FileCopy::end(io::DiskCall call) {
-  buffer_ = {};
+  free_buffer(buffer_);
   if (to_ != io::FileId::none) {
     state_ = State::close_to;
     call.disk.close(call.op, std::exchange(to_, io::FileId::none));
