@@ -54,14 +54,14 @@ commit_seed() {
   printf '%d\n' $((16#${commit:0:8}))
 }
 
-# configure PRESET: runs CMake the first time, and again when the clone's path, the presets, the toolchain, CXX or RQ_WERROR have
+# configure PRESET: runs CMake the first time, and again when the clone's path, the presets, the toolchain or CXX have
 # changed. Ninja notices every other change by itself.
 configure() {
   local settings log=build/$1/configure.log
-  settings="$ROOT $RQ_TOOLCHAIN ${CMAKE_PREFIX_PATH:-} ${CXX:-} ${RQ_WERROR:-OFF} $(<CMakePresets.json)"
+  settings="$ROOT $RQ_TOOLCHAIN ${CMAKE_PREFIX_PATH:-} ${CXX:-} $(<CMakePresets.json)"
   if [ -f "build/$1/build.ninja" ] && [ "$(cat "build/$1/settings" 2>/dev/null)" = "$settings" ]; then return 0; fi
   rm -f "build/$1/settings"
-  if ! cmake --preset "$1" --fresh -DRQ_WERROR="${RQ_WERROR:-OFF}" >"$log" 2>&1; then
+  if ! cmake --preset "$1" --fresh >"$log" 2>&1; then
     tail -n 30 "$log" >&2
     [ "$RQ_TOOLCHAIN" != system ] || without_toolchain "CMake did not find what it needs"
     die "cmake --preset $1 failed"
@@ -86,16 +86,26 @@ progress() {
   [ ! -t "$fd" ] || printf '\r\033[K' >&"$fd"
 }
 
+# warned_objects LOG: the objects whose compilation has printed a warning.
+warned_objects() {
+  awk '/^\[[0-9]+\/[0-9]+\] / { object = ($2 == "Building" ? $NF : "") } object && / warning: / { print object; object = "" }' "$1"
+}
+
 # build PRESET [TARGET...]: says how far it is; its whole output is in a file, and what failed is shown. Stages that run side by side
-# take turns at a build directory.
+# take turns at a build directory. With RQ_WERROR=ON a warning fails the build. That does not use -Werror, because another compiler
+# command would find nothing in the cache.
 build() (
-  local preset=$1 log
+  local preset=$1 log strict=false
+  [[ ${RQ_WERROR:-} != @([Oo][Nn]|1|TRUE|true|YES|yes) ]] || strict=true
   shift
   mkdir -p "build/$preset"
   exec 9>"build/$preset/lock"
   flock 9
   configure "$preset"
   log=build/$preset/build.log
+  [ ! -f "$log" ] || warned_objects "$log" >>"build/$preset/warned"
+  # Ninja says nothing about an object that is up to date. Once that is removed, ccache restores it and repeats its warnings.
+  if $strict && [ -f "build/$preset/warned" ]; then (cd "build/$preset" && xargs rm -f warned <<<"$(<warned)"); fi
   say "building $preset ${*:-}"
   if ! ninja -C "build/$preset" -j"$JOBS" -k 20 "$@" 2>&1 </dev/null | progress >"$log"; then
     grep -E -A 30 '^FAILED|error:|^ninja: error' "$log" | head -n 120 >&2
@@ -103,23 +113,32 @@ build() (
   fi
   # The next build overwrites the log.
   grep -F ' warning: ' "$log" | tee -a "build/$preset/warnings.log" >&2 || true
+  ! $strict || [ -z "$(warned_objects "$log")" ] || die "build $preset has warnings, and RQ_WERROR is on (whole output in $log)"
 )
 
-# build_released COMMIT [PROGRAM...]: optimised programs of a released commit of this repository, in build/released/COMMIT. Without names: Broker, discovery and proxy.
+# build_released COMMIT [PROGRAM...]: puts optimised programs of a released commit into build/released/COMMIT, by default the Broker,
+# discovery and the proxy. A release never changes, so the user's cache keeps its programs for every clone on the same system.
 build_released() (
-  local commit=$1 folder=build/released/$1 program missing=()
+  local commit=$1 folder=build/released/$1 system cache program missing=()
   shift
   [ $# -gt 0 ] || set -- rustqueued rustqueue-discovery rustqueue-proxy
-  mkdir -p "$folder"
-  exec 7>"$folder/lock"  # stages that run side by side take turns
-  flock 7
-  for program; do [ -x "$folder/$program" ] || missing+=("$program"); done
-  [ ${#missing[@]} -gt 0 ] || return 0
   git cat-file -e "$commit^{commit}" 2>/dev/null || die "the released commit $commit is not in this clone; a shallow one needs git fetch --unshallow"
-  mkdir -p "$folder/source"
-  git archive "$commit" | tar -x -C "$folder/source"
-  bash -c '. "$1/scripts/lib.sh"; shift; build release "$@"' - "$folder/source" "${missing[@]}"
-  for program in "${missing[@]}"; do cp "$folder/source/build/release/bin/$program" "$folder/"; done
+  system=$({ cat /etc/os-release; uname -m; echo "$RQ_TOOLCHAIN ${CMAKE_PREFIX_PATH:-} ${CXX:-}"; } | sha256sum)
+  cache=${XDG_CACHE_HOME:-${HOME:-$ROOT/build}/.cache}/rustqueue-released/$(git rev-parse "$commit^{commit}")-${system:0:8}
+  mkdir -p "$folder" "$cache"
+  exec 7>"$cache/lock"  # Stages and clones that run side by side take turns.
+  flock 7
+  for program; do [ -x "$cache/$program" ] || missing+=("$program"); done
+  if [ ${#missing[@]} -gt 0 ]; then
+    mkdir -p "$folder/source"
+    git archive "$commit" | tar -x -C "$folder/source"
+    RQ_WERROR=OFF bash -c '. "$1/scripts/lib.sh"; shift; build release "$@"' - "$folder/source" "${missing[@]}"
+  fi
+  for program in "${missing[@]}"; do
+    cp "$folder/source/build/release/bin/$program" "$cache/partial"
+    mv "$cache/partial" "$cache/$program"
+  done
+  for program; do cmp -s "$cache/$program" "$folder/$program" || cp "$cache/$program" "$folder/"; done
 )
 
 fuzz_targets() { basename -s .cc fuzz/*_fuzz.cc; }

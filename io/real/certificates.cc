@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <asio/io_context.hpp>
+#include <asio/steady_timer.hpp>
 #include <chrono>
 #include <utility>
 
@@ -41,6 +43,14 @@ struct Certificates::Reading final : Job {
   Made made{nullptr};
 };
 
+struct Certificates::Timer : asio::steady_timer {
+  using asio::steady_timer::basic_waitable_timer;
+};
+
+Certificates::Certificates(Loop& loop, Pool& pool, RealNet& net, io::LogSink& log, std::int64_t period_ns)
+    : loop_(loop), pool_(pool), net_(net), log_(log), period_ns_(period_ns), timer_(std::make_unique<Timer>(loop.context())) {}
+Certificates::~Certificates() = default;
+
 tl::expected<void, std::string> Certificates::serve(TlsOptions options) { return begin(server_, std::move(options)); }
 tl::expected<void, std::string> Certificates::trust(TlsOptions options) { return begin(client_, std::move(options)); }
 
@@ -58,8 +68,8 @@ tl::expected<void, std::string> Certificates::begin(Side& side, TlsOptions optio
 }
 
 void Certificates::wait() {
-  timer_.expires_after(std::chrono::nanoseconds(period_ns_));
-  timer_.async_wait([this](std::error_code failed) {
+  timer_->expires_after(std::chrono::nanoseconds(period_ns_));
+  timer_->async_wait([this](std::error_code failed) {
     if (!failed) read_again();
   });
 }

@@ -6,7 +6,7 @@
 //  I2 Workers read, each side's files at most once at a time.
 #pragma once
 
-#include <asio/steady_timer.hpp>
+#include <memory>
 #include <string>
 #include <tl/expected.hpp>
 
@@ -22,8 +22,8 @@ class Certificates {
  public:
   static constexpr std::int64_t kPeriodNs = 10 * kSecond;
 
-  Certificates(Loop& loop, Pool& pool, RealNet& net, io::LogSink& log, std::int64_t period_ns)
-      : loop_(loop), pool_(pool), net_(net), log_(log), period_ns_(period_ns), timer_(loop.context()) {}
+  Certificates(Loop& loop, Pool& pool, RealNet& net, io::LogSink& log, std::int64_t period_ns);
+  ~Certificates();
 
   // Before the loop runs; both read at once, and an error names the file and says what is wrong with it.
   tl::expected<void, std::string> serve(TlsOptions options);  // what start_tls() shows, and whom it lets in
@@ -41,6 +41,7 @@ class Certificates {
     std::string failure{};
   };
   struct Reading;
+  struct Timer;
 
   tl::expected<void, std::string> begin(Side& side, TlsOptions options);
   void wait();
@@ -52,7 +53,7 @@ class Certificates {
   RealNet& net_;
   io::LogSink& log_;
   const std::int64_t period_ns_;
-  asio::steady_timer timer_;
+  const std::unique_ptr<Timer> timer_;
   Side server_{"server", +[](const TlsOptions& options) { return tls_server_context(options); }, &RealNet::use_tls};
   Side client_{"client", +[](const TlsOptions& options) { return tls_client_context(options); }, &RealNet::use_client_tls};
 };

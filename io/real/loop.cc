@@ -9,6 +9,9 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <asio/executor_work_guard.hpp>
+#include <asio/io_context.hpp>
+#include <asio/posix/stream_descriptor.hpp>
 #include <utility>
 
 #include "io/real/clock.h"
@@ -27,16 +30,26 @@ timespec timespec_of(Instant at) { return {at.ns / kSecond, at.ns % kSecond}; }
 
 }  // namespace
 
+struct Loop::Asio {
+  asio::io_context context{1};
+  asio::executor_work_guard<asio::io_context::executor_type> work{context.get_executor()};
+  asio::posix::stream_descriptor sockets{context};
+};
+
 Loop::Loop()
-    : bell_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)), timer_(::timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK)) {
+    : asio_(std::make_unique<Asio>()),
+      bell_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)),
+      timer_(::timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK)) {
   RQ_CHECK(bell_ >= 0 && timer_ >= 0);
 }
 
 Loop::~Loop() {
-  if (sockets_.is_open()) sockets_.release();  // the set belongs to the net
+  if (asio_->sockets.is_open()) asio_->sockets.release();  // the set belongs to the net
   ::close(bell_);
   ::close(timer_);
 }
+
+asio::io_context& Loop::context() { return asio_->context; }
 
 Instant Loop::now() const noexcept { return monotonic_now(); }
 
@@ -51,7 +64,7 @@ void Loop::attach(io::Turn& turn, Pool& pool, RealDisk& disk, RealNet& net) {
   pool_ = &pool;
   disk_ = &disk;
   net_ = &net;
-  sockets_.assign(net.fd());
+  asio_->sockets.assign(net.fd());
   net.end_waits_on(bell_);
   net.end_waits_on(timer_);
   ::prctl(PR_SET_TIMERSLACK, 1, 0, 0, 0);  // 50 us otherwise, nearly as much as gather() waits
@@ -105,7 +118,7 @@ void Loop::look_at_sockets() {
 void Loop::poll_asio(Instant at) {
   if (at < polled_ + kPollEveryNs) return;
   polled_ = at;
-  context_.poll();
+  asio_->context.poll();
 }
 
 void Loop::wait(Instant until) {
@@ -121,8 +134,8 @@ void Loop::wait(Instant until) {
 
 void Loop::wait_in_asio() {
   if (!std::exchange(sockets_armed_, true))
-    sockets_.async_wait(asio::posix::descriptor_base::wait_read, [this](std::error_code) { sockets_armed_ = false; });
-  context_.run_one();
+    asio_->sockets.async_wait(asio::posix::descriptor_base::wait_read, [this](std::error_code) { sockets_armed_ = false; });
+  asio_->context.run_one();
   look_at_sockets();
 }
 

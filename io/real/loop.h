@@ -11,13 +11,15 @@
 //     The set reports that end once, and any look may have taken the report.
 #pragma once
 
-#include <asio/executor_work_guard.hpp>
-#include <asio/io_context.hpp>
-#include <asio/posix/stream_descriptor.hpp>
 #include <atomic>
 #include <functional>
+#include <memory>
 
 #include "core/io/turn.h"
+
+namespace asio {
+class io_context;
+}
 
 namespace rq::real {
 
@@ -42,7 +44,7 @@ class Loop final : public io::Clock, public io::Waker {
   void attach(io::Turn& turn, Pool& pool, RealDisk& disk, RealNet& net);
   void wake();                    // any thread
   void poke() { poked_ = true; }  // loop thread: run a turn at the next step
-  asio::io_context& context() { return context_; }
+  asio::io_context& context();
 
   // Collects and runs one turn if there is a reason for one (true). Otherwise waits, at most until `limit`, and returns false.
   bool step(io::Shard& shard, Instant limit = Instant::never());
@@ -57,9 +59,8 @@ class Loop final : public io::Clock, public io::Waker {
   void gather();
   void arm_timer(Instant until);
 
-  asio::io_context context_{1};
-  asio::executor_work_guard<asio::io_context::executor_type> work_{context_.get_executor()};
-  asio::posix::stream_descriptor sockets_{context_};
+  struct Asio;  // Every program includes this header, and Asio is slow to compile.
+  const std::unique_ptr<Asio> asio_;
   const int bell_, timer_;  // an eventfd and a timerfd
   io::Turn* turn_ = nullptr;
   Pool* pool_ = nullptr;

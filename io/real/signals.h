@@ -1,6 +1,7 @@
 // SIGINT and SIGTERM ask for the graceful stop; SIGPIPE is ignored.
 #pragma once
 
+#include <asio/io_context.hpp>
 #include <asio/signal_set.hpp>
 #include <functional>
 

@@ -20,7 +20,7 @@ from collections.abc import Container, Mapping, Sequence
 import scratch
 import sites
 
-SECONDS_PER_SHARE = 18  # what scripts/sim spends on two cores
+SECONDS_PER_SHARE = 18
 MEMORY_BYTES = 6 << 30
 
 
@@ -118,7 +118,7 @@ def main() -> None:
     parser.add_argument("--count", type=int, default=50, help="mutations to sample (%(default)s)")
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 20), help="decides the sample and the seeds (a new one)")
     parser.add_argument("--simulations", type=seconds_by_simulation, metavar="NAME=SECONDS,...",
-                        help="CPU seconds of each (all of scripts/sim --list, for as long as in CI on two cores)")
+                        help="CPU seconds of each (all of scripts/sim --list, 18 for each share)")
     parser.add_argument("--give-up", type=float, default=float("inf"), metavar="SECONDS", help="CPU time for one mutation at most")
     parser.add_argument("--no-effect-after", type=float, default=float("inf"), metavar="SECONDS",
                         help="the same for a mutation that has changed no trace so far")

@@ -15,6 +15,7 @@ import time
 from collections.abc import Sequence
 
 import machine
+import seeds
 import stages
 from record import Record
 from stages import Load, Stage
@@ -63,6 +64,12 @@ def excerpt(log: str) -> list[str]:
     lines = log.splitlines()
     wanted = sorted({near for at, line in enumerate(lines) if FAILURE.search(line) for near in range(at, min(at + 13, len(lines)))})
     return [lines[at] for at in wanted[:60]] or lines[-30:]
+
+
+def overrun(stage: Stage, cpu_seconds: float) -> str:
+    """A note, and never a failure, because machines differ. One machine alone varies by a quarter."""
+    budget = stages.CPU_SECONDS.get(stage.name)
+    return f", over its budget of {budget} s" if budget is not None and cpu_seconds > 1.25 * budget + 5 else ""
 
 
 def minutes(seconds: float) -> str:
@@ -125,7 +132,7 @@ class Run:
         log = self.log_of(stage).read_text(errors="replace")
         reason = re.search(r"^skipped: (.*)", log, re.M)
         note = f"  {count.skipped} skipped: {reason[1] if reason else 'see the log'}" if count.skipped else ""
-        took = f"{seconds:4.0f} s, {self.cpu_seconds[stage.name]:4.0f} s of CPU"
+        took = f"{seconds:4.0f} s, {self.cpu_seconds[stage.name]:4.0f} s of CPU" + overrun(stage, self.cpu_seconds[stage.name])
         if not count.failed:
             print(f"== {stage.name:<10} {count.passed:4} passed  {took}{note}", flush=True)
             return
@@ -169,7 +176,7 @@ def phases_of(names: Sequence[str], acceptance: bool, kodo: bool = False, kodo_s
     known = {stage.name: stage for stage in stages.SUITE + optional + stages.GATE}
     suite = tuple(stage.name for stage in stages.SUITE)
     rest = ("build", *(name for name in suite if name not in (*stages.DEFAULT, "check")))
-    groups = {"quick": stages.QUICK, "all": suite, "rest": rest, "setup": ()}
+    groups = {"quick": stages.QUICK, "all": suite, "rest": rest, "setup": (), "probes": ("sim",)}
     wanted = {each for name in names or stages.DEFAULT for each in groups.get(name, (name,))}
     for name in sorted(wanted - known.keys()):
         sys.exit(f"Error: there is no stage \"{name}\". The stages are: {' '.join(known)}. `quick` stands for: {' '.join(stages.QUICK)}. "
@@ -213,8 +220,6 @@ def main() -> int:
     acceptance = gate and os.environ.get("K8S_ACCEPTANCE") == "1"
     kodo, kodo_source = gate and os.environ.get("KODO_ACCEPTANCE") == "1", bool(os.environ.get("KODO_SOURCE_DIR"))
     phases = phases_of(["gate"] if gate else sys.argv[1:], acceptance, kodo, kodo_source)
-    if not sys.argv[1:] and not os.environ.get("CI"):
-        os.environ.setdefault("SIM_SECONDS", "60")  # a third of the fresh seeds that CI runs
     # Every run records its stages, so a resumed gate does not repeat what .ci/run has passed on this commit.
     record = Record(ROOT, ROOT / "build" / "gate")
     run, began = Run(ROOT / "build" / "test", record), time.monotonic()
@@ -237,6 +242,8 @@ def main() -> int:
             run.all(phase)
             print(f"== {minutes(time.monotonic() - began)} so far, {run.total.passed} tests passed, "
                   f"{(run.disk_peak - run.disk_before) / 1e9:.1f} GB of disk added at the peak", flush=True)
+    if set(stages.DEFAULT) <= run.cpu_seconds.keys() and not os.environ.get("SIM_SECONDS"):
+        print(seeds.digest_line())
     if not sys.argv[1:]:
         print("== Left out: the linters, the other clients, clusters, real volumes, the browser and Kubernetes.\n"
               "   `scripts/test all` adds: "

@@ -2,6 +2,8 @@
 import dataclasses
 import enum
 
+import seeds
+
 
 class Load(enum.Enum):
     """How a stage uses the machine, which decides what may run beside it."""
@@ -44,6 +46,11 @@ def pytest_with(run: str, requirements: str) -> tuple[str, ...]:
     return (f"TEST_PYTHON=$(python_with {requirements.split('/')[-2]} {requirements}) scripts/pytest {run}",)
 
 
+def fresh_seeds(count: int) -> str:
+    """The stage `fresh` counts up from the commit's seed times 65,536, so these are others."""
+    return f"--seeds $(commit_seed)..$(($(commit_seed) + {count - 1}))"
+
+
 SUITE = (
     Stage("check", Load.ALONE, ("scripts/check --static",), needs="lint"),
     Stage("build", Load.ALONE, ("build dev",), essential=True),
@@ -54,7 +61,7 @@ SUITE = (
           prepare="build dev rustqueued rustqueuectl rustqueue-{discovery,proxy,console,operator,ledger,bench}",
           after=("k8s-tools",), needs="nodes browser"),
     Stage("ui", Load.WAITS, ("scripts/ui",), needs="browser"),
-    Stage("unit", Load.WAITS, ("scripts/suite/unit",), prepare="build dev"),
+    Stage("unit", Load.WAITS, (f"scripts/suite/unit {seeds.PROPERTIES}",), prepare="build dev"),
     Stage("client", Load.WAITS, pytest("tests/compat/clients_test.py -k pynsq"), prepare="build dev rustqueued"),
     # Four clients start at once for each transport, and nsqjs gives up a handshake after 5 s.
     Stage("compat", Load.WAITS, ("scripts/compat",), urgent=True, needs="clients debian-12"),
@@ -66,7 +73,7 @@ SUITE = (
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-console rustqueuectl "
                   "rustqueue-operator rustqueue-ledger"),
     Stage("migration", Load.WAITS, pytest("tests/migration -m 'not gate'"), prepare="build dev rustqueued", needs="go"),
-    Stage("kill", Load.WAITS, pytest("tests/kill --seed $(commit_seed)"), prepare="build dev rustqueued rustqueued-crash"),
+    Stage("kill", Load.WAITS, pytest(f"tests/kill --seed {seeds.KILL}"), prepare="build dev rustqueued rustqueued-crash"),
     Stage("observe", Load.WAITS, ("scripts/observe",), needs="browser prometheus"),
     Stage("dashboard", Load.WAITS, pytest("tests/observe/dashboard_test.py"),
           prepare="build dev rustqueued rustqueuectl rustqueue-{discovery,proxy,operator} && " + API_SERVER,
@@ -75,7 +82,7 @@ SUITE = (
           prepare="build dev rustqueued rustqueue-discovery rustqueuectl", needs="prometheus"),
     Stage("openapi", Load.WAITS, pytest_with("tests/openapi", "tests/openapi/requirements.txt"),
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy"),
-    Stage("fixtures", Load.WAITS, pytest("tests/fixtures/open_test.py"), prepare="build dev rustqueued"),
+    Stage("fixtures", Load.WAITS, pytest("tests/fixtures/{open,decode}_test.py"), prepare="build dev rustqueued"),
     Stage("roundtrip", Load.WAITS, pytest("tests/fixtures/roundtrip_test.py"), prepare="build dev rustqueued"),
     Stage("verify", Load.WAITS, pytest("tests/fixtures/verify_test.py"), prepare="build dev rustqueued"),
     Stage("disks", Load.WAITS, pytest("tests/sim/directories_test.py"), prepare="build dev rustqueue-sim"),
@@ -88,7 +95,7 @@ SUITE = (
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-console rustqueuectl "
                   "rustqueue-bench rustqueue-ledger", needs="docs"),
     Stage("corpus", Load.WAITS, ("scripts/fuzz-smoke --replay",)),
-    Stage("runner", Load.WAITS, pytest("tests/suite"), prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy"),
+    Stage("runner", Load.WAITS, pytest("tests/suite"), prepare="build dev rustqueued rustqueue-{discovery,proxy,sim}"),
     Stage("chart", Load.WAITS, ("scripts/helm-lint",), after=("k8s-tools",), needs="go prometheus"),
     Stage("alerts", Load.WAITS, ("scripts/alerts",), prepare="build dev alert_faults", after=("k8s-tools",), needs="go prometheus"),
     Stage("release", Load.COMPUTES, (f"python3 -m tests.lint.fault_injection build/release/bin --control {DEV}",
@@ -101,7 +108,13 @@ SUITE = (
     Stage("built", Load.COMPUTES, ("scripts/check --built",), needs="llvm go"),
     Stage("plants", Load.COMPUTES, ("JOBS=$JOBS python3 scripts/plants/prove.py",), prepare="build dev rustqueue-sim"),
     Stage("sim", Load.COMPUTES, ("scripts/sim",)),
+    Stage("fresh", Load.COMPUTES, ("scripts/sim --fresh", "scripts/suite/unit $(commit_seed) properties"), prepare="build dev"),
 )
+
+# The budget of each stage, in seconds of CPU.
+CPU_SECONDS = {
+    "check": 60,
+}
 
 # What plain scripts/test runs. These stages need no more than scripts/setup gives an ordinary user on any Linux.
 DEFAULT = ("build", "unit", "client", "kill", "fixtures", "roundtrip", "verify", "disks", "sim")
@@ -140,10 +153,8 @@ GATE = (
     Stage("screenshots", Load.WAITS, ("scripts/ui screenshots --into build/screenshots",), after=("k8s-tools",),
           prepare=API_SERVER, needs="browser api-server"),
     Stage("workflows", Load.WAITS, ("cd tests/workflows && go run github.com/rhysd/actionlint/cmd/actionlint",), needs="go"),
-    # scripts/sim counts its seeds up from the commit's seed times 65,536, so these are others.
-    Stage("sim-long", Load.COMPUTES, (f"{DEV}/rustqueue-sim --seed $(commit_seed) --seconds 240",), prepare="build dev rustqueue-sim"),
-    Stage("sanitized", Load.COMPUTES, ("SIM_PRESET=asan SIM_WALK=500 scripts/sim",)),
-    Stage("probes", Load.COMPUTES, (f"python3 tests/sim/probes.py {DEV}/rustqueue-sim",), prepare="build dev rustqueue-sim"),
+    Stage("sim-long", Load.COMPUTES, (f"{DEV}/rustqueue-sim {fresh_seeds(2000)}",), prepare="build dev rustqueue-sim"),
+    Stage("sanitized", Load.COMPUTES, ("SIM_PRESET=asan SIM_WALK=500 scripts/sim --fresh",)),
     Stage("hashes", Load.COMPUTES, ("scripts/hashes",), needs="llvm"),
     # It needs only the headers that CMake generates.
     Stage("headers", Load.COMPUTES, ("python3 -m tests.lint.headers build/dev",), prepare="build dev build.ninja"),
@@ -154,6 +165,9 @@ GATE = (
     # It compares the CPU time of two imports, which other load on the machine would change by different amounts.
     Stage("migration-scale", Load.ALONE, pytest(f"tests/migration/scale_test.py {RELEASE}"),
           prepare="build release rustqueued", needs="go"),
+    # It judges how long producers are blocked, and their rates.
+    Stage("sick-broker", Load.ALONE, pytest(f"tests/cluster/sick_broker_test.py {RELEASE} --full"), prepare="build release",
+          needs="clients"),
     Stage("containers", Load.ALONE, ("python3 -m tests.image.build",), needs="chroots builder"),
     # Each of these runs the README's commands in a bare system, and uses the whole machine for them.
     *(Stage(name, Load.ALONE, (f"python3 -m tests.install.newcomer {name}",), prepare="build dev rustqueue-sim", needs=needs)
@@ -179,7 +193,7 @@ K8S_ACCEPTANCE = (
 
 KODO = Stage("kodo", Load.WAITS,
              ("scripts/kodo-replay --self-test", *pytest("tests/cluster/gateway_test.py --write-timeout 50"),
-              f"{DEV}/rustqueue-sim --operator --seed $(commit_seed) --seconds 300 --set kodo=1"),
+              f"{DEV}/rustqueue-sim --operator {fresh_seeds(30)} --set kodo=1"),
              prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-sim", needs="go")
 KODO_REPLAY = Stage("kodo-replay", Load.WAITS, ("scripts/kodo-replay",), after=("kodo",), needs="go")
 KODO_K8S = Stage("kodo-k8s", Load.WAITS, ("K8S_CLUSTER=2 scripts/k8s-acceptance kodo",), after=("acceptance",), needs="nodes")

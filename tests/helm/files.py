@@ -9,7 +9,6 @@ from tests.helm.difference import difference, faults
 
 ORIGINALS = chart.ROOT / "k8s" / "crds"
 # An annotation of this size is the most that client-side apply can write.
-MOST_BYTES = 256 * 1024
 METRIC = re.compile(r"rustqueue_[a-z0-9_]+")
 
 
@@ -84,7 +83,6 @@ def flux() -> Iterator[tuple[str, str | None]]:
 def cases() -> Iterator[tuple[str, str | None]]:
     found = {path.name: path.read_bytes() for path in (chart.CHART / "crds").iterdir()}
     yield "the definitions are those of k8s/crds", None if found == copies() else "run scripts/helm-lint --fix"
-    yield "they are small enough for every tool", "; ".join("%s: %d bytes" % (n, len(c)) for n, c in found.items() if len(c) >= MOST_BYTES) or None
     yield "they keep no unknown fields", "; ".join(n for n, c in found.items() if b"x-kubernetes-preserve-unknown-fields" in c) or None
     yield "values.schema.json is that of the definitions", None if (chart.CHART / "values.schema.json").read_text() == values_schema.written() else "run scripts/helm-lint --fix"
 

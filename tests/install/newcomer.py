@@ -1,4 +1,6 @@
-"""Follows the README as an ordinary user of a bare system, in a clone of the last commit, with empty caches.
+"""Follows the README as an ordinary user of a bare system, in a clone of the last commit.
+
+The caches are empty, except that debian-12 has the host's compiler and so gets a copy of its cache.
 
     python3 -m tests.install.newcomer debian-12|debian-13|conda [--simulator build/dev/bin/rustqueue-sim] [--home FOLDER]
 
@@ -61,8 +63,10 @@ def prepare(system, args, home):
     system.paste("useradd --home-dir %s --groups sudo %s && echo '%s:%s' | chpasswd" % (HOME, USER, USER, PASSWORD))
     if args.system == "conda":
         shutil.copy(shutil.which("micromamba"), system.root / "usr/local/bin")
+    if args.system == "debian-12" and os.path.isdir(cache := os.environ.get("CCACHE_DIR", "")):
+        shutil.copytree(cache, home / ".cache/ccache", dirs_exist_ok=True)
     chroot.run(["git", "clone", "--quiet", "--bare", "--depth=1", ROOT.as_uri(), system.root / "srv/rustqueue.git"])
-    system.paste("chown %s: %s && chown -R %s: /srv/rustqueue.git" % (USER, HOME, USER))
+    system.paste("chown -R %s: %s && chown -R %s: /srv/rustqueue.git" % (USER, HOME, USER))
     Terminal(system, "rm -rf rustqueue && git clone file:///srv/rustqueue.git", HOME).finish()
 
 

@@ -5,6 +5,7 @@
 #include <rapidcheck/gtest.h>
 #include <unistd.h>
 
+#include <asio/io_context.hpp>
 #include <asio/post.hpp>
 #include <atomic>
 #include <condition_variable>

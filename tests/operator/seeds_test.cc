@@ -9,13 +9,6 @@ namespace {
 
 TEST(OperatorSeeds, every_regression_stays_fixed) { expect_regressions_fixed("sim/operator/regressions", &ops::run_seed); }
 
-TEST(OperatorSeeds, OP102_whatever_happens_no_message_is_lost_and_the_cluster_comes_to_rest) {
-  for (std::uint64_t seed = 1; seed <= 12; ++seed) {
-    const RunResult result = run_seed(seed);
-    ASSERT_EQ(result.failure, "") << "rustqueue-sim --operator --seed " << seed << "\nplan: " << result.plan;
-  }
-}
-
 TEST(OperatorSeeds, a_seed_has_dense_traffic_and_reports_its_availability) {
   const RunResult result = run_seed(1, {{}, "producers=2 http_producers=1 publishes=200 spec_ms=0 blunder_ms=0"});
   EXPECT_EQ(result.failure, "");
@@ -31,12 +24,6 @@ TEST(OperatorSeeds, a_Topic_that_was_filled_through_the_proxy_is_managed_on_ever
 TEST(OperatorSeeds, a_walk_ends_at_rest_and_finds_a_planted_bug) {
   EXPECT_EQ(run_seed(1, {{}, "walk=500 nodes=3"}).failure, "");
   EXPECT_NE(run_seed(1, {{"replace_two"}, "walk=10000 nodes=3"}).failure, "");
-}
-
-TEST(OperatorSeeds, the_same_seed_is_the_same_run) {
-  const RunResult one = run_seed(7), other = run_seed(7);
-  EXPECT_EQ(one.trace_hash, other.trace_hash);
-  EXPECT_EQ(one.events, other.events);
 }
 
 }  // namespace

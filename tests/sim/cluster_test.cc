@@ -8,15 +8,6 @@
 namespace rq::sim::cluster {
 namespace {
 
-void run_seeds(std::uint64_t count) {
-  for (std::uint64_t seed = 1; seed <= count; ++seed) {
-    const RunResult result = run_seed(seed);
-    ASSERT_EQ(result.failure, "") << "rustqueue-sim --cluster --seed " << seed << "\nplan: " << result.plan;
-  }
-}
-
-TEST(Cluster, SeedsHaveNoFinding) { run_seeds(100); }
-
 TEST(Cluster, EveryRegressionStaysFixed) { expect_regressions_fixed("sim/cluster/regressions", &cluster::run_seed); }
 
 TEST(Cluster, BrokersThatComeBackElsewhereAreFoundThere) {
@@ -35,17 +26,10 @@ TEST(Cluster, KodoThroughGatewaysLosesAndDuplicatesNothing) {
   }
 }
 
-TEST(Cluster, TheSameSeedIsTheSameRun) {
-  const RunResult one = run_seed(7), other = run_seed(7);
-  EXPECT_EQ(one.trace_hash, other.trace_hash);
-  EXPECT_EQ(one.events, other.events);
-}
-
 }  // namespace
 }  // namespace rq::sim::cluster
 
 void rq::sim::scenarios::cluster_seeds() {
-  cluster::run_seeds(60);
   // Brokers stop without a drain beforehand, so that publishes cross their close.
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     const char* plan = "orderly=1 brokers=3 notice_ms=0 drained_ms=0 net_us=20000 publishes=600 gap_ms=30";

@@ -4,14 +4,6 @@
 
 namespace rq::sim::drills {
 
-TEST(Drills, PassAndRepeatThemselves) {
-  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
-    const RunResult run = run_seed(seed);
-    EXPECT_EQ(run.failure, "") << "seed " << seed;
-    EXPECT_EQ(run.trace_hash, run_seed(seed).trace_hash) << "seed " << seed;
-  }
-}
-
 // In these seeds, a fast disk at level 3 starts a group of the journal for almost every FIN of many Channels.
 TEST(Drills, BusyChannelsDoNotJoinEveryGroup) {
   const RunOptions options = only("many_channels_keep_their_pace");

@@ -78,20 +78,8 @@ TEST_F(LivenessOracle, AMessageStarvesWhileABusyConsumerGetsAnotherAgainAndAgain
   }
 }
 
-TEST(Liveness, SeedsHaveNoFinding) {
-  std::uint64_t deliveries = 0;
-  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
-    const RunResult result = run_seed(seed);
-    ASSERT_EQ(result.failure, "") << "rustqueue-sim --liveness --seed " << seed << "\nplan: " << result.plan;
-    deliveries += result.deliveries;
-  }
-  EXPECT_GT(deliveries, 2'000u);
-}
-
 // Tens of thousands of refused dead letters come due together, ahead of messages that can be delivered.
 TEST(Liveness, RefusedDeadLettersCostNoReadsBeforeADelivery) { EXPECT_EQ(run_seed(237145471468165).failure, ""); }
-
-TEST(Liveness, TheSameSeedIsTheSameRun) { EXPECT_EQ(run_seed(7).trace_hash, run_seed(7).trace_hash); }
 
 }  // namespace
 }  // namespace rq::sim::liveness

@@ -1,4 +1,4 @@
-// Fixed seeds, twice with the same hash; every regression; every drawn configuration is valid; plans as text.
+// The Broker's seeds with particular plans, its regressions, and its plans as text. The stage `sim` runs the plain seeds.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -24,21 +24,6 @@ void each_is_clean(std::uint64_t first, std::uint64_t last, const std::string& o
                                   << result.plan << "\n"
                                   << result.report;
     look(result);
-  }
-}
-
-TEST(Seeds, Q_94_TheFirstSeedsHaveNoFinding) {
-  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
-    const RunResult result = run_seed(seed);
-    EXPECT_EQ(result.failure, "") << "replay: rustqueue-sim --seed " << seed << "\n" << result.plan << "\n" << result.report;
-  }
-}
-
-TEST(Seeds, Q_94_ASeedRunTwiceGivesTheSameHash) {
-  for (std::uint64_t seed = 100; seed < 108; ++seed) {
-    const RunResult first = run_seed(seed), second = run_seed(seed);
-    EXPECT_EQ(first.trace_hash, second.trace_hash) << "seed " << seed;
-    EXPECT_EQ(first.events, second.events) << "seed " << seed;
   }
 }
 
