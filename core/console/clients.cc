@@ -7,10 +7,12 @@
 
 #include "core/base/json_reader.h"
 #include "core/base/json_writer.h"
-#include "core/diagnosis/diagnosis.h"
+#include "core/diagnosis/flow.h"
 
 namespace rq::console {
 namespace {
+
+using Fault = diagnosis::Flow::Fault;
 
 constexpr auto kOptional = JsonObject::Need::optional;
 
@@ -50,9 +52,8 @@ void add_members(JsonObject& object, Outcomes& out) {
 
 struct Holding {
   std::string name;
-  std::uint64_t depth = 0, in_flight = 0, deferred = 0, timeouts_since_finish = 0, requeues_since_finish = 0,
-                requeuing_seconds = 0;
-  bool paused = false, blocked = false;
+  std::uint64_t depth = 0;  // without the messages that are in flight or deferred
+  wire::ChannelCounts counts;
   std::optional<Outcomes> outcomes;  // Older Brokers do not count them.
   std::vector<Client> clients;
 };
@@ -60,13 +61,19 @@ struct Holding {
 void add_members(JsonObject& object, Holding& out) {
   object.add("channel_name", out.name);
   object.add("depth", out.depth, kOptional);
-  object.add("in_flight_count", out.in_flight, kOptional);
-  object.add("deferred_count", out.deferred, kOptional);
-  object.add("timeouts_since_finish", out.timeouts_since_finish, kOptional);
-  object.add("requeues_since_finish", out.requeues_since_finish, kOptional);
-  object.add("requeuing_seconds", out.requeuing_seconds, kOptional);
-  object.add("paused", out.paused, kOptional);
-  object.add("blocked_by_ack_window", out.blocked, kOptional);
+  object.add("in_flight_count", out.counts.in_flight_count, kOptional);
+  object.add("deferred_count", out.counts.deferred_count, kOptional);
+  object.add("timeouts_since_finish", out.counts.timeouts_since_finish, kOptional);
+  object.add("requeues_since_finish", out.counts.requeues_since_finish, kOptional);
+  object.add("requeuing_seconds", out.counts.requeuing_seconds, kOptional);
+  object.add("unready_seconds", out.counts.unready_seconds, kOptional);
+  object.add("ready_seconds", out.counts.ready_seconds, kOptional);
+  object.add("last_finish_seconds", out.counts.last_finish_seconds, kOptional);
+  object.add("lost_consumers", out.counts.lost_consumers, kOptional);
+  object.add("first_lost_seconds", out.counts.first_lost_seconds, kOptional);
+  object.add("last_lost_seconds", out.counts.last_lost_seconds, kOptional);
+  object.add("paused", out.counts.paused, kOptional);
+  object.add("blocked_by_ack_window", out.counts.blocked_by_ack_window, kOptional);
   object.add("outcomes", out.outcomes, kOptional);
   object.add("clients", out.clients, kOptional);
 }
@@ -89,29 +96,47 @@ struct Owner {
   std::string_view broker;
   std::string error;
   std::uint64_t waiting = 0, in_flight = 0, deferred = 0, clients = 0;
-  std::uint64_t unanswered_seconds = 0, requeues_since_finish = 0, requeuing_seconds = 0;
-  bool paused = false, any_ready = false;
+  wire::ChannelCounts counts;
+  bool paused = false, topic_paused = false, any_room = false;
   std::string_view why = "unknown";
   std::optional<Outcomes> outcomes;
+
+  diagnosis::Share share() const { return {broker, &counts, paused}; }
 };
 
-// Why messages wait on this Broker. Its clients are those of this Channel.
-std::string_view reason_of(const Stored& topic, const Holding& channel, std::uint64_t waiting) {
-  if (channel.in_flight > 0 && channel.timeouts_since_finish > 0) return "timing_out";
-  if (waiting == 0) return channel.in_flight > 0 ? "flowing" : channel.deferred > 0 ? "only_deferred" : "empty";
-  if (topic.paused) return "topic_paused";
-  if (channel.paused) return "channel_paused";
-  const std::vector<Client>& clients = channel.clients;
-  if (clients.empty()) return "no_clients";
-  if (std::all_of(clients.begin(), clients.end(), [](const Client& client) { return client.ready == 0; })) return "ready_zero";
-  if (channel.blocked) return "ack_window";
-  const bool busy =
-      std::all_of(clients.begin(), clients.end(), [](const Client& client) { return client.in_flight >= client.ready; });
-  return busy ? "clients_busy" : "flowing";
+// Adds what only the clients' rows say. For an older Broker, that includes RDY and the last finish.
+wire::ChannelCounts counts_of(const Holding& channel, std::uint64_t now_s) {
+  wire::ChannelCounts out = channel.counts;
+  out.client_count = channel.clients.size();
+  if (channel.clients.empty()) return out;
+  const auto most = [&](std::uint64_t Client::*figure) {
+    return (*std::ranges::max_element(channel.clients, {}, figure)).*figure;
+  };
+  out.unanswered_seconds = most(&Client::unanswered_seconds);
+  if (out.ready_seconds || out.unready_seconds) return out;
+  const std::uint64_t finished_s = most(&Client::finished_s), idle_seconds = now_s - std::min(now_s, finished_s);
+  if (finished_s > 0) out.last_finish_seconds = idle_seconds;
+  if (most(&Client::ready) == 0) out.unready_seconds = idle_seconds;
+  return out;
+}
+
+// Why messages wait on this Broker.
+std::string_view reason_of(const Owner& owner, const diagnosis::Flow& flow) {
+  if (!owner.error.empty()) return "unknown";
+  if (flow.verdict().fault == Fault::timing_out && owner.in_flight > 0 && owner.counts.timeouts_since_finish > 0)
+    return "timing_out";
+  if (owner.waiting + owner.in_flight + owner.deferred == 0) return "empty";
+  if (owner.waiting == 0) return owner.in_flight > 0 || flow.flows() ? "flowing" : "only_deferred";
+  if (owner.paused) return owner.topic_paused ? "topic_paused" : "channel_paused";
+  if (owner.clients == 0) return "no_clients";
+  if (flow.lacks_rdy(owner.share()) || (owner.counts.unready_seconds && owner.in_flight == 0 && !flow.works()))
+    return "ready_zero";
+  if (owner.counts.blocked_by_ack_window) return "ack_window";
+  return owner.any_room ? "flowing" : "clients_busy";
 }
 
 std::optional<Owner> read_owner(const StatsAnswer& answer, std::string_view topic_name, std::string_view channel_name,
-                                std::vector<Client>& clients) {
+                                std::uint64_t now_s, std::vector<Client>& clients) {
   Owner owner;
   owner.broker = answer.broker;
   owner.error = answer.error;
@@ -127,20 +152,16 @@ std::optional<Owner> read_owner(const StatsAnswer& answer, std::string_view topi
     for (Holding& channel : topic.channels) {
       if (topic.name != topic_name || channel.name != channel_name) continue;
       owner.waiting = channel.depth + (topic.paused ? topic.depth : 0);
-      owner.in_flight = channel.in_flight;
-      owner.deferred = channel.deferred;
+      owner.in_flight = channel.counts.in_flight_count;
+      owner.deferred = channel.counts.deferred_count;
       owner.clients = channel.clients.size();
       owner.outcomes = channel.outcomes;
-      owner.paused = channel.paused || topic.paused;
-      owner.why = reason_of(topic, channel, owner.waiting);
-      if (!owner.paused && owner.clients > 0) {
-        owner.requeues_since_finish = channel.requeues_since_finish;
-        owner.requeuing_seconds = channel.requeuing_seconds;
-      }
+      owner.paused = channel.counts.paused || topic.paused;
+      owner.topic_paused = topic.paused;
+      owner.counts = counts_of(channel, now_s);
       for (Client& client : channel.clients) {
-        owner.unanswered_seconds = std::max(owner.unanswered_seconds, client.unanswered_seconds);
         client.broker = answer.broker;
-        owner.any_ready = owner.any_ready || client.ready > 0;
+        owner.any_room = owner.any_room || client.ready > client.in_flight;
         clients.push_back(std::move(client));
       }
       return owner;
@@ -155,19 +176,25 @@ std::uint64_t paused_of(const std::vector<Owner>& owners) {
 
 // A silent Broker may hold any backlog. Otherwise consumers that fail decide, then an owner that is left out, and then the
 // owner with the most unfinished messages.
-std::string_view reason_of_all(const std::vector<Owner>& owners, std::uint64_t grace_seconds) {
+std::string_view reason_of_all(const std::vector<Owner>& owners, const diagnosis::Flow& flow) {
   if (owners.empty() || !std::ranges::all_of(owners, &std::string::empty, &Owner::error)) return "unknown";
   const auto some = [&](std::string_view why) { return std::ranges::count(owners, why, &Owner::why) > 0; };
-  if (some("timing_out")) return "timing_out";
-  if (std::ranges::max(owners, {}, &Owner::unanswered_seconds).unanswered_seconds >= grace_seconds) return "unanswered";
-  std::uint64_t requeues = 0;
-  for (const Owner& owner : owners) requeues += owner.requeues_since_finish;
-  if (requeues >= diagnosis::kRequeuesMin &&
-      std::ranges::max(owners, {}, &Owner::requeuing_seconds).requeuing_seconds >= grace_seconds)
-    return "requeuing";
+  switch (flow.verdict().fault) {
+    case Fault::dying:
+      return "dying";
+    case Fault::timing_out:
+      return "timing_out";
+    case Fault::unanswered:
+      return "unanswered";
+    case Fault::requeuing:
+      return "requeuing";
+    case Fault::none:
+      break;
+  }
   if (const std::uint64_t paused = paused_of(owners); paused > 0 && paused < owners.size()) return "partly_paused";
   if (some("no_clients") && std::ranges::max(owners, {}, &Owner::clients).clients > 0) return "owner_unread";
-  if (some("ready_zero") && std::ranges::any_of(owners, &Owner::any_ready)) return "owner_unready";
+  const auto left_out = [&](const Owner& owner) { return owner.why == "ready_zero" && flow.lacks_rdy(owner.share()); };
+  if (std::ranges::any_of(owners, left_out)) return "owner_unready";
   const auto backlog_of = [](const Owner& owner) { return std::tuple(owner.waiting, owner.in_flight, owner.deferred); };
   return std::ranges::max_element(owners, {}, backlog_of)->why;
 }
@@ -209,11 +236,15 @@ ClientsText clients_json(std::string_view topic, std::string_view channel, std::
   std::vector<Client> clients;
   Owner all;
   for (const StatsAnswer& answer : answers) {
-    auto owner = read_owner(answer, topic, channel, clients);
+    auto owner = read_owner(answer, topic, channel, static_cast<std::uint64_t>(now_ms / 1'000), clients);
     keep_busiest(clients);
     if (owner) owners.push_back(std::move(*owner));
   }
-  for (const Owner& owner : owners) {
+  std::vector<diagnosis::Share> shares;
+  for (const Owner& owner : owners) shares.push_back(owner.share());
+  const diagnosis::Flow flow(shares, grace_seconds);
+  for (Owner& owner : owners) {
+    owner.why = reason_of(owner, flow);
     all.waiting += owner.waiting;
     all.in_flight += owner.in_flight;
     all.deferred += owner.deferred;
@@ -229,7 +260,7 @@ ClientsText clients_json(std::string_view topic, std::string_view channel, std::
     if (!owner.error.empty()) json.value(std::string(owner.broker) + ": " + owner.error);
   json.end_array()
       .key("why")
-      .value(reason_of_all(owners, grace_seconds))
+      .value(reason_of_all(owners, flow))
       .key("paused_owners")
       .value(paused_of(owners))
       .key("waiting")

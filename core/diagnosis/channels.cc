@@ -8,17 +8,13 @@
 namespace rq::diagnosis {
 namespace {
 
-constexpr std::uint64_t kIdleGraces = 10;  // A backlog that does not grow may be without consumers for this many grace periods.
 constexpr std::uint64_t kFinishesPerTimeoutMin = 10;
 
 // The Channel's state over the owners on which it is not paused.
 struct Symptoms {
   bool paused = true;  // on every owner
-  std::uint64_t timeouts_since_finish = 0, requeues_since_finish = 0;
-  std::uint64_t unanswered_seconds = 0, requeuing_seconds = 0;
   std::uint64_t waiting_seconds = 0, paused_seconds = 0, blocked_seconds = 0;
   bool blocked = false, blocked_by_gaps = false;
-  bool hung_on_an_owner = false;  // The finishes on the others must not hide that.
 };
 
 Symptoms symptoms_of(std::span<const Share> shares) {
@@ -32,13 +28,6 @@ Symptoms symptoms_of(std::span<const Share> shares) {
     is.paused = false;
     if (share.stalled) continue;
     is.waiting_seconds = std::max(is.waiting_seconds, share.waited_seconds);
-    if (counts.in_flight_count > 0) is.timeouts_since_finish += counts.timeouts_since_finish;
-    if (share.serves && counts.in_flight_count > 0 && counts.timeouts_since_finish > 1 && counts.rates &&
-        counts.rates->finished == 0)
-      is.hung_on_an_owner = true;
-    is.unanswered_seconds = std::max(is.unanswered_seconds, counts.unanswered_seconds);
-    is.requeues_since_finish += counts.requeues_since_finish;
-    is.requeuing_seconds = std::max(is.requeuing_seconds, counts.requeuing_seconds);
     is.blocked = is.blocked || counts.blocked_by_ack_window;
     is.blocked_by_gaps = is.blocked_by_gaps || blocked_by_gaps(counts);
     if (counts.blocked_by_ack_window) is.blocked_seconds = std::max(is.blocked_seconds, share.age_seconds);
@@ -86,7 +75,8 @@ std::vector<Share> Diagnoser::shares_of(const Topic& topic, const Channel& chann
 }
 
 void Diagnoser::judge_delivery(const Topic& topic, const Channel& channel) {
-  if (channel.depth == 0) return;
+  const auto has_lost = [](const wire::ChannelCounts* share) { return share->lost_consumers > 0; };
+  if (channel.depth == 0 && std::ranges::none_of(channel.shares, has_lost)) return;
   const std::vector<Share> shares = shares_of(topic, channel);
   const Symptoms is = symptoms_of(shares);
   const std::string names = fmt::format("{} {}", topic.name, channel.name);
@@ -100,34 +90,9 @@ void Diagnoser::judge_delivery(const Topic& topic, const Channel& channel) {
     return tell("paused", channel.waiting, say("{} is paused, with {}", "{}已暂停，有 {}", who, waiting_text(channel)),
                 {topic.paused ? fmt::format("topic unpause {}", topic.name) : "channel unpause " + names, {}, is.paused_seconds});
   }
-  const bool owners_left_out = judge_readers(topic, channel, shares);
-  const wire::ChannelRates rates = channel.rates.value_or(wire::ChannelRates{});
-  const std::string show_holders = fmt::format("peek {} --state in-flight", names), show_consumers = "clients " + names;
-  if (is.hung_on_an_owner || (is.timeouts_since_finish > 0 && rates.finished <= rates.timed_out))
-    return tell(
-        "consumers_hung", channel.in_flight,
-        say("its consumers hold {} and finish none in time ({} since the last finish); restart them, and do not raise RDY",
-            "消费者持有 {}，没有一条按时完成（上次完成后已有 {}）；不要提高 RDY", messages(channel.in_flight),
-            counted(is.timeouts_since_finish, "timeout", "次超时")),
-        {show_holders});
-  if (rates.timed_out > rates.finished / kFinishesPerTimeoutMin && channel.in_flight > 0)
-    return tell("messages_time_out", channel.in_flight,
-                say("more than one message in ten times out and is redelivered; a consumer hangs, or needs a longer msg_timeout",
-                    "超过十分之一的消息超时并被重新投递；有消费者卡住，或需要更长的 msg_timeout"),
-                {show_holders});
-  if (is.unanswered_seconds > 0 && is.unanswered_seconds >= grace)
-    return tell("consumers_hung", channel.in_flight,
-                say("a consumer has held messages for {} without finishing one; restart it unless its handler takes that long, "
-                    "and do not raise RDY",
-                    "有消费者持有消息已达 {}，却没有完成任何一条；除非处理本就需要这么久，否则请重启它，不要提高 RDY",
-                    period(is.unanswered_seconds)),
-                {show_consumers, {}, is.unanswered_seconds});
-  if (is.requeues_since_finish >= kRequeuesMin && is.requeuing_seconds >= grace && rates.finished == 0 && channel.clients > 0u)
-    return tell(
-        "consumers_requeue", channel.depth,
-        say("its consumers have requeued {0} in {1} and finished none; their log should say why the handler fails",
-            "消费者在 {1}内将 {0}重新入队，没有完成任何一条", messages(is.requeues_since_finish), period(is.requeuing_seconds)),
-        {show_consumers, {}, is.requeuing_seconds});
+  const Flow flow(shares, grace);
+  const bool owners_left_out = judge_readers(topic, channel, shares, flow);
+  if (judge_consumers(topic, channel, flow)) return;
   if (is.blocked_by_gaps) return;  // judge_gaps() names the cause.
   if (is.blocked && is.blocked_seconds >= grace)
     return tell("channel_blocked", channel.waiting,
@@ -136,10 +101,62 @@ void Diagnoser::judge_delivery(const Topic& topic, const Channel& channel) {
                     "最早的未完成消息占住了确认窗口，其后有 {}；`dead-letters move` 可以将它移走", waiting_text(channel)),
                 {"peek " + names, {}, is.blocked_seconds});
   if (!owners_left_out && channel.waiting > 0 && is.waiting_seconds >= grace)
-    judge_backlog(topic, channel, shares, is.waiting_seconds);
+    judge_backlog(topic, channel, shares, flow, is.waiting_seconds);
 }
 
-void Diagnoser::judge_backlog(const Topic& topic, const Channel& channel, std::span<const Share> shares, std::uint64_t seconds) {
+bool Diagnoser::judge_consumers(const Topic& topic, const Channel& channel, const Flow& flow) {
+  const Flow::Verdict& verdict = flow.verdict();
+  const std::string show_holders = fmt::format("peek {} {} --state in-flight", topic.name, channel.name);
+  const std::string show_consumers = fmt::format("clients {} {}", topic.name, channel.name);
+  const auto tell = [&](std::string_view code, std::uint64_t count, const Text& detail, const std::string& fix) {
+    report(code, topic.name, channel.name, count, detail, {fix, {}, verdict.seconds});
+    return true;
+  };
+  switch (verdict.fault) {
+    case Flow::Fault::dying:
+      return tell(
+          "consumers_die", channel.depth,
+          say("its consumers have disconnected {0} times in {1} while they held messages, which uses up attempts; look in their "
+              "log for a crash, a memory limit or missed heartbeats",
+              "消费者在 {1}内有 {0} 次在持有消息时断开连接，这会消耗投递次数；请在其日志中查找崩溃、内存超限或心跳超时",
+              verdict.count, period(verdict.seconds)),
+          show_consumers);
+    case Flow::Fault::timing_out:
+      return tell(
+          "consumers_hung", channel.in_flight,
+          say("its consumers hold {} and finish none in time ({} since the last finish); read their log, restart them unless "
+              "they wait for another service, and do not raise RDY",
+              "消费者持有 {}，没有一条按时完成（上次完成后已有 {}）；请先查看其日志，不要提高 RDY", messages(channel.in_flight),
+              counted(verdict.count, "timeout", "次超时")),
+          show_holders);
+    case Flow::Fault::unanswered:
+      return tell(
+          "consumers_hung", channel.in_flight,
+          say("a consumer has held messages for {} without finishing one; read its log, restart it unless it waits for another "
+              "service or its handler takes that long, and do not raise RDY",
+              "有消费者持有消息已达 {}，却没有完成任何一条；请先查看其日志，"
+              "除非它在等待其他服务或处理本就需要这么久，否则请重启它，不要提高 RDY",
+              period(verdict.seconds)),
+          show_consumers);
+    case Flow::Fault::requeuing:
+      return tell("consumers_requeue", channel.depth,
+                  say("its consumers have requeued {0} in {1} and finished none; their log should say why the handler fails",
+                      "消费者在 {1}内将 {0}重新入队，没有完成任何一条", messages(verdict.count), period(verdict.seconds)),
+                  show_consumers);
+    case Flow::Fault::none:
+      break;
+  }
+  const wire::ChannelRates rates = channel.rates.value_or(wire::ChannelRates{});
+  if (rates.timed_out <= rates.finished / kFinishesPerTimeoutMin || channel.in_flight == 0 || flow.lost_consumer()) return false;
+  return tell(
+      "messages_time_out", channel.in_flight,
+      say("more than one message in ten times out and is redelivered; a consumer hangs, dies, or needs a longer msg_timeout",
+          "超过十分之一的消息超时并被重新投递；有消费者卡住、退出，或需要更长的 msg_timeout"),
+      show_holders);
+}
+
+void Diagnoser::judge_backlog(const Topic& topic, const Channel& channel, std::span<const Share> shares, const Flow& flow,
+                              std::uint64_t seconds) {
   const std::string names = fmt::format("{} {}", topic.name, channel.name);
   const auto tell = [&](std::string_view code, const Text& cause, std::string fix, std::string last_resort = {}) {
     report(code, topic.name, channel.name, channel.waiting,
@@ -148,13 +165,11 @@ void Diagnoser::judge_backlog(const Topic& topic, const Channel& channel, std::s
   };
   const bool grows = channel.rates && channel.rates->depth > 0;
   if (channel.clients == std::uint64_t{0}) {
-    if (!grows && seconds / kIdleGraces < options_.grace_seconds) return;
+    if (!grows && seconds / kLongGraces < options_.grace_seconds) return;
     return tell("no_consumer", say("no consumer; start one", "但没有消费者"), "peek " + names,
                 (channel.declared ? "channel empty " : "channel delete ") + names);
   }
-  if (channel.rates && channel.rates->finished == 0)
-    return tell("backlog_stalled", say("its consumers finish nothing", "消费者没有完成任何消息"), "clients " + names);
-  if (!judge_pace(topic, channel, shares) && grows)
+  if (!judge_pace(topic, channel, shares, flow) && grows && flow.works())
     tell("backlog_growing", say("its consumers are slower than its producers; add consumers", "消费者比生产者慢"),
          fmt::format("topics {}", topic.name));
 }

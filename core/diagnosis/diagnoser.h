@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/diagnosis/diagnosis.h"
+#include "core/diagnosis/flow.h"
 #include "core/diagnosis/letters.h"
 #include "core/diagnosis/text.h"
 
@@ -23,16 +24,6 @@ inline constexpr std::uint64_t kGapPercentWarned = 50;
 inline bool blocked_by_gaps(const wire::ChannelCounts& counts) {
   return counts.blocked_by_ack_window && counts.gap_percent >= kGapPercentWarned;
 }
-
-// A Channel on one owner.
-struct Share {
-  std::string_view owner;
-  const wire::ChannelCounts* counts;
-  bool paused;
-  bool serves;  // Otherwise the Broker has a finding of its own, and the consumers are not to blame.
-  std::uint64_t age_seconds, waited_seconds;  // of its oldest unfinished message, and of its oldest waiting one
-  bool stalled;                               // Nothing can be finished there, whatever the consumers do.
-};
 
 class Diagnoser {
  public:
@@ -67,13 +58,15 @@ class Diagnoser {
   void judge_policies(const Topic& topic);
   void judge_channel_owners(const Topic& topic, const Channel& channel);
   void judge_delivery(const Topic& topic, const Channel& channel);
-  void judge_backlog(const Topic& topic, const Channel& channel, std::span<const Share> shares, std::uint64_t seconds);
+  void judge_backlog(const Topic& topic, const Channel& channel, std::span<const Share> shares, const Flow& flow,
+                     std::uint64_t seconds);
   void judge_gaps(const Topic& topic, const Channel& channel);
   void judge_proxied(const Topic& topic, const Channel& channel);
   void judge_refused_letters(const Topic& topic, const Channel& channel);
   // These return whether they have found something.
-  bool judge_readers(const Topic& topic, const Channel& channel, std::span<const Share> shares);
-  bool judge_pace(const Topic& topic, const Channel& channel, std::span<const Share> shares);
+  bool judge_readers(const Topic& topic, const Channel& channel, std::span<const Share> shares, const Flow& flow);
+  bool judge_consumers(const Topic& topic, const Channel& channel, const Flow& flow);
+  bool judge_pace(const Topic& topic, const Channel& channel, std::span<const Share> shares, const Flow& flow);
   bool judge_drops(const Topic& topic, const Text& cure);
   bool judge_held_topic(const Topic& topic, std::uint64_t seconds);
   std::vector<Share> shares_of(const Topic& topic, const Channel& channel) const;

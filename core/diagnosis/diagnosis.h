@@ -53,8 +53,6 @@ struct Finding {
   std::string detail_zh{}, quote{};  // the detail in Chinese, and its end in the words of another program
 };
 
-// So many requeues without a finish are more than the retries of one or two bad messages.
-inline constexpr std::uint64_t kRequeuesMin = 10;
 inline constexpr std::size_t kFindingsPerCodeMax = 20;  // about Topics and Channels; those with the most messages are kept
 
 // The most harmful findings come first. `topics` is the merge of the same Brokers' statistics.

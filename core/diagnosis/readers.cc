@@ -6,8 +6,6 @@
 namespace rq::diagnosis {
 namespace {
 
-// A client with too little RDY moves it on about every ten seconds, so few of its messages wait for a whole grace period.
-constexpr std::uint64_t kUnreadyPerGrace = 12;
 constexpr std::uint64_t kFsyncWaitPercentMin = 33;
 
 // The owners that have one symptom.
@@ -45,19 +43,17 @@ void Diagnoser::judge_proxied(const Topic& topic, const Channel& channel) {
          {fmt::format("clients {} {}", topic.name, channel.name)});
 }
 
-bool Diagnoser::judge_readers(const Topic& topic, const Channel& channel, std::span<const Share> shares) {
-  const std::uint64_t unready_min = std::max<std::uint64_t>(1, options_.grace_seconds / kUnreadyPerGrace);
+bool Diagnoser::judge_readers(const Topic& topic, const Channel& channel, std::span<const Share> shares, const Flow& flow) {
   Affected unread, unready;
-  bool any_consumer = false, any_ready = false;
+  bool any_consumer = false;
   for (const Share& share : shares) {
     const wire::ChannelCounts& counts = *share.counts;
     any_consumer = any_consumer || counts.client_count > 0u;
-    any_ready = any_ready || (counts.client_count > 0u && !counts.unready_seconds);
     if (share.paused || !share.serves || counts.waiting() == 0) continue;
     if (counts.client_count == 0u && share.waited_seconds >= options_.grace_seconds) unread.add(share);
-    if (counts.unready_seconds >= unready_min && share.waited_seconds >= unready_min) unready.add(share);
+    if (flow.lacks_rdy(share) && share.waited_seconds >= flow.unready_seconds_min()) unready.add(share);
   }
-  const bool some_unread = any_consumer && !unread.owners.empty(), some_unready = any_ready && !unready.owners.empty();
+  const bool some_unread = any_consumer && !unread.owners.empty(), some_unready = !unready.owners.empty();
   if (!some_unread && !some_unready) return false;
   const std::string show_consumers = fmt::format("clients {} {}", topic.name, channel.name);
   if (some_unread)
@@ -79,19 +75,16 @@ bool Diagnoser::judge_readers(const Topic& topic, const Channel& channel, std::s
   return true;
 }
 
-bool Diagnoser::judge_pace(const Topic& topic, const Channel& channel, std::span<const Share> shares) {
+bool Diagnoser::judge_pace(const Topic& topic, const Channel& channel, std::span<const Share> shares, const Flow& flow) {
   Affected stalled, syncing;
   std::uint64_t percent = 0;
   for (const Share& share : shares) {
     const wire::ChannelCounts& counts = *share.counts;
     if (share.paused || !share.serves || !counts.rates) continue;
     if (counts.waiting() == 0 || share.waited_seconds < options_.grace_seconds) continue;
-    if (counts.rates->finished == 0) {
-      // A slow handler that holds a message has not stalled.
-      const bool fails = counts.timeouts_since_finish > 0 ||
-                         (counts.requeues_since_finish >= kRequeuesMin && counts.requeuing_seconds >= options_.grace_seconds);
-      if (fails || (counts.in_flight_count == 0 && counts.rates->requeued == 0)) stalled.add(share);
-    } else if (counts.rates->fsync_wait_percent >= kFsyncWaitPercentMin) {
+    if (flow.stands_still(share)) {
+      stalled.add(share);
+    } else if (counts.rates->finished > 0 && counts.rates->fsync_wait_percent >= kFsyncWaitPercentMin) {
       syncing.add(share);
       percent = std::max(percent, counts.rates->fsync_wait_percent);
     }

@@ -31,7 +31,7 @@ struct ChannelCounts {
   std::string name;
   std::uint64_t depth = 0;  // all unfinished messages, including those in flight and deferred
   std::uint64_t message_count = 0, in_flight_count = 0, deferred_count = 0, requeue_count = 0, timeout_count = 0;
-  std::uint64_t timeouts_since_finish = 0;  // timeouts since a consumer last finished a message; not stored
+  std::uint64_t timeouts_since_finish = 0;  // leases that ran out since a consumer last finished a message; not stored
   // The longest time for which a consumer has held messages without finishing or requeuing one.
   std::uint64_t unanswered_seconds = 0;
   // The requeues since a consumer last finished a message, and the time since the first of them. Both are 0 once nothing is left
@@ -49,6 +49,10 @@ struct ChannelCounts {
   std::optional<std::uint64_t> client_count{};
   std::uint64_t proxied_clients = 0;               // A proxy cannot mark those that use TLS or compression, or send no IDENTIFY.
   std::optional<std::uint64_t> unready_seconds{};  // It has consumers, and all of them have had RDY 0 for so long.
+  std::optional<std::uint64_t> ready_seconds{};    // The longest time for which a consumer has kept the same RDY above 0.
+  std::optional<std::uint64_t> last_finish_seconds{};  // It has consumers, and its last FIN was so long ago.
+  // The current series of consumers that disconnected while they held messages, and how long ago it began and last grew.
+  std::uint64_t lost_consumers = 0, first_lost_seconds = 0, last_lost_seconds = 0;
   // For how long its average consumer has held no message and had no credit, because its FINs and REQs were not durable yet.
   std::optional<std::uint64_t> fsync_wait_ms{};
   bool declared = false;                          // The topics file lists it.

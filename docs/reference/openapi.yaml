@@ -951,6 +951,11 @@ components:
         unanswered_seconds: {type: integer, format: int64}
         requeues_since_finish: {type: integer, format: int64}
         requeuing_seconds: {type: integer, format: int64}
+        ready_seconds: {type: integer, format: int64}
+        last_finish_seconds: {type: integer, format: int64}
+        lost_consumers: {type: integer, format: int64}
+        first_lost_seconds: {type: integer, format: int64}
+        last_lost_seconds: {type: integer, format: int64}
         blocked_by_ack_window: {type: boolean}
         dead_letters_refused: {type: string, description: Why its dead letters cannot be stored at present.}
         dead_letters_pending: {type: integer, format: int64}
@@ -1007,6 +1012,12 @@ components:
         timeouts_since_finish: {type: integer, format: int64}
         requeues_since_finish: {type: integer, format: int64}
         requeuing_seconds: {type: integer, format: int64}
+        unready_seconds: {type: integer, format: int64}
+        ready_seconds: {type: integer, format: int64}
+        last_finish_seconds: {type: integer, format: int64}
+        lost_consumers: {type: integer, format: int64}
+        first_lost_seconds: {type: integer, format: int64}
+        last_lost_seconds: {type: integer, format: int64}
         outcomes: {$ref: "#/components/schemas/Outcomes"}
     Outcomes:
       type: object

@@ -15,7 +15,7 @@ spec:
             > sum(rate(rustqueue_channel_finished_messages_total{namespace="prod",topic="orders",channel="billing"}[5m])) / 10
           for: 10m
           annotations:
-            summary: More than one delivery of orders/billing fails for every ten that are finished.
+            summary: More than one delivery of orders/billing fails for every ten that are finished. Workers requeue, hang or die.
         - alert: BillingHasNewDeadLetters
           expr: |
             sum(increase(rustqueue_channel_dead_letter_messages_total{namespace="prod",topic="orders",channel="billing"}[15m])) > 0

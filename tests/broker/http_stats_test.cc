@@ -60,10 +60,11 @@ TEST(HttpStats, EveryStandardFieldIsThereInOrder) {
   EXPECT_EQ(number(topic, "message_count"), 1);
   EXPECT_EQ(number(topic, "message_bytes"), 5);
   const auto& channel = first_channel(stats);
-  EXPECT_EQ(keys_of(channel), (std::vector<std::string>{
-                                  "channel_name", "depth", "backend_depth", "in_flight_count", "deferred_count", "message_count",
-                                  "requeue_count", "timeout_count", "client_count", "clients", "paused", "e2e_processing_latency",
-                                  "name", "memory_depth", "blocked_by_ack_window", "timeouts_since_finish", "outcomes"}));
+  EXPECT_EQ(keys_of(channel),
+            (std::vector<std::string>{"channel_name", "depth", "backend_depth", "in_flight_count", "deferred_count",
+                                      "message_count", "requeue_count", "timeout_count", "client_count", "clients", "paused",
+                                      "e2e_processing_latency", "name", "memory_depth", "blocked_by_ack_window",
+                                      "timeouts_since_finish", "ready_seconds", "outcomes"}));
   EXPECT_EQ(number(channel, "in_flight_count"), 1);
   EXPECT_EQ(number(channel, "depth"), 0);
   const auto& client = channel.at("clients").as_array().at(0).as_object();

@@ -85,6 +85,21 @@ TEST_F(Incidents, AConsumerThatHangsIsFoundBeforeItsFirstTimeout) {
   EXPECT_EQ(findings(), "");
 }
 
+TEST_F(Incidents, ATimeoutDoesNotRestartTheTimeForWhichMessagesAreHeld) {
+  const auto held = [&] {
+    const kube::Json page = boost::json::parse(get("/api/v1/clients?topic=orders&channel=billing").body);
+    return kube::number_at(kube::list_at(page, {"clients"}).at(0), {"unanswered_seconds"}).value();
+  };
+  publish(0, "orders", 1);
+  subscribe(1, R"({"msg_timeout":4000})");
+  pass(14);
+  EXPECT_GE(held(), 13);
+  pass(60);  // The message becomes a dead letter, and the consumer is idle.
+  publish(0, "orders", 1);
+  pass(2);
+  EXPECT_LE(held(), 2);
+}
+
 class FailingHandler : public Incidents {
  protected:
   FailingHandler() { ack_window = 100; }
@@ -229,7 +244,7 @@ TEST_F(Incidents, ABacklogGrowsOrStalls) {
   pass(85);
   EXPECT_EQ(findings(), "backlog_growing orders/billing: rustqueuectl topics orders\n");
   consumer->send("RDY 0\n");
-  pass(3);
+  pass(63);
   EXPECT_EQ(findings(), "backlog_stalled orders/billing: rustqueuectl clients orders billing\n");
 }
 

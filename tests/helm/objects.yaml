@@ -541,7 +541,7 @@ spec:
         severity: warning
       annotations:
         summary: Messages on {{ $labels.pod }} keep timing out
-        description: A consumer hangs or needs a longer timeout, and its messages may become dead letters. rustqueuectl doctor names the Channel.
+        description: A consumer hangs, keeps dying or needs a longer timeout, and its messages may become dead letters. rustqueuectl doctor names the Channel.
     - alert: RustQueueDeadLetters
       expr: increase(rustqueue_dead_letter_messages_total{namespace="prod",service="rustqueue-brokers"}[15m]) > 0
       labels:

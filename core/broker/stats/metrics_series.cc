@@ -49,7 +49,7 @@ constexpr ChannelFamily kChannelFamilies[] = {
      +[](const Channel& c) { return c.outcomes.finished; }},
     {"rustqueue_channel_requeued_messages_total", "Deliveries that they requeued.",
      +[](const Channel& c) { return c.outcomes.requeued; }},
-    {"rustqueue_channel_timed_out_messages_total", "Deliveries that timed out.",
+    {"rustqueue_channel_timed_out_messages_total", "Deliveries that timed out, or whose consumer left a durable Channel.",
      +[](const Channel& c) { return c.outcomes.timed_out; }},
     {"rustqueue_channel_dead_letter_messages_total", "Messages moved to its dead letters.",
      +[](const Channel& c) { return c.outcomes.dead_letters; }},

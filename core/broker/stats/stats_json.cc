@@ -70,6 +70,12 @@ class StatsJson final : public StatsWalk {
     json_.key("timeouts_since_finish").value(channel.timeouts_since_finish);
     if (channel.requeues_since_finish > 0) json_.key("requeues_since_finish").value(channel.requeues_since_finish);
     if (channel.requeuing_seconds > 0) json_.key("requeuing_seconds").value(channel.requeuing_seconds);
+    if (channel.unready_seconds) json_.key("unready_seconds").value(*channel.unready_seconds);
+    if (channel.ready_seconds) json_.key("ready_seconds").value(*channel.ready_seconds);
+    if (channel.last_finish_seconds) json_.key("last_finish_seconds").value(*channel.last_finish_seconds);
+    if (channel.lost_consumers > 0) json_.key("lost_consumers").value(channel.lost_consumers);
+    if (channel.first_lost_seconds > 0) json_.key("first_lost_seconds").value(channel.first_lost_seconds);
+    if (channel.last_lost_seconds > 0) json_.key("last_lost_seconds").value(channel.last_lost_seconds);
     const queue::Outcomes& ended = channel.outcomes;
     json_.key("outcomes").begin_object().key("finished").value(ended.finished).key("requeued").value(ended.requeued);
     json_.key("timed_out").value(ended.timed_out).key("dead_letters").value(ended.dead_letters).end_object();

@@ -5,18 +5,20 @@
 namespace rq::queue {
 namespace {
 
+std::uint64_t seconds_between(Instant from, Instant to) { return microseconds_between(from, to) / 1'000'000; }
+
 void measure_consumers(const Shared& shared, const ChannelLane& lane, ChannelStats& row, Instant now) {
   if (lane.consumers.empty()) return;
-  bool any_ready = false;
   Instant changed_at{};
   for (const ConsumerId id : lane.consumers) {
     const Consumer& consumer = *shared.consumers.find(id);
     row.unanswered_seconds = std::max(row.unanswered_seconds, consumer.unanswered_seconds(now));
     if (consumer.options.via_proxy) ++row.proxied_clients;
-    any_ready = any_ready || consumer.rdy > 0;
+    if (consumer.rdy > 0) row.ready_seconds = std::max(row.ready_seconds.value_or(0), seconds_between(consumer.rdy_since, now));
     changed_at = std::max(changed_at, consumer.rdy_since);
   }
-  if (!any_ready) row.unready_seconds = microseconds_between(changed_at, now) / 1'000'000;
+  if (!row.ready_seconds) row.unready_seconds = seconds_between(changed_at, now);
+  if (lane.finished_at) row.last_finish_seconds = seconds_between(*lane.finished_at, now);
   if (lane.fsync_wait_ns > 0) row.fsync_wait_ms = lane.fsync_wait_ns / kMillisecond;
 }
 
@@ -25,6 +27,11 @@ void measure_consumers(const Shared& shared, const ChannelLane& lane, ChannelSta
 void measure_progress(const Shared& shared, const ChannelLane& lane, std::uint64_t requeued, ChannelStats& row, Now now) {
   constexpr std::int64_t kRecentNs = 10 * kSecond;
   measure_consumers(shared, lane, row, now.mono);
+  if (const ChannelLane::LostConsumers& lost = lane.lost_consumers; lost.goes_on(now.mono)) {
+    row.lost_consumers = lost.count;
+    row.first_lost_seconds = seconds_between(lost.first, now.mono);
+    row.last_lost_seconds = seconds_between(lost.last, now.mono);
+  }
   row.dead_letters_pending = lane.channel().dead_count();
   if (row.dead_letters_pending > 0) row.dead_letters_refused = lane.letters.refused;
   // Requeues say nothing about today's consumers once their messages were emptied, have expired or are dead letters.
@@ -32,7 +39,7 @@ void measure_progress(const Shared& shared, const ChannelLane& lane, std::uint64
   if (requeues.count == 0 || row.depth == 0 || (requeued == row.dead_letters_pending && now.mono - requeues.last > kRecentNs))
     return;
   row.requeues_since_finish = requeues.count;
-  row.requeuing_seconds = microseconds_between(requeues.first, now.mono) / 1'000'000;
+  row.requeuing_seconds = seconds_between(requeues.first, now.mono);
 }
 
 }  // namespace rq::queue

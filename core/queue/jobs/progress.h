@@ -1,4 +1,4 @@
-// The figures that tell consumers which hang, fail on every message or lack RDY credit from those that work.
+// The figures that tell consumers which hang, die, fail on every message or lack RDY credit from those that work.
 #pragma once
 
 #include "core/queue/topic/channel_lane.h"

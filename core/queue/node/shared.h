@@ -49,14 +49,15 @@ struct Consumer {
   ChannelLane* lane = nullptr;
   SubscribeOptions options;
   std::uint32_t rdy = 0;
-  std::uint64_t outstanding = 0;   // reservations whose FIN or REQ is not durable yet and that did not time out
-  std::uint64_t finishing = 0;     // of them: FIN or REQ is on its way to the disk
-  std::uint64_t unsynced_max = 0;  // So many of those have returned their RDY credit already.
-  std::uint64_t held_bytes = 0;    // of the node's byte budget: handed over, not written yet
-  std::uint32_t sample_turn = 0;   // cycles 0..99
-  Instant answered_at{};           // its last FIN or REQ, or when it got a message while it held none
-  Instant committed_at{};          // when its last FIN or REQ set out for the disk
-  Instant rdy_since{};             // its SUB, or the last change of its RDY
+  std::uint64_t outstanding = 0;    // reservations whose FIN or REQ is not durable yet and that did not time out
+  std::uint64_t finishing = 0;      // of them: FIN or REQ is on its way to the disk
+  std::uint64_t unsynced_max = 0;   // So many of those have returned their RDY credit already.
+  std::uint64_t held_bytes = 0;     // of the node's byte budget: handed over, not written yet
+  std::uint32_t sample_turn = 0;    // cycles 0..99
+  Instant answered_at{};            // its last FIN or REQ, or when it got a message while it held none
+  Instant silence_resumes_until{};  // A timeout is no answer, so a delivery soon after it keeps `answered_at`.
+  Instant committed_at{};           // when its last FIN or REQ set out for the disk
+  Instant rdy_since{};              // its SUB, or the last change of its RDY
   std::optional<WallTime> finished_at;
   bool writable = true;
   bool fetching = false;  // a batch is being read for it

@@ -303,10 +303,12 @@ void ChannelLane::report(const Done& done, Instant since, Now now) {
   if (done.reply) done.reply.answer(shared_.events.admin);
   if (done.id == 0) return;
   if (!done.silent) (done.requeue ? outcomes.requeued : outcomes.finished) += done.count;
+  if (!done.silent && !done.requeue) finished_at = now.mono;
   Consumer* consumer = shared_.consumers.find(done.consumer);
   if (consumer == nullptr) return;
   shared_.give_back_slot(*consumer, done.count);
   consumer->answered_at = now.mono;
+  consumer->silence_resumes_until = {};
   if (!dispatch_marked) mark();
   if (done.silent) return;
   shared_.metrics.channel_ack_us.add_us(microseconds_since(since, now), done.count);

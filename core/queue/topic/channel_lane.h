@@ -85,6 +85,17 @@ class ChannelLane {
     Instant first{}, last{};
   };
   Requeues requeues_since_finish;
+  std::optional<Instant> finished_at;  // its last FIN
+  // Consumers that disconnected while they held messages.
+  struct LostConsumers {
+    static constexpr std::int64_t kGapNsMax = 600 * kSecond;  // Kubernetes waits for up to half of that before a restart.
+    std::uint64_t count = 0;
+    Instant first{}, last{};
+
+    bool goes_on(Instant now) const { return count > 0 && now - last < kGapNsMax; }
+    void add(Instant now) { *this = goes_on(now) ? LostConsumers{count + 1, first, now} : LostConsumers{1, now, now}; }
+  };
+  LostConsumers lost_consumers;
   Outcomes outcomes;
   std::int64_t fsync_wait_ns = 0;          // as in wire::ChannelCounts
   std::unique_ptr<LatencyWindow> latency;  // from the first FIN on, if latency is measured

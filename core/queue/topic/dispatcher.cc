@@ -136,6 +136,9 @@ void Dispatcher::expire(ChannelLane& lane, Now now) {
   std::optional<storage::WalCommand> command;
   const std::uint64_t timeouts = lane.channel().expire(now, released, command, topic_.expiry.cutoff_ns(now));
   if (!released.empty()) lane.note_changed();
+  for (const Channel::Released& entry : released)
+    if (Consumer* consumer = timeouts > 0 ? shared_.consumers.find(entry.owner) : nullptr)
+      consumer->silence_resumes_until = now.mono + consumer->lease_ns();
   take_back(released);
   RQ_SOMETIMES(timeouts > 0, "delivery: a message times out");
   shared_.metrics.timed_out_messages += timeouts;
@@ -163,7 +166,7 @@ void Dispatcher::detach(Consumer& consumer) {
     fetch->give_up();
   }
   shared_.give_back_bytes(consumer, consumer.held_bytes);
-  lane.channel().release_all(consumer.id);
+  if (lane.channel().release_all(consumer.id) > 0 && !lane.ephemeral()) lane.lost_consumers.add(shared_.host.clock.now());
   lane.note_changed();
   shared_.slots_in_use -= consumer.outstanding;
   std::erase(lane.consumers, consumer.id);

@@ -111,7 +111,7 @@ void Dispatcher::admit(ChannelLane& lane, Consumer& consumer, Batch& batch, cons
   ++batch.messages;
   if (set_aside_if_dead(lane, reservation, now)) return;
   batch.bytes += reservation.message.body_bytes;
-  if (consumer.outstanding++ == 0) consumer.answered_at = now.mono;
+  if (consumer.outstanding++ == 0 && now.mono >= consumer.silence_resumes_until) consumer.answered_at = now.mono;
   ++shared_.slots_in_use;
   if (!sampled_out(lane, consumer, reservation, now)) pass_on(lane, consumer, batch, reservation, std::move(body));
 }

@@ -101,7 +101,7 @@
   labels: {severity: warning}
   annotations:
     summary: "Messages on {{ $pod }} keep timing out"
-    description: A consumer hangs or needs a longer timeout, and its messages may become dead letters. rustqueuectl doctor names the Channel.
+    description: A consumer hangs, keeps dying or needs a longer timeout, and its messages may become dead letters. rustqueuectl doctor names the Channel.
 - alert: RustQueueDeadLetters
   expr: increase(rustqueue_dead_letter_messages_total{{ $brokers }}[15m]) > 0
   labels: {severity: warning}

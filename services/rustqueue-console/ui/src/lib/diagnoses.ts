@@ -5,6 +5,7 @@ import type { Anomaly } from "../data/snapshot";
 const SAME: Record<string, readonly string[]> = {
   no_consumer: ["no_clients"],
   paused: ["topic_paused", "channel_paused", "partly_paused"],
+  consumers_die: ["dying"],
   consumers_hung: ["timing_out", "unanswered"],
   consumers_requeue: ["requeuing"],
   channel_blocked: ["ack_window"],

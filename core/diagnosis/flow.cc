@@ -1,0 +1,85 @@
+#include "core/diagnosis/flow.h"
+
+#include <algorithm>
+
+#include "core/base/check.h"
+
+namespace rq::diagnosis {
+namespace {
+
+constexpr std::uint64_t kRequeuesMin = 10;  // So many without a finish are more than the retries of one or two bad messages.
+constexpr std::uint64_t kLostConsumersMin = 3;
+// A client with too little RDY moves it on about every ten seconds, so few of its messages wait for a whole grace period.
+constexpr std::uint64_t kUnreadyPerGrace = 12;
+
+// `rustqueuectl consume` offers a free place to each owner for a fraction of a second.
+bool has_passing_rdy(const wire::ChannelCounts& counts) { return counts.ready_seconds == 0u; }
+
+}  // namespace
+
+Flow::Flow(std::span<const Share> shares, std::uint64_t grace_seconds) : grace_(std::max<std::uint64_t>(grace_seconds, 1)) {
+  for (const Share& share : shares) {
+    const wire::ChannelCounts& counts = *share.counts;
+    flows_ = flows_ || finishes(counts);
+    busy_ = busy_ || (counts.in_flight_count > 0 && counts.timeouts_since_finish == 0 && counts.requeuing_seconds < grace_);
+    keeps_rdy_ = keeps_rdy_ || (counts.client_count > 0u && !counts.unready_seconds && !has_passing_rdy(counts));
+    lost_consumer_ = lost_consumer_ || (counts.lost_consumers > 0 && counts.last_lost_seconds < grace_);
+  }
+  verdict_ = judge(shares);
+  RQ_CHECK(!flows_ || verdict_.fault != Fault::requeuing);
+}
+
+// An older Broker has only its rates, in which a timeout that makes a dead letter looks like a finish.
+bool Flow::finishes(const wire::ChannelCounts& counts) const {
+  if (counts.last_finish_seconds) return *counts.last_finish_seconds < grace_;
+  return counts.rates && counts.rates->finished > (counts.timeouts_since_finish > 0 ? counts.rates->timed_out : 0);
+}
+
+// One restart of all workers is over within the grace period. A series is over once its next two disconnects have not come.
+bool Flow::keeps_losing(const wire::ChannelCounts& counts) const {
+  const std::uint64_t lasted = counts.first_lost_seconds - std::min(counts.first_lost_seconds, counts.last_lost_seconds);
+  return counts.lost_consumers >= kLostConsumersMin && lasted >= grace_ &&
+         counts.last_lost_seconds < std::max(grace_, lasted / (counts.lost_consumers - 1) * 2);
+}
+
+Flow::Verdict Flow::judge(std::span<const Share> shares) const {
+  Verdict dying{Fault::dying}, timing_out{Fault::timing_out}, unanswered{Fault::unanswered}, requeuing{Fault::requeuing};
+  bool hung_on_an_owner = false, any_consumer = false;  // The finishes on other owners must not hide the first.
+  for (const Share& share : shares) {
+    if (share.paused || share.stalled) continue;
+    const wire::ChannelCounts& counts = *share.counts;
+    // Several owners may lose the same worker, so their counts do not add up.
+    if (keeps_losing(counts) && counts.lost_consumers > dying.count)
+      dying = {Fault::dying, counts.lost_consumers, counts.first_lost_seconds};
+    const std::uint64_t timeouts = counts.in_flight_count > 0 ? counts.timeouts_since_finish : 0;
+    timing_out.count += timeouts;
+    hung_on_an_owner = hung_on_an_owner || (share.serves && timeouts > 1 && !finishes(counts));
+    unanswered.seconds = std::max(unanswered.seconds, counts.unanswered_seconds);
+    requeuing.count += counts.requeues_since_finish;
+    requeuing.seconds = std::max(requeuing.seconds, counts.requeuing_seconds);
+    any_consumer = any_consumer || counts.client_count > 0u;
+  }
+  if (dying.count > 0) return dying;
+  if (hung_on_an_owner || (timing_out.count > 0 && !flows_)) return timing_out;
+  if (unanswered.seconds / (flows_ ? kLongGraces : 1) >= grace_) return unanswered;
+  if (!flows_ && any_consumer && requeuing.count >= kRequeuesMin && requeuing.seconds >= grace_) return requeuing;
+  return {};
+}
+
+std::uint64_t Flow::unready_seconds_min() const { return std::max<std::uint64_t>(1, grace_ / kUnreadyPerGrace); }
+
+bool Flow::lacks_rdy(const Share& share) const {
+  return keeps_rdy_ && share.counts->in_flight_count == 0 && share.counts->unready_seconds >= unready_seconds_min();
+}
+
+bool Flow::stands_still(const Share& share) const {
+  const wire::ChannelCounts& counts = *share.counts;
+  if (!counts.rates || finishes(counts)) return false;
+  if (counts.requeuing_seconds >= grace_ && (!works() || counts.requeues_since_finish >= kRequeuesMin)) return true;
+  // Workers with fewer places than owners serve them in turn.
+  if (counts.unready_seconds) return *counts.unready_seconds / (works() ? kLongGraces : 1) >= grace_;
+  return counts.timeouts_since_finish > 0 ||
+         (counts.in_flight_count == 0 && counts.rates->requeued == 0 && !has_passing_rdy(counts));
+}
+
+}  // namespace rq::diagnosis

@@ -1,0 +1,60 @@
+// Whether a Channel flows, and what is wrong with its consumers. The findings and the Console's page of a Channel both ask here.
+//
+//  I1 A Channel flows if one of its owners has had a FIN within the grace period. RDY says nothing about that, because a busy
+//     worker may have RDY 0 everywhere.
+//  I2 A worker may hold a message of one owner while it finishes those of others. So while the Channel flows, a consumer that
+//     gives no answer has kLongGraces periods instead of one.
+//  I3 Only a lease that runs out is a sign of a hung consumer. A disconnect is a sign of a dying one.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string_view>
+
+#include "core/wire/topic_stats.h"
+
+namespace rq::diagnosis {
+
+inline constexpr std::uint64_t kLongGraces = 10;  // What may well be intended is reported after so many grace periods.
+
+// A Channel on one owner.
+struct Share {
+  std::string_view owner;
+  const wire::ChannelCounts* counts;
+  bool paused;
+  bool serves = true;  // Otherwise the Broker has a finding of its own, and the consumers are not to blame.
+  std::uint64_t age_seconds = 0, waited_seconds = 0;  // of its oldest unfinished message, and of its oldest waiting one
+  bool stalled = false;                               // Nothing can be finished there, whatever the consumers do.
+};
+
+class Flow {
+ public:
+  enum class Fault : std::uint8_t { none, dying, timing_out, unanswered, requeuing };  // The first that applies is named.
+  struct Verdict {
+    Fault fault = Fault::none;
+    std::uint64_t count = 0, seconds = 0;  // the disconnects, timeouts or requeues, and for how long it has been so
+  };
+
+  Flow(std::span<const Share> shares, std::uint64_t grace_seconds);
+
+  const Verdict& verdict() const { return verdict_; }
+  bool flows() const { return flows_; }
+  bool works() const { return flows_ || busy_; }         // Its consumers may also be at their first messages.
+  bool lost_consumer() const { return lost_consumer_; }  // within the grace period, which explains some timeouts
+
+  // These judge an owner on which messages wait.
+  bool lacks_rdy(const Share& share) const;  // The consumers leave their RDY with other owners.
+  bool stands_still(const Share& share) const;
+  std::uint64_t unready_seconds_min() const;
+
+ private:
+  bool finishes(const wire::ChannelCounts& counts) const;
+  bool keeps_losing(const wire::ChannelCounts& counts) const;
+  Verdict judge(std::span<const Share> shares) const;
+
+  const std::uint64_t grace_;
+  bool flows_ = false, busy_ = false, keeps_rdy_ = false, lost_consumer_ = false;
+  Verdict verdict_;
+};
+
+}  // namespace rq::diagnosis
