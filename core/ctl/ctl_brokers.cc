@@ -55,10 +55,7 @@ std::string& token_for(Action action, Tokens& tokens, std::string_view key) {
   return key == "admin-token" ? tokens.admin : key == "console-token" ? tokens.console : tokens.registry;
 }
 
-bool is_on_this_machine(const Broker& broker) {
-  const std::string_view host = host_of(broker.address);
-  return broker.address.empty() || host == "localhost" || host == "::1" || (is_ipv4(host) && host.starts_with("127."));
-}
+bool is_on_this_machine(const Broker& broker) { return broker.address.empty() || is_this_machine(host_of(broker.address)); }
 
 }  // namespace
 
@@ -118,6 +115,7 @@ void Ctl::on_lookup(Lookup::Result result, Now now) {
     session_.find_brokers_at = now.mono + kLookNs;
     return;
   }
+  if (!result->doubt.empty()) complain_once("Warning: --lookup " + result->doubt);
   if (!task_ && !result->counted && (is_operation(command_.action) || command_.action == Action::doctor))
     terminal_.complain(
         "This lookup server cannot tell whether a Broker is down and unlisted. To be sure, name them with --brokers.");

@@ -14,6 +14,8 @@
 namespace rq::ctl {
 namespace {
 
+constexpr std::string_view kRelayedHeader = "X-RustQueue-Broker";  // The proxy adds it to a Broker's response.
+
 std::string address_in(const kube::Json& producer, std::string_view port) {
   return join_host_port(kube::text_at(producer, {"broadcast_address"}), static_cast<std::uint16_t>(count_at(producer, port)));
 }
@@ -28,24 +30,32 @@ Lookup::Result read_owners(const kube::Json& document) {
   return found;
 }
 
+Lookup::Found only(const std::string& address) { return {.brokers = {{.name = address, .address = address}}}; }
+
+std::string prefix_of(const http::Url& server) { return server.target.substr(0, server.target.find_last_not_of('/') + 1); }
+
 }  // namespace
 
 void Lookup::start(Now now) {
   asked_ = 0;
   best_.reset();
+  joined_.reset();
+  silent_.clear();
   failures_.clear();
-  ask(List::brokers, now);
+  ask(Step::brokers, now);
 }
 
-void Lookup::ask(List list, Now now) {
-  list_ = list;
-  const std::string target = list == List::brokers ? "/v1/brokers"
-                             : list == List::nodes ? "/nodes"
-                                                   : admin::target_of("/lookup", {{"topic", command_.argument}});
+void Lookup::ask(Step step, Now now) {
+  step_ = step;
+  const std::string target = step == Step::brokers  ? "/v1/brokers"
+                             : step == Step::info   ? "/info"
+                             : step == Step::nodes  ? "/nodes"
+                             : step == Step::owners ? admin::target_of("/lookup", {{"topic", command_.argument}})
+                                                    : "/v1/stats?topic=-";  // Any name keeps the response small.
   const http::Url& server = servers_[asked_];
-  const std::string prefix = server.target.substr(0, server.target.find_last_not_of('/') + 1);
-  http_.start({.origin = {.address = server.address(), .tls = server.https},
-               .target = prefix + target,
+  const bool direct = step == Step::advertised_id;
+  http_.start({.origin = {.address = direct ? selves_.at(asked_).advertised : server.address(), .tls = server.https && !direct},
+               .target = direct ? target : prefix_of(server) + target,
                .gather_bytes_max = 16 * wire::kProducersBytesMax,  // /nodes lists the Topics too
                .repeatable = true,
                .limits = {.connect_ns = 2 * kSecond, .all_ns = 10 * kSecond}},
@@ -55,36 +65,127 @@ void Lookup::ask(List list, Now now) {
 std::optional<Lookup::Result> Lookup::settle(Now now) {
   std::optional<Result> out;
   while (const auto event = http_.next()) {
-    const List last = subscribes(command_.action) ? List::owners : List::nodes;
-    if (list_ != last && event->what == http::CallEvent::What::end && http_.head(event->id).status == 404) {
-      ask(list_ == List::brokers ? List::nodes : List::owners, now);
-      continue;
-    }
-    Result result = read(*event);
-    if (!result) failures_ += fmt::format("{}{}: {}", failures_.empty() ? "" : "; ", servers_[asked_].authority, result.error());
-    if (result && (!best_ || result->missing < best_->missing)) best_ = std::move(*result);
+    std::optional<Result> result = take(*event, now);
+    if (!result) continue;
+    add(std::move(*result));
     if ((!best_ || best_->missing > 0) && ++asked_ < servers_.size()) {
-      ask(List::brokers, now);
+      ask(Step::brokers, now);
     } else {
-      out = best_ ? Result(*best_) : tl::unexpected("--lookup " + failures_);
+      out = conclude();
     }
   }
   http_.settle(now);
   return out;
 }
 
+// ---- all servers
+
+void Lookup::add(Result result) {
+  const http::Url& server = servers_[asked_];
+  if (!result) {
+    failures_ += fmt::format("{}{}: {}", failures_.empty() ? "" : "; ", server.authority, result.error());
+    const bool known = selves_.contains(asked_) && !selves_.at(asked_).address.empty();
+    silent_.push_back({.name = known ? selves_.at(asked_).address : server.address(), .absence = result.error()});
+  } else if (step_ == Step::brokers || step_ == Step::owners) {
+    if (!best_ || result->missing < best_->missing) best_ = std::move(*result);
+  } else {
+    if (!joined_) joined_ = Found{};
+    if (!result->doubt.empty()) joined_->doubt = result->doubt;
+    for (Broker& broker : result->brokers)
+      if (std::ranges::count(joined_->brokers, broker.name, &Broker::name) == 0) joined_->brokers.push_back(std::move(broker));
+  }
+}
+
+Lookup::Result Lookup::conclude() {
+  if (best_) return *best_;
+  if (!joined_) return tl::unexpected(fmt::format("--lookup {}. Without discovery, name the Brokers with --brokers.", failures_));
+  // One nsqlookupd stands in for another, but a Broker does not.
+  if (selves_.empty()) return *joined_;
+  for (Broker& broker : silent_) {
+    if (std::ranges::count(joined_->brokers, broker.name, &Broker::name) > 0) continue;
+    joined_->brokers.push_back(std::move(broker));
+    ++joined_->missing;
+  }
+  return *joined_;
+}
+
+// ---- one server
+
+std::optional<Lookup::Result> Lookup::take(const http::CallEvent& event, Now now) {
+  const int status = event.what == http::CallEvent::What::end ? http_.head(event.id).status : 0;
+  const auto own_document = [&] {
+    if (status != 200 || http_.head(event.id).headers.find(kRelayedHeader) != nullptr) return kube::Json();
+    const Slice body = http_.body(event.id);
+    boost::system::error_code ec;
+    return boost::json::parse(text_of(body.bytes()), ec);
+  };
+  if (step_ == Step::advertised_id) return take_advertised_id(kube::text_at(own_document(), {"start_id"}));
+  if (status == 0) return Result(tl::unexpected(std::string(event.failure.reason)));
+  if (step_ == Step::info && status < 500) return take_info(own_document(), now);
+  if (step_ == Step::own_id) {
+    selves_.at(asked_).start_id = kube::text_at(own_document(), {"start_id"});
+    ask(Step::advertised_id, now);
+    return std::nullopt;
+  }
+  if (status == 404 && step_ != (subscribes(command_.action) ? Step::owners : Step::nodes)) {
+    ask(step_ == Step::brokers ? Step::info : Step::owners, now);
+    return std::nullopt;
+  }
+  Result result = read(event);
+  const std::string doubt = result ? doubt_of(*result, event) : "";
+  if (doubt.empty()) return result;
+  if (!subscribes(command_.action) && command_.action != Action::publish) return Result(tl::unexpected(doubt));
+  result->doubt = fmt::format("{}: {}", servers_[asked_].authority, doubt);
+  return result;
+}
+
+std::optional<Lookup::Result> Lookup::take_info(const kube::Json& info, Now now) {
+  if (!kube::number_at(info, {"node_id"})) {
+    ask(Step::nodes, now);
+    return std::nullopt;
+  }
+  Self& self = selves_[asked_];
+  const std::string advertised = address_in(info, "http_port");
+  if (self.advertised != advertised) self = {advertised};
+  if (advertised == servers_[asked_].address()) self.address = advertised;
+  if (!self.address.empty()) return only(self.address);
+  if (!is_host_port(advertised)) return take_advertised_id({});
+  ask(Step::own_id, now);
+  return std::nullopt;
+}
+
+Lookup::Result Lookup::take_advertised_id(std::string_view start_id) {
+  Self& self = selves_.at(asked_);
+  const http::Url& server = servers_[asked_];
+  const bool same = !start_id.empty() && start_id == self.start_id;
+  if (!same && (server.https || !prefix_of(server).empty()))
+    return tl::unexpected(fmt::format("this Broker does not answer at {}, which it advertises", printable(self.advertised)));
+  self.address = same ? self.advertised : server.address();
+  return only(self.address);
+}
+
+std::string Lookup::doubt_of(const Found& found, const http::CallEvent& event) {
+  if (http_.head(event.id).headers.find(kRelayedHeader) != nullptr)
+    return "this is the proxy, which shows only one Broker at a time; give discovery's address, usually with port 4161";
+  if (is_this_machine(servers_[asked_].host)) return {};
+  for (const Broker& broker : found.brokers)
+    if (is_this_machine(host_of(found.owners_only ? broker.nsq_address : broker.address)))
+      return fmt::format("it lists {}, which from here may be another Broker; set that Broker's node.broadcast_address",
+                         broker.name);
+  return {};
+}
+
 Lookup::Result Lookup::read(const http::CallEvent& event) {
-  if (event.what != http::CallEvent::What::end) return tl::unexpected(std::string(event.failure.reason));
   const Slice body = http_.body(event.id);
   const std::string_view text = text_of(body.bytes());
-  if (list_ == List::owners && text.find("TOPIC_NOT_FOUND") != text.npos && http_.head(event.id).status == 404)
+  if (step_ == Step::owners && text.find("TOPIC_NOT_FOUND") != text.npos && http_.head(event.id).status == 404)
     return Found{.owners_only = true};
   if (const int status = http_.head(event.id).status; status != 200)
     return tl::unexpected(fmt::format("{} {}", status, printable(text.substr(0, std::min<std::size_t>(text.find('\n'), 200)))));
   boost::system::error_code ec;
   const kube::Json document = boost::json::parse({text.data(), text.size()}, ec);
   if (kube::find(document, {"producers"}) == nullptr) return tl::unexpected<std::string>("the response is not a list of Brokers");
-  if (list_ == List::owners) return read_owners(document);
+  if (step_ == Step::owners) return read_owners(document);
   Found found;
   for (const kube::Json& producer : kube::list_at(document, {"producers"})) {
     const std::string address = address_in(producer, "http_port");

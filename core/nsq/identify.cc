@@ -87,13 +87,14 @@ tl::expected<Negotiated, std::string> negotiate(const Identify& wish, const Nego
 
 std::string_view server_version() { return "1.3.0+rustqueue." RQ_VERSION; }
 
-std::string identify_reply(const Negotiated& n, const IdentifyLimits& limits) {
+std::string identify_reply(const Negotiated& n, const IdentifyLimits& limits, std::string_view start_id) {
   return fmt::format(
       R"({{"max_rdy_count":{},"version":"{}","max_msg_timeout":{},"msg_timeout":{},"tls_v1":{},"deflate":{},"deflate_level":{},)"
       R"("max_deflate_level":{},"snappy":{},"sample_rate":{},"auth_required":{},"output_buffer_size":{},)"
-      R"("output_buffer_timeout":{}}})",
+      R"("output_buffer_timeout":{}{}}})",
       limits.max_rdy_count, server_version(), limits.max_msg_timeout_ms, n.msg_timeout_ms, n.tls, n.deflate, n.deflate_level,
-      limits.max_deflate_level, n.snappy, n.sample_rate, limits.auth_required, n.output_buffer_size, n.output_buffer_timeout_ms);
+      limits.max_deflate_level, n.snappy, n.sample_rate, limits.auth_required, n.output_buffer_size, n.output_buffer_timeout_ms,
+      start_id.empty() ? "" : fmt::format(R"(,"start_id":"{}")", start_id));
 }
 
 }  // namespace rq::nsq

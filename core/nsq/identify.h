@@ -19,6 +19,7 @@ struct Identify {
   std::int64_t msg_timeout = 0;            // ms; 0 = the Broker's default
   bool tls_v1 = false, snappy = false, deflate = false;
   std::int64_t deflate_level = 0;  // <= 0: 6
+  bool asks_start_id = false;      // The reply shall name this run of the Broker, as its HTTP port does.
   bool via_proxy = false;          // the peer is a proxy or Gateway, and understands the frames of core/nsq/rejections.h
   bool frames_batches = false;     // that proxy finds the end of an MPUB by its count and sizes
   // The client fails all its pending publishes at an error frame and gives later responses to newer publishes, so nothing may
@@ -60,7 +61,7 @@ Negotiated defaults(const IdentifyLimits& limits);
 // `current` are the settings before this IDENTIFY: fields that it leaves out keep them. The error is the frame's whole text.
 tl::expected<Negotiated, std::string> negotiate(const Identify& wish, const Negotiated& current, const IdentifyLimits& limits);
 // The JSON object that answers it.
-std::string identify_reply(const Negotiated& granted, const IdentifyLimits& limits);
+std::string identify_reply(const Negotiated& granted, const IdentifyLimits& limits, std::string_view start_id = {});
 // The NSQ version that clients see: nsqd's, so that those which gate features on it find them, and this program's behind it.
 std::string_view server_version();
 

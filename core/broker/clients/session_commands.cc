@@ -5,6 +5,7 @@
 #include <array>
 
 #include "core/base/check.h"
+#include "core/base/hex.h"
 #include "core/broker/clients/session.h"
 #include "core/nsq/names.h"
 #include "core/nsq/numbers.h"
@@ -275,7 +276,9 @@ void Session::finish_identify(Slice body, Now now) {
   hostname_ = std::move(wish.hostname);
   user_agent_ = std::move(wish.user_agent);
   next_tick_ = heartbeats_on() ? now.mono + settings_.heartbeat_ms * kMillisecond : Instant::never();
-  respond(nsq::FrameType::response, wish.feature_negotiation ? nsq::identify_reply(settings_, limits) : std::string(nsq::kOk));
+  const std::string start_id = wish.asks_start_id ? hex16(env_.engine.start_id()) : "";
+  respond(nsq::FrameType::response,
+          wish.feature_negotiation ? nsq::identify_reply(settings_, limits, start_id) : std::string(nsq::kOk));
   complete(now);
   begin_upgrade();
 }

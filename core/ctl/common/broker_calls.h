@@ -58,8 +58,9 @@ class BrokerCalls {
   void set_brokers(std::span<const Broker> brokers);  // adds new ones, and takes the new addresses of known ones
   void ask(const std::string& broker, Question question, Now now);
   std::optional<Answer> next();
-  std::string awaited() const;                               // the Brokers that owe an answer, each with its last failure
-  const NsqPort& nsq_port(const std::string& broker) const;  // of one that has answered directly
+  std::string awaited() const;  // the Brokers that owe an answer, each with its last failure
+  // For one connection, from a direct answer to /v1/stats. The Broker may have other ports by the next one.
+  NsqPort take_nsq_port(const Answer& stats);
 
   // --- the turn
   void expire(Now now) { direct_.expire(now); }

@@ -33,6 +33,10 @@ bool is_ready(const kube::Json& pod) {
 
 }  // namespace
 
+bool is_this_machine(std::string_view host) {
+  return host == "localhost" || host == "::1" || host == "::" || host == "0.0.0.0" || (is_ipv4(host) && host.starts_with("127."));
+}
+
 std::string labels_of_brokers(std::string_view queue) {
   return fmt::format("{}=rustqueue,{}", api::kNameLabel, api::selector_of(queue, api::kBroker));
 }

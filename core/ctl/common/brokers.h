@@ -33,9 +33,14 @@ struct Broker {
 struct NsqPort {
   std::string address{};
   std::optional<io::TlsClientOptions> tls{};
+  // Of the Broker that advertises this port. They are empty where its word is enough, as for a Pod, or if it was not asked.
+  std::string start_id{}, version{};
+  bool mapped = false;  // That Broker was not reached at the HTTP port that it advertises, so this one may be another's.
 };
 io::TlsClientOptions tls_of(const Command& command, std::string_view server_name);
 NsqPort nsq_port_of(const Command& command, const std::string& address);  // The certificate must prove the address's host.
+
+bool is_this_machine(std::string_view host);
 
 std::string labels_of_brokers(std::string_view queue);  // a selector
 std::string labels_of_proxies(std::string_view queue);

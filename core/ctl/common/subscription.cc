@@ -18,16 +18,15 @@ constexpr std::string_view kTouchFailed = "E_TOUCH_FAILED TOUCH ";
 Subscription::Subscription(io::Host& host, const Command& command, const NsqPort& port, std::string channel, Role role, Now now)
     : host_(host),
       command_(command),
-      tls_(port.tls),
+      port_(port),
       channel_(std::move(channel)),
       role_(role),
       output_(nsq::kMagic),
       silent_at_(now.mono + 2 * kConnectNs) {
-  const boost::json::object wish{{"feature_negotiation", true},
-                                 {"tls_v1", tls_.has_value()},
-                                 {"client_id", "rustqueuectl"},
-                                 {"hostname", command.host_name},
-                                 {"user_agent", role == Role::worker ? "rustqueuectl consume" : "rustqueuectl tail"}};
+  const boost::json::object wish{
+      {"feature_negotiation", true},     {"asks_start_id", true},
+      {"tls_v1", port_.tls.has_value()}, {"client_id", "rustqueuectl"},
+      {"hostname", command.host_name},   {"user_agent", role == Role::worker ? "rustqueuectl consume" : "rustqueuectl tail"}};
   send_with_body("IDENTIFY", boost::json::serialize(wish));
   io::bind<&Subscription::on_write>(write_, this);
   io::bind<&Subscription::on_read>(read_, this);
@@ -58,7 +57,7 @@ void Subscription::settle(Now now) {
   if (step_ == Step::quiet_for_tls) {
     if (!at_rest()) return;
     step_ = Step::handshake;
-    return host_.net.start_tls_client(write_, stream_, *tls_, now.mono + kConnectNs);
+    return host_.net.start_tls_client(write_, stream_, *port_.tls, now.mono + kConnectNs);
   }
   if (!read_.in_flight) host_.net.read_some(read_, stream_, chunks_);
   if (write_.in_flight) return;
@@ -96,7 +95,8 @@ void Subscription::lose(const io::Error& error) {
   const std::string_view cause = error.code == io::Errc::eof ? "the Broker closed the connection" : io::cause_of(error);
   if (step_ != Step::handshake && step_ != Step::tls_ok) return fail(std::string(cause));
   // In TLS 1.3, the server refuses a client's certificate only after the client's side of the handshake has ended.
-  std::string why = fmt::format("TLS with {} failed: {}; check --tls-ca, --tls-cert and --tls-key", tls_->server_name, cause);
+  std::string why =
+      fmt::format("TLS with {} failed: {}; check --tls-ca, --tls-cert and --tls-key", port_.tls->server_name, cause);
   error.code == io::Errc::tls ? give_up(std::move(why)) : fail(std::move(why));
 }
 
@@ -106,6 +106,9 @@ void Subscription::give_up(std::string why) {
 }
 
 void Subscription::fail(std::string why) {
+  if (step_ <= Step::identify && !hopeless_)
+    why = fmt::format("NSQ port {}: {}{}", port_.address, why,
+                      port_.mapped ? "; if the Broker's ports are mapped, set its network.advertised_tcp_port" : "");
   if (failure_.empty()) failure_ = std::move(why);
   if (stream_ != io::StreamId::none) host_.net.close(std::exchange(stream_, io::StreamId::none));
 }
@@ -137,14 +140,29 @@ void Subscription::take_settings(std::string_view json) {
   constexpr std::int64_t kYearMs = 366 * 86'400'000LL;
   boost::system::error_code error;
   const kube::Json settings = boost::json::parse(json, error);
+  if (!check_identity(settings)) return;
   const auto number = [&](std::string_view name) { return kube::number_at(settings, {name}).value_or(0); };
   ready_max_ = static_cast<std::uint64_t>(std::max<std::int64_t>(number("max_rdy_count"), 1));
   lease_ns_ = std::clamp<std::int64_t>(number("msg_timeout"), 30, kYearMs) * kMillisecond;
   hold_ns_max_ = std::max(lease_ns_, std::clamp<std::int64_t>(number("max_msg_timeout"), 0, kYearMs) * kMillisecond);
   auth_required_ = kube::flag_at(settings, {"auth_required"});
-  if (!tls_) return authenticate();
+  if (!port_.tls) return authenticate();
   if (!kube::flag_at(settings, {"tls_v1"})) return give_up("the Broker offers no TLS; it needs the section [security.tls]");
   step_ = Step::quiet_for_tls;
+}
+
+// An older Broker does not name its run, so only its version can tell it from the wanted one.
+bool Subscription::check_identity(const kube::Json& settings) {
+  const std::string_view start_id = kube::text_at(settings, {"start_id"});
+  const bool named = !start_id.empty() && !port_.start_id.empty();
+  if (named ? start_id != port_.start_id : port_.mapped && kube::text_at(settings, {"version"}) != port_.version) {
+    fail("another Broker answers there, unless this one has just restarted");
+    return false;
+  }
+  if (!named && port_.mapped)
+    warning_ = fmt::format("Warning: the Broker's HTTP port is mapped, and its version cannot confirm that {} is its NSQ port.",
+                           port_.address);
+  return true;
 }
 
 void Subscription::authenticate() {
@@ -171,7 +189,7 @@ void Subscription::take_error(std::string_view text) {
   } else if (!subscribed() && text.starts_with("E_UNAUTHORIZED")) {
     give_up(fmt::format("refused: {}; check --auth-secret-file and its permission to subscribe", escaped_controls(text)));
   } else if (!subscribed() && text.starts_with("E_INVALID")) {
-    const bool needs_tls = !tls_ && text.find("TLS required") != text.npos;
+    const bool needs_tls = !port_.tls && text.find("TLS required") != text.npos;
     give_up(needs_tls ? "the Broker requires TLS; name its CA's file with --tls-ca" : "refused: " + escaped_controls(text));
   } else {
     fail("refused: " + escaped_controls(text));

@@ -6,6 +6,7 @@
 //  I1 It ends at the first failure. Its owner makes a new one, and keeps the old one until it is at rest.
 //  I2 Input is bounded by the size of one frame.
 //  I3 If TLS is wanted, nothing but IDENTIFY is sent without it.
+//  I4 Nothing but IDENTIFY is sent to a Broker that turns out not to be the one that advertised the port.
 #pragma once
 
 #include <string>
@@ -31,6 +32,8 @@ class Subscription {
   void settle(Now now);
   Instant next_deadline() const { return failure_.empty() ? silent_at_ : Instant::never(); }
   std::vector<Message> take_messages() { return std::exchange(messages_, {}); }
+
+  std::string take_warning() { return std::exchange(warning_, {}); }
 
   bool subscribed() const { return step_ == Step::subscribed; }
   const std::string& failure() const { return failure_; }
@@ -65,6 +68,7 @@ class Subscription {
   void take_frame(nsq::FrameType type, std::string_view payload);
   void take_response(std::string_view text);
   void take_settings(std::string_view json);
+  bool check_identity(const kube::Json& settings);
   void authenticate();
   void subscribe();
   void take_error(std::string_view text);
@@ -74,7 +78,7 @@ class Subscription {
 
   io::Host& host_;
   const Command& command_;
-  const std::optional<io::TlsClientOptions> tls_;
+  const NsqPort port_;
   const std::string channel_;
   const Role role_;
   Step step_ = Step::connect;
@@ -83,7 +87,7 @@ class Subscription {
   io::ReadOp read_;
   io::StreamId stream_ = io::StreamId::none;
   nsq::FrameReader frames_;
-  std::string output_, writing_, failure_;
+  std::string output_, writing_, failure_, warning_;
   std::vector<Message> messages_;
   Instant silent_at_, receipt_due_{};
   bool auth_required_ = false, hopeless_ = false;

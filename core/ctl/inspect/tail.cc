@@ -48,6 +48,9 @@ Instant Tail::next_deadline() const {
 
 void Tail::poll(const std::string& broker, Feed& feed, Now now) {
   feed.ask_at = Instant::never();
+  if (feed.withholds)
+    return session_.calls.ask(broker, {.target = target_of("/v1/stats", {{"topic", command_.argument}}), .limit_ns = kReadNs},
+                              now);
   const bool reads = feed.from && !feed.verifies;
   const std::string target =
       target_of("/v1/peek", {{"topic", command_.argument},
@@ -62,10 +65,16 @@ void Tail::poll(const std::string& broker, Feed& feed, Now now) {
 void Tail::on_answer(Answer answer, Now now) {
   Feed& feed = feeds_.at(answer.broker);
   feed.ask_at = now.mono + kPollNs;
+  if (feed.withholds) {
+    feed.ask_at = answer.failure.empty() ? now.mono : now.mono + kRetryNs;
+    if (!answer.failure.empty()) return note(answer.broker, feed, answer.failure);
+    feed.port = session_.calls.take_nsq_port(answer);
+    return;
+  }
   const bool withheld =
       answer.failure.empty() ? !kube::flag_at(answer.document, {"bodies"}) : answer.status == 401 || answer.code == "NOT_FOUND";
   if (withheld && !on_kubernetes(command_)) {
-    feed.port = session_.calls.nsq_port(answer.broker);
+    feed.withholds = true;
     feed.ask_at = now.mono;
   } else if (withheld) {
     session_.end(
@@ -146,6 +155,7 @@ void Tail::tend_subscription(const std::string& broker, Feed& feed, Now now) {
   }
   Subscription& subscription = *feed.subscription;
   subscription.settle(now);
+  if (const std::string warning = subscription.take_warning(); !warning.empty()) session_.terminal.complain(warning);
   for (Message& message : subscription.take_messages()) {
     message.broker = broker;
     print(message);
@@ -154,6 +164,7 @@ void Tail::tend_subscription(const std::string& broker, Feed& feed, Now now) {
   if (subscription.subscribed() || !subscription.failure().empty()) note(broker, feed, subscription.failure());
   if (subscription.failure().empty() || !subscription.at_rest()) return;
   feed.subscription.reset();
+  if (feed.withholds) feed.port = {};
   feed.ask_at = now.mono + kRetryNs;
 }
 

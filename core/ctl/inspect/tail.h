@@ -36,8 +36,9 @@ class Tail final : public Task {
     std::optional<std::uint64_t> from{};  // the next position; nothing until the end of the log is known
     std::int64_t since_ns = 0;            // older messages are not printed
     Instant ask_at{};                     // never while a request is in flight
-    NsqPort port{};                       // Once it has an address, the feed is a subscription.
+    NsqPort port{};                       // While it has an address, the feed is a subscription.
     bool tried = false, listed = true;
+    bool withholds = false;         // The Broker shows no bodies, and is asked for its NSQ port before each subscription.
     bool verifies = false;          // the next request is for the message before `from`
     std::string log_id{}, tail{};   // of the latest page
     std::optional<Message> last{};  // that was read, without its body

@@ -102,7 +102,7 @@ void Consume::on_answer(Answer answer, Now now) {
   }
   channel_known_ = channel_known_ || holding.has_target;
   if (!channel_known_) new_channel_note_ = new_channel_note(command_, answer.document);
-  connect(owner, session_.calls.nsq_port(owner.name), now);
+  connect(owner, session_.calls.take_nsq_port(answer), now);
 }
 
 void Consume::connect(Owner& owner, const NsqPort& port, Now now) {
@@ -118,6 +118,7 @@ void Consume::tend(Owner& owner, Now now) {
                               now);
   }
   Subscription& link = *owner.link;
+  if (const std::string warning = link.take_warning(); !warning.empty()) session_.terminal.complain(warning);
   for (const std::string& id : link.take_lost()) take_loss(owner, id, now);
   for (const std::string& refusal : link.take_refusals()) {
     in_doubt_ = true;
