@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/host_port.h"
 #include "core/base/json_writer.h"
 
 namespace rq::discovery {
@@ -15,7 +16,19 @@ ExternalListener::ExternalListener(io::Host& host, ExternalOptions options)
   io::bind<&ExternalListener::on_file_step>(op_, this);
 }
 
+void ExternalListener::log_left_out(const Catalog& catalog) {
+  const std::set<std::string> before = std::exchange(left_out_, {});
+  for (const wire::Producer* broker : catalog.producers(Catalog::Who::consumers)) {
+    if (addresses_->of(*broker)) continue;
+    const std::string name = join_host_port(broker->address, broker->tcp_port);
+    if (left_out_.insert(name).second && !before.contains(name))
+      host_.log.log(io::Level::warn, "external_address_missing",
+                    fmt::format("broker={} file={}", json_quoted(name), json_quoted(options_.file)));
+  }
+}
+
 void ExternalListener::serve(const View& view) {
+  if (addresses_ && !std::exchange(compared_, true)) log_left_out(view.catalog);
   while (const auto arrived = server_.next())
     if (arrived->what == http::Arrived::What::request)
       server_.answer(arrived->id, external_answer(server_.request(arrived->id), view));
@@ -50,6 +63,7 @@ tl::expected<ExternalAddresses, std::string> ExternalListener::file_content() {
 
 void ExternalListener::on_file_step(io::Op&) {
   if (!file_.poll({host_.disk, op_})) return;
+  compared_ = false;
   auto read = file_content();
   if (!read) {
     if (std::exchange(defect_, read.error()) != read.error())

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "core/discovery/answers.h"
@@ -41,6 +42,7 @@ class ExternalListener {
   const ExternalAddresses* addresses() const { return addresses_ ? &*addresses_ : nullptr; }
 
  private:
+  void log_left_out(const Catalog& catalog);
   void on_file_step(io::Op&);
   tl::expected<ExternalAddresses, std::string> file_content();
 
@@ -51,8 +53,10 @@ class ExternalListener {
   io::Op op_;
   Instant next_reading_{};  // never() once it has stopped
   std::optional<ExternalAddresses> addresses_;
-  std::string defect_;  // of the latest reading
-  bool told_ = false;   // that it listens
+  std::string defect_;              // of the latest reading
+  std::set<std::string> left_out_;  // the Brokers that the log has named
+  bool compared_ = true;            // the latest reading, with the Brokers
+  bool told_ = false;               // that it listens
 };
 
 }  // namespace rq::discovery

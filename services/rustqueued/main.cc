@@ -86,6 +86,9 @@ int run(int argc, char** argv) {
   const service::FileProbe files;
   if (const auto violated = broker::validate(loaded->config, &files))
     return fail("invalid configuration: " + *violated + broker::size_advice(loaded->config));
+  if (line.check_config && line.config_path.empty())
+    fmt::print(stderr,
+               "Warning: no configuration file was read, only the defaults and the environment; name one with --config\n");
   if (line.check_config) return approve(*loaded, line.strict);
   if (line.dev) return serve_throwaway(*loaded);
   if (const auto wrong = service::wrong_directory(loaded->config.storage.data_path, environment)) return fail(*wrong);

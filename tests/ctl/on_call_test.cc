@@ -30,6 +30,14 @@ class OnCall : public ThreeBrokers {
   }
 };
 
+TEST_F(OnCall, ABrokerThatRefusesIsNotSaidToBeOutOfReach) {
+  tokens.admin = "wrong";
+  for (const std::string line : {"channel rewind orders billing --to 1h --yes", "peek orders"}) {
+    const Result result = run(line + by_address());
+    EXPECT_TRUE(has(result.err, "Error: no Broker accepted the request")) << line << ": " << result.err;
+  }
+}
+
 TEST_F(OnCall, ClientsShowsTheConsumerThatHoldsMessagesFirst) {
   publish_everywhere("orders", 3);
   const auto working = consume(0, "working", "billing", 10), stuck = consume(2, "stuck", "shipping", 2);

@@ -24,6 +24,22 @@ def test_a_Broker_warns_of_another_programs_variable_that_looks_like_its_own(wor
     assert done.returncode == 0 and re.search(f"RUSTQUEUE_{stray} .*did you mean RUSTQUEUE_{meant}[?]", done.stderr), done
 
 
+def test_a_check_says_that_it_has_read_no_file(workspace):
+    done = subprocess.run([workspace.programs / "rustqueued", "--check-config", "--strict"], env={}, capture_output=True, text=True)
+    assert done.returncode == 0 and "no configuration file was read" in done.stderr, done
+    assert check_config(workspace).stderr == ""
+
+
+def test_discovery_names_each_Broker_that_no_external_address_matches(workspace):
+    cluster = Cluster(workspace, brokers=2)
+    right, wrong = cluster.brokers
+    file = workspace.file("external", f"{right.tcp_address} a.example:4150\n{wrong.address} b.example:4150\n")
+    discovery = cluster.add_discovery("--external-address", "127.0.0.1:0", "--external-brokers-file", str(file))
+    discovery.wait_until("warns", lambda: "external_address_missing" in discovery.output())
+    (line,) = [line for line in discovery.output().splitlines() if "external_address_missing" in line]
+    assert wrong.tcp_address in line
+
+
 def test_the_warning_ends_when_the_Brokers_own_key_is_set(workspace):
     shared = {"RUSTQUEUE_DISCOVERY_URLS": "127.0.0.1:1", "RUSTQUEUE_CONSOLE_TOKEN_FILE": workspace.file("token", "x")}
     assert "DISCOVERY_URLS" in check_config(workspace, "node.discovery_urls = []", **shared).stderr

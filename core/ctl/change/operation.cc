@@ -91,6 +91,8 @@ void Operation::take_rewound(Share& share, const Answer& answer) {
 }
 
 void Operation::make_plan(Now now) {
+  if (std::ranges::all_of(shares_, &Share::failed))
+    return session_.end(1, session_.calls.all_failed_text() + ", so nothing was changed");
   std::vector<Holding> holdings;
   for (const Share& share : shares_) holdings.push_back(share.holding);
   auto plan = plan_of(command_, since_ms_, holdings);

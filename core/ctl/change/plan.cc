@@ -224,7 +224,7 @@ std::optional<Question> count_request(const Command& command, std::int64_t since
 
 tl::expected<Plan, std::string> plan_of(const Command& command, std::int64_t since_ms, std::span<const Holding> holdings) {
   const Owners owners(command, holdings);
-  if (owners.silent == holdings.size()) return tl::unexpected<std::string>("no Broker could be asked, so nothing was changed");
+  RQ_CHECK(owners.silent < holdings.size());
   // Tails under other names would bound nothing, and the command would reach newer messages.
   const auto has_tail = [&](const Holding& each) { return command.up_to.contains(each.broker); };
   if (!command.up_to.empty() && std::ranges::none_of(holdings, has_tail))

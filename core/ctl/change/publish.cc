@@ -48,7 +48,7 @@ void Publish::take_candidate(const Answer& answer, Now now) {
   if (!sending_)
     std::stable_partition(candidates_.begin(), candidates_.end(), [this](const std::string& each) { return !stalled_[each]; });
   if (unanswered_ > 0 || sending_) return;
-  if (candidates_.empty()) return finish("no Broker could be asked");
+  if (candidates_.empty()) return finish(session_.calls.all_failed_text());
   retry_at_ = now.mono;
 }
 

@@ -54,6 +54,10 @@ std::string BrokerCalls::awaited() const {
   return out;
 }
 
+bool BrokerCalls::refused() const {
+  return std::ranges::any_of(links_, [](const auto& entry) { return entry.second.refused; });
+}
+
 NsqPort BrokerCalls::take_nsq_port(const Answer& stats) {
   Link& link = links_.at(stats.broker);
   if (on_kubernetes(command_)) return link.nsq_port;
@@ -200,6 +204,7 @@ void BrokerCalls::conclude(Link& link, Answer answer, Now now) {
     return;
   }
   link.step = Step::idle;
+  link.refused = answer.status != 0 && !answer.failure.empty();
   answer.may_have_happened = link.uncertain && !answer.failure.empty();
   answers_.push_back(std::move(answer));
 }

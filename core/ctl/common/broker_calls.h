@@ -59,6 +59,8 @@ class BrokerCalls {
   void ask(const std::string& broker, Question question, Now now);
   std::optional<Answer> next();
   std::string awaited() const;  // the Brokers that owe an answer, each with its last failure
+  bool refused() const;         // The latest answer of some Broker was its own refusal.
+  std::string all_failed_text() const { return refused() ? "no Broker accepted the request" : "no Broker could be asked"; }
   // For one connection, from a direct answer to /v1/stats. The Broker may have other ports by the next one.
   NsqPort take_nsq_port(const Answer& stats);
 
@@ -80,6 +82,7 @@ class BrokerCalls {
     kube::RequestId request = kube::RequestId::none;
     bool identified = false;  // at its direct address
     bool uncertain = false;   // an attempt at this question may have had its effect
+    bool refused = false;
     NsqPort nsq_port{};
     std::string other_failure{};  // of the way that this attempt took first
     std::string last_failure{};

@@ -97,7 +97,7 @@ std::string Consumers::json() const {
 }
 
 void Consumers::finish(Now now) {
-  if (failed_.size() == session_.brokers.size()) return session_.end(1, "no Broker could be asked");
+  if (failed_.size() == session_.brokers.size()) return session_.end(1, session_.calls.all_failed_text());
   if (!found_ && !command_.argument.empty()) return session_.end(1, missing_target_text(command_, failed_.empty()));
   std::ranges::sort(failed_);
   std::ranges::sort(rows_, [](const Row& a, const Row& b) {

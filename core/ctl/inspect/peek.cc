@@ -197,7 +197,7 @@ void Peek::finish(Now now) {
   Terminal& terminal = session_.terminal;
   if (!found_)
     return session_.end(
-        1, failed_.size() == sources_.size() ? "no Broker could be asked" : missing_target_text(command_, failed_.empty()));
+        1, failed_.size() == sources_.size() ? session_.calls.all_failed_text() : missing_target_text(command_, failed_.empty()));
   if (command_.format == Format::json) {
     terminal.print(fmt::format("{}\n], \"depth\": {}, \"missing_brokers\": {}}}\n", printed_ == 0 ? "{\"messages\": [" : "",
                                depth_, compact(boost::json::array(failed_.begin(), failed_.end()))));
