@@ -140,6 +140,9 @@ void Snapshot::add_up() {
     parts.push_back({name, broker.catalog ? &broker.catalog->topics : nullptr, broker.seen_at_ms, broker.answers});
     if (!broker.answers) {
       errors_.push_back(fmt::format("{}: {}", name, broker.error));
+      if (!broker.head) continue;
+      sums_.missing_retries += redeliveries_of(broker.head->members);
+      sums_.missing_dead_letters += count_at(broker.head->members, {"runtime", "dead_letter_messages"});
       continue;
     }
     const kube::Json& head = broker.head->members;
@@ -163,6 +166,12 @@ void Snapshot::add_up() {
     sums_.segment_bytes += count_at(broker.catalog->storage, {"segment_bytes"});
   }
   topics_ = wire::merge_by_topic(parts);
+  for (const Topic& topic : topics_) {
+    sums_.missing.stored += topic.missing.stored;
+    sums_.missing.waiting += topic.missing.waiting;
+    sums_.missing.in_flight += topic.missing.in_flight;
+    sums_.missing.deferred += topic.missing.deferred;
+  }
   complete_ = !brokers_.empty() && errors_.empty() && brokers_.size() >= site_.desired_brokers;
 }
 
@@ -252,7 +261,8 @@ void Snapshot::add_sample() {
     counters.requeued_messages += redeliveries_of(head);
     counters.dead_letter_messages += count_at(head, {"runtime", "dead_letter_messages"});
   }
-  trend_.add(at_ms_, members, counters, {sums_.depth, sums_.waiting, sums_.in_flight, sums_.deferred, sums_.disk_used()},
+  trend_.add(at_ms_, members, counters,
+             {sums_.depth, sums_.waiting, sums_.in_flight, sums_.deferred, sums_.disk_used(), sums_.missing.waiting},
              !errors_.empty());
 }
 

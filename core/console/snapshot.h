@@ -1,7 +1,7 @@
 // What a cluster looks like: the latest of its site and its Brokers, what follows from it, and the trend. Pure; it lives on a
 // worker (core/console/pages.h).
 //
-//  I1 A Broker that does not answer keeps what it said last, which is in no sum.
+//  I1 A Broker that does not answer keeps what it said last, which is only in the sums named `missing`.
 //  I2 A round that could not learn who the Brokers are changes nothing but that: it is not complete, and why.
 //  I3 Catalogs of different rounds may show a state that never was, such as consumers on only some owners. So a new anomaly of
 //     a Topic appears only once each of its owners has been read in the round that raised it, or later.
@@ -81,6 +81,8 @@ class Snapshot {
     std::uint64_t stored = 0, depth = 0, waiting = 0, in_flight = 0, deferred = 0;
     std::uint64_t connections = 0, retries = 0, dead_letters = 0, throttled = 0;
     std::uint64_t disk_total = 0, disk_available = 0, segments = 0, segment_bytes = 0;
+    wire::BacklogTotals missing;
+    std::uint64_t missing_retries = 0, missing_dead_letters = 0;
     std::uint64_t disk_used() const;  // thousandths of a percent
   };
   struct View {

@@ -99,6 +99,9 @@ void put_summary(JsonWriter& json, std::string& out, const View& view) {
   put_thousandths(json.key("publish_bytes_per_second"), out, latest.publish_bytes);
   json.key("retry_total").value(sums.retries).key("dead_letter_total").value(sums.dead_letters);
   json.key("throttled_total").value(sums.throttled).key("waiting").value(sums.waiting);
+  json.key("missing").begin_object().key("stored_messages").value(sums.missing.stored).key("waiting").value(sums.missing.waiting);
+  json.key("in_flight").value(sums.missing.in_flight).key("deferred").value(sums.missing.deferred);
+  json.key("retry_total").value(sums.missing_retries).key("dead_letter_total").value(sums.missing_dead_letters).end_object();
   put_time_or_null(json.key("counted_at_ms"), counted_at_ms);
   json.key("retries_in_window").value(retries).key("dead_letters_in_window").value(dead_letters).key("window_seconds");
   json.value(samples.empty() ? 0 : (samples.back().at_ms - samples.front().at_ms) / 1'000).end_object();
@@ -182,6 +185,7 @@ void put_history(JsonWriter& json, std::string& out, const Trend& trend) {
     json.key("depth").value(sample.levels.depth).key("in_flight").value(sample.levels.in_flight);
     put_thousandths(json.key("disk_used_percent"), out, sample.levels.disk_used);
     json.key("waiting").value(sample.levels.waiting).key("deferred").value(sample.levels.deferred);
+    if (sample.partial) json.key("missing_waiting").value(sample.levels.missing_waiting);
     json.key("gap").value(sample.gap).key("partial").value(sample.partial).end_object();
   }
   json.end_array();

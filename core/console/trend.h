@@ -18,7 +18,8 @@ struct Counters {
 
 struct Levels {
   std::uint64_t depth = 0, waiting = 0, in_flight = 0, deferred = 0;
-  std::uint64_t disk_used = 0;  // thousandths of a percent
+  std::uint64_t disk_used = 0;        // thousandths of a percent
+  std::uint64_t missing_waiting = 0;  // what silent Brokers reported last
 };
 
 struct Sample {

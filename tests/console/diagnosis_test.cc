@@ -145,6 +145,27 @@ TEST_F(Incidents, TheTotalsFollowEveryPollAndAgreeWithTheTopics) {
   }
 }
 
+TEST_F(Incidents, TheTotalsAndTheChartKeepWhatASilentBrokerReportedLast) {
+  publish(0, "orders", 1);
+  subscribe(1, R"({"msg_timeout":1000})");
+  pass(15);
+  subscribe(2);
+  publish(0, "orders", 7);
+  publish(1, "orders", 3);
+  pass(10);
+  const kube::Json before = snapshot();
+  brokers[0]->kill();
+  pass(10);
+  const kube::Json after = snapshot();
+  for (const char* key : {"waiting", "in_flight", "stored_messages", "retry_total", "dead_letter_total"}) {
+    const std::int64_t missing = kube::number_at(after, {"summary", "missing", key}).value();
+    EXPECT_GT(missing, 0) << key;
+    EXPECT_EQ(kube::number_at(after, {"summary", key}).value() + missing, kube::number_at(before, {"summary", key})) << key;
+  }
+  EXPECT_EQ(kube::number_at(kube::list_at(after, {"history"}).back(), {"missing_waiting"}),
+            kube::number_at(after, {"summary", "missing", "waiting"}));
+}
+
 TEST_F(Stage, BrokersOnOneFileSystemCountItOnce) {
   adapt = [](broker::Config& config, sim::SimDisk& own) {
     config.storage.volume_id = config.node.id < 3 ? "shared" : "own";

@@ -185,6 +185,8 @@ export interface Sample {
   gap: boolean;
   /** Some Brokers did not answer: sums are too small. */
   partial: boolean;
+  /** What they reported last. */
+  missing_waiting?: number;
 }
 
 export interface Summary {
@@ -201,6 +203,8 @@ export interface Summary {
   retry_total: number;
   dead_letter_total: number;
   throttled_total: number;
+  /** What silent Brokers reported last. */
+  missing: Record<"stored_messages" | "waiting" | "in_flight" | "deferred" | "retry_total" | "dead_letter_total", number>;
   retries_in_window: number;
   dead_letters_in_window: number;
   window_seconds: number;

@@ -17,6 +17,11 @@ function answer(seconds: number, ...finished: (number | null)[]): Clients {
 
 const after = (...answers: Clients[]) => answers.reduce<Watched | null>((before, now) => watch(now, before), null);
 
+test("the backlog includes what a silent Broker reported last", () => {
+  const missing = { owners: ["b1"], last_seen_at_ms: 0, stored_messages: 0, waiting: 70, in_flight: 0, deferred: 0 };
+  expect(watch({ ...answer(0, 1), complete: false }, null, missing).backlog).toEqual([{ at_ms: 0, gap: false, partial: true, waiting: 77 }]);
+});
+
 test("rates are sums over the owners", () => {
   expect(after(answer(0, 100, 5), answer(2, 110, 9))?.rates).toEqual([{ at_ms: 2000, gap: false, partial: false, finished: 7, requeued: 14, timed_out: 0, dead_letters: 0 }]);
 });

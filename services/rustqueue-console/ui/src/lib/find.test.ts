@@ -37,6 +37,12 @@ test("the largest backlog is named, and none where nothing waits", () => {
   expect(worst(topic("quiet", [channel("c")]))).toBeNull();
 });
 
+test("a backlog on a silent Broker is still found", () => {
+  const missing = { owners: ["b"], last_seen_at_ms: 0, stored_messages: 7, waiting: 7, in_flight: 0, deferred: 0 };
+  const stranded = topic("t", [channel("c", { missing })], { missing });
+  expect([matching("", ["backlog"], [])(stranded), worst(stranded)?.name]).toEqual([true, "c"]);
+});
+
 test("a spreadsheet gets a line a Channel, the unknown empty, and names that are no formulas", () => {
   const text = topicsCsv([topic("-cmd", [channel('a"b', { oldest_unfinished_at_ms: 0, client_count: null })]), topic("alone", [], { depth: 2 ** 40 })]);
   const [, first, second, end] = text.split("\r\n");

@@ -1,5 +1,6 @@
 // Which Topics are shown: every word must stand in the name of the Topic or of one of its Channels, and each chip must hold.
 import type { Channel, Topic } from "../data/snapshot";
+import { total } from "./lastKnown";
 
 export const CHIPS = ["backlog", "paused", "unread", "failed", "starred"] as const;
 export type Chip = (typeof CHIPS)[number];
@@ -21,11 +22,11 @@ export function clients(topic: Topic): number | null {
 
 /** The Channel where most messages wait. */
 export function worst(topic: Topic): Channel | null {
-  return topic.channels.reduce<Channel | null>((a, b) => (b.waiting > (a?.waiting ?? 0) ? b : a), null);
+  return topic.channels.reduce<Channel | null>((a, b) => (total(b, "waiting") > (a === null ? 0 : total(a, "waiting")) ? b : a), null);
 }
 
 const HOLDS: Record<Chip, (topic: Topic, starred: readonly string[]) => boolean> = {
-  backlog: (topic) => topic.waiting > 0,
+  backlog: (topic) => total(topic, "waiting") > 0,
   paused: (topic) => topic.paused || topic.channels.some((c) => c.paused),
   unread: (topic) => topic.channels.some(unread) || (topic.channels.length === 0 && topic.stored_messages > 0),
   failed: (topic) => [topic, ...topic.channels].some((one) => one.managed_phase === "FAILED"),

@@ -1,9 +1,11 @@
+import { useMemo } from "react";
 import { useSnapshot } from "../data/cluster";
 import type { Channel, Topic } from "../data/snapshot";
 import { format } from "../lib/address";
+import { total } from "../lib/lastKnown";
 import { useFormat } from "../lib/useFormat";
 import { Anomalies } from "../parts/Anomalies";
-import { Count } from "../parts/Count";
+import { Count, useSum } from "../parts/Count";
 import { Outlook } from "../parts/Outlook";
 import { Panel } from "../parts/Panel";
 import { State } from "../parts/State";
@@ -18,10 +20,9 @@ import { ChannelLink } from "./topics/links";
 export function Overview() {
   const say = useSay();
   const { count, short, rate, bytes, percent, duration } = useFormat();
-  const { summary, storage, cluster, history, anomalies, current_operation: current, complete, topics, missing_topics } = useSnapshot();
-  // As in the list of backlogs, what silent Brokers last reported still counts.
-  const waiting = [...topics, ...missing_topics].reduce((total, topic) => total + (topic.missing?.waiting ?? 0), summary.waiting);
-  const sum = (value: number) => (complete ? short(value) : say("atLeast", { value: short(value) }));
+  const { summary, storage, cluster, history, anomalies, current_operation: current, complete } = useSnapshot();
+  const sum = useSum(complete);
+  const backlog = useMemo(() => history.map((sample) => ({ ...sample, waiting: sample.waiting + (sample.missing_waiting ?? 0) })), [history]);
   const window = duration(summary.window_seconds);
   return (
     <>
@@ -29,12 +30,12 @@ export function Overview() {
         <State word={cluster.phase} />
       </Title>
       <Tiles>
-        <Tile label={say("waiting")} value={sum(waiting)} exact={count(waiting)} sub={say("storedSub", { count: count(summary.stored_messages) })} />
-        <Tile label={say("inFlight")} value={sum(summary.in_flight)} exact={count(summary.in_flight)} sub={say("deferredSub", { count: count(summary.deferred) })} />
+        <Tile label={say("waiting")} value={sum(summary, "waiting", short)} exact={sum(summary, "waiting", count)} sub={say("storedSub", { count: sum(summary, "stored_messages", count) })} />
+        <Tile label={say("inFlight")} value={sum(summary, "in_flight", short)} exact={sum(summary, "in_flight", count)} sub={say("deferredSub", { count: sum(summary, "deferred", count) })} />
         <Tile label={say("published")} value={rate(summary.publish_per_second)} sub={`${bytes(summary.publish_bytes_per_second)}/s`} />
         <Tile label={say("finished")} value={rate(summary.finish_per_second)} sub={say("deliveredSub", { rate: rate(summary.deliver_per_second) })} />
-        <Tile label={say("retries", { time: window })} value={short(summary.retries_in_window)} exact={count(summary.retries_in_window)} sub={say("sinceStartSub", { count: count(summary.retry_total) })} />
-        <Tile label={say("deadLetters", { time: window })} value={short(summary.dead_letters_in_window)} exact={count(summary.dead_letters_in_window)} sub={say("sinceStartSub", { count: count(summary.dead_letter_total) })} />
+        <Tile label={say("retries", { time: window })} value={short(summary.retries_in_window)} exact={count(summary.retries_in_window)} sub={say("sinceStartSub", { count: sum(summary, "retry_total", count) })} />
+        <Tile label={say("deadLetters", { time: window })} value={short(summary.dead_letters_in_window)} exact={count(summary.dead_letters_in_window)} sub={say("sinceStartSub", { count: sum(summary, "dead_letter_total", count) })} />
         <Tile label={say("disk")} value={percent(storage.used_percent)} sub={say("diskFree", { value: bytes(storage.available_bytes) })} alarm={storage.pressure_brokers.length > 0} />
         <Tile label={say("brokersReady")} value={`${cluster.ready_brokers} / ${cluster.desired_brokers}`} sub={say("connections", { count: count(summary.connections) })} alarm={cluster.ready_brokers < cluster.desired_brokers} />
       </Tiles>
@@ -45,7 +46,7 @@ export function Overview() {
         <Panel title={say("anomalies")}>
           {anomalies.length === 0 ? <p className="empty">{say("noAnomaly")}</p> : <Anomalies of={anomalies} />}
         </Panel>
-        <Trend title={say("backlog")} history={history} series={[[say("waiting"), "waiting"]]} write={short} />
+        <Trend title={say("backlog")} history={backlog} series={[[say("waiting"), "waiting"]]} write={short} />
         <Trend
           title={say("messages")}
           history={history}
@@ -78,7 +79,7 @@ function Deepest() {
   const backlogs = [...topics, ...missing_topics].flatMap((topic): Backlog[] =>
     topic.channels.length === 0 ? [{ topic, channel: null, of: topic }] : topic.channels.map((channel) => ({ topic, channel, of: channel })),
   );
-  const waits = ({ of }: Backlog) => of.waiting + (of.missing?.waiting ?? 0);
+  const waits = ({ of }: Backlog) => total(of, "waiting");
   const five = backlogs
     .filter((backlog) => waits(backlog) > 0)
     .sort((a, b) => waits(b) - waits(a))

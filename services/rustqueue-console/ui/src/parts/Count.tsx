@@ -1,4 +1,5 @@
 import type { Missing } from "../data/snapshot";
+import { total, type Counted } from "../lib/lastKnown";
 import { useFormat } from "../lib/useFormat";
 import { useSay } from "../text/text";
 import { Time } from "./Time";
@@ -10,6 +11,15 @@ export function Count({ value, missing, of }: { value: number; missing: Missing 
   const more = missing === null ? 0 : of === "unfinished" ? missing.waiting + missing.in_flight + missing.deferred : missing[of];
   if (more === 0) return <>{count(value)}</>;
   return <span title={say("lastKnown", { count: count(more) })}>{say("atLeast", { value: count(value + more) })}</span>;
+}
+
+/** The same as text, for a tile. */
+export function useSum(complete: boolean) {
+  const say = useSay();
+  return <Key extends string>(of: Counted<NoInfer<Key>>, key: Key, write: (value: number) => string) => {
+    const value = write(total<Key>(of, key));
+    return complete ? value : say("atLeast", { value });
+  };
 }
 
 export function Unseen({ missing }: { missing: Missing | null }) {

@@ -45,7 +45,7 @@ test("an error keeps the clauses that have no translation", () => {
 test("every warning about the topics file has a translation", () => {
   const warnings = [
     ...all(source("declared/document.cc"), /\bwarn\([^"\n]*"([^"]{9,})"/g),
-    ...all(source("broker/topics_file.cc"), /(?:doubt_ = .* \+ |warnings\.begin\(\),\s*fmt::format\()"([^"]+)"/g),
+    ...all(source("broker/node/topics_file.cc"), /(?:doubt_ = .* \+ |warnings\.begin\(\),\s*fmt::format\()"([^"]+)"/g),
     ...all(source("base/quantities.cc"), /"( is read as [^"]+)"/g),
   ].map((warning) => warning.replaceAll("{}", "3"));
   expect(warnings.length).toBeGreaterThan(7);

@@ -1,4 +1,5 @@
 import { InlineNotification, Tag } from "@carbon/react";
+import { useEffect, useRef } from "react";
 import type { Client, Clients, Owner } from "../../data/clients";
 import { useSnapshot } from "../../data/cluster";
 import type { Channel, Topic } from "../../data/snapshot";
@@ -6,13 +7,14 @@ import { usePoller } from "../../data/usePoller";
 import { watch, type Watched } from "../../lib/channelHistory";
 import { beside } from "../../lib/diagnoses";
 import { visible } from "../../lib/format";
+import { stillMissing } from "../../lib/lastKnown";
 import { lettersLeft, lettersOf } from "../../lib/letters";
 import { useFormat } from "../../lib/useFormat";
 import { Actions } from "../../manage/Actions";
 import { PhaseNote, PhaseTag } from "../../manage/Phase";
 import { Strip } from "../../manage/Strip";
 import { Advice, Anomalies } from "../../parts/Anomalies";
-import { Unseen } from "../../parts/Count";
+import { Unseen, useSum } from "../../parts/Count";
 import { Outlook } from "../../parts/Outlook";
 import { Table, type Column } from "../../parts/Table";
 import { Tile, Tiles } from "../../parts/Tile";
@@ -30,12 +32,16 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
   const links = useLinks();
   const { count, short, duration } = useFormat();
   const address = `api/v1/clients?topic=${encodeURIComponent(topic.name)}&channel=${encodeURIComponent(channel.name)}`;
+  const missing = useRef(channel.missing);
+  useEffect(() => {
+    missing.current = channel.missing;
+  }, [channel.missing]);
   const { data: live, error } = usePoller<Watched>(
     () => address,
-    (answer, before) => watch(answer as Clients, before),
+    (answer, before) => watch(answer as Clients, before, missing.current),
   );
-  const { waiting, in_flight, deferred } = live ?? channel;
-  const sum = (value: number) => (live?.complete === false ? say("atLeast", { value: short(value) }) : short(value));
+  const counts = live === null ? channel : { ...live, missing: stillMissing(channel.missing, live.owners) };
+  const sum = useSum(live?.complete !== false && counts.missing === null);
   const ofOwner = (owner: Owner, value: number) => (owner.error === null ? count(value) : say("state_unknown"));
   const anomalies = useSnapshot().anomalies.filter((a) => a.topic === topic.name && (a.channel ?? channel.name) === channel.name && a.code !== "dead_letters");
   const { advised, others } = beside(live?.why ?? null, anomalies);
@@ -90,8 +96,8 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
       ))}
       {others.length > 0 && (live !== null || error !== null) && <Anomalies of={others} brief />}
       <Tiles>
-        <Tile label={say("waiting")} value={sum(waiting)} exact={count(waiting)} sub={<Outlook of={channel} />} />
-        <Tile label={say("inFlight")} value={sum(in_flight)} exact={count(in_flight)} sub={say("deferredSub", { count: count(deferred) })} />
+        <Tile label={say("waiting")} value={sum(counts, "waiting", short)} exact={sum(counts, "waiting", count)} sub={<Outlook of={channel} />} />
+        <Tile label={say("inFlight")} value={sum(counts, "in_flight", short)} exact={sum(counts, "in_flight", count)} sub={say("deferredSub", { count: sum(counts, "deferred", count) })} />
         <Tile label={say("oldest")} value={age(channel.oldest_unfinished_at_ms, live?.collected_at_ms, duration)} sub={say("redeliveredSub", { timeouts: count(channel.timeout_count), requeues: count(channel.requeue_count) })} />
         <Tile label={say("clients")} value={live === null ? "–" : short(live.client_count)} sub={<LettersLink channel={channel} topics={topics} />} />
       </Tiles>

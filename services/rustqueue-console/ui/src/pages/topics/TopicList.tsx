@@ -6,6 +6,7 @@ import { save, topicsCsv } from "../../lib/csv";
 import { chips, clients, matching, worst } from "../../lib/find";
 import { choose, usePreferences } from "../../lib/preferences";
 import { useAddress } from "../../lib/useAddress";
+import { total, unfinished } from "../../lib/lastKnown";
 import { useFormat } from "../../lib/useFormat";
 import { Actions } from "../../manage/Actions";
 import { acts, useDesk } from "../../manage/desk";
@@ -21,15 +22,15 @@ import { ChannelLink, useLinks } from "./links";
 
 const COLUMNS: Column<Topic>[] = [
   { key: "name", title: "topic", by: (t) => t.name, cell: (t) => <Name topic={t} /> },
-  { key: "waiting", title: "waiting", tip: "waitingTip", number: true, by: (t) => t.waiting + (t.missing?.waiting ?? 0), cell: (t) => <Count value={t.waiting} missing={t.missing} of="waiting" /> },
-  { key: "inFlight", title: "inFlight", tip: "inFlightTip", number: true, from: "medium", by: (t) => t.in_flight, cell: (t) => <Count value={t.in_flight} missing={t.missing} of="in_flight" /> },
-  { key: "deferred", title: "deferred", tip: "deferredTip", number: true, from: "medium", by: (t) => t.deferred, cell: (t) => <Count value={t.deferred} missing={t.missing} of="deferred" /> },
-  { key: "total", title: "total", tip: "totalTip", number: true, from: "widest", by: (t) => t.depth, cell: (t) => <Count value={t.depth} missing={t.missing} of="unfinished" /> },
+  { key: "waiting", title: "waiting", tip: "waitingTip", number: true, by: (t) => total(t, "waiting"), cell: (t) => <Count value={t.waiting} missing={t.missing} of="waiting" /> },
+  { key: "inFlight", title: "inFlight", tip: "inFlightTip", number: true, from: "medium", by: (t) => total(t, "in_flight"), cell: (t) => <Count value={t.in_flight} missing={t.missing} of="in_flight" /> },
+  { key: "deferred", title: "deferred", tip: "deferredTip", number: true, from: "medium", by: (t) => total(t, "deferred"), cell: (t) => <Count value={t.deferred} missing={t.missing} of="deferred" /> },
+  { key: "total", title: "total", tip: "totalTip", number: true, from: "widest", by: (t) => unfinished(t), cell: (t) => <Count value={t.depth} missing={t.missing} of="unfinished" /> },
   { key: "worst", title: "worst", tip: "worstTip", from: "wide", by: (t) => worst(t)?.name ?? null, cell: (t) => <Worst topic={t} /> },
   { key: "oldest", title: "oldest", tip: "oldestTip", number: true, from: "medium", by: (t) => t.oldest_unfinished_at_ms, cell: (t) => <Time at={t.oldest_unfinished_at_ms} /> },
   { key: "published", title: "published", tip: "publishedTip", number: true, from: "medium", by: (t) => t.published_per_second, cell: (t) => <Figure value={t.published_per_second} as="rate" /> },
   { key: "clients", title: "clients", tip: "topicClientsTip", number: true, from: "wide", by: clients, cell: (t) => <Figure value={clients(t)} as="count" /> },
-  { key: "stored", title: "stored", tip: "storedTip", number: true, from: "wide", by: (t) => t.stored_messages, cell: (t) => <Count value={t.stored_messages} missing={t.missing} of="stored_messages" /> },
+  { key: "stored", title: "stored", tip: "storedTip", number: true, from: "wide", by: (t) => total(t, "stored_messages"), cell: (t) => <Count value={t.stored_messages} missing={t.missing} of="stored_messages" /> },
 ];
 const WITH_ACTIONS: Column<Topic>[] = [...COLUMNS, { key: "actions", title: "actions", number: true, cell: (t) => <Actions topic={t} /> }];
 const nameOf = (topic: Topic) => topic.name;

@@ -1,13 +1,14 @@
 import { Tag } from "@carbon/react";
 import { useSnapshot } from "../../data/cluster";
 import type { Channel, Topic } from "../../data/snapshot";
+import { total, unfinished } from "../../lib/lastKnown";
 import { useFormat } from "../../lib/useFormat";
 import { Actions } from "../../manage/Actions";
 import { acts, useDesk } from "../../manage/desk";
 import { PhaseNote, PhaseTag } from "../../manage/Phase";
 import { Strip } from "../../manage/Strip";
 import { Anomalies } from "../../parts/Anomalies";
-import { Count, Unseen } from "../../parts/Count";
+import { Count, Unseen, useSum } from "../../parts/Count";
 import { Outlook } from "../../parts/Outlook";
 import { Facts, Panel } from "../../parts/Panel";
 import { Table, type Column } from "../../parts/Table";
@@ -27,19 +28,15 @@ export function TopicPage({ topic, topics }: { topic: Topic; topics: Topic[] }) 
   const ttl = topic.message_ttl_seconds;
   const desk = useDesk();
   const snapshot = useSnapshot();
-  // As on the Overview, what silent Brokers last reported still counts.
-  const sum = (of: "waiting" | "in_flight" | "deferred" | "stored_messages", write: (value: number) => string) => {
-    const value = write(topic[of] + (topic.missing?.[of] ?? 0));
-    return snapshot.complete ? value : say("atLeast", { value });
-  };
+  const sum = useSum(snapshot.complete);
   const anomalies = snapshot.anomalies.filter((a) => a.topic === topic.name && a.channel == null);
   const actions: Column<Channel> = { key: "actions", title: "actions", number: true, cell: (c) => <Actions topic={topic} channel={c} /> };
   const columns: Column<Channel>[] = [
     { key: "name", title: "channel", by: (c) => c.name, cell: (c) => <Name topic={topic} channel={c} topics={topics} /> },
-    { key: "waiting", title: "waiting", tip: "waitingTip", number: true, by: (c) => c.waiting, cell: (c) => <Count value={c.waiting} missing={c.missing} of="waiting" /> },
-    { key: "inFlight", title: "inFlight", tip: "inFlightTip", number: true, from: "medium", by: (c) => c.in_flight, cell: (c) => <Count value={c.in_flight} missing={c.missing} of="in_flight" /> },
-    { key: "deferred", title: "deferred", tip: "deferredTip", number: true, from: "medium", by: (c) => c.deferred, cell: (c) => <Count value={c.deferred} missing={c.missing} of="deferred" /> },
-    { key: "total", title: "total", tip: "totalTip", number: true, from: "widest", by: (c) => c.depth, cell: (c) => <Count value={c.depth} missing={c.missing} of="unfinished" /> },
+    { key: "waiting", title: "waiting", tip: "waitingTip", number: true, by: (c) => total(c, "waiting"), cell: (c) => <Count value={c.waiting} missing={c.missing} of="waiting" /> },
+    { key: "inFlight", title: "inFlight", tip: "inFlightTip", number: true, from: "medium", by: (c) => total(c, "in_flight"), cell: (c) => <Count value={c.in_flight} missing={c.missing} of="in_flight" /> },
+    { key: "deferred", title: "deferred", tip: "deferredTip", number: true, from: "medium", by: (c) => total(c, "deferred"), cell: (c) => <Count value={c.deferred} missing={c.missing} of="deferred" /> },
+    { key: "total", title: "total", tip: "totalTip", number: true, from: "widest", by: (c) => unfinished(c), cell: (c) => <Count value={c.depth} missing={c.missing} of="unfinished" /> },
     { key: "outlook", title: "outlook", tip: "outlookTip", from: "medium", by: (c) => c.depth_change_per_second, cell: (c) => <Outlook of={c} /> },
     { key: "oldest", title: "oldest", tip: "oldestTip", number: true, from: "medium", by: (c) => c.oldest_unfinished_at_ms, cell: (c) => <Time at={c.oldest_unfinished_at_ms} /> },
     { key: "finished", title: "finished", tip: "finishedTip", number: true, from: "wide", by: (c) => c.finished_per_second, cell: (c) => (c.finished_per_second === null ? "–" : rate(c.finished_per_second)) },
@@ -57,10 +54,10 @@ export function TopicPage({ topic, topics }: { topic: Topic; topics: Topic[] }) 
       <Unseen missing={topic.missing} />
       {anomalies.length > 0 && <Anomalies of={anomalies} />}
       <Tiles>
-        <Tile label={say("waiting")} value={sum("waiting", short)} exact={sum("waiting", count)} />
-        <Tile label={say("inFlight")} value={sum("in_flight", short)} exact={sum("in_flight", count)} sub={say("deferredSub", { count: sum("deferred", count) })} />
+        <Tile label={say("waiting")} value={sum(topic, "waiting", short)} exact={sum(topic, "waiting", count)} />
+        <Tile label={say("inFlight")} value={sum(topic, "in_flight", short)} exact={sum(topic, "in_flight", count)} sub={say("deferredSub", { count: sum(topic, "deferred", count) })} />
         <Tile label={say("published")} value={show(topic.published_per_second, rate)} sub={say("publishedSub", { count: count(topic.published_count) })} />
-        <Tile label={say("stored")} value={sum("stored_messages", short)} exact={sum("stored_messages", count)} sub={bytes(topic.segment_bytes)} />
+        <Tile label={say("stored")} value={sum(topic, "stored_messages", short)} exact={sum(topic, "stored_messages", count)} sub={bytes(topic.segment_bytes)} />
       </Tiles>
       <Table title={say("channels")} columns={columns} rows={topic.channels} id={(c) => c.name} sort="-waiting" question={topic.name} hold={desk.opened !== null} empty={say("noChannels")} />
       <MessageSearch key={topic.name} topic={topic.name} />
