@@ -1,5 +1,6 @@
 // The phases of a Broker, from binding its ports to its end.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <utility>
@@ -220,7 +221,14 @@ bool Broker::Impl::step(Now at) {
 void Broker::Impl::tell_dead_letters() {
   const std::uint64_t moved = engine.metrics().dead_letter_messages;
   if (moved == letters_told) return;
-  host.log.log(io::Level::warn, "dead_letters", fmt::format("moved={} since_start={}", moved - letters_told, moved));
+  constexpr std::size_t kNamesMax = 8;
+  std::vector<std::string> sources = engine.take_letter_sources();
+  if (sources.size() > kNamesMax) {
+    sources.resize(kNamesMax);
+    sources.emplace_back("...");
+  }
+  host.log.log(io::Level::warn, "dead_letters",
+               fmt::format("moved={} since_start={} channels=\"{}\"", moved - letters_told, moved, fmt::join(sources, ",")));
   letters_told = moved;
 }
 

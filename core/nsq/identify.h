@@ -20,6 +20,7 @@ struct Identify {
   bool tls_v1 = false, snappy = false, deflate = false;
   std::int64_t deflate_level = 0;  // <= 0: 6
   bool asks_start_id = false;      // The reply shall name this run of the Broker, as its HTTP port does.
+  bool reject = false;             // The client wants to use REJ.
   bool via_proxy = false;          // the peer is a proxy or Gateway, and understands the frames of core/nsq/rejections.h
   bool frames_batches = false;     // that proxy finds the end of an MPUB by its count and sizes
   // The client fails all its pending publishes at an error frame and gives later responses to newer publishes, so nothing may
@@ -41,6 +42,7 @@ struct IdentifyLimits {
   std::int64_t msg_timeout_ms = 60'000, max_msg_timeout_ms = 900'000;
   std::int64_t max_deflate_level = 6;
   std::int64_t max_rdy_count = 2'500;
+  std::int64_t max_req_timeout_ms = 3'600'000;
   bool snappy_enabled = true, deflate_enabled = true;  // by configuration
   bool tls_available = false;                          // a certificate is configured
   bool auth_required = false;
@@ -55,6 +57,7 @@ struct Negotiated {
   std::int64_t msg_timeout_ms = 60'000;
   bool tls = false, snappy = false, deflate = false;
   std::int64_t deflate_level = 6;
+  bool reject = false;
 };
 
 Negotiated defaults(const IdentifyLimits& limits);

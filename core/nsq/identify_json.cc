@@ -29,7 +29,7 @@ constexpr Field integer_field(std::string_view key, std::int64_t Identify::*at) 
   return {key, Kind::integer, nullptr, nullptr, at};
 }
 
-constexpr std::array<Field, 17> kFields = {
+constexpr std::array kFields = {
     text_field("client_id", &Identify::client_id),
     text_field("hostname", &Identify::hostname),
     text_field("user_agent", &Identify::user_agent),
@@ -44,6 +44,7 @@ constexpr std::array<Field, 17> kFields = {
     flag_field("deflate", &Identify::deflate),
     integer_field("deflate_level", &Identify::deflate_level),
     flag_field("asks_start_id", &Identify::asks_start_id),
+    flag_field("reject", &Identify::reject),
     flag_field("via_proxy", &Identify::via_proxy),
     flag_field("frames_batches", &Identify::frames_batches),
     flag_field("fails_all_on_error", &Identify::fails_all_on_error),

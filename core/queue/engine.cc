@@ -51,6 +51,17 @@ const storage::Fault* Engine::fault() const { return impl_->shared.fault ? &*imp
 std::uint64_t Engine::recovered_topics() const { return impl_->opener ? impl_->opener->topics_done() : 0; }
 std::uint64_t Engine::recoverable_topics() const { return impl_->opener ? impl_->opener->topics_total() : 0; }
 Events& Engine::events() { return impl_->shared.events; }
+std::vector<std::string> Engine::take_letter_sources() {
+  std::vector<std::string> names;
+  for (const auto& [serial, lane] : impl_->shared.lanes) {
+    const std::uint64_t letters = lane->outcomes.dead_letters;
+    if (std::exchange(lane->letters_told, letters) != letters)
+      names.push_back(lane->topic().name() + "/" + lane->channel().name());
+  }
+  std::ranges::sort(names);
+  return names;
+}
+
 const EngineMetrics& Engine::metrics() const {
   Shared& shared = impl_->shared;
   shared.metrics.barriers = shared.committer.barriers();
@@ -189,10 +200,10 @@ std::uint64_t Engine::reliable_epoch_of(std::string_view topic) const {
   return found == nullptr ? 0 : found->expiry.reliable_epoch();
 }
 
-void Engine::unsubscribe(ConsumerId id, Now) {
+void Engine::unsubscribe(ConsumerId id, Now now, bool abandons) {
   Consumer* consumer = impl_->shared.consumers.find(id);
   if (consumer == nullptr) return;  // the Channel went first
-  consumer->lane->topic().dispatcher.detach(*consumer);
+  consumer->lane->topic().dispatcher.detach(*consumer, abandons, now);
   impl_->shared.consumers.remove(id);
 }
 
@@ -264,7 +275,7 @@ Engine::Finished Engine::finish(ConsumerId id, std::span<const MessageId> messag
   return {done, Code::ok};
 }
 
-Code Engine::requeue(ConsumerId id, MessageId message, std::int64_t delay_ms, Now now) {
+Code Engine::requeue(ConsumerId id, MessageId message, std::int64_t delay_ms, Now now, bool rejects) {
   if (impl_->shared.fault) return Code::storage;
   Consumer* consumer = impl_->shared.consumers.find(id);
   if (consumer == nullptr || consumer->lane->removing) return Code::not_in_flight;
@@ -272,7 +283,7 @@ Code Engine::requeue(ConsumerId id, MessageId message, std::int64_t delay_ms, No
   if (impl_->held_too_long(*consumer, message, now)) return Code::not_in_flight;
   std::optional<storage::WalCommand> command;
   const std::int64_t delay = std::clamp<std::int64_t>(delay_ms, 0, impl_->options.max_defer_ms);
-  const Held held = consumer->lane->channel().requeue(id, message, delay, now, command);
+  const Held held = consumer->lane->channel().requeue(id, message, delay, now, command, rejects);
   if (held != Held::ok) return code_of(held);
   consumer->lane->commit(command, {.consumer = id, .id = message, .requeue = true}, now);
   consumer->lane->mark();

@@ -107,11 +107,12 @@ class ChannelModel {
     }
   }
 
-  // A crash may forget attempts that no REQ has recorded, and the latest timeouts.
+  // What the consumer holds counts as timeouts. A crash may forget attempts that no REQ has recorded, and the latest timeouts.
   void reconnect() {
     consumer_->close();
     for (auto& [number, item] : items_)
-      if (std::exchange(item.held, false)) item.until = tick_;
+      if (std::exchange(item.held, false)) item.until = tick_, ++timeouts_, ++run_.timeouts;
+    s_.pass(100);
     if (s_.draw(0, 2) > 0) {
       if (s_.restart() != Ending::stop) {
         for (auto& [number, item] : items_) item.recorded_attempts = requeued_attempts_[number];

@@ -267,10 +267,8 @@ void Session::expire(Now now) {
   RQ_SOMETIMES(stuck, "broker.progress_limit");
   RQ_SOMETIMES(due(idle_deadline()), "broker.silent_client_closed");
   RQ_SOMETIMES(due(write_deadline()), "broker.write_deadline");
-  if (stuck || due(write_deadline()) || due(idle_deadline()) || due(output_.expires_mono())) {
-    close();
-    return;
-  }
+  if (stuck || due(output_.expires_mono())) return cut();
+  if (due(write_deadline()) || due(idle_deadline())) return close();
   if (due(command_deadline())) {
     const std::string_view name = parser_.awaited();
     fail("E_INVALID " + std::string(name.empty() ? "command" : name) + " timed out", now);
@@ -352,7 +350,8 @@ void Session::flush(Now now) {
     linger_until_ = now.mono + kLingerNs;
     if (input_ended_) close();
   }
-  if (finished() || output_.expires() <= now.wall) close();
+  if (finished()) close();
+  if (output_.expires() <= now.wall) cut();
   if (upgrade_ == Upgrade::answering) step_upgrade(now);
   if (phase_ == Phase::closed) return;
   if (!write_.in_flight && !encode_.in_flight) {
@@ -372,7 +371,8 @@ void Session::flush(Now now) {
 void Session::leave_channel() {
   if (consumer_ == queue::ConsumerId::none) return;
   if (phase_ != Phase::closed && output_.has_messages()) kept_charge_ = env_.engine.keep_charge(consumer_);
-  env_.engine.unsubscribe(std::exchange(consumer_, queue::ConsumerId::none), env_.turn.now());
+  const bool abandons = !cut_ && !env_.gates.stopping;
+  env_.engine.unsubscribe(std::exchange(consumer_, queue::ConsumerId::none), env_.turn.now(), abandons);
 }
 
 void Session::close() {
@@ -391,7 +391,10 @@ void Session::close() {
   env_.host.net.close(stream_);
 }
 
-void Session::cut() { close(); }
+void Session::cut() {
+  cut_ = true;
+  close();
+}
 
 ClientRow Session::row() const {
   ClientRow row;

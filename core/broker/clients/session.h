@@ -57,7 +57,7 @@ class Session {
   void flush(Now now);   // one write and one read; or the end
   void expire(Now now);  // a deadline of next_deadline() has come
   void gates_changed();  // drain, stop: deliveries on or off, idle sessions end when stopping
-  void cut();            // closes at once
+  void cut();            // closes at once, for a reason that is not the client's
   Instant next_deadline() const;
 
   void prefetch() const;
@@ -215,7 +215,8 @@ class Session {
   Held held_ = Held::no;
   bool input_ended_ = false;  // the peer finished writing
   bool input_taken_ = false;  // ... and everything it sent was taken
-  bool taking_ = true;        // false after a fatal error or the end of input
+  bool cut_ = false;
+  bool taking_ = true;  // false after a fatal error or the end of input
   bool subscribing_ = false;
   bool proxied_ = false;    // the peer is a proxy that reads the responses itself; SUB, AUTH or an upgrade ends that
   bool via_proxy_ = false;  // The connection passes through a proxy, perhaps as a tunnel.

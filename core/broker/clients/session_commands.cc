@@ -28,6 +28,7 @@ nsq::IdentifyLimits identify_limits(const Config& config) {
   out.max_msg_timeout_ms = ms(config.queue.max_message_timeout_ms);
   out.max_deflate_level = ms(config.network.max_deflate_level);
   out.max_rdy_count = ms(limits.max_rdy_count);
+  out.max_req_timeout_ms = ms(config.queue.max_defer_ms);
   out.snappy_enabled = config.network.snappy_enabled;
   out.deflate_enabled = config.network.deflate_enabled;
   out.tls_available = config.security.tls.present;
@@ -60,7 +61,7 @@ void Session::run_line(Now now) {
     run_publish_line(Kind::mpub, now);
   } else if (name == "DPUB") {
     run_publish_line(Kind::dpub, now);
-  } else if (name == "REQ") {
+  } else if (name == "REQ" || (name == "REJ" && settings_.reject)) {
     run_requeue(now);
   } else if (name == "TOUCH") {
     run_touch(now);
@@ -215,10 +216,11 @@ void Session::run_requeue(Now now) {
   if (!consumer_command(2, now)) return;
   const nsq::Command& command = parser_.command();
   const auto delay = nsq::parse_number(command.params[1]);
-  if (!delay) return fail(fmt::format("E_INVALID REQ could not parse timeout {}", command.params[1]), now);
+  if (!delay) return fail(fmt::format("E_INVALID {} could not parse timeout {}", command.name, command.params[1]), now);
   const auto delay_ms = static_cast<std::int64_t>(std::min(*delay, env_.config.queue.max_defer_ms));
   const auto id = nsq::parse_message_id(command.params[0]);
-  const queue::Code code = id ? env_.engine.requeue(consumer_, *id, delay_ms, now) : queue::Code::not_in_flight;
+  const queue::Code code =
+      id ? env_.engine.requeue(consumer_, *id, delay_ms, now, command.name == "REJ") : queue::Code::not_in_flight;
   if (code != queue::Code::ok) command_failed(command.params[0], code, now);
   complete(now);
 }

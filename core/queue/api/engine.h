@@ -47,7 +47,9 @@ class Engine {
   // --- consume. subscribe() creates Topic and Channel when missing; SubscribeDone follows always. Deliveries may
   // start with the first set_ready().
   void subscribe(std::string_view topic, std::string_view channel, const SubscribeOptions& options, WaiterId waiter, Now now);
-  void unsubscribe(ConsumerId consumer, Now now);          // releases what it holds; the last one removes an ephemeral Channel
+  // Releases what it holds, and the last one removes an ephemeral Channel. If the consumer itself `abandons` its messages, a
+  // durable Channel counts them as timeouts.
+  void unsubscribe(ConsumerId consumer, Now now, bool abandons = false);
   void set_ready(ConsumerId consumer, std::uint32_t rdy);  // RDY; 0 stops
   void set_writable(ConsumerId consumer, bool writable);   // false while the connection's output is backed up
   // ok: a CommandDone follows when durable. Any other code is final and changes nothing.
@@ -58,7 +60,8 @@ class Engine {
     Code code = Code::ok;  // of the one behind them
   };
   Finished finish(ConsumerId consumer, std::span<const MessageId> ids, Now now);
-  Code requeue(ConsumerId consumer, MessageId id, std::int64_t delay_ms, Now now);  // delay clamped here
+  // The delay is clamped here. If the consumer `rejects` the message, a Channel that has dead letters sets it aside instead.
+  Code requeue(ConsumerId consumer, MessageId id, std::int64_t delay_ms, Now now, bool rejects = false);
   Code touch(ConsumerId consumer, MessageId id, Now now);
   // So many bytes of bodies delivered to this consumer left for its socket: their part of the byte budget is free again.
   void written(ConsumerId consumer, std::uint64_t body_bytes);
@@ -171,6 +174,7 @@ class Engine {
   void confirm_channels(std::string_view topic);
   void note_missing_channel(std::string_view topic, std::string_view channel);  // It is why the Topic is not confirmed.
   std::uint64_t registry_revision() const;
+  std::vector<std::string> take_letter_sources();  // "topic/channel" of those with new dead letters since the last call, sorted
   const EngineMetrics& metrics() const;
   const storage::BrokerImage& identity() const;  // node id, levels, generation; no Topics
 

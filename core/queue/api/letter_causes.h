@@ -15,7 +15,7 @@
 
 namespace rq::queue {
 
-inline constexpr const char* kLetterCauses[] = {"", "attempts", "age", "moved"};  // in the order of DeadLetterCause
+inline constexpr const char* kLetterCauses[] = {"", "attempts", "age", "moved", "rejected"};  // in the order of DeadLetterCause
 
 struct LetterCause {
   DeadLetterCause cause = DeadLetterCause::none;

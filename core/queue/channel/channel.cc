@@ -170,7 +170,8 @@ Channel::Finished Channel::finish_run(ConsumerId owner, std::span<const MessageI
   return {Held::ok, static_cast<std::uint32_t>(run->last - run->first + 1)};
 }
 
-Held Channel::requeue(ConsumerId owner, MessageId id, std::int64_t delay_ms, Now now, std::optional<storage::WalCommand>& out) {
+Held Channel::requeue(ConsumerId owner, MessageId id, std::int64_t delay_ms, Now now, std::optional<storage::WalCommand>& out,
+                      bool rejects) {
   out.reset();
   State& s = *state_;
   Outstanding::Entry* entry = s.entry_of(id);
@@ -198,6 +199,7 @@ Held Channel::requeue(ConsumerId owner, MessageId id, std::int64_t delay_ms, Now
     s.outstanding.wait(*entry, {wall_of_ms(target_ms), now.mono + delay_ns});
   }
   entry->target_ms = target_ms;
+  entry->rejected = rejects && s.deliveries_max != UINT64_MAX;
   s.set_aside_if_spent(*entry);
   return Held::ok;
 }
@@ -261,10 +263,16 @@ std::size_t Channel::expire(Now now, std::vector<Released>& released, std::optio
     return entry;
   });
   if (count == 0) return 0;
-  s.timeout_count += count;
   RQ_SOMETIMES(true, "channel: a message timed out");
-  if (s.records() && s.counted()) out = storage::WalCommand{.kind = Kind::timeout, .count = s.timeout_count};
+  out = count_timeouts(count);
   return count;
+}
+
+std::optional<storage::WalCommand> Channel::count_timeouts(std::uint64_t count) {
+  State& s = *state_;
+  s.timeout_count += count;
+  if (!s.records() || !s.counted()) return std::nullopt;
+  return storage::WalCommand{.kind = Kind::timeout, .count = s.timeout_count};
 }
 
 WallTime Channel::last_requeue_due() const { return state_->outstanding.last_wake(); }

@@ -93,8 +93,10 @@ class Channel {
   };
   Finished finish_run(ConsumerId owner, std::span<const MessageId> ids, std::optional<storage::WalCommand>& out);
   // delay_ms is already clamped to 0..max_defer_ms; the target is now.wall + delay, and in this process the earlier of wall and
-  // steady.
-  Held requeue(ConsumerId owner, MessageId id, std::int64_t delay_ms, Now now, std::optional<storage::WalCommand>& out);
+  // steady. If the consumer `rejects` it and the deliveries have a limit, this one was its last. Only the requeue is stored.
+  Held requeue(ConsumerId owner, MessageId id, std::int64_t delay_ms, Now now, std::optional<storage::WalCommand>& out,
+               bool rejects = false);
+  std::optional<storage::WalCommand> count_timeouts(std::uint64_t count);
   // New deadline min(now + timeout_ns, delivered + max_timeout_ns).
   Held touch(ConsumerId owner, MessageId id, Now now, std::int64_t timeout_ns, std::int64_t max_timeout_ns);
   // The lease ends at `limit` at the latest. No effect on what is not in flight.

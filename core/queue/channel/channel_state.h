@@ -56,7 +56,9 @@ struct Channel::State {
     return entry != nullptr ? entry : batches.single_out(id);
   }
 
-  bool is_spent(const Outstanding::Entry& entry) const { return entry.attempts >= deliveries_max; }
+  bool is_spent(const Outstanding::Entry& entry) const {
+    return entry.attempts >= deliveries_max || (entry.rejected && deliveries_max != UINT64_MAX);
+  }
   void set_aside_if_spent(Outstanding::Entry& entry) {
     if (is_spent(entry)) outstanding.set_aside(entry, Outstanding::State::spent);
   }

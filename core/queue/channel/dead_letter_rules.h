@@ -18,7 +18,7 @@ struct DeadLetterSettings {
   std::string suffix = ".DLQ";                  // 1..16 bytes of a name, without '#'
 };
 
-enum class DeadLetterCause : std::uint8_t { none, attempts, age, administrator };
+enum class DeadLetterCause : std::uint8_t { none, attempts, age, administrator, rejected };
 
 // For a message at its hand-over: `attempts` of this reservation, timestamp in nanoseconds of the wall clock. A Topic whose name
 // ends in the suffix has no dead letters; that of a TTL Topic is the caller's to know (R49). The Channel's own

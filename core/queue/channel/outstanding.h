@@ -58,6 +58,7 @@ class Outstanding {
     std::optional<std::int64_t> target_ms;
     std::uint16_t attempts = 0;    // 0: none recorded
     bool attempts_capped = false;  // the last reservation could not count
+    bool rejected = false;         // It is spent because its consumer said so.
     State state = State::free;
 
    private:

@@ -8,6 +8,8 @@
 
 namespace rq::queue {
 
+static_assert(static_cast<std::uint16_t>(DeadLetterCause::rejected) == storage::kRejectedCause);
+
 LetterOrigins::LetterOrigins(Shared& shared) : shared_(shared) { io::bind<&LetterOrigins::on_read>(op_, this); }
 
 std::uint32_t LetterOrigins::key_of(std::string_view target) { return crc32c(bytes_of(target)); }

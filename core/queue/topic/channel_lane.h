@@ -97,6 +97,7 @@ class ChannelLane {
   };
   LostConsumers lost_consumers;
   Outcomes outcomes;
+  std::uint64_t letters_told = 0;          // those of `outcomes` that the log knows of
   std::int64_t fsync_wait_ns = 0;          // as in wire::ChannelCounts
   std::unique_ptr<LatencyWindow> latency;  // from the first FIN on, if latency is measured
 

@@ -157,7 +157,7 @@ void Dispatcher::take_back(std::span<const Channel::Released> released) {
   }
 }
 
-void Dispatcher::detach(Consumer& consumer) {
+void Dispatcher::detach(Consumer& consumer, bool abandons, Now now) {
   ChannelLane& lane = *consumer.lane;
   for (const auto& fetch : fetches_) {
     if (fetch->consumer != consumer.id || fetch->lane == nullptr) continue;
@@ -166,7 +166,14 @@ void Dispatcher::detach(Consumer& consumer) {
     fetch->give_up();
   }
   shared_.give_back_bytes(consumer, consumer.held_bytes);
-  if (lane.channel().release_all(consumer.id) > 0 && !lane.ephemeral()) lane.lost_consumers.add(shared_.host.clock.now());
+  const std::uint64_t released = lane.channel().release_all(consumer.id);
+  // These are no `timeouts_since_finish`, because a consumer that has gone does not hang.
+  if (abandons && released > 0 && !lane.ephemeral() && !lane.removing && !shared_.fault) {
+    lane.lost_consumers.add(now.mono);
+    shared_.metrics.timed_out_messages += released;
+    lane.outcomes.timed_out += released;
+    if (const auto record = lane.channel().count_timeouts(released)) lane.commit(record, {}, now);
+  }
   lane.note_changed();
   shared_.slots_in_use -= consumer.outstanding;
   std::erase(lane.consumers, consumer.id);

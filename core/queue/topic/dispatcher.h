@@ -24,7 +24,7 @@ class Dispatcher {
 
   // --- ends
   void take_back(std::span<const Channel::Released> released);
-  void detach(Consumer& consumer);  // it has disconnected
+  void detach(Consumer& consumer, bool abandons, Now now);  // it has disconnected
   void close_consumers(ChannelLane& lane);
   void drop_fetches(const ChannelLane& lane);
   void unmark(ChannelLane& lane) { std::erase(marked_, &lane); }

@@ -11,7 +11,7 @@ void put_origin(std::string& out, const LetterOrigin& origin) {
   put64(out, origin.redriven_id);
   put32(out, origin.target);
   put16(out, origin.deliveries);
-  put16(out, origin.cause);
+  put16(out, origin.cause == kRejectedCause ? 0 : origin.cause);
   put32(out, crc32c(bytes_of(out).subspan(start)));
 }
 
@@ -22,6 +22,7 @@ std::vector<LetterOrigin> decode_origins(ConstBuf file) {
     const std::byte* at = file.data();
     if (load32(at + 32) != crc32c(file.first(32)) || load16(at + 30) > kCauseMax) continue;
     origins.push_back({load64(at), load64(at + 8), load64(at + 16), load32(at + 24), load16(at + 28), load16(at + 30)});
+    if (LetterOrigin& origin = origins.back(); origin.cause == 0 && origin.deliveries > 0) origin.cause = kRejectedCause;
   }
   return origins;
 }

@@ -8,6 +8,9 @@
 //  28  u16  deliveries
 //  30  u16  cause: 0 unknown, 1 attempts, 2 age, 3 an administrator
 //  32  u32  CRC-32C of the bytes before
+//
+// The cause 4, rejected, is stored as 0 with at least one delivery, because versions before 0.13.0 drop a record with a higher
+// cause. An unknown cause has no deliveries.
 #pragma once
 
 #include <cstdint>
@@ -20,6 +23,7 @@
 namespace rq::storage {
 
 inline constexpr std::size_t kOriginBytes = 36;
+inline constexpr std::uint16_t kRejectedCause = 4;
 
 struct LetterOrigin {
   MessageId letter_id = 0, first_id = 0, redriven_id = 0;

@@ -25,5 +25,6 @@ export const search = {
   searchState_finished_or_letter: "Finished, or a dead letter whose first ID is unknown",
   searchCause_attempts: "out of deliveries",
   searchCause_age: "too old",
+  searchCause_rejected: "rejected by its worker",
   searchCause_moved: "moved by an administrator",
 };

@@ -27,5 +27,6 @@ export const search: Record<keyof typeof en, string> = {
   searchState_finished_or_letter: "已完成，或是原 ID 未知的死信",
   searchCause_attempts: "投递次数已用完",
   searchCause_age: "超过保留时间",
+  searchCause_rejected: "被消费者拒绝",
   searchCause_moved: "由管理员移入",
 };
