@@ -39,6 +39,9 @@ class Ctl final : public io::Program {
   const io::End* ended() const override { return session_.ended ? &*session_.ended : nullptr; }
 
   Terminal& terminal() { return terminal_; }
+  void check_invariants() const {
+    if (task_) task_->check_invariants();
+  }
 
  private:
   static constexpr std::int64_t kLookNs = kSecond;          // between two looks at the status

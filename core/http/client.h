@@ -77,7 +77,8 @@ struct Call {
 };
 
 // The reasons by which callers decide.
-inline constexpr const char *kTimedOut = "timed out", *kAnswerTooLong = "the answer is too long";
+inline constexpr const char *kTimedOut = "timed out", *kAnswerTooLong = "the answer is too long",
+                            *kUnusableAnswer = "no usable answer";
 
 struct CallFailure {
   enum class Stage : std::uint8_t { connecting, securing, sending, head, body } stage = Stage::connecting;

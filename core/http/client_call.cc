@@ -147,7 +147,7 @@ bool ClientCall::take(const Slice& input) {
   if (!joined_.empty()) part_ = Slice::copy_of(bytes_of(std::exchange(joined_, {})));
   if (over_) return rest.empty();
   if (!part_.empty()) tell(CallEvent::What::part);
-  if (answer_.stage() == Stage::failed) fail("no usable answer");
+  if (answer_.stage() == Stage::failed) fail(kUnusableAnswer);
   if (answer_.stage() == Stage::complete) {
     over_ = true;
     if (part_.empty()) tell(CallEvent::What::end);

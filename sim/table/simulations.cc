@@ -18,6 +18,8 @@
 #include "sim/operator/runner.h"
 #include "sim/retention/plan.h"
 #include "sim/retention/runner.h"
+#include "sim/worker/plan.h"
+#include "sim/worker/runner.h"
 
 namespace rq::sim {
 namespace {
@@ -91,6 +93,13 @@ constexpr Runner kJoint{.name = "joint",
                         .run = &ops::run_seed,
                         .plan_defect = &defect<ops::Plan>,
                         .plan_changes = &changes<ops::Plan>};
+constexpr Runner kWorker{.name = "worker",
+                         .flag = "--worker",
+                         .help = "Simulate rustqueuectl consume with a function that is slow, refuses messages or crashes",
+                         .run = &worker::run_seed,
+                         .plan_defect = &defect<worker::Plan>,
+                         .plan_changes = &changes<worker::Plan>,
+                         .counts = "{} jobs, {} done, {} runs"};
 
 constexpr Simulation kSimulations[] = {
     // name, runner, plan, share, sample_seeds
@@ -107,6 +116,7 @@ constexpr Simulation kSimulations[] = {
     {"joint-kodo", kJoint, "kodo=1", 2, 3},
     {"bystanders", kBystanders, "", 2, 20},
     {"cluster-bystanders", kCluster, "bystanders=1", 1, 10},
+    {"worker", kWorker, "", 1, 100},
 };
 
 }  // namespace

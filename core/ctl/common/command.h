@@ -94,7 +94,8 @@ struct Credentials {
 // Where `consume --post` sends each message.
 struct Endpoint {
   http::Url url;
-  http::Headers headers{};
+  http::Headers headers{};  // as `header_file` had them at the start
+  std::string header_file{}, content_type{};
   std::string ca_file{};                 // empty: the system's CAs are trusted
   std::int64_t hold_ns = 300 * kSecond;  // for which a refused message is tried again
 };
@@ -147,6 +148,7 @@ struct Command {
   std::int64_t timeout_ns = 0;         // of one run or request; 0: none
   std::uint64_t parallel = 1;
   std::int64_t backoff_ms = 1'000;  // after the first failure
+  std::set<int> reject{};           // the HTTP statuses or exit statuses that make a dead letter at once
 
   // Of doctor.
   std::int64_t interval_ns = 5 * kSecond;

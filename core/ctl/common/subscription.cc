@@ -23,10 +23,13 @@ Subscription::Subscription(io::Host& host, const Command& command, const NsqPort
       role_(role),
       output_(nsq::kMagic),
       silent_at_(now.mono + 2 * kConnectNs) {
-  const boost::json::object wish{
-      {"feature_negotiation", true},     {"asks_start_id", true},
-      {"tls_v1", port_.tls.has_value()}, {"client_id", "rustqueuectl"},
-      {"hostname", command.host_name},   {"user_agent", role == Role::worker ? "rustqueuectl consume" : "rustqueuectl tail"}};
+  const boost::json::object wish{{"feature_negotiation", true},
+                                 {"asks_start_id", true},
+                                 {"tls_v1", port_.tls.has_value()},
+                                 {"reject", role == Role::worker},
+                                 {"client_id", command.host_name.empty() ? "rustqueuectl" : command.host_name},
+                                 {"hostname", command.host_name},
+                                 {"user_agent", role == Role::worker ? "rustqueuectl consume" : "rustqueuectl tail"}};
   send_with_body("IDENTIFY", boost::json::serialize(wish));
   io::bind<&Subscription::on_write>(write_, this);
   io::bind<&Subscription::on_read>(read_, this);
@@ -145,6 +148,8 @@ void Subscription::take_settings(std::string_view json) {
   ready_max_ = static_cast<std::uint64_t>(std::max<std::int64_t>(number("max_rdy_count"), 1));
   lease_ns_ = std::clamp<std::int64_t>(number("msg_timeout"), 30, kYearMs) * kMillisecond;
   hold_ns_max_ = std::max(lease_ns_, std::clamp<std::int64_t>(number("max_msg_timeout"), 0, kYearMs) * kMillisecond);
+  can_reject_ = kube::flag_at(settings, {"reject"});
+  delay_ms_max_ = kube::number_at(settings, {"max_req_timeout"});
   auth_required_ = kube::flag_at(settings, {"auth_required"});
   if (!port_.tls) return authenticate();
   if (!kube::flag_at(settings, {"tls_v1"})) return give_up("the Broker offers no TLS; it needs the section [security.tls]");
@@ -184,7 +189,7 @@ void Subscription::take_error(std::string_view text) {
     const std::string_view id = text.substr(kTouchFailed.size(), nsq::kMessageIdBytes);
     if (id != kReceiptId) return lost_.push_back(escaped_controls(id));
     if (receipts_ > 0) --receipts_;
-  } else if (text.starts_with("E_FIN_FAILED") || text.starts_with("E_REQ_FAILED")) {
+  } else if (text.starts_with("E_FIN_FAILED") || text.starts_with("E_REQ_FAILED") || text.starts_with("E_REJ_FAILED")) {
     if (role_ == Role::worker) refusals_.push_back(escaped_controls(text));
   } else if (!subscribed() && text.starts_with("E_UNAUTHORIZED")) {
     give_up(fmt::format("refused: {}; check --auth-secret-file and its permission to subscribe", escaped_controls(text)));

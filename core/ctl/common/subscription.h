@@ -47,6 +47,10 @@ class Subscription {
   void ask_for_receipt();
   bool awaits_receipt() const { return receipts_ > 0; }
   bool stalled(Now now) const { return awaits_receipt() && now.mono >= receipt_due_; }
+  std::uint64_t ready_max() const { return ready_max_; }
+  // Brokers before 0.13.0 neither know REJ nor name their longest delay.
+  bool can_reject() const { return can_reject_; }
+  std::optional<std::int64_t> delay_ms_max() const { return delay_ms_max_; }
   std::int64_t lease_ns() const { return lease_ns_; }
   std::int64_t hold_ns_max() const { return hold_ns_max_; }  // No TOUCH keeps a message for longer after its delivery.
 
@@ -90,7 +94,8 @@ class Subscription {
   std::string output_, writing_, failure_, warning_;
   std::vector<Message> messages_;
   Instant silent_at_, receipt_due_{};
-  bool auth_required_ = false, hopeless_ = false;
+  bool auth_required_ = false, hopeless_ = false, can_reject_ = false;
+  std::optional<std::int64_t> delay_ms_max_;
   std::vector<std::string> lost_, refusals_;
   std::uint64_t ready_ = 0, ready_max_ = 1, receipts_ = 0;
   std::int64_t lease_ns_ = kSecond, hold_ns_max_ = kSecond;

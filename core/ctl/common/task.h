@@ -48,6 +48,7 @@ class Task {
   virtual std::string progress(Now) const { return {}; }
   virtual void interrupt() {}                        // the process is about to end; say what is left to do
   virtual bool winds_down() const { return false; }  // After interrupt() it goes on, and ends by itself.
+  virtual void check_invariants() const {}
 
  protected:
   Session& session_;

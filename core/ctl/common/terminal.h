@@ -27,6 +27,7 @@ class Terminal {
     std::uint64_t number = 0;
     std::string failure{};  // empty after the exit status 0
     bool started = true;
+    int status = 0;  // if it has exited by itself
   };
 
   // --- the command's side

@@ -1,0 +1,49 @@
+// What the function has seen, and what was done to it and to the Brokers. Nothing here comes from the worker.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "core/base/time.h"
+
+namespace rq::sim::worker {
+
+struct Run {
+  // `refused` concerns this job, and `limited` every job. A `broken` run was cut off by the function's end.
+  enum class End : std::uint8_t { open, done, failed, rejected, refused, limited, broken };
+  Instant began, ended = Instant::never();
+  std::int64_t attempts = 0;  // as the request says
+  End end = End::open;
+};
+
+struct Job {
+  bool bad = false;
+  bool acknowledged = false;
+  bool discardable = false;  // An administrator has discarded messages since it was published.
+  std::size_t broker = 0;
+  std::string letter_cause{};  // if it is a dead letter at the end
+  std::vector<Run> runs{};
+
+  bool had(Run::End end) const { return std::ranges::count(runs, end, &Run::end) > 0; }
+};
+
+struct Span {
+  Instant from, to;
+};
+
+struct Record {
+  std::vector<Job> jobs;  // A job's body is its index.
+  Instant began, healed = Instant::never();
+  std::vector<Span> unreachable;             // The function did not listen.
+  std::vector<Span> stops;                   // of the worker
+  std::vector<std::vector<Span>> disturbed;  // each Broker, by a fault or a command
+  std::string failure;                       // the first objection
+
+  void object(const std::string& text) {
+    if (failure.empty()) failure = text;
+  }
+};
+
+}  // namespace rq::sim::worker
