@@ -77,19 +77,19 @@ void ResponseParser::end_of_input() {
   stage_ = ends_here ? Stage::complete : Stage::failed;
 }
 
+// It takes one line at a time. A line may end in a bare LF (RFC 9112 section 2.2), and is kept with CR LF.
 std::size_t ResponseParser::feed_head(std::string_view input) {
-  const std::size_t before = text_.size();
-  const std::size_t part = std::min(input.size(), head_bytes_max_ + 1 - before);
-  text_ += input.substr(0, part);
-  const std::size_t from = before < kBlankLine.size() ? 0 : before - kBlankLine.size() + 1;
-  const std::size_t end = text_.find(kBlankLine, from);
-  if (end == std::string::npos) {
-    if (text_.size() > head_bytes_max_) stage_ = Stage::failed;
-    return part;
+  input = input.substr(0, head_bytes_max_ + 1 - text_.size());
+  const std::size_t end = input.find('\n');
+  text_ += input.substr(0, end);
+  if (end != std::string_view::npos) text_ += text_.ends_with('\r') ? "\n" : "\r\n";
+  if (text_.ends_with(kBlankLine)) {
+    text_.resize(text_.size() - 2);
+    take_head(std::exchange(text_, {}));
+  } else if (text_.size() > head_bytes_max_) {
+    stage_ = Stage::failed;
   }
-  text_.resize(end + 2);
-  take_head(std::exchange(text_, {}));
-  return end + kBlankLine.size() - before;
+  return end == std::string_view::npos ? input.size() : end + 1;
 }
 
 void ResponseParser::take_head(std::string_view text) {

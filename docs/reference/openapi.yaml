@@ -830,7 +830,7 @@ components:
         state: {type: string, description: "One of `waiting`, `in_flight` and `deferred`, or `stored` with `scope=log`."}
         attempts: {type: integer, format: int64}
         size: {type: integer, format: int64}
-        cause: {type: string, description: "Of a dead letter: `attempts`, `age` or `moved`."}
+        cause: {type: string, description: "Of a dead letter: `attempts`, `age`, `rejected` or `moved`."}
         deliveries: {type: integer, format: int64, description: "Of a dead letter: how often its Channel had delivered it."}
         first_id: {$ref: "#/components/schemas/MessageId"}
         due_at_ms: {type: integer, format: int64, description: "When a deferred message is due, or one in flight times out."}

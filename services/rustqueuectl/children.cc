@@ -59,8 +59,8 @@ bool an_output_is_closed() {
 ctl::Terminal::Exit exit_of(std::uint64_t number, int status) {
   if (status == 0) return {number};
   if (an_output_is_closed()) return {number, "the command's output is closed", false};
-  return {number,
-          WIFEXITED(status) ? fmt::format("exit status {}", WEXITSTATUS(status)) : fmt::format("signal {}", WTERMSIG(status))};
+  if (!WIFEXITED(status)) return {number, fmt::format("signal {}", WTERMSIG(status))};
+  return {.number = number, .failure = fmt::format("exit status {}", WEXITSTATUS(status)), .status = WEXITSTATUS(status)};
 }
 
 struct Process {

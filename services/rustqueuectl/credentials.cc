@@ -4,6 +4,7 @@
 
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 #include <fstream>
 #include <utility>
 
@@ -58,6 +59,8 @@ std::string read_endpoint(const std::string& header_file, ctl::Endpoint& endpoin
     auto headers = http::read_header_file(*text);
     if (!headers) return fmt::format("--header-file: {}: {}", header_file, headers.error());
     endpoint.headers = std::move(*headers);
+    std::error_code ignored;  // A pipe, as from `--header-file <(...)`, can be read only once.
+    if (std::filesystem::is_regular_file(header_file, ignored)) endpoint.header_file = header_file;
   }
   return endpoint.ca_file.empty() ? "" : check_tls("--post-ca", {.roots = {.file = endpoint.ca_file}});
 }

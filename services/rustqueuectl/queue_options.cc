@@ -12,6 +12,7 @@
 #include "core/base/utc.h"
 #include "core/ctl/common/table.h"
 #include "core/ctl/worker/consume.h"
+#include "core/ctl/worker/poster.h"
 #include "core/wire/tail.h"
 #include "services/rustqueuectl/command_line.h"
 #include "services/rustqueuectl/since.h"
@@ -87,6 +88,23 @@ struct Values {
   }
 };
 
+std::string take_rejections(const CtlWords& words, std::set<int>& out) {
+  const bool posts = !words.post.empty();
+  for (const std::string& list : words.reject) {
+    for (const std::string_view item : items_of(list)) {
+      const auto status = static_cast<int>(std::min<std::uint64_t>(parse_decimal(item).value_or(0), 1'000));
+      if (posts ? status < 300 || status > 599 : status < 1 || status > 255)
+        return fmt::format("--reject: \"{}\" is not {}", ctl::printable(item),
+                           posts ? "an HTTP status from 300 to 599" : "an exit status from 1 to 255");
+      if (ctl::Poster::is_refusal(status))
+        return fmt::format("--reject: {} is also the status of an outage, which would turn the whole backlog into dead letters",
+                           status);
+      out.insert(status);
+    }
+  }
+  return {};
+}
+
 std::string take_worker_options(const CtlWords& words, ctl::Command& command) {
   constexpr std::int64_t kPostTimeoutNs = 60 * kSecond;
   command.route = ctl::Route::direct;  // The API server relays only HTTP.
@@ -97,6 +115,8 @@ std::string take_worker_options(const CtlWords& words, ctl::Command& command) {
   command.parallel = values.number("--parallel", words.parallel, 1).value_or(1);
   if (command.parallel > ctl::Consume::kParallelMax)
     return fmt::format("--parallel must be at most {}", ctl::Consume::kParallelMax);
+  if (std::string wrong = take_rejections(words, command.reject); !wrong.empty()) return wrong;
+  if (words.post.empty() && !words.content_type.empty()) return "--content-type needs --post";
   if (words.post.empty())
     return (words.files.headers + words.post_ca + words.hold).empty() ? values.wrong
                                                                       : "--header-file, --post-ca and --hold need --post";
@@ -104,6 +124,10 @@ std::string take_worker_options(const CtlWords& words, ctl::Command& command) {
   if (!url) return "--post: " + url.error();  // The URL may contain a secret.
   if (!url->https && !words.post_ca.empty()) return "--post-ca has no effect without an https:// URL";
   ctl::Endpoint& endpoint = command.post.emplace(ctl::Endpoint{.url = std::move(*url), .ca_file = words.post_ca});
+  const std::string& type = endpoint.content_type = trimmed(words.content_type, " \t\r\n");
+  const std::size_t slash = type.find('/');
+  if (!type.empty() && (slash == type.npos || !http::is_token(type.substr(0, slash)) || ctl::printable(type) != type))
+    return fmt::format("--content-type: \"{}\" is not a media type such as application/json", ctl::printable(type));
   endpoint.hold_ns = values.duration_ns("--hold", words.hold).value_or(endpoint.hold_ns);
   return values.wrong;
 }

@@ -77,7 +77,12 @@ class QueueUsage {
         ->add_option("COMMAND", command_.program,
                      "Follows --; gets the body on standard input, RUSTQUEUE_MESSAGE_ID and RUSTQUEUE_ATTEMPTS")
         ->type_name("");
-    value(consume, "--post", words_.post, "Post each body to this URL instead; a 2xx finishes the message", "URL");
+    value(consume, "--post", words_.post, "Post each body to this URL instead; a complete 2xx response finishes the message",
+          "URL");
+    consume->add_option("--reject", words_.reject, "HTTP or exit statuses that make a dead letter at once, such as 400,422")
+        ->type_name("LIST")
+        ->allow_extra_args(false);
+    value(consume, "--content-type", words_.content_type, "Content-Type for --post (default: application/octet-stream)", "TYPE");
     value(consume, "--header-file", words_.files.headers, "File with further headers for --post, as lines \"Name: value\"",
           "PATH");
     value(consume, "--post-ca", words_.post_ca, "CA that signs the certificate of an https:// URL (default: the system's)",

@@ -28,7 +28,8 @@ struct CtlWords {
   std::string proxies{};
   std::string since{};  // of --to and --from
   std::string limit{}, body_bytes{}, up_to{}, message{};
-  std::string parallel{}, backoff{}, timeout{}, hold{}, post{}, post_ca{};
+  std::string parallel{}, backoff{}, timeout{}, hold{}, post{}, post_ca{}, content_type{};
+  std::vector<std::string> reject{};
   bool reliable = false, all = false, body = false;
 };
 

@@ -48,14 +48,25 @@ class Run {
       drain();
     }
     const World& world = harness_.world();
-    return {scene_.failure, plan_.text(), world.trace_hash(),  world.events(),
-            world.now().ns, scene_.sent,  scene_.acknowledged, scene_.deliveries};
+    RunResult result{scene_.failure, plan_.text(), world.trace_hash(),  world.events(),
+                     world.now().ns, scene_.sent,  scene_.acknowledged, scene_.deliveries};
+    if (well() && plan_.refuse_letters > 0) result.figures.counts["refused letters"] = pending_letters();
+    return result;
   }
 
  private:
   bool well() const { return scene_.failure.empty(); }
   static std::string topic(std::int64_t number) { return fmt::format("topic{}", number); }
   static std::string stalled_channel(std::int64_t number) { return fmt::format("stalled{}", number); }
+
+  std::int64_t pending_letters() {
+    constexpr std::string_view kKey = "\"dead_letters_pending\":";
+    const std::string stats = harness_.http("GET", "/v1/stats").body;
+    std::int64_t sum = 0;
+    for (std::size_t at = stats.find(kKey); at != stats.npos; at = stats.find(kKey, at + 1))
+      sum += std::stoll(stats.substr(at + kKey.size()));
+    return sum;
+  }
 
   void connect() {
     for (std::int64_t t = 0; t < plan_.topics; ++t)

@@ -177,6 +177,7 @@ class Cluster : public testing::Test {
                                 [&](io::Host& host, io::Turn&) { return std::make_unique<Ctl>(host, kube, command); });
     process.after_turn = [&](Now) {
       Terminal& streams = static_cast<Ctl&>(process.program()).terminal();
+      static_cast<Ctl&>(process.program()).check_invariants();
       result.out += streams.take_output();
       result.err += streams.take_errors();
       for (const Terminal::Run& each : streams.take_runs()) on_run(process, each);

@@ -1,6 +1,4 @@
 // consume, with runs that take virtual time.
-#include <set>
-
 #include "tests/ctl/worker.h"
 
 namespace rq::ctl::test {
@@ -52,26 +50,19 @@ TEST_F(Consuming, ABusyOwnerStarvesNoOtherAndAStopWaitsForTheRuns) {
   EXPECT_EQ(letters(), 0u);
 }
 
-TEST_F(Consuming, EveryMessageIsHandledThroughFailuresCrashesAndPartitions) {
-  run_ns = 700 * kMillisecond;
-  failures = 100;
-  fill(300);
-  meanwhile = [&, name = "ctl-" + std::to_string(processes + 1)](sim::ProgramProcess& process, const Result&) {
-    for (int round = 0; round < 30; ++round) {
-      world.run_for(static_cast<std::int64_t>(random.between(1, 3'000)) * kMillisecond);
-      const std::size_t victim = random.below(3);
-      random.chance(512) ? brokers[victim]->kill() : world.partition(name, "rustqueue-" + std::to_string(victim));
-      world.run_for(static_cast<std::int64_t>(random.below(round % 10 == 9 ? 90'000 : 2'000)) * kMillisecond);
-      world.heal();
-      if (!brokers[victim]->running()) restart(*brokers[victim]);
-    }
-    world.run_for(200 * kSecond);
+TEST_F(Consuming, ASilentBrokerStopsNoPlaceForMoreThanTwoSeconds) {
+  publish(*brokers[0], "orders", 1'500);
+  meanwhile = [&](sim::ProgramProcess& process, const Result&) {
+    world.run_for(kSecond);
+    brokers[1]->process().stand_still(20 * kSecond);
+    EXPECT_TRUE(world.run_until([&] { return handled.size() == 1'500; }, 60 * kSecond));
     interrupt(process);
   };
-  must("consume orders shipping --parallel 2 -- work");
-  EXPECT_EQ(std::set(handled.begin(), handled.end()).size(), 300u);
-  EXPECT_EQ(most_running, 2u);
-  EXPECT_EQ(depth("orders shipping"), 0);
+  must("consume orders billing -- work");
+  std::int64_t longest_ns = 0;
+  for (std::size_t i = 1; i < started.size(); ++i) longest_ns = std::max(longest_ns, started[i] - started[i - 1]);
+  EXPECT_GT(longest_ns, kSecond);  // It has met the silent one.
+  EXPECT_LE(longest_ns, 2 * kSecond);
 }
 
 TEST_F(Consuming, AHungRunIsEndedAndFailsWhateverItsStatus) {

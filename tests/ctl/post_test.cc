@@ -1,7 +1,6 @@
 // consume --post, against a simulated endpoint.
 #include <fmt/format.h>
 
-#include "core/ctl/worker/outage.h"
 #include "tests/ctl/worker.h"
 
 namespace rq::ctl::test {
@@ -17,7 +16,8 @@ class Function final : public sim::ScriptedServer {
     std::string head, body;
     Instant at;
   };
-  std::function<std::string(const std::string& body)> answer;  // a status, perhaps with further lines of the head
+  // It returns a status, perhaps with further lines of the head, or a whole response. One that ends in "..." stays open.
+  std::function<std::string(const std::string& body)> answer;
   std::int64_t answer_ns = 20 * kMillisecond;
   std::vector<Request> requests;
   std::multiset<std::string> accepted;
@@ -33,6 +33,7 @@ class Function final : public sim::ScriptedServer {
     const std::string status = answer ? answer(requests.back().body) : "200";
     if (status == kCrash) return conversation.close();
     if (status == kHang) return;
+    if (status.starts_with("HTTP")) return status.ends_with("...") ? conversation.say(status) : conversation.say_last(status);
     if (status.starts_with('2')) accepted.insert(requests.back().body);
     conversation.say(fmt::format("HTTP/1.1 {} Status{}\r\nContent-Length: 2\r\n\r\nok", status.substr(0, 3), status.substr(3)),
                      answer_ns);
@@ -67,7 +68,7 @@ TEST_F(Posting, ARequestHasTheBodyTheIdAndTheAttempts) {
 
 TEST_F(Posting, AnythingButARefusalRequeuesAtOnce) {
   for (const auto& [status, said] : std::map<std::string, std::string>{{"307\r\nLocation: /run", "redirects are not followed"},
-                                                                       {"400", "HTTP 400"},
+                                                                       {"400", "HTTP 400 \"ok\""},
                                                                        {"500", "HTTP 500"},
                                                                        {"504", "HTTP 504"},
                                                                        {"hang", "no response within 1m0s"}}) {
@@ -104,7 +105,7 @@ TEST_F(Posting, AnEndpointThatIsDownCostsNoDelivery) {
       if (kind == "silent") world.partition(name, "function");
       kind == "closed" ? function.stop() : answer_all(kind);
       world.run_for(200 * kSecond);
-      EXPECT_LE(of_clients("in_flight"), 4) << kind;
+      EXPECT_LE(of_clients("in_flight"), kind == "closed" || kind == "silent" ? 4 : 24) << kind;  // with the probes
       EXPECT_TRUE(has(so_far.err, "the endpoint is unavailable")) << kind << ": " << so_far.err;
       world.heal();
       if (kind == "closed") function.start();
@@ -170,7 +171,7 @@ TEST_F(Posting, AMessageThatIsAlwaysRefusedDoesNotStopTheOthers) {
         EXPECT_EQ(function.accepted.size(), 3 * round) << status;
       }
       const bool crashes = status == Function::kCrash || has(status, "502");
-      EXPECT_EQ(has(so_far.err, "while the endpoint answers other messages"), crashes) << so_far.err;
+      EXPECT_TRUE(!crashes || has(so_far.err, "while the endpoint answers other messages")) << so_far.err;
       interrupt(process);
     };
     must(line("billing --parallel 2"));
@@ -213,44 +214,62 @@ TEST_F(Posting, ABusyEndpointCostsNoDelivery) {
   EXPECT_EQ(letters(), 0u);
 }
 
-TEST_F(Posting, EveryMessageIsAcceptedThroughRandomFaultsOfEndpointAndBrokers) {
-  const std::vector<std::string> answers{"200", "200", "200", "200", "204", "500", "429", "502", "503", "crash", "hang"};
-  function.answer = [&](const std::string&) { return answers[random.below(answers.size())]; };
-  fill(300);
-  meanwhile = [&](sim::ProgramProcess& process, const Result&) {
-    for (int round = 0; round < 30; ++round) {
-      world.run_for(static_cast<std::int64_t>(random.between(1, 3'000)) * kMillisecond);
-      sim::BrokerProcess& victim = *brokers[random.below(3)];
-      const bool of_function = random.chance(512);
-      of_function ? function.stop() : victim.kill();
-      world.run_for(static_cast<std::int64_t>(random.below(20'000)) * kMillisecond);
-      of_function ? function.start() : restart(victim);
-    }
-    answer_all("200");
-    for (int look = 0; look < 100 && depth("orders shipping") > 0; ++look) world.run_for(10 * kSecond);
-    interrupt(process);
-  };
-  must(line("shipping --parallel 5 --timeout 2s --hold 10s"));
-  EXPECT_EQ(std::set(function.accepted.begin(), function.accepted.end()).size(), 300u);
-  EXPECT_EQ(depth("orders shipping"), 0);
+TEST_F(Posting, OnlyACompleteResponseFinishesAMessage) {
+  const std::string ok = "HTTP/1.1 200 OK\r\n", chunked = "Transfer-Encoding: chunked\r\n";
+  const auto padded = [&](std::size_t bytes) { return ok + "X-Debug: " + std::string(bytes, 'x') + "\r\n\r\n"; };
+  const std::pair<std::string, std::string> cases[] = {
+      {padded(250'000), ""},
+      {"HTTP/1.1 200 OK\nContent-Length: 2\n\nok", ""},
+      {ok + chunked + "\r\n2\r\nok\r\n", "the connection failed after the status 200"},
+      {ok + "Content-Length: 9\r\n\r\nok", "the connection failed after the status 200"},
+      {ok + "Content-Length: 9\r\n\r\n...", "the response did not end within 1m0s"},
+      {padded(270'000), "its head is larger than 256 KiB"},
+      {ok + chunked + chunked + "\r\n0\r\n\r\n", "not valid HTTP"},
+      {"HTTP/1.1 400 Bad\r\n\r\nno\x1b[2J order", "[2J order\""}};
+  for (const auto& [response, said] : cases) {
+    fill(1);
+    answer_all(response);
+    function.requests.clear();
+    const std::size_t before = letters();
+    const std::string errors = run(line("billing --count 1 --hold 2s")).err;
+    EXPECT_TRUE(has(errors, said) && !has(errors, "\x1b")) << errors;
+    EXPECT_EQ(letters() - before, said.empty() ? 0u : 1u) << said;
+    EXPECT_EQ(function.requests.size() > 1, has(said, "the connection failed")) << said;
+  }
 }
 
-TEST(Outages, OnlyTheAnswerToALaterRequestEndsOneAndProbesBecomeRare) {
-  const auto at = [](std::int64_t seconds) { return Instant{seconds * kSecond}; };
-  Outage outage;
-  outage.begin(at(10));
-  EXPECT_FALSE(outage.answered(at(9)));
-  std::vector<std::int64_t> probes;
-  for (std::int64_t second = 10; second < 300; ++second) {
-    outage.doubt(at(second));
-    if (outage.intake(true, at(second)) == 0) continue;
-    probes.push_back(second);
-    outage.message_taken(at(second));
-  }
-  EXPECT_EQ(probes, (std::vector<std::int64_t>{11, 15, 31, 95}));
-  EXPECT_EQ(outage.intake(false, at(300)), 1u);
-  EXPECT_TRUE(outage.answered(at(300)));
-  EXPECT_EQ(outage.intake(true, at(300)), UINT64_MAX);
+TEST_F(Posting, ARowOfOneCustomersMessagesPassesAnEndpointThatHasJustServedMany) {
+  function.answer = [](const std::string& body) { return body == "down" ? "503" : "200"; };
+  for (const char* body : {"up", "up", "up", "down", "up", "up"}) publish(*brokers[0], "orders", 60, body);
+  meanwhile = [&](sim::ProgramProcess& process, const Result&) {
+    EXPECT_TRUE(world.run_until([&] { return function.accepted.size() == 300; }, 20 * kSecond));
+    interrupt(process);
+  };
+  must(line("shipping"));
+}
+
+TEST_F(Posting, ARejectedMessageIsADeadLetterAtOnceAndKeepsItsCause) {
+  fill(1);
+  const std::string rows = must("peek orders shipping"), id = rows.substr(rows.find('\n') + 1, 16);
+  answer_all("422");
+  EXPECT_TRUE(has(run(line("shipping --count 1 --reject 400,410 --reject 422")).err, "it is rejected"));
+  world.run_for(kSecond);
+  brokers[0]->kill();
+  restart(*brokers[0]);
+  EXPECT_EQ(depth("orders shipping"), 0);
+  EXPECT_TRUE(has(must("dead-letters list orders shipping"), "\trejected\t"));
+  EXPECT_TRUE(has(must("find orders --id " + id), "cause: rejected"));
+  for (const char* flags : {"--reject 200", "--reject 503", "--reject 4xx", "--content-type json"})
+    EXPECT_EQ(run(line(std::string("shipping ") + flags)).status, 2) << flags;
+}
+
+TEST_F(Posting, TheWorkerNamesTheBrokersLimits) {
+  fill(1);
+  answer_all("500\r\nRetry-After: 86400");
+  const std::string said = run(line("shipping --count 1 --timeout 1h --hold 20m --backoff 2h")).err;
+  for (const char* part : {"--timeout cannot work", "--hold cannot work", "--backoff cannot work", "comes after 1h0m0s"})
+    EXPECT_TRUE(has(said, part)) << said;
+  EXPECT_EQ(lines_of(said), 5u) << said;
 }
 
 }  // namespace

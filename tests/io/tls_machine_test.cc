@@ -1,5 +1,6 @@
 // TLS over memory, both ends of it: what is read does not depend on how the records were cut.
 #include <gtest/gtest.h>
+#include <malloc.h>
 #include <openssl/pem.h>
 #include <source_dir.h>
 #include <stdlib.h>
@@ -106,6 +107,16 @@ class TlsMachines : public testing::Test {
   real::TlsContext server_context_, client_context_;
   std::unique_ptr<real::TlsMachine> server_, client_;
 };
+
+TEST_F(TlsMachines, AnIdleConnectionGivesBackTheBufferOfALargeWrite) {
+  shake_hands();
+  const auto heap_bytes = [] { return ::mallinfo2().uordblks + ::mallinfo2().hblkhd; };
+  const std::string record(16 << 10, 'x');
+  const std::size_t before = heap_bytes();
+  for (int i = 0; i < 16; ++i) ASSERT_TRUE(server_->write(bytes_of(record)));
+  server_->sent(server_->pending().size());
+  EXPECT_LT(heap_bytes(), before + 2 * record.size());  // OpenSSL keeps room for one record.
+}
 
 TEST_F(TlsMachines, RecordsCutAnywhereAreReadWholeAndNothingIsAskedForInVain) {
   shake_hands();

@@ -1,14 +1,17 @@
 """`consume`, the example consumer and `find`, as an application's developer uses them on three real Brokers."""
 import os
-import signal, subprocess, sys
+import re, signal, subprocess, sys
 from pathlib import Path
 
 import pytest
 
 from tests.oncall import incidents
+from tests.oncall.functions import Function
 from tests.oncall.output import rows, table
 from tests.support import ROOT
 from tests.support.cluster import Cluster
+from tests.support.ports import free_port
+from tests.support.program import Program
 from tests.support.waiting import until
 from tests.support.web import exchange
 from tests.support.workspace import Workspace
@@ -101,3 +104,38 @@ def test_the_id_from_the_proxy_finds_the_dead_letter_after_sigkill(cluster: Clus
     assert [row["STATE"] for row in table(cluster.ctl("find", "orders", "--contains", "remind", "--since", "2h"))] == ["deferred"] * 2
     letters = table(cluster.ctl("dead-letters", "list", "orders", "c", "--id", first))
     assert [(row["FIRST ID"], row["CAUSE"], row["BODY"]) for row in letters] == [(first, "attempts", "order-7")]
+
+
+def test_an_exit_status_rejects_a_message(cluster: Cluster) -> None:
+    cluster.create("exits", "c")
+    cluster.brokers[0].publish("exits", ["65", "1"])
+    cluster.ctl("consume", "exits", "c", "-c", "2", "--backoff", "1h", "--reject", "64, 65", "--", "sh", "-c", "exit $(cat)", status=1)
+    until("one has moved", lambda: sum(cluster.depths("exits", "c")) == 1)
+    assert [(row["body"], row["cause"]) for row in rows(cluster, "dead-letters", "list", "exits", "c")] == [("65", "rejected")]
+
+
+def test_a_changed_header_file_needs_no_restart(cluster: Cluster, workspace: Workspace) -> None:
+    cluster.create("rotated", "c")
+    path, seen = Path(workspace.file("headers", "Authorization: old\n")), []
+    with Function(lambda headers, _: seen.append((headers["Authorization"], headers["Content-Type"])) or 200) as function:
+        worker = workspace.run("rustqueuectl", "--lookup", cluster.lookup, "consume", "rotated", "c", "--post", function.url,
+                               "--header-file", path, "--content-type", "text/csv; charset=utf-8")
+        for count, (text, said) in enumerate(((None, ""), ("no header", "stay in use"), ("Authorization: new\r\n", "has changed")), 1):
+            if text:
+                path.write_text(text)
+            until("the worker has read it", lambda said=said: said in worker.tail())
+            cluster.brokers[0].publish("rotated", ["job"])
+            until("it is posted", lambda count=count: len(seen) == count)
+    assert seen == [(token, "text/csv; charset=utf-8") for token in ("old", "old", "new")]
+
+
+def test_the_function_of_the_manual(cluster: Cluster, tmp_path: Path) -> None:
+    manual, port = (ROOT / "docs/workers.md").read_text(), str(free_port())
+    source, line = re.search(r"```python\n(.*?)```.*?```sh\nrustqueuectl (.*?)```", manual.replace("8080", port), re.S).groups()
+    cluster.create("invoices", "billing")
+    cluster.brokers[0].publish("invoices", ['{"order": 7, "cents": 100}'] * 2 + ["no JSON"])
+    with Program(tmp_path, "function", [sys.executable, "-c", source]):
+        done = cluster.ctl(*line.replace("\\", "").replace("--lookup discovery:4161", "-c 3").split(), status=1)
+    assert b'HTTP 422 "not an invoice' in done.stderr
+    until("all have left", lambda: sum(cluster.depths("invoices", "billing")) == 0)
+    assert [row["body"] for row in rows(cluster, "dead-letters", "list", "invoices", "billing")] == ["no JSON"]

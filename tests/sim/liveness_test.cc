@@ -78,8 +78,15 @@ TEST_F(LivenessOracle, AMessageStarvesWhileABusyConsumerGetsAnotherAgainAndAgain
   }
 }
 
-// Tens of thousands of refused dead letters come due together, ahead of messages that can be delivered.
-TEST(Liveness, RefusedDeadLettersCostNoReadsBeforeADelivery) { EXPECT_EQ(run_seed(237145471468165).failure, ""); }
+// Thousands of refused dead letters lie ahead of messages that can be delivered, on a slow disk with a small cache.
+TEST(Liveness, RefusedDeadLettersCostNoReadsBeforeADelivery) {
+  RunResult result = run_seed(
+      1, {.plants = {},
+          .overrides = "entry_cache_bytes=65536 max_attempts=2 refuse_letters=1 tight_slots=1 req=272 flood=70000 disk_us=3000",
+          .plain = true});
+  EXPECT_EQ(result.failure, "");
+  EXPECT_GT(result.figures.counts["refused letters"], 10'000);
+}
 
 }  // namespace
 }  // namespace rq::sim::liveness

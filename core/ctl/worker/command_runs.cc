@@ -20,7 +20,8 @@ std::vector<Handler::Outcome> CommandRuns::take_outcomes(Now now) {
   for (Terminal::Exit& exit : terminal_.take_exits()) {
     const bool in_time = deadlines_.erase(exit.number) > 0;
     if (!in_time && exit.started) exit.failure = fmt::format("it was ended after {} (--timeout)", duration_text(timeout_ns_));
-    out.push_back({.number = exit.number, .failure = std::move(exit.failure), .fatal = !exit.started});
+    out.push_back(
+        {.number = exit.number, .failure = std::move(exit.failure), .fatal = !exit.started, .status = in_time ? exit.status : 0});
   }
   while (next_deadline() <= now.mono) terminal_.end_run(deadlines_.extract(deadlines_.begin()).key());
   return out;

@@ -7,6 +7,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/check.h"
+#include "core/base/utc.h"
 #include "core/ctl/common/holding.h"
 #include "core/ctl/common/table.h"
 #include "core/ctl/worker/command_runs.h"
@@ -55,8 +57,8 @@ void Consume::on_brokers(Now now) {
 
 void Consume::interrupt() {
   if (std::exchange(stopping_, true) || jobs_.empty()) return;
-  session_.terminal.complain(
-      fmt::format("waiting for {}; a second signal ends them", count_of(jobs_.size(), work_noun(command_))));
+  if (const std::uint64_t runs = jobs_.size() - handler_->waiting(); runs > 0)
+    session_.terminal.complain(fmt::format("waiting for {}; a second signal ends them", count_of(runs, work_noun(command_))));
   for (const Job& job : jobs_) handler_->give_up(job.run);
 }
 
@@ -90,6 +92,18 @@ Instant Consume::next_deadline() const {
   return next;
 }
 
+void Consume::check_invariants() const {
+  handler_->check_invariants();
+  const auto count = [](const auto& all, auto holds) { return static_cast<std::uint64_t>(std::ranges::count_if(all, holds)); };
+  RQ_CHECK(started_ == count(jobs_, [](const Job& job) { return job.run != 0; }) && handler_->waiting() <= started_);
+  RQ_CHECK(taken_ <= command_.limit && overdue_.size() <= kParallelMax);
+  if (session_.ended) return;
+  RQ_CHECK(started_ == jobs_.size() || running() == command_.parallel);                                            // I2
+  RQ_CHECK(running() + count(offers_, [](const Offer& offer) { return !offer.withdrawn; }) <= command_.parallel);  // I3
+  for (const Offer& offer : offers_) RQ_CHECK(offer.owner->link != nullptr);
+  for (const Job& job : jobs_) RQ_CHECK(job.held ? job.owner->link != nullptr : job.run != 0);
+}
+
 // ---- the owners
 
 // A SUB would create the Topic on a Broker that lacks it.
@@ -106,6 +120,7 @@ void Consume::on_answer(Answer answer, Now now) {
 }
 
 void Consume::connect(Owner& owner, const NsqPort& port, Now now) {
+  owner.limits_known = false;
   owner.link = std::make_unique<Subscription>(session_.host, command_, port, command_.channel, Subscription::Role::worker, now);
 }
 
@@ -125,10 +140,30 @@ void Consume::tend(Owner& owner, Now now) {
     session_.terminal.complain(fmt::format("{}: {}; the Broker had taken the message back", owner.name, refusal));
   }
   owner.unconfirmed = owner.unconfirmed && (owner.confirm_at != Instant::never() || link.awaits_receipt());
+  if (link.subscribed() && !std::exchange(owner.limits_known, true)) take_limits(owner);
   served_ = served_ || link.subscribed();
   if (link.subscribed() || !link.failure().empty()) note(owner, link.failure());
   if (!link.failure().empty()) return disconnect(owner, now);
   for (Message& message : link.take_messages()) take(owner, std::move(message), now);
+}
+
+void Consume::take_limits(const Owner& owner) {
+  const Subscription& link = *owner.link;
+  ready_max_ = std::min(ready_max_, link.ready_max());
+  handler_->hold_at_most(ready_max_);
+  const auto warn = [&](const char* flag, const std::string& why) {
+    if (warned_.insert(flag).second)
+      session_.terminal.complain(fmt::format("Warning: {} cannot work on {}: {}.", flag, owner.name, why));
+  };
+  const std::string too_long =
+      fmt::format("it takes a message back after {} and delivers it again; raise its queue.max_message_timeout_ms",
+                  duration_text(link.hold_ns_max()));
+  if (command_.timeout_ns > link.hold_ns_max()) warn("--timeout", too_long);
+  if (command_.post && command_.post->hold_ns > link.hold_ns_max()) warn("--hold", too_long);
+  if (const auto most_ms = link.delay_ms_max(); most_ms && command_.backoff_ms > *most_ms)
+    warn("--backoff",
+         fmt::format("it limits a delay to {}; raise its queue.max_defer_ms", duration_text(*most_ms * kMillisecond)));
+  if (!command_.reject.empty() && !link.can_reject()) warn("--reject", "it is older than 0.13.0, so such messages are requeued");
 }
 
 void Consume::disconnect(Owner& owner, Now now) {

@@ -6,9 +6,9 @@
 //  I1 A message is finished only after its run has succeeded, and is touched until then.
 //  I2 It asks for no message that it cannot start at once, because a message that is handed back has used up a delivery. One that
 //     comes all the same waits for a place, and is handed back only beyond --count.
-//  I3 The RDY counts add up to --parallel at most, and an owner without an offer has RDY 0. A Broker can take a message back
-//     without a word, and would refill any other count.
-//  I4 A busy owner keeps a place for kTurnNs, so it starves no other.
+//  I3 At most --parallel runs are under way, and only the other places are offered. An owner without an offer has RDY 0, because
+//     a Broker can take a message back without a word, and would refill any other count.
+//  I4 A busy owner keeps a place for kTurnNs, so it starves no other. A silent one loses it within two seconds.
 //  I5 A run that succeeds after the Broker's limit on touching would do so at every delivery. Its message is finished without
 //     another run when it comes again.
 //  I6 It ends when every run has ended and the Brokers have confirmed the answers.
@@ -18,6 +18,7 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -41,9 +42,11 @@ class Consume final : public Task {
   Instant next_deadline() const override;
   void interrupt() override;
   bool winds_down() const override { return true; }
+  void check_invariants() const override;
 
  private:
   static constexpr std::int64_t kOfferNs = 100 * kMillisecond, kTurnNs = 2 * kSecond, kRetryNs = kSecond;
+  static constexpr std::int64_t kLoneOfferNs = 400 * kMillisecond, kWithdrawNs = 1'500 * kMillisecond;
   static constexpr std::int64_t kTouchNsMax = 5 * kSecond;       // so that a lost message is noticed soon
   static constexpr std::int64_t kConfirmNs = 20 * kMillisecond;  // The answers of this time share one receipt.
   static constexpr std::int64_t kReceiptNs = 10 * kSecond;       // then a Broker counts as hung
@@ -53,7 +56,7 @@ class Consume final : public Task {
     NsqPort port{};    // if the lookup has said that it has the Topic; otherwise the Broker is asked
     Instant ask_at{};  // whether it has the Topic; never during a request or a connection
     std::unique_ptr<Subscription> link{};
-    bool tried = false, listed = true;
+    bool tried = false, listed = true, limits_known = false;
     bool unconfirmed = false;               // It has been sent answers, and no receipt has followed.
     Instant confirm_at = Instant::never();  // when that receipt is asked for
     std::string trouble{};                  // as it was last reported
@@ -78,6 +81,7 @@ class Consume final : public Task {
   void connect(Owner& owner, const NsqPort& port, Now now);
   void disconnect(Owner& owner, Now now);
   void note(Owner& owner, const std::string& trouble);
+  void take_limits(const Owner& owner);
   void announce();
   void end_when_done(Now now);
 
@@ -87,12 +91,15 @@ class Consume final : public Task {
   void take_loss(Owner& owner, const std::string& id, Now now);
   void tend_jobs(Now now);
   void take_outcome(const Handler::Outcome& outcome, Now now);
+  void requeue(const Job& job, const Handler::Outcome& outcome, Now now);
+  std::uint64_t running() const { return started_ - handler_->waiting(); }
   void answer(Owner& owner, const std::string& line, Now now);
 
   // The offers (consume_offers.cc).
   std::uint64_t offers_max(Now now) const;
   void tend_offers(Now now);
   void offer_behind(const Owner* previous, Now now);
+  void offer_spare_place(Now now);
   void update_ready(Owner& owner);
 
   const std::unique_ptr<Handler> handler_;
@@ -100,7 +107,11 @@ class Consume final : public Task {
   std::vector<Offer> offers_;
   std::list<Job> jobs_;          // in the order of their arrival, which is also that of their starts
   std::deque<Message> overdue_;  // the latest messages of I5, without their bodies
-  std::uint64_t running_ = 0;    // of the jobs
+  std::uint64_t started_ = 0;    // of the jobs
+  Owner* supplier_ = nullptr;    // of the latest message
+  Instant supplier_turn_end_{};
+  std::uint64_t ready_max_ = UINT64_MAX;  // the lowest of the owners
+  std::set<std::string> warned_;          // the flags that an owner cannot honour
   Instant begin_at_{}, end_at_ = Instant::never();
   std::uint64_t taken_ = 0, runs_ = 0, failed_ = 0;
   bool announced_ = false, served_ = false, stopping_ = false, in_doubt_ = false;

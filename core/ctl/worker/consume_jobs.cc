@@ -27,6 +27,8 @@ void Consume::take(Owner& owner, Message message, Now now) {
     turn_end = offer->turn_end;
     offers_.erase(offer);
   }
+  supplier_ = &owner;
+  supplier_turn_end_ = turn_end;
   message.broker = owner.name;
   const auto is_same = [&](const Message& other) {
     return other.id == message.id && other.timestamp_ns == message.timestamp_ns && other.broker == message.broker;
@@ -69,9 +71,9 @@ void Consume::take_loss(Owner& owner, const std::string& id, Now now) {
 
 void Consume::tend_jobs(Now now) {
   for (Job& job : jobs_) {
-    if (job.run == 0 && running_ < command_.parallel) {
+    if (job.run == 0 && running() < command_.parallel) {
       job.run = ++runs_;
-      ++running_;
+      ++started_;
       handler_->start(job.run, job.message, now);
       if (stopping_) handler_->give_up(job.run);
     }
@@ -85,12 +87,14 @@ void Consume::take_outcome(const Handler::Outcome& outcome, Now now) {
   const auto at = std::ranges::find(jobs_, outcome.number, &Job::run);
   const Job job = std::move(*at);
   jobs_.erase(at);
-  --running_;
+  --started_;
   if (outcome.fatal) {  // Going on would use up the deliveries of every message.
     stopping_ = true;
     fatal_ = outcome.failure;
   }
-  if (offers_.size() < offers_max(now) && job.held && now.mono < job.turn_end) {
+  if (outcome.waited) {
+    offer_spare_place(now);
+  } else if (offers_.size() < offers_max(now) && job.held && now.mono < job.turn_end) {
     offers_.push_back({job.owner, now.mono + kOfferNs, job.turn_end});
   } else {
     offer_behind(job.owner, now);
@@ -107,12 +111,21 @@ void Consume::take_outcome(const Handler::Outcome& outcome, Now now) {
     return session_.terminal.complain(fmt::format("message {}: {}; it was lost before, so it gets no answer", message.id,
                                                   succeeded ? "it has succeeded" : outcome.failure));
   }
-  if (succeeded) return answer(*job.owner, "FIN " + message.id, now);
-  const std::int64_t delay_ms =
+  succeeded ? answer(*job.owner, "FIN " + message.id, now) : requeue(job, outcome, now);
+}
+
+void Consume::requeue(const Job& job, const Handler::Outcome& outcome, Now now) {
+  const Subscription& link = *job.owner->link;
+  const Message& message = job.message;
+  const std::int64_t wanted_ms =
       std::max(backoff_ms(command_, message.attempts), (outcome.least_delay_ns + kMillisecond - 1) / kMillisecond);
-  session_.terminal.complain(fmt::format("message {}, attempt {}: {}; any next attempt comes after {}", message.id,
-                                         message.attempts, outcome.failure, duration_text(delay_ms * kMillisecond)));
-  answer(*job.owner, fmt::format("REQ {} {}", message.id, delay_ms), now);
+  const std::int64_t delay_ms = std::min(wanted_ms, link.delay_ms_max().value_or(wanted_ms));
+  const bool rejects = command_.reject.contains(outcome.status) && link.can_reject();
+  const std::string next = rejects ? "it is rejected, and becomes a dead letter if its Channel has them"
+                                   : fmt::format("any next attempt comes after {}{}", link.delay_ms_max() ? "" : "at most ",
+                                                 duration_text(delay_ms * kMillisecond));
+  session_.terminal.complain(fmt::format("message {}, attempt {}: {}; {}", message.id, message.attempts, outcome.failure, next));
+  answer(*job.owner, fmt::format("{} {} {}", rejects ? "REJ" : "REQ", message.id, delay_ms), now);
 }
 
 // A RDY that falls goes first, or the answer would make room for another message.

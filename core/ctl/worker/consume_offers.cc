@@ -9,13 +9,13 @@ namespace rq::ctl {
 std::uint64_t Consume::offers_max(Now now) const {
   if (stopping_) return 0;
   const auto without = [](std::uint64_t all, std::uint64_t used) { return all - std::min(all, used); };
-  return std::min({without(command_.limit, taken_), without(command_.parallel, jobs_.size()),
-                   without(handler_->intake(now), jobs_.size() - running_)});
+  return std::min({without(command_.limit, taken_), without(command_.parallel, jobs_.size() - handler_->waiting()),
+                   without(handler_->intake(now), jobs_.size() - started_)});
 }
 
 void Consume::tend_offers(Now now) {
   const bool alone = std::ranges::count_if(owners_, [](const auto& entry) { return entry.second.serves(); }) == 1;
-  const bool too_many = offers_.size() > offers_max(now);
+  std::uint64_t room = offers_max(now);
   std::vector<const Owner*> returned, withdrawn;
   for (Offer offer : std::exchange(offers_, {})) {
     const bool over = now.mono >= offer.until;
@@ -23,17 +23,18 @@ void Consume::tend_offers(Now now) {
       returned.push_back(offer.owner);
       continue;
     }
-    if (!offer.withdrawn && (too_many || (over && !alone))) {
-      offer = {offer.owner, now.mono + kReceiptNs, {}, true};
+    if (!offer.withdrawn && (room == 0 || (over && !alone))) {
+      // At a stop nobody needs the place, and a message that is still on its way would lose a delivery.
+      offer = {offer.owner, now.mono + (stopping_ ? kReceiptNs : kWithdrawNs), {}, true};
       withdrawn.push_back(offer.owner);
-    } else if (over) {
-      offer.until = now.mono + kRetryNs;
+    } else if (!offer.withdrawn) {
+      --room;
+      if (over) offer.until = now.mono + kLoneOfferNs;
     }
     offers_.push_back(offer);
   }
   for (const Owner* previous : returned) offer_behind(previous, now);
-  for (std::size_t before = SIZE_MAX; std::exchange(before, offers_.size()) != offers_.size();)
-    offer_behind(offers_.empty() ? nullptr : offers_.back().owner, now);
+  for (std::size_t before = SIZE_MAX; std::exchange(before, offers_.size()) != offers_.size();) offer_spare_place(now);
   for (auto& [name, owner] : owners_) {
     if (owner.serves()) update_ready(owner);
     if (std::ranges::count(withdrawn, &owner) > 0) owner.link->ask_for_receipt();
@@ -54,11 +55,21 @@ void Consume::offer_behind(const Owner* previous, Now now) {
   offers_.push_back({serving[next % serving.size()], now.mono + kOfferNs, now.mono + kTurnNs});
 }
 
+// A place that a refused message has left goes to the owner that is likeliest to fill it at once, because only a message that
+// follows closely shows whether the endpoint is well. Once that owner's turn is over, some of these places go to the others.
+void Consume::offer_spare_place(Now now) {
+  if (offers_.size() >= offers_max(now)) return;
+  const bool supplies = supplier_ != nullptr && supplier_->serves() && !supplier_->link->stalled(now);
+  if (!supplies || (now.mono >= supplier_turn_end_ && session_.host.random.below(4) == 0))
+    return offer_behind(offers_.empty() ? nullptr : offers_.back().owner, now);
+  offers_.push_back({supplier_, now.mono + kOfferNs, supplier_turn_end_});
+}
+
 void Consume::update_ready(Owner& owner) {
   const auto offered =
       std::ranges::count_if(offers_, [&](const Offer& offer) { return offer.owner == &owner && !offer.withdrawn; });
   const auto held = std::ranges::count_if(jobs_, [&](const Job& job) { return job.owner == &owner && job.held; });
-  owner.link->set_ready(std::min(static_cast<std::uint64_t>(offered == 0 ? 0 : held + offered), command_.parallel));
+  owner.link->set_ready(static_cast<std::uint64_t>(offered == 0 ? 0 : held + offered));
 }
 
 }  // namespace rq::ctl

@@ -19,6 +19,8 @@ class Handler {
     std::string failure{};            // empty: the message is finished
     std::int64_t least_delay_ns = 0;  // before the next attempt
     bool fatal = false;               // Every other message would fail in the same way.
+    bool waited = false;              // It has given up its first place.
+    int status = 0;                   // the HTTP status or the exit status, if that is the failure
   };
 
   virtual ~Handler() = default;
@@ -30,8 +32,12 @@ class Handler {
 
   // The work that has begun on this message goes on, but it is not tried again.
   virtual void give_up(std::uint64_t /*number*/) {}
+  // The messages that wait for another try, which take no place.
+  virtual std::uint64_t waiting() const { return 0; }
+  virtual void hold_at_most(std::uint64_t /*messages*/) {}  // A Broker hands out no more than its limit on RDY.
   // How many further messages it wants now.
   virtual std::uint64_t intake(Now) const { return UINT64_MAX; }
+  virtual void check_invariants() const {}
 };
 
 }  // namespace rq::ctl

@@ -3,80 +3,60 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <span>
-#include <utility>
 
+#include "core/base/check.h"
+#include "core/base/text.h"
 #include "core/base/utc.h"
+#include "core/ctl/common/excerpt.h"
 #include "core/http/fields.h"
 
 namespace rq::ctl {
-namespace {
-
-http::Call model_of(const Endpoint& endpoint, const http::CallLimits& limits) {
-  http::Call out{.origin = {endpoint.url.address(), endpoint.url.https, {.roots = {.file = endpoint.ca_file}}},
-                 .method = "POST",
-                 .target = endpoint.url.target,
-                 .headers = endpoint.headers,
-                 .repeatable = true,  // Delivery is at least once anyway.
-                 .limits = limits};
-  const auto by_default = [&](std::string_view name, std::string_view value) {
-    if (out.headers.find(name) == nullptr) out.headers.add(name, value);
-  };
-  by_default("Host", endpoint.url.authority);
-  by_default("Content-Type", "application/octet-stream");
-  by_default("User-Agent", "rustqueuectl consume");
-  return out;
-}
-
-}  // namespace
 
 Poster::Poster(io::Host& host, Terminal& terminal, const Command& command)
     : terminal_(terminal),
+      command_(command),
       endpoint_(*command.post),
-      timeout_ns_(command.timeout_ns),
-      http_(host, {.connections_max = command.parallel, .connections_by_origin_max = command.parallel}),
-      model_(model_of(endpoint_, {.connect_ns = kConnectNs, .all_ns = timeout_ns_})) {}
+      header_file_(host.disk, terminal, endpoint_),
+      http_(
+          host,
+          {.connections_max = command.parallel, .connections_by_origin_max = command.parallel, .head_bytes_max = kHeadBytesMax}),
+      model_{.origin = {endpoint_.url.address(), endpoint_.url.https, {.roots = {.file = endpoint_.ca_file}}},
+             .method = "POST",
+             .target = endpoint_.url.target,
+             .limits = {.connect_ns = kConnectNs, .all_ns = command.timeout_ns}},
+      retries_(command.parallel, endpoint_.hold_ns, host.random.split("retries")) {
+  use_headers(endpoint_.headers);
+}
 
+void Poster::use_headers(http::Headers headers) {
+  const auto by_default = [&](std::string_view name, std::string_view value) {
+    if (headers.find(name) == nullptr) headers.add(name, value);
+  };
+  if (!endpoint_.content_type.empty()) headers.set("Content-Type", endpoint_.content_type);
+  by_default("Host", endpoint_.url.authority);
+  by_default("Content-Type", "application/octet-stream");
+  by_default("User-Agent", "rustqueuectl consume");
+  model_.headers = std::move(headers);
+}
+
+// A rewind or a redrive starts the attempts again, and with them the doubt.
 void Poster::start(std::uint64_t number, Message& message, Now now) {
   const std::string body = std::exchange(message.body, {}).value_or("");
-  outage_.message_taken(now.mono);
-  send(number, posts_.emplace(number, Post{message.id, message.attempts, Slice::copy_of(bytes_of(body))}).first->second, now);
-}
-
-void Poster::give_up(std::uint64_t number) {
-  if (const auto found = posts_.find(number); found != posts_.end()) found->second.hold_until = Instant{};
-}
-
-std::uint64_t Poster::intake(Now now) const {
-  const auto tries_the_endpoint = [&](const auto& entry) {
-    return entry.second.refused_at != Instant::never() || outage_.covers(entry.second.sent_at);
-  };
-  return outage_.intake(outage_.lasts() && std::ranges::any_of(posts_, tries_the_endpoint), now.mono);
+  Identity identity{message.id, message.timestamp_ns};
+  const bool singled_out = message.attempts > 1 && singled_out_.contains(identity);
+  posts_.emplace(number, Post{std::move(identity), message.attempts, Slice::copy_of(bytes_of(body)), singled_out});
+  retries_.post_new(number, body.size(), singled_out, now.mono);
+  send(number, now);
 }
 
 // ---- the turn
 
 std::vector<Handler::Outcome> Poster::take_outcomes(Now now) {
-  using What = http::CallEvent::What;
+  if (auto headers = header_file_.take_change(now)) use_headers(std::move(*headers));
   http_.expire(now);
-  while (const auto event = http_.next()) {
-    if (event->what == What::head) {
-      take_head(posts_.at(calls_.at(event->id)), http_.head(event->id), now);
-    } else if (event->what == What::part) {
-      http_.take_part(event->id);  // The body of a response means nothing here, and may have any size.
-    } else {
-      take_end(calls_.extract(event->id).mapped(), event->failure, now);
-    }
-  }
-  for (auto at = posts_.begin(); at != posts_.end();) {
-    auto& [number, post] = *at++;
-    if (now.mono < due_at(number, post)) continue;
-    if (now.mono < post.hold_until) {
-      send(number, post, now);
-    } else {
-      conclude(number, "the endpoint is still unavailable: " + post.refusal, now);
-    }
-  }
+  while (const auto event = http_.next()) take_event(*event, now);
+  for (const Retries::HandedBack& message : retries_.take_handed_back(now.mono)) hand_back(message, now);
+  while (const auto number = retries_.post_again(now.mono)) send(*number, now);
   return std::exchange(outcomes_, {});
 }
 
@@ -86,96 +66,126 @@ void Poster::settle(Now now) {
 }
 
 Instant Poster::next_deadline() const {
-  Instant next = http_.next_deadline();
-  if (outage_.probe_at() > settled_at_) next = std::min(next, outage_.probe_at());
-  for (const auto& [number, post] : posts_) next = std::min(next, due_at(number, post));
-  return next;
+  return std::min({http_.next_deadline(), header_file_.next_deadline(), retries_.next_deadline(settled_at_)});
 }
 
-// When it is posted again, or its hold ends.
-Instant Poster::due_at(std::uint64_t number, const Post& post) const {
-  if (post.retry_at == Instant::never()) return Instant::never();
-  const auto in_turn = std::span(suspects_).first(std::min(turns_, suspects_.size()));
-  const bool waits = post.crashed_at && std::ranges::count(in_turn, number) == 0;
-  return waits ? post.hold_until : std::min(post.retry_at, post.hold_until);
+void Poster::check_invariants() const {
+  retries_.check_invariants();
+  RQ_CHECK(posts_.size() == retries_.size() && calls_.size() == retries_.open() && outcomes_.empty());
+  RQ_CHECK(singled_out_.size() == oldest_singled_out_.size() && singled_out_.size() <= kRememberedMax);
 }
 
 // ---- one request
 
-void Poster::send(std::uint64_t number, Post& post, Now now) {
-  const auto is_in_flight = [this](std::uint64_t each) { return posts_.at(each).retry_at == Instant::never(); };
-  post.alone = post.crashed_at && turns_ == 1 && std::ranges::none_of(suspects_, is_in_flight);
-  post.sent_at = now.mono;
-  post.retry_at = Instant::never();
+// The client repeats a request at once if a kept connection ends, since the server may just have closed it as idle. That would
+// double every crash of a message that is known for them.
+void Poster::send(std::uint64_t number, Now now) {
+  Post& post = posts_.at(number);
   post.status = 0;
+  post.explanation.clear();
   http::Call call = model_;
-  call.headers.set("X-RustQueue-Message-Id", post.id);
+  call.headers.set("X-RustQueue-Message-Id", post.identity.first);
   call.headers.set("X-RustQueue-Attempts", std::to_string(post.attempts));
   call.body = post.body;
+  call.repeatable = !post.has_crashed;
   calls_.emplace(http_.start(std::move(call), now), number);
 }
 
-void Poster::take_head(Post& post, const http::ResponseHead& head, Now now) {
+void Poster::take_event(const http::CallEvent& event, Now now) {
+  using What = http::CallEvent::What;
+  if (event.what == What::end) return take_response(calls_.extract(event.id).mapped(), now);
+  if (event.what == What::failed) return take_failure(calls_.extract(event.id).mapped(), event.failure, now);
+  Post& post = posts_.at(calls_.at(event.id));
+  if (event.what == What::part) {
+    const Slice part = http_.take_part(event.id);
+    if (post.status / 100 != 2) post.explanation += text_of(part.bytes()).substr(0, kExplanationBytes - post.explanation.size());
+    return;
+  }
+  const http::ResponseHead& head = http_.head(event.id);
   post.status = head.status;
   if (const std::string* wish = head.headers.find("Retry-After"))
     post.not_before = now.mono + http::retry_after_ns(*wish, now.wall).value_or(0);
 }
 
-// Once the status has come, it decides, even if the rest of the response does not follow.
-void Poster::take_end(std::uint64_t number, const http::CallFailure& failure, Now now) {
+void Poster::take_response(std::uint64_t number, Now now) {
+  using enum Retries::Refusal;
   const Post& post = posts_.at(number);
   const int status = post.status;
-  if (status == 0 && failure.stage <= http::CallFailure::Stage::securing)
-    return take_refusal(number, Refusal::unreachable,
-                        fmt::format("cannot connect to {}: {}", endpoint_.url.authority, failure.reason), now);
-  if (status == 0 && failure.reason == http::kTimedOut)
-    return conclude(number, fmt::format("no response within {} (--timeout)", duration_text(timeout_ns_)), now);
-  if (status == 0) return take_refusal(number, Refusal::crash, fmt::format("the connection failed: {}", failure.reason), now);
-  if (status == 429 || status == 502 || status == 503)
-    return take_refusal(number, status == 502 && post.not_before <= now.mono ? Refusal::crash : Refusal::busy,
-                        fmt::format("HTTP {}", status), now);
-  if (post.crashed_at) ++turns_;
-  answered_ = std::max(answered_, post.sent_at);
-  if (outage_.answered(post.sent_at) && std::exchange(outage_told_, false)) terminal_.complain("the endpoint answers again");
-  const std::string_view hint = status / 100 == 3 ? "; redirects are not followed" : "";
-  conclude(number, status / 100 == 2 ? "" : fmt::format("HTTP {}{}", status, hint), now);
+  if (status / 100 == 2) return take_answer(number, "", now);
+  const std::string said = escaped_controls(trimmed(whole_characters(post.explanation), " \t\r\n"));
+  std::string why = said.empty() ? fmt::format("HTTP {}", status) : fmt::format("HTTP {} \"{}\"", status, said);
+  if (is_refusal(status))
+    return take_refusal(number, status == 502 && post.not_before <= now.mono ? crash : busy, std::move(why), now);
+  if (status / 100 == 3) why += "; redirects are not followed";
+  if (status == 415) why += "; set --content-type";
+  take_answer(number, std::move(why), now);
+  outcomes_.back().status = status;
 }
 
-void Poster::take_refusal(std::uint64_t number, Refusal kind, std::string why, Now now) {
-  Post& post = posts_.at(number);
-  // A suspect that has not reached the endpoint keeps its turn, or it could always meet the restart after another's crash.
-  if (kind != Refusal::unreachable) {
-    const std::optional<Instant> before = std::exchange(post.crashed_at, std::nullopt);
-    std::erase(suspects_, number);
-    if (kind == Refusal::crash) {
-      turns_ = 1;
-      if (post.alone && answered_ >= before && ++post.crashes == kCrashesMax)
-        return conclude(number, why + ", while the endpoint answers other messages", now);
-      post.crashed_at = now.mono;
-      suspects_.push_back(number);
-    }
+void Poster::take_failure(std::uint64_t number, const http::CallFailure& failure, Now now) {
+  using enum Retries::Refusal;
+  const int status = posts_.at(number).status;
+  const std::string within = status == 0 ? "" : fmt::format(" after the status {}", status);
+  if (failure.stage <= http::CallFailure::Stage::securing)
+    return take_refusal(number, failure.may_have_arrived() ? crash : unreachable,
+                        fmt::format("cannot connect to {}: {}", endpoint_.url.authority, failure.reason), now);
+  if (failure.reason == http::kTimedOut) {
+    retries_.timed_out(number);
+    const std::string_view what = status == 0 ? "no response" : "the response did not end";
+    return conclude(number, fmt::format("{} within {} (--timeout)", what, duration_text(command_.timeout_ns)), now);
   }
-  post.refused_at = std::min(post.refused_at, now.mono);
-  const bool others_pass = answered_ >= post.refused_at;
-  if (kind == Refusal::unreachable || !others_pass) outage_.begin(now.mono);
-  if (kind != Refusal::unreachable) outage_.doubt(now.mono);
-  if (outage_.lasts() && !outage_told_ && now.mono >= quiet_until_) {
+  if (failure.reason == http::kUnusableAnswer)
+    return take_answer(
+        number, "the response is not valid HTTP/1.1" + (status == 0 ? ", or its head is larger than 256 KiB" : within), now);
+  take_refusal(number, crash, fmt::format("the connection failed{}: {}", within, failure.reason), now);
+}
+
+// ---- what becomes of the message
+
+void Poster::take_refusal(std::uint64_t number, Retries::Refusal kind, std::string why, Now now) {
+  Post& post = posts_.at(number);
+  post.has_crashed = post.has_crashed || kind == Retries::Refusal::crash;
+  retries_.refused(number, kind, post.not_before, now.mono);
+  const std::string hold = duration_text(endpoint_.hold_ns);
+  if (!outage_told_ && now.mono >= outage_quiet_until_ && retries_.narrowed()) {
     outage_told_ = true;
-    quiet_until_ = now.mono + kQuietNs;
+    outage_quiet_until_ = now.mono + kQuietNs;
     terminal_.complain(
-        fmt::format("the endpoint is unavailable ({}); the intake stops, and each message is tried for {} (--hold)", why,
-                    duration_text(endpoint_.hold_ns)));
+        fmt::format("the endpoint is unavailable ({}); the intake stops, and each message is tried for {} (--hold)", why, hold));
+  } else if (!outage_told_ && now.mono >= refusal_quiet_until_ && !post.refusal.empty()) {
+    refusal_quiet_until_ = now.mono + kQuietNs;
+    terminal_.complain(
+        fmt::format("message {} is refused ({}), and is tried for up to {} (--hold)", post.identity.first, why, hold));
   }
   post.refusal = std::move(why);
-  post.hold_until = std::min(post.hold_until, now.mono + endpoint_.hold_ns);
-  post.retry_at = std::max(now.mono + post.pause_ns, post.not_before);
-  post.pause_ns = std::min(2 * post.pause_ns, kPauseNsMax);
+}
+
+void Poster::take_answer(std::uint64_t number, std::string failure, Now now) {
+  retries_.answered(number, failure.empty(), now.mono);
+  if (outage_told_ && !retries_.narrowed()) {
+    outage_told_ = false;
+    terminal_.complain("the endpoint answers again");
+  }
+  conclude(number, std::move(failure), now);
+}
+
+void Poster::hand_back(const Retries::HandedBack& message, Now now) {
+  const Post& post = posts_.at(message.number);
+  if (!message.singled_out) return conclude(message.number, "the endpoint is still unavailable: " + post.refusal, now);
+  if (const auto [at, is_new] = singled_out_.insert(post.identity); is_new) oldest_singled_out_.push_back(at);
+  if (singled_out_.size() > kRememberedMax) {
+    singled_out_.erase(oldest_singled_out_.front());
+    oldest_singled_out_.pop_front();
+  }
+  conclude(message.number, post.refusal + ", while the endpoint answers other messages", now);
 }
 
 void Poster::conclude(std::uint64_t number, std::string failure, Now now) {
-  std::erase(suspects_, number);
-  const Instant not_before = posts_.extract(number).mapped().not_before;
-  outcomes_.push_back({number, std::move(failure), std::max(not_before, now.mono) - now.mono});
+  const Post post = std::move(posts_.extract(number).mapped());
+  outcomes_.push_back({.number = number,
+                       .failure = std::move(failure),
+                       .least_delay_ns = std::max(post.not_before, now.mono) - now.mono,
+                       .waited = !post.refusal.empty()});
 }
 
 }  // namespace rq::ctl

@@ -1,0 +1,198 @@
+#include "core/ctl/worker/retries.h"
+
+#include <algorithm>
+
+#include "core/base/check.h"
+
+namespace rq::ctl {
+
+// ---- posts
+
+void Retries::post_new(Number number, std::uint64_t bytes, bool singled_out_before, Instant now) {
+  if (!singled_out_before) intake_.taken(held(), now);
+  find_witnessed(singled_out_before ? std::nullopt : std::optional(number), now);
+  in_a_row_ = 0;
+  post(entries_.emplace(number, Entry{bytes, singled_out_before}).first->second, now);
+}
+
+std::optional<Retries::Number> Retries::post_again(Instant now) {
+  if (refused_ == 0 || open_ >= places_) return std::nullopt;
+  const auto first = std::ranges::min_element(entries_, {}, [this](const auto& each) { return due_at(each.second); });
+  Entry& entry = first->second;
+  if (now < due_at(entry) || (in_a_row_ == kInARowMax && now < rest_until_)) return std::nullopt;
+  in_a_row_ = in_a_row_ % kInARowMax + 1;
+  rest_until_ = now + kPauseNsFirst;
+  if (entry.suspect && !std::exchange(entry.has_turn, true)) ++turns_taken_;
+  find_witnessed(std::nullopt, now);
+  post(entry, now);
+  return first->first;
+}
+
+void Retries::post(Entry& entry, Instant now) {
+  RQ_CHECK(!entry.open && open_ < places_);
+  ++open_;
+  entry.open = true;
+  entry.sent_at = now;
+  entry.witness = Witness::wanted;
+  entry.broke_alone = entry.suspect || places_ == 1;
+}
+
+// ---- their ends
+
+void Retries::refused(Number number, Refusal kind, Instant not_before, Instant now) {
+  Entry& entry = entries_.at(number);
+  const bool first_time = entry.refusals++ == 0, reached = kind != Refusal::unreachable;
+  entry.open = false;
+  --open_;
+  refused_at_ = now;
+  if (first_time) {
+    ++refused_;
+    refused_bytes_ += entry.bytes;
+    entry.hold_until = now + hold_ns_;
+  } else {
+    rest_until_ = now + kPauseNsFirst;
+  }
+  intake_.refused(first_time && !entry.singled_out_before, reached, now);
+  hear_witness(number, false);
+  if (kind == Refusal::busy && entry.witness == Witness::succeeded) ++entry.strikes;
+  if (kind != Refusal::busy || entry.witness == Witness::succeeded) entry.witness = Witness::none;
+  if (kind == Refusal::crash) note_crash(entry, now);
+  // A suspect that has not reached the endpoint keeps its turn, or it could always meet the restart after another's crash.
+  if (reached) {
+    if (std::exchange(entry.has_turn, false)) --turns_taken_;
+    entry.suspect = kind == Refusal::crash;
+    if (entry.singled_out_before) entry.strikes = kStrikesMax;
+  }
+  if (now >= entry.hold_until) entry.given_up = true;
+  // The jitter keeps a message from meeting the same phase of a rate limit each time.
+  const auto pause_ns = entry.pause_ns - static_cast<std::int64_t>(random_.below(static_cast<std::uint64_t>(entry.pause_ns / 4)));
+  entry.not_before = not_before;
+  entry.early_at = std::max(now + pause_ns / 2, not_before);
+  entry.retry_at = std::max(now + pause_ns, not_before);
+  entry.pause_ns = std::min(2 * entry.pause_ns, kPauseNsMax);
+}
+
+void Retries::answered(Number number, bool succeeded, Instant now) {
+  const Entry entry = remove(number);
+  answered_at_ = now;
+  in_a_row_ = 0;
+  if (entry.suspect) ++turns_;
+  strikes_needed_ = std::min(strikes_needed_ + kStrikesMin * entry.strikes, kStrikesMax);
+  hear_witness(number, succeeded);
+  judge_crashes(entry, succeeded);
+  intake_.answered(held(), entry.refusals == 0, entry.sent_at, now);
+  const bool hurries = succeeded && entry.refusals == 0 && percent_full() >= 50;
+  hurries ? let_go_first(kInARowMax, Instant::never()) : let_go_first(1, now);
+}
+
+void Retries::timed_out(Number number) {
+  remove(number);
+  hear_witness(number, false);
+}
+
+Retries::Entry Retries::remove(Number number) {
+  const Entry entry = entries_.extract(number).mapped();
+  if (entry.open) --open_;
+  if (entry.has_turn) --turns_taken_;
+  if (entry.refusals > 0) {
+    --refused_;
+    refused_bytes_ -= entry.bytes;
+  }
+  return entry;
+}
+
+// ---- the wait
+
+// An endpoint that limits its concurrency has room just after an answer. By the timer alone, a new message would always get it.
+void Retries::let_go_first(int count, Instant early_by) {
+  for (auto at = entries_.begin(); refused_ > 0 && count > 0 && at != entries_.end(); ++at) {
+    Entry& entry = at->second;
+    if (entry.open || awaits_verdict(entry) || entry.early_at > early_by) continue;
+    entry.retry_at = std::min(entry.retry_at, answered_at_);
+    --count;
+  }
+}
+
+// The end of the hold brings a last try, because the endpoint may be well again and only busy with the others.
+Instant Retries::due_at(const Entry& entry) const {
+  if (entry.open) return Instant::never();
+  const bool waits = awaits_verdict(entry) || (entry.suspect && !entry.has_turn && turns_taken_ >= turns_);
+  return std::min(waits ? Instant::never() : entry.retry_at, std::max(entry.hold_until, entry.not_before));
+}
+
+Instant Retries::hand_back_at(const Entry& entry) const {
+  if (entry.open) return Instant::never();
+  if (entry.given_up || entry.strikes >= strikes_needed_) return Instant{};
+  return entry.not_before > entry.hold_until ? entry.hold_until : Instant::never();
+}
+
+void Retries::give_up(Number number) {
+  if (const auto found = entries_.find(number); found != entries_.end()) found->second.given_up = true;
+}
+
+std::vector<Retries::HandedBack> Retries::take_handed_back(Instant now) {
+  std::vector<HandedBack> out;
+  if (refused_ == 0) return out;
+  for (const auto& [number, entry] : entries_)
+    if (now >= hand_back_at(entry)) out.push_back({number, entry.strikes >= strikes_needed_});
+  for (const HandedBack& each : out) {
+    const Entry entry = remove(each.number);
+    if (each.singled_out && !entry.singled_out_before) strikes_needed_ = std::max(strikes_needed_ - 1, kStrikesMin);
+    if (!each.singled_out && now >= entry.hold_until && answered_at_ + hold_ns_ <= now) intake_.mark_down(now);
+  }
+  return out;
+}
+
+Instant Retries::next_deadline(Instant now) const {
+  Instant next = intake_.probe_at() > now ? intake_.probe_at() : Instant::never(), due = Instant::never();
+  if (refused_ == 0) return next;
+  for (const auto& [number, entry] : entries_) {
+    next = std::min(next, hand_back_at(entry));
+    due = std::min(due, due_at(entry));
+  }
+  return open_ >= places_ ? next : std::min(next, in_a_row_ == kInARowMax ? std::max(due, rest_until_) : due);
+}
+
+// ---- the bound
+
+void Retries::hold_at_most(std::uint64_t messages) {
+  room_ = std::clamp(messages - std::min(messages, places_), kRoomMin, kRoomMax);
+}
+
+std::uint64_t Retries::percent_full() const {
+  return refused_ <= places_ ? 0 : std::max(100 * (refused_ - places_) / room_, 100 * refused_bytes_ / kBytesMax);
+}
+
+Intake::Held Retries::held() const {
+  Intake::Held out{.refused = refused_, .nearly_full = percent_full() >= 75};
+  if (!entries_.empty()) out.newest_post = entries_.rbegin()->second.sent_at;
+  if (refused_ == 0) return out;
+  // Refusals are often faster than successes, so a first one does not count while its witness is open.
+  for (const auto& [number, entry] : entries_)
+    if (entry.strikes == 0 && entry.refusals > (!entry.open && entry.witness == Witness::open ? 1 : 0)) ++out.unexplained;
+  return out;
+}
+
+std::uint64_t Retries::intake(Instant now) const {
+  if (percent_full() >= 100 || size() >= places_ + room_) return 0;
+  return std::min(places_ + room_ - size(), intake_.allowance(held(), now));
+}
+
+void Retries::check_invariants() const {
+  std::uint64_t open = 0, refused = 0, bytes = 0, turns = 0;
+  for (const auto& [number, entry] : entries_) {
+    RQ_CHECK(entry.open || entry.refusals > 0);
+    RQ_CHECK((entry.refusals > 0) == (entry.hold_until != Instant::never()));
+    RQ_CHECK(entry.strikes <= entry.refusals || entry.singled_out_before);
+    RQ_CHECK(entry.suspect || !entry.has_turn);
+    RQ_CHECK(entry.witness != Witness::open || entries_.at(entry.witness_number).refusals == 0);
+    open += entry.open ? 1 : 0;
+    turns += entry.has_turn ? 1 : 0;
+    refused += entry.refusals > 0 ? 1 : 0;
+    bytes += entry.refusals > 0 ? entry.bytes : 0;
+  }
+  RQ_CHECK(open == open_ && open_ <= places_ && refused == refused_ && bytes == refused_bytes_ && turns == turns_taken_);
+  RQ_CHECK(strikes_needed_ >= kStrikesMin && strikes_needed_ <= kStrikesMax);
+}
+
+}  // namespace rq::ctl

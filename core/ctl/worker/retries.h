@@ -1,0 +1,112 @@
+// The messages that `consume --post` holds: when a refused one is posted again, and when it is handed back. Pure.
+//
+// A refusal may concern the message or the whole endpoint. It is a *strike* against the message if the next new message, its
+// *witness*, was posted just after it and succeeded. Enough strikes *single it out*, and it is handed back.
+//
+//  I1 A message that waits for its retry has no place, and gets one before a new message does. After kInARowMax retries a new
+//     message has its chance, because retries alone prove nothing.
+//  I2 A message is handed back only if it is refused after its hold, at a stop, or once it is singled out.
+//  I3 A rate limit causes strikes by chance. Each message that succeeds after a strike therefore raises the number that is
+//  needed. I4 A broken connection or a 502 makes a *suspect*, which may have killed the endpoint or been beside one that has.
+//  Suspects take
+//     turns, one at first and one more with each answer. Such a refusal is a strike if another request survives it, or if no
+//     other suspect broke and the next answer is a success.
+//  I5 The list is bounded. When it is half full, each success lets some messages go before their time, so that they are singled
+//     out as fast as others come. The last quarter is kept for probes.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "core/base/random.h"
+#include "core/ctl/worker/intake.h"
+
+namespace rq::ctl {
+
+class Retries {
+ public:
+  using Number = std::uint64_t;
+  static constexpr int kStrikesMin = 4, kStrikesMax = 24;
+  static constexpr std::uint64_t kRoomMin = 8, kRoomMax = 512, kBytesMax = 256 << 20;  // beyond the places
+
+  enum class Refusal : std::uint8_t { unreachable, busy, crash };
+  struct HandedBack {
+    Number number;
+    bool singled_out;
+  };
+
+  Retries(std::uint64_t places, std::int64_t hold_ns, Random random) : places_(places), hold_ns_(hold_ns), random_(random) {}
+
+  // Each post ends with refused(), answered() or timed_out().
+  void post_new(Number number, std::uint64_t bytes, bool singled_out_before, Instant now);
+  std::optional<Number> post_again(Instant now);
+  void refused(Number number, Refusal kind, Instant not_before, Instant now);
+  void answered(Number number, bool succeeded, Instant now);
+  void timed_out(Number number);
+
+  void give_up(Number number);
+  void hold_at_most(std::uint64_t messages);
+  std::vector<HandedBack> take_handed_back(Instant now);
+
+  std::uint64_t open() const { return open_; }
+  std::uint64_t size() const { return entries_.size(); }
+  std::uint64_t intake(Instant now) const;
+  bool narrowed() const { return intake_.narrowed(held()); }
+  Instant next_deadline(Instant now) const;
+  void check_invariants() const;
+
+ private:
+  static constexpr std::int64_t kPauseNsFirst = 250 * kMillisecond, kPauseNsMax = 5 * kSecond;
+  static constexpr int kInARowMax = 8;
+
+  enum class Witness : std::uint8_t { none, wanted, open, succeeded };
+  struct Entry {
+    std::uint64_t bytes = 0;
+    bool singled_out_before = false;  // in an earlier delivery, so that one more refusal is enough
+    bool open = false, given_up = false;
+    int refusals = 0, strikes = 0;
+    Instant sent_at{}, hold_until = Instant::never();
+    Instant retry_at{}, not_before{};  // The second is that of Retry-After.
+    Instant early_at{};                // From then on, it takes the place that an answer frees.
+    std::int64_t pause_ns = kPauseNsFirst;
+
+    Witness witness = Witness::none;  // of its latest post
+    Number witness_number = 0;
+
+    bool suspect = false, has_turn = false, broke_alone = false;
+    std::optional<Instant> unjudged_crash{};
+  };
+
+  // retries.cc
+  void post(Entry& entry, Instant now);
+  Entry remove(Number number);
+  Instant due_at(const Entry& entry) const;
+  Instant hand_back_at(const Entry& entry) const;
+  void let_go_first(int count, Instant early_by);
+  Intake::Held held() const;
+  std::uint64_t percent_full() const;
+
+  // retries_strikes.cc
+  void find_witnessed(std::optional<Number> witness, Instant now);
+  void hear_witness(Number witness, bool succeeded);
+  void note_crash(Entry& entry, Instant now);
+  void judge_crashes(const Entry& answered, bool succeeded);
+  bool awaits_verdict(const Entry& entry) const;
+
+  const std::uint64_t places_;
+  const std::int64_t hold_ns_;
+  Random random_;
+  Intake intake_;
+  std::map<Number, Entry> entries_;
+  std::uint64_t room_ = kRoomMax;
+  std::uint64_t open_ = 0, refused_ = 0, refused_bytes_ = 0;  // of the entries
+  std::uint64_t turns_ = 1, turns_taken_ = 0;
+  int strikes_needed_ = kStrikesMin, in_a_row_ = 0;
+  Instant rest_until_{};  // after kInARowMax retries
+  Instant refused_at_{}, answered_at_{};
+};
+
+}  // namespace rq::ctl

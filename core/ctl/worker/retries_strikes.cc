@@ -1,0 +1,56 @@
+// Which refusals count against their message.
+#include "core/ctl/worker/retries.h"
+
+namespace rq::ctl {
+
+// After a pause, a rate limit lets a message through whichever it is, so the witness must follow closely. A list that is half
+// full cannot wait for that, for example if the Broker is far away.
+void Retries::find_witnessed(std::optional<Number> witness, Instant now) {
+  constexpr std::int64_t kJustAfterNs = 40 * kMillisecond;
+  static_assert(kJustAfterNs < Intake::kProbeNsFirst);
+  const bool paused = now - refused_at_ > (percent_full() >= 50 ? kSecond : kJustAfterNs);
+  for (auto& [number, entry] : entries_) {
+    if (entry.witness != Witness::wanted) continue;
+    if (paused && !entry.open) {
+      entry.witness = Witness::none;
+    } else if (witness) {
+      entry.witness = Witness::open;
+      entry.witness_number = *witness;
+    }
+  }
+}
+
+void Retries::hear_witness(Number witness, bool succeeded) {
+  for (auto& [number, entry] : entries_) {
+    if (number >= witness) break;
+    if (entry.witness != Witness::open || entry.witness_number != witness) continue;
+    entry.witness = succeeded && entry.open ? Witness::succeeded : Witness::none;
+    if (succeeded && !entry.open) ++entry.strikes;
+  }
+}
+
+void Retries::note_crash(Entry& entry, Instant now) {
+  turns_ = 1;
+  entry.unjudged_crash = now;
+  if (!entry.suspect && !entry.singled_out_before) return;
+  for (auto& [number, other] : entries_)
+    if (&other != &entry && places_ > 1) other.broke_alone = false;
+}
+
+void Retries::judge_crashes(const Entry& answered, bool succeeded) {
+  if (refused_ == 0) return;
+  for (auto& [number, entry] : entries_) {
+    const std::optional<Instant> crash = std::exchange(entry.unjudged_crash, std::nullopt);
+    if (!crash || entry.open) continue;
+    const bool survived = answered.sent_at < *crash;
+    if (succeeded && (survived || entry.broke_alone)) ++entry.strikes;
+    if (survived && !entry.has_turn) entry.suspect = false;
+  }
+}
+
+// Another post before the verdict would cost the endpoint a request, and prove nothing.
+bool Retries::awaits_verdict(const Entry& entry) const {
+  return entry.witness == Witness::open || (entry.unjudged_crash && open_ > 0);
+}
+
+}  // namespace rq::ctl
