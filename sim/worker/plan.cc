@@ -73,7 +73,9 @@ Plan Plan::draw(const Random& random) {
   plan.admin_ms = draws.maybe("admin_ms", 2, 2'000, 20'000);
   plan.stop_ms = draws.maybe("stop_ms", 1, 5'000, 50'000);
   if (plan.command > 0) return plan;
-  plan.rate = draws.maybe("limited", 2, 1, 1) * draws.one_of("rate", {1, 3, 10, 50});
+  // A limit just below the worker's own pace is the hardest to tell from bad jobs.
+  const std::int64_t close = 1 + plan.parallel * draws.maybe("share", 8, 250, 950) / plan.job_ms;
+  plan.rate = draws.maybe("limited", 3, 1, 1) * draws.one_of("rate", {1, 3, 10, 50, close, close, close});
   plan.bucket = draws.one_of("bucket", {1, 1, 10});
   plan.capacity = draws.maybe("capacity", 1, 1, plan.parallel);
   plan.outage_s = draws.maybe("outage_s", 3, 1, 90);

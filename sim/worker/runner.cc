@@ -18,6 +18,7 @@ RunResult run_seed(std::uint64_t seed, const RunOptions& options) {
   judge(plan, scene.record);
   RunResult result{"", plan.text(), scene.world.trace_hash(), scene.world.events(), scene.world.now().ns};
   if (plan.twin > 0 && plan.undisturbed() && scene.record.failure.empty()) {
+    if (plan.bad_kind() >= Bad::drops) plan.retry_after_s = 0;  // A crash has no such header, so its twin gets none.
     plan.bad = static_cast<std::int64_t>(Bad::status_500);
     Scene twin(seed, plan, false);
     twin.play();

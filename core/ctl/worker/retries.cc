@@ -52,11 +52,13 @@ void Retries::refused(Number number, Refusal kind, Instant not_before, Instant n
   } else {
     rest_until_ = now + kPauseNsFirst;
   }
+  if (first_time && !entry.singled_out_before) served_ = static_cast<std::uint16_t>(served_ << 1);
   intake_.refused(first_time && !entry.singled_out_before, reached, now);
   hear_witness(number, false);
-  if (kind == Refusal::busy && entry.witness == Witness::succeeded) ++entry.strikes;
-  if (kind != Refusal::busy || entry.witness == Witness::succeeded) entry.witness = Witness::none;
+  if (kind == Refusal::busy) ++entry.busy_refusals;
   if (kind == Refusal::crash) note_crash(entry, now);
+  if (reached && entry.witness == Witness::succeeded) ++entry.strikes;
+  if (!reached || entry.witness == Witness::succeeded) entry.witness = Witness::none;
   // A suspect that has not reached the endpoint keeps its turn, or it could always meet the restart after another's crash.
   if (reached) {
     if (std::exchange(entry.has_turn, false)) --turns_taken_;
@@ -77,11 +79,12 @@ void Retries::answered(Number number, bool succeeded, Instant now) {
   answered_at_ = now;
   in_a_row_ = 0;
   if (entry.suspect) ++turns_;
-  strikes_needed_ = std::min(strikes_needed_ + kStrikesMin * entry.strikes, kStrikesMax);
-  hear_witness(number, succeeded);
+  if (entry.refusals == 0) served_ = static_cast<std::uint16_t>(served_ << 1 | 1);
+  doubt_strikes(entry);
   judge_crashes(entry, succeeded);
+  hear_witness(number, succeeded);
   intake_.answered(held(), entry.refusals == 0, entry.sent_at, now);
-  const bool hurries = succeeded && entry.refusals == 0 && percent_full() >= 50;
+  const bool hurries = succeeded && entry.refusals == 0 && serves_most() && percent_full() >= 50;
   hurries ? let_go_first(kInARowMax, Instant::never()) : let_go_first(1, now);
 }
 

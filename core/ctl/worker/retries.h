@@ -6,11 +6,11 @@
 //  I1 A message that waits for its retry has no place, and gets one before a new message does. After kInARowMax retries a new
 //     message has its chance, because retries alone prove nothing.
 //  I2 A message is handed back only if it is refused after its hold, at a stop, or once it is singled out.
-//  I3 A rate limit causes strikes by chance. Each message that succeeds after a strike therefore raises the number that is
-//  needed. I4 A broken connection or a 502 makes a *suspect*, which may have killed the endpoint or been beside one that has.
-//  Suspects take
-//     turns, one at first and one more with each answer. Such a refusal is a strike if another request survives it, or if no
-//     other suspect broke and the next answer is a success.
+//  I3 A rate limit causes strikes by chance. So a witness counts only while the endpoint serves most new messages. A refused
+//     message that gets through takes a strike from all others, and raises the number that is needed.
+//  I4 A broken connection or a 502 that no other request survives makes a *suspect*, which may have killed the endpoint or been
+//     beside one that has. Suspects take turns, one at first and one more with each answer. A restart leaves no witness, so if
+//     a suspect breaks alone, the next answer takes that role.
 //  I5 The list is bounded. When it is half full, each success lets some messages go before their time, so that they are singled
 //     out as fast as others come. The last quarter is kept for probes.
 #pragma once
@@ -29,7 +29,7 @@ namespace rq::ctl {
 class Retries {
  public:
   using Number = std::uint64_t;
-  static constexpr int kStrikesMin = 4, kStrikesMax = 24;
+  static constexpr int kStrikesMin = 4, kStrikesPerError = 4, kStrikesMax = 24;
   static constexpr std::uint64_t kRoomMin = 8, kRoomMax = 512, kBytesMax = 256 << 20;  // beyond the places
 
   enum class Refusal : std::uint8_t { unreachable, busy, crash };
@@ -67,7 +67,7 @@ class Retries {
     std::uint64_t bytes = 0;
     bool singled_out_before = false;  // in an earlier delivery, so that one more refusal is enough
     bool open = false, given_up = false;
-    int refusals = 0, strikes = 0;
+    int refusals = 0, busy_refusals = 0, strikes = 0;
     Instant sent_at{}, hold_until = Instant::never();
     Instant retry_at{}, not_before{};  // The second is that of Retry-After.
     Instant early_at{};                // From then on, it takes the place that an answer frees.
@@ -92,8 +92,10 @@ class Retries {
   // retries_strikes.cc
   void find_witnessed(std::optional<Number> witness, Instant now);
   void hear_witness(Number witness, bool succeeded);
+  void doubt_strikes(const Entry& answered);
   void note_crash(Entry& entry, Instant now);
   void judge_crashes(const Entry& answered, bool succeeded);
+  bool serves_most() const;
   bool awaits_verdict(const Entry& entry) const;
 
   const std::uint64_t places_;
@@ -105,7 +107,8 @@ class Retries {
   std::uint64_t open_ = 0, refused_ = 0, refused_bytes_ = 0;  // of the entries
   std::uint64_t turns_ = 1, turns_taken_ = 0;
   int strikes_needed_ = kStrikesMin, in_a_row_ = 0;
-  Instant rest_until_{};  // after kInARowMax retries
+  std::uint16_t served_ = 0x5555;  // A bit for each of the latest new messages says that it was not refused.
+  Instant rest_until_{};           // after kInARowMax retries
   Instant refused_at_{}, answered_at_{};
 };
 

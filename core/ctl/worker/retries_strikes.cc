@@ -1,4 +1,7 @@
 // Which refusals count against their message.
+#include <algorithm>
+#include <bit>
+
 #include "core/ctl/worker/retries.h"
 
 namespace rq::ctl {
@@ -20,18 +23,30 @@ void Retries::find_witnessed(std::optional<Number> witness, Instant now) {
   }
 }
 
+bool Retries::serves_most() const { return std::popcount(served_) > 8; }
+
 void Retries::hear_witness(Number witness, bool succeeded) {
+  const bool counts = succeeded && serves_most();
   for (auto& [number, entry] : entries_) {
     if (number >= witness) break;
     if (entry.witness != Witness::open || entry.witness_number != witness) continue;
-    entry.witness = succeeded && entry.open ? Witness::succeeded : Witness::none;
-    if (succeeded && !entry.open) ++entry.strikes;
+    entry.witness = counts && entry.open ? Witness::succeeded : Witness::none;
+    if (counts && !entry.open) ++entry.strikes;
   }
+}
+
+// A crash breaks the requests beside its cause too, so one strike of that kind is expected.
+void Retries::doubt_strikes(const Entry& answered) {
+  if (answered.busy_refusals == 0 && answered.strikes < 2) return;
+  strikes_needed_ = std::min(strikes_needed_ + 1 + kStrikesPerError * answered.strikes, kStrikesMax);
+  for (auto& [number, entry] : entries_)
+    if (entry.strikes > 0 && entry.busy_refusals > 0 && !entry.singled_out_before) --entry.strikes;
 }
 
 void Retries::note_crash(Entry& entry, Instant now) {
   turns_ = 1;
   entry.unjudged_crash = now;
+  if (entry.witness == Witness::succeeded) entry.witness = Witness::wanted;  // It says nothing about the time of the crash.
   if (!entry.suspect && !entry.singled_out_before) return;
   for (auto& [number, other] : entries_)
     if (&other != &entry && places_ > 1) other.broke_alone = false;
@@ -43,7 +58,10 @@ void Retries::judge_crashes(const Entry& answered, bool succeeded) {
     const std::optional<Instant> crash = std::exchange(entry.unjudged_crash, std::nullopt);
     if (!crash || entry.open) continue;
     const bool survived = answered.sent_at < *crash;
-    if (succeeded && (survived || entry.broke_alone)) ++entry.strikes;
+    if (succeeded && !survived && entry.broke_alone) {
+      ++entry.strikes;
+      entry.witness = Witness::none;
+    }
     if (survived && !entry.has_turn) entry.suspect = false;
   }
 }
