@@ -68,7 +68,7 @@ std::optional<Lookup::Result> Lookup::settle(Now now) {
     std::optional<Result> result = take(*event, now);
     if (!result) continue;
     add(std::move(*result));
-    if ((!best_ || best_->missing > 0) && ++asked_ < servers_.size()) {
+    if (++asked_ < servers_.size()) {
       ask(Step::brokers, now);
     } else {
       out = conclude();
@@ -86,18 +86,24 @@ void Lookup::add(Result result) {
     failures_ += fmt::format("{}{}: {}", failures_.empty() ? "" : "; ", server.authority, result.error());
     const bool known = selves_.contains(asked_) && !selves_.at(asked_).address.empty();
     silent_.push_back({.name = known ? selves_.at(asked_).address : server.address(), .absence = result.error()});
-  } else if (step_ == Step::brokers || step_ == Step::owners) {
-    if (!best_ || result->missing < best_->missing) best_ = std::move(*result);
-  } else {
-    if (!joined_) joined_ = Found{};
-    if (!result->doubt.empty()) joined_->doubt = result->doubt;
-    for (Broker& broker : result->brokers)
-      if (std::ranges::count(joined_->brokers, broker.name, &Broker::name) == 0) joined_->brokers.push_back(std::move(broker));
+    return;
   }
+  if ((step_ == Step::brokers || step_ == Step::owners) && (!best_ || result->missing < best_->missing)) best_ = *result;
+  if (!joined_) joined_ = Found{};
+  if (!result->doubt.empty()) joined_->doubt = result->doubt;
+  for (Broker& broker : result->brokers)
+    if (std::ranges::count(joined_->brokers, broker.name, &Broker::name) == 0) joined_->brokers.push_back(std::move(broker));
 }
 
 Lookup::Result Lookup::conclude() {
-  if (best_) return *best_;
+  if (best_) {
+    for (Broker& broker : joined_->brokers) {
+      const bool usable = !(best_->owners_only ? broker.nsq_address : broker.address).empty();
+      if (usable && std::ranges::count(best_->brokers, broker.name, &Broker::name) == 0)
+        best_->brokers.push_back(std::move(broker));
+    }
+    return *best_;
+  }
   if (!joined_) return tl::unexpected(fmt::format("--lookup {}. Without discovery, name the Brokers with --brokers.", failures_));
   // One nsqlookupd stands in for another, but a Broker does not.
   if (selves_.empty()) return *joined_;

@@ -1,5 +1,5 @@
-// Finds the Brokers for --lookup. It asks the given servers in turn, until one lists as many Brokers as it expects. Servers
-// that may each know only some, such as nsqlookupd and the Brokers themselves, are all asked.
+// Finds the Brokers for --lookup. It asks all the given servers in turn. The most complete list of a discovery says which Brokers
+// are missing, and the other lists add those that it does not know.
 //
 //  I1 Discovery forgets a Broker that stops responding. For each Broker that it misses, the result has one without an address,
 //     so that every command reports it. It is named by the address that discovery tries, if discovery says which.
@@ -63,7 +63,7 @@ class Lookup {
   http::Client http_;
   std::size_t asked_ = 0;  // the index of the server
   Step step_ = Step::brokers;
-  std::optional<Found> best_, joined_;  // of the servers that know the cluster, and of all others
+  std::optional<Found> best_, joined_;  // of the servers that know the cluster, and of all
   std::map<std::size_t, Self> selves_;  // by the server's index; kept, so that a Broker's name does not change
   std::vector<Broker> silent_;          // the servers that have failed
   std::string failures_;

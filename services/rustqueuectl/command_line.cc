@@ -188,6 +188,9 @@ std::variant<CtlLine, int> parse_ctl_line(std::string_view program, std::vector<
     std::cout << completion_script(words.shell);
     return 0;
   }
+  for (const char* flag : {"--brokers", "--lookup"})  // NSQ's tools add up such flags, but here one overrides that of an alias.
+    if (app.count(flag) > 1)
+      std::cerr << "Warning: only the last " << flag << " is used. Separate several addresses by commas.\n";
   std::vector<std::string>& command = words.command.program;
   if (!words.post.empty() && !command.empty()) return refuse("--post cannot be combined with a command", 2);
   if (words.command.action == ctl::Action::consume && words.post.empty()) {  // CLI11 would split an argument such as [a,b].

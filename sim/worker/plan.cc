@@ -65,8 +65,8 @@ Plan Plan::draw(const Random& random) {
   plan.jobs = std::min<std::int64_t>(plan.parallel * (3 + 120'000 / plan.job_ms), 250);
   plan.gap_ms = draws.maybe("gap_ms", 3, 20, 390);
   plan.head_bytes = plan.jobs < 30 ? draws.maybe("head_bytes", 2, 1, 40'000) : 0;
-  plan.bad_every = draws.one_of("bad_every", {3, 10, 50});
-  if (plan.bad_kind() == Bad::dies) plan.bad_every = plan.jobs, plan.burst = 1;
+  plan.bad_every = draws.one_of("bad_every", {2, 3, 10, 50});
+  if (plan.bad_kind() == Bad::dies) plan.bad_every = draws.one_of("killers", {plan.jobs, 50}), plan.burst = 1;
   if (draws.maybe("disturbed", 6, 1, 1) == 0) return plan;
   plan.flaky = draws.maybe("flaky", 2, 10, 100);
   plan.fault_ms = draws.maybe("fault_ms", 2, 3'000, 30'000);

@@ -105,7 +105,7 @@ TEST_F(Posting, AnEndpointThatIsDownCostsNoDelivery) {
       if (kind == "silent") world.partition(name, "function");
       kind == "closed" ? function.stop() : answer_all(kind);
       world.run_for(200 * kSecond);
-      EXPECT_LE(of_clients("in_flight"), kind == "closed" || kind == "silent" ? 4 : 24) << kind;  // with the probes
+      EXPECT_LE(of_clients("in_flight"), kind == "closed" || kind == "silent" ? 4 : 36) << kind;  // with the probes
       EXPECT_TRUE(has(so_far.err, "the endpoint is unavailable")) << kind << ": " << so_far.err;
       world.heal();
       if (kind == "closed") function.start();
@@ -243,6 +243,32 @@ TEST_F(Posting, ARowOfOneCustomersMessagesPassesAnEndpointThatHasJustServedMany)
   for (const char* body : {"up", "up", "up", "down", "up", "up"}) publish(*brokers[0], "orders", 60, body);
   meanwhile = [&](sim::ProgramProcess& process, const Result&) {
     EXPECT_TRUE(world.run_until([&] { return function.accepted.size() == 300; }, 20 * kSecond));
+    interrupt(process);
+  };
+  must(line("shipping"));
+}
+
+TEST_F(Posting, HealthyMessagesGoOnBehindARowAndAmongAMajorityOfRefusedOnes) {
+  function.answer = [](const std::string& body) { return std::stoi(body) < 20 || std::stoi(body) % 5 < 3 ? "503" : "200"; };
+  sim::Client producer(world, world.make_disk("many"), "many");
+  ASSERT_TRUE(producer.connect(brokers[0]->process().ip() + ":4150"));
+  for (int job = 0; job < 1'220; ++job) producer.pub("orders", std::to_string(job));
+  meanwhile = [&](sim::ProgramProcess& process, const Result&) {
+    EXPECT_TRUE(world.run_until([&] { return function.accepted.size() == 480; }, 240 * kSecond)) << function.accepted.size();
+    interrupt(process);
+  };
+  must(line("shipping --parallel 8"));
+}
+
+TEST_F(Posting, DoctorNamesAFunctionWhoseRunsAllTimeOut) {
+  publish(*brokers[0], "orders", 50);
+  answer_all("hang");
+  meanwhile = [&](sim::ProgramProcess& process, const Result&) {
+    world.run_for(130 * kSecond);
+    for (int look = 0; look < 8; ++look) {
+      EXPECT_TRUE(has(run("doctor").out, "orders/shipping")) << look;
+      world.run_for(12 * kSecond);
+    }
     interrupt(process);
   };
   must(line("shipping"));

@@ -61,6 +61,16 @@ TEST_F(WrongAddress, TheListsOfSeveralServersAreJoined) {
   EXPECT_TRUE(has(run("doctor --lookup " + address(2)).err, "name the Brokers with --brokers"));
 }
 
+TEST_F(WrongAddress, ADiscoveryHidesNoOtherAddress) {
+  fill(3);
+  const std::string list =
+      R"({"expected":1,"producers":[{"http_port":4151,"broadcast_address":")" + brokers[0]->process().ip() + "\"}]}";
+  const std::string discovery = add_web_pod("discovery", sim::WebServer::document(list)).process().ip() + ":4151";
+  EXPECT_EQ(depth(fmt::format("orders billing --lookup {},{}", discovery, address(1))), 2);
+  EXPECT_EQ(depth(fmt::format("orders billing --lookup {},{}", address(1), discovery)), 2);
+  EXPECT_TRUE(has(run("topics --brokers " + address(0) + " --brokers " + address(1)).err, "only the last --brokers is used"));
+}
+
 TEST_F(WrongAddress, ARestartedBrokerIsNotTakenForAnother) {
   tokens = {};
   meanwhile = [&](sim::ProgramProcess&, const Result&) {

@@ -9,7 +9,7 @@ PROBES = ("tests/compat/differential/", "tests/k8s/strangers.py")
 RULES = (
     ("no test edits the module search path", r"\bsys\.path\b", ()),
     ("only the client and the probes of the protocol write the NSQ handshake", r"""["'] {2}V2""", ("tests/support/client.py", *PROBES)),
-    ("only Report prints a count", r"(%d|\w\}) passed, ", ("tests/support/report.py", "tests/sim/probes.py")),
+    ("only Report prints a count", r"(%d|\w\}) passed, ", ("tests/support/report.py",)),
 )
 
 sources = [name for name in tracked() if name.startswith("tests/") and name.endswith(".py")]

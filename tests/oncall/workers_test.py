@@ -120,13 +120,14 @@ def test_a_changed_header_file_needs_no_restart(cluster: Cluster, workspace: Wor
     with Function(lambda headers, _: seen.append((headers["Authorization"], headers["Content-Type"])) or 200) as function:
         worker = workspace.run("rustqueuectl", "--lookup", cluster.lookup, "consume", "rotated", "c", "--post", function.url,
                                "--header-file", path, "--content-type", "text/csv; charset=utf-8")
-        for count, (text, said) in enumerate(((None, ""), ("no header", "stay in use"), ("Authorization: new\r\n", "has changed")), 1):
-            if text:
+        changes = (None, ""), ("no header", "stay in use"), ("", "it is empty"), ("Authorization: new\r\n", "has changed")
+        for count, (text, said) in enumerate(changes, 1):
+            if text is not None:
                 path.write_text(text)
             until("the worker has read it", lambda said=said: said in worker.tail())
             cluster.brokers[0].publish("rotated", ["job"])
             until("it is posted", lambda count=count: len(seen) == count)
-    assert seen == [(token, "text/csv; charset=utf-8") for token in ("old", "old", "new")]
+    assert seen == [(token, "text/csv; charset=utf-8") for token in ("old", "old", "old", "new")]
 
 
 def test_the_function_of_the_manual(cluster: Cluster, tmp_path: Path) -> None:

@@ -1,7 +1,7 @@
 // Follows the file of --header-file, so that a new token needs no restart.
 //
-//  I1 A content counts once two readings in a row have had it, because an editor empties the file before it writes.
-//  I2 While the file is missing or invalid, the last valid headers stay in use, and the user is told once.
+//  I1 A content counts once two readings in a row have had it, because the first may have met half of a write.
+//  I2 While the file is missing, empty or invalid, the last valid headers stay in use, and the user is told once.
 #pragma once
 
 #include <optional>

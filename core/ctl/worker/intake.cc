@@ -7,7 +7,7 @@ namespace rq::ctl {
 void Intake::taken(const Held& held, Instant now) {
   if (!narrowed(held)) return;
   if (earned_probes_ > 0) return void(--earned_probes_);
-  probe_ns_ = std::min(2 * probe_ns_, kProbeNsMax);
+  probe_ns_ = std::min(probe_ns_ + probe_ns_ / 3, kProbeNsMax);
   probe_at_ = now + probe_ns_;
 }
 

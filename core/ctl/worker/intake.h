@@ -1,11 +1,10 @@
 // How many new messages `consume --post` takes while its endpoint refuses some.
 //
 // An outage and a row of bad messages look alike until another message is tried, but every message that is taken may lose an
-// attempt. So the intake is either open, or narrowed to single probes whose pauses double.
+// attempt. So the intake is either open, or narrowed to single probes whose pauses grow.
 //
 //  I1 It narrows when unexplained refusals of new messages outnumber the answers by kRefusalsMin. An endpoint that has just
-//  served
-//     many messages is granted more, so that the messages of one failing customer can pass in a row.
+//     served many messages is granted more, so that the messages of one failing customer can pass in a row.
 //  I2 A probe that is answered admits two more, so the intake widens again if the endpoint serves most messages.
 //  I3 A refused message that gets through shows that the whole endpoint was short. The others go first then, and probes wait.
 //  I4 No probe goes to an endpoint that cannot be reached, because that never depends on the message.

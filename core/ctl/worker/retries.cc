@@ -16,7 +16,7 @@ void Retries::post_new(Number number, std::uint64_t bytes, bool singled_out_befo
 }
 
 std::optional<Retries::Number> Retries::post_again(Instant now) {
-  if (refused_ == 0 || open_ >= places_) return std::nullopt;
+  if (refused_ == 0 || open_ >= places_ || clears_the_way(now)) return std::nullopt;
   const auto first = std::ranges::min_element(entries_, {}, [this](const auto& each) { return due_at(each.second); });
   Entry& entry = first->second;
   if (now < due_at(entry) || (in_a_row_ == kInARowMax && now < rest_until_)) return std::nullopt;
@@ -34,7 +34,6 @@ void Retries::post(Entry& entry, Instant now) {
   entry.open = true;
   entry.sent_at = now;
   entry.witness = Witness::wanted;
-  entry.broke_alone = entry.suspect || places_ == 1;
 }
 
 // ---- their ends
@@ -50,6 +49,7 @@ void Retries::refused(Number number, Refusal kind, Instant not_before, Instant n
     refused_bytes_ += entry.bytes;
     entry.hold_until = now + hold_ns_;
   } else {
+    ++futile_retries_;
     rest_until_ = now + kPauseNsFirst;
   }
   if (first_time && !entry.singled_out_before) served_ = static_cast<std::uint16_t>(served_ << 1);
@@ -80,11 +80,12 @@ void Retries::answered(Number number, bool succeeded, Instant now) {
   in_a_row_ = 0;
   if (entry.suspect) ++turns_;
   if (entry.refusals == 0) served_ = static_cast<std::uint16_t>(served_ << 1 | 1);
+  if (entry.refusals > 0) futile_retries_ = 0;
   doubt_strikes(entry);
   judge_crashes(entry, succeeded);
   hear_witness(number, succeeded);
   intake_.answered(held(), entry.refusals == 0, entry.sent_at, now);
-  const bool hurries = succeeded && entry.refusals == 0 && serves_most() && percent_full() >= 50;
+  const bool hurries = succeeded && entry.refusals == 0 && believes_witnesses() && percent_full() >= 50;
   hurries ? let_go_first(kInARowMax, Instant::never()) : let_go_first(1, now);
 }
 
@@ -123,6 +124,14 @@ Instant Retries::due_at(const Entry& entry) const {
   return std::min(waits ? Instant::never() : entry.retry_at, std::max(entry.hold_until, entry.not_before));
 }
 
+// No request starts while a message runs alone, or waits for the open ones to end.
+bool Retries::clears_the_way(Instant now) const {
+  const auto needs_it = [&](const auto& each) {
+    return each.second.runs_alone() && (each.second.open || now >= due_at(each.second));
+  };
+  return refused_ > 0 && open_ > 0 && std::ranges::any_of(entries_, needs_it);
+}
+
 Instant Retries::hand_back_at(const Entry& entry) const {
   if (entry.open) return Instant::never();
   if (entry.given_up || entry.strikes >= strikes_needed_) return Instant{};
@@ -153,7 +162,8 @@ Instant Retries::next_deadline(Instant now) const {
     next = std::min(next, hand_back_at(entry));
     due = std::min(due, due_at(entry));
   }
-  return open_ >= places_ ? next : std::min(next, in_a_row_ == kInARowMax ? std::max(due, rest_until_) : due);
+  if (open_ >= places_ || clears_the_way(now)) return next;
+  return std::min(next, in_a_row_ == kInARowMax ? std::max(due, rest_until_) : due);
 }
 
 // ---- the bound
@@ -177,7 +187,7 @@ Intake::Held Retries::held() const {
 }
 
 std::uint64_t Retries::intake(Instant now) const {
-  if (percent_full() >= 100 || size() >= places_ + room_) return 0;
+  if (percent_full() >= 100 || size() >= places_ + room_ || clears_the_way(now)) return 0;
   return std::min(places_ + room_ - size(), intake_.allowance(held(), now));
 }
 

@@ -6,11 +6,11 @@
 //  I1 A message that waits for its retry has no place, and gets one before a new message does. After kInARowMax retries a new
 //     message has its chance, because retries alone prove nothing.
 //  I2 A message is handed back only if it is refused after its hold, at a stop, or once it is singled out.
-//  I3 A rate limit causes strikes by chance. So a witness counts only while the endpoint serves most new messages. A refused
-//     message that gets through takes a strike from all others, and raises the number that is needed.
+//  I3 A rate limit causes strikes by chance. So a witness counts only while the endpoint serves most new messages, or no retries.
+//     A refused message that gets through takes a strike from all others, and raises the number that is needed.
 //  I4 A broken connection or a 502 that no other request survives makes a *suspect*, which may have killed the endpoint or been
-//     beside one that has. Suspects take turns, one at first and one more with each answer. A restart leaves no witness, so if
-//     a suspect breaks alone, the next answer takes that role.
+//     beside one that has. Suspects take turns, one at first and one more with each answer. Requests that break together get no
+//     strike, and after the second time they run alone. A restart leaves no witness, so the next answer takes that role.
 //  I5 The list is bounded. When it is half full, each success lets some messages go before their time, so that they are singled
 //     out as fast as others come. The last quarter is kept for probes.
 #pragma once
@@ -77,13 +77,17 @@ class Retries {
     Number witness_number = 0;
 
     bool suspect = false, has_turn = false, broke_alone = false;
+    int shared_crashes = 0;
     std::optional<Instant> unjudged_crash{};
+
+    bool runs_alone() const { return suspect && shared_crashes >= 2; }
   };
 
   // retries.cc
   void post(Entry& entry, Instant now);
   Entry remove(Number number);
   Instant due_at(const Entry& entry) const;
+  bool clears_the_way(Instant now) const;
   Instant hand_back_at(const Entry& entry) const;
   void let_go_first(int count, Instant early_by);
   Intake::Held held() const;
@@ -95,7 +99,7 @@ class Retries {
   void doubt_strikes(const Entry& answered);
   void note_crash(Entry& entry, Instant now);
   void judge_crashes(const Entry& answered, bool succeeded);
-  bool serves_most() const;
+  bool believes_witnesses() const;
   bool awaits_verdict(const Entry& entry) const;
 
   const std::uint64_t places_;
@@ -109,7 +113,8 @@ class Retries {
   int strikes_needed_ = kStrikesMin, in_a_row_ = 0;
   std::uint16_t served_ = 0x5555;  // A bit for each of the latest new messages says that it was not refused.
   Instant rest_until_{};           // after kInARowMax retries
-  Instant refused_at_{}, answered_at_{};
+  Instant refused_at_{}, answered_at_{}, crashed_at_{};
+  std::uint64_t futile_retries_ = 0;  // since one has got through
 };
 
 }  // namespace rq::ctl

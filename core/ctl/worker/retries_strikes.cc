@@ -23,10 +23,10 @@ void Retries::find_witnessed(std::optional<Number> witness, Instant now) {
   }
 }
 
-bool Retries::serves_most() const { return std::popcount(served_) > 8; }
+bool Retries::believes_witnesses() const { return std::popcount(served_) > 8 || futile_retries_ >= 128; }
 
 void Retries::hear_witness(Number witness, bool succeeded) {
-  const bool counts = succeeded && serves_most();
+  const bool counts = succeeded && believes_witnesses();
   for (auto& [number, entry] : entries_) {
     if (number >= witness) break;
     if (entry.witness != Witness::open || entry.witness_number != witness) continue;
@@ -47,9 +47,11 @@ void Retries::note_crash(Entry& entry, Instant now) {
   turns_ = 1;
   entry.unjudged_crash = now;
   if (entry.witness == Witness::succeeded) entry.witness = Witness::wanted;  // It says nothing about the time of the crash.
-  if (!entry.suspect && !entry.singled_out_before) return;
+  constexpr std::int64_t kTogetherNs = 250 * kMillisecond;
+  const auto together = [&](Instant crash) { return crash > entry.sent_at && now - crash < kTogetherNs; };
+  entry.broke_alone = !together(std::exchange(crashed_at_, now));
   for (auto& [number, other] : entries_)
-    if (&other != &entry && places_ > 1) other.broke_alone = false;
+    if (&other != &entry && other.unjudged_crash && together(*other.unjudged_crash)) other.broke_alone = false;
 }
 
 void Retries::judge_crashes(const Entry& answered, bool succeeded) {
@@ -57,12 +59,13 @@ void Retries::judge_crashes(const Entry& answered, bool succeeded) {
   for (auto& [number, entry] : entries_) {
     const std::optional<Instant> crash = std::exchange(entry.unjudged_crash, std::nullopt);
     if (!crash || entry.open) continue;
-    const bool survived = answered.sent_at < *crash;
-    if (succeeded && !survived && entry.broke_alone) {
-      ++entry.strikes;
-      entry.witness = Witness::none;
+    if (answered.sent_at < *crash) {  // A request has survived, so the witness decides as for any refusal.
+      entry.suspect = entry.has_turn;
+      continue;
     }
-    if (survived && !entry.has_turn) entry.suspect = false;
+    entry.witness = Witness::none;
+    if (!entry.broke_alone) ++entry.shared_crashes;
+    if (entry.broke_alone && succeeded) ++entry.strikes;
   }
 }
 

@@ -25,7 +25,8 @@ void measure_consumers(const Shared& shared, const ChannelLane& lane, ChannelSta
 }  // namespace
 
 void measure_progress(const Shared& shared, const ChannelLane& lane, std::uint64_t requeued, ChannelStats& row, Now now) {
-  constexpr std::int64_t kRecentNs = 10 * kSecond;
+  // A worker whose runs all time out holds its only requeued message again, for a whole timeout.
+  const std::int64_t recent_ns = (row.in_flight_count > 0 ? 120 : 10) * kSecond;
   measure_consumers(shared, lane, row, now.mono);
   if (const ChannelLane::LostConsumers& lost = lane.lost_consumers; lost.goes_on(now.mono)) {
     row.lost_consumers = lost.count;
@@ -36,7 +37,7 @@ void measure_progress(const Shared& shared, const ChannelLane& lane, std::uint64
   if (row.dead_letters_pending > 0) row.dead_letters_refused = lane.letters.refused;
   // Requeues say nothing about today's consumers once their messages were emptied, have expired or are dead letters.
   const ChannelLane::Requeues& requeues = lane.requeues_since_finish;
-  if (requeues.count == 0 || row.depth == 0 || (requeued == row.dead_letters_pending && now.mono - requeues.last > kRecentNs))
+  if (requeues.count == 0 || row.depth == 0 || (requeued == row.dead_letters_pending && now.mono - requeues.last > recent_ns))
     return;
   row.requeues_since_finish = requeues.count;
   row.requeuing_seconds = seconds_between(requeues.first, now.mono);
