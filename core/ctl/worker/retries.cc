@@ -17,12 +17,16 @@ void Retries::post_new(Number number, std::uint64_t bytes, bool singled_out_befo
 
 std::optional<Retries::Number> Retries::post_again(Instant now) {
   if (refused_ == 0 || open_ >= places_ || clears_the_way(now)) return std::nullopt;
-  const auto first = std::ranges::min_element(entries_, {}, [this](const auto& each) { return due_at(each.second); });
+  const auto first = std::ranges::min_element(entries_, {}, [&](const auto& each) {
+    const Instant due = due_at(each.second);
+    return each.second.runs_alone() && due <= now ? Instant{} : due;
+  });
   Entry& entry = first->second;
   if (now < due_at(entry) || (in_a_row_ == kInARowMax && now < rest_until_)) return std::nullopt;
   in_a_row_ = in_a_row_ % kInARowMax + 1;
   rest_until_ = now + kPauseNsFirst;
   if (entry.suspect && !std::exchange(entry.has_turn, true)) ++turns_taken_;
+  if (entry.needs_own_turn()) turns_ = 1;
   find_witnessed(std::nullopt, now);
   post(entry, now);
   return first->first;
@@ -70,7 +74,7 @@ void Retries::refused(Number number, Refusal kind, Instant not_before, Instant n
   const auto pause_ns = entry.pause_ns - static_cast<std::int64_t>(random_.below(static_cast<std::uint64_t>(entry.pause_ns / 4)));
   entry.not_before = not_before;
   entry.early_at = std::max(now + pause_ns / 2, not_before);
-  entry.retry_at = std::max(now + pause_ns, not_before);
+  entry.retry_at = now + pause_ns;
   entry.pause_ns = std::min(2 * entry.pause_ns, kPauseNsMax);
 }
 
@@ -120,8 +124,10 @@ void Retries::let_go_first(int count, Instant early_by) {
 // The end of the hold brings a last try, because the endpoint may be well again and only busy with the others.
 Instant Retries::due_at(const Entry& entry) const {
   if (entry.open) return Instant::never();
-  const bool waits = awaits_verdict(entry) || (entry.suspect && !entry.has_turn && turns_taken_ >= turns_);
-  return std::min(waits ? Instant::never() : entry.retry_at, std::max(entry.hold_until, entry.not_before));
+  const bool waits =
+      awaits_verdict(entry) || (entry.suspect && !entry.has_turn && turns_taken_ >= (entry.needs_own_turn() ? 1 : turns_));
+  const Instant retry_at = entry.not_before > entry.retry_at && percent_full() < 50 ? entry.not_before : entry.retry_at;
+  return std::min(waits ? Instant::never() : retry_at, std::max(entry.hold_until, entry.not_before));
 }
 
 // No request starts while a message runs alone, or waits for the open ones to end.
@@ -134,7 +140,7 @@ bool Retries::clears_the_way(Instant now) const {
 
 Instant Retries::hand_back_at(const Entry& entry) const {
   if (entry.open) return Instant::never();
-  if (entry.given_up || entry.strikes >= strikes_needed_) return Instant{};
+  if (entry.given_up || is_singled_out(entry)) return Instant{};
   return entry.not_before > entry.hold_until ? entry.hold_until : Instant::never();
 }
 
@@ -146,7 +152,7 @@ std::vector<Retries::HandedBack> Retries::take_handed_back(Instant now) {
   std::vector<HandedBack> out;
   if (refused_ == 0) return out;
   for (const auto& [number, entry] : entries_)
-    if (now >= hand_back_at(entry)) out.push_back({number, entry.strikes >= strikes_needed_});
+    if (now >= hand_back_at(entry)) out.push_back({number, is_singled_out(entry)});
   for (const HandedBack& each : out) {
     const Entry entry = remove(each.number);
     if (each.singled_out && !entry.singled_out_before) strikes_needed_ = std::max(strikes_needed_ - 1, kStrikesMin);
@@ -180,14 +186,17 @@ Intake::Held Retries::held() const {
   Intake::Held out{.refused = refused_, .nearly_full = percent_full() >= 75};
   if (!entries_.empty()) out.newest_post = entries_.rbegin()->second.sent_at;
   if (refused_ == 0) return out;
-  // Refusals are often faster than successes, so a first one does not count while its witness is open.
-  for (const auto& [number, entry] : entries_)
-    if (entry.strikes == 0 && entry.refusals > (!entry.open && entry.witness == Witness::open ? 1 : 0)) ++out.unexplained;
+  for (const auto& [number, entry] : entries_) {
+    // Refusals are often faster than successes, so a first one does not count while its witness is open.
+    const bool too_early = entry.refusals == 1 && !entry.open && entry.witness == Witness::open;
+    const bool endpoint_is_back = entry.suspect && !entry.unjudged_crash;
+    if (entry.refusals > 0 && entry.strikes == 0 && !too_early && !endpoint_is_back) ++out.unexplained;
+  }
   return out;
 }
 
 std::uint64_t Retries::intake(Instant now) const {
-  if (percent_full() >= 100 || size() >= places_ + room_ || clears_the_way(now)) return 0;
+  if (percent_full() >= (believes_witnesses() ? 100 : 75) || size() >= places_ + room_ || clears_the_way(now)) return 0;
   return std::min(places_ + room_ - size(), intake_.allowance(held(), now));
 }
 

@@ -10,9 +10,10 @@
 //     A refused message that gets through takes a strike from all others, and raises the number that is needed.
 //  I4 A broken connection or a 502 that no other request survives makes a *suspect*, which may have killed the endpoint or been
 //     beside one that has. Suspects take turns, one at first and one more with each answer. Requests that break together get no
-//     strike, and after the second time they run alone. A restart leaves no witness, so the next answer takes that role.
-//  I5 The list is bounded. When it is half full, each success lets some messages go before their time, so that they are singled
-//     out as fast as others come. The last quarter is kept for probes.
+//     strike. After the second time they share no turn, and after the third they run alone. A restart leaves no witness, so the
+//     next answer takes that role.
+//  I5 The list is bounded. When it is half full, Retry-After holds back no post, and each success lets some messages go early, so
+//     that they are singled out as fast as others come. The last quarter is kept for probes that can be witnesses.
 #pragma once
 
 #include <cstdint>
@@ -80,7 +81,8 @@ class Retries {
     int shared_crashes = 0;
     std::optional<Instant> unjudged_crash{};
 
-    bool runs_alone() const { return suspect && shared_crashes >= 2; }
+    bool needs_own_turn() const { return suspect && shared_crashes >= 2; }
+    bool runs_alone() const { return suspect && shared_crashes >= 3; }
   };
 
   // retries.cc
@@ -100,6 +102,7 @@ class Retries {
   void note_crash(Entry& entry, Instant now);
   void judge_crashes(const Entry& answered, bool succeeded);
   bool believes_witnesses() const;
+  bool is_singled_out(const Entry& entry) const;
   bool awaits_verdict(const Entry& entry) const;
 
   const std::uint64_t places_;
@@ -113,7 +116,7 @@ class Retries {
   int strikes_needed_ = kStrikesMin, in_a_row_ = 0;
   std::uint16_t served_ = 0x5555;  // A bit for each of the latest new messages says that it was not refused.
   Instant rest_until_{};           // after kInARowMax retries
-  Instant refused_at_{}, answered_at_{}, crashed_at_{};
+  Instant refused_at_{}, answered_at_{}, crashed_at_{}, known_crash_at_{};
   std::uint64_t futile_retries_ = 0;  // since one has got through
 };
 

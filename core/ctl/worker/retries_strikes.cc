@@ -5,6 +5,9 @@
 #include "core/ctl/worker/retries.h"
 
 namespace rq::ctl {
+namespace {
+constexpr std::int64_t kTogetherNs = 250 * kMillisecond;  // Connections that break within this time may have one cause.
+}  // namespace
 
 // After a pause, a rate limit lets a message through whichever it is, so the witness must follow closely. A list that is half
 // full cannot wait for that, for example if the Broker is far away.
@@ -47,7 +50,7 @@ void Retries::note_crash(Entry& entry, Instant now) {
   turns_ = 1;
   entry.unjudged_crash = now;
   if (entry.witness == Witness::succeeded) entry.witness = Witness::wanted;  // It says nothing about the time of the crash.
-  constexpr std::int64_t kTogetherNs = 250 * kMillisecond;
+  if (entry.singled_out_before) known_crash_at_ = now;
   const auto together = [&](Instant crash) { return crash > entry.sent_at && now - crash < kTogetherNs; };
   entry.broke_alone = !together(std::exchange(crashed_at_, now));
   for (auto& [number, other] : entries_)
@@ -64,9 +67,16 @@ void Retries::judge_crashes(const Entry& answered, bool succeeded) {
       continue;
     }
     entry.witness = Witness::none;
-    if (!entry.broke_alone) ++entry.shared_crashes;
+    const bool cause_known = known_crash_at_ + kTogetherNs > *crash;
+    if (!entry.broke_alone && cause_known) entry.suspect = entry.has_turn;
+    if (!entry.broke_alone && !cause_known) ++entry.shared_crashes;
     if (entry.broke_alone && succeeded) ++entry.strikes;
   }
+}
+
+// Crashes need one strike less, because no rate limit causes them.
+bool Retries::is_singled_out(const Entry& entry) const {
+  return entry.strikes + (entry.busy_refusals == 0 ? 1 : 0) >= strikes_needed_;
 }
 
 // Another post before the verdict would cost the endpoint a request, and prove nothing.
