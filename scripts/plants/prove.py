@@ -20,6 +20,7 @@ def arguments_of(program: str, simulation: str) -> list[str]:
     raise ValueError("rustqueue-sim --list has no such simulation")
 
 
+@functools.cache  # Many bugs share the seed and the plan of their run without the bug.
 def failure_of(program: str, simulation: str, seed: int, *options: str) -> str:
     """What the seed has found, or nothing if it passes."""
     command = ["prlimit", f"--cpu={SEED_CPU_SECONDS}", "--core=0", program, *arguments_of(program, simulation),

@@ -5,7 +5,7 @@ small_clients/.
 """
 import fcntl, functools, hashlib, os, pathlib, shutil, subprocess, sys, time
 
-from tests.support import ROOT
+from tests.support import ROOT, modules
 
 HERE = pathlib.Path(__file__).resolve().parent
 SMALL = HERE / "small_clients"
@@ -96,12 +96,7 @@ def nsq_programs():
 
 
 def python_with(venv, wanted):
-    python = venv / "bin" / "python"
-    if not fresh(venv, wanted):
-        run([sys.executable, "-m", "venv", venv])
-        run([python, "-m", "pip", "install", "-q", "--disable-pip-version-check", "-r", wanted], tries=3)
-        done(venv, wanted)
-    return [str(python), "-W", "ignore"]
+    return [str(modules.environment(venv, wanted, wheels_only=False) / "python"), "-W", "ignore"]
 
 
 @one_at_a_time
@@ -147,7 +142,7 @@ def java_client():
         run(["mvn", "-q", "-B", "-f", sources[0], MAVEN_COPY, "-DoutputDirectory=%s" % jars], tries=3)
         run(["javac", "-Xlint:all", "-Werror", "-cp", "%s/*" % jars, "-d", classes, sources[1]])
         done(directory, *sources)
-    return ["java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-cp", "%s:%s/*" % (classes, jars), "Cases"]
+    return ["java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", "%s:%s/*" % (classes, jars), "Cases"]
 
 
 @functools.cache

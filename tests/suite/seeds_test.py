@@ -25,7 +25,8 @@ def seeds_asked(folder, *arguments):
     program.write_text(f'#!/bin/sh\n[ "$1" != --list ] || exec "{ROOT}/build/dev/bin/rustqueue-sim" --list\necho "$*" >>"{calls}"\n')
     program.chmod(0o755)
     calls.write_text("")
-    subprocess.run([sys.executable, ROOT / "scripts/suite/simulate.py", program, *arguments], env={**os.environ, "SIM_SECONDS": ""})
+    subprocess.run([sys.executable, ROOT / "scripts/suite/simulate.py", program, *arguments], env={**os.environ, "SIM_SECONDS": ""},
+                   stdout=subprocess.DEVNULL)
     return sorted((flags, seed) for flags, first, last in re.findall(r"(.*)--seeds (\d+)\.\.(\d+)", calls.read_text())
                   for seed in range(int(first), int(last) + 1))
 

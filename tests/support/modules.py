@@ -1,20 +1,27 @@
 """Python modules from PyPI for one purpose, in a virtual environment of their own."""
-import fcntl, pathlib, shutil, subprocess, sys
+import fcntl, hashlib, os, pathlib, shutil, subprocess, sys
 
 
-def environment(folder: str | pathlib.Path, *requirements: str | pathlib.Path) -> pathlib.Path:
-    """The `bin` of `folder`, which holds exactly what the files name. It is made anew when they change."""
-    folder, wanted = pathlib.Path(folder), "".join(pathlib.Path(file).read_text() for file in requirements)
-    folder.parent.mkdir(parents=True, exist_ok=True)
+def environment(link: str | pathlib.Path, *requirements: str | pathlib.Path, wheels_only: bool = True) -> pathlib.Path:
+    """The `bin` of an environment with exactly what the files name. All clones share it in the user's cache, and `link` leads there."""
+    link, wanted = pathlib.Path(link), "".join(pathlib.Path(file).read_text() for file in requirements)
+    cache = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path(os.environ.get("HOME") or link.parent) / ".cache")
+    folder = cache.absolute() / "rustqueue-python" / hashlib.sha256((sys.base_prefix + sys.version + wanted).encode()).hexdigest()[:16]
+    for each in (link, folder):
+        each.parent.mkdir(parents=True, exist_ok=True)
     stamp = folder / "requirements.txt"
     with open(f"{folder}.lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)  # Stages that run side by side take turns.
-        if not stamp.exists() or stamp.read_text() != wanted:
+        if not stamp.exists():
             shutil.rmtree(folder, ignore_errors=True)
             run(sys.executable, "-m", "venv", str(folder))
             run(str(folder / "bin" / "python"), "-m", "pip", "install", "-q", "--disable-pip-version-check",
-                "--only-binary", ":all:", *(f"--requirement={file}" for file in requirements))
+                *["--only-binary=:all:"] * wheels_only, *(f"--requirement={file}" for file in requirements))
             stamp.write_text(wanted)
+        if link.resolve() != folder.resolve():
+            shutil.rmtree(link, ignore_errors=True)
+            link.unlink(missing_ok=True)
+            link.symlink_to(folder)
     return folder / "bin"
 
 
