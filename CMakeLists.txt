@@ -206,7 +206,8 @@ if(RQ_FAULT_INJECTION)
   rq_part(simdrills sim/drills/*.cc simulator discovery proxy)
   rq_part(simbystanders sim/bystanders/*.cc simdrills ctl)
   rq_part(simworker sim/worker/*.cc simulator ctl console)
-  rq_part(simtable sim/table/*.cc simworker simoperator simconsole simretention simdrills simbystanders)
+  rq_part(simgaps sim/gaps/*.cc simdrills diagnosis)
+  rq_part(simtable sim/table/*.cc simgaps simworker simoperator simconsole simretention simdrills simbystanders)
 endif()
 
 # Programs: services/<name>/*.cc becomes bin/<name>.

@@ -14,6 +14,8 @@
 #include "sim/console/plan.h"
 #include "sim/console/runner.h"
 #include "sim/drills/runner.h"
+#include "sim/gaps/plan.h"
+#include "sim/gaps/runner.h"
 #include "sim/operator/plan.h"
 #include "sim/operator/runner.h"
 #include "sim/retention/plan.h"
@@ -74,6 +76,12 @@ constexpr Runner kBystanders{.name = "bystanders",
                              .plan_defect = &defect<bystanders::Plan>,
                              .plan_changes = &changes<bystanders::Plan>,
                              .counts = "{} messages, {} acknowledged, {} deliveries"};
+constexpr Runner kGaps{.name = "gaps",
+                       .flag = "--gaps",
+                       .help = "Use up a small budget for gaps; small Channels go on, and accepted delays come on time",
+                       .run = &gaps::run_seed,
+                       .plan_defect = &defect<gaps::Plan>,
+                       .plan_changes = &changes<gaps::Plan>};
 constexpr Runner kCluster{.name = "cluster",
                           .flag = "--cluster",
                           .help = "Simulate several Brokers with discovery, the proxy and their clients",
@@ -109,6 +117,7 @@ constexpr Simulation kSimulations[] = {
     {"liveness", kLiveness, "", 1, 20},
     {"retention", kRetention, "", 1, 100},
     {"drills", kDrills, "", 1, 300},
+    {"gaps", kGaps, "", 1, 20},
     {"cluster", kCluster, "", 2, 100},
     {"cluster-kodo", kCluster, "kodo=1", 1, 20},
     {"console", kConsole, "", 2, 60},

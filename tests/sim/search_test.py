@@ -55,7 +55,7 @@ class Search(unittest.TestCase):
         said, status = self.run_to_end("--count", "14", program=self.wrapped('all="$*"; set -- ${all%--seeds*} --list-plants'))
         self.assertEqual(status, 0, said)
         self.assertEqual([call.removesuffix("--seeds 1..1").strip() for call in self.calls()],
-                         ["", "--set busy=1", "--set life=1", "--liveness", "--retention", "--drills", "--cluster",
+                         ["", "--set busy=1", "--set life=1", "--liveness", "--retention", "--drills", "--gaps", "--cluster",
                           "--cluster --set kodo=1", "--console", "--operator", "--operator --set kodo=1", "--bystanders",
                           "--cluster --set bystanders=1", "--worker"])
 

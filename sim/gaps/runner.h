@@ -1,0 +1,14 @@
+// One seed of the gap simulation: a week of reminders beside a Topic with a few gaps, and perhaps a Channel with all the rest.
+//
+//  - A healthy Channel gets every accepted message in the round in which it is due, and none earlier.
+//  - A delay is refused only if the gaps of the accepted ones come near the budget.
+//  - `doctor` names the Channel that has used up the budget, and does not blame the small one.
+#pragma once
+
+#include "sim/kit/run.h"
+
+namespace rq::sim::gaps {
+
+RunResult run_seed(std::uint64_t seed, const RunOptions& options = {});
+
+}  // namespace rq::sim::gaps
