@@ -9,28 +9,60 @@
 #include "core/nsq/names.h"
 
 namespace rq::diagnosis {
+namespace {
+
+constexpr std::uint64_t kDelaysPerRequeue = 4;  // They take about as much room.
+
+struct GapHolder {
+  std::string_view topic, channel;
+  const wire::ChannelCounts* counts;
+  std::uint64_t size() const { return counts->delay_gaps / kDelaysPerRequeue + counts->requeue_gaps; }
+};
+
+GapHolder largest_holder(std::span<const wire::MergedTopic> topics, std::string_view owner, GapHolder largest) {
+  const auto fits_a_command = [](std::string_view name) { return nsq::valid_name(name) && !name.starts_with('-'); };
+  for (const wire::MergedTopic& topic : topics)
+    for (const wire::MergedChannel& channel : topic.channels)
+      for (std::size_t i = 0; i < channel.owners.size(); ++i) {
+        const GapHolder each{topic.name, channel.name, channel.shares[i]};
+        if (each.size() > largest.size() && channel.owners[i] == owner && fits_a_command(topic.name) &&
+            fits_a_command(channel.name))
+          largest = each;
+      }
+  return largest;
+}
+
+}  // namespace
 
 void Diagnoser::judge_gaps(const Topic& topic, const Channel& channel) {
-  constexpr std::uint64_t kDelaysPerRequeue = 3;  // They take about as much room.
   const auto worst = std::ranges::max_element(channel.shares, {}, [](const wire::ChannelCounts* share) {
     return std::pair(blocked_by_gaps(*share), share->gap_percent);
   });
   const wire::ChannelCounts& counts = **worst;
   if (counts.gap_percent < kGapPercentWarned) return;
   const std::string_view owner = channel.owners[static_cast<std::size_t>(worst - channel.shares.begin())];
-  const bool blocked = blocked_by_gaps(counts), delays = counts.delay_gaps / kDelaysPerRequeue > counts.requeue_gaps;
+  const GapHolder own{topic.name, channel.name, &counts}, largest = largest_holder(topics_, owner, own);
+  const GapHolder& holder =
+      largest.size() - own.size() > own.size() / 4 ? largest : own;  // Near equals each answer for themselves.
+  const std::uint64_t delay_gaps = holder.counts->delay_gaps, requeue_gaps = holder.counts->requeue_gaps;
+  const bool blocked = blocked_by_gaps(counts), delays = delay_gaps / kDelaysPerRequeue > requeue_gaps;
   const Text state = blocked ? say("on {} it has reached the limit on gaps, and delivers no new messages",
                                    "它在 {} 上已达到空隙上限，不再投递新消息", owner)
                              : say("on {} it uses {} % of the limit on gaps, at which new messages stop",
                                    "它在 {} 上已用掉空隙上限的 {}%，达到上限后新消息将暂停投递", owner, counts.gap_percent);
-  const Text cure = delays ? say("publish long delays to a Topic of their own, add Brokers, or raise limits.node_gap_bytes",
-                                 "请将长延迟消息发布到单独的 Topic、增加 Broker，或提高 limits.node_gap_bytes")
+  const Text cure = delays ? say("publish long delays to a Topic of their own in the order of their due times, add Brokers, or "
+                                 "raise limits.node_gap_bytes",
+                                 "请按到期顺序将长延迟消息发布到单独的 Topic、增加 Broker，或提高 limits.node_gap_bytes")
                            : say("fix the handler that requeues them", "请修复将它们重新入队的处理程序");
+  Text cause = say("delayed publishes cause {} and requeues {}", "延迟发布造成 {} 个，重新入队造成 {} 个", grouped(delay_gaps),
+                   grouped(requeue_gaps));
+  if (holder.counts != &counts)
+    cause = say("the most gaps there belong to {}/{}, where {}", "该 Broker 上空隙最多的是 {}/{}，其中{}", holder.topic,
+                holder.channel, cause);
   report(blocked ? "channel_blocked" : "gaps_filling", topic.name, channel.name, counts.depth,
-         say("{}; delayed publishes cause {} and requeues {}; {}", "{}；延迟发布造成 {} 个，重新入队造成 {} 个；{}", state,
-             grouped(counts.delay_gaps), grouped(counts.requeue_gaps), cure),
-         {delays ? fmt::format("peek {} {} --state deferred", topic.name, channel.name)
-                 : fmt::format("clients {} {}", topic.name, channel.name)});
+         say("{}; {}; {}", "{}；{}；{}", state, cause, cure),
+         {delays ? fmt::format("peek {} {} --state deferred", holder.topic, holder.channel)
+                 : fmt::format("clients {} {}", holder.topic, holder.channel)});
 }
 
 bool Diagnoser::judge_held_topic(const Topic& topic, std::uint64_t seconds) {

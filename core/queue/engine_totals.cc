@@ -20,7 +20,7 @@ void add_backlog_of(Topic& topic, wire::BacklogTotals& totals, Now now) {
   for (const auto& [name, lane] : topic.lanes()) {
     if (!lane->exists()) continue;
     Channel& channel = lane->channel();
-    channel.wake_requeued(now);
+    if (!channel.wake_requeued(now)) lane->mark();
     add(channel.depth(log), channel.in_flight_count(), channel.requeued_future_count(now), channel.ack_floor());
   }
   for (const auto& [name, entry] : topic.provisional.entries()) {

@@ -288,6 +288,9 @@ void Engine::submit(Now now) {
   impl.shared.logs.excerpts.end_turn(storage::LogShared::kExcerptsMax * storage::PageCache::kPageCharge);
   impl.trim_bodies();
   impl.shared.held_back.drain([](Topic& topic) { topic.publisher.end_turn(); });
+  impl.shared.metered.drain([](Topic& topic) {
+    if (topic.limit.meter()->end_turn()) topic.mark();
+  });
 }
 
 Instant Engine::next_deadline(Now now) const {

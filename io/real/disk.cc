@@ -331,7 +331,8 @@ void RealDisk::append_here(std::uint32_t index) {
 
 // I6
 Lane RealDisk::choose_lane(File& file, std::uint64_t bytes) {
-  file.handle.paced = bytes > kAloneBytes && file.lane == Lane::commit && monotonic_now() < paced_until_;
+  const bool appends = file.lane == Lane::commit || file.head->kind == CallKind::append;
+  file.handle.paced = bytes > kAloneBytes && appends && monotonic_now() < paced_until_;
   if (!file.handle.paced) return file.lane;
   ++counters_.paced_jobs;
   return Lane::paced;

@@ -11,7 +11,7 @@
 //     running sync of the file, too: their publishers wait for this write alone. A write that stalls sends those of the next
 //     while to workers. So does a file that has been idle, because the kernel may have to read its last block first. An append
 //     never waits for a running sync.
-//  I6 A large append to a log is paced (write_back.h) while there are small commits. It then holds no thread of the commits.
+//  I6 A large append is paced (write_back.h) while there are small commits. It then holds no thread of the commits.
 #pragma once
 
 #include <deque>

@@ -29,7 +29,7 @@ void a_channel_resumes_when_another_frees_the_gap_budget(BrokerScene& s) {
     for (const Message& message : s.take(consumer)) consumer.req(message.id, 600'000);
     s.pass(kAtOnce);
   };
-  postpone(modest, s.draw(1, 3), "t");
+  postpone(modest, s.draw(4, 6), "t");
   postpone(greedy, 40, "u");
   s.publish(1);
   s.pass(s.draw(100, 3'000));

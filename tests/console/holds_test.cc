@@ -46,11 +46,11 @@ TEST_F(Holds, DelaysAreNamedFromHalfOfTheLimitOnGaps) {
       pass_one(consumer);
     }
   };
-  delay(40);
+  delay(110);
   EXPECT_EQ(findings(), "");
-  delay(10);
-  expect_finding("gaps_filling", "delayed publishes cause 50 and requeues 0; publish long delays");
-  delay(50);
+  delay(20);
+  expect_finding("gaps_filling", "delayed publishes cause 130 and requeues 0; publish long delays");
+  delay(130);
   age();
   expect_finding("channel_blocked", "publish long delays");
 }
@@ -64,6 +64,19 @@ TEST_F(Holds, RequeuesAreToldFromDelays) {
     pass_one(consumer);
   }
   expect_finding("gaps_filling", "cause 0 and requeues 20; fix the handler");
+}
+
+TEST_F(Holds, ASmallerHolderIsToldWhoHasMostOfTheBudget) {
+  ASSERT_TRUE(h.start());
+  for (const char* topic : {"large", "small"}) {
+    sim::Client& consumer = h.consumer(topic, "c", 1);
+    for (int i = 0; i < 40; ++i) h.publish(topic, "fails");
+    while (const auto message = consumer.message(100)) consumer.req(message->id, 3'600'000);
+  }
+  const std::string text = findings();
+  EXPECT_NE(text.find("the most gaps there belong to large/c, where delayed publishes cause 0 and requeues 31"), text.npos)
+      << text;
+  EXPECT_EQ(text.find("belong to small/c"), text.npos);
 }
 
 TEST_F(Holds, ADelayHoldsATopicWithOnlyEphemeralChannels) {

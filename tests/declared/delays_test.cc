@@ -83,8 +83,8 @@ TEST(Delays, ADrainLeavesOutACountThatItDoesNotHave) {
   EXPECT_EQ(holding().at("deferred"), 1);
 }
 
-// The two Channels would stop at 91 gaps each.
-void few_gaps(broker::Config& config) { config.limits.node_gap_bytes = 20'000; }
+// The two Channels would stop at about 91 gaps each.
+void few_gaps(broker::Config& config) { config.limits.node_gap_bytes = 7'700; }
 
 TEST(Delays, NearTheLimitOnGapsOnlyDelayedPublishesAreRefusedAlsoWhileTheConsumersAreAway) {
   for (const int batch : {10, 120}) {
@@ -118,6 +118,30 @@ TEST(Delays, ThoseWithoutOrdinaryMessagesBetweenThemTakeLittleOfThatLimit) {
   DeclaredBroker b(kReminders, 3, few_gaps);
   b.h.consumer("t", "c");
   for (int i = 0; i < 300; ++i) ASSERT_EQ(b.post("/pub?topic=t&defer=86400000", "0"), "200");
+}
+
+TEST(Delays, AScrapeCountsManyGapsAndDueRetriesOverSeveralTurnsAndExactly) {
+  constexpr std::uint64_t kGaps = 20'000;
+  DeclaredBroker b("[[topics]]\nname = 't'\nmax_backlog_bytes = '1GiB'\nchannels = ['c']\n", 3,
+                   [](broker::Config& c) { c.storage.max_segment_bytes = 100 << 20; });
+  b.h.world().net().fragment = false;
+  Client& producer = b.h.connect();
+  for (int i = 0; i < 8; ++i) {
+    producer.mpub("t", std::vector<std::string>(kGaps / 4, "m"));
+    ASSERT_EQ(producer.answer().payload, "OK");
+  }
+  const std::uint64_t all_bytes = b.topic("t").declared.value().backlog_bytes;
+  Client& consumer = b.h.consumer("t", "c", 2'500);
+  for (std::uint64_t count = 0; count < 2 * kGaps && consumer.wait_frames(1);)
+    for (const Frame& frame : consumer.take_frames())
+      ++count % 2 == 0 ? consumer.fin(message_of(frame).value().id) : consumer.req(message_of(frame).value().id, 600'000);
+  consumer.rdy(0);
+  b.h.run_for(1'000);
+  b.h.process().wall_offset_ns += 3'600 * kSecond;
+  const wire::TopicCounts topic = b.topic("t");
+  EXPECT_EQ(topic.channels.at(0).depth, kGaps);
+  EXPECT_EQ(topic.channels.at(0).deferred_count, 0u);
+  EXPECT_NEAR(topic.declared.value().backlog_bytes, all_bytes / 2.0, 1'000);
 }
 
 // Forty days pass in steps of the wall clock. Reminders are published in the first nine, between messages that are finished at

@@ -508,6 +508,13 @@ TEST_F(RealDiskTest, ALargeAppendIsPacedOnlyBesideSmallCommitsAndArrivesWhole) {
   EXPECT_EQ(append(large, bytes), Errc::ok);
   EXPECT_EQ(wait(commit), Errc::ok);
   EXPECT_EQ(runtime_->disk().counters().paced_jobs, 1u);
+  const io::FileId checkpoint = open(root_ + "/checkpoint", io::OpenMode::create);
+  ASSERT_EQ(append(small, "m"), Errc::ok);
+  WaitOp next_commit;
+  disk().barrier(next_commit, {&file, 1});
+  EXPECT_EQ(append(checkpoint, bytes), Errc::ok);
+  EXPECT_EQ(wait(next_commit), Errc::ok);
+  EXPECT_EQ(runtime_->disk().counters().paced_jobs, 2u);
   std::string stored;
   std::ifstream(root_ + "/large") >> stored;
   EXPECT_TRUE(stored == bytes + bytes + bytes);

@@ -1,6 +1,7 @@
 // A Channel with gaps: when first deliveries pause and go on (R23), and where released messages queue (R22).
 #include <gtest/gtest.h>
 
+#include "core/base/random.h"
 #include "core/storage/format/checkpoint.h"
 #include "tests/queue/channel_bench.h"
 
@@ -59,7 +60,7 @@ TEST(ChannelGaps, APauseEndsEvenIfRangesAloneFillTheCheckpoint) {
     EXPECT_EQ(bench.reserve(), 0u);
     bench.pass(kSecond);
     const std::uint64_t early = finish_all(bench);
-    EXPECT_EQ(early, 16u);
+    EXPECT_EQ(early, 26u);
     EXPECT_TRUE(bench.channel->blocked_by_ack_window(bench.view));
     if (restart) bench.crash();
     EXPECT_EQ(bench.reserve(), 0u);
@@ -78,18 +79,81 @@ TEST(ChannelGaps, TheNodeBudgetPausesTheChannelsThatUseItAndNoOther) {
     first.publish(2'000);
     EXPECT_EQ(requeue_all(first), 896u);  // an eighth is headroom
     second.publish(2'000);
-    EXPECT_EQ(requeue_all(second), 5u);  // just beyond its free share
+    EXPECT_EQ(requeue_all(second), 86u);  // a third of what the first has left below the ceiling
     EXPECT_TRUE(second.channel->blocked_by_ack_window(second.view));
     EXPECT_LT(second.channel->next_deadline(second.now), second.now.mono + kSecond);
-    healthy.publish(1, kHourMs);
-    healthy.publish(2'000);
+    for (int gap = 0; gap < 100; ++gap) {
+      healthy.publish(1, kHourMs);
+      healthy.publish(20);
+    }
     EXPECT_EQ(finish_all(healthy), 2'000u);
   }
-  EXPECT_GT(requeue_all(second), 800u);
+  EXPECT_GT(requeue_all(second), 780u);
   second.pass(kHourMs * kMillisecond);
   healthy.pass(kHourMs * kMillisecond);
-  EXPECT_EQ(finish_all(second) + finish_all(healthy), 2'001u);
+  EXPECT_EQ(finish_all(second) + finish_all(healthy), 2'100u);
   EXPECT_EQ(budget.bytes_used, 0u);
+}
+
+TEST(ChannelGaps, ManyFailingChannelsStayBelowTheCeilingAndLeaveRoomForASmallerOne) {
+  GapBudget budget{.bytes_max = 4'096 * GapLimit::kReturnedBytes};
+  ChannelSettings settings;
+  settings.gap_budget = &budget;
+  std::vector<std::unique_ptr<ChannelBench<>>> failing(10);
+  for (auto& bench : failing) bench = std::make_unique<ChannelBench<>>(settings);
+  for (int round = 0; round < 100; ++round)
+    for (auto& bench : failing) {
+      bench->publish(10);
+      requeue_all(*bench);
+    }
+  ChannelBench<> smaller(settings);
+  smaller.publish(200);
+  EXPECT_EQ(requeue_all(smaller), 200u);
+  EXPECT_LE(budget.bytes_used, budget.bytes_max / 8 * 9);
+}
+
+TEST(ChannelGaps, RangesCountWithTheDigitsOfTheHighestPosition) {
+  const GapLimit limit(GapLimit::kCheckpointBytes, nullptr);
+  const auto admits = [&](std::uint64_t ranges, Position highest) {
+    return limit.room({.ranges = ranges, .highest = highest}, GapLimit::Place::inside) > 0;
+  };
+  EXPECT_TRUE(admits(2'300'000, 999'999'999'999));
+  EXPECT_FALSE(admits(2'300'000, 1'000'000'000'000));
+  EXPECT_TRUE(admits(GapLimit::kCheckpointBytes / storage::kCheckpointRangeBytes - 2, UINT64_MAX));
+  EXPECT_FALSE(admits(GapLimit::kCheckpointBytes / storage::kCheckpointRangeBytes, UINT64_MAX));
+}
+
+// Publishes and deliveries alternate, and the consumer leaves most runs half looked at.
+TEST(ChannelGaps, RemindersOfADayWithAMinuteOfJitterTakeAboutAByteEach) {
+  constexpr std::uint64_t kPerDay = 17'280;
+  ChannelBench<> bench;
+  Random random(1);
+  for (std::uint64_t i = 0; i < 2 * kPerDay; ++i) {
+    bench.publish(1, 24 * kHourMs + static_cast<std::int64_t>(random.below(60'000)));
+    bench.pass(5 * kSecond);
+    for (int left = 2; left > 0 && bench.reserve() != 0; --left) bench.finish(bench.last.message.position);
+  }
+  EXPECT_GT(bench.channel->ack_floor(), kPerDay - 30);
+  EXPECT_LT(GapLimit::memory_bytes(bench.channel->gap_load()), kPerDay);
+}
+
+TEST(ChannelGaps, DueMessagesAreWokenOneSliceInEachTurn) {
+  constexpr std::uint64_t kDue = 5 * Channel::kWakeSlice + 100;
+  for (const bool requeued : {false, true}) {
+    ChannelSettings settings;
+    settings.deferred_run = 1;
+    ChannelBench<> bench(settings);
+    bench.publish(kDue, requeued ? 0 : kHourMs);
+    requeue_all(bench);
+    bench.pass(kHourMs * kMillisecond);
+    for (std::uint64_t turn = 1; turn <= 5; ++turn) {
+      EXPECT_EQ(bench.channel->offerable(bench.view, bench.now) / Channel::kWakeSlice, turn);
+      EXPECT_EQ(bench.channel->next_deadline(bench.now), bench.now.mono);
+      bench.pass(0);
+    }
+    EXPECT_EQ(bench.channel->next_deadline(bench.now), Instant::never());
+    EXPECT_EQ(finish_all(bench), kDue);
+  }
 }
 
 TEST(ChannelOrder, AnOutageUsesOneAttemptOfEveryMessageBeforeASecondOne) {

@@ -14,19 +14,24 @@ namespace {
 Now at(std::int64_t ns) { return {Instant{ns}, WallTime{ns}}; }
 MessageView::Due wall(std::int64_t ns) { return {WallTime{ns}, Instant::never()}; }
 
+std::optional<Position> ripe(DeferredScan& scan, Now now) {
+  scan.ripen(now, SIZE_MAX);
+  return scan.lowest_ripe();
+}
+
 TEST(DeferredScan, RipeRunsComeBackLowestPositionFirst) {
-  DeferredScan scan(4);
+  DeferredScan scan(2);
   scan.add(1, wall(20));
   scan.add(3, wall(10));
   scan.add(5, wall(9));
-  EXPECT_EQ(scan.ripe(at(8)), std::nullopt);
+  EXPECT_EQ(ripe(scan, at(8)), std::nullopt);
   EXPECT_EQ(scan.next_deadline(at(8)), Instant{9});
-  EXPECT_EQ(scan.ripe(at(10)), 3u);
-  EXPECT_EQ(scan.ripe(at(10)), 3u);
+  EXPECT_EQ(ripe(scan, at(10)), 3u);
+  EXPECT_EQ(ripe(scan, at(10)), 3u);
   scan.take_ripe();
-  EXPECT_EQ(scan.ripe(at(10)), 5u);
+  EXPECT_EQ(ripe(scan, at(10)), 5u);
   scan.take_ripe();
-  EXPECT_EQ(scan.ripe(at(10)), std::nullopt);
+  EXPECT_EQ(ripe(scan, at(10)), std::nullopt);
   EXPECT_EQ(scan.next_deadline(at(10)), Instant{20});
 }
 
@@ -35,10 +40,10 @@ TEST(DeferredScan, NeighboursAreOneRunThatRipensWithItsEarliest) {
   for (Position position = 5; position <= 8; ++position) scan.add(position, wall(position == 6 ? 10 : 90));
   EXPECT_EQ(scan.remembered(), (std::vector<storage::Range>{{5, 7}, {8, 8}}));
   for (Position position = 5; position <= 7; ++position) {
-    EXPECT_EQ(scan.ripe(at(10)), position);
+    EXPECT_EQ(ripe(scan, at(10)), position);
     scan.take_ripe();
   }
-  EXPECT_EQ(scan.ripe(at(10)), std::nullopt);
+  EXPECT_EQ(ripe(scan, at(10)), std::nullopt);
 }
 
 TEST(DeferredScan, AfterAStepOfTheWallClockTheRunsAreOrderedAnew) {
@@ -46,12 +51,28 @@ TEST(DeferredScan, AfterAStepOfTheWallClockTheRunsAreOrderedAnew) {
   scan.add(1, wall(10 * kSecond));
   scan.add(2, {WallTime{20 * kSecond}, Instant{20 * kSecond}});
   scan.add(3, wall(90 * kSecond));
-  EXPECT_EQ(scan.ripe({Instant{20 * kSecond}, WallTime{0}}), 2u);
+  EXPECT_EQ(ripe(scan, {Instant{20 * kSecond}, WallTime{0}}), 2u);
+}
+
+TEST(DeferredScan, TheNewOrderIsMadeInSlicesWhileRunsAreAdded) {
+  DeferredScan scan(1);
+  Position last = 0;
+  const auto add = [&] {
+    ++last;
+    scan.add(last, wall(last % 2 == 0 ? 10 * kSecond : 90 * kSecond));
+  };
+  while (last < 100) add();
+  const Now stepped{Instant{0}, WallTime{20 * kSecond}};
+  while (scan.ripen(stepped, 10) == 10) add();
+  EXPECT_GT(last, 110u);
+  EXPECT_EQ(scan.ripe_count(), last / 2);
+  EXPECT_EQ(scan.run_count(), last);
+  EXPECT_EQ(scan.next_deadline(stepped), Instant{70 * kSecond});
 }
 
 TEST(DeferredScan, NothingIsForgottenAndNoDeadlineIsLate) {
   const bool held = rc::check([](const std::vector<std::uint16_t>& words) {
-    DeferredScan scan(*rc::gen::inRange<std::uint64_t>(1, 5));
+    DeferredScan scan(*rc::gen::element<std::uint64_t>(1, 2, 4, 64));
     std::map<Position, MessageView::Due> model;
     Position cursor = 1;
     std::int64_t clock = 100;
@@ -67,13 +88,14 @@ TEST(DeferredScan, NothingIsForgottenAndNoDeadlineIsLate) {
         model.erase(model.begin(), model.upper_bound(through));
       } else {
         clock += word / 4 % 20;
-        // What a Channel does with what comes back: it takes what is due and adds the rest again.
-        while (const auto position = scan.ripe(at(clock))) {
-          scan.take_ripe();
+        // What a Channel does with what comes back: it takes what is due and puts the rest back.
+        while (const auto position = ripe(scan, at(clock))) {
+          if (word % 5 == 0) ++clock;  // Lower runs interrupt this one.
           if (model.at(*position).reached(at(clock))) {
+            scan.take_ripe();
             model.erase(*position);
           } else {
-            scan.add(*position, model.at(*position));
+            scan.put_back(model.at(*position));
           }
         }
         for (const auto& [position, due] : model) RC_ASSERT(!due.reached(at(clock)));

@@ -253,6 +253,11 @@ std::size_t Channel::expire(Now now, std::vector<Released>& released, std::optio
   out.reset();
   State& s = *state_;
   s.scan_goes_on = false;  // the next reservation sets it again, if there is one
+  if (s.waking_goes_on()) {
+    s.woken = 0;
+    s.wake(now);
+    s.ripe(now);
+  }
   s.batches.single_out_overdue(now.mono);
   std::size_t count = 0;
   s.outstanding.release_each(s.release_turn(), s.deliveries_max, [&]() -> Outstanding::Entry* {
@@ -276,10 +281,16 @@ std::optional<storage::WalCommand> Channel::count_timeouts(std::uint64_t count) 
 }
 
 WallTime Channel::last_requeue_due() const { return state_->outstanding.last_wake(); }
-void Channel::wake_requeued(Now now) { state_->outstanding.wake(now); }
+std::size_t Channel::wake_slice(Now now) { return state_->outstanding.wake(now, kWakeSlice); }
+
+bool Channel::wake_requeued(Now now) {
+  state_->wake(now);
+  return !state_->waking_goes_on();
+}
 
 Instant Channel::next_deadline(Now now) const {
   const State& s = *state_;
+  if (s.waking_goes_on()) return now.mono;
   Instant at = std::min(s.outstanding.earliest_deadline(), s.batches.earliest_deadline());
   if (s.paused) return at;
   if (s.scan_goes_on) return now.mono;

@@ -54,6 +54,7 @@ class Channel {
  public:
   static constexpr std::size_t kBatchMax = kChannelBatchMax;
   static constexpr std::size_t kWaitingRunsMax = 16;
+  static constexpr std::size_t kWakeSlice = 1'024;  // requeued messages or deferred runs that are woken in one turn
 
   // A Channel found on disk, or a new one: then image.barrier is its start and the rest is empty. Ephemeral Channels
   // produce no WAL commands. `tokens` is the process-wide counter.
@@ -123,7 +124,9 @@ class Channel {
   // Returns the number of timeouts. A message with a timestamp up to `ttl_cutoff_ns` has expired, and is not one of them.
   std::size_t expire(Now now, std::vector<Released>& released, std::optional<storage::WalCommand>& out,
                      std::int64_t ttl_cutoff_ns = INT64_MIN);
-  void wake_requeued(Now now);  // those that are due are offered again; reserve() does it by itself
+  // Those that are due are offered again; reserve() does it by itself. False: the turn's slice is used up, and expire() goes on.
+  bool wake_requeued(Now now);
+  std::size_t wake_slice(Now now);  // another slice, for a caller that bounds its own turns; returns how many it has woken
   // Earliest steady instant at which expire() or reserve() can do something that it cannot do now; wall deadlines are
   // mapped through `now`. Instant::never() if only an event can.
   Instant next_deadline(Now now) const;
@@ -167,7 +170,8 @@ class Channel {
   std::uint64_t offerable(const MessageView& view, Now now);
   Position next_unfinished(Position from) const;  // the smallest position >= from that is not finished or dropped
   Position next_finished(Position from) const;    // likewise, one that is; beyond every position if there is none
-  // Dead, or requeued with a target in the future (without delayed fresh ones, which a DeferredScan counts).
+  // Dead, or requeued with a target in the future (without delayed fresh ones, which a DeferredScan counts). Due ones
+  // count too, as far as more than a slice of them is not woken yet.
   std::uint64_t requeued_future_count(Now now) const;
   WallTime last_requeue_due() const;
   bool is_finished(Position position) const;  // or dropped

@@ -23,25 +23,25 @@ std::optional<Position> Channel::lowest_in_flight() const {
 
 std::optional<Position> Channel::lowest_waiting(const MessageView& view, Now now) {
   State& s = *state_;
-  s.outstanding.wake(now);
+  s.wake(now);
   Position lowest = view.next_present(next_unfinished(s.cursor));
   for (const Outstanding::Entry* entry :
        {s.outstanding.lowest_ready(), s.outstanding.first_requeued(), s.outstanding.first_released()})
     if (entry != nullptr) lowest = std::min(lowest, entry->position());
-  if (const std::optional<Position> ripe = s.deferred.ripe(now)) lowest = std::min(lowest, *ripe);
+  if (const std::optional<Position> ripe = s.ripe(now)) lowest = std::min(lowest, *ripe);
   return lowest <= view.deliverable() ? std::optional(lowest) : std::nullopt;
 }
 
 WallTime Channel::waiting_since(const storage::MessageLog& log, Now now) {
   State& s = *state_;
-  s.outstanding.wake(now);
+  s.wake(now);
   const Position last = log.deliverable();
   WallTime since = log.first_due({std::max(untouched_from(), s.acks.highest() + 1), last});
   for (const Outstanding::Entry* entry :
        {s.outstanding.lowest_ready(), s.outstanding.first_requeued(), s.outstanding.first_released()})
     if (entry != nullptr)
       since = std::min(since, std::max(entry->due.wall, log.first_due({entry->position(), entry->position()})));
-  if (const std::optional<Position> ripe = s.deferred.ripe(now); ripe && s.is_fresh(*ripe))
+  if (const std::optional<Position> ripe = s.ripe(now); ripe && s.is_fresh(*ripe))
     since = std::min(since, log.first_due({*ripe, *ripe}));
   // After a restart, finished and returned messages lie ahead of the cursor.
   Position first = next_unfinished(s.cursor);
@@ -70,7 +70,7 @@ std::uint64_t Channel::depth_to(const MessageView& view, Position last) const {
 
 std::uint64_t Channel::in_flight_count() const { return state_->outstanding.in_flight() + state_->batches.in_flight(); }
 
-std::uint64_t Channel::requeued_future_count(Now now) const { return state_->outstanding.waiting_at(now); }
+std::uint64_t Channel::requeued_future_count(Now now) const { return state_->outstanding.waiting_at(now, kWakeSlice); }
 bool Channel::is_fresh(Position position) const { return state_->is_fresh(position); }
 
 bool Channel::is_finished(Position position) const { return state_->is_finished(position); }

@@ -30,7 +30,7 @@ void read_line_ahead(const Outstanding& outstanding, const Outstanding::Entry& f
 Reserve Channel::reserve(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out) {
   State& s = *state_;
   if (s.paused) return Reserve::none;
-  s.outstanding.wake(now);
+  s.wake(now);
   using Line = State::Line;
   const auto take = [&](Line line) { return s.take_returned(line, view, now, owner, lease_ns, out); };
   Reserve result = take(Line::ready);
@@ -47,10 +47,10 @@ std::size_t Channel::reserve_batch(MessageView& view, Now now, ConsumerId owner,
                                    std::span<Reservation> out) {
   State& s = *state_;
   if (s.paused || out.size() < 2 || s.cursor >= view.deliverable()) return 0;  // one alone is cheaper as an entry
-  s.outstanding.wake(now);
+  s.wake(now);
   for (const State::Line line : {State::Line::ready, State::Line::requeued, State::Line::overdue})
     if (s.first_in(line) != nullptr) return 0;
-  if (s.deferred.ripe(now)) return 0;
+  if (s.ripe(now)) return 0;
   const Outstanding::Entry* released = s.outstanding.first_released();
   const std::uint64_t before_its_turn = released == nullptr ? out.size() : released->turn - s.first_deliveries;
   const Position end = s.plain_end(view, std::min<std::uint64_t>(out.size(), before_its_turn));
@@ -86,8 +86,7 @@ Position Channel::State::plain_end(const MessageView& view, std::size_t most) co
 std::uint64_t Channel::State::room_at(Position position) const {
   using Place = GapLimit::Place;
   if (position == floor + 1) return limit.room(load(), Place::oldest);
-  const bool inside = position < std::max({cursor, acks.highest(), outstanding.highest()});
-  return limit.room(load(), inside ? Place::inside : Place::ahead);
+  return limit.room(load(), position < frontier() ? Place::inside : Place::ahead);
 }
 
 Outstanding::Entry* Channel::State::first_in(Line line) {
@@ -135,25 +134,28 @@ void Channel::State::reserve_fresh(const MessageMeta& meta, Now now, ConsumerId 
 
 // Deferred messages below the cursor whose time has come. Their neighbours in a ripe run may have to wait on.
 Reserve Channel::State::take_ripe(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out) {
-  while (const std::optional<Position> position = deferred.ripe(now)) {
+  for (std::size_t steps = 0; const std::optional<Position> position = ripe(now); ++steps) {
+    if (steps == kScanStepsMax) {
+      scan_goes_on = true;
+      return Reserve::none;
+    }
     MessageMeta meta;
     const Lookup lookup = is_fresh(*position) ? view.find_alone(*position, meta) : Lookup::found;
     if (lookup == Lookup::loading) {
-      for (const storage::Range& run : deferred.next_ripe_runs()) {
+      deferred.for_next_ripe_runs([&](const storage::Range& run) {
         view.expect_alone(run.first);
         view.expect_alone(run.last);
-      }
+      });
       return Reserve::loading;
     }
-    if (meta.position != 0 && view.due(meta).reached(now) && room_at(*position) == 0) return Reserve::none;
-    deferred.take_ripe();
-    if (lookup == Lookup::absent) {
-      add_gap(*position, *position);
-    } else if (meta.position == 0) {
-      continue;  // finished meanwhile
+    if (meta.position == 0) {  // absent, or finished meanwhile
+      deferred.take_ripe();
+      if (lookup == Lookup::absent) add_gap(*position, *position);
     } else if (const MessageView::Due due = view.due(meta); !due.reached(now)) {
-      deferred.add(*position, due);
+      deferred.put_back(due);
     } else {
+      if (room_at(*position) == 0) return Reserve::none;
+      deferred.take_ripe();
       RQ_SOMETIMES(true, "channel: a delayed message came due");
       reserve_fresh(meta, now, owner, lease_ns, out);
       return Reserve::reserved;
@@ -221,10 +223,11 @@ void Channel::State::skip_absent(const MessageView& view) {
 
 std::uint64_t Channel::offerable(const MessageView& view, Now now) {
   State& s = *state_;
-  s.outstanding.wake(now);
+  s.wake(now);
   const Position end = view.deliverable() + 1;
   const std::uint64_t fresh = blocked_by_ack_window(view) ? 0 : end - std::min(end, s.cursor);
-  return s.outstanding.returned() - s.outstanding.waiting_at(now) + s.deferred.ripe_count(now) + fresh;
+  s.ripe(now);
+  return s.outstanding.returned() - s.outstanding.waiting_at(now, 0) + s.deferred.ripe_count() + fresh;
 }
 
 bool Channel::blocked_by_ack_window(const MessageView& view) const {

@@ -2,6 +2,9 @@
 // messages (channel_dead.cc) and its audit (channel_audit.cc) share. Included by those files only.
 #pragma once
 
+#include <algorithm>
+#include <utility>
+
 #include "core/queue/channel/batch_leases.h"
 #include "core/queue/channel/channel.h"
 #include "core/queue/channel/deferred_scan.h"
@@ -35,6 +38,8 @@ struct Channel::State {
   std::uint64_t first_deliveries = 0;   // by this process; the clock by which released messages wait
   std::uint64_t requeued_in_a_row = 0;  // so many of the latest deliveries
   bool scan_goes_on = false;            // the cursor used up its steps for one call, and continues in the next turn
+  std::size_t woken = 0;                // in the turn at `woken_at`
+  Instant woken_at{};
 
   std::uint64_t requeue_count = 0;
   std::uint64_t timeout_count = 0;
@@ -74,14 +79,29 @@ struct Channel::State {
 
   storage::ChannelImage image_without_messages() const;
 
+  // Waking, in slices. Beyond the turn's slice each call still wakes one, for a consumer that is ready.
+  std::size_t wakes_left(Now now) {
+    // Only expire() renews a slice that was used up, so neither kind of message is left behind without a deadline.
+    if (std::exchange(woken_at, now.mono) != now.mono && !waking_goes_on()) woken = 0;
+    return waking_goes_on() ? 1 : kWakeSlice - woken;
+  }
+  bool waking_goes_on() const { return woken >= kWakeSlice; }
+  void wake(Now now) { woken += outstanding.wake(now, wakes_left(now)); }
+  std::optional<Position> ripe(Now now) {
+    woken += deferred.ripen(now, wakes_left(now));
+    return deferred.lowest_ripe();
+  }
+
   // Selection.
+  Position frontier() const { return std::max({cursor, acks.highest(), outstanding.highest()}); }
   std::uint64_t window_used() const { return cursor - floor - gaps.positions_below(cursor); }  // with the cursor's own
   bool window_full() const { return settings.max_ack_gap != kNoAckWindow && window_used() > settings.max_ack_gap; }
   GapLoad load() const {
     return {.in_flight = outstanding.in_flight() + batches.in_flight(),
             .returned = outstanding.returned(),
             .ranges = acks.range_count() + gaps.ranges().size(),
-            .deferred_runs = deferred.run_count()};
+            .deferred_runs = deferred.run_count(),
+            .highest = frontier() + kBatchMax};
   }
   // How many first deliveries the gap limit admits, from `position` on.
   std::uint64_t room_at(Position position) const;

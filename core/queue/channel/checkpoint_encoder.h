@@ -20,6 +20,11 @@ class CheckpointEncoder {
   static constexpr std::size_t kSliceMessages = 8'192;          // copied in one turn
   static constexpr std::uint64_t kInlineBytesMax = 1ull << 20;  // by the bound of the file; encoded without a worker
 
+  // By the bound of its ranges and returned messages. Writing it takes longer than the fsyncs around it.
+  static bool is_large(const GapLoad& load) {
+    return load.returned * storage::kCheckpointMessageBytes + load.ranges * storage::kCheckpointRangeBytes > kInlineBytesMax;
+  }
+
   // `when_done` runs at depth 0 of a later turn, unless the encoder is done at once.
   CheckpointEncoder(io::Host& host, Channel& channel, void* self, void (*when_done)(void*));
   CheckpointEncoder(const CheckpointEncoder&) = delete;

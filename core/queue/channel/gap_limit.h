@@ -6,18 +6,32 @@
 //  I2 A pause ends. Messages inside gaps have headroom above the limit for messages ahead, since finishing them usually closes
 //     gaps, and the oldest unfinished message is always admitted.
 //  I3 A Channel within its free share does not pause because others have used up the node's budget.
+//  I4 When the budget is short, the largest holders pause first. A smaller one goes on until it holds a share of what is left below a
+//     ceiling, an eighth above the budget. No Channel counts for more than the budget, so one alone never takes that eighth.
 #pragma once
 
+#include <array>
 #include <cstdint>
 
 #include "core/storage/format/checkpoint.h"
 
 namespace rq::queue {
 
+// The node's budget as it is, or as a forecast expects it.
+struct GapUse {
+  std::uint64_t bytes_max = 0, bytes_used = 0;
+  std::uint64_t largest_bytes = 0;  // at least half of what the largest holder has
+
+  void replace(std::uint64_t before, std::uint64_t after);  // the bytes of one Channel
+};
+
 // limits.node_gap_bytes, shared by all Channels.
 struct GapBudget {
   std::uint64_t bytes_max = 0;
   std::uint64_t bytes_used = 0;
+  std::array<std::uint32_t, 64> holders{};  // by the highest bit of their bytes
+
+  GapUse use() const;
 };
 
 // What a Channel holds above its floor.
@@ -26,6 +40,7 @@ struct GapLoad {
   std::uint64_t returned = 0;       // delivered before, and waiting to be delivered again
   std::uint64_t ranges = 0;         // of finished or dropped positions
   std::uint64_t deferred_runs = 0;  // they are not part of a checkpoint
+  std::uint64_t highest = 0;        // the last position that the checkpoint can name after the next deliveries
 };
 
 class GapLimit {
@@ -39,7 +54,8 @@ class GapLimit {
   // Memory, with the allocator's overhead and the spare capacity of arrays.
   static constexpr std::uint64_t kReturnedBytes = 288;
   static constexpr std::uint64_t kRangeBytes = 32;
-  static constexpr std::uint64_t kDeferredRunBytes = 64;
+  static constexpr std::uint64_t kDeferredRunBytes = 40;
+  static constexpr std::uint64_t kFreeShareParts = 256;  // I3
 
   enum class Place : std::uint8_t {
     oldest,  // right above the floor
@@ -50,7 +66,7 @@ class GapLimit {
   static std::uint64_t memory_bytes(const GapLoad& load);
   // How near a Channel with this load is to a pause, from 0 to 100. The budget includes the load. Messages in flight are left
   // out.
-  static std::uint64_t percent_used(const GapLoad& load, std::uint64_t checkpoint_bytes, const GapBudget& budget);
+  static std::uint64_t percent_used(const GapLoad& load, std::uint64_t checkpoint_bytes, const GapUse& node);
 
   // Without a budget only the checkpoint limits the Channel.
   GapLimit(std::uint64_t checkpoint_bytes, GapBudget* budget) : checkpoint_bytes_(checkpoint_bytes), budget_(budget) {}

@@ -348,26 +348,29 @@ void Outstanding::erase(Entry& entry) {
   free(entry);
 }
 
-void Outstanding::wake(Now now) {
+std::size_t Outstanding::wake(Now now, std::size_t most) {
   List due;
-  while (!by_wall_.empty() && by_wall_.begin()->due.wall <= now.wall) {
+  std::size_t woken = 0;
+  for (; woken < most && !by_wall_.empty() && by_wall_.begin()->due.wall <= now.wall; ++woken) {
     // A delay without a steady time is from before the start. Such messages go first once, like all that were recovered.
     Entry& entry = *by_wall_.begin();
     entry.due.mono == Instant::never() ? offer(entry) : line_up(entry, State::requeued, due);
   }
-  while (!by_mono_.empty() && by_mono_.begin()->due.mono <= now.mono) line_up(*by_mono_.begin(), State::requeued, due);
+  for (; woken < most && !by_mono_.empty() && by_mono_.begin()->due.mono <= now.mono; ++woken)
+    line_up(*by_mono_.begin(), State::requeued, due);
   due.sort(PositionLess{});
   requeued_.splice(requeued_.end(), due);
+  return woken;
 }
 
-std::uint64_t Outstanding::waiting_at(Now now) const {
+std::uint64_t Outstanding::waiting_at(Now now, std::size_t looks_max) const {
   std::uint64_t due = 0;
   for (const Entry& entry : by_wall_) {
-    if (entry.due.wall > now.wall) break;
+    if (entry.due.wall > now.wall || due == looks_max) break;
     ++due;
   }
   for (const Entry& entry : by_mono_) {
-    if (entry.due.mono > now.mono) break;
+    if (entry.due.mono > now.mono || looks_max-- == 0) break;
     if (entry.due.wall > now.wall) ++due;
   }
   return by_wall_.size() - due + dead_.size();

@@ -80,7 +80,8 @@ class Outstanding {
   std::uint64_t in_flight() const { return sorted_.size() + unsorted_.size(); }
   std::uint64_t ready() const { return ready_.size(); }
   std::uint64_t returned() const { return ready_.size() + waiting_.size(); }  // all that are not in flight
-  std::uint64_t waiting_at(Now now) const;  // with the dead, and without those that wake() would move
+  // With the dead, and without those that are due among the first `looks_max` of each clock.
+  std::uint64_t waiting_at(Now now, std::size_t looks_max) const;
   std::uint64_t dead() const { return dead_.size(); }
   std::uint64_t aged() const { return aged_; }
   std::uint64_t held_by(ConsumerId owner) const;
@@ -139,8 +140,8 @@ class Outstanding {
     released_.splice(released_.end(), together);
     return count;
   }
-  // waiting -> requeued for all that are due, lowest position first.
-  void wake(Now now);
+  // waiting -> requeued for the `most` that have been due longest, lowest position first. Returns how many.
+  std::size_t wake(Now now, std::size_t most);
 
   // --- time
   Instant earliest_deadline() const { return lanes_.earliest(); }

@@ -46,11 +46,18 @@ void add_known_deferred(Topic& topic, ChannelStats& row, Now now) {
   const DeferredTally::Count known = topic.deferred.count_after(row.ack_cursor, now);
   row.deferred_counted = !known.uncounted && (topic.deferred.unread.last <= row.ack_cursor || !row.last_due_ms);
   std::uint64_t deferred = known.messages;
-  if (ChannelLane* lane = topic.lane(row.name)) {
-    lane->channel().wake_requeued(now);
-    deferred += lane->channel().requeued_future_count(now);
-  }
+  if (const ChannelLane* lane = topic.lane(row.name)) deferred += lane->channel().requeued_future_count(now);
   row.deferred_count = std::min(deferred, row.depth - std::min(row.depth, row.in_flight_count));
+}
+
+// Requeued messages that are due count as deferred until they are woken. False: the turn's looks are used up.
+bool wake_for_count(Topic& topic, std::size_t& looks, Now now) {
+  constexpr std::size_t kLooksEach = Snapshots::kLooksPerTurn / Channel::kWakeSlice;
+  std::size_t woken = 0;
+  for (const auto& [name, lane] : topic.lanes())
+    if (woken < Channel::kWakeSlice) woken += lane->channel().wake_slice(now);
+  looks += woken * kLooksEach;
+  return woken < Channel::kWakeSlice;
 }
 
 }  // namespace
@@ -110,6 +117,7 @@ bool Snapshots::fill(Task& task, Now now) {
     if (looks_ >= kLooksPerTurn) return false;
     if (counts_deferred_ && !task.metered && topic.limit.counting() && !disk_hung_) return false;
     task.metered = true;
+    if ((counts_deferred_ || shared_.draining) && !wake_for_count(topic, looks_, now)) return false;
     const bool uncounted = counts_deferred_ && !task.deferred.advance(topic, now, looks_, kLooksPerTurn);
     if (uncounted && (!disk_hung_ || looks_ >= kLooksPerTurn)) return false;
     looks_ += 1 + topic.lanes().size() + topic.provisional.entries().size();
@@ -138,7 +146,6 @@ void Snapshots::count_deferred(TopicStats& stats, Topic& topic, const DeferredCo
   for (ChannelStats& row : stats.channels) {
     std::uint64_t requeued = 0;
     if (ChannelLane* lane = topic.lane(row.name)) {
-      lane->channel().wake_requeued(now);  // or each snapshot of a Channel without consumers would walk those that are due
       requeued = lane->channel().requeued_future_count(now);
       measure_progress(shared_, *lane, requeued, row, now);
     }

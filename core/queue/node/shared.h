@@ -37,6 +37,7 @@ namespace rq::queue {
 
 class Topic;
 class ChannelLane;
+class DelayLimit;
 class MemoryMessages;
 
 inline std::uint64_t microseconds_between(Instant from, Instant to) {
@@ -114,6 +115,7 @@ struct Shared {
   storage::MemoryBudget ephemeral;
   std::unique_ptr<storage::MetaStore> meta;
   GapBudget gap_budget;
+  std::vector<const DelayLimit*> large_forecasts;  // of the Topics whose delays take more than a free share of that budget
   ChannelSettings channel_settings;
   ConsumerTable consumers;
   Access access;
@@ -144,6 +146,7 @@ struct Shared {
   WorkList<Topic> dirty;            // They have something to do in this turn.
   WorkList<Topic> waiting_for_ids;  // Their publishes go on when an id block is durable.
   WorkList<Topic> held_back;        // They hold publishes back.
+  WorkList<Topic> metered;          // Their backlog was counted in this turn.
   TopicRanking syncs;               // in the relaxed modes, by the steady time at which a background sync may be due
   TopicRanking expiries;            // by the wall time of their next expiry
   TopicRanking publish_workers;     // by a time not after their last publish, so that an idle one can retire

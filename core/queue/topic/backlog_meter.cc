@@ -7,8 +7,8 @@
 
 namespace rq::queue {
 
-BacklogMeter::BacklogMeter(const Shared& shared, const Topic& topic)
-    : topic_(topic), counts_gaps_(shared.options.feature_level < storage::kJournalLevel) {}
+BacklogMeter::BacklogMeter(Shared& shared, Topic& topic)
+    : shared_(shared), topic_(topic), metered_(topic), counts_gaps_(shared.options.feature_level < storage::kJournalLevel) {}
 
 // --- parts
 
@@ -81,15 +81,22 @@ bool BacklogMeter::count() {
   follow_holders();
   on_changed({0, topic_.retention.next_backlog_run(1).first - 1});  // A floor may have risen without a command.
   while (!stale_.empty())
-    if (!count_part(*stale_.begin())) return false;
+    if (runs_ >= kRunsPerTurn || !count_part(*stale_.begin())) return false;
   waits_ = 0;
   return true;
 }
 
+bool BacklogMeter::end_turn() {
+  if (std::exchange(runs_, 0) < kRunsPerTurn) return false;
+  ++waits_;
+  return true;
+}
+
 bool BacklogMeter::count_part(Position last) {
+  shared_.metered.add(metered_);
   Part rest = take(last), fresh;
   Position fresh_last = 0;
-  for (;;) {
+  for (;; ++runs_) {
     storage::Range run = topic_.retention.next_backlog_run(counts_gaps_ ? 1 : rest.first);
     run = {std::max(run.first, rest.first), counts_gaps_ ? last : std::min(run.last, last)};
     const std::optional<std::uint64_t> bytes = run.first <= last ? bytes_of(run) : std::nullopt;
@@ -97,7 +104,7 @@ bool BacklogMeter::count_part(Position last) {
       if (fresh_last > 0) put({fresh.first, fresh_last}, fresh.bytes, false);
       fresh = {run.first, 0};
     }
-    if (!bytes) {
+    if (!bytes || (fresh.first == run.first && runs_ >= kRunsPerTurn)) {
       put({run.first, last}, rest.bytes, true);
       return run.first > last;
     }

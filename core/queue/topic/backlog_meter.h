@@ -9,6 +9,7 @@
 //  I1 The sum of all parts is an upper bound, and that of the fresh ones a lower bound.
 //  I2 The runs of a fresh part begin within kPartPositions, so counting it again needs at most three metadata pages.
 //  I3 Whatever waits for a page has kept its progress, because a small cache has each page for one turn only.
+//  I4 A turn begins no further part after kRunsPerTurn runs.
 #pragma once
 
 #include <array>
@@ -23,17 +24,20 @@ namespace rq::queue {
 class BacklogMeter {
  public:
   static constexpr Position kPartPositions = storage::kMetadataPageEntries;
+  static constexpr std::uint64_t kRunsPerTurn = 8'192;
 
-  BacklogMeter(const Shared& shared, const Topic& topic);
+  BacklogMeter(Shared& shared, Topic& topic);
+  bool end_turn();  // of a Topic in Shared::metered; true if a count may be waiting for the next turn
 
   void on_appended(storage::Range positions, std::uint64_t bytes);
   void on_changed(storage::Range positions);  // Some Channel has finished them, or their file was rewritten.
 
   std::uint64_t at_most();
   std::uint64_t at_least() const { return total_ - stale_bytes_; }  // since the last count()
-  std::uint64_t waits() const { return waits_; }                    // for pages, since the count was last exact
+  std::uint64_t waits() const { return waits_; }                    // for pages or turns, since the count was last exact
+  void rest() { waits_ = 0; }                                       // Nobody waits for the count any more. It keeps its progress.
 
-  // Each of these is false or empty while a page is being read, whose arrival marks the Topic.
+  // Each of these is false or empty while a page is being read or the turn's slice is used up. The Topic is marked afterwards.
   bool count();  // It makes both bounds exact.
   // The lowest position behind which at most so many bytes are left.
   std::optional<Position> cut_for(std::uint64_t bytes);
@@ -67,7 +71,9 @@ class BacklogMeter {
   std::optional<std::uint64_t> bytes_of(storage::Range positions);
   std::optional<std::uint64_t> bytes_before(Position position, Offset& known);
 
+  Shared& shared_;
   const Topic& topic_;
+  WorkList<Topic>::Link metered_;
   const bool counts_gaps_;
   std::optional<Holders> holders_;
   Parts parts_;
@@ -76,6 +82,7 @@ class BacklogMeter {
   std::array<Offset, 2> ends_{};  // of the run that was measured last (I3)
   Position awaited_ = 0;
   std::uint64_t waits_ = 0;
+  std::uint64_t runs_ = 0;  // counted in this turn
 };
 
 }  // namespace rq::queue

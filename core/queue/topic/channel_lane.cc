@@ -31,10 +31,13 @@ ChannelLane::ChannelLane(Shared& shared, Topic& topic, const storage::ChannelIma
   frames_ = image.wal_commands;
   changes_ = image.wal_commands;
   kept_ = now_kept();
-  if (!in_memory)
-    wal_ = shared_.committer.add(shared_.paths.wal(topic.name(), channel_.name()), image.wal_bytes, storage::Committer::Role::wal,
-                                 static_cast<std::uint64_t>(topic.id()), serial_);
+  if (!in_memory) add_wal(image.wal_bytes);
   shared_.lanes[serial_] = this;
+}
+
+void ChannelLane::add_wal(std::uint64_t bytes) {
+  wal_ = shared_.committer.add(shared_.paths.wal(topic_.name(), channel_.name()), bytes, storage::Committer::Role::wal,
+                               static_cast<std::uint64_t>(topic_.id()), serial_);
 }
 
 ChannelLane::~ChannelLane() {
@@ -57,7 +60,7 @@ ChannelLane::Kept ChannelLane::now_kept() const {
 }
 
 bool ChannelLane::idle() const {
-  if (script_ || !pending_.empty() || checkpoint_pending_) return false;
+  if (script_ || !pending_.empty()) return false;
   return wal_ == storage::Committer::kNoLog || shared_.committer.idle(wal_);
 }
 
@@ -66,7 +69,7 @@ void ChannelLane::commit(const std::optional<storage::WalCommand>& command, cons
   if (command) tell_limit(*command, done.count);
   if (wal_ == storage::Committer::kNoLog || (!command && pending_.empty())) return report(done, now.mono, now);
   RQ_SOMETIMES(!command, "channel: an answer without a command waits for those before it");
-  RQ_SOMETIMES(checkpoint_pending_, "channel: commands wait for a checkpoint");
+  RQ_SOMETIMES(checkpoint_ == Checkpoint::holding, "channel: commands wait for a checkpoint");
   if (pending_.size() == group_) mark();  // what holds back earlier ones does so when it ends
   pending_.push_back({command, done, now.mono, command ? now_kept() : Kept{}});
   Consumer* consumer = finishing(done);
@@ -182,6 +185,10 @@ void ChannelLane::append_frames(storage::WalCommand command, std::uint32_t count
   Slice bytes = shared_.arena.take(frame_bytes * count, at);
   for (std::uint32_t i = 0; i < count; ++i, ++command.position, ++command.id)
     storage::encode_wal_frame(at + i * frame_bytes, command);
+  if (checkpoint_ == Checkpoint::beside) {
+    tail_->bytes.append(text_of(bytes.bytes()));
+    tail_->frames += count;
+  }
   shared_.committer.append(wal_, std::move(bytes));
   frames_ += count;
 }
@@ -209,15 +216,21 @@ bool ChannelLane::checkpoint_due(Now now) const {
 void ChannelLane::pump(Now now) {
   finished_.reset();
   if (shared_.fault || wal_ == storage::Committer::kNoLog) return;
-  if (!checkpoint_pending_ && !shared_.committer.in_barrier(wal_)) append_group(now);
+  if (checkpoint_ != Checkpoint::holding && !shared_.committer.in_barrier(wal_)) append_group(now);
   if (checkpoint_due(now)) prepare_checkpoint(now);
+  if (script_) continue_checkpoint();
+}
+
+void ChannelLane::continue_checkpoint() {
   // Not beside a barrier: what came meanwhile would need another one before the file counts, with the Channel at a stand.
-  if (script_ && script_->held() && !checkpoint_pending_ && !shared_.committer.in_barrier(wal_)) begin_checkpoint();
+  if (script_->held() && checkpoint_ == Checkpoint::none && !shared_.committer.in_barrier(wal_)) begin_checkpoint();
   if (encoder_ && encoder_->done()) {
     script_->supply(std::exchange(encoder_, nullptr)->take_file());
     script_->release(1);
   }
-  if (checkpoint_pending_ && !encoder_ && shared_.committer.idle(wal_) && group_ == 0) script_->release(2);
+  if (encoder_) return;
+  if (checkpoint_ == Checkpoint::beside && shared_.committer.durable(wal_) >= tail_->from) script_->release(2);
+  if (checkpoint_ == Checkpoint::holding && shared_.committer.idle(wal_) && group_ == 0) script_->release(2);
 }
 
 void ChannelLane::prepare_checkpoint(Now now) {
@@ -225,14 +238,17 @@ void ChannelLane::prepare_checkpoint(Now now) {
   last_checkpoint_ = now.mono;
   const std::string wal = shared_.committer.path(wal_);
   const std::string path = shared_.paths.checkpoint(topic_.name(), channel_.name());
+  if (CheckpointEncoder::is_large(channel_.gap_load()) ||
+      io::buggify(shared_.host, "channel: commands go on beside a checkpoint"))
+    tail_ = std::make_unique<Tail>();
   script_ = std::make_unique<storage::Script>(shared_.host, this, &ChannelLane::on_checkpoint, &shared_.retries);
   script_->write_new_later(storage::temporary_of(path));
   // The temporary file is written beside the last barrier of the WAL, and becomes the checkpoint only after it (I2).
   script_->hold();
-  add_retirement(*script_);
+  if (!tail_) add_retirement(*script_);
   script_->rename(storage::temporary_of(path), path);
   script_->sync_dir(storage::parent_of(path));
-  script_->truncate(wal, 0);  // its name was durable before and stays
+  if (!tail_) script_->truncate(wal, 0);  // its name was durable before and stays
   script_->when_held(&ChannelLane::on_held);
   script_->start();
 }
@@ -247,7 +263,8 @@ void ChannelLane::begin_checkpoint() {
   // is idempotent (R21).
   image_changes_ = changes_;
   checkpoint_kept_ = now_kept();
-  checkpoint_pending_ = true;
+  checkpoint_ = tail_ ? Checkpoint::beside : Checkpoint::holding;
+  if (tail_) tail_->from = shared_.committer.appended(wal_);
   if (!shared_.committer.idle(wal_)) shared_.committer.want_barrier(wal_);
   encoder_ = std::make_unique<CheckpointEncoder>(shared_.host, channel_, this, &ChannelLane::on_encoded);
 }
@@ -259,18 +276,41 @@ void ChannelLane::on_encoded(void* self) {
 
 void ChannelLane::on_checkpoint(void* self, storage::Script& script) {
   ChannelLane& lane = *static_cast<ChannelLane*>(self);
-  if (script.failed()) {
-    lane.shared_.set_fault(script.fault());
-  } else {
-    lane.shared_.committer.reset(lane.wal_);
-    lane.frames_ = 0;
-    lane.channel_.counters_stored(lane.checkpoint_kept_.timeouts);
-    lane.checkpointed_changes_ = lane.image_changes_;
-    lane.kept_.raise(lane.checkpoint_kept_);
-  }
-  lane.checkpoint_pending_ = false;
   lane.finished_ = std::move(lane.script_);
   lane.mark();  // what waited behind the checkpoint goes on
+  if (script.failed()) lane.shared_.set_fault(script.fault());
+  if (lane.shared_.fault) return;
+  lane.checkpoint_ == Checkpoint::beside ? lane.replace_wal() : lane.end_checkpoint();
+}
+
+// The tail borrows the name of the checkpoint's temporary file, which every release removes at its start.
+void ChannelLane::replace_wal() {
+  checkpoint_ = Checkpoint::holding;
+  if (!shared_.committer.idle(wal_)) shared_.committer.want_barrier(wal_);
+  const std::string wal = shared_.committer.path(wal_);
+  const std::string draft = storage::temporary_of(shared_.paths.checkpoint(topic_.name(), channel_.name()));
+  script_ = std::make_unique<storage::Script>(shared_.host, this, &ChannelLane::on_checkpoint, &shared_.retries);
+  script_->write_new(draft, tail_->bytes);
+  script_->hold();  // until the old WAL is idle
+  add_retirement(*script_);
+  script_->rename(draft, wal);
+  script_->sync_dir(storage::parent_of(wal));
+  script_->start();
+}
+
+void ChannelLane::end_checkpoint() {
+  RQ_CHECK(!tail_ || shared_.committer.appended(wal_) == tail_->from + tail_->bytes.size());
+  shared_.committer.reset(wal_);
+  if (tail_) {  // The name belongs to another file now.
+    shared_.committer.close(wal_);
+    add_wal(tail_->bytes.size());
+  }
+  frames_ = tail_ ? tail_->frames : 0;
+  tail_.reset();
+  checkpoint_ = Checkpoint::none;
+  channel_.counters_stored(checkpoint_kept_.timeouts);
+  checkpointed_changes_ = image_changes_;
+  kept_.raise(checkpoint_kept_);
 }
 
 // Nothing is appended beside a barrier, so one that ends covers the whole group.

@@ -4,13 +4,16 @@
 //  I1 A FIN or REQ is reported (CommandDone) only when the WAL covers it (R34), in the order of the commands.
 //     Who finds nothing to do any more is answered no earlier than the commands before him: one of them may have done it, and
 //     not be durable.
-//  I2 While a checkpoint is written the Channel's commands wait in memory and are appended afterwards; a file becomes the
+//  I2 While a small checkpoint is written the Channel's commands wait in memory and are appended afterwards; a file becomes the
 //     checkpoint only when the frames of all acknowledgements in it are durable. While its temporary file is made, which needs
 //     nothing of the Channel, commands go on.
 //  I3 A barrier answers at most kGroupMax commands, and the WAL has no more than kFramesMax frames.
 //  I4 Commands that come while a barrier runs are appended together behind it. Of FINs that follow each other, those at or below
 //     the floor that they leave are one frame, "finished through": consumers that keep up rarely need a checkpoint. At feature
 //     level 3, so is each run of positions above the floor.
+//  I5 While a large checkpoint is encoded and written, commands go on within I3. It takes its place beside the whole WAL, which
+//     replays to the same state (R21). Only then do commands wait, while a rename replaces the WAL with its tail: the frames that
+//     were appended since the checkpoint's moment.
 #pragma once
 
 #include <boost/container/deque.hpp>
@@ -167,9 +170,23 @@ class ChannelLane {
     bool finishes() const { return command && command->kind == storage::WalCommand::Kind::finish; }
   };
   using Queue = boost::container::deque<Pending, void, boost::container::deque_options_t<boost::container::block_size<16>>>;
+  enum class Checkpoint : std::uint8_t {
+    none,     // or only its temporary file is being made
+    beside,   // Commands go on, and their frames are copied into the tail.
+    holding,  // Commands wait.
+  };
+  struct Tail {
+    std::uint64_t from = 0;  // its offset in the WAL
+    std::uint32_t frames = 0;
+    std::string bytes{};
+  };
   bool checkpoint_due(Now now) const;
   void prepare_checkpoint(Now now);
   void begin_checkpoint();
+  void continue_checkpoint();
+  void replace_wal();
+  void end_checkpoint();
+  void add_wal(std::uint64_t bytes);
   void tell_limit(const storage::WalCommand& command, std::uint32_t count);
   void append_group(Now now);
   void append_finishes(Queue::const_iterator first, Queue::const_iterator end);
@@ -199,7 +216,8 @@ class ChannelLane {
   std::uint64_t changes_ = 0;               // of the Channel's state
   std::uint64_t checkpointed_changes_ = 0;  // that the stored checkpoint holds
   std::uint64_t image_changes_ = 0;         // that the checkpoint being written holds
-  bool checkpoint_pending_ = false;         // one is written: script_ runs
+  Checkpoint checkpoint_ = Checkpoint::none;
+  std::unique_ptr<Tail> tail_;  // only for a large checkpoint
   Kept kept_;
   Kept checkpoint_kept_;           // by the checkpoint being written
   Instant answered_{-kHoldMaxNs};  // the last barrier over the WAL ended

@@ -1,14 +1,55 @@
 #include "core/queue/topic/delay_limit.h"
 
 #include <algorithm>
+#include <bit>
+#include <set>
+#include <utility>
 
+#include "core/queue/channel/deferred_scan.h"
 #include "core/queue/topic/topic.h"
 
 namespace rq::queue {
+namespace {
+// Beside a large holder, small Topics together get this part of the budget for further delays. That pauses neither a Topic that
+// has accepted all it may, nor themselves if the large holder grows to the whole budget.
+constexpr std::uint64_t kSmallTopicsParts = 32;
+
+// A Topic whose gaps are far from any limit has next to no sample.
+std::int64_t sample_weight(const GapBudget& budget) {
+  return static_cast<std::int64_t>(std::bit_floor(std::clamp<std::uint64_t>(budget.bytes_max >> 22, 1, 64)));
+}
+
+std::uint64_t blocks_of(std::uint64_t positions) {
+  return (positions + DeferredScan::kBlockPositions - 1) / DeferredScan::kBlockPositions;
+}
+
+std::uint64_t ranges_behind_delays(const GapLoad& load) {
+  return load.ranges - std::min(load.ranges, load.returned + load.in_flight);
+}
+}  // namespace
+
+DelayLimit::DelayLimit(Shared& shared, const Topic& topic)
+    : shared_(shared), topic_(topic), order_(sample_weight(shared.gap_budget)) {}
+
+DelayLimit::~DelayLimit() {
+  if (listed_) std::erase(shared_.large_forecasts, this);
+}
+
+bool DelayLimit::applies() const {
+  const declared::Entry* entry = topic_.declared.entry();
+  return topic_.disk() != nullptr && entry != nullptr && entry->max_defer_seconds > 0;
+}
+
+void DelayLimit::on_published(storage::Range positions, WallTime due, Now now) {
+  if (applies()) order_.add(published_, positions, due, now.wall);
+}
+
+void DelayLimit::on_read(Position position, WallTime due, Now now) {
+  if (applies()) order_.add(read_, {position, position}, due, now.wall);
+}
 
 bool DelayLimit::admit(Now now) {
-  const declared::Entry* entry = topic_.declared.entry();
-  if (entry == nullptr || entry->max_defer_seconds == 0) return true;
+  if (!applies()) return true;
   if (admissions_left_ == 0 || now.mono >= look_at_) look(now);
   if (!refusing_) {
     --admissions_left_;
@@ -25,49 +66,108 @@ bool DelayLimit::admit(Now now) {
 // The publishes between two looks take at most a thousandth of the node's budget.
 void DelayLimit::look(Now now) {
   constexpr std::uint64_t kDelayBytes = GapLimit::kRangeBytes + GapLimit::kDeferredRunBytes;
-  const Forecast all = forecast(now);
-  refusing_ =
-      std::ranges::any_of(all.channels, [&](const auto& each) { return percent_used(each.second, all) >= kRefusedFromPercent; });
-  admissions_left_ = std::clamp<std::uint64_t>(all.node.bytes_max / 1'000 / kDelayBytes / (all.channels.size() + 1), 1, 1'000);
+  GapUse node = shared_.gap_budget.use();
+  const std::size_t channels = forecast_peak(node, now).size();
+  const DelayLimit* largest = nullptr;
+  for (const DelayLimit* other : shared_.large_forecasts)
+    if (other != this && other->peak_at_ > now.wall && (largest == nullptr || other->peak_bytes_ > largest->peak_bytes_))
+      largest = other;
+  const std::set<WallTime> times{now.wall, peak_at_, largest != nullptr ? largest->peak_at_ : now.wall};
+  refusing_ = std::ranges::any_of(times, [&](WallTime at) { return near_limit_at(at, now); });
+  admissions_left_ = std::clamp<std::uint64_t>(node.bytes_max / 1'000 / kDelayBytes / (channels + 1), 1, 1'000);
   look_at_ = now.mono + kSecond;
 }
 
-DelayLimit::Forecast DelayLimit::forecast(Now now) const {
-  Forecast all{{}, shared_.gap_budget};
-  const auto add = [&](std::string_view name, Position reached, const GapLoad& present) {
-    const GapLoad& load = all.channels[name] = with_delays_behind(reached, present, now);
-    all.node.bytes_used += GapLimit::memory_bytes(load) - GapLimit::memory_bytes(present);
+bool DelayLimit::near_limit_at(WallTime at, Now now) const {
+  GapUse node = shared_.gap_budget.use();
+  const Loads loads = forecast(at, node, now);
+  const std::uint64_t allowance = node.bytes_max / kSmallTopicsParts;
+  std::uint64_t of_small_topics = peak_bytes_;
+  for (const DelayLimit* other : shared_.large_forecasts) {
+    if (!listed_) break;  // Within a free share, the others do not matter.
+    if (other == this || !other->topic_.live()) continue;
+    other->forecast(at, node, now);
+    if (other->peak_bytes_ <= 2 * allowance)
+      of_small_topics += other->peak_bytes_;  // One that has used it up lies just above it.
+  }
+  if (of_small_topics >= allowance) node.largest_bytes = 0;  // It is judged like the largest holder.
+  return std::ranges::any_of(loads, [&](const auto& each) { return percent_used(each.second, node) >= kRefusedFromPercent; });
+}
+
+DelayLimit::Loads DelayLimit::forecast_peak(GapUse& node, Now now) {
+  if (topic_.disk() != nullptr) order_.forget(topic_.retention.backlog_from() - 1, now.wall);
+  peak_at_ = order_.peak(now.wall);
+  Loads loads = forecast(peak_at_, node, now);
+  peak_bytes_ = 0;
+  for (const auto& [name, load] : loads) peak_bytes_ += GapLimit::memory_bytes(load);
+  const bool large = applies() && peak_bytes_ > node.bytes_max / GapLimit::kFreeShareParts;
+  if (large && !listed_) shared_.large_forecasts.push_back(this);
+  if (!large && listed_) std::erase(shared_.large_forecasts, this);
+  listed_ = large;
+  return loads;
+}
+
+DelayLimit::Loads DelayLimit::forecast(WallTime at, GapUse& node, Now now) const {
+  Loads loads;
+  const auto add = [&](std::string_view name, Position floor, Position reached, const GapLoad& present, const GapLoad& known) {
+    GapLoad& load = loads[name] = at_time(at, floor, with_delays_behind(reached, known, now), now);
+    load.highest = topic_.log()->written();
+    node.replace(GapLimit::memory_bytes(present), GapLimit::memory_bytes(load));
   };
-  for (const auto& [name, lane] : topic_.lanes())
-    if (!lane->in_memory()) add(name, lane->channel().furthest(), lane->channel().gap_load());
-  for (const auto& [name, entry] : topic_.provisional.entries()) add(name, topic_.retention.view_floor(entry.start), {});
-  if (all.channels.empty()) add({}, topic_.routed_through(), {});
-  return all;
+  const auto add_future = [&](std::string_view name, Position start) { add(name, start, start, {}, {}); };
+  for (const auto& [name, lane] : topic_.lanes()) {
+    if (lane->in_memory()) continue;
+    const Channel& channel = lane->channel();
+    // After a start, a Channel knows its finished ranges before it has met the delayed messages between them again.
+    GapLoad known = channel.gap_load();
+    const std::uint64_t unmet = channel.furthest() + 1 - channel.cursor();
+    known.deferred_runs = std::clamp(ranges_behind_delays(known), known.deferred_runs, known.deferred_runs + blocks_of(unmet));
+    add(name, channel.ack_floor(), channel.furthest(), channel.gap_load(), known);
+  }
+  for (const auto& [name, entry] : topic_.provisional.entries()) add_future(name, topic_.retention.view_floor(entry.start));
+  if (loads.empty()) add_future({}, topic_.routed_through());
+  return loads;
 }
 
 GapLoad DelayLimit::with_delays_behind(Position reached, GapLoad load, Now now) const {
-  // After a start, a Channel knows its finished ranges before it has met the delayed messages between them again.
-  load.deferred_runs = std::max(load.deferred_runs, load.ranges - std::min(load.ranges, load.returned + load.in_flight));
   if (reached >= topic_.log()->written()) return load;
   const std::uint64_t ahead = topic_.log()->written() - reached;
   const std::uint64_t delayed = std::min(ahead, topic_.deferred.count_after(reached, now).messages);
-  const std::uint64_t gaps = std::min(delayed, ahead - delayed);  // Only an ordinary message divides two gaps.
+  const std::uint64_t gaps = std::min(delayed, ahead - delayed);  // Only a message that is due divides two gaps.
   load.ranges += gaps;
-  load.deferred_runs += std::max(gaps, delayed / shared_.channel_settings.deferred_run);
+  load.deferred_runs += std::max(std::min(gaps, blocks_of(ahead)), delayed / shared_.channel_settings.deferred_run);
   return load;
 }
 
-std::uint64_t DelayLimit::percent_used(const GapLoad& load, const Forecast& all) const {
-  return GapLimit::percent_used(load, shared_.channel_settings.checkpoint_bytes, all.node);
+GapLoad DelayLimit::at_time(WallTime at, Position floor, GapLoad load, Now now) const {
+  const std::uint64_t today = order_.gaps_at(now.wall, floor), then = order_.gaps_at(at, floor);
+  if (then < today && then < load.ranges) {
+    const std::uint64_t closed = std::min(load.ranges, today) - then;
+    load.deferred_runs -= std::min(closed, load.deferred_runs * closed / load.ranges);
+    load.ranges -= closed;
+  } else if (then > load.ranges) {  // also today, while the messages between the delayed ones are in flight
+    const DeferredTally::Count delayed = topic_.deferred.count_after(floor, now);
+    const std::uint64_t uncounted = delayed.uncounted ? delayed.uncounted->last - floor : 0;
+    const std::uint64_t span = topic_.log()->written() - std::min(topic_.log()->written(), floor);
+    const std::uint64_t runs_max = std::max(load.deferred_runs, blocks_of(span) + span / shared_.channel_settings.deferred_run);
+    load.deferred_runs += std::min({then - load.ranges, blocks_of(delayed.messages + uncounted), runs_max - load.deferred_runs});
+    load.ranges = then;
+  }
+  return load;
 }
 
-void DelayLimit::add_stats(TopicStats& stats, Now now) const {
-  const Forecast all = forecast(now);
+std::uint64_t DelayLimit::percent_used(const GapLoad& load, const GapUse& node) const {
+  return GapLimit::percent_used(load, shared_.channel_settings.checkpoint_bytes, node);
+}
+
+void DelayLimit::add_stats(TopicStats& stats, Now now) {
+  GapUse node = shared_.gap_budget.use();
+  const Loads loads = forecast_peak(node, now);
   for (ChannelStats& row : stats.channels) {
-    const auto found = all.channels.find(row.name);
-    if (found != all.channels.end()) row.gap_percent = percent_used(found->second, all);
+    const auto found = loads.find(row.name);
+    if (found != loads.end()) row.gap_percent = percent_used(found->second, node);
     if (row.gap_percent == 0) continue;
-    row.delay_gaps = found->second.deferred_runs;
+    row.delay_gaps = std::max(found->second.deferred_runs, ranges_behind_delays(found->second));
     row.requeue_gaps = found->second.returned;
   }
 }

@@ -3,12 +3,15 @@
 //
 //  I1 Only delayed publishes are refused, and nothing is dropped.
 //  I2 The delayed messages that a Channel has yet to reach count too, or it would stop while it catches up.
+//  I3 So do the gaps that will open when delays come due out of order, also those of other Topics at that time. Delays from
+//     before the start are part of this once the statistics have read them.
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <string_view>
 
+#include "core/queue/channel/due_order.h"
 #include "core/queue/node/shared.h"
 
 namespace rq::queue {
@@ -17,24 +20,35 @@ class DelayLimit {
  public:
   static constexpr std::uint64_t kRefusedFromPercent = 90;  // The rest is left for requeues.
 
-  DelayLimit(Shared& shared, const Topic& topic) : shared_(shared), topic_(topic) {}
+  DelayLimit(Shared& shared, const Topic& topic);
+  ~DelayLimit();
+  DelayLimit(const DelayLimit&) = delete;
+  DelayLimit& operator=(const DelayLimit&) = delete;
 
   bool admit(Now now);  // a delayed publish
-  void add_stats(TopicStats& stats, Now now) const;
+  void on_published(storage::Range positions, WallTime due, Now now);
+  void on_read(Position position, WallTime due, Now now);  // one from before the start
+  void add_stats(TopicStats& stats, Now now);
 
  private:
-  // The gaps once every Channel has passed all that is stored.
-  struct Forecast {
-    std::map<std::string_view, GapLoad> channels;  // An empty name stands for the first durable Channel of the future.
-    GapBudget node;
-  };
-  Forecast forecast(Now now) const;
+  // The gaps once every Channel has passed all that is stored. An empty name stands for the first durable Channel of the future.
+  using Loads = std::map<std::string_view, GapLoad>;
+  bool applies() const;
+  Loads forecast(WallTime at, GapUse& node, Now now) const;  // It puts them into `node` in place of the present ones.
   GapLoad with_delays_behind(Position reached, GapLoad load, Now now) const;
-  std::uint64_t percent_used(const GapLoad& load, const Forecast& all) const;
+  GapLoad at_time(WallTime at, Position floor, GapLoad load, Now now) const;
+  Loads forecast_peak(GapUse& node, Now now);
+  std::uint64_t percent_used(const GapLoad& load, const GapUse& node) const;
+  bool near_limit_at(WallTime at, Now now) const;
   void look(Now now);
 
   Shared& shared_;
   const Topic& topic_;
+  DueOrder order_;
+  DueOrder::Series published_, read_;
+  WallTime peak_at_{};
+  std::uint64_t peak_bytes_ = 0;
+  bool listed_ = false;  // in Shared::large_forecasts
   bool refusing_ = false;
   std::uint64_t admissions_left_ = 0;  // until the next look
   Instant look_at_{}, warn_at_{};

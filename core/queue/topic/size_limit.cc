@@ -69,6 +69,8 @@ void SizeLimit::pump(Now now) {
   cutting_ = false;
   if (topic_.live() && fit_provisional(now) && start_search_ && topic_.operations.idle()) start_search_.reset();
   if (!meter_ || !topic_.live() || !shared_.serving()) return;
+  // Scattered FINs can outrun the count, which would then take a slice of every turn.
+  if (meter_->waits() > 8 * kWaitsMax && meter_->at_most() < limit_) meter_->rest();
   if (uncounted_bytes_ >= kCountEveryBytes || meter_->waits() > 0) {
     uncounted_bytes_ = 0;
     meter_->count();

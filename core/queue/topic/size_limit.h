@@ -7,7 +7,7 @@
 //  I3 Old messages that come back fill at most three quarters of a Topic that drops, so the next publishes drop nothing.
 //  I4 A drop empties every Channel through a position. Collection removes the files once that is durable, unless they are
 //     history.
-//  I5 A publish waits for at most kWaitsMax metadata pages. Beyond that it is accepted, and the count goes on beside it.
+//  I5 A publish waits for at most kWaitsMax pages or slices. Beyond that it is accepted, and the count goes on beside it.
 //  I6 A later Channel's bootstrap window is shortened if, and only if, a Topic that drops would exceed its limit with it. That
 //     counts as a drop and leaves as much room, but takes nothing from the other Channels.
 #pragma once

@@ -172,7 +172,10 @@ bool Topic::delivers(const ChannelLane& lane) const {
 
 void Topic::note_deferred(storage::Range positions, Now now) {
   MessageMeta meta;
-  if (log_->find(positions.first, meta) == Lookup::found) deferred.add(positions, log_->due(meta), now);
+  if (log_->find(positions.first, meta) != Lookup::found) return;
+  const MessageView::Due due = log_->due(meta);
+  deferred.add(positions, due, now);
+  delays.on_published(positions, due.wall, now);
 }
 
 void Topic::begin_deletion() {
