@@ -39,6 +39,16 @@ void MachineDisk::recharge(Inode& node) {
   node.charged = charge;
 }
 
+std::int64_t MachineDisk::queue_for_device(std::uint64_t requests, std::uint64_t bytes) {
+  const auto ns_of = [](std::uint64_t amount, std::int64_t rate) {
+    return rate == 0 ? 0 : static_cast<std::int64_t>(amount) * kSecond / rate;
+  };
+  const std::int64_t cost_ns = std::max(ns_of(requests, requests_per_second), ns_of(bytes, bytes_per_second));
+  if (cost_ns == 0) return kernel.now.ns;
+  busy_until_ns_ = std::max(busy_until_ns_, kernel.now.ns) + cost_ns;
+  return busy_until_ns_;
+}
+
 void MachineDisk::fill_up() {
   if (used_ >= capacity) return;
   kernel.trace("disk.fill_up", name_, capacity - used_, 0);

@@ -2,7 +2,7 @@
 // DiskPort each.
 //
 //  I1 used() is the sum of max(size, reserved), in whole blocks, over files that have a name or an open handle, and what the
-//     neighbour took.
+//     neighbours took.
 #pragma once
 
 #include <string>
@@ -35,6 +35,7 @@ class MachineDisk final : public SimDisk {
   std::uint64_t used() const override { return used_; }
   void fill_up() override;
   void make_room() override;
+  void occupy(std::uint64_t bytes) { used_ += bytes; }  // by files of others that neither grow nor go
   bool crowded() const { return neighbours_ > 0; }
   std::uint64_t handles_open() const override { return handles_; }
 
@@ -49,7 +50,11 @@ class MachineDisk final : public SimDisk {
   // Called just before a call takes effect. If it returns an error, the call fails with that and has no effect.
   std::function<io::Error(const TracedCall&)> tracer;
 
+  // What the device does in a second; 0 is no limit. All calls share one queue, and their latency comes on top of it.
+  std::int64_t requests_per_second = 0, bytes_per_second = 0;
+
   // For the ports.
+  std::int64_t queue_for_device(std::uint64_t requests, std::uint64_t bytes);  // Returns when it has done them.
   std::uint64_t next_sequence() { return ++sequence_; }
   std::uint64_t last_sequence() const { return sequence_; }
   std::uint64_t next_serial() { return ++serial_; }
@@ -80,6 +85,7 @@ class MachineDisk final : public SimDisk {
   std::string name_;
   std::uint64_t sequence_ = 0, serial_ = 0;
   std::uint64_t used_ = 0, handles_ = 0;
+  std::int64_t busy_until_ns_ = 0;
   std::uint64_t neighbours_ = 0;  // part of used_
 };
 

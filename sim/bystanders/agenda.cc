@@ -6,7 +6,7 @@ namespace rq::sim::bystanders {
 namespace {
 
 using Handler = Traffic::Handler;
-constexpr Number kSparseMs = 2'500, kDenseMs = 50, kDenseForMs = 2'500;
+constexpr Number kSparseMs = 2'500, kDenseMs = 50, kDenseForMs = 2'500, kEagerForMs = 500;
 
 void burst(Traffic& traffic, Number time, Number messages, const Publish& each) {
   traffic.at(time, [&traffic, messages, publish = each]() mutable {
@@ -21,7 +21,7 @@ void repeat(Traffic& traffic, const Period& period, const Publish& each) {
   for (Number time = period.from; time < period.until; time += period.every) burst(traffic, time, each.count, each);
 }
 
-void change_handler(Traffic& traffic, Number time, const char* topic, const char* channel, Handler handler) {
+void change_handler(Traffic& traffic, Number time, const char* topic, const std::string& channel, Handler handler) {
   traffic.at(time, [=, &traffic] { traffic.set_handler(topic, channel, handler); });
 }
 
@@ -54,6 +54,19 @@ void trouble_volume(Traffic& traffic, const Plan& plan) {
   change_handler(traffic, plan.end_ms(), "scans", "ocr", Handler::works);
 }
 
+// The backlog is stored once, and each Channel that fails on it needs a copy of its own.
+void trouble_reports(Traffic& traffic, const Plan& plan) {
+  constexpr Number kReports = 100, kEveryMs = 100;
+  for (Number i = 0; i < plan.failing; ++i) {
+    const std::string channel = "r" + std::to_string(i);
+    traffic.set_handler("reports", channel, Handler::away);
+    change_handler(traffic, plan.peak_ms(), "reports", channel, Handler::fails_on_poison);
+    change_handler(traffic, plan.end_ms(), "reports", channel, Handler::works);
+  }
+  repeat(traffic, {Plan::kBeginMs, Plan::kBeginMs + kReports * kEveryMs, kEveryMs},
+         {.topic = "reports", .kind = Kind::poison, .bytes = Plan::kVolumeBytes * 2 / 5 / kReports});
+}
+
 }  // namespace
 
 std::vector<Period> periods_of(const Plan& plan) {
@@ -65,6 +78,10 @@ std::vector<Period> periods_of(const Plan& plan) {
           {end + kDenseForMs, end + 30'000, kSparseMs}};
 }
 
+std::vector<Period> eager_spells_of(const Plan& plan) {
+  return {{plan.peak_ms(), plan.peak_ms() + kEagerForMs, 0}, {plan.end_ms(), plan.end_ms() + kEagerForMs, 0}};
+}
+
 void publish_ordinary(Traffic& traffic, const Plan& plan) {
   for (const char* topic : {"orders", "mail"}) traffic.publish({.topic = topic, .kind = Kind::ordinary, .count = plan.batch});
 }
@@ -73,6 +90,9 @@ void schedule_ordinary(Traffic& traffic, const Plan& plan) {
   traffic.set_handler("orders", "billing", Handler::works);
   traffic.set_handler("orders", "audit", Handler::works);
   traffic.set_handler("mail", "send", Handler::works);
+  traffic.set_handler("clicks", "count", Handler::works);
+  for (const Period& spell : eager_spells_of(plan))
+    burst(traffic, spell.from, 1, {.topic = "clicks", .kind = Kind::eager, .bytes = 20, .again_until = spell.until});
   for (const Period& period : periods_of(plan))
     for (Number time = period.from; time < period.until; time += period.every)
       traffic.at(time, [&] { publish_ordinary(traffic, plan); });
@@ -81,6 +101,7 @@ void schedule_ordinary(Traffic& traffic, const Plan& plan) {
 void schedule_troubles(Traffic& traffic, const Plan& plan) {
   trouble_billing(traffic, plan);
   trouble_volume(traffic, plan);
+  if (plan.failing > 0) trouble_reports(traffic, plan);
   // Ordinary messages come between the delayed ones, which leaves gaps in each Channel.
   for (Number i = 0; i < plan.delays; i += 20)
     burst(traffic, plan.peak_ms() + kDenseForMs * i / plan.delays, std::min<Number>(20, plan.delays - i),

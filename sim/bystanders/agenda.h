@@ -11,6 +11,7 @@ namespace rq::sim::bystanders {
 struct Period {
   Number from, until, every;
 };
+std::vector<Period> eager_spells_of(const Plan& plan);  // One more producer then sends as fast as it is answered.
 std::vector<Period> periods_of(const Plan& plan);
 
 void publish_ordinary(Traffic& traffic, const Plan& plan);

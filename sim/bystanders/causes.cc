@@ -9,10 +9,14 @@ namespace {
 
 struct Cause {
   bool possible, certain;  // It may be named only if it is possible, and must be if it is also certain.
-  Text code, subject;      // An empty subject is the Broker or the cluster.
-  Text words = {};         // of the detail
+  Text code;
+  std::string subject;  // An empty subject is the Broker or the cluster.
+  Text words = {};      // of the detail
 
   bool is(const Finding& finding) const { return finding.code == code && (subject.empty() || finding.subject == subject); }
+  bool is_named_by(const Finding& finding) const {
+    return is(finding) || (code == "dead_letters" && finding.code == "dead_letters_refused" && finding.subject == subject);
+  }
 };
 
 // Whether that has happened to all publishes of a Topic, from well before `doctor` looked until the trouble's end.
@@ -33,7 +37,12 @@ std::vector<Cause> causes_of(const Plan& plan, const Record& record) {
   const bool overflow = letters && flows && std::ranges::none_of(record.publishes, [](const Publish& each) {
                           return each.kind == Kind::poison && each.answer.empty();
                         });
-  return {
+  // On such a volume a spent message may be a letter or still in its Channel.
+  const bool tight = plan.may_fill_volume() || plan.eviction > 0;
+  std::vector<Cause> causes = {
+      {fails && tight, false, "dead_letters_refused", "orders/billing"},
+      {plan.heavy_letters > 0, false, "dead_letters_refused", "scans/ocr"},
+      {plan.may_evict(), false, "messages_evicted", ""},
       {fails, letters && flows, "dead_letters", "orders/billing"},
       {plan.outage > 0 || (plan.poison > 0 && !flows), flows, "consumers_requeue", "orders/billing"},
       {plan.abandoned > 0, flows, "no_consumer", "orders/legacy"},
@@ -41,8 +50,8 @@ std::vector<Cause> causes_of(const Plan& plan, const Record& record) {
       {plan.full_topic == 1, true, "topic_full", "exports", "Channel upload"},
       {plan.full_topic == 2, !plan.may_fill_volume(), "topic_dropping", "exports", "Channel upload"},
       {plan.full_topic == 2, false, "topic_filling", "exports"},
-      {plan.full_letters > 0, overflow, "dead_letters_refused", "orders/billing", "is full"},
-      {plan.full_letters > 0, overflow, "topic_full", "orders.billing.DLQ"},
+      {plan.full_letters > 0, overflow && !tight, "dead_letters_refused", "orders/billing", "is full"},
+      {plan.full_letters > 0, overflow && !tight, "topic_full", "orders.billing.DLQ"},
       {plan.full_letters > 0, false, "topic_filling", "orders.billing.DLQ"},
       {plan.full_letters > 1, lasts(plan, record, "orders", &Publish::met_limit), "topic_full", "orders"},
       {plan.full_letters > 1, false, "topic_filling", "orders"},
@@ -50,12 +59,24 @@ std::vector<Cause> causes_of(const Plan& plan, const Record& record) {
       {plan.heavy_letters > 0, false, "consumers_requeue", "scans/ocr"},
       {plan.may_fill_volume(), pressure, "publishes_refused", ""},
       {plan.may_fill_volume(), pressure, "disk_pressure", "",
-       plan.heavy_letters == 0 ? "deferred"
-       : plan.history == 0     ? "redrive"
-                               : ""},
-      {plan.short_volume(), false, "disk_filling", ""},
-      {plan.short_volume() && plan.level < 3 && (plan.delays > 0 || fails), false, "feature_level_low", ""},
+       plan.failing > 0          ? ""
+       : plan.heavy_letters == 0 ? "deferred"
+       : plan.history == 0       ? "redrive"
+                                 : ""},
+      {plan.short_volume() || plan.crowded > 0, false, "disk_filling", ""},
+      {(plan.short_volume() || plan.crowded > 0) && plan.level < 3 && (plan.delays > 0 || fails || tight), false,
+       "feature_level_low", ""},
   };
+  for (Number i = 0; i < plan.failing; ++i) {
+    causes.push_back({true, true, "dead_letters", fmt::format("reports/r{}", i)});
+    causes.push_back({true, false, "dead_letters_refused", fmt::format("reports/r{}", i)});
+  }
+  for (Number i = 0; i < plan.history; ++i)
+    causes.push_back({plan.long_history(), false, "history_released", fmt::format("events{}", i)});
+  // An eviction may have taken what a trouble has left.
+  if (plan.may_evict() && !flows)
+    for (Cause& cause : causes) cause.certain = cause.certain && cause.subject.empty();
+  return causes;
 }
 
 std::string false_alarm(const Finding& finding) {
@@ -69,7 +90,7 @@ std::string judge_causes(const Plan& plan, const Record& record, std::span<const
   std::erase_if(causes, [](const Cause& cause) { return !cause.possible; });
   for (const Cause& cause : causes) {
     if (!cause.certain) continue;
-    const auto found = std::ranges::find_if(findings, [&](const Finding& finding) { return cause.is(finding); });
+    const auto found = std::ranges::find_if(findings, [&](const Finding& finding) { return cause.is_named_by(finding); });
     if (found == findings.end()) return fmt::format("unnamed: doctor does not report {} {}", cause.code, cause.subject);
     if (found->detail.find(cause.words) == Text::npos)
       return fmt::format("unnamed: doctor reports {} without \"{}\": {}", cause.code, cause.words, found->detail);
@@ -82,7 +103,10 @@ std::string judge_causes(const Plan& plan, const Record& record, std::span<const
 std::string judge_silence(std::span<const Finding> findings) { return findings.empty() ? "" : false_alarm(findings.front()); }
 
 bool outlasts_trouble(const Plan& plan, const Finding& finding) {
-  return finding.code == "topic_dropping" || (finding.code == "disk_filling" && plan.long_history());
+  if (finding.code == "disk_filling") return plan.long_history() || plan.crowded > 0;
+  if (finding.code == "history_released") return plan.long_history();
+  if (finding.code == "messages_evicted") return plan.may_evict();
+  return finding.code == "topic_dropping";
 }
 
 }  // namespace rq::sim::bystanders

@@ -45,7 +45,7 @@ std::vector<Finding> OnCall::doctor() {
 
 void OnCall::follow(const Finding& finding) {
   const bool discards = plan_.discards > 0;
-  if (finding.code == "dead_letters") {
+  if (finding.code == "dead_letters" || (finding.code == "dead_letters_refused" && !discards)) {
     discards ? discard(ctl::Action::letters_purge, finding) : change(ctl::Action::letters_redrive, finding);
   } else if (finding.code == "dead_letters_refused" && discards) {
     discard(ctl::Action::empty, finding);

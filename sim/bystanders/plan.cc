@@ -40,6 +40,9 @@ constexpr AddTrouble kTroubles[] = {
       plan.full_letters = draws.one_of("full_letters", {1, 2});
     },
     [](Plan& plan, const PlanDraws&) { plan.heavy_letters = 1; },
+    [](Plan& plan, const PlanDraws& draws) {
+      plan.failing = draws.one_of("failing", {1, 2, 3, 3});
+    },
 };
 
 }  // namespace
@@ -52,6 +55,8 @@ std::span<const Plan::Key> Plan::keys() {
       {"batch", &Plan::batch},
       {"deliveries", &Plan::deliveries},
       {"retry_ms", &Plan::retry_ms},
+      {"iops", &Plan::iops},
+      {"disk_mib", &Plan::disk_mib},
       {"segments", &Plan::segments},
       {"eviction", &Plan::eviction},
       {"poison", &Plan::poison},
@@ -62,6 +67,8 @@ std::span<const Plan::Key> Plan::keys() {
       {"full_topic", &Plan::full_topic},
       {"full_letters", &Plan::full_letters},
       {"heavy_letters", &Plan::heavy_letters},
+      {"failing", &Plan::failing},
+      {"crowded", &Plan::crowded},
       {"history", &Plan::history},
       {"history_s", &Plan::history_s},
       {"restart", &Plan::restart},
@@ -81,15 +88,20 @@ Plan Plan::draw(const Random& random) {
   plan.batch = draws.one_of("batch", {1, 2, 4});
   plan.deliveries = draws.one_of("deliveries", {2, 2, 5, 15});
   plan.retry_ms = draws.one_of("retry_ms", {0, 0, 1'000});
+  plan.iops = draws.one_of("iops", {3'000, 3'000, 16'000});
+  plan.disk_mib = draws.one_of("disk_mib", {125, 125, 1'000});
   plan.discards = draws.maybe("discards", 3, 1, 1);
   Random choice = random.split("troubles");
   for (std::int64_t left = draws.one_of("count", {1, 2, 2, 2}); left > 0; --left)
     kTroubles[choice.below(std::size(kTroubles))](plan, draws);
   if (plan.history > 0 && plan.delays == 0) plan.delays = draws.maybe("reminders", 3, 1, 1);
-  if (plan.short_volume()) plan.segments = draws.one_of("segments", {4, 16, 100});
-  if (plan.short_volume() && !plan.may_fill_volume()) plan.eviction = draws.maybe("eviction", 3, 1, 1);
-  // A short volume moves letters one at a time, so no bound holds behind an aged backlog there.
-  if (plan.short_volume() && plan.aged == 0) plan.late_peak = draws.maybe("late_peak", 4, 1, 1);
+  if (plan.short_volume()) {
+    plan.segments = draws.one_of("segments", {4, 16, 100});
+    plan.eviction = draws.maybe("eviction", 3, 1, 1);
+    plan.late_peak = draws.maybe("late_peak", 4, 1, 1);
+  } else {
+    plan.crowded = draws.maybe("crowded", 3, 1, 1);
+  }
   plan.restart = draws.maybe("restart", 3, 1, 3);
   // Half of the restarts hit the peak. The others leave `doctor` more than its minute of grace.
   if (plan.restart > 0)
@@ -117,6 +129,7 @@ broker::Config Plan::config() const {
   if (aged > 0) out.queue.message_retention_seconds = kAgeSeconds;
   if (!short_volume()) return out;
   out.storage.max_segment_bytes = kVolumeBytes / segments;
+  out.queue.max_message_bytes = kVolumeBytes / 50;
   out.storage.min_free_bytes = kVolumeBytes / 10;
   out.storage.max_reserve_bytes = 1 << 20;
   out.storage.protective_eviction_enabled = eviction > 0;
@@ -130,6 +143,11 @@ std::string Plan::topics_file() const {
   };
   if (history > 0 && history_s > 0) declare("events*", "keep_finished_seconds", history_s);
   if (heavy_letters > 0) out += "[[topics]]\nname = \"scans\"\nchannels = [{ name = \"ocr\", max_deliveries = 1 }]\n";
+  if (failing > 0) {
+    out += "[[topics]]\nname = \"reports\"\nchannels = [";
+    for (std::int64_t i = 0; i < failing; ++i) out += fmt::format("{{ name = \"r{}\", max_deliveries = 1 }},", i);
+    out += "]\n";
+  }
   for (const char* topic : {"orders", "orders.billing.DLQ", "exports"})
     if (limit_of(topic) > 0) declare(topic, "max_backlog_bytes", limit_of(topic));
   if (full_topic > 1) out += "overflow = \"drop_oldest\"\n";

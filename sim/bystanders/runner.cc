@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "io/sim/machine_disk.h"
 #include "sim/bystanders/agenda.h"
 #include "sim/bystanders/causes.h"
 #include "sim/bystanders/service.h"
@@ -25,12 +26,15 @@ class Day {
     if (plan.short_volume()) scene_.disk.capacity = Plan::kVolumeBytes;
     scene_.disk.faults.latency_ns_min = 700 * kMicrosecond;  // A request to gp3 takes about a millisecond.
     scene_.disk.faults.latency_ns_max = 1'300 * kMicrosecond;
+    disk().requests_per_second = plan.iops;
+    disk().bytes_per_second = plan.disk_mib << 20;
   }
 
   ~Day() { world_.set_log({}); }
 
   void run(bool troubled) {
     try {
+      if (troubled && plan_.crowded > 0 && !plan_.short_volume()) disk().occupy(disk().capacity / 100 * 77);
       scene_.start();
       schedule_ordinary(traffic_, plan_);
       if (troubled) schedule_troubles(traffic_, plan_);
@@ -45,6 +49,7 @@ class Day {
       traffic_.run_for(1'000);
       drain(troubled && plan_.long_history());
       object(judge_losses(plan_, record));
+      object(judge_repeats(plan_, record));
       scene_.audit();
       complete = true;
     } catch (const drills::BrokenPromise& broken) {
@@ -70,9 +75,11 @@ class Day {
     if (!objection.empty()) objections.push_back(std::move(objection));
   }
 
+  MachineDisk& disk() { return static_cast<MachineDisk&>(scene_.disk); }
+
   // A redrive on a full volume takes several rounds, because its copies stay for the bootstrap window.
   void cure(std::vector<Finding> findings) {
-    const Number deadline = scene_.now() + (plan_.may_fill_volume() ? 900'000 : 300'000);
+    const Number deadline = scene_.now() + (plan_.may_fill_volume() || plan_.failing > 0 ? 900'000 : 300'000);
     do {
       for (const Finding& finding : findings) on_call_.follow(finding);
       bring_consumers_back();
@@ -148,6 +155,7 @@ RunResult run_seed(std::uint64_t seed, const RunOptions& options) {
     object(judge_answers(plan, beside.record));
     object(judge_rates(plan, alone.record, beside.record));
     object(judge_delays(plan, alone.record, beside.record, result.figures));
+    object(judge_eager_rate(plan, alone.record, beside.record, result.figures));
   }
   for (const std::string& objection : beside.objections) object(objection);
   return result;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 
 #include "sim/bystanders/agenda.h"
 
@@ -29,15 +30,22 @@ bool is_healthy(const Publish& publish, const Reader& reader) {
   return !meets(publish.due, reader.down_from, reader.down_until);
 }
 
-std::vector<Passage> passages_of(const Record& alone, const Record& beside) {
+bool may_have_evicted(const Plan& plan, const Record& record) {
+  return plan.may_evict() && std::ranges::any_of(record.publishes, &Publish::met_pressure);
+}
+
+std::vector<Passage> passages_of(const Plan& plan, const Record& alone, const Record& beside) {
   std::vector<Passage> out;
+  const bool evicted = may_have_evicted(plan, beside);
   auto next_twin = alone.publishes.begin();
   for (const Publish& publish : beside.publishes) {
+    next_twin = std::ranges::find(next_twin, alone.publishes.end(), Kind::ordinary, &Publish::kind);
     const Publish* twin = publish.kind == Kind::ordinary ? &*next_twin++ : nullptr;
     for (const auto& [name, reader] : beside.readers) {
       if (!is_healthy(publish, reader)) continue;
       for (Number i = 0; i < publish.count; ++i) {
         Passage passage{&reader, publish.due, reader.finished_at(publish.first + i), {}};
+        if (evicted && publish.due > publish.sent && passage.finished == kNever) continue;
         // A message that was discarded has waited until then.
         if (publish.sent <= reader.discarded_until) passage.finished = std::min(passage.finished, reader.discarded_until);
         if (twin != nullptr && alone.readers.contains(name))
@@ -83,7 +91,7 @@ std::string judge_answers(const Plan& plan, const Record& record) {
 }
 
 std::string judge_rates(const Plan& plan, const Record& alone, const Record& beside) {
-  const std::vector<Passage> passages = passages_of(alone, beside);
+  const std::vector<Passage> passages = passages_of(plan, alone, beside);
   for (const Period& period : periods_of(plan)) {
     for (const auto& [name, reader] : beside.readers) {
       Number usual = 0, got = 0;
@@ -103,7 +111,7 @@ std::string judge_rates(const Plan& plan, const Record& alone, const Record& bes
 
 std::string judge_delays(const Plan& plan, const Record& alone, const Record& beside, Figures& figures) {
   Number& longest = figures.peaks["added delay (ms)"];
-  for (const Passage& passage : passages_of(alone, beside)) {
+  for (const Passage& passage : passages_of(plan, alone, beside)) {
     const std::string name = passage.reader->name();
     if (passage.finished == kNever) return fmt::format("late: {} never got a healthy message of {} ms", name, passage.due);
     const Number later = passage.finished - passage.due - excused_ms(plan, beside, passage) - passage.took_alone.value_or(0);
@@ -114,7 +122,46 @@ std::string judge_delays(const Plan& plan, const Record& alone, const Record& be
   return {};
 }
 
+std::string judge_eager_rate(const Plan& plan, const Record& alone, const Record& beside, Figures& figures) {
+  for (const Period& spell : eager_spells_of(plan)) {
+    const auto within = [&](const Publish& each) {
+      return each.kind == Kind::eager && spell.from <= each.sent && each.sent < spell.until;
+    };
+    // judge_answers() says whether the spell may have ended like that.
+    if (meets(spell.from, beside.stopped, beside.restarted) ||
+        std::ranges::any_of(beside.publishes, [&](const Publish& each) { return within(each) && each.answer != "OK"; }))
+      continue;
+    const Number usual = std::ranges::count_if(alone.publishes, within), got = std::ranges::count_if(beside.publishes, within);
+    Number& worst = figures.peaks["eager producer's loss (%)"];
+    worst = std::max(worst, 100 - 100 * got / usual);
+    if (3 * got < usual)
+      return fmt::format("slowed: {} publishes were answered from {} ms on, and {} alone", got, spell.from, usual);
+  }
+  return {};
+}
+
+std::string judge_repeats(const Plan& plan, const Record& record) {
+  constexpr Number kBatchMessages = 1'024, kBatchBytes = 1 << 20;
+  const bool crashed = plan.restart > 1 && record.stopped != kNever;
+  for (const auto& [name, reader] : record.readers) {
+    Number letters = 0, bytes = 0;
+    std::set<Number> seen;
+    for (const Number serial : reader.repeats) {
+      if (!seen.insert(serial).second) return fmt::format("repeated: {} finished message {} three times", name, serial);
+      if (meets(reader.finished_at(serial), record.stopped, record.restarted)) continue;
+      const Publish& publish = *std::prev(std::ranges::upper_bound(record.publishes, serial, {}, &Publish::first));
+      bytes += publish.bytes;
+      if (!crashed || publish.sent > record.stopped || is_healthy(publish, reader) || ++letters > kBatchMessages ||
+          bytes > kBatchBytes)
+        return fmt::format("repeated: {} got message {} again, which it finished at {} ms", name, serial,
+                           reader.finished_at(serial));
+    }
+  }
+  return {};
+}
+
 std::string judge_losses(const Plan& plan, const Record& record) {
+  if (may_have_evicted(plan, record)) return {};  // judge_delays() still misses every healthy message.
   for (const Publish& publish : record.publishes) {
     if (publish.answer != "OK" || (publish.topic == "exports" && plan.full_topic > 1)) continue;
     for (const auto& [name, reader] : record.readers) {

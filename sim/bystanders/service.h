@@ -5,7 +5,10 @@
 //  I2 The time of a restart does not count, and neither does 0.2 ms for each message of an aged backlog in the same Channel.
 //  I3 A Topic may refuse once it has accepted as much as its limit. A volume may, once what the manual says that it keeps has
 //     taken a third of it. Both excuses end with the recovery.
-//  I4 A message may be missing if the person on call or `drop_oldest` has discarded it.
+//  I4 A message may be missing if the person on call or `drop_oldest` has discarded it. Eviction may take one that had to wait,
+//     if the publishes themselves can fill the volume and some were refused for that.
+//  I5 A producer that sends as fast as it is answered shares the disk with the trouble, so it keeps only a third of its rate.
+//  I6 A finished message comes again only if its FIN met a restart, or with the one batch of letters that a crash may repeat.
 #pragma once
 
 #include <string>
@@ -19,6 +22,8 @@ namespace rq::sim::bystanders {
 std::string judge_answers(const Plan& plan, const Record& record);
 std::string judge_rates(const Plan& plan, const Record& alone, const Record& beside);
 std::string judge_delays(const Plan& plan, const Record& alone, const Record& beside, Figures& figures);
+std::string judge_eager_rate(const Plan& plan, const Record& alone, const Record& beside, Figures& figures);
+std::string judge_repeats(const Plan& plan, const Record& record);
 std::string judge_losses(const Plan& plan, const Record& record);  // of a run that has recovered
 
 }  // namespace rq::sim::bystanders

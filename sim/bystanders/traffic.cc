@@ -38,7 +38,7 @@ void Traffic::subscribe(Consumer& consumer) {
 
 // A body is the serial number, followed by '!' for poison and by '.' otherwise.
 void Traffic::publish(Publish publish) {
-  Producer& producer = producers_[publish.kind == Kind::ordinary ? publish.topic : ""];
+  Producer& producer = producers_[publish.kind == Kind::ordinary || publish.kind == Kind::eager ? publish.topic : ""];
   if (producer.client == nullptr) {
     producer.client = &scene_.connect("broker");
     inboxes_.push_back(&producer.client->frames());
@@ -92,9 +92,11 @@ void Traffic::take_frames() {
 void Traffic::take_answers(Producer& producer) {
   for (const Frame& frame : producer.client->take_frames()) {
     scene_.expect(!producer.unanswered.empty(), "one answer for each publish");
-    producer.unanswered.front()->answer = frame.payload;
-    if (frame.payload == "OK") record_.acknowledged += producer.unanswered.front()->count;
+    Publish& answered = *producer.unanswered.front();
     producer.unanswered.pop_front();
+    if (frame.payload == "OK") record_.acknowledged += answered.count;
+    if (frame.payload == "OK" && scene_.now() < answered.again_until) publish(answered);
+    answered.answer = frame.payload;
   }
   scene_.expect(!producer.client->closed(), "a producer stays connected");
 }
@@ -111,7 +113,8 @@ void Traffic::take_messages(Consumer& consumer) {
       consumer.client->req(message->id, plan_.retry_ms);
     } else {
       consumer.client->fin(message->id);
-      consumer.reader->finished.try_emplace(drills::number_after(message->body, ""), scene_.now());
+      const Number serial = drills::number_after(message->body, "");
+      if (!consumer.reader->finished.try_emplace(serial, scene_.now()).second) consumer.reader->repeats.push_back(serial);
     }
   }
   scene_.expect(!consumer.client->closed(), "a consumer stays connected");

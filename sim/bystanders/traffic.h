@@ -1,6 +1,6 @@
 // The producers and consumers of one run, and their record of what became of each message. Times are in milliseconds.
 //
-//  I1 A producer never waits for an answer and never retries, so both runs of a seed offer the same ordinary messages.
+//  I1 No producer retries, and only the eager one waits for answers. So both runs of a seed offer the same ordinary messages.
 //  I2 A consumer answers at once, so every wait is the Broker's.
 #pragma once
 
@@ -23,6 +23,7 @@ inline constexpr Number kNever = std::numeric_limits<Number>::max() / 2;
 enum class Kind : std::uint8_t {
   ordinary,  // Both runs have it.
   extra,     // It comes with a trouble, and is healthy itself.
+  eager,     // Both runs have its producer, which sends the next one when this one is acknowledged.
   poison,
 };
 
@@ -30,7 +31,8 @@ struct Publish {
   std::string topic;
   Kind kind = Kind::extra;
   Number count = 1, bytes = Plan::kBodyBytes;
-  Number due = 0;  // Without a delay, it becomes `sent`.
+  Number due = 0;          // Without a delay, it becomes `sent`.
+  Number again_until = 0;  // of an eager one
   Number sent = 0;
   Number first = 0;      // the serial number of its first message
   std::string answer{};  // empty: none came
@@ -45,6 +47,7 @@ struct Reader {
   Number down_from = kNever, down_until = 0;  // The consumer was away, or failed on everything.
   Number discarded_until = 0;                 // Somebody has chosen to lose what was sent before.
   std::map<Number, Number> finished{};        // when it first finished each serial number
+  std::vector<Number> repeats{};              // the serial numbers that came again after that
 
   std::string name() const { return topic + "/" + channel; }
   bool awaits_consumer() const { return down_until == kNever && discarded_until != kNever; }
@@ -92,7 +95,7 @@ class Traffic {
   drills::BrokerScene& scene_;
   const Plan& plan_;
   Record& record_;
-  std::map<std::string, Producer> producers_;  // one for each ordinary Topic, and one without a name for the troubles
+  std::map<std::string, Producer> producers_;  // one for each healthy Topic, and one without a name for the troubles
   std::map<std::string, Consumer> consumers_;
   std::vector<const std::vector<Frame>*> inboxes_;  // of all clients
   std::multimap<Number, std::function<void()>> agenda_;
