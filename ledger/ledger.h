@@ -16,7 +16,7 @@
 //  L10 never more outstanding than RDY
 //  L11 nothing is delivered at or after its deadline while a TTL policy is certainly in force (R48)
 //  L12 what moved to the dead letters was unfinished, and is not delivered again unless a crash followed its letter; no client
-//      sees the last attempt; a letter is the finish that L4 asks for
+//      sees the last attempt; a letter is the finish that L4 asks for; each further letter of a message needs a crash
 //  L13 a FIN within its lease is taken, and one for what another connection holds by now is refused
 //  L14 a paused Topic delivers nothing
 //  L15 a declared Channel is owed every message of its Topic, and only `drop_oldest` excuses a loss, once enough has followed
@@ -202,9 +202,10 @@ class Ledger {
     WallTime crash_before_finish{-1};
     bool moved = false;  // its dead letter was seen
     Instant moved_at;
-    WallTime letter_stored;  // the timestamp of that letter
-    Instant settled_at{-1};  // its latest FIN was sent, or its latest letter was seen
-    Instant rewound_at{-1};  // a rewind that brought it back was sent
+    WallTime letter_stored;         // the timestamp of that letter
+    std::vector<WallTime> letters;  // the timestamps of all its letters
+    Instant settled_at{-1};         // its latest FIN was sent, or its latest letter was seen
+    Instant rewound_at{-1};         // a rewind that brought it back was sent
     bool settled() const { return (fins_open > 0 || moved) && settled_at >= rewound_at; }
   };
   struct Topic {

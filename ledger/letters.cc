@@ -1,4 +1,6 @@
 // Dead letters: copies of messages under a new id in a Topic of their own.
+#include <algorithm>
+
 #include "ledger/ledger.h"
 
 namespace rq::ledger {
@@ -33,13 +35,22 @@ void Ledger::check_letter(const Channel& channel, MessageRef source, WallTime st
   find("L1", describe(channel, source) + " was published on " + topic.name, now);
 }
 
-// The record of this letter; one message may have several, after a crash in the middle of its move.
+// The record of this letter; each crash in the middle of its move may give a message one more.
 MessageRef Ledger::letter(const Channel& channel, MessageRef source, std::string_view id, std::int64_t timestamp_ns, Now now) {
   const auto known = by_id_.find(std::string(id));
   if (known != by_id_.end()) {
     if (messages_[known->second].letter_of != source)
       find("L2", "the id of " + describe(channel, known->second) + " is also that of a dead letter", now);
     return known->second;
+  }
+  for (const ChannelRef ref : topics_[publishes_[messages_[source].publish].topic].channels) {
+    const Channel& from = channels_[ref];
+    if (topics_[from.topic].name + "." + from.name + settings_.dead_letter_suffix != topics_[channel.topic].name) continue;
+    std::vector<WallTime>& stored = channels_[ref].copies[source].letters;
+    stored.push_back(WallTime{timestamp_ns});
+    const auto after_crash = std::ranges::count_if(stored, [this](WallTime each) { return each.ns > last_crash_.ns; });
+    if ((after_crash > 1 || stored.size() > 1 + totals_.runs - totals_.clean_stops) && !from.ephemeral && untouched(from))
+      find("L12", describe(from, source) + " has a second dead letter that no crash explains", now);
   }
   Publish publish;
   publish.topic = channel.topic;

@@ -48,10 +48,13 @@ TEST_F(Letters, ALetterIsTheFinishOfItsSource) {
 
 TEST_F(Letters, ACrashMayLeaveASecondLetterUnderAnotherId) {
   deliver(letters, kLetter, 1, 4);
+  ledger.broker_stopped(Stop::crash, at(4));
   deliver(letters, "0001000000000003", 1, 5);
   EXPECT_EQ(rule(), "");
   deliver(letters, "0001000000000003", 2, 100);
   EXPECT_EQ(rule(), "");
+  deliver(letters, "0001000000000004", 1, 101);
+  EXPECT_EQ(rule(), "L12");
 }
 
 TEST_F(Letters, TheLastAttemptIsNeverSeen) {
