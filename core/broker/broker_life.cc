@@ -63,6 +63,7 @@ void Broker::Impl::step_import(Now at) {
     if (state == MigrationState::working) return;
   }
   phase = Phase::opening;
+  engine.set_volume_room({.known = false});
   engine.open();
 }
 
@@ -246,7 +247,7 @@ void Broker::Impl::look_at_volume(Now at) {
   tell_discards(at);
   const std::uint64_t lacking = bytes_short(beside_reserve(guard.usage(), engine.reserve_missing()), config.storage);
   const bool disk_short = guard.pressure() || lacking > 0;
-  engine.set_volume_room({disk_short, guard.redrive_bytes()});
+  engine.set_volume_room(guard.room_for_copies(config.queue.max_message_bytes));
   owners.on_volume(disk_short, gates.draining && !gates.frozen, at);
   const std::uint64_t reserve = std::min(queue::kReserveBytes, config.storage.max_reserve_bytes);
   const std::uint64_t missing = engine.reserve_missing();

@@ -97,6 +97,20 @@ std::optional<Finding> Diagnoser::judge_declared(const BrokerReport& broker) con
 }
 
 void Diagnoser::judge_history(const Topic& topic) {
+  std::vector<std::string_view> short_owners;
+  std::uint64_t released_ms = 0;
+  for (std::size_t i = 0; i < topic.owners.size(); ++i) {
+    if (!topic.shares[i]->history_released_through_ms) continue;
+    short_owners.push_back(topic.owners[i]);
+    released_ms = std::max(released_ms, *topic.shares[i]->history_released_through_ms);
+  }
+  if (!short_owners.empty())
+    report("history_released", topic.name, {}, topic.stored,
+           say("a lack of disk space on {} has deleted its history up to {}, so no rewind reaches those messages; enlarge the "
+               "volume, or shorten keep_finished_seconds",
+               "{} 因磁盘空间不足删除了其截至 {} 的历史，回溯无法再取得这些消息；请扩大存储卷，或缩短 keep_finished_seconds",
+               listed(short_owners), rfc3339_seconds(static_cast<std::int64_t>(released_ms / 1'000))),
+           {"topics --sort disk"});
   std::uint64_t at_ms = UINT64_MAX;
   for (const wire::TopicCounts* share : topic.shares) at_ms = std::min(at_ms, share->history_shortens_at_ms.value_or(at_ms));
   if (at_ms == UINT64_MAX) return;

@@ -129,10 +129,7 @@ bool Engine::ready_for_a_copy() const {
          impl_->origins.idle();
 }
 
-void Engine::set_volume_room(VolumeRoom room) {
-  impl_->shared.volume = room;
-  impl_->shared.copied_bytes = 0;
-}
+void Engine::set_volume_room(VolumeRoom room) { impl_->shared.copies.on_reading(room); }
 
 std::uint64_t Engine::reserve_held() const { return impl_->shared.reserve.held(); }
 std::uint64_t Engine::reserve_missing() const { return impl_->shared.reserve.missing(); }

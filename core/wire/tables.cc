@@ -94,6 +94,7 @@ constexpr Field<TopicFigures> kTopicFiguresFields[] = {
     field<&TopicFigures::oldest_unrouted_ms>("oldest_unrouted_at_ms", kAdded),
     field<&TopicFigures::declared>("declared", kIfSet),
     field<&TopicFigures::history_shortens_at_ms>("history_shortens_at_ms", kIfSet),
+    field<&TopicFigures::history_released_through_ms>("history_released_through_ms", kIfSet),
     field<&TopicFigures::ephemeral_channels_consume>("ephemeral_channels_consume", kIfSet),
     field<&TopicFigures::kept_for_lookupd_channel>("kept_for_lookupd_channel", kIfSet),
 };

@@ -95,8 +95,9 @@ struct TopicFigures {
   std::uint64_t unsynced_messages = 0, unsynced_bytes = 0, sync_lag_ms = 0;
   std::optional<std::uint64_t> unrouted_depth{}, oldest_unrouted_ms{};  // of the messages that no Channel holds
   std::optional<DeclaredFigures> declared{};
-  std::optional<std::uint64_t> history_shortens_at_ms{};  // Until then it keeps more history than the topics file declares.
-  bool ephemeral_channels_consume = false;                // They free its unrouted messages.
+  std::optional<std::uint64_t> history_shortens_at_ms{};       // Until then it keeps more history than the topics file declares.
+  std::optional<std::uint64_t> history_released_through_ms{};  // A lack of space has taken the history up to that time.
+  bool ephemeral_channels_consume = false;                     // They free its unrouted messages.
   // They may not do so yet, because nsqlookupd lists this durable Channel. The name is empty until the servers have answered.
   std::optional<std::string> kept_for_lookupd_channel{};
 };

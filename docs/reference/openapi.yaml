@@ -368,6 +368,10 @@ paths:
         - $ref: "#/components/parameters/Channel"
         - $ref: "#/components/parameters/Via"
         - $ref: "#/components/parameters/Tail"
+        - name: with_refused
+          in: query
+          description: Also discard the messages whose move to the dead letters is refused.
+          schema: {type: boolean}
       responses:
         "200":
           description: What was moved or discarded.
@@ -819,6 +823,7 @@ components:
           nullable: true
           description: The `from` of the next page. A page can be empty and not the last.
         pending: {type: integer, format: int64, description: Messages that still wait for their move to the dead letters.}
+        refused: {type: boolean, description: The move of the pending messages is refused.}
         messages: {type: array, items: {$ref: "#/components/schemas/Message"}}
     Message:
       type: object
@@ -852,6 +857,8 @@ components:
         tail: {$ref: "#/components/schemas/MessageId"}
         moved: {type: integer, format: int64}
         purged: {type: integer, format: int64}
+        revived: {type: integer, format: int64, description: Refused messages that the Channel delivers again.}
+        purged_refused: {type: integer, format: int64, description: Refused messages that were discarded.}
         remaining: {type: integer, format: int64}
         stopped: {type: string, description: Why it ended early.}
         behind_others: {type: boolean, description: A restart lists the letter again.}
@@ -897,6 +904,7 @@ components:
         oldest_unrouted_at_ms: {type: integer, format: int64}
         declared: {$ref: "#/components/schemas/Declaration"}
         history_shortens_at_ms: {type: integer, format: int64}
+        history_released_through_ms: {type: integer, format: int64}
         ephemeral_channels_consume: {type: boolean}
         kept_for_lookupd_channel: {type: string}
         channels: {type: array, items: {$ref: "#/components/schemas/ChannelStatistics"}}

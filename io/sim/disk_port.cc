@@ -97,8 +97,8 @@ std::int64_t DiskPort::draw_latency() {
 // Picks the instant of the effect (I1). The newest call is the one being submitted.
 void DiskPort::schedule(std::uint32_t slot) {
   Call& call = calls_[slot];
-  // No read hits the page cache. A write pays for its bytes at once, and for its request when its file is synced.
-  const bool reads = call.kind == Kind::read;
+  // A write pays for its bytes at once, and for its request when its file is synced.
+  const bool reads = call.kind == Kind::read && disk_.read_needs_device(handles_[call.handle].path, call.at, call.into.size());
   const std::uint64_t requests = call.kind == Kind::barrier ? call.files.size() : reads || call.kind == Kind::sync_dir ? 1 : 0;
   std::int64_t at = disk_.queue_for_device(requests, reads ? call.into.size() : call.bytes);
   at += draw_latency();

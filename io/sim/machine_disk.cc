@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/hash.h"
 
 namespace rq::sim {
 
@@ -47,6 +48,17 @@ std::int64_t MachineDisk::queue_for_device(std::uint64_t requests, std::uint64_t
   if (cost_ns == 0) return kernel.now.ns;
   busy_until_ns_ = std::max(busy_until_ns_, kernel.now.ns) + cost_ns;
   return busy_until_ns_;
+}
+
+// Only the blocks of recent reads are free. What was written counts as evicted, as on a machine with little memory.
+bool MachineDisk::read_needs_device(std::string_view path, std::uint64_t at, std::uint64_t bytes) {
+  if (requests_per_second == 0 && bytes_per_second == 0) return false;
+  bool missed = false;
+  for (std::uint64_t block = at / kBlockBytes; block * kBlockBytes < at + bytes; ++block) {
+    const std::uint64_t key = hash64(path) + block;
+    if (std::exchange(blocks_read_[key % blocks_read_.size()], key) != key) missed = true;
+  }
+  return missed;
 }
 
 void MachineDisk::fill_up() {

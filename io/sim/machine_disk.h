@@ -5,6 +5,7 @@
 //     neighbours took.
 #pragma once
 
+#include <array>
 #include <string>
 #include <vector>
 
@@ -55,6 +56,7 @@ class MachineDisk final : public SimDisk {
 
   // For the ports.
   std::int64_t queue_for_device(std::uint64_t requests, std::uint64_t bytes);  // Returns when it has done them.
+  bool read_needs_device(std::string_view path, std::uint64_t at, std::uint64_t bytes);
   std::uint64_t next_sequence() { return ++sequence_; }
   std::uint64_t last_sequence() const { return sequence_; }
   std::uint64_t next_serial() { return ++serial_; }
@@ -86,7 +88,8 @@ class MachineDisk final : public SimDisk {
   std::uint64_t sequence_ = 0, serial_ = 0;
   std::uint64_t used_ = 0, handles_ = 0;
   std::int64_t busy_until_ns_ = 0;
-  std::uint64_t neighbours_ = 0;  // part of used_
+  std::array<std::uint64_t, 256> blocks_read_{};  // hashes of path and block
+  std::uint64_t neighbours_ = 0;                  // part of used_
 };
 
 }  // namespace rq::sim

@@ -147,6 +147,7 @@ class QueueUsage {
     value(redrive, "--id", command_.id, "Redrive only the letter with this id, as list shows it", "ID")->excludes("--up-to");
     value(redrive, "--limit", words_.limit, "Redrive at most this many letters", "N")->excludes("--id");
     add_up_to(purge);
+    purge->add_flag("--with-refused", command_.with_refused, "Also discard the messages that could not be stored as letters");
     for (CLI::App* each : {list, redrive, purge})
       value(each, "--via", command_.via, "Channel of the dead-letter Topic that holds the letters, if it has Channels", "NAME");
     CLI::App* move = with_channel(change(letters, "move", Action::letters_move, "Move one unfinished message to the dead letters",

@@ -5,7 +5,9 @@
 #include <algorithm>
 #include <functional>
 #include <memory>
+#include <optional>
 
+#include "core/wire/tables.h"
 #include "io/sim/world.h"
 #include "ledger/ledger.h"
 #include "sim/broker/aimed_faults.h"
@@ -20,6 +22,7 @@
 #include "sim/broker/swarm.h"
 #include "sim/broker/trouble.h"
 #include "sim/broker/watch.h"
+#include "sim/kit/caller.h"
 #include "sim/kit/chaos.h"
 #include "sim/plants/planted.h"
 
@@ -143,6 +146,32 @@ class Run {
     return false;
   }
 
+  // A volume without a free byte has no room for most dead letters. The neighbour leaves once nothing else is left, apart from
+  // what waits behind them at a Channel's limit. They must then move by themselves.
+  bool make_room_for_letters() {
+    if (swarm_.crowded == 0 || (swarm_.max_attempts == 0 && swarm_.retention_s == 0) || inspector_ || failed()) return false;
+    inspector_ = std::make_unique<Caller>(world_, client_disk_, "inspector");
+    if (!wait([this] { return only_refused_letters_are_left(); }, swarm_.slow(kServeLimit))) return false;
+    trouble_->neighbour_leaves();
+    return true;
+  }
+
+  bool only_refused_letters_are_left() {
+    std::optional<HttpReply> reply;
+    inspector_->ask(swarm_.config().network.http_address, http_request("GET", "/v1/stats", "", {}), kServeLimit,
+                    [&](const HttpReply& answer) { reply = answer; });
+    while (!reply) world_.run_for(kPoll);
+    const auto topics = wire::read_topic_stats(bytes_of(reply->body));
+    if (reply->status != 200 || !topics) return false;
+    const auto done = [](const wire::ChannelCounts& channel) {
+      if (channel.depth == 0 || channel.ephemeral) return true;
+      return channel.dead_letters_refused == "storage" &&
+             (channel.depth == channel.dead_letters_pending || channel.blocked_by_ack_window);
+    };
+    return std::ranges::all_of(*topics,
+                               [&](const wire::TopicCounts& topic) { return std::ranges::all_of(topic.channels, done); });
+  }
+
   bool converge(const char* phase) {
     Administrator& administrator = cast_->administrator();
     administrator.forget_backlog();
@@ -153,7 +182,7 @@ class Run {
       return false;
     }
     const Instant began = world_.now();
-    if (!wait_until_drained()) {
+    if (!wait_until_drained() && !(make_room_for_letters() && wait_until_drained())) {
       stage_.fail(fmt::format("{}: not drained after {} s: {} acknowledged messages unfinished, {} in /stats", phase,
                               (world_.now() - began) / kSecond, ledger_.missing(),
                               administrator.backlog() ? std::to_string(administrator.backlog()->durable) : "nothing"));
@@ -385,6 +414,7 @@ class Run {
   SimDisk& client_disk_;
   std::unique_ptr<BrokerLife> life_;
   std::unique_ptr<Policies> policies_;
+  std::unique_ptr<Caller> inspector_;
   std::unique_ptr<Watch> watch_;
   std::unique_ptr<Cast> cast_;
   std::unique_ptr<Lookups> lookups_;

@@ -47,7 +47,7 @@ std::vector<Cause> causes_of(const Plan& plan, const Record& record) {
       {plan.outage > 0 || (plan.poison > 0 && !flows), flows, "consumers_requeue", "orders/billing"},
       {plan.abandoned > 0, flows, "no_consumer", "orders/legacy"},
       {plan.full_topic > 0, false, "no_consumer", "exports/upload"},
-      {plan.full_topic == 1, true, "topic_full", "exports", "Channel upload"},
+      {plan.full_topic == 1, plan.failing == 0 || flows, "topic_full", "exports", "Channel upload"},
       {plan.full_topic == 2, !plan.may_fill_volume(), "topic_dropping", "exports", "Channel upload"},
       {plan.full_topic == 2, false, "topic_filling", "exports"},
       {plan.full_letters > 0, overflow && !tight, "dead_letters_refused", "orders/billing", "is full"},

@@ -45,10 +45,10 @@ std::vector<Finding> OnCall::doctor() {
 
 void OnCall::follow(const Finding& finding) {
   const bool discards = plan_.discards > 0;
-  if (finding.code == "dead_letters" || (finding.code == "dead_letters_refused" && !discards)) {
-    discards ? discard(ctl::Action::letters_purge, finding) : change(ctl::Action::letters_redrive, finding);
-  } else if (finding.code == "dead_letters_refused" && discards) {
+  if (finding.code == "dead_letters_refused" && plan_.discards == 1) {
     discard(ctl::Action::empty, finding);
+  } else if (finding.code == "dead_letters" || finding.code == "dead_letters_refused") {
+    discards ? discard(ctl::Action::letters_purge, finding) : change(ctl::Action::letters_redrive, finding);
   } else if (discards && finding.last_resort == "rustqueuectl channel delete " + finding.topic + " " + finding.channel) {
     change(ctl::Action::remove, finding);
     record_.readers.at(finding.subject).discarded_until = kNever;
@@ -56,7 +56,7 @@ void OnCall::follow(const Finding& finding) {
 }
 
 void OnCall::change(ctl::Action action, const Finding& finding) {
-  run({.action = action, .argument = finding.topic, .channel = finding.channel});
+  run({.action = action, .argument = finding.topic, .channel = finding.channel, .with_refused = plan_.discards > 1});
   if (shell_.ended->status != 0) last_error_ = shell_.ended->reason;
 }
 

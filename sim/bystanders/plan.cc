@@ -90,7 +90,7 @@ Plan Plan::draw(const Random& random) {
   plan.retry_ms = draws.one_of("retry_ms", {0, 0, 1'000});
   plan.iops = draws.one_of("iops", {3'000, 3'000, 16'000});
   plan.disk_mib = draws.one_of("disk_mib", {125, 125, 1'000});
-  plan.discards = draws.maybe("discards", 3, 1, 1);
+  plan.discards = draws.maybe("discards", 3, 1, 2);
   Random choice = random.split("troubles");
   for (std::int64_t left = draws.one_of("count", {1, 2, 2, 2}); left > 0; --left)
     kTroubles[choice.below(std::size(kTroubles))](plan, draws);

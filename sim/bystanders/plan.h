@@ -39,7 +39,7 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t restart = 0, restart_ms = 0;      // A stop (1), a kill (2) or a power loss (3), so long after the peak.
 
   std::int64_t late_peak = 0;  // The other troubles wait until the volume is short.
-  std::int64_t discards = 0;   // The person on call discards what is stuck, instead of having it delivered.
+  std::int64_t discards = 0;   // The person on call discards what is stuck: refused messages by emptying (1) or purging (2).
 
   static std::span<const Key> keys();
   static Plan draw(const Random& random);
@@ -47,7 +47,8 @@ struct Plan : WrittenPlan<Plan> {
   bool short_volume() const { return history > 0 || heavy_letters > 0 || failing > 0; }
   // The manual warns of these: letters stay until somebody takes them, and below level 3 a delay keeps all that follows it.
   bool publishes_may_fill_volume() const {
-    return heavy_letters > 0 || (history > 0 && (failing > 0 || (delays > 0 && level < 3)));
+    const bool much_follows = history > 0 || poison + aged + delays > 0 || full_topic > 1;  // It gets what the letters have left.
+    return heavy_letters > 0 || (failing > 0 && much_follows) || (history > 0 && delays > 0 && level < 3);
   }
   // The copies of letters may cause disk pressure too, but never an eviction.
   bool may_fill_volume() const { return publishes_may_fill_volume() || (failing > 0 && eviction == 0); }

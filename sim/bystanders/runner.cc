@@ -50,6 +50,7 @@ class Day {
       drain(troubled && plan_.long_history());
       object(judge_losses(plan_, record));
       object(judge_repeats(plan_, record));
+      object(judge_letters(plan_, record));
       scene_.audit();
       complete = true;
     } catch (const drills::BrokenPromise& broken) {

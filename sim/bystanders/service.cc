@@ -134,7 +134,7 @@ std::string judge_eager_rate(const Plan& plan, const Record& alone, const Record
     const Number usual = std::ranges::count_if(alone.publishes, within), got = std::ranges::count_if(beside.publishes, within);
     Number& worst = figures.peaks["eager producer's loss (%)"];
     worst = std::max(worst, 100 - 100 * got / usual);
-    if (3 * got < usual)
+    if (2 * got < usual)
       return fmt::format("slowed: {} publishes were answered from {} ms on, and {} alone", got, spell.from, usual);
   }
   return {};
@@ -158,6 +158,12 @@ std::string judge_repeats(const Plan& plan, const Record& record) {
     }
   }
   return {};
+}
+
+std::string judge_letters(const Plan& plan, const Record& record) {
+  const Number after = record.readers.at("orders/billing").given_up_after;
+  if (plan.aged > 0 || after + (plan.restart > 0 ? 1 : 0) >= plan.deliveries) return {};
+  return fmt::format("given up: a message of orders/billing became a letter after {} of {} deliveries", after, plan.deliveries);
 }
 
 std::string judge_losses(const Plan& plan, const Record& record) {

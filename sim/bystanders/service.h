@@ -7,8 +7,9 @@
 //     taken a third of it. Both excuses end with the recovery.
 //  I4 A message may be missing if the person on call or `drop_oldest` has discarded it. Eviction may take one that had to wait,
 //     if the publishes themselves can fill the volume and some were refused for that.
-//  I5 A producer that sends as fast as it is answered shares the disk with the trouble, so it keeps only a third of its rate.
+//  I5 A producer that sends as fast as it is answered shares the disk with the trouble, so it keeps only half of its rate.
 //  I6 A finished message comes again only if its FIN met a restart, or with the one batch of letters that a crash may repeat.
+//  I7 A message becomes a letter before its last delivery only by its age. A restart may hide one delivery.
 #pragma once
 
 #include <string>
@@ -24,6 +25,7 @@ std::string judge_rates(const Plan& plan, const Record& alone, const Record& bes
 std::string judge_delays(const Plan& plan, const Record& alone, const Record& beside, Figures& figures);
 std::string judge_eager_rate(const Plan& plan, const Record& alone, const Record& beside, Figures& figures);
 std::string judge_repeats(const Plan& plan, const Record& record);
+std::string judge_letters(const Plan& plan, const Record& record);
 std::string judge_losses(const Plan& plan, const Record& record);  // of a run that has recovered
 
 }  // namespace rq::sim::bystanders

@@ -107,13 +107,15 @@ void Traffic::take_messages(Consumer& consumer) {
     const std::optional<Message> message = message_of(frame);
     if (!message) throw drills::BrokenPromise("a consumer got an error: " + frame.payload);
     ++record_.deliveries;
-    if (consumer.handler == Handler::fails) {
-      consumer.client->req(message->id, kOutageRetryMs);
-    } else if (consumer.handler == Handler::fails_on_poison && message->body.ends_with('!')) {
-      consumer.client->req(message->id, plan_.retry_ms);
+    const Number serial = drills::number_after(message->body, "");
+    if (consumer.handler == Handler::fails || (consumer.handler == Handler::fails_on_poison && message->body.ends_with('!'))) {
+      consumer.client->req(message->id, consumer.handler == Handler::fails ? kOutageRetryMs : plan_.retry_ms);
+      Number& attempts = consumer.failed.try_emplace(serial, message->id, 0).first->second.second;
+      attempts = std::max<Number>(attempts, message->attempts);
     } else {
       consumer.client->fin(message->id);
-      const Number serial = drills::number_after(message->body, "");
+      if (const auto before = consumer.failed.extract(serial); before && before.mapped().first != message->id)
+        consumer.reader->given_up_after = std::min(consumer.reader->given_up_after, before.mapped().second);
       if (!consumer.reader->finished.try_emplace(serial, scene_.now()).second) consumer.reader->repeats.push_back(serial);
     }
   }

@@ -48,6 +48,7 @@ struct Reader {
   Number discarded_until = 0;                 // Somebody has chosen to lose what was sent before.
   std::map<Number, Number> finished{};        // when it first finished each serial number
   std::vector<Number> repeats{};              // the serial numbers that came again after that
+  Number given_up_after = kNever;             // the fewest attempts of a message that came back under another id
 
   std::string name() const { return topic + "/" + channel; }
   bool awaits_consumer() const { return down_until == kNever && discarded_until != kNever; }
@@ -86,6 +87,7 @@ class Traffic {
     Client* client = nullptr;
     Reader* reader = nullptr;
     Handler handler = Handler::works;
+    std::map<Number, std::pair<std::string, Number>> failed{};  // the first id and its most attempts, by serial number
   };
   void subscribe(Consumer& consumer);
   void take_answers(Producer& producer);

@@ -141,6 +141,16 @@ TEST_F(Scraped, Topics_at_their_limits) {
   fires({"TopicDropsMessages q-0", "TopicNearLimit q-0"});
 }
 
+TEST_F(Scraped, a_history_on_a_volume_that_was_short) {
+  begin(R"(,"maxBrokers":1,"topics":[{"name":"t","keepFinishedSeconds":86400,"channels":[{"name":"c"}]}])");
+  EXPECT_EQ(post("q-0", "/pub?topic=t", "m"), 200);
+  EXPECT_EQ(post("q-0", "/channel/empty?topic=t&channel=c", ""), 200);
+  watch(3);
+  disk("q-0").claims_full = true;
+  watch(7);
+  fires({"HistoryReleased q-0", "BrokerDiskPressure q-0", "ProxyHasNoPublishBackend"});
+}
+
 TEST_F(Scraped, a_shortened_history_and_then_a_damaged_topics_file) {
   begin(R"(,"maxBrokers":1,"topics":[{"name":"t","keepFinishedSeconds":86400}])");
   publish("q-0", "t");

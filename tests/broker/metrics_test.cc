@@ -51,6 +51,7 @@ const Names kCounters = {
     "event_loop_cpu_seconds_total",
     "requeued_messages_total",
     "redriven_messages_total",
+    "revived_messages_total",
     "history_released_bytes_total",
     "bootstrap_released_bytes_total",
     "ephemeral_dropped_messages_total",

@@ -231,8 +231,9 @@ TEST_F(Declared, DoctorLeadsOutOfATopicThatAFullDeadLetterTopicHasFilled) {
   EXPECT_FALSE(has(findings, "dead-letters move") || has(findings, "give it a Channel")) << findings;
   EXPECT_TRUE(has(must("peek o c"), poison));
   EXPECT_PRED2(has, run("dead-letters move o c " + poison).err, "the dead-letter Topic of o/c has no room");
-  for (const char* line : {"dead-letters list", "dead-letters list o c", "dead-letters redrive o c"})
+  for (const char* line : {"dead-letters list", "dead-letters list o c"})
     EXPECT_PRED2(has, run(line).err, "Channel o/c has 1 more message pending") << line;
+  EXPECT_PRED2(has, must("dead-letters redrive o c"), "including 1 refused message in the Channel");
 
   sim::Client healed(world, world.make_disk("healed"), "healed");
   ASSERT_TRUE(healed.connect(brokers[0]->process().ip() + ":4150"));
@@ -244,6 +245,42 @@ TEST_F(Declared, DoctorLeadsOutOfATopicThatAFullDeadLetterTopicHasFilled) {
   world.run_for(60 * kSecond);
   findings = run("doctor").out;
   EXPECT_FALSE(has(findings, "dead_letters_refused") || has(findings, "topic_full")) << findings;
+}
+
+TEST_F(Declared, RefusedMessagesAreRedrivenByIdAndPurgedOnlyOnRequest) {
+  rewrite(0,
+          "[[topics]]\nname = 'o'\nchannels = [{ name = 'c', max_deliveries = 1 }]\n"
+          "[[topics]]\nname = 'o.c.DLQ'\nmax_backlog_bytes = 3000");
+  publish(*brokers[0], "o.c.DLQ", 3, std::string(1'000, 'l'));
+  publish(*brokers[0], "o", 4);
+  sim::Client client(world, world.make_disk("consumer"), "failing");
+  ASSERT_TRUE(client.connect(brokers[0]->process().ip() + ":4150"));
+  client.sub("o", "c");
+  client.rdy(4);
+  std::string id;
+  while (const auto message = client.message(1'000)) client.req(id = message->id, 0);
+  must("dead-letters redrive o c --id " + id);
+  EXPECT_EQ(client.message(1'000).value().id, id);
+  EXPECT_PRED2(has, must("dead-letters redrive o c --limit 1"), "redrove 1 dead letter ");
+  EXPECT_PRED2(has, run("dead-letters purge o c").err, "discards 3 dead letters");
+  EXPECT_PRED2(has, must("dead-letters purge o c --with-refused --yes"), "purged 5 dead letters");
+  EXPECT_EQ(depth("o c"), 2);
+}
+
+TEST_F(Declared, DoctorAndARewindNameAReleasedHistoryUntilItIsCompleteAgain) {
+  rewrite(0, "[[topics]]\nname = 'o'\nkeep_finished_seconds = 600\nchannels = ['c']");
+  publish(*brokers[0], "o", 3);
+  consume_all("c", "o");
+  world.run_for(200 * kSecond);
+  for (const bool full : {true, false}) {
+    brokers[0]->process().disk().claims_full = full;
+    world.run_for(10 * kSecond);
+  }
+  EXPECT_PRED2(has, run("doctor").out, "history_released\to\t");
+  const std::string warning = run("channel rewind o c --to 5m --yes").err;
+  EXPECT_TRUE(has(warning, "for lack of disk space") && !has(warning, "Declare")) << warning;
+  world.run_for(400 * kSecond);
+  EXPECT_FALSE(has(run("doctor").out, "history_released"));
 }
 
 TEST_F(Declared, ARewindThatDoesNotFitOneBrokerChangesNoneAndNamesATime) {

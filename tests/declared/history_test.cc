@@ -70,6 +70,7 @@ TEST(ShortVolume, OnlyAboutTheMissingBytesOfTheOldestHistoryGoAlsoBehindADelayed
     EXPECT_NEAR(static_cast<double>(b.topic("t").message_count), 86, 6) << delayed;
     EXPECT_EQ(b.topic("newer").message_count, 50u);
     EXPECT_GE(b.logged("warn history_released"), 1u);
+    EXPECT_TRUE(b.topic("t").history_released_through_ms && !b.topic("newer").history_released_through_ms);
   }
 }
 

@@ -90,8 +90,10 @@ TEST_P(SizeLimit, ARedriveGetsAFullTopicWithFullDeadLettersGoingAgain) {
   fill(b);
   EXPECT_EQ(b.post("/v1/dead-letters/redrive?topic=t&channel=c"), "200");
   b.h.run_for(2'000);
+  EXPECT_EQ(b.logged("messages=1 refused=1"), 1u);
   b.consume("t", "c");
-  EXPECT_EQ(b.consume("t.c.DLQ", "d"), "2");
+  EXPECT_EQ(b.topic("t").channels.at(0).depth, 0u);
+  EXPECT_EQ(b.consume("t.c.DLQ", "d"), "");
   b.publish("t", 3, 3);
 }
 

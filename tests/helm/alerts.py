@@ -33,7 +33,8 @@ def cluster(namespace: str = chart.NAMESPACE) -> dict[str, str]:
         out[series("rustqueue_topics_file_invalid", BROKERS, pod)] = "0"
         for metric, value in (("rustqueue_topic_limit_bytes", "1000"), (USED, "799"), (DROPPED, "7")):
             out[series(metric, BROKERS, pod, ORDERS)] = value
-        for counter in ("rustqueue_storage_errors_total", "rustqueue_protective_evicted_messages_total", "rustqueue_publish_throttled_requests_total"):
+        for counter in ("rustqueue_storage_errors_total", "rustqueue_protective_evicted_messages_total", "rustqueue_publish_throttled_requests_total",
+                        "rustqueue_history_released_bytes_total"):
             out[series(counter, BROKERS, pod)] = "7"
         for bound in ("0.1", "1", "5", "+Inf"):
             out[series(FSYNC, BROKERS, pod, ',le="%s"' % bound)] = "0+100"
@@ -95,6 +96,7 @@ TROUBLES = [
     Trouble("a Channel that holds the disk", broker(RETAINED, "251", MAIL), (("RustQueueChannelHoldsDisk", MAIL_OF_ONE),)),
     Trouble("a Topic near its limit", broker(USED, "800", ORDERS), (("RustQueueTopicNearLimit", {**ONE, "topic": "orders"}),)),
     Trouble("a Topic that drops", broker(DROPPED, "0+1", ORDERS), (("RustQueueTopicDropsMessages", {**ONE, "topic": "orders"}),)),
+    Trouble("history deleted for space", broker("rustqueue_history_released_bytes_total", "0+1"), (("RustQueueHistoryReleased", ONE),)),
     Trouble("a shortened history", broker("rustqueue_history_shortened_topics", "1"), (("RustQueueHistoryShortened", ONE),)),
     Trouble("an invalid topics file", broker("rustqueue_topics_file_invalid", "1"), (("RustQueueTopicsFileInvalid", ONE),)),
     Trouble("owners that differ", {series("rustqueue_discovery_topics_owners_differ", DISCOVERY, "d-0"): "2"}, (("RustQueueOwnersDiffer", {}),)),

@@ -598,6 +598,13 @@ spec:
       annotations:
         summary: '{{ $labels.pod }} deletes history within an hour'
         description: Its topics file has changed or is missing. rustqueuectl doctor names the Topics. If that is a mistake, restore keepFinishedSeconds.
+    - alert: RustQueueHistoryReleased
+      expr: increase(rustqueue_history_released_bytes_total{namespace="prod",service="rustqueue-brokers"}[1h]) > 0
+      labels:
+        severity: warning
+      annotations:
+        summary: '{{ $labels.pod }} has deleted history'
+        description: Its volume is short of space, so a rewind reaches less than is declared. rustqueuectl doctor names the Topics.
     - alert: RustQueueOwnersDiffer
       expr: max(rustqueue_discovery_topics_owners_differ{namespace="prod",service="rustqueue-discovery"}) > 0
       for: 5m

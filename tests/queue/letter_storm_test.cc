@@ -66,12 +66,19 @@ TEST(LetterStorm, ChannelsTakeTurnsWithBatchesOf1024MessagesOr1MiB) {
   EXPECT_EQ(s.batches(), (BatchSizes{1'024, 3, 1'024, 3, 52, 1}));
 }
 
-TEST(LetterStorm, AShortVolumeGetsOneMessageAtATime) {
+TEST(LetterStorm, MovesAwaitTheFirstReadingAndThenUseTheirBudgetAtFullSpeed) {
   Storm s;
-  s.spend("t", 3);
-  s.engine().set_volume_room({.is_short = true});
+  s.subscribe("t", "idle", 0);
+  s.spend("t", 30, 1'000);
+  s.engine().set_volume_room({.known = false});
   s.thaw();
-  EXPECT_EQ(s.batches(), (BatchSizes{1, 1, 1}));
+  EXPECT_EQ(s.batches(), BatchSizes{});
+  // The second reading may lack the batch before it.
+  for (const BatchSizes& expected : {BatchSizes{10}, BatchSizes{}, BatchSizes{10}}) {
+    s.engine().set_volume_room({.move_bytes = 10'800});
+    s.thaw();
+    EXPECT_EQ(s.batches(), expected);
+  }
 }
 
 TEST(LetterStorm, BetweenTwoReadingsOfTheVolumeCopiesTakeAtMostHalfOfItsFreeSpace) {

@@ -176,7 +176,10 @@ tl::expected<queue::TransferRequest, http::Response> parse_transfer(Route route,
   }
   if (route == Route::letters_redrive) request.limit = arguments.number("limit", 1, kRedriveMessagesMax, request.limit);
   if (route == Route::letters_redrive) arguments.take_only({"topic", "channel", "via", "tail", "limit"});
-  if (request.kind == Kind::purge) arguments.take_only({"topic", "channel", "via", "tail"});
+  if (request.kind == Kind::purge) {
+    request.with_refused = arguments.choice<bool>("with_refused", {{"true", true}, {"false", false}}).value_or(false);
+    arguments.take_only({"topic", "channel", "via", "tail", "with_refused"});
+  }
   if (request.kind == Kind::move) arguments.take_only({"topic", "channel", "id"});
   return arguments.result(std::move(request));
 }

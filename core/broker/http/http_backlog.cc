@@ -95,6 +95,8 @@ void HttpApi::on_done(const queue::TransferDone& done) {
   JsonWriter json(body);
   json.begin_object().key("dead_letter_topic").value(done.dead_letter_topic).key("tail").value(hex16(done.tail));
   json.key(exchange->routed->route == Route::letters_purge ? "purged" : "moved").value(done.count);
+  if (done.refused > 0)
+    json.key(exchange->routed->route == Route::letters_purge ? "purged_refused" : "revived").value(done.refused);
   json.key("remaining").value(done.remaining);
   if (!done.stopped_by.ok())
     json.key("stopped").value(done.stopped_by.detail.empty() ? "the next batch was refused" : done.stopped_by.detail);

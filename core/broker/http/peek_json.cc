@@ -21,6 +21,7 @@ class PeekText final : public http::Rendering {
     json_.key("tail").value(hex16(view_.tail)).key("depth").value(page.depth).key("end").value(page.end);
     json_.key("log_id").value(hex16(page.log_id)).key("bodies").value(view_.bodies).key("next").or_null(page.next);
     if (page.pending > 0) json_.key("pending").value(page.pending);
+    if (page.refused) json_.key("refused").value(true);
     json_.key("messages").begin_array();
   }
 

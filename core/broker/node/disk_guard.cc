@@ -82,11 +82,23 @@ bool DiskGuard::eviction_due(Now now) const {
   return now.mono - pressure_since_ >= grace * kSecond;
 }
 
-std::uint64_t DiskGuard::redrive_bytes() const {
-  if (!pressure_) return UINT64_MAX;
-  if (failed_ || storage_.protective_eviction_enabled) return 0;
+// Moves may use a quarter of the space behind the threshold of pressure, or a backlog that has reached it could never become
+// letters. Redrives may use half of what was free when the pressure began.
+//
+// With eviction, no copy may cause pressure, and a margin is left for indexes and publishes. Letters give their space back by
+// whole segments, so moves leave a redrive the room for one. On a small volume they still get half of the space.
+queue::VolumeRoom DiskGuard::room_for_copies(std::uint64_t max_message_bytes) const {
+  if (failed_) return {.move_bytes = 0, .redrive_bytes = 0};
   const std::uint64_t free = beside_reserve(usage_, missing_).available;
-  return free - std::min(free, free_at_pressure_ / 2);
+  const auto above = [free](std::uint64_t floor) { return free - std::min(free, floor); };
+  const std::uint64_t usable = bytes_until_pressure({usage_.total, usage_.total}, storage_), threshold = usage_.total - usable;
+  if (!storage_.protective_eviction_enabled)
+    return {.move_bytes = above(threshold - threshold / 4),
+            .redrive_bytes = pressure_ ? above(free_at_pressure_ / 2) : UINT64_MAX};
+  if (pressure_) return {.move_bytes = 0, .redrive_bytes = 0};
+  const std::uint64_t floor = threshold + usable / 32;
+  const std::uint64_t for_redrive = std::min(std::min(storage_.max_segment_bytes, usable) + max_message_bytes, usable / 2);
+  return {.move_bytes = above(floor + for_redrive), .redrive_bytes = above(floor), .utmost_bytes = above(floor)};
 }
 
 bool DiskGuard::room_for_reserve(std::uint64_t bytes) const {

@@ -11,6 +11,7 @@
 
 #include "core/config/config.h"
 #include "core/io/ports.h"
+#include "core/queue/api/requests.h"
 
 namespace rq::broker {
 
@@ -43,8 +44,7 @@ class DiskGuard {
   bool take_reading() { return std::exchange(fresh_, false); }
   // Pressure has lasted so long that the oldest segments go (protective eviction); not on the word of a reading that failed.
   bool eviction_due(Now now) const;
-  // Under pressure, redrives may use half of what was free when it began. They get nothing if that could cause an eviction.
-  std::uint64_t redrive_bytes() const;
+  queue::VolumeRoom room_for_copies(std::uint64_t max_message_bytes) const;
   Instant pressure_since() const { return pressure_since_; }
   // That many bytes more in use would be no pressure either, or are next to nothing on a volume of this size.
   bool room_for_reserve(std::uint64_t bytes) const;

@@ -83,6 +83,8 @@ void put_runtime(MetricsText& out, const MetricsInput& input) {
   out.counter("rustqueue_ephemeral_dropped_messages_total", "Messages that an ephemeral queue had no room for.",
               engine.ephemeral_dropped_messages);
   out.counter("rustqueue_redriven_messages_total", "Dead letters moved back to their Channel.", engine.redriven_messages);
+  out.counter("rustqueue_revived_messages_total", "Refused dead letters that a redrive offered again in place.",
+              engine.revived_messages);
   out.counter("rustqueue_retention_expired_messages_total", "Messages moved for their age.", engine.retention_expired_messages);
   out.counter("rustqueue_protocol_errors_total", "Fatal protocol errors of clients.", n.protocol_errors);
   out.counter("rustqueue_auth_failures_total", "AUTH refused, on NSQ connections and live feeds.", n.auth_failures);

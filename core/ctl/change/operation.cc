@@ -67,20 +67,34 @@ void Operation::fail(Share& share, std::string why) {
 
 void Operation::take_holding(Share& share, const Answer& answer, Now now) {
   if (share.counting && command_.since) return answer.failure.empty() ? take_rewound(share, answer) : fail(share, answer.failure);
-  if (share.counting) {
-    share.holding.messages =
-        takes_one_message(command_) ? kube::list_at(answer.document, {"messages"}).size() : count_at(answer.document, "depth");
-    share.pending = count_at(answer.document, "pending");
-    const bool nothing_here = answer.target_missing() && command_.action == Action::letters_move;
-    if (!answer.failure.empty() && !nothing_here) fail(share, answer.failure);
-    return;
-  }
+  if (share.counting) return take_count(share, answer, now);
   if (!answer.failure.empty()) return fail(share, answer.failure);
   share.holding = holding_of(command_, answer.broker, answer.document);
   if (share.failed()) return fail(share, share.holding.failure);
   if (auto request = count_request(command_, since_ms_, share.holding)) {
     share.counting = true;
     send(share, std::move(*request), now);
+  }
+}
+
+void Operation::take_count(Share& share, const Answer& answer, Now now) {
+  Holding& holding = share.holding;
+  holding.messages =
+      takes_one_message(command_) ? kube::list_at(answer.document, {"messages"}).size() : count_at(answer.document, "depth");
+  share.pending = count_at(answer.document, "pending");
+  const bool nothing_here = answer.target_missing() && command_.action == Action::letters_move;
+  if (!answer.failure.empty() && !nothing_here) return fail(share, answer.failure);
+  if (!kube::flag_at(answer.document, {"refused"}) || (command_.action == Action::letters_purge && !command_.with_refused))
+    return;
+  if (!takes_one_message(command_)) {
+    holding.refused = std::exchange(share.pending, 0);
+    holding.messages += holding.refused;
+  } else if (holding.messages == 0) {  // The id may name a refused message.
+    send(share,
+         {.target =
+              target_of("/v1/peek",
+                        {{"topic", command_.argument}, {"channel", command_.channel}, {"id", command_.id}, {"body_bytes", "0"}})},
+         now);
   }
 }
 
@@ -138,16 +152,20 @@ void Operation::take_result(Share& share, const Answer& answer, Now now) {
   if (!answer.failure.empty() && !gone_anyway)
     return fail(share, answer.failure + (answer.may_have_happened ? "; the change may have been applied" : ""));
   if (share.holding.rewound) take_rewound(share, answer);
-  const std::uint64_t moved = count_at(answer.document, "moved") + count_at(answer.document, "purged");
+  const std::uint64_t in_place = count_at(answer.document, "revived") + count_at(answer.document, "purged_refused");
+  const std::uint64_t moved = count_at(answer.document, "moved") + count_at(answer.document, "purged") + in_place;
   const std::uint64_t remaining = count_at(answer.document, "remaining");
   share.moved += moved;
+  share.in_place += in_place;
   if (kube::flag_at(answer.document, {"behind_others"}))
     session_.terminal.complain(
         fmt::format("{} keeps this letter on disk until the older ones are redriven or purged. If it restarts before that, it "
                     "lists the letter again.",
                     answer.broker));
   if (remaining > 0 && moved == 0) return fail(share, count_of(remaining, "dead letter") + " could not be moved");
-  if (const std::string_view why = kube::text_at(answer.document, {"stopped"}); redrives_some(command_) && !why.empty())
+  // After a refusal, a repeated request would revive once more what has failed again meanwhile.
+  if (const std::string_view why = kube::text_at(answer.document, {"stopped"});
+      (redrives_some(command_) || share.in_place > 0) && !why.empty())
     return fail(share, printable(why));
   if (remaining == 0 || redrives_some(command_)) ++share.done;
   if (share.done < share.requests.size()) send(share, share.requests[share.done], now);

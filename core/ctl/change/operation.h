@@ -38,14 +38,15 @@ class Operation final : public Task {
     Holding holding;
     bool counting = false;  // the count request is the one in flight
     std::vector<Question> requests{};
-    std::size_t done = 0;  // of the requests
-    std::uint64_t moved = 0;
-    std::uint64_t pending = 0;  // messages that were on their way to the dead letters at the start
+    std::size_t done = 0;                   // of the requests
+    std::uint64_t moved = 0, in_place = 0;  // The second counts the refused messages among them.
+    std::uint64_t pending = 0;              // messages that were on their way to the dead letters at the start
     bool failed() const { return !holding.failure.empty(); }
   };
 
   void send(const Share& share, Question request, Now now);
   void take_holding(Share& share, const Answer& answer, Now now);
+  void take_count(Share& share, const Answer& answer, Now now);
   void take_rewound(Share& share, const Answer& answer);
   void make_plan(Now now);
   void begin_changes(Now now);

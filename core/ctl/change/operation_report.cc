@@ -96,9 +96,10 @@ std::string Operation::rewind_summary() const {
 }
 
 std::string Operation::summary() const {
-  std::uint64_t messages = 0;
+  std::uint64_t messages = 0, in_place = 0;
   std::size_t changed = 0;
   for (const Share& share : shares_) {
+    in_place += share.in_place;
     messages += messages_of(share);
     if ((!share.failed() && !share.requests.empty()) || share.moved > 0) ++changed;
   }
@@ -106,6 +107,7 @@ std::string Operation::summary() const {
   std::string where = fmt::format("on {} of {}", changed, count_of(shares_.size(), "Broker"));
   if (changed > 0 && changed < shares_.size() && std::ranges::none_of(shares_, &Share::failed))
     where += fmt::format(" (the other{} had nothing to do)", shares_.size() - changed == 1 ? "" : "s");
+  if (in_place > 0) where += fmt::format(", including {} in the Channel", count_of(in_place, "refused message"));
   const bool of_letters = command_.action == Action::letters_redrive || command_.action == Action::letters_purge;
   if (of_letters && changed == 0 && std::ranges::none_of(shares_, &Share::failed)) return target + " has no dead letters";
   switch (command_.action) {
@@ -142,6 +144,7 @@ std::string Operation::json() const {
     row["broker"] = share.holding.broker;
     row["result"] = share.failed() ? "failed" : share.requests.empty() ? "nothing_to_do" : "done";
     row["messages"] = messages_of(share);
+    if (share.in_place > 0) row[command_.action == Action::letters_purge ? "purged_refused" : "revived"] = share.in_place;
     if (command_.action == Action::create && !share.failed()) row["existed"] = share.holding.has_target && !share.holding.rewound;
     if (share.holding.rewound && !share.failed()) row["reached_ms"] = share.holding.rewound->reached_ms;
     if (command_.policy && share.holding.policy.ttl_discard) row["previous_ttl_seconds"] = share.holding.policy.ttl_seconds;

@@ -114,7 +114,7 @@ std::vector<Question> requests_for(const Command& command, const Holding& holdin
       return when(holding.messages > 0, takes_one_message(command) ? only_once(post(redrive_one_target(letters, command.id)))
                                                                    : post(redrive_target(letters, kRedriveBatch)));
     case Action::letters_purge:
-      return when(holding.messages > 0, post(purge_target(letters)));
+      return when(holding.messages > 0, post(purge_target(letters) + (holding.refused > 0 ? "&with_refused=true" : "")));
     case Action::letters_move:
       return when(holding.messages > 0, only_once(post(admin::move_target(command.argument, command.channel, command.id))));
     default:

@@ -12,7 +12,10 @@ namespace {
 
 std::string rewind_warnings(std::int64_t since_ms, const Holding& holding, const wire::Rewound& rewound) {
   std::string out;
-  if (since_ms > 0 && !rewound.complete)
+  if (holding.history_released && (since_ms == 0 || !rewound.complete))
+    out += fmt::format("\nWarning: {} has deleted the history from before {} for lack of disk space.", holding.broker,
+                       since_text(static_cast<std::int64_t>(rewound.reached_ms)));
+  else if (since_ms > 0 && !rewound.complete)
     out += fmt::format("\nWarning: {} keeps nothing from before {}. Declare keep_finished_seconds for a longer history.",
                        holding.broker, since_text(static_cast<std::int64_t>(rewound.reached_ms)));
   if (rewound.max_backlog_bytes > 0 && rewound.backlog_bytes >= rewound.max_backlog_bytes)

@@ -132,6 +132,7 @@ struct Command {
   std::string via{};                           // the Channel of the dead-letter Topic that holds the letters
   bool yes = false, can_ask = false;           // confirmed in advance; somebody is at a terminal
   bool freeze = false;                         // of drain
+  bool with_refused = false;                   // of a purge
 
   // Of messages.
   std::string id{}, state{};  // as the Broker names them

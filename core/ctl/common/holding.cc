@@ -32,6 +32,7 @@ Holding holding_of(const Command& command, std::string broker, const kube::Json&
   out.pause_pending = topic->pause_pending;
   out.policy = topic->policy;
   out.history = history_of(*topic);
+  out.history_released = topic->history_released_through_ms.has_value();
   out.has_limit = topic->declared && topic->declared->max_backlog_bytes > 0;
   if (command.channel.empty()) out.messages = topic->unrouted();
   out.declared = command.channel.empty() && topic->declared && topic->declared->exact();

@@ -24,8 +24,10 @@ struct Holding {
   // The target's unfinished messages, counted once per Channel. For the dead-letter commands, the messages that they would
   // affect.
   std::uint64_t messages = 0;
+  std::uint64_t refused = 0;  // of them, those that are still in their Channel because their move is refused
   std::uint64_t consumers = 0;
   std::uint64_t history = 0;  // the stored messages of a Topic that keeps a history
+  bool history_released = false;
   bool has_limit = false;
   bool provisional = false;  // The Channel only holds messages here, because other owners have it.
   bool declared = false;     // The topics file names the target.

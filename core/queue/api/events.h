@@ -150,6 +150,7 @@ struct PeekDone {
   std::vector<PeekedMessage> messages = {};
   std::uint64_t log_id = 0;   // changes with every start, and when the Topic is created again
   std::uint64_t pending = 0;  // dead messages that have not reached these letters yet
+  bool refused = false;       // Their move is refused.
 };
 
 struct FindDone {
@@ -165,7 +166,8 @@ struct TransferDone {
   std::string dead_letter_topic = {};
   MessageId tail = 0;
   std::uint64_t count = 0;      // moved or purged
-  std::uint64_t remaining = 0;  // letters up to the tail
+  std::uint64_t refused = 0;    // refused messages that were revived or purged in their Channel
+  std::uint64_t remaining = 0;  // letters up to the tail, and refused messages that the limit has left
   bool behind_others = false;   // The one letter stays on disk until the older ones are gone (transfers.h).
   Outcome stopped_by = {};      // why it ended after `count` letters
 };

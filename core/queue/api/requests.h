@@ -98,11 +98,14 @@ struct TransferRequest {
   std::uint64_t limit = 10'000;                  // letters that a redrive moves; at least 1
   MessageId id = 0;                              // of the message to move, or of the only letter to redrive
   std::optional<std::uint64_t> tail_start = {};  // as in ManagedRequest
+  bool with_refused = false;                     // A purge also discards the messages whose move is refused.
 };
-// What the latest reading of the volume allows.
+// How many bytes of copies the latest reading of the volume allows until the next one.
 struct VolumeRoom {
-  bool is_short = false;
-  std::uint64_t redrive_bytes = UINT64_MAX;  // Redrives may write so much until the next reading.
+  bool known = true;                      // No automatic move begins before the first reading.
+  std::uint64_t move_bytes = UINT64_MAX;  // for automatic moves
+  std::uint64_t redrive_bytes = UINT64_MAX;
+  std::uint64_t utmost_bytes = UINT64_MAX;  // for every copy, also for the moves that may exceed `move_bytes`
 };
 // What discovery says about the Topics of all Brokers. A setting is present only if every owner that counts has the same.
 struct AgreedSettings {

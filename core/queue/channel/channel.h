@@ -114,6 +114,11 @@ class Channel {
   std::uint64_t aged_count() const;  // those of set_aside()
   std::optional<Position> first_dead() const;
   Lookup next_dead(MessageView& view, Position from, MessageMeta& out);  // absent: there is no further one
+  // A dead message is offered again with fresh attempts. The WAL and the counters take that as a REQ without a delay.
+  std::optional<storage::WalCommand> revive(const MessageMeta& message, Now now);
+  bool was_revived(Position position) const;  // by this process
+  // Every unfinished message below this position is dead. The search gives up after `steps` dead ones.
+  Position only_dead_below(std::size_t steps) const;
 
   // --- time. Settles every overdue in-flight entry (steady clock). `released` gets one (owner, id) per entry. At feature level
   // >= 2 `out` holds the cumulative Timeout command when anything timed out.

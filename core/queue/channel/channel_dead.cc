@@ -1,5 +1,6 @@
 // Dead messages: a Channel sets aside what it will not deliver any more, so that the other messages pass it. They stay
 // unfinished until their copies are among the dead letters. Being dead is not stored, since it follows from attempts and age.
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -27,6 +28,43 @@ void Channel::set_aside(const Reservation& reservation) {
   RQ_CHECK(entry != nullptr);
   state_->outstanding.set_aside(*entry, Outstanding::State::aged);
   if (!entry->attempts_capped) --entry->attempts;
+}
+
+std::optional<storage::WalCommand> Channel::revive(const MessageMeta& message, Now now) {
+  using Kind = storage::WalCommand::Kind;
+  State& s = *state_;
+  Outstanding::Entry* entry = s.outstanding.at(message.position);
+  RQ_CHECK(entry != nullptr && entry->dead());
+  s.outstanding.requeue(*entry);
+  entry->attempts = 0;
+  entry->revived = true;
+  entry->due = {};
+  entry->target_ms = now.wall.ms();
+  s.set_aside_if_spent(*entry);  // The limit may allow no delivery at all.
+  ++s.requeue_count;
+  if (!s.records()) return std::nullopt;
+  storage::WalCommand command{.kind = s.counted() ? Kind::requeue_counted : Kind::requeue,
+                              .position = message.position,
+                              .id = message.id,
+                              .available_at_ms = now.wall.ms()};
+  if (s.counted()) command.count = s.requeue_count;
+  return command;
+}
+
+bool Channel::was_revived(Position position) const {
+  return state_->outstanding.contains(position) && state_->outstanding.at(position)->revived;
+}
+
+// Unless something else waits below the cursor, the dead messages there cost no steps.
+Position Channel::only_dead_below(std::size_t steps) const {
+  State& s = *state_;
+  const bool none_waits = s.outstanding.returned() == s.outstanding.dead() && s.deferred.run_count() == 0;
+  Position position = next_unfinished(none_waits ? std::min(s.cursor, lowest_in_flight().value_or(s.cursor)) : 0);
+  for (; steps > 0; --steps, position = next_unfinished(position + 1)) {
+    const Outstanding::Entry* dead = s.outstanding.next_dead(position);
+    if (dead == nullptr || dead->position() != position) break;
+  }
+  return position;
 }
 
 std::uint64_t Channel::dead_count() const { return state_->outstanding.dead(); }

@@ -39,6 +39,7 @@ Outstanding::Entry& Outstanding::allocate(Position position) {
   highest_ = std::max(highest_, position);
   entry.attempts = 0;
   entry.attempts_capped = false;
+  entry.revived = false;
   entry.due = {};
   entry.target_ms.reset();
   return entry;

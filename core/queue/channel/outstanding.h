@@ -56,9 +56,10 @@ class Outstanding {
     std::uint64_t turn = 0;  // released: the Channel's count of first deliveries at which it has waited long enough
     // Explicit REQ target; stays until the next reservation, also when it has been reached.
     std::optional<std::int64_t> target_ms;
-    std::uint16_t attempts = 0;    // 0: none recorded
-    bool attempts_capped = false;  // the last reservation could not count
-    bool rejected = false;         // It is spent because its consumer said so.
+    std::uint16_t attempts = 0;        // 0: none recorded
+    bool attempts_capped : 1 = false;  // the last reservation could not count
+    bool rejected : 1 = false;         // It is spent because its consumer said so.
+    bool revived : 1 = false;
     State state = State::free;
 
    private:

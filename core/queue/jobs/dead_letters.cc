@@ -42,7 +42,9 @@ void DeadLetters::advance(Now now) {
 }
 
 // A frozen directory may be being copied.
-bool DeadLetters::may_begin() const { return !moving() && shared_.serving() && !shared_.frozen && policy_changes_ == 0; }
+bool DeadLetters::may_begin() const {
+  return !moving() && shared_.serving() && !shared_.frozen && policy_changes_ == 0 && shared_.copies.known();
+}
 
 Instant DeadLetters::next_deadline(Now now) const {
   if (!may_begin()) return Instant::never();
@@ -95,14 +97,14 @@ bool DeadLetters::store() {
 
 bool DeadLetters::publish(Now now) {
   Code why = Code::storage;
-  Topic* target = shared_.room_for_copies(move_.bytes) ? topics_.target(move_.names.target_topic, why) : nullptr;
+  Topic* target = shared_.copies.fits(move_.bytes) ? topics_.target(move_.names.target_topic, why) : nullptr;
   if (target == nullptr) return refuse(why, now);
   step_ = Step::publishing;
-  const std::uint64_t encoded = storage::TopicLog::encoded_bytes(move_.bodies);
-  shared_.copied_bytes += encoded;
+  move_.encoded_bytes = storage::TopicLog::encoded_bytes(move_.bodies);
+  shared_.copies.begin_copy(move_.encoded_bytes);
   target->publisher.add({.reply = this,
                          .bodies = std::exchange(move_.bodies, {}),
-                         .bytes = encoded,
+                         .bytes = move_.encoded_bytes,
                          .since = now.mono,
                          .always_sync = true,
                          .more_may_follow = false});
@@ -121,6 +123,7 @@ void DeadLetters::on_answer(const Outcome& outcome, bool) {
 }
 
 bool DeadLetters::finish(Now now) {
+  shared_.copies.end_copy(move_.encoded_bytes);
   if (!published_.ok()) return refuse(published_.code, now);
   move_.copied = true;
   for (std::size_t i = 0; i < move_.messages.size(); ++i)
@@ -150,10 +153,11 @@ bool DeadLetters::end_move(Now now) {
   step_ = Step::idle;
   if (Topic* topic = topics_.find(move.topic); topic != nullptr && move.pin != 0) topic->retention.intents.remove(move.pin);
   if (!move.replays) turns_.emplace(now.mono + move.pause_ns, move.lane);
+  const auto lane = shared_.lanes.find(move.lane);
+  if (lane != shared_.lanes.end()) lane->second->letters.copying_through = 0;
   if (!move.copied) return true;
   shared_.metrics.dead_letter_messages += move.messages.size();
-  if (const auto lane = shared_.lanes.find(move.lane); lane != shared_.lanes.end())
-    lane->second->outcomes.dead_letters += move.messages.size();
+  if (lane != shared_.lanes.end()) lane->second->outcomes.dead_letters += move.messages.size();
   for (const LetterCause& each : move.causes)
     if (each.cause == DeadLetterCause::age) ++shared_.metrics.retention_expired_messages;
   return true;

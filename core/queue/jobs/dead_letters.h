@@ -13,6 +13,7 @@
 //  I5 Channels take turns, so a Channel with many dead letters holds up another's for one batch at a time.
 //  I6 A refused message stays in its Channel. Finding out whether it is still refused writes nothing, so that is done often.
 //  I7 An intent outlives its move only if it may be the only copy. It then keeps no segment.
+//  I8 Moves stay within their budget of space. Only replayed intents and FreeingMoves may exceed it.
 #pragma once
 
 #include <cstdint>
@@ -28,6 +29,7 @@
 #include "core/io/file_read.h"
 #include "core/queue/channel/dead_letter_rules.h"
 #include "core/queue/jobs/body_reader.h"
+#include "core/queue/jobs/freeing_moves.h"
 #include "core/queue/jobs/job.h"
 #include "core/queue/jobs/letter_origins.h"
 #include "core/queue/topic/id_search.h"
@@ -69,7 +71,8 @@ class DeadLetters final : public Job, public LetterMover, private Requester {
     std::vector<MessageMeta> messages;  // The position is 0 if a replay has not found the message.
     std::vector<LetterCause> causes;
     std::vector<Slice> bodies;
-    std::uint64_t bytes = 0;
+    std::uint64_t bytes = 0, encoded_bytes = 0;
+    std::optional<FreeingMoves> freeing;  // once the budget has been too small
 
     Position pin = 0;           // Its segment stays until the move ends.
     Position select_from = 0;   // where the selection goes on
@@ -109,7 +112,7 @@ class DeadLetters final : public Job, public LetterMover, private Requester {
   bool take_bodies(Now now);
 
   // dead_letters_refusal.cc
-  Code refusal_of_size(std::uint64_t bytes) const;
+  Code refusal_of_size(ChannelLane& lane, const MessageMeta& next);
   Code refusal_of_target(const std::string& name);
   bool refuse(Code code, Now now);
   bool retry_kept_intent(Now now);

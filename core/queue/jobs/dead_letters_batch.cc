@@ -3,7 +3,6 @@
 
 #include "core/base/probe.h"
 #include "core/queue/jobs/dead_letters.h"
-#include "core/storage/format/record.h"
 
 namespace rq::queue {
 namespace {
@@ -23,7 +22,7 @@ bool DeadLetters::begin_batch(Now now) {
   const std::string& channel = lane.channel().name();
   const std::optional<Position> first = lane.channel().first_dead();
   if (!first) {
-    lane.letters = {};
+    lane.letters = {.revival_tail = lane.letters.revival_tail, .revived_below = lane.letters.revived_below};
     return true;
   }
   if (lane.removing || !topic.live() || topic.removes_prefix() ||
@@ -57,10 +56,9 @@ bool DeadLetters::select(Now now) {
   return true;
 }
 
-// Copies take space before their sources give any back, so a short volume gets them slowly.
 bool DeadLetters::fill_batch(ChannelLane& lane) {
   std::vector<MessageMeta>& batch = move_.messages;
-  while (batch.size() < (shared_.volume.is_short ? 1 : kLetterBatchMax) && move_.too_large < kTooLargeMax) {
+  while (batch.size() < kLetterBatchMax && move_.too_large < kTooLargeMax) {
     MessageMeta message;
     const Lookup lookup = lane.channel().next_dead(*lane.topic().log(), move_.select_from, message);
     if (lookup == Lookup::loading) return false;
@@ -71,8 +69,8 @@ bool DeadLetters::fill_batch(ChannelLane& lane) {
     move_.select_from = message.position + 1;
     const std::uint64_t bytes = move_.bytes + message.body_bytes;
     if (!batch.empty()) {
-      if (bytes > kBatchBytesMax || refusal_of_size(bytes + storage::batch_frame_bytes(batch.size() + 1)) != Code::ok) break;
-    } else if (move_.refusal = refusal_of_size(bytes); move_.refusal != Code::ok) {
+      if (bytes > kBatchBytesMax || refusal_of_size(lane, message) != Code::ok) break;
+    } else if (move_.refusal = refusal_of_size(lane, message); move_.refusal != Code::ok) {
       ++move_.too_large;
       continue;
     } else if (move_.refusal = refusal_of_target(move_.names.target_topic); move_.refusal != Code::ok) {
@@ -84,10 +82,10 @@ bool DeadLetters::fill_batch(ChannelLane& lane) {
   return true;
 }
 
-// While the bodies were read, somebody may have emptied the Channel or allowed more deliveries.
+// While the bodies were read, somebody may have emptied the Channel, revived them or allowed more deliveries.
 bool DeadLetters::take_bodies(Now now) {
   std::vector<Slice> bodies = reader_.take_bodies();
-  const ChannelLane* from = source();
+  ChannelLane* from = source();
   for (std::size_t i = 0; from != nullptr && i < bodies.size(); ++i) {
     const Channel::Standing standing = from->channel().standing(reader_.messages()[i].position);
     if (standing.dead == DeadLetterCause::none) continue;
@@ -97,6 +95,7 @@ bool DeadLetters::take_bodies(Now now) {
     move_.bodies.push_back(std::move(bodies[i]));
   }
   if (move_.messages.empty()) return end_move(now);
+  from->letters.copying_through = move_.messages.back().position;
   return move_.messages.size() == 1 ? store() : publish(now);
 }
 

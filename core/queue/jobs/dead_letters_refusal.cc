@@ -4,6 +4,7 @@
 
 #include "core/base/probe.h"
 #include "core/queue/jobs/dead_letters.h"
+#include "core/storage/format/record.h"
 #include "core/wire/topic_stats.h"
 
 namespace rq::queue {
@@ -40,9 +41,15 @@ constexpr std::int64_t kLogRefusalEveryNs = 60 * kSecond;
 
 }  // namespace
 
-Code DeadLetters::refusal_of_size(std::uint64_t bytes) const {
+// Of the batch, if `next` joined it.
+Code DeadLetters::refusal_of_size(ChannelLane& lane, const MessageMeta& next) {
+  const std::uint64_t encoded = move_.bytes + next.body_bytes + storage::batch_frame_bytes(move_.messages.size() + 1);
+  const std::uint64_t bytes = move_.messages.empty() ? next.body_bytes : encoded;
   if (bytes > dead_letter_body_max(shared_.options.feature_level)) return Code::message_too_large;
-  return shared_.room_for_copies(2 * bytes) ? Code::ok : Code::storage;  // There may be an intent beside the copy.
+  if (!shared_.copies.fits(2 * bytes)) return Code::storage;  // There may be an intent beside the copy.
+  if (encoded <= shared_.copies.for_moves()) return Code::ok;
+  if (!move_.freeing) move_.freeing = FreeingMoves::of(lane);
+  return move_.freeing->include(next) ? Code::ok : Code::storage;
 }
 
 // It creates the Topic if it may.
@@ -79,7 +86,7 @@ bool DeadLetters::refuse(Code code, Now now) {
 bool DeadLetters::retry_kept_intent(Now now) {
   if (now.mono < retry_kept_at_) return false;
   for (auto at = kept_.begin(); at != kept_.end(); ++at) {
-    if (!shared_.room_for_copies(at->second.bytes) || refusal_of_target(at->second.target_topic) != Code::ok) continue;
+    if (!shared_.copies.fits(at->second.bytes) || refusal_of_target(at->second.target_topic) != Code::ok) continue;
     files_.push_back(kept_.extract(at).key());
     return true;
   }

@@ -59,8 +59,11 @@ void Peeks::begin(Queued queued) {
   if (request.scope == PeekRequest::Scope::dead_letters) {
     task.done.topic = dead_letter_target(request.topic, request.channel, shared_.options.dead_letters.suffix);
     task.done.channel = request.via;
-    if (Topic* topic = topics_.live(request.topic); topic != nullptr && topic->lane(request.channel) != nullptr)
-      task.done.pending = topic->lane(request.channel)->channel().dead_count();
+    if (Topic* topic = topics_.live(request.topic); topic != nullptr && topic->lane(request.channel) != nullptr) {
+      const ChannelLane& lane = *topic->lane(request.channel);
+      task.done.pending = lane.channel().dead_count();
+      task.done.refused = task.done.pending > 0 && !lane.letters.refused.empty();
+    }
     if (request.id) request.id = origins_.letter_id(task.done.topic, *request.id);
   }
   if (request.since_ms > 0) task.search = IdSearch::by_time(request.since_ms * kMillisecond - 1);

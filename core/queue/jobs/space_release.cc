@@ -110,6 +110,7 @@ std::uint64_t release_space(Shared& shared, const TopicTable& topics, Compaction
     }
     if (!each.is_history) continue;
     topic->history.give_up_through(end);
+    topic->history.note_release(each.segment->last_timestamp_ns);
     released[topic->name()] += gain;
     shared.metrics.history_released_bytes += gain;
   }

@@ -40,7 +40,7 @@ std::optional<std::uint64_t> Transfers::room() const {
   SizeLimit& limit = topics_.live(task_->request.topic)->limit;
   if (limit.counting()) return std::nullopt;
   const std::uint64_t within_limit = limit.bytes_for_returns() - std::min(limit.bytes_for_returns(), limit.used_bytes());
-  return std::min(within_limit, shared_.volume.redrive_bytes);
+  return std::min(within_limit, shared_.copies.for_redrives());
 }
 
 // "a.b" with "c" and "a" with "b.c" share one dead-letter Topic, and a letter does not say where it came from.

@@ -34,6 +34,8 @@ void Transfers::begin(Queued queued) {
   task.done.waiter = queued.waiter;
   task.done.dead_letter_topic = dead_letter_target(task.request.topic, task.request.channel, shared_.options.dead_letters.suffix);
   task.done.tail = task.request.tail.value_or(shared_.meta->newest_id());
+  task.refused.over = !is(TransferRequest::Kind::redrive) && !task.request.with_refused;
+  if (takes_one()) task.refused.search.emplace(task.request.id);
   if (takes_one() && is(TransferRequest::Kind::redrive))
     task.request.id = origins_.letter_id(task.done.dead_letter_topic, task.request.id);
   task.search.emplace(takes_one() ? task.request.id : task.done.tail);
@@ -41,10 +43,13 @@ void Transfers::begin(Queued queued) {
 
 bool Transfers::step(Now now) {
   Task& task = *task_;
+  shared_.copies.end_copy(std::exchange(task.copying_bytes, 0));
   if (!task.done.outcome.ok()) return end(task.done.outcome);
   switch (task.step) {
     case Step::selecting:
-      return shared_.state == EngineState::stopping ? end({Code::exiting, "exiting"}) : select(now);
+      if (shared_.state == EngineState::stopping) return end({Code::exiting, "exiting"});
+      if (!task.refused.over) return take_refused(now);
+      return takes_one() && task.done.refused > 0 ? end({}) : select(now);
     case Step::reading:
       return reader_.advance() && copy(now);
     case Step::copying:
@@ -70,12 +75,16 @@ bool Transfers::step(Now now) {
 bool Transfers::end(Outcome outcome) {
   constexpr std::string_view kActions[] = {"redrive", "purge", "move"};
   const TransferRequest& request = task_->request;
-  if (task_->done.count > 0)
+  const bool changed = task_->done.count + task_->done.refused > 0;
+  if (changed)
     shared_.host.log.log(io::Level::info, "dead_letters_transferred",
                          "action=" + std::string(kActions[static_cast<std::size_t>(request.kind)]) + " topic=" + request.topic +
-                             " channel=" + request.channel + " messages=" + std::to_string(task_->done.count));
+                             " channel=" + request.channel + " messages=" + std::to_string(task_->done.count) +
+                             (task_->done.refused > 0 ? " refused=" + std::to_string(task_->done.refused) : ""));
   task_->done.outcome = std::move(outcome);
-  if (task_->done.count > 0 && !shared_.fault) std::swap(task_->done.outcome, task_->done.stopped_by);  // I6
+  if (changed && !shared_.fault) std::swap(task_->done.outcome, task_->done.stopped_by);  // I6
+  task_->done.remaining += task_->refused.left;
+  remember_revival();
   shared_.events.transferred.push_back(std::move(task_->done));
   task_.reset();
   return true;
@@ -130,7 +139,7 @@ bool Transfers::make_ordinary(Topic& topic, const std::string& channel) {
 // A batch ends where a metadata page is missing, so it is always selected within one turn. False: it has no message yet.
 bool Transfers::fill_batch(const Backlog& from, std::uint64_t room) {
   Task& task = *task_;
-  const std::uint64_t most = std::min<std::uint64_t>(kBatchMessagesMax, task.request.limit - task.done.count);
+  const std::uint64_t most = std::min<std::uint64_t>(kBatchMessagesMax, task.request.limit - task.done.count - task.done.refused);
   const Position last = std::min(task.last, from.log().deliverable());
   for (task.position = from.next(task.position); task.position <= last && task.batch.size() < most;
        task.position = from.next(task.position + 1)) {
@@ -168,13 +177,13 @@ bool Transfers::copy(Now now) {
   if (Outcome refused = refusal(now); !refused.ok()) return end(std::move(refused));
   publish.bytes = storage::TopicLog::encoded_bytes(publish.bodies);
   publish.returns = is(TransferRequest::Kind::redrive);
-  if (publish.returns && publish.bytes > shared_.volume.redrive_bytes) return end({Code::busy, "disk pressure"});
-  if (!shared_.room_for_copies(publish.bytes)) return end({Code::busy, "the volume has no room for the copies"});
+  if (publish.returns && publish.bytes > shared_.copies.for_redrives()) return end({Code::busy, "disk pressure"});
+  if (!shared_.copies.fits(publish.bytes)) return end({Code::busy, "the volume has no room for the copies"});
   Code why = Code::ok;
   Topic* target = topics_.target(is(TransferRequest::Kind::move) ? task.done.dead_letter_topic : task.request.topic, why);
   if (target == nullptr) return end({why, why == Code::topic_limit ? "the dead-letter Topic would exceed queue.max_topics" : ""});
-  if (publish.returns) shared_.volume.redrive_bytes -= publish.bytes;
-  shared_.copied_bytes += publish.bytes;
+  task.copying_bytes = publish.bytes;
+  shared_.copies.begin_copy(publish.bytes);
   task.copies.reset();
   task.step = Step::copying;
   ++task.awaited;

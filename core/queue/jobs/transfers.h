@@ -1,7 +1,7 @@
 // Transfers that an administrator asks for: dead letters back into their Channel (redrive), one message of a Channel to its dead
 // letters (move), and the removal of dead letters (purge). Requests are served one at a time, in batches:
 //
-//   searching (the tail) -> selecting -> reading -> copying -> syncing -> removing -> selecting ...
+//   [the refused messages] -> searching (the tail) -> selecting -> reading -> copying -> syncing -> removing -> selecting ...
 //
 //  I1 A message leaves its source only after its copy is durable, in every ack mode. A crash duplicates at most one batch and
 //     loses nothing, so a transfer needs no file of its own.
@@ -12,7 +12,8 @@
 //  I4 Memory holds one batch: kBatchMessagesMax messages and kBatchBytesMax of bodies, or one message.
 //  I5 Without a Channel, a dead-letter Topic can only lose its oldest letters. A letter that is redriven from behind others is
 //     skipped in memory until they are gone. A restart before that lists it again, which costs a duplicate at most.
-//  I6 A redrive that has moved letters succeeds, and says why it stopped early.
+//  I6 A redrive that has moved or revived anything succeeds, and says why it stopped early.
+//  I7 The requests of one redrive revive a message at most once, so a consumer that still fails cannot make it loop.
 #pragma once
 
 #include <deque>
@@ -53,6 +54,14 @@ class Transfers final : public Job, private Requester {
     MessageId first_id = 0;
     bool addressed = false;  // the other Channels have finished them
   };
+  struct RefusedPass {
+    std::uint64_t lane = 0;  // its serial, once the pass has begun
+    Position from = 0, end = 0;
+    std::optional<IdSearch> search;  // for the only message
+    std::uint64_t unsynced = 0;
+    std::uint64_t left = 0;  // at most, when the limit has ended it
+    bool over = false;
+  };
   struct Task {
     TransferRequest request;
     TransferDone done;
@@ -65,6 +74,8 @@ class Transfers final : public Job, private Requester {
     std::uint64_t removing = 0;    // messages that the running removal takes
     std::uint16_t deliveries = 0;  // of the message that is moved
     std::optional<Copies> copies;
+    std::uint64_t copying_bytes = 0;
+    RefusedPass refused;
     std::uint32_t awaited = 0;  // answers to its own requests
   };
   struct Queued {
@@ -89,6 +100,12 @@ class Transfers final : public Job, private Requester {
   bool end(Outcome outcome);
   void remove_from(const Backlog& from, Now now);
   void finish_in(ChannelLane& lane, std::span<const MessageMeta> messages, Now now);
+
+  // transfer_refused.cc
+  ChannelLane* refusing_lane(Now now);
+  bool take_refused(Now now);
+  bool take_refused_slice(ChannelLane& lane, Now now);
+  void remember_revival();
 
   // transfer_rules.cc
   tl::expected<Backlog, Outcome> source(Now now);

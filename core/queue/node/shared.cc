@@ -37,12 +37,6 @@ Shared::Shared(io::Host& host_ref, const EngineOptions& options_ref, std::size_t
   channel_settings.feature_level = options.feature_level;
 }
 
-// Copies leave half of the reserve, because finishing, purging and deleting need it to free the volume again.
-bool Shared::room_for_copies(std::uint64_t bytes) const {
-  const std::uint64_t wanted = copied_bytes + bytes, spared = (reserve.held() + reserve.missing()) / 2;
-  return reserve.room_for(wanted) && wanted + spared <= reserve.free() + reserve.held();
-}
-
 Outcome Shared::check_open() const {
   if (fault) return {Code::storage, fault->message()};
   if (state != EngineState::open) return {Code::exiting, "exiting"};

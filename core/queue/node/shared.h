@@ -21,6 +21,7 @@
 #include "core/queue/node/bootstrap_window.h"
 #include "core/queue/node/byte_holds.h"
 #include "core/queue/node/catch_up_starts.h"
+#include "core/queue/node/copy_budget.h"
 #include "core/queue/node/lane_turns.h"
 #include "core/queue/node/metadata_budget.h"
 #include "core/queue/node/pauses_elsewhere.h"
@@ -122,8 +123,7 @@ struct Shared {
   Events events;
   BootstrapWindow window{options.bootstrap_retention_seconds, options.follows_owners};
   PausesElsewhere pauses_elsewhere;
-  VolumeRoom volume;
-  std::uint64_t copied_bytes = 0;  // by moves and redrives since that reading
+  CopyBudget copies{reserve};
   declared::Declarations declarations;
   bool draining = false, frozen = false;
   bool histories_changed = false;              // since they were last saved
@@ -163,7 +163,6 @@ struct Shared {
   void set_fault(const storage::Fault& why) {
     if (!fault) fault = why;
   }
-  bool room_for_copies(std::uint64_t bytes) const;
   bool slot_left() const { return slots_in_use < options.node_delivery_inflight_messages; }
   bool read_left() const { return reads.active() < options.payload_read_queue; }
   bool durable_mode() const { return options.ack_mode == AckMode::durable; }

@@ -118,9 +118,13 @@ class ChannelLane {
   Inherited inherited;  // Its queue is longer by these unrouted messages until it has finished them.
 
   struct Letters {
-    bool has_turn = false;       // The mover will come to this Channel, or is at it.
-    std::string_view refused{};  // why the last move was refused, as the statistics name it
-    Instant log_at{};            // No refusal is logged before.
+    bool has_turn = false;         // The mover will come to this Channel, or is at it.
+    std::string_view refused{};    // why the last move was refused, as the statistics name it
+    Instant log_at{};              // No refusal is logged before.
+    Position copying_through = 0;  // Dead messages up to here may be in the batch that is being copied.
+    // A redrive with this tail has been through the refused messages below this position, and is expected to go on.
+    MessageId revival_tail = 0;
+    Position revived_below = 0;
   };
   Letters letters;
 

@@ -100,6 +100,7 @@ std::optional<Position> DeclaredTopic::interrupted_start() const {
 
 void DeclaredTopic::add_stats(TopicStats& stats) const {
   if (topic_.history.applied().until_ms > 0) stats.history_shortens_at_ms = topic_.history.applied().until_ms;
+  stats.history_released_through_ms = topic_.history.released_through_ms();
   if (entry_ == nullptr || topic_.disk() == nullptr) return;
   stats.declared = {.entry = entry_->name,
                     .max_backlog_bytes = entry_->max_backlog_bytes,

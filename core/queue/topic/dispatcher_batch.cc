@@ -150,6 +150,7 @@ bool Dispatcher::set_aside_if_dead(ChannelLane& lane, const Reservation& reserva
   const DeadLetterCause cause = dead_letter_cause(shared_.options.dead_letters, topic_.name(), reservation.attempts,
                                                   age_origin_ns(reservation.message), now.wall, lane.max_deliveries);
   if (cause == DeadLetterCause::none) return false;
+  if (cause == DeadLetterCause::age && lane.channel().was_revived(reservation.message.position)) return false;
   RQ_SOMETIMES(cause == DeadLetterCause::age, "dead letters: a message is too old");
   lane.channel().set_aside(reservation);
   return true;

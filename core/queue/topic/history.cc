@@ -31,6 +31,13 @@ void History::review() {
   if (applied_ != before) shared_.histories_changed = true;
 }
 
+std::optional<std::uint64_t> History::released_through_ms() const {
+  if (released_ms_ == 0) return std::nullopt;
+  const std::int64_t age_ms = std::max<std::int64_t>(shared_.host.clock.wall().ms() - released_ms_, 0);
+  if (static_cast<std::uint64_t>(age_ms / 1'000) >= applied_.seconds) return std::nullopt;
+  return static_cast<std::uint64_t>(released_ms_);
+}
+
 Position History::first(Now now) const {
   if (applied_.seconds == 0 || now.mono >= shared_.history_ends_at) return ~Position{0};
   const auto seconds = static_cast<std::int64_t>(std::min<std::uint64_t>(applied_.seconds, 1ull << 33));

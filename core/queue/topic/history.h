@@ -22,12 +22,16 @@ class History {
 
   Position first(Now now) const;  // beyond every position if there is no history
   void give_up_through(Position through) { given_up_through_ = std::max(given_up_through_, through); }
+  void note_release(std::int64_t timestamp_ns) { released_ms_ = std::max(released_ms_, timestamp_ns / kMillisecond); }
+  // The time of the newest message that a lack of space has taken, for as long as the history would still have had it.
+  std::optional<std::uint64_t> released_through_ms() const;
 
  private:
   Shared& shared_;
   const Topic& topic_;
   storage::AppliedHistory applied_;
   Position given_up_through_ = 0;
+  std::int64_t released_ms_ = 0;
 };
 
 }  // namespace rq::queue

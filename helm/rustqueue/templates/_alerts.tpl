@@ -149,6 +149,12 @@
   annotations:
     summary: "{{ $pod }} deletes history within an hour"
     description: Its topics file has changed or is missing. rustqueuectl doctor names the Topics. If that is a mistake, restore keepFinishedSeconds.
+- alert: RustQueueHistoryReleased
+  expr: increase(rustqueue_history_released_bytes_total{{ $brokers }}[1h]) > 0
+  labels: {severity: warning}
+  annotations:
+    summary: "{{ $pod }} has deleted history"
+    description: Its volume is short of space, so a rewind reaches less than is declared. rustqueuectl doctor names the Topics.
 - alert: RustQueueOwnersDiffer
   expr: max(rustqueue_discovery_topics_owners_differ{{ $discovery }}) > 0
   for: 5m

@@ -124,6 +124,7 @@ export const en = {
   anomaly_topics_file_invalid: "A Broker's topics file is invalid",
   anomaly_topics_file_differs: "The Brokers' topics files differ",
   anomaly_topics_file_doubtful: "A Broker's topics file needs a check",
+  anomaly_history_released: "History was deleted for lack of space",
   anomaly_history_shortened: "The Topic loses history within an hour",
   anomaly_topic_full: "The Topic is full",
   anomaly_topic_filling: "The Topic is near its size limit",

@@ -125,6 +125,7 @@ export const zh: Record<keyof typeof en, string> = {
   anomaly_topics_file_invalid: "Broker 的 Topic 配置文件无效",
   anomaly_topics_file_differs: "各 Broker 的 Topic 配置文件不一致",
   anomaly_topics_file_doubtful: "Broker 的 Topic 配置文件需要检查",
+  anomaly_history_released: "历史消息因空间不足已被删除",
   anomaly_history_shortened: "Topic 的历史消息将在一小时内被删除",
   anomaly_topic_full: "Topic 已满",
   anomaly_topic_filling: "Topic 接近容量上限",
