@@ -49,7 +49,7 @@ std::vector<Cause> causes_of(const Plan& plan, const Record& record) {
       {plan.full_topic > 0, false, "no_consumer", "exports/upload"},
       {plan.full_topic == 1, plan.failing == 0 || flows, "topic_full", "exports", "Channel upload"},
       {plan.full_topic == 2, !plan.may_fill_volume(), "topic_dropping", "exports", "Channel upload"},
-      {plan.full_topic == 2, false, "topic_filling", "exports"},
+      {plan.full_topic == 2 || (plan.full_topic == 1 && plan.may_fill_volume() && !flows), false, "topic_filling", "exports"},
       {plan.full_letters > 0, overflow && !tight, "dead_letters_refused", "orders/billing", "is full"},
       {plan.full_letters > 0, overflow && !tight, "topic_full", "orders.billing.DLQ"},
       {plan.full_letters > 0, false, "topic_filling", "orders.billing.DLQ"},
