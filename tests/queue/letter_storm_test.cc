@@ -15,6 +15,7 @@ struct Storm : EngineWorld {
   static EngineOptions options_of(std::uint32_t level, const std::function<void(EngineOptions&)>& tweak) {
     EngineOptions options;
     options.feature_level = level;
+    options.journal_bytes = 1 << 20;  // Each start writes the whole journal, and some tests start hundreds of times.
     options.dead_letters = {.max_delivery_attempts = 2, .message_retention_seconds = 3'600};
     if (tweak) tweak(options);
     return options;

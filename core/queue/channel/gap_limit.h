@@ -6,8 +6,8 @@
 //  I2 A pause ends. Messages inside gaps have headroom above the limit for messages ahead, since finishing them usually closes
 //     gaps, and the oldest unfinished message is always admitted.
 //  I3 A Channel within its free share does not pause because others have used up the node's budget.
-//  I4 When the budget is short, the largest holders pause first. A smaller one goes on until it holds a share of what is left below a
-//     ceiling, an eighth above the budget. No Channel counts for more than the budget, so one alone never takes that eighth.
+//  I4 When the budget is short, the largest holders pause first. A smaller one goes on until it holds a share of what is left
+//     below a ceiling, an eighth above the budget. No Channel counts for more than the budget, so one alone never takes that.
 #pragma once
 
 #include <array>
