@@ -9,7 +9,7 @@ from tests.support.cluster import Cluster
 
 ROWS = [[cell.strip() for cell in line.split("|")[1:-1]]
         for line in (ROOT / "docs/applications.md").read_text().splitlines() if line.startswith("| `E_")]
-SOURCES = ("broker/session*.cc", "proxy/session*.cc", "proxy/router*.cc", "nsq/*.cc", "queue/topic/*.cc")
+SOURCES = ("broker/clients/session*.cc", "proxy/session*.cc", "proxy/router*.cc", "nsq/*.cc", "queue/topic/*.cc")
 BODY = sized(b"x")
 
 

@@ -103,7 +103,7 @@ def use_dead_letters(call, ids):
     assert call("findMessage", id=ids[0], **ORDERS)["channels"][0]["state"] == "redriven"
     tail = call("getStatistics")["tail"]
     assert call("redriveDeadLetters", tail=tail, limit=10, **letters)["moved"] == 1
-    assert call("purgeDeadLetters", tail=tail, **letters)["purged"] == 0
+    assert call("purgeDeadLetters", tail=tail, with_refused=True, **letters)["purged"] == 0
     assert call("rewindChannel", since_ms=0, create=True, dry_run=True, **BILLING)["messages"]
 
 
