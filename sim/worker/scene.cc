@@ -211,7 +211,7 @@ void Scene::diagnose() {
   if (!plan_.undisturbed()) return;
   std::vector<console::StatsAnswer> answers;
   for (std::size_t broker = 0; broker < brokers_.size(); ++broker)
-    answers.push_back({std::to_string(broker), Slice::copy_of(bytes_of(stats_of(broker))), ""});
+    answers.push_back({std::to_string(broker), Slice::copy_of(rq::bytes_of(stats_of(broker))), ""});
   const Instant asked = world.now();
   const std::int64_t now_ms = (WorldOptions{}.wall_start_ns + asked.ns) / kMillisecond;
   const kube::Json page = document_of(console::clients_json("jobs", "work", now_ms, 60, answers).json);
