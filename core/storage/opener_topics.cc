@@ -277,18 +277,20 @@ void Opener::Impl::save_ends() {
   pump();
 }
 
+// An empty log needs its sync too. The last process may have died between its truncation and the fsync, and a power loss would
+// then bring the old bytes back behind the new ones.
 void Opener::Impl::make_tails() {
   for (const TopicPlan& plan : plans_) {
     if (plan.kind != TopicPlan::Kind::open) continue;
     const bool cut = plan.cut_active.has_value();
-    if (plan.tail_base != 0 && (cut || (!clean_ && plan.tail_bytes > 0))) {
+    if (plan.tail_base != 0 && (cut || !clean_)) {
       LogTail tail{plan.dir + "/segments/" + segment_file_name(plan.tail_base), plan.tail_bytes, cut, plan.tail_bytes};
       if (!clean_) tail.rewrite_from = plan.tail_synced_bytes;
       tails_.push_back(std::move(tail));
     }
     for (const TopicPlan::ChannelRepair& channel : plan.channels) {
       if (channel.remove || channel.create_wal) continue;
-      if (!channel.cut_wal && (clean_ || channel.wal_bytes == 0)) continue;
+      if (!channel.cut_wal && clean_) continue;
       tails_.push_back(
           {plan.dir + "/channels/" + channel.stem + ".wal", channel.wal_bytes, channel.cut_wal, clean_ ? channel.wal_bytes : 0});
     }

@@ -47,6 +47,7 @@ void BrokerScene::gives_up(Text cause) {
 
 void BrokerScene::end(Ending how) {
   how == Ending::stop ? process.request_stop() : process.kill();
+  if (how == Ending::stop) pass(1);  // A close that overtook the signal would rightly count as timeouts.
   close_clients();
   producer_ = nullptr;
   if (how == Ending::stop) await([this] { return process.ended() && process.ended()->status == 0; }, 5'000, "a clean stop");
