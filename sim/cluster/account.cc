@@ -20,37 +20,38 @@ void Account::refused(const std::string& body) {
   judge(body, message);
 }
 
-void Account::acknowledged(const std::string& body) {
+void Account::acknowledged(const std::string& body, Instant now) {
   ++acknowledgements_;
-  messages_.at(body).acknowledged = true;
+  messages_.at(body).acknowledged_at = now;
 }
 
-void Account::delivered(const std::string& channel, const std::string& body, std::string_view message_id) {
+Instant Account::delivered(const std::string& channel, const std::string& body, std::string_view message_id) {
   ++deliveries_;
   const auto at = messages_.find(body);
   if (at == messages_.end()) {
-    if (finding_.empty()) finding_ = fmt::format("\"{}\" was delivered and never sent", body);
-    return;
+    if (finding_.empty()) finding_ = fmt::format("\"{:.60}\" was delivered and never sent", body);
+    return Instant::never();
   }
   at->second.ids.emplace(message_id);
-  at->second.channels.insert(channel);
+  const bool first = at->second.channels.insert(channel).second;
   judge(body, at->second);
+  return first && at->second.possible == 1 ? at->second.acknowledged_at : Instant::never();
 }
 
 void Account::judge(const std::string& body, const Message& message) {
   if (message.ids.size() <= message.possible || !finding_.empty()) return;
-  finding_ = fmt::format("\"{}\" is stored {} times, and was sent {} times without a refusal", body, message.ids.size(),
+  finding_ = fmt::format("\"{:.60}\" is stored {} times, and was sent {} times without a refusal", body, message.ids.size(),
                          message.possible);
 }
 
 std::string Account::missing() const {
   for (const auto& [body, message] : messages_) {
-    if (!message.acknowledged) continue;
+    if (message.acknowledged_at == Instant::never()) continue;
     const auto channels = channels_.find(message.topic);
-    if (channels == channels_.end()) return fmt::format("\"{}\" was acknowledged for the Topic {}", body, message.topic);
+    if (channels == channels_.end()) return fmt::format("\"{:.60}\" was acknowledged for the Topic {}", body, message.topic);
     for (const std::string& channel : channels->second) {
       if (!message.channels.contains(channel))
-        return fmt::format("\"{}\" was acknowledged and has not reached {}:{}", body, message.topic, channel);
+        return fmt::format("\"{:.60}\" was acknowledged and has not reached {}:{}", body, message.topic, channel);
     }
   }
   return {};

@@ -12,6 +12,8 @@
 #include <string>
 #include <string_view>
 
+#include "core/base/time.h"
+
 namespace rq::sim::cluster {
 
 class Account {
@@ -21,8 +23,9 @@ class Account {
   // Bodies are unique.
   void sent(const std::string& topic, const std::string& body);
   void refused(const std::string& body);  // the latest time that it was sent: it is certainly not stored by that
-  void acknowledged(const std::string& body);
-  void delivered(const std::string& channel, const std::string& body, std::string_view message_id);
+  void acknowledged(const std::string& body, Instant now);
+  // Returns when it was acknowledged, if this is the first delivery of its only copy to the Channel. Otherwise, never.
+  Instant delivered(const std::string& channel, const std::string& body, std::string_view message_id);
 
   std::uint64_t sends() const { return sends_; }
   std::uint64_t acknowledgements() const { return acknowledgements_; }
@@ -34,7 +37,7 @@ class Account {
   struct Message {
     std::string topic;
     std::uint32_t possible = 0;  // times that it may have been stored
-    bool acknowledged = false;
+    Instant acknowledged_at = Instant::never();
     std::set<std::string, std::less<>> ids;  // of its copies
     std::set<std::string> channels;          // that got it
   };

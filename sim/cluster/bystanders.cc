@@ -21,7 +21,8 @@ Plan Bystanders::confine(const Plan& drawn) {
   for (const auto kept : {&Plan::bystanders, &Plan::sickness, &Plan::brokers, &Plan::discoveries, &Plan::proxies,
                           &Plan::nsq_producers, &Plan::http_producers, &Plan::moves, &Plan::kube, &Plan::disk_us})
     plan.*kept = drawn.*kept;
-  if (plan.brokers == 1 && static_cast<Sickness>(plan.sickness) < Sickness::all_disks_hang_briefly) plan.brokers = 3;
+  const auto sickness = static_cast<Sickness>(plan.sickness);
+  if (plan.brokers == 1 && sickness != Sickness::all_disks_hang_briefly && sickness != Sickness::all_disks_hang) plan.brokers = 3;
   plan.net_us = std::min<std::int64_t>(drawn.net_us, 2'000);
   plan.topics = 1;
   plan.gap_ms = 250;
@@ -47,7 +48,7 @@ Bystanders::Rates Bystanders::run(const Rates& control) {
   Rates rates;
   for (std::size_t i = 0; i < producers.size(); ++i) {
     rates.push_back(producers[i].publisher->tally.stored);
-    const bool trapped = sickness_ == Sickness::all_disks_slow || (sickness_ == Sickness::disk_slow && producers[i].tunnelled);
+    const bool trapped = sickness_ == Sickness::all_disks_slow || (slows_one_broker() && producers[i].tunnelled);
     if (rates[i] == 0) stage_.fail(fmt::format("B1: {} stores nothing", producers[i].name));
     if (!control.empty() && !trapped && 10 * rates[i] < 9 * control[i])
       stage_.fail(
@@ -59,7 +60,8 @@ Bystanders::Rates Bystanders::run(const Rates& control) {
 }
 
 bool Bystanders::hits_one_broker() const {
-  return (sickness_ >= Sickness::disk_hangs && sickness_ <= Sickness::way_back_cut) || sickness_ == Sickness::address_taken;
+  return (sickness_ >= Sickness::disk_hangs && sickness_ <= Sickness::way_back_cut) || sickness_ == Sickness::address_taken ||
+         slows_one_broker();
 }
 
 std::int64_t Bystanders::hang_of_all_ns() const {
@@ -71,33 +73,28 @@ std::int64_t Bystanders::hang_of_all_ns() const {
 
 void Bystanders::fall_sick() {
   World& world = stage_.world;
-  if (sickness_ == Sickness::disk_hangs) hang(patient_.disk, world.now() + kAdaptNs + kMeasuredNs);
+  if (sickness_ == Sickness::disk_hangs) members_.hang(patient_, kAdaptNs + kMeasuredNs);
+  for (std::int64_t at = 0; sickness_ == Sickness::disk_stutters && at < kAdaptNs + kMeasuredNs; at += 3 * kSecond)
+    world.at(at, [this] { members_.hang(patient_, 2'400 * kMillisecond); });
   if (sickness_ == Sickness::disk_slow) slow_down(patient_.disk);
   if (sickness_ == Sickness::names_silent) members_.silence_names();
   if (sickness_ == Sickness::address_taken) world.at(4 * kSecond, [this] { take_address(); });
   for (Members::Broker& broker : members_.brokers()) {
     if (sickness_ == Sickness::all_disks_slow) slow_down(broker.disk);
-    if (hang_of_all_ns() > 0) hang(broker.disk, world.now() + hang_of_all_ns());
+    if (hang_of_all_ns() > 0) members_.hang(broker, hang_of_all_ns());
   }
   for (const Members::Program& proxy : members_.proxies()) {
-    if (sickness_ == Sickness::way_there_cut) world.partition(proxy.name, patient_.name);
-    if (sickness_ == Sickness::way_back_cut) world.partition(patient_.name, proxy.name);
+    if (sickness_ == Sickness::way_there_cut) members_.cut(proxy.name, patient_.name);
+    if (sickness_ == Sickness::way_back_cut) members_.cut(patient_.name, proxy.name);
     if (sickness_ != Sickness::discovery_silent && sickness_ != Sickness::address_taken) continue;
-    for (const Members::Program& discovery : members_.discoveries()) world.partition(discovery.name, proxy.name);
+    for (const Members::Program& discovery : members_.discoveries()) members_.cut(discovery.name, proxy.name);
   }
-}
-
-// Every call that begins before `until` ends then.
-void Bystanders::hang(SimDisk& disk, Instant until) {
-  disk.faults.stall_ns_max = until - stage_.world.now();
-  disk.faults.stall = disk.faults.stall_ns_max > 0 ? 1'024 : 0;
-  if (disk.faults.stall > 0) stage_.world.at(100 * kMillisecond, [this, &disk, until] { hang(disk, until); });
 }
 
 // The other Broker has the same node id. If Brokers broadcast their IP addresses, it even has the same name.
 void Bystanders::take_address() {
   BrokerProcess& process = *patient_.process;
-  process.kill();
+  members_.crash(patient_);
   displaced_ = process.config;
   process.config.storage.data_path = "other-queue";
   if (stage_.plan.moves != 2) process.config.node.broadcast_address = patient_.name + ".rustqueue-brokers.other.svc";
@@ -132,7 +129,7 @@ void Bystanders::pass(std::int64_t ns) {
 
 void Bystanders::judge(const Clients::Serial& producer) {
   const Publisher::Tally& tally = producer.publisher->tally;
-  const bool may_fail = (hits_one_broker() && sickness_ != Sickness::disk_slow) || sickness_ == Sickness::all_disks_hang;
+  const bool may_fail = (hits_one_broker() && !slows_one_broker()) || sickness_ == Sickness::all_disks_hang;
   if (!may_fail && tally.failed > 0) stage_.fail(fmt::format("B3: {} has {} failed publishes", producer.name, tally.failed));
   if (tally.waits_ns.size() > 1) stage_.fail(fmt::format("B2: {} is blocked {} times", producer.name, tally.waits_ns.size()));
   for (const std::int64_t wait_ns : tally.waits_ns) {

@@ -29,6 +29,7 @@ enum class Sickness : std::uint8_t {
   address_taken,  // while discovery is silent
   all_disks_hang_briefly,
   all_disks_hang,
+  disk_stutters,  // It hangs for 2.4 s of every 3 s.
 };
 
 class Bystanders {
@@ -42,10 +43,10 @@ class Bystanders {
   Rates run(const Rates& control);
 
  private:
+  bool slows_one_broker() const { return sickness_ == Sickness::disk_slow || sickness_ == Sickness::disk_stutters; }
   bool hits_one_broker() const;
   std::int64_t hang_of_all_ns() const;  // 0: another sickness
   void fall_sick();
-  void hang(SimDisk& disk, Instant until);
   void take_address();
   void recover();
   void pass(std::int64_t ns);

@@ -101,7 +101,9 @@ void Follower::read_messages(Source& source, Now now) {
     if (frame->type == 0 && frame->payload == "_heartbeat_") source.link->send("NOP\n");
     const auto message = message_of(*frame);
     if (!message) continue;
-    stage_.account.delivered(channel_, message->body, message->id);
+    const Instant acknowledged_at = stage_.account.delivered(channel_, message->body, message->id);
+    const std::uint64_t node_id = std::stoull(message->id.substr(0, 4), nullptr, 16);
+    stage_.availability.on_first_delivery(node_id - 1, acknowledged_at, now.mono);
     if (stage_.hold_ns == 0) {
       source.link->send("FIN " + message->id + "\n");
       continue;

@@ -51,6 +51,7 @@ class Guests {
 
   void stop_proxy() {
     ProgramProcess& proxy = *members_.proxies().front().process;
+    stage_.availability.absences.add(proxy_name(0), stage_.world.now());
     Client guest(stage_.world, disk_, next_name());
     guest.connect(proxy_name(0) + ":4150");
     for (int round = 0; round < 2; ++round) {

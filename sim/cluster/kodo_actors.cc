@@ -17,7 +17,7 @@ KodoPublisher::KodoPublisher(Stage& stage, io::Host& host, KodoClient::Settings 
       name_(settings.client_id),
       bursts_(stage, host.random.split("bursts"), name_),
       client_(host, std::move(settings)) {
-  stage.errors.add_producer(name_);
+  stage.availability.add_client_id(name_);
 }
 
 void KodoPublisher::settle(Now now) {
@@ -45,19 +45,16 @@ void KodoPublisher::account(const KodoClient::Result& result, Instant now) {
   const Outstanding publish = std::move(outstanding_.extract(result.id).mapped());
   const auto may_be_stored = [&](const KodoClient::Attempt& attempt) {
     const GoProducer::Result& got = attempt.result;
-    if (got.failure == Failure::closed) return stage_.errors.excused(got.sent_at);  // K1, unless the Gateway itself failed
+    // K1 holds unless the Gateway itself failed.
+    if (got.failure == Failure::closed) return stage_.availability.any_proxy_troubled(got.sent_at + -kSecond, now);
     return got.failure != Failure::unsent && !proves_not_stored(got.error);
   };
   const auto possible = static_cast<std::size_t>(std::ranges::count_if(result.attempts, may_be_stored));
   for (const std::string& body : publish.bodies) {
-    if (result.error.empty()) stage_.account.acknowledged(body);
+    if (result.error.empty()) stage_.account.acknowledged(body, now);
     for (std::size_t i = possible; i < publish.attempts_max; ++i) stage_.account.refused(body);
   }
-  if (result.error.empty()) {
-    stage_.errors.on_success(now);
-  } else {
-    stage_.errors.on_tcp_error(name_, result.error, result.attempts.front().result.sent_at, now);
-  }
+  stage_.availability.on_result({name_, std::nullopt, result.attempts.front().result.sent_at, result.error, possible == 0}, now);
   if (on_result) on_result(result);
 }
 

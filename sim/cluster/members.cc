@@ -9,6 +9,8 @@
 namespace rq::sim::cluster {
 namespace {
 
+constexpr std::int64_t kStartNs = 500 * kMillisecond;  // of a Broker
+constexpr std::int64_t kHangStepNs = 100 * kMillisecond;
 constexpr const char* kServiceDomain = "rustqueue-brokers.default.svc";
 
 broker::Config broker_config(const Plan& plan, std::uint64_t number) {
@@ -35,6 +37,7 @@ Members::Members(Stage& stage)
     api_ = std::make_unique<ApiServer>(stage.world, programs_disk_, "api", "0.0.0.0:80");
     const auto rate = static_cast<std::uint32_t>(stage.plan.api_trouble);
     api_->faults = {.lose_request = rate, .lose_answer = rate, .cut_answer = rate, .late = rate, .throttle = rate, .fail = rate};
+    if (rate > 0) record().faults.add("api", {});
     add_stranger();
     found.service.emplace().name = "rustqueue-brokers";
     found.service->config.server = {.host = api_->process().ip(), .authority = api_->process().ip(), .target = "/"};
@@ -101,14 +104,22 @@ void Members::move(Broker& broker) {
   next->on_end = broker.process->on_end;
   broker.former.push_back(std::exchange(broker.process, std::move(next)));
   settle_in(broker);
+  apply_cuts();
 }
 
 void Members::boot() {
   if (api_ != nullptr) api_->start();
   write_slices();
-  for (Broker& broker : brokers_) broker.process->boot();
+  const Instant built{Availability::kListedNs - Availability::kSettleNs};
+  for (Broker& broker : brokers_) {
+    record().absences.add(broker.name, built, built);
+    broker.process->boot();
+  }
   for (auto* programs : {&discoveries_, &proxies_}) {
-    for (Program& program : *programs) program.process->boot();
+    for (Program& program : *programs) {
+      record().absences.add(program.name, built, built);
+      program.process->boot();
+    }
   }
 }
 
@@ -116,11 +127,15 @@ void Members::boot() {
 
 void Members::start_later(Broker& broker) {
   broker.disk.faults.sync_fail = 0;
+  record().faults.end(broker.name, stage_.world.now());
+  record().absences.add(broker.name, stage_.world.now());
   broker.since = stage_.world.now();
   tell_slices();
   const auto pause = static_cast<std::int64_t>(draws_.below(stage_.calm ? 500 : 15'000)) * kMillisecond;
   stage_.world.at(pause, [this, &broker] {
-    if (broker.process->running()) return;
+    if (broker.process->running() || kept_down_.contains(broker.name)) return;
+    const std::int64_t lag_ms = api_ != nullptr ? stage_.plan.slice_lag_ms : 0;
+    record().absences.end(broker.name, stage_.world.now() + (kStartNs + lag_ms * kMillisecond));
     broker.leaving = false;
     broker.since = stage_.world.now();
     if (stage_.plan.moves > 0 && draws_.below(2) == 0) move(broker);
@@ -139,18 +154,31 @@ bool Members::may_disturb(const Broker& broker) {
   return true;
 }
 
-void Members::kill(Broker& broker, bool power) {
-  if (!broker.process->running() || !may_disturb(broker)) return;
+void Members::crash(Broker& broker) {
   // The reset travels to the proxy, behind whatever is on its way.
   const Instant noticed_by = stage_.world.now() + (2 * stage_.plan.net_us * kMicrosecond + kMillisecond);
-  stage_.errors.on_crash([&](const std::string& client) { return broker.process->broker().has_client(client); }, noticed_by);
+  record().on_crash([&](const std::string& client) { return broker.process->broker().has_client(client); }, noticed_by);
+  record().absences.add(broker.name, stage_.world.now());
   broker.process->kill();
+}
+
+void Members::keep_down(Broker& broker) {
+  kept_down_.insert(broker.name);
+  if (!broker.process->running()) return;
+  crash(broker);
+  start_later(broker);
+}
+
+void Members::kill(Broker& broker, bool power) {
+  if (!broker.process->running() || !may_disturb(broker)) return;
+  crash(broker);
   if (power) broker.disk.power_loss();
   start_later(broker);
 }
 
 void Members::drain(Broker& broker) {
   if (!broker.steady() || !may_disturb(broker)) return;
+  record().absences.add(broker.name, stage_.world.now());
   broker.leaving = true;
   broker.since = stage_.world.now();
   broker.process->broker().set_drain(true, false);
@@ -161,19 +189,34 @@ void Members::drain(Broker& broker) {
   });
 }
 
-void Members::freeze(Random& draws) {
-  Broker& broker = brokers_[draws.below(brokers_.size())];
-  const auto length_ns = static_cast<std::int64_t>(draws.below(25'000)) * kMillisecond;
-  broker.process->process().stand_still(length_ns);
-  frozen_until_ = std::max(frozen_until_, stage_.world.now() + length_ns);
+void Members::freeze(Broker& broker, std::int64_t ns) {
+  broker.process->process().stand_still(ns);
+  record().on_fault(broker.name, stage_.world.now(), stage_.world.now() + ns);
+}
+
+void Members::hang(Broker& broker, std::int64_t ns) {
+  record().on_fault(broker.name, stage_.world.now(), stage_.world.now() + (ns + kHangStepNs));
+  broker.hangs_until = std::max(broker.hangs_until, stage_.world.now() + ns);
+  keep_hanging(broker);
+}
+
+// Every call that begins during the hang ends with it.
+void Members::keep_hanging(Broker& broker) {
+  DiskFaults& faults = broker.disk.faults;
+  faults.stall_ns_max = broker.hangs_until - stage_.world.now();
+  faults.stall = faults.stall_ns_max > 0 ? 1'024 : 0;
+  if (faults.stall > 0) stage_.world.at(kHangStepNs, [this, &broker] { keep_hanging(broker); });
 }
 
 void Members::fail_sync(Broker& broker) {
-  if (broker.steady()) broker.disk.faults.sync_fail = 1'024;
+  if (!broker.steady()) return;
+  broker.disk.faults.sync_fail = 1'024;
+  record().on_fault(broker.name, stage_.world.now());
 }
 
 void Members::on_end(Broker& broker, const io::End& end) {
-  if (end.status != 0 && broker.disk.faults.sync_fail == 0) stage_.fail(broker.name + " ended: " + end.reason);
+  const bool disk_works = broker.disk.faults.sync_fail == 0 && stage_.world.now() > broker.hangs_until + kSecond;
+  if (end.status != 0 && disk_works) stage_.fail(broker.name + " ended: " + end.reason);
   start_later(broker);
 }
 
@@ -229,7 +272,7 @@ void Members::kill_api() {
   if (api_ == nullptr || !api_->process().running()) return;
   api_->process().kill();
   const auto outage_ns = static_cast<std::int64_t>(draws_.below(40'000)) * kMillisecond;
-  if (stage_.plan.moves == 2) api_needed_until_ = stage_.world.now() + outage_ns;
+  record().faults.add("api", stage_.world.now(), stage_.world.now() + outage_ns);
   stage_.world.at(outage_ns, [this] { api_->start(); });
 }
 
@@ -239,12 +282,20 @@ void Members::kill(Program& program) {
   if (!program.process->running()) return;
   program.process->kill();
   program.since = stage_.world.now();
-  const auto pause = static_cast<std::int64_t>(draws_.below(12'000)) * kMillisecond;
-  stage_.world.at(pause, [this, &program] {
-    if (program.process->running()) return;
-    program.since = stage_.world.now();
-    program.process->boot();
-  });
+  record().absences.add(program.name, stage_.world.now());
+  stage_.world.at(static_cast<std::int64_t>(draws_.below(12'000)) * kMillisecond, [this, &program] { restart(program); });
+}
+
+void Members::keep_down(Program& program) {
+  kept_down_.insert(program.name);
+  kill(program);
+}
+
+void Members::restart(Program& program) {
+  if (program.process->running() || kept_down_.contains(program.name)) return;
+  record().absences.end(program.name, stage_.world.now());
+  program.since = stage_.world.now();
+  program.process->boot();
 }
 
 const discovery::Discovery* Members::discovery(std::size_t number) const {
@@ -273,37 +324,61 @@ bool Members::budgets_are_free() const {
 
 void Members::cut(Random& draws) {
   std::vector<std::string> names;
-  for (const Broker& broker : brokers_) names.push_back(broker.process->process().name());
+  for (const Broker& broker : brokers_) names.push_back(broker.name);
   for (const auto* programs : {&discoveries_, &proxies_}) {
     for (const Program& program : *programs) names.push_back(program.name);
   }
   if (api_ != nullptr) names.emplace_back("api");
   const std::size_t one = draws.below(names.size());
   const std::size_t other = (one + 1 + draws.below(names.size() - 1)) % names.size();
-  cut_at_ = stage_.world.now();
-  stage_.world.partition(names[one], names[other]);
-  if (draws.below(2) == 0) stage_.world.partition(names[other], names[one]);
+  cut(names[one], names[other]);
+  if (draws.below(2) == 0) cut(names[other], names[one]);
   stage_.world.at(static_cast<std::int64_t>(draws.below(9'000)) * kMillisecond, [this] {
-    cut_at_ = stage_.world.now();
-    stage_.world.heal();
+    if (stage_.world.now() < stage_.aftermath_at) mend_cuts();
   });
 }
 
+void Members::cut(const std::string& from, const std::string& to) {
+  if (!cuts_.contains({from, to}) && !cuts_.contains({to, from})) record().on_fault(Excuses::way(from, to), stage_.world.now());
+  cuts_.emplace(from, to);
+  apply_cuts();
+}
+
+// A Broker that moves takes its cuts with it.
+void Members::apply_cuts() {
+  const auto process_of = [this](const std::string& name) {
+    const auto broker = std::ranges::find(brokers_, name, &Broker::name);
+    return broker == brokers_.end() ? name : broker->process->process().name();
+  };
+  for (const auto& [from, to] : cuts_) stage_.world.partition(process_of(from), process_of(to));
+}
+
+void Members::mend_cuts() {
+  stage_.world.heal();
+  for (const auto& [from, to] : std::exchange(cuts_, {})) record().faults.end(Excuses::way(from, to), stage_.world.now());
+}
+
+void Members::calm_the_network() {
+  mend_cuts();
+  stage_.world.net().reset = 0;
+  if (api_ != nullptr) api_->faults = {};
+  for (const char* part : {"network", "api"}) record().faults.end(part, stage_.world.now());
+}
+
 void Members::heal() {
+  calm_the_network();
   names_silent_ = false;
+  kept_down_.clear();
   if (api_ != nullptr) {
-    api_->faults = {};
     api_->start();
     tell_slices();
   }
-  stage_.world.heal();
-  cut_at_ = stage_.world.now();
   for (Broker& broker : brokers_) {
     if (broker.leaving && broker.process->running()) broker.process->request_stop();
     if (!broker.process->running()) start_later(broker);
   }
   for (auto* programs : {&discoveries_, &proxies_}) {
-    for (Program& program : *programs) program.process->boot();
+    for (Program& program : *programs) restart(program);
   }
 }
 

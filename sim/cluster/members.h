@@ -1,10 +1,10 @@
 // The programs of a cluster, each a process with a name in the network: Brokers with a disk of their own, discoveries, proxies.
-// They die, stop and come back here, and it is known since when each has been undisturbed.
+// They die, stop and come back here, and each fault goes into the record of Availability.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -32,6 +32,7 @@ class Members {
     std::unique_ptr<BrokerProcess> process;
     bool leaving = false;  // drained or stopping
     Instant since{};       // when it last came, went, or began to leave
+    Instant hangs_until{};
     bool steady() const { return process->serving() && !leaving; }
     std::vector<std::unique_ptr<BrokerProcess>> former{};  // where it was before it moved
   };
@@ -46,11 +47,17 @@ class Members {
   void boot();
   void kill(Broker& broker, bool power);  // and a start later
   void drain(Broker& broker);             // as for maintenance: drained, stopped, started again
-  void freeze(Random& draws);             // one Broker, at times for longer than a proxy waits for its responses
-  void fail_sync(Broker& broker);         // its next one, which ends it; and a start later
+  void crash(Broker& broker);             // It runs, and its start is up to the caller.
+  void freeze(Broker& broker, std::int64_t ns);
+  void hang(Broker& broker, std::int64_t ns);  // its disk
+  void fail_sync(Broker& broker);              // its next one, which ends it; and a start later
   void kill(Program& program);
-  void kill_api();                                // the API server; it comes back
-  void cut(Random& draws);                        // the way between two of them, for a while
+  void kill_api();          // the API server; it comes back
+  void cut(Random& draws);  // the way between two of them, for a while
+  void cut(const std::string& from, const std::string& to);
+  void keep_down(Broker& broker);  // until heal()
+  void keep_down(Program& program);
+  void calm_the_network();                        // ends the cuts, the resets and the failures of requests to the API server
   void silence_names() { names_silent_ = true; }  // for the proxies
   void heal();                                    // all of them run, and every way is open
   bool all_serve() const;
@@ -61,10 +68,9 @@ class Members {
   std::vector<Program>& proxies() { return proxies_; }
   const discovery::Discovery* discovery(std::size_t number) const;  // null while it does not run
   const proxy::Proxy* proxy(std::size_t number) const;              // null for a Gateway, too
-  // The latest time at which a way was cut or opened, or a Broker stood still.
-  Instant cut_at() const { return std::max({cut_at_, api_needed_until_, frozen_until_}); }
 
  private:
+  Availability& record() { return stage_.availability; }
   void add_broker(std::uint64_t number);
   bool may_disturb(const Broker& broker);
   void add_stranger();
@@ -74,6 +80,10 @@ class Members {
   void move(Broker& broker);  // while it does not run
   void tell_slices();         // what the Pods are now is in them after a while
   void write_slices();
+  void keep_hanging(Broker& broker);
+  void restart(Program& program);
+  void apply_cuts();
+  void mend_cuts();
 
   Stage& stage_;
   SimDisk& programs_disk_;
@@ -84,7 +94,9 @@ class Members {
   std::vector<std::unique_ptr<NameServer>> name_servers_;  // one for each start of a proxy
   std::vector<Broker> brokers_;
   std::vector<Program> discoveries_, proxies_;
-  Instant cut_at_{}, disturbed_at_{}, api_needed_until_{}, frozen_until_{};
+  std::set<std::string> kept_down_;
+  std::set<std::pair<std::string, std::string>> cuts_;
+  Instant disturbed_at_{};
 };
 
 }  // namespace rq::sim::cluster

@@ -36,6 +36,8 @@ constexpr Plan::Key kPlanKeys[] = {
     {"drain_ms", &Plan::drain_ms},
     {"freeze_ms", &Plan::freeze_ms},
     {"sync_error_ms", &Plan::sync_error_ms},
+    {"hang_ms", &Plan::hang_ms},
+    {"lasting", &Plan::lasting},
     {"moves", &Plan::moves},
     {"cut_ms", &Plan::cut_ms},
     {"discovery_ms", &Plan::discovery_ms},
@@ -101,7 +103,9 @@ Plan Plan::draw(const Random& random) {
   plan.freeze_ms = draws.maybe("freeze_ms", 2, 8'000, 30'000);
   plan.sync_error_ms = draws.maybe("sync_error_ms", 2, 3'000, 20'000);
   plan.guests = draws.maybe("guests", 5, 1, 1);
-  plan.sickness = draws.one_of("sickness", {0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10});
+  plan.sickness = draws.one_of("sickness", {0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11});
+  plan.hang_ms = draws.maybe("hang_ms", 2, 8'000, 30'000);
+  plan.lasting = draws.one_of("lasting", {0, 1, 2, 3, 4, 5, 6, 7, 8});
   return plan;
 }
 

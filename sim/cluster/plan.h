@@ -28,7 +28,7 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t gap_ms = 100;     // mean pause between them
   std::int64_t lookup_ms = 2'000;
   std::int64_t age_s = 0;  // of the proxies' Broker connections; 0: for ever
-  // 1: Brokers are drained or killed one at a time, only the API server may fail too, and errors of producers are findings.
+  // 1: Brokers are drained or killed one at a time, and only the API server may fail too.
   std::int64_t orderly = 0;
   std::int64_t notice_ms = 0, drained_ms = 12'000;  // least and further time between a drain and the stop that follows it
   // 1: half of the Brokers that come back are somewhere else, and their names lead there; 2: and they tell addresses, not names.
@@ -36,6 +36,7 @@ struct Plan : WrittenPlan<Plan> {
   // Mean pauses; 0: never.
   std::int64_t kill_ms = 0, power_loss_ms = 0, drain_ms = 0;  // of one of the Brokers
   std::int64_t freeze_ms = 0, sync_error_ms = 0;              // the same: it stands still for a while, or its next fsync fails
+  std::int64_t hang_ms = 0;                                   // the same: its disk hangs for a while
   std::int64_t cut_ms = 0;                                    // between any two of the programs
   std::int64_t discovery_ms = 0, proxy_ms = 0;                // one of them dies and comes back
   // 1: discoveries find the Brokers by EndpointSlices of an API server instead of a list.
@@ -46,6 +47,7 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t token_ms = 0;          // the registry token is rotated
   std::int64_t reset = 0;             // per 1024 calls
   std::int64_t net_us = 200, disk_us = 300;
+  std::int64_t lasting = 0;                   // the Lasting fault of aftermath.h
   std::int64_t bystanders = 0, sickness = 0;  // 1: the only fault is this Sickness of bystanders.h
 
   static Plan draw(const Random& random);

@@ -11,26 +11,29 @@ namespace rq::sim::cluster {
 namespace {
 
 constexpr std::int64_t kConnectNs = 3 * kSecond;
-constexpr std::int64_t kAnswerNs = 40 * kSecond;  // longer than the proxy waits for a Broker
+constexpr std::int64_t kAnswerNs = 70 * kSecond;  // longer than the proxy waits for a Broker
 
 }  // namespace
 
 Publisher::Publisher(Stage& stage, io::Host& host, std::uint32_t number, std::uint16_t port)
     : random_(host.random.split("publisher")), stage_(stage), host_(host), number_(number), port_(port) {}
 
-bool Publisher::more() const { return stage_.publish && published_ < static_cast<std::uint64_t>(stage_.plan.publishes); }
+bool Publisher::more() const {
+  return stage_.publish && (published_ < stage_.plan.publishes || stage_.aftermath_at != Instant::never());
+}
 
 void Publisher::expire(Now now) {
   if (outstanding_ && now.mono >= give_up_at_) link_->close();
   if (body_.empty() && more() && now.mono >= next_at_) {
     topic_ = topic_name(random_.below(static_cast<std::uint64_t>(stage_.plan.topics)));
     body_ = "p" + std::to_string(number_) + "-" + std::to_string(++published_);
+    body_.append(std::exchange(stage_.large_bytes, 0), '.');
   }
   if (body_.empty() || link_ != nullptr || now.mono < next_at_) return;
-  const std::uint64_t proxy = random_.below(static_cast<std::uint64_t>(stage_.plan.proxies));
+  proxy_ = random_.below(static_cast<std::uint64_t>(stage_.plan.proxies));
   link_ = std::make_unique<Link>(host_);
   greeted_ = false;
-  link_->open((stage_.proxy.empty() ? proxy_name(proxy) : stage_.proxy) + ":" + std::to_string(port_), now.mono + kConnectNs);
+  link_->open((stage_.proxy.empty() ? proxy_name(proxy_) : stage_.proxy) + ":" + std::to_string(port_), now.mono + kConnectNs);
 }
 
 void Publisher::settle(Now now) {
@@ -41,6 +44,7 @@ void Publisher::settle(Now now) {
     if (!outstanding_ && !body_.empty() && now.mono >= next_at_) {
       outstanding_ = true;
       sent_at_ = now.mono;
+      error_.clear();
       give_up_at_ = now.mono + kAnswerNs;
       stage_.account.sent(topic_, body_);
       send(topic_, body_);
@@ -59,17 +63,22 @@ void Publisher::settle(Now now) {
 void Publisher::settle_fate(Fate fate, Now now) {
   outstanding_ = false;
   give_up_at_ = Instant::never();
+  if (fate != Fate::stored && error_.empty()) error_ = "a close";
+  stage_.availability.on_result({"producer-" + std::to_string(number_), proxy_, sent_at_, error_, fate == Fate::not_stored},
+                                now.mono);
   ++(fate == Fate::stored ? tally.stored : tally.failed);
   if (fate == Fate::stored) {
-    stage_.account.acknowledged(body_);
+    stage_.account.acknowledged(body_, now.mono);
     if (now.mono - stored_at_ > kBlockedNs) tally.waits_ns.push_back(now.mono - stored_at_);
     stored_at_ = now.mono;
   }
   if (fate == Fate::not_stored) stage_.account.refused(body_);
   if (fate == Fate::stored || !again(fate)) body_.clear();
-  const auto gap_ms = static_cast<std::uint64_t>(stage_.plan.gap_ms);
+  const bool done = published_ >= stage_.plan.publishes && body_.empty();
+  const auto gap_ms = static_cast<std::uint64_t>(done ? Stage::kAftermathGapMs : stage_.plan.gap_ms);
   const std::uint64_t pause_ms = stage_.plan.bystanders > 0 ? gap_ms : 1 + random_.below(2 * gap_ms);  // Rates are compared.
   next_at_ = now.mono + static_cast<std::int64_t>(pause_ms) * kMillisecond;
+  if (done) next_at_ = std::max(next_at_, stage_.aftermath_at);
   if (!keeps_connection()) link_->close();
 }
 
@@ -99,6 +108,7 @@ Publisher::Fate NsqPublisher::judge(bool closed, Now now) {
     } else if (frame->type == 0) {
       if (!std::exchange(identifying_, false)) return Fate::stored;
     } else {
+      error_ = frame->payload;
       return proves_not_stored(frame->payload) ? Fate::not_stored : Fate::in_doubt;
     }
   }
@@ -111,11 +121,11 @@ void HttpPublisher::send(const std::string& topic, const std::string& body) {
   link_->send(http_request("POST", "/pub?topic=" + topic, body, {}));
 }
 
-Publisher::Fate HttpPublisher::judge(bool closed, Now now) {
+Publisher::Fate HttpPublisher::judge(bool closed, Now) {
   const auto reply = parse_reply(link_->inbox, closed);
   if (!reply) return closed ? Fate::in_doubt : Fate::unknown;
   if (reply->status == 200) return Fate::stored;
-  stage_.errors.on_http_error(reply->body, sent_at_, now.mono);
+  error_ = reply->body;
   // The proxy's 503 says that no Broker had it; a Broker's own says that it was stored or not.
   const bool certain =
       reply->status == 429 || reply->body.starts_with("E_NO_BROKER") || reply->body.find("E_DRAINING") != std::string::npos;

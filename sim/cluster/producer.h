@@ -46,7 +46,7 @@ class Publisher : public Workload {
   std::unique_ptr<Link> link_;
   Random random_;
   Stage& stage_;
-  Instant sent_at_{};  // of the outstanding publish
+  std::string error_;  // of the outstanding publish
 
  private:
   bool more() const;
@@ -58,7 +58,8 @@ class Publisher : public Workload {
   std::uint32_t published_ = 0;
   std::string topic_, body_;  // to be sent, or outstanding
   bool outstanding_ = false, greeted_ = false;
-  Instant stored_at_{}, next_at_{}, give_up_at_ = Instant::never();
+  std::uint64_t proxy_ = 0;
+  Instant sent_at_{}, stored_at_{}, next_at_{}, give_up_at_ = Instant::never();
 };
 
 class NsqPublisher final : public Publisher {

@@ -78,7 +78,7 @@ void PyProducer::on_frame(const Frame& frame) {
   if (pending_.empty()) return;
   const Pending oldest = std::move(pending_.front());
   pending_.pop_front();
-  for (const std::string& body : oldest.bodies) stage_.account.acknowledged(body);
+  for (const std::string& body : oldest.bodies) stage_.account.acknowledged(body, frame.at);
   if (oldest.number != answered)
     stage_.fail(fmt::format("{} took the OK of an earlier publish for that of \"{}\"", name_, oldest.bodies.front()));
 }

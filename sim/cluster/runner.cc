@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "core/base/check.h"
+#include "sim/cluster/aftermath.h"
 #include "sim/cluster/bystanders.h"
 #include "sim/cluster/clients.h"
 #include "sim/cluster/guests.h"
@@ -27,7 +28,7 @@ class ClusterRun {
         stage_(world_, plan_),
         bugs_(options.plants),
         clients_(stage_),
-        timetable_(world_, stage_.calm) {
+        timetable_(world_, faults_over_) {
     members_ = std::make_unique<Members>(stage_);
     tokens_ = std::make_unique<TokenRotation>(stage_, *members_);
     watch_ = std::make_unique<Watch>(stage_, *members_);
@@ -44,7 +45,12 @@ class ClusterRun {
     plan_.bystanders > 0 ? void(bystanders(control)) : safety();
     if (!failed()) liveness();
     if (!failed() && plan_.guests > 0 && plan_.kodo == 0 && plan_.budget_kib == 0) guests();
+    return result();
+  }
+
+  RunResult result() {
     failed();
+    const auto ms = [](std::int64_t ticks) { return ticks * Availability::kTickNs / kMillisecond; };
     return {stage_.failure,
             plan_.text(),
             world_.trace_hash(),
@@ -54,7 +60,10 @@ class ClusterRun {
             stage_.account.acknowledgements(),
             stage_.account.deliveries(),
             world_.counts().kills,
-            world_.counts().power_losses};
+            world_.counts().power_losses,
+            {.counts = {{"ms of publishing", ms(stage_.availability.ticks)},
+                        {"ms in which service is demanded", ms(stage_.availability.demanding_ticks)}},
+             .peaks = {}}};
   }
 
  private:
@@ -69,7 +78,7 @@ class ClusterRun {
     }
     if (plan.orderly > 0) {
       plan.cut_ms = plan.discovery_ms = plan.proxy_ms = plan.reset = 0;
-      plan.budget_kib = plan.retry_bytes = plan.freeze_ms = plan.sync_error_ms = 0;
+      plan.budget_kib = plan.retry_bytes = plan.freeze_ms = plan.hang_ms = plan.sync_error_ms = 0;
       if (plan.moves == 2) plan.api_ms = plan.api_trouble = 0;  // only the API server vouches for an advertised IP address
       plan.slice_lag_ms = std::min<std::int64_t>(plan.slice_lag_ms, 1'000);
       if (plan.drain_ms == 0) plan.drain_ms = 4'000;
@@ -79,7 +88,7 @@ class ClusterRun {
 
   bool failed() {
     if (!stage_.account.finding().empty()) stage_.fail(stage_.account.finding());
-    if (!stage_.errors.finding().empty()) stage_.fail(stage_.errors.finding());
+    if (!stage_.availability.finding().empty()) stage_.fail(stage_.availability.finding());
     return !stage_.failure.empty();
   }
 
@@ -92,11 +101,21 @@ class ClusterRun {
     NetFaults& net = world_.net();
     net.reset = static_cast<std::uint32_t>(plan_.reset);
     net.latency_ns_max = std::max(net.latency_ns_min, plan_.net_us * kMicrosecond);
-    stage_.errors.excuse_until(plan_.orderly > 0 ? world_.now() + Members::kSettleNs : Instant::never());
+    if (plan_.reset > 0) stage_.availability.faults.add("network", {});
     members_->boot();
     if (plan_.fenced > 0) fence();
+    if (plan_.bystanders == 0) stage_.aftermath_at = world_.now() + plan_.safety_ms * kMillisecond;
     clients_.begin();
+    tick();
   }
+
+  void tick() {
+    stage_.availability.tick(world_.now(), stage_.publish);
+    world_.at(Availability::kTickNs, [this] { tick(); });
+  }
+
+  // At times this is longer than a proxy waits for a response.
+  static std::int64_t silence_ns(Random& draws) { return static_cast<std::int64_t>(draws.below(25'000)) * kMillisecond; }
 
   void safety() {
     begin();
@@ -105,7 +124,14 @@ class ClusterRun {
     timetable_.every("power", plan_.power_loss_ms,
                      [this](Random& draws) { members_->kill(one_of(members_->brokers(), draws), true); });
     timetable_.every("drain", plan_.drain_ms, [this](Random& draws) { members_->drain(one_of(members_->brokers(), draws)); });
-    timetable_.every("freeze", plan_.freeze_ms, [this](Random& draws) { members_->freeze(draws); });
+    timetable_.every("freeze", plan_.freeze_ms, [this](Random& draws) {
+      Members::Broker& broker = one_of(members_->brokers(), draws);
+      members_->freeze(broker, silence_ns(draws));
+    });
+    timetable_.every("hang", plan_.hang_ms, [this](Random& draws) {
+      Members::Broker& broker = one_of(members_->brokers(), draws);
+      members_->hang(broker, silence_ns(draws));
+    });
     timetable_.every("sync", plan_.sync_error_ms,
                      [this](Random& draws) { members_->fail_sync(one_of(members_->brokers(), draws)); });
     timetable_.every("cut", plan_.cut_ms, [this](Random& draws) { members_->cut(draws); });
@@ -114,7 +140,14 @@ class ClusterRun {
     timetable_.every("api", plan_.api_ms, [this](Random&) { members_->kill_api(); });
     timetable_.every("token", plan_.token_ms, [this](Random& draws) { tokens_->begin(draws); });
     timetable_.every("proxy", plan_.proxy_ms, [this](Random& draws) { members_->kill(one_of(members_->proxies(), draws)); });
-    const Instant end = world_.now() + plan_.safety_ms * kMillisecond;
+    run_until(stage_.aftermath_at);
+    if (failed()) return;
+    faults_over_ = true;
+    begin_aftermath(stage_, *members_);
+    run_until(stage_.aftermath_at + kAftermathNs);
+  }
+
+  void run_until(Instant end) {
     while (world_.now() < end && !failed()) world_.run_for(std::min<std::int64_t>(kSecond, end - world_.now()));
   }
 
@@ -141,7 +174,6 @@ class ClusterRun {
   void liveness() {
     stage_.calm = true;
     stage_.publish = false;
-    world_.net().reset = 0;
     members_->heal();
     if (!wait([this] { return members_->all_serve(); }, kConvergeNs)) return stage_.fail("liveness: a Broker does not serve");
     if (!wait([this] { return clients_.idle(); }, kConvergeNs)) return stage_.fail("liveness: a producer cannot publish");
@@ -154,8 +186,7 @@ class ClusterRun {
 
   void guests() {
     for (Members::Broker& broker : members_->brokers()) broker.disk.faults.sync_fail = 0;  // It may not have fired yet.
-    world_.run_for(25 * kSecond);                  // The last Broker thaws, and the proxy stops avoiding any.
-    stage_.errors.excuse_until(Instant::never());  // Publishing has ended, and the proxy's stop closes the idle connections.
+    world_.run_for(25 * kSecond);  // The last Broker thaws, and the proxy stops avoiding any.
     if (members_->all_serve()) send_guests(stage_, *members_);
   }
 
@@ -164,6 +195,7 @@ class ClusterRun {
   Stage stage_;
   const Planted bugs_;
   Clients clients_;
+  bool faults_over_ = false;
   Timetable timetable_;
   std::unique_ptr<Members> members_;
   std::unique_ptr<TokenRotation> tokens_;
@@ -177,6 +209,7 @@ RunResult run_seed(std::uint64_t seed, const RunOptions& options) {
   auto run = std::make_unique<ClusterRun>(seed, options);
   if (!run->needs_control()) return run->go({});
   const Bystanders::Rates control = run->bystanders({});
+  if (RunResult result = run->result(); !result.failure.empty()) return result;
   run.reset();
   return std::make_unique<ClusterRun>(seed, options)->go(control);
 }

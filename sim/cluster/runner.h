@@ -2,6 +2,7 @@
 // discoveries, in one simulated world.
 //
 //  safety    the plan's faults are on, and Watch looks at everybody; or one part is sick, and Bystanders judges
+//  aftermath the plan's faults end, and one more begins and stays; Availability judges this time as it judges all others
 //  liveness  everything heals; within bounded virtual time every acknowledged message has reached every Channel
 #pragma once
 

@@ -21,22 +21,23 @@ std::string proxy_of(const Stage& stage, std::uint32_t number) {
 
 bool proves_not_stored(std::string_view error) {
   return error.starts_with("E_DRAINING") || error.starts_with("E_THROTTLED") || error.starts_with("E_PUB_RETRY") ||
-         error.starts_with("E_NO_BROKER") || names_a_fence(error);
+         error.starts_with("E_NO_BROKER") || is_fence_error(error);
 }
 
 // --- Bursts
 
 Instant Bursts::next_deadline() const {
-  return stage_.publish && published_ < static_cast<std::uint64_t>(stage_.plan.publishes) ? next_at_ : Instant::never();
+  if (!stage_.publish) return Instant::never();
+  return done() ? std::max(next_at_, stage_.aftermath_at) : next_at_;
 }
 
 std::vector<Bursts::Publish> Bursts::take_due(Instant now) {
   std::vector<Publish> burst;
   if (now < next_deadline()) return burst;
-  const std::uint64_t count = 1 + random_.below(static_cast<std::uint64_t>(stage_.plan.burst));
+  const std::uint64_t count = done() ? 1 : 1 + random_.below(static_cast<std::uint64_t>(stage_.plan.burst));
+  const std::int64_t gap_ms = done() ? Stage::kAftermathGapMs : stage_.plan.gap_ms;
   for (std::uint64_t i = 0; i < count; ++i, ++published_) burst.push_back(draw());
-  next_at_ = now + static_cast<std::int64_t>(1 + random_.below(2 * count * static_cast<std::uint64_t>(stage_.plan.gap_ms))) *
-                       kMillisecond;
+  next_at_ = now + static_cast<std::int64_t>(1 + random_.below(2 * count * static_cast<std::uint64_t>(gap_ms))) * kMillisecond;
   return burst;
 }
 
@@ -57,9 +58,10 @@ Bursts::Publish Bursts::draw() {
 SteadyProducer::SteadyProducer(Stage& stage, io::Host& host, std::uint32_t number)
     : stage_(stage),
       name_("steady" + std::to_string(number)),
+      proxy_(number % static_cast<std::uint64_t>(stage.plan.proxies)),
       bursts_(stage, host.random.split("bursts"), name_),
       producer_(host, proxy_of(stage, number), steady_settings(stage, name_)) {
-  stage.errors.add_producer(name_);
+  stage.availability.add_client_id(name_);
 }
 
 void SteadyProducer::settle(Now now) {
@@ -79,10 +81,12 @@ void SteadyProducer::account(const GoProducer::Result& result, Instant now) {
   // A proxy forwards nothing after E_AMBIGUOUS.
   const bool too_late = producer_.connections() == doomed_ && result.sent_at > doomed_at_;
   for (const std::string& body : bodies.mapped()) {
-    if (result.failure == Failure::none) stage_.account.acknowledged(body);
+    if (result.failure == Failure::none) stage_.account.acknowledged(body, now);
     if (result.failure == Failure::unsent || too_late || proves_not_stored(result.error)) stage_.account.refused(body);
   }
-  if (result.failure == Failure::none) return stage_.errors.on_success(now);
+  const bool could_not_connect = result.failure == Failure::unsent && result.error != "not connected";
+  if (result.failure == Failure::none || could_not_connect)
+    return stage_.availability.on_result({name_, proxy_, result.sent_at, result.error}, now);
   report(result.error, result.sent_at, now);
 }
 
@@ -93,7 +97,7 @@ void SteadyProducer::report(std::string_view error, Instant sent_at, Instant now
     doomed_ = producer_.connections();
     doomed_at_ = error.starts_with("E_AMBIGUOUS") ? now : Instant::never();
   }
-  stage_.errors.on_tcp_error(name_, error, sent_at, now);
+  stage_.availability.on_result({name_, proxy_, sent_at, error, proves_not_stored(error)}, now);
 }
 
 }  // namespace rq::sim::cluster

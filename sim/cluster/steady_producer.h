@@ -1,5 +1,5 @@
 // A producer without any retry logic, on one long-lived connection to a proxy. It publishes in bursts, so that publishes are
-// pipelined, and reports every error to ProducerErrors.
+// pipelined, and reports every result to Availability.
 #pragma once
 
 #include <cstdint>
@@ -26,6 +26,8 @@ class Bursts {
   Publish draw();  // one more, outside the schedule
 
  private:
+  bool done() const { return published_ >= static_cast<std::uint64_t>(stage_.plan.publishes); }
+
   Stage& stage_;
   Random random_;
   const std::string prefix_;
@@ -48,6 +50,7 @@ class SteadyProducer final : public Workload {
 
   Stage& stage_;
   const std::string name_;
+  const std::uint64_t proxy_;
   Bursts bursts_;
   GoProducer producer_;
   std::map<std::uint64_t, std::vector<std::string>> bodies_;  // by the id of their outstanding publish

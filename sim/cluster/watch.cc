@@ -11,16 +11,13 @@ void Watch::begin() {
   stage_.world.at(500 * kMillisecond, [this] { begin(); });
 }
 
-bool Watch::undisturbed(Instant since) const {
-  const std::int64_t bound = kBoundNs + (stage_.plan.kube > 0 ? kSlicesNs : 0);
-  return stage_.world.now() - std::max(since, members_.cut_at()) > bound;
-}
+Instant Watch::settled() const { return stage_.world.now() + -(kBoundNs + (stage_.plan.kube > 0 ? kSlicesNs : 0)); }
 
 void Watch::look() {
   for (std::size_t i = 0; i < members_.discoveries().size(); ++i) {
     const Members::Program& program = members_.discoveries()[i];
     const discovery::Discovery* discovery = members_.discovery(i);
-    if (discovery != nullptr && undisturbed(program.since)) look_at(*discovery, program);
+    if (discovery != nullptr && undisturbed(program.since)) look_at(*discovery, i);
   }
   for (std::size_t i = 0; i < members_.proxies().size(); ++i) {
     const proxy::Proxy* proxy = members_.proxy(i);
@@ -32,7 +29,8 @@ void Watch::look() {
   }
 }
 
-void Watch::look_at(const discovery::Discovery& discovery, const Members::Program& program) {
+void Watch::look_at(const discovery::Discovery& discovery, std::size_t number) {
+  const Members::Program& program = members_.discoveries()[number];
   const auto& brokers = members_.brokers();
   const bool somebody = std::any_of(brokers.begin(), brokers.end(), [&](const Members::Broker& broker) {
     return broker.process->running() || stage_.world.now() - broker.since <= kSilenceNs;
@@ -42,8 +40,6 @@ void Watch::look_at(const discovery::Discovery& discovery, const Members::Progra
       stage_.plan.kube == 0 || std::any_of(brokers.begin(), brokers.end(), [](const auto& one) { return !one.leaving; });
   if (!somebody && listed && discovery.ready())
     stage_.fail(program.name + " answers although no Broker has been there for a long time");
-  // Only a fresh EndpointSlice list vouches for a restarted Broker that advertises an IP address.
-  if (stage_.plan.kube > 0 && stage_.plan.moves == 2 && stage_.plan.api_trouble > 0) return;
   for (std::int64_t t = 0; t < stage_.plan.topics; ++t) {
     const std::string topic = topic_name(static_cast<std::uint64_t>(t));
     std::string owners;
@@ -52,7 +48,9 @@ void Watch::look_at(const discovery::Discovery& discovery, const Members::Progra
       return owners.find("\"" + process.config.node.broadcast_address + "\"") != std::string::npos;
     };
     for (const Members::Broker& broker : members_.brokers()) {
-      if (!undisturbed(broker.since)) continue;
+      if (!undisturbed(broker.since) ||
+          !stage_.availability.lists(number, broker.process->config.node.id - 1, settled(), stage_.world.now()))
+        continue;
       const bool named = names(*broker.process);
       const bool running = broker.process->running();
       if (named && !running) stage_.fail(fmt::format("{} names {} for {}, which is long gone", program.name, broker.name, topic));
@@ -70,6 +68,17 @@ bool Watch::has_had(const Members::Broker& broker, const std::string& topic) {
   return undisturbed(topics_.try_emplace({broker.name, topic}, stage_.world.now()).first->second);
 }
 
+bool Watch::is_told_everything(std::size_t proxy) const {
+  const Availability& record = stage_.availability;
+  for (std::size_t i = 0; i < members_.discoveries().size(); ++i) {
+    if (record.faults.troubled(Excuses::way(proxy_name(proxy), discovery_name(i)), settled(), stage_.world.now())) return false;
+    for (std::size_t broker = 0; broker < members_.brokers().size(); ++broker) {
+      if (!record.lists(i, broker, settled(), stage_.world.now())) return false;
+    }
+  }
+  return true;
+}
+
 void Watch::look_at(const proxy::Proxy& proxy, std::size_t number) {
   const std::uint64_t ended = proxy.tcp().counters().rotations;
   const bool more = ended > rotations_[number];
@@ -77,17 +86,15 @@ void Watch::look_at(const proxy::Proxy& proxy, std::size_t number) {
   const auto& brokers = members_.brokers();
   const bool reason = std::any_of(brokers.begin(), brokers.end(),
                                   [&](const auto& broker) { return broker.leaving || !undisturbed(broker.since); });
-  const auto pauses_a_broker = [&] {
-    const auto avoided = proxy.status(stage_.world.now()).avoided;
-    return stage_.plan.cut_ms + stage_.plan.freeze_ms > 0 &&
-           std::ranges::any_of(avoided, [](const auto& broker) { return broker.reason != "refused"; });
+  if (!is_told_everything(number)) return;
+  // A fault is followed by a pause, and by the publish that tests the Broker.
+  const Instant now = stage_.world.now();
+  const auto has_had_a_fault = [&](Instant since) {
+    return stage_.availability.any_fault_behind(number, since, now) || stage_.availability.faults.troubled("volumes", since, now);
   };
-  if (more && stage_.plan.age_s == 0 && !reason && !pauses_a_broker() && undisturbed({}))
+  if (more && stage_.plan.age_s == 0 && !reason && !has_had_a_fault(settled() + -45 * kSecond))
     stage_.fail(members_.proxies()[number].name + " moved a connection without a reason");
-  for (std::size_t i = 0; i < members_.discoveries().size(); ++i) {
-    const discovery::Discovery* discovery = members_.discovery(i);
-    if (discovery == nullptr || !discovery->ready() || !undisturbed(members_.discoveries()[i].since)) return;
-  }
+  if (has_had_a_fault(settled()) || stage_.availability.faults.troubled("auth", settled(), now)) return;
   if (std::ranges::none_of(brokers, [&](const auto& broker) { return broker.steady() && undisturbed(broker.since); })) return;
   for (const Members::Broker& broker : brokers) {
     const std::uint64_t node_id = broker.process->config.node.id;

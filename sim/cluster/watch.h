@@ -4,7 +4,7 @@
 //     Neither an outage of the API server nor a rotation of the registry token counts as a disturbance.
 //  W2 It names none that has been gone for as long, and no address that one left by then.
 //  W3 It says that it is not ready, instead of an empty list, when no Broker has been there for kSilenceNs.
-//  W4 A proxy moves no connection without a reason: its age, that the Broker leaves, or a pause after a cut or a standstill.
+//  W4 A proxy moves no connection without a reason: its age, that the Broker leaves, or a fault of a Broker or a way.
 //  W5 It has no connection to a Broker that has been leaving for kBoundNs, if the discoveries could say so and another Broker
 //     has been ready for as long.
 #pragma once
@@ -30,9 +30,11 @@ class Watch {
 
  private:
   void look();
-  void look_at(const discovery::Discovery& discovery, const Members::Program& program);
+  void look_at(const discovery::Discovery& discovery, std::size_t number);
   void look_at(const proxy::Proxy& proxy, std::size_t number);
-  bool undisturbed(Instant since) const;
+  Instant settled() const;
+  bool undisturbed(Instant since) const { return since < settled(); }
+  bool is_told_everything(std::size_t proxy) const;
   bool has_had(const Members::Broker& broker, const std::string& topic);  // for kBoundNs
 
   Stage& stage_;

@@ -1,0 +1,207 @@
+#include "sim/cluster/availability.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "sim/cluster/names.h"
+
+namespace rq::sim::cluster {
+namespace {
+
+// The numbers of so many programs.
+std::vector<std::uint64_t> numbers_below(std::int64_t count) {
+  std::vector<std::uint64_t> numbers;
+  while (std::ssize(numbers) < count) numbers.push_back(numbers.size());
+  return numbers;
+}
+
+template <class Condition>
+bool for_any(std::int64_t count, Condition condition) {
+  return std::ranges::any_of(numbers_below(count), condition);
+}
+
+}  // namespace
+
+bool is_fence_error(std::string_view error) { return error.ends_with(" failed topic is tombstoned"); }
+
+// --- the record
+
+void Availability::on_fault(const std::string& part, Instant from, Instant until) {
+  faults.add(part, from, until);
+  each_fault_.push_back({part});
+}
+
+void Availability::on_crash(const std::function<bool(const std::string&)>& connected, Instant noticed_by) {
+  crashes_.push_back({noticed_by, client_ids_});
+  std::erase_if(crashes_.back().spared, connected);
+}
+
+bool Availability::clear(const std::string& part, Instant from, Instant until) const {
+  return !absences.troubled(part, from, until) && !faults.troubled(part, from, until);
+}
+
+bool Availability::any_fault_behind(std::uint64_t proxy, Instant from, Instant until) const {
+  return for_any(plan_.brokers, [&](std::uint64_t broker) {
+    const std::string name = broker_name(broker);
+    return faults.troubled(name, from, until) || faults.troubled(Excuses::way(proxy_name(proxy), name), from, until);
+  });
+}
+
+bool Availability::any_proxy_troubled(Instant from, Instant until) const {
+  return !clear("network", from, until) ||
+         for_any(plan_.proxies, [&](std::uint64_t proxy) { return !clear(proxy_name(proxy), from, until); });
+}
+
+// --- who can know of a Broker
+
+bool Availability::api_answers(std::uint64_t discovery, Instant from, Instant until) const {
+  return clear("api", from, until) && clear(Excuses::way("api", discovery_name(discovery)), from, until);
+}
+
+bool Availability::lists(std::uint64_t discovery, std::uint64_t broker, Instant from, Instant until) const {
+  const std::string lister = discovery_name(discovery), name = broker_name(broker);
+  if (!clear(lister, from, until) || !clear(Excuses::way(lister, name), from, until) || faults.troubled(name, from, until))
+    return false;
+  if (plan_.kube == 0 || plan_.moves != 2 || api_answers(discovery, from, until)) return true;
+  const auto vouched = vouched_at_.find({discovery, broker});
+  return vouched != vouched_at_.end() && clear(lister, vouched->second, until) &&
+         !absences.troubled(name, vouched->second, until);
+}
+
+bool Availability::is_told(std::uint64_t proxy, std::uint64_t broker, Instant from, Instant until) const {
+  return for_any(plan_.discoveries, [&](std::uint64_t discovery) {
+    return lists(discovery, broker, from, until) &&
+           clear(Excuses::way(proxy_name(proxy), discovery_name(discovery)), from, until);
+  });
+}
+
+bool Availability::is_told_nothing(std::uint64_t proxy, Instant now) const {
+  return !for_any(plan_.discoveries, [&](std::uint64_t discovery) {
+    const std::string name = discovery_name(discovery);
+    return clear(name, now, now) && clear(Excuses::way(proxy_name(proxy), name), now, now) &&
+           for_any(plan_.brokers, [&](std::uint64_t broker) { return clear(Excuses::way(name, broker_name(broker)), now, now); });
+  });
+}
+
+// The proxy knew the Broker, and either no discovery answers, or none has had a reason to drop that Broker.
+bool Availability::remembers(std::uint64_t proxy, std::uint64_t broker, Instant from, Instant until) const {
+  const auto told = told_at_.find({proxy, broker});
+  if (told == told_at_.end() || plan_.kodo > 0) return false;
+  const Instant since = told->second + -kSettleNs;
+  const std::string name = broker_name(broker);
+  if (!clear(proxy_name(proxy), since, until) || absences.troubled(name, since, until)) return false;
+  if (heard_at_.at(proxy) < from && is_told_nothing(proxy, until)) return true;
+  return clear(name, since, until) && clear("network", since, until) && !for_any(plan_.discoveries, [&](std::uint64_t discovery) {
+           return !clear(Excuses::way(discovery_name(discovery), name), since, until) ||
+                  (plan_.moves == 2 && !api_answers(discovery, since, until));
+         });
+}
+
+void Availability::tick(Instant now, bool publishing) {
+  const Instant settled = now + -kSettleNs, looked_up = settled + -plan_.discoveries * plan_.lookup_ms * kMillisecond;
+  for (const std::uint64_t broker : numbers_below(plan_.brokers)) {
+    if (!clear(broker_name(broker), settled, now) || !clear("network", settled, now)) continue;
+    const bool delivers = clear(broker_name(broker), looked_up, now) && clear("network", looked_up, now) &&
+                          clear("auth", looked_up, now) && clear("volumes", looked_up, now);
+    for (const std::uint64_t discovery : numbers_below(plan_.discoveries)) {
+      if (lists(discovery, broker, settled, now)) vouched_at_[{discovery, broker}] = now;
+      if (delivers && lists(discovery, broker, looked_up, now)) delivered_[broker] = looked_up;
+    }
+    for (const std::uint64_t proxy : numbers_below(plan_.proxies)) {
+      if (is_told(proxy, broker, settled, now)) told_at_[{proxy, broker}] = now;
+    }
+  }
+  for (const std::uint64_t proxy : numbers_below(plan_.proxies)) {
+    if (!is_told_nothing(proxy, now)) heard_at_[proxy] = now;
+    if (publishing) ++ticks;
+    if (publishing && demands(proxy, now, now)) ++demanding_ticks;
+  }
+}
+
+// --- the rule
+
+bool Availability::demands(std::uint64_t proxy, Instant sent_at, Instant now) const {
+  const Instant from = sent_at + -kSettleNs;
+  if (!clear(proxy_name(proxy), from, now) || !clear("network", from, now) || !clear("auth", from, now)) return false;
+  std::vector<std::string> reachable;
+  for (const std::uint64_t broker : numbers_below(plan_.brokers)) {
+    const std::string name = broker_name(broker);
+    if (faults.troubled(name, from, now) || !clear(Excuses::way(proxy_name(proxy), name), from, now)) continue;
+    if (is_told(proxy, broker, from, now) || remembers(proxy, broker, from, now)) reachable.push_back(name);
+  }
+  const auto present = [&](Instant begin, Instant end) {
+    return std::ranges::count_if(reachable, [&](const std::string& name) { return !absences.troubled(name, begin, end); });
+  };
+  if (plan_.kodo > 0)
+    return present(from, now) > 0 && present(sent_at + -kListedNs, now) >= plan_.brokers - 1 &&
+           !any_fault_behind(proxy, from, now);
+  if (present(from, now) > 0) return true;
+  if (std::ssize(reachable) < plan_.brokers) return false;
+  for (Instant relief = sent_at; relief > from; relief = relief + -kTickNs) {
+    if (present(relief, now) > 0 && present(relief + -kListedNs, relief) > 0) return true;
+  }
+  return false;
+}
+
+bool Availability::met_a_limit(const Publish& publish, Instant now) const {
+  if (is_fence_error(publish.error)) return true;
+  if (!publish.refused)
+    return client_ids_.contains(publish.producer) && !clear("volumes", publish.sent_at, now) &&
+           now - publish.sent_at >= 2 * plan_.heartbeat_ms * kMillisecond;
+  if (plan_.budget_kib > 0 && (plan_.kodo > 0 || publish.error.find("E_THROTTLED") != std::string_view::npos)) return true;
+  // Without room for a retry, the refusal of one Broker is the last word.
+  const Instant from = publish.sent_at + -kSettleNs;
+  return plan_.budget_kib + plan_.retry_bytes > 0 &&
+         (any_fault_behind(publish.proxy.value_or(0), from, now) ||
+          for_any(plan_.brokers, [&](std::uint64_t broker) { return !clear(broker_name(broker), from, now); }));
+}
+
+// A publish that the Broker had rejected just before its crash is not retried either.
+bool Availability::met_a_crash(const Publish& publish) const {
+  if (!publish.error.starts_with("E_AMBIGUOUS") && !publish.error.starts_with("E_DRAINING")) return false;
+  return std::ranges::any_of(crashes_, [&](const Crash& crash) {
+    return publish.sent_at <= crash.noticed_by && !crash.spared.contains(publish.producer);
+  });
+}
+
+// The end of a connection that a fault has held back arrives just after that fault.
+std::vector<Availability::Fault*> Availability::faults_in_its_time(const Publish& publish, Instant now) {
+  std::vector<Fault*> met;
+  for (Fault& fault : each_fault_) {
+    const bool on_its_way = for_any(plan_.brokers, [&](std::uint64_t broker) {
+      const std::string name = broker_name(broker);
+      return fault.part == name || (publish.proxy && fault.part == Excuses::way(proxy_name(*publish.proxy), name));
+    });
+    if (on_its_way && faults.troubled(fault.part, publish.sent_at + -kSecond, now)) met.push_back(&fault);
+  }
+  return met;
+}
+
+void Availability::on_result(const Publish& publish, Instant now) {
+  const std::int64_t took_ns = now - publish.sent_at;
+  if (!finding_.empty() || (publish.error.empty() && took_ns <= kAnswerNs)) return;
+  const auto is_excused = [&](std::uint64_t proxy) {
+    return publish.proxy.value_or(proxy) == proxy && !demands(proxy, publish.sent_at, now);
+  };
+  if (for_any(plan_.proxies, is_excused)) return;
+  const std::vector<Fault*> met = faults_in_its_time(publish, now);
+  const std::int64_t commit_ns = clear("volumes", publish.sent_at, now) ? 0 : 2 * kLargeCommitNs;
+  if (took_ns > kAnswerNs + std::ssize(met) * kSilenceNs + commit_ns)
+    finding_ =
+        fmt::format("V1: {} waited {} ms for a response beside a healthy Broker", publish.producer, took_ns / kMillisecond);
+  if (publish.error.empty() || met_a_limit(publish, now) || met_a_crash(publish)) return;
+  const std::string victim = fmt::format("{} {}", publish.producer, publish.proxy.value_or(0));
+  if (!publish.refused && std::ranges::any_of(met, [&](Fault* fault) { return fault->victims.insert(victim).second; })) return;
+  finding_ = fmt::format(R"(V1: {} saw "{}" after {} ms, and no fault explains it)", publish.producer, publish.error,
+                         took_ns / kMillisecond);
+}
+
+void Availability::on_first_delivery(std::uint64_t broker, Instant acknowledged_at, Instant now) {
+  const auto due = delivered_.find(broker);
+  if (!finding_.empty() || due == delivered_.end() || acknowledged_at > due->second) return;
+  finding_ = fmt::format("V3: a message of {} arrived after {} s, and no fault explains it", broker_name(broker),
+                         (now - acknowledged_at) / kSecond);
+}
+
+}  // namespace rq::sim::cluster

@@ -1,0 +1,100 @@
+// The rule of availability, which holds in every seed. Its only sources are the plan and the injector's record.
+//
+//  V1 Once a Broker and the way to it have been free of faults and commands for kSettleNs, publishes succeed within kAnswerNs.
+//     A Broker that has just started counts at once, if another one served until then.
+//  V2 A fault elsewhere costs only what meets it. A crash fails the publishes that were on their way to that Broker. A Broker or
+//     a way that falls silent costs each producer one connection, and a publish kSilenceNs.
+//  V3 Once a Broker and a discovery that reaches it have been free of faults for as long, its messages arrive by the consumers'
+//     next lookups.
+//
+// These outages are by design, and the manual's table of faults has them too:
+//  - A proxy uses only the Brokers that a discovery lists, and those that it remembers while none answers.
+//  - Discovery needs the API server to recognise a Broker that broadcasts an IP address, after either has restarted.
+//  - A Gateway remembers no Broker, waits for none to appear, tries only two, and stays with a silent one.
+//  - The user's own limits refuse publishes: a fence, a budget of bytes, and two heartbeat intervals for one publish.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "sim/cluster/excuses.h"
+#include "sim/cluster/plan.h"
+
+namespace rq::sim::cluster {
+
+bool is_fence_error(std::string_view error);
+
+class Availability {
+ public:
+  static constexpr std::int64_t kSettleNs = 15 * kSecond, kAnswerNs = 10 * kSecond, kSilenceNs = 15 * kSecond;
+  static constexpr std::int64_t kListedNs = 8 * kSecond;  // By then the proxies know of a Broker that has started.
+  static constexpr std::int64_t kLargeCommitNs = 13 * kSecond;
+  static constexpr std::int64_t kTickNs = 500 * kMillisecond;
+
+  explicit Availability(const Plan& plan) : plan_(plan) {}
+
+  // --- the injector's record
+  Excuses absences;  // Programs that are down or drained.
+  Excuses faults;    // Brokers and ways that are silent or fail, and "api", "auth", "network" and "volumes".
+  void on_fault(const std::string& part, Instant from, Instant until = Instant::never());  // of a Broker or a way
+  // `connected` says whether a client had a connection to that Broker. The proxies must know of the crash by `noticed_by`.
+  void on_crash(const std::function<bool(const std::string& client_id)>& connected, Instant noticed_by);
+
+  // --- what the clients see
+  struct Publish {
+    std::string producer;
+    std::optional<std::uint64_t> proxy;  // None: it may have used any.
+    Instant sent_at;
+    std::string_view error{};  // Empty: it succeeded.
+    bool refused = false;      // The error proves that it is not stored.
+  };
+  void add_client_id(const std::string& producer) { client_ids_.insert(producer); }  // Brokers know it by that name.
+  void on_result(const Publish& publish, Instant now);
+  void on_first_delivery(std::uint64_t broker, Instant acknowledged_at, Instant now);
+
+  void tick(Instant now, bool publishing);
+  bool lists(std::uint64_t discovery, std::uint64_t broker, Instant from, Instant until) const;  // Nothing keeps it from that.
+  bool any_fault_behind(std::uint64_t proxy, Instant from, Instant until) const;
+  bool any_proxy_troubled(Instant from, Instant until) const;
+
+  const std::string& finding() const { return finding_; }
+  std::int64_t ticks = 0, demanding_ticks = 0;  // for each proxy, while the producers publish
+
+ private:
+  struct Fault {
+    std::string part;
+    std::set<std::string> victims{};
+  };
+  struct Crash {
+    Instant noticed_by;
+    std::set<std::string> spared;
+  };
+  using Pair = std::pair<std::uint64_t, std::uint64_t>;
+
+  bool clear(const std::string& part, Instant from, Instant until) const;
+  bool api_answers(std::uint64_t discovery, Instant from, Instant until) const;
+  bool is_told(std::uint64_t proxy, std::uint64_t broker, Instant from, Instant until) const;
+  bool is_told_nothing(std::uint64_t proxy, Instant now) const;
+  bool remembers(std::uint64_t proxy, std::uint64_t broker, Instant from, Instant until) const;
+  bool demands(std::uint64_t proxy, Instant sent_at, Instant now) const;
+  bool met_a_limit(const Publish& publish, Instant now) const;
+  bool met_a_crash(const Publish& publish) const;
+  std::vector<Fault*> faults_in_its_time(const Publish& publish, Instant now);
+
+  const Plan& plan_;
+  std::vector<Fault> each_fault_;
+  std::vector<Crash> crashes_;
+  std::set<std::string> client_ids_;
+  std::map<Pair, Instant> told_at_, vouched_at_;  // the last time, by a proxy or a discovery and a Broker
+  std::map<std::uint64_t, Instant> heard_at_;     // when a proxy could last have had any list
+  std::map<std::uint64_t, Instant> delivered_;    // What a Broker acknowledged before this must have arrived.
+  std::string finding_;
+};
+
+}  // namespace rq::sim::cluster
