@@ -47,12 +47,13 @@ class Broker final : public sim::ScriptedServer {
 
 struct Front final : io::Shard {
   explicit Front(io::Host& host)
-      : health(host.log),
-        forwarder(host, inventory, health,
+      : balancer(host.log, host.random, inventory, proxy::Balancer::Outliers::ignore),
+        forwarder(host, inventory, balancer,
                   {.connections_max = 4, .body_bytes_max = 2'000, .inflight_bytes_max = 4'000, .message_bytes_max = 100}) {
     const std::vector<wire::Producer> brokers{{"10.0.0.2", 4150, 4151, 1}};
     inventory.learn(0, 1, brokers, brokers, {});
     inventory.end_round({});
+    balancer.take_lists({});
     forwarder.listen("10.0.0.3:80");
   }
   void expire(Now now) override { forwarder.expire(now); }
@@ -63,7 +64,7 @@ struct Front final : io::Shard {
   }
   Instant next_deadline() const override { return forwarder.next_deadline(); }
   proxy::Inventory inventory{1};
-  proxy::Health health;
+  proxy::Balancer balancer;
   proxy::Forwarder forwarder;
 };
 

@@ -22,18 +22,23 @@ constexpr std::uint8_t kGateway = 1, kDrain = 2, kStop = 4, kTinyBudget = 8, kLi
 template <class Session>
 struct Front final : io::Program {
   Front(io::Host& host, const proxy::TcpLimits& limits, std::uint64_t bytes)
-      : budget(bytes), health(host.log), port(host, limits, budget, health) {}
+      : budget(bytes),
+        balancer(host.log, host.random, inventory, proxy::Balancer::Outliers::ignore),
+        port(host, limits, budget, balancer) {}
   void start(Now now) override {
     port.listen("0.0.0.0:4150");
     const std::vector<wire::Producer> brokers = {{"broker-0", 4150, 4151, 1}, {"broker-1", 4150, 4151, 2}};
-    port.set_brokers(brokers, brokers, now);
+    inventory.learn(0, 1, brokers, brokers, now.mono);
+    inventory.end_round(now.mono);
+    balancer.take_lists(now.mono);
   }
   const io::End* ended() const override { return nullptr; }
   void expire(Now now) override { port.expire(now); }
   void settle(Now now) override { port.settle(now); }
   Instant next_deadline() const override { return port.next_deadline(); }
   ByteBudget budget;
-  proxy::Health health;
+  proxy::Inventory inventory{1};
+  proxy::Balancer balancer;
   proxy::TcpPort<Session> port;
 };
 
@@ -73,7 +78,7 @@ void run(std::uint8_t seed, std::uint8_t cut, std::uint8_t mode, std::string_vie
   RQ_CHECK(world.run_until([&] { return front.port.size() == 0; }, 60 * kSecond));
 
   RQ_CHECK(front.port.counters().ambiguous == 0 && front.budget.used() == 0 && process.idle_turns_max < 10);
-  RQ_CHECK(front.port.brokers().connections_to(1) + front.port.brokers().connections_to(2) == 0);
+  RQ_CHECK(front.balancer.connections_to(1) + front.balancer.connections_to(2) == 0);
   for (const sim::Frame& frame : client.frames()) RQ_CHECK(frame.type != 1 || frame.payload.starts_with("E_"));
 }
 

@@ -22,8 +22,8 @@ Gateway::Gateway(io::Host& host, proxy::Options options)
       inventory_(options_.discoveries.size()),
       sources_(host, inventory_, options_.discoveries),
       budget_(options_.forwards.inflight_bytes_max),
-      health_(host.log),
-      tcp_(host, options_.tcp, budget_, health_),
+      balancer_(host.log, host.random, inventory_, proxy::Balancer::Outliers::ignore),
+      tcp_(host, options_.tcp, budget_, balancer_),
       http_(host, budget_),
       shutdown_(options_.linger_ns, 0, options_.grace_ns) {}
 
@@ -43,7 +43,7 @@ void Gateway::settle(Now now) {
   sources_.settle(now);
   if (sources_.take_round()) {
     proxy::end_round(inventory_, host_.log, now.mono);
-    tcp_.set_brokers(inventory_.publishers(), inventory_.named(), now);
+    balancer_.take_lists(now.mono);
   }
   tcp_.settle(now);
   while (const auto own = http_.next_own(inventory_, now)) {

@@ -41,7 +41,7 @@ class Gateway final : public io::Program {
   proxy::Inventory inventory_;
   proxy::Sources sources_;
   ByteBudget budget_;
-  proxy::Health health_;  // It is told of no Broker, because Kodo depends on the Gateway's own list and timeouts.
+  proxy::Balancer balancer_;  // It ejects no Broker, because Kodo depends on the Gateway's own list and timeouts.
   proxy::TcpPort<Session> tcp_;
   HttpPorts http_;
   proxy::Shutdown shutdown_;

@@ -11,19 +11,19 @@ void Checks::expire(Now now) {
 }
 
 void Checks::settle(Now now) {
-  for (const wire::Producer& broker : health_.take_checks())
-    running_.emplace(client_.start(BrokerInfo::call(join_host_port(broker.address, broker.http_port), Health::kCheckNs), now),
+  for (const wire::Producer& broker : balancer_.take_checks())
+    running_.emplace(client_.start(BrokerInfo::call(join_host_port(broker.address, broker.http_port), Balancer::kCheckNs), now),
                      broker);
   client_.settle(now);
 }
 
 void Checks::conclude(const wire::Producer& broker, const http::CallEvent& event, Now now) {
-  if (event.what == http::CallEvent::What::failed) return health_.on_check_failed(broker, event.failure.reason, now.mono);
+  if (event.what == http::CallEvent::What::failed) return balancer_.on_check_failed(broker, event.failure.reason, now.mono);
   const BrokerInfo info = BrokerInfo::read(client_.body(event.id).bytes());
   // The address may have changed hands while discovery still listed it, so that this connection was never verified.
   if (inventory_.stale() && !info.name.empty() && !info.is(broker, inventory_, now))
-    return health_.on_check_failed(broker, "another process has its address", now.mono);
-  health_.on_check_answered(broker, info.stalled_ms, now.mono);
+    return balancer_.on_check_failed(broker, "another process has its address", now.mono);
+  balancer_.on_check_answered(broker, info, now.mono);
 }
 
 }  // namespace rq::proxy

@@ -1,4 +1,4 @@
-// Reads /info of the Brokers that Health wants checked, and reports what came of it.
+// Reads /info of the Brokers that the balancer wants checked, and reports what came of it.
 //
 //  I1 Any response shows that the Broker is reachable, also the refusal of one that is at its connection limit.
 #pragma once
@@ -6,14 +6,14 @@
 #include <map>
 
 #include "core/http/client.h"
-#include "core/proxy/health.h"
+#include "core/proxy/balancer.h"
 
 namespace rq::proxy {
 
 class Checks {
  public:
-  Checks(io::Host& host, const Inventory& inventory, Health& health)
-      : inventory_(inventory), health_(health), client_(host, {}) {}
+  Checks(io::Host& host, const Inventory& inventory, Balancer& balancer)
+      : inventory_(inventory), balancer_(balancer), client_(host, {}) {}
 
   void expire(Now now);
   void settle(Now now);
@@ -23,7 +23,7 @@ class Checks {
   void conclude(const wire::Producer& broker, const http::CallEvent& event, Now now);
 
   const Inventory& inventory_;
-  Health& health_;
+  Balancer& balancer_;
   http::Client client_;
   std::map<http::CallId, wire::Producer> running_;
 };

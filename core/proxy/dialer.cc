@@ -21,10 +21,10 @@ Dialer::Dialer(io::Host& host, const Inventory& inventory, AddressBook& addresse
 void Dialer::connect(io::Op& op, std::string_view address, Instant deadline) {
   const HostPort to = split_host_port(address).value_or(HostPort{});
   if (!is_host_name(to.host) && !list_is_remembered(host_.clock.now())) return host_.net.connect(op, address, deadline);
-  const auto broker = std::ranges::find_if(inventory_.all(), [&](const wire::Producer& one) {
+  const auto broker = std::ranges::find_if(inventory_.known(), [&](const wire::Producer& one) {
     return (one.tcp_port == to.port || one.http_port == to.port) && join_host_port(one.address, to.port) == address;
   });
-  if (broker == inventory_.all().end()) return host_.net.connect(op, address, deadline);  // It has left in this very turn.
+  if (broker == inventory_.known().end()) return host_.net.connect(op, address, deadline);  // It has left in this very turn.
   io::submit(op);
   Dial& dial = *dials_.emplace_back(std::make_unique<Dial>());
   io::bind<&Dialer::on_connect>(dial, this);

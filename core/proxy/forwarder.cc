@@ -29,18 +29,16 @@ std::string broker_required(const Inventory& inventory) {
 
 }  // namespace
 
-Forwarder::Forwarder(io::Host& host, const Inventory& inventory, Health& health, const ForwardLimits& limits)
+Forwarder::Forwarder(io::Host& host, const Inventory& inventory, Balancer& balancer, const ForwardLimits& limits)
     : host_(host),
       inventory_(inventory),
-      health_(health),
+      balancer_(balancer),
       limits_(limits),
       server_(host, {.connections_max = limits.connections_max, .body_ns = limits.body_ns, .odd_heads = true}),
       client_(host, {.connections_max = limits.connections_max + kFanOutCallsMax,
                      .connections_by_origin_max = std::size_t{2} * kAttemptsPerBrokerMax,
                      .calls_max = limits.connections_max + kFanOutCallsMax}),
-      backoff_(host, health, "http"),
-      choice_(host.random.split("proxy.broker")),
-      via_(fmt::format("1.1 rustqueue-proxy-{:x}", choice_.below(UINT64_MAX))) {}
+      via_(fmt::format("1.1 rustqueue-proxy-{:x}", host.random.split("proxy.via").below(UINT64_MAX))) {}
 
 // --- the turn
 
@@ -67,8 +65,7 @@ Instant Forwarder::next_deadline() const {
 
 http::ExchangeId Forwarder::next_own(Now now) {
   using What = http::Arrived::What;
-  if (std::exchange(has_publishers_, inventory_.publishers().size() > health_.unreachable_publishers()))
-    patient_until_ = now.mono + kPatienceNs;
+  if (std::exchange(has_publishers_, balancer_.usable() > 0)) patient_until_ = now.mono + kPatienceNs;
   while (const auto arrived = server_.next()) {
     if (arrived->what == What::head) {
       begin(arrived->id);
@@ -112,6 +109,7 @@ void Forwarder::begin(http::ExchangeId id) {
   RQ_CHECK(exchange.id == http::ExchangeId::none);
   exchange.id = id;
   const http::Request& request = server_.request(id);
+  exchange.wants_json = request.header("Accept") == "application/json";
   auto target = http::parse_target(request.target);
   if (!target || !target->path.starts_with('/')) return refuse(exchange, 400, kBadRequest, true);
   exchange.target = std::move(*target);
@@ -122,6 +120,7 @@ void Forwarder::begin(http::ExchangeId id) {
     return respond(exchange, std::move(response));
   }
   exchange.route = route_of(request.method, path);
+  if (exchange.route == HttpRoute::publish) exchange.topic = topic_of(exchange.target);
   exchange.safe = is_safe(request.method);
   if (exchange.route == HttpRoute::own) return;
   if (request.headers.lists("Via", via_))
@@ -203,6 +202,7 @@ void Forwarder::refuse(Exchange& exchange, int status, std::string_view text, bo
 void Forwarder::answer(http::ExchangeId id, http::Response response) { respond(*find(id), std::move(response)); }
 
 void Forwarder::respond(Exchange& exchange, http::Response response) {
+  if (exchange.wants_json) put_error_in_json(response);
   if (!keeps_alive_) response.close = true;
   // Only a relayed response to HEAD has this header: it announces the length of a body that is not here.
   if (const std::string* announced = response.headers.find("Content-Length")) {

@@ -9,8 +9,7 @@
 //  I3 A declared body length is charged before the body is read, and a chunked body as it arrives. A response is charged from its
 //     first byte until it is written. Large responses get half of the budget, so that slow readers cannot stop publishing.
 //  I4 At most kAttemptsPerBrokerMax requests are in flight to one Broker. Further ones wait, the oldest first, for any Broker.
-//  I5 A Topic at its size limit counts against that pair of Broker and Topic, never against the Broker. If it is full everywhere,
-//     a publish asks one Broker, so a flood costs no more than it did before the limit.
+//  I5 If a Topic is full everywhere, a publish asks one Broker, so a flood costs no more than it did before the limit.
 #pragma once
 
 #include <cstdint>
@@ -25,8 +24,7 @@
 #include "core/base/histogram.h"
 #include "core/http/client.h"
 #include "core/http/server.h"
-#include "core/proxy/backoff.h"
-#include "core/proxy/full_topics.h"
+#include "core/proxy/balancer.h"
 #include "core/proxy/http_rules.h"
 #include "core/proxy/inventory.h"
 
@@ -53,7 +51,7 @@ class Forwarder {
   // Responses up to this size are relayed even when the budget is full, because the OK of a stored publish must not be lost.
   static constexpr std::uint32_t kSmallAnswerBytes = 4 * 1024;
 
-  Forwarder(io::Host& host, const Inventory& inventory, Health& health, const ForwardLimits& limits);
+  Forwarder(io::Host& host, const Inventory& inventory, Balancer& balancer, const ForwardLimits& limits);
 
   void listen(std::string_view address) { server_.listen(address); }
   const http::Server& server() const { return server_; }
@@ -75,7 +73,6 @@ class Forwarder {
   std::uint64_t budget_used() const { return request_bytes_ + response_bytes(); }
   std::uint64_t ambiguous() const { return ambiguous_; }  // requests with an unknown outcome
   std::uint64_t retries() const { return retries_; }      // requests that went to a further Broker
-  const Backoff& backoff() const { return backoff_; }
   const Histogram& attempts() const { return durations_; }
 
  private:
@@ -83,7 +80,9 @@ class Forwarder {
     http::ExchangeId id = http::ExchangeId::none;
     HttpRoute route = HttpRoute::own;
     http::Target target;
+    std::string topic;  // of a publish
     bool safe = false;
+    bool wants_json = false;  // for the errors of the proxy itself
     Slice body;
     std::uint64_t charge = 0;  // for the body
     Instant began{};           // when the request was complete
@@ -102,9 +101,6 @@ class Forwarder {
     std::string body;          // of the response, so far
     std::uint64_t charge = 0;  // for it
   };
-  struct BrokerOrder {
-    bool operator()(const wire::Producer& a, const wire::Producer& b) const { return wire::precedes(a, b); }
-  };
 
   // forwarder.cc
   Exchange* find(http::ExchangeId id);
@@ -119,9 +115,7 @@ class Forwarder {
   void end(Exchange& exchange);
 
   // forwarder_attempts.cc
-  const Inventory::Brokers& pool_of(const Exchange& exchange) const;
-  std::uint32_t load_of(const wire::Producer& broker) const;
-  std::vector<wire::Producer> candidates_for(const Exchange& exchange, Instant now);
+  std::optional<Balancer::Choice> choose(const Exchange& exchange, Instant now);
   bool dispatch(Exchange& exchange, Now now);
   void pause_or_give_up(Exchange& exchange, Now now);
   void dispatch_or_wait(Exchange& exchange, Now now);
@@ -138,19 +132,15 @@ class Forwarder {
 
   io::Host& host_;
   const Inventory& inventory_;
-  Health& health_;
+  Balancer& balancer_;
   const ForwardLimits limits_;
   http::Server server_;
   http::Client client_;
-  Backoff backoff_;
-  FullTopics full_topics_;
-  Random choice_;
   const std::string via_;            // this process in a Via header, by which it recognises its own requests
   std::vector<Exchange> exchanges_;  // by slot
   std::map<http::CallId, Attempt> attempts_;
-  std::map<wire::Producer, std::uint32_t, BrokerOrder> loads_;  // attempts in flight; no entry is 0
-  std::set<std::pair<Instant, http::ExchangeId>> waiting_;      // for a Broker with room, by Exchange::began
-  std::set<std::pair<Instant, http::ExchangeId>> paused_;       // between two rounds, by Exchange::paused_until
+  std::set<std::pair<Instant, http::ExchangeId>> waiting_;  // for a Broker with room, by Exchange::began
+  std::set<std::pair<Instant, http::ExchangeId>> paused_;   // between two rounds, by Exchange::paused_until
   Instant watch_at_{};
   bool has_publishers_ = false;
   Instant patient_until_{};  // kPatienceNs after the last publisher has left

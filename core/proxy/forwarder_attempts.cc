@@ -21,28 +21,14 @@ constexpr std::string_view kResponseOverBudget = "proxy response byte budget is 
 
 // --- choosing a Broker
 
-// A Broker that drains still answers questions, and can be told to stop draining.
-const Inventory::Brokers& Forwarder::pool_of(const Exchange& exchange) const {
-  const bool any = exchange.route != HttpRoute::publish && inventory_.publishers().empty();
-  return any ? inventory_.all() : inventory_.publishers();
-}
-
-std::uint32_t Forwarder::load_of(const wire::Producer& broker) const {
-  const auto at = loads_.find(broker);
-  return at == loads_.end() ? 0 : at->second;
-}
-
-std::vector<wire::Producer> Forwarder::candidates_for(const Exchange& exchange, Instant now) {
-  if (exchange.route == HttpRoute::publish && exchange.tried.empty() && exchange.body.size() <= Health::kSmallBytes) {
-    if (auto tested = health_.take_test(nullptr, now)) return {std::move(*tested)};
+std::optional<Balancer::Choice> Forwarder::choose(const Exchange& exchange, Instant now) {
+  const bool publishes = exchange.route == HttpRoute::publish;
+  if (publishes && exchange.tried.empty()) {
+    if (auto tried = balancer_.take_trial(exchange.body.size(), nullptr, now))
+      return Balancer::Choice{std::move(*tried), 0, true};
   }
-  const Inventory::Brokers& pool = pool_of(exchange);
-  if (exchange.route == HttpRoute::publish && full_topics_.any(now)) {
-    auto with_room = backoff_.candidates(pool, full_topics_.with_full(exchange.tried, topic_of(exchange.target), now), now);
-    const bool usable = !with_room.empty() && backoff_.promising(with_room.front(), now);
-    if (usable || exchange.met_full_topic) return with_room;
-  }
-  return backoff_.candidates(pool, exchange.tried, now);
+  const Balancer::Need need = exchange.worth_waiting ? Balancer::Need::any : Balancer::Need::responsive;
+  return balancer_.choose(Port::http, {need, exchange.tried, exchange.topic, exchange.met_full_topic, publishes}, now);
 }
 
 // Starts the next attempt at the least loaded Broker, or responds if there is none left. Requests pile up at a frozen Broker, so
@@ -52,29 +38,19 @@ bool Forwarder::dispatch(Exchange& exchange, Now now) {
     end(exchange);
     return true;
   }
-  const std::vector<wire::Producer> candidates = candidates_for(exchange, now.mono);
+  const std::optional<Balancer::Choice> choice = choose(exchange, now.mono);
   const bool too_late = exchange.tried.size() > 1 && now.mono - exchange.began >= kRequestNs;
-  if (candidates.empty() || too_late || (!exchange.worth_waiting && backoff_.may_hang(candidates.front()))) {
+  if (!choice || too_late) {
     pause_or_give_up(exchange, now);
     return true;
   }
-  const std::size_t first = choice_.below(candidates.size());
-  const wire::Producer* best = nullptr;
-  std::uint32_t least = kAttemptsPerBrokerMax;
-  for (std::size_t i = 0; i < candidates.size() && least > 0; ++i) {
-    const wire::Producer& broker = candidates[(first + i) % candidates.size()];
-    const std::uint32_t load = load_of(broker);
-    if (load >= least) continue;
-    best = &broker;
-    least = load;
-  }
-  if (best == nullptr) return false;
+  if (choice->load >= kAttemptsPerBrokerMax) return false;
   if (exchange.last_word) {
     RQ_SOMETIMES(true, "proxy.second_broker");
     ++retries_;
   }
   waiting_.erase({exchange.began, exchange.id});
-  start_attempt(exchange, *best, candidates.size() == 1, now);
+  start_attempt(exchange, choice->broker, choice->last, now);
   return true;
 }
 
@@ -121,21 +97,20 @@ void Forwarder::start_attempt(Exchange& exchange, const wire::Producer& broker, 
   call.body = exchange.body;
   call.repeatable = exchange.safe;
   call.limits.connect_ns = last ? kLastConnectNs : kConnectNs;
-  call.limits.all_ns = kRequestNs;
+  call.limits.all_ns = exchange.route == HttpRoute::publish ? slowness::kLongestCommitNs : kRequestNs;
   const http::CallId id = client_.start(std::move(call), now);
   attempts_.emplace(id, Attempt{exchange.id, exchange.tried.size(), {}, 0});
   exchange.attempted_at = now.mono;
   exchange.calls.push_back(id);
   exchange.tried.push_back(broker);
-  ++loads_[broker];
+  balancer_.leases(Port::http).take(broker);
 }
 
 Forwarder::Attempt Forwarder::end_attempt(Exchange& exchange, http::CallId call) {
   Attempt attempt = std::move(attempts_.extract(call).mapped());
   std::erase(exchange.calls, call);
   gathered_bytes_ -= attempt.charge;
-  const auto load = loads_.find(exchange.tried[attempt.number]);
-  if (--load->second == 0) loads_.erase(load);
+  balancer_.leases(Port::http).give(exchange.tried[attempt.number]);
   return attempt;
 }
 
@@ -143,10 +118,14 @@ void Forwarder::watch_publishes(Instant now) {
   watch_at_ = now + kSecond;
   for (const auto& [call, attempt] : attempts_) {
     const Exchange& exchange = *find(attempt.exchange);
-    if (exchange.route != HttpRoute::publish || now - exchange.attempted_at < Health::kSuspectNs) continue;
-    const wire::Producer& broker = exchange.tried[attempt.number];
-    health_.suspect(broker);
-    if (health_.gives_up_on(broker)) client_.time_out_if_silent(call, now + -Health::kGiveUpNs);
+    if (exchange.route != HttpRoute::publish || now - exchange.attempted_at < Balancer::kSuspectNs) continue;
+    const Balancer::Patience patience =
+        balancer_.on_waiting(exchange.tried[attempt.number], {{}, exchange.body.size(), exchange.attempted_at});
+    const Instant overdue_at = exchange.attempted_at + kRequestNs;
+    if (now < overdue_at) watch_at_ = std::min(watch_at_, overdue_at);
+    if (now < patience.at_least) continue;
+    if (patience.hopeless) client_.time_out_if_silent(call, now + -Balancer::kGiveUpNs);
+    if (now >= overdue_at) client_.time_out_if_silent(call, now);
   }
 }
 
@@ -214,19 +193,15 @@ void Forwarder::on_response(Exchange& exchange, std::size_t number, http::Respon
   if (exchange.route != HttpRoute::publish) return respond(exchange, std::move(response));
   const std::string_view rejection = rejection_of(response);
   if (rejection.empty() || response.body.size() > kSmallAnswerBytes) {
-    if (response.status == 200) {
-      const bool small = exchange.body.size() <= Health::kSmallBytes;
-      health_.on_stored(broker, small ? std::optional(exchange.attempted_at) : std::nullopt, now.mono,
-                        now.mono - exchange.attempted_at > Health::kSlowNs ? topic_of(exchange.target) : "");
-      backoff_.succeed(broker);
-    }
+    if (response.status == 200)
+      balancer_.on_stored(Port::http, broker, {exchange.topic, exchange.body.size(), exchange.attempted_at}, now.mono);
     return respond(exchange, std::move(response));
   }
   if (rejection == nsq::kTopicFull) {
-    full_topics_.note(topic_of(exchange.target), broker, now.mono);
+    balancer_.on_topic_full(broker, exchange.topic, now.mono);
     exchange.met_full_topic = true;
   } else if (response.body.find(nsq::kTooManyDelays) == std::string::npos) {
-    backoff_.fail(broker, rejection, now.mono);
+    balancer_.on_failure(Port::http, broker, rejection, now.mono);
   }
   if (response.status != 503) exchange.worth_waiting = false;
   exchange.last_word = std::move(response);
@@ -238,11 +213,11 @@ void Forwarder::on_failure(Exchange& exchange, std::size_t number, const http::C
   // request_bytes includes the head, so up to the body's size it proves that the Broker has an incomplete request.
   const bool arrived = failure.request_bytes > exchange.body.size();
   const bool own_limit = failure.reason == kResponseOverBudget || failure.reason == kResponseTooLong;
-  if (!own_limit) backoff_.fail(broker, failure.reason, now.mono);
+  if (!own_limit) balancer_.on_failure(Port::http, broker, failure.reason, now.mono);
   // A burst of connects can outlast kConnectNs on a healthy Broker, and an administrative request can take long.
   if (failure.reason == http::kTimedOut) {
     const bool conclusive = exchange.route == HttpRoute::publish && failure.may_have_arrived();
-    conclusive ? health_.on_timeout(broker, "no response to a publish", now.mono) : health_.suspect(broker);
+    conclusive ? balancer_.on_timeout(broker, "no response to a publish", now.mono) : balancer_.suspect(broker);
   }
   if (!exchange.results.empty()) {
     exchange.results[number].failure = failure.reason;

@@ -1,5 +1,7 @@
 #include "core/proxy/full_topics.h"
 
+#include <algorithm>
+
 namespace rq::proxy {
 
 void FullTopics::note(std::string_view topic, const wire::Producer& broker, Instant now) {
@@ -15,13 +17,10 @@ void FullTopics::note(std::string_view topic, const wire::Producer& broker, Inst
   at->second.push_back({broker, last_until_});
 }
 
-std::vector<wire::Producer> FullTopics::with_full(std::vector<wire::Producer> brokers, std::string_view topic,
-                                                  Instant now) const {
+bool FullTopics::is_full(std::string_view topic, const wire::Producer& broker, Instant now) const {
   const auto at = topics_.find(topic);
-  if (at == topics_.end()) return brokers;
-  for (const Refusal& each : at->second)
-    if (now < each.until) brokers.push_back(each.broker);
-  return brokers;
+  return at != topics_.end() &&
+         std::ranges::any_of(at->second, [&](const Refusal& each) { return now < each.until && each.broker == broker; });
 }
 
 }  // namespace rq::proxy

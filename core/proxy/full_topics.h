@@ -23,8 +23,7 @@ class FullTopics {
 
   void note(std::string_view topic, const wire::Producer& broker, Instant now);
   bool any(Instant now) const { return now < last_until_; }
-  // `brokers`, followed by those to avoid for `topic`.
-  std::vector<wire::Producer> with_full(std::vector<wire::Producer> brokers, std::string_view topic, Instant now) const;
+  bool is_full(std::string_view topic, const wire::Producer& broker, Instant now) const;
 
  private:
   struct Refusal {

@@ -125,6 +125,14 @@ http::Response proxy_error(int status, std::string_view text) {
   return response;
 }
 
+void put_error_in_json(http::Response& response) {
+  if (response.status < 400 || response.headers.find(kBrokerHeader) != nullptr || !response.body.starts_with("E_")) return;
+  const std::string_view text = response.body, code = text.substr(0, text.find(' '));
+  http::Response json = http::error_response(response.status, code, text.substr(std::min(text.size(), code.size() + 1)));
+  response.content_type = json.content_type;
+  response.body = std::move(json.body);
+}
+
 http::Response merge_results(std::span<const BrokerResult> results) {
   RQ_CHECK(!results.empty());
   std::vector<const BrokerResult*> applied, failed;

@@ -42,6 +42,7 @@ std::string topic_of(const http::Target& target);  // of a publish; empty if it 
 std::string_view rejection_of(const http::Response& response);
 
 http::Response proxy_error(int status, std::string_view text);  // plain text, with Retry-After where waiting helps
+void put_error_in_json(http::Response& response);  // Gives a proxy_error() the form of a Broker's, and leaves any other.
 
 // What became of an administrative request at one Broker.
 struct BrokerResult {

@@ -39,13 +39,33 @@ const std::string& Inventory::name_of(const wire::Producer& broker) const {
   return at == names_.end() ? broker.address : at->second;
 }
 
+Instant Inventory::confirmed_at(const wire::Producer& broker) const {
+  const auto lost = std::ranges::find(lost_, broker, &Lost::broker);
+  return lost == lost_.end() ? confirmed_at_ : lost->confirmed_at;
+}
+
+// Nobody would report the recovery of a stalled Broker, so that returns too, and the proxy's own checks judge it.
+void Inventory::restore_lost() {
+  named_ = union_of(named_, std::exchange(stalled_, {}));
+  for (const Lost& lost : lost_) {
+    named_ = union_of(named_, {lost.broker});
+    names_.emplace(lost.broker.address, lost.name);
+  }
+  publishers_ = named_;
+  known_ = union_of(all_, named_);
+}
+
 std::vector<wire::Producer> Inventory::end_round(Instant now) {
   for (auto& source : sources_)
     if (source && now - source->seen_at > kStaleNs) source.reset();
   stale_ = std::ranges::none_of(sources_, [](const auto& source) { return source.has_value(); });
-  stalled_.clear();
   agree_ = true;
-  if (stale_ && when_stale_ == WhenStale::remember) return {};
+  if (stale_ && when_stale_ == WhenStale::remember) {
+    restore_lost();
+    return {};
+  }
+  for (const wire::Producer& broker : all_) lost_.push_back({broker, name_of(broker), confirmed_at_});
+  stalled_.clear();
 
   const Source* first = nullptr;
   Brokers named, common;
@@ -65,6 +85,11 @@ std::vector<wire::Producer> Inventory::end_round(Instant now) {
     agree_ = agree_ && source->revision == first->revision;
   }
   publishers_ = common.empty() ? named : std::move(common);
+  known_ = union_of(all_, named);
+  std::erase_if(lost_, [&](const Lost& lost) {
+    const auto is_back = [&](const wire::Producer& one) { return one.node_id == lost.broker.node_id; };
+    return now - lost.confirmed_at > kLostNs || std::ranges::any_of(all_, is_back);
+  });
   if (stale_) return {};
   Brokers left;
   std::set_difference(named_.begin(), named_.end(), named.begin(), named.end(), std::back_inserter(left), wire::precedes);

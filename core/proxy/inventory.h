@@ -1,10 +1,12 @@
 // Which Brokers the proxy may use, combined from the lists of several discovery instances.
 //
 //  I1 An instance counts for kStaleNs after its last response. Without any, the lists are stale, and WhenStale applies.
-//  I2 When instances disagree, publishes go to the Brokers that all of them name, or to those that any names if there are none.
+//  I2 When instances disagree, publishers() are those that all of them name, or those that any names if there are none.
 //     all() is always the union, so that administration and statistics miss no Broker.
 //  I3 A Broker has left when no instance names it any more. Silence does not count, so its connections outlive discovery.
-//  I4 Both lists are in the order of wire::precedes(), without repetitions.
+//  I4 All lists are in the order of wire::precedes(), without repetitions.
+//  I5 An outage of discovery can spread from one Broker to the next, so its last list may be its shortest. Lists that are
+//     remembered therefore regain the publishers that it lost in the kLostNs before. all() does not, as they may have left.
 #pragma once
 
 #include <algorithm>
@@ -22,7 +24,7 @@ namespace rq::proxy {
 class Inventory {
  public:
   using Brokers = std::vector<wire::Producer>;
-  static constexpr std::int64_t kStaleNs = 5 * kSecond;
+  static constexpr std::int64_t kStaleNs = 5 * kSecond, kLostNs = 300 * kSecond;
   static constexpr std::int64_t kFullNs = 3 * kSecond;  // lists are fetched again after this, whatever their revision says
 
   using Names = std::map<std::string, std::string>;  // by the Pod IP that stands in for one
@@ -42,14 +44,21 @@ class Inventory {
   const Brokers& publishers() const { return publishers_; }
   const Brokers& all() const { return all_; }
   const Brokers& named() const { return named_; }  // the publishers that have not left
+  const Brokers& known() const { return known_; }  // all() and named()
   std::uint64_t missing() const { return expected_ - std::min<std::uint64_t>(expected_, all_.size()); }  // from all()
   bool sources_agree() const { return agree_; }
   const Brokers& stalled() const { return stalled_; }              // by any instance; empty while stale
   const std::string& name_of(const wire::Producer& broker) const;  // that it broadcasts
   bool stale() const { return stale_; }
-  Instant confirmed_at() const { return confirmed_at_; }  // the latest response that the lists contain
+  Instant confirmed_at() const { return confirmed_at_; }     // the latest response that the lists contain
+  Instant confirmed_at(const wire::Producer& broker) const;  // the latest one that had this Broker
 
  private:
+  struct Lost {
+    wire::Producer broker;
+    std::string name;
+    Instant confirmed_at;
+  };
   struct Source {
     std::uint64_t revision = 0;
     Brokers publishers, all;
@@ -58,9 +67,12 @@ class Inventory {
     Brokers stalled;
     Names names;
   };
+  void restore_lost();
+
   std::vector<std::optional<Source>> sources_;
   const WhenStale when_stale_;
-  Brokers publishers_, all_, stalled_;
+  Brokers publishers_, all_, known_, stalled_;
+  std::vector<Lost> lost_;
   Names names_;
   Instant confirmed_at_{};
   Brokers named_;  // the publishers of any source, in the latest round that had a source

@@ -5,36 +5,35 @@
 
 namespace rq::proxy {
 
-std::int64_t upper_median(std::vector<std::int64_t> values) {
-  std::sort(values.begin(), values.end());
-  return values.at(values.size() / 2);
-}
-
 void Latencies::end_second(Instant now) {
-  std::erase_if(seconds_, [now](const Second& second) { return now - second.end > kKeptNs; });
-  const std::size_t count = std::min(std::exchange(count_, 0), latest_ns_.size());
-  if (count > 0) seconds_.push_back({now, upper_median({latest_ns_.data(), latest_ns_.data() + count})});
+  std::erase_if(seconds_, [now](const Ended& second) { return now - second.end > kKeptNs; });
+  if (!running_.empty()) seconds_.push_back({now, std::exchange(running_, {}).median_ns()});
 }
 
-std::optional<Latencies::Spell> Latencies::spell(Instant now) const {
-  if (seconds_.empty() || now - seconds_.back().end > kCurrentNs) return std::nullopt;
-  const Second& last = seconds_.back();
-  std::vector<std::int64_t> medians;
+std::optional<Instant> Latencies::spell_above(std::int64_t ns, Instant now) const {
+  if (seconds_.empty() || now - seconds_.back().end > kCurrentNs || seconds_.back().median_ns <= ns) return std::nullopt;
+  std::int64_t slow = 0, quick = 0;
+  std::size_t slow_seconds = 0;
   for (auto first = seconds_.rbegin(); first != seconds_.rend(); ++first) {
-    medians.push_back(first->median_ns);
-    if (last.end - first->end < kSpellNs || medians.size() < kSpellSecondsMin) continue;
-    std::sort(medians.begin(), medians.end());
-    return Spell{first->end, std::min({first->median_ns, last.median_ns, medians[medians.size() / 4]})};
+    (first->median_ns > ns ? slow : quick) += slowness::weight_of(first->median_ns);
+    if (first->median_ns <= ns || ++slow_seconds < kSpellSecondsMin || seconds_.back().end - first->end < kSpellNs) continue;
+    return slow >= 2 * quick ? std::optional(first->end) : std::nullopt;
   }
   return std::nullopt;
 }
 
 std::optional<std::int64_t> Latencies::median_since(Instant since) const {
   std::vector<std::int64_t> medians;
-  for (const Second& second : seconds_)
+  for (const Ended& second : seconds_)
     if (second.end >= since) medians.push_back(second.median_ns);
   if (medians.size() < kMedianSecondsMin) return std::nullopt;
-  return upper_median(std::move(medians));
+  return slowness::median_of_seconds(std::move(medians));
+}
+
+bool Latencies::worked_throughout(Instant since, Instant now) const {
+  const std::int64_t third_ns = (now - since) / 3;
+  const auto first = std::ranges::find_if(seconds_, [since](const Ended& second) { return second.end >= since; });
+  return first != seconds_.end() && first->end - since <= third_ns && now - seconds_.back().end <= third_ns;
 }
 
 }  // namespace rq::proxy

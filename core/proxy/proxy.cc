@@ -18,11 +18,11 @@ Proxy::Proxy(io::Host& host, Options options)
       addresses_(host),
       dialer_(host, inventory_, addresses_),
       dialing_host_(dialer_.in(host)),
-      health_(host.log),
-      checks_(dialing_host_, inventory_, health_),
+      balancer_(host.log, host.random, inventory_, Balancer::Outliers::eject),
+      checks_(dialing_host_, inventory_, balancer_),
       retry_budget_(options_.tcp.retry_bytes_max),
-      tcp_(dialing_host_, options_.tcp, retry_budget_, health_),
-      forwarder_(dialing_host_, inventory_, health_, options_.forwards),
+      tcp_(dialing_host_, options_.tcp, retry_budget_, balancer_),
+      forwarder_(dialing_host_, inventory_, balancer_, options_.forwards),
       shutdown_(options_.linger_ns, options_.grace_ns - std::min(5 * kSecond, options_.grace_ns / 6), options_.grace_ns) {}
 
 void Proxy::start(Now now) {
@@ -37,7 +37,7 @@ void Proxy::expire(Now now) {
   sources_.expire(now);
   dialer_.expire(now);
   checks_.expire(now);
-  health_.expire(now.mono);
+  balancer_.expire(now.mono);
   tcp_.expire(now);
   forwarder_.expire(now);
 }
@@ -51,11 +51,12 @@ void Proxy::settle(Now now) {
   for (auto own = forwarder_.next_own(now); own != http::ExchangeId::none; own = forwarder_.next_own(now))
     forwarder_.answer(own, own_response(forwarder_.path_of(own), now.mono));
   forwarder_.settle(now);
+  RQ_VERIFY((balancer_.check_invariants(), true));
   look_after_end();
 }
 
 Instant Proxy::next_deadline() const {
-  return std::min({sources_.next_deadline(), dialer_.next_deadline(), checks_.next_deadline(), health_.next_deadline(),
+  return std::min({sources_.next_deadline(), dialer_.next_deadline(), checks_.next_deadline(), balancer_.next_deadline(),
                    tcp_.next_deadline(), forwarder_.next_deadline(), shutdown_.next_deadline()});
 }
 
@@ -65,11 +66,7 @@ void Proxy::take_lists(Now now) {
   if (inventory_.stale() && !was_stale)
     host_.log.log(io::Level::warn, "brokers_remembered", fmt::format("publishers={}", inventory_.publishers().size()));
   addresses_.refresh(inventory_.all(), now.mono);
-  health_.set_brokers(inventory_, now.mono);
-  // Discovery omits a stalled Broker from the publishers, but it has not left, and may still answer what it has taken.
-  Inventory::Brokers staying = inventory_.named();
-  staying.insert(staying.end(), inventory_.stalled().begin(), inventory_.stalled().end());
-  tcp_.set_brokers(inventory_.publishers(), staying, now);
+  balancer_.take_lists(now.mono);
 }
 
 // --- what it says of itself
@@ -77,22 +74,14 @@ void Proxy::take_lists(Now now) {
 http::Response Proxy::own_response(std::string_view path, Instant now) const {
   if (path == "/metrics") return http::text_response(metrics_text(now));
   if (path == wire::kProxyStatusPath) return http::json_response(wire::proxy_status_json(status(now)));
-  return probe_response(path, usable_brokers(), shutdown_.requested());
+  return probe_response(path, balancer_.usable(), shutdown_.requested());
 }
 
 wire::ProxyStatus Proxy::status(Instant now) const {
   const auto age_seconds = static_cast<std::uint64_t>((now - std::max(started_at_, inventory_.confirmed_at())) / kSecond);
-  wire::ProxyStatus status{usable_brokers(), inventory_.stale(), age_seconds, addresses_.unresolved(), {}};
+  wire::ProxyStatus status{balancer_.usable(), inventory_.stale(), age_seconds, addresses_.unresolved(), {}};
   for (const wire::Producer& broker : inventory_.all()) {
-    auto avoided = health_.report(broker, now);
-    if (!avoided) avoided = tcp_.brokers().backoff().report(broker, now);
-    if (!avoided) avoided = forwarder_.backoff().report(broker, now);
-    if (!avoided) continue;
-    avoided->node_id = broker.node_id;
-    avoided->name = inventory_.name_of(broker);
-    avoided->address = broker.address;
-    avoided->http_port = broker.http_port;
-    status.avoided.push_back(std::move(*avoided));
+    if (auto avoided = balancer_.report(broker, now)) status.avoided.push_back(std::move(*avoided));
   }
   return status;
 }
@@ -104,7 +93,7 @@ std::string Proxy::metrics_text(Instant now) const {
   counters.ambiguous += forwarder_.ambiguous();
   std::string out;
   MetricsText text(out);
-  put_metrics(text, usable_brokers(), inventory_, sources_, counters, tcp_.size(), false);
+  put_metrics(text, balancer_.usable(), inventory_, sources_, counters, tcp_.size(), false);
   text.counter("rustqueue_proxy_tcp_unbuffered_publishes_total",
                "TCP publishes that could not be retried because the retry buffer was full.", counters.unkept);
   text.gauge("rustqueue_proxy_tcp_retry_buffer_bytes", "Bytes of TCP publishes that are kept for a retry.", retry_budget_.used());

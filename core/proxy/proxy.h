@@ -45,6 +45,7 @@ class Proxy final : public io::Program {
   Instant next_deadline() const override;
 
   const Inventory& inventory() const { return inventory_; }
+  const Balancer& balancer() const { return balancer_; }
   const TcpPort<Session>& tcp() const { return tcp_; }
   std::uint64_t retry_budget_used() const { return retry_budget_.used(); }
   const Forwarder& forwarder() const { return forwarder_; }
@@ -52,7 +53,6 @@ class Proxy final : public io::Program {
 
  private:
   void take_lists(Now now);
-  std::size_t usable_brokers() const { return inventory_.publishers().size() - health_.unreachable_publishers(); }
   http::Response own_response(std::string_view path, Instant now) const;
   std::string metrics_text(Instant now) const;
   void take_step(Shutdown::Step step);
@@ -65,7 +65,7 @@ class Proxy final : public io::Program {
   AddressBook addresses_;
   Dialer dialer_;
   io::Host dialing_host_;  // for everything that connects to Brokers
-  Health health_;
+  Balancer balancer_;
   Checks checks_;
   ByteBudget retry_budget_;
   TcpPort<Session> tcp_;

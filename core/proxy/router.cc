@@ -28,7 +28,7 @@ std::string_view Router::Publish::topic() const {
   if (pieces.empty()) return {};
   std::string_view line = text_of(pieces.front().bytes());
   line.remove_prefix(line.find(' ') + 1);
-  return line.substr(0, line.find_first_of(" \r\n"));
+  return {line.begin(), std::ranges::find_if(line, [](char c) { return c <= ' '; })};
 }
 
 void Router::add(Slice head, Slice body, std::uint64_t charge, Instant now) {
@@ -142,8 +142,8 @@ void Router::receive(Instant now) {
 void Router::forward(Instant now) {
   if (poisoned_ && outstanding_ == 0) retire(current_);
   if (halted_ || paused_until_) return;
-  if (test_ == Test::running && outstanding_ == 0) {
-    test_ = Test::none;
+  if (trial_ == Trial::running && outstanding_ == 0) {
+    trial_ = Trial::none;
     reconsider(now);
   }
   if (next_ != nullptr && next_->ready()) adopt_next(now);
@@ -152,7 +152,7 @@ void Router::forward(Instant now) {
   const bool leaving = next_ != nullptr && (next_->ready() || departed_ || repelled_ || !voluntary_);
   for (Publish& publish : queue_) {
     if (publish.state != State::waiting) continue;
-    if (test_ == Test::running ? outstanding_ > 0 : begin_test(publish, now)) return;
+    if (trial_ == Trial::running ? outstanding_ > 0 : begin_trial(publish, now)) return;
     if (!leaving && accepts(publish)) {
       send(publish, now);
     } else if (next_ != nullptr || search(&publish, now)) {

@@ -8,10 +8,9 @@
 //  I3 Only the current Broker connection has publishes outstanding, and they are in the client's order. A move prepares the next
 //     connection, waits for those responses, and then continues there.
 //  I4 A publish holds its share of the budget until it leaves the queue.
-//  I5 A Topic at its size limit counts against that pair of Broker and Topic, never against the Broker.
-//  I6 A client that has got nothing but "topic is full" for kFloodNs waits kFloodPauseNs after each further refusal. A refusal
+//  I5 A client that has got nothing but "topic is full" for kFloodNs waits kFloodPauseNs after each further refusal. A refusal
 //     needs no fsync, so a producer that retries at once would otherwise take more CPU than it did while it succeeded.
-//  I7 A connection that tests a Broker for Health sends one publish there, and stays only if that Broker is well afterwards.
+//  I6 A connection that makes the balancer's trial sends one publish there, and stays only if that Broker is well afterwards.
 #pragma once
 
 #include <cstdint>
@@ -114,7 +113,7 @@ class Router {
   };
   // What is known about the outstanding publishes when their connection is given up.
   enum class Loss : std::uint8_t { unknown, rejected, unread };
-  enum class Test : std::uint8_t { none, connecting, running };
+  enum class Trial : std::uint8_t { none, connecting, running };
 
   // router.cc: the queue
   const Publish* first(State state) const;
@@ -138,7 +137,7 @@ class Router {
 
   // router_moves.cc: finding the next Broker
   void reconsider(Instant now);
-  bool begin_test(const Publish& publish, Instant now);
+  bool begin_trial(const Publish& publish, Instant now);
   void watch_next(Instant now);
   const char* objection(const Upstream& upstream) const;
   void adopt_next(Instant now);
@@ -147,7 +146,7 @@ class Router {
   bool accepts(const Publish& publish) const;
   bool search(Publish* publish, Instant now);
   bool wait_for_broker(const Publish* publish, Instant now);
-  bool dial(std::vector<wire::Producer> excluded, BrokerPool::Pick pick, Instant now);
+  bool dial(std::vector<wire::Producer> excluded, Balancer::Need need, Instant now, std::string_view room_for = {});
   void retire(std::unique_ptr<Upstream>& upstream);
 
   TcpContext& context_;
@@ -158,7 +157,9 @@ class Router {
 
   std::vector<Publish> queue_;
   std::size_t outstanding_ = 0;  // in state sent
-  Instant progress_at_, suspected_at_, large_stored_at_;
+  Instant progress_at_, suspected_at_;
+  Balancer::Patience patience_;  // as of suspected_at_
+  Balancer::Pipeline pipeline_;
   std::uint64_t written_seen_ = 0;
 
   std::unique_ptr<Upstream> current_, next_;
@@ -169,10 +170,9 @@ class Router {
   std::optional<Instant> stranded_since_, flooding_since_, paused_until_;
   bool departed_ = false;   // the current Broker has left the list
   bool repelled_ = false;   // it is sick, and another one is better
-  bool hopeless_ = false;   // its publishes are given up early, as of suspected_at_
   bool poisoned_ = false;   // the current connection ends in an abandoned publish
   bool voluntary_ = false;  // next_ is for a move by age, by the list or by health
-  Test test_ = Test::none;
+  Trial trial_ = Trial::none;
   bool required_ = false, gave_up_ = false, halted_ = false;
 };
 

@@ -1,4 +1,4 @@
-// Finding the next Broker: for a publish that has none, by age, for a test, and when the current one leaves or is sick.
+// Finding the next Broker: for a publish that has none, by age, for a trial, and when the current one leaves or is sick.
 #include <algorithm>
 #include <utility>
 
@@ -27,8 +27,9 @@ void Router::on_brokers_changed(Instant now) {
 }
 
 void Router::reconsider(Instant now) {
-  const bool had_left = std::exchange(departed_, context_.brokers.has_left(current_->broker()));
-  const bool was_sick = std::exchange(repelled_, test_ != Test::running && context_.health.repels(current_->broker()));
+  const Balancer::Verdict verdict = context_.balancer.verdict_on(current_->broker());
+  const bool had_left = std::exchange(departed_, verdict.departed);
+  const bool was_sick = std::exchange(repelled_, trial_ != Trial::running && verdict.repels);
   if (departed_ || repelled_) {
     move_at_ = now;
   } else if (had_left || was_sick) {
@@ -39,11 +40,11 @@ void Router::reconsider(Instant now) {
 
 // --- the next connection
 
-bool Router::dial(std::vector<wire::Producer> excluded, BrokerPool::Pick pick, Instant now) {
+bool Router::dial(std::vector<wire::Producer> excluded, Balancer::Need need, Instant now, std::string_view room_for) {
   excluded.insert(excluded.end(), unreachable_.begin(), unreachable_.end());
-  auto broker = context_.brokers.lease(excluded, pick, now);
-  if (broker) next_ = std::make_unique<Upstream>(context_, wakeup_, std::move(*broker), handshake_, now);
-  return broker.has_value();
+  auto choice = context_.balancer.choose(Port::tcp, {need, excluded, room_for, !room_for.empty()}, now);
+  if (choice) next_ = std::make_unique<Upstream>(context_, wakeup_, std::move(choice->broker), handshake_, now);
+  return choice.has_value();
 }
 
 // Why the session cannot continue on a connection that is ready; null if it can. The first Broker may require AUTH: the client
@@ -66,7 +67,7 @@ void Router::watch_next(Instant now) {
     greeting_ = reply;
     return halt();
   }
-  context_.brokers.fail(next_->broker(), cause, now);
+  context_.balancer.on_failure(Port::tcp, next_->broker(), cause, now);
   unreachable_.push_back(next_->broker());
   for (Publish& publish : queue_) {
     if (publish.state == State::waiting && !among(publish.tried, next_->broker())) publish.tried.push_back(next_->broker());
@@ -88,7 +89,7 @@ void Router::adopt_next(Instant now) {
   unreachable_.clear();
   written_seen_ = 0;
   required_ = false;
-  if (test_ == Test::connecting) test_ = Test::running;
+  if (trial_ == Trial::connecting) trial_ = Trial::running;
   move_at_ = context_.draw_age(now);
   reconsider(now);
 }
@@ -96,10 +97,11 @@ void Router::adopt_next(Instant now) {
 void Router::retire(std::unique_ptr<Upstream>& upstream) {
   if (upstream == nullptr) return;
   end_move();
-  if (test_ == (upstream == current_ ? Test::running : Test::connecting)) test_ = Test::none;
+  if (trial_ == (upstream == current_ ? Trial::running : Trial::connecting)) trial_ = Trial::none;
   if (upstream == current_) {
     move_at_ = Instant::never();
-    departed_ = repelled_ = hopeless_ = poisoned_ = false;
+    departed_ = repelled_ = poisoned_ = false;
+    patience_ = {};
   }
   upstream->close();
   closing_.push_back(std::move(upstream));
@@ -108,7 +110,7 @@ void Router::retire(std::unique_ptr<Upstream>& upstream) {
 std::unique_ptr<Upstream> Router::release_connection() {
   RQ_CHECK(queue_.empty());
   if (!connected() || current_->mid_frame()) return nullptr;
-  test_ = Test::none;
+  trial_ = Trial::none;
   return std::move(current_);
 }
 
@@ -119,29 +121,28 @@ void Router::move_voluntarily(Instant now) {
   voluntary_ = true;
   const wire::Producer& broker = current_->broker();
   const bool urgent = departed_ || repelled_;
-  const BrokerPool::Pick pick = departed_ ? BrokerPool::Pick::promising : BrokerPool::Pick::healthy;
-  if (dial(urgent ? std::vector{broker} : context_.brokers.at_least_as_busy_as(broker), pick, now)) {
-    context_.brokers.begin_leaving(leaving_.emplace(broker));
+  const Balancer::Need need = departed_ ? Balancer::Need::promising : Balancer::Need::healthy;
+  if (dial(urgent ? std::vector{broker} : context_.balancer.no_better_than(broker), need, now)) {
+    context_.balancer.leaving().take(leaving_.emplace(broker));
     return;
   }
   unreachable_.clear();
   move_at_ = urgent ? now + kRoundNs : context_.draw_age(now);
 }
 
-// True: `publish` waits for a connection to the Broker that it is to test.
-bool Router::begin_test(const Publish& publish, Instant now) {
-  if (next_ != nullptr || !publish.tried.empty() || !publish.kept || publish.bytes > Health::kSmallBytes) return false;
-  auto broker = context_.health.take_test(current_ != nullptr ? &current_->broker() : nullptr, now);
+// True: `publish` waits for a connection to the Broker that it is to try.
+bool Router::begin_trial(const Publish& publish, Instant now) {
+  if (next_ != nullptr || !publish.tried.empty() || !publish.kept) return false;
+  auto broker = context_.balancer.take_trial(publish.bytes, current_ != nullptr ? &current_->broker() : nullptr, now);
   if (!broker) return false;
-  context_.brokers.lease(*broker);
   next_ = std::make_unique<Upstream>(context_, wakeup_, std::move(*broker), handshake_, now);
   voluntary_ = false;
-  test_ = Test::connecting;
+  trial_ = Trial::connecting;
   return true;
 }
 
 void Router::end_move() {
-  if (leaving_) context_.brokers.end_leaving(*leaving_);
+  if (leaving_) context_.balancer.leaving().give(*leaving_);
   leaving_.reset();
 }
 
@@ -150,13 +151,13 @@ bool Router::accepts(const Publish& publish) const { return connected() && !amon
 // Looks for a Broker for `publish`, or for the required connection if that is null. False: there is none.
 bool Router::search(Publish* publish, Instant now) {
   voluntary_ = false;
-  if (publish == nullptr) return dial({}, BrokerPool::Pick::any, now) || wait_for_broker(nullptr, now);
+  if (publish == nullptr) return dial({}, Balancer::Need::any, now) || wait_for_broker(nullptr, now);
   if (publish->tried.size() >= policy_.brokers_max || now - publish->since > policy_.attempt_by_ns) return false;
   // When all Brokers are overloaded, trying each of them for every publish would open connections without bound.
   const std::string& rejection = publish->outcome.text;
   const bool overload = !rejection.empty() && !nsq::is_departure(rejection);
-  if (!overload) return dial(publish->tried, BrokerPool::Pick::any, now) || wait_for_broker(publish, now);
-  if (dial(context_.full_topics.with_full(publish->tried, publish->topic(), now), BrokerPool::Pick::promising, now)) return true;
+  if (!overload) return dial(publish->tried, Balancer::Need::any, now) || wait_for_broker(publish, now);
+  if (dial(publish->tried, Balancer::Need::promising, now, publish->topic())) return true;
   unreachable_.clear();
   return false;
 }

@@ -35,7 +35,7 @@ void Router::take_replies(Instant now) {
     oldest = std::find_if(oldest, queue_.end(), [](const Publish& publish) { return publish.state == State::sent; });
     if (reply.error && reply.text == nsq::kClosing) {
       RQ_SOMETIMES(outstanding_ > 0, "proxy.publish_crossed_a_close");
-      context_.brokers.fail(current_->broker(), "it is stopping", now);
+      context_.balancer.on_failure(Port::tcp, current_->broker(), "it is stopping", now);
       return lose(Loss::rejected, "E_DRAINING broker is stopping");
     }
     if (oldest == queue_.end()) return lose(Loss::unknown, kInvalidResponse);
@@ -53,21 +53,14 @@ void Router::take_replies(Instant now) {
   if (current_->ended()) return fail_current(current_->cause(), current_->garbled() ? kInvalidResponse : kConnectionFailed, now);
   if (now >= suspicion_deadline() && reply_deadline() != Instant::never()) {
     suspected_at_ = now;
-    context_.health.suspect(current_->broker());
-    hopeless_ = context_.health.gives_up_on(current_->broker());
+    patience_ = context_.balancer.on_waiting(current_->broker(), {{}, first(State::sent)->bytes, progress_at_});
   }
   if (now < reply_deadline()) return;
   fail_current("no response to a publish", kResponseTimedOut, now);
 }
 
-// A small publish that was pipelined behind a large one has taken that one's time.
 void Router::note_stored(const Publish& publish, Instant now) {
-  const bool small = publish.bytes <= Health::kSmallBytes;
-  if (!small) large_stored_at_ = now;
-  const bool timed = small && publish.sent_at >= large_stored_at_;
-  context_.health.on_stored(current_->broker(), timed ? std::optional(publish.sent_at) : std::nullopt, now,
-                            now - publish.sent_at > Health::kSlowNs ? publish.topic() : "");
-  context_.brokers.succeed(current_->broker(), now);
+  context_.balancer.on_stored(Port::tcp, current_->broker(), {publish.topic(), publish.bytes, publish.sent_at}, now, &pipeline_);
   stranded_since_.reset();
   flooding_since_.reset();
 }
@@ -95,9 +88,9 @@ bool Router::take_error(Publish& publish, std::string text, Instant now) {
     return true;
   }
   if (!is_full_topic(text)) {
-    context_.brokers.fail(current_->broker(), code_of(text), now);
+    context_.balancer.on_failure(Port::tcp, current_->broker(), code_of(text), now);
   } else if (publish.kept) {
-    context_.full_topics.note(publish.topic(), current_->broker(), now);
+    context_.balancer.on_topic_full(current_->broker(), publish.topic(), now);
   }
   publish.outcome.text = std::move(text);
   retry(publish, current_->broker());
@@ -123,9 +116,9 @@ void Router::slow_a_flood(const Publish& refused, Instant now) {
 // An idle connection can end for harmless reasons. If the Broker is really gone, the next connect shows it.
 void Router::fail_current(std::string_view cause, std::string_view ambiguity, Instant now) {
   RQ_SOMETIMES(outstanding_ == 0, "proxy.idle_broker_lost");
-  if (outstanding_ > 0) context_.brokers.fail(current_->broker(), cause, now);
+  if (outstanding_ > 0) context_.balancer.on_failure(Port::tcp, current_->broker(), cause, now);
   // A Broker whose disk hangs may close the connection just before the proxy's own timeout.
-  if (outstanding_ > 0 && now - progress_at_ >= Health::kGiveUpNs) context_.health.on_timeout(current_->broker(), cause, now);
+  if (outstanding_ > 0 && now - progress_at_ >= Balancer::kGiveUpNs) context_.balancer.on_timeout(current_->broker(), cause, now);
   lose(Loss::unknown, ambiguity);
 }
 
@@ -163,7 +156,7 @@ void Router::note_progress(Instant now) {
   if (socket.written() != before || socket.unsent() == 0) progress_at_ = now;
 }
 
-Instant Router::suspicion_deadline() const { return std::max(progress_at_ + Health::kSuspectNs, suspected_at_ + kSecond); }
+Instant Router::suspicion_deadline() const { return std::max(progress_at_ + Balancer::kSuspectNs, suspected_at_ + kSecond); }
 
 Instant Router::reply_deadline() const {
   const Publish* oldest = first(State::sent);
@@ -172,8 +165,9 @@ Instant Router::reply_deadline() const {
   const bool writing = socket.written() < oldest->offset + oldest->bytes;
   if (writing && socket.unsent() == 0) return Instant::never();
   const std::int64_t limit_ns = writing ? policy_.write_ns : policy_.reply_ns;
-  return std::min(progress_at_ + (departed_ || hopeless_ ? std::min(limit_ns, Health::kGiveUpNs) : limit_ns),
-                  oldest->since + policy_.total_ns);
+  const Instant limit = std::min(progress_at_ + limit_ns, oldest->since + policy_.total_ns);
+  if (!departed_ && !patience_.hopeless) return limit;
+  return std::min(limit, std::max(progress_at_ + Balancer::kGiveUpNs, patience_.at_least));
 }
 
 }  // namespace rq::proxy

@@ -5,8 +5,7 @@
 
 #include "core/base/byte_budget.h"
 #include "core/base/histogram.h"
-#include "core/proxy/broker_pool.h"
-#include "core/proxy/full_topics.h"
+#include "core/proxy/balancer.h"
 
 namespace rq::proxy {
 
@@ -29,13 +28,8 @@ struct TcpCounters {
 };
 
 struct TcpContext {
-  TcpContext(io::Host& its_host, const TcpLimits& its_limits, ByteBudget& its_budget, Health& its_health)
-      : host(its_host),
-        limits(its_limits),
-        budget(its_budget),
-        health(its_health),
-        brokers(its_host, its_health),
-        ages(its_host.random.split("tcp.age")) {}
+  TcpContext(io::Host& its_host, const TcpLimits& its_limits, ByteBudget& its_budget, Balancer& its_balancer)
+      : host(its_host), limits(its_limits), budget(its_budget), balancer(its_balancer), ages(its_host.random.split("tcp.age")) {}
 
   // When a Broker connection made at `now` reaches its age. Ages vary by a tenth, so that producers that connected together do
   // not all move together.
@@ -48,10 +42,8 @@ struct TcpContext {
   io::Host& host;
   const TcpLimits limits;
   ByteBudget& budget;  // for the bodies of publishes
-  Health& health;
+  Balancer& balancer;
   ChunkPool chunks;
-  BrokerPool brokers;
-  FullTopics full_topics;
   Random ages;
   TcpCounters counters;
   bool auth_required = false;  // by the latest reply of a Broker to IDENTIFY

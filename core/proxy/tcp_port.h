@@ -22,8 +22,8 @@ namespace rq::proxy {
 template <class SessionType>
 class TcpPort {
  public:
-  TcpPort(io::Host& host, const TcpLimits& limits, ByteBudget& budget, Health& health)
-      : context_(host, limits, budget, health), listener_(host) {}
+  TcpPort(io::Host& host, const TcpLimits& limits, ByteBudget& budget, Balancer& balancer)
+      : context_(host, limits, budget, balancer), listener_(host) {}
 
   void listen(std::string_view address) {
     listener_.listen(address);
@@ -32,14 +32,11 @@ class TcpPort {
   const io::Listener& listener() const { return listener_; }
 
   // --- the turn
-  void set_brokers(const std::vector<wire::Producer>& publishers, const std::vector<wire::Producer>& named, Now now) {
-    if (context_.brokers.update(publishers, named)) tell_of_brokers(now);
-  }
   void expire(Now now) {
     while (deadlines_.earliest() <= now.mono) entries_.at(deadlines_.pop())->wakeup.set();
   }
   void settle(Now now) {
-    if (context_.health.take_change()) tell_of_brokers(now);
+    if (context_.balancer.take_change()) tell_all([&](SessionType& session) { session.on_brokers_changed(now.mono); });
     for (const io::StreamId client : listener_.take_accepted()) accept(client, now.mono);
     listener_.settle(now);
     for (const std::uint32_t slot : due_) run(slot, now.mono);
@@ -57,7 +54,6 @@ class TcpPort {
   }
 
   std::size_t size() const { return entries_.size(); }
-  const BrokerPool& brokers() const { return context_.brokers; }
   const TcpCounters& counters() const { return context_.counters; }
 
  private:
@@ -84,10 +80,6 @@ class TcpPort {
     if (!entry.session.can_be_destroyed()) return deadlines_.lower(slot, entry.session.next_deadline());
     deadlines_.remove(slot);
     entries_.remove(slot);
-  }
-
-  void tell_of_brokers(Now now) {
-    tell_all([&](SessionType& session) { session.on_brokers_changed(now.mono); });
   }
 
   template <class Tell>

@@ -21,8 +21,8 @@ void Tunnel::run(Instant now) {
   if (client_.closed()) return;
   if (now >= look_at_) close_when_quiet(now);
   if (client_.closed() || !connect(now)) return;
-  if (!std::exchange(established_, true)) context_.health.add_tunnel(upstream_->broker());
-  if (context_.health.ends_tunnels(upstream_->broker())) {
+  if (!std::exchange(established_, true)) context_.balancer.tunnels().take(upstream_->broker());
+  if (verdict().ends_tunnels) {
     ++context_.counters.rotations;
     return close();
   }
@@ -36,12 +36,12 @@ bool Tunnel::connect(Instant now) {
   if (upstream_ != nullptr) {
     if (!upstream_->ready()) upstream_->receive(now);
     if (!upstream_->ended()) return upstream_->ready();
-    context_.brokers.fail(upstream_->broker(), upstream_->cause(), now);
+    context_.balancer.on_failure(Port::tcp, upstream_->broker(), upstream_->cause(), now);
     tried_.push_back(upstream_->broker());
     upstream_->close();
   }
-  if (auto broker = context_.brokers.lease(tried_, BrokerPool::Pick::any, now)) {
-    upstream_ = std::make_unique<Upstream>(context_, wakeup_, std::move(*broker), Handshake{}, now);
+  if (auto choice = context_.balancer.choose(Port::tcp, {.excluded = tried_}, now)) {
+    upstream_ = std::make_unique<Upstream>(context_, wakeup_, std::move(choice->broker), Handshake{}, now);
   } else {
     close();
   }
@@ -68,7 +68,7 @@ bool Tunnel::pump(Direction& direction, Socket& from, Socket& to) {
 }
 
 void Tunnel::on_brokers_changed(Instant now) {
-  if (close_by_ == Instant::never() && departed()) look_at_ = now;
+  if (close_by_ == Instant::never() && verdict().departed) look_at_ = now;
 }
 
 void Tunnel::close_when_quiet(Instant now) {
@@ -76,16 +76,16 @@ void Tunnel::close_when_quiet(Instant now) {
   const std::uint64_t traffic =
       up_.relay.value + down_.relay.value + client_.written() + (upstream_ ? upstream_->socket.written() : 0);
   const bool quiet = std::exchange(traffic_seen_, traffic) == traffic && close_by_ != Instant::never();
-  close_by_ = std::min(close_by_, now + (departed() ? kDepartedNs : kOverdueNs));
+  close_by_ = std::min(close_by_, now + (verdict().departed ? kDepartedNs : kOverdueNs));
   look_at_ = now + kQuietNs;
   if (!quiet && now < close_by_) return;
-  if (established_ && !departed() && context_.health.state_of(upstream_->broker()) == Health::State::stalled) return;
+  if (established_ && !verdict().departed && verdict().stalled) return;
   ++context_.counters.rotations;
   close();
 }
 
 void Tunnel::close() {
-  if (std::exchange(established_, false)) context_.health.remove_tunnel(upstream_->broker());
+  if (std::exchange(established_, false)) context_.balancer.tunnels().give(upstream_->broker());
   client_.close();
   if (upstream_ != nullptr) upstream_->close();
 }

@@ -4,7 +4,7 @@
 //  I1 Until a Broker has accepted the connection, nothing was sent, and a failure moves on to the next Broker.
 //  I2 When one side has finished writing, the other side sees that after the last byte, and its own bytes still get through.
 //  I3 A tunnel cannot move. When it has to, it closes at a quiet moment, so that the client is unlikely to lose a response.
-//  I4 A tunnel to a stalled Broker is quiet because it waits. It closes only when Health says so.
+//  I4 A tunnel to a stalled Broker is quiet because it waits. It closes only when the balancer says so.
 #pragma once
 
 #include <cstdint>
@@ -41,7 +41,9 @@ class Tunnel {
   void on_relayed(io::Op&) { wakeup_.set(); }
   bool connect(Instant now);
   bool pump(Direction& direction, Socket& from, Socket& to);
-  bool departed() const { return upstream_ != nullptr && context_.brokers.has_left(upstream_->broker()); }
+  Balancer::Verdict verdict() const {
+    return upstream_ ? context_.balancer.verdict_on(upstream_->broker()) : Balancer::Verdict{};
+  }
   void close_when_quiet(Instant now);
 
   TcpContext& context_;
@@ -54,7 +56,7 @@ class Tunnel {
   Instant look_at_;
   Instant close_by_ = Instant::never();  // set once it has to move
   std::uint64_t traffic_seen_ = 0;
-  bool established_ = false;  // and counted by Health
+  bool established_ = false;  // and counted by the balancer
 };
 
 }  // namespace rq::proxy

@@ -13,6 +13,7 @@ namespace rq::proxy {
 
 Upstream::Upstream(TcpContext& context, Wakeup& wakeup, wire::Producer broker, Handshake handshake, Instant now)
     : socket(context.host, wakeup), context_(context), broker_(std::move(broker)), handshake_(std::move(handshake)), began_(now) {
+  context.balancer.leases(Port::tcp).take(broker_);
   socket.connect(join_host_port(broker_.address, broker_.tcp_port), now + kConnectNs);
 }
 
@@ -35,7 +36,7 @@ void Upstream::receive(Instant now) {
 }
 
 void Upstream::time_out(const char* cause, Instant now) {
-  context_.health.on_timeout(broker_, cause, now);
+  context_.balancer.on_timeout(broker_, cause, now);
   end(cause, now);
 }
 
@@ -75,7 +76,7 @@ void Upstream::flush() {
 }
 
 void Upstream::close() {
-  if (!socket.closed()) context_.brokers.release(broker_);
+  if (!socket.closed()) context_.balancer.leases(Port::tcp).give(broker_);
   state_ = State::ended;
   socket.close();
 }

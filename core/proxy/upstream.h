@@ -31,7 +31,6 @@ class Upstream {
     std::string text;
   };
 
-  // `broker` was leased from the pool.
   Upstream(TcpContext& context, Wakeup& wakeup, wire::Producer broker, Handshake handshake, Instant now);
 
   void receive(Instant now);

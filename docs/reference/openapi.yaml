@@ -1151,6 +1151,7 @@ components:
         node_id: {type: integer, format: int64}
         data_format: {type: integer, format: int64}
         nsqlookupd: {type: array, items: {$ref: "#/components/schemas/Registration"}}
+        committing_bytes: {type: integer, format: int64}
         stalled_ms: {type: integer, format: int64}
         owners_age_ms: {type: integer, format: int64}
         follows_owners: {type: boolean}

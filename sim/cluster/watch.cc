@@ -99,7 +99,7 @@ void Watch::look_at(const proxy::Proxy& proxy, std::size_t number) {
   for (const Members::Broker& broker : brokers) {
     const std::uint64_t node_id = broker.process->config.node.id;
     if (broker.leaving && broker.process->running() && undisturbed(std::max(broker.since, members_.proxies()[number].since)) &&
-        proxy.tcp().brokers().connections_to(node_id) > 0)
+        proxy.balancer().connections_to(node_id) > 0)
       stage_.fail(
           fmt::format("{} still has a connection to {}, which left long ago", members_.proxies()[number].name, broker.name));
   }

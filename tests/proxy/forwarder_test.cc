@@ -215,7 +215,7 @@ TEST_F(Forwarding, AWronglyAdvertisedBrokerCostsNoPublish) {
   front().set(list, list);
   for (int i = 0; i < 30; ++i) EXPECT_EQ(ask(kPublish).status, 200);
   EXPECT_EQ(servers[0]->heads.size(), 30u);
-  EXPECT_EQ(forwarder().backoff().failures(), 3u);
+  EXPECT_EQ(front().balancer.backoffs(), 3u);
 }
 
 TEST_F(Forwarding, AStorageErrorIsNoRejection) {

@@ -34,7 +34,7 @@ class FullOverTcp : public testing::Test, public test::TcpStage<SessionType> {
     for (const Instant end = this->world.now() + kSecond; this->world.now() < end; ++turns) turn();
     return turns;
   }
-  std::uint64_t avoided_brokers() { return this->front().port.brokers().failures(); }
+  std::uint64_t avoided_brokers() { return this->front().balancer.backoffs(); }
   std::size_t dialled() { return this->scripted[0].connections + this->scripted[1].connections + this->scripted[2].connections; }
 };
 using FullAtTheProxy = FullOverTcp<Session>;
@@ -152,9 +152,9 @@ class FullOverHttp : public test::Forwarding {
   }
   void refuse_on(std::size_t broker, bool full) {
     servers[broker]->answer = [full](const std::string& head) -> std::string {
-      if (!full || head.find("topic=other") != head.npos) return "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nOK";
+      if (!full || head.find("topic=other") != head.npos) return "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 2\r\n\r\nOK";
       const std::string body = R"({"message":"E_THROTTLED","detail":"topic is full"})";
-      return "HTTP/1.1 429 Too Many Requests\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body;
+      return "HTTP/1.1 429 Too Many Requests\r\nConnection: close\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body;
     };
   }
 };
@@ -165,7 +165,7 @@ TEST_F(FullOverHttp, OnlyThePairOfBrokerAndTopicIsAvoided) {
   EXPECT_EQ(forwarder().retries(), 2u);
   for (int i = 0; i < 30; ++i) EXPECT_EQ(post("/pub?topic=other", "x").status, 200);
   for (const auto& server : servers) EXPECT_GT(server->heads.size(), 1u);
-  EXPECT_EQ(forwarder().backoff().failures(), 0u);
+  EXPECT_EQ(front().balancer.backoffs(), 0u);
 }
 
 TEST_F(FullOverHttp, AFloodAsksOneBrokerForEachPublishAndFindsRoomAgain) {
@@ -188,7 +188,7 @@ TEST_F(FullOverHttp, ARefusedDelayGoesElsewhereAndItsBrokerIsNotAvoided) {
   };
   for (int i = 0; i < 30; ++i) EXPECT_EQ(post("/pub?topic=t&defer=1000", "x").status, 200);
   EXPECT_GT(servers[0]->heads.size(), 3u);
-  EXPECT_EQ(forwarder().backoff().failures(), 0u);
+  EXPECT_EQ(front().balancer.backoffs(), 0u);
 }
 
 TEST(FullTopicsMemory, IsBoundedAndFreesWhatHasExpired) {
@@ -196,12 +196,12 @@ TEST(FullTopicsMemory, IsBoundedAndFreesWhatHasExpired) {
   const wire::Producer broker{"b", 4150, 4151, 1};
   for (std::size_t i = 0; i <= FullTopics::kTopicsMax; ++i) full.note(std::to_string(i), broker, Instant{1});
   const std::string last = std::to_string(FullTopics::kTopicsMax);
-  EXPECT_EQ(full.with_full({}, "0", Instant{2}).size(), 1u);
-  EXPECT_TRUE(full.with_full({}, last, Instant{2}).empty());
+  EXPECT_TRUE(full.is_full("0", broker, Instant{2}));
+  EXPECT_FALSE(full.is_full(last, broker, Instant{2}));
   const Instant later = Instant{1} + FullTopics::kAvoidNs;
   full.note(last, broker, later);
-  EXPECT_EQ(full.with_full({}, last, later).size(), 1u);
-  EXPECT_TRUE(full.with_full({}, "0", later).empty());
+  EXPECT_TRUE(full.is_full(last, broker, later));
+  EXPECT_FALSE(full.is_full("0", broker, later));
 }
 
 }  // namespace

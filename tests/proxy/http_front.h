@@ -7,12 +7,14 @@
 namespace rq::proxy::test {
 
 struct HttpFront final : io::Shard {
-  HttpFront(io::Host& host, const ForwardLimits& limits) : health(host.log), forwarder(host, inventory, health, limits) {
+  HttpFront(io::Host& host, const ForwardLimits& limits)
+      : balancer(host.log, host.random, inventory, Balancer::Outliers::ignore), forwarder(host, inventory, balancer, limits) {
     forwarder.listen("0.0.0.0:80");
   }
   void set(const Inventory::Brokers& publishers, const Inventory::Brokers& all, std::uint64_t expected = 0) {
     inventory.learn(0, 1, publishers, all, {}, expected);
     inventory.end_round({});
+    balancer.take_lists({});
   }
   void expire(Now now) override { forwarder.expire(now); }
   void settle(Now now) override {
@@ -22,7 +24,7 @@ struct HttpFront final : io::Shard {
   }
   Instant next_deadline() const override { return forwarder.next_deadline(); }
   Inventory inventory{1};
-  Health health;
+  Balancer balancer;
   Forwarder forwarder;
 };
 

@@ -121,7 +121,7 @@ TEST_F(ProxyRefusal, AFenceFailsOnlyItsOwnPublish) {
   EXPECT_EQ(around(client, sim::mpub_command("gone", {"a", "b"}))[1], "E_MPUB_FAILED MPUB failed topic is tombstoned");
   EXPECT_EQ(around(client, sim::dpub_command("gone", 1, "a"))[1], "E_DPUB_FAILED DPUB failed topic is tombstoned");
   EXPECT_EQ(stored(0).size(), 9u);
-  EXPECT_EQ(counters().ambiguous + counters().retries + front().port.brokers().failures(), 0u);
+  EXPECT_EQ(counters().ambiguous + counters().retries + front().balancer.backoffs(), 0u);
   EXPECT_EQ(around(direct(), fenced), (Answers{"OK", kTombstoned, "closed"}));
 }
 

@@ -60,7 +60,7 @@ TEST_F(Following, DeadFrozenAndUnresolvableBrokersCostOneDelayAndNoError) {
   for (int i = 0; i < 8; ++i) connect().pub("t", "m");
   for (sim::Client& client : clients) EXPECT_EQ(client.answer().payload, "OK");
   EXPECT_EQ(scripted[3].bodies.size(), 8u);
-  EXPECT_GE(front().port.brokers().failures(), 4u);
+  EXPECT_GE(front().balancer.backoffs(), 4u);
 }
 
 TEST_F(Following, NewConnectionsAvoidABrokerThatHasJustFailed) {
@@ -190,7 +190,7 @@ TEST_F(Following, TheBrokersRefusalOfAnIdentifyReachesTheClient) {
   client.identify(R"({"heartbeat_interval":5})");
   EXPECT_TRUE(client.wait_closed());
   EXPECT_EQ(texts(client), Bodies{"E_BAD_BODY IDENTIFY heartbeat interval (5) is invalid"});
-  EXPECT_EQ(front().port.brokers().failures(), 0u);
+  EXPECT_EQ(front().balancer.backoffs(), 0u);
 }
 
 TEST_F(Following, IdentifyIsAnsweredWithinFourSecondsWhileAllBrokersStandStill) {

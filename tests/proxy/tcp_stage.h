@@ -62,17 +62,22 @@ class TcpStage {
  public:
   struct Front final : io::Shard {
     Front(io::Host& host, TcpLimits limits, std::uint64_t budget_bytes)
-        : budget(budget_bytes), health(host.log), port(host, limits, budget, health) {
+        : budget(budget_bytes),
+          balancer(host.log, host.random, inventory, Balancer::Outliers::ignore),
+          port(host, limits, budget, balancer) {
       port.listen("0.0.0.0:4150");
     }
     void expire(Now now) override { port.expire(now); }
     void settle(Now now) override {
-      port.set_brokers(brokers, brokers, now);
+      inventory.learn(0, 1, brokers, brokers, now.mono);
+      inventory.end_round(now.mono);
+      balancer.take_lists(now.mono);
       port.settle(now);
     }
     Instant next_deadline() const override { return port.next_deadline(); }
     ByteBudget budget;
-    Health health;
+    Inventory inventory{1};
+    Balancer balancer;
     TcpPort<SessionType> port;
     std::vector<wire::Producer> brokers;
   };
@@ -135,7 +140,7 @@ class TcpStage {
 
   Front& front() { return *static_cast<Front*>(process->shard()); }
   const TcpCounters& counters() { return front().port.counters(); }
-  std::uint32_t connections_to(std::size_t number) { return front().port.brokers().connections_to(number + 1); }
+  std::uint32_t connections_to(std::size_t number) { return front().balancer.connections_to(number + 1); }
 
   sim::World world;
   std::deque<ScriptedBroker> scripted;

@@ -260,6 +260,7 @@ http::Response HttpApi::info() const {
   json.key("max_deflate_level").value(config.network.max_deflate_level);
   json.key("node_id").value(config.node.id).key("data_format").value(storage::kDataFormat).key("mode").value("share-nothing");
   put_lookups(json, env_.lookups);
+  json.key("committing_bytes").value(env_.vitals.committing_bytes());
   if (env_.vitals.stalled()) json.key("stalled_ms").value(env_.vitals.waited_ns() / kMillisecond);
   if (!config.node.discovery_urls.empty()) json.key("follows_owners").value(true);
   if (const auto known = env_.owners.known_until())

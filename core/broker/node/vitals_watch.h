@@ -33,7 +33,8 @@ class VitalsWatch {
   wire::Vitals vitals() const;
   bool stalled() const { return stalled_at_.has_value(); }
   std::int64_t waited_ns() const;  // for progress of the disk
-  bool unhealthy() const { return waited_ns() >= kUnhealthyNs; }
+  std::uint64_t committing_bytes() const { return disk_.committing_bytes(); }
+  bool unhealthy() const { return hung_ && waited_ns() >= slowness::limit_for_commit(kUnhealthyNs, committing_bytes()); }
   bool unpolled() const { return polled_at_ && now_ - *polled_at_ >= kUnpolledNs; }  // by a discovery that once did
 
  private:

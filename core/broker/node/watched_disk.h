@@ -5,20 +5,21 @@
 //  I2 So one long call beside commits that go on, such as the sync of a compaction, is no lack of progress.
 #pragma once
 
-#include <array>
 #include <boost/intrusive/list.hpp>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <vector>
 
+#include "core/base/slowness.h"
 #include "core/io/turn.h"
 
 namespace rq::broker {
 
 class WatchedDisk final : public io::Disk {
  public:
-  // One barrier a second is a sample, unless it has many bytes or files to sync. Samples outlast the longest pause of a proxy, so
-  // a Broker that is avoided as slow still says so.
+  // The barriers of a second are one sample, without those that sync many bytes or files, or wait beside such a call. Samples
+  // outlast the longest pause of a proxy, so a Broker that is avoided as slow still says so.
   static constexpr std::size_t kSamples = 15, kSamplesMin = 8, kSampleFilesMax = 4;
   static constexpr std::uint64_t kSampleBytesMax = 1 << 20;
   static constexpr std::int64_t kSamplesLastNs = 600 * kSecond;
@@ -27,13 +28,15 @@ class WatchedDisk final : public io::Disk {
   WatchedDisk(const WatchedDisk&) = delete;
 
   Instant waiting_since() const { return running_.empty() ? Instant::never() : progress_at_; }
-  std::uint64_t recent_sync_us() const;  // the median of the samples; 0 if they are too few or too old
+  std::uint64_t recent_sync_us() const;    // the median of the samples; 0 if they are too few or too old
+  std::uint64_t sync_age_seconds() const;  // of the latest kSamplesMin samples
+  std::uint64_t committing_bytes() const;  // that the running calls write or sync
 
   void append(io::Op& op, io::FileId file, std::span<const ConstBuf> pieces) override;
   void rewrite(io::Op& op, io::FileId file, std::uint64_t at, ConstBuf bytes) override;
   void barrier(io::Op& op, std::span<const io::BarrierFile> files) override;
   void open(io::Op& op, std::string_view path, io::OpenMode mode) override { disk_.open(watch(op), path, mode); }
-  void close(io::Op& op, io::FileId file) override { disk_.close(watch(op), file); }
+  void close(io::Op& op, io::FileId file) override;
   void read(io::Op& op, io::FileId file, std::uint64_t at, MutBuf out) override { disk_.read(watch(op), file, at, out); }
   void truncate(io::Op& op, io::FileId file, std::uint64_t bytes) override { disk_.truncate(watch(op), file, bytes); }
   void rename(io::Op& op, std::string_view from, std::string_view to) override { disk_.rename(watch(op), from, to); }
@@ -59,9 +62,15 @@ class WatchedDisk final : public io::Disk {
     void* self = nullptr;
     Kind kind = Kind::other;
     Instant began{};
+    std::uint64_t bytes = 0;
+  };
+  struct Sample {
+    Instant at;
+    std::int64_t ns = 0;
   };
 
-  io::Op& watch(io::Op& op, Kind kind = Kind::other);
+  io::Op& watch(io::Op& op, Kind kind = Kind::other, std::uint64_t bytes = 0);
+  io::Op& watch_write(io::Op& op, io::FileId file, std::uint64_t bytes);
   static void on_done(io::Op& op) noexcept;
   void end(Call& call);
 
@@ -69,10 +78,11 @@ class WatchedDisk final : public io::Disk {
   const io::Turn& turn_;
   std::deque<Call> calls_;                       // as many as were ever in flight together
   boost::intrusive::list<Call> running_, free_;  // the oldest first
-  Instant progress_at_{}, sampled_at_{};
-  std::uint64_t written_bytes_ = 0;  // since the last barrier
-  std::array<std::uint64_t, kSamples> samples_us_{};
-  std::size_t sampled_ = 0;
+  Instant progress_at_{}, sampled_at_{}, large_ended_at_{};
+  std::uint64_t written_bytes_ = 0;               // since the last barrier
+  std::map<io::FileId, std::uint64_t> unsynced_;  // of large writes, since the barrier of another file may come before their own
+  slowness::Second second_;
+  std::deque<Sample> samples_;  // the newest first
 };
 
 }  // namespace rq::broker
