@@ -1,5 +1,7 @@
 #include "core/base/log_throttle.h"
 
+#include "core/base/audit_event.h"
+
 namespace rq {
 
 LogThrottle::Entry* LogThrottle::entry(std::string_view event) {
@@ -10,7 +12,7 @@ LogThrottle::Entry* LogThrottle::entry(std::string_view event) {
 }
 
 bool LogThrottle::admit(std::string_view event, Instant now) {
-  Entry* known = entry(event);
+  Entry* known = event == kChangeEvent ? nullptr : entry(event);
   if (known == nullptr) return true;
   if (now >= known->ends_at && known->left_out == 0) {
     known->ends_at = now + kWindowNs;

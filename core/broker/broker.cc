@@ -119,6 +119,17 @@ void Broker::Impl::run_machines(Now at) {
   } while (!dirty.empty() || feeds.has_work() || !engine.events().empty() || auth.has_answers());
 }
 
+// It runs when no answer to AUTH is on its way, so every lease of the old users is with its holder.
+bool Broker::Impl::apply_users(Now at) {
+  auto changed = users_file.take_change();
+  if (!changed) return false;
+  RQ_CHECK(!auth.has_answers());
+  auth.users().replace(std::move(*changed), config.queue.dead_letter_suffix);
+  sessions.for_each([&](Session& session) { session.on_users_changed(at); });
+  feeds.for_each([&](LiveFeed& feed) { feed.on_users_changed(at); });
+  return true;
+}
+
 // --- the outside
 
 Broker::Broker(io::Host& host, io::Turn& turn, Config config, const Process& process)
@@ -130,6 +141,7 @@ void Broker::start(Now) {
   RQ_CHECK(impl_->phase == Impl::Phase::idle);
   impl_->phase = Impl::Phase::binding;
   impl_->topics_file.begin();
+  impl_->users_file.begin();
   const Config::Network& network = impl_->config.network;
   impl_->listener.listen(network.tcp_address);
   if (network.http_address != kNoListener) impl_->http_server.listen(network.http_address);
@@ -192,11 +204,12 @@ void Broker::settle(Now now) {
   do {
     if (m.phase == Impl::Phase::ended) return;
     m.run_machines(now);
-  } while (m.step(now));
+  } while (m.apply_users(now) || m.step(now));
   if (m.guard.ready(now))
     m.guard.settle(now, m.engine.metrics().appended_bytes, m.engine.reserve_missing(), answered_charges(m.counters));
   m.tokens.settle(now);
   m.topics_file.settle(now);
+  m.users_file.settle(now);
   m.listener.settle(now);
   m.engine.submit(now);
 }
@@ -216,6 +229,7 @@ Instant Broker::next_deadline() const {
   earliest = std::min(earliest, m.vitals.next_deadline());
   earliest = std::min(earliest, m.tokens.next_deadline());
   earliest = std::min(earliest, m.topics_file.next_deadline());
+  earliest = std::min(earliest, m.users_file.next_deadline());
   earliest = std::min(earliest, m.listener.next_deadline());
   earliest = std::min(earliest, m.fault_exit_at);
   return std::min(earliest, std::min(m.cut_at, m.grace_at));

@@ -15,6 +15,7 @@
 #include "core/broker/http/http_api.h"
 #include "core/broker/node/disk_guard.h"
 #include "core/broker/node/topics_file.h"
+#include "core/broker/node/users_file.h"
 #include "core/broker/node/vitals_watch.h"
 #include "core/broker/peers/lookup_registration.h"
 #include "core/broker/peers/owner_follower.h"
@@ -50,16 +51,21 @@ struct Broker::Impl {
                     config.storage.feature_level),
         guard(host, config.storage),
         tokens(host, config.security),
+        users_file(host, config.security.users_file, process.users_parser),
+        access(host),
+        audit(host.log),
         listener(host),
         auth(host, config, pool),
         lookups(host, config, pool),
         owners(host, config, pool, engine),
         statsd(host, config, engine),
-        env{host, turn, config, engine, pool, node_budget, counters, gates, auth, dirty, identify_limits(config)},
+        env{host, turn, config, engine, pool, node_budget, counters, gates, auth, access, dirty, identify_limits(config)},
         sessions(env),
         feeds(host, config, engine, pool, counters, gates, auth),
-        api({host, config, engine, node_budget, counters, gates, guard, vitals, topics_file, tokens, lookups, owners, sessions,
-             feeds, broker, host.clock.wall().ns / kSecond}),
+        api({host,       config,   engine, node_budget, counters,
+             gates,      guard,    vitals, topics_file, tokens,
+             users_file, auth,     access, audit,       lookups,
+             owners,     sessions, feeds,  broker,      host.clock.wall().ns / kSecond}),
         write_back(process.write_back) {}
 
   // --- life
@@ -80,6 +86,7 @@ struct Broker::Impl {
   void accept_connections(Now now);
   void run_machines(Now now);
   void route(Now now);
+  bool apply_users(Now now);  // true when they have changed
   void count_storage_errors(const queue::Events& events);
   void gates_changed() {
     sessions.for_each([](Session& session) { session.gates_changed(); });
@@ -100,6 +107,9 @@ struct Broker::Impl {
   std::optional<migration::Migration> from_nsqd;  // with storage.nsqd_data_path
   DiskGuard guard;
   TokenClasses tokens;
+  UsersFile users_file;
+  AccessWatch access;
+  AuditLog audit;
   io::Listener listener;
   AuthService auth;
   LookupRegistration lookups;

@@ -29,6 +29,8 @@ void Broker::Impl::end(int status, std::string why) {
   ended = io::End{status, std::move(why)};
   guard.end();
   tokens.end();
+  users_file.end();
+  audit.summarise(Instant::never());
   topics_file.end();
   lookups.end();
   owners.end();
@@ -147,7 +149,10 @@ bool Broker::Impl::step(Now at) {
         end(0, "");
       } else if (!topics_file.error().empty()) {
         end(1, topics_file.error());
-      } else if (std::ranges::all_of(all, [](const auto& each) { return each.second->listening(); }) && topics_file.known()) {
+      } else if (!users_file.error().empty()) {
+        end(1, users_file.error());
+      } else if (std::ranges::all_of(all, [](const auto& each) { return each.second->listening(); }) && topics_file.known() &&
+                 users_file.known()) {
         phase = Phase::importing;
         if (config.network.advertised_tcp_port == 0) config.network.advertised_tcp_port = listener.port();
         if (config.network.advertised_http_port == 0) config.network.advertised_http_port = http_server.port();
@@ -243,6 +248,8 @@ void Broker::Impl::tell_discards(Now at) {
 }
 
 void Broker::Impl::look_at_volume(Now at) {
+  access.tick(at);
+  audit.summarise(at.mono);
   tell_dead_letters();
   tell_discards(at);
   const std::uint64_t lacking = bytes_short(beside_reserve(guard.usage(), engine.reserve_missing()), config.storage);

@@ -7,6 +7,7 @@
 #include "core/config/config.h"
 #include "core/declared/document.h"
 #include "core/queue/api/engine.h"
+#include "core/users/users.h"
 
 namespace rq::broker {
 
@@ -18,8 +19,9 @@ struct Process {
   // Runs on a worker before the Broker serves, with storage.data_path as a std::string. A recovery leaves the metadata of every
   // Topic in the file system's journal, and the kernel would later write it to its place in one burst, ahead of the commits.
   void (*write_back)(void* data_path) noexcept = nullptr;
-  LoopTime (*loop_time)() = nullptr;  // It is called on the loop.
-  std::uint64_t cores = 1;            // that it may keep busy
+  LoopTime (*loop_time)() = nullptr;         // It is called on the loop.
+  std::uint64_t cores = 1;                   // that it may keep busy
+  users::FileParser users_parser = nullptr;  // for security.users_file
 };
 
 // At most half of the descriptors are logs being written, and no more than this: the rest is for connections and reads.

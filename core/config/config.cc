@@ -82,7 +82,7 @@ Failure check_text(const ConfigKey& key, std::string_view text) {
     return "must be an IP:port literal, \":port\" for every address of this machine, or \"unix:PATH\" with a path of up to " +
            std::to_string(io::kUnixPathBytesMax) + " bytes";
   if (key.name == "metrics.statsd_address" && !is_host_port(text)) return "must be host:port";
-  if (key.name.ends_with("data_path") && text.empty()) return "must not be empty";
+  if ((key.name.ends_with("data_path") || key.name == "security.users_file") && text.empty()) return "must not be empty";
   return std::nullopt;
 }
 
@@ -220,6 +220,11 @@ Failure apply_pod_name(Config& config, const std::string& pod) {
 }
 
 Failure apply_environment(Config& config, const Environment& environment) {
+  for (const char* variable : {"RUSTQUEUE_SECURITY_USERS_FILE", "RUSTQUEUE_USERS_FILE"})
+    if (environment.contains(variable))
+      return std::string(variable) +
+             ": set security.users_file in the configuration file, because an older Broker would ignore a variable and admit "
+             "everyone";
   for (const ConfigKey& key : config_table()) {
     const auto* found = key.variable_in(environment);
     if (found == nullptr) continue;

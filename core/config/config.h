@@ -132,6 +132,7 @@ struct Config {
   };
   struct Security {
     std::vector<std::string> auth_http_addresses;
+    std::optional<std::string> users_file;
     std::optional<std::string> admin_token_file;
     std::optional<std::string> publish_token_file;
     std::optional<std::string> registry_token_file;
@@ -140,6 +141,7 @@ struct Config {
     bool console_management_enabled = false;
     bool kodo_cleanup_enabled = false;
     Tls tls;
+    bool requires_auth() const { return users_file || !auth_http_addresses.empty(); }
   } security;
 
   struct Limits {

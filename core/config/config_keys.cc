@@ -90,6 +90,7 @@ constexpr ConfigKey kTable[] = {
     RQ_VAL(queue.bootstrap_window_yields, "RUSTQUEUE_BOOTSTRAP_WINDOW_YIELDS"),
 
     RQ_VAL(security.auth_http_addresses, ""),
+    RQ_VAL(security.users_file, ""),
     RQ_VAL(security.admin_token_file, ""),
     RQ_VAL(security.publish_token_file, ""),
     RQ_VAL(security.registry_token_file, ""),

@@ -31,6 +31,7 @@ std::string intended_variable(std::string_view name) {
   std::string best;
   std::pair<bool, std::size_t> least{true, name.size() / 3 + 1};
   for (const ConfigKey& key : config_table()) {
+    if (key.only_in_file()) continue;
     const std::string full = key.full_variable();
     const std::string last_part = full.substr(kVariablePrefix.size() + (key.name.rfind('.') + 1));
     const bool contained = (name.find('_') != name.npos && (full + "_").find(fmt::format("_{}_", name)) != full.npos) ||
@@ -53,6 +54,7 @@ const ConfigKey* key_seemingly_set(std::string_view name, const Config& config) 
                                                                              {"TLS_CA", "TLS_CLIENT_CA_FILE"},
                                                                              {"TLS_KEY", "TLS_PRIVATE_KEY_FILE"},
                                                                              {"TOKEN_FILE", "ADMIN_TOKEN_FILE"}};
+  if (name == "AUTH_SECRET_FILE" && config.security.users_file) return nullptr;
   for (const auto& [theirs, ours] : kInOtherWords)
     if (name == theirs) name = ours;
   if (name.find('_') == name.npos) return nullptr;

@@ -252,6 +252,7 @@ Failure file_rules(const Config& c, const PathProbe* paths) {
       return "security.tls.client_ca_file does not exist, and client certificates are required";
   }
   const std::pair<const char*, const std::optional<std::string>*> tokens[] = {
+      {"security.users_file", &c.security.users_file},
       {"security.admin_token_file", &c.security.admin_token_file},
       {"security.publish_token_file", &c.security.publish_token_file},
       {"security.registry_token_file", &c.security.registry_token_file},
@@ -264,6 +265,8 @@ Failure file_rules(const Config& c, const PathProbe* paths) {
 }
 
 Failure last_rules(const Config& c) {
+  if (c.security.users_file && !c.security.auth_http_addresses.empty())
+    return "security.users_file and security.auth_http_addresses exclude each other";
   if (c.network.https_address && !c.security.tls.present) return "network.https_address needs a certificate in [security.tls]";
   if (c.security.console_management_enabled && !c.security.console_token_file)
     return "security.console_management_enabled needs security.console_token_file";

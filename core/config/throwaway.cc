@@ -44,8 +44,8 @@ std::optional<std::string> make_throwaway(Config& config) {
 // A throwaway Broker shows what anybody could consume anyway.
 bool shows_bodies(const Config& config) {
   const Config::Security& security = config.security;
-  const bool open = security.auth_http_addresses.empty() && security.tls.effective_client_auth() == ClientAuth::none;
-  return security.admin_token_file || (config.throwaway && open);
+  const bool open = !security.requires_auth() && security.tls.effective_client_auth() == ClientAuth::none;
+  return security.admin_token_file || security.users_file || (config.throwaway && open);
 }
 
 }  // namespace rq::broker

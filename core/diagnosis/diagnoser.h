@@ -2,6 +2,7 @@
 // readers.cc each owner of a Channel, refused_letters.cc its dead letters, and declarations.cc the topics file.
 // holds.cc judges what a few unfinished messages, or a Channel that does not exist, hold up.
 // vitals.cc judges the faults that make no call fail, and proxies.cc what the proxies report.
+// access.cc judges what keeps clients out.
 #pragma once
 
 #include <map>
@@ -49,6 +50,8 @@ class Diagnoser {
   std::optional<Finding> judge_level(const BrokerReport& broker) const;
   std::optional<Finding> judge_disk(const BrokerReport& broker) const;
   std::optional<Finding> judge_topics_file(const BrokerReport& broker) const;
+  std::optional<Finding> judge_users_file(const BrokerReport& broker) const;
+  std::optional<Finding> judge_admission(const BrokerReport& broker) const;
   std::optional<Finding> judge_declared(const BrokerReport& broker) const;
   std::optional<Finding> judge_evictions(const BrokerReport& broker) const;
   void judge_history(const Topic& topic);

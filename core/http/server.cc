@@ -193,6 +193,7 @@ bool Server::alive(ExchangeId id) const { return find(id) != nullptr; }
 const Request& Server::request(ExchangeId id) const { return open(id).request(); }
 std::string Server::peer(ExchangeId id) const { return shared_->host.net.info(open(id).stream()).address; }
 bool Server::reserved(ExchangeId id) const { return open(id).reserved(); }
+std::uint64_t Server::failed_handshakes() const { return shared_->failed_handshakes; }
 bool Server::has_tls(ExchangeId id) const { return open(id).has_tls(); }
 Slice Server::body(ExchangeId id) { return open(id).body(); }
 HandedOver Server::hand_over(ExchangeId id) { return open(id).hand_over(); }

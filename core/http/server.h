@@ -97,6 +97,7 @@ class Server {
   const io::Listener& listener() const { return listener_; }
   void listen_with_tls(std::string_view address);  // Both ports share the limits.
   const io::Listener& tls_listener() const { return tls_listener_; }
+  std::uint64_t failed_handshakes() const;
 
   // --- the turn
   void expire(Now now);

@@ -6,6 +6,7 @@
 
 #include "core/base/check.h"
 #include "core/base/probe.h"
+#include "core/io/handshake_log.h"
 
 namespace rq::http {
 
@@ -62,6 +63,10 @@ void Server::Connection::on_write(io::Op& op) {
 }
 
 void Server::Connection::on_handshake(io::Op& op) {
+  if (op.error.code == io::Errc::tls && phase_ != Phase::closed) {  // A probe that only connects and closes is no failure.
+    ++shared_.failed_handshakes;
+    io::log_failed_handshake(shared_.host.log, shared_.host.net.info(stream_).address, op.error);
+  }
   if (op.error) lost_ = true;
   mark_dirty();
 }

@@ -45,6 +45,7 @@ struct Server::Shared {
   std::size_t render_left = kRenderBytesPerTurn;
   std::uint64_t output_bytes = 0, rendered_bytes = 0;
   std::size_t held = 0;
+  std::uint64_t failed_handshakes = 0;
   std::size_t reserved = 0;     // connections, closed ones that still have a slot included
   std::size_t leaving = 0;      // connections that have given way, and count against neither limit
   std::uint64_t accepted = 0;   // connections so far

@@ -97,7 +97,7 @@ std::string drain_body(bool enabled, bool freeze_deliveries) {
 
 std::optional<Health> read_health(ConstBuf json) {
   Health out;
-  JsonObject document, readiness, disk, runtime, limits;
+  JsonObject document, readiness, disk, runtime, limits, access;
   readiness.add("process_ready", out.process_ready);
   readiness.add("storage_healthy", out.storage_healthy);
   readiness.add("publish_ready", out.publish_ready);
@@ -121,6 +121,8 @@ std::optional<Health> read_health(ConstBuf json) {
   document.add("disk", disk);
   document.add("runtime", runtime);
   document.add("limits", limits);
+  add_members(access, out.access);
+  document.add("access", access, JsonObject::Need::optional);
   document.add("bootstrap_extension_ended", out.bootstrap_extension_ended, JsonObject::Need::optional);
   document.add("discovery_unreachable", out.discovery_unreachable, JsonObject::Need::optional);
   document.add("journal_without_room", out.journal_without_room, JsonObject::Need::optional);

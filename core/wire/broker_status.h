@@ -16,7 +16,7 @@ struct Capabilities {
   std::string version;
   std::int64_t format = 0, least_reader = 0, most_reader = 0, most_writer = 0;
   std::int64_t message_bytes = 32 << 20, batch_bytes = 64 << 20;  // the limits of binaries that do not report them
-  bool live_feed = false, kodo_gateway = false;
+  bool live_feed = false, kodo_gateway = false, users_file = false;
 };
 std::optional<Capabilities> read_capabilities(std::string_view json);  // the output of `rustqueued --capabilities-output`
 
@@ -31,6 +31,7 @@ struct ProcessState {
   std::optional<std::int64_t> config_crc32c{};  // of the file that the process started with
   std::optional<std::int64_t> topics_crc32c{};  // of the topics file in force, if one is configured; a missing one is empty
   std::string topics_error{};                   // why the current content of that file is ignored
+  std::optional<std::int64_t> users_crc32c{};   // of the users file in force
 };
 
 // The response to GET /v1/capabilities. The registry has it too, without `process`.
@@ -105,6 +106,17 @@ struct Vitals {
   std::uint64_t advised_io_threads = 0;                  // The loop is saturated, and so many network threads would help.
 };
 
+// What may keep clients out of a Broker that is otherwise well.
+struct AccessState {
+  static constexpr std::int64_t kExpiresSoonSeconds = 14 * 86'400;
+
+  std::optional<std::int64_t> users_crc32c{};            // of the users file in force
+  std::string users_error{};                             // why the current content of that file is ignored
+  std::optional<std::int64_t> certificate_expires_at{};  // Unix seconds
+  std::uint64_t refused_in_a_row = 0;                    // clients; 0 unless it seems to admit nobody
+  std::string refusal{};                                 // the cause of the latest of those
+};
+
 // The part of GET /v1/observe/head that tells whether the Broker serves.
 struct Health {
   std::uint64_t collected_at_ms = 0;  // by the Broker's clock
@@ -126,6 +138,7 @@ struct Health {
   std::string tail{};      // its newest message id, up to which an empty removes; empty from a Broker that predates it
   std::string start_id{};  // counters and revisions compare only within one start; likewise
   Vitals vitals{};
+  AccessState access{};
 };
 std::optional<Health> read_health(ConstBuf json);
 

@@ -183,6 +183,7 @@ constexpr Field<Capabilities> kCapabilitiesFields[] = {
     field<&Capabilities::batch_bytes>("maximum_batch_bytes", kAdded),
     field<&Capabilities::live_feed>("websocket_ttl_live_v1", kAdded),
     field<&Capabilities::kodo_gateway>("kodo_gateway_v1", kAdded),
+    field<&Capabilities::users_file>("users_file_v1", kIfSet),
 };
 Fields<Capabilities> fields_of(const Capabilities&) { return kCapabilitiesFields; }
 
@@ -199,6 +200,7 @@ constexpr Field<ProcessState> kProcessStateFields[] = {
     field<&ProcessState::config_crc32c>("config_crc32c", kAdded),
     field<&ProcessState::topics_crc32c>("topics_crc32c", kIfSet),
     field<&ProcessState::topics_error>("topics_error", kIfSet),
+    field<&ProcessState::users_crc32c>("users_crc32c", kIfSet),
 };
 Fields<ProcessState> fields_of(const ProcessState&) { return kProcessStateFields; }
 
@@ -208,6 +210,15 @@ constexpr Field<BrokerCapabilities> kBrokerCapabilitiesFields[] = {
     field<&BrokerCapabilities::process>("process", kAdded),
 };
 Fields<BrokerCapabilities> fields_of(const BrokerCapabilities&) { return kBrokerCapabilitiesFields; }
+
+constexpr Field<AccessState> kAccessStateFields[] = {
+    field<&AccessState::users_crc32c>("users_crc32c", kIfSet),
+    field<&AccessState::users_error>("users_error", kIfSet),
+    field<&AccessState::certificate_expires_at>("certificate_expires_at", kIfSet),
+    field<&AccessState::refused_in_a_row>("refused_in_a_row", kIfSet),
+    field<&AccessState::refusal>("refusal", kIfSet),
+};
+Fields<AccessState> fields_of(const AccessState&) { return kAccessStateFields; }
 
 constexpr Field<Holding> kHoldingFields[] = {
     field<&Holding::topic>("topic"),

@@ -40,6 +40,39 @@ const char* explain_client_failure(const SSL& ssl) {
   }
 }
 
+const char* explain_server_failure(const SSL& ssl) {
+  switch (ERR_GET_REASON(ERR_peek_error())) {
+    case SSL_R_CERTIFICATE_VERIFY_FAILED:
+      break;
+    case SSL_R_WRONG_VERSION_NUMBER:
+    case SSL_R_HTTP_REQUEST:
+      return "tls: the client does not speak TLS";
+    case SSL_R_UNSUPPORTED_PROTOCOL:
+    case SSL_R_NO_SHARED_CIPHER:
+      return "tls: the client offers no acceptable version or cipher";
+    case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE:
+      return "tls: the client sent no certificate";
+    case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
+      return "tls: the client says that the server's certificate has expired";
+    case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
+      return "tls: the client does not trust the CA of the server's certificate";
+    case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
+    case SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN:
+      return "tls: the client rejected the server's certificate; check its names, dates and CA";
+    default:
+      return "tls";
+  }
+  switch (SSL_get_verify_result(&ssl)) {
+    case X509_V_ERR_CERT_HAS_EXPIRED:
+    case X509_V_ERR_CERT_NOT_YET_VALID:
+      return "tls: the client's certificate has expired or is not valid yet";
+    case X509_V_ERR_INVALID_PURPOSE:
+      return "tls: the client's certificate is not meant for clients";
+    default:
+      return "tls: the client's certificate is not signed by a trusted CA";
+  }
+}
+
 }  // namespace
 
 TlsMachine::TlsMachine(SSL_CTX& context, const std::string* server_name)
@@ -109,7 +142,7 @@ TlsMachine::Result TlsMachine::read(MutBuf out, std::size_t& got) {
 }
 
 TlsMachine::Result TlsMachine::fail() {
-  if (!SSL_is_server(ssl_)) failure_ = explain_client_failure(*ssl_);
+  failure_ = SSL_is_server(ssl_) ? explain_server_failure(*ssl_) : explain_client_failure(*ssl_);
   ERR_clear_error();
   failed_ = true;
   return Result::failed;

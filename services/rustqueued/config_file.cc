@@ -13,6 +13,7 @@
 #include "core/storage/format/paths.h"
 #include "io/real/process.h"
 #include "services/program/topics_file.h"
+#include "services/program/users_file.h"
 #include "services/rustqueued/options.h"
 
 namespace rq::service {
@@ -68,6 +69,16 @@ tl::expected<std::vector<std::string>, std::string> check_topics_file(const brok
   declared::warn_of_delays(*parsed, config.storage.feature_level);
   for (std::string& warning : parsed->warnings) warning = fmt::format("topics file {}: {}", path, warning);
   return std::move(parsed->warnings);
+}
+
+tl::expected<void, std::string> check_users_file(const broker::Config& config) {
+  if (!config.security.users_file) return {};
+  const std::string& path = *config.security.users_file;
+  const auto text = read_text(path, "users file", users::kFileBytesMax);
+  if (!text) return tl::unexpected(text.error());
+  if (const users::Parsed parsed = parse_users_file(*text); !parsed)
+    return tl::unexpected(fmt::format("users file {}: {}", path, parsed.error()));
+  return {};
 }
 
 broker::Environment config_environment() {

@@ -37,5 +37,6 @@ struct FileProbe final : broker::PathProbe {
 
 // Returns the warnings about the topics file of a configuration, or the error for which a start would be refused.
 tl::expected<std::vector<std::string>, std::string> check_topics_file(const broker::Config& config);
+tl::expected<void, std::string> check_users_file(const broker::Config& config);
 
 }  // namespace rq::service

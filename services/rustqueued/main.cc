@@ -40,6 +40,7 @@ int write_capabilities(const std::string& path) {
 }
 
 int approve(const rq::service::Loaded& loaded, bool strict) {
+  if (const auto users = rq::service::check_users_file(loaded.config); !users) return fail(users.error());
   const auto warnings = rq::service::check_topics_file(loaded.config);
   if (!warnings) return fail(warnings.error());
   for (const std::string& warning : *warnings) fmt::print(stderr, "Warning: {}\n", warning);

@@ -92,6 +92,8 @@ tl::expected<broker::Config, std::string> load_text(const std::string& path, std
   if (!table) return tl::unexpected(table.error());
   for (const auto& [key, node] : *table)
     if (const auto hint = flags::hint_for_key(key.str())) return tl::unexpected(fmt::format("{}: {}", path, *hint));
+  if (table->contains("users"))
+    return tl::unexpected(path + ": [[users]] belongs in a file of its own, which security.users_file names");
   if (table->contains("topics"))
     return tl::unexpected(path + ": [[topics]] belongs in a file of its own, which queue.topics_file names");
   broker::ConfigFile file;

@@ -16,6 +16,7 @@
 #include "io/real/process.h"
 #include "services/program/run.h"
 #include "services/program/topics_file.h"
+#include "services/program/users_file.h"
 #include "services/rustqueued/data_directory.h"
 #include "services/rustqueued/volume_id.h"
 
@@ -121,6 +122,7 @@ io::End serve(const Loaded& loaded, real::LogOptions log) {
     process.write_back = [](void* data_path) noexcept {
       real::write_back_own_volume(*static_cast<const std::string*>(data_path));
     };
+  process.users_parser = &parse_users_file;
   process.loop_time = &time_of_this_thread;
   process.cores = real::usable_cores();
   real::grow_file_table(process.file_limit);

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "services/program/topics_file.h"
+#include "services/program/users_file.h"
 
 namespace rq::sim {
 
@@ -10,7 +11,9 @@ declared::Parsed parse_small_topics(std::string_view text) { return service::par
 
 BrokerProcess::BrokerProcess(World& world, std::string_view name, SimDisk& disk, broker::Config initial)
     : config(std::move(initial)), program_(world, name, disk, [this](io::Host& host, io::Turn& turn) {
-        return std::make_unique<broker::Broker>(host, turn, config, broker::Process{.topics_parser = &parse_small_topics});
+        return std::make_unique<broker::Broker>(
+            host, turn, config,
+            broker::Process{.topics_parser = &parse_small_topics, .users_parser = &service::parse_users_file});
       }) {
   program_.after_turn = [this](Now now) { after_turn(now); };
   program_.on_end = [this](const io::End& end) {

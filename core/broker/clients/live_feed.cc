@@ -232,7 +232,7 @@ void LiveFeed::begin_closing(Now now) {
   give_message_back();
   if (consumer_ != queue::ConsumerId::none) env_.engine.unsubscribe(std::exchange(consumer_, queue::ConsumerId::none), now);
   if (std::exchange(asking_, false)) env_.auth.cancel(kAuthSlots | slot_);
-  lease_.reset();
+  env_.auth.release(lease_, now.wall);
   secret_.clear();
 }
 

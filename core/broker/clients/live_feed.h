@@ -70,6 +70,7 @@ class LiveFeed {
   void begin(std::optional<std::string> secret, Now now);  // once
 
   void on_auth(AuthAnswer answer, Now now);
+  void on_users_changed(Now now);
   void on_subscribed(const queue::SubscribeDone& done, Now now);
   void on_delivery(const queue::Delivery& delivery, Now now);
   void on_policy_changed(Now now);
@@ -89,6 +90,7 @@ class LiveFeed {
   bool upgraded() const { return upgraded_; }
   bool can_be_destroyed() const { return phase_ == Phase::closed && !read_.in_flight && !write_.in_flight && !subscribing_; }
   ClientRow row() const;
+  const AuthLease& auth() const { return lease_; }
   // In questions to AUTH; sessions have the lower half of the slots.
   static constexpr std::uint32_t kAuthSlots = 0x8000'0000;
   static bool owns(std::uint32_t auth_slot) { return auth_slot >= kAuthSlots; }
@@ -104,6 +106,7 @@ class LiveFeed {
   void upgrade();
   void ask(std::string secret, Now now);
   void auth_failed(const LiveEnd& why, Now now);
+  bool permitted();
   void subscribe(Now now);
   void take_input(Now now);
   void take(const ws::Incoming& incoming, Now now);

@@ -53,11 +53,20 @@ void LiveFeed::on_auth(AuthAnswer answer, Now now) {
       return auth_failed(live_end::kAuthFailed, now);
   }
   lease_ = std::move(answer.lease);
-  if (!lease_->allows(AuthGrants::Permission::subscribe, topic_, kLiveAuthChannel))
-    return auth_failed(live_end::kUnauthorized, now);
+  if (!permitted()) return auth_failed(live_end::kUnauthorized, now);
   if (phase_ == Phase::live) return env_.engine.set_ready(consumer_, 1);
   if (!upgraded_) upgrade();
   subscribe(now);
+}
+
+bool LiveFeed::permitted() {
+  return env_.auth.permits(lease_, AuthGrants::Permission::subscribe, topic_, kLiveAuthChannel, remote_);
+}
+
+void LiveFeed::on_users_changed(Now now) {
+  if (!lease_) return;
+  env_.auth.review(lease_);
+  if (!permitted()) auth_failed(lease_.revoked() ? live_end::kSecretRejected : live_end::kUnauthorized, now);
 }
 
 void LiveFeed::auth_failed(const LiveEnd& why, Now now) {

@@ -42,6 +42,10 @@ class LiveFeeds {
   void gates_changed(Now now);
   void end_all(const LiveEnd& why, Now now);
   void cut_all();
+  template <class F>
+  void for_each(F&& f) {
+    table_.for_each(f);
+  }
 
  private:
   LiveEnv env_;

@@ -50,6 +50,7 @@ class Session {
   void on_command_done(const queue::CommandDone& done);
   void on_policy_changed();  // of its Topic: messages that were not written yet end the connection
   void on_auth(AuthAnswer answer, Now now);
+  void on_users_changed(Now now);
   void on_timed_out() { mark_dirty(); }
   void on_consumer_closed(const std::string& frame);
 
@@ -71,6 +72,8 @@ class Session {
   queue::ConsumerId consumer() const { return consumer_; }
   std::uint64_t budget_used() const { return budget_used_; }
   ClientRow row() const;
+  const AuthLease& auth() const { return auth_; }
+  bool admitted() const;  // It has passed all checks that the Broker makes of a new client.
 
   // For the Broker's lists; it clears them.
   bool dirty = false, touched = false;
@@ -160,6 +163,7 @@ class Session {
   bool authorized(AuthGrants::Permission permission, std::string_view topic, std::string_view channel, Now now);
   std::string auth_reply() const;
   std::string auth_refusal() const;
+  void note_admission(AuthVerdict verdict, Now now);
   void leave_auth();
 
   // session_publish.cc

@@ -12,6 +12,13 @@
 #include "core/nsq/quote.h"
 
 namespace rq::broker {
+namespace {
+
+std::string unauthorized_text(std::string_view command, std::string_view topic, std::string_view channel) {
+  return fmt::format("E_UNAUTHORIZED AUTH failed for {} on {} {}", command, nsq::quote(topic), nsq::quote(channel));
+}
+
+}  // namespace
 
 void Session::run_auth(Slice body, Now now) {
   if (auth_) return auth_failed("E_INVALID AUTH already set", now);
@@ -36,6 +43,7 @@ void Session::on_auth(AuthAnswer answer, Now now) {
   const AuthWait wait = std::exchange(auth_wait_, AuthWait::none);
   if (wait == AuthWait::none || phase_ != Phase::commands) return;
   last_done_ = now.mono;
+  note_admission(answer.verdict, now);
   if (answer.verdict == AuthVerdict::granted) {
     auth_ = std::move(answer.lease);
     if (wait == AuthWait::command) {
@@ -52,6 +60,42 @@ void Session::on_auth(AuthAnswer answer, Now now) {
   fail("E_AUTH_FAILED AUTH failed", now);
 }
 
+void Session::note_admission(AuthVerdict verdict, Now now) {
+  using Blame = AccessWatch::Blame;
+  switch (verdict) {
+    case AuthVerdict::granted:
+      return env_.access.admitted();
+    case AuthVerdict::denied:
+      return env_.access.refused(remote_, "the client's secret was denied", Blame::either_side, now.mono);
+    case AuthVerdict::failed:
+      return env_.access.refused(remote_, "no auth server gave a valid answer", Blame::broker, now.mono);
+    case AuthVerdict::overloaded:
+      return env_.access.refused(remote_, "limits.auth_memory_bytes is used up", Blame::broker, now.mono);
+  }
+}
+
+bool Session::admitted() const {
+  if (phase_ != Phase::commands) return false;
+  if (env_.auth.enabled()) return auth_ && !auth_.revoked();
+  return peer_.tls || (!env_.config.security.tls.required && first_done_ && !settings_.tls);
+}
+
+// An idle producer hears of a revocation at its next publish, because clients take every error frame as the answer to one.
+void Session::on_users_changed(Now now) {
+  using Permission = AuthGrants::Permission;
+  if (!auth_) return;
+  env_.auth.review(auth_);
+  if (!topic_.empty() && !env_.auth.permits(auth_, Permission::subscribe, topic_, channel_, remote_)) {
+    // The error must not wait behind anything, or a client that reads slowly would go on receiving messages.
+    if (answers_owed() > 0 || output_.has_messages()) return cut();
+    cut_ = true;
+    return fail(unauthorized_text("SUB", topic_, channel_), now);
+  }
+  const bool awaits_body = taking_ && (kind_ == Kind::pub || kind_ == Kind::mpub || kind_ == Kind::dpub);
+  if (awaits_body && !env_.auth.permits(auth_, Permission::publish, topic_of_publish(), "", remote_))
+    fail(unauthorized_text(name_of(kind_), topic_of_publish(), ""), now);
+}
+
 std::string Session::auth_reply() const {
   std::string out;
   JsonWriter json(out);
@@ -66,8 +110,7 @@ std::string Session::auth_reply() const {
 std::string Session::auth_refusal() const {
   const nsq::Command& command = parser_.command();
   const std::string_view channel = command.name == "SUB" ? command.params[1] : std::string_view();
-  return fmt::format("E_UNAUTHORIZED AUTH failed for {} on {} {}", command.name, nsq::quote(command.params[0]),
-                     nsq::quote(channel));
+  return unauthorized_text(command.name, command.params[0], channel);
 }
 
 // True when the command may go on. Otherwise it was refused, or its line is held until the auth server has answered.
@@ -82,14 +125,14 @@ bool Session::authorized(AuthGrants::Permission permission, std::string_view top
     ask_auth(AuthWait::renewal, now);
     return false;
   }
-  if (auth_->allows(permission, topic, channel)) return true;
+  if (env_.auth.permits(auth_, permission, topic, channel, remote_)) return true;
   fail(auth_refusal(), now);
   return false;
 }
 
 void Session::leave_auth() {
   if (std::exchange(auth_wait_, AuthWait::none) != AuthWait::none) env_.auth.cancel(slot_);
-  auth_.reset();
+  env_.auth.release(auth_, env_.turn.now().wall);
   secret_ = {};
   release_control(std::exchange(auth_charge_, 0));
 }

@@ -32,7 +32,7 @@ nsq::IdentifyLimits identify_limits(const Config& config) {
   out.snappy_enabled = config.network.snappy_enabled;
   out.deflate_enabled = config.network.deflate_enabled;
   out.tls_available = config.security.tls.present;
-  out.auth_required = !config.security.auth_http_addresses.empty();
+  out.auth_required = config.security.requires_auth();
   return out;
 }
 

@@ -9,6 +9,7 @@
 #include "core/base/slice.h"
 #include "core/broker/clients/codec_allowance.h"
 #include "core/broker/clients/output.h"
+#include "core/broker/node/access_watch.h"
 #include "core/broker/node/admission.h"
 #include "core/broker/node/client_row.h"
 #include "core/broker/node/counters.h"
@@ -31,6 +32,7 @@ struct SessionEnv {
   BrokerCounters& counters;
   const Gates& gates;
   AuthService& auth;
+  AccessWatch& access;
   std::vector<std::uint32_t>& dirty;  // slots of sessions with work for this turn
   nsq::IdentifyLimits identify;
   Output::Spare spare{};  // of batches of messages

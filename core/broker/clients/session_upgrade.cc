@@ -7,6 +7,7 @@
 
 #include "core/base/probe.h"
 #include "core/broker/clients/session.h"
+#include "core/io/handshake_log.h"
 
 namespace rq::broker {
 
@@ -43,7 +44,13 @@ void Session::on_tls(io::Op& op) {
   mark_dirty();
   if (phase_ == Phase::closed) return;
   RQ_SOMETIMES(static_cast<bool>(op.error), "broker.tls_handshake_failed");
+  if (op.error) {
+    ++env_.counters.tls_handshake_failures;
+    const std::string_view cause = io::log_failed_handshake(env_.host.log, remote_, op.error);
+    env_.access.refused(remote_, cause, AccessWatch::Blame::either_side, env_.turn.now().mono);
+  }
   if (op.error || phase_ != Phase::commands) return close();
+  if (!env_.auth.enabled()) env_.access.admitted();
   peer_ = env_.host.net.info(stream_);
   last_done_ = env_.turn.now().mono;
   upgrade_ = settings_.snappy || settings_.deflate ? Upgrade::answering : Upgrade::none;

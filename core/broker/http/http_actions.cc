@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/crc32c.h"
 #include "core/base/hex.h"
 #include "core/base/json_writer.h"
 #include "core/broker/clients/live_handshake.h"
@@ -63,6 +64,8 @@ void HttpApi::act(Exchange& exchange) {
       return act_fences(exchange);
     case Route::live_feed:
       return act_live_feed(exchange);
+    case Route::users:
+      return act_users(exchange);
     case Route::find:
       return act_find(exchange);
     case Route::peek:
@@ -89,18 +92,25 @@ void HttpApi::act(Exchange& exchange) {
 // The charge goes with the call: it is given back when the engine is done, whether or not the client is still there.
 queue::WaiterId HttpApi::wait(Exchange& exchange, Waiter waiter) {
   waiter.exchange = exchange.id;
+  waiter.audit = std::move(exchange.audit);
   waiter.charge = std::exchange(exchange.charge, 0);
   waiters_.emplace(++waiter_, std::move(waiter));
   RQ_CHECK(waiter_ <= kWaiterNumberMax);
   return make_waiter(WaiterKind::http, waiter_);
 }
 
-HttpApi::Waiter HttpApi::take_waiter(queue::WaiterId id) {
+HttpApi::Waiter HttpApi::take_waiter(queue::WaiterId id, const queue::Outcome& outcome) {
   const auto found = waiters_.find(waiter_number(id));
   RQ_CHECK(waiter_kind(id) == WaiterKind::http && found != waiters_.end());
   Waiter waiter = std::move(found->second);
   waiters_.erase(found);
   if (waiter.charge > 0) env_.node_budget.give(waiter.charge);
+  if (waiter.audit == nullptr) return waiter;
+  if (Exchange* exchange = find_alive(waiter.exchange)) {
+    exchange->audit = std::move(waiter.audit);
+  } else {
+    env_.audit.record(*waiter.audit, outcome.ok() ? 200 : outcome_response(outcome).status, now_.mono);
+  }
   return waiter;
 }
 
@@ -139,12 +149,12 @@ void HttpApi::act_publish(Exchange& exchange) {
   const queue::WaiterId id = wait(exchange, std::move(waiter));
   const queue::Outcome outcome = env_.engine.publish(request.topic, std::move(request.bodies), request.defer_ms, id, now_);
   if (outcome.ok()) return;
-  take_waiter(id);  // refused at once: no event follows
+  take_waiter(id, outcome);  // refused at once: no event follows
   respond(exchange, outcome_response(outcome));
 }
 
 void HttpApi::on_done(const queue::PublishDone& done) {
-  const Waiter waiter = take_waiter(done.waiter);
+  const Waiter waiter = take_waiter(done.waiter, done.outcome);
   if (done.outcome.ok()) {
     env_.counters.publish_messages += waiter.messages;
     env_.counters.publish_bytes += waiter.bytes;
@@ -179,7 +189,7 @@ void HttpApi::act_admin(Exchange& exchange) {
 }
 
 void HttpApi::on_done(const queue::AdminDone& done) {
-  const Waiter waiter = take_waiter(done.waiter);
+  const Waiter waiter = take_waiter(done.waiter, done.outcome);
   note_removal(waiter, done.outcome);
   Exchange* exchange = find_alive(waiter.exchange);
   if (exchange == nullptr) return;
@@ -192,7 +202,7 @@ void HttpApi::on_done(const queue::AdminDone& done) {
 }
 
 void HttpApi::on_done(const queue::ScrubDone& done) {
-  Exchange* exchange = find_alive(take_waiter(done.waiter).exchange);
+  Exchange* exchange = find_alive(take_waiter(done.waiter, done.outcome).exchange);
   if (exchange == nullptr) return;
   if (!done.outcome.ok()) return respond(*exchange, outcome_response(done.outcome));
   std::string body;
@@ -216,6 +226,9 @@ void HttpApi::act_log_level(Exchange& exchange) {
     const Slice body = server_.body(exchange.id);
     const auto wanted = parse_log_level(text_of(body.bytes()));
     if (!wanted) return respond(exchange, http::error_response(body.empty() ? 413 : 400, "INVALID_VALUE"));
+    env_.host.log.set_least(io::Level::info);  // The change that silences the audit log is recorded too.
+    exchange.audit->add("value", std::to_string(log_level_number(*wanted)));
+    env_.audit.record(*std::exchange(exchange.audit, nullptr), 200, now_.mono);
     env_.host.log.set_least(wanted->least);
   }
   respond(exchange, http::json_response(std::to_string(log_level_number({env_.host.log.least()}))));
@@ -228,7 +241,10 @@ void HttpApi::act_drain(Exchange& exchange) {
     const Slice body = server_.body(exchange.id);
     JsonBody<DrainRequest> parsed = parse_drain(server_.request(exchange.id).header("Content-Type"), body.bytes());
     if (parsed.refusal) return respond(exchange, std::move(*parsed.refusal));
+    const std::pair before(env_.gates.draining, env_.gates.frozen);
     env_.broker.set_drain(parsed.value.enabled, parsed.value.freeze_deliveries);
+    exchange.audit->add("state", env_.gates.frozen ? "frozen" : env_.gates.draining ? "draining" : "serving");
+    exchange.audit->polls = before == std::pair(env_.gates.draining, env_.gates.frozen);
   }
   if (refuse_after_fault(exchange)) return;
   env_.engine.summary({}, wait(exchange));
@@ -241,6 +257,8 @@ void HttpApi::act_managed(Exchange& exchange) {
                     server_.request(exchange.id).header("Content-Type"), body.bytes());
   if (parsed.refusal) return respond(exchange, std::move(*parsed.refusal));
   const queue::ManagedRequest& request = parsed.value;
+  exchange.audit->add("topic", request.topic);
+  if (request.on_channel) exchange.audit->add("channel", request.channel);
   if (const auto query = http::Query::parse(exchange.routed->target.query); query && is_destructive(request)) {
     if (const auto argument = narrowing_argument(*query, {}))
       return respond(exchange, http::error_response(400, "E_BAD_ARGUMENT", wire::narrowing_refusal(*argument)));
@@ -255,7 +273,7 @@ void HttpApi::act_managed(Exchange& exchange) {
 }
 
 void HttpApi::on_done(const queue::ManagedDone& done) {
-  const Waiter waiter = take_waiter(done.waiter);
+  const Waiter waiter = take_waiter(done.waiter, done.outcome);
   note_removal(waiter, done.outcome);
   Exchange* exchange = find_alive(waiter.exchange);
   if (exchange == nullptr) return;
@@ -270,6 +288,8 @@ void HttpApi::act_fences(Exchange& exchange) {
   const Slice body = server_.body(exchange.id);
   JsonBody<queue::FenceSnapshot> parsed = parse_fences(server_.request(exchange.id).header("Content-Type"), body.bytes());
   if (parsed.refusal) return respond(exchange, std::move(*parsed.refusal));
+  exchange.audit->add("fences_crc32c", std::to_string(crc32c(body.bytes())));
+  exchange.audit->polls = true;
   env_.engine.sync_fences(parsed.value, wait(exchange));
 }
 

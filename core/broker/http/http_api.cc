@@ -100,6 +100,7 @@ void HttpApi::serve() {
         break;
       }
       case What::request:
+        check_user_again(*exchange);
         if (exchange->routed) {
           act(*exchange);
         } else {
@@ -156,6 +157,7 @@ void HttpApi::on_head(http::ExchangeId id) {
 
 // A request that is refused, or whose route wants no body, is answered once the server has dropped what comes of one.
 void HttpApi::begin(Exchange& exchange) {
+  if (AuditLog::covers(exchange.routed->route)) exchange.audit = AuditLog::entry_of(*exchange.routed, server_.peer(exchange.id));
   exchange.refusal = refusal(exchange);
   if (exchange.refusal) {
     exchange.routed.reset();
@@ -165,7 +167,7 @@ void HttpApi::begin(Exchange& exchange) {
 }
 
 // Before a body is read: an unknown client learns nothing about it.
-std::optional<http::Response> HttpApi::refusal(const Exchange& exchange) const {
+std::optional<http::Response> HttpApi::refusal(Exchange& exchange) {
   const Route route = exchange.routed->route;
   const auto switched_off = [&](std::string_view key) {
     log_refusal(env_.host, key);
@@ -174,18 +176,7 @@ std::optional<http::Response> HttpApi::refusal(const Exchange& exchange) const {
   if (is_management(route) && !env_.config.security.console_management_enabled)
     return switched_off("security.console_management_enabled");
   if (route == Route::live_feed && !env_.config.websocket.enabled) return switched_off("websocket.enabled");
-  const http::Request& request = server_.request(exchange.id);
-  switch (
-      env_.tokens.check(token_class(route), request.header("Authorization"), request.header("X-RustQueue-Token"), now_.mono)) {
-    case TokenClasses::Verdict::ok:
-      return std::nullopt;
-    case TokenClasses::Verdict::unauthorized:
-      log_refusal(env_.host, keys_of(token_class(route)));
-      return http::error_response(401, "E_UNAUTHORIZED", is_publish(route) ? "publish authorization required" : "");
-    case TokenClasses::Verdict::unavailable:
-      break;
-  }
-  return http::error_response(503, "E_AUTH_UNAVAILABLE");
+  return check_credential(exchange);
 }
 
 // --- the body
@@ -273,6 +264,7 @@ void HttpApi::allow_origin(const Exchange& exchange, http::Response& response) c
 }
 
 void HttpApi::respond(Exchange& exchange, http::Response response) {
+  if (exchange.audit) env_.audit.record(*exchange.audit, response.status, now_.mono);
   if (response.status >= 400) log_refusal(env_.host, key_behind(response.body, env_.gates));
   allow_origin(exchange, response);
   server_.answer(exchange.id, std::move(response));
@@ -283,6 +275,7 @@ void HttpApi::respond(Exchange& exchange, std::unique_ptr<http::Rendering> text,
                       std::uint64_t source_bytes) {
   http::Response response;
   response.content_type = content_type;
+  if (exchange.audit) env_.audit.record(*exchange.audit, response.status, now_.mono);
   const auto urgency = exchange.routed->route == Route::registry ? http::Urgency::first : http::Urgency::in_order;
   allow_origin(exchange, response);
   server_.answer(exchange.id, std::move(response), std::move(text), source_bytes, urgency);

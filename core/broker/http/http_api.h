@@ -5,6 +5,7 @@
 //     does; what does not fit is answered at once, so that half bodies never wait for each other.
 //  I2 Each call of the engine has a Waiter until it is answered. The answer to an exchange that is gone is dropped.
 //  I3 While the data directory is being opened, only what can do without it is answered; other requests wait for kOpeningWaitNs.
+//  I4 A request that the audit log covers is recorded once, with its result, even if its client does not wait for that.
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -18,6 +19,7 @@
 #include "core/base/byte_budget.h"
 #include "core/broker/clients/live_feeds.h"
 #include "core/broker/clients/session_table.h"
+#include "core/broker/http/audit_log.h"
 #include "core/broker/http/http_options.h"
 #include "core/broker/http/http_routes.h"
 #include "core/broker/http/token_classes.h"
@@ -48,6 +50,10 @@ struct HttpApiEnv {
   VitalsWatch& vitals;
   const TopicsFile& topics_file;
   TokenClasses& tokens;
+  const ReloadedFile& users_file;
+  AuthService& auth;
+  const AccessWatch& access;
+  AuditLog& audit;
   LookupRegistration& lookups;
   const OwnerFollower& owners;
   const SessionTable& sessions;
@@ -91,6 +97,8 @@ class HttpApi {
     std::optional<http::Response> refusal;         // once the unwanted body is gone
     std::uint64_t charge = 0;                      // of the node's budget, for its body
     std::string operation;                         // for the log: what the management operation under way concerns
+    std::uint64_t users_generation = 0;            // of the users that admitted it; 0 if it is not a user's
+    std::unique_ptr<AuditLog::Entry> audit;
   };
   // What a request deletes; without a Channel it is the Topic.
   struct RemovedName {
@@ -103,6 +111,7 @@ class HttpApi {
     std::uint64_t messages = 0, bytes = 0;
     std::unique_ptr<RemovedName> removes;    // the lookups hear of it once it is done
     bool bodies = false, whole_log = false;  // of a peek
+    std::unique_ptr<AuditLog::Entry> audit;
   };
 
   // http_api.cc: from the head to the whole request, and back
@@ -122,7 +131,14 @@ class HttpApi {
   void respond(Exchange& exchange, std::unique_ptr<http::Rendering> text, std::string_view content_type,
                std::uint64_t source_bytes);
   void end(Exchange& exchange);
-  std::optional<http::Response> refusal(const Exchange& exchange) const;
+  std::optional<http::Response> refusal(Exchange& exchange);
+
+  // http_access.cc: tokens and users
+  std::optional<http::Response> check_credential(Exchange& exchange);
+  std::optional<http::Response> check_user(Exchange& exchange, const AuthGrants& grants);
+  void check_user_again(Exchange& exchange);
+  void act_users(Exchange& exchange);
+  wire::AccessState access_state() const;
 
   // http_actions.cc: what each route does
   void act(Exchange& exchange);
@@ -138,7 +154,7 @@ class HttpApi {
   bool refuse_after_fault(Exchange& exchange);
   queue::WaiterId wait(Exchange& exchange) { return wait(exchange, Waiter()); }
   queue::WaiterId wait(Exchange& exchange, Waiter waiter);
-  Waiter take_waiter(queue::WaiterId id);
+  Waiter take_waiter(queue::WaiterId id, const queue::Outcome& outcome);
   void note_removal(const Waiter& waiter, const queue::Outcome& outcome);
 
   // http_backlog.cc: peek, dead letters, rewinds and policies

@@ -27,7 +27,7 @@ void HttpApi::act_find(Exchange& exchange) {
 }
 
 void HttpApi::on_done(queue::FindDone& done) {
-  Exchange* exchange = find_alive(take_waiter(done.waiter).exchange);
+  Exchange* exchange = find_alive(take_waiter(done.waiter, done.outcome).exchange);
   if (exchange == nullptr) return;
   if (!done.outcome.ok()) return respond(*exchange, outcome_response(done.outcome));
   if (server_.output_bytes() > kOutputBytesMax) return respond(*exchange, peeks_unread());
@@ -49,12 +49,13 @@ void HttpApi::act_peek(Exchange& exchange) {
   if (!shows_bodies(env_.config)) request->body_bytes = 0;
   Waiter waiter;
   waiter.bodies = request->body_bytes > 0;
+  if (!waiter.bodies) exchange.audit.reset();
   waiter.whole_log = request->scope == queue::PeekRequest::Scope::log;
   env_.engine.peek(std::move(*request), wait(exchange, std::move(waiter)));
 }
 
 void HttpApi::on_done(queue::PeekDone& done) {
-  const Waiter waiter = take_waiter(done.waiter);
+  const Waiter waiter = take_waiter(done.waiter, done.outcome);
   Exchange* exchange = find_alive(waiter.exchange);
   if (exchange == nullptr) return;
   if (!done.outcome.ok()) return respond(*exchange, outcome_response(done.outcome));
@@ -88,7 +89,7 @@ void HttpApi::act_transfer(Exchange& exchange) {
 }
 
 void HttpApi::on_done(const queue::TransferDone& done) {
-  Exchange* exchange = find_alive(take_waiter(done.waiter).exchange);
+  Exchange* exchange = find_alive(take_waiter(done.waiter, done.outcome).exchange);
   if (exchange == nullptr) return;
   if (!done.outcome.ok()) return respond(*exchange, outcome_response(done.outcome));
   std::string body;

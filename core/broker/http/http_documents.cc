@@ -69,6 +69,7 @@ NodeView HttpApi::node() const {
   node.topics_error = env_.topics_file.error();
   node.discovery_unreachable = env_.owners.unanswered() || env_.vitals.unpolled();
   node.vitals = env_.vitals.vitals();
+  node.access = access_state();
   node.tcp_connections = env_.sessions.size();
   node.websocket_connections = env_.feeds.connections();
   node.publish_bytes_in_flight = env_.node_budget.used_by_publishes();
@@ -105,7 +106,7 @@ void HttpApi::act_registry(Exchange& exchange) {
 }
 
 void HttpApi::on_done(queue::StatsDone& done) {
-  Exchange* exchange = find_alive(take_waiter(done.waiter).exchange);
+  Exchange* exchange = find_alive(take_waiter(done.waiter, done.outcome).exchange);
   if (exchange == nullptr) return;
   if (!done.outcome.ok()) return respond(*exchange, outcome_response(done.outcome));
   const Route route = exchange->routed->route;
@@ -189,7 +190,9 @@ std::unique_ptr<http::Rendering> HttpApi::metrics(std::vector<queue::TopicStats>
   input.topics_file_doubtful = !figures.topics_doubt.empty();
   input.topics_file_invalid = !figures.topics_error.empty();
   input.vitals = figures.vitals;
+  input.access = figures.access;
   input.counters = env_.counters;
+  input.counters.tls_handshake_failures += server_.failed_handshakes();
   input.engine = env_.engine.metrics();
   input.topics = std::move(topics);
   return metrics_text(std::move(input));

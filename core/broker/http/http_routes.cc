@@ -57,6 +57,7 @@ constexpr Entry kRoutes[] = {
     {"/v1/dead-letters/move", "POST", Route::letters_move},
     {"/v1/topics/policy", "POST", Route::topic_policy},
     {"/v1/channels/rewind", "POST", Route::channel_rewind},
+    {"/v1/users", "GET", Route::users},
 };
 constexpr std::string_view kConfigPrefix = "/config/";
 constexpr std::string_view kTopicsPrefix = "/v1/manage/topics/";
@@ -260,6 +261,7 @@ TokenClass token_class(Route route) {
     case Route::letters_move:
     case Route::topic_policy:
     case Route::channel_rewind:
+    case Route::users:
       return TokenClass::admin;
     case Route::find:
       return TokenClass::admin_or_console;

@@ -61,6 +61,7 @@ enum class Route : std::uint8_t {
   letters_move,
   topic_policy,
   channel_rewind,
+  users,
 };
 
 struct Routed {

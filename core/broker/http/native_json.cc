@@ -23,7 +23,8 @@ wire::Capabilities binary_capabilities() {
           .message_bytes = kMessageBytesCeiling,
           .batch_bytes = kBatchBytesCeiling,
           .live_feed = true,
-          .kodo_gateway = true};
+          .kodo_gateway = true,
+          .users_file = true};
 }
 
 wire::BrokerCapabilities capabilities_of(const storage::BrokerImage& identity) {
@@ -115,6 +116,7 @@ std::string capabilities_json(const NodeView& node, bool previous_token_in_use) 
   capabilities.process = {previous_token_in_use, node.config.file_crc32c};
   capabilities.process->topics_crc32c = node.topics_crc32c;
   capabilities.process->topics_error = node.topics_error;
+  capabilities.process->users_crc32c = node.access.users_crc32c;
   return wire::json_of(capabilities);
 }
 

@@ -110,13 +110,15 @@ void put_limits(JsonWriter& json, const Config& config) {
 }
 
 // What the Broker asks of its clients, for `rustqueuectl doctor`.
-void put_access(JsonWriter& json, const Config& config) {
+void put_access(JsonWriter& json, const Config& config, const wire::AccessState& state) {
   const Config::Security& security = config.security;
   json.key("access").begin_object().key("tls").value(security.tls.present).key("tls_required").value(security.tls.required);
   json.key("verifies_certificates").value(security.tls.effective_client_auth() == ClientAuth::require_verify);
-  json.key("auth").value(!security.auth_http_addresses.empty()).key("live_feed").value(config.websocket.enabled);
-  json.key("publish_token").value(security.publish_token_file.has_value());
-  json.key("admin_token").value(security.admin_token_file.has_value()).end_object();
+  json.key("auth").value(security.requires_auth()).key("live_feed").value(config.websocket.enabled);
+  json.key("publish_token").value(security.publish_token_file || security.users_file);
+  json.key("admin_token").value(security.admin_token_file || security.users_file);
+  wire::put_fields(json, state);
+  json.end_object();
 }
 
 // For `rustqueuectl doctor` too. A Broker with neither kind of lookup service never learns of the other owners' Channels.
@@ -162,7 +164,7 @@ void put_head(JsonWriter& json, const NodeView& node, WallTime now) {
   put_runtime(json, node);
   put_delivery_budget(json, node.engine.metrics());
   put_limits(json, node.config);
-  put_access(json, node.config);
+  put_access(json, node.config, node.access);
   put_doubts(json, node.config);
 }
 

@@ -25,7 +25,7 @@ std::string_view keys_of(TokenClass routes) {
   return {};
 }
 
-TokenClasses::TokenClasses(io::Host& host, const Config::Security& security) : host_(host) {
+TokenClasses::TokenClasses(io::Host& host, const Config::Security& security) : host_(host), has_users_(security.users_file) {
   io::bind<&TokenClasses::on_step>(op_, this);
   const auto file = [](const std::optional<std::string>& path) {
     return path ? std::optional<io::TokenFile>(*path) : std::nullopt;
@@ -77,13 +77,15 @@ void TokenClasses::tell(const Source& source) {
     host_.log.log(io::Level::warn, "token_unavailable", scope + " file=\"" + file.path() + "\" reason=\"" + file.defect() + '"');
 }
 
-TokenClasses::Verdict TokenClasses::check(TokenClass wanted, std::string_view authorization, std::string_view header,
-                                          Instant now) {
-  // A script or an older program sends the content of the file as it is.
-  const std::string_view presented = io::without_byte_order_mark(http::bearer_token(authorization).value_or(header));
+// A script or an older program sends the content of the file as it is.
+std::string_view presented_token(std::string_view authorization, std::string_view header) {
+  return io::without_byte_order_mark(http::bearer_token(authorization).value_or(header));
+}
+
+TokenClasses::Verdict TokenClasses::check(TokenClass wanted, std::string_view presented, Instant now) {
   const auto one = [&](std::size_t which) {
     const std::optional<io::TokenFile>& file = sources_[which].file;
-    if (!file) return Verdict::ok;
+    if (!file) return has_users_ && (which == kPublish || which == kAdmin) ? Verdict::unauthorized : Verdict::ok;
     if (!file->token()) return Verdict::unavailable;
     return io::same_token(*file->token(), presented) ? Verdict::ok : Verdict::unauthorized;
   };
@@ -119,8 +121,8 @@ TokenClasses::Verdict TokenClasses::check(TokenClass wanted, std::string_view au
 
 std::string open_token_classes(const Config::Security& security) {
   const std::pair<const char*, bool> classes[] = {
-      {"publish", !security.publish_token_file},
-      {"admin", !security.admin_token_file},
+      {"publish", !security.publish_token_file && !security.users_file},
+      {"admin", !security.admin_token_file && !security.users_file},
       {"registry", !security.registry_token_file && !security.console_token_file},
       {"console", !security.console_token_file},
   };

@@ -1,6 +1,6 @@
 // Which token opens which HTTP routes: a class of routes has one file, read at start and once a second (core/io/token_file.h).
 //
-//  I1 A class without a file is open. A class whose latest reading failed is closed to everybody, never open.
+//  I1 A class without a file is open, unless the users file guards it. A class whose latest reading failed is closed, never open.
 //  I2 The previous registry token stays valid for a while, so that rotating it does not hide the Broker from discovery. Every
 //     other token ends as soon as its file changes.
 #pragma once
@@ -21,6 +21,11 @@ enum class TokenClass : std::uint8_t { none, publish, admin, registry_or_console
 
 // The keys whose tokens open a class, with commas.
 std::string_view keys_of(TokenClass routes);
+inline bool admits_users(TokenClass routes) {
+  return routes == TokenClass::publish || routes == TokenClass::admin || routes == TokenClass::admin_or_console;
+}
+// If `authorization` says "Bearer <token>", it counts alone. Otherwise `header` is the token.
+std::string_view presented_token(std::string_view authorization, std::string_view header);
 
 class TokenClasses {
  public:
@@ -34,8 +39,7 @@ class TokenClasses {
   bool known() const { return rounds_ > 0; }               // every file was read once
   const std::string& failure() const { return failure_; }  // of the first round; empty when it succeeded
   enum class Verdict : std::uint8_t { ok, unauthorized, unavailable };
-  // `authorization` says "Bearer <token>" and counts alone then; otherwise `header` is the token.
-  Verdict check(TokenClass wanted, std::string_view authorization, std::string_view header, Instant now);
+  Verdict check(TokenClass wanted, std::string_view presented, Instant now);
   // Somebody still depends on the previous registry token, which a restart would make this Broker forget.
   bool previous_in_use(Instant now) const { return now < previous_in_use_until_; }
 
@@ -54,6 +58,7 @@ class TokenClasses {
   void tell(const Source& source);
 
   io::Host& host_;
+  const bool has_users_;
   io::Op op_;
   std::array<Source, kSources> sources_;
   io::PreviousToken previous_registry_;

@@ -25,6 +25,7 @@ struct NodeView {
   std::string_view topics_error{}, topics_doubt{};
   bool discovery_unreachable = false;
   wire::Vitals vitals{};
+  wire::AccessState access{};
 };
 
 }  // namespace rq::broker

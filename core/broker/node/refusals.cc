@@ -31,8 +31,8 @@ constexpr RefusalKey kRefusalKeys[] = {
     {"E_BODY_TIMEOUT", "", "limits.http_body_timeout_ms"},
     {"E_INVALID cannot", "(TLS required)", "security.tls.required"},
     {"TLS_REQUIRED", "", "security.tls.required_for_http"},
-    {"E_AUTH_FIRST", "", "security.auth_http_addresses"},
-    {"E_AUTH_DISABLED", "", "security.auth_http_addresses"},
+    {"E_AUTH_FIRST", "", "security.auth_http_addresses,security.users_file"},
+    {"E_AUTH_DISABLED", "", "security.auth_http_addresses,security.users_file"},
     {"E_WS_ORIGIN", "", "websocket.allowed_origins"},
     {"E_WS_CAPACITY", "", "websocket.max_connections,websocket.max_connections_per_topic"},
 };

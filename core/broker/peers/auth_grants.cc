@@ -91,7 +91,22 @@ tl::expected<AuthGrants::Ref, std::string> AuthGrants::parse(std::string_view te
   return grants;
 }
 
+AuthGrants::Ref AuthGrants::of_user(users::User user, std::string dead_letter_suffix) {
+  Ref grants(new AuthGrants);
+  grants.grants_->identity_ = user.name;
+  grants.grants_->user_ = std::move(user);
+  grants.grants_->dead_letter_suffix_ = std::move(dead_letter_suffix);
+  return grants;
+}
+
+std::string AuthGrants::grant_text(Permission permission, std::string_view topic, std::string_view channel) {
+  if (permission == Permission::publish) return std::string("publish ").append(topic);
+  return std::string("subscribe ").append(topic).append("/").append(channel);
+}
+
 bool AuthGrants::allows(Permission permission, std::string_view topic, std::string_view channel) const {
+  if (user_ && permission == Permission::publish) return user_->may_publish(topic, dead_letter_suffix_);
+  if (user_) return user_->may_subscribe(topic, channel, dead_letter_suffix_);
   const re2::StringPiece topic_text(topic.data(), topic.size()), channel_text(channel.data(), channel.size());
   for (const Entry& entry : entries_) {
     if (!(permission == Permission::publish ? entry.publish : entry.subscribe)) continue;

@@ -1,5 +1,5 @@
 // What an auth server said a client may do: its document, checked and compiled. An entry without a Topic matches every one, one
-// without permissions grants nothing but counts.
+// without permissions grants nothing but counts. The grants of a user of the users file take the same form.
 //
 //  I1 Limits: 256 authorizations, 256 patterns, 4,096 bytes a pattern, 65,536 of all, a compiled automaton within 256 KiB; one
 //     more makes the document invalid. Matching is linear in the name, whatever the pattern.
@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <tl/expected.hpp>
@@ -15,6 +16,7 @@
 #include <vector>
 
 #include "core/broker/peers/auth_document.h"
+#include "core/users/users.h"
 
 namespace re2 {
 class RE2;
@@ -55,15 +57,18 @@ class AuthGrants {
 
   // The error says what is wrong with the document, for the log.
   static tl::expected<Ref, std::string> parse(std::string_view json);
+  static Ref of_user(users::User user, std::string dead_letter_suffix);
   ~AuthGrants();
 
   // A publish is asked about with an empty Channel.
   bool allows(Permission permission, std::string_view topic, std::string_view channel) const;
-  bool empty() const { return entries_.empty(); }  // a definite denial
+  bool empty() const { return count() == 0; }  // a definite denial
+  const users::User* user() const { return user_ ? &*user_ : nullptr; }
+  static std::string grant_text(Permission permission, std::string_view topic, std::string_view channel);  // for a denial
 
   const std::string& identity() const { return identity_; }
   const std::string& identity_url() const { return identity_url_; }
-  std::size_t count() const { return entries_.size(); }
+  std::size_t count() const { return user_ ? user_->publish.size() + user_->subscribe.size() : entries_.size(); }
   std::int64_t ttl_seconds() const { return ttl_seconds_; }     // at least 1
   std::uint64_t memory_bytes() const { return memory_bytes_; }  // what they are charged
 
@@ -80,6 +85,8 @@ class AuthGrants {
   std::int64_t ttl_seconds_ = 0;
   std::string identity_, identity_url_;
   std::vector<Entry> entries_;
+  std::optional<users::User> user_;  // instead of entries
+  std::string dead_letter_suffix_;
   std::uint64_t memory_bytes_ = 0;
 };
 

@@ -1,11 +1,12 @@
 #include "core/broker/peers/auth_service.h"
 
-#include <openssl/sha.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/json_writer.h"
 #include "core/base/probe.h"
 #include "core/broker/node/admission.h"
 
@@ -17,6 +18,8 @@ AuthLease& AuthLease::operator=(AuthLease&& other) noexcept {
   memory_ = std::exchange(other.memory_, nullptr);
   grants_ = std::exchange(other.grants_, AuthGrants::Ref());
   expires_ = other.expires_;
+  secret_hash_ = other.secret_hash_;
+  revoked_ = other.revoked_;
   charge_ = std::exchange(other.charge_, 0);
   return *this;
 }
@@ -39,9 +42,7 @@ AuthService::Key AuthService::key_of(const AuthQuestion& question) {
     put64(text, part.size());
     text += part;
   }
-  Key key;
-  SHA256(reinterpret_cast<const unsigned char*>(text.data()), text.size(), key.data());
-  return key;
+  return users::digest_of(text);
 }
 
 void AuthService::drop_oldest() {
@@ -64,7 +65,50 @@ AuthLease AuthService::lease_of(const AuthGrants::Ref& grants, Instant expires) 
   return AuthLease(memory_, grants, expires, charge);
 }
 
+AuthAnswer AuthService::look_up_user(std::uint32_t slot, const AuthQuestion& question, Now now) {
+  AuthLease lease;
+  lease.secret_hash_ = users::digest_of(question.secret);
+  lease.grants_ = users_.use(UserDirectory::Kind::secret, lease.secret_hash_, now.wall);
+  lease.expires_ = Instant::never();
+  if (lease && !lease->empty()) return {slot, AuthVerdict::granted, std::move(lease)};
+  if (lease) {
+    log_denial(question.remote_ip, lease->identity(), "the user has no grant to publish or subscribe");
+  } else if (const AuthGrants::Ref owner = users_.find(UserDirectory::Kind::token, lease.secret_hash_)) {
+    log_denial(question.remote_ip, owner->identity(), "AUTH needs the user's secret, not the token");
+  } else {
+    log_denial(question.remote_ip, "", "no user has this secret");
+  }
+  return {slot, AuthVerdict::denied, {}};
+}
+
+void AuthService::review(AuthLease& lease) const {
+  RQ_CHECK(lease && lease->user() != nullptr);
+  AuthGrants::Ref current = users_.find(UserDirectory::Kind::secret, lease.secret_hash_);
+  lease.revoked_ = !current;
+  lease.grants_ = current ? std::move(current) : AuthGrants::of_user({.name = lease->identity()}, {});
+}
+
+void AuthService::release(AuthLease& lease, WallTime now) {
+  if (lease) users_.use(UserDirectory::Kind::secret, lease.secret_hash_, now);
+  lease.reset();
+}
+
+bool AuthService::permits(const AuthLease& lease, AuthGrants::Permission permission, std::string_view topic,
+                          std::string_view channel, std::string_view peer) {
+  if (lease->allows(permission, topic, channel)) return true;
+  log_denial(peer, lease->identity(),
+             lease.revoked() ? "the secret was revoked" : "missing grant: " + AuthGrants::grant_text(permission, topic, channel));
+  return false;
+}
+
+void AuthService::log_denial(std::string_view peer, std::string_view user, std::string_view reason) {
+  constexpr std::size_t kUserBytesMax = 128;  // An auth server can send any identity.
+  host_.log.log(io::Level::warn, "access_denied",
+                fmt::format("peer={} user={} reason={}", peer, json_quoted(user.substr(0, kUserBytesMax)), json_quoted(reason)));
+}
+
 void AuthService::ask(std::uint32_t slot, AuthQuestion question, Now now) {
+  if (config_.security.users_file) return ready_.push_back(look_up_user(slot, question, now));
   const Key key = key_of(question);
   const auto found = cache_.find(key);
   if (found != cache_.end() && found->second.lease.expires() > now.mono) {
@@ -78,20 +122,49 @@ void AuthService::ask(std::uint32_t slot, AuthQuestion question, Now now) {
     oldest_.erase(found->second.order);
     cache_.erase(found);
   }
-  const std::uint64_t charge = admission_units(
-      std::max<std::uint64_t>(kAnswersCharged * config_.limits.auth_response_bytes, kSecretsCharged * question.secret.size()));
-  if (!reserve(charge)) {
+  const auto [askers, is_new] = askers_.try_emplace(key);
+  askers->second.slots.insert(slot);
+  asked_[slot] = key;
+  if (!is_new) return;
+  askers->second.order = next_order_++;
+  waiting_.emplace(askers->second.order, Waiting{key, std::move(question), now.mono + kWaitNs});
+  start_waiting(now);
+}
+
+void AuthService::start_waiting(Now now) {
+  for (; !waiting_.empty(); waiting_.erase(waiting_.begin())) {
+    Waiting& next = waiting_.begin()->second;
+    const std::uint64_t charge = admission_units(std::max<std::uint64_t>(kAnswersCharged * config_.limits.auth_response_bytes,
+                                                                         kSecretsCharged * next.question.secret.size()));
+    if ((running_.empty() || running_bytes_ + charge <= config_.limits.auth_memory_bytes / 2) && reserve(charge)) {
+      running_bytes_ += charge;
+      running_.push_back({charge, next.key, std::make_unique<AuthQuery>(host_, config_, pool_, std::move(next.question))});
+      continue;
+    }
     RQ_SOMETIMES(true, "broker.auth_memory_short");
+    if (!running_.empty() && now.mono < next.until) return;
     host_.log.log(io::Level::warn, "auth_overloaded", "key=limits.auth_memory_bytes");
-    ready_.push_back({slot, AuthVerdict::overloaded, {}});
-    return;
+    answer_all(next.key, AuthVerdict::overloaded);
   }
-  running_.push_back({slot, true, charge, key, std::make_unique<AuthQuery>(host_, config_, pool_, std::move(question))});
+}
+
+void AuthService::answer_all(Key key, AuthVerdict verdict, const AuthGrants::Ref& grants, Instant expires) {
+  const auto askers = askers_.extract(key);
+  RQ_CHECK(!askers.empty());
+  for (const std::uint32_t slot : askers.mapped().slots) {
+    asked_.erase(slot);
+    AuthLease lease = grants ? lease_of(grants, expires) : AuthLease();
+    const bool lacks_memory = grants && !lease;
+    ready_.push_back({slot, lacks_memory ? AuthVerdict::overloaded : verdict, std::move(lease)});
+  }
 }
 
 void AuthService::cancel(std::uint32_t slot) {
-  for (Running& running : running_) {
-    if (running.slot == slot) running.wanted = false;
+  if (const auto asked = asked_.extract(slot)) {
+    const auto askers = askers_.find(asked.mapped());
+    RQ_CHECK(askers != askers_.end());
+    askers->second.slots.erase(slot);
+    if (askers->second.slots.empty() && waiting_.erase(askers->second.order) > 0) askers_.erase(askers);
   }
   std::erase_if(ready_, [&](const AuthAnswer& answer) { return answer.slot == slot; });
 }
@@ -111,20 +184,16 @@ void AuthService::remember(const Key& key, const AuthGrants::Ref& grants, Instan
   oldest_.emplace(order, key);
 }
 
-AuthAnswer AuthService::finish(Running& running, Now now) {
+void AuthService::finish(Running& running, Now now) {
   memory_.give(running.charge);
-  AuthAnswer answer{running.slot, running.query->verdict(), {}};
-  if (answer.verdict != AuthVerdict::granted) return answer;
+  running_bytes_ -= running.charge;
+  if (running.query->verdict() != AuthVerdict::granted) return answer_all(running.key, running.query->verdict());
   const AuthGrants::Ref& grants = running.query->grants();
   const auto most =
       static_cast<std::int64_t>(std::min<std::uint64_t>(config_.limits.auth_max_ttl_seconds, INT64_MAX / kSecond / 4));
   const Instant expires = now.mono + std::min(grants->ttl_seconds(), most) * kSecond;
-  if (running.wanted) {
-    answer.lease = lease_of(grants, expires);
-    if (!answer.lease) answer.verdict = AuthVerdict::overloaded;
-  }
+  answer_all(running.key, AuthVerdict::granted, grants, expires);
   remember(running.key, grants, expires);
-  return answer;
 }
 
 bool AuthService::has_answers() const {
@@ -132,18 +201,17 @@ bool AuthService::has_answers() const {
 }
 
 std::vector<AuthAnswer> AuthService::take_answers(Now now) {
-  std::vector<AuthAnswer> out = std::exchange(ready_, {});
   for (Running& running : running_) {
     if (!running.query->over()) continue;
-    AuthAnswer answer = finish(running, now);
-    if (running.wanted) out.push_back(std::move(answer));
+    finish(running, now);
     running.query.reset();
   }
   std::erase_if(running_, [](const Running& running) { return running.query == nullptr; });
-  return out;
+  return std::exchange(ready_, {});
 }
 
 void AuthService::settle(Now now) {
+  start_waiting(now);
   for (Running& running : running_) running.query->settle(now);
 }
 
@@ -152,7 +220,7 @@ void AuthService::expire(Now now) {
 }
 
 Instant AuthService::next_deadline() const {
-  Instant earliest = Instant::never();
+  Instant earliest = waiting_.empty() ? Instant::never() : waiting_.begin()->second.until;
   for (const Running& running : running_) earliest = std::min(earliest, running.query->next_deadline());
   return earliest;
 }

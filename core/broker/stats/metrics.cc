@@ -93,6 +93,11 @@ void put_runtime(MetricsText& out, const MetricsInput& input) {
   out.gauge("rustqueue_disk_available_bytes", "Free on the volume.", input.disk.available);
   out.gauge("rustqueue_disk_used_percent", "In use on the volume.", used_percent(input.disk));
   out.gauge("rustqueue_disk_pressure", "1 while publishes wait for space.", input.disk_pressure ? 1 : 0);
+  out.counter("rustqueue_tls_handshake_failures_total", "Failed TLS handshakes of clients.", n.tls_handshake_failures);
+  out.gauge("rustqueue_admits_nobody", "1 while every new client fails at TLS or AUTH.",
+            input.access.refused_in_a_row > 0 ? 1 : 0);
+  out.gauge("rustqueue_users_file_invalid", "1 while the users file is ignored because it is missing or invalid.",
+            input.access.users_error.empty() ? 0 : 1);
   if (input.certificate_expiry)
     out.gauge("rustqueue_tls_certificate_expiry_timestamp_seconds",
               "When the TLS certificate, or the first of its chain, runs out.",

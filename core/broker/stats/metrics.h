@@ -30,6 +30,7 @@ struct MetricsInput {
   bool detailed = false;
   std::uint64_t max_detailed_series = 0;
   wire::Vitals vitals;
+  wire::AccessState access;
   BrokerCounters counters;
   queue::EngineMetrics engine;
   std::vector<queue::TopicStats> topics;  // by name

@@ -16,6 +16,7 @@
 #include "core/proxy/proxy.h"
 #include "core/storage/format/paths.h"
 #include "services/program/topics_file.h"
+#include "services/program/users_file.h"
 #include "services/rustqueue-console/command_line.h"
 #include "services/rustqueue-discovery/command_line.h"
 #include "services/rustqueue-operator/command_line.h"
@@ -133,7 +134,8 @@ std::unique_ptr<io::Program> make_broker(const Container& container, io::Host& h
   config->storage.journal_bytes = storage::kJournalBytesMin;
   if (config->storage.feature_level >= storage::kJournalLevel) config->storage.max_segment_bytes = 1'000;
   const auto parser = container.variable(kSmallLimitsVariable).empty() ? &service::parse_topics_file : &parse_with_small_limits;
-  return std::make_unique<broker::Broker>(host, turn, std::move(*config), broker::Process{.topics_parser = parser});
+  return std::make_unique<broker::Broker>(host, turn, std::move(*config),
+                                          broker::Process{.topics_parser = parser, .users_parser = &service::parse_users_file});
 }
 
 std::unique_ptr<io::Program> make_discovery(const Container& container, io::Host& host, io::Turn&) {

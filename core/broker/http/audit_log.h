@@ -1,0 +1,47 @@
+// The record of who changed something or read message bodies over HTTP, and who was refused.
+//
+//  I1 A line holds only the route and the arguments that name a target, so a token in a query never reaches the log.
+//  I2 The first poll of its kind is logged at once. Its repeats from the same host within kWindowNs become one line with their
+//     count. Beyond kPollsMax kinds, each poll is logged.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "core/broker/http/http_routes.h"
+#include "core/io/ports.h"
+
+namespace rq::broker {
+
+class AuditLog {
+ public:
+  static constexpr std::int64_t kWindowNs = 60 * kSecond;
+  static constexpr std::size_t kPollsMax = 256;
+
+  struct Entry {
+    std::string request, peer, caller = "token=none";  // `request` and `caller` are log fields.
+    bool reads = false;
+    bool polls = false;  // Repeating it changes nothing.
+    void add(std::string_view key, std::string_view value);
+  };
+  static bool covers(Route route);
+  static std::unique_ptr<Entry> entry_of(const Routed& routed, std::string peer);
+
+  explicit AuditLog(io::LogSink& log) : log_(log) {}
+
+  void record(const Entry& entry, int status, Instant now);
+  void summarise(Instant now);  // the windows that have ended by then
+
+ private:
+  struct Poll {
+    Instant until;
+    std::uint64_t repeats = 0;
+  };
+
+  io::LogSink& log_;
+  std::map<std::string, Poll> polls_;  // by the fields of their summary
+};
+
+}  // namespace rq::broker

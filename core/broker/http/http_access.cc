@@ -1,0 +1,99 @@
+// Who may use a route: the holder of its class's token, or a user with the grant for it.
+#include <fmt/format.h>
+
+#include "core/broker/http/http_api.h"
+#include "core/broker/node/refusals.h"
+#include "core/nsq/names.h"
+
+namespace rq::broker {
+namespace {
+
+// Empty if the user may make this request.
+std::string missing_grant(const AuthGrants& grants, const Routed& routed) {
+  using Permission = AuthGrants::Permission;
+  const Route route = routed.route;
+  if (!is_publish(route) && grants.user()->admin) return {};
+  const auto query = http::Query::parse(routed.target.query);
+  const auto name = [&](std::string_view key) {
+    const std::string* value = query ? query->find(key) : nullptr;
+    return value != nullptr && nsq::valid_name(*value) ? std::string_view(*value) : std::string_view();
+  };
+  const std::string_view topic = name("topic");
+  const auto lacking = [&](Permission permission, std::string_view channel) {
+    return grants.allows(permission, topic, channel) ? "" : AuthGrants::grant_text(permission, topic, channel);
+  };
+  if (topic.empty()) return is_publish(route) ? "" : "admin";  // A publish without a valid Topic gets its usual error.
+  if (route == Route::topic_create && grants.allows(Permission::subscribe, topic, "")) return {};
+  if (route == Route::topic_create || is_publish(route)) return lacking(Permission::publish, "");
+  if (route == Route::channel_create && !name("channel").empty()) return lacking(Permission::subscribe, name("channel"));
+  return "admin";
+}
+
+}  // namespace
+
+std::optional<http::Response> HttpApi::check_credential(Exchange& exchange) {
+  const Route route = exchange.routed->route;
+  const TokenClass wanted = token_class(route);
+  const http::Request& request = server_.request(exchange.id);
+  const std::string_view token = presented_token(request.header("Authorization"), request.header("X-RustQueue-Token"));
+  const TokenClasses::Verdict verdict = env_.tokens.check(wanted, token, now_.mono);
+  if (verdict == TokenClasses::Verdict::ok) {
+    if (exchange.audit && wanted == TokenClass::console) exchange.audit->caller = "token=console";
+    if (exchange.audit && wanted == TokenClass::admin && env_.config.security.admin_token_file)
+      exchange.audit->caller = "token=admin";
+    return std::nullopt;
+  }
+  if (exchange.audit && !token.empty()) exchange.audit->caller = "token=invalid";
+  std::string keys(keys_of(wanted));
+  if (env_.config.security.users_file && admits_users(wanted)) {
+    UserDirectory& directory = env_.auth.users();
+    const users::Digest digest = users::digest_of(token);
+    if (const AuthGrants::Ref grants = directory.use(UserDirectory::Kind::token, digest, now_.wall))
+      return check_user(exchange, *grants);
+    if (const AuthGrants::Ref owner = directory.find(UserDirectory::Kind::secret, digest))
+      env_.auth.log_denial(server_.peer(exchange.id), owner->identity(), "HTTP needs the user's token, not the secret");
+    keys += ",security.users_file";
+  }
+  if (verdict == TokenClasses::Verdict::unavailable) return http::error_response(503, "E_AUTH_UNAVAILABLE");
+  log_refusal(env_.host, keys);
+  return http::error_response(401, "E_UNAUTHORIZED", is_publish(route) ? "publish authorization required" : "");
+}
+
+std::optional<http::Response> HttpApi::check_user(Exchange& exchange, const AuthGrants& grants) {
+  exchange.users_generation = env_.auth.users().generation();
+  if (exchange.audit) exchange.audit->caller = "user=" + grants.identity();
+  const std::string missing = missing_grant(grants, *exchange.routed);
+  if (missing.empty()) return std::nullopt;
+  env_.auth.log_denial(server_.peer(exchange.id), grants.identity(), "missing grant: " + missing);
+  return http::error_response(403, "E_FORBIDDEN", fmt::format("user {} lacks the grant: {}", grants.identity(), missing));
+}
+
+// A body can take much longer than a revocation may.
+void HttpApi::check_user_again(Exchange& exchange) {
+  if (!exchange.routed || exchange.users_generation == 0 || exchange.users_generation == env_.auth.users().generation()) return;
+  exchange.refusal = check_credential(exchange);
+  if (exchange.refusal) exchange.routed.reset();
+}
+
+void HttpApi::act_users(Exchange& exchange) {
+  if (server_.output_bytes() > kOutputBytesMax)
+    return respond(exchange, http::error_response(429, "E_THROTTLED", "too many unread answers"));
+  UserDirectory::Connections connections;
+  const auto count = [&](const auto& client) {
+    if (client.auth() && !client.auth().revoked()) ++connections[client.auth().secret_hash()];
+  };
+  env_.sessions.for_each(count);
+  env_.feeds.for_each(count);
+  respond(exchange, http::json_response(env_.auth.users().json(connections, env_.start_time_unix * 1'000)));
+}
+
+wire::AccessState HttpApi::access_state() const {
+  bool has_clients = false;
+  if (env_.access.refusing()) env_.sessions.for_each([&](const Session& session) { has_clients |= session.admitted(); });
+  wire::AccessState state = env_.access.state(has_clients);
+  state.users_crc32c = env_.users_file.crc32c();
+  state.users_error = env_.users_file.error();
+  return state;
+}
+
+}  // namespace rq::broker

@@ -1,0 +1,12 @@
+// Reads the TOML of a users file. An error names a line, and never quotes it.
+#pragma once
+
+#include <string_view>
+
+#include "core/users/users.h"
+
+namespace rq::service {
+
+users::Parsed parse_users_file(std::string_view text);  // a users::FileParser
+
+}  // namespace rq::service
