@@ -19,6 +19,8 @@ std::string encode_plain_identify(const Identify& wish) {
   json.key("sample_rate").value(wish.sample_rate).key("msg_timeout").value(wish.msg_timeout);
   json.key("via_proxy").value(wish.via_proxy).key("fails_all_on_error").value(wish.fails_all_on_error);
   json.key("frames_batches").value(wish.frames_batches);
+  if (wish.follows_auth) json.key("follows_auth").value(true);
+  if (wish.follows_tls) json.key("follows_tls").value(true);
   json.end_object();
   return out;
 }
@@ -42,7 +44,7 @@ tl::expected<Negotiated, std::string> negotiate(const Identify& wish, const Nego
     return tl::unexpected(fmt::format("E_BAD_BODY IDENTIFY {} ({}) is invalid", what, value));
   };
   Negotiated n = current;
-  n.tls = n.snappy = n.deflate = false;  // only what follows this IDENTIFY
+  n.tls = n.snappy = n.deflate = n.followed = false;  // only what follows this IDENTIFY
   if (wish.heartbeat_interval == -1 || within(wish.heartbeat_interval, 1'000, limits.max_heartbeat_ms)) {
     n.heartbeat_ms = wish.heartbeat_interval;
   } else if (wish.heartbeat_interval != 0) {
@@ -77,7 +79,9 @@ tl::expected<Negotiated, std::string> negotiate(const Identify& wish, const Nego
   if (deflate && snappy) {
     return tl::unexpected(std::string("E_IDENTIFY_FAILED cannot enable both deflate and snappy compression"));
   }
-  n.tls = wish.tls_v1 && limits.tls_available;
+  // A proxy has no certificate to show, and could not pass its client's on.
+  n.followed = wish.follows_tls ? limits.tls_available && !limits.asks_for_certificates : wish.follows_auth;
+  n.tls = (wish.tls_v1 || (wish.follows_tls && n.followed)) && limits.tls_available;
   n.reject = wish.reject;
   n.deflate = deflate;
   n.snappy = snappy;
@@ -92,11 +96,12 @@ std::string identify_reply(const Negotiated& n, const IdentifyLimits& limits, st
   return fmt::format(
       R"({{"max_rdy_count":{},"version":"{}","max_msg_timeout":{},"msg_timeout":{},"tls_v1":{},"deflate":{},"deflate_level":{},)"
       R"("max_deflate_level":{},"snappy":{},"sample_rate":{},"auth_required":{},"output_buffer_size":{},)"
-      R"("output_buffer_timeout":{}{}{}}})",
+      R"("output_buffer_timeout":{}{}{}{}}})",
       limits.max_rdy_count, server_version(), limits.max_msg_timeout_ms, n.msg_timeout_ms, n.tls, n.deflate, n.deflate_level,
       limits.max_deflate_level, n.snappy, n.sample_rate, limits.auth_required, n.output_buffer_size, n.output_buffer_timeout_ms,
       start_id.empty() ? "" : fmt::format(R"(,"start_id":"{}")", start_id),
-      n.reject ? fmt::format(R"(,"reject":true,"max_req_timeout":{})", limits.max_req_timeout_ms) : "");
+      n.reject ? fmt::format(R"(,"reject":true,"max_req_timeout":{})", limits.max_req_timeout_ms) : "",
+      n.followed ? kFollowed : "");
 }
 
 }  // namespace rq::nsq

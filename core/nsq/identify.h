@@ -23,6 +23,8 @@ struct Identify {
   bool reject = false;             // The client wants to use REJ.
   bool via_proxy = false;          // the peer is a proxy or Gateway, and understands the frames of core/nsq/rejections.h
   bool frames_batches = false;     // that proxy finds the end of an MPUB by its count and sizes
+  bool follows_auth = false;       // That proxy would go on reading the responses after AUTH.
+  bool follows_tls = false;        // It would do so inside TLS too, and wants TLS only on that condition.
   // The client fails all its pending publishes at an error frame and gives later responses to newer publishes, so nothing may
   // follow a publish error. The decoder sets this for pynsq, and a proxy passes it on under this name.
   bool fails_all_on_error = false;
@@ -46,6 +48,7 @@ struct IdentifyLimits {
   bool snappy_enabled = true, deflate_enabled = true;  // by configuration
   bool tls_available = false;                          // a certificate is configured
   bool auth_required = false;
+  bool asks_for_certificates = false;  // of its TLS clients
 };
 
 // What holds for the connection afterwards.
@@ -58,7 +61,9 @@ struct Negotiated {
   bool tls = false, snappy = false, deflate = false;
   std::int64_t deflate_level = 6;
   bool reject = false;
+  bool followed = false;  // The Broker agrees to follows_auth, or to follows_tls.
 };
+inline constexpr std::string_view kFollowed = R"(,"followed":true)";  // That is then a part of its reply.
 
 Negotiated defaults(const IdentifyLimits& limits);
 // `current` are the settings before this IDENTIFY: fields that it leaves out keep them. The error is the frame's whole text.

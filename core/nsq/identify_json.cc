@@ -47,6 +47,8 @@ constexpr std::array kFields = {
     flag_field("reject", &Identify::reject),
     flag_field("via_proxy", &Identify::via_proxy),
     flag_field("frames_batches", &Identify::frames_batches),
+    flag_field("follows_auth", &Identify::follows_auth),
+    flag_field("follows_tls", &Identify::follows_tls),
     flag_field("fails_all_on_error", &Identify::fails_all_on_error),
 };
 // Values at depth 1 under a known key are fields; everything deeper or under other keys is skipped.

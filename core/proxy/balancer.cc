@@ -70,8 +70,9 @@ void Balancer::begin_pause(Pause& pause, const PauseRule& rule, std::string_view
 // Failures during a backoff belong to the same incident.
 void Balancer::on_failure(Port port, const Broker& broker, std::string_view cause, Instant now) {
   Record* record = find(broker);
-  if (record == nullptr || record->in_backoff(port, now)) return;
-  Pause& pause = record->backoff[index(port)];
+  Pause unlisted;  // Its failure is worth a line too.
+  Pause& pause = record != nullptr ? record->backoff[index(port)] : unlisted;
+  if (now < pause.until) return;
   begin_pause(pause, kBackoff, cause, now);
   ++backoffs_;
   const bool tcp = port == Port::tcp;

@@ -21,7 +21,9 @@ void Balancer::on_stored(Port port, const Broker& broker, const Publish& publish
   if (pipeline != nullptr && publish.bytes > kSmallBytes) pipeline->large_stored_at = now;
   if (!ejects_ || publish.bytes > kSmallBytes || (pipeline != nullptr && publish.sent_at < pipeline->large_stored_at)) return;
   const std::int64_t took_ns = now - publish.sent_at;
-  if (publish.sent_at >= record->ejection.tried_at) return conclude_trial(*record, took_ns, now);
+  // A trial can pass by luck, between two hangs. The next hang then still counts as its result.
+  const bool relapse = record->ejection.state == State::well && now < record->ejection.until && took_ns >= kSecond;
+  if (relapse || publish.sent_at >= record->ejection.tried_at) return conclude_trial(*record, took_ns, now);
   // A Topic's first slow publish may have created it, which takes many fsyncs on a healthy disk too.
   if (took_ns > slowness::kLeastNs && !publish.topic.empty() && !record->slow_topics.contains(publish.topic)) {
     if (record->slow_topics.size() == kSlowTopicsMax) record->slow_topics.clear();
@@ -106,6 +108,7 @@ void Balancer::review_ejections(Instant now) {
     const auto& [record, took_ns, fastest_ns] = slow[i];
     record->lags = i >= slow_max();
     if (record->lags) readmit(*record);
+    if (record->lags) record->ejection.until = std::min(record->ejection.until, now);
     if (!record->lags && fastest_ns) eject_as_slow(*record, took_ns, *fastest_ns, now);
   }
   judge(now);

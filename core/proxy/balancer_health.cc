@@ -112,6 +112,7 @@ void Balancer::judge(Instant now) {
   best_ = State::unreachable;
   all_well_ = true;
   usable_ = 0;
+  std::size_t in_reserve = 0;
   for (Record& record : records_) {
     if (const State before = std::exchange(record.state, diagnose(record)); record.state != before) {
       const std::string who = fmt::format("node_id={} address={}", record.broker.node_id, record.broker.address);
@@ -120,9 +121,10 @@ void Balancer::judge(Instant now) {
                                              fmt::format(R"({} reason={} cause="{}")", who, record.is().name, cause_of(record)));
     }
     if (record.listing.publisher) best_ = std::min(best_, record.state);
-    if (record.listing.publisher && record.state != State::unreachable) ++usable_;
+    if (record.listing.publisher && record.state != State::unreachable) ++(record.listing.disputed ? in_reserve : usable_);
     all_well_ = all_well_ && record.state == State::well;
   }
+  if (usable_ == 0) usable_ = in_reserve;
   for (Record& record : records_) {
     Verdict verdict{.stalled = record.state == State::stalled};
     // Discovery omits a stalled Broker from the publishers, but it has not left, and may still answer what it has taken.

@@ -6,8 +6,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/audit_event.h"
 #include "core/base/check.h"
 #include "core/base/host_port.h"
+#include "core/base/json_writer.h"
 #include "core/base/text.h"
 
 namespace rq::proxy {
@@ -169,6 +171,8 @@ void Forwarder::on_bad_body(Exchange& exchange, int status) {
 
 void Forwarder::forward(Exchange& exchange, Now now) {
   exchange.began = now.mono;
+  if (exchange.route == HttpRoute::only_broker || (exchange.route != HttpRoute::publish && !exchange.safe))
+    exchange.caller = server_.peer(exchange.id);
   if (server_.request(exchange.id).has_body()) exchange.body = server_.body(exchange.id);
   const Inventory::Brokers& all = inventory_.all();
   if (exchange.route == HttpRoute::publish && limits_.message_bytes_max > 0 &&
@@ -202,6 +206,7 @@ void Forwarder::refuse(Exchange& exchange, int status, std::string_view text, bo
 void Forwarder::answer(http::ExchangeId id, http::Response response) { respond(*find(id), std::move(response)); }
 
 void Forwarder::respond(Exchange& exchange, http::Response response) {
+  exchange.status = response.status;
   if (exchange.wants_json) put_error_in_json(response);
   if (!keeps_alive_) response.close = true;
   // Only a relayed response to HEAD has this header: it announces the length of a body that is not here.
@@ -215,7 +220,20 @@ void Forwarder::respond(Exchange& exchange, http::Response response) {
   end(exchange);
 }
 
+// The Brokers see only the proxy's address. A caller that has left has the status 0, and may still have changed something.
+void Forwarder::log_caller(const Exchange& exchange) const {
+  std::string fields = "route=" + json_quoted(exchange.target.path.substr(0, 128));
+  const auto query = http::Query::parse(exchange.target.query);
+  for (const std::string_view key : {"topic", "channel", "id"})
+    if (const std::string* value = query ? query->find(key) : nullptr)
+      fields += fmt::format(" {}={}", key, json_quoted(value->substr(0, 64)));
+  const bool may_have_changed = !exchange.safe && (exchange.status < 400 || exchange.status == 502);
+  host_.log.log(io::Level::info, may_have_changed ? kChangeEvent : "admin_forwarded",
+                fmt::format("{} status={} peer={}", fields, exchange.status, exchange.caller));
+}
+
 void Forwarder::end(Exchange& exchange) {
+  if (!exchange.caller.empty()) log_caller(exchange);
   while (!exchange.calls.empty()) {
     const http::CallId call = exchange.calls.back();
     end_attempt(exchange, call);

@@ -19,7 +19,21 @@ void Router::identify(nsq::Identify wish) {
   std::string bytes = std::string(nsq::kMagic) + "IDENTIFY\n";
   put32(bytes, static_cast<std::uint32_t>(body.size()));
   bytes += body;
-  handshake_ = {Slice::copy_of(bytes_of(bytes)), policy_.identify_ns, wish.heartbeat_interval != -1};
+  handshake_ = {Slice::copy_of(bytes_of(bytes)), policy_.identify_ns, wish.heartbeat_interval != -1, wish.follows_tls};
+}
+
+// The connection becomes the next one again, so that its loss before the reply leads to another Broker as any failed handshake
+// does.
+void Router::authenticate(Slice command, Instant now) {
+  RQ_CHECK(follows_auth() && queue_.empty() && handshake_.auth.empty());
+  handshake_.auth = std::move(command);
+  handshake_.auth_ns = policy_.reply_ns;
+  retire(next_);
+  next_ = std::move(current_);
+  next_->authenticate(handshake_, now);
+  move_at_ = Instant::never();
+  departed_ = repelled_ = voluntary_ = false;
+  required_ = true;
 }
 
 // --- publishes
@@ -149,7 +163,8 @@ void Router::forward(Instant now) {
   if (next_ != nullptr && next_->ready()) adopt_next(now);
   if (next_ == nullptr && now >= move_at_) move_voluntarily(now);
   // A move by age keeps using the old connection until the new one is ready, so an unreachable Broker delays nobody.
-  const bool leaving = next_ != nullptr && (next_->ready() || departed_ || repelled_ || !voluntary_);
+  // So does a move from a sick Broker that has failed before, because a hanging auth server would be worse than a slow disk.
+  const bool leaving = next_ != nullptr && (next_->ready() || departed_ || (repelled_ && !shunned_.any()) || !voluntary_);
   for (Publish& publish : queue_) {
     if (publish.state != State::waiting) continue;
     if (trial_ == Trial::running ? outstanding_ > 0 : begin_trial(publish, now)) return;

@@ -11,6 +11,9 @@
 //  I5 A client that has got nothing but "topic is full" for kFloodNs waits kFloodPauseNs after each further refusal. A refusal
 //     needs no fsync, so a producer that retries at once would otherwise take more CPU than it did while it succeeded.
 //  I6 A connection that makes the balancer's trial sends one publish there, and stays only if that Broker is well afterwards.
+//  I7 Each Broker gets the client's AUTH, and the client only the first reply. A connection that no other Broker takes stays
+//  where
+//     it is. It is spent once that Broker has gone, or after a denial when a tunnel would close.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +23,7 @@
 #include <vector>
 
 #include "core/nsq/identify.h"
-#include "core/proxy/upstream.h"
+#include "core/proxy/shunned.h"
 
 namespace rq::proxy {
 
@@ -52,6 +55,7 @@ struct Outcome {
 class Router {
  public:
   static constexpr std::int64_t kRoundNs = 500 * kMillisecond;  // between attempts while no Broker is usable
+  static constexpr std::int64_t kRepeatedAuthNs = 10 * kSecond;
   static constexpr std::int64_t kFloodNs = kSecond, kFloodPauseNs = 10 * kMillisecond;
 
   Router(TcpContext& context, Wakeup& wakeup, const RoutePolicy& policy);
@@ -59,7 +63,10 @@ class Router {
 
   // Sets the IDENTIFY for every later Broker connection.
   void identify(nsq::Identify wish);
-  bool identified() const { return !handshake_.bytes.empty(); }
+  bool identified() const { return !handshake_.bytes.empty(); }  // It ends if the first Broker does not agree to follows_tls.
+  bool follows_auth() const { return connected() && current_->followed(); }
+  void authenticate(Slice command, Instant now);  // once, if it follows_auth() and the queue is empty
+  const std::optional<Upstream::Reply>& auth_reply() const { return auth_reply_; }
 
   // --- publishes. `head` is the command line with the body size.
   void add(Slice head, Slice body, std::uint64_t charge, Instant now);  // the caller took `charge` from the budget
@@ -80,6 +87,7 @@ class Router {
   void require_connection() { required_ = true; }  // also without a publish
   bool connected() const { return current_ != nullptr && !poisoned_; }
   bool gave_up() const { return gave_up_; }  // on the required connection
+  bool spent() const { return spent_; }      // The client's connection should close between two publishes.
   // The first Broker's reply to IDENTIFY, or the error with which it refused the client's settings.
   const std::optional<Upstream::Reply>& greeting() const { return greeting_; }
   std::unique_ptr<Upstream> release_connection();  // with an empty queue; null while none is between two frames
@@ -139,13 +147,14 @@ class Router {
   void reconsider(Instant now);
   bool begin_trial(const Publish& publish, Instant now);
   void watch_next(Instant now);
-  const char* objection(const Upstream& upstream) const;
+  bool is_first_refusal();
+  void close_like_a_tunnel(Instant now);
   void adopt_next(Instant now);
   void move_voluntarily(Instant now);
   void end_move();
   bool accepts(const Publish& publish) const;
   bool search(Publish* publish, Instant now);
-  bool wait_for_broker(const Publish* publish, Instant now);
+  bool wait_for_broker(Publish* publish, Instant now);
   bool dial(std::vector<wire::Producer> excluded, Balancer::Need need, Instant now, std::string_view room_for = {});
   void retire(std::unique_ptr<Upstream>& upstream);
 
@@ -153,7 +162,7 @@ class Router {
   Wakeup& wakeup_;
   const RoutePolicy& policy_;
   Handshake handshake_;
-  std::optional<Upstream::Reply> greeting_;
+  std::optional<Upstream::Reply> greeting_, auth_reply_;
 
   std::vector<Publish> queue_;
   std::size_t outstanding_ = 0;  // in state sent
@@ -166,14 +175,15 @@ class Router {
   std::vector<std::unique_ptr<Upstream>> closing_;
   std::vector<wire::Producer> unreachable_;  // in the running search
   std::optional<wire::Producer> leaving_;    // the current Broker, while a voluntary move runs
-  Instant move_at_ = Instant::never();
+  Shunned shunned_;                          // since the last move
+  Instant move_at_ = Instant::never(), aged_at_, close_by_ = Instant::never();
   std::optional<Instant> stranded_since_, flooding_since_, paused_until_;
   bool departed_ = false;   // the current Broker has left the list
   bool repelled_ = false;   // it is sick, and another one is better
   bool poisoned_ = false;   // the current connection ends in an abandoned publish
   bool voluntary_ = false;  // next_ is for a move by age, by the list or by health
   Trial trial_ = Trial::none;
-  bool required_ = false, gave_up_ = false, halted_ = false;
+  bool required_ = false, gave_up_ = false, halted_ = false, spent_ = false;
 };
 
 template <class Use>

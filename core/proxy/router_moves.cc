@@ -1,21 +1,19 @@
 // Finding the next Broker: for a publish that has none, by age, for a trial, and when the current one leaves or is sick.
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
 #include "core/base/probe.h"
 #include "core/nsq/rejections.h"
 #include "core/proxy/router.h"
+#include "core/proxy/tunnel.h"
 
 namespace rq::proxy {
 namespace {
 
 bool among(const std::vector<wire::Producer>& brokers, const wire::Producer& broker) {
   return std::find(brokers.begin(), brokers.end(), broker) != brokers.end();
-}
-
-// Brokers write their reply to IDENTIFY without blanks.
-bool turns_on(std::string_view greeting, std::string_view key) {
-  return greeting.find("\"" + std::string(key) + "\":true") != std::string_view::npos;
 }
 
 }  // namespace
@@ -41,33 +39,41 @@ void Router::reconsider(Instant now) {
 // --- the next connection
 
 bool Router::dial(std::vector<wire::Producer> excluded, Balancer::Need need, Instant now, std::string_view room_for) {
+  if (!shunned_.denial().empty()) return false;
+  std::ranges::copy(shunned_.brokers(now), std::back_inserter(excluded));
   excluded.insert(excluded.end(), unreachable_.begin(), unreachable_.end());
   auto choice = context_.balancer.choose(Port::tcp, {need, excluded, room_for, !room_for.empty()}, now);
   if (choice) next_ = std::make_unique<Upstream>(context_, wakeup_, std::move(choice->broker), handshake_, now);
   return choice.has_value();
 }
 
-// Why the session cannot continue on a connection that is ready; null if it can. The first Broker may require AUTH: the client
-// sees that reply and acts on it.
-const char* Router::objection(const Upstream& upstream) const {
-  const std::string& reply = upstream.greeting().text;
-  if (!upstream.replies.empty()) return "it sent an unexpected frame";
-  if (turns_on(reply, "tls_v1") || turns_on(reply, "snappy") || turns_on(reply, "deflate"))
-    return "it turns on TLS or compression";
-  if (greeting_ && turns_on(reply, "auth_required") && !turns_on(greeting_->text, "auth_required")) return "it requires AUTH";
-  return nullptr;
+// Takes the refusal of a step of the handshake that the client itself is waiting for.
+bool Router::is_first_refusal() {
+  const Upstream::Reply& reply = next_->greeting();
+  if ((required_ || gave_up_) && !greeting_ && reply.error && !nsq::is_rejection(reply.text)) {
+    greeting_ = reply;
+    return true;
+  }
+  if (auth_reply_ || !next_->auth_reply().error || next_->how() == Upstream::End::failed) return false;
+  auth_reply_ = next_->auth_reply();
+  return true;
 }
 
 void Router::watch_next(Instant now) {
   next_->receive(now);
-  const char* cause = next_->ended() ? next_->cause().c_str() : next_->ready() ? objection(*next_) : nullptr;
-  if (cause == nullptr) return;
-  const Upstream::Reply& reply = next_->greeting();
-  if ((required_ || gave_up_) && !greeting_ && reply.error && !nsq::is_rejection(reply.text)) {
-    greeting_ = reply;
-    return halt();
+  if (!next_->ended() && next_->replies.empty()) return;
+  if (is_first_refusal()) return halt();
+  const std::string cause = next_->ended() ? next_->cause() : "it sent an unexpected frame";
+  if (next_->how() == Upstream::End::failed) {
+    context_.balancer.on_failure(Port::tcp, next_->broker(), cause, now);
+  } else if (!greeting_) {
+    handshake_ = {};
+    required_ = false;
+  } else {
+    shunned_.add(*next_, now);
+    context_.host.log.log(io::Level::warn, "producer_not_moved",
+                          fmt::format(R"(node_id={} cause="{}")", next_->broker().node_id, cause));
   }
-  context_.balancer.on_failure(Port::tcp, next_->broker(), cause, now);
   unreachable_.push_back(next_->broker());
   for (Publish& publish : queue_) {
     if (publish.state == State::waiting && !among(publish.tried, next_->broker())) publish.tried.push_back(next_->broker());
@@ -81,16 +87,19 @@ void Router::adopt_next(Instant now) {
   if (voluntary_) ++context_.counters.rotations;
   retire(current_);
   current_ = std::move(next_);
-  context_.auth_required = turns_on(current_->greeting().text, "auth_required");
+  handshake_.auth_required = context_.auth_required = current_->turns_on("auth_required");
+  if (!handshake_.auth.empty() && !auth_reply_) auth_reply_ = current_->auth_reply();
+  handshake_.auth_ns = kRepeatedAuthNs;
+  shunned_ = {};
   if (!greeting_) {
     greeting_ = current_->greeting();
     stranded_since_.reset();
   }
   unreachable_.clear();
   written_seen_ = 0;
-  required_ = false;
+  required_ = gave_up_ = false;
   if (trial_ == Trial::connecting) trial_ = Trial::running;
-  move_at_ = context_.draw_age(now);
+  move_at_ = aged_at_ = context_.draw_age(now);
   reconsider(now);
 }
 
@@ -118,21 +127,36 @@ std::unique_ptr<Upstream> Router::release_connection() {
 
 // A move by age must not make the balance worse, or producers that share one of two Brokers would all change sides together.
 void Router::move_voluntarily(Instant now) {
+  if (!shunned_.denial().empty()) return close_like_a_tunnel(now);
   voluntary_ = true;
   const wire::Producer& broker = current_->broker();
   const bool urgent = departed_ || repelled_;
-  const Balancer::Need need = departed_ ? Balancer::Need::promising : Balancer::Need::healthy;
+  const bool last_chance = departed_ && shunned_.are_of_another_kind(now);
+  const Balancer::Need need = last_chance ? Balancer::Need::any : departed_ ? Balancer::Need::promising : Balancer::Need::healthy;
   if (dial(urgent ? std::vector{broker} : context_.balancer.no_better_than(broker), need, now)) {
     context_.balancer.leaving().take(leaving_.emplace(broker));
     return;
   }
   unreachable_.clear();
+  spent_ = spent_ || last_chance;
   move_at_ = urgent ? now + kRoundNs : context_.draw_age(now);
+}
+
+void Router::close_like_a_tunnel(Instant now) {
+  const Balancer::Verdict verdict = context_.balancer.verdict_on(current_->broker());
+  const bool must_leave = verdict.departed || verdict.ends_tunnels;
+  if (!must_leave && now < aged_at_) {
+    move_at_ = aged_at_;
+    return;
+  }
+  close_by_ = std::min(close_by_, now + (must_leave ? Tunnel::kDepartedNs : Tunnel::kOverdueNs));
+  spent_ = spent_ || now >= close_by_ || (queue_.empty() && now - progress_at_ >= Tunnel::kQuietNs);
+  move_at_ = now + kRoundNs;
 }
 
 // True: `publish` waits for a connection to the Broker that it is to try.
 bool Router::begin_trial(const Publish& publish, Instant now) {
-  if (next_ != nullptr || !publish.tried.empty() || !publish.kept) return false;
+  if (next_ != nullptr || !publish.tried.empty() || !publish.kept || !shunned_.denial().empty()) return false;
   auto broker = context_.balancer.take_trial(publish.bytes, current_ != nullptr ? &current_->broker() : nullptr, now);
   if (!broker) return false;
   next_ = std::make_unique<Upstream>(context_, wakeup_, std::move(*broker), handshake_, now);
@@ -164,7 +188,13 @@ bool Router::search(Publish* publish, Instant now) {
 
 // The list lags a few seconds behind the Brokers. In a rollout it can still lack the Broker that has just returned when the next
 // one starts to drain, so an exhausted search is repeated for a while. Once that has failed, later publishes fail at once.
-bool Router::wait_for_broker(const Publish* publish, Instant now) {
+bool Router::wait_for_broker(Publish* publish, Instant now) {
+  if (!shunned_.denial().empty() || shunned_.are_of_another_kind(now)) {
+    if (publish != nullptr && publish->outcome.text.empty()) publish->outcome.text = shunned_.denial();
+    spent_ = true;
+    unreachable_.clear();
+    return false;
+  }
   if (!stranded_since_) stranded_since_ = now;
   const bool patient = now - *stranded_since_ < policy_.patience_ns;
   if (patient && outstanding_ > 0) return true;

@@ -4,12 +4,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/io/handshake_log.h"
 #include "core/nsq/rejections.h"
 
 namespace rq::proxy {
-namespace {
-constexpr std::string_view kNoTcpBroker = "E_NO_BROKER no publish-ready broker";
-}  // namespace
 
 Session::Session(TcpContext& context, Wakeup& wakeup, io::StreamId stream, Instant now)
     : context_(context),
@@ -29,6 +27,12 @@ void Session::run(Instant now) {
 
 void Session::follow(Instant now) {
   client_.receive(now);
+  if (phase_ == Phase::securing && client_.socket.input_ended()) {
+    ++context_.counters.failed_handshakes;
+    io::log_failed_handshake(context_.host.log, context_.host.net.info(client_.socket.stream()).address,
+                             client_.socket.input_end());
+    return cut();
+  }
   if (client_.socket.broken()) return cut();
   router_.receive(now);
   if (unread_since_ && command_since_) *command_since_ = *command_since_ + (now - *unread_since_);
@@ -37,7 +41,7 @@ void Session::follow(Instant now) {
     take_commands(now);
     watch_client(now);
     router_.forward(now);
-  } while (deliver() || greet(now));
+  } while (deliver() || shake_hands(now) || (router_.spent() && !std::exchange(finishing_, true)));
   if (phase_ == Phase::handover && client_.taking() && router_.size() == 0) hand_over(now);
   if (tunnel_ != nullptr) return;
   if (mute_ || (!client_.taking() && router_.size() == 0)) {
@@ -63,7 +67,7 @@ void Session::watch_client(Instant now) {
   // A client that waits for a response, or that is not read, does not have to answer heartbeats.
   if (unread_since_ || router_.size() > (streaming_ ? 1u : 0u)) client_.excuse_silence();
   if (client_.unanswered_heartbeats() > 2) return stop();
-  if (finishing_ && !streaming_ && phase_ != Phase::greeting) return stop();
+  if (finishing_ && !streaming_ && !in_handshake()) return stop();
   if (phase_ == Phase::commands && client_.parser.inside_command()) {
     if (!command_since_) command_since_ = now;
   } else {
@@ -77,7 +81,7 @@ void Session::watch_client(Instant now) {
 }
 
 Instant Session::command_deadline() const {
-  if (!client_.taking() || phase_ == Phase::greeting || phase_ == Phase::handover) return Instant::never();
+  if (!client_.taking() || phase_ > Phase::commands) return Instant::never();
   if (!command_since_ || unread_since_ || context_.limits.command_ns == 0) return first_command_by_;
   return std::min(first_command_by_, *command_since_ + context_.limits.command_ns);
 }
@@ -109,7 +113,7 @@ void Session::deliver(Outcome outcome) {
     outcome.text.resize(outcome.text.size() - nsq::kDisconnectSuffix.size());
     return withheld_.push_back(std::move(outcome.text));
   }
-  if (outcome.kind == Kind::not_stored && outcome.text.empty()) outcome.text = kNoTcpBroker;
+  if (outcome.kind == Kind::not_stored && outcome.text.empty()) outcome.text = kNoBroker;
   if (outcome.kind == Kind::not_stored && !withheld_.empty()) return withheld_.push_back(std::move(outcome.text));
   for (const std::string& text : std::exchange(withheld_, {})) client_.refuse(text);
   outcome.kind == Kind::stored ? client_.respond(nsq::kOk) : client_.refuse(outcome.text);
@@ -118,27 +122,10 @@ void Session::deliver(Outcome outcome) {
   mute_ = outcome.kind == Kind::failed || (fails_all_ && outcome.kind != Kind::stored);
 }
 
-// Answers the client's IDENTIFY once the first Broker has, or in its place when that takes too long.
-bool Session::greet(Instant now) {
-  const auto& greeting = router_.greeting();
-  if (phase_ != Phase::greeting || (!greeting && now < greet_by_)) return false;
-  phase_ = Phase::commands;
-  greet_by_ = Instant::never();
-  if (greeting && greeting->error) {
-    stop(greeting->text);
-    return true;
-  }
-  client_.respond(!negotiates_ ? std::string(nsq::kOk) : greeting ? greeting->text : own_greeting());
-  client_.start_heartbeats(heartbeat_ms_, now);
-  return true;
-}
-
-// If the Broker that is found later requires AUTH after all, or refuses the client's settings, the connection ends.
-std::string Session::own_greeting() const { return nsq::identify_reply(granted_, {.auth_required = context_.auth_required}); }
-
 // --- becoming a tunnel
 
 void Session::hand_over(Instant now) {
+  RQ_CHECK(!client_.socket.has_tls());
   std::unique_ptr<Upstream> upstream;
   Instant age = router_.move_at();
   if (router_.identified()) {

@@ -1,11 +1,13 @@
-// One client of the standard proxy. The session follows the framing of a plain producer, so that its Router can change Brokers
+// One client of the standard proxy. The session follows the framing of a producer, so that its Router can change Brokers
 // between two commands while the client's connection stays open.
 //
 //   magic -> commands <-> greeting (the client's IDENTIFY waits for a Broker's reply)
+//                         greeting -> securing (the client's TLS handshake) -> commands
+//            commands <-> authenticating (its AUTH waits for a Broker's reply)
 //            commands -> handover (owed responses leave first) -> tunnel
 //
-//  I1 The session interprets only the first IDENTIFY, NOP and well-formed publishes. Anything else turns the connection into a
-//     tunnel, so the client gets the Broker's own response to it.
+//  I1 The session interprets only the first IDENTIFY and AUTH, NOP and well-formed publishes. Anything else turns the connection
+//     into a tunnel, so the client gets the Broker's own response to it. Inside the proxy's own TLS it ends the connection.
 //  I2 No OK follows an E_AMBIGUOUS. Nothing follows any error to a client that fails all its outstanding publishes at an error,
 //     because it would match the response to a later publish.
 //  I3 Memory is bounded by the retry budget, kBacklogBytesMax and one receive chunk.
@@ -26,7 +28,7 @@ class Session {
  public:
   static constexpr std::size_t kPipelineMax = 128;  // twice what a Broker works on, so that it never waits for the proxy
   static constexpr std::uint64_t kBacklogBytesMax = 256 * 1024;  // not yet written to a Broker; beyond it the client is not read
-  static constexpr std::int32_t kIdentifyBytesMax = 16 * 1024;   // a longer one is tunnelled instead of buffered
+  static constexpr std::int32_t kIdentifyBytesMax = 16 * 1024;   // a longer one, or AUTH, is tunnelled instead of buffered
   static constexpr std::int64_t kGreetingNs = 3'500 * kMillisecond;  // nsqjs gives up after 5 s and never reconnects
   static constexpr RoutePolicy kPolicy{.identify_ns = 3 * kSecond,
                                        .write_ns = 60 * kSecond,
@@ -45,7 +47,8 @@ class Session {
   bool can_be_destroyed() const;
 
  private:
-  enum class Phase : std::uint8_t { magic, commands, greeting, handover };
+  static constexpr std::string_view kNoBroker = "E_NO_BROKER no publish-ready broker";
+  enum class Phase : std::uint8_t { magic, commands, greeting, securing, authenticating, handover };
 
   // session.cc
   void follow(Instant now);
@@ -54,8 +57,6 @@ class Session {
   Instant command_deadline() const;
   bool deliver();
   void deliver(Outcome outcome);
-  bool greet(Instant now);
-  std::string own_greeting() const;
   void hand_over(Instant now);
   void stop(std::string last_words = {});
 
@@ -64,10 +65,20 @@ class Session {
   void await_commands(Instant now);
   void on_line(Instant now);
   void on_size(Instant now);
-  void on_identify(Instant now);
   void take_body(Instant now);
   void on_end_of_input();
+  void leave_to_broker(Slice command, Instant now);
   void begin_handover(std::vector<Slice> consumed);
+
+  // session_handshake.cc
+  bool in_handshake() const { return phase_ > Phase::commands && phase_ < Phase::handover; }
+  void on_identify(Instant now);
+  void on_auth(Instant now);
+  bool shake_hands(Instant now);  // True: a step has ended.
+  bool greet(Instant now);
+  bool secure(Instant now);
+  bool authenticate(Instant now);
+  void resume(std::string_view response, Instant now);
 
   TcpContext& context_;
   Wakeup& wakeup_;
@@ -76,10 +87,11 @@ class Session {
   std::unique_ptr<Tunnel> tunnel_;
 
   Phase phase_ = Phase::magic;
-  std::vector<Slice> handover_;    // input that the tunnel has to pass on first
+  std::vector<Slice> handover_;    // input that a tunnel would have to pass on first
   std::int64_t heartbeat_ms_ = 0;  // from the client's IDENTIFY
   bool negotiates_ = false;        // the same: it expects the JSON reply
   bool fails_all_ = false;         // the same: its fails_all_on_error
+  bool wants_tls_ = false;         // the same
   nsq::Negotiated granted_;        // the same: what a Broker with default limits would grant
   bool streaming_ = false;         // the parser is inside the body of a publish
   bool batched_ = false;           // that publish is an MPUB

@@ -45,7 +45,7 @@ void Session::take_commands(Instant now) {
         on_size(now);
         break;
       case Step::body:
-        on_identify(now);
+        client_.parser.command().name == "AUTH" ? on_auth(now) : on_identify(now);
         break;
       case Step::skipped:
         streaming_ = false;
@@ -73,9 +73,11 @@ void Session::on_line(Instant now) {
   const nsq::Command& command = client_.parser.command();
   const bool publish = is_well_formed_publish(command);
   if (command.name == "IDENTIFY" && !router_.identified()) return client_.parser.expect_size();
+  const bool first_auth = command.name == "AUTH" && command.param_count == 0 && !router_.auth_reply();
+  if (first_auth && router_.identified()) return client_.parser.expect_size();
   if (command.name == "SUB") log_subscription(context_.host, client_.socket.stream(), command);
   if (!publish && command.name != "NOP")
-    return begin_handover({Slice::copy_of(bytes_of(std::string(client_.parser.line()) + '\n'))});
+    return leave_to_broker(Slice::copy_of(bytes_of(std::string(client_.parser.line()) + '\n')), now);
   await_commands(now);
   publish ? client_.parser.expect_size() : command_since_.reset();
 }
@@ -83,8 +85,9 @@ void Session::on_line(Instant now) {
 void Session::on_size(Instant now) {
   const std::string_view name = client_.parser.command().name;
   const std::int32_t size = client_.parser.size();
-  if (size <= 0 || (name == "IDENTIFY" && size > kIdentifyBytesMax)) return begin_handover({client_.head()});
-  if (name == "IDENTIFY") return client_.parser.take_body();
+  const bool control = name == "IDENTIFY" || name == "AUTH";
+  if (size <= 0 || (control && size > kIdentifyBytesMax)) return leave_to_broker(client_.head(), now);
+  if (control) return client_.parser.take_body();
   const std::uint64_t most = context_.limits.message_bytes_max;
   batched_ = name == "MPUB";
   if (batched_) client_.parser.frame_batch({.message_bytes_max = most > 0 ? most : INT32_MAX});
@@ -108,33 +111,29 @@ void Session::take_body(Instant now) {
   }
 }
 
-void Session::on_identify(Instant now) {
-  Slice body = client_.parser.take();
-  nsq::Identify wish;
-  const bool decoded = nsq::decode_identify(text_of(body.bytes()), wish);
-  const bool upgrades = wish.feature_negotiation && (wish.tls_v1 || wish.snappy || wish.deflate);
-  if (!decoded || upgrades) return begin_handover({client_.head(), std::move(body)});
-  first_command_by_ = Instant::never();
-  heartbeat_ms_ = wish.heartbeat_interval;
-  negotiates_ = wish.feature_negotiation;
-  fails_all_ = wish.fails_all_on_error;
-  granted_ = nsq::negotiate(wish, {}, {}).value_or(nsq::Negotiated{});
-  greet_by_ = now + kGreetingNs;
-  client_.start_heartbeats(-1, now);  // the client takes the next frame for the reply
-  router_.identify(std::move(wish));
-  router_.require_connection();
-  phase_ = Phase::greeting;
-}
-
 // The client has finished writing. It still gets the responses that it is owed.
 void Session::on_end_of_input() {
   const std::string_view name = client_.parser.awaited();
   if (name.empty()) return stop();
   if (streaming_ && batched_) return stop(client_.parser.batch().error());
   const std::string_view part = client_.parser.awaiting_size() ? " size" : "";
-  const bool control = name == "IDENTIFY" || (name == "MPUB" && !part.empty());
+  const bool control = name == "IDENTIFY" || name == "AUTH" || (name == "MPUB" && !part.empty());
   stop(control ? fmt::format("E_BAD_BODY {} failed to read body{}", name, part)
                : fmt::format("E_BAD_MESSAGE {} failed to read message body{}", name, part));
+}
+
+// A connection whose TLS ends here cannot become a tunnel. Apart from the three commands below, whatever a producer could send
+// now is a fatal error, and the Broker words it.
+void Session::leave_to_broker(Slice command, Instant now) {
+  if (!client_.socket.has_tls()) return begin_handover({std::move(command)});
+  const std::string_view name = client_.parser.command().name;
+  if (name == "SUB") return stop("E_INVALID cannot SUB through the proxy; give this consumer the address of discovery");
+  if (name == "IDENTIFY") return stop("E_INVALID cannot IDENTIFY in current state");
+  if (name == "AUTH")
+    return stop(router_.auth_reply() ? "E_INVALID AUTH already set"
+                                     : fmt::format("E_BAD_BODY AUTH takes only a secret of 1 to {} bytes", kIdentifyBytesMax));
+  router_.add(std::move(command), {}, 0, now);
+  stop();
 }
 
 // `consumed`: what the parser has taken of the command that the session does not follow.

@@ -13,18 +13,32 @@ Socket::Socket(io::Host& host, Wakeup& wakeup, io::StreamId stream) : host_(host
 
 void Socket::connect(std::string_view address, Instant deadline) { host_.net.connect(connect_, address, deadline); }
 
+void Socket::serve_tls(const std::vector<Slice>& received, Instant deadline) {
+  std::vector<ConstBuf> leftover;
+  leftover.reserve(received.size());
+  for (const Slice& slice : received) leftover.push_back(slice.bytes());
+  tls_ = true;
+  host_.net.start_tls(connect_, stream_, leftover, deadline);
+}
+
+void Socket::open_tls(const std::string& server_name, Instant deadline) {
+  tls_ = true;
+  host_.net.start_tls_client(connect_, stream_, {.server_name = server_name}, deadline);
+}
+
 void Socket::on_connect(io::Op& op) {
   wakeup_.set();
   if (op.error) {
     input_end_ = op.error;
     return;
   }
+  if (tls_) return;
   stream_ = op.stream();
   if (closed_) host_.net.close(stream_);
 }
 
 void Socket::read(ChunkPool& chunks) {
-  if (closed_ || read_.in_flight || input_ended() || !received_.empty()) return;
+  if (closed_ || connecting() || read_.in_flight || input_ended() || !received_.empty()) return;
   host_.net.read_some(read_, stream_, chunks);
 }
 
@@ -41,7 +55,7 @@ void Socket::send(Slice bytes) {
 }
 
 void Socket::flush() {
-  if (closed_ || write_failed_ || write_.in_flight) return;
+  if (closed_ || connecting() || write_failed_ || write_.in_flight) return;
   if (output_.empty()) {
     if (end_wanted_ && !std::exchange(output_ended_, true)) host_.net.shutdown_write(stream_);
     return;
@@ -62,7 +76,7 @@ void Socket::on_write(io::Op& op) {
   if (closed_) return output_.clear();
   if (op.error) {
     write_failed_ = true;
-    offered_ = written_;
+    if (!tls_) offered_ = written_;  // With TLS, the first records of a failed write may have left.
     return output_.clear();
   }
   offered_ = written_ += op.value;

@@ -38,7 +38,12 @@ class Socket {
   Socket(io::Host& host, Wakeup& wakeup, io::StreamId stream = io::StreamId::none);
 
   void connect(std::string_view address, Instant deadline);
-  bool connecting() const { return connect_.in_flight; }
+  // TLS begins on a quiet() socket. A failed handshake ends the input.
+  void serve_tls(const std::vector<Slice>& received, Instant deadline);
+  void open_tls(const std::string& server_name, Instant deadline);
+  bool quiet() const { return !reading() && unsent() == 0; }
+  bool has_tls() const { return tls_; }
+  bool connecting() const { return connect_.in_flight; }  // or in the handshake of TLS
   io::StreamId stream() const { return stream_; }
 
   // --- input
@@ -77,7 +82,7 @@ class Socket {
   std::vector<Slice> output_;
   std::uint64_t queued_ = 0, offered_ = 0, written_ = 0;
   io::Error input_end_;
-  bool write_failed_ = false, end_wanted_ = false, output_ended_ = false, closed_ = false;
+  bool write_failed_ = false, end_wanted_ = false, output_ended_ = false, closed_ = false, tls_ = false;
 };
 
 }  // namespace rq::proxy

@@ -16,15 +16,17 @@ struct TcpLimits {
   std::uint64_t message_bytes_max = 0, body_bytes_max = 0;  // 0: the Broker's limit applies
   std::int64_t command_ns = 0;                              // 0: the Broker's timeout applies
   bool opaque = false;                                      // every connection is a tunnel
+  bool ends_tls = false;                                    // The proxy has a certificate of its own.
 };
 
 struct TcpCounters {
-  std::uint64_t rotations = 0;    // connections moved, or tunnels closed, by age or because their Broker left or is sick
-  std::uint64_t retries = 0;      // publishes that a Broker rejected or did not receive whole
-  std::uint64_t ambiguous = 0;    // publishes with an unknown outcome
-  std::uint64_t unkept = 0;       // publishes forwarded without a copy, because the budget was full
-  std::uint64_t over_budget = 0;  // Gateway connections closed because the budget was full
-  Histogram connects;             // including IDENTIFY
+  std::uint64_t rotations = 0;          // connections moved, or tunnels closed, by age or because their Broker left or is sick
+  std::uint64_t retries = 0;            // publishes that a Broker rejected or did not receive whole
+  std::uint64_t ambiguous = 0;          // publishes with an unknown outcome
+  std::uint64_t unkept = 0;             // publishes forwarded without a copy, because the budget was full
+  std::uint64_t over_budget = 0;        // Gateway connections closed because the budget was full
+  std::uint64_t failed_handshakes = 0;  // of TLS clients
+  Histogram connects;                   // including IDENTIFY
 };
 
 struct TcpContext {

@@ -8,6 +8,8 @@
 #include "core/base/probe.h"
 #include "core/io/error_text.h"
 #include "core/nsq/frames.h"
+#include "core/nsq/identify.h"
+#include "core/nsq/rejections.h"
 
 namespace rq::proxy {
 
@@ -18,6 +20,7 @@ Upstream::Upstream(TcpContext& context, Wakeup& wakeup, wire::Producer broker, H
 }
 
 void Upstream::receive(Instant now) {
+  if (state_ == State::securing && now >= reply_by_) end("the TLS handshake timed out", now);
   if (state_ == State::ended || socket.connecting()) return;
   if (state_ == State::connecting) {
     RQ_SOMETIMES(socket.broken(), "proxy.broker_unreachable");
@@ -32,7 +35,14 @@ void Upstream::receive(Instant now) {
   if (!frames_.feed(data.bytes(), [&](const nsq::Frame& frame) { on_frame(frame, now); })) garbled_ = true;
   if (garbled_) return end("invalid frame", now);
   if (socket.input_ended()) return end(fmt::format("connection ended: {}", io::cause_of(socket.input_end())), now);
-  if (now >= next_deadline()) time_out("no reply to IDENTIFY", now);
+  if (state_ == State::securing && !socket.has_tls() && socket.quiet()) {
+    if (mid_frame()) return end("it sent bytes before the TLS handshake", now);
+    socket.open_tls(context_.balancer.name_of(broker_), reply_by_);
+  }
+  if (now < next_deadline()) return;
+  if (state_ == State::identifying) return time_out("no reply to IDENTIFY", now);
+  context_.balancer.suspect(broker_);
+  end("no reply to AUTH", now, End::auth_failed);
 }
 
 void Upstream::time_out(const char* cause, Instant now) {
@@ -48,13 +58,63 @@ void Upstream::on_frame(const nsq::Frame& frame, Instant now) {
     garbled_ = true;
   } else if (state_ == State::identifying) {
     greeting_ = {error, std::string(text)};
-    error ? end("IDENTIFY refused with " + std::string(text.substr(0, text.find(' '))), now) : become_ready(now);
+    error ? end("IDENTIFY refused with " + std::string(text.substr(0, text.find(' '))), now) : on_greeting(now);
+  } else if (state_ == State::securing) {
+    socket.has_tls() && text == nsq::kOk ? send_auth(now) : end("it did not confirm TLS", now);
   } else if (!error && text == nsq::kHeartbeat && handshake_.heartbeats) {
     // A Broker expects no NOP while it receives a command.
     if (!mid_command) socket.send(Slice::copy_of(bytes_of(std::string_view("NOP\n"))));
+  } else if (state_ == State::authenticating) {
+    auth_reply_ = {error, std::string(text)};
+    on_auth_reply(now);
   } else {
     replies.push_back({error, std::string(text)});
   }
+}
+
+// Brokers write their reply to IDENTIFY without blanks.
+bool Upstream::turns_on(std::string_view key) const {
+  return greeting_.text.find(fmt::format(R"("{}":true)", key)) != std::string::npos;
+}
+
+void Upstream::on_greeting(Instant now) {
+  const std::size_t agreement = greeting_.text.find(nsq::kFollowed);
+  followed_ = agreement != std::string::npos;
+  if (followed_) greeting_.text.erase(agreement, nsq::kFollowed.size());  // The client gets the rest.
+  const bool tls = turns_on("tls_v1"), auth_required = turns_on("auth_required");
+  if ((tls && !handshake_.tls) || turns_on("snappy") || turns_on("deflate")) return end("it turns on TLS or compression", now);
+  if (handshake_.auth_required.value_or(auth_required) != auth_required)
+    return end(auth_required ? "it requires AUTH" : "it does not require AUTH", now, End::mismatch);
+  if (tls != handshake_.tls || (!followed_ && (tls || !handshake_.auth.empty())))
+    return end("it does not let the proxy follow TLS or AUTH", now, End::mismatch);
+  if (!tls) return send_auth(now);
+  state_ = State::securing;
+  reply_by_ = now + kTlsNs;
+}
+
+void Upstream::authenticate(const Handshake& handshake, Instant now) {
+  RQ_CHECK(ready() && !mid_command);
+  handshake_ = handshake;
+  began_ = now;
+  send_auth(now);
+}
+
+void Upstream::send_auth(Instant now) {
+  RQ_CHECK(socket.has_tls() == handshake_.tls);
+  if (handshake_.auth.empty()) return become_ready(now);
+  RQ_CHECK(followed_);
+  socket.send(handshake_.auth);
+  state_ = State::authenticating;
+  reply_by_ = now + handshake_.auth_ns;
+}
+
+void Upstream::on_auth_reply(Instant now) {
+  if (!auth_reply_.error) return become_ready(now);
+  const std::string code = auth_reply_.text.substr(0, auth_reply_.text.find(' '));
+  End how = End::mismatch;  // It requires TLS, for example.
+  if (code == "E_UNAUTHORIZED") how = End::denied;
+  if (code == "E_AUTH_FAILED" || nsq::is_rejection(code)) how = nsq::is_departure(code) ? End::failed : End::auth_failed;
+  end("AUTH refused with " + code, now, how);
 }
 
 void Upstream::become_ready(Instant now) {
@@ -62,17 +122,18 @@ void Upstream::become_ready(Instant now) {
   state_ = State::ready;
 }
 
-void Upstream::end(std::string cause, Instant now) {
+void Upstream::end(std::string cause, Instant now, End how) {
   if (state_ == State::ended) return;
   if (state_ != State::ready) context_.counters.connects.add_us(static_cast<std::uint64_t>((now - began_) / kMicrosecond));
   state_ = State::ended;
+  how_ = how;
   cause_ = std::move(cause);
 }
 
 void Upstream::flush() {
-  if (state_ != State::identifying && state_ != State::ready) return;
+  if (state_ == State::connecting || state_ == State::ended) return;
   socket.flush();
-  socket.read(context_.chunks);
+  if (state_ != State::securing || socket.has_tls()) socket.read(context_.chunks);
 }
 
 void Upstream::close() {

@@ -8,7 +8,8 @@ info:
     over HTTP: use an NSQ client or `rustqueuectl consume`.
 
     The proxy takes the same requests. It sends `/topic/*` and `/channel/*` to every Broker, and any other request to one of
-    them. So ask each Broker itself for its statistics and its messages.
+    them. So ask each Broker itself for its statistics and its messages. The proxy's own errors have the described form only if
+    the request has exactly `Accept: application/json`.
 
     `x-tokens` names the tokens that a route accepts. The route is open if none of them is configured. Later versions may add
     keys to any response.
@@ -1121,9 +1122,10 @@ components:
         topics: {type: array, items: {type: string}}
     Health:
       type: object
-      required: [status, node_id]
+      required: [status]
       properties:
-        status: {type: string, enum: [ready, not_ready]}
+        status: {type: string, enum: [ready, not_ready, stopping]}
+        brokers: {type: integer, format: int64, description: "From the proxy, in place of all other keys: its usable Brokers."}
         node_id: {type: integer, format: int64}
         reason: {type: string, description: "Such as `recovering`, `draining` or `disk_pressure`."}
         storage: {type: string}

@@ -14,6 +14,12 @@ int serve(const ServerOptions& options, const std::function<io::Program*(io::Hos
   ports.log.filter = real::LogFilter::parse(real::environment_value("RUST_LOG"), options.program);
   ports.log.format = options.log_format == "json" ? real::LogFormat::json : real::LogFormat::text;
   real::Runtime& runtime = real_ports(std::move(ports));
+  if (!options.certificate_file.empty()) {
+    auto read = runtime.certificates().serve(
+        {.certificate = {.file = options.certificate_file}, .private_key = {.file = options.key_file}});
+    if (read) read = runtime.certificates().trust({.ca = {.file = options.ca_file}});
+    if (!read) return fail("TLS: " + read.error());
+  }
   const io::End end = run(runtime, *make(runtime.host()));
   return end.status == 0 ? 0 : fail(end.reason, end.status);
 }

@@ -37,6 +37,11 @@ std::variant<ProxyLine, int> parse_proxy_line(int argc, char** argv) {
       "Maximum total size of the TCP publishes that are kept for a retry; further ones are forwarded without one");
   app.add_flag("--tcp-opaque", line.tcp_opaque, "Forward TCP connections as plain bytes, and close them instead of moving them")
       ->envname("RUSTQUEUE_PROXY_TCP_OPAQUE");
+  add(app, "--tls-cert-file", "RUSTQUEUE_PROXY_TLS_CERT_FILE", line.tls_cert_file,
+      "The proxy's certificate; with it, producers that use TLS are moved between Brokers instead of tunnelled");
+  add(app, "--tls-key-file", "RUSTQUEUE_PROXY_TLS_KEY_FILE", line.tls_key_file, "Private key of that certificate");
+  add(app, "--broker-ca-file", "RUSTQUEUE_PROXY_BROKER_CA_FILE", line.broker_ca_file,
+      "CA of the Brokers' certificates, which is trusted beside those of the system");
   add(app, "--max-body-bytes", "RUSTQUEUE_PROXY_MAX_BODY_BYTES", line.max_body_bytes, "Maximum body size of an HTTP request");
   add(app, "--max-inflight-bytes", "RUSTQUEUE_PROXY_MAX_INFLIGHT_BYTES", line.max_inflight_bytes,
       "Maximum total size of the HTTP request bodies in flight");

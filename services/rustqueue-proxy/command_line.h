@@ -20,6 +20,7 @@ struct ProxyLine {
   std::uint64_t http_body_timeout_ms = 30'000;
   std::optional<std::uint64_t> max_message_bytes, tcp_command_timeout_ms;  // unset: the Broker decides
   std::uint64_t tcp_retry_buffer_bytes = 67'108'864;
+  std::string tls_cert_file, tls_key_file, broker_ca_file;
   bool tcp_opaque = false;
   std::uint64_t tcp_max_connection_age_seconds = 300, shutdown_grace_seconds = 30;
   std::uint32_t shutdown_delay_seconds = 0;

@@ -25,6 +25,7 @@ std::string gateway_complaint(const ProxyLine& line) {
   if (line.max_inflight_bytes < gateway::kBudgetBytesMin)
     return fmt::format("--max-inflight-bytes must be at least {} for a Kodo Gateway", gateway::kBudgetBytesMin);
   if (!line.http_address.ends_with(":4151")) return "--http-address must have port 4151 for a Kodo Gateway";
+  if (!line.tls_cert_file.empty()) return "--tls-cert-file: a Kodo Gateway has no TLS; remove the flag";
   if (line.tcp_opaque) return "--tcp-opaque: a Kodo Gateway has no tunnels; remove the flag";
   const std::string ordinal = line.kodo_ordinal.empty() ? line.pod_name.substr(line.pod_name.rfind('-') + 1) : line.kodo_ordinal;
   if (ordinal != "0" && ordinal != "1" && ordinal != "2")
@@ -32,7 +33,7 @@ std::string gateway_complaint(const ProxyLine& line) {
   return {};
 }
 
-// What is wrong with the numbers; empty: nothing.
+// What is wrong with the values; empty: nothing.
 std::string complaint(const ProxyLine& line) {
   const std::pair<const char*, std::uint64_t> positive[] = {
       {"--max-body-bytes", line.max_body_bytes},
@@ -51,6 +52,8 @@ std::string complaint(const ProxyLine& line) {
   if (line.max_body_bytes > gateway::kBodyBytesMax) return "--max-body-bytes must not exceed 128 MiB";
   if (line.max_inflight_bytes < line.max_body_bytes) return "--max-inflight-bytes must be at least --max-body-bytes";
   if (line.max_inflight_bytes > UINT32_MAX) return "--max-inflight-bytes must not exceed 4294967295";
+  if (line.tls_cert_file.empty() != line.tls_key_file.empty()) return "--tls-cert-file and --tls-key-file must be given together";
+  if (line.tls_cert_file.empty() && !line.broker_ca_file.empty()) return "--broker-ca-file requires --tls-cert-file";
   const std::uint64_t longest = std::max({line.http_body_timeout_ms / 1'000, line.tcp_command_timeout_ms.value_or(0) / 1'000,
                                           line.shutdown_grace_seconds, line.tcp_max_connection_age_seconds});
   if (longest > kTimerSecondsMax) return "timeouts and the connection age must not exceed ten years";
@@ -77,6 +80,7 @@ tl::expected<proxy::Options, std::string> proxy_options(const ProxyLine& line) {
   options.tcp.message_bytes_max = line.max_message_bytes.value_or(0);
   if (line.tcp_command_timeout_ms)
     options.tcp.command_ns = static_cast<std::int64_t>(*line.tcp_command_timeout_ms) * kMillisecond;
+  options.tcp.ends_tls = !line.tls_cert_file.empty();
   options.tcp.opaque = line.tcp_opaque;
   options.forwards = {line.max_connections, line.max_body_bytes, line.max_inflight_bytes,
                       static_cast<std::int64_t>(line.http_body_timeout_ms) * kMillisecond};

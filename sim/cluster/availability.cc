@@ -123,7 +123,7 @@ void Availability::tick(Instant now, bool publishing) {
 
 bool Availability::demands(std::uint64_t proxy, Instant sent_at, Instant now) const {
   const Instant from = sent_at + -kSettleNs;
-  if (!clear(proxy_name(proxy), from, now) || !clear("network", from, now) || !clear("auth", from, now)) return false;
+  if (!clear(proxy_name(proxy), sent_at + -kListedNs, now) || !clear("network", from, now) || !clear("auth", from, now)) return false;
   std::vector<std::string> reachable;
   for (const std::uint64_t broker : numbers_below(plan_.brokers)) {
     const std::string name = broker_name(broker);
@@ -133,9 +133,7 @@ bool Availability::demands(std::uint64_t proxy, Instant sent_at, Instant now) co
   const auto present = [&](Instant begin, Instant end) {
     return std::ranges::count_if(reachable, [&](const std::string& name) { return !absences.troubled(name, begin, end); });
   };
-  if (plan_.kodo > 0)
-    return present(from, now) > 0 && present(sent_at + -kListedNs, now) >= plan_.brokers - 1 &&
-           !any_fault_behind(proxy, from, now);
+  if (plan_.kodo > 0) return present(sent_at + -kListedNs, now) > 0 && !any_fault_behind(proxy, from, now);
   if (present(from, now) > 0) return true;
   if (std::ssize(reachable) < plan_.brokers) return false;
   for (Instant relief = sent_at; relief > from; relief = relief + -kTickNs) {

@@ -10,7 +10,8 @@
 // These outages are by design, and the manual's table of faults has them too:
 //  - A proxy uses only the Brokers that a discovery lists, and those that it remembers while none answers.
 //  - Discovery needs the API server to recognise a Broker that broadcasts an IP address, after either has restarted.
-//  - A Gateway remembers no Broker, waits for none to appear, tries only two, and stays with a silent one.
+//  - A Gateway remembers no Broker, waits for none to appear, and does not avoid a sick one.
+//  - A Broker admits nobody while its auth server fails.
 //  - The user's own limits refuse publishes: a fence, a budget of bytes, and two heartbeat intervals for one publish.
 #pragma once
 

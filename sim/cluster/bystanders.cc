@@ -50,7 +50,9 @@ Bystanders::Rates Bystanders::run(const Rates& control) {
     rates.push_back(producers[i].publisher->tally.stored);
     const bool trapped = sickness_ == Sickness::all_disks_slow || (slows_one_broker() && producers[i].tunnelled);
     if (rates[i] == 0) stage_.fail(fmt::format("B1: {} stores nothing", producers[i].name));
-    if (!control.empty() && !trapped && 10 * rates[i] < 9 * control[i])
+    // Each proxy's trial of a stuttering disk costs one hang, or a tenth of the measured time.
+    const std::int64_t tenths = sickness_ == Sickness::disk_stutters ? 9 - stage_.plan.proxies : 9;
+    if (!control.empty() && !trapped && 10 * rates[i] < tenths * control[i])
       stage_.fail(
           fmt::format("B1: {} stores {} publishes, and {} without the sickness", producers[i].name, rates[i], control[i]));
     judge(producers[i]);

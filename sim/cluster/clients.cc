@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sim/cluster/intruder.h"
 #include "sim/cluster/kodo_actors.h"
 #include "sim/cluster/py_producer.h"
 
@@ -50,8 +51,16 @@ void Clients::begin() {
       stage_.account.add_channel(topic_name(t), channel_name(c));
       for (std::uint64_t i = 0; i < count(plan.consumers); ++i)
         add<Follower>("consumer-" + std::to_string(t) + "-" + std::to_string(c) + "-" + std::to_string(i), topic_name(t),
-                      channel_name(c));
+                      channel_name(c), &stage_.credentials);
     }
+  }
+  if (plan.auth == 0) return;
+  for (const Credentials* credentials : {&stage_.leaver, &stage_.stranger}) {
+    const std::string name = "intruder-" + std::to_string(number++);
+    add<Intruder>(name, name, credentials);
+    // What an auth server revokes does not end a subscription.
+    if (plan.auth == 2 || credentials->void_by_now)
+      add<Follower>(name + "-reads", topic_name(0), name + "#ephemeral", credentials);
   }
 }
 

@@ -30,11 +30,12 @@ std::vector<std::string> addresses_in(std::string_view json) {
 
 }  // namespace
 
-Follower::Follower(Stage& stage, io::Host& host, std::string topic, std::string channel)
+Follower::Follower(Stage& stage, io::Host& host, std::string topic, std::string channel, const Credentials* credentials)
     : stage_(stage),
       host_(host),
       topic_(std::move(topic)),
       channel_(std::move(channel)),
+      credentials_(*credentials),
       random_(host.random.split("follower")) {}
 
 void Follower::expire(Now now) {
@@ -56,11 +57,12 @@ void Follower::settle(Now now) {
   for (auto at = sources_.begin(); at != sources_.end();) {
     Source& source = (at++)->second;
     Link& link = *source.link;
-    if (link.connected() && !source.subscribed) {
+    if (source.login.is_outdated(credentials_)) link.close();
+    if (link.connected() && !source.subscribed && source.login.run(link, now.mono)) {
       source.subscribed = true;
-      link.send("  V2SUB " + topic_ + " " + channel_ + "\nRDY 10\n");
+      link.send("SUB " + topic_ + " " + channel_ + "\nRDY 10\n");
     }
-    if (!link.inbox.empty()) read_messages(source, now);
+    if (source.subscribed && !link.inbox.empty()) read_messages(source, now);
     for (; !source.held.empty() && source.held.front().first <= now.mono; source.held.pop_front())
       link.send("FIN " + source.held.front().second + "\n");
     if (!link.ended()) {
@@ -80,6 +82,8 @@ void Follower::read_lookup(Now now) {
         Source& source = sources_[address];
         source.link = std::make_unique<Link>(host_);
         source.link->open(address, now.mono + kLookupNs);
+        source.link->send("  V2" + (credentials_.any() ? credentials_.identify() : ""));
+        if (credentials_.any()) source.login = Login(credentials_);
         source.heard_at = now.mono;
       }
     } else if (reply->status != 503) {
@@ -101,9 +105,10 @@ void Follower::read_messages(Source& source, Now now) {
     if (frame->type == 0 && frame->payload == "_heartbeat_") source.link->send("NOP\n");
     const auto message = message_of(*frame);
     if (!message) continue;
+    if (credentials_.void_by_now) stage_.fail("S1: a message was delivered without a valid grant");
     const Instant acknowledged_at = stage_.account.delivered(channel_, message->body, message->id);
     const std::uint64_t node_id = std::stoull(message->id.substr(0, 4), nullptr, 16);
-    stage_.availability.on_first_delivery(node_id - 1, acknowledged_at, now.mono);
+    if (&credentials_ == &stage_.credentials) stage_.availability.on_first_delivery(node_id - 1, acknowledged_at, now.mono);
     if (stage_.hold_ns == 0) {
       source.link->send("FIN " + message->id + "\n");
       continue;

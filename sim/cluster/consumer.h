@@ -15,7 +15,7 @@ namespace rq::sim::cluster {
 
 class Follower final : public io::Shard {
  public:
-  Follower(Stage& stage, io::Host& host, std::string topic, std::string channel);
+  Follower(Stage& stage, io::Host& host, std::string topic, std::string channel, const Credentials* credentials);
 
   void expire(Now now) override;
   void settle(Now now) override;
@@ -24,6 +24,7 @@ class Follower final : public io::Shard {
  private:
   struct Source {
     std::unique_ptr<Link> link;
+    Login login{};
     bool subscribed = false;
     Instant heard_at{};
     std::deque<std::pair<Instant, std::string>> held{};  // messages, and when they are finished; in their order
@@ -34,6 +35,7 @@ class Follower final : public io::Shard {
   Stage& stage_;
   io::Host& host_;
   const std::string topic_, channel_;
+  const Credentials& credentials_;
   Random random_;
   std::unique_ptr<Link> question_;
   std::uint64_t asked_ = 0;

@@ -15,6 +15,11 @@ void GoProducer::run(Instant now) {
     write(now);
     if (!link_->ended() && now >= std::min(read_by_, write_by_)) close();
     if (link_->ended()) fail_all(now);
+    if (!failed_ && idle() && settings_.credentials != nullptr && login_.is_outdated(*settings_.credentials)) {
+      close();
+      fail_all(now);
+      closed_idle_ = false;
+    }
   }
   if (link_ != nullptr && link_->ended() && link_->idle()) link_.reset();
   if (link_ == nullptr && !unsent_.empty()) connect(now);
@@ -34,27 +39,30 @@ void GoProducer::close() {
 
 void GoProducer::connect(Instant now) {
   link_ = std::make_unique<Link>(host_);
+  const Credentials credentials = settings_.credentials != nullptr ? *settings_.credentials : Credentials{};
+  login_ = Login(credentials);
+  dialled_at_ = now;
   identified_ = timed_out_ = failed_ = false;
   read_by_ = now + settings_.read_ns;
   link_->open(address_, now + settings_.dial_ns);
   link_->send("  V2" + identify_command(fmt::format(
                            R"({{"client_id":"{0}","hostname":"{0}","user_agent":"go-nsq/1.1.0","short_id":"{0}","long_id":"{0}",)"
-                           R"("tls_v1":false,"deflate":false,"deflate_level":6,"snappy":false,"feature_negotiation":true,)"
+                           R"("tls_v1":{2},"deflate":false,"deflate_level":6,"snappy":false,"feature_negotiation":true,)"
                            R"("heartbeat_interval":{1},"sample_rate":0,"output_buffer_size":16384,"output_buffer_timeout":250,)"
                            R"("msg_timeout":0}})",
-                           settings_.client_id, settings_.heartbeat_ms)));
+                           settings_.client_id, settings_.heartbeat_ms, credentials.tls)));
 }
 
 void GoProducer::read(Instant now) {
+  if (!login_.run(*link_, now)) return;
+  if (!std::exchange(identified_, true)) {
+    ++connections_;
+    read_by_ = now + settings_.read_ns;
+  }
   bool broken = false;
   while (const auto frame = take_frame(link_->inbox, now, broken)) {
     read_by_ = now + settings_.read_ns;
-    if (!identified_) {
-      if (frame->type != 0) return link_->close();
-      RQ_CHECK(frame->payload.starts_with('{'));
-      identified_ = true;
-      ++connections_;
-    } else if (frame->type == 0 && frame->payload == "_heartbeat_") {
+    if (frame->type == 0 && frame->payload == "_heartbeat_") {
       link_->send("NOP\n");
     } else if (!sent_.empty()) {
       RQ_CHECK(frame->type == 1 || frame->payload == "OK");
@@ -88,7 +96,9 @@ void GoProducer::fail_all(Instant now) {
   const char* error = identified_          ? "not connected"
                       : link_->connected() ? "failed to IDENTIFY - EOF"
                                            : "dial tcp: connection refused";
-  for (const Unsent& unsent : std::exchange(unsent_, {})) results_.push_back({unsent.id, Failure::unsent, error, now});
+  for (const Unsent& unsent : std::exchange(unsent_, {}))
+    results_.push_back({unsent.id, Failure::unsent, error, identified_ ? now : dialled_at_});
+  login_ = {};
 }
 
 }  // namespace rq::sim::cluster

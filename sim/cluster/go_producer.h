@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/kit/link.h"
+#include "sim/cluster/login.h"
 
 namespace rq::sim::cluster {
 
@@ -22,6 +22,7 @@ class GoProducer {
     std::string client_id;
     std::int64_t heartbeat_ms = 30'000;
     std::int64_t dial_ns = 3 * kSecond, write_ns = 3 * kSecond, read_ns = 60 * kSecond;
+    const Credentials* credentials = nullptr;  // After a change, it reconnects when it is idle.
   };
   // What is known about a publish that failed.
   enum class Failure : std::uint8_t {
@@ -70,6 +71,8 @@ class GoProducer {
   const std::string address_;
   const Settings settings_;
   std::unique_ptr<Link> link_;
+  Login login_;
+  Instant dialled_at_;
   std::deque<Unsent> unsent_;
   std::deque<Sent> sent_;
   std::vector<Result> results_;

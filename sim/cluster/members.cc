@@ -22,7 +22,10 @@ broker::Config broker_config(const Plan& plan, std::uint64_t number) {
   config.storage.min_free_bytes = 0;
   config.queue.bootstrap_retention_seconds = 3'600;  // a consumer may find a Broker late
   config.shutdown.grace_seconds = 5;
-  if (plan.budget_kib > 0) config.limits.node_publish_inflight_bytes = static_cast<std::uint64_t>(plan.budget_kib) * 1'024;
+  // Each IDENTIFY and AUTH holds a part of this budget. In a secured cluster, consumers would otherwise find no room for theirs.
+  const std::int64_t clients = plan.topics * plan.channels * plan.consumers + plan.nsq_producers + plan.steady_producers + 4;
+  const std::int64_t kib = plan.budget_kib + clients * (plan.auth > 0 ? 9 : 4 * plan.tls);
+  if (plan.budget_kib > 0) config.limits.node_publish_inflight_bytes = static_cast<std::uint64_t>(kib) * 1'024;
   return config;
 }
 
@@ -60,6 +63,7 @@ Members::Members(Stage& stage)
   }
   options.tcp.age_seconds = count(stage.plan.age_s);
   if (stage.plan.retry_bytes > 0) options.tcp.retry_bytes_max = count(stage.plan.retry_bytes);
+  options.tcp.ends_tls = stage.plan.tls > 0;
   options.grace_ns = 2 * kSecond;
   const auto make = [this, options, kodo](io::Host& host, io::Turn&) -> std::unique_ptr<io::Program> {
     if (kodo) return std::make_unique<gateway::Gateway>(host, options);

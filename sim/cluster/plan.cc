@@ -28,6 +28,9 @@ constexpr Plan::Key kPlanKeys[] = {
     {"lookup_ms", &Plan::lookup_ms},
     {"age_s", &Plan::age_s},
     {"orderly", &Plan::orderly},
+    {"tls", &Plan::tls},
+    {"auth", &Plan::auth},
+    {"auth_outage_ms", &Plan::auth_outage_ms},
     {"guests", &Plan::guests},
     {"notice_ms", &Plan::notice_ms},
     {"drained_ms", &Plan::drained_ms},
@@ -105,7 +108,11 @@ Plan Plan::draw(const Random& random) {
   plan.guests = draws.maybe("guests", 5, 1, 1);
   plan.sickness = draws.one_of("sickness", {0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11});
   plan.hang_ms = draws.maybe("hang_ms", 2, 8'000, 30'000);
-  plan.lasting = draws.one_of("lasting", {0, 1, 2, 3, 4, 5, 6, 7, 8});
+  // A lone Broker gets only the lasting faults that leave something to demand.
+  plan.lasting = plan.brokers == 1 ? draws.one_of("lasting", {0, 5, 8}) : draws.one_of("lasting", {0, 1, 2, 3, 4, 5, 6, 7, 8});
+  plan.tls = draws.maybe("tls", 2, 1, 1);
+  plan.auth = draws.maybe("auth", 3, 1, 2);
+  plan.auth_outage_ms = draws.maybe("auth_outage_ms", 4, 10'000, 30'000);
   return plan;
 }
 

@@ -41,7 +41,7 @@ void Publisher::settle(Now now) {
   if (link_->connected() && !link_->ended()) {
     if (!greeted_) greet();
     greeted_ = true;
-    if (!outstanding_ && !body_.empty() && now.mono >= next_at_) {
+    if (login_.run(*link_, now.mono) && !outstanding_ && !body_.empty() && now.mono >= next_at_) {
       outstanding_ = true;
       sent_at_ = now.mono;
       error_.clear();
@@ -50,9 +50,11 @@ void Publisher::settle(Now now) {
       send(topic_, body_);
     }
   }
-  if (const Fate fate = judge(link_->ended(), now); outstanding_ && fate != Fate::unknown) settle_fate(fate, now);
+  if (const Fate fate = login_.done() ? judge(link_->ended(), now) : Fate::unknown; outstanding_ && fate != Fate::unknown)
+    settle_fate(fate, now);
   if (link_->ended() && link_->idle()) {
     link_.reset();
+    login_ = {};
     if (!body_.empty())
       next_at_ = std::max(next_at_, now.mono + static_cast<std::int64_t>(10 + random_.below(500)) * kMillisecond);
     return;
@@ -79,12 +81,13 @@ void Publisher::settle_fate(Fate fate, Now now) {
   const std::uint64_t pause_ms = stage_.plan.bystanders > 0 ? gap_ms : 1 + random_.below(2 * gap_ms);  // Rates are compared.
   next_at_ = now.mono + static_cast<std::int64_t>(pause_ms) * kMillisecond;
   if (done) next_at_ = std::max(next_at_, stage_.aftermath_at);
-  if (!keeps_connection()) link_->close();
+  if (!keeps_connection() || login_.is_outdated(stage_.credentials)) link_->close();
 }
 
 Instant Publisher::next_deadline() const {
   Instant next = give_up_at_;
-  if (!outstanding_ && (more() || !body_.empty()) && (link_ == nullptr || link_->connected())) next = std::min(next, next_at_);
+  if (!outstanding_ && (more() || !body_.empty()) && (link_ == nullptr || (link_->connected() && login_.done())))
+    next = std::min(next, next_at_);
   return next;
 }
 
@@ -94,6 +97,10 @@ Instant Publisher::next_deadline() const {
 // The Broker itself gives up after two intervals, which is too late for a producer.
 void NsqPublisher::greet() {
   link_->send("  V2");
+  if (stage_.credentials.any()) {
+    link_->send(stage_.credentials.identify());
+    login_ = Login(stage_.credentials);
+  }
   identifying_ = style_ == Style::tunnelled;
   if (identifying_) link_->send(identify_command(R"({"heartbeat_interval":9000)" + std::string(17'000, ' ') + "}"));
 }
@@ -118,7 +125,7 @@ Publisher::Fate NsqPublisher::judge(bool closed, Now now) {
 // --- HTTP
 
 void HttpPublisher::send(const std::string& topic, const std::string& body) {
-  link_->send(http_request("POST", "/pub?topic=" + topic, body, {}));
+  link_->send(http_request("POST", "/pub?topic=" + topic, body, {{"Authorization", "Bearer " + stage_.credentials.token}}));
 }
 
 Publisher::Fate HttpPublisher::judge(bool closed, Now) {

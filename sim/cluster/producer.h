@@ -44,6 +44,7 @@ class Publisher : public Workload {
   virtual bool keeps_connection() const = 0;
 
   std::unique_ptr<Link> link_;
+  Login login_;
   Random random_;
   Stage& stage_;
   std::string error_;  // of the outstanding publish

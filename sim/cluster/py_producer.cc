@@ -22,12 +22,13 @@ void PyProducer::settle(Now now) {
   if (link_ == nullptr && stage_.publish && now.mono >= connect_at_) connect(now.mono);
   if (link_ == nullptr) return;
   bool broken = false;
-  while (const auto frame = take_frame(link_->inbox, now.mono, broken)) {
+  identified_ = login_.run(*link_, now.mono);
+  while (const auto frame = identified_ ? take_frame(link_->inbox, now.mono, broken) : std::nullopt) {
     read_by_ = now.mono + kPySilenceNs;
     on_frame(*frame);
   }
   RQ_CHECK(!broken);
-  if (now.mono >= read_by_) link_->close();
+  if (now.mono >= read_by_ || (idle() && login_.is_outdated(stage_.credentials))) link_->close();
   if (!link_->ended()) {
     if (identified_) {
       for (Bursts::Publish& due : bursts_.take_due(now.mono)) publish(std::move(due));
@@ -54,8 +55,10 @@ void PyProducer::connect(Instant now) {
   link_->open((direct ? broker_name(peer) : proxy_name(peer)) + ":4150", now + kPyConnectNs);
   link_->send("  V2" +
               identify_command(fmt::format(R"({{"short_id": "{0}", "long_id": "{0}", "client_id": "{0}", "hostname": "{0}", )"
-                                           R"("heartbeat_interval": 30000, "feature_negotiation": true, "user_agent": "{1}"}})",
-                                           name_, agent)));
+                                           R"("heartbeat_interval": 30000, "feature_negotiation": true, "user_agent": "{1}", )"
+                                           R"("tls_v1": {2}}})",
+                                           name_, agent, stage_.credentials.tls)));
+  login_ = Login(stage_.credentials);
   read_by_ = now + kPySilenceNs;
   sent_ = answered_ = 0;
   identified_ = republished_ = false;
@@ -63,10 +66,6 @@ void PyProducer::connect(Instant now) {
 
 void PyProducer::on_frame(const Frame& frame) {
   if (frame.type == 0 && frame.payload == "_heartbeat_") return link_->send("NOP\n");
-  if (!identified_) {
-    identified_ = frame.type == 0;
-    return;
-  }
   const std::uint64_t answered = answered_++;
   if (frame.type == 1) {
     // Such an error says nothing about the other publishes, so the account keeps them as possibly stored.

@@ -40,6 +40,7 @@ class PyProducer final : public Workload {
   Random random_;
   Bursts bursts_;
   std::unique_ptr<Link> link_;
+  Login login_;
   std::deque<Pending> pending_;
   std::uint64_t sent_ = 0, answered_ = 0;  // on this connection
   bool identified_ = false, republished_ = false;

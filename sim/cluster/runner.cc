@@ -10,6 +10,7 @@
 #include "sim/cluster/bystanders.h"
 #include "sim/cluster/clients.h"
 #include "sim/cluster/guests.h"
+#include "sim/cluster/security.h"
 #include "sim/cluster/token_rotation.h"
 #include "sim/cluster/watch.h"
 #include "sim/kit/timetable.h"
@@ -30,6 +31,7 @@ class ClusterRun {
         clients_(stage_),
         timetable_(world_, faults_over_) {
     members_ = std::make_unique<Members>(stage_);
+    security_ = std::make_unique<Security>(stage_, *members_);
     tokens_ = std::make_unique<TokenRotation>(stage_, *members_);
     watch_ = std::make_unique<Watch>(stage_, *members_);
   }
@@ -44,7 +46,8 @@ class ClusterRun {
   RunResult go(const Bystanders::Rates& control) {
     plan_.bystanders > 0 ? void(bystanders(control)) : safety();
     if (!failed()) liveness();
-    if (!failed() && plan_.guests > 0 && plan_.kodo == 0 && plan_.budget_kib == 0) guests();
+    if (!failed() && plan_.guests > 0 && plan_.kodo == 0 && plan_.budget_kib == 0 && !stage_.credentials.any()) guests();
+    if (!failed()) security_->read_statuses();
     return result();
   }
 
@@ -74,7 +77,7 @@ class ClusterRun {
     if (plan.bystanders > 0) return Bystanders::confine(plan);
     if (plan.kodo > 0) {
       plan.brokers = 3;
-      plan.http_producers = 0;
+      plan.http_producers = plan.tls = plan.auth = 0;
     }
     if (plan.orderly > 0) {
       plan.cut_ms = plan.discovery_ms = plan.proxy_ms = plan.reset = 0;
@@ -138,6 +141,7 @@ class ClusterRun {
     timetable_.every("discovery", plan_.discovery_ms,
                      [this](Random& draws) { members_->kill(one_of(members_->discoveries(), draws)); });
     timetable_.every("api", plan_.api_ms, [this](Random&) { members_->kill_api(); });
+    timetable_.every("auth", plan_.auth_outage_ms, [this](Random& draws) { security_->fail_auth_server(draws); });
     timetable_.every("token", plan_.token_ms, [this](Random& draws) { tokens_->begin(draws); });
     timetable_.every("proxy", plan_.proxy_ms, [this](Random& draws) { members_->kill(one_of(members_->proxies(), draws)); });
     run_until(stage_.aftermath_at);
@@ -198,6 +202,7 @@ class ClusterRun {
   bool faults_over_ = false;
   Timetable timetable_;
   std::unique_ptr<Members> members_;
+  std::unique_ptr<Security> security_;
   std::unique_ptr<TokenRotation> tokens_;
   std::unique_ptr<Watch> watch_;
   std::optional<Bystanders> bystanders_;

@@ -6,6 +6,7 @@
 #include "io/sim/world.h"
 #include "sim/cluster/account.h"
 #include "sim/cluster/availability.h"
+#include "sim/cluster/login.h"
 #include "sim/cluster/names.h"
 #include "sim/cluster/plan.h"
 
@@ -18,6 +19,8 @@ struct Stage {
   World& world;
   const Plan& plan;
   Account account;
+  Credentials credentials;       // of all ordinary clients
+  Credentials leaver, stranger;  // of a user who is removed, and of one who has no grant for these Topics
   Availability availability{plan};
   Instant aftermath_at = Instant::never();  // From then on producers go on slowly, beyond their number of publishes.
   std::size_t large_bytes = 0;              // The next publish of a serial producer has this size.

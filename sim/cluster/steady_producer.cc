@@ -10,7 +10,10 @@ namespace {
 // Short heartbeats make a missing one show within a run: go-nsq gives up after two intervals without a frame.
 GoProducer::Settings steady_settings(const Stage& stage, const std::string& name) {
   const std::int64_t heartbeat_ms = stage.plan.heartbeat_ms;
-  return {.client_id = name, .heartbeat_ms = heartbeat_ms, .read_ns = std::max(2 * heartbeat_ms * kMillisecond, 12 * kSecond)};
+  return {.client_id = name,
+          .heartbeat_ms = heartbeat_ms,
+          .read_ns = std::max(2 * heartbeat_ms * kMillisecond, 12 * kSecond),
+          .credentials = &stage.credentials};
 }
 
 std::string proxy_of(const Stage& stage, std::uint32_t number) {

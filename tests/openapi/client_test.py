@@ -25,7 +25,8 @@ def test_it_publishes_reads_statistics_and_finds_its_message(workspace, monkeypa
 
     cluster = Cluster(workspace, brokers=2, admin_token="the-admin").complete()
     cluster.create("orders", "billing")
-    proxy, *brokers = (workspace.enter_context(AuthenticatedClient("http://" + server.address, "the-admin", httpx_args={"trust_env": False}))
+    proxy, *brokers = (workspace.enter_context(AuthenticatedClient("http://" + server.address, "the-admin", headers={"Accept": "application/json"},
+                                                                   httpx_args={"trust_env": False}))
                        for server in (cluster.proxy, *cluster.brokers))
 
     published = publish.sync_detailed(client=proxy, topic="orders", body=types.File(io.BytesIO(BODY)))
@@ -44,3 +45,4 @@ def test_it_publishes_reads_statistics_and_finds_its_message(workspace, monkeypa
     assert base64.b64decode(message.body_base64) == BODY
 
     assert peek_messages.sync(client=owner, topic="typo").message == "TOPIC_NOT_FOUND"
+    assert peek_messages.sync(client=proxy, topic="orders").message == "E_BROKER_REQUIRED"

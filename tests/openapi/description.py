@@ -45,8 +45,8 @@ def faults(operation, status, body, headers):
 class Judge:
     """Makes requests from the description, judges each response, and remembers what has succeeded."""
 
-    def __init__(self, address, tokens):
-        self.address, self.tokens, self.succeeded = address, tokens, set()
+    def __init__(self, address, tokens, headers=None):
+        self.address, self.tokens, self.headers, self.succeeded = address, tokens, headers or {}, set()
 
     def __call__(self, name, body=None, /, want=200, headers=None, **arguments):
         operation = OPERATIONS[name]
@@ -57,7 +57,7 @@ class Judge:
         target = operation["path"].format(**arguments) + ("?" + urllib.parse.urlencode(query) if query else "")
         if headers is None:
             headers = {"Authorization": "Bearer " + self.tokens[operation["x-tokens"][0]]} if "x-tokens" in operation else {}
-        status, answer, fields = exchange(self.address, operation["method"], target, body, headers)
+        status, answer, fields = exchange(self.address, operation["method"], target, body, {**self.headers, **headers})
         assert want in (None, status), (target, status, answer)
         assert not (wrong := list(faults(operation, status, answer, fields))), (target, wrong)
         if status < 300:

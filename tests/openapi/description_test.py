@@ -6,6 +6,7 @@ from openapi_spec_validator import validate
 
 from tests.openapi.description import DESCRIPTION, OPERATIONS, Judge, faults
 from tests.support import ROOT
+from tests.support.cluster import Cluster
 from tests.support.waiting import until
 from tests.support.web import exchange
 
@@ -145,6 +146,21 @@ def test_refusals_are_as_described(broker):
         assert call(name, want=None, **arguments) in ((400, 413, 415) if required or "requestBody" in operation else (200,)), name
         accepted = {token for token, secret in TOKENS.items() if call(name, want=None, headers={"X-RustQueue-Token": secret}, **arguments) != 401}
         assert accepted == set(operation.get("x-tokens", TOKENS)), name
+
+
+def test_the_proxy_responds_as_described_with_two_brokers_with_one_and_with_none(workspace):
+    cluster = Cluster(workspace, brokers=2).complete()
+    call = Judge(cluster.proxy.address, TOKENS, {"Accept": "application/json"})
+    statuses = set()
+    for leaving in (None, *cluster.brokers):
+        if leaving:
+            leaving.stop()
+        for name, operation in OPERATIONS.items():
+            values = {**BILLING, "option": "log_level", "format": "json"}
+            arguments = {each["name"]: values[each["name"]] for each in operation.get("parameters", []) if each["name"] in values}
+            statuses.add(call(name, b"m" if name.startswith("publish") else None, want=None, **arguments))
+    assert statuses >= {200, 409, 502, 503}
+    assert cluster.proxy.post("/topic/create?topic=t", want=503)[1].startswith(b"E_NO_BROKER ")
 
 
 def test_the_judge_notices_a_key_that_is_not_described(broker):

@@ -1,6 +1,7 @@
 // The whole proxy in front of two real Brokers, with a discovery that always lists both, as a released one does.
 #include "core/proxy/proxy.h"
 #include "tests/proxy/tcp_stage.h"
+#include "io/sim/machine_disk.h"
 
 namespace rq::proxy {
 namespace {
@@ -85,6 +86,25 @@ TEST_F(SickBrokers, AStallIsFoundWithoutDiscoveryAndARejectionIsNotRetriedThere)
   EXPECT_EQ(status().avoided.at(0).reason, "stalled");
   EXPECT_TRUE(publish(connect(), "m", 100).starts_with("E_THROTTLED"));
   EXPECT_EQ(ask("POST", "/pub?topic=t", "m").status, 429);
+}
+
+TEST_F(SickBrokers, ALargeCommitGetsItsTimeOverHttpAndSoDoItsBystandersAndItsBrokersHealth) {
+  sim::Client &first = connect(), &second = connect();
+  for (sim::Client* client : {&first, &second}) keep_publishing(*client, 1);
+  for (auto& broker : real) static_cast<sim::MachineDisk&>(broker.process().disk()).bytes_per_second = 1 << 18;
+  test::Caller large(world, "large");
+  large.open(process->ip() + ":4151");
+  large.send(sim::http_request("POST", "/pub?topic=t", std::string(9 << 20, 'x'), {}));
+  world.run_for(2 * kSecond);
+  for (sim::Client* client : {&first, &second}) client->pub("t", "m");
+  world.run_for(30 * kSecond);
+  EXPECT_EQ(status().avoided.at(0).reason, "stalled");
+  test::Caller probe(world, "probe");
+  probe.open(status().avoided[0].address + ":4151");
+  probe.send(sim::http_request("GET", "/v1/health", "", {}));
+  EXPECT_EQ(probe.reply().status, 200);
+  EXPECT_EQ(large.reply().status, 200);
+  for (sim::Client* client : {&first, &second}) EXPECT_EQ(client->answer().payload, "OK");
 }
 
 TEST_F(SickBrokers, WhileAllDisksHangAPublishWaitsAMinuteAndNoPauseOutlastsTheHang) {

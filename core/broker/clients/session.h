@@ -222,7 +222,7 @@ class Session {
   bool cut_ = false;
   bool taking_ = true;  // false after a fatal error or the end of input
   bool subscribing_ = false;
-  bool proxied_ = false;    // the peer is a proxy that reads the responses itself; SUB, AUTH or an upgrade ends that
+  bool proxied_ = false;    // the peer is a proxy that reads the responses itself; a tunnel ends that
   bool via_proxy_ = false;  // The connection passes through a proxy, perhaps as a tunnel.
   bool fails_all_ = false;  // the client's fails_all_on_error; also when a proxy stands before it
   bool proxy_frames_batches_ = false;

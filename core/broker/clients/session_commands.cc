@@ -32,6 +32,7 @@ nsq::IdentifyLimits identify_limits(const Config& config) {
   out.snappy_enabled = config.network.snappy_enabled;
   out.deflate_enabled = config.network.deflate_enabled;
   out.tls_available = config.security.tls.present;
+  out.asks_for_certificates = config.security.tls.effective_client_auth() != ClientAuth::none;
   out.auth_required = config.security.requires_auth();
   return out;
 }
@@ -89,7 +90,7 @@ void Session::run_control_line(Kind kind, Now now) {
     return;
   }
   kind_ = kind;
-  proxied_ = false;
+  proxied_ = proxied_ && kind == Kind::auth && settings_.followed;
   parser_.expect_size();
 }
 
@@ -270,7 +271,7 @@ void Session::finish_identify(Slice body, Now now) {
   auto granted = nsq::negotiate(wish, settings_, limits);
   if (!granted) return fail(std::move(granted.error()), now);
   settings_ = *granted;
-  proxied_ = wish.via_proxy && !settings_.tls && !settings_.snappy && !settings_.deflate;
+  proxied_ = wish.via_proxy && (!settings_.tls || settings_.followed) && !settings_.snappy && !settings_.deflate;
   via_proxy_ |= wish.via_proxy;
   proxy_frames_batches_ = wish.frames_batches;
   fails_all_ |= wish.fails_all_on_error;

@@ -362,7 +362,7 @@ function consumeByLookup(flags) {
 
 function publishSteadily(flags) {
   const [host, port] = flags.tcp.split(':');
-  const writer = new Writer(host, Number(port));
+  const writer = new Writer(host, Number(port), transport(flags));
   let number = 0;
   const publish = () => {
     const body = `${flags.topic}.${number++}`;

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """Publishes numbered bodies with pynsq's default settings and no retry, until it is ended. Prints each acknowledged body and each error.
 
-    steady.py --tcp HOST:PORT --topic T
+    steady.py --tcp HOST:PORT --topic T [--tls-ca FILE --auth-secret SECRET]
 """
-import argparse, itertools, logging
+import argparse, itertools, logging, ssl
 
 import nsq
 import tornado.ioloop
@@ -15,8 +15,11 @@ def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--tcp", required=True)
     parser.add_argument("--topic", required=True)
+    parser.add_argument("--tls-ca")
+    parser.add_argument("--auth-secret", type=str.encode)
     args = parser.parse_args()
-    writer, numbers = nsq.Writer([args.tcp]), itertools.count()
+    tls = {"tls_v1": True, "tls_options": {"cert_reqs": ssl.CERT_REQUIRED, "ca_certs": args.tls_ca}} if args.tls_ca else {}
+    writer, numbers = nsq.Writer([args.tcp], auth_secret=args.auth_secret, **tls), itertools.count()
     ready = False
 
     def publish():
