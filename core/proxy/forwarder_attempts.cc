@@ -193,6 +193,7 @@ void Forwarder::on_response(Exchange& exchange, std::size_t number, http::Respon
   if (exchange.route != HttpRoute::publish) return respond(exchange, std::move(response));
   const std::string_view rejection = rejection_of(response);
   if (rejection.empty() || response.body.size() > kSmallAnswerBytes) {
+    if (response.status >= 500) balancer_.on_failure(Port::http, broker, "it has failed a publish", now.mono);
     if (response.status == 200)
       balancer_.on_stored(Port::http, broker, {exchange.topic, exchange.body.size(), exchange.attempted_at}, now.mono);
     return respond(exchange, std::move(response));

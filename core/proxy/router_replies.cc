@@ -76,6 +76,9 @@ bool Router::take_error(Publish& publish, std::string text, Instant now) {
     return false;
   }
   if (!nsq::is_rejection(text)) {
+    // A Broker whose storage has failed goes on answering for a moment, and the client is about to connect again.
+    if (policy_.halt_on_failure && code_of(text).ends_with("PUB_FAILED"))
+      context_.balancer.on_failure(Port::tcp, current_->broker(), code_of(text), now);
     const bool unread = stops_the_parser(text);
     answer(publish, Outcome::Kind::failed, std::move(text));
     if (policy_.halt_on_failure) halt();

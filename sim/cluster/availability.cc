@@ -123,7 +123,8 @@ void Availability::tick(Instant now, bool publishing) {
 
 bool Availability::demands(std::uint64_t proxy, Instant sent_at, Instant now) const {
   const Instant from = sent_at + -kSettleNs;
-  if (!clear(proxy_name(proxy), sent_at + -kListedNs, now) || !clear("network", from, now) || !clear("auth", from, now)) return false;
+  if (!clear(proxy_name(proxy), sent_at + -kListedNs, now) || !clear("network", from, now) || !clear("auth", from, now))
+    return false;
   std::vector<std::string> reachable;
   for (const std::uint64_t broker : numbers_below(plan_.brokers)) {
     const std::string name = broker_name(broker);
@@ -144,7 +145,7 @@ bool Availability::demands(std::uint64_t proxy, Instant sent_at, Instant now) co
 
 bool Availability::met_a_limit(const Publish& publish, Instant now) const {
   if (is_fence_error(publish.error)) return true;
-  if (!publish.refused)
+  if (!publish.refused && (plan_.kodo == 0 || publish.error != "a close"))  // That is how a Gateway refuses.
     return client_ids_.contains(publish.producer) && !clear("volumes", publish.sent_at, now) &&
            now - publish.sent_at >= 2 * plan_.heartbeat_ms * kMillisecond;
   if (plan_.budget_kib > 0 && (plan_.kodo > 0 || publish.error.find("E_THROTTLED") != std::string_view::npos)) return true;

@@ -53,7 +53,9 @@ def test_secured_producers_see_no_planned_change(workspace):
     old = start("old")
     connections = client_ports(proxy.tcp)
     expiry = metric(cluster, "tls_certificate_expiry_timestamp_seconds")
-    subprocess.run("openssl x509 -in node-1.pem -CA ca.pem -CAkey ca.key -days 900 -out new.pem && mv new.pem node-1.pem", shell=True, cwd=keys, check=True)
+    subprocess.run("openssl x509 -x509toreq -in node-1.pem -key node-1.key -copy_extensions copy"
+                   " | openssl x509 -req -CA ca.pem -CAkey ca.key -copy_extensions copy -days 900 -out new.pem && mv new.pem node-1.pem",
+                   shell=True, cwd=keys, check=True)
     restart_each_broker(cluster)
     until("the proxy shows the new certificate", lambda: metric(cluster, "tls_certificate_expiry_timestamp_seconds") > expiry)
     assert client_ports(proxy.tcp) == connections, "a producer has reconnected"

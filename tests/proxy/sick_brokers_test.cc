@@ -1,7 +1,7 @@
 // The whole proxy in front of two real Brokers, with a discovery that always lists both, as a released one does.
 #include "core/proxy/proxy.h"
-#include "tests/proxy/tcp_stage.h"
 #include "io/sim/machine_disk.h"
+#include "tests/proxy/tcp_stage.h"
 
 namespace rq::proxy {
 namespace {
