@@ -29,7 +29,7 @@ bool is_fence_error(std::string_view error) { return error.ends_with(" failed to
 
 void Availability::on_fault(const std::string& part, Instant from, Instant until) {
   faults.add(part, from, until);
-  each_fault_.push_back({part});
+  each_fault_.push_back({part, until});
 }
 
 void Availability::on_crash(const std::function<bool(const std::string&)>& connected, Instant noticed_by) {
@@ -172,9 +172,21 @@ std::vector<Availability::Fault*> Availability::faults_in_its_time(const Publish
       const std::string name = broker_name(broker);
       return fault.part == name || (publish.proxy && fault.part == Excuses::way(proxy_name(*publish.proxy), name));
     });
-    if (on_its_way && faults.troubled(fault.part, publish.sent_at + -kSecond, now)) met.push_back(&fault);
+    const Instant from = publish.sent_at + -kSecond;
+    if (on_its_way && fault.until >= from && faults.troubled(fault.part, from, now)) met.push_back(&fault);
   }
   return met;
+}
+
+// A client cannot tell which of several faults it has met, so its earlier error may have to be charged to another one.
+bool Availability::charge(const std::string& victim, const std::vector<Fault*>& suspects, std::set<const Fault*> taken) {
+  for (Fault* fault : suspects) {
+    if (!taken.insert(fault).second) continue;
+    if (fault->victims.contains(victim) && !charge(victim, fault->victims[victim], taken)) continue;
+    fault->victims[victim] = suspects;
+    return true;
+  }
+  return false;
 }
 
 void Availability::on_result(const Publish& publish, Instant now) {
@@ -191,7 +203,7 @@ void Availability::on_result(const Publish& publish, Instant now) {
         fmt::format("V1: {} waited {} ms for a response beside a healthy Broker", publish.producer, took_ns / kMillisecond);
   if (publish.error.empty() || met_a_limit(publish, now) || met_a_crash(publish)) return;
   const std::string victim = fmt::format("{} {}", publish.producer, publish.proxy.value_or(0));
-  if (!publish.refused && std::ranges::any_of(met, [&](Fault* fault) { return fault->victims.insert(victim).second; })) return;
+  if (!publish.refused && charge(victim, met)) return;
   finding_ = fmt::format(R"(V1: {} saw "{}" after {} ms, and no fault explains it)", publish.producer, publish.error,
                          took_ns / kMillisecond);
 }

@@ -16,6 +16,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
@@ -70,7 +71,8 @@ class Availability {
  private:
   struct Fault {
     std::string part;
-    std::set<std::string> victims{};
+    Instant until;
+    std::map<std::string, std::vector<Fault*>> victims{};  // each with all faults that could explain its error
   };
   struct Crash {
     Instant noticed_by;
@@ -87,9 +89,10 @@ class Availability {
   bool met_a_limit(const Publish& publish, Instant now) const;
   bool met_a_crash(const Publish& publish) const;
   std::vector<Fault*> faults_in_its_time(const Publish& publish, Instant now);
+  static bool charge(const std::string& victim, const std::vector<Fault*>& suspects, std::set<const Fault*> taken = {});
 
   const Plan& plan_;
-  std::vector<Fault> each_fault_;
+  std::deque<Fault> each_fault_;
   std::vector<Crash> crashes_;
   std::set<std::string> client_ids_;
   std::map<Pair, Instant> told_at_, vouched_at_;  // the last time, by a proxy or a discovery and a Broker
