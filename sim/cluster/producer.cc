@@ -81,7 +81,8 @@ void Publisher::settle_fate(Fate fate, Now now) {
   const std::uint64_t pause_ms = stage_.plan.bystanders > 0 ? gap_ms : 1 + random_.below(2 * gap_ms);  // Rates are compared.
   next_at_ = now.mono + static_cast<std::int64_t>(pause_ms) * kMillisecond;
   if (done) next_at_ = std::max(next_at_, stage_.aftermath_at);
-  if (!keeps_connection() || login_.is_outdated(stage_.credentials)) link_->close();
+  // An error that leaves doubt is the last frame of its connection.
+  if (fate == Fate::in_doubt || !keeps_connection() || login_.is_outdated(stage_.credentials)) link_->close();
 }
 
 Instant Publisher::next_deadline() const {
