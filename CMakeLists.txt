@@ -276,7 +276,7 @@ add_executable(barrier_bench EXCLUDE_FROM_ALL tests/bench/barrier_bench.cc)
 rq_link(barrier_bench real)
 # What a pass of the operator costs (docs/contributing/benchmarking.md); built on request only.
 add_executable(operator_pass EXCLUDE_FROM_ALL tests/bench/operator_pass.cc)
-rq_link(operator_pass operator)
+rq_link(operator_pass operator toml)
 
 # Micro-benchmarks (scripts/bench micro); built on request only, where Google Benchmark is installed.
 find_package(benchmark QUIET)

@@ -13,6 +13,7 @@
 #include "core/ctl/change/publish.h"
 #include "core/ctl/ctl.h"
 #include "core/ctl/inspect/consumers.h"
+#include "core/ctl/inspect/credential_use.h"
 #include "core/ctl/inspect/doctor.h"
 #include "core/ctl/inspect/find.h"
 #include "core/ctl/inspect/peek.h"
@@ -27,6 +28,7 @@ namespace {
 std::unique_ptr<Task> make_task(Session& session) {
   const Action action = session.command.action;
   if (action == Action::brokers) return std::make_unique<Roster>(session);
+  if (action == Action::users) return std::make_unique<CredentialUse>(session);
   if (action == Action::clients) return std::make_unique<Consumers>(session);
   if (is_survey(action) || action == Action::letters_overview) return std::make_unique<Survey>(session);
   if (is_operation(action)) return std::make_unique<Operation>(session);

@@ -199,6 +199,7 @@ View Discovery::view() const {
 void Discovery::serve(Now now) {
   while (const auto arrived = server_.next()) {
     if (arrived->what != http::Arrived::What::request) continue;
+    secrets_.inspect(host_, server_, arrived->id);
     View known = view();
     known.owners = &owners_;
     known.now = now.mono;

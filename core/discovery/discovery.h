@@ -20,6 +20,7 @@
 #include "core/discovery/outbox.h"
 #include "core/discovery/owners.h"
 #include "core/discovery/poller.h"
+#include "core/discovery/secret_watch.h"
 #include "core/discovery/source.h"
 #include "core/http/server.h"
 #include "core/io/program.h"
@@ -83,6 +84,7 @@ class Discovery final : public io::Program {
   const Options options_;
   Catalog catalog_;  // before the server, whose long answers read it
   http::Server server_;
+  SecretWatch secrets_;
   Outbox outbox_{server_};
   std::optional<ExternalListener> external_;
   Source source_;

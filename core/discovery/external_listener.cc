@@ -29,9 +29,11 @@ void ExternalListener::log_left_out(const Catalog& catalog) {
 
 void ExternalListener::serve(const View& view) {
   if (addresses_ && !std::exchange(compared_, true)) log_left_out(view.catalog);
-  while (const auto arrived = server_.next())
-    if (arrived->what == http::Arrived::What::request)
-      server_.answer(arrived->id, external_answer(server_.request(arrived->id), view));
+  while (const auto arrived = server_.next()) {
+    if (arrived->what != http::Arrived::What::request) continue;
+    secrets_.inspect(host_, server_, arrived->id);
+    server_.answer(arrived->id, external_answer(server_.request(arrived->id), view));
+  }
 }
 
 void ExternalListener::settle(Now now) {

@@ -13,6 +13,7 @@
 
 #include "core/discovery/answers.h"
 #include "core/discovery/external_addresses.h"
+#include "core/discovery/secret_watch.h"
 #include "core/http/server.h"
 #include "core/io/file_read.h"
 
@@ -49,6 +50,7 @@ class ExternalListener {
   io::Host& host_;
   const ExternalOptions options_;
   http::Server server_;
+  SecretWatch secrets_;
   io::FileRead file_;
   io::Op op_;
   Instant next_reading_{};  // never() once it has stopped

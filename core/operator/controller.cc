@@ -6,6 +6,7 @@
 
 #include "core/base/check.h"
 #include "core/base/json_writer.h"
+#include "core/operator/pass/secrets.h"
 
 namespace rq::op {
 namespace {
@@ -15,8 +16,15 @@ constexpr std::int64_t kSecretNs = 200 * kMillisecond;  // until a Secret is kno
 
 }  // namespace
 
-Controller::Controller(io::Host& host, kube::Client& client, Cache& cache, TokenSource& tokens, std::string queue)
-    : host_(host), client_(client), cache_(cache), token_source_(tokens), interview_(host), queue_(std::move(queue)) {}
+Controller::Controller(io::Host& host, kube::Client& client, Cache& cache, TokenSource& tokens, users::FileParser users_parser,
+                       std::string queue)
+    : host_(host),
+      client_(client),
+      cache_(cache),
+      token_source_(tokens),
+      users_parser_(users_parser),
+      interview_(host),
+      queue_(std::move(queue)) {}
 
 void Controller::wake(Now) { woken_ = true; }
 
@@ -139,9 +147,9 @@ void Controller::give_up(Now now) {
 }
 
 void Controller::read_more(Now now) {
-  const std::string tls(kube::text_at(object_, {"spec", "clientTlsSecretName"}));
-  const bool secret = cache_.know_secret(secret_name(object_), now), certificate = cache_.know_secret(tls, now);
-  if (!secret || !certificate) {
+  bool known = true;
+  for (const std::string& secret : named_secrets(object_)) known &= cache_.know_secret(secret, now);
+  if (!known) {
     plan_ = {.steps = {}, .status = {}, .events = {}, .again_ns = kSecretNs};
     return end(now);
   }
@@ -215,6 +223,7 @@ Observation Controller::look(Now now) {
   while (new_tokens_.size() < 3) new_tokens_.push_back(token_source_.draw());
   out.new_tokens = new_tokens_;
   out.fresh = fresh_;
+  out.users_parser = users_parser_;
   out.refusal = absent_brokers_.refusal.value_or("");
   out.proxy_refusal = absent_proxies_.refusal.value_or("");
   out.admitted = &admitted_;

@@ -28,7 +28,8 @@ class Controller {
   static constexpr std::int64_t kLeastPauseNs = kSecond;    // between two passes that changes ask for
   static constexpr std::int64_t kMissingNs = 10 * kSecond;  // a Pod that is replaced is there again by then
 
-  Controller(io::Host& host, kube::Client& client, Cache& cache, TokenSource& tokens, std::string queue);
+  Controller(io::Host& host, kube::Client& client, Cache& cache, TokenSource& tokens, users::FileParser users_parser,
+             std::string queue);
 
   void wake(Now now);  // something changed: the next pass comes soon
   // --- the turn
@@ -99,6 +100,7 @@ class Controller {
   kube::Client& client_;
   Cache& cache_;
   TokenSource& token_source_;
+  const users::FileParser users_parser_;
   Interview interview_;
   const std::string queue_;
 

@@ -94,6 +94,7 @@ void Interview::take(const admin::Reply& reply) {
     answer.least_reader = capabilities->storage.least_reader;
     const wire::ProcessState process = capabilities->process.value_or(wire::ProcessState{});
     answer.config_crc32c = process.config_crc32c;
+    answer.users_crc32c = process.users_crc32c;
     answer.topics_crc32c = process.topics_crc32c;
     answer.topics_error = process.topics_error;
     answer.previous_token_in_use = process.previous_token_in_use;

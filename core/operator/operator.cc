@@ -7,6 +7,7 @@
 
 #include "core/base/json_writer.h"
 #include "core/base/metrics_text.h"
+#include "core/operator/pass/secrets.h"
 
 namespace rq::op {
 
@@ -87,7 +88,8 @@ void Operator::look_after_queues(Now now) {
   std::erase_if(controllers_, [](const auto& item) { return item.second->gone() && item.second->at_rest(); });
   for (const auto& [name, object] : cache_.queues()) {
     auto& controller = controllers_[name];
-    if (controller == nullptr) controller = std::make_unique<Controller>(host_, client_, cache_, tokens_, name);
+    if (controller == nullptr)
+      controller = std::make_unique<Controller>(host_, client_, cache_, tokens_, options_.users_parser, name);
   }
   // What a person changed, or a Pod that became ready, is worth a pass before its time.
   if (queue_changes_ == cache_.queue_changes() && pod_changes_ == cache_.pod_changes()) return;
@@ -96,8 +98,7 @@ void Operator::look_after_queues(Now now) {
   for (auto& [name, controller] : controllers_) controller->wake(now);
   std::vector<std::string> secrets;
   for (const auto& [name, object] : cache_.queues()) {
-    secrets.push_back(secret_name(object));
-    secrets.emplace_back(kube::text_at(object, {"spec", "clientTlsSecretName"}));
+    for (std::string& secret : named_secrets(object)) secrets.push_back(std::move(secret));
   }
   cache_.keep_secrets(secrets);
 }

@@ -21,6 +21,7 @@ struct Options {
   std::string identity;           // of this process, no other's
   std::string token_seed;         // from the kernel's random numbers
   bool whole_cluster = true;      // it may read what is outside of its namespace
+  users::FileParser users_parser = nullptr;
 };
 
 class Operator final : public io::Program {

@@ -13,6 +13,9 @@ info:
 
     `x-tokens` names the tokens that a route accepts. The route is open if none of them is configured. Later versions may add
     keys to any response.
+
+    With a users file, the routes for `publish` and `admin` are never open, and also accept the token of a user who has the
+    grant. A user without it gets 403 `E_FORBIDDEN`.
 servers:
   - url: http://127.0.0.1:4151
 paths:
@@ -609,6 +612,19 @@ paths:
           content:
             application/json: {schema: {$ref: "#/components/schemas/Scrub"}}
         default: {$ref: "#/components/responses/Refused"}
+  /v1/users:
+    get:
+      operationId: listUsers
+      tags: [broker]
+      summary: List the users, and the use of their secrets and tokens
+      x-tokens: [admin]
+      security: [{bearer: []}, {header: []}, {}]
+      responses:
+        "200":
+          description: The users in force on this Broker.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Users"}}
+        default: {$ref: "#/components/responses/Refused"}
   /v1/ws/topics/{topic}:
     get:
       operationId: openLiveFeed
@@ -1204,6 +1220,32 @@ components:
         paused: {type: boolean}
         client_id: {type: string}
         remote_address: {type: string}
+    Users:
+      type: object
+      required: [enabled, since_ms, users]
+      properties:
+        enabled: {type: boolean, description: The Broker has a users file.}
+        since_ms: {type: integer, format: int64, description: "The Broker's start, before which it knows of no use."}
+        users: {type: array, items: {$ref: "#/components/schemas/User"}}
+    User:
+      type: object
+      required: [name, admin, secrets, tokens]
+      properties:
+        name: {type: string}
+        admin: {type: boolean}
+        secrets: {type: array, items: {$ref: "#/components/schemas/CredentialUse"}}
+        tokens: {type: array, items: {$ref: "#/components/schemas/CredentialUse"}}
+    CredentialUse:
+      type: object
+      required: [hash_prefix, connections, last_used_at_ms]
+      properties:
+        hash_prefix: {type: string, description: The start of its hash in the users file.}
+        connections: {type: integer, format: int64, description: Open NSQ connections and live feeds. A token has none.}
+        last_used_at_ms:
+          type: integer
+          format: int64
+          nullable: true
+          description: The latest request, or the latest start or end of a connection.
     Scrub:
       type: object
       required: [status, records_checked]

@@ -208,13 +208,18 @@ queue:
   ipFamilies: []
 
   # Nobody can publish, consume or change anything without credentials (docs/security.md). It needs clientTlsSecretName, and
-  # auth.addresses or clientTls.clientAuth: require-verify. Changing it restarts the Brokers.
+  # usersSecretName, auth.addresses or clientTls.clientAuth: require-verify. Changing it restarts the Brokers.
   requireCredentials: false
   # A Secret of yours with admin-token, registry-token and console-token, instead of one that the operator makes.
   # With requireCredentials it also needs publish-token.
   registrySecretName: ""
   # The name of a Secret with tls.crt and tls.key. With it, Brokers offer TLS on the NSQ port.
   clientTlsSecretName: ""
+  # A Secret with the proxy's own tls.crt and tls.key, and the Brokers' CA in ca.crt. With it, the proxy can move producers that
+  # use TLS to another Broker.
+  proxyTlsSecretName: ""
+  # A Secret with the users file in users.toml (docs/security.md). Editing it restarts nothing. It excludes auth.addresses.
+  usersSecretName: ""
   clientTls:
     # The policy for client certificates: none, request, require or require-verify. The last needs ca.crt in that Secret.
     clientAuth: none

@@ -321,6 +321,14 @@ spec:
                       type: boolean
                       description: Refuses NSQ clients that do not use TLS. Without it they can skip clientAuth.
                       default: false
+                proxyTlsSecretName:
+                  type: string
+                  description: "A Secret with the proxy's own tls.crt and tls.key, and the Brokers' CA in ca.crt. With it, the proxy can move producers that use TLS."
+                  nullable: true
+                usersSecretName:
+                  type: string
+                  description: "A Secret with the users file in users.toml. The first use replaces the Brokers one after another, and later edits restart nothing."
+                  nullable: true
                 auth:
                   type: object
                   description: Who decides which Topics a client may use.
@@ -341,7 +349,7 @@ spec:
                       default: 5000
                 requireCredentials:
                   type: boolean
-                  description: "Nobody can publish, consume or change anything without credentials: NSQ clients must use TLS, and HTTP producers the Secret's publish-token. It needs clientTlsSecretName, and auth.addresses or clientAuth require-verify."
+                  description: "Nobody can publish, consume or change anything without credentials: NSQ clients must use TLS, and HTTP producers a token. It needs clientTlsSecretName, and usersSecretName, auth.addresses or clientAuth require-verify."
                   default: false
                 proxyNodeSelector:
                   type: object

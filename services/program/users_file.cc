@@ -108,10 +108,15 @@ class UsersReader {
 };
 
 // The parser's own description can quote the file.
-std::string_view users_syntax_advice(std::string_view description) {
+std::string_view users_syntax_advice(std::string_view text, const toml::parse_error& error) {
+  const std::string_view description = error.description(), line = line_of_error(text, error);
   if (description.find("redefine") != description.npos)
     return "a key is repeated; begin each user with [[users]], and remove users = []";
   if (description.find("utf-8") != description.npos) return "save the file as UTF-8";
+  if (text.find('\r') != text.npos && text.find('\n') == text.npos) return "its lines end in CR alone; save it with LF or CRLF";
+  if (line.starts_with("```")) return "remove the fence of the code block";
+  if (line.find("\xc2\xa0") != line.npos || line.find("\xe2\x80") != line.npos)
+    return "replace the typographic spaces or quotes with plain ones";
   return "this is not valid TOML; check the quotes, commas and brackets";
 }
 
@@ -126,7 +131,7 @@ users::Parsed parse_users_file(std::string_view text) {
     return UsersReader().read(parse_toml_text(text));
   } catch (const toml::parse_error& error) {
     const toml::source_position at = error.source().begin;
-    return tl::unexpected(fmt::format("line {}, column {}: {}", at.line, at.column, users_syntax_advice(error.description())));
+    return tl::unexpected(fmt::format("line {}, column {}: {}", at.line, at.column, users_syntax_advice(text, error)));
   }
 }
 

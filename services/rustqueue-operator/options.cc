@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "core/base/text.h"
+#include "services/program/users_file.h"
 #include "services/rustqueue-operator/command_line.h"
 
 namespace rq::service {
@@ -12,7 +13,8 @@ op::Options operator_options(const OperatorLine& line, kube::Config api) {
           .kube = std::move(api),
           .identity = line.identity,
           .token_seed = {},
-          .whole_cluster = line.cluster_read};
+          .whole_cluster = line.cluster_read,
+          .users_parser = &parse_users_file};
 }
 
 }  // namespace rq::service

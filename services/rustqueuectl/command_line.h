@@ -10,6 +10,7 @@
 
 #include "core/ctl/common/command.h"
 #include "core/http/url.h"
+#include "core/users/users.h"
 
 namespace rq::service {
 
@@ -18,12 +19,20 @@ struct SecretFiles {
   std::string token{}, publish_token{}, console_token{}, auth_secret{}, headers{};
 };
 
+// The arguments of `new-user` or `new-secret`.
+struct NewCredentials {
+  users::User user{};
+  std::string directory = ".", secret_file{};
+  bool wanted() const { return !user.name.empty() || !secret_file.empty(); }
+};
+
 struct CtlLine {
   ctl::Command command;
   bool name_space_given = false;  // otherwise the context has it
   std::string kubeconfig{}, context{};
   std::optional<http::Url> server{};  // instead of these
   SecretFiles files{};
+  NewCredentials generate{};  // instead of the command
 };
 
 // What was asked for, or the exit status of a process that has said all it was to say: 0 after --help, 2 after wrong use.

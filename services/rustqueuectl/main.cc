@@ -15,6 +15,7 @@
 #include "services/rustqueuectl/command_line.h"
 #include "services/rustqueuectl/completion.h"
 #include "services/rustqueuectl/credentials.h"
+#include "services/rustqueuectl/new_credentials.h"
 #include "services/rustqueuectl/real_terminal.h"
 
 namespace {
@@ -65,7 +66,16 @@ tl::expected<ctl::Ctl*, std::string> make(const service::CtlLine& line) {
   return new ctl::Ctl(g_ports->host(), std::move(config), std::move(command));
 }
 
+int generate(const service::NewCredentials& asked) {
+  const auto text =
+      asked.secret_file.empty() ? service::new_user(asked.user, asked.directory) : service::new_secret(asked.secret_file);
+  if (!text) return service::fail(text.error());
+  print(stdout, *text);
+  return std::ferror(stdout) == 0 ? 0 : service::fail("cannot write to standard output");
+}
+
 int run(const service::CtlLine& line) {
+  if (line.generate.wanted()) return generate(line.generate);
   const std::vector<std::string>& worker = line.command.program;
   if (const std::string why = worker.empty() ? "" : service::why_not_runnable(worker.front()); !why.empty())
     return service::fail("cannot run " + worker.front() + ": " + why);

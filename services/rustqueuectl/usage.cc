@@ -43,6 +43,35 @@ void add_rollout(UsageBuilder& usage, CLI::App& app, CtlWords& words) {
   usage.add_wait(back);
 }
 
+void add_users(UsageBuilder& usage, CLI::App& app, NewCredentials& asked) {
+  usage.add_route(
+      usage.command(&app, "users", Action::users, "List the users' secrets and tokens, and whether they are in use", "users"));
+  const auto by = [](std::string_view (*defect_of)(std::string_view)) {
+    return CLI::Validator([defect_of](std::string& value) { return std::string(defect_of(value)); }, "");
+  };
+  CLI::App* user = app.add_subcommand("new-user", "Write NAME.secret and NAME.token, and print an entry for the users file");
+  user->group("Commands");
+  user->add_option("NAME", asked.user.name, "Name of the user")->type_name("")->required()->check(by(&users::defect_of_name));
+  const auto grants = [&](const char* flag, std::vector<std::string>& list, const char* what) {
+    return user->add_option(flag, list, what)->type_name("LIST")->delimiter(',')->allow_extra_args(false);
+  };
+  grants("--publish", asked.user.publish, "Topics to publish to, separated by commas; each may end in *")
+      ->check(by(&users::defect_of_publish));
+  grants("--subscribe", asked.user.subscribe, "Channels to consume, as TOPIC/CHANNEL; each part may end in *")
+      ->check(by(&users::defect_of_subscribe));
+  user->add_flag("--admin", asked.user.admin, "Allow all that the admin token allows, which includes reading every message");
+  user->add_option("--dir", asked.directory, "Directory for the files (default: the current one)")
+      ->type_name("PATH")
+      ->check(not_blank());
+  usage.add_examples(user,
+                     "new-user billing --publish 'invoices,logs.*' --subscribe orders/billing >> users.toml\nnew-user alice "
+                     "--admin >> users.toml");
+  CLI::App* secret = app.add_subcommand("new-secret", "Write a further secret or token for a rotation, and print its hash");
+  secret->group("Commands");
+  secret->add_option("FILE", asked.secret_file, "File to create")->type_name("")->required()->check(not_blank());
+  usage.add_examples(secret, "new-secret billing-2.secret");
+}
+
 void add_global(CLI::App& app, CtlWords& words) {
   const auto text = [&](const char* flag, std::string& value, const char* what, const char* type) {
     return app.add_option(flag, value, what)->type_name(type)->take_last();
@@ -121,6 +150,7 @@ void describe_usage(CLI::App& app, CtlWords& words) {
   usage.add_route(
       usage.command(&app, "scrub", Action::scrub, "Verify the checksums of each Broker's sealed segments (no timeout)", "scrub"));
   add_queue_commands(usage, app, words);
+  add_users(usage, app, words.generate);
 
   CLI::App* maintenance =
       usage.command(&app, "maintenance", Action::maintenance_begin, "Empty a Broker for maintenance, or return it to service",

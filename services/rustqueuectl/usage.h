@@ -24,6 +24,7 @@ struct CtlWords {
   bool follow = true;  // of `rollout status`
   std::string brokers{}, lookup{};
   SecretFiles files{};
+  NewCredentials generate{};
   std::string ttl{}, defer{}, grace{}, interval{};  // durations
   std::string proxies{};
   std::string since{};  // of --to and --from

@@ -113,6 +113,26 @@ TEST_F(Scraped, a_Channel_fills_the_disk_until_it_is_evicted) {
   fires({"ChannelHoldsDisk q-0", "BrokerDiskPressure q-0", "ProtectiveEviction q-0"});
 }
 
+TEST_F(Scraped, no_user_and_then_a_damaged_users_file) {
+  put("Secret", R"({"apiVersion":"v1","kind":"Secret","metadata":{"name":"users"},"stringData":{"users.toml":"users = []"}})");
+  begin(R"(,"maxBrokers":1,"usersSecretName":"users")");
+  for (int i = 0; i < 3; ++i) {
+    const auto client = connect("q-0");
+    client->send(std::string("AUTH\n\0\0\0\x01s", 10));
+    EXPECT_TRUE(client->wait_closed());
+  }
+  merge("Secret", "users", R"({"stringData":{"users.toml":"[[damaged"}})");
+  watch(4);
+  fires({"BrokerAdmitsNobody q-0", "UsersFileInvalid q-0"});
+}
+
+TEST_F(Scraped, a_certificate_runs_out) {
+  begin(R"(,"maxBrokers":1)");
+  world.net().certificate_expiry = WallTime{180 * kSecond};  // The judge's clock begins at 0 with the first scrape.
+  watch(4);
+  fires({"CertificateExpiresSoon q-0", "CertificateExpired q-0"});
+}
+
 // --- Topics and Channels
 
 TEST_F(Scraped, an_old_backlog) {

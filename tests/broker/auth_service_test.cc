@@ -39,6 +39,14 @@ class Auth : public testing::Test {
     EXPECT_EQ(answers[0].slot, slot);
     return std::move(answers[0]);
   }
+  std::vector<AuthAnswer> all_answers() {
+    std::vector<AuthAnswer> out;
+    while (world.run_until([&] { return service()->has_answers(); }, 20 * kSecond)) {
+      for (AuthAnswer& answer : service()->take_answers(now())) out.push_back(std::move(answer));
+      service().poke();
+    }
+    return out;
+  }
   std::size_t asked() const { return server.heads.size(); }
   Now now() const { return {world.now(), WallTime{world.now().ns}}; }
 
@@ -115,6 +123,32 @@ TEST_F(Auth, MemoryIsHeldByLeasesAndByTheCache) {
   ask(2, "s");
   ask(3, "another");
   EXPECT_EQ(service()->memory_used(), both);
+}
+
+TEST_F(Auth, EqualQuestionsShareOneRequestEvenIfTheFirstAskerLeaves) {
+  for (std::uint32_t slot = 0; slot <= 150; ++slot) send(slot, "s");
+  service()->cancel(0);
+  EXPECT_EQ(std::ranges::count(all_answers(), AuthVerdict::granted, &AuthAnswer::verdict), 150);
+  EXPECT_EQ(asked(), 1u);
+}
+
+TEST_F(Auth, OtherQuestionsWaitForRoomAndLeaveTheCacheAlone) {
+  ask(0, "cached");
+  for (std::uint32_t slot = 0; slot <= 150; ++slot) send(slot, std::to_string(slot));
+  service()->cancel(150);
+  EXPECT_EQ(std::ranges::count(all_answers(), AuthVerdict::granted, &AuthAnswer::verdict), 150);
+  EXPECT_EQ(asked(), 151u);
+  EXPECT_EQ(service()->cached(), 151u);
+}
+
+TEST_F(Auth, AQuestionDoesNotWaitForEver) {
+  config.limits.auth_memory_bytes = 4 * config.limits.auth_response_bytes;
+  reply.clear();  // The server stays silent.
+  for (std::uint32_t slot = 0; slot < 20; ++slot) send(slot, std::to_string(slot));
+  const std::vector<AuthAnswer> answers = all_answers();
+  EXPECT_EQ(answers.size(), 20u);
+  EXPECT_GE(std::ranges::count(answers, AuthVerdict::overloaded, &AuthAnswer::verdict), 13);
+  EXPECT_EQ(service()->memory_used(), 0u);
 }
 
 TEST_F(Auth, WithoutMemoryForAnAnswerNobodyIsAsked) {

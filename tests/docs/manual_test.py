@@ -157,16 +157,31 @@ def test_example_consumer_over_tls(tree):
     section = re.search(r"^```toml\n(\[security\.tls\]\n.*?)^```", page, re.M | re.S)[1].replace("/etc/rustqueue/", "certs/")
     (tree / "tls.toml").write_text("[storage]\ndata_path = 'tls-data'\nmin_free_bytes = 0\n" + section)
     sandbox.paste("scripts/dev-certs certs", tree)
-    block = next(block for block in sandbox.blocks("docs/security.md") if "--tls-ca" in block)
+    block = next(block for block in sandbox.blocks("docs/security.md") if "tls-test" in block)
     with sandbox.terminal("$PROGRAMS/rustqueued --config tls.toml", tree, "serving"):
         assert sandbox.paste(block.replace("/etc/rustqueue/", "certs/"), tree) == "OKhello\n", "the message did not arrive"
         assert "TLS required" in sandbox.paste("! examples/consume.py tls-test check 2>&1", tree), \
             "a clear-text consumer was not refused"
 
 
+def test_recipe_with_users(tree):
+    """The security page's first recipe works as written, and doctor finds nothing open."""
+    users, certificates, _, _, servers, trial, *_ = sandbox.blocks("docs/security.md")
+    folder = tree / "recipe"
+    folder.mkdir()
+    sandbox.paste(users + certificates, folder)
+    config = re.search(r"^```toml\n(.*?)^```", (ROOT / "docs/security.md").read_text(), re.M | re.S)[1]
+    (folder / "broker.toml").write_text(config + "[storage]\nmin_free_bytes = 0\n")
+    with contextlib.ExitStack() as running:
+        for line, ready in zip(servers.replace("\\\n", "").splitlines(), ("serving", "ready", "brokers"), strict=True):
+            running.enter_context(sandbox.terminal(line, folder, ready))
+        assert sandbox.paste(trial, folder).startswith("OKhelloUSER")
+        assert "security" not in sandbox.paste("rustqueuectl doctor --brokers 127.0.0.1:4261 --interval 1s 2>&1", folder)
+
+
 def test_secured_without_kubernetes(tree):
     """With the keys of the security page, a worker with a certificate gets a message, and doctor finds nothing open."""
-    keys = re.search(r"^\[security\]\n.*?(?=^```)", (ROOT / "docs/security.md").read_text(), re.M | re.S)[0]
+    keys = re.search(r"^\[security\]\nadmin.*?(?=^```)", (ROOT / "docs/security.md").read_text(), re.M | re.S)[0]
     (tree / "secured.toml").write_text("[storage]\ndata_path = 'secured-data'\nmin_free_bytes = 0\n" + keys.replace("/etc/rustqueue/", "keys/"))
     sandbox.paste("scripts/dev-certs keys", tree)
     for name, token in TOKENS.items():

@@ -590,6 +590,39 @@ spec:
       annotations:
         summary: '{{ $labels.pod }} ignores its topics file'
         description: The last valid file stays in force, but the Broker would not start again. The condition TopicsApplied gives the cause.
+    - alert: RustQueueUsersFileInvalid
+      expr: rustqueue_users_file_invalid{namespace="prod",service="rustqueue-brokers"} == 1
+      for: 1m
+      labels:
+        severity: critical
+      annotations:
+        summary: '{{ $labels.pod }} ignores its users file'
+        description: The last valid file stays in force, so nothing is revoked, and the Broker would not start again. The condition UsersApplied gives the cause.
+    - alert: RustQueueBrokerAdmitsNobody
+      expr: rustqueue_admits_nobody{namespace="prod",service="rustqueue-brokers"} == 1
+      for: 2m
+      labels:
+        severity: critical
+      annotations:
+        summary: Every new client of {{ $labels.pod }} fails at TLS or AUTH
+        description: rustqueuectl doctor gives the cause. Check the certificates, and the users file or the auth servers.
+    - alert: RustQueueCertificateExpiresSoon
+      expr: (rustqueue_tls_certificate_expiry_timestamp_seconds{namespace="prod",service="rustqueue-brokers"} or rustqueue_proxy_tls_certificate_expiry_timestamp_seconds{namespace="prod",service="rustqueue-proxy"})
+        - time() > 0 < 14 * 86400
+      for: 1m
+      labels:
+        severity: warning
+      annotations:
+        summary: The certificate of {{ $labels.pod }} expires within 14 days
+        description: Renew it in the Secret of queue.clientTlsSecretName or queue.proxyTlsSecretName.
+    - alert: RustQueueCertificateExpired
+      expr: (rustqueue_tls_certificate_expiry_timestamp_seconds{namespace="prod",service="rustqueue-brokers"} or rustqueue_proxy_tls_certificate_expiry_timestamp_seconds{namespace="prod",service="rustqueue-proxy"})
+        - time() <= 0
+      labels:
+        severity: critical
+      annotations:
+        summary: The certificate of {{ $labels.pod }} has expired
+        description: Clients that verify it cannot connect. Renew it in the Secret of queue.clientTlsSecretName or queue.proxyTlsSecretName.
     - alert: RustQueueHistoryShortened
       expr: rustqueue_history_shortened_topics{namespace="prod",service="rustqueue-brokers"} > 0
       for: 1m

@@ -71,6 +71,7 @@ MANAGED = {SPEC + ".consoleManagementEnabled": True, "Role/rustqueue-console.rul
 ]}
 AMD64 = {"kubernetes.io/arch": "amd64"}
 SECURED = {"requireCredentials": True, "clientTlsSecretName": "tls", "auth": {"addresses": ["auth:80"]}}
+WITH_USERS = {"requireCredentials": True, "clientTlsSecretName": "tls", "proxyTlsSecretName": "proxy-tls", "usersSecretName": "users"}
 SECURED_AND_MANAGED = {**MANAGED, CONSOLE_CONTAINER + ".env[7].value": "true", **{"%s.%s" % (SPEC, name): value for name, value in SECURED.items()}}
 
 SWITCHES = [
@@ -153,6 +154,7 @@ SWITCHES = [
           rollout__paused=True, rollout__timeoutSeconds=601, rollout__approvedRevision="f00", rollout__rollbackToImage="rustqueue:0"),
     queue("Secrets", {"registrySecretName": "tokens", "clientTlsSecretName": "tls", "clientTls": {"clientAuth": "require-verify"}, "auth": {"addresses": ["http://auth:8080"], "timeoutMs": 100}},
           registrySecretName="tokens", clientTlsSecretName="tls", clientTls={"clientAuth": "require-verify"}, auth={"addresses": ["http://auth:8080"], "timeoutMs": 100}),
+    queue("users with TLS are credentials", WITH_USERS, **WITH_USERS),
     queue("TLS is required", {"clientTlsSecretName": "tls", "clientTls": {"required": True}}, clientTlsSecretName="tls", clientTls={"required": True}),
     queue("credentials are required, and a Console that only reads stays open", SECURED, **SECURED),
     Switch("a managing Console then admits nobody", {"queue": SECURED, "console": {"management": {"enabled": True}}},

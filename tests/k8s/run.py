@@ -8,6 +8,7 @@ base has one Broker and multi three; kodo, which runs like them, takes the Kodo 
 secure tries queue.requireCredentials on three such Nodes, declared tries queue.topics, and upgrade comes from the last release.
 external tries queue.externalAccess, and trial pastes the manual's page of that name.
 levels upgrades the last release at level 1, and leaving has a scale-down that cannot end.
+users pastes the recipe of the security page. --without-users names the folder with the older Broker that it rolls back to.
 IPV6=1 starts a cluster without IPv4, and HELM=helm4 uses Helm 4.
 The rows N1 to N8 of multi (incidents.py) can each run alone. `--part incidents` runs only those, and `--part main` only the others.
 One line a row; logs and objects of what failed are kept; a last line `N passed, N failed`.
@@ -15,7 +16,7 @@ One line a row; logs and objects of what failed are kept; a last line `N passed,
 import argparse, contextlib, os, pathlib, shutil, subprocess, sys, time
 
 from tests.compat import build
-from tests.k8s import base, declared, external, incidents, kodo, leaving, levels, multi, secure, trial, upgrade  # noqa: F401  They hold the rows.
+from tests.k8s import base, declared, external, incidents, kodo, leaving, levels, multi, secure, trial, upgrade, users  # noqa: F401  They hold the rows.
 from tests.k8s.cluster_under_test import Queue
 from tests.k8s.images import OLDER, OLDER_RELEASE, Images
 from tests.k8s.kube import Kube, until
@@ -74,6 +75,8 @@ def make_images(line, folder):
     archives = images.make()
     if line.which in ("multi", "declared") and line.part != "incidents":
         archives.append(images.released(OLDER_RELEASE, OLDER)[0])
+    if line.which == "users":
+        archives.append(users.older_image(archives[0], line.without_users))
     return images, archives
 
 
@@ -98,18 +101,19 @@ def check_context(kube, nodes):
 
 def main():
     parser = argparse.ArgumentParser(usage=__doc__)
-    parser.add_argument("which", choices=("base", "multi", "kodo", "secure", "declared", "upgrade", "levels", "leaving", "trial", "external"))
+    parser.add_argument("which", choices=("base", "multi", "kodo", "secure", "declared", "upgrade", "levels", "leaving", "trial", "external", "users"))
     parser.add_argument("--only", default="")
     parser.add_argument("--part", choices=("main", "incidents"))
     parser.add_argument("--context")
     parser.add_argument("--images", type=pathlib.Path)
     parser.add_argument("--programs", default=ROOT / "build" / "release" / "bin", type=pathlib.Path)
+    parser.add_argument("--without-users", default=ROOT / "build" / "released" / users.RELEASE, type=pathlib.Path)
     parser.add_argument("--nodes", default="")
     parser.add_argument("--keep", action="store_true", help="leave the cluster running, for a look or the next run")
     line = parser.parse_args()
     if line.images:
         return write_images(line)
-    nodes = (line.nodes or {"base": "n1 n2", "trial": "n1", "kodo": "n1 n2 n3 n4 n5 n6"}.get(line.which, "n1 n2 n3")).split()
+    nodes = (line.nodes or {"base": "n1 n2", "trial": "n1", "users": "n1 n2", "kodo": "n1 n2 n3 n4 n5 n6"}.get(line.which, "n1 n2 n3")).split()
     folder = ROOT / "build" / "k8s" / ("incidents" if line.part == "incidents" else line.which)
     shutil.rmtree(folder, ignore_errors=True)
     folder.mkdir(parents=True)

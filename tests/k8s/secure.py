@@ -134,7 +134,7 @@ def open_without(test):
 @row("S3", "the command of the security page switches it on, unless the CRD would drop the field", machine=True)
 def switched_on(test):
     page = (ROOT / "docs" / "security.md").read_text().replace("\\\n", "")
-    command = re.search(r"^helm upgrade rustqueue helm/rustqueue -n prod (.*requireCredentials=true.*)", page, re.M)[1].split()
+    command = re.search(r"^helm upgrade rustqueue helm/rustqueue -n prod (.*requireCredentials=true.*require-verify)", page, re.M)[1].split()
     field = "/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/requireCredentials"
     test.kube.run("patch", "crd", "rustqueues.rustqueue.io", "--type", "json", "-p", json.dumps([{"op": "remove", "path": field}]))
     said = test.queue.refusal("upgrade", {"queue": {"requireCredentials": True}})

@@ -46,7 +46,7 @@ def logged():
         if name.startswith(("services/", "core/", "io/real/")) and not name.startswith(("services/rustqueue-bench/", "services/rustqueue-sim/")):
             source = re.sub(r"(?m)//[^\n\"]*$", "", text(name))
             for argument in second_arguments(source):
-                for event in re.findall(r'"([a-z_]+)"', argument):
+                for event in re.findall(r'"([a-z_]+)"', argument.replace("kChangeEvent", '"admin_change"')):
                     found.setdefault(event, set()).add(name)
     return found
 

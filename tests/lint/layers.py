@@ -124,7 +124,7 @@ def outside(name):
             yield at + ": what measures is a client on ports; it knows the protocols and names, not the Broker"
         elif name == "sim/kube/nodes/programs.cc" and to[0] == "services" and to[-1] in ("command_line.h", "options.h"):
             continue        # Pods are configured by the programs' own option parsing
-        elif top[0] == "sim" and path == "services/program/topics_file.h":
+        elif top[0] == "sim" and path in ("services/program/topics_file.h", "services/program/users_file.h"):
             continue        # It turns text into values, and simulated Brokers read the same TOML as real ones.
         elif top[0] == "sim" and (to[:2] == ["io", "real"] or to[0] == "services"):
             yield at + ": the simulator never sees the real world"

@@ -1,5 +1,5 @@
 """The OpenAPI description against the code's tables, the HTTP reference, and what a real Broker responds."""
-import re
+import hashlib, re
 
 import pytest
 from openapi_spec_validator import validate
@@ -114,7 +114,7 @@ def use_the_broker(call):
     assert call("getStatistics", **BILLING)["topics"][0]["declared"]
     for name in ("lookupTopic", "listChannels"):
         assert call(name, **ORDERS)["channels"] == ["billing"]
-    for name in ("getMetrics", "listTopics", "listNodes", "ping", "getHealth", "getInfo", "getDrain", "scrubStorage"):
+    for name in ("getMetrics", "listTopics", "listNodes", "ping", "getHealth", "getInfo", "getDrain", "scrubStorage", "listUsers"):
         call(name)
     for option in ("log_level", "data_path", "snappy", "nsqlookupd_tcp_addresses", "tls_cert"):
         call("getSetting", option=option)
@@ -146,6 +146,14 @@ def test_refusals_are_as_described(broker):
         assert call(name, want=None, **arguments) in ((400, 413, 415) if required or "requestBody" in operation else (200,)), name
         accepted = {token for token, secret in TOKENS.items() if call(name, want=None, headers={"X-RustQueue-Token": secret}, **arguments) != 401}
         assert accepted == set(operation.get("x-tokens", TOKENS)), name
+
+
+def test_users_are_as_described(workspace):
+    hashes = [f"sha256:{hashlib.sha256(token.encode()).hexdigest()}" for token in TOKENS.values()]
+    users = workspace.file("users.toml", f"[[users]]\nname = 'alice'\nadmin = true\ntokens = {hashes}\n")
+    call = Judge(workspace.broker({"security": {"users_file": users}}).wait_ready().address, TOKENS)
+    assert [bool(token["last_used_at_ms"]) for token in call("listUsers")["users"][0]["tokens"]] == [True, False, False, False]
+    assert call("publish", b"x", want=403, **ORDERS)["message"] == "E_FORBIDDEN"
 
 
 def test_the_proxy_responds_as_described_with_two_brokers_with_one_and_with_none(workspace):

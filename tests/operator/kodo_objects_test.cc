@@ -37,6 +37,7 @@ TEST(KodoProfile, K_22_K_56_OP_82_a_spec_that_breaks_a_rule_changes_no_object) {
        "spec.podTemplate.gateway.resources"},
       {R"({"podTemplate":{"discovery":{"env":[{"name":"RUSTQUEUE_KODO_CLEANUP_ENABLED","value":"true"}]}}})",
        "spec.podTemplate.disc"},
+      {R"({"usersSecretName":"users"})", "spec.usersSecretName"},
       {R"({"auth":{"addresses":["auth:80"]}})", "spec.auth.addresses"},
       {R"({"proxyService":{"type":"NodePort"}})", "spec.proxyService.type"},
   };

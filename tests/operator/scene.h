@@ -11,6 +11,7 @@
 #include "core/operator/broker_history.h"
 #include "core/operator/cache.h"
 #include "core/operator/pass/reconcile.h"
+#include "services/program/users_file.h"
 
 namespace rq::op {
 
@@ -153,6 +154,7 @@ class Scene {
     out.answers = answers;
     history.recall(out.brokers, out.answers, Instant{wall.ns});
     for (const auto& [resource, name] : children_of("q")) out.looked_up.insert({resource.plural, name});
+    out.users_parser = &service::parse_users_file;
     out.new_tokens = new_tokens;
     out.definitions = &definitions;
     for (const Json& pod : discoveries) out.discoveries.push_back(&pod);

@@ -55,6 +55,8 @@ TEST(Validation, names_the_field_its_value_and_what_is_allowed) {
       {R"("networkPolicy":{"extraFrom":[{"ipBlock":{"cidr":"10.0.0.256/8"}}]})", "extraFrom[0].ipBlock.cidr", "10.0.0.256/8",
        "203.0.113.0/24"},
       {R"("clientTls":{"clientAuth":"require"})", "spec.clientTls.clientAuth", "require", "spec.clientTlsSecretName"},
+      {R"("usersSecretName":"u","auth":{"addresses":["a:1"]})", "spec.usersSecretName", "set", "spec.auth.addresses"},
+      {R"("proxyTlsSecretName":"p")", "spec.proxyTlsSecretName", "set", "spec.clientTlsSecretName"},
       {R"("clientTls":{"required":true})", "spec.clientTls.required", "true", "spec.clientTlsSecretName"},
       {R"("requireCredentials":true,"auth":{"addresses":["a:1"]})", "spec.requireCredentials", "true",
        "spec.clientTlsSecretName"},

@@ -14,6 +14,7 @@
 #include "core/broker/broker.h"
 #include "core/operator/objects/names.h"
 #include "core/operator/operator.h"
+#include "services/program/users_file.h"
 #include "sim/kit/program_process.h"
 #include "sim/kube/nodes/kubernetes.h"
 
@@ -36,9 +37,12 @@ class Whole : public testing::Test {
     made = std::make_unique<sim::ProgramProcess>(world, name, world.make_disk(name), [=, this](io::Host& host, io::Turn&) {
       kube::Config config = k8s.config();
       config.user_agent = name;
-      return std::make_unique<Operator>(
-          host,
-          Options{.address = ":8080", .kube = config, .identity = name, .token_seed = name, .whole_cluster = whole_cluster});
+      return std::make_unique<Operator>(host, Options{.address = ":8080",
+                                                      .kube = config,
+                                                      .identity = name,
+                                                      .token_seed = name,
+                                                      .whole_cluster = whole_cluster,
+                                                      .users_parser = &service::parse_users_file});
     });
     made->boot();
     return *made;

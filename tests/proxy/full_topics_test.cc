@@ -152,9 +152,11 @@ class FullOverHttp : public test::Forwarding {
   }
   void refuse_on(std::size_t broker, bool full) {
     servers[broker]->answer = [full](const std::string& head) -> std::string {
-      if (!full || head.find("topic=other") != head.npos) return "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 2\r\n\r\nOK";
+      if (!full || head.find("topic=other") != head.npos)
+        return "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 2\r\n\r\nOK";
       const std::string body = R"({"message":"E_THROTTLED","detail":"topic is full"})";
-      return "HTTP/1.1 429 Too Many Requests\r\nConnection: close\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body;
+      return "HTTP/1.1 429 Too Many Requests\r\nConnection: close\r\nContent-Length: " + std::to_string(body.size()) +
+             "\r\n\r\n" + body;
     };
   }
 };

@@ -63,10 +63,12 @@ void auth_memory_used_up() {
   first.send(secret);
   h.run_for(200);
   Client& second = h.connect();
-  second.send(secret);
-  EXPECT_EQ(second.answer().payload, "E_AUTH_FAILED AUTH failed");
-  EXPECT_FALSE(first.closed());
+  second.send(std::string("AUTH\n\0\0\0\x01t", 10));
+  h.run_for(200);
+  EXPECT_EQ(server.heads.size(), 1u) << "the second question waits for room";
   EXPECT_EQ(first.answer().payload, "E_AUTH_FAILED AUTH failed") << "after its time";
+  EXPECT_EQ(second.answer().payload, "E_AUTH_FAILED AUTH failed");
+  EXPECT_EQ(server.heads.size(), 2u);
 }
 
 }  // namespace rq::sim::scenarios

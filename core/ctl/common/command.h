@@ -25,6 +25,7 @@ enum class Action : std::uint8_t {
   scrub,
   letters_overview,  // `argument`: of one Topic
   clients,           // `argument` and `channel` narrow it
+  users,
   doctor,
   drain_begin,  // `broker`
   drain_end,

@@ -5,7 +5,9 @@
 #include <algorithm>
 #include <string_view>
 
+#include "core/base/utc.h"
 #include "core/ctl/common/table.h"
+#include "core/wire/broker_status.h"
 
 namespace rq::ctl {
 namespace {
@@ -32,7 +34,7 @@ constexpr Opening kOpenings[] = {
     {[](const Access& it) { return it.auth && !it.verifies && !it.tls_required; },
      "NSQ clients can send their AUTH secret in clear text", "security.tls.required"},
     {[](const Access& it) { return !it.auth && !it.verifies; }, "NSQ clients can publish and consume without credentials",
-     "security.tls.client_auth or security.auth_http_addresses"},
+     "security.users_file, security.tls.client_auth or security.auth_http_addresses"},
     {[](const Access& it) { return !it.publish_token; }, "anyone can publish over HTTP", "security.publish_token_file"},
     {[](const Access& it) { return !it.admin_token; }, "anyone can empty and delete Topics over HTTP",
      "security.admin_token_file"},
@@ -53,6 +55,11 @@ void Exposure::add(const std::string& broker, const kube::Json& observation) {
   const kube::Json* access = kube::find(observation, {"access"});
   access_[broker] = access == nullptr ? kube::Json() : *access;
   if (kube::flag_at(observation, {"follows_nobody"})) following_nobody_.insert(broker);
+  // A certificate that has already expired is a finding.
+  const std::int64_t now = kube::number_at(observation, {"collected_at_ms"}).value_or(0) / 1'000;
+  const std::int64_t expiry = kube::number_at(observation, {"access", "certificate_expires_at"}).value_or(now);
+  if (expiry > now && expiry <= now + wire::AccessState::kExpiresSoonSeconds)
+    doubts_[fmt::format("the certificate expires at {}; renew it before then", rfc3339_seconds(expiry))].insert(broker);
   const kube::Json* doubts = kube::find(observation, {"configuration_doubts"});
   if (doubts == nullptr || !doubts->is_array()) return;
   for (const kube::Json& doubt : doubts->as_array())

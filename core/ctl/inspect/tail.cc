@@ -71,8 +71,9 @@ void Tail::on_answer(Answer answer, Now now) {
     feed.port = session_.calls.take_nsq_port(answer);
     return;
   }
-  const bool withheld =
-      answer.failure.empty() ? !kube::flag_at(answer.document, {"bodies"}) : answer.status == 401 || answer.code == "NOT_FOUND";
+  const bool withheld = answer.failure.empty()
+                            ? !kube::flag_at(answer.document, {"bodies"})
+                            : answer.status == 401 || answer.code == "E_FORBIDDEN" || answer.code == "NOT_FOUND";
   if (withheld && !on_kubernetes(command_)) {
     feed.withholds = true;
     feed.ask_at = now.mono;

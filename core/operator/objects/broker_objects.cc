@@ -32,6 +32,7 @@ Object broker_container(const Blueprint& from) {
   Array mounts{mount("data", "/data", false), mount("config", "/etc/rustqueue", true),
                mount("auth", "/run/secrets/rustqueue", true)};
   if (!from.spec.tls_secret.empty()) mounts.push_back(mount("client-tls", "/run/tls/rustqueue", true));
+  if (!from.spec.users_secret.empty()) mounts.push_back(mount(kUsersVolume, kUsersFolder, true));
   Array env{field_variable("POD_NAME", "metadata.name"), field_variable("POD_NAMESPACE", "metadata.namespace"),
             variable("RUSTQUEUE_BROADCAST_ADDRESS", address), variable("RUSTQUEUE_DATA_PATH", "/data"),
             variable("RUSTQUEUE_MESSAGE_INDEX_CACHE_BYTES", fmt::format("{}", from.spec.index_cache_bytes))};
@@ -60,6 +61,9 @@ Object broker_pod(const Blueprint& from) {
                 Object{{"name", "auth"}, {"secret", Object{{"secretName", to_json(from.secret)}}}}};
   if (!from.spec.tls_secret.empty())
     volumes.push_back(Object{{"name", "client-tls"}, {"secret", Object{{"secretName", to_json(from.spec.tls_secret)}}}});
+  if (!from.spec.users_secret.empty())
+    volumes.push_back(
+        Object{{"name", to_json(kUsersVolume)}, {"secret", Object{{"secretName", to_json(from.spec.users_secret)}}}});
   Object apart{{"labelSelector", Object{{"matchLabels", labels_of(from.queue, kBroker)}}},
                {"topologyKey", to_json(from.spec.topology_key)}};
   Object out{{"serviceAccountName", to_json(runtime_name(from.queue))},

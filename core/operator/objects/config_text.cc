@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/base/text.h"
+#include "core/operator/objects/names.h"
 #include "core/operator/objects/validation.h"
 
 namespace rq::op {
@@ -87,6 +88,7 @@ void put_security(Toml& out, const Spec& spec) {
   out.put("console_management_enabled", spec.management);
   out.put("kodo_cleanup_enabled", false);
   if (!spec.auth_addresses.empty()) out.put("auth_http_addresses", spec.auth_addresses);
+  if (!spec.users_secret.empty()) out.put("users_file", fmt::format("{}/{}", kUsersFolder, kUsersKey));
   if (spec.tls_secret.empty()) return;
   out.section("security.tls");
   out.put("certificate_file", fmt::format("{}tls.crt", kTlsFolder));

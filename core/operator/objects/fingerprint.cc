@@ -54,6 +54,7 @@ void set_revision(Blueprint& blueprint, std::string_view secrets, std::string_vi
   };
   // What a later release added counts only when it is used.
   if (!spec.broker.empty()) inputs[kPodTemplateInput] = setting_inputs(spec.broker);
+  if (!spec.users_secret.empty()) inputs["usersSecretName"] = to_json(spec.users_secret);
   if (spec.follows_owners) inputs["followOwners"] = true;
   if (blueprint.topics) inputs[kTopicsInput] = true;
   if (!blueprint.variables.empty()) inputs[kBrokerConfigInput] = blueprint.variables;

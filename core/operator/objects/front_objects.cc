@@ -95,6 +95,17 @@ Object proxy_container(const Blueprint& from) {
   return out;
 }
 
+// Variables and not flags, which released proxies would refuse. The proxy reloads the files, so a renewal changes no template.
+void mount_proxy_certificate(std::string_view secret, Object& container, Object& pod) {
+  pod["volumes"].emplace_array().push_back(Object{{"name", "client-tls"}, {"secret", Object{{"secretName", to_json(secret)}}}});
+  container["volumeMounts"].emplace_array().push_back(
+      Object{{"name", "client-tls"}, {"mountPath", "/run/tls/rustqueue"}, {"readOnly", true}});
+  Array& env = container["env"].as_array();
+  env.push_back(variable("RUSTQUEUE_PROXY_TLS_CERT_FILE", "/run/tls/rustqueue/tls.crt"));
+  env.push_back(variable("RUSTQUEUE_PROXY_TLS_KEY_FILE", "/run/tls/rustqueue/tls.key"));
+  env.push_back(variable("RUSTQUEUE_PROXY_BROKER_CA_FILE", "/run/tls/rustqueue/ca.crt"));
+}
+
 }  // namespace
 
 Object discovery_deployment(const Blueprint& from) {
@@ -120,12 +131,14 @@ Object discovery_deployment(const Blueprint& from) {
 Object proxy_set(const Blueprint& from) {
   Object pod{{"terminationGracePeriodSeconds", 45}, {"automountServiceAccountToken", false}};
   if (!from.spec.proxy_nodes.empty()) pod["nodeSelector"] = from.spec.proxy_nodes;
+  Object container = proxy_container(from);
+  if (!from.spec.proxy_tls_secret.empty()) mount_proxy_certificate(from.spec.proxy_tls_secret, container, pod);
   Object out = head_of(from, "apps/v1", "DaemonSet", proxy_name(from.queue), kProxy);
   out["spec"] = Object{
       {"updateStrategy", Object{{"type", "RollingUpdate"}, {"rollingUpdate", Object{{"maxUnavailable", 0}, {"maxSurge", 1}}}}},
       {"selector", Object{{"matchLabels", labels_of(from.queue, kProxy)}}},
       {"template", with_own_revision(pod_template(from, kProxy, labels_of(from.queue, kProxy), from.spec.proxy,
-                                                  proxy_container(from), std::move(pod)))},
+                                                  std::move(container), std::move(pod)))},
   };
   return out;
 }

@@ -56,6 +56,7 @@ std::string defect_of_kodo_access(const Spec& spec) {
   if (has_blank_label(spec.kodo.namespaces))
     return kodo_needs("kodoCompatibility.allowedNamespaceSelector", boost::json::serialize(spec.kodo.namespaces),
                       "labels without a blank key or value");
+  if (!spec.users_secret.empty()) return kodo_needs("usersSecretName", "set", "none, because a Gateway does not support AUTH");
   if (!spec.auth_addresses.empty()) return kodo_needs("auth.addresses", "set", "none, because a Gateway does not support AUTH");
   if (spec.proxy_service.external())
     return kodo_needs("proxyService.type", spec.proxy_service.type, "ClusterIP, so that nobody publishes past the Gateways");

@@ -30,6 +30,10 @@ inline constexpr std::string_view kLevelAnnotation = "rustqueue.io/storage-level
 inline constexpr std::string_view kContractAnnotation = "rustqueue.io/preflight-contract";
 inline constexpr std::string_view kRestartedAnnotation = "kubectl.kubernetes.io/restartedAt";  // kubectl rollout restart
 inline constexpr std::string_view kGuardAnnotation = "karpenter.sh/do-not-disrupt";
+inline constexpr std::string_view kUsersKey = "users.toml", kUsersVolume = "rustqueue-users",
+                                  kUsersFolder = "/run/secrets/rustqueue-users";
+inline constexpr std::string_view kUsersAnnotation =
+    "rustqueue.io/users";  // on a Pod: the version of the Secret that it should have
 inline constexpr std::string_view kTopicsAnnotation = "rustqueue.io/topics";  // on a Pod: the topics file that it should have
 inline constexpr std::string_view kModeLabel = "rustqueue.io/discovery-publisher-mode";
 inline constexpr std::string_view kTopicsKey = "topics.toml";  // in the Brokers' ConfigMap

@@ -126,6 +126,7 @@ Pod pod_of(const Json& object) {
     if (kube::flag_at(owner, {"controller"})) out.owner_uid = string_at(owner, {"uid"});
   for (const Json& container : kube::list_at(object, {"spec", "containers"}))
     if (is_own_container(object, container) || out.image.empty()) out.image = string_at(container, {"image"});
+  out.users_mark = string_at(object, {"metadata", "annotations", kUsersAnnotation});
   out.topics_mark = string_at(object, {"metadata", "annotations", kTopicsAnnotation});
   out.guards_node = kube::find(object, {"metadata", "annotations", kGuardAnnotation}) != nullptr;
   out.tolerations = kube::list_at(object, {"spec", "tolerations"});

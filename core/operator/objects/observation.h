@@ -12,6 +12,7 @@
 
 #include "core/base/time.h"
 #include "core/kube/request.h"
+#include "core/users/users.h"
 #include "core/wire/broker_status.h"
 #include "core/wire/registry.h"
 
@@ -35,6 +36,7 @@ struct Pod {
   std::string topics_mark{};         // its annotation rustqueue.io/topics
   std::string host_ip{};
   std::optional<WallTime> failed_at{};  // Its container last ended then, with the status 1.
+  std::string users_mark{};             // its annotation rustqueue.io/users
 };
 Pod pod_of(const Json& object);
 std::string secret_of_pod(const Json& object);
@@ -65,7 +67,7 @@ struct Answer {
   wire::Capabilities binary;
   std::int64_t format = 0, level = 0, least_reader = 0;  // of its data
   std::optional<Drain> drain;
-  std::optional<std::int64_t> config_crc32c{}, topics_crc32c{};
+  std::optional<std::int64_t> config_crc32c{}, topics_crc32c{}, users_crc32c{};
   std::string topics_error{};
   bool previous_token_in_use = false;
   std::optional<wire::Registry> registry{};  // only for a hand-over
@@ -107,6 +109,7 @@ struct Observation {
   std::string refusal{};                    // why Pods of Brokers are missing, after a while
   std::string proxy_refusal{};              // and of proxies
   const Definitions* definitions = nullptr;
+  users::FileParser users_parser = nullptr;
 
   const Json* object(const kube::Resource& resource, std::string_view name) const {
     const auto at = objects.find({resource.plural, std::string(name)});

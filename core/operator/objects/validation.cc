@@ -116,11 +116,13 @@ std::string defect_of_level(const Spec& spec, std::int64_t level) {
 std::string defect_of_credentials(const Spec& spec) {
   if (!spec.requires_credentials) return {};
   if (spec.tls_secret.empty()) return "spec.requireCredentials is true: it needs spec.clientTlsSecretName";
-  if (spec.auth_addresses.empty() && spec.tls_client_auth != "require-verify")
-    return "spec.requireCredentials is true: it needs spec.auth.addresses, or spec.clientTls.clientAuth require-verify";
-  if (spec.auth_addresses.empty() && spec.websocket.enabled)
-    return "spec.requireCredentials is true: spec.websocket.enabled needs spec.auth.addresses, because a live feed has no client "
-           "certificate";
+  const bool has_auth = !spec.auth_addresses.empty() || !spec.users_secret.empty();
+  if (!has_auth && spec.tls_client_auth != "require-verify")
+    return "spec.requireCredentials is true: it needs spec.usersSecretName, spec.auth.addresses, or spec.clientTls.clientAuth "
+           "require-verify";
+  if (!has_auth && spec.websocket.enabled)
+    return "spec.requireCredentials is true: spec.websocket.enabled needs spec.usersSecretName or spec.auth.addresses, because a "
+           "live feed has no client certificate";
   if (spec.management && !spec.has_policies)
     return "spec.requireCredentials is true: spec.consoleManagementEnabled needs spec.networkPolicy.enabled, because the Console "
            "has no login";
@@ -135,6 +137,10 @@ std::string defect_of_access(const Spec& spec) {
   if (spec.tls_required && spec.tls_secret.empty()) return "spec.clientTls.required is true: it needs spec.clientTlsSecretName";
   if (spec.tls_client_auth != "none" && spec.tls_secret.empty())
     return fmt::format("spec.clientTls.clientAuth is {}: it needs spec.clientTlsSecretName", spec.tls_client_auth);
+  if (!spec.proxy_tls_secret.empty() && spec.tls_secret.empty())
+    return "spec.proxyTlsSecretName is set: it needs spec.clientTlsSecretName";
+  if (!spec.users_secret.empty() && !spec.auth_addresses.empty())
+    return "spec.usersSecretName is set: spec.auth.addresses must be empty";
   for (const std::string& address : spec.auth_addresses)
     if (blank(address)) return "spec.auth.addresses has a blank entry: each must be HOST:PORT or a URL";
   return {};

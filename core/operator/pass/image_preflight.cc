@@ -26,6 +26,7 @@ std::string contract_of(const Blueprint& from) {
   if (!spec.probe.nodes.empty()) text += boost::json::serialize(spec.probe.nodes);
   if (!spec.probe.affinity.empty() || !spec.probe.env.empty() || !spec.probe.volumes.empty())
     text += boost::json::serialize(Array{spec.probe.affinity, spec.probe.env, spec.probe.volumes, spec.probe.mounts});
+  if (!spec.users_secret.empty()) text += "\nUsers";
   if (spec.platform_user) text += "\nPlatform";
   return fingerprint(text);
 }
@@ -84,6 +85,7 @@ std::string missing_ability(const wire::Capabilities& has, const Spec& spec) {
                        spec.message_bytes);
   if (has.batch_bytes < batch_bytes_of(spec))
     return fmt::format("it accepts batches of up to {} bytes, but {} are required", has.batch_bytes, batch_bytes_of(spec));
+  if (!spec.users_secret.empty() && !has.users_file) return "it knows no users file, but spec.usersSecretName is set";
   if (spec.websocket.enabled && !has.live_feed) return "it has no live feed, but spec.websocket.enabled is true";
   return {};
 }

@@ -16,6 +16,7 @@
 #include "core/operator/pass/rollout.h"
 #include "core/operator/pass/storage_level.h"
 #include "core/operator/pass/topics_file.h"
+#include "core/operator/pass/users_secret.h"
 
 namespace rq::op {
 
@@ -128,6 +129,7 @@ class Pass {
   const Observation& seen_;
   const Json* const was_;  // the status
   const Json* const set_;  // the Brokers' StatefulSet
+  const UsersSecret users_{seen_};
   Blueprint blueprint_;
   std::int64_t floor_ = 1, current_ = 0, desired_ = 0;
   std::int64_t eligible_ = 0;  // Nodes; where they cannot be counted, as many as have to be there

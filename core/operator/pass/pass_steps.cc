@@ -153,7 +153,7 @@ bool Pass::repair_front() {
   if (live.image.empty()) return false;
   apply_front(cutover_ ? blueprint_ : live);  // the cutover advances only with an image that has passed its preflight
   // Without it no Broker starts, and none that does not answer would let it be written. A new level has to wait.
-  if (seen_.object(kube::kConfigMaps, config_name(blueprint_.queue)) == nullptr) {
+  if (seen_.object(kube::kConfigMaps, config_name(blueprint_.queue)) == nullptr && !users_.awaits_template()) {
     live.spec = read_spec(seen_.queue);
     live.spec.feature_level = floor_;
     keep_profile(live.spec);
@@ -177,6 +177,7 @@ Step Pass::scale_to(std::int64_t brokers) const {
 // Returns every Broker to service that has no reason to be out, and ends the plan with the step that was chosen.
 void Pass::add_choice() {
   add(guard_nodes(seen_));
+  add(users_.steps());
   add(annotate_claims(seen_, blueprint_.spec));
   add(topics_->steps(std::ranges::any_of(plan_.steps, [&](const Step& step) {
     return step.request.resource == kube::kConfigMaps && step.request.name == config_name(blueprint_.queue);
@@ -243,6 +244,7 @@ Plan Pass::conclude() {
         "NameConflict");
   const std::int64_t generation = kube::number_at(seen_.queue, {"metadata", "generation"}).value_or(0);
   note_definitions();
+  users_.add_conditions(current_, report_.conditions);
   if (auto applied = topics_->condition(current_)) report_.conditions.push_back(std::move(*applied));
   if (auto applied = broker_config_.condition(seen_, current_)) report_.conditions.push_back(std::move(*applied));
   if (auto applied = level_->condition()) report_.conditions.push_back(std::move(*applied));

@@ -61,6 +61,7 @@ Plan Pass::run() {
     foreign_.push_back("statefulsets/" + blueprint_.queue);
     return conclude();
   }
+  if (!users_.defect().empty()) return fail(users_.defect(), "InvalidUsers");
   const auto secrets = look_at_secrets(seen_, blueprint_.spec);
   if (!secrets) return fail(secrets.error());
   if (secrets->step) return {.steps = {*secrets->step}, .status = {}, .events = {}, .again_ns = 0};

@@ -99,7 +99,27 @@ std::string revision_of(const Json& secret, const Spec& spec, std::span<const st
   return fingerprint(all);
 }
 
+// The proxy runs on every Node, and a kubelet may read the whole of any Secret that one of its Pods mounts. So even the CA comes
+// from the proxy's own Secret.
+std::string defect_of_proxy_secret(const Observation& seen, const std::string& name, const Json& of_brokers) {
+  if (name.empty()) return {};
+  const Json* secret = seen.object(kSecrets, name);
+  const std::string subject = fmt::format("Secret {} of spec.proxyTlsSecretName", name);
+  if (secret == nullptr) return subject + " does not exist";
+  for (const char* key : {"tls.crt", "tls.key", "ca.crt"})
+    if (token_of(*secret, key).empty()) return subject + " has no " + key;
+  if (token_of(*secret, "tls.key") != token_of(of_brokers, "tls.key")) return {};
+  return subject + " has the Brokers' private key: the proxy needs its own, because it runs on every Node";
+}
+
 }  // namespace
+
+std::vector<std::string> named_secrets(const Json& queue) {
+  std::vector<std::string> out{secret_name(queue)};
+  for (const char* field : {"clientTlsSecretName", "proxyTlsSecretName", "usersSecretName"})
+    out.emplace_back(kube::text_at(queue, {"spec", field}));
+  return out;
+}
 
 tl::expected<Tokens, std::string> read_tokens(const Json& secret) {
   const std::string name(kube::name_of(secret));
@@ -171,6 +191,8 @@ tl::expected<Secrets, std::string> look_at_secrets(const Observation& seen, cons
     if (needed && trimmed(decoded(*tls, key), " \t\r\n").empty())
       return tl::unexpected(fmt::format("Secret {} of spec.clientTlsSecretName has no {}", spec.tls_secret, key));
   }
+  if (std::string defect = defect_of_proxy_secret(seen, spec.proxy_tls_secret, *tls); !defect.empty())
+    return tl::unexpected(std::move(defect));
   out.revision += ":" + revision_of(*tls, spec, kTlsKeys);
   return out;
 }

@@ -5,6 +5,7 @@
 #include <set>
 #include <string>
 #include <tl/expected.hpp>
+#include <vector>
 
 #include "core/operator/objects/blueprint.h"
 #include "core/operator/objects/observation.h"
@@ -17,6 +18,7 @@ struct Secrets {
   std::string revision;      // of all that is mounted
   std::optional<Step> step;  // has to be done first: the Secret is missing, or lacks a token
 };
+std::vector<std::string> named_secrets(const Json& queue);  // A name is empty if its field is not set.
 // The failure says which Secret has what wrong.
 tl::expected<Secrets, std::string> look_at_secrets(const Observation& seen, const Spec& spec);
 

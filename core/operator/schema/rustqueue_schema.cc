@@ -185,6 +185,16 @@ constexpr Field kSpec[] = {
      .about = "TLS of the NSQ port beyond that.",
      .preset = "{}",
      .members = parts::kClientTls},
+    {.name = "proxyTlsSecretName",
+     .type = Type::text,
+     .about = "A Secret with the proxy's own tls.crt and tls.key, and the Brokers' CA in ca.crt. With it, the proxy can move "
+              "producers that use TLS.",
+     .limits = {.nullable = true}},
+    {.name = "usersSecretName",
+     .type = Type::text,
+     .about = "A Secret with the users file in users.toml. The first use replaces the Brokers one after another, and later edits "
+              "restart nothing.",
+     .limits = {.nullable = true}},
     {.name = "auth",
      .type = Type::object,
      .about = "Who decides which Topics a client may use.",
@@ -193,7 +203,7 @@ constexpr Field kSpec[] = {
     {.name = "requireCredentials",
      .type = Type::flag,
      .about = "Nobody can publish, consume or change anything without credentials: NSQ clients must use TLS, and HTTP producers "
-              "the Secret's publish-token. It needs clientTlsSecretName, and auth.addresses or clientAuth require-verify.",
+              "a token. It needs clientTlsSecretName, and usersSecretName, auth.addresses or clientAuth require-verify.",
      .preset = "false"},
     {.name = "proxyNodeSelector",
      .type = Type::map,

@@ -41,7 +41,8 @@ struct Spec {
   std::string secret, tls_secret, tls_client_auth;          // names; empty: none
   bool tls_required = false, requires_credentials = false;  // The second implies the first.
   bool management = false;
-  bool follows_owners = false;  // never under the Kodo profile
+  bool follows_owners = false;                 // never under the Kodo profile
+  std::string users_secret, proxy_tls_secret;  // names; empty: none
   std::vector<std::string> auth_addresses;
   std::int64_t auth_timeout_ms = 0;
   boost::json::object proxy_nodes;

@@ -26,6 +26,8 @@ func NewConfig() (*nsq.Config, error) {
 		return nil, errors.New("--tls-cert and --tls-key need each other, and --tls-ca")
 	}
 	config := nsq.NewConfig()
+	// By default go-nsq sends the secret with every lookup, which is plain HTTP.
+	config.LookupdAuthorization = false
 	if *secretFile != "" {
 		secret, err := os.ReadFile(*secretFile)
 		if err != nil {

@@ -28,12 +28,21 @@
     {{- fail "queue.externalAccess.hostTemplate requires {ordinal}, because each Broker has its own load balancer" -}}
   {{- end -}}
 {{- end -}}
+{{- if and $queue.usersSecretName ($queue.auth).addresses -}}
+  {{- fail "queue.usersSecretName cannot be used with queue.auth.addresses" -}}
+{{- end -}}
+{{- if and $queue.usersSecretName ($queue.kodoCompatibility).enabled -}}
+  {{- fail "queue.usersSecretName cannot be used with queue.kodoCompatibility.enabled, because a Gateway does not support AUTH" -}}
+{{- end -}}
+{{- if and $queue.proxyTlsSecretName (or (not $queue.clientTlsSecretName) (eq (toString $queue.proxyTlsSecretName) (toString $queue.clientTlsSecretName))) -}}
+  {{- fail "queue.proxyTlsSecretName requires another Secret in queue.clientTlsSecretName, because the proxy must not have the Brokers' key" -}}
+{{- end -}}
 {{- if $queue.requireCredentials -}}
-  {{- if not (or ($queue.auth).addresses (eq (toString ($queue.clientTls).clientAuth) "require-verify")) -}}
-    {{- fail "queue.requireCredentials requires queue.auth.addresses or queue.clientTls.clientAuth=require-verify" -}}
+  {{- if not (or $queue.usersSecretName ($queue.auth).addresses (eq (toString ($queue.clientTls).clientAuth) "require-verify")) -}}
+    {{- fail "queue.requireCredentials requires queue.usersSecretName, queue.auth.addresses or queue.clientTls.clientAuth=require-verify" -}}
   {{- end -}}
-  {{- if and ($queue.websocket).enabled (not ($queue.auth).addresses) -}}
-    {{- fail "queue.requireCredentials with queue.websocket.enabled requires queue.auth.addresses, because a live feed has no client certificate" -}}
+  {{- if and ($queue.websocket).enabled (not (or $queue.usersSecretName ($queue.auth).addresses)) -}}
+    {{- fail "queue.requireCredentials with queue.websocket.enabled requires queue.usersSecretName or queue.auth.addresses, because a live feed has no client certificate" -}}
   {{- end -}}
   {{- if and (include "rustqueue.managed" .) (eq (toString ($queue.networkPolicy).enabled) "false") -}}
     {{- fail "queue.requireCredentials with console.management.enabled requires queue.networkPolicy.enabled, because the Console has no login" -}}
@@ -45,7 +54,7 @@
 {{- define "rustqueue.openWays" -}}
 {{- $queue := .Values.queue -}}
 {{- $managed := include "rustqueue.managed" . -}}
-{{- $auth := ($queue.auth).addresses -}}
+{{- $auth := or $queue.usersSecretName ($queue.auth).addresses -}}
 {{- $verifies := eq (toString ($queue.clientTls).clientAuth) "require-verify" -}}
 {{- $required := ($queue.clientTls).required -}}
 {{- $kodo := ($queue.kodoCompatibility).enabled -}}
@@ -55,7 +64,11 @@
 
 WARNING: {{ if not $kodo }}without queue.requireCredentials=true (docs/security.md), {{ end }}every Pod that reaches the queue can
 {{- if not $kodo }}
+{{- if $queue.usersSecretName }}
+  - publish and consume after a rollback of the operator, because an older one ignores queue.usersSecretName
+{{- else }}
   - publish over HTTP
+{{- end }}
 {{- if not (or $auth $verifies) }}
   - publish and consume over NSQ without credentials
 {{- else if and $verifies (not $required) }}

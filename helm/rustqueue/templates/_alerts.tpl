@@ -142,6 +142,34 @@
   annotations:
     summary: "{{ $pod }} ignores its topics file"
     description: The last valid file stays in force, but the Broker would not start again. The condition TopicsApplied gives the cause.
+- alert: RustQueueUsersFileInvalid
+  expr: rustqueue_users_file_invalid{{ $brokers }} == 1
+  for: 1m
+  labels: {severity: critical}
+  annotations:
+    summary: "{{ $pod }} ignores its users file"
+    description: The last valid file stays in force, so nothing is revoked, and the Broker would not start again. The condition UsersApplied gives the cause.
+- alert: RustQueueBrokerAdmitsNobody
+  expr: rustqueue_admits_nobody{{ $brokers }} == 1
+  for: 2m
+  labels: {severity: critical}
+  annotations:
+    summary: "Every new client of {{ $pod }} fails at TLS or AUTH"
+    description: rustqueuectl doctor gives the cause. Check the certificates, and the users file or the auth servers.
+{{- $expiry := printf "(rustqueue_tls_certificate_expiry_timestamp_seconds%s or rustqueue_proxy_tls_certificate_expiry_timestamp_seconds%s)" $brokers $proxy }}
+- alert: RustQueueCertificateExpiresSoon
+  expr: {{ $expiry }} - time() > 0 < 14 * 86400
+  for: 1m
+  labels: {severity: warning}
+  annotations:
+    summary: "The certificate of {{ $pod }} expires within 14 days"
+    description: Renew it in the Secret of queue.clientTlsSecretName or queue.proxyTlsSecretName.
+- alert: RustQueueCertificateExpired
+  expr: {{ $expiry }} - time() <= 0
+  labels: {severity: critical}
+  annotations:
+    summary: "The certificate of {{ $pod }} has expired"
+    description: Clients that verify it cannot connect. Renew it in the Secret of queue.clientTlsSecretName or queue.proxyTlsSecretName.
 - alert: RustQueueHistoryShortened
   expr: rustqueue_history_shortened_topics{{ $brokers }} > 0
   for: 1m

@@ -1,0 +1,164 @@
+"""Every route and NSQ command of the Broker's sources with each kind of credential, directly and through the proxy.
+
+What a route must demand comes from the manual and not from the code, so a route that the manual lacks fails here.
+"""
+import contextlib, json, re, subprocess
+
+import pytest
+
+from tests.support import ROOT
+from tests.support.client import ERROR, OK, RESPONSE, batch, sized
+from tests.support.cluster import Cluster
+from tests.support.waiting import until
+
+ROUTES_SOURCE = (ROOT / "core/broker/http/http_routes.cc").read_text()
+MANUAL = "".join((ROOT / "docs" / page).read_text() for page in ("reference/http-api.md", "contributing/internal-api.md"))
+TOKENS_OF = {(method, re.sub(r"\{.*", "", path)): tokens.split(" or ")
+             for method, path, tokens in re.findall(r"^\| `([A-Z]+) (/[^`]*)` \| ([a-z ]+) \|", MANUAL, re.M)}
+ARGUMENTS = {"/config/": "log_level", "/v1/ws/topics/": "t"}  # Other prefixes take an action.
+COMMANDS = set(re.findall(r'name == "([A-Z]+)"', (ROOT / "core/broker/clients/session_commands.cc").read_text()))
+GRANTED = {"PUB": b"PUB t\n" + sized(b"m"), "DPUB": b"DPUB t 1\n" + sized(b"m"), "MPUB": b"MPUB t\n" + sized(batch([b"m"])),
+           "SUB": b"SUB t c\n"}
+OF_SUBSCRIBERS = {"RDY": "RDY 2", "FIN": "FIN {}", "REQ": "REQ {} 0", "REJ": "REJ {} 0", "TOUCH": "TOUCH {}", "CLS": "CLS"}
+UPGRADE = {"Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Version": "13",
+           "Sec-WebSocket-Key": "MDEyMzQ1Njc4OWFiY2RlZg==", "Sec-WebSocket-Protocol": "rustqueue.live.v1"}
+STRANGERS = (None, "other.secret", "revoked.secret", "right.token")
+
+
+def routes():
+    yield from ((method, path) for path, method in re.findall(r'\{"(/[^"]*)", "([A-Z]+)", Route::', ROUTES_SOURCE))
+    for prefix in re.findall(r'k\w+Prefix = "(/[^"]*)"', ROUTES_SOURCE):
+        yield from [route for route in TOKENS_OF if route[1] == prefix] or [("GET", prefix)]
+
+
+class Guarded(Cluster):
+    """The users `right` and `revoked` have every grant for the Topic t, and `other` has those for another Topic."""
+
+    def __init__(self, workspace):
+        def entry(name, topic, *more):
+            return subprocess.run([workspace.programs / "rustqueuectl", "new-user", name, "--publish", topic, "--subscribe",
+                                   topic + "/*", *more], cwd=workspace.folder, capture_output=True, text=True, check=True).stdout
+        users = entry("right", "t", "--admin") + entry("other", "u")
+        security = {name + "_token_file": workspace.file(name + ".token", name + "-password") for name in ("registry", "console")}
+        security |= {"users_file": workspace.file("users.toml", users + entry("revoked", "t", "--admin")),
+                     "console_management_enabled": True}
+        super().__init__(workspace, {"security": security, "websocket": {"enabled": True}}, 1)
+        [self.broker] = self.brokers
+        self.broker.token = self.read("right.token")
+        self.broker.post("/v1/manage/fences/sync", {}, self.bearer("console.token"))
+        self.add_discovery("--registry-token-file", security["registry_token_file"]).wait_healthy()
+        self.add_proxy().wait_for_brokers(1)
+        self.opened_before = {(server, name): self.connect(server, "revoked.secret") for server in (self.broker, self.proxy) for name in GRANTED}
+        self.broker.post("/topic/create?topic=t", headers=self.bearer("revoked.token"))
+        workspace.file("users.toml", users)
+        until("the user is revoked", lambda: "users=2" in self.broker.output())
+
+    def read(self, name):
+        return (self.folder / name).read_text()
+
+    def bearer(self, name):
+        return {"Authorization": "Bearer " + self.read(name)} if name else {}
+
+    def connect(self, server, secret):
+        client = self.workspace.enter_context(server.connect())
+        client.body("IDENTIFY", json.dumps({"feature_negotiation": True, "reject": True}).encode())
+        client.features = json.loads(client.frame()[1])
+        assert client.features["auth_required"]
+        if secret:
+            client.body("AUTH", self.read(secret).encode())
+            client.admitted = client.frame()[0] == RESPONSE
+        return client
+
+    def state(self):
+        def channels(topic):
+            return [(name, each["depth"], each["paused"], each["in_flight_count"]) for name, each in topic["channels"].items()]
+        return [(name, topic["message_count"], topic["paused"], channels(topic)) for name, topic in self.broker.stats().items()]
+
+
+@pytest.fixture(scope="module")
+def guarded(shared):
+    return Guarded(shared)
+
+
+@pytest.fixture(params=["broker", "proxy"])
+def server(request, guarded):
+    guarded.broker.post("/topic/delete?topic=t", want=None)
+    guarded.broker.create("t", "c")
+    guarded.broker.publish("t", ["private"])
+    return getattr(guarded, request.param)
+
+
+def is_refused(client, command):
+    with client, contextlib.suppress(EOFError, ConnectionError):
+        client.send(command)
+        return client.frame()[0] == ERROR
+    return True
+
+
+@pytest.mark.parametrize("method, path", list(routes()))
+def test_route(guarded, server, method, path):
+    tokens, before = TOKENS_OF[method, path], guarded.state()
+    target = path + (ARGUMENTS.get(path, "delete") if path.endswith("/") else "") + "?topic=t" + "&channel=c" * ("/topic" not in path)
+
+    def status(credential):
+        return server.request(method, target, b"m" if tokens == ["publish"] else None, guarded.bearer(credential))[0]
+    if tokens == ["none"]:
+        assert not {status(each) for each in (None, "other.token", "revoked.token", "right.token")} & {401, 403}
+        return
+    for_users = tokens[0] in ("publish", "admin")
+    wanted = {None: 401, "revoked.token": 401, "right.secret": 401, "other.token": 403 if for_users else 401}
+    wanted |= {} if for_users else {"right.token": 401}
+    assert {each: status(each) for each in wanted} == wanted
+    assert guarded.state() == before
+    # The routes of NSQ have all their arguments here. Others may complain of a missing one.
+    admitted = (200, 400, 413, 415) if path.startswith(("/v1/", "/config/")) else (200,)
+    assert status("right.token" if for_users else tokens[0] + ".token") in admitted
+
+
+def test_a_grant_allows_creating_what_it_names(guarded, server):
+    for target in ("/topic/create?topic=u", "/channel/create?topic=u&channel=c"):
+        server.post(target, headers=guarded.bearer("other.token"))
+    assert b"lacks the grant: admin" in server.post("/topic/delete?topic=u", headers=guarded.bearer("other.token"), want=403)[1]
+
+
+def test_live_feed(guarded):
+    guarded.broker.post("/v1/topics/policy?topic=t&create=true&delivery_mode=TTL_DISCARD&message_ttl_seconds=60")
+    statuses = [guarded.broker.request("GET", "/v1/ws/topics/t", None, UPGRADE | guarded.bearer(each))[0] for each in (*STRANGERS[1:], "right.secret")]
+    assert statuses == [403, 403, 403, 101]
+
+
+def test_auth(guarded, server):
+    assert [guarded.connect(server, each).admitted for each in (*STRANGERS[1:], "right.secret")] == [True, False, False, True]
+
+
+@pytest.mark.parametrize("name", GRANTED)
+def test_command_that_needs_a_grant(guarded, server, name):
+    before, earlier = guarded.state(), guarded.opened_before[server, name]
+    assert earlier.admitted and is_refused(earlier, GRANTED[name])
+    assert all(is_refused(guarded.connect(server, each), GRANTED[name]) for each in STRANGERS)
+    assert guarded.state() == before
+    with guarded.connect(server, "right.secret") as client:
+        client.send(GRANTED[name])
+        assert client.frame() == OK
+
+
+@pytest.mark.parametrize("name", sorted(COMMANDS - {"IDENTIFY", "AUTH", "NOP", *GRANTED}))
+def test_command_that_needs_a_subscription(guarded, server, name):
+    with guarded.connect(server, "right.secret") as holder:
+        holder.subscribe("t", "c", 1)
+        line, before = OF_SUBSCRIBERS[name].format(holder.message().id).encode() + b"\n", guarded.state()
+        assert all(is_refused(guarded.connect(server, each), line) for each in STRANGERS)
+        assert guarded.state() == before
+        holder.send(b"RDY 0\n" + line + b"CLS\n" * (name != "CLS"))
+        is_offered = name != "REJ" or "reject" in holder.features  # The proxy does not negotiate it.
+        assert (holder.frame() == (RESPONSE, b"CLOSE_WAIT")) == is_offered
+
+
+def test_no_log_or_status_holds_a_secret_or_a_hash(guarded):
+    [discovery] = guarded.discoveries
+    discovery.request("GET", "/lookup?topic=t", headers=guarded.bearer("right.secret"))
+    until("discovery warns", lambda: "secret_in_lookup" in discovery.output())
+    shown = "".join(program.output() for program in (guarded.broker, guarded.proxy, discovery))
+    for path in ("/stats", "/metrics", "/v1/observe"):
+        shown += guarded.broker.request("GET", path, headers=guarded.bearer("console.token"))[1].decode()
+    assert not re.search("[0-9a-f]{64}|sha256|-password", shown)
