@@ -132,6 +132,7 @@ bool DeadLetters::finish(Now now) {
   if (ChannelLane* from = source()) {
     from->letters.refused = {};
     from->finish_messages(move_.messages, this, now);
+    if (from->rewinding) from->topic().mark();  // The rewind writes its last commands.
   } else {
     arrived_ = true;
   }
@@ -155,6 +156,7 @@ bool DeadLetters::end_move(Now now) {
   if (!move.replays) turns_.emplace(now.mono + move.pause_ns, move.lane);
   const auto lane = shared_.lanes.find(move.lane);
   if (lane != shared_.lanes.end()) lane->second->letters.copying_through = 0;
+  if (lane != shared_.lanes.end() && lane->second->rewinding) lane->second->topic().mark();
   if (!move.copied) return true;
   shared_.metrics.dead_letter_messages += move.messages.size();
   if (lane != shared_.lanes.end()) lane->second->outcomes.dead_letters += move.messages.size();
@@ -165,7 +167,9 @@ bool DeadLetters::end_move(Now now) {
 
 ChannelLane* DeadLetters::source() const {
   const auto lane = shared_.lanes.find(move_.lane);
-  return lane == shared_.lanes.end() || lane->second->removing ? nullptr : lane->second;
+  if (lane == shared_.lanes.end()) return nullptr;
+  const bool rewind_waits = lane->second->rewinding && lane->second->letters.copying_through != 0;
+  return lane->second->removing && !rewind_waits ? nullptr : lane->second;
 }
 
 // A replay needs the segment to see that the source is finished already.

@@ -29,6 +29,8 @@ Operations::Progress Operations::begin_rewind(Operation& operation, Now now) {
     topic_.dispatcher.close_consumers(*lane);
     if (!lane->idle()) lane->pump(now);
     if (!lane->idle()) return Progress::waits;  // for its last commands, whose barrier marks the Topic
+    // Messages whose letters are being stored are finished first, or the new lane would move them again.
+    if (lane->letters.copying_through != 0) return Progress::waits;
   }
   rewind.count(topic_, lane, rewind.after.value_or(0));
   if (rewind.request.dry_run) return answer_rewind(operation);
