@@ -278,8 +278,10 @@ void Opener::Impl::save_ends() {
 }
 
 // An empty log needs its sync too. The last process may have died between its truncation and the fsync, and a power loss would
-// then bring the old bytes back behind the new ones.
+// then bring the old bytes back behind the new ones. Without a journal, the new bytes' own fsync covers the truncation, so the
+// many empty WALs of idle Channels wait for the start that raises the level.
 void Opener::Impl::make_tails() {
+  const bool syncs_empty_wals = compatibility_.has_journal() ? !clean_ : options_.feature_level >= kJournalLevel;
   for (const TopicPlan& plan : plans_) {
     if (plan.kind != TopicPlan::Kind::open) continue;
     const bool cut = plan.cut_active.has_value();
@@ -290,7 +292,7 @@ void Opener::Impl::make_tails() {
     }
     for (const TopicPlan::ChannelRepair& channel : plan.channels) {
       if (channel.remove || channel.create_wal) continue;
-      if (!channel.cut_wal && clean_) continue;
+      if (!channel.cut_wal && (channel.wal_bytes == 0 ? !syncs_empty_wals : clean_)) continue;
       tails_.push_back(
           {plan.dir + "/channels/" + channel.stem + ".wal", channel.wal_bytes, channel.cut_wal, clean_ ? channel.wal_bytes : 0});
     }

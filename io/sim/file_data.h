@@ -31,6 +31,7 @@ class FileData {
 
   // What a power loss keeps in any case.
   std::string certain() const;
+  const std::string& synced() const { return disk_; }  // what is left if it takes all that it may
 
   struct Loss {
     std::uint32_t lost = 0, cut = 0;

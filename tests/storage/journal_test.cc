@@ -209,6 +209,45 @@ TEST_F(JournalOpening, ARecoveryRewritesAndSyncsEachLogOnce) {
   for (const TopicImage& topic : opened.image.value().topics) EXPECT_EQ(next_position_of(topic), 3u);
 }
 
+// A kill came between the truncation of each log and its fsync.
+TEST_F(JournalOpening, LogsThatOnlyLookEmptyAreSyncedBeforeTheJournalTakesCommits) {
+  put_manifest(m, {.name = "t", .unrouted_from = std::nullopt});
+  m.put(kPaths.checkpoint("t", "workers"), encode_checkpoint(workers()));
+  const std::string paths[] = {kPaths.wal("t", "workers"), kPaths.segment("t", 1)};
+  for (const char* start : {"the one that raises the level", "a later one"}) {
+    for (const std::string& path : paths) {
+      m.put(path, "old bytes");
+      disk.tree.find(path).node->data.truncate(disk.next_sequence(), 0);
+    }
+    ASSERT_TRUE(m.open().ok());
+    for (const std::string& path : paths) EXPECT_EQ(disk.tree.find(path).node->data.synced(), "") << start << ": " << path;
+  }
+}
+
+TEST_F(JournalOpening, IdleChannelsCostNoSyncWithoutAJournalAndShareBarriersWithOne) {
+  for (int i = 0; i < 2'000; ++i) {
+    const std::string topic = i < 1'000 ? "t" : "u";
+    put_manifest(m, {.name = topic, .unrouted_from = std::nullopt});
+    m.put(kPaths.segment(topic, 1), "");
+    ChannelImage channel = workers();
+    channel.name = std::to_string(i);
+    m.put(kPaths.checkpoint(topic, channel.name), encode_checkpoint(channel));
+    m.put(kPaths.wal(topic, channel.name), "");
+  }
+  for (const std::uint32_t level : {1u, 3u, 3u}) {
+    std::set<std::uint64_t> barriers;
+    disk.tracer = [&](const sim::MachineDisk::TracedCall& call) {
+      if (call.name == "barrier" && call.path.ends_with(".wal")) barriers.insert(m.world.events());
+      return io::Error{};
+    };
+    m.options.feature_level = level;
+    const Opened opened = m.open();
+    disk.tracer = nullptr;
+    EXPECT_TRUE(opened.ok() && !opened.clean);
+    EXPECT_LE(barriers.size(), level == 1 ? 0u : 40u);
+  }
+}
+
 TEST_F(JournalOpening, TheReplayMakesThePagesOfAFailedFsyncDurable) {
   put_record_of_a_failed_fsync();
   EXPECT_EQ(m.open().topic("t").active.messages.size(), 2u);
