@@ -1,5 +1,6 @@
-// What consumers answer to their messages, and L13.
+// What consumers answer to their messages, when a FIN is final, and L13.
 #include <algorithm>
+#include <utility>
 
 #include "ledger/ledger.h"
 
@@ -33,6 +34,14 @@ void Ledger::fin_sent(ConsumerRef ref, std::string_view id, Now now) {
   if (Copy* copy = copy_with_id(consumer, id)) {
     ++copy->fins_open;
     copy->settled_at = now.mono;
+    if (settings_.settle_ns > 0) {
+      Fins& fins = consumer.fins.try_emplace(std::string(id), Fins{now.mono, now.mono}).first->second;
+      fins.last = now.mono;
+      ++fins.unrefused;
+      const auto held = consumer.held.find(std::string(id));
+      fins.attempts = held == consumer.held.end() ? kAttemptsMax : held->second.attempts;
+      consumer.fins_due = std::min(consumer.fins_due, now.mono + settings_.settle_ns);
+    }
   }
   const auto entry = consumer.held.find(std::string(id));
   if (entry == consumer.held.end()) return;
@@ -43,6 +52,35 @@ void Ledger::fin_sent(ConsumerRef ref, std::string_view id, Now now) {
   held.pending = Held::Pending::fin;
   held.sent = now;
   held.order = ++order_;
+}
+
+void Ledger::finish(Channel& channel, MessageRef message, std::uint16_t attempts, Now now) {
+  Copy& copy = channel.copies[message];
+  if (std::exchange(copy.finished, true)) return;
+  copy.finished_attempts = attempts;
+  copy.finished_at = now.mono;
+  ++totals_.fins_durable;
+  charge_letters(channel, message, Instant::never(), "is a dead letter and was finished", now);
+}
+
+// The connection is alive, so a FIN that has had its time without a refusal was taken, even if its lease might have ended.
+void Ledger::settle_fins(Consumer& consumer, Now now) {
+  if (consumer.run != run_ || now.mono <= consumer.fins_due) return;
+  Channel& channel = channels_[consumer.channel];
+  consumer.fins_due = Instant::never();
+  std::erase_if(consumer.fins, [&](const auto& entry) {
+    const Fins& fins = entry.second;
+    if (const Instant due = std::max(fins.last, held_until_.value_or(fins.last)) + settings_.settle_ns; now.mono <= due) {
+      consumer.fins_due = std::min(consumer.fins_due, due);
+      return false;
+    }
+    if (fins.unrefused == 0 || fins.failed || fins.first < channel.trust_from) return true;
+    const MessageRef message = by_id_.at(entry.first);
+    if (fins.unrefused > 1 || (channel.copies[message].highest > fins.attempts && further_lives(channel, message) == 0))
+      find("L3", describe(channel, message) + " was delivered again after a FIN that was not refused", now);
+    finish(channel, message, fins.attempts, now);
+    return true;
+  });
 }
 
 void Ledger::req_sent(ConsumerRef ref, std::string_view id, std::int64_t delay_ns, Now now) {
@@ -63,6 +101,7 @@ void Ledger::command_refused(ConsumerRef ref, std::string_view id, bool fin, Now
   Consumer& consumer = consumers_[ref];
   ++totals_.refusals;
   if (Copy* copy = copy_with_id(consumer, id); copy != nullptr && fin && copy->fins_open > 0) --copy->fins_open;
+  if (const auto fins = consumer.fins.find(id); fins != consumer.fins.end() && fin) --fins->second.unrefused;
   const auto entry = consumer.held.find(std::string(id));
   if (entry == consumer.held.end()) return;
   const Held& held = entry->second;
@@ -80,6 +119,7 @@ void Ledger::command_failed(ConsumerRef ref, std::string_view id) {
   Consumer& consumer = consumers_[ref];
   const auto entry = consumer.held.find(std::string(id));
   if (entry != consumer.held.end()) entry->second.elsewhere = false;
+  if (const auto fins = consumer.fins.find(id); fins != consumer.fins.end()) fins->second.failed = true;
 }
 
 void Ledger::touch_refused(ConsumerRef ref, std::string_view id, Now now) {

@@ -17,7 +17,7 @@ std::uint64_t number_of(std::string_view hex) {
 
 // Whether this Channel certainly has to hold what the request published, were it stored.
 bool Ledger::owed(const Channel& channel, const Publish& publish) const {
-  if (channel.ephemeral || !channel.created || publish.topic != channel.topic) return false;
+  if (channel.ephemeral || !channel.created || publish.topic != channel.topic || publish.evicted) return false;
   const Instant sent = publish.sent.mono;
   if (may_have_expired(publish, Instant::never()) || sent <= topics_[channel.topic].droppable) return false;
   if (sent < channel.removed || sent < topics_[channel.topic].removed) return false;
@@ -42,6 +42,24 @@ std::uint64_t Ledger::missing() const {
   return count;
 }
 
+std::vector<Ledger::Promise> Ledger::promises(Now now) const {
+  std::vector<Promise> all;
+  for (const Channel& channel : channels_) {
+    if (now.mono < channel.trust_from) continue;
+    for (const Publish& publish : publishes_) {
+      if (publish.answer != Answer::ok || !owed(channel, publish)) continue;
+      for (MessageRef ref = publish.first; ref < publish.first + publish.count; ++ref) {
+        const auto copy = channel.copies.find(ref);
+        const bool known = copy != channel.copies.end(), finished = known && copy->second.finished;
+        const bool kept = settings_.relaxed_ns == 0 && !(known && copy->second.settled()) && untouched(channel, ref);
+        if (finished || kept)
+          all.push_back({topics_[channel.topic].name, channel.name, messages_[ref].label, messages_[ref].hash, finished});
+      }
+    }
+  }
+  return all;
+}
+
 void Ledger::audit(Now now) {
   for (const Channel& channel : channels_) {
     for (const Publish& publish : publishes_) {
@@ -62,6 +80,7 @@ void Ledger::audit(Now now) {
       }
     }
     audit_whole(channel, now);
+    audit_causes(channel, now);
   }
   audit_order(now);
 }

@@ -60,12 +60,15 @@ void Ledger::doubt_rewound(Channel& channel, Instant until) {
 void Ledger::rewind_sent(std::string_view topic, std::string_view name, std::int64_t since_ns, Now now) {
   Channel& channel = channels_[channel_ref(topic, name)];
   channel.rewind = {now.mono, channel.trust_from, since_ns};
+  channel.rewinds.push_back({since_ns, Instant::never()});
   doubt_rewound(channel, Instant::never());
 }
 
-void Ledger::rewind_ended(std::string_view topic, std::string_view name, std::optional<std::int64_t> owed_from_ns, Now now) {
+void Ledger::rewind_ended(std::string_view topic, std::string_view name, std::optional<std::int64_t> owed_from_ns, Now now,
+                          bool over) {
   Channel& channel = channels_[channel_ref(topic, name)];
-  if (!owed_from_ns) channel.rewind_until = now.mono + settings_.zombie_ns;
+  if (!owed_from_ns && !over) channel.rewind_until = now.mono + settings_.zombie_ns;
+  if (!channel.rewinds.empty()) channel.rewinds.back().until = std::max(now.mono + 1, channel.rewind_until);
   doubt_rewound(channel, std::max({now.mono + 1, channel.rewind.trust_from, channel.rewind_until}));
   if (!owed_from_ns) return;
   for (auto& [ref, copy] : channel.copies)

@@ -12,7 +12,11 @@ bool Ledger::lease_certain(const Consumer& consumer, const Held& held, Instant n
   if (!consumer.open || consumer.doubtful || consumer.run != run_ || held.answered_early) return false;
   // A policy that was in force at the delivery cut the lease short, also when another one is by now.
   const Publish& publish = publishes_[messages_[held.message].publish];
-  if (publish.sent.mono <= topics_[publish.topic].droppable) return false;
+  if (publish.sent.mono <= topics_[publish.topic].droppable || publish.evicted) return false;
+  if (const auto source = messages_[held.message].letter_of; source && publishes_[messages_[*source].publish].evicted)
+    return false;
+  const auto& departures = channels_[consumer.channel].departures;
+  if (const auto at = departures.find(held.message); at != departures.end() && at->second.moves_sent > 0) return false;
   for (const Topic::Policy& policy : topics_[publish.topic].policies)
     if (policy.until + settings_.transit_ns >= held.at && expires(publish, policy.ttl_ns) <= now) return false;
   return now < held.at + (consumer.lease_ns - settings_.transit_ns);
@@ -43,12 +47,8 @@ void Ledger::take_credit(Consumer& consumer, Now now) {
     Copy& copy = channel.copies[held.message];
     if (held.pending == Held::Pending::req) {
       copy.requeued = std::max(copy.requeued, held.attempts);
-    } else if (!copy.finished && now.mono >= channel.trust_from) {
-      copy.finished = true;
-      copy.finished_attempts = held.attempts;
-      copy.finished_at = now.mono;
-      copy.crash_before_finish = last_crash_;
-      ++totals_.fins_durable;
+    } else if (now.mono >= channel.trust_from) {
+      finish(channel, held.message, held.attempts, now);
     }
     consumer.held.erase(certain[i]->first);
   }
@@ -69,10 +69,7 @@ void Ledger::delivered(ConsumerRef ref, std::string_view id, std::int64_t timest
     return;
   }
   MessageRef message = known->second;
-  if (topics_[channel.topic].letters) {
-    check_letter(channel, message, WallTime{timestamp_ns}, now);
-    message = letter(channel, message, id, timestamp_ns, now);
-  }
+  if (topics_[channel.topic].letters) message = letter(channel, message, id, timestamp_ns, now);
   check_identity(channel, message, id, timestamp_ns, now);
   check_deadline(consumers_[ref], message, now);
   check_pause(consumers_[ref], message, now);
@@ -83,6 +80,7 @@ void Ledger::delivered(ConsumerRef ref, std::string_view id, std::int64_t timest
   Consumer& consumer = consumers_[ref];
   // What a deleted Channel had handed out may arrive after its end, and says nothing of the one that came after it.
   if (consumer.run == copy.run && !consumer.doubtful) copy.highest = std::max(copy.highest, attempts);
+  if (const auto fins = consumer.fins.find(id); fins != consumer.fins.end()) fins->second.attempts = attempts;
   Held held;
   held.message = message;
   held.at = now.mono;
@@ -150,10 +148,8 @@ void Ledger::check_copy(ConsumerRef ref, MessageRef message, std::uint16_t attem
   const bool moves = attempts_max > 0 && !topic.letters && topic.policies.empty();
   if (moves && attempts >= attempts_max)
     find("L12", fmt::format("{} shows attempts {}, which nobody may see", describe(channel, message), attempts), now);
-  // A start finishes the move of a single message. A batch has no intent, so after a crash it may be delivered again.
-  const bool settled = copy.letter_stored.ns > last_crash_.ns || (!settings_.moves_may_wait && channel.copies.size() == 1);
-  if (copy.moved && settled && consumer.opened.mono > copy.moved_at && untouched(channel))
-    find("L12", describe(channel, message) + " is a dead letter and is delivered again", now);
+  const Instant handed_over = consumer.doubtful ? Instant{} : now.mono + -settings_.transit_ns;  // at the earliest
+  charge_letters(channel, message, std::max(consumer.opened.mono, handed_over), "is a dead letter and is delivered again", now);
   if (attempts == 0) find("L6", describe(channel, message) + " shows attempts 0", now);
   if (consumer.run != run_ || consumer.doubtful) return;
   if (now.mono < channel.trust_from) return copy.seen.clear();
@@ -196,7 +192,5 @@ void Ledger::check_holders(ConsumerRef ref, MessageRef message, std::uint16_t at
               now);
   }
 }
-
-// A finding only if the Broker still had that connection: it is heard of again.
 
 }  // namespace rq::ledger

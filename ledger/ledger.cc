@@ -26,6 +26,7 @@ PublishRef Ledger::publish_sent(std::string_view topic, std::span<const std::str
     Record record;
     record.publish = ref;
     record.bytes = static_cast<std::uint32_t>(body.size());
+    record.hash = hash64(body);
     record.check = hash64(body, kSecondHash);
     record.label = body.substr(0, kLabelBytes);
     messages_.push_back(std::move(record));
@@ -108,6 +109,7 @@ ConsumerRef Ledger::subscribed(std::string_view topic, std::string_view name, st
   consumer.channel = ref;
   consumer.lease_ns = lease_ns;
   consumer.opened = now;
+  consumer.heard_at = now.mono;
   consumer.run = run_;
   consumer.doubtful = channel.trust_from == Instant::never();  // a removal under way may take what it gets
   consumers_.push_back(std::move(consumer));
@@ -126,6 +128,7 @@ void Ledger::ready(ConsumerRef ref, std::uint32_t rdy) {
   consumer.rdy_bound = std::max(consumer.rdy_bound, rdy);
 }
 
+// A finding only if the Broker still had that connection: it is heard of again.
 void Ledger::suspect(Consumer& consumer, const char* rule, std::string text, Now now) {
   ++totals_.suspects;
   consumer.suspects.push_back({now.mono, rule, std::move(text)});
@@ -133,6 +136,9 @@ void Ledger::suspect(Consumer& consumer, const char* rule, std::string text, Now
 
 void Ledger::heard(ConsumerRef ref, Now now) {
   Consumer& consumer = consumers_[ref];
+  consumer.heard_at = now.mono;
+  trust_again(consumer, now);
+  settle_fins(consumer, now);
   if (consumer.suspects.empty()) return;
   std::vector<Suspect> rest;
   for (Suspect& suspect : consumer.suspects) {
@@ -155,6 +161,8 @@ void Ledger::closed(ConsumerRef ref, Now now) {
   Consumer& consumer = consumers_[ref];
   if (!consumer.open) return;
   consumer.open = false;
+  consumer.closed_at = now.mono;
+  consumer.fins.clear();
   consumer.suspects.clear();
   consumer.held.clear();
   Channel& channel = channels_[consumer.channel];
@@ -175,10 +183,13 @@ void Ledger::doubt_unsynced(Now now) {
 
 void Ledger::broker_stopped(Stop how, Now now, bool served) {
   ++totals_.runs;
-  if (served) unsynced_from_ = now.mono + -settings_.relaxed_ns;
+  const std::int64_t delay_ns = settings_.transit_ns + kSecond;  // of a sync that a fault holds up
+  const bool held = held_until_ && now.mono < *held_until_ + delay_ns;
+  if (served) unsynced_from_ = now.mono + -(settings_.relaxed_ns + (held ? delay_ns : 0));
   if (how == Stop::power_loss && settings_.relaxed_ns > 0) doubt_unsynced(now);
   if (how == Stop::clean) ++totals_.clean_stops;
-  if (how != Stop::clean) last_crash_ = WallTime{now.wall.ns + jumps_ns_};
+  // No timestamp of this run is higher, however the Broker's clock was stepped.
+  run_ends_.push_back({{now.mono, WallTime{now.wall.ns + jumps_ns_}}, how != Stop::clean});
   last_stop_ = how;
   for (Channel& channel : channels_)
     for (ConsumerRef ref : std::vector<ConsumerRef>(channel.open)) {

@@ -4,7 +4,8 @@
 //
 //  L1  a delivered body was attempted on that Topic, byte for byte, and never after a definite refusal
 //  L2  an id belongs to one message for ever, and a message has one id and one timestamp in every Channel
-//  L3  a FIN is final once its RDY credit was seen, and `unsynced_finishes` further credits
+//  L3  a FIN is final once its RDY credit was seen, and `unsynced_finishes` further credits; or once its connection
+//      is heard `settle_ns` later without a refusal
 //  L4  acknowledged and unfinished is delivered again: checked by audit() (R14: acknowledged is durable; R40: it is still
 //      there)
 //  L5  one consumer at a time per (Channel, message) within its lease
@@ -15,8 +16,8 @@
 //  L9  what was acknowledged before Empty is not delivered after its answer
 //  L10 never more outstanding than RDY
 //  L11 nothing is delivered at or after its deadline while a TTL policy is certainly in force (R48)
-//  L12 what moved to the dead letters was unfinished, and is not delivered again unless a crash followed its letter; no client
-//      sees the last attempt; a letter is the finish that L4 asks for; each further letter of a message needs a crash
+//  L12 a dead letter has a cause, and is the finish that L4 asks for; no client sees the last attempt; each crash may leave the
+//      messages of one batch of letters in each Channel, and no others are delivered, finished or moved beside their letters
 //  L13 a FIN within its lease is taken, and one for what another connection holds by now is refused
 //  L14 a paused Topic delivers nothing
 //  L15 a declared Channel is owed every message of its Topic, and only `drop_oldest` excuses a loss, once enough has followed
@@ -27,6 +28,7 @@
 // The owner reports events in the order of time. Bodies must be unique over the whole history.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -70,9 +72,9 @@ struct Settings {
   // Dead letters: the suffix of their Topics, empty without any; attempts from which on a message moves, 0 without a limit.
   std::string dead_letter_suffix = {};
   std::uint16_t attempts_max = 0;
-  // A start may find the target of an interrupted move closed (fences not synchronised): the source comes again beside its
-  // letter.
-  bool moves_may_wait = false;
+  std::int64_t age_max_ns = 0;  // from which on a message moves; 0 without a limit
+  std::size_t letter_batch = 1'024;
+  std::int64_t settle_ns = 0;  // A FIN is refused or durable within this time, unless held_up() says otherwise; 0: unknown.
   bool wall_is_steady = true;  // false: the wall clock is stepped, so timestamps are not compared with it
   std::size_t findings_max = 16;
 };
@@ -87,9 +89,9 @@ struct Totals {
   std::uint64_t publishes = 0, messages = 0, acknowledged = 0, refused = 0, ambiguous = 0;
   std::uint64_t deliveries = 0, redeliveries = 0, fins = 0, fins_durable = 0, requeues = 0, refusals = 0;
   std::uint64_t removals = 0, runs = 0, clean_stops = 0, suspects = 0;
-  std::uint64_t letters = 0;  // dead letters seen
-  std::uint64_t moved = 0;    // the same without repetitions
-  std::uint64_t audited = 0;  // (Channel, message) pairs that had to be there
+  std::uint64_t letters = 0;           // dead letters seen
+  std::uint64_t repeated_letters = 0;  // those that a crash has left beside their messages
+  std::uint64_t audited = 0;           // (Channel, message) pairs that had to be there
 };
 
 class Ledger {
@@ -108,6 +110,7 @@ class Ledger {
                  std::string_view body, Now now);
   void fin_sent(ConsumerRef consumer, std::string_view id, Now now);
   void req_sent(ConsumerRef consumer, std::string_view id, std::int64_t delay_ns, Now now);
+  void rejection_sent(ConsumerRef consumer, std::string_view id, std::int64_t delay_ns, Now now);
   void command_refused(ConsumerRef consumer, std::string_view id, bool fin, Now now);  // E_FIN_FAILED, or E_REQ_FAILED
   void command_failed(ConsumerRef consumer, std::string_view id);          // for another reason: it may have an effect or not
   void touch_refused(ConsumerRef consumer, std::string_view id, Now now);  // its FIN of that message, if any, went before it
@@ -125,8 +128,10 @@ class Ledger {
   // The Topic's policy; 0: RELIABLE. What may have expired from then on is owed to nobody, until another policy is in force.
   void policy_sent(std::string_view topic, std::int64_t ttl_ns, Now now);
   void policy_in_force(std::string_view topic, std::int64_t ttl_ns, Now now);
-  void removal_ended(RemovalRef removal, bool succeeded, Now now);  // false: given up, may or may not have happened
-  void pause_sent(std::string_view topic);                          // or its end
+  // Without success it may or may not have happened. It may also still happen, unless it is `over`.
+  void removal_ended(RemovalRef removal, bool succeeded, Now now, bool over = false);
+  void move_sent(MessageRef message, std::string_view channel);  // to the dead letters
+  void pause_sent(std::string_view topic);                       // or its end
   // Without an answer it may come into force at any time, so nothing more is said of that Topic.
   void pause_ended(std::string_view topic, std::optional<bool> paused, bool answered, Now now);
 
@@ -140,7 +145,8 @@ class Ledger {
   // --- rewinds, one at a time for each Channel. Times are the Broker's timestamps.
   void rewind_sent(std::string_view topic, std::string_view channel, std::int64_t since_ns, Now now);
   // With `owed_from_ns` it has succeeded. Without, it may or may not happen, or have happened.
-  void rewind_ended(std::string_view topic, std::string_view channel, std::optional<std::int64_t> owed_from_ns, Now now);
+  void rewind_ended(std::string_view topic, std::string_view channel, std::optional<std::int64_t> owed_from_ns, Now now,
+                    bool over = false);
 
   // --- searches
   struct Sought {
@@ -155,8 +161,19 @@ class Ledger {
   // `served`: it had opened its directory, which makes durable what an earlier run left.
   void broker_stopped(Stop how, Now now, bool served = true);
   void wall_stepped(std::int64_t delta_ns);
+  // Until then, an injected fault may keep commands from the Broker, or writes from its disk.
+  void held_up(Instant until) { held_until_ = std::max(held_until_.value_or(until), until); }
+  void evicted(std::string_view body);  // Its request is owed to nobody any more.
 
-  // --- audit: every consumer is subscribed with everything finished, and nothing more arrives. Checks L4 and L8.
+  // --- what a recovery would have to find if the power failed now
+  struct Promise {
+    std::string_view topic, channel, label;
+    std::uint64_t body_hash;  // hash64()
+    bool finished;            // Otherwise it is unfinished in that Channel, or among its dead letters.
+  };
+  std::vector<Promise> promises(Now now) const;
+
+  // --- audit: every consumer is subscribed with everything finished, and nothing more arrives. Checks L4, L8 and causes.
   void audit(Now now);
 
   const std::vector<Finding>& findings() const { return findings_; }
@@ -164,6 +181,9 @@ class Ledger {
   std::string report() const;
   // Acknowledged messages that some Channel still has to deliver, as far as can be known; 0: drained.
   std::uint64_t missing() const;
+  // Once all is quiet: some messages have a cause to be dead letters, and all other missing ones may wait behind those, in a
+  // Channel that goes only `window` messages past its oldest.
+  bool only_letters_are_missing(std::uint64_t window, Now now) const;
 
  private:
   static constexpr std::uint64_t kSecondHash = 0x6c62272e07bb0142ULL;
@@ -177,11 +197,12 @@ class Ledger {
     std::int64_t defer_ns = 0;
     std::int64_t jumps_ns = 0;  // forward steps of the wall clock before it was sent
     Answer answer = Answer::waiting;
+    bool evicted = false;
   };
   struct Record {
     PublishRef publish = 0;
     std::uint32_t bytes = 0;
-    std::uint64_t check = 0;  // a second hash of the body
+    std::uint64_t hash = 0, check = 0;  // two hashes of the body
     std::string label;
     std::string id;
     std::int64_t timestamp_ns = 0;
@@ -199,14 +220,25 @@ class Ledger {
     bool finished = false;              // durably
     std::uint16_t finished_attempts = 0;
     Instant finished_at;
-    WallTime crash_before_finish{-1};
-    bool moved = false;  // its dead letter was seen
-    Instant moved_at;
-    WallTime letter_stored;         // the timestamp of that letter
-    std::vector<WallTime> letters;  // the timestamps of all its letters
-    Instant settled_at{-1};         // its latest FIN was sent, or its latest letter was seen
-    Instant rewound_at{-1};         // a rewind that brought it back was sent
+    bool moved = false;      // its dead letter was seen
+    Instant settled_at{-1};  // its latest FIN was sent, or its latest letter was seen
+    Instant rewound_at{-1};  // a rewind that brought it back was sent
     bool settled() const { return (fins_open > 0 || moved) && settled_at >= rewound_at; }
+  };
+  struct Letter {
+    WallTime stored;  // its timestamp
+    Now seen;
+    bool repeated = false;  // It is charged to a crash.
+  };
+  // The way of one message from one Channel to the dead letters. Unlike a Copy, it outlives removals.
+  struct Departure {
+    std::vector<Letter> letters;  // in the order of their timestamps
+    std::uint32_t moves_sent = 0;
+    bool rejected = false;
+  };
+  struct RunEnd {
+    Now at;
+    bool crash;
   };
   struct Topic {
     std::string name;
@@ -254,6 +286,13 @@ class Ledger {
     std::uint64_t hidden = 0;  // deliveries that closed connections may have swallowed, per message
     std::vector<ConsumerRef> open;
     std::map<MessageRef, Copy> copies;
+    std::map<MessageRef, Departure> departures;
+    std::vector<WallTime> repeated_letters;  // their timestamps
+    struct Rewound {
+      std::int64_t since_ns;
+      Instant until;  // It may take effect until then.
+    };
+    std::vector<Rewound> rewinds;
   };
   struct Held {
     MessageRef message = 0;
@@ -271,21 +310,32 @@ class Ledger {
     Instant at;
     std::string rule, text;
   };
+  // The FINs of one connection for one message, until they are final.
+  struct Fins {
+    Instant first, last;
+    std::uint32_t unrefused = 0;
+    std::uint16_t attempts = 0;  // the highest that the connection has seen
+    bool failed = false;
+  };
   struct Consumer {
     ChannelRef channel = 0;
     std::int64_t lease_ns = 0;
     Now opened;
+    Instant heard_at, closed_at = Instant::never();
     std::uint32_t run = 0;
     std::uint32_t rdy_bound = 0;
     bool open = true, doubtful = false;
-    Instant cut_until{};               // its network, not a removal, made it doubtful: frames may be late until then
-    std::map<std::string, Held> held;  // by id
+    Instant cut_until{};                            // its network, not a removal, made it doubtful: frames may be late until then
+    std::map<std::string, Held> held;               // by id
+    std::map<std::string, Fins, std::less<>> fins;  // by id
+    Instant fins_due = Instant::never();            // None is final before then.
     std::vector<Suspect> suspects;
   };
   struct RemovalRecord {
     Removal what;
     std::string topic, channel;
     Now sent;
+    Instant until = Instant::never();  // It may take effect until then.
   };
 
   std::uint32_t topic_ref(std::string_view name);
@@ -294,7 +344,8 @@ class Ledger {
   void find(const char* rule, std::string text, Now now);
   void suspect(Consumer& consumer, const char* rule, std::string text, Now now);
   std::vector<ChannelRef> affected(const RemovalRecord& removal);
-  void distrust(Channel& channel, Instant until);
+  void distrust(Channel& channel, Removal what, Instant until);
+  void trust_again(Consumer& consumer, Now now);
   void doubt_rewound(Channel& channel, Instant until);
   void note_droppable(std::uint32_t topic);
   void doubt_unsynced(Now now);
@@ -308,8 +359,16 @@ class Ledger {
   bool lease_certain(const Consumer& consumer, const Held& held, Instant now) const;
   void take_credit(Consumer& consumer, Now now);
   MessageRef letter(const Channel& channel, MessageRef source, std::string_view id, std::int64_t timestamp_ns, Now now);
-  void check_letter(const Channel& channel, MessageRef source, WallTime stored, Now now);
-  bool untouched(const Channel& channel) const;
+  void settle_fins(Consumer& consumer, Now now);
+  void finish(Channel& channel, MessageRef message, std::uint16_t attempts, Now now);
+  void add_letter(Channel& from, MessageRef source, WallTime stored, Now now);
+  void charge_to_crash(Channel& from, MessageRef source, Letter& letter, Instant before, std::string_view what, Now now);
+  void charge_letters(Channel& from, MessageRef source, Instant before, std::string_view what, Now now);
+  std::uint64_t deliveries_at_most(const Channel& channel, MessageRef message, Instant until) const;
+  bool has_cause(const Channel& channel, MessageRef message, Now at) const;
+  void audit_causes(const Channel& channel, Now now);
+  std::size_t further_lives(const Channel& channel, MessageRef message) const;
+  bool untouched(const Channel& channel, MessageRef message) const;
   void check_identity(const Channel& channel, MessageRef ref, std::string_view id, std::int64_t timestamp_ns, Now now);
   void check_copy(ConsumerRef ref, MessageRef message, std::uint16_t attempts, Now now);
   void check_holders(ConsumerRef ref, MessageRef message, std::uint16_t attempts, Now now);
@@ -331,7 +390,8 @@ class Ledger {
   std::vector<RemovalRecord> removals_;
   std::uint32_t run_ = 0;
   Stop last_stop_ = Stop::clean;
-  WallTime last_crash_{-1};  // No timestamp from before the last crash is higher, however the Broker's clock was stepped.
+  std::vector<RunEnd> run_ends_;
+  std::optional<Instant> held_until_;
   Instant power_lost_{-1};
   Instant unsynced_from_{};  // relaxed modes: what was answered from then on is not durable if the power fails now
   std::int64_t jumps_ns_ = 0;

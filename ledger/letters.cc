@@ -1,56 +1,83 @@
 // Dead letters: copies of messages under a new id in a Topic of their own.
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <utility>
 
 #include "ledger/ledger.h"
 
 namespace rq::ledger {
 
-// Nothing was ever removed from the Channel on purpose, nor was a removal begun: a message has one life in it.
-bool Ledger::untouched(const Channel& channel) const {
-  return channel.removed == Instant{} && channel.trust_from == Instant{} && topics_[channel.topic].removed == Instant{};
+// The message was in its Channel after this letter was stored, so the run that stored the letter must have crashed, no later than
+// `before`. The letters of a batch share their timestamp. Once the clock was stepped, that no longer names the run.
+void Ledger::charge_to_crash(Channel& from, MessageRef source, Letter& letter, Instant before, std::string_view what, Now now) {
+  const auto object = [&](std::string_view why) {
+    find("L12", fmt::format("{}: {} {}", why, describe(from, source), what), now);
+  };
+  const bool steady = settings_.wall_is_steady;
+  const auto end_of = [&](WallTime stored) {
+    return std::ranges::find_if(run_ends_,
+                                [&](const RunEnd& end) { return end.at.wall.ns >= stored.ns && (steady || end.crash); });
+  };
+  const auto end = end_of(letter.stored);
+  if (end == run_ends_.end() || !end->crash || end->at.mono > before) return object("no crash explains this");
+  if (std::exchange(letter.repeated, true)) return;
+  ++totals_.repeated_letters;
+  from.repeated_letters.push_back(letter.stored);
+  std::size_t charged = 0;
+  for (const WallTime other : from.repeated_letters) {
+    if (steady && end_of(other) != end) continue;
+    if (steady && other.ns != letter.stored.ns) return object("a crash has repeated two batches");
+    ++charged;
+  }
+  if (charged > settings_.letter_batch * (steady ? 1 : totals_.runs - totals_.clean_stops))
+    object("a crash has repeated more than a batch");
 }
 
-// The letter belongs to a Channel of the Topic on which the message was published, and left it unfinished. A crash between the
-// letter and the end of its move leaves the message in its Channel too. A consumer may then finish it before anybody reads the
-// letter, so the letter's timestamp decides which came first.
-void Ledger::check_letter(const Channel& channel, MessageRef source, WallTime stored, Now now) {
+// The message was in its Channel at `before` or later, so none of the letters that were seen by then has taken it away.
+void Ledger::charge_letters(Channel& from, MessageRef source, Instant before, std::string_view what, Now now) {
+  const auto departure = from.departures.find(source);
+  if (departure == from.departures.end() || further_lives(from, source) > 0) return;
+  for (Letter& letter : departure->second.letters)
+    if (letter.seen.mono < before) charge_to_crash(from, source, letter, now.mono, what, now);
+}
+
+// Letters may be read late and in any order, even after a consumer has finished their message.
+void Ledger::add_letter(Channel& from, MessageRef source, WallTime stored, Now now) {
+  std::vector<Letter>& letters = from.departures[source].letters;
+  letters.push_back({stored, now});
+  std::ranges::stable_sort(letters, {}, [](const Letter& each) { return each.stored.ns; });
+  if (from.ephemeral) return;
+  const std::size_t lives = further_lives(from, source);
+  if (letters.size() > 1 + lives + totals_.runs - totals_.clean_stops)
+    return find("L12", describe(from, source) + " has more dead letters than crashes explain", now);
+  if (lives > 0) return;
+  for (Letter& earlier : std::span(letters).first(letters.size() - 1))
+    charge_to_crash(from, source, earlier, now.mono, "has a second dead letter", now);
+  if (const Copy& copy = from.copies[source]; copy.finished)
+    charge_to_crash(from, source, letters.back(), copy.finished_at, "was finished and is a dead letter", now);
+}
+
+// Returns the record of this letter, which belongs to a Channel of the Topic on which its message was published.
+MessageRef Ledger::letter(const Channel& channel, MessageRef source, std::string_view id, std::int64_t timestamp_ns, Now now) {
   ++totals_.letters;
-  const std::string& name = topics_[channel.topic].name;
+  const auto known = by_id_.find(std::string(id));
   const Topic& topic = topics_[publishes_[messages_[source].publish].topic];
-  for (const ChannelRef ref : topic.channels) {
-    Channel& from = channels_[ref];
-    if (topic.name + "." + from.name + settings_.dead_letter_suffix != name) continue;
-    Copy& copy = from.copies[source];
-    if (copy.finished && stored.ns > copy.crash_before_finish.ns && untouched(from))
-      find("L12", describe(from, source) + " was finished and is a dead letter", now);
-    if (!copy.moved) {
-      copy.moved_at = now.mono;
-      copy.letter_stored = stored;
-      ++totals_.moved;
-    }
+  const auto from = std::ranges::find(topic.channels, topics_[channel.topic].name, [&](ChannelRef ref) {
+    return topic.name + "." + channels_[ref].name + settings_.dead_letter_suffix;
+  });
+  if (from == topic.channels.end()) {
+    find("L1", describe(channel, source) + " was published on " + topic.name, now);
+  } else {
+    if (known == by_id_.end()) add_letter(channels_[*from], source, WallTime{timestamp_ns}, now);
+    Copy& copy = channels_[*from].copies[source];
     copy.moved = true;
     copy.settled_at = now.mono;
-    return;
   }
-  find("L1", describe(channel, source) + " was published on " + topic.name, now);
-}
-
-// The record of this letter; each crash in the middle of its move may give a message one more.
-MessageRef Ledger::letter(const Channel& channel, MessageRef source, std::string_view id, std::int64_t timestamp_ns, Now now) {
-  const auto known = by_id_.find(std::string(id));
   if (known != by_id_.end()) {
     if (messages_[known->second].letter_of != source)
       find("L2", "the id of " + describe(channel, known->second) + " is also that of a dead letter", now);
     return known->second;
-  }
-  for (const ChannelRef ref : topics_[publishes_[messages_[source].publish].topic].channels) {
-    const Channel& from = channels_[ref];
-    if (topics_[from.topic].name + "." + from.name + settings_.dead_letter_suffix != topics_[channel.topic].name) continue;
-    std::vector<WallTime>& stored = channels_[ref].copies[source].letters;
-    stored.push_back(WallTime{timestamp_ns});
-    const auto after_crash = std::ranges::count_if(stored, [this](WallTime each) { return each.ns > last_crash_.ns; });
-    if ((after_crash > 1 || stored.size() > 1 + totals_.runs - totals_.clean_stops) && !from.ephemeral && untouched(from))
-      find("L12", describe(from, source) + " has a second dead letter that no crash explains", now);
   }
   Publish publish;
   publish.topic = channel.topic;

@@ -19,7 +19,7 @@ std::size_t Ledger::searched(MessageRef message, const std::map<std::string, std
   for (const ChannelRef ref : topics_[publish.topic].channels) {
     const Channel& channel = channels_[ref];
     if (publish.answer != Answer::ok || !owed(channel, publish) || channel.created->mono >= asked) continue;
-    if (!untouched(channel) || channel.rewind.sent != Instant{}) continue;
+    if (!untouched(channel, message)) continue;
     ++judged;
     const std::string state = states.contains(channel.name) ? states.at(channel.name) : "not stored";
     const Copy copy = channel.copies.contains(message) ? channel.copies.at(message) : Copy{};

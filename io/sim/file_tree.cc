@@ -163,6 +163,18 @@ std::uint64_t FileTree::power_loss(Random& draws) {
   return lost;
 }
 
+void FileTree::copy_synced(const Inode& source, Inode& dir) {
+  for (const auto& [name, original] : source.durable_names) {
+    const InodePtr node = std::make_shared<Inode>();
+    node->id = ++last_id_;
+    node->kind = original->kind;
+    node->data.put(original->data.synced());
+    bind(dir, name, node);
+    copy_synced(*original, *node);
+  }
+  dir.durable_names = dir.names;
+}
+
 InodePtr FileTree::durable_find(std::string_view path) const {
   InodePtr node = root_;
   for (const std::string_view part : split_path(path)) {

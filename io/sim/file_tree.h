@@ -56,6 +56,8 @@ class FileTree {
   void sync(const InodePtr& dir);
 
   std::uint64_t power_loss(Random& draws);  // number of changes lost
+  // Fills an empty directory with what syncs have made durable below `source`, which may belong to another tree.
+  void copy_synced(const Inode& source, Inode& dir);
 
   InodePtr durable_find(std::string_view path) const;
   void harden(std::string_view path);  // every name on the way is durable now

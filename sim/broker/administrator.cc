@@ -10,6 +10,7 @@ namespace rq::sim {
 namespace {
 constexpr std::int64_t kCalmGap = 200 * kMillisecond;
 constexpr std::uint64_t kPausedMs = 6'000;
+constexpr std::string_view kMovePath = "/v1/dead-letters/move";
 
 bool deletes(ledger::Removal what) { return what == ledger::Removal::delete_channel || what == ledger::Removal::delete_topic; }
 
@@ -30,7 +31,8 @@ std::optional<Pause> pause_of(std::string_view target) {
 Administrator::Administrator(Stage& stage, io::Host& host, std::string address)
     : Actor(stage, host, std::move(address)),
       ambush_draws_(host.random.split("ambush")),
-      rewind_draws_(host.random.split("rewind")) {}
+      rewind_draws_(host.random.split("rewind")),
+      move_draws_(host.random.split("move")) {}
 
 void Administrator::on_time(Now now) {
   if (!target_.empty() || now.mono < next_) return;
@@ -57,6 +59,7 @@ void Administrator::choose(Now now) {
   channel_ = "channel" + std::to_string(random_.below(static_cast<std::uint64_t>(stage_.swarm.channels)));
   const std::string of_topic = "?topic=" + topic_, of_channel = of_topic + "&channel=" + channel_;
   method_ = "POST";
+  if (choose_move()) return;
   if (rewind_draws_.chance(static_cast<std::uint32_t>(stage_.swarm.rewinds))) return choose_rewind(now);
   if (random_.chance(static_cast<std::uint32_t>(stage_.swarm.removals))) return choose_removal();
   const bool unpause = !paused_.empty() && random_.chance(700);
@@ -88,6 +91,15 @@ void Administrator::choose(Now now) {
       target_ = "/stats";
       return;
   }
+}
+
+bool Administrator::choose_move() {
+  if (!stage_.swarm.has_letters() || !move_draws_.chance(static_cast<std::uint32_t>(stage_.swarm.moves))) return false;
+  const auto message = stage_.ledger.recent_message(move_draws_.below(8));
+  if (!message || message->id.empty() || message->topic == kEphemeralTopic) return false;
+  stage_.ledger.move_sent(message->ref, channel_);
+  target_ = std::string(kMovePath) + "?topic=" + message->topic + "&channel=" + channel_ + "&id=" + message->id;
+  return true;
 }
 
 void Administrator::choose_removal() {
@@ -146,12 +158,13 @@ void Administrator::on_closed(Now now) {
 
 void Administrator::finished(int status, const std::string& body, Now now) {
   stage_.world.note(target_ + " " + std::to_string(status));
-  if (removal_) stage_.ledger.removal_ended(*removal_, status == 200, now);
+  const bool over = status == 404 || status == 409 || run_asked_ != stage_.broker_ends;  // A request ends with its Broker.
+  if (removal_) stage_.ledger.removal_ended(*removal_, status == 200, now, over);
   if (removal_ && deletes(*what_)) watch_.removal_ended(topic_, removed_channel(), status == 200 || status == 404);
   removal_.reset();
   if (std::exchange(rewind_sent_, false))
-    stage_.ledger.rewind_ended(topic_, channel_,
-                               status == 200 ? std::optional(owed_by_rewind(stage_, *rewind_ms_, body)) : std::nullopt, now);
+    stage_.ledger.rewind_ended(
+        topic_, channel_, status == 200 ? std::optional(owed_by_rewind(stage_, *rewind_ms_, body)) : std::nullopt, now, over);
   rewind_ms_.reset();
   const bool must_refuse = std::exchange(must_refuse_, false);
   if (must_refuse && status == 200) stage_.complain(target_ + " deleted a declared name");
@@ -164,8 +177,9 @@ void Administrator::finished(int status, const std::string& body, Now now) {
   // 404: the Topic or Channel is gone, with its pause. 503 and 429: not now.
   if (status == 200 || status == 404) paused_.erase(target_);
   const bool overfills = status == 409 && stage_.swarm.drop_oldest != 0 && body.find("E_WOULD_OVERFLOW") != body.npos;
+  const bool has_ttl = status == 409 && stage_.swarm.policy_gap_ms > 0 && target_.starts_with(kMovePath);
   if (status != 0 && status != 200 && status != 404 && status != 503 && status != 429 && !(must_refuse && status == 409) &&
-      !overfills)
+      !overfills && !has_ttl)
     stage_.complain(target_ + " answered " + std::to_string(status) + " " + body);
   if (status == 200 && target_ == "/stats?format=json") read_stats(body, now);
   target_.clear();

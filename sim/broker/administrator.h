@@ -39,6 +39,7 @@ class Administrator final : public Actor {
   std::int64_t silence_ns() const override { return 20 * kSecond; }
   void choose(Now now);
   void choose_removal();
+  bool choose_move();
   void choose_rewind(Now now);
   void choose_calm();
   void finished(int status, const std::string& body, Now now);
@@ -57,7 +58,7 @@ class Administrator final : public Actor {
   std::set<std::string> paused_;  // query strings of what may be paused
   std::optional<Backlog> backlog_;
   StatsWatch watch_;
-  Random ambush_draws_, rewind_draws_;
+  Random ambush_draws_, rewind_draws_, move_draws_;
   Instant next_{};
   std::uint64_t run_asked_ = 0, run_seen_ = 0;  // of the Broker: whose /stats is under way, and was read
 };

@@ -11,6 +11,7 @@ BrokerLife::BrokerLife(Stage& stage, SimDisk& disk)
       rot_(disk),
       draws_(stage.world.random("faults")) {
   process_.on_end = [this](const io::End& end) { on_end(end); };
+  process_.process().bulk_wait_ns = stage.swarm.bulk_ms * kMillisecond;
 }
 
 std::uint64_t BrokerLife::injected() const {
@@ -24,10 +25,15 @@ void BrokerLife::boot() {
   if (process_.running()) return;
   injected_at_boot_ = injected();
   handles_at_boot_ = stage_.world.counts().no_handles;
+  stalls_at_boot_ = stage_.world.counts().stalls;
   process_.boot();
 }
 
 void BrokerLife::gone() {
+  const FaultCounts& counts = stage_.world.counts();
+  if (injected() > injected_at_boot_ || counts.no_handles > handles_at_boot_ || counts.stalls > stalls_at_boot_ ||
+      rot_.flipped() > 0)
+    stage_.ledger.held_up(stage_.world.now());
   stage_.quiesced_at = Instant::never();
   ++stage_.broker_ends;
 }

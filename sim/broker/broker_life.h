@@ -49,7 +49,7 @@ class BrokerLife {
   Rot rot_;
   Random draws_;
   Ends ends_;
-  std::uint64_t injected_at_boot_ = 0, handles_at_boot_ = 0, full_max_ = UINT64_MAX;
+  std::uint64_t injected_at_boot_ = 0, handles_at_boot_ = 0, stalls_at_boot_ = 0, full_max_ = UINT64_MAX;
   bool stopping_ = false;  // SIGTERM was sent
   bool holding_ = false;
 };

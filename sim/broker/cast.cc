@@ -40,14 +40,20 @@ void Cast::subscribe(const std::string& topic, const std::string& channel, std::
     const std::string name = "consumer-" + std::to_string(consumers_.size());
     consumers_.push_back(add<Consumer>(name, tcp, topic, channel));
   }
-  const bool moves = swarm.max_attempts > 0 || swarm.retention_s > 0;
   const std::string suffix = swarm.config().queue.dead_letter_suffix;
-  if (moves && !topic.ends_with(suffix) && !channel.ends_with("#ephemeral"))
+  if (swarm.has_letters() && !topic.ends_with(suffix) && !channel.ends_with("#ephemeral"))
     subscribe(topic + "." + channel + suffix, "letters", 1);
 }
 
 void Cast::poke_all() {
   for (Process* actor : actors_) actor->poke();
+}
+
+void Cast::settle_fins() {
+  stage_.world.run_for(stage_.swarm.transit_ns());
+  for (Consumer* consumer : consumers_) consumer->ask_for_a_frame();
+  poke_all();
+  stage_.world.run_for(10 * stage_.swarm.net_us * kMicrosecond + kMillisecond);
 }
 
 void Cast::partition(Random& draws) {
@@ -57,7 +63,9 @@ void Cast::partition(Random& draws) {
   if (ways != 0) stage_.world.partition(name, "broker");
   if (ways != 1) stage_.world.partition("broker", name);
   for (Consumer* consumer : consumers_) consumer->doubt();
-  stage_.world.at(static_cast<std::int64_t>(draws.below(5'000)) * kMillisecond, [this] {
+  const std::int64_t spell_ns = static_cast<std::int64_t>(draws.below(5'000)) * kMillisecond;
+  stage_.ledger.held_up(stage_.world.now() + spell_ns);
+  stage_.world.at(spell_ns, [this] {
     if (!stage_.calm) stage_.world.heal();  // the audit cuts the clients off on purpose
   });
 }

@@ -22,6 +22,7 @@ class Cast {
   // That many consumers more, and one of its dead letters if there can be some.
   void subscribe(const std::string& topic, const std::string& channel, std::int64_t count);
   void poke_all();
+  void settle_fins();  // Runs until the FINs of all open connections are final.
   // The network between one of them and the Broker is cut for a while, one way or both.
   void partition(Random& draws);
   void cut_off();          // all of them, until the world heals

@@ -14,10 +14,13 @@ void Consumer::doubt() {
   if (subscription_) stage_.ledger.doubtful(*subscription_);
 }
 
+void Consumer::ask_for_a_frame() { plans_.emplace(stage_.world.now().ns, Plan{Deed::touch, std::string(16, 'f')}); }
+
 void Consumer::on_connected(Now) {
   step_ = Step::identify;
   introduce(R"("client_id":"c","hostname":"sim","heartbeat_interval":)" + std::to_string(stage_.swarm.heartbeat_ms) +
-            R"(,"msg_timeout":)" + std::to_string(stage_.swarm.timeout_ms));
+            R"(,"msg_timeout":)" + std::to_string(stage_.swarm.timeout_ms) +
+            (rejects() ? R"(,"feature_negotiation":true,"reject":true)" : ""));
 }
 
 void Consumer::on_frame(Frame& frame, Now now) {
@@ -96,7 +99,7 @@ bool Consumer::late(const Message& message, Now now) {
 
 void Consumer::on_error(const Frame& frame, Now now) {
   // "E_FIN_FAILED FIN <id> failed <reason>"
-  const bool fin = frame.is_error("E_FIN_FAILED"), req = frame.is_error("E_REQ_FAILED");
+  const bool fin = frame.is_error("E_FIN_FAILED"), req = frame.is_error("E_REQ_FAILED") || frame.is_error("E_REJ_FAILED");
   if (fin || req) {
     // After a storage fault it may be durable nevertheless.
     const bool definite = frame.payload.ends_with("ID not in flight") || frame.payload.ends_with("client does not own message");
@@ -121,8 +124,11 @@ void Consumer::act(const Plan& plan, Now now) {
       return;
     case Deed::requeue: {
       const std::uint64_t delay_ms = stage_.calm ? 0 : random_.below(static_cast<std::uint64_t>(stage_.swarm.req_ms) + 1);
-      stage_.ledger.req_sent(*subscription_, plan.id, static_cast<std::int64_t>(delay_ms) * kMillisecond, now);
-      say("REQ " + plan.id + " " + std::to_string(delay_ms) + "\n");
+      const std::int64_t delay_ns = static_cast<std::int64_t>(delay_ms) * kMillisecond;
+      const bool reject = rejects() && random_.chance(static_cast<std::uint32_t>(stage_.swarm.rejects));
+      reject ? stage_.ledger.rejection_sent(*subscription_, plan.id, delay_ns, now)
+             : stage_.ledger.req_sent(*subscription_, plan.id, delay_ns, now);
+      say((reject ? "REJ " : "REQ ") + plan.id + " " + std::to_string(delay_ms) + "\n");
       return;
     }
     case Deed::finish_late:

@@ -17,6 +17,7 @@ class Consumer final : public Actor {
   bool subscribed() const { return subscription_.has_value(); }
   // The network of this process was cut: nothing can be said about times until it subscribes again.
   void doubt();
+  void ask_for_a_frame();  // An answer shows the ledger that the connection is alive.
 
  private:
   enum class Step : std::uint8_t { identify, subscribe, consume };
@@ -36,6 +37,7 @@ class Consumer final : public Actor {
   void on_error(const Frame& frame, Now now);
   void act(const Plan& plan, Now now);
   void send_ready();
+  bool rejects() const { return stage_.swarm.rejects > 0 && stage_.swarm.has_letters(); }
 
   std::string topic_, channel_;
   Step step_ = Step::identify;

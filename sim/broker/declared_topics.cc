@@ -35,7 +35,7 @@ void check_size_limits(Stage& stage) {
   const Swarm& swarm = stage.swarm;
   const bool only_grows =
       swarm.declared != 0 && swarm.unread != 0 && swarm.policy_gap_ms == 0 && (swarm.declared == 1 || swarm.removals == 0);
-  if (!only_grows || swarm.limit_bytes == 0 || swarm.drop_oldest != 0) return;
+  if (!only_grows || swarm.limit_bytes == 0 || swarm.drop_oldest != 0 || swarm.evicts != 0) return;
   for (std::int64_t t = 0; t < swarm.topics; ++t)
     if (const std::uint64_t bytes = stage.ledger.acknowledged_bytes("topic" + std::to_string(t));
         bytes > static_cast<std::uint64_t>(swarm.limit_bytes + swarm.body_bytes))

@@ -18,6 +18,7 @@ void draw_large_workload(Swarm& s, const PlanDraws& draws) {
   s.think_ms = std::min<std::int64_t>(s.think_ms, 50);
   s.hang_up = std::min<std::int64_t>(s.hang_up, 2);
   s.late = s.ambush = 0;
+  s.small_batches = 0;  // Thousands of letters have to move at full speed.
   s.ack_gap = 65'536;
   s.gap_bytes = 1 << 28;
   s.slots = 262'144;
@@ -44,7 +45,7 @@ void make_life(Swarm& s, const PlanDraws& draws) {
   const std::int64_t stretch = draws.one_of("life_ms", {4'000'000, 8'000'000}) / s.safety_ms;
   for (std::int64_t* time : {&s.safety_ms, &s.raise_ms, &s.late_channel_ms, &s.admin_gap_ms, &s.policy_gap_ms, &s.token_ms,
                              &s.kill_ms, &s.power_loss_ms, &s.stop_ms, &s.partition_ms, &s.clock_step_ms, &s.pressure_ms,
-                             &s.rot_ms, &s.lookup_gap_ms, &s.retune_ms})
+                             &s.rot_ms, &s.lookup_gap_ms, &s.retune_ms, &s.chain_ms})
     *time *= stretch;
   draw_large_workload(s, draws);
   s.body_bytes_max = 300'000;

@@ -12,7 +12,7 @@ bool Producer::more() const { return stage_.publish && sent_ < static_cast<std::
 std::int64_t Producer::silence_ns() const { return 3 * stage_.swarm.heartbeat_ms * kMillisecond; }
 
 void Producer::on_connected(Now now) {
-  if (random_.chance(512)) {
+  if (random_.chance(512) || stage_.swarm.bulk_ms > 0) {
     introduce(R"("client_id":"p","heartbeat_interval":)" + std::to_string(stage_.swarm.heartbeat_ms));
     outstanding_.push_back(~ledger::PublishRef{0});  // its answer
   } else {

@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <functional>
 #include <memory>
-#include <optional>
 
-#include "core/wire/tables.h"
+#include "core/base/probe.h"
+#include "io/sim/machine_disk.h"
 #include "io/sim/world.h"
 #include "ledger/ledger.h"
 #include "sim/broker/aimed_faults.h"
@@ -16,13 +16,15 @@
 #include "sim/broker/damage_trials.h"
 #include "sim/broker/declared_topics.h"
 #include "sim/broker/disk_bound.h"
+#include "sim/broker/evictions.h"
+#include "sim/broker/fault_chains.h"
 #include "sim/broker/lookups.h"
 #include "sim/broker/manager.h"
 #include "sim/broker/policies.h"
+#include "sim/broker/rehearsals.h"
 #include "sim/broker/swarm.h"
 #include "sim/broker/trouble.h"
 #include "sim/broker/watch.h"
-#include "sim/kit/caller.h"
 #include "sim/kit/chaos.h"
 #include "sim/plants/planted.h"
 
@@ -39,13 +41,22 @@ constexpr std::int64_t kPoll = 100 * kMillisecond;
 ledger::Settings ledger_settings(const Swarm& swarm) {
   ledger::Settings settings;
   settings.bootstrap_ns = swarm.bootstrap_s * kSecond;
-  settings.transit_ns = swarm.transit_ns();
-  if (swarm.max_attempts > 0 || swarm.retention_s > 0) settings.dead_letter_suffix = swarm.config().queue.dead_letter_suffix;
+  settings.transit_ns = settings.settle_ns = swarm.transit_ns();
+  if (swarm.has_letters()) settings.dead_letter_suffix = swarm.config().queue.dead_letter_suffix;
   settings.unsynced_finishes = swarm.config().queue.unsynced_finishes;
-  settings.moves_may_wait = swarm.manage_gap_ms > 0;
+  settings.age_max_ns = swarm.retention_s * kSecond;
+  if (swarm.small_batches != 0) settings.letter_batch = 2;
   settings.attempts_max = static_cast<std::uint16_t>(swarm.max_attempts);
-  if (swarm.ack_mode != 0) settings.relaxed_ns = settings.transit_ns + kSecond + swarm.relaxed_ms * kMillisecond;
+  constexpr std::int64_t kCallsOfASync = 20;  // It may wait for the one before it.
+  if (swarm.ack_mode != 0)
+    settings.relaxed_ns = (swarm.relaxed_ms + 5) * kMillisecond + kCallsOfASync * swarm.disk_us * kMicrosecond;
   return settings;
+}
+
+std::uint64_t pieces_decoded_by_workers() {
+  for (const Probe* probe = probe_list(); probe != nullptr; probe = probe->next)
+    if (std::string_view(probe->name) == "broker.decoded_by_a_worker") return probe->hits;
+  return 0;
 }
 
 class Run {
@@ -57,10 +68,11 @@ class Run {
         stage_(world_, swarm_, ledger_),
         bugs_(options.plants),
         chaos_(world_.random("chaos"), static_cast<std::uint32_t>(swarm_.buggify)),
-        disk_(world_.make_disk("broker")),
+        disk_(static_cast<MachineDisk&>(world_.make_disk("broker"))),
         client_disk_(world_.make_disk("clients")),
         keep_directories_(options.keep_directories) {
     world_.set_chaos(&chaos_);
+    if (swarm_.small_batches != 0) chaos_.force("dead letters: a small batch");
     life_ = std::make_unique<BrokerLife>(stage_, disk_);
     policies_ = std::make_unique<Policies>(life_->process(), ledger_, swarm_);
     watch_ = std::make_unique<Watch>(stage_, *life_, *policies_, disk_);
@@ -68,7 +80,17 @@ class Run {
     lookups_ = std::make_unique<Lookups>(stage_, client_disk_);
     trouble_ = std::make_unique<Trouble>(stage_, disk_, chaos_);
     aimed_ = std::make_unique<AimedFaults>(stage_, *life_, disk_);
+    chains_ = std::make_unique<FaultChains>(stage_, *life_, disk_);
+    rehearsals_ = std::make_unique<Rehearsals>(stage_, *life_, disk_);
+    disk_.tracer = [this](const MachineDisk::TracedCall& call) {
+      evictions_.before_call(call);
+      rehearsals_->before_call(call);
+      chains_->before_call(call);
+      return io::Error{};
+    };
   }
+  Run(const Run&) = delete;
+  ~Run() { disk_.tracer = nullptr; }
 
   RunResult go() {
     if (const auto refused = broker::validate(swarm_.config())) stage_.fail("the plan's configuration is refused: " + *refused);
@@ -110,6 +132,7 @@ class Run {
     trouble_->raise_level(*life_);
     trouble_->retunes(*life_);
     trouble_->ambushes(*life_);
+    trouble_->every("chain", swarm_.chain_ms, [this](Random&) { chains_->begin(); });
     trouble_->clocks(*life_);
     trouble_->policies(*policies_);
     if (swarm_.policy_gap_ms > 0) watch_->look_at_policies();
@@ -120,8 +143,11 @@ class Run {
     trouble_->network(*cast_);
     if (lookups_->count() > 0)
       trouble_->every("lookup", swarm_.lookup_gap_ms, [this](Random& draws) { lookups_->disturb(draws); });
+    const std::uint64_t decoded = pieces_decoded_by_workers();
     const Instant end = world_.now() + swarm_.safety_ms * kMillisecond;
     while (world_.now() < end && !failed()) world_.run_for(std::min<std::int64_t>(kSecond, end - world_.now()));
+    if (swarm_.bulk_ms > 0) slowly_decoded_ = pieces_decoded_by_workers() - decoded;
+    RQ_SOMETIMES(slowly_decoded_ > 0, "workers: a large compressed publish waits for a slow one");
   }
 
   // Polls until it holds; false when the limit passed first or something was found.
@@ -134,42 +160,17 @@ class Run {
     return !failed();
   }
 
-  // Dead letters move one at a time, so thousands of them can outlast the limit on a slow disk. Each message that has left its
-  // Channel that way adds the disk's time for one move. A Broker that stalls, or moves the same message again, gains nothing.
   bool wait_until_drained() {
-    constexpr std::int64_t kDiskCallsOfAMove = 10;
-    for (std::int64_t limit = kConvergeLimit; limit > 0 && !failed();) {
-      const std::uint64_t moved = ledger_.totals().moved;
-      if (wait([this] { return cast_->drained(); }, limit)) return true;
-      limit = static_cast<std::int64_t>(ledger_.totals().moved - moved) * kDiskCallsOfAMove * swarm_.disk_us * kMicrosecond;
-    }
-    return false;
+    return wait([this] { return cast_->drained(); }, kConvergeLimit);
   }
 
-  // A volume without a free byte has no room for most dead letters. The neighbour leaves once nothing else is left, apart from
+  // A volume without a free byte has no room for most dead letters. The neighbour leaves if nothing else is left, apart from
   // what waits behind them at a Channel's limit. They must then move by themselves.
   bool make_room_for_letters() {
-    if (swarm_.crowded == 0 || (swarm_.max_attempts == 0 && swarm_.retention_s == 0) || inspector_ || failed()) return false;
-    inspector_ = std::make_unique<Caller>(world_, client_disk_, "inspector");
-    if (!wait([this] { return only_refused_letters_are_left(); }, swarm_.slow(kServeLimit))) return false;
+    const std::uint64_t window = swarm_.gap_bytes < Swarm{}.gap_bytes ? 1 : life_->process().config.queue.max_ack_gap;
+    if (failed() || !disk_.crowded() || !ledger_.only_letters_are_missing(window, stage_.now())) return false;
     trouble_->neighbour_leaves();
     return true;
-  }
-
-  bool only_refused_letters_are_left() {
-    std::optional<HttpReply> reply;
-    inspector_->ask(swarm_.config().network.http_address, http_request("GET", "/v1/stats", "", {}), kServeLimit,
-                    [&](const HttpReply& answer) { reply = answer; });
-    while (!reply) world_.run_for(kPoll);
-    const auto topics = wire::read_topic_stats(bytes_of(reply->body));
-    if (reply->status != 200 || !topics) return false;
-    const auto done = [](const wire::ChannelCounts& channel) {
-      if (channel.depth == 0 || channel.ephemeral) return true;
-      return channel.dead_letters_refused == "storage" &&
-             (channel.depth == channel.dead_letters_pending || channel.blocked_by_ack_window);
-    };
-    return std::ranges::all_of(*topics,
-                               [&](const wire::TopicCounts& topic) { return std::ranges::all_of(topic.channels, done); });
   }
 
   bool converge(const char* phase) {
@@ -266,7 +267,10 @@ class Run {
         const bool compacts = life_->broker().engine().identity().journal && !life_->broker().frozen();
         finding = compacts ? segment_above_its_bound(data_files(disk_)) : "";
       }
-      if (!finding.empty()) world_.run_for(kSecond);
+      if (!finding.empty()) {
+        ledger_.held_up(world_.now() + kSecond + kPoll);
+        world_.run_for(kSecond);
+      }
       return finding.empty();
     };
     if (!wait(within_bound, swarm_.slow(kConvergeLimit))) stage_.fail("compaction: " + finding);
@@ -317,6 +321,7 @@ class Run {
   }
 
   void audit() {
+    cast_->settle_fins();
     // Collection would change what opening finds. A full volume does not wait for the delay, but it keeps the bootstrap window.
     life_->process().config.queue.bootstrap_retention_seconds = 1'000'000;
     life_->process().config.storage.maintenance_startup_delay_seconds = 1'000'000;
@@ -400,6 +405,12 @@ class Run {
     count("times quiesced", watch_->quiesced());
     count("misbehaving connections", stage_.misdeeds);
     count("feed messages", stage_.feed_messages);
+    count("dead letters", totals.letters);
+    count("dead letters charged to a crash", totals.repeated_letters);
+    count("chains of faults", chains_->completed());
+    count("power losses rehearsed", rehearsals_->count());
+    count("evictions", evictions_.count());
+    count("pieces decoded by slow workers", slowly_decoded_);
     count("Channels learned", channels_learned_);
     return out;
   }
@@ -410,17 +421,19 @@ class Run {
   Stage stage_;
   const Planted bugs_;
   SimChaos chaos_;
-  SimDisk& disk_;
+  MachineDisk& disk_;
   SimDisk& client_disk_;
   std::unique_ptr<BrokerLife> life_;
   std::unique_ptr<Policies> policies_;
-  std::unique_ptr<Caller> inspector_;
   std::unique_ptr<Watch> watch_;
   std::unique_ptr<Cast> cast_;
   std::unique_ptr<Lookups> lookups_;
   std::unique_ptr<Trouble> trouble_;
   std::unique_ptr<AimedFaults> aimed_;
-  std::uint64_t channels_learned_ = 0;
+  std::unique_ptr<FaultChains> chains_;
+  std::unique_ptr<Rehearsals> rehearsals_;
+  Evictions evictions_{stage_, disk_};
+  std::uint64_t channels_learned_ = 0, slowly_decoded_ = 0;
   DataFiles crashed_;  // for the damage trials
   const bool keep_directories_;
   std::map<std::string, std::map<std::string, std::string>> directories_;  // by moment

@@ -30,6 +30,8 @@ constexpr Swarm::Key kKeys[] = {
     {"ack_mode", &Swarm::ack_mode},
     {"max_attempts", &Swarm::max_attempts},
     {"retention_s", &Swarm::retention_s},
+    {"small_batches", &Swarm::small_batches},
+    {"evicts", &Swarm::evicts},
     {"relaxed_ms", &Swarm::relaxed_ms},
     {"relaxed_messages", &Swarm::relaxed_messages},
     {"collect_s", &Swarm::collect_s},
@@ -72,8 +74,10 @@ constexpr Swarm::Key kKeys[] = {
     {"ready_changes", &Swarm::ready_changes},
     {"late", &Swarm::late},
     {"req_ms", &Swarm::req_ms},
+    {"rejects", &Swarm::rejects},
     {"admin_gap_ms", &Swarm::admin_gap_ms},
     {"removals", &Swarm::removals},
+    {"moves", &Swarm::moves},
     {"policy_gap_ms", &Swarm::policy_gap_ms},
     {"ttl_s", &Swarm::ttl_s},
     {"layers", &Swarm::layers},
@@ -101,6 +105,9 @@ constexpr Swarm::Key kKeys[] = {
     {"crash_step", &Swarm::crash_step},
     {"ambush", &Swarm::ambush},
     {"aimed", &Swarm::aimed},
+    {"chain_ms", &Swarm::chain_ms},
+    {"rehearsals", &Swarm::rehearsals},
+    {"bulk_ms", &Swarm::bulk_ms},
     {"retune_ms", &Swarm::retune_ms},
     {"disk_us", &Swarm::disk_us},
     {"reset", &Swarm::reset},
@@ -143,6 +150,42 @@ void draw_declarations(Swarm& s, const PlanDraws& draws) {
   s.first_attempts = draws.maybe("first_attempts", 4, 1, 4);
   s.rewinds = draws.maybe("rewinds", 5, 200, 800);
   if (s.rewinds > 0) s.admin_gap_ms = draws.one_of("rewind admin_gap_ms", {300, 1'000, 2'000});
+}
+
+void lean_to_eviction(Swarm& s, const PlanDraws& draws) {
+  s.declared = std::max<std::int64_t>(s.declared, 1);
+  s.keep_s = draws.one_of("evicting keep_s", {3, 600, 600});
+  s.pressure_ms = draws.one_of("evicting pressure_ms", {3'000, 6'000});
+  s.unread = draws.one_of("evicting unread", {0, 1, 1});
+  s.ambush = s.crash_step = 0;  // The Broker has to live through some readings of the volume.
+  s.safety_ms = 15'000;
+  s.bootstrap_s = 1;  // An eviction waits for this window.
+  s.crowded = 0;      // Nothing would be left to deliver.
+  s.rot_ms = 0;       // The oracle reads the evicted segment.
+}
+
+// Only a piece that is too large for a turn goes to a worker.
+void lean_to_bulk(Swarm& s, const PlanDraws& draws) {
+  s.layers = 1'024;
+  s.body_bytes = s.body_bytes_max = draws.one_of("bulk body_bytes", {60'000, 150'000});
+  s.segment_bytes = 200'000;
+  s.scrub_rate = 1 << 26;
+  s.limit_bytes *= 100;
+  s.requests = 12 / s.producers;
+  s.publish_gap_ms = s.safety_ms / (2 * s.requests);
+  s.channels = 1;
+  s.rdy = std::min<std::int64_t>(s.rdy, 2);
+  s.net_us = std::min<std::int64_t>(s.net_us, 200);
+  s.buggify = s.rude = s.damages = 0;
+}
+
+// An acknowledgement has to reach its client before the next sync ends, and each copy has to be small.
+void lean_to_rehearsals(Swarm& s) {
+  s.net_us = 20;
+  s.disk_us = std::max<std::int64_t>(s.disk_us, 300);
+  s.journal_bytes = 65'536;
+  s.requests = std::min<std::int64_t>(s.requests, (s.rehearsals == 1 ? 60 : 30) / s.producers);
+  s.ack_mode = s.rot_ms = 0;
 }
 
 }  // namespace
@@ -255,11 +298,25 @@ Swarm Swarm::draw(const Random& random, std::string_view overrides) {
   s.raise_ms = draws.maybe("raise_ms", 2, 500, s.safety_ms);
   s.journal_bytes = draws.one_of("journal_bytes", {65'536, 65'536, 131'072, 524'288});
   s.declared = draws.maybe("declared", 2, 1, 2);
+  s.small_batches = draws.one_of("small_batches", {0, 1});
+  s.rejects = draws.maybe("rejects", 3, 100, 700);
+  s.moves = draws.maybe("moves", 4, 200, 700);
+  s.chain_ms = draws.maybe("chain_ms", 2, 300, 3'000);
   std::string error;
+  RQ_CHECK(s.apply(overrides, error));
+  if (s.late > 0) s.chain_ms = 0;
+  if (const std::int64_t kind = between("kind", 0, 31); s.busy == 0 && s.life == 0) {
+    s.rehearsals = kind < 3 ? 1 : kind == 3 ? 2 : 0;
+    s.evicts = kind >= 27 && s.rot_ms == 0 && s.crowded == 0 ? 1 : 0;
+    s.bulk_ms = kind == 4 || kind == 5 ? draws.one_of("bulk_ms", {5, 50, 300}) : 0;
+  }
   RQ_CHECK(s.apply(overrides, error));
   if (s.declared != 0) draw_declarations(s, draws);
   const bool sparse = draws.maybe("sparse", 7, 1, 1) != 0 || s.aimed != 0;  // Compaction has many moments to aim at.
   if (s.journal != 0 && sparse) lean_to_compaction(s, draws);
+  if (s.evicts != 0) lean_to_eviction(s, draws);
+  if (s.bulk_ms != 0) lean_to_bulk(s, draws);
+  if (s.rehearsals != 0) lean_to_rehearsals(s);
   if (s.busy != 0) make_busy(s, draws);
   if (s.life != 0) make_life(s, draws);
   RQ_CHECK(s.apply(overrides, error));
@@ -272,6 +329,8 @@ broker::Config Swarm::config() const {
   config.network.http_address = "127.0.0.1:4151";
   config.storage.data_path = "data";
   config.storage.min_free_bytes = 0;
+  config.storage.protective_eviction_enabled = evicts != 0;
+  if (evicts != 0) config.storage.disk_pressure_grace_seconds = 0;
   config.security.tls.present = layers > 0 || rude > 0;
   config.storage.feature_level = journal != 0 && raise_ms == 0 ? 3 : positive(feature_level);
   config.storage.journal_bytes = positive(journal_bytes);
@@ -310,7 +369,7 @@ broker::Config Swarm::config() const {
 }
 
 std::int64_t Swarm::transit_ns() const {
-  return 2 * kSecond + 40 * (disk_us + net_us) * kMicrosecond + (stall > 0 ? 8 * kSecond : 0);
+  return 2 * kSecond + 40 * (disk_us + net_us + 1'000 * bulk_ms) * kMicrosecond + (stall > 0 ? 8 * kSecond : 0);
 }
 
 std::int64_t Swarm::slow(std::int64_t limit_ns) const {

@@ -36,6 +36,8 @@ struct Swarm {
   std::int64_t bootstrap_s = 90;
   std::int64_t ack_mode = 0;                       // queue.publish_ack_mode: 0 durable, 1 write_ack, 2 nsq_relaxed
   std::int64_t max_attempts = 0, retention_s = 0;  // dead letters; 0: none for that cause
+  std::int64_t small_batches = 0;                  // 1: dead letters move two at a time
+  std::int64_t evicts = 0;                         // 1: protective eviction
   std::int64_t relaxed_ms = 10, relaxed_messages = 2'500;
   std::int64_t collect_s = 30;   // collection and scrub start that long after opening
   std::int64_t scrub_s = 3'600;  // storage.scrub_interval_seconds
@@ -68,9 +70,11 @@ struct Swarm {
   std::int64_t req = 0, touch = 0, ignore = 0, hang_up = 0, ready_changes = 0;  // per 1024 messages
   std::int64_t late = 0;  // per 1024 messages: a FIN after the lease, while whoever has it by then takes his time
   std::int64_t req_ms = 500;
+  std::int64_t rejects = 0;        // per 1024 requeues, if there are dead letters: a REJ instead
   std::int64_t admin_gap_ms = 0;   // mean pause between administrative calls; 0: none
   std::int64_t removals = 0;       // per 1024 of them: empty or delete
   std::int64_t rewinds = 0;        // per 1024 of them
+  std::int64_t moves = 0;          // per 1024 of them, if there are dead letters: a message is moved there
   std::int64_t policy_gap_ms = 0;  // mean pause between changes of a Topic's policy; 0: none
   std::int64_t ttl_s = 2;          // longest TTL drawn then
   std::int64_t layers = 0;         // per 1024 introductions: TLS, a compression, or both
@@ -90,6 +94,9 @@ struct Swarm {
   std::int64_t crash_step = 0;   // per 1024 disk steps (rename, unlink, truncation, sync): the Broker dies right after it
   std::int64_t ambush = 0;       // per 1024 batches and pauses of a Topic: the Broker dies or stops at that moment
   std::int64_t aimed = 0;        // faults at most that fire when a probe is hit
+  std::int64_t chain_ms = 0;     // mean pause between chains of faults
+  std::int64_t rehearsals = 0;   // a copy of the synced data is recovered; 1: after each acknowledgement, 2: also after each sync
+  std::int64_t bulk_ms = 0;      // A job of compression waits so long for a worker.
   std::int64_t retune_ms = 0;    // mean pause between restarts with other sizes and limits
   std::int64_t disk_us = 300;    // slowest normal call
   std::int64_t reset = 0, half_open = 0, refuse = 0;  // per 1024 calls
@@ -102,6 +109,7 @@ struct Swarm {
   // Most plans with a journal then get a workload that leaves few live messages in many segments. `overrides` must be valid.
   static Swarm draw(const Random& random, std::string_view overrides = {});
   broker::Config config() const;
+  bool has_letters() const { return max_attempts > 0 || retention_s > 0; }
   // Longest way of a frame between the Broker's decision and a client, disk reads included.
   std::int64_t transit_ns() const;
   // What takes many disk calls one after the other, a rotation for each of 80 publishes or an opening of 200 segments, takes

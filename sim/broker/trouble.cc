@@ -144,6 +144,7 @@ void Trouble::fill_up(std::uint64_t neighbour) {
   constexpr std::uint64_t kPauseUs = 100'000;
   if (!crowded_ || neighbour != neighbours_) return;
   disk_.fill_up();
+  if (!stage_.calm) stage_.ledger.held_up(stage_.world.now() + kPauseUs * kMicrosecond);  // The reserve may be incomplete.
   const auto pause = static_cast<std::int64_t>(neighbour_draws_.below(kPauseUs)) * kMicrosecond;
   stage_.world.at(pause, [this, neighbour] { fill_up(neighbour); });
 }
@@ -187,6 +188,7 @@ void Trouble::heal(BrokerLife& life) {
   disk_.claims_full = false;
   neighbour_leaves();
   life.publishing_ends();
+  life.process().process().bulk_wait_ns = 0;
   if (stage_.swarm.manage_gap_ms > 0) put_token(stage_.token);
   life.rot().mend_all();
   const std::int64_t disk_max = disk_.faults.latency_ns_max;

@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <string_view>
 
 #include "core/base/random.h"
 #include "core/io/ports.h"
@@ -15,11 +16,13 @@ class SimChaos final : public io::Chaos {
   // `rate`: per 1024 visits of a site that is on.
   SimChaos(Random random, std::uint32_t rate) : random_(random), rate_(rate) {}
   bool fire(const char* site) override {
+    if (forced_ == site) return true;
     if (rate_ == 0) return false;
     auto found = sites_.find(site);
     if (found == sites_.end()) found = sites_.emplace(site, Site(random_.split(site))).first;
     return found->second.on && found->second.draws.chance(rate_);
   }
+  void force(std::string_view site) { forced_ = site; }  // That one fires at every visit, also after calm().
   void calm() { rate_ = 0; }
 
  private:
@@ -30,6 +33,7 @@ class SimChaos final : public io::Chaos {
   };
   Random random_;
   std::uint32_t rate_;
+  std::string forced_;
   std::map<std::string, Site, std::less<>> sites_;
 };
 

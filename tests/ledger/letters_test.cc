@@ -149,5 +149,114 @@ TEST_F(BatchOfLetters, ACrashAfterAFinalFinExcusesNoLetter) {
   EXPECT_EQ(rule(), "L12");
 }
 
+// Six messages, batches of two, three deliveries for each message, and a steady clock.
+struct CountedLetters : ::testing::Test {
+  CountedLetters() {
+    subscribe(0);
+    for (int i = 0; i < 6; ++i) publish(i, 1);
+  }
+  static Now at(std::int64_t seconds) { return Letters::at(seconds); }
+  static std::string id(int number) { return std::to_string(1'000'000'000'000'000 + number); }
+  void publish(int message, std::int64_t seconds) {
+    const std::string body = id(message);
+    ledger.publish_answered(ledger.publish_sent("t", {&body, 1}, 0, at(seconds)), Answer::ok, at(seconds));
+  }
+  void subscribe(std::int64_t seconds) {
+    source = ledger.subscribed("t", "c", kSecond, at(seconds));
+    letters = ledger.subscribed("t.c.DLQ", "letters", kSecond, at(seconds));
+  }
+  void deliver(int message, std::uint16_t attempts, std::int64_t seconds) {
+    ledger.delivered(source, id(message), kSecond, attempts, id(message), at(seconds));
+  }
+  void move(std::initializer_list<int> messages, std::int64_t seconds) {
+    for (const int message : messages) ledger.delivered(letters, id(++last_id), seconds * kSecond, 1, id(message), at(seconds));
+  }
+  void crash(std::int64_t seconds) {
+    ledger.broker_stopped(Stop::crash, at(seconds));
+    subscribe(seconds);
+  }
+  std::string rules() const {
+    std::string all;
+    for (const Finding& finding : ledger.findings()) all += finding.rule;
+    return all;
+  }
+
+  Ledger ledger{{.dead_letter_suffix = ".DLQ",
+                 .attempts_max = 4,
+                 .age_max_ns = 100 * kSecond,
+                 .letter_batch = 2,
+                 .settle_ns = 2 * kSecond}};
+  ConsumerRef source = 0, letters = 0;
+  int last_id = 100;
+};
+
+TEST_F(CountedLetters, LettersAndDeliveriesShareTheBatchOfTheirCrash) {
+  move({0, 1, 2}, 5);
+  crash(6);
+  move({0}, 7);
+  deliver(1, 1, 7);
+  EXPECT_EQ(rules(), "");
+  deliver(2, 1, 7);
+  EXPECT_EQ(rules(), "L12");
+}
+
+TEST_F(CountedLetters, ALaterCrashExcusesNoSecondBatch) {
+  move({0}, 4);
+  move({1}, 5);
+  crash(6);
+  crash(7);
+  move({0, 1}, 8);
+  EXPECT_EQ(rules(), "L12");
+}
+
+TEST_F(CountedLetters, ADeletedChannelExcusesOnlyEarlierMessages) {
+  move({0}, 2);
+  ledger.removal_ended(ledger.removal_sent(Removal::delete_channel, "t", "c", at(3)), true, at(3));
+  publish(6, 4);
+  move({0, 6}, 5);
+  EXPECT_EQ(rules(), "");
+  move({6}, 6);
+  EXPECT_EQ(rules(), "L12");
+}
+
+TEST_F(CountedLetters, EachNeedsItsAttemptsItsAgeARejectionOrAMove) {
+  for (std::uint16_t attempts = 1; attempts <= 3; ++attempts) {
+    deliver(0, attempts, 2 * attempts);
+    if (attempts < 3) deliver(1, attempts, 2 * attempts);
+  }
+  deliver(2, 1, 7);
+  ledger.rejection_sent(source, id(2), 0, at(7));
+  ledger.move_sent(3, "c");
+  move({0, 1, 2, 3}, 8);
+  move({4}, 100);
+  move({5}, 101);
+  ledger.audit(at(102));
+  ASSERT_EQ(rules(), "L12L12");
+  EXPECT_NE(ledger.findings()[0].text.find(id(1)), std::string::npos);
+  EXPECT_NE(ledger.findings()[1].text.find(id(4)), std::string::npos);
+}
+
+TEST_F(CountedLetters, OnlyAFullWindowBehindALetterExcusesOtherMessages) {
+  EXPECT_FALSE(ledger.only_letters_are_missing(5, at(2)));
+  ledger.move_sent(0, "c");
+  EXPECT_TRUE(ledger.only_letters_are_missing(5, at(2)));
+  EXPECT_FALSE(ledger.only_letters_are_missing(6, at(2)));
+}
+
+TEST_F(CountedLetters, AnUnrefusedFinBecomesFinalWhateverTheLease) {
+  for (const int message : {0, 1}) {
+    deliver(message, 1, 2);
+    ledger.fin_sent(source, id(message), at(2));
+  }
+  ledger.command_refused(source, id(1), true, at(3));
+  ledger.held_up(at(4).mono);
+  ledger.heard(source, at(6));
+  EXPECT_EQ(ledger.totals().fins_durable, 0u);
+  deliver(1, 2, 7);
+  EXPECT_EQ(rules(), "");
+  deliver(0, 2, 7);
+  EXPECT_EQ(rules(), "L3");
+}
+
 }  // namespace
 }  // namespace rq::ledger

@@ -81,7 +81,7 @@ TEST(Seeds, HalfOfTheSeedsAtLevel3Compact) {
     return hits;
   };
   std::uint64_t before = compactions(), compacting = 0;
-  each_is_clean(500, 560, "journal=1",
+  each_is_clean(500, 560, "journal=1 bulk_ms=0 rehearsals=0 chain_ms=0",  // Those plans store too few messages.
                 [&](const RunResult&) { compacting += std::exchange(before, compactions()) != compactions() ? 1 : 0; });
   EXPECT_GE(compacting, 30u);
 }

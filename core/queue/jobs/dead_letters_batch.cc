@@ -78,6 +78,7 @@ bool DeadLetters::fill_batch(ChannelLane& lane) {
     }
     move_.bytes = bytes;
     batch.push_back(message);
+    if (batch.size() >= 2 && io::buggify(shared_.host, "dead letters: a small batch")) break;
   }
   return true;
 }
