@@ -254,6 +254,7 @@ void Broker::Impl::look_at_volume(Now at) {
   tell_discards(at);
   const std::uint64_t lacking = bytes_short(beside_reserve(guard.usage(), engine.reserve_missing()), config.storage);
   const bool disk_short = guard.pressure() || lacking > 0;
+  if (guard.lacks_redrives()) guard.recall_redrives(engine.redriven_tail_bytes());
   engine.set_volume_room(guard.room_for_copies(config.queue.max_message_bytes));
   owners.on_volume(disk_short, gates.draining && !gates.frozen, at);
   const std::uint64_t reserve = std::min(queue::kReserveBytes, config.storage.max_reserve_bytes);

@@ -1,7 +1,24 @@
 // The findings about a Broker's state.
+#include <algorithm>
+#include <bit>
+
 #include "core/diagnosis/diagnoser.h"
 
 namespace rq::diagnosis {
+namespace {
+
+// A journal may take half of the free space. The advice leaves most of that to compaction and redrives.
+Text room_for_journal(const wire::Health& health) {
+  constexpr std::uint64_t kLeastBytes = 64 << 10, kDefaultBytes = 64 << 20, kFreeParts = 8;
+  const std::uint64_t free = health.volume.available_bytes;
+  const std::uint64_t bytes = std::clamp(std::bit_floor(free / kFreeParts), kLeastBytes, kDefaultBytes);
+  if (!health.journal_without_room && (bytes == kDefaultBytes || health.volume.total_bytes == 0)) return {};
+  return say("; so that the journal fits, {}set storage.journal_bytes to {} before the restart",
+             "；为了容纳日志，请在重启前{}将 storage.journal_bytes 设为 {}",
+             free < 4 * bytes ? say("free 1 MiB and ", "释放 1 MiB 并") : Text{}, bytes);
+}
+
+}  // namespace
 
 // A silent Broker may be cut off only from us, so silence alone proves no outage. The fix only shows the state, because a rollout
 // or a backup may have drained the Brokers on purpose.
@@ -90,22 +107,20 @@ std::optional<Finding> Diagnoser::judge_extension(const BrokerReport& broker) co
 }
 
 std::optional<Finding> Diagnoser::judge_level(const BrokerReport& broker) const {
-  if (broker.health != nullptr && broker.health->journal_without_room)
-    return about(broker, kWarning, "feature_level_low",
-                 say("it stays below feature level 3, because its volume had no room for the journal; free twice "
-                     "storage.journal_bytes, set {} to 3 and restart it",
-                     "其卷没有空间容纳日志，因此仍低于功能级别 3；请腾出两倍于 storage.journal_bytes 的空间，将 {} 设为 3 后重启",
-                     options_.kubernetes ? "queue.storageFeatureLevel" : "storage.feature_level"));
-  if (broker.health == nullptr || (!broker.health->needs_journal && !broker.health->needs_compaction)) return std::nullopt;
-  const Text cause =
-      broker.health->needs_compaction
-          ? say("delayed messages keep finished ones on more than a tenth of its disk, which compaction would free",
-                "延迟消息使已完成的消息占用了十分之一以上的磁盘，压实可以释放这些空间")
-          : say("its commits take more than 15 ms on average, and one journal would need far fewer disk writes",
-                "其提交平均耗时超过 15 毫秒，共用一份日志可以大幅减少磁盘写入");
+  if (broker.health == nullptr) return std::nullopt;
+  const wire::Health& health = *broker.health;
+  if (!health.journal_without_room && !health.needs_journal && !health.needs_compaction) return std::nullopt;
+  const Text cause = health.journal_without_room
+                         ? say("it stays below feature level 3, because its volume had no room for the journal",
+                               "其卷没有空间容纳日志，因此仍低于功能级别 3")
+                     : health.needs_compaction
+                         ? say("delayed messages keep finished ones on its disk, which compaction would free",
+                               "延迟消息使已完成的消息继续占用磁盘，压实可以释放这些空间")
+                         : say("its commits take more than 15 ms on average, and one journal would need far fewer disk writes",
+                               "其提交平均耗时超过 15 毫秒，共用一份日志可以大幅减少磁盘写入");
   return about(broker, kWarning, "feature_level_low",
-               say("{}; set {} to 3, which cannot be undone", "{}；请将 {} 设为 3，此操作不可撤销", cause,
-                   options_.kubernetes ? "queue.storageFeatureLevel" : "storage.feature_level"));
+               say("{}; set {} to 3, which cannot be undone{}", "{}；请将 {} 设为 3，此操作不可撤销{}", cause,
+                   options_.kubernetes ? "queue.storageFeatureLevel" : "storage.feature_level", room_for_journal(health)));
 }
 
 }  // namespace rq::diagnosis

@@ -94,6 +94,7 @@ class Diagnoser {
   std::string_view dead_letter_suffix_ = ".DLQ";
   std::map<std::string_view, std::uint64_t> counted_at_ms_;  // by Broker
   std::set<std::string_view> not_serving_, stalled_;
+  std::set<std::string_view> out_of_space_, short_for_checkpoints_;
   std::map<std::string_view, std::vector<Finding>> by_code_;
 };
 

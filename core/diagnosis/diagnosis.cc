@@ -61,12 +61,16 @@ std::vector<Finding> diagnose(std::span<const BrokerReport> brokers, std::span<c
 
 Diagnoser::Diagnoser(std::span<const BrokerReport> brokers, std::span<const Topic> topics, const Options& options)
     : brokers_(brokers), topics_(topics), options_(options) {
+  constexpr std::uint64_t kRoomForAnyCheckpointBytes = 96 << 20;
   for (const BrokerReport& broker : brokers) {
     if (broker.health == nullptr) continue;
     counted_at_ms_[broker.name] = broker.counted_at_ms;
     if (broker.health->vitals.stalled_seconds) stalled_.insert(broker.name);
+    const wire::Volume& volume = broker.health->volume;
+    if (volume.awaited_bytes > 0) out_of_space_.insert(broker.name);
+    if (volume.total_bytes > 0 && volume.available_bytes < kRoomForAnyCheckpointBytes) short_for_checkpoints_.insert(broker.name);
     if (broker.health->vitals.stalled_seconds || broker.health->frozen || !broker.health->fences_ready ||
-        !broker.health->storage_healthy)
+        !broker.health->storage_healthy || volume.awaited_bytes > 0)
       not_serving_.insert(broker.name);
     if (!broker.health->dead_letter_suffix.empty()) dead_letter_suffix_ = broker.health->dead_letter_suffix;
   }

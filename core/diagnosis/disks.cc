@@ -15,12 +15,16 @@ struct Space {
   const wire::TopicCounts* largest = nullptr;
 };
 
+const wire::TopicCounts* share_on(std::string_view broker, const wire::MergedTopic& topic) {
+  const auto owner = std::ranges::find(topic.owners, broker);
+  return owner == topic.owners.end() ? nullptr : topic.shares[static_cast<std::size_t>(owner - topic.owners.begin())];
+}
+
 Space space_on(std::string_view broker, std::span<const wire::MergedTopic> topics) {
   Space out;
   for (const wire::MergedTopic& topic : topics) {
-    const auto owner = std::ranges::find(topic.owners, broker);
-    if (owner == topic.owners.end()) continue;
-    const wire::TopicCounts* share = topic.shares[static_cast<std::size_t>(owner - topic.owners.begin())];
+    const wire::TopicCounts* share = share_on(broker, topic);
+    if (share == nullptr) continue;
     out.bytes += share->segment_bytes;
     if (out.largest == nullptr || share->segment_bytes > out.largest->segment_bytes) out.largest = share;
   }
@@ -51,21 +55,33 @@ bool nearly_full(const wire::Volume& volume, const Space& space) {
          room_on(volume) <= std::max(space.bytes / 8, volume.min_free_bytes / 10);
 }
 
+// The newest segment is sealed before it is removed, and its index file may be larger than the free space and the reserve.
+Text room_for_index(const wire::TopicCounts& topic, const wire::Volume& volume) {
+  constexpr std::uint64_t kMessageBytes = 96, kMessagesMax = 1 << 20, kUsualReserveBytes = 16 << 20;
+  const std::uint64_t bytes = std::min(topic.message_count, kMessagesMax) * kMessageBytes;
+  if (bytes <= kUsualReserveBytes || bytes - kUsualReserveBytes <= volume.available_bytes) return {};
+  return say(", but its newest segment may first need up to {} free for an index file",
+             "，但最新的段可能先需要最多 {} 的空闲空间来写索引文件", bytes_text(bytes));
+}
+
 // A log is removed from its start, so the Channel that is furthest behind keeps all of it from there on.
 Text keeper_of(const wire::TopicCounts& topic, const wire::Health& health) {
   const wire::ChannelCounts* last = topic.furthest_behind();
   const std::uint64_t needed =
       last == nullptr ? topic.unrouted() : topic.last_durable_position - std::min(topic.last_durable_position, last->ack_cursor);
+  if (last != nullptr && !last->dead_letters_refused.empty())
+    return say("its Channel {} keeps that space until a `dead-letters redrive`, because its dead letters are refused",
+               "其 Channel {} 的死信被拒绝，在执行 `dead-letters redrive` 之前会一直占住这些空间", last->name);
   const bool finished = needed == 0 || needed < topic.message_count / 2;
   if (finished && topic.declared && topic.declared->keep_finished_seconds > 0)
     return say(
         "it keeps finished messages for a rewind (keep_finished_seconds), which the Broker deletes when it is short of space",
         "它为回溯保留已完成的消息（keep_finished_seconds），Broker 会在空间不足时删除它们");
   if (finished)
-    return say(
-        "{} of its messages are finished, and their space returns when they are older than the bootstrap window{}",
-        "其消息已{}完成，超出引导窗口{}后空间即会释放", needed == 0 ? say("all", "全部") : say("most", "大部分"),
-        health.bootstrap_retention_seconds ? say(" of {}", "（{}）", period(*health.bootstrap_retention_seconds)) : Text{});
+    return say("{} of its messages are finished, and their space returns when they are older than the bootstrap window{}{}",
+               "其消息已{}完成，超出引导窗口{}后空间即会释放{}", needed == 0 ? say("all", "全部") : say("most", "大部分"),
+               health.bootstrap_retention_seconds ? say(" of {}", "（{}）", period(*health.bootstrap_retention_seconds)) : Text{},
+               room_for_index(topic, health.volume));
   if (last == nullptr && !health.dead_letter_suffix.empty() && topic.name.ends_with(health.dead_letter_suffix))
     return say("it keeps {} until a `dead-letters redrive` or `purge`",
                "其中的 {}会保留到执行 `dead-letters redrive` 或 `purge` 为止", counted(needed, "dead letter", "条死信"));
@@ -75,6 +91,25 @@ Text keeper_of(const wire::TopicCounts& topic, const wire::Health& health) {
              last->depth == last->deferred_count      ? say(", all of them deferred", "，且全部在延迟中")
              : last->client_count == std::uint64_t{0} ? say(", and has no consumer", "，且没有消费者")
                                                       : Text{});
+}
+
+// Redriven copies stay behind a delayed message too, so this Topic need not be the largest to stop the rounds of redrives.
+Text pin_on(std::string_view broker, std::span<const wire::MergedTopic> topics) {
+  const wire::TopicCounts* pinned = nullptr;
+  for (const wire::MergedTopic& topic : topics) {
+    const wire::TopicCounts* share = share_on(broker, topic);
+    const wire::ChannelCounts* last = share != nullptr ? share->furthest_behind() : nullptr;
+    if (last == nullptr || last->depth == 0 || last->depth != last->deferred_count || last->dead_letters_pending > 0) continue;
+    if (last->ack_gap < last->depth || share->message_count < last->ack_gap) continue;  // Little is finished, or it is compacted.
+    if (pinned == nullptr || share->segment_bytes > pinned->segment_bytes) pinned = share;
+  }
+  if (pinned == nullptr) return {};
+  return say(
+      "; below feature level 3, the deferred messages of {0}/{1} keep up to {2} of later ones, so raise the level, or give up "
+      "their delay with `dead-letters move {0} {1} ID` (`peek` lists the IDs)",
+      "；低于功能级别 3 时，{0}/{1} 的延迟消息会占住其后最多 {2} 的消息，请提高级别，或用 `dead-letters move {0} {1} ID` "
+      "放弃其延迟",
+      pinned->name, pinned->furthest_behind()->name, bytes_text(pinned->segment_bytes));
 }
 
 Text users_of(const Space& space, const wire::Health& health) {
@@ -102,9 +137,15 @@ std::optional<Finding> Diagnoser::judge_disk(const BrokerReport& broker) const {
   const Text state = health.disk_pressure ? say("it refuses publishes for lack of disk space", "它因磁盘空间不足而拒绝发布")
                                           : say("it will refuse publishes after another {}", "再写入 {} 后它将拒绝发布",
                                                 bytes_text(room_on(health.volume)));
+  Text way_out = health.disk_pressure ? pin_on(broker.name, topics_) : Text{};
+  // Twice the bytes, since the reserve takes some back, and the next checkpoint may be larger.
+  if (health.volume.awaited_bytes > 0)
+    way_out =
+        say("; its reserve is used up, so FINs and REQs wait until you free {} or enlarge the volume",
+            "；其预留空间已用尽，FIN 和 REQ 会一直等待，直到释放 {} 或扩大存储卷", bytes_text(2 * health.volume.awaited_bytes));
   return about(broker, health.disk_pressure ? kCritical : kWarning, health.disk_pressure ? "disk_pressure" : "disk_filling",
-               say("{} ({} of {} free){}", "{}（剩余 {}，共 {}）{}", state, bytes_text(health.volume.available_bytes),
-                   bytes_text(health.volume.total_bytes), users_of(space, health)),
+               say("{} ({} of {} free){}{}", "{}（剩余 {}，共 {}）{}{}", state, bytes_text(health.volume.available_bytes),
+                   bytes_text(health.volume.total_bytes), users_of(space, health), way_out),
                fmt::format("topics --sort disk --broker {}", broker.name));
 }
 

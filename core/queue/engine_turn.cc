@@ -31,7 +31,10 @@ storage::Fault with_positions(storage::Fault fault, const TopicTable& topics) {
 
 void Engine::expire(Now now) {
   Impl& impl = *impl_;
+  // Connections can leave few descriptors. Whoever lacks one then gets it from a cache, which would keep it for ever.
+  if (impl.shared.committer.lacks_handles()) impl.shared.reads.evict();
   if ((!impl.shared.retries.empty() || impl.shared.reads.starved()) && now.mono >= impl.retry_at) {
+    impl.shared.committer.yield_handle();
     impl.shared.retries.run();
     if (impl.shared.reads.starved()) impl.shared.reads.retry();
     impl.retry_at = now.mono + storage::ScriptRetries::kAfterNs;
@@ -114,7 +117,10 @@ void Engine::evict_oldest(Now now, std::int64_t pressure_ns) {
 }
 
 void Engine::hold_reserve(Now now, std::uint64_t free_bytes, bool room) {
-  if (impl_->shared.serving()) impl_->shared.reserve.hold(now, free_bytes, room);
+  Shared& shared = impl_->shared;
+  if (!shared.serving()) return;
+  shared.reserve.hold(now, free_bytes, room);
+  shared.gap_budget.volume_room = shared.reserve.for_one_file();
 }
 
 void Engine::set_frozen(bool frozen) {
@@ -133,6 +139,13 @@ void Engine::set_volume_room(VolumeRoom room) { impl_->shared.copies.on_reading(
 
 std::uint64_t Engine::reserve_held() const { return impl_->shared.reserve.held(); }
 std::uint64_t Engine::reserve_missing() const { return impl_->shared.reserve.missing(); }
+std::uint64_t Engine::reserve_awaited() const { return impl_->shared.reserve.awaited(); }
+
+std::uint64_t Engine::redriven_tail_bytes() const {
+  std::uint64_t bytes = 0;
+  for (const auto& [name, topic] : impl_->topics) bytes += topic->redriven.tail_bytes();
+  return bytes;
+}
 
 void Engine::Impl::collect(Now now) {
   const auto idle_seconds = static_cast<std::int64_t>(std::min<std::uint64_t>(options.publish_worker_idle_seconds, 1u << 30));

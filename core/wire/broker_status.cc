@@ -111,6 +111,7 @@ std::optional<Health> read_health(ConstBuf json) {
   disk.add("high_watermark_percent", out.volume.high_watermark_percent, JsonObject::Need::optional);
   disk.add("low_watermark_percent", out.volume.low_watermark_percent, JsonObject::Need::optional);
   disk.add("min_free_bytes", out.volume.min_free_bytes, JsonObject::Need::optional);
+  disk.add("awaited_bytes", out.volume.awaited_bytes, JsonObject::Need::optional);
   disk.add("volume_id", out.volume.id, JsonObject::Need::optional);
   limits.add("bootstrap_retention_seconds", out.bootstrap_retention_seconds, JsonObject::Need::optional);
   runtime.add("finished_messages", out.finished_messages);

@@ -90,7 +90,8 @@ Readiness read_readiness(std::string_view json);
 struct Volume {
   std::uint64_t total_bytes = 0, available_bytes = 0;
   std::uint64_t high_watermark_percent = 100, low_watermark_percent = 100, min_free_bytes = 0;
-  std::string id{};  // Brokers on one file system report the same one. It is empty if it is unknown.
+  std::string id{};                 // Brokers on one file system report the same one. It is empty if it is unknown.
+  std::uint64_t awaited_bytes = 0;  // Writes wait for so much space, because the reserve is used up.
 };
 
 // The faults of a Broker that make no call fail.

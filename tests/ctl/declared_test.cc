@@ -207,6 +207,13 @@ TEST_F(Declared, DoctorNamesASlipInTheFileAndTheMessageThatFillsALimit) {
     EXPECT_TRUE(has(findings, part)) << part << findings;
 }
 
+TEST_F(Declared, ARedriveWithoutSpaceSaysHowToGoOn) {
+  publish(*brokers[0], "orders.billing.DLQ", 3, std::string(1'000, 'l'));
+  brokers[0]->process().disk().fill_up();
+  world.run_for(2 * kSecond);
+  EXPECT_PRED2(has, run("dead-letters redrive orders billing").err, "let the consumers finish, wait for the bootstrap window");
+}
+
 TEST_F(Declared, DoctorLeadsOutOfATopicThatAFullDeadLetterTopicHasFilled) {
   const std::string file =
       "[[topics]]\nname = 'o'\nmax_backlog_bytes = 3000\nchannels = [{ name = 'c', max_deliveries = 1 }]\n"

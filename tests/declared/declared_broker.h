@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <memory>
 
+#include "core/diagnosis/examination.h"
 #include "core/wire/tables.h"
 #include "sim/plants/planted.h"
 #include "tests/broker/http_test_support.h"
@@ -75,6 +76,19 @@ class DeclaredBroker {
   std::size_t logged(std::string_view part) const {
     return static_cast<std::size_t>(
         std::ranges::count_if(h.log, [&](const std::string& line) { return line.find(part) != line.npos; }));
+  }
+  std::vector<diagnosis::Finding> findings() {
+    diagnosis::Examination examination;
+    examination.add("b", bytes_of(h.http("GET", "/v1/observe").body));
+    return examination.findings({});
+  }
+  testing::AssertionResult doctor_says(std::string_view code, std::string_view part) {
+    std::string all;
+    for (const diagnosis::Finding& finding : findings()) {
+      if (finding.code == code && finding.detail.find(part) != std::string::npos) return testing::AssertionSuccess();
+      all += finding.detail + "\n";
+    }
+    return testing::AssertionFailure() << all;
   }
   std::int64_t wall_ms() { return h.process().host()->clock.wall().ms(); }
 

@@ -84,6 +84,71 @@ TEST(LetterSpace, ThreeFailingChannelsLeaveRoomAndRoundsOfRedrivesEmptyTheVolume
   }
 }
 
+// At level 1 one delayed message keeps the log of t, and redrives have filled their share of the volume behind it.
+struct PinnedVolume : SmallVolume {
+  PinnedVolume() : SmallVolume("abc", 1, [](broker::Config& c) { c.storage.journal_bytes = 64 << 20; }) {
+    h.http("POST", "/pub?topic=t&defer=3000000", "later");
+    publish_percent(40);
+    for (const char channel : {'a', 'b', 'c'}) work(channel, 80);
+    EXPECT_LT(redrive_in_rounds(3), 200u);
+  }
+  std::size_t redrive_in_rounds(int rounds) {
+    for (int round = 0; round < rounds; ++round) {
+      h.run_for(20'000);
+      for (const char channel : {'a', 'b', 'c'}) {
+        post(fmt::format("/v1/dead-letters/redrive?topic=t&channel={}", channel));
+        handled += work(channel, 0).size();
+      }
+    }
+    return handled;
+  }
+  std::size_t handled = 0;
+};
+
+TEST(LetterSpace, BehindADelayTheRoundsGoOnWithTheJournalThatDoctorNames) {
+  PinnedVolume b;
+  EXPECT_TRUE(b.doctor_says("feature_level_low", "set storage.journal_bytes to 65536 "));
+  b.h.config().storage.feature_level = 3;
+  b.h.config().storage.journal_bytes = 65'536;
+  ASSERT_TRUE(b.h.restart());
+  EXPECT_EQ(b.redrive_in_rounds(4), 240u);
+  EXPECT_EQ(b.topic("t").channels.at(0).deferred_count, 1u);
+}
+
+TEST(LetterSpace, BehindADelayTheRoundsGoOnAfterTheMovesThatDoctorNames) {
+  PinnedVolume b;
+  const auto peeked = json_of(b.h.http("GET", "/v1/peek?topic=t&channel=a"));
+  const std::string id(peeked.at("messages").at(0).at("id").as_string());
+  for (const char channel : {'a', 'b', 'c'}) {
+    EXPECT_TRUE(b.doctor_says("disk_pressure", fmt::format("`dead-letters move t {} ID`", channel)));
+    EXPECT_EQ(b.post(fmt::format("/v1/dead-letters/move?topic=t&channel={}&id={}", channel, id)), "200");
+  }
+  EXPECT_EQ(b.redrive_in_rounds(4), 243u);
+}
+
+TEST(LetterSpace, ARestartGivesRedrivesNoNewShare) {
+  PinnedVolume b;
+  const std::size_t handled = b.handled;
+  for (int restart = 0; restart < 3; ++restart) {
+    ASSERT_TRUE(b.h.restart());
+    b.redrive_in_rounds(1);
+  }
+  EXPECT_EQ(b.handled, handled);
+}
+
+TEST(LetterSpace, DoctorPromisesNoSpaceThatRefusedMessagesKeep) {
+  SmallVolume b("a", 1, [](broker::Config& c) {
+    refuse_letters(c);
+    c.storage.max_segment_bytes = 50 * kPercent;
+  });
+  b.publish_percent(10);
+  b.work('a', 0);
+  b.publish_percent(1);
+  b.work('a', 2);
+  b.fill_to(90);
+  EXPECT_TRUE(b.doctor_says("disk_pressure", "until a `dead-letters redrive`"));
+}
+
 TEST(LetterSpace, OnePoisonMessageMovesBeyondTheBudgetOnceItAloneKeepsTheLog) {
   SmallVolume b("abc", 1);
   b.publish_percent(40);

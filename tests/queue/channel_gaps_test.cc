@@ -95,6 +95,23 @@ TEST(ChannelGaps, TheNodeBudgetPausesTheChannelsThatUseItAndNoOther) {
   EXPECT_EQ(budget.bytes_used, 0u);
 }
 
+TEST(ChannelGaps, WhatSmallHoldersTakeOfAShortBudgetDoesNotPauseTheLargest) {
+  GapBudget budget{.bytes_max = 1'024 * GapLimit::kReturnedBytes};
+  GapLimit largest(GapLimit::kCheckpointBytes, &budget), second(GapLimit::kCheckpointBytes, &budget),
+      third(GapLimit::kCheckpointBytes, &budget);
+  largest.charge({.returned = 896});
+  second.charge({.returned = 86});
+  third.charge({.returned = 57});
+  // Only their free shares of four messages count.
+  EXPECT_FALSE(largest.over_budget({.returned = 1'015}, GapLimit::Place::inside));
+  EXPECT_TRUE(largest.over_budget({.returned = 1'016}, GapLimit::Place::inside));
+  EXPECT_FALSE(largest.over_budget({.returned = 887}, GapLimit::Place::ahead));
+  EXPECT_TRUE(largest.over_budget({.returned = 888}, GapLimit::Place::ahead));
+  second.charge({});
+  third.charge({});
+  EXPECT_EQ(budget.bytes_borrowed, 0u);
+}
+
 TEST(ChannelGaps, ManyFailingChannelsStayBelowTheCeilingAndLeaveRoomForASmallerOne) {
   GapBudget budget{.bytes_max = 4'096 * GapLimit::kReturnedBytes};
   ChannelSettings settings;

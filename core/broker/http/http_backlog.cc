@@ -84,13 +84,15 @@ void HttpApi::act_transfer(Exchange& exchange) {
   }
   // A draining Broker takes no new messages, but its own letters must have a way out: they would keep it from becoming empty.
   // A redrive can turn letters into free space, so the Engine allows it a part of what is left.
-  if (route == Route::letters_move && env_.gates.disk_pressure) return respond(exchange, disk_pressure_response(env_.gates));
+  request->disk_pressure = env_.gates.disk_pressure;
   env_.engine.transfer(std::move(*request), wait(exchange));
 }
 
 void HttpApi::on_done(const queue::TransferDone& done) {
   Exchange* exchange = find_alive(take_waiter(done.waiter, done.outcome).exchange);
   if (exchange == nullptr) return;
+  if (exchange->routed->route == Route::letters_move && done.outcome.code == queue::Code::busy && env_.gates.disk_pressure)
+    return respond(*exchange, disk_pressure_response(env_.gates));
   if (!done.outcome.ok()) return respond(*exchange, outcome_response(done.outcome));
   std::string body;
   JsonWriter json(body);

@@ -40,6 +40,7 @@ void put_disk(JsonWriter& json, const NodeView& node) {
   json.key("high_watermark_percent").value(storage.disk_high_watermark_percent);
   json.key("low_watermark_percent").value(storage.disk_low_watermark_percent);
   json.key("min_free_bytes").value(storage.min_free_bytes);
+  if (const std::uint64_t bytes = node.engine.reserve_awaited(); bytes > 0) json.key("awaited_bytes").value(bytes);
   if (!storage.volume_id.empty()) json.key("volume_id").value(storage.volume_id);
   json.key("protective_eviction_enabled").value(storage.protective_eviction_enabled).end_object();
 }
@@ -134,13 +135,14 @@ void put_doubts(JsonWriter& json, const Config& config) {
 
 // What feature level 3 would cure. A slow disk alone stays well below this mean, which takes a queue in front of the device.
 void put_level_3_remedies(JsonWriter& json, const NodeView& node) {
-  constexpr std::uint64_t kCommitsMin = 2'000, kSlowCommitUs = 15'000, kVolumeParts = 10;
+  constexpr std::uint64_t kCommitsMin = 2'000, kSlowCommitUs = 15'000, kVolumeParts = 10, kFullVolumeParts = 100;
   if (node.engine.identity().journal) return;
   if (node.config.storage.feature_level == kWriterLevelMax) json.key("journal_without_room").value(true);
   const EngineMetrics& engine = node.engine.metrics();
   if (engine.barrier_us.count >= kCommitsMin && engine.barrier_us.sum_us / engine.barrier_us.count >= kSlowCommitUs)
     json.key("needs_journal").value(true);
-  if (engine.delayed_retained_bytes > node.disk.total / kVolumeParts) json.key("needs_compaction").value(true);
+  if (engine.delayed_retained_bytes > node.disk.total / (node.gates.disk_pressure ? kFullVolumeParts : kVolumeParts))
+    json.key("needs_compaction").value(true);
 }
 
 void put_head(JsonWriter& json, const NodeView& node, WallTime now) {

@@ -101,6 +101,14 @@ queue::VolumeRoom DiskGuard::room_for_copies(std::uint64_t max_message_bytes) co
   return {.move_bytes = above(floor + for_redrive), .redrive_bytes = above(floor), .utmost_bytes = above(floor)};
 }
 
+// Before those copies, moves may have taken a quarter of what was free when the pressure began.
+void DiskGuard::recall_redrives(std::uint64_t bytes) {
+  lacks_redrives_ = false;
+  if (bytes == 0) return;
+  const std::uint64_t threshold = usage_.total - bytes_until_pressure({usage_.total, usage_.total}, storage_);
+  free_at_pressure_ = std::max(free_at_pressure_, std::min(threshold, (free_at_pressure_ + bytes) / 3 * 4));
+}
+
 bool DiskGuard::room_for_reserve(std::uint64_t bytes) const {
   constexpr std::uint64_t kLittle = 32;  // parts of the volume
   if (failed_) return false;
@@ -121,6 +129,7 @@ void DiskGuard::on_usage(io::Op& op) {
   if (storage_.min_free_bytes > 0) charges_max_ = charges_ + std::min(chargeable, UINT64_MAX - charges_);
   const bool before = pressure_;
   pressure_ = failed_ || pressure_after(free, before, storage_);
+  lacks_redrives_ = lacks_redrives_ && pressure_;
   if (pressure_ == before) return;
   if (pressure_) pressure_since_ = host_.clock.now();
   free_at_pressure_ = free.available;

@@ -45,6 +45,9 @@ class DiskGuard {
   // Pressure has lasted so long that the oldest segments go (protective eviction); not on the word of a reading that failed.
   bool eviction_due(Now now) const;
   queue::VolumeRoom room_for_copies(std::uint64_t max_message_bytes) const;
+  // After a start under pressure, it has to be told once what earlier processes have redriven since the last publish.
+  bool lacks_redrives() const { return lacks_redrives_ && !failed_; }
+  void recall_redrives(std::uint64_t bytes);
   Instant pressure_since() const { return pressure_since_; }
   // That many bytes more in use would be no pressure either, or are next to nothing on a volume of this size.
   bool room_for_reserve(std::uint64_t bytes) const;
@@ -66,7 +69,7 @@ class DiskGuard {
   const Config::Storage& storage_;
   io::Op op_;
   io::DiskUsage reading_, usage_;
-  bool begun_ = false, failed_ = false, pressure_ = false, fresh_ = false;
+  bool begun_ = false, failed_ = false, pressure_ = false, fresh_ = false, lacks_redrives_ = true;
   Instant pressure_since_{};
   std::uint64_t free_at_pressure_ = 0;
   std::uint64_t readings_ = 0;

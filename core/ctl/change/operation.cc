@@ -24,6 +24,14 @@ std::string cure_of_full_target(const Command& command, std::string_view failure
                      command.argument);
 }
 
+std::string_view cure_of_full_volume(const Command& command, std::string_view failure) {
+  if (failure.find("disk pressure") == failure.npos && failure.find("no room for the copies") == failure.npos) return {};
+  if (command.action != Action::letters_redrive) return {};
+  return "; redrives have no free space left to use, so let the consumers finish, wait for the bootstrap window (90 s by "
+         "default) "
+         "and repeat; if no space returns, `doctor` says what keeps it";
+}
+
 }  // namespace
 
 void Operation::start(Now now) {
@@ -59,6 +67,7 @@ void Operation::on_answer(Answer answer, Now now) {
 
 void Operation::fail(Share& share, std::string why) {
   why += cure_of_full_target(command_, why);
+  why += cure_of_full_volume(command_, why);
   share.holding.failure = std::move(why);
   session_.terminal.complain(share.holding.broker + ": " + share.holding.failure);
 }

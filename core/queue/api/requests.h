@@ -99,6 +99,7 @@ struct TransferRequest {
   MessageId id = 0;                              // of the message to move, or of the only letter to redrive
   std::optional<std::uint64_t> tail_start = {};  // as in ManagedRequest
   bool with_refused = false;                     // A purge also discards the messages whose move is refused.
+  bool disk_pressure = false;                    // A move is then refused, unless it helps to free a log.
 };
 // How many bytes of copies the latest reading of the volume allows until the next one.
 struct VolumeRoom {

@@ -100,6 +100,7 @@ Channel::Channel(const storage::ChannelImage& image, bool ephemeral, const Chann
     s.outstanding.wait(*entry, {wall_of_ms(target_ms), Instant::never()});
   }
   charge_gaps();
+  if (!ephemeral) gaps_stored();
 }
 
 Channel::~Channel() = default;
@@ -352,6 +353,8 @@ void Channel::reach_back(Position start, const storage::PositionSet& skipped) {
 GapLoad Channel::gap_load() const { return state_->load(); }
 
 void Channel::charge_gaps() { state_->limit.charge(state_->load()); }
+void Channel::gaps_stored() { state_->limit.on_stored(state_->load()); }
+bool Channel::gaps_outgrow_volume() const { return state_->limit.outgrows_volume(state_->load(), GapLimit::Place::ahead); }
 void Channel::drop(Position first, Position last) { state_->add_gap(first, last); }
 void Channel::report_finished() { state_->reports_finished = true; }
 std::vector<Position> Channel::take_finished() { return std::exchange(state_->finished, {}); }

@@ -201,6 +201,8 @@ class Channel {
   bool blocked_by_ack_window(const MessageView& view) const;
   // Brings this Channel's part of the node's gap budget up to date.
   void charge_gaps();
+  void gaps_stored();  // by a checkpoint
+  bool gaps_outgrow_volume() const;
   GapLoad gap_load() const;
 
   // --- persistence: the state as a checkpoint, in-flight attempts included. Also the source of golden tests.

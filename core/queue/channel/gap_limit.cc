@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <bit>
 
+#include "core/base/check.h"
+
 namespace rq::queue {
 namespace {
 
@@ -19,6 +21,14 @@ std::uint64_t stored_range_bytes(const GapLoad& load) {
   std::uint64_t digits = 12;
   for (std::uint64_t rest = load.highest / 1'000'000'000'000; rest > 0; rest /= 10) ++digits;
   return load.ranges * 2 * (digits + 1);
+}
+
+// The likely size of the file. Its bound would be twice that, and would waste half of a full volume's reserve.
+std::uint64_t expected_file_bytes(const GapLoad& load) {
+  constexpr std::uint64_t kBesidePositionsBytes = 23;  // a message's due time, attempts and punctuation
+  std::uint64_t digits = 0;
+  for (std::uint64_t rest = load.highest; rest > 0; rest /= 10) ++digits;
+  return (load.in_flight + load.returned) * (2 * digits + kBesidePositionsBytes) + load.ranges * 2 * (digits + 1);
 }
 
 std::uint64_t short_from(std::uint64_t bytes_max, GapLimit::Place place) {
@@ -74,17 +84,53 @@ std::uint64_t GapLimit::room(const GapLoad& load, Place place) const {
 
 bool GapLimit::over_budget(const GapLoad& load, Place place) const {
   if (budget_ == nullptr) return false;
+  if (outgrows_volume(load, place)) return true;
   const std::uint64_t own = memory_bytes(load), others = budget_->bytes_used - charged_bytes_;
-  return others + own >= short_from(budget_->bytes_max, place) && own > share_beside(others, budget_->bytes_max, place);
+  return others + own - std::min(others + own, budget_->bytes_borrowed) >= short_from(budget_->bytes_max, place) &&
+         own > share_beside(others, budget_->bytes_max, place);
+}
+
+// The rest of the room is for the WALs and the small Channels.
+bool GapLimit::outgrows_volume(const GapLoad& load, Place place) const {
+  if (!stored_bytes_) return false;
+  const std::uint64_t bytes = expected_file_bytes(load);
+  const std::uint64_t eighths = place == Place::ahead ? 6 : 7;
+  return bytes > kSmallCheckpointBytes && bytes + budget_->unstored_bytes > budget_->volume_room / 8 * eighths;
 }
 
 void GapLimit::charge(const GapLoad& load) {
   if (budget_ == nullptr) return;
+  charge_memory(std::min(memory_bytes(load), budget_->bytes_max));
+  if (!stored_bytes_) return;
+  budget_->unstored_bytes -= unstored_bytes_;
+  unstored_bytes_ = std::max(expected_file_bytes(load), *stored_bytes_) - *stored_bytes_;
+  budget_->unstored_bytes += unstored_bytes_;
+}
+
+void GapLimit::on_stored(const GapLoad& load) {
+  if (budget_ == nullptr) return;
+  budget_->volume_room -= std::min(budget_->volume_room, unstored_bytes_);
+  stored_bytes_ = expected_file_bytes(load);
+  charge(load);
+}
+
+void GapLimit::charge_memory(std::uint64_t bytes) {
+  if (bytes == charged_bytes_) return;
+  const bool is_short = budget_->bytes_used - budget_->bytes_borrowed >= short_from(budget_->bytes_max, Place::ahead);
   budget_->bytes_used -= charged_bytes_;
+  budget_->bytes_borrowed -= borrowed_bytes_;
+  if (is_short) {
+    const std::uint64_t from = std::max(charged_bytes_, budget_->bytes_max / kFreeShareParts);
+    const std::uint64_t to = std::min(bytes, share_beside(budget_->bytes_used, budget_->bytes_max, Place::inside));
+    borrowed_bytes_ += to - std::min(to, from);
+  }
+  borrowed_bytes_ = std::min(borrowed_bytes_, bytes);
   if (charged_bytes_ > 0) --budget_->holders[std::bit_width(charged_bytes_) - 1];
-  charged_bytes_ = std::min(memory_bytes(load), budget_->bytes_max);
+  charged_bytes_ = bytes;
   if (charged_bytes_ > 0) ++budget_->holders[std::bit_width(charged_bytes_) - 1];
   budget_->bytes_used += charged_bytes_;
+  budget_->bytes_borrowed += borrowed_bytes_;
+  RQ_CHECK(budget_->bytes_borrowed <= budget_->bytes_used);
 }
 
 }  // namespace rq::queue

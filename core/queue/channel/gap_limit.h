@@ -8,10 +8,14 @@
 //  I3 A Channel within its free share does not pause because others have used up the node's budget.
 //  I4 When the budget is short, the largest holders pause first. A smaller one goes on until it holds a share of what is left
 //     below a ceiling, an eighth above the budget. No Channel counts for more than the budget, so one alone never takes that.
+//  I5 What small holders take by I4 is borrowed. It does not make the budget short, so it never pauses a larger holder.
+//  I6 A checkpoint is written beside the last one, and no FIN is stored without it. So a Channel also pauses before its next one
+//     outgrows the volume, unless that one is small.
 #pragma once
 
 #include <array>
 #include <cstdint>
+#include <optional>
 
 #include "core/storage/format/checkpoint.h"
 
@@ -25,11 +29,14 @@ struct GapUse {
   void replace(std::uint64_t before, std::uint64_t after);  // the bytes of one Channel
 };
 
-// limits.node_gap_bytes, shared by all Channels.
+// limits.node_gap_bytes and the volume's room for checkpoints, shared by all Channels.
 struct GapBudget {
   std::uint64_t bytes_max = 0;
   std::uint64_t bytes_used = 0;
   std::array<std::uint32_t, 64> holders{};  // by the highest bit of their bytes
+  std::uint64_t bytes_borrowed = 0;         // of those used (I5)
+  std::uint64_t volume_room = UINT64_MAX;   // for one more file, by the latest reading and the checkpoints since
+  std::uint64_t unstored_bytes = 0;         // So much will the next checkpoints add to the stored ones.
 
   GapUse use() const;
 };
@@ -55,7 +62,8 @@ class GapLimit {
   static constexpr std::uint64_t kReturnedBytes = 288;
   static constexpr std::uint64_t kRangeBytes = 32;
   static constexpr std::uint64_t kDeferredRunBytes = 40;
-  static constexpr std::uint64_t kFreeShareParts = 256;  // I3
+  static constexpr std::uint64_t kFreeShareParts = 256;              // I3
+  static constexpr std::uint64_t kSmallCheckpointBytes = 256 << 10;  // I6
 
   enum class Place : std::uint8_t {
     oldest,  // right above the floor
@@ -76,15 +84,21 @@ class GapLimit {
 
   // How many messages at that place may be delivered for the first time now.
   std::uint64_t room(const GapLoad& load, Place place) const;
-  // True if the node's budget pauses the Channel. That can end without any event of this Channel.
+  // True if the node's budget or the volume pauses the Channel. That can end without any event of this Channel.
   bool over_budget(const GapLoad& load, Place place) const;
+  bool outgrows_volume(const GapLoad& load, Place place) const;
   // Replaces this Channel's part of the budget.
   void charge(const GapLoad& load);
+  // The Channel's files hold this load. One without files never says so, and the volume does not limit it.
+  void on_stored(const GapLoad& load);
 
  private:
+  void charge_memory(std::uint64_t bytes);
+
   std::uint64_t checkpoint_bytes_;
   GapBudget* budget_;
-  std::uint64_t charged_bytes_ = 0;
+  std::uint64_t charged_bytes_ = 0, borrowed_bytes_ = 0, unstored_bytes_ = 0;
+  std::optional<std::uint64_t> stored_bytes_;
 };
 
 }  // namespace rq::queue

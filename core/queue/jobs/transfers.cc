@@ -6,6 +6,14 @@
 #include "core/storage/format/record.h"
 
 namespace rq::queue {
+namespace {
+
+// Moving the unfinished messages of such a Channel releases more of the log than it copies.
+bool keeps_mostly_finished(const Backlog& backlog) {
+  return backlog.lane() != nullptr && backlog.lane()->channel().ack_gap() >= backlog.lane()->channel().depth(backlog.log());
+}
+
+}  // namespace
 
 void Transfers::request(TransferRequest request, WaiterId waiter) {
   if (queue_.size() < kQueuedMax) return queue_.push_back({std::move(request), waiter});
@@ -102,6 +110,7 @@ bool Transfers::select(Now now) {
                                                  : "the Channel has no dead letter with this id on this Broker"};
   };
   if (!from) return end(!move && from.error().code == Code::topic_not_found ? nothing() : from.error());
+  if (move && task.request.disk_pressure && !keeps_mostly_finished(*from)) return end({Code::busy, "disk pressure"});
   if (task.search) {
     const std::optional<Position> found = task.search->advance(from->log());
     if (!found) return false;

@@ -309,6 +309,7 @@ void ChannelLane::end_checkpoint() {
   tail_.reset();
   checkpoint_ = Checkpoint::none;
   channel_.counters_stored(checkpoint_kept_.timeouts);
+  channel_.gaps_stored();
   checkpointed_changes_ = image_changes_;
   kept_.raise(checkpoint_kept_);
 }

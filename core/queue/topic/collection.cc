@@ -5,6 +5,15 @@
 #include "core/queue/topic/topic.h"
 
 namespace rq::queue {
+namespace {
+
+// A sidecar can be larger than its segment. One that does not fit would take the whole reserve, and then wait for ever.
+bool sidecar_fits(const storage::TopicLog& log, const storage::SpaceReserve& reserve) {
+  return log.active_sidecar_bytes() <=
+         std::max(storage::SpaceReserve::kForOpening, (reserve.free() / 8 + reserve.held() / 8) * 7);
+}
+
+}  // namespace
 
 void Collection::start(Now now) {
   topic_.deferred.forget_due(now);
@@ -28,7 +37,8 @@ void Collection::remove_below(Position retain, Now now) {
   storage::TopicLog& disk = *topic_.disk();
   const std::size_t count = disk.collectable(retain);
   if (count == 0) {
-    if (disk.active_collectable(retain) && topic_.publisher.all_durable()) topic_.publisher.rotate();  // a later tick collects it
+    if (disk.active_collectable(retain) && topic_.publisher.all_durable() && sidecar_fits(disk, shared_.reserve))
+      topic_.publisher.rotate();  // a later tick collects it
     return;
   }
   since_ = now.mono;

@@ -165,7 +165,10 @@ void DelayLimit::add_stats(TopicStats& stats, Now now) {
   const Loads loads = forecast_peak(node, now);
   for (ChannelStats& row : stats.channels) {
     const auto found = loads.find(row.name);
-    if (found != loads.end()) row.gap_percent = percent_used(found->second, node);
+    if (found == loads.end()) continue;
+    const auto lane = topic_.lanes().find(row.name);
+    row.gap_percent =
+        lane != topic_.lanes().end() && lane->second->channel().gaps_outgrow_volume() ? 100 : percent_used(found->second, node);
     if (row.gap_percent == 0) continue;
     row.delay_gaps = std::max(found->second.deferred_runs, ranges_behind_delays(found->second));
     row.requeue_gaps = found->second.returned;

@@ -19,6 +19,20 @@ std::uint64_t body_bytes_of(const Publish& request) {
   return bytes;
 }
 
+// After a crash the start writes a late sidecar, and needs room for that.
+bool sidecar_may_be_late(const Shared& shared, const Topic& topic) {
+  return shared.committer.has_journal() && !topic.metadata.sealing() &&
+         topic.disk()->active_sidecar_bytes() <= shared.reserve.for_replay() / 2;
+}
+
+// Once the budget of metadata is used up, every Topic waits for a sidecar. So a large tail is sealed while that can still be
+// written behind the publishes: when it holds more than the budget has left.
+bool crowds_metadata(const Shared& shared, const Topic& topic) {
+  return topic.disk()->active_messages() * MetadataBudget::kMessageBytes > shared.metadata.left_for_pages() &&
+         topic.disk()->active_sidecar_bytes() > kLateSidecarBytes && !topic.disk()->owes_sidecar() &&
+         sidecar_may_be_late(shared, topic);
+}
+
 }  // namespace
 
 Publisher::Publisher(Shared& shared, Topic& topic)
@@ -62,7 +76,8 @@ bool Publisher::can_go_on() const {
 }
 
 bool Publisher::needs_rotation(const Publish& request) const {
-  return early_.due() || topic_.disk()->needs_rotation(request.bytes) || topic_.limit.needs_rotation(request.bytes);
+  return early_.due() || topic_.disk()->needs_rotation(request.bytes) || topic_.limit.needs_rotation(request.bytes) ||
+         crowds_metadata(shared_, topic_);
 }
 
 // False: the request has to wait, and so has everything behind it.
@@ -307,10 +322,9 @@ void Publisher::rotate_when_idle() {
 void Publisher::rotate() {
   rotation_due_ = false;
   storage::Script& script = topic_.work.new_script(Work::rotation);
-  // Writing a large sidecar would stop the Topic for many commits. After a crash the start writes it, and needs room for that.
+  // Writing a large sidecar would stop the Topic for many commits.
   const std::uint64_t sidecar = topic_.disk()->active_sidecar_bytes();
-  const bool later = shared_.committer.has_journal() && !topic_.metadata.sealing() &&
-                     sidecar <= shared_.reserve.for_replay() / 2 &&
+  const bool later = sidecar_may_be_late(shared_, topic_) &&
                      (sidecar > kLateSidecarBytes || early_.due() || io::buggify(shared_.host, "rotation: a late sidecar"));
   // Behind a compacted segment, only the manifest's next position would show the loss of this one.
   if (storage::follows_holes(topic_.manifest->next_position, topic_.manifest->holes_through)) topic_.manifest.write(script);

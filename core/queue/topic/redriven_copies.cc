@@ -100,6 +100,23 @@ std::uint64_t RedrivenCopies::count_between(Position after, Position last) const
   return count;
 }
 
+// It reads no index, so the messages of a sealed segment count as equally large.
+std::uint64_t RedrivenCopies::tail_bytes() const {
+  if (runs_.empty() || !topic_.live() || topic_.disk() == nullptr) return 0;
+  storage::TopicLog& log = *topic_.disk();
+  Position first = log.next_position();
+  for (auto run = runs_.rbegin(); run != runs_.rend() && run->positions.last + 1 == first; ++run) first = run->positions.first;
+  if (first == log.next_position()) return 0;
+  if (log.active_messages() > 0 && first >= log.active().first_position)
+    return log.bytes_before(log.next_position()).value() - log.bytes_before(first).value();
+  std::uint64_t bytes = log.active().bytes;
+  for (auto at = log.sealed().rbegin(); at != log.sealed().rend() && at->last_position >= first; ++at) {
+    const std::uint64_t copies = at->last_position - first + 1;
+    bytes += copies >= at->message_count ? log.file_bytes(*at) : log.file_bytes(*at) / at->message_count * copies;
+  }
+  return bytes;
+}
+
 void RedrivenCopies::finish_in(storage::ChannelImage& image) const {
   image.ack_floor = positions_.next_clear(image.ack_floor + 1) - 1;
   image.acknowledged = positions_;

@@ -31,6 +31,7 @@ class RedrivenCopies {
   const storage::PositionSet& positions() const { return positions_; }
   storage::PositionSet of_others(std::string_view channel) const;
   std::uint64_t count_between(Position after, Position last) const;
+  std::uint64_t tail_bytes() const;  // of the stored copies at the end of the log
   // Finishes them in the image of a new Channel.
   void finish_in(storage::ChannelImage& image) const;
 

@@ -44,6 +44,7 @@ class ReadPool {
   std::size_t active() const { return active_; }  // started, not done
   // Reads wait because the system had no file handle (EMFILE): try them again a moment later.
   bool starved() const { return starved_; }
+  void evict();  // closes the unused handle that was used longest ago, if any
   void retry();
 
  private:
@@ -52,7 +53,6 @@ class ReadPool {
   static void on_close(io::Op& op) noexcept;
   void begin(Read& read);
   void finish(Read& read);
-  void evict();
   void close(Handle& handle);
 
   io::Host& host_;

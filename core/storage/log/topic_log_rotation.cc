@@ -60,7 +60,7 @@ void TopicLog::add_rotation(Script& script, bool sidecar_later) {
   RQ_CHECK(marks_.empty() && active_.message_count > 0 && !owes_sidecar());
   sidecar_later_ = sidecar_later;
   const io::FileId handle = shared_.committer.handle(log_);
-  if (handle != io::FileId::none) script.barrier(handle);
+  if (handle != io::FileId::none && script.empty()) script.barrier(handle);  // An idle handle may close before a later step.
   script.retire(shared_.committer, log_);
   if (!sidecar_later)
     script.replace_file(shared_.paths.sidecar(name_, active_.base), std::make_unique<SidecarContent>(active_, index_, false));

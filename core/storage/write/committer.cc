@@ -136,6 +136,7 @@ void Committer::settle(Now now) {
     sync_in_background(now);
     move_journal_start();
   }
+  retry_opens_ = false;  // only now, because the journal has to know of it
   // The roles take turns at being first, since the first one may take the last place.
   const bool wals_first = last_role_ == Role::segment;
   start_barriers(wals_first ? Role::wal : Role::segment, now);
@@ -145,7 +146,6 @@ void Committer::settle(Now now) {
 }
 
 void Committer::submit_appends() {
-  retry_opens_ = false;
   std::erase_if(dirty_, [this](LogId id) {
     Log& log = logs_[id];
     if (log.life != Life::active) {
@@ -174,6 +174,17 @@ void Committer::on_handle(io::Op& op) noexcept {
   if (outcome == WriteHandles::Outcome::failed) c.fail(log.path, op.error);
   c.release_if_idle(log);
   c.drop_if_done(log);
+}
+
+// It keeps a few, because a new connection may take what it gives up, and then no log could be written any more.
+void Committer::yield_handle() {
+  constexpr std::size_t kKeptHandles = 4;
+  std::size_t open = 0;
+  for (const Log& log : logs_)
+    if (log.handle.is_open() && ++open > kKeptHandles) break;
+  if (fault_ || open <= kKeptHandles) return;
+  handles_.evict();
+  retry_opens_ = true;
 }
 
 void Committer::release_if_idle(Log& log) {

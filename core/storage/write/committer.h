@@ -85,6 +85,8 @@ class Committer {
   bool all_idle() const;
   // None unless open. It stays open while the log is not idle, and for a call that is submitted at once.
   io::FileId handle(LogId log) const { return logs_[log].handle.file(); }
+  bool lacks_handles() const { return retry_opens_; }  // An open has found the process out of handles in this turn.
+  void yield_handle();  // for another user of handles: closes an idle one, and hurries the syncs that keep others busy
   const std::string& path(LogId log) const { return logs_[log].path; }
 
   // Publish requests that were appended since the last call: they let a held barrier start early.

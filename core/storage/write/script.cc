@@ -308,7 +308,9 @@ bool Script::may_repeat() const {
 // file that is made piece by piece is not known.
 void Script::ask_for_space() {
   constexpr unsigned kDoublingsMax = 6;
-  wanted_ = (steps_[failed_at_].other.size() + piece_.size() + 1) << std::min(repeats_++, kDoublingsMax);
+  constexpr std::size_t kDoubledBytesMax = 4'096;  // Of a known length only a margin grows, or no reserve would be enough.
+  const std::size_t known = steps_[failed_at_].other.size(), doubled = std::min(known, kDoubledBytesMax);
+  wanted_ = known - doubled + ((doubled + piece_.size() + 1) << std::min(repeats_++, kDoublingsMax));
   error_ = {};
   if (opened_at_ == kNotOpen) return retries_->reserve()->ask(space_, std::exchange(wanted_, 0));
   at_ = std::exchange(opened_at_, kNotOpen);

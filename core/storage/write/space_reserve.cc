@@ -54,10 +54,8 @@ void SpaceReserve::load() {
 void SpaceReserve::hold(Now now, std::uint64_t free_bytes, bool room) {
   free_ = free_bytes;
   if (op_.in_flight || !looked_) return load();
-  if (!waiting_.empty()) {
-    served_ = waiting_.size();
-    return nothing(Step::again);
-  }
+  awaited_ = 0;
+  if (!waiting_.empty()) return help_waiting();
   if (held_ == bytes_) return;
   if (!promised_) {
     if (!room || now.mono < next_) return;
@@ -68,6 +66,17 @@ void SpaceReserve::hold(Now now, std::uint64_t free_bytes, bool room) {
   // Not all that is free on a file system can be had.
   const std::uint64_t more = std::min(bytes_ - held_, free_bytes / 2 / kBlockBytes * kBlockBytes);
   if (more > 0) resize(Step::take, held_ + more);
+}
+
+// A write may need the reserve and the free space together.
+void SpaceReserve::help_waiting() {
+  const std::uint64_t least = (*std::ranges::min_element(waiting_, {}, &Request::bytes))->bytes;
+  const std::uint64_t wanted = least + kForOpening;
+  if (least > free_ && wanted > held_ && wanted - held_ <= std::min(missing(), free_ - free_ / 8))
+    return resize(Step::take, wanted);
+  for (const Request* request : waiting_) awaited_ += request->bytes;
+  served_ = waiting_.size();
+  nothing(Step::again);
 }
 
 void SpaceReserve::open(Step step) {
@@ -148,13 +157,16 @@ void SpaceReserve::on_taken(const io::Op& op) {
   host_.disk.barrier(op_, {&file, 1});
 }
 
+bool SpaceReserve::can_serve(const Request& request) const { return request.bytes + (patient_ ? kForOpening : 0) <= held_; }
+
 // Whoever needs more than there is waits, or is refused.
 void SpaceReserve::serve() {
   if (op_.in_flight || waiting_.empty()) return;
   if (!looked_) return load();
-  const std::uint64_t kept = patient_ ? kForOpening : 0;
+  const auto next = std::ranges::find_if(waiting_, [this](const Request* each) { return can_serve(*each); });
+  if (patient_ && next != waiting_.end()) std::rotate(waiting_.begin(), next, next + 1);  // I2
   const Request& request = *waiting_.front();
-  if (request.bytes + kept <= held_) {
+  if (can_serve(request)) {
     if (!std::exchange(said_given_, true))
       host_.log.log(io::Level::warn, "reserve_given_back", fmt::format("bytes={} left={}", request.bytes, held_ - request.bytes));
     served_ = 1;

@@ -5,7 +5,7 @@
 //
 //  I1 The file is made by hold() alone, where the volume is large enough for it. From then on it is a promise: what is missing of
 //     it is not free for publishing, also after a restart.
-//  I2 Requests are answered one after the other, in their order.
+//  I2 Requests are answered one after the other, in their order. One that has to wait for space holds up no smaller one.
 //  I3 The last kForOpening bytes are for those that cannot wait: an opening or a stop, which fail where a write of theirs fails.
 #pragma once
 
@@ -58,6 +58,9 @@ class SpaceReserve {
   // reserve, which FINs are about to use.
   std::uint64_t for_replay() const { return std::min(promised_ ? held_ - std::min(held_, kForOpening) : free_, free_ / 2); }
   std::uint64_t missing() const { return promised_ || making_ ? bytes_ - held_ : 0; }
+  // The largest file that can be written now. The reserve takes free space back for it, up to its own size.
+  std::uint64_t for_one_file() const { return std::max(free_, held_ + std::min(free_, missing())); }
+  std::uint64_t awaited() const { return awaited_; }  // by the writes that the reserve could not serve at the latest hold()
   bool loaded() const { return looked_; }
   bool idle() const { return !op_.in_flight; }
 
@@ -70,6 +73,8 @@ class SpaceReserve {
   void on_op(io::Op& op);
   void on_open(const io::Op& op);
   void on_taken(const io::Op& op);
+  bool can_serve(const Request& request) const;
+  void help_waiting();
   void serve();
   void answer(bool given);
   void unavailable(const io::Error& error);
@@ -86,7 +91,7 @@ class SpaceReserve {
   bool promised_ = false;  // I1
   bool making_ = false;    // The file is about to take its space for the first time.
   bool patient_ = false;
-  std::uint64_t held_ = 0, free_ = 0;
+  std::uint64_t held_ = 0, free_ = 0, awaited_ = 0;
   std::vector<Request*> waiting_;
   bool named_ = false;      // the file's name is durable
   std::size_t served_ = 0;  // of them, from the first on, by the call under way: one, or all that are told to try again

@@ -37,6 +37,7 @@ class WriteHandles {
 
   void open(Handle& handle, const std::string& path);
   void close(Handle& handle);
+  void evict();  // closes the handle that has been idle for the longest time, if any
   // `retry` means that the process is out of handles, and the caller should open the file again soon.
   enum class Outcome : std::uint8_t { done, retry, failed };
   Outcome complete(Handle& handle);
@@ -50,8 +51,6 @@ class WriteHandles {
   void check_invariants(std::size_t held, std::size_t idle) const;
 
  private:
-  void evict();
-
   io::Disk& disk_;
   const std::size_t limit_;
   std::size_t held_ = 0;
