@@ -12,6 +12,7 @@
 #include "core/operator/objects/report.h"
 #include "core/operator/pass/broker_config.h"
 #include "core/operator/pass/cutover_report.h"
+#include "core/operator/pass/leaver.h"
 #include "core/operator/pass/preflight.h"
 #include "core/operator/pass/rollout.h"
 #include "core/operator/pass/storage_level.h"
@@ -50,26 +51,14 @@ class Pass {
   void scale_up();
   void grow_despite_loss(const BrokersVerdict& brokers);
   void refuse_foreign_claims();
+  void judge_leaver();
+  bool rollout_goes_first() const;
   bool may_scale_down() const;
   void scale_down();
   void note_missing_node(const Pod& awaited);
   std::string maintained_broker() const;
   void maintain();
   void warn_of_history();
-
-  // ---- pass_leaving.cc
-  const Pod* broker_named(std::string_view name) const;
-  std::string_view requested_maintenance() const;
-  std::string leaving_broker() const;
-  std::string emptied_broker() const;
-  std::string stranded_broker() const;
-  bool has_stand_in(std::string_view leaving) const;
-  bool is_removable(std::string_view leaving) const;
-  bool rollout_goes_first() const;
-  void renew_drain();
-  void repair_budget();
-  void note_leaving();
-  std::string way_back() const;
 
   // ---- pass_stalls.cc
   void note_stalls();
@@ -84,6 +73,7 @@ class Pass {
   void put_back_all_but(std::string_view name, std::string_view emptied);  // and the Broker in maintenance
   void note_level();
   void apply_brokers();
+  void repair_budget();
   void apply_front(const Blueprint& from);
   bool repair_front();
   void wait_for_front();
@@ -124,7 +114,6 @@ class Pass {
   static constexpr std::string_view kRetryAdvice =
       "Change spec.rollout.retryNonce to try again, or set spec.rollout.rollbackToImage";
   std::string failure_text(const std::string& last) const;
-  static OperationPhase phase_of(Outcome outcome);
 
   const Observation& seen_;
   const Json* const was_;  // the status
@@ -144,6 +133,7 @@ class Pass {
   std::optional<CutoverWait> cutover_;  // set when this pass has advanced the Kodo cutover
   bool held_ = false;                   // the cutover lets no Broker be disrupted
   bool waits_for_front_ = false;        // The Brokers are ready, but discovery or the proxy is stuck.
+  Leaver leaver_;
   Choice choice_;
   std::optional<Step> disruption_;  // at the end of all steps
   std::string error_;

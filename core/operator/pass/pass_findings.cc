@@ -118,26 +118,6 @@ std::string Pass::failure_text(const std::string& last) const {
   return fmt::format("not done within {} s; last: {}. {}", blueprint_.spec.rollout.timeout_seconds, last, kRetryAdvice);
 }
 
-OperationPhase Pass::phase_of(Outcome outcome) {
-  switch (outcome) {
-    case Outcome::waiting:
-      return OperationPhase::waiting_for_ready;
-    case Outcome::draining:
-      return OperationPhase::draining;
-    case Outcome::replacing:
-      return OperationPhase::replacing;
-    case Outcome::blocked:
-      return OperationPhase::blocked;
-    case Outcome::paused:
-      return OperationPhase::paused;
-    case Outcome::awaits_approval:
-      return OperationPhase::awaiting_canary_approval;
-    case Outcome::completed:
-      return OperationPhase::completed;
-  }
-  return {};
-}
-
 void Pass::note_definitions() {
   if (seen_.definitions == nullptr || seen_.definitions->state == Definitions::State::unasked) return;
   const Definitions::State state = seen_.definitions->state;

@@ -43,6 +43,7 @@ void Pass::advance_cutover() {
   const Cutover next = next_cutover(in);
   cutover_ = cutover_wait(in, next, first_gateway_trouble(seen_));
   held_ = !next.disruptions_allowed;
+  judge_leaver();
   blueprint_.topology = next.topology;
   report_.restart_baseline.emplace(next.baseline);
   for (Condition& condition : cutover_conditions(in, next)) report_.conditions.push_back(std::move(condition));

@@ -39,6 +39,25 @@ void Pass::refuse_foreign_claims() {
       foreign_.push_back(fmt::format("{}/{}", kClaims.plural, claim.name));
 }
 
+// The only writer of leaver_. It follows each step of the pass that changes one of these facts.
+void Pass::judge_leaver() {
+  leaver_ = leaver_of(seen_, blueprint_.spec, *placement_,
+                      {.current = current_,
+                       .desired = desired_,
+                       .held = held_,
+                       .chosen = report_.phase == Phase::draining,
+                       .drains = choice_.drain});
+}
+
+// A rollout stays the current operation until it is complete, since its time is kept only there.
+bool Pass::rollout_goes_first() const {
+  const std::string id = rollout_operation().id;
+  if (leaver_.name.empty() || leaver_.removable) return false;
+  const bool is_open = kube::text_at(seen_.queue, {"status", "currentOperation", "id"}) == id &&
+                       api::operation_phase_of(seen_.queue) != OperationPhase::completed;
+  return has_failed(id) || (!rollout_rules().leaving.empty() && (is_open || is_outdated()));
+}
+
 bool Pass::may_scale_down() const {
   const auto& maintenance = blueprint_.spec.maintenance;
   return current_ > desired_ && eligible_ >= desired_ && !(maintenance && maintenance->enabled) && !held_;
@@ -133,7 +152,7 @@ void Pass::maintain() {
                          name, blueprint_.queue, blueprint_.queue);
     return;
   }
-  take(choose_maintenance(seen_, current_, name, !maintained_broker().empty(), emptied_broker()));
+  take(choose_maintenance(seen_, current_, name, !maintained_broker().empty(), leaver_.kept_drained()));
   warn_of_history();
   report_.phase = choice_.outcome == Outcome::blocked ? Phase::maintenance_blocked : Phase::maintenance;
   report_.operation = Operation{.id = operation_id("maintenance", name, "enabled"),

@@ -49,12 +49,12 @@ void Pass::note_hazard() {
 
 // Of a Broker that a scale-down or a maintenance is emptying.
 std::optional<Stall> Pass::lasting_backlog(const Pod& pod) const {
-  if (!is_emptying(seen_, pod) || (&pod != choice_.target && pod.name != emptied_broker())) return std::nullopt;
+  if (!is_emptying(seen_, pod) || (&pod != choice_.target && pod.name != leaver_.kept_drained())) return std::nullopt;
   const Answer& answer = *seen_.answer(pod);
   const std::string backlog = drain_backlog(seen_, pod).message;
-  const std::string back = pod.name == requested_maintenance()
+  const std::string back = pod.name == requested_maintenance(blueprint_.spec)
                                ? "A reboot needs no empty Broker: end the maintenance, and use kubectl drain alone"
-                               : way_back();
+                               : leaver_.way_back;
   if (answer.drain->dead_letters) return Stall{"DeadLettersRemain", fmt::format("{}. {}", backlog, back)};
   if (answer.drain->last_due_at_ms.value_or(0) / 1'000 - seen_.wall.ns / kSecond > blueprint_.spec.rollout.timeout_seconds)
     return Stall{"BacklogNotDue", fmt::format("{}. Wait until then, or empty the Channel on this Broker alone to discard its "
@@ -77,7 +77,7 @@ std::optional<Stall> Pass::lasting_wait() const {
       continue;
     }
     // No new Node can use its volume, so there is no autoscaler to wait for.
-    if (pod.name != maintained && placement_->is_stranded(pod) && !placement_->is_lost(pod) && pod.name == leaving_broker())
+    if (pod.name != maintained && placement_->is_stranded(pod) && !placement_->is_lost(pod) && pod.name == leaver_.name)
       return Stall{"BrokerUnavailable",
                    fmt::format("{} cannot start and deliver its messages until the Node of its volume is schedulable and has the "
                                "label {}. The scale-down then goes on if spec.maxBrokers is {}",

@@ -121,7 +121,17 @@ void Pass::apply_brokers() {
   apply_if(blueprint_.spec.has_policies, kPolicies, broker_policy(blueprint_));
   if (!waits) apply(kStatefulSets, broker_set(blueprint_));
   if (waits && growth_.brokers > current_) add({scale_to(growth_.brokers)});
-  apply_if(has_broker_budget(blueprint_), kBudgets, broker_budget(blueprint_, emptied_broker()));
+  apply_if(has_broker_budget(blueprint_), kBudgets, broker_budget(blueprint_, leaver_.kept_drained()));
+}
+
+// For a pass that stops early. A leaving Broker that serves again may be the only one, so the budget has to cover it.
+void Pass::repair_budget() {
+  const Json* live = seen_.object(kBudgets, brokers_name(blueprint_.queue));
+  const std::string_view emptied = leaver_.kept_drained();
+  if (live == nullptr || !is_own(*live, blueprint_.queue) || excluded_from(*live) == emptied) return;
+  Blueprint present = blueprint_;
+  present.brokers = current_;
+  apply(kBudgets, broker_budget(present, emptied));
 }
 
 void Pass::apply_front(const Blueprint& from) {
@@ -185,9 +195,14 @@ void Pass::add_choice() {
   // A Broker in maintenance that has restarted is drained again, whatever else this pass is about.
   const bool may_drain = cutover_ || !blueprint_.topology.profile;  // The Kodo gates are known only where a pass reaches them.
   if (const std::string maintained = maintained_broker(); !maintained.empty() && choice_.target == nullptr && may_drain)
-    choice_ = choose_maintenance(seen_, current_, maintained, true, emptied_broker());
-  put_back_all_but(choice_.target == nullptr ? std::string_view() : std::string_view(choice_.target->name), emptied_broker());
-  if (may_drain) renew_drain();
+    choice_ = choose_maintenance(seen_, current_, maintained, true, leaver_.kept_drained());
+  put_back_all_but(choice_.target == nullptr ? std::string_view() : std::string_view(choice_.target->name),
+                   leaver_.kept_drained());
+  if (auto drain = renewed_drain(seen_, leaver_); drain && may_drain && leaver_.pod != choice_.target) {
+    needs_fresh_ = true;
+    plan_.again_ns = std::min(plan_.again_ns, kSecond);
+    plan_.steps.push_back(std::move(*drain));
+  }
   if (choice_.wait_ns > 0) plan_.again_ns = std::min(plan_.again_ns, choice_.wait_ns);
   if (choice_.drain) {
     disruption_ = Step{.what = Step::What::command,
@@ -249,7 +264,9 @@ Plan Pass::conclude() {
   if (auto applied = broker_config_.condition(seen_, current_)) report_.conditions.push_back(std::move(*applied));
   if (auto applied = level_->condition()) report_.conditions.push_back(std::move(*applied));
   if (auto guarded = nodes_protected(seen_)) report_.conditions.push_back(std::move(*guarded));
-  note_leaving();
+  const bool alone = report_.phase == Phase::draining && choice_.outcome != Outcome::waiting && !is_outdated();
+  if (auto leaving = scaling_down(seen_, leaver_, alone); leaving && report_.phase)
+    report_.conditions.push_back(std::move(*leaving));
   note_refusals();
   note_stalls();
   warn_of_memory();

@@ -51,6 +51,7 @@ Pass::Pass(const Observation& seen)
   desired_ = std::clamp(eligible_, least, most);
   placement_.emplace(seen, blueprint_.spec, current_, desired_);
   growth_ = placement_->growth();
+  judge_leaver();
 }
 
 Plan Pass::run() {
@@ -71,7 +72,7 @@ Plan Pass::run() {
   const Verdict image = judge_image(blueprint_, seen_);
   if (image.gate != Verdict::Gate::ready) return stop_at_preflight(image);
   if (current_ > 0) {
-    const BrokersVerdict brokers = judge_brokers(blueprint_, seen_, stranded_broker());
+    const BrokersVerdict brokers = judge_brokers(blueprint_, seen_, leaver_.stranded());
     if (brokers.gate != Verdict::Gate::ready && !may_repair(brokers)) {
       grow_despite_loss(brokers);
       // A silent Broker holds back the Brokers' configuration, but not the Gateways and discovery.
@@ -95,6 +96,7 @@ Plan Pass::run() {
   report_.conditions.push_back({"StorageReady", true, "CapacityReady", "every volume has the requested size"});
   advance_cutover();
   choose_operation();
+  judge_leaver();
   return finish();
 }
 
@@ -159,8 +161,9 @@ Plan Pass::fail(const std::string& why, std::string_view stall) {
   foreign_.clear();
   needs_fresh_ = false;
   choice_ = {};
+  judge_leaver();
   if (!stall.empty()) report_.stall = Stall{std::string(stall), why};
-  put_back_all_but({}, emptied_broker());
+  put_back_all_but({}, leaver_.kept_drained());
   report_.phase = Phase::reconcile_error;
   report_.message = why;
   if (was_ == nullptr || kube::number_at(*was_, {"observedGeneration"}).value_or(-1) < 0) {
@@ -218,6 +221,7 @@ Plan Pass::stop_at_brokers(const BrokersVerdict& brokers) {
     maintain();
   } else if (may_scale_down() && all_away([](const Pod* pod) { return pod->unschedulable; })) {
     scale_down();
+    judge_leaver();
   }
   if (!report_.phase) return stop_at_preflight(brokers);
   report_.conditions.push_back(availability());
@@ -238,9 +242,8 @@ Plan Pass::stop_at_preflight(const Verdict& verdict) {
     operation.phase = blocked ? OperationPhase::blocked : OperationPhase::preflight;
     operation.message = message;
     // An image that never serves fails in its time as well; a Broker whose Node is gone waits for the Node.
-    const std::string stranded = stranded_broker();
     const bool stuck = std::ranges::any_of(seen_.brokers, [&](const Pod& pod) {
-      return is_stuck(seen_, pod) && !seen_.lost_nodes.contains(pod.node) && pod.name != stranded;
+      return is_stuck(seen_, pod) && !seen_.lost_nodes.contains(pod.node) && pod.name != leaver_.stranded();
     });
     const bool failed = has_failed(operation.id);
     const bool fails = !blocked && stuck && (failed || has_timed_out(operation.id));
@@ -288,10 +291,9 @@ void Pass::want_nodes() {
 
 RolloutRules Pass::rollout_rules() const {
   const Spec::Rollout& rollout = blueprint_.spec.rollout;
-  std::string leaving = emptied_broker();
+  std::string leaving(leaver_.kept_drained());
   // One that cannot start may need its new revision to deliver its backlog.
-  if (const Pod* pod = broker_named(leaving); pod != nullptr && is_broken(seen_, *pod) && !placement_->is_stranded(*pod))
-    leaving.clear();
+  if (const Pod* pod = leaver_.pod; pod != nullptr && is_broken(seen_, *pod) && !placement_->is_stranded(*pod)) leaving.clear();
   return {.revision = blueprint_.revision,
           .inputs = blueprint_.inputs,
           .brokers = current_,

@@ -136,6 +136,26 @@ Choice replace_one_of(const Observation& seen, const Placement& placement, const
 
 }  // namespace
 
+OperationPhase phase_of(Outcome outcome) {
+  switch (outcome) {
+    case Outcome::waiting:
+      return OperationPhase::waiting_for_ready;
+    case Outcome::draining:
+      return OperationPhase::draining;
+    case Outcome::replacing:
+      return OperationPhase::replacing;
+    case Outcome::blocked:
+      return OperationPhase::blocked;
+    case Outcome::paused:
+      return OperationPhase::paused;
+    case Outcome::awaits_approval:
+      return OperationPhase::awaiting_canary_approval;
+    case Outcome::completed:
+      return OperationPhase::completed;
+  }
+  return {};
+}
+
 bool is_stuck(const Observation& seen, const Pod& pod) {
   return !pod.ready && (pod.stuck || (pod.creating_since && seen.wall.ns - pod.creating_since->ns >= kCreatingNs));
 }

@@ -13,6 +13,7 @@
 
 #include "core/operator/objects/blueprint.h"
 #include "core/operator/objects/observation.h"
+#include "core/operator/objects/report.h"
 #include "core/operator/pass/placement.h"
 
 namespace rq::op {
@@ -23,6 +24,7 @@ inline constexpr std::int64_t kDrainNoticeNs = 5 * kSecond;
 inline constexpr std::string_view kLoneBrokerMessage = "rolling replacement needs at least two brokers";
 
 enum class Outcome : std::uint8_t { waiting, draining, replacing, blocked, paused, awaits_approval, completed };
+OperationPhase phase_of(Outcome outcome);
 
 struct Choice {
   Outcome outcome = Outcome::waiting;

@@ -1,0 +1,82 @@
+#include "core/operator/pass/leaver.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "core/api/scale_down.h"
+#include "core/operator/pass/rollout.h"
+
+namespace rq::op {
+namespace {
+
+// Whether publishes have another place to go. Who allows the restart of a lone Broker accepts that they have none meanwhile.
+bool has_stand_in(const Observation& seen, const Spec& spec, const Placement& placement, std::int64_t brokers,
+                  std::string_view leaving) {
+  const bool lone = brokers == 2;
+  if (lone && !requested_maintenance(spec).empty()) return false;
+  const auto serves = [&](const Pod& pod) { return pod.name != leaving && pod.ready && !is_out_of_service(seen, pod); };
+  if (std::ranges::any_of(seen.brokers, serves)) return true;
+  const auto stays_away = [&](const Pod& pod) {
+    const Answer* answer = seen.answer(pod);
+    return pod.name != leaving && (pod.stuck || placement.is_lost(pod) || (answer != nullptr && answer->ailing));
+  };
+  // A container that is never created shows only by the failure of its rollout.
+  if (api::operation_phase_of(seen.queue) == OperationPhase::failed) return false;
+  return lone && spec.rollout.restarts_lone && seen.refusal.empty() && std::ranges::none_of(seen.brokers, stays_away);
+}
+
+bool is_removable(const Observation& seen, std::int64_t brokers, std::string_view leaving) {
+  return is_exact_set(seen.brokers, brokers) && std::ranges::all_of(seen.brokers, [&](const Pod& pod) {
+           if (pod.name != leaving) return pod.ready && !is_out_of_service(seen, pod);
+           return is_emptying(seen, pod) && seen.answer(pod)->drain->empty.value_or(seen.answer(pod)->drain->drained);
+         });
+}
+
+}  // namespace
+
+std::string_view requested_maintenance(const Spec& spec) {
+  return spec.maintenance && spec.maintenance->enabled ? std::string_view(spec.maintenance->broker) : std::string_view();
+}
+
+// Its drain shows that the removal has begun even if the status was never written, and the status shows it across a restart of
+// the Broker. One that lost its Node first cannot be drained, and takes no publishes either.
+Leaver leaver_of(const Observation& seen, const Spec& spec, const Placement& placement, const ScaleDownFacts& facts) {
+  if (facts.current <= facts.desired) return {};
+  const std::string name = broker_name(kube::name_of(seen.queue), static_cast<std::uint32_t>(facts.current - 1));
+  const auto at = std::ranges::find(seen.brokers, name, &Pod::name);
+  const Pod* pod = at == seen.brokers.end() ? nullptr : &*at;
+  const bool stranded = pod != nullptr && placement.is_stranded(*pod), maintained = name == requested_maintenance(spec);
+  const bool begins = facts.chosen && (facts.drains || stranded);
+  const bool drained = pod != nullptr && is_emptying(seen, *pod) && !maintained;
+  if (!begins && !drained && api::leaving_broker_of(seen.queue) != name) return {};
+  // A drain would hide why it delivers nothing.
+  const bool serves = facts.held || maintained || (pod != nullptr && cannot_deliver(seen, *pod)) ||
+                      !has_stand_in(seen, spec, placement, facts.current, name);
+  return {.state = serves     ? Leaver::State::serving
+                   : stranded ? Leaver::State::stranded
+                              : Leaver::State::drained,
+          .name = name,
+          .pod = pod,
+          .removable = is_removable(seen, facts.current, name),
+          .way_back = spec.max_brokers < facts.current
+                          ? fmt::format("To keep it, raise spec.maxBrokers to {}", facts.current)
+                          : fmt::format("To keep it, give {} Nodes the label {} again", facts.current, spec.node_selector)};
+}
+
+std::optional<Step> renewed_drain(const Observation& seen, const Leaver& leaver) {
+  const Pod* pod = leaver.pod;
+  if (leaver.kept_drained().empty() || pod == nullptr || pod->terminating || is_emptying(seen, *pod)) return std::nullopt;
+  if (const Answer* answer = seen.answer(*pod); answer == nullptr || !answer->drain) return std::nullopt;
+  return Step{.what = Step::What::command, .command = {.pod = pod->name, .drain = true}, .disrupts = true};
+}
+
+std::optional<Condition> scaling_down(const Observation& seen, const Leaver& leaver, bool alone) {
+  if (leaver.state != Leaver::State::none)
+    return Condition{api::kScalingDown, true, std::string(alone ? api::kOnlyScaleDown : api::kBesideOtherWork),
+                     fmt::format("{} is removed once it is empty. {}", leaver.name, leaver.way_back)};
+  if (!shows_condition(seen.queue, api::kScalingDown)) return std::nullopt;
+  return Condition{api::kScalingDown, false, "NoBrokerLeaving", ""};
+}
+
+}  // namespace rq::op
