@@ -1,4 +1,5 @@
 # RustQueue under Flux (docs/operations/gitops.md). Set the URL of your copy of this repository, and your image.
+# Three Nodes need the label rustqueue.io/eligible=true.
 apiVersion: source.toolkit.fluxcd.io/v1
 kind: GitRepository
 metadata:
@@ -30,6 +31,8 @@ spec:
         - helm/rustqueue/values-production.yaml
   install:
     crds: CreateReplace
+    # The install fails while too few Nodes have the label. Retries by remediation would uninstall the queue.
+    strategy: {name: RetryOnFailure, retryInterval: 2m}
   upgrade:
     # By default Flux skips the CRDs in an upgrade, and the chart then refuses every field that they lack.
     crds: CreateReplace

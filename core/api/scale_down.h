@@ -12,7 +12,10 @@ inline constexpr std::string_view kScalingDown = "ScalingDown";
 // Its reasons while it is true. With the first, the other Brokers are ready and up to date.
 inline constexpr std::string_view kOnlyScaleDown = "OnlyOperation", kBesideOtherWork = "BesideOtherWork";
 
-// The first word of that condition's message; empty: no Broker is leaving.
+// The condition about the PVCs that removed Brokers have left, and its reason while one is not known to be empty.
+inline constexpr std::string_view kOrphans = "OrphanedPVCs", kMayHoldMessages = "MayHoldMessages";
+
+// The first word of ScalingDown's message; empty: no Broker is leaving.
 inline std::string_view leaving_broker(const boost::json::array& conditions) {
   for (const kube::Json& condition : conditions) {
     if (kube::text_at(condition, {"type"}) != kScalingDown || kube::text_at(condition, {"status"}) != "True") continue;

@@ -45,6 +45,8 @@ class Controller {
   std::uint64_t passes() const { return passes_; }
   std::uint64_t failures() const { return failures_; }
   const std::string& phase() const { return phase_; }
+  bool doubts_volumes() const { return doubts_volumes_; }                 // A retained one may hold messages.
+  std::optional<bool> external_ready() const { return external_ready_; }  // nothing: external access is off
   const std::string& stall() const { return stall_; }  // the reason of the condition Stalled; empty: it is false
   bool ready() const { return ready_; }
   const std::vector<Pod>& brokers() const { return asked_pods_; }  // of the latest pass
@@ -124,6 +126,8 @@ class Controller {
   std::size_t next_step_ = 0, next_event_ = 0;
   bool told_ = false, failing_ = false, fresh_ = false, woken_ = false, gone_ = false, ready_ = false;
   Instant next_at_{}, ended_at_{};
+  bool doubts_volumes_ = false;
+  std::optional<bool> external_ready_;
   std::string phase_, stall_, trouble_;  // trouble_: the one that was logged last
   std::uint64_t passes_ = 0, failures_ = 0, events_ = 0;
 };

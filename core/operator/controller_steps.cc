@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/api/phase.h"
+#include "core/api/scale_down.h"
 #include "core/base/check.h"
 #include "core/base/json_writer.h"
 #include "core/kube/object_event.h"
@@ -172,9 +173,15 @@ void Controller::end(Now now) {
   if (status != nullptr) {
     phase_ = kube::text_at(*status, {"phase"});
     stall_.clear();
-    for (const Json& condition : kube::list_at(*status, {"conditions"}))
-      if (kube::text_at(condition, {"type"}) == "Stalled" && kube::text_at(condition, {"status"}) == "True")
-        stall_ = kube::text_at(condition, {"reason"});
+    doubts_volumes_ = false;
+    external_ready_.reset();
+    for (const Json& condition : kube::list_at(*status, {"conditions"})) {
+      const std::string_view type = kube::text_at(condition, {"type"}), reason = kube::text_at(condition, {"reason"});
+      const bool holds = kube::text_at(condition, {"status"}) == "True";
+      if (type == "Stalled" && holds) stall_ = reason;
+      if (type == api::kOrphans) doubts_volumes_ = reason == api::kMayHoldMessages;
+      if (type == "ExternalAccessReady" && reason != "Disabled") external_ready_ = holds;
+    }
     ready_ = api::parse_phase(phase_) == api::Phase::ready &&
              kube::number_at(*status, {"readyBrokers"}) == kube::number_at(*status, {"desiredBrokers"});
   }

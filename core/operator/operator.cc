@@ -135,6 +135,15 @@ std::string Operator::metrics(Now now) const {
     if (!controller->stall().empty())
       text.sample("rustqueue_operator_queue_stalled",
                   fmt::format("{},reason=\"{}\"", label(name), metrics_label(controller->stall())), "1");
+  text.family("rustqueue_operator_queue_unread_volume", "gauge", "1 while a retained volume is not known to be empty.");
+  for (const auto& [name, controller] : controllers_)
+    if (!controller->phase().empty())
+      text.sample("rustqueue_operator_queue_unread_volume", label(name), controller->doubts_volumes() ? "1" : "0");
+  text.family("rustqueue_operator_queue_external_ready", "gauge",
+              "1 while consumers outside the cluster can reach every Broker.");
+  for (const auto& [name, controller] : controllers_)
+    if (const auto ready = controller->external_ready(); ready && !controller->phase().empty())
+      text.sample("rustqueue_operator_queue_external_ready", label(name), *ready ? "1" : "0");
   // A Broker exits within 250 ms of a storage fault, so no scrape of its own shows that.
   constexpr std::int64_t kFailedNs = 900 * kSecond;
   text.family("rustqueue_operator_broker_failed", "gauge", "1 for 15 minutes after a Broker has exited with an error.");

@@ -180,6 +180,8 @@ queue:
     annotations: {}
     # Networks that may connect, such as 203.0.113.0/24. Empty means all.
     sourceRanges: []
+    # The controller that makes the load balancer. Empty means the default one. An existing load balancer cannot change it.
+    loadBalancerClass: ""
   # Consumers outside the cluster (docs/operations/external-consumers.md). A change restarts no Broker.
   externalAccess:
     # Creates the Service NAME-ext-N for each Broker, and NAME-ext-lookup. It needs followOwners, and sourceRanges or
@@ -197,6 +199,8 @@ queue:
     sourceRanges: []
     # Local or Cluster. Local keeps a consumer's address, and only a Node that has the Pod takes its connections.
     externalTrafficPolicy: Local
+    # The controller that makes the load balancers. Empty means the default one. An existing load balancer cannot change it.
+    loadBalancerClass: ""
   networkPolicy:
     # Creates NetworkPolicies that admit every Pod of the cluster and nothing else.
     enabled: true

@@ -389,6 +389,10 @@ spec:
                       items:
                         type: string
                         pattern: "^[0-9A-Fa-f.:]+/[0-9]{1,3}$"
+                    loadBalancerClass:
+                      type: string
+                      description: "The controller that makes the load balancer; empty means the default one. Kubernetes refuses to change it on an existing load balancer."
+                      default: ""
                 externalAccess:
                   type: object
                   description: How consumers outside the cluster reach the Brokers. A change restarts no Broker.
@@ -437,6 +441,10 @@ spec:
                         - Local
                         - Cluster
                       default: Local
+                    loadBalancerClass:
+                      type: string
+                      description: "The controller that makes the load balancers; empty means the default one. Kubernetes refuses to change it on an existing load balancer."
+                      default: ""
                 networkPolicy:
                   type: object
                   description: "Who may connect, where the cluster enforces network policies."

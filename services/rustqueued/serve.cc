@@ -11,12 +11,14 @@
 #include "core/broker/broker.h"
 #include "core/broker/engine_options.h"
 #include "core/broker/http/token_classes.h"
+#include "core/config/start_drained.h"
 #include "core/config/values.h"
 #include "io/real/cores.h"
 #include "io/real/process.h"
 #include "services/program/run.h"
 #include "services/program/topics_file.h"
 #include "services/program/users_file.h"
+#include "services/rustqueued/config_file.h"
 #include "services/rustqueued/data_directory.h"
 #include "services/rustqueued/volume_id.h"
 
@@ -162,6 +164,7 @@ io::End serve(const Loaded& loaded, real::LogOptions log) {
   broker::Config located = config;
   located.storage.volume_id = volume_id_of(config.storage.data_path);
   auto* broker = new broker::Broker(ports.host(), ports.turn(), located, process);  // never destroyed, see run()
+  if (broker::starts_drained(config_environment())) broker->set_drain(true, false);
   return run(ports, *broker);
 }
 

@@ -53,7 +53,10 @@ std::string defect_of_access(Site& site, const Deed& deed, const Json& queue) {
     if (deed.method == "POST" && !has_three_tokens(deed.body)) return "it makes a Secret without three tokens";
   }
   const bool reports = deed.kind() == "Event" || deed.asked.subresource == "status";
-  if (!reports && names_bad_secret(site, queue)) return deed.text() + " without three tokens";
+  const bool protects = (deed.method == "DELETE" && deed.name().starts_with("q-ext-")) ||
+                        (deed.method == "PATCH" && deed.kind() == "PodDisruptionBudget") ||
+                        deed.body == boost::json::object{{"data", {{"leaving-broker", nullptr}}}};
+  if (!reports && !protects && names_bad_secret(site, queue)) return deed.text() + " without three tokens";
   return {};
 }
 
@@ -64,7 +67,10 @@ std::string defect_of_call(Site& site, const Tap::Request& call, const Json& que
   const bool retired = site.retired_tokens.contains(fmt::format("{} {}", key, call.token));
   if (call.token.empty() || (!retired && std::ranges::none_of(site.k8s().store().all(kind_named("Secret")), has_it)))
     return fmt::format("{} {} shows no {}", call.method, call.target, key);
-  if (call.body.find(R"("enabled":true)") != call.body.npos && names_bad_secret(site, queue))
+  const auto thaws = [&] {
+    return call.body.find(R"("freeze_deliveries":true)") == call.body.npos && site.is_leaving(site.broker_at(call.host));
+  };
+  if (call.body.find(R"("enabled":true)") != call.body.npos && !thaws() && names_bad_secret(site, queue))
     return "it drains a Broker without three tokens";
   return {};
 }

@@ -35,17 +35,18 @@ ClusterLedger::Broker& ClusterLedger::broker_named(const std::string& name) {
   Broker& broker = brokers_.emplace(name, Broker{name, ledger::Ledger(settings_)}).first->second;
   for (const auto& [topic, known] : topics_) {
     if (known.drop_bytes > 0) broker.ledger.declare_drop_oldest(topic, known.drop_bytes);
-    for (const std::string& channel : known.declared) {
-      broker.ledger.declare_channel(topic, channel);
+    for (const auto& [channel, max_deliveries] : known.declared) {
+      broker.ledger.declare_channel(topic, channel, max_deliveries);
       broker.channels[topic].try_emplace(bit_of(topic, channel));
     }
   }
   return broker;
 }
 
-void ClusterLedger::declare_channel(const std::string& topic, const std::string& channel) {
+void ClusterLedger::declare_channel(const std::string& topic, const std::string& channel,
+                                    std::optional<std::uint16_t> max_deliveries) {
   RQ_CHECK(brokers_.empty());
-  topics_[topic].declared.push_back(channel);
+  topics_[topic].declared.emplace(channel, max_deliveries);
 }
 
 void ClusterLedger::declare_drop_oldest(const std::string& topic, std::uint64_t limit_bytes) {
@@ -60,6 +61,13 @@ ClusterLedger::ChannelSet ClusterLedger::bit_of(const std::string& topic, const 
   if (index == channels.size()) channels.push_back(channel);
   RQ_CHECK(index < 32);
   return ChannelSet{1} << index;
+}
+
+// The Channel of the publish's own Topic for which a delivery counts. Dead letters are in TOPIC.CHANNEL.DLQ.
+ClusterLedger::ChannelSet ClusterLedger::source_bit(const Subscription& subscription, const Publish& publish) {
+  if (subscription.topic == publish.topic) return bit_of(publish.topic, subscription.channel);
+  const std::string rest = subscription.topic.substr(publish.topic.size() + 1);
+  return bit_of(publish.topic, rest.substr(0, rest.rfind('.')));
 }
 
 void ClusterLedger::find(std::string what) {
@@ -100,6 +108,17 @@ void ClusterLedger::on_freeze(const std::string& name, Instant until) {
 }
 
 void ClusterLedger::write_off(const std::string& name) { broker_named(name).lost = true; }
+
+void ClusterLedger::keep_channels_of(const std::vector<std::string>& brokers) {
+  for (auto& [name, topic] : topics_) {
+    topic.created.clear();
+    for (const std::string& broker : brokers)
+      for (const auto& [bit, since] : broker_named(broker).channels[name]) {
+        Instant& first = topic.created.try_emplace(bit, since).first->second;
+        first = std::min(first, since);
+      }
+  }
+}
 
 // ---- producers
 
@@ -159,7 +178,7 @@ std::optional<std::int64_t> ClusterLedger::delivered(const Subscription& to, con
   if (const Broker* other = std::exchange(publish.deliverer, &broker); other != nullptr && other != &broker)
     find(fmt::format("C2: publish {} was sent once, and both {} and {} deliver it", mark.publish, other->name, broker.name));
   ChannelSet& delivered = messages_[publish.first + mark.index].delivered;
-  const ChannelSet bit = bit_of(to.topic, to.channel);
+  const ChannelSet bit = source_bit(to, publish);
   if ((std::exchange(delivered, delivered | bit) & bit) != 0 || publish.answer != Answer::ok) return std::nullopt;
   return now.mono - (publish.ended.mono + publish.defer_ns);
 }
@@ -167,7 +186,7 @@ std::optional<std::int64_t> ClusterLedger::delivered(const Subscription& to, con
 void ClusterLedger::finished(const Subscription& by, const Message& message, Now now) {
   of(by.broker).fin_sent(by.ref, message.id, now);
   if (const auto mark = mark_at(message.body); mark && of(by.broker).findings().empty())
-    messages_[publishes_[mark->publish].first + mark->index].finished |= bit_of(by.topic, by.channel);
+    messages_[publishes_[mark->publish].first + mark->index].finished |= source_bit(by, publishes_[mark->publish]);
 }
 
 void ClusterLedger::closed(const Subscription& subscription, Now now) {
@@ -182,13 +201,14 @@ bool ClusterLedger::has_had(const std::string& broker, const std::string& topic,
 
 // ---- verdicts
 
-std::uint64_t ClusterLedger::unfinished(const Broker* only, bool anywhere, std::string* first) const {
+std::uint64_t ClusterLedger::unfinished(const Broker* only, bool anywhere, std::string* first, const Excused& excused) const {
   std::uint64_t count = 0;
   for (const Publish& publish : publishes_) {
     if (publish.answer != Answer::ok || publish.copies.empty()) continue;
     const Broker& broker = *publish.copies.back().broker;
     const Topic& topic = topics_.at(publish.topic);
     if (broker.lost || (only != nullptr && &broker != only) || publish.sent.mono < topic.exempt_until) continue;
+    if (excused && excused(broker.name, publish.sent.mono)) continue;
     ChannelSet wanted = 0;
     if (const auto own = broker.channels.find(publish.topic); anywhere || own != broker.channels.end())
       for (const auto& [bit, since] : anywhere ? topic.created : own->second) wanted |= since < publish.sent.mono ? bit : 0;
@@ -210,10 +230,30 @@ std::string ClusterLedger::stranded(const std::string& broker) const {
   return first;
 }
 
-std::string ClusterLedger::missed() const {
+std::string ClusterLedger::missed(const Excused& excused) const {
   std::string first;
-  unfinished(nullptr, true, &first);
+  unfinished(nullptr, true, &first, excused);
   return first;
+}
+
+// A Channel that came to a Broker after the message may have begun behind it. One that has never come there is late itself.
+std::map<std::string, std::string> ClusterLedger::overdue(const std::string& topic, const std::string& channel, Instant before) {
+  std::map<std::string, std::string> out;
+  const ChannelSet bit = bit_of(topic, channel);
+  for (const Publish& publish : publishes_) {
+    if (publish.answer != Answer::ok || publish.copies.empty() || publish.topic != topic) continue;
+    const auto arrived = [bit](const Progress& message) { return (message.delivered & bit) != 0; };
+    if (publish.ended.mono + publish.defer_ns >= before ||
+        std::ranges::all_of(std::span(messages_).subspan(publish.first, publish.count), arrived))
+      continue;
+    Broker& broker = *publish.copies.back().broker;
+    const Creations& created = broker.channels[topic];
+    if (out.contains(broker.name) || publish.sent.mono < topics_[topic].exempt_until ||
+        (created.contains(bit) && created.at(bit) >= publish.sent.mono))
+      continue;
+    out[broker.name] = fmt::format("publish {} of {} ms", &publish - publishes_.data(), publish.ended.mono.ns / kMillisecond);
+  }
+  return out;
 }
 
 std::uint64_t ClusterLedger::owed(const std::set<std::string>& running) const {

@@ -3,13 +3,14 @@
 //  C1 An acknowledged publish has been written to some Broker's volume.
 //  C2 At most one Broker delivers a publish, and none delivers one that was refused.
 //  C3 An acknowledged message is finished by at least one Channel, and by every Channel that is declared or that its Broker had
-//     when it was sent. This also holds for a Broker that a scale-down removes.
+//     when it was sent. This also holds for a Broker that a scale-down removes. A dead letter's finish counts for its source.
 //
 // A producer behind the proxy cannot know which Broker took its publish. Every body therefore carries the number of its publish,
 // and the publish enters the ledger of a Broker when that number is appended to the Broker's volume. No body is sent twice.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -38,8 +39,9 @@ class ClusterLedger {
   // --- Brokers
   void on_start(const std::string& broker, ProgramProcess& process, Now now);
   void on_append(const std::string& broker, std::string_view file, std::size_t from);
-  void on_freeze(const std::string& broker, Instant until);  // its frames may be late until then
-  void write_off(const std::string& broker);                 // it never comes back, so it owes nothing
+  void on_freeze(const std::string& broker, Instant until);        // its frames may be late until then
+  void write_off(const std::string& broker);                       // it never comes back, so it owes nothing
+  void keep_channels_of(const std::vector<std::string>& brokers);  // Those that only other Brokers had are gone.
 
   // --- producers
   PublishId sent(const std::string& topic, std::uint32_t count, std::int64_t defer_ns, Now now);
@@ -58,14 +60,17 @@ class ClusterLedger {
   void exempt(const std::string& topic, Instant until) { topics_[topic].exempt_until = until; }
 
   // --- spec.topics, before any Broker starts. Only the Brokers' own ledgers judge a Topic that drops.
-  void declare_channel(const std::string& topic, const std::string& channel);
+  void declare_channel(const std::string& topic, const std::string& channel, std::optional<std::uint16_t> max_deliveries = {});
   void declare_drop_oldest(const std::string& topic, std::uint64_t limit_bytes);
 
   // --- verdicts. Each names the first message that it finds; empty: none.
   std::string finding() const;                            // a rule that has been broken
   std::string stranded(const std::string& broker) const;  // what C3 still asks of this Broker
   // What a Channel has not finished although it existed on some Broker when the message was sent.
-  std::string missed() const;
+  using Excused = std::function<bool(const std::string& broker, Instant sent)>;
+  std::string missed(const Excused& excused = {}) const;
+  // By Broker, what was due before `before` and has not been delivered to this Channel.
+  std::map<std::string, std::string> overdue(const std::string& topic, const std::string& channel, Instant before);
   std::uint64_t owed(const std::set<std::string>& running) const;  // deliveries; it falls while consumers make progress
   void audit(const std::set<std::string>& running, Now now);       // nothing more will be delivered
 
@@ -92,7 +97,7 @@ class ClusterLedger {
     std::vector<std::string> channels;
     Creations created;  // on any Broker
     Instant exempt_until{};
-    std::vector<std::string> declared{};  // Channels
+    std::map<std::string, std::optional<std::uint16_t>> declared{};  // Channels, and their limits of deliveries
     std::uint64_t drop_bytes = 0;
   };
   struct Copy {
@@ -114,9 +119,10 @@ class ClusterLedger {
 
   Broker& broker_named(const std::string& name);
   ChannelSet bit_of(const std::string& topic, const std::string& channel);
+  ChannelSet source_bit(const Subscription& subscription, const Publish& publish);
   void written(Broker& broker, PublishId id);
   // Counts the messages that C3 still waits for, on one Broker or on all. `anywhere` also asks for the Channels of other Brokers.
-  std::uint64_t unfinished(const Broker* only, bool anywhere, std::string* first) const;
+  std::uint64_t unfinished(const Broker* only, bool anywhere, std::string* first, const Excused& excused = {}) const;
   void find(std::string what);
 
   const ledger::Settings settings_;

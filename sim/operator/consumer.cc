@@ -40,7 +40,7 @@ void Consumer::expire(Now now) {
   lookup_at_ = now.mono + site_.plan().lookup_ms * kMillisecond;
   if (lookup_ != nullptr) return lookup_->close();
   lookup_ = std::make_unique<Link>(host_);
-  lookup_->open("q-discovery:4161", lookup_at_);
+  lookup_->open(role_.lookup, lookup_at_);
   lookup_->send(http_request("GET", "/lookup?topic=" + role_.topic, "", {}));
 }
 
@@ -110,6 +110,7 @@ void Consumer::on_frame(Source& source, const Frame& frame, Now now) {
 void Consumer::on_message(Source& source, Message message, Now now) {
   const auto waited_ns = site_.ledger().delivered(*source.subscription, message, now);
   if (role_.measures && waited_ns) site_.peak("delivery gap (ms)", *waited_ns / kMillisecond);
+  if (role_.picky && message.body.size() % 3 == 0) return reply(source, Reply::requeue, message, now);
   const std::uint64_t whim = site_.calm ? 1'024 : draws_.below(1'024);
   const bool ignores = whim < role_.fickle / 4, requeues = whim >= 256 && whim < 256 + role_.fickle,
              touches = whim >= 512 && whim < 512 + role_.fickle;

@@ -20,6 +20,8 @@ class Consumer final : public io::Shard {
     std::int64_t hold_ms = 0;  // at most, before it answers a message
     std::uint32_t fickle = 0;  // per 1024 messages, each: it requeues, touches or ignores them
     bool measures = false;     // it is always there and prompt, so its deliveries give the delivery gap
+    bool picky = false;        // It requeues some bodies every time, also after the faults.
+    std::string lookup = "q-discovery:4161";
   };
 
   Consumer(io::Host& host, Site& site, Role role);
@@ -27,6 +29,8 @@ class Consumer final : public io::Shard {
   // The caller pokes the process after each of these.
   void attend(bool present);  // an absent consumer has no connections
   void on_hang(Instant until);
+
+  const Role& role() const { return role_; }
 
   void expire(Now now) override;
   void settle(Now now) override;

@@ -11,6 +11,7 @@
 //     A scale-down that frees a Node for a waiting Broker may also begin while others run but are unready.
 //
 // A Broker that is leaving in a scale-down is no other Broker for U6 and no canary, and its drain may be renewed at any time.
+// That takes the user's command in the injector's record; the status alone excuses nothing.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -49,7 +50,9 @@ class Controls final : public Part {
 
   std::string defect_of(const Deed& deed, const kube::Json& queue) override {
     if (deed.kind() == "RustQueue") return defect_of_maintenance(deed);
-    if (deed.kind() != "Event" && is_halted(queue)) return "U4: " + deed.text() + " while reconciliation is paused";
+    const bool ends_drain = deed.body == boost::json::object{{"data", {{"leaving-broker", nullptr}}}};
+    if (deed.kind() != "Event" && !ends_drain && is_halted(queue))
+      return "U4: " + deed.text() + " while reconciliation is paused";
     const bool brokers = deed.kind() == "StatefulSet" && deed.name() == kQueueName;
     const auto wanted = brokers ? kube::number_at(deed.body, {"spec", "replicas"}) : std::nullopt;
     const std::int64_t had = site_.replicas();
@@ -68,7 +71,7 @@ class Controls final : public Part {
     const std::string name(kube::name_of(**pod));
     if (is_halted(queue)) return fmt::format("U4: it drains {} while reconciliation is paused", name);
     const bool rolls = call.body.find(R"("freeze_deliveries":true)") != call.body.npos;
-    if (!rolls && api::leaving_broker_of(queue) == name && name == fmt::format("q-{}", site_.replicas() - 1)) return {};
+    if (!rolls && is_leaving(name, queue)) return defect_of_emptying(name, pass, queue);
     const bool frees_node = !rolls && !kube::flag_at(queue, {"spec", "maintenance", "enabled"}) &&
                             std::ranges::any_of(pass.brokers, [](const Object& one) { return node_of(*one).empty(); });
     if (const std::string other = unready_beside(name, pass, queue);
@@ -79,9 +82,7 @@ class Controls final : public Part {
       return named && !rolls ? "" : fmt::format("U2: it drains {} for something else than the maintenance", name);
     }
     if (rolls) return defect_of_rollout(name, pass, queue);
-    const std::int64_t ordinal = name.back() - '0';
-    const bool last = ordinal + 1 >= std::min(site_.replicas(), std::ssize(pass.brokers));
-    return last && ordinal >= kube::number_at(queue, {"spec", "minBrokers"}) ? "" : fmt::format("U3: it empties {}", name);
+    return defect_of_emptying(name, pass, queue);
   }
 
   void audit() override {
@@ -110,6 +111,16 @@ class Controls final : public Part {
     return kube::text_at(queue, {"metadata", "annotations", kHaltAnnotation}) == "true";
   }
 
+  bool is_leaving(std::string_view pod, const kube::Json& queue) {
+    return site_.was_troubled(troubled::surplus(pod), 0) && api::leaving_broker_of(queue) == pod;
+  }
+
+  std::string defect_of_emptying(const std::string& name, const SeenPass& pass, const kube::Json& queue) {
+    const std::int64_t ordinal = name.back() - '0';
+    const bool last = ordinal + 1 >= std::min(site_.replicas(), std::ssize(pass.brokers));
+    return last && ordinal >= kube::number_at(queue, {"spec", "minBrokers"}) ? "" : fmt::format("U3: it empties {}", name);
+  }
+
   bool halt(bool on) {
     if (on == is_halted(*site_.queue())) return false;
     return site_.merge(
@@ -135,6 +146,7 @@ class Controls final : public Part {
                                                 "console-token":"console-{0}"}}}})",
                             site_.next_nonce()));
     before_rotation_[name] = broker_uids();
+    site_.trouble(troubled::kTokens, site_.plan().secret_lag_s * kSecond);
     site_.disturb(site_.plan().secret_lag_s * kSecond);
     traffic_.stir();
   }
@@ -152,7 +164,7 @@ class Controls final : public Part {
     for (const Object& pod : pass.brokers) {
       const std::string other(kube::name_of(*pod));
       const bool unready = !is_ready(*pod) && !node_of(*pod).empty() && site_.k8s().find("Pod", other) == pod;
-      if (other != name && unready && !pass.draining.contains(other) && other != api::leaving_broker_of(queue)) return other;
+      if (other != name && unready && !pass.draining.contains(other) && !is_leaving(other, queue)) return other;
     }
     return {};
   }
@@ -165,7 +177,7 @@ class Controls final : public Part {
     const Object set = site_.k8s().find("StatefulSet", kQueueName);
     const std::string_view revision = revision_in(set->at("spec").at("template"));
     const auto is_canary = [&](const Object& pod) {
-      if (site_.is_leaving(kube::name_of(*pod)) || kube::name_of(*pod) == api::leaving_broker_of(queue)) return false;
+      if (site_.is_leaving(kube::name_of(*pod)) || is_leaving(kube::name_of(*pod), queue)) return false;
       const Object now = site_.k8s().find("Pod", kube::name_of(*pod));
       return now != nullptr && kube::uid_of(*now) == kube::uid_of(*pod) && !site_.is_outdated(*pod);
     };

@@ -313,7 +313,7 @@ class CtlUsers final : public Part {
   void crash(const std::string& pod) {
     const Object object = site_.k8s().find("Pod", pod);
     const bool allowed = site_.plan().crash_ms != 0 && object != nullptr && site_.k8s().ready(pod);
-    if (allowed && !site_.k8s().lost(kube::text_at(*object, {"spec", "nodeName"}))) site_.k8s().crash(pod);
+    if (allowed && !site_.k8s().lost(kube::text_at(*object, {"spec", "nodeName"}))) site_.crash(pod);
     rest();
   }
 

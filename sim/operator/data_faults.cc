@@ -1,5 +1,5 @@
-// Faults of the data path, each in a burst of publishes: killed containers, failed fsyncs, power loss during a write, and one
-// Broker or discovery Pod that stays broken for good.
+// Faults of the data path, each in a burst of publishes: killed containers, failed fsyncs, hung disks, power loss during a write,
+// and one Broker or discovery Pod that stays broken for good.
 #include <algorithm>
 #include <utility>
 
@@ -18,6 +18,7 @@ class DataFaults final : public Part {
     const Plan& plan = site_.plan();
     in_bursts("crashes", plan.crash_ms, &DataFaults::crash);
     in_bursts("fsyncs", plan.sync_ms, &DataFaults::fail_fsyncs);
+    in_bursts("hung disks", plan.stall_ms, &DataFaults::hang_disk);
     in_bursts("blackouts", plan.blackout_ms, &DataFaults::arm_blackout);
     site_.on_append.emplace_back([this](const std::string& broker) { on_append(broker); });
     if (plan.lost != 0) site_.world().at(plan.safety_ms / 2 * kMillisecond, [this] { break_for_good(); });
@@ -42,7 +43,7 @@ class DataFaults final : public Part {
 
   void crash() {
     constexpr std::string_view kComponents[] = {"broker", "broker", "discovery", "proxy", "console"};
-    if (const Object pod = any_pod(kComponents[draws_.below(5)])) site_.k8s().crash(kube::name_of(*pod));
+    if (const Object pod = any_pod(kComponents[draws_.below(5)])) site_.crash(kube::name_of(*pod));
   }
 
   void fail_fsyncs() {
@@ -52,6 +53,29 @@ class DataFaults final : public Part {
     volume->faults.sync_fail = 512;
     site_.disturb(5 * kSecond);
     site_.world().at(2 * kSecond, [volume] { volume->faults.sync_fail = 0; });
+  }
+
+  void hang_disk() {
+    const Object pod = any_pod("broker");
+    const auto ns = static_cast<std::int64_t>(draws_.between(2, 60)) * kSecond;
+    if (pod == nullptr) return;
+    hang_disk_of(std::string(kube::name_of(*pod)), ns);
+    site_.disturb(ns + 10 * kSecond);
+  }
+
+  void hang_disk_of(const std::string& pod, std::int64_t ns) {
+    SimDisk* volume = site_.k8s().disk("data-" + pod);
+    if (volume == nullptr || volume->faults.stall > 0) return;
+    site_.count("hung disks");
+    site_.ledger().on_freeze(pod, site_.world().now() + (ns + 3 * kSecond));
+    hold_calls(*volume, site_.world().now() + ns);
+  }
+
+  // Every call that begins before `until` ends within a second of it.
+  void hold_calls(SimDisk& volume, Instant until) {
+    volume.faults.stall_ns_max = until - site_.world().now();
+    volume.faults.stall = volume.faults.stall_ns_max > 0 ? 1'024 : 0;
+    if (volume.faults.stall > 0) site_.world().at(kSecond, [this, &volume, until] { hold_calls(volume, until); });
   }
 
   void arm_blackout() { armed_ = true; }
@@ -72,9 +96,10 @@ class DataFaults final : public Part {
   // It waits for a moment at which at least two Brokers serve and none is on its way out.
   void break_for_good() {
     if (site_.calm) return;
-    const auto brokers = site_.broker_pods();
+    auto brokers = site_.broker_pods();
     const auto serves = [&](const std::string& pod) {
-      return site_.k8s().ready(pod) && site_.broker(pod) != nullptr && !site_.broker(pod)->draining();
+      return site_.k8s().ready(pod) && site_.broker(pod) != nullptr && !site_.broker(pod)->draining() &&
+             site_.k8s().disk("data-" + pod)->faults.stall == 0;
     };
     const bool whole = std::ssize(brokers) == site_.replicas() && brokers.size() >= 2 && std::ranges::all_of(brokers, serves);
     const Object pod = site_.plan().lost == 3 ? any_pod("discovery") : whole ? any_pod("broker") : nullptr;
@@ -85,10 +110,13 @@ class DataFaults final : public Part {
     if (site_.plan().lost == 3) return hang(site_.hung_pod = name);
     site_.lost_broker = name;
     site_.ledger().write_off(name);
+    std::erase(brokers, name);
+    site_.ledger().keep_channels_of(brokers);
+    if (site_.plan().lost == 4) return hang_disk_of(name, 86'400 * kSecond);
     if (site_.plan().lost == 1) {
       DiskFaults& faults = site_.k8s().disk("data-" + name)->faults;
       faults.write_io_error = faults.read_io_error = 1'024;
-      site_.k8s().crash(name);
+      site_.crash(name);
     } else {
       site_.lost_node = node_of(*pod);
       site_.k8s().lose_node(site_.lost_node, Kubelet::Loss::power);

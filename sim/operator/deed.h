@@ -22,7 +22,7 @@ struct SeenPass {
   std::vector<Object> brokers{};                // their Pods, then
   std::set<std::string> draining{};             // Brokers that refused publishes then
   bool misses_config = false;                   // its watch showed none at some time
-  std::set<std::string> exclusions{};           // what its watch showed the budget to leave out; an empty name: nobody
+  std::set<std::string> exclusions{};           // each exceptions_of() that its watch showed of the budget
   std::string broker_change{};                  // the last object of the Brokers that it changed
 };
 

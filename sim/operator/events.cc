@@ -63,15 +63,8 @@ bool change_spec(Site& site, Random& draws) {
 bool touch_pod(Site& site, Random& draws) {
   const auto pods = site.broker_pods();
   if (pods.empty()) return false;
-  const Place place{&kind_named("Pod"), "default", pods[draws.below(pods.size())]};
-  const Store::Write write = site.as_user();
-  const std::uint64_t before = site.k8s().store().version();
-  if (draws.chance(512)) {
-    site.k8s().store().remove(place, {}, write);
-  } else {
-    site.k8s().store().evict(place, {}, write);
-  }
-  return site.k8s().store().version() != before;
+  const std::string& pod = pods[draws.below(pods.size())];
+  return draws.chance(512) ? site.delete_pod(pod) : site.evict(pod);
 }
 
 bool touch_child(Site& site, Random& draws) {
@@ -83,6 +76,7 @@ bool touch_child(Site& site, Random& draws) {
   if (site.k8s().store().find(place) == nullptr) return false;
   const std::uint64_t before = site.k8s().store().version();
   if (draws.chance(512)) {
+    if (kind->name != "NetworkPolicy" && kind->name != "PodDisruptionBudget") site.trouble(troubled::kObjects);
     site.k8s().store().remove(place, {}, write);
   } else {
     site.k8s().store().merge(
@@ -137,6 +131,7 @@ bool hurt_operator(Site& site, Random& draws) {
   const auto ns = static_cast<std::int64_t>(1 + draws.below(40)) * kSecond;
   const std::uint64_t how = draws.below(3);
   if (!one.running()) return false;
+  site.trouble(troubled::kOperators, ns);
   switch (how) {
     case 0:
       one.kill();

@@ -24,6 +24,11 @@ std::string purpose_of(std::string_view image, const Json& queue) {
 
 }  // namespace
 
+std::string exceptions_of(const Json& budget) {
+  return fmt::format("{} {}", op::excluded_from(budget),
+                     kube::text_at(budget, {"metadata", "annotations", "rustqueue.io/held-for"}));
+}
+
 void Gates::on_change(const Change& change) {
   if (change.place.kind->name != "Pod" || change.after == nullptr) return;
   const Json& pod = *change.after;
@@ -49,7 +54,7 @@ std::pair<std::string, std::uint64_t> Gates::life_of(const Deed& deed) const {
 
 // Against the budget as the operator's watch showed it at some time of the pass.
 bool Gates::changes_exclusion(const Deed& deed) {
-  const std::string wanted(op::excluded_from(deed.body));
+  const std::string wanted = exceptions_of(deed.body);
   return deed.method == "PATCH" &&
          std::ranges::any_of(deed.pass.exclusions, [&](const std::string& seen) { return seen != wanted; });
 }

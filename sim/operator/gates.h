@@ -6,7 +6,7 @@
 //  P4 Not in a pass that says that it waits for a preflight or for storage.
 //
 // Two changes wait for less: a configuration that is gone is put back at any time, and another number of Brokers needs P1 alone.
-// The budget also follows at any time which Broker a scale-down is emptying.
+// The budget also follows at any time which Broker a scale-down is emptying, and whether that one lacks a Node.
 #pragma once
 
 #include <map>
@@ -18,6 +18,9 @@
 #include "sim/operator/site.h"
 
 namespace rq::sim::ops {
+
+// Which Broker the budget leaves out, and for which one it refuses evictions.
+std::string exceptions_of(const kube::Json& budget);
 
 class Gates {
  public:

@@ -26,6 +26,7 @@ void Guard::begin() {
 void Guard::look() {
   World& world = site_.world();
   const auto pods = site_.broker_pods();
+  if (kube::flag_at(*site_.queue(), {"spec", "rollout", "allowLoneBrokerRestart"})) lone_allowed_ = world.now();
   std::erase_if(brokers_, [&](const auto& item) { return std::ranges::find(pods, item.first) == pods.end(); });
   for (const std::string& pod : pods) {
     auto [at, fresh] = brokers_.try_emplace(pod);
@@ -46,9 +47,11 @@ void Guard::look() {
       seen.ailed = world.now();
     if (!out || seen.drained != Instant{}) continue;
     seen.drained = world.now();
+    // A Broker that starts drained was not taken out of service just now.
+    const bool has_spare = site_.replicas() > 2 || world.now() - seen.began <= kSecond || world.now() - lone_allowed_ < kGraceNs;
     for (const auto& [other, state] : brokers_)
       if (other != pod && state.drained != Instant{} && world.now() - state.drained > kGraceNs && !site_.calm &&
-          !was_leaving(state) && !was_leaving(seen))
+          !(has_spare && (was_leaving(state) || was_leaving(seen))))
         site_.fail(fmt::format("{} and {} are out of service at once", other, pod));
   }
 }
@@ -116,7 +119,7 @@ void Guard::judge_size(const Deed& deed) {
 
 void Guard::judge_claim(const ApiRequest& asked, const Json& body) {
   const Object claim = site_.k8s().find("PersistentVolumeClaim", asked.place.name);
-  if (claim == nullptr) return;
+  if (claim == nullptr || kube::find(body, {"spec"}) == nullptr) return;
   const kube::Path path{"spec", "resources", "requests", "storage"};
   const bool impossible = kube::text_at(*claim, path) == "100Ti";
   if (sim::bytes_of(kube::text_at(body, path)) < sim::bytes_of(kube::text_at(*claim, path)) && !impossible)

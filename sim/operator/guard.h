@@ -9,7 +9,7 @@
 //  G5 The level of the data format in the configuration never goes down within one installation.
 //  G6 It takes no Broker out of service while another one is.
 //
-// G2 and G6 do not count a Broker that is leaving in a scale-down as another one.
+// G2 and G6 do not count a Broker that the user scales away, if a third one remains or a lone restart is allowed.
 // A look is never newer than the time that it takes: what changed since a pass began does not count against it.
 #pragma once
 
@@ -51,6 +51,7 @@ class Guard {
 
   Site& site_;
   std::map<std::string, Broker> brokers_;
+  Instant lone_allowed_{};  // when the spec last allowed the restart of a lone Broker
   std::int64_t level_ = 0;
 };
 

@@ -179,9 +179,9 @@ class KodoMigration final : public Part {
     if (pods.empty()) return;
     const std::string name(kube::name_of(*pods[draws_.below(pods.size())]));
     if (draws_.chance(512)) {
-      site_.k8s().crash(name);
+      site_.crash(name);
     } else {
-      site_.k8s().store().remove({&kind_named("Pod"), "default", name}, {}, site_.as_user());
+      site_.delete_pod(name);
     }
   }
 
@@ -194,6 +194,7 @@ class KodoMigration final : public Part {
       case 0:
         return kill_one("discovery");
       case 1:
+        site_.trouble(troubled::kObjects);
         site_.k8s().store().remove({&kind_named("Deployment"), "default", "q-discovery"}, {}, site_.as_user());
         return;
       case 2:

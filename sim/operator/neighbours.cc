@@ -28,6 +28,7 @@ class Neighbours final : public Part {
                                        .workloads_too = (bits & 8) != 0};
     }
     if (site_.plan().collide_ms == 0) return;
+    site_.trouble(troubled::kSpec, site_.plan().collide_ms * kMillisecond);
     add("Service", "q-proxy", R"("spec":{"selector":{"app":"shop"},"ports":[{"port":80}]})");
     add("ConfigMap", "q-config", R"("data":{"colour":"green"})");
     site_.world().at(site_.plan().collide_ms * kMillisecond, [this] { heal(); });

@@ -33,7 +33,7 @@ class NodePool final : public Part {
       empty = false;
       if (is_going(*pod)) continue;
       traffic_.stir();
-      site_.k8s().store().evict({&kind_named("Pod"), "default", std::string(kube::name_of(*pod))}, {}, site_.as_user());
+      site_.evict(kube::name_of(*pod));
     }
     site_.disturb(10 * kSecond);
     if (!empty) return site_.world().at(2 * kSecond, [this] { drain(); });

@@ -29,7 +29,7 @@ class OwnerRules final : public Part {
   // With management, the Console is one more client that creates Topics and Channels.
   void begin() override {
     if (site_.plan().follow == 0) return;
-    watch_extensions();
+    watch_set();
     site_.on_change.emplace_back([this](const Change& change) { note_removal(change); });
     if (site_.plan().console != 2) errands_.run([this] { choose(); });
   }
@@ -38,11 +38,14 @@ class OwnerRules final : public Part {
   void probe() override {
     if (site_.plan().follow == 0) return;
     ClusterLedger& ledger = site_.ledger();
-    for (std::uint64_t before = ~std::uint64_t{0};
-         !excused_ && std::exchange(before, ledger.deliveries()) != ledger.deliveries();)
-      if (site_.wait([&] { return excused_ || (traffic_.idle() && ledger.missed().empty()); }, 180 * kSecond)) break;
-    site_.count(excused_ ? "seeds excused from W0" : "W0 checks");
-    if (const std::string missed = ledger.missed(); !excused_ && !missed.empty()) site_.fail("W0: " + missed);
+    // A Broker that is short of space gives up what it has kept for Channels that it does not know.
+    const auto excused = [this](const std::string& pod, Instant sent) {
+      return site_.excuses.troubled(troubled::space(pod), sent + -10 * kSecond, site_.world().now());
+    };
+    for (std::uint64_t before = ~std::uint64_t{0}; std::exchange(before, ledger.deliveries()) != ledger.deliveries();)
+      if (site_.wait([&] { return traffic_.idle() && ledger.missed(excused).empty(); }, 180 * kSecond)) break;
+    site_.count("W0 checks");
+    if (const std::string missed = ledger.missed(excused); !missed.empty()) site_.fail("W0: " + missed);
   }
 
   void audit() override {
@@ -66,17 +69,12 @@ class OwnerRules final : public Part {
   using Bodies = std::set<std::string>;
   using Then = std::function<void(const HttpReply&)>;
 
-  // W0 does not hold once a Broker's extension has ended, or if a Channel's only Broker is gone without a hand-over.
-  void watch_extensions() {
-    for (const std::string& pod : site_.broker_pods())
-      if (broker::Broker* broker = site_.broker(pod))
-        excused_ = excused_ || broker->engine().extension_ended() || broker->disk_pressure();
+  void watch_set() {
     if (std::string uid = set_uid(); uid != set_uid_) {
       // Whoever deletes the StatefulSet by hand may remove Brokers.
       if (!std::exchange(set_uid_, std::move(uid)).empty()) start_over();
     }
-    excused_ = excused_ || !site_.lost_broker.empty();
-    if (!auditing_) site_.world().at(kSecond, [this] { watch_extensions(); });
+    if (!auditing_) site_.world().at(kSecond, [this] { watch_set(); });
   }
 
   // With allowLoneBrokerRestart, a Broker leaves the only Node to one that waits for it, and cannot hand anything over.
@@ -91,7 +89,7 @@ class OwnerRules final : public Part {
   }
 
   void start_over() {
-    excused_ = true;
+    site_.ledger().keep_channels_of(all_pods());
     errands_.abandon();
     deleted_.clear();
     kept_ = false;
@@ -275,8 +273,7 @@ class OwnerRules final : public Part {
     const auto delay_us = static_cast<std::int64_t>(draws_.below(static_cast<std::uint64_t>(4 * site_.plan().disk_us + 500)));
     site_.world().at(delay_us * kMicrosecond, [this, pod] {
       const Object object = site_.k8s().find("Pod", pod);
-      if (!site_.calm && object != nullptr && !site_.k8s().lost(kube::text_at(*object, {"spec", "nodeName"})))
-        site_.k8s().crash(pod);
+      if (!site_.calm && object != nullptr && !site_.k8s().lost(kube::text_at(*object, {"spec", "nodeName"}))) site_.crash(pod);
     });
   }
 
@@ -285,7 +282,6 @@ class OwnerRules final : public Part {
   std::uint64_t stories_ = 0, hand_overs_ = 0;
   std::string topic_, set_uid_;
   std::set<std::string> deleted_;  // Channels of the Topic "ghosts"
-  bool excused_ = false;           // from W0
   bool sweep_found_ = false;
   bool kept_ = false, kept_seen_ = false;
   bool auditing_ = false, audited_ = false;

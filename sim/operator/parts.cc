@@ -4,6 +4,8 @@
 namespace rq::sim::ops {
 
 using MakePart = std::unique_ptr<Part>(Site&, Traffic&);
+MakePart availability;
+MakePart cloud;
 MakePart console_pod;
 MakePart console_users;
 MakePart controls;
@@ -28,12 +30,16 @@ MakePart searches;
 MakePart shrink_drill;
 MakePart slips;
 MakePart spec_topics;
+MakePart troubles;
+MakePart true_status;
 MakePart waiting_scale_down;
 
 Parts make_parts(Site& site, Traffic& traffic) {
   Parts parts;
   // clang-format off
   for (MakePart* make : {
+           availability,
+           cloud,
            console_pod,
            console_users,
            controls,
@@ -58,6 +64,8 @@ Parts make_parts(Site& site, Traffic& traffic) {
            shrink_drill,
            slips,
            spec_topics,
+           troubles,
+           true_status,
            waiting_scale_down,
        })
     parts.push_back(make(site, traffic));

@@ -37,6 +37,12 @@ constexpr Plan::Key kOperatorKeys[] = {
     RQ_KEY(quiet_topic),
     RQ_KEY(shrink),
     RQ_KEY(linger),
+    RQ_KEY(secure),
+    RQ_KEY(external),
+    RQ_KEY(balancer_s),
+    RQ_KEY(missing),
+    RQ_KEY(door_ms),
+    RQ_KEY(stall_ms),
     RQ_KEY(reinstall),
     RQ_KEY(declared),
     RQ_KEY(keep_s),
@@ -125,10 +131,17 @@ Plan Plan::draw(const Random& random) {
   plan.console = draws.one_of("console", {0, 1, 2, 2});
   plan.drill = draws.maybe("drill", 2, 1, 1);
   plan.lost = draws.maybe("lost", 1, 1, 3);
+  if (plan.lost == 0) plan.lost = draws.maybe("hung for good", 1, 4, 4);
   plan.planned = draws.maybe("planned", 1, 1, 2);
   plan.quiet_topic = draws.maybe("quiet_topic", 3, 1, 3);
   plan.shrink = draws.maybe("shrink", 3, 1, 3);
   plan.linger = draws.maybe("linger", 2, 2, 5);
+  plan.secure = draws.one_of("secure", {0, 1, 2});
+  plan.external = draws.maybe("external", 4, 1, 2);
+  plan.balancer_s = draws.one_of("balancer_s", {1, 10, 60});
+  plan.missing = draws.one_of("missing", {0, 1, 2});
+  plan.door_ms = draws.maybe("door_ms", 3, 40'000, 100'000);
+  plan.stall_ms = draws.maybe("stall_ms", 2, 30'000, 100'000);
   plan.reinstall = draws.maybe("reinstall", 2, 1, 1);
   plan.declared = draws.maybe("declared", 2, 1, 2);
   plan.keep_s = draws.one_of("keep_s", {0, 40, 40, 3'600});

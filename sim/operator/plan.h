@@ -25,19 +25,23 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t ctl = 0;           // 1: with `follow`, an administrator uses rustqueuectl (ctl_users.cc); 2: also searches.cc
   std::int64_t console = 0;       // 1: the Console runs; 2: with management
   std::int64_t drill = 0;         // 1: a maintenance in the settled cluster shows how fast discovery and the proxies follow
-  std::int64_t lost = 0;          // broken for good in mid-run: 1 a Broker's volume, 2 a Broker's Node, 3 a discovery Pod
-  std::int64_t planned = 0;       // 1: Brokers change only as planned, and producers see no error; 2: Brokers also crash
+  std::int64_t lost = 0;          // broken for good in mid-run: 1 a volume, 2 a Node, 3 a discovery Pod, 4 a disk hangs
+  std::int64_t planned = 0;       // 1: Brokers change only as planned; 2: Brokers also crash
 
   std::int64_t quiet_topic = 0;  // with `follow`. 1: a Topic falls silent while a consumer is away; 2, 3: its first owner too
   std::int64_t shrink = 0;       // with `follow`: the settled cluster gives up a Broker and gets it back (shrink_drill.cc)
   std::int64_t linger = 0;       // so many events meet a scale-down that cannot end (waiting_scale_down.cc)
-  std::int64_t reinstall = 0;    // 1: the settled cluster is removed, and installed again at level 1 (reinstall.cc)
-  std::int64_t declared = 0;     // 1: spec.topics, with floods and rewinds (spec_topics.cc); 2: a crash follows some rewinds
-  std::int64_t keep_s = 0;       // how long one of those Topics keeps finished messages
-  std::int64_t quiesce_s = 0;    // spec.rollout.quiesceTimeoutSeconds
-  std::int64_t network = 0;      // 1: every Node can mount every volume
-  std::int64_t webhook = 0;      // bits: 1 mirror, 2 pull policy and requests, 4 sidecar, 8 in workloads too, 16 sidecar last
-  std::int64_t collide_ms = 0;   // For so long, other objects have two of the queue's names.
+  std::int64_t secure = 0;       // with `linger`: credentials are required beside a scale-down by 1 maxBrokers, 2 a label
+  std::int64_t external = 0;  // with `follow`. 1: spec.externalAccess, and a consumer outside (cloud.cc); 2: with a hostTemplate
+  std::int64_t balancer_s = 0;  // until a load balancer comes, at most
+  std::int64_t missing = 0;     // 1: one load balancer does not come while the faults last; 2: a quota refuses all for a while
+  std::int64_t reinstall = 0;   // 1: the settled cluster is removed, and installed again at level 1 (reinstall.cc)
+  std::int64_t declared = 0;    // 1: spec.topics, with floods and rewinds (spec_topics.cc); 2: a crash follows some rewinds
+  std::int64_t keep_s = 0;      // how long one of those Topics keeps finished messages
+  std::int64_t quiesce_s = 0;   // spec.rollout.quiesceTimeoutSeconds
+  std::int64_t network = 0;     // 1: every Node can mount every volume
+  std::int64_t webhook = 0;     // bits: 1 mirror, 2 pull policy and requests, 4 sidecar, 8 in workloads too, 16 sidecar last
+  std::int64_t collide_ms = 0;  // For so long, other objects have two of the queue's names.
 
   // Traffic.
   std::int64_t producers = 1, http_producers = 1;
@@ -65,6 +69,8 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t rotate_ms = 0;     // somebody replaces the tokens in the Secret
   std::int64_t crash_ms = 0;      // the container of a Broker, discovery, a proxy or the Console is killed
   std::int64_t sync_ms = 0;       // a Broker's fsyncs fail for a moment
+  std::int64_t stall_ms = 0;      // a Broker's disk hangs for a while
+  std::int64_t door_ms = 0;       // somebody turns external access off, or changes its type, for a while
   std::int64_t blackout_ms = 0;   // a Node loses power while its Broker writes
   std::int64_t spec_ms = 30'000;  // somebody changes the object
   std::int64_t blunder_ms = 0;    // somebody gets something wrong (blunders.h)

@@ -152,7 +152,7 @@ void Producer::failed(Now now) {
 }
 
 void Producer::report(std::string_view error, Now now) {
-  if (has_published_ && site_.on_publish_error)
+  if (!role_.floods && role_.host == "q-proxy")
     site_.on_publish_error({address_, role_.http, error, sent_at_.empty() ? now.mono : sent_at_.front()});
 }
 

@@ -32,6 +32,7 @@ class Producer final : public io::Shard {
   void disconnect();
 
   bool idle() const { return !active() && outstanding_.empty(); }
+  bool steady() const { return role_.pause_ms > 0; }
   std::uint64_t errors() const { return errors_; }
 
   void expire(Now now) override;

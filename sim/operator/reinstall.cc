@@ -57,6 +57,8 @@ class Reinstall final : public Part {
   bool uninstall_and_install(kube::Json spec) {
     for (const auto& [name, one] : site_.operators()) one->kill();
     site_.world().run_for(5 * kSecond);  // for their last requests
+    site_.trouble(troubled::kObjects);
+    for (const std::string& pod : site_.broker_pods()) site_.on_strike(pod);
     site_.k8s().store().remove({&kind_named("RustQueue"), "default", std::string(kQueueName)}, {}, site_.as_user());
     spec.as_object().erase("storageFeatureLevel");
     site_.create("RustQueue", fmt::format(R"({{"apiVersion":"rustqueue.io/v1alpha1","kind":"RustQueue","metadata":{{"name":"q"}},
@@ -71,6 +73,7 @@ class Reinstall final : public Part {
     watches_ = true;
     site_.world().run_for(static_cast<std::int64_t>(site_.world().random("reinstall").below(40'000)) * kMillisecond);
     ProgramProcess& leader = site_.operator_named(site_.holder());
+    site_.trouble(troubled::kOperators);
     leader.kill();
     leader.boot();
     return true;

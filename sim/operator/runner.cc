@@ -27,7 +27,10 @@ Plan plan_of(const World& world, const RunOptions& options) {
   // Overrides tell a story of their own. Planned changes would switch off its faults, and it asks for the level that it wants.
   const bool only_the_level = options.overrides == "journal=0" || options.overrides == "journal=1";
   if (!options.plain && !options.overrides.empty() && !only_the_level) plan.planned = plan.journal = 0;
-  if (!options.overrides.empty() && options.overrides != "journal=1") plan.declared = plan.linger = plan.reinstall = 0;
+  if (!options.overrides.empty() && options.overrides != "journal=1") {
+    plan.declared = plan.linger = plan.reinstall = plan.secure = plan.external = plan.stall_ms = 0;
+    if (plan.lost == 4) plan.lost = 0;
+  }
   std::string error;
   RQ_CHECK(plan.apply(options.overrides, error));
   if (plan.kodo != 0) plan.fit_kodo();
@@ -39,13 +42,14 @@ Plan plan_of(const World& world, const RunOptions& options) {
     plan.safety_ms = std::max<std::int64_t>(plan.safety_ms, 180'000);
     plan.spec_ms = plan.scale_ms = plan.blunder_ms = plan.node_ms = plan.pod_ms = plan.child_ms = plan.disk_ms = 0;
     plan.crash_ms = plan.sync_ms = plan.blackout_ms = plan.lost = plan.slip_ms = plan.surge_ms = plan.collide_ms = 0;
-    plan.raise_ms = 0;
+    plan.raise_ms = plan.stall_ms = 0;
     plan.declared = std::min<std::int64_t>(plan.declared, 1);
     plan.quiet_topic = std::min<std::int64_t>(plan.quiet_topic, 1);
   }
   if (plan.walk > 0) plan.lost = plan.bare = 0;  // either would block scale-downs for the rest of the walk
   if (plan.walk > 0) plan.slip_ms = plan.surge_ms = 0;
   if (plan.lost != 0) plan.network = plan.slip_ms = plan.blunder_ms = plan.rotate_ms = 0;
+  if (plan.follow == 0) plan.external = 0;
   if (plan.lost == 2) plan.console = std::min<std::int64_t>(plan.console, 1);
   return plan;
 }

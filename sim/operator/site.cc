@@ -17,7 +17,7 @@ namespace rq::sim::ops {
 Site::Site(World& world, const Plan& plan)
     : world_(world),
       plan_(plan),
-      ledger_({.bootstrap_ns = plan.bootstrap_s * kSecond}),
+      ledger_({.bootstrap_ns = plan.bootstrap_s * kSecond, .dead_letter_suffix = ".DLQ", .moves_may_wait = plan.console == 2}),
       timetable_(world, calm),
       k8s_(world),
       caller_(world, world.make_disk("inspector"), "inspector") {
@@ -86,7 +86,7 @@ void Site::start_operators() {
   RQ_CHECK(started);
 }
 
-// No message becomes a dead letter, however often its consumers fail.
+// Only a Channel with a limit of its own gets dead letters (spec_topics.cc).
 void Site::boot() {
   start_operators();
   create("RustQueue", fmt::format(R"({{"apiVersion":"rustqueue.io/v1alpha1","kind":"RustQueue","metadata":{{"name":"q"}},"spec":{{
@@ -126,6 +126,7 @@ void Site::add_node(const std::string& node) {
 }
 
 void Site::remove_node(const std::string& node) {
+  trouble(troubled::kProxy, kSecond);  // No drain evicts its proxy Pod.
   std::erase(nodes_, node);
   k8s_.remove_node(node);
 }
@@ -133,6 +134,33 @@ void Site::remove_node(const std::string& node) {
 bool Site::label_node(const std::string& node, bool on) {
   return merge("Node", node,
                fmt::format(R"({{"metadata":{{"labels":{{"{}":{}}}}}}})", kEligibleLabel, on ? R"("true")" : "null"));
+}
+
+// ---- faults
+
+void Site::crash(std::string_view pod) {
+  on_crash(std::string(pod));
+  on_strike(std::string(pod));
+  k8s_.crash(pod);
+}
+
+bool Site::delete_pod(std::string_view pod) {
+  const std::uint64_t before = k8s_.store().version();
+  on_strike(std::string(pod));
+  k8s_.store().remove({&kind_named("Pod"), "default", std::string(pod)}, {}, as_user());
+  return k8s_.store().version() != before;
+}
+
+bool Site::evict(std::string_view pod) {
+  const bool goes = k8s_.store().evict({&kind_named("Pod"), "default", std::string(pod)}, {}, as_user()).status < 300;
+  if (goes) on_strike(std::string(pod));
+  return goes;
+}
+
+void Site::set_troubled(const std::string& part, bool on) {
+  if (on ? !troubled_.insert(part).second : troubled_.erase(part) == 0) return;
+  world_.note(fmt::format("record: {} is {}", part, on ? "troubled" : "well"));
+  on ? excuses.add(part, world_.now()) : excuses.end(part, world_.now());
 }
 
 // ---- what there is
@@ -152,13 +180,21 @@ std::int64_t Site::replicas() const {
   return set == nullptr ? 0 : kube::number_at(*set, {"spec", "replicas"}).value_or(0);
 }
 
-bool Site::is_leaving(std::string_view pod) const {
-  if (pod != fmt::format("q-{}", replicas() - 1)) return false;
+std::int64_t Site::wanted() const {
   const Object object = queue();
   const auto labelled = std::ranges::count_if(nodes_, [this](const std::string& node) { return eligible(node); });
-  const std::int64_t wanted = std::max(std::min<std::int64_t>(labelled, kube::number_at(*object, {"spec", "maxBrokers"}).value()),
-                                       kube::number_at(*object, {"spec", "minBrokers"}).value());
-  return replicas() > wanted || api::leaving_broker_of(*object) == pod;
+  return std::max(std::min<std::int64_t>(labelled, kube::number_at(*object, {"spec", "maxBrokers"}).value()),
+                  kube::number_at(*object, {"spec", "minBrokers"}).value());
+}
+
+bool Site::is_observed() const {
+  const Object object = queue();
+  return kube::number_at(*object, {"status", "observedGeneration"}) == kube::number_at(*object, {"metadata", "generation"});
+}
+
+bool Site::is_leaving(std::string_view pod) const {
+  if (pod != fmt::format("q-{}", replicas() - 1)) return false;
+  return replicas() > wanted() || (was_troubled(troubled::surplus(pod), 0) && api::leaving_broker_of(*queue()) == pod);
 }
 
 bool Site::eligible(const std::string& node) const { return label_of(*k8s_.find("Node", node), kEligibleLabel) == "true"; }

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/broker/broker.h"
+#include "sim/cluster/excuses.h"
 #include "sim/kit/caller.h"
 #include "sim/kit/run.h"
 #include "sim/kit/timetable.h"
@@ -18,12 +19,15 @@
 #include "sim/operator/cluster_ledger.h"
 #include "sim/operator/plan.h"
 #include "sim/operator/tap.h"
+#include "sim/operator/troubles.h"
 
 namespace rq::sim::ops {
 
 inline constexpr std::string_view kQueueName = "q";
 inline constexpr std::string_view kEligibleLabel = "rustqueue.io/eligible";
 inline constexpr std::string_view kControlNode = "control";  // tainted; only the operators run there
+
+inline constexpr const char* kOutsideChannel = "outside";  // Its consumer uses the load balancers.
 
 // What an application without retries would see.
 struct PublishError {
@@ -52,12 +56,25 @@ class Site {
   Store::Write as_user() { return {.manager = "user", .now = k8s_.now().wall}; }
   std::int64_t next_nonce() { return ++nonces_; }
 
+  // --- faults, and the injector's record of them (troubles.h)
+  void crash(std::string_view pod);
+  bool delete_pod(std::string_view pod);  // False: nothing changed.
+  bool evict(std::string_view pod);       // False: it was refused.
+  void trouble(const std::string& part, std::int64_t ns = 0) { excuses.add(part, world_.now(), world_.now() + ns); }
+  void set_troubled(const std::string& part, bool on);  // until the next call says otherwise
+  bool was_troubled(std::string_view part, std::int64_t within_ns) const {
+    return excuses.troubled(part, world_.now() + -within_ns, world_.now());
+  }
+  cluster::Excuses excuses;
+
   // --- what there is
   Object queue() const { return k8s_.find("RustQueue", kQueueName); }
   std::string_view target_image() const;
   std::string secret_name() const;
   std::int64_t replicas() const;  // of the StatefulSet
-  // It is the highest Broker and one too many, or the operator has yet to learn that it is not.
+  std::int64_t wanted() const;    // Brokers, by the user's labels and limits
+  bool is_observed() const;       // The status is about the current spec.
+  // It is the highest Broker and one too many, or the record explains why the operator still thinks so.
   bool is_leaving(std::string_view pod) const;
   bool eligible(const std::string& node) const;
   bool is_outdated(const kube::Json& broker_pod);  // in its revision, or in the configuration that its process has read
@@ -95,6 +112,7 @@ class Site {
   std::vector<std::function<void(const std::string& pod, ProgramProcess&)>> on_start;     // before a container starts
   std::vector<std::function<void(const std::string& broker)>> on_append;                  // to a Broker's volume
   std::function<void(const std::string& agent, const Tap::Request& request)> on_request;  // of an operator, as it leaves
+  std::function<void(const std::string&pod)> on_crash, on_strike;  // before a crash; also before its deletion by a user
   std::function<void(const PublishError&)> on_publish_error;
 
   World& world() { return world_; }
@@ -116,6 +134,7 @@ class Site {
   Caller caller_;
   std::vector<std::string> nodes_;
   std::map<std::string, ProgramProcess*> operators_;
+  std::set<std::string> troubled_;  // parts whose span is open
   std::int64_t nonces_ = 0;
   std::string failure_;
 };

@@ -68,7 +68,7 @@ class Slips final : public Part {
   void rescue(const std::string& pod) {
     if (!deleted_.contains(pod)) return;
     traffic_.stir();
-    site_.k8s().store().remove({&kind_named("Pod"), "default", pod}, {}, site_.as_user());
+    site_.delete_pod(pod);
   }
 
   // The volume was retained and reserved for a PVC of the same name, so the next one gets it.

@@ -1,6 +1,7 @@
 // Topics that spec.topics declares: one with a history that an administrator rewinds, one that refuses at its size limit, and one
 // that drops there. Each has a Channel whose consumer comes late. Their messages go through the ledgers, so C2, C3, L15 and L16
-// judge refusals, drops, declared Channels and rewinds. Meanwhile somebody raises a limit, and sometimes mistypes it.
+// judge refusals, drops, declared Channels and rewinds. Meanwhile somebody raises a limit, and sometimes mistypes it. The
+// consumer of a fourth Topic fails at some messages, whose dead letters then meet the seed's rollouts, scale-downs and faults.
 //
 //  T1 TopicsApplied is true only if every Broker has been given the limit of that generation, or a later one.
 //  T2 At rest it is true, and every Broker has the latest limit in force.
@@ -33,6 +34,7 @@ class SpecTopics final : public Part {
     declare(std::to_string(limit_));
     for (const char* topic : {kReplayed, kCapped, kLossy}) site_.ledger().declare_channel(topic, "late");
     site_.ledger().declare_channel(kReplayed, "prompt");
+    site_.ledger().declare_channel("jobs", "picky", 2);
     site_.ledger().declare_drop_oldest(kLossy, declared::kBacklogBytesMin / kSmallLimitsDivisor);
     begin_traffic();
     site_.timetable().every("edits of spec.topics", 30'000, [this](Random& draws) { edit(draws); });
@@ -54,6 +56,8 @@ class SpecTopics final : public Part {
 
   void audit() override {
     if (site_.plan().declared == 0) return;
+    for (const std::string& pod : site_.broker_pods())
+      site_.count("dead letters", static_cast<std::int64_t>(site_.ledger().of(pod).totals().moved));
     if (!site_.wait([this] { return lack_at_rest().empty(); }, 120 * kSecond)) site_.fail("T2: " + lack_at_rest());
   }
 
@@ -83,6 +87,7 @@ class SpecTopics final : public Part {
   void declare(const std::string& limit) {
     site_.patch(fmt::format(R"({{"topics":[
         {{"name":"replayed","keepFinishedSeconds":{},"channels":[{{"name":"prompt"}},{{"name":"late","maxDeliveries":0}}]}},
+        {{"name":"jobs","channels":[{{"name":"picky","maxDeliveries":2}}]}},
         {{"name":"capped.*","maxBacklogBytes":"{}","channels":[{{"name":"late"}}]}},
         {{"name":"lossy","maxBacklogBytes":"8MiB","overflow":"drop_oldest","channels":[{{"name":"late"}}]}}]}})",
                             site_.plan().keep_s, limit));
@@ -93,12 +98,16 @@ class SpecTopics final : public Part {
     limit_ += 128 * kSmallLimitsDivisor;
     const bool mistypes = draws.chance(128) && site_.plan().planned == 0;
     declare(mistypes ? "9 gigs" : std::to_string(limit_));
+    if (mistypes) site_.trouble(troubled::kSpec, 8 * kSecond);
     if (mistypes) site_.world().at(8 * kSecond, [this] { declare(std::to_string(limit_)); });
   }
 
   void begin_traffic() {
     traffic_.add_producer({.host = "q-proxy", .topics = {kReplayed}, .http = true, .pause_ms = 2'000});
     traffic_.add_consumer({.topic = kReplayed, .channel = "prompt"});
+    traffic_.add_producer({.host = "q-proxy", .topics = {"jobs"}, .http = true, .pause_ms = 3'000});
+    traffic_.add_consumer({.topic = "jobs", .channel = "picky", .picky = true});
+    traffic_.add_consumer({.topic = "jobs.picky.DLQ", .channel = "reader"});
     const Actor<Producer> flooder =
         traffic_.add_producer({.host = "q-proxy", .topics = {kCapped, kLossy}, .http = draws_.chance(512), .floods = true});
     site_.timetable().every("floods", 12'000, [this, flooder](Random&) {
@@ -152,7 +161,7 @@ class SpecTopics final : public Part {
     if (has_all_history(pod)) owed_ms = std::min(owed_ms, std::max(since_ms, now.wall.ms() + 1 - 1'000 * site_.plan().keep_s));
     site_.ledger().of(pod).rewind_ended(kReplayed, "prompt", owed_ms * kMillisecond, now);
     site_.count("rewinds");
-    if (site_.plan().declared == 2 && !site_.calm && site_.broker(pod) != nullptr && draws_.chance(256)) site_.k8s().crash(pod);
+    if (site_.plan().declared == 2 && !site_.calm && site_.broker(pod) != nullptr && draws_.chance(256)) site_.crash(pod);
   }
 
   std::string lack_at_rest() {

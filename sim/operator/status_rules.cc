@@ -32,7 +32,7 @@ std::string defect_of_operation(const Json& queue, const Json& status, WallTime 
   if (!failed && id != kube::text_at(queue, {"status", "currentOperation", "id"})) return {};
   const std::string_view was = failed ? "Failed" : kube::text_at(queue, {"status", "currentOperation", "phase"});
   const std::string_view is = kube::text_at(status, {"currentOperation", "phase"});
-  const bool all_ready = kube::text_at(status, {"currentOperation", "message"}) == "all Brokers are on the desired revision";
+  const bool all_ready = kube::text_at(status, {"currentOperation", "message"}).ends_with(" Brokers are on the desired revision");
   if (was == "Failed" && is != was && !(is == "Completed" && all_ready))
     return fmt::format("operation {} had failed and is {}", id, is);
   if (!waits_for_people(was) || waits_for_people(is) || is == "Completed") return {};

@@ -77,6 +77,7 @@ void Traffic::disturb_consumer(Random& draws, bool hang) {
   if (consumers_.size() < 2) return;
   const Actor<Consumer> one = consumers_[1 + draws.below(consumers_.size() - 1)];
   const auto ns = static_cast<std::int64_t>(draws.between(1, hang ? 40 : 120)) * kSecond;
+  site_.trouble(troubled::consumers(one.get().role().topic, one.get().role().channel), ns);
   if (hang) {
     one->on_hang(site_.world().now() + ns);
     one.process.stand_still(ns);
@@ -111,6 +112,10 @@ std::vector<std::string> Traffic::producer_addresses() const {
   std::vector<std::string> addresses;
   for (const auto& one : producers_) addresses.push_back(one.process.ip());
   return addresses;
+}
+
+bool Traffic::steady() const {
+  return std::ranges::any_of(producers_, [](const auto& one) { return one.get().steady(); });
 }
 
 bool Traffic::idle() const {

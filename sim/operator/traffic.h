@@ -32,6 +32,7 @@ class Traffic {
   void disconnect_producers();
   void leave();  // all clients disconnect
   bool idle() const;
+  bool steady() const;  // Some producer publishes all the time.
 
   Actor<Producer> add_producer(Producer::Role role);
   Actor<Consumer> add_consumer(Consumer::Role role);

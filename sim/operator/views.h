@@ -31,6 +31,7 @@ inline std::string discovery_differs(Site& site, const std::string& target, cons
       const std::string_view host = kube::text_at(one, {"broadcast_address"});
       listed.emplace(host.substr(0, host.find('.')));
     }
+    if (site.plan().lost == 4) listed.erase(site.lost_broker);  // Only the proxies' list omits a hung one.
     if (listed != brokers)
       return fmt::format("the discovery at {} answers {} with [{}]", address, target, fmt::join(listed, ", "));
   }

@@ -1,12 +1,15 @@
 // A settled cluster is to give up its last Broker, which has a message that nobody can take. Meanwhile `linger` events happen:
 // rollouts, evictions, maintenance, and crashes of Brokers and operators.
 //
-//  E1 A rollout reaches every other Broker, and neither freezes nor replaces the leaving one.
+//  E1 A rollout reaches every other Broker, and then the leaving one if that has a Node.
 //  E2 Of two or more other Brokers, one can be evicted or maintained, and never two at once.
-//  E3 The leaving Broker is not returned to service, and is drained again after a restart.
+//  E3 The leaving Broker is not returned to service, and takes no publish after a restart.
 //  E4 The condition Stalled reports the wait.
 //  E5 Once the message is gone, the Broker goes, even beside a paused rollout.
 //  E6 E1 also holds while the Node of its local volume is drained.
+//  E7 While it has no Node and its volume can move, no eviction costs another Broker its Node.
+//
+// With `secure`, the user also requires credentials beside such a scale-down. That comes last, because the clients have none.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -23,38 +26,67 @@ class WaitingScaleDown final : public Part {
  public:
   using Part::Part;
 
-  // With management, the Console would own the Topic.
   void probe() override {
-    const Plan& plan = site_.plan();
-    others_ = site_.replicas() - 1;
-    if (plan.linger == 0 || plan.console == 2 || plan.lost != 0 || others_ < 1) return;
-    leaving_ = fmt::format("q-{}", others_);
+    if (!choose_leaving()) return;
     const Object queue = site_.queue();
     const std::string as_before = fmt::format(R"({{"minBrokers":{},"maxBrokers":{},"rollout":{{"paused":false}}}})",
                                               kube::number_at(*queue, {"spec", "minBrokers"}).value(),
                                               kube::number_at(*queue, {"spec", "maxBrokers"}).value());
-    errands_.emplace(site_).run([] {});
     Random draws = site_.world().random("waiting scale-down");
     bool well = begin_wait();
-    for (std::int64_t i = 0; well && i < plan.linger; ++i) well = happen(i == 0 ? 0 : draws.below(7), draws) && rests();
+    const std::uint64_t taken = site_.ledger().acknowledged_by(leaving_);
+    traffic_.add_producer({.host = "q-proxy", .topics = {traffic_.topics()[0]}, .http = true, .pause_ms = 2'000});
+    for (std::int64_t i = 0; well && i < site_.plan().linger; ++i) well = happen(i == 0 ? 0 : draws.below(8), draws) && rests();
+    traffic_.stop_producers();
+    well = well && holds(site_.ledger().acknowledged_by(leaving_) == taken, "E3: it has taken a publish");
     well = well && await([this] { return has_condition(*site_.queue(), "Stalled"); }, "E4: it is not Stalled");
     holds_drain_ = false;
     if (well && (draws.chance(512) ? finish() : forget_message())) {
       site_.patch(as_before);
-      await([this] { return is_observed() && has_condition(*site_.queue(), "Ready"); }, "it does not return to service");
+      await([this] { return site_.is_observed() && has_condition(*site_.queue(), "Ready"); }, "it does not return to service");
       site_.count("scale-downs that waited");
     }
-    errands_->stop();
+  }
+
+  // true_status.cc judges the outcome.
+  void audit() override {
+    if (site_.plan().secure == 0 || !choose_leaving() || !begin_wait()) return;
+    if (site_.plan().secure == 2) site_.label_node(std::string(node_of(*site_.k8s().find("Pod", leaving_))), false);
+    site_.create("Secret", R"({"metadata":{"name":"tls"},"stringData":{"tls.crt":"c","tls.key":"k","ca.crt":"a"}})");
+    if (site_.secret_name() == "good") site_.merge("Secret", "good", R"({"stringData":{"publish-token":"p1"}})");
+    site_.patch(R"({"requireCredentials":true,"clientTlsSecretName":"tls","clientTls":{"clientAuth":"require-verify"}})");
+    if (rests()) site_.wait([] { return false; }, 30 * kSecond);
+    site_.count("queues secured beside a scale-down");
+  }
+
+  void begin() override {
+    site_.on_start.emplace_back([this](const std::string& pod, ProgramProcess&) {
+      if (!holds_drain_ || pod != leaving_) return;
+      site_.world().at(kMillisecond,
+                       [this] { holds(site_.broker(leaving_) == nullptr || drains(leaving_), "E3: it starts in service"); });
+    });
   }
 
   std::string defect_of_call(const Tap::Request& call, const SeenPass&, const kube::Json&) override {
     if (!holds_drain_ || call.target != "/v1/drain" || call.method != "POST" || site_.broker_at(call.host) != leaving_) return {};
-    if (call.body.find(R"("freeze_deliveries":true)") != call.body.npos) return "E1: it freezes the leaving " + leaving_;
+    const auto is_behind = [this](const Object& pod) { return kube::name_of(*pod) != leaving_ && site_.is_outdated(*pod); };
+    if (call.body.find(R"("freeze_deliveries":true)") != call.body.npos && std::ranges::any_of(site_.pods("broker"), is_behind))
+      return "E1: it freezes the leaving " + leaving_ + " before the others are done";
     return call.body.find(R"("enabled":true)") == call.body.npos ? "E3: it returns the leaving " + leaving_ + " to service" : "";
   }
 
  private:
   static constexpr std::int64_t kStepNs = 900 * kSecond;
+
+  // With management, the Console would own the Topic.
+  bool choose_leaving() {
+    const Plan& plan = site_.plan();
+    others_ = site_.replicas() - 1;
+    if (plan.linger == 0 || plan.console == 2 || plan.lost != 0 || others_ < 1) return false;
+    leaving_ = fmt::format("q-{}", others_);
+    if (!errands_) errands_.emplace(site_).run([] {});
+    return true;
+  }
 
   bool holds(bool condition, std::string_view otherwise) {
     if (!condition) site_.fail(fmt::format("while the scale-down of {} waits: {}", leaving_, otherwise));
@@ -64,11 +96,9 @@ class WaitingScaleDown final : public Part {
     return holds(site_.wait(condition, kStepNs), otherwise);
   }
   bool drains(const std::string& pod) { return site_.broker(pod) != nullptr && site_.broker(pod)->draining(); }
-  bool is_observed() {
-    const Object queue = site_.queue();
-    return kube::number_at(*queue, {"status", "observedGeneration"}) == kube::number_at(*queue, {"metadata", "generation"});
+  bool is_in(std::string_view phase) {
+    return site_.is_observed() && kube::text_at(*site_.queue(), {"status", "phase"}) == phase;
   }
-  bool is_in(std::string_view phase) { return is_observed() && kube::text_at(*site_.queue(), {"status", "phase"}) == phase; }
   std::string uid_of(const std::string& pod) {
     const Object found = site_.k8s().find("Pod", pod);
     return found == nullptr ? std::string() : std::string(kube::uid_of(*found));
@@ -115,19 +145,19 @@ class WaitingScaleDown final : public Part {
     if (kind == 0) return roll_out();
     if (kind == 1) return crash_operator();
     if (kind == 2 || others_ == 1) {
-      site_.k8s().crash(leaving_);
+      site_.crash(leaving_);
       return true;
     }
     if (kind == 3) return evict(other(one), other(one + 1));
     if (kind == 4) return maintain(other(one));
-    if (kind == 5 && site_.plan().network == 0) return roll_out_without_node();
-    site_.k8s().crash(other(one));
-    site_.k8s().crash(leaving_);
+    if (kind != 6) return site_.plan().network == 0 ? roll_out_without_node() : evict_without_node(other(one));
+    site_.crash(other(one));
+    site_.crash(leaving_);
     return true;
   }
 
   bool roll_out() {
-    const std::string spared = uid_of(leaving_);
+    const std::string before = uid_of(leaving_), node(node_of(*site_.k8s().find("Pod", leaving_)));
     std::set<std::string> old;
     for (std::int64_t i = 0; i < others_; ++i) old.insert(uid_of(other(i)));
     site_.patch(fmt::format(R"({{"rollout":{{"restartNonce":"{}"}}}})", site_.next_nonce()));
@@ -135,17 +165,29 @@ class WaitingScaleDown final : public Part {
       return std::ranges::none_of(site_.broker_pods(), [&](const std::string& pod) { return old.contains(uid_of(pod)); });
     };
     return await(replaced, "E1: the rollout does not reach the others") &&
-           holds(uid_of(leaving_) == spared, "E1: it is replaced");
+           (node.empty() || !site_.eligible(node) || await([&] { return uid_of(leaving_) != before; }, "E1: it is not replaced"));
   }
 
   bool roll_out_without_node() {
     const std::string node(node_of(*site_.k8s().find("Pod", leaving_))), before = uid_of(leaving_);
     site_.merge("Node", node, R"({"spec":{"unschedulable":true}})");
-    site_.k8s().store().evict({&kind_named("Pod"), "default", leaving_}, {}, site_.as_user());
+    site_.evict(leaving_);
     const auto is_pending = [&] { return !uid_of(leaving_).empty() && uid_of(leaving_) != before; };
     const bool well = await(is_pending, "E6: it cannot be evicted") && roll_out();
     site_.merge("Node", node, R"({"spec":{"unschedulable":false}})");
     site_.count("rollouts beside a leaving Broker without a Node");
+    return well;
+  }
+
+  bool evict_without_node(const std::string& staying) {
+    const std::string node(node_of(*site_.k8s().find("Pod", leaving_))), before = uid_of(staying);
+    site_.merge("Node", node, R"({"spec":{"unschedulable":true}})");
+    site_.evict(leaving_);
+    site_.wait([] { return false; }, 30 * kSecond);
+    const auto is_back = [&] { return uid_of(staying) != before && site_.k8s().ready(staying); };
+    const bool well = !site_.evict(staying) || holds(site_.wait(is_back, 120 * kSecond), "E7: it takes the Node of " + staying);
+    site_.merge("Node", node, R"({"spec":{"unschedulable":false}})");
+    site_.count("evictions beside a leaving Broker without a Node");
     return well;
   }
 
@@ -158,11 +200,8 @@ class WaitingScaleDown final : public Part {
   }
 
   bool evict(const std::string& first, const std::string& second) {
-    const auto goes = [this](const std::string& pod) {
-      return site_.k8s().store().evict({&kind_named("Pod"), "default", pod}, {}, site_.as_user()).status < 300;
-    };
-    return await([&] { return goes(first); }, "E2: the budget refuses the eviction of " + first) &&
-           holds(!goes(second), "E2: the budget lets a second Broker go");
+    return await([&] { return site_.evict(first); }, "E2: the budget refuses the eviction of " + first) &&
+           holds(!site_.evict(second), "E2: the budget lets a second Broker go");
   }
 
   bool maintain(const std::string& pod) {

@@ -39,7 +39,7 @@ void Witness::begin() {
     one->after_turn = [&process = *one, &pass = passes_[agent], name = op::config_name(kQueueName)](Now) {
       pass.misses_config |= cache_of(process).child(kube::kConfigMaps, name) == nullptr;
       if (const Json* budget = cache_of(process).child(op::kBudgets, op::brokers_name(kQueueName)))
-        pass.exclusions.emplace(op::excluded_from(*budget));
+        pass.exclusions.emplace(exceptions_of(*budget));
     };
   guard_.begin();
 }
@@ -106,6 +106,8 @@ std::string Witness::illusion() {
   for (const auto& [resource, name] : op::children_of(kQueueName))
     if (const Object child = k8s.store().find({find_kind(resource.group, resource.version, resource.plural), "default", name}))
       there.insert(identity_of(*child));
+  for (const Object& service : k8s.store().all(kind_named("Service")))
+    if (kube::name_of(*service).starts_with("q-ext-")) there.insert(identity_of(*service));
   const Object queue = k8s.find("RustQueue", kQueueName);
   for (const auto& [agent, one] : site_.operators()) {
     const op::Observation look = cache_of(*one).look_at(*queue);

@@ -199,8 +199,16 @@ TEST_F(Scraped, discovery_misses_a_Broker_while_another_has_no_room_to_wait) {
 
 TEST_F(Scraped, a_load_balancer_gets_no_address) {
   begin(R"(,"maxBrokers":1,"followOwners":true,"externalAccess":{"enabled":true,"sourceRanges":["203.0.113.0/24"]})");
+  watch(11);
+  fires({"BrokerWithoutExternalAddress", "ExternalAccessNotReady"});
+}
+
+TEST_F(Scraped, a_volume_loses_its_Broker) {
+  begin(R"(,"maxBrokers":2)");
+  change(R"({"maxBrokers":1})");
+  merge("StatefulSet", "q", R"({"spec":{"replicas":1}})");
   watch(6);
-  fires({"BrokerWithoutExternalAddress"});
+  fires({"VolumeNotRead"});
 }
 
 TEST_F(Scraped, a_proxy_is_cut_from_discovery) {

@@ -46,6 +46,8 @@ TEST_F(Waits, ARestartEndsBesideAScaleDownWhichOnlyTheStatusWaitsFor) {
   const Instant began = world.now();
   EXPECT_EQ(run("rollout restart --wait").status, 0);
   EXPECT_GE(world.now() - began, 60 * kSecond);
+  EXPECT_EQ(run("rollout status --for rollout --timeout 10s").status, 0);
+  EXPECT_EQ(run("rollout status --for nothing").status, 2);
   const Result status = run("rollout status --timeout 10s");
   EXPECT_EQ(status.status, 1);
   EXPECT_NE(status.out.find("the other Brokers are up to date"), std::string::npos) << status.out << status.err;

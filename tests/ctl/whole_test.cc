@@ -89,6 +89,16 @@ TEST_F(WholeCluster, CommandsWaitForWhatTheOperatorDoes) {
   EXPECT_EQ(run({"scrub"}), 0) << said;
 }
 
+TEST_F(WholeCluster, DoctorNamesAVolumeThatHasLostItsBroker) {
+  ASSERT_EQ(run({"rollout", "status"}), 0) << said;
+  for (const auto& [kind, member] : {std::pair("RustQueue", "maxBrokers"), std::pair("StatefulSet", "replicas")})
+    k8s.store().merge({&sim::kind_named(kind), "default", "q"}, boost::json::object{{"spec", {{member, 2}}}},
+                      {.now = k8s.now().wall});
+  world.run_for(60 * kSecond);
+  EXPECT_EQ(run({"doctor"}), 1) << said;
+  EXPECT_NE(said.find("no Broker reads data-q-2"), std::string::npos) << said;
+}
+
 TEST_F(WholeCluster, DoctorReadsThePodsOfTheProxy) {
   ASSERT_EQ(run({"rollout", "status"}), 0) << said;
   world.run_for(30 * kSecond);

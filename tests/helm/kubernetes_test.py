@@ -56,3 +56,14 @@ def test_an_upgrade_that_forgets_the_earlier_values_is_refused(run):
     run(*upgrade, "queue.maxTopics=7", "--reset-then-reuse-values")
     run(*upgrade, "queue.image=rustqueue:1")
     run(*upgrade, "queue.maxTopics=8")
+
+
+def test_the_notes_open_with_what_an_upgrade_turns_off_and_their_command_undoes_it(run):
+    def notes(*values):
+        return run("helm", "upgrade", "--install", "q", CHART, "--set", *values).partition("NOTES:\n")[2].splitlines()
+    notes("queue.requireCredentials=true,queue.clientTlsSecretName=tls,queue.clientTls.clientAuth=require-verify")
+    assert notes("queue.image=rustqueue:1", "--reset-then-reuse-values")[0].startswith("RustQueue")
+    warning, _, undo, *_ = notes("queue.image=rustqueue:2")
+    assert warning.startswith("WARNING: this upgrade turns off queue.requireCredentials, queue.clientTlsSecretName")
+    run(*undo.split())
+    assert run("kubectl", "get", "rustqueue/rustqueue", "-o", "jsonpath={.spec.requireCredentials}") == "true"

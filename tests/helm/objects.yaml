@@ -524,8 +524,8 @@ spec:
         severity: warning
       annotations:
         summary: 'A drain or a rollout of rustqueue needs a person: {{ $labels.reason }}'
-        description: Delayed messages, dead letters or a Channel without consumers may hold a Broker. The condition Stalled in rustqueuectl status names the ways
-          out.
+        description: Delayed messages, dead letters or a Channel without consumers may hold a Broker, or a leaving one is open or lacks a Node. The condition Stalled
+          in rustqueuectl status names the ways out.
     - alert: RustQueueBacklogAge
       expr: rustqueue_oldest_waiting_age_seconds{namespace="prod",service="rustqueue-brokers"} > 1800
       for: 5m
@@ -734,6 +734,22 @@ spec:
       annotations:
         summary: Consumers outside the cluster cannot find {{ $labels.broker }}
         description: Their messages wait on that Broker. The condition ExternalAccessReady of rustqueue says what is missing.
+    - alert: RustQueueExternalAccessNotReady
+      expr: min by (queue) (rustqueue_operator_queue_external_ready{namespace="prod",service="try-rustqueue-operator",queue="rustqueue"}) == 0
+      for: 10m
+      labels:
+        severity: warning
+      annotations:
+        summary: External access to rustqueue is not as its spec says
+        description: A Service was refused or has no load balancer. The condition ExternalAccessReady names it.
+    - alert: RustQueueVolumeNotRead
+      expr: max by (queue) (rustqueue_operator_queue_unread_volume{namespace="prod",service="try-rustqueue-operator",queue="rustqueue"}) == 1
+      for: 5m
+      labels:
+        severity: warning
+      annotations:
+        summary: A retained volume of rustqueue may hold messages that no Broker delivers
+        description: The condition OrphanedPVCs names it. Raise maxBrokers, or mark the PVC if it is empty.
     - alert: RustQueueProxyHasNoPublishBackend
       expr: (min(rustqueue_proxy_publish_backends{namespace="prod",service="rustqueue-proxy"}) or vector(0)) < 1
       for: 1m

@@ -178,6 +178,8 @@ SWITCHES = [
             POD + ".topologySpreadConstraints": [{**ZONES, "maxSkew": 1, "labelSelector": {"matchLabels": {"app.kubernetes.io/instance": "try", "app.kubernetes.io/component": "operator"}}}],
             CONSOLE_POD + ".affinity": AFFINITY, CONSOLE[-1] + ".spec.template.metadata.annotations": {"a": "b"}}),
     queue("consumers outside the cluster", {"externalAccess": OUTSIDE}, externalAccess=OUTSIDE),
+    queue("classes of load balancers", {"externalAccess": {"loadBalancerClass": "a.example/b"}, "proxyService": {"loadBalancerClass": "c"}},
+          externalAccess={"loadBalancerClass": "a.example/b"}, proxyService={"loadBalancerClass": "c"}),
     queue("Brokers that do not follow other owners", {"followOwners": False}, followOwners=GONE),
     queue("declared Topics", {"topics": [ORDERS, "events", {"name": "logs.*", "maxBacklogBytes": "1 GB", "channels": ["archive"]}]},
           topics=[ORDERS, {"name": "events"}, {"name": "logs.*", "maxBacklogBytes": "1 GB", "channels": [{"name": "archive"}]}]),

@@ -38,16 +38,17 @@ def published(test: Any) -> float:
     return float(count)
 
 
-def upgrade(test: Any, image: str) -> None:
-    spared = test.queue.uids()[LEAVING]
+def upgrade(test: Any, image: str, replaces_it: bool = False) -> None:
+    before = test.queue.uids()[LEAVING]
     test.queue.helm("upgrade", {"queue": {"image": image}})
-    test.queue.wait("Draining", 420, readyBrokers=2)
+    status = test.queue.wait("Draining", 420, readyBrokers=2)
     until("the scale-down is the current operation again", lambda: at(test.queue.status(), "currentOperation", "kind") == "ScaleDown", 60, 1)
     last = test.queue.status()["operationHistory"][-1]
     need((last["kind"], last["target"], last["phase"]) == ("Rollout", image, "Completed"), str(last))
     found = [at(pod, "spec", "containers", 0, "image") for pod in test.queue.brokers()[:2]]
     need(found == [image] * 2, str(found))
-    need(test.queue.uids()[LEAVING] == spared, "the leaving Broker was replaced")
+    need((test.queue.uids()[LEAVING] != before) == replaces_it, "the leaving Broker was %s" % ("spared" if replaces_it else "replaced"))
+    need((LEAVING + " keeps its old revision" in status["message"]) != replaces_it, status["message"])
     test.rolled_out()
 
 
@@ -109,17 +110,39 @@ def evicted(test: Any) -> None:
     upgrade(test, NEWER)
 
 
-@row("W5", "it returns with its message, and goes once the Channel is emptied", machine=True)
-def gone(test: Any) -> None:
+@row("W5", "it returns with its message, and gets the image of the others", machine=True)
+def returned(test: Any) -> None:
     test.queue.helm("upgrade", {"queue": {"maxBrokers": 2}})
     test.label(test.home, ELIGIBLE + "=true")
+    until("it has the image", lambda: test.queue.images_in_use() == {NEWER}, 180, 1)
     waits_for_the_message(test)
+
+
+@row("W6", "a rollout replaces it beside producers of 30-day delays, and its last due time stays", machine=True)
+def replaced(test: Any) -> None:
+    def last_due() -> object:
+        return test.clients.ask(url(LEAVING, "/v1/drain"), token=test.queue.token("registry-token"))[1]["last_due_at_ms"]
+    before, path = until("it tells its last due time", last_due, 60, 1), "/pub?topic=reminders&defer=%d" % (30 * 86_400_000)
+    publish = "curl -s -m 2 -d later '%s' 'http://rustqueue-proxy:4151%s'" % (url(LEAVING, path), path)
+    test.clients.shell("(for i in $(seq 3000); do [ -e /tmp/enough ] && break; %s; sleep 0.2; done) >/tmp/delays 2>&1 &" % publish)
+    upgrade(test, RENAMED, replaces_it=True)
+    test.queue.ctl("--proxied", "rollout", "status", "--for", "rollout", "--timeout", "1m")
+    after = until("it tells its last due time", last_due, 60, 1)
+    answers = test.clients.shell("touch /tmp/enough; cat /tmp/delays")
+    need("OK" in answers and "E_DRAINING" in answers, "the producers got %s" % answers[-200:])
+    need(after == before, "its last due time has moved from %s to %s" % (before, after))
+    test.note("%d taken by the others, %d refused" % (answers.count("OK"), answers.count("E_DRAINING")))
+
+
+@row("W7", "it goes once the Channel is emptied, and its volume is marked", machine=True)
+def gone(test: Any) -> None:
     token = test.queue.token("admin-token")
     until("the Channel is emptied", lambda: test.clients.ask(url(LEAVING, "/channel/empty" + CHANNEL), "POST", token)[0] == 200, 60, 1)
     test.queue.settled(2, 420)
+    need(at(test.kube.get("pvc", "data-" + LEAVING), "metadata", "annotations", "rustqueue.io/emptied") == "true", "it has no mark")
 
 
-@row("W6", "nothing is missing, and the two serving Brokers were never down at once", machine=True)
+@row("W8", "nothing is missing, and the two serving Brokers were never down at once", machine=True)
 def nothing_missing(test: Any) -> None:
     report = test.ledger.finish()
     test.note("%d acknowledged, %d missing" % (report["acknowledged"], report["missing"]))
@@ -131,5 +154,5 @@ def nothing_missing(test: Any) -> None:
             outages += up[name] and state != "True"
             up[name] = state == "True"
             need(any(up.values()), "both were down after outage %d" % outages)
-    need(outages >= 5, "the watch saw only %d outages in two upgrades and a drain" % outages)
+    need(outages >= 7, "the watch saw only %d outages in three upgrades and a drain" % outages)
     test.note("%d outages, one at a time" % outages)

@@ -2,6 +2,7 @@
 #include "core/operator/objects/external_access.h"
 
 #include "core/base/crc32c.h"
+#include "core/operator/objects/narrowing.h"
 #include "core/operator/objects/validation.h"
 #include "sim/kit/caller.h"
 #include "tests/operator/incident.h"
@@ -112,6 +113,64 @@ TEST_F(Outside, a_node_port_is_advertised_on_the_Node_of_its_Broker) {
   ports.at(0).as_object()["nodePort"] = 30'001;
   merge("Service", "q-ext-0", fmt::format(R"({{"spec":{{"ports":{}}}}})", boost::json::serialize(ports)));
   EXPECT_TRUE(shows("ConfigMap", "q-ext-brokers", fmt::format("q-0.q-brokers.default.svc {}.b0.example:30001", node_of("q-0"))));
+}
+
+TEST_F(Outside, a_failing_pass_narrows_and_closes_and_opens_nothing) {
+  install(R"(,"followOwners":true,"maxBrokers":1,"proxyService":{"type":"LoadBalancer","loadBalancerClass":"a"})");
+  change(kRanges);
+  ASSERT_TRUE(shows("Service", "q-ext-0", "203.0.113.0/24"));
+  change(R"({"clientTlsSecretName":"gone","proxyService":{"sourceRanges":["203.0.113.0/25"]},
+             "externalAccess":{"type":"NodePort","sourceRanges":["203.0.113.0/25","198.51.100.0/24"]}})");
+  for (const char* name : {"q-ext-0", "q-ext-lookup", "q-external"})
+    EXPECT_TRUE(shows("Service", name, R"("loadBalancerSourceRanges":["203.0.113.0/25"])")) << name;
+  for (const char* name : {"q-ext-brokers", "q-ext-lookup", "q-internal"})
+    EXPECT_TRUE(shows("NetworkPolicy", name, R"("from":[{"ipBlock":{"cidr":"203.0.113.0/25"}}])")) << name;
+  EXPECT_TRUE(shows("Service", "q-external", R"("loadBalancerClass":"a")"));
+  expect_no_writes();
+  change(R"({"externalAccess":null,"proxyService":null})");
+  world.run_for(20 * kSecond);
+  EXPECT_EQ(text("Service", "q-ext-0") + text("Service", "q-external") + text("NetworkPolicy", "q-ext-brokers"), "");
+  EXPECT_NE(text("NetworkPolicy", "q-internal"), "");
+  EXPECT_EQ(status("phase") + " " + condition("ExternalAccessReady"), "ReconcileError Disabled");
+}
+
+TEST_F(Outside, a_refused_Service_or_a_missing_balancer_shows_only_in_the_condition) {
+  install(R"(,"followOwners":true,"maxBrokers":1,"externalAccess":{"type":"NodePort","loadBalancerClass":"a"})");
+  change(kRanges);
+  ASSERT_TRUE(shows("Service", "q-ext-0", "NodePort"));
+  EXPECT_EQ(text("Service", "q-ext-0").find("loadBalancerClass"), std::string::npos);
+  k8s.store().refuses_balancers = true;
+  change(R"({"externalAccess":{"type":"LoadBalancer","hostTemplate":"b{ordinal}.example"}})");
+  ASSERT_TRUE(settles()) << story();
+  EXPECT_EQ(condition("ExternalAccessReady"), "ServiceNotUpdated");
+  k8s.store().refuses_balancers = false;
+  EXPECT_TRUE(shows("Service", "q-ext-0", R"("loadBalancerClass":"a")"));
+  EXPECT_TRUE(shows("ConfigMap", "q-ext-brokers", "b0.example:4150"));
+  EXPECT_TRUE(shows("RustQueue", "q", "Service q-ext-0 has no load balancer"));
+}
+
+TEST(ExternalRanges, narrow_to_what_both_lists_admit) {
+  const std::array<Array, 3> rows[] = {
+      {Array{}, Array{"10.0.0.0/8"}, Array{"10.0.0.0/8"}},
+      {Array{"10.0.0.0/8"}, Array{}, Array{}},
+      {Array{"10.1.0.0/16"}, Array{"10.0.0.0/8"}, Array{}},
+      {Array{"10.1.0.0/16", "11.0.0.0/8"}, Array{"10.0.0.0/8"}, Array{"10.1.0.0/16"}},
+      {Array{"10.0.0.0/8"}, Array{"11.0.0.0/8"}, Array{}},
+      {Array{"10.0.0.0/8"}, Array{"10.1.0.0/16", "10.300.0.0/16"}, Array{}},
+      {Array{"2001:db8::/32"}, Array{"2001:db8::7/128", "2001:db9::/48"}, Array{"2001:db8::7/128"}},
+      {Array{"::/0"}, Array{"10.0.0.0/8"}, Array{}},
+  };
+  for (const auto& [live, wanted, both] : rows) EXPECT_EQ(narrower_ranges(live, wanted).value_or(Array()), both) << wanted;
+}
+
+TEST(ExternalServices, a_node_port_lookup_answers_on_every_Node_unless_it_has_ranges) {
+  Scene scene(R"({"externalAccess":{"enabled":true,"type":"NodePort"}})");
+  Blueprint from;
+  from.spec = read_spec(scene.queue);
+  const Observation seen{.queue = scene.queue};
+  EXPECT_EQ(ExternalAccess(seen, from, 0).services().at(0).at("spec").at("externalTrafficPolicy"), "Cluster");
+  from.spec.external.ranges = {"203.0.113.0/24"};
+  EXPECT_EQ(ExternalAccess(seen, from, 0).services().at(0).at("spec").at("externalTrafficPolicy"), "Local");
 }
 
 // Its Brokers are scripted, and say which configuration they have read.

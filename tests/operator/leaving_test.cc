@@ -1,5 +1,7 @@
 // A scale-down that waits for its Broker's backlog holds up nothing else.
+#include "core/operator/pass/leaver.h"
 #include "tests/operator/incident.h"
+#include "tests/operator/scene.h"
 
 namespace rq::op {
 namespace {
@@ -30,6 +32,19 @@ class Leaving : public Incident {
   bool rolls_to_rq2() {
     const auto has_it = [&](std::string_view pod) { return k8s.ready(pod) && image(pod) == "rq:2"; };
     return stays_drained_until([&] { return has_it("q-0") && status("phase") == "Draining"; });
+  }
+  bool is_replaced_drained() {
+    const auto serves = [&] { return k8s.program<broker::Broker>(last) != nullptr && !drains(last); };
+    const auto done = [&] { return drains(last) && image(last) == "rq:2" && status("phase") == "Draining"; };
+    return world.run_until([&] { return serves() || done(); }, 300 * kSecond) && done();
+  }
+  void keep_its_node() {
+    change(R"({"maxBrokers":2})");
+    label(node_of(last), true);
+  }
+  void secure() {
+    put("Secret", R"({"metadata":{"name":"tls"},"stringData":{"tls.crt":"c","tls.key":"k","ca.crt":"a"}})");
+    change(R"({"requireCredentials":true,"clientTlsSecretName":"tls","clientTls":{"clientAuth":"require-verify"}})");
   }
   bool evicts(std::string_view pod) { return k8s.store().evict(place("Pod", pod), {}, write()).status < 300; }
   std::string_view excluded() { return excluded_from(*k8s.find("PodDisruptionBudget", "q-brokers")); }
@@ -98,9 +113,98 @@ TEST_F(Leaving, an_upgrade_completes_on_the_others) {
   EXPECT_EQ(kube::text_at(rollout, {"kind"}), "Rollout");
   EXPECT_EQ(kube::text_at(rollout, {"phase"}), "Completed");
   EXPECT_EQ(condition("ScalingDown"), "OnlyOperation");
+  EXPECT_TRUE(says("q-2 keeps its old revision, because it would get no Node back", 1)) << story();
   label(node_of(last), true);
   ASSERT_TRUE(settles()) << story();
   EXPECT_EQ(image("q-2"), "rq:2");
+}
+
+TEST_F(Leaving, left_open_it_stalls_until_its_Node_has_the_label) {
+  begin();
+  secure();
+  ASSERT_TRUE(stalls("BrokerOpen", 300)) << story();
+  EXPECT_EQ(warnings("BrokerOpen").size(), 1U);
+  keep_its_node();
+  world.run_for(60 * kSecond);
+  EXPECT_TRUE(k8s.program<broker::Broker>(last)->config().security.tls.required);
+  // It is outdated again, but not open.
+  label(node_of(last), false);
+  change(R"({"maxTopics":77})");
+  ASSERT_TRUE(says("q-2 keeps its old revision, because", 300)) << story();
+  EXPECT_EQ(condition("Stalled"), "BacklogNotDue");
+  EXPECT_TRUE(warnings("ProtectionTurnedOff").empty());
+  change(R"({"requireCredentials":null,"clientTlsSecretName":null,"clientTls":null})");
+  world.run_for(10 * kSecond);
+  EXPECT_TRUE(warnings("ProtectionTurnedOff")
+                  .at(0)
+                  .starts_with("this change turns off spec.requireCredentials, spec.clientTlsSecretName"));
+}
+
+TEST_F(Leaving, a_pause_or_an_error_ends_its_freeze_and_not_its_drain) {
+  begin();
+  keep_its_node();
+  const auto frozen = [&] { return k8s.program<broker::Broker>(last)->frozen(); };
+  for (const char* halt : {R"({"rollout":{"paused":true}})", R"({"clientTlsSecretName":"gone"})"}) {
+    change(R"({"image":"rq:2","rollout":{"paused":false}})");
+    ASSERT_TRUE(world.run_until(frozen, 300 * kSecond)) << story();
+    change(halt);
+    world.run_for(30 * kSecond);
+    EXPECT_TRUE(drains(last) && !frozen() && image(last) == "rq:1") << story();
+  }
+  change(R"({"clientTlsSecretName":null})");
+  EXPECT_TRUE(is_replaced_drained()) << story();
+  expect_no_writes();
+}
+
+TEST_F(Leaving, it_starts_in_service_once_reconciliation_is_paused) {
+  begin();
+  merge("RustQueue", "q", R"({"metadata":{"annotations":{"rustqueue.io/pause-reconciliation":"true"}}})");
+  world.run_for(20 * kSecond);
+  k8s.crash(last);
+  world.run_for(20 * kSecond);
+  EXPECT_TRUE(k8s.ready(last));
+}
+
+// The Brokers of a Scene are of 0.10.1.
+TEST(LeavingBroker, is_not_replaced_by_an_image_that_would_start_in_service) {
+  Scene scene;
+  scene.settle();
+  scene.set("maxBrokers", 2);
+  scene.settle();
+  scene.set("image", "rq:2");
+  for (int i = 0; i < 5; ++i) scene.settle();
+  EXPECT_EQ(scene.brokers.at(0).image + scene.brokers.at(2).image, "rq:2rq:1");
+  EXPECT_NE(scene.message().find("q-2 keeps its old revision, because an image before 0.13.0"), std::string::npos)
+      << scene.message();
+}
+
+TEST(LeavingBroker, has_a_state_that_follows_from_the_facts) {
+  using enum Leaver::State;
+  enum class With : std::uint8_t { nothing, its_drain, the_status, no_other, its_maintenance, no_node };
+  constexpr ScaleDownFacts kWanted{3, 2}, kBegins{3, 2, false, true, true};
+  const std::tuple<ScaleDownFacts, With, Leaver::State> rows[] = {
+      {{3, 3}, With::its_drain, none},          {kWanted, With::nothing, none},
+      {kWanted, With::no_node, none},           {kBegins, With::nothing, drained},
+      {kWanted, With::its_drain, drained},      {kWanted, With::the_status, drained},
+      {kBegins, With::no_other, serving},       {kBegins, With::its_maintenance, serving},
+      {{3, 2, true}, With::its_drain, serving}, {{3, 2, false, true}, With::no_node, stranded},
+  };
+  for (int row = 0; const auto& [facts, with, state] : rows) {
+    Scene scene;
+    scene.settle();
+    scene.answers["q-2"].drain->draining = with == With::its_drain;
+    scene.brokers[0].ready = scene.brokers[1].ready = with != With::no_other;
+    scene.brokers[2].unschedulable = with == With::no_node;
+    if (with == With::the_status)
+      scene.set_status(R"({"conditions":[{"type":"ScalingDown","status":"True","message":"q-2 is"}]})");
+    if (with == With::its_maintenance) scene.set("maintenance", Object{{"broker", "q-2"}, {"enabled", true}});
+    const ObjectsByName nodes;
+    Observation seen = scene.observe(true);
+    seen.nodes = &nodes;
+    const Spec spec = read_spec(scene.queue);
+    EXPECT_EQ(leaver_of(seen, spec, Placement(seen, spec, facts.current, facts.desired), facts).state, state) << row;
+    ++row;
+  }
 }
 
 TEST_F(Leaving, the_canary_is_one_of_the_others) {
@@ -117,7 +221,17 @@ TEST_F(Leaving, a_single_other_Broker_is_a_lone_one) {
   ASSERT_TRUE(stays_drained_until([&] { return status("phase") == "RolloutBlocked"; })) << story();
   EXPECT_FALSE(evicts("q-0"));
   change(R"({"rollout":{"allowLoneBrokerRestart":true}})");
-  EXPECT_TRUE(rolls_to_rq2()) << story();
+  EXPECT_TRUE(is_replaced_drained()) << story();
+}
+
+TEST_F(Leaving, earlier_crashes_of_the_lone_Broker_do_not_end_its_replacement) {
+  begin(2, R"(,"rollout":{"allowLoneBrokerRestart":true})");
+  for (int i = 0; i < 3; ++i) {
+    k8s.crash("q-0");
+    world.run_for(60 * kSecond);
+  }
+  change(R"({"image":"rq:2"})");
+  EXPECT_TRUE(is_replaced_drained()) << story();
 }
 
 TEST_F(Leaving, a_failed_rollout_stays_failed_across_its_restart) {
@@ -190,6 +304,11 @@ TEST_F(Leaving, its_PVC_is_no_orphan_until_a_reinstall_leaves_it_behind_with_a_w
   EXPECT_EQ(condition("OrphanedPVCs"), "MayHoldMessages");
   for (const char* part : {"data-q-2, which may hold messages", "spec.maxBrokers to at least 3"})
     EXPECT_NE(condition("OrphanedPVCs", "message").find(part), std::string::npos) << condition("OrphanedPVCs", "message");
+  EXPECT_TRUE(says("data-q-2", 1)) << story();
+  EXPECT_EQ(condition("Stalled", "status"), "False");
+  merge("PersistentVolumeClaim", "data-q-2", R"({"metadata":{"annotations":{"rustqueue.io/emptied":"true"}}})");
+  world.run_for(10 * kSecond);
+  EXPECT_EQ(condition("OrphanedPVCs"), "RetainedAfterScaleDown");
 }
 
 TEST_F(Leaving, PVCs_that_a_scale_down_has_emptied_get_no_warning) {
@@ -198,6 +317,12 @@ TEST_F(Leaving, PVCs_that_a_scale_down_has_emptied_get_no_warning) {
   world.run_for(300 * kSecond);
   EXPECT_EQ(condition("OrphanedPVCs"), "RetainedAfterScaleDown") << story();
   EXPECT_EQ(condition("OrphanedPVCs", "message"), "PVCs of removed Brokers are retained: data-q-1, data-q-2");
+  remove("RustQueue", "q");
+  world.run_for(120 * kSecond);
+  create(R"({"image":"rq:1","maxBrokers":2})");
+  ASSERT_TRUE(settles()) << story();
+  EXPECT_EQ(condition("OrphanedPVCs"), "RetainedAfterScaleDown");
+  EXPECT_EQ(kube::find(*k8s.find("PersistentVolumeClaim", "data-q-1"), {"metadata", "annotations", kEmptiedAnnotation}), nullptr);
 }
 
 TEST_F(Leaving, it_may_be_evicted_in_the_middle_of_a_rollout) {
@@ -225,6 +350,12 @@ TEST_F(Leaving, a_rollout_waits_while_it_could_take_the_Node_of_another_Broker) 
   EXPECT_FALSE(others_get_rq2());
   EXPECT_TRUE(k8s.ready("q-0") && k8s.ready("q-1"));
   EXPECT_TRUE(says("The rollout waits too", 1)) << story();
+  EXPECT_EQ(condition("Stalled"), "LeavingBrokerNeedsNode");
+  EXPECT_FALSE(evicts("q-1"));
+  change(R"({"maxBrokers":2,"rollout":{"paused":true}})");
+  add_labelled_node("spare");
+  world.run_for(60 * kSecond);
+  EXPECT_TRUE(evicts("q-1")) << story();
 }
 
 TEST_F(Leaving, one_other_Broker_can_be_evicted_at_a_time) {

@@ -228,8 +228,13 @@ class Scene {
       return;
     }
     if (key.first == "persistentvolumeclaims") {
-      for (Claim& claim : claims)
-        if (claim.name == name) claim.requested = 200ULL << 30;
+      for (Claim& claim : claims) {
+        if (claim.name != name) continue;
+        if (kube::find(request.body, {"spec"}) != nullptr) claim.requested = 200ULL << 30;
+        Json metadata = Object{{"annotations", claim.annotations}};
+        if (const Json* patch = kube::find(request.body, {"metadata"})) merge(metadata, *patch);
+        claim.annotations = metadata.at("annotations").as_object();
+      }
       return;
     }
     Json& object = objects[key];

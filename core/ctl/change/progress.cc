@@ -50,7 +50,7 @@ bool is_done(const Json& queue, Action action, std::string_view argument, std::i
     default:
       // After `rollout status`, a script may destroy the Node of the Broker that has left.
       return (phase == Phase::ready && holds(condition(queue, "Ready"), generation)) ||
-             (action != Action::rollout_status && waits_only_for_scale_down(queue, generation));
+             ((action != Action::rollout_status || argument == "rollout") && waits_only_for_scale_down(queue, generation));
   }
 }
 

@@ -123,11 +123,15 @@ std::string Doctor::text(const std::vector<diagnosis::Finding>& findings) const 
 }
 
 void Doctor::finish() {
-  const std::vector<diagnosis::Finding> findings =
+  std::vector<diagnosis::Finding> findings =
       examination_.findings({.grace_seconds = command_.grace_seconds,
                              .kubernetes = on_kubernetes(command_),
                              .flags = command_.cluster_flags,
                              .leaving = std::string(api::leaving_broker_of(session_.queue))});
+  for (const kube::Json& condition : kube::list_at(session_.queue, {"status", "conditions"}))
+    if (kube::text_at(condition, {"reason"}) == api::kMayHoldMessages)
+      findings.push_back({"warning", "volume_not_read", std::string(kube::name_of(session_.queue)),
+                          std::string(kube::text_at(condition, {"message"}))});
   session_.terminal.print(text(findings));
   if (unread_proxies_ > 0) session_.terminal.complain(fmt::format("The state of {} of the proxies is unknown.", unread_proxies_));
   for (const std::string& warning : exposure_.warnings(session_.queue)) session_.terminal.complain("warning: " + warning);

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "core/base/bytes.h"
+#include "core/base/crc32c.h"
 #include "core/operator/objects/pod_settings.h"
 
 namespace rq::op {
@@ -71,6 +73,7 @@ Object pod_template(const Blueprint& from, std::string_view component, Object la
   security["seccompProfile"] = Object{{"type", "RuntimeDefault"}};
   if (component == kBroker) {
     annotations[to_json(kInputsAnnotation)] = to_json(from.inputs);
+    if (from.spec.requires_credentials) annotations[to_json(kSecuredAnnotation)] = std::to_string(crc32c(bytes_of(from.config)));
     if (!from.spec.platform_user) security["fsGroup"] = kUser;
     security["fsGroupChangePolicy"] = "OnRootMismatch";
   }

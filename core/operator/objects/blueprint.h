@@ -65,10 +65,11 @@ Object service_of(const Blueprint& from, std::string_view name, std::string_view
 
 // ---- the objects: core/operator/*_objects.cc
 
-Object config_map(const Blueprint& from);
+Object config_map(const Blueprint& from, std::string_view leaving = {});
 Object broker_set(const Blueprint& from);
-Object broker_budget(const Blueprint& from, std::string_view emptied = {});  // It does not count that Broker.
-std::string_view excluded_from(const kube::Json& budget);                    // that Broker; empty: none
+// It does not count the Broker `emptied`. While the Pod `rival` would take a freed Node, it lets no ready Broker go.
+Object broker_budget(const Blueprint& from, std::string_view emptied = {}, std::string_view rival = {});
+std::string_view excluded_from(const kube::Json& budget);  // `emptied`; empty: none
 bool has_broker_budget(const Blueprint& from);
 
 Object runtime_account(const Blueprint& from);

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/config/level_choice.h"
+#include "core/config/start_drained.h"
 #include "core/operator/objects/blueprint.h"
 
 namespace rq::op {
@@ -41,6 +42,10 @@ Object broker_container(const Blueprint& from) {
     env.push_back(variable("RUSTQUEUE_BROKER_DISCOVERY_URLS", fmt::format("http://{}:4161", discovery_name(from.queue))));
   if (from.topics) env.push_back(variable("RUSTQUEUE_TOPICS_FILE", fmt::format("/etc/rustqueue/{}", kTopicsKey)));
   if (from.adopts_level) env.push_back(variable(broker::kAdoptLevelVariable, "true"));
+  // A kubelet reads it at each start of the container, so neither a scale-down nor its end changes the template.
+  Object leaving{{"name", to_json(config_name(from.queue))}, {"key", to_json(kLeavingKey)}, {"optional", true}};
+  env.push_back(
+      Object{{"name", to_json(broker::kLeavingVariable)}, {"valueFrom", Object{{"configMapKeyRef", std::move(leaving)}}}});
   env.insert(env.end(), from.variables.begin(), from.variables.end());
   return {{"name", "broker"},
           {"image", to_json(from.image)},
@@ -93,10 +98,11 @@ Object claim_template(const Blueprint& from) {
 
 }  // namespace
 
-Object config_map(const Blueprint& from) {
+Object config_map(const Blueprint& from, std::string_view leaving) {
   Object out = head_of(from, "v1", "ConfigMap", config_name(from.queue), kBroker);
   out["data"] = Object{{"rustqueue.toml", to_json(from.config)}};
   if (from.topics) out["data"].as_object()[to_json(kTopicsKey)] = to_json(*from.topics);
+  if (!leaving.empty()) out["data"].as_object()[to_json(kLeavingKey)] = to_json(leaving);
   return out;
 }
 
@@ -123,14 +129,15 @@ bool has_broker_budget(const Blueprint& from) {
   return from.spec.budget == "Always" || (from.spec.budget != "Never" && from.brokers >= 2);
 }
 
-Object broker_budget(const Blueprint& from, std::string_view emptied) {
+Object broker_budget(const Blueprint& from, std::string_view emptied, std::string_view rival) {
   Object selector{{"matchLabels", labels_of(from.queue, kBroker)}};
   if (!emptied.empty())
     selector["matchExpressions"] =
         Array{Object{{"key", "statefulset.kubernetes.io/pod-name"}, {"operator", "NotIn"}, {"values", Array{to_json(emptied)}}}};
   const std::int64_t counted = emptied.empty() ? from.brokers : from.brokers - 1;
   Object out = head_of(from, "policy/v1", "PodDisruptionBudget", brokers_name(from.queue), kBroker);
-  out["spec"] = Object{{"minAvailable", std::max<std::int64_t>(counted - 1, 1)},
+  if (!rival.empty()) out["metadata"].as_object()["annotations"].emplace_object()[to_json(kHeldAnnotation)] = to_json(rival);
+  out["spec"] = Object{{"minAvailable", std::max<std::int64_t>(rival.empty() ? counted - 1 : counted, 1)},
                        {"unhealthyPodEvictionPolicy", "AlwaysAllow"},
                        {"selector", std::move(selector)}};
   return out;

@@ -70,6 +70,11 @@ void add_external_listener(const Blueprint& from, Object& discovery, Array& volu
                            {"configMap", Object{{"name", to_json(external_brokers_name(from.queue))}, {"optional", true}}}});
 }
 
+bool forgets_credentials(const Json& live, const Object& wanted) {
+  const kube::Path mark{"annotations", kCredentialsAnnotation};
+  return kube::text_at(live.at("metadata"), mark) == "true" && kube::text_at(wanted.at("metadata"), mark) != "true";
+}
+
 ExternalAccess::ExternalAccess(const Observation& seen, const Blueprint& from, std::int64_t replicas) : seen_(seen), from_(from) {
   if (!from.spec.external.enabled) return;
   const std::int64_t count = std::max(replicas, from.brokers);
@@ -102,7 +107,7 @@ ExternalAccess::Broker ExternalAccess::judge(std::uint32_t ordinal) const {
 
 void ExternalAccess::find_address(Broker& broker, const Json& service, const Pod* pod) const {
   const Spec::ExternalAccess& external = from_.spec.external;
-  const bool by_node = external.type == "NodePort";
+  const bool by_node = kube::text_at(service, {"spec", "type"}) == "NodePort";  // A change of its type may be refused.
   if ((by_node || external.host_template.find("{node}") != std::string::npos) && (pod == nullptr || pod->node.empty())) {
     broker.obstacle = "it has no Node";
     return;
@@ -111,9 +116,9 @@ void ExternalAccess::find_address(Broker& broker, const Json& service, const Pod
   if (pod != nullptr) host = with_replaced(host, "{node}", pod->node);
   if (host.empty()) host = by_node ? node_address(*pod) : std::string(balancer_of(service));
   const std::string address = join_host_port(host, by_node ? node_port_of(service) : 4150);
-  if (is_host_port(address)) {
-    broker.address = address;
-  } else {
+  if (is_host_port(address)) broker.address = address;
+  // A template's name stays advertised, because some load balancers work without ever reporting it.
+  if (broker.address.empty() || (!by_node && balancer_of(service).empty())) {
     broker.obstacle =
         fmt::format("Service {} has no {} yet", broker.service, by_node ? "node port or Node address" : "load balancer");
   }
@@ -135,6 +140,8 @@ Object ExternalAccess::service(std::string_view name, Port port, Object selector
   spec["selector"] = std::move(selector);
   spec["type"] = to_json(external.type);
   spec["externalTrafficPolicy"] = to_json(external.traffic_policy);
+  if (external.type == "LoadBalancer" && !external.balancer_class.empty())
+    spec["loadBalancerClass"] = to_json(external.balancer_class);
   if (external.type == "LoadBalancer" && !external.ranges.empty()) spec["loadBalancerSourceRanges"] = external.ranges;
   return out;
 }
@@ -145,6 +152,8 @@ std::vector<Object> ExternalAccess::services() const {
   if (!external.enabled) return out;
   out.push_back(service(external_lookup_name(from_.queue), {"http-external", kExternalLookupPort},
                         labels_of(from_.queue, kDiscovery), external.lookup_annotations));
+  // Under Local, a Node without discovery drops a lookup. Only ranges need the caller's address.
+  if (external.type == "NodePort" && external.ranges.empty()) out.back()["spec"].as_object()["externalTrafficPolicy"] = "Cluster";
   for (const Broker& broker : brokers_) {
     if (!broker.exposed) continue;
     Object selector = labels_of(from_.queue, kBroker), annotations;
@@ -205,13 +214,13 @@ std::string ExternalAccess::lookup_address() const {
   if (live == nullptr) return {};
   if (from_.spec.external.type == "LoadBalancer")
     return balancer_of(*live).empty() ? "" : join_host_port(balancer_of(*live), kExternalLookupPort);
-  const bool local = from_.spec.external.traffic_policy == "Local";
+  const bool local = kube::text_at(*live, {"spec", "externalTrafficPolicy"}) == "Local";
   return node_port_of(*live) == 0
              ? ""
              : fmt::format("port {} of {}", node_port_of(*live), local ? "the Nodes that run discovery" : "any Node");
 }
 
-std::optional<Condition> ExternalAccess::condition() const {
+std::optional<Condition> ExternalAccess::condition(const std::vector<std::string>& unwritten) const {
   constexpr std::string_view kType = "ExternalAccessReady";
   constexpr std::size_t kShownMax = 5;
   if (!from_.spec.external.enabled) {
@@ -224,11 +233,16 @@ std::optional<Condition> ExternalAccess::condition() const {
     if (answer != nullptr && is_before_0_12(answer->binary) && pod.revision == from_.revision)
       return Condition{kType, false, "ImageTooOld", "discovery before 0.12.0 has no listener for consumers outside the cluster"};
   }
+  if (!unwritten.empty())
+    return Condition{kType, false, "ServiceNotUpdated",
+                     fmt::format("Service {} does not match the spec yet, and the operator logs a refusal. Another "
+                                 "loadBalancerClass needs external access turned off and on",
+                                 unwritten.front())};
   std::vector<std::string> missing;
   const std::string lookup = lookup_address();
   if (lookup.empty()) missing.push_back(fmt::format("Service {} has no address yet", external_lookup_name(from_.queue)));
   for (const Broker& broker : brokers_)
-    if (broker.address.empty()) missing.push_back(fmt::format("nobody outside can read {}: {}", broker.pod, broker.obstacle));
+    if (!broker.obstacle.empty()) missing.push_back(fmt::format("nobody outside can read {}: {}", broker.pod, broker.obstacle));
   if (missing.empty() && !serves_external_lookups(seen_))
     return Condition{kType, false, "DiscoveryNotReady", "the discovery Pods with the external listener are not ready yet"};
   if (missing.empty())

@@ -27,6 +27,9 @@ void add_external_listener(const Blueprint& from, Object& discovery, Array& volu
 Object external_broker_policy(const Blueprint& from, Array pod_names);  // both in policy_objects.cc
 Object external_lookup_policy(const Blueprint& from);
 
+// Writing `wanted` makes a Service forget that its Broker requires credentials (I2).
+bool forgets_credentials(const Json& live, const Object& wanted);
+
 class ExternalAccess {
  public:
   // `replicas`: of the StatefulSet, before this pass.
@@ -36,14 +39,15 @@ class ExternalAccess {
   Array exposed_pods() const;
   Object config_map() const;
   std::vector<Step> refresh_steps() const;  // that make the kubelets give discovery a changed file at once
-  std::optional<Condition> condition() const;
+  // `unwritten`: Services that exist, and differ from what they should be.
+  std::optional<Condition> condition(const std::vector<std::string>& unwritten = {}) const;
 
  private:
   struct Broker {
     std::string ordinal, pod, service;
     bool exposed = false, guarded = false;  // guarded: it requires credentials (I2)
     std::string address{};                  // "host:port"; empty: it has none
-    std::string obstacle{};                 // why not
+    std::string obstacle{};                 // why nobody outside can read it, with or without an address
   };
   Broker judge(std::uint32_t ordinal) const;
   void find_address(Broker& broker, const Json& service, const Pod* pod) const;

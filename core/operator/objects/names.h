@@ -35,8 +35,13 @@ inline constexpr std::string_view kUsersKey = "users.toml", kUsersVolume = "rust
 inline constexpr std::string_view kUsersAnnotation =
     "rustqueue.io/users";  // on a Pod: the version of the Secret that it should have
 inline constexpr std::string_view kTopicsAnnotation = "rustqueue.io/topics";  // on a Pod: the topics file that it should have
+// On a Broker Pod that was made to require credentials: the CRC-32C of its configuration.
+inline constexpr std::string_view kSecuredAnnotation = "rustqueue.io/secured-configuration";
+inline constexpr std::string_view kHeldAnnotation = "rustqueue.io/held-for";    // on the budget, while it refuses evictions
+inline constexpr std::string_view kEmptiedAnnotation = "rustqueue.io/emptied";  // on a retained PVC
 inline constexpr std::string_view kModeLabel = "rustqueue.io/discovery-publisher-mode";
-inline constexpr std::string_view kTopicsKey = "topics.toml";  // in the Brokers' ConfigMap
+inline constexpr std::string_view kTopicsKey = "topics.toml";      // in the Brokers' ConfigMap
+inline constexpr std::string_view kLeavingKey = "leaving-broker";  // there too: the Broker that starts drained
 
 inline constexpr std::string_view kGateway = "kodo-gateway", kRuntime = "runtime", kProbe = "capability-preflight";
 inline constexpr std::string_view kExternal = "external-access";

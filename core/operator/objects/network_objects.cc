@@ -49,6 +49,8 @@ Object external_service(const Blueprint& from) {
   if (!service.annotations.empty()) out["metadata"].as_object()["annotations"] = service.annotations;
   Object& spec = out["spec"].as_object();
   spec["type"] = to_json(service.type);
+  if (service.type == "LoadBalancer" && !service.balancer_class.empty())
+    spec["loadBalancerClass"] = to_json(service.balancer_class);
   if (service.ranges.empty()) return out;
   // Through another Node a caller would come with that Node's address, which the policy does not know.
   spec["externalTrafficPolicy"] = "Local";

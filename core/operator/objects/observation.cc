@@ -128,6 +128,7 @@ Pod pod_of(const Json& object) {
     if (is_own_container(object, container) || out.image.empty()) out.image = string_at(container, {"image"});
   out.users_mark = string_at(object, {"metadata", "annotations", kUsersAnnotation});
   out.topics_mark = string_at(object, {"metadata", "annotations", kTopicsAnnotation});
+  out.secured_mark = string_at(object, {"metadata", "annotations", kSecuredAnnotation});
   out.guards_node = kube::find(object, {"metadata", "annotations", kGuardAnnotation}) != nullptr;
   out.tolerations = kube::list_at(object, {"spec", "tolerations"});
   out.unready_since = wall_time_at(object, {"metadata", "creationTimestamp"});
@@ -211,6 +212,10 @@ bool is_node_ready(const Json& node) {
 
 bool is_before_0_12(const wire::Capabilities& binary) {
   return binary.version.starts_with("0.10.") || binary.version.starts_with("0.11.");
+}
+
+bool can_start_drained(const wire::Capabilities& binary) {
+  return !is_before_0_12(binary) && !binary.version.starts_with("0.12.");
 }
 
 }  // namespace rq::op

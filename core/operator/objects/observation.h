@@ -37,6 +37,7 @@ struct Pod {
   std::string host_ip{};
   std::optional<WallTime> failed_at{};  // Its container last ended then, with the status 1.
   std::string users_mark{};             // its annotation rustqueue.io/users
+  std::string secured_mark{};           // its annotation rustqueue.io/secured-configuration
 };
 Pod pod_of(const Json& object);
 std::string secret_of_pod(const Json& object);
@@ -129,5 +130,6 @@ bool is_node_ready(const Json& node);
 
 // For what 0.12.0 added without a capability of its own.
 bool is_before_0_12(const wire::Capabilities& binary);
+bool can_start_drained(const wire::Capabilities& binary);
 
 }  // namespace rq::op

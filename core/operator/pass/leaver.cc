@@ -5,7 +5,8 @@
 #include <algorithm>
 
 #include "core/api/scale_down.h"
-#include "core/operator/pass/rollout.h"
+#include "core/base/crc32c.h"
+#include "core/operator/objects/live.h"
 
 namespace rq::op {
 namespace {
@@ -19,7 +20,9 @@ bool has_stand_in(const Observation& seen, const Spec& spec, const Placement& pl
   if (std::ranges::any_of(seen.brokers, serves)) return true;
   const auto stays_away = [&](const Pod& pod) {
     const Answer* answer = seen.answer(pod);
-    return pod.name != leaving && (pod.stuck || placement.is_lost(pod) || (answer != nullptr && answer->ailing));
+    // A container that has ever restarted a few times looks stuck as soon as a drain makes it unready.
+    const bool stuck = pod.stuck && !is_out_of_service(seen, pod);
+    return pod.name != leaving && (stuck || placement.is_lost(pod) || (answer != nullptr && answer->ailing));
   };
   // A container that is never created shows only by the failure of its rollout.
   if (api::operation_phase_of(seen.queue) == OperationPhase::failed) return false;
@@ -66,9 +69,46 @@ Leaver leaver_of(const Observation& seen, const Spec& spec, const Placement& pla
 
 std::optional<Step> renewed_drain(const Observation& seen, const Leaver& leaver) {
   const Pod* pod = leaver.pod;
-  if (leaver.kept_drained().empty() || pod == nullptr || pod->terminating || is_emptying(seen, *pod)) return std::nullopt;
+  if (leaver.kept_drained().empty() || pod == nullptr || pod->terminating || is_out_of_service(seen, *pod)) return std::nullopt;
   if (const Answer* answer = seen.answer(*pod); answer == nullptr || !answer->drain) return std::nullopt;
   return Step{.what = Step::What::command, .command = {.pod = pod->name, .drain = true}, .disrupts = true};
+}
+
+std::string why_spared(const Observation& seen, const Placement& placement, const RolloutRules& rules, const Pod& pod) {
+  if (!rules.is_behind(pod) || pod.terminating) return {};
+  for (const Pod& other : seen.brokers)
+    if (const Answer* answer = seen.answer(other);
+        answer != nullptr && other.revision == rules.revision && !can_start_drained(answer->binary))
+      return "an image before 0.13.0 would take publishes when it starts. Delete its Pod if that is acceptable";
+  if (pod.node.empty()) return "it has no Node";
+  if (placement.claim_hazard(pod)) return "its PVC is being deleted";
+  if (!placement.restart_obstacle(pod).empty())
+    return fmt::format("it would get no Node back. Set spec.maxBrokers to at most {}, then label and uncordon Node {}",
+                       rules.staying(), pod.node);
+  return rules.paused ? "the rollout is paused" : "";
+}
+
+bool may_be_open(const Observation& seen, const Blueprint& blueprint, const Pod& pod) {
+  const Answer* answer = seen.answer(pod);
+  if (!blueprint.spec.requires_credentials || answer == nullptr || !answer->trouble.empty()) return false;
+  const std::int64_t read = answer->config_crc32c.value_or(-1);
+  return read != crc32c(bytes_of(blueprint.config)) && std::to_string(read) != pod.secured_mark;
+}
+
+std::vector<Step> end_drained_starts(const Observation& seen, std::string_view leaving) {
+  const std::string_view queue = kube::name_of(seen.queue);
+  const Json* config = seen.object(kube::kConfigMaps, config_name(queue));
+  const std::string_view told = config == nullptr ? "" : kube::text_at(*config, {"data", kLeavingKey});
+  if (told.empty() || told == leaving || !is_own(*config, queue)) return {};
+  Object data;
+  data[to_json(kLeavingKey)] = nullptr;
+  return {{.request = {.verb = kube::Verb::merge,
+                       .resource = kube::kConfigMaps,
+                       .name_space = std::string(kube::text_at(seen.queue, {"metadata", "namespace"})),
+                       .name = config_name(queue),
+                       .body = Object{{"data", std::move(data)}},
+                       .manager = std::string(kManager)},
+           .best_effort = true}};
 }
 
 std::optional<Condition> scaling_down(const Observation& seen, const Leaver& leaver, bool alone) {

@@ -4,6 +4,7 @@
 //  I2 A rollout and a maintenance go on beside it, and the disruption budget counts the others.
 //  I3 Once it is empty, its removal waits for a replacement that has begun, and for no other part of a rollout.
 //  I4 I2 also holds while it has no Node, unless its Pod could take the Node of a Broker that is being replaced.
+//  I5 A rollout replaces it last, and only if it gets a Node back and starts drained.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +14,7 @@
 
 #include "core/operator/objects/plan.h"
 #include "core/operator/objects/report.h"
-#include "core/operator/pass/placement.h"
+#include "core/operator/pass/rollout.h"
 
 namespace rq::op {
 
@@ -46,6 +47,12 @@ Leaver leaver_of(const Observation& seen, const Spec& spec, const Placement& pla
 std::string_view requested_maintenance(const Spec& spec);  // its Broker; empty: none
 // The command that drains it again, if a restart has ended its drain.
 std::optional<Step> renewed_drain(const Observation& seen, const Leaver& leaver);
+// Why a rollout has to leave its Pod behind (I5); empty: it need not.
+std::string why_spared(const Observation& seen, const Placement& placement, const RolloutRules& rules, const Pod& pod);
+// The spec requires credentials, and this Broker runs with a configuration that is not known to.
+bool may_be_open(const Observation& seen, const Blueprint& blueprint, const Pod& pod);
+// If the Brokers' ConfigMap tells another one than `leaving` to start drained, this ends that.
+std::vector<Step> end_drained_starts(const Observation& seen, std::string_view leaving);
 // `alone`: the other Brokers are ready and up to date.
 std::optional<Condition> scaling_down(const Observation& seen, const Leaver& leaver, bool alone);
 

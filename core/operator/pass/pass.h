@@ -50,7 +50,7 @@ class Pass {
   // ---- pass_scaling.cc
   void scale_up();
   void grow_despite_loss(const BrokersVerdict& brokers);
-  void refuse_foreign_claims();
+  void prepare_claims();
   void judge_leaver();
   bool rollout_goes_first() const;
   bool may_scale_down() const;
@@ -63,6 +63,7 @@ class Pass {
   // ---- pass_stalls.cc
   void note_stalls();
   void note_hazard();
+  void note_spared();
   std::optional<Stall> lasting_wait() const;
   std::optional<Stall> lasting_backlog(const Pod& pod) const;
 
@@ -84,6 +85,7 @@ class Pass {
 
   // ---- pass_external.cc
   void apply_external();  // before the Brokers' configuration
+  void close_external();  // in a pass that fails
 
   // ---- pass_kodo.cc
   bool keep_topology();  // false: the decommission is blocked
@@ -98,11 +100,9 @@ class Pass {
   void keep_profile(Spec& spec) const;
 
   // ---- pass_findings.cc
-  void note_definitions();
   void note_refusals();
   void tell_phase(const Json& was);
   void warn_of_memory();
-  std::int64_t count_ready() const;
   Condition availability() const;
   Operation rollout_operation() const;
   Operation preflight_operation() const;

@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "core/operator/objects/external_access.h"
+#include "core/operator/objects/live.h"
+#include "core/operator/objects/narrowing.h"
 #include "core/operator/pass/pass.h"
 
 namespace rq::op {
@@ -20,15 +22,40 @@ void Pass::apply_external() {
   const Array pods = access.exposed_pods();
   apply_if(blueprint_.spec.has_policies && !pods.empty(), kPolicies, external_broker_policy(blueprint_, pods));
   apply_if(blueprint_.spec.has_policies && enabled, kPolicies, external_lookup_policy(blueprint_));
+  std::vector<std::string> unwritten;
   for (Object& service : services) {
-    const bool is_new = seen_.object(kServices, service_name(service)) == nullptr;
+    const Json* live = seen_.object(kServices, service_name(service));
+    const bool must_succeed = live != nullptr && forgets_credentials(*live, service);
+    const std::size_t before = plan_.steps.size();
     apply(kServices, std::move(service));
+    if (plan_.steps.size() == before) continue;
     // A quota on load balancers or node ports must not stop the work on the Brokers.
-    if (is_new) plan_.steps.back().best_effort = true;
+    plan_.steps.back().best_effort = !must_succeed;
+    if (live != nullptr) unwritten.emplace_back(kube::name_of(*live));
   }
   apply_if(enabled, kube::kConfigMaps, access.config_map());
   if (enabled) add(access.refresh_steps());
-  if (auto ready = access.condition()) report_.conditions.push_back(std::move(*ready));
+  if (auto ready = access.condition(unwritten)) report_.conditions.push_back(std::move(*ready));
+}
+
+// Whoever deletes a leaked key and shuts the door has made the pass fail, and needs the door shut all the same.
+void Pass::close_external() {
+  const Spec& spec = blueprint_.spec;
+  for (const kube::Resource& resource : {kServices, kPolicies, kube::kConfigMaps})
+    for (const auto& [key, live] : seen_.objects) {
+      if (key.first != resource.plural || !is_own(*live, blueprint_.queue)) continue;
+      const bool for_consumers = kube::text_at(*live, {"metadata", "labels", kComponentLabel}) == kExternal;
+      const bool for_producers = key.second == external_name(blueprint_.queue);
+      if ((for_consumers && !spec.external.enabled) || (for_producers && !spec.proxy_service.external())) {
+        apply_if(false, resource, live->as_object());
+      } else if (for_consumers || for_producers || key.second == internal_policy_name(blueprint_.queue)) {
+        const auto narrowed = resource == kServices ? narrowed_service : narrowed_policy;
+        if (auto object = narrowed(blueprint_, *live, for_consumers ? spec.external.ranges : spec.proxy_service.ranges))
+          apply(resource, std::move(*object));
+      }
+    }
+  if (auto ready = ExternalAccess(seen_, blueprint_, current_).condition(); ready && !ready->holds)
+    report_.conditions.push_back(std::move(*ready));
 }
 
 }  // namespace rq::op

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/kube/quantity.h"
+#include "core/operator/objects/fingerprint.h"
 #include "core/operator/objects/validation.h"
 #include "core/operator/pass/pass.h"
 
@@ -22,8 +23,6 @@ std::string_view cause_of(std::string_view refusal) {
 }
 
 }  // namespace
-
-std::int64_t Pass::count_ready() const { return std::ranges::count_if(seen_.brokers, &Pod::ready); }
 
 Condition Pass::availability() const {
   std::vector<std::string> unready;
@@ -118,18 +117,6 @@ std::string Pass::failure_text(const std::string& last) const {
   return fmt::format("not done within {} s; last: {}. {}", blueprint_.spec.rollout.timeout_seconds, last, kRetryAdvice);
 }
 
-void Pass::note_definitions() {
-  if (seen_.definitions == nullptr || seen_.definitions->state == Definitions::State::unasked) return;
-  const Definitions::State state = seen_.definitions->state;
-  report_.conditions.push_back({.type = "CRDsCurrent",
-                                .holds = state == Definitions::State::current,
-                                .reason = state == Definitions::State::current    ? "Current"
-                                          : state == Definitions::State::outdated ? "Outdated"
-                                                                                  : "NotReadable",
-                                .message = seen_.definitions->message,
-                                .unknown = state == Definitions::State::unreadable});
-}
-
 // Pods that the server does not let anybody create, by a quota or an admission.
 void Pass::note_refusals() {
   if (!report_.phase) return;
@@ -153,6 +140,11 @@ void Pass::tell_phase(const Json& was) {
   if (choice_.lone && report_.phase == Phase::rollout_blocked)
     message += fmt::format("; delete Pod {} when an outage is acceptable, or set spec.rollout.allowLoneBrokerRestart to true",
                            broker_name(blueprint_.queue, 0));
+  if (choice_.lone && !blueprint_.spec.tls_secret.empty() &&
+      changed_inputs(seen_.brokers.front().inputs, blueprint_.inputs) == std::vector<std::string>{"Secret"})
+    message += fmt::format(
+        ". Only a Secret has changed. If that is a renewed certificate in {}, the Broker reloads it without a restart",
+        blueprint_.spec.tls_secret);
   plan_.events.push_back({phase, std::move(message), degraded});
 }
 

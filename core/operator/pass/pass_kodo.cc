@@ -66,7 +66,8 @@ void Pass::advance_cutover() {
 void Pass::hold() {
   const bool maintained = blueprint_.spec.maintenance && blueprint_.spec.maintenance->enabled;
   const bool outdated = std::ranges::any_of(seen_.brokers, [&](const Pod& pod) { return pod.revision != blueprint_.revision; });
-  const bool settled = is_exact_set(seen_.brokers, desired_) && !outdated && count_ready() == desired_;
+  const bool settled =
+      is_exact_set(seen_.brokers, desired_) && !outdated && std::ranges::count_if(seen_.brokers, &Pod::ready) == desired_;
   const bool only_restart = cutover_->phase == Phase::waiting_for_kodo_producer_restart;
   report_.phase = (settled && !maintained) || only_restart ? cutover_->phase : Phase::waiting_for_kodo_cutover;
   report_.message = cutover_->message;

@@ -5,6 +5,7 @@
 
 #include "core/operator/pass/hand_over.h"
 #include "core/operator/pass/pass.h"
+#include "core/operator/pass/retained.h"
 
 namespace rq::op {
 
@@ -28,12 +29,15 @@ void Pass::grow_despite_loss(const BrokersVerdict& brokers) {
                         std::ranges::all_of(brokers.unreachable, [&](const Pod* pod) { return placement_->is_lost(*pod); });
   if (brokers.gate != Verdict::Gate::pending || !all_lost || growth_.brokers <= current_) return;
   needs_fresh_ = true;
-  refuse_foreign_claims();
+  prepare_claims();
   add({scale_to(growth_.brokers)});
 }
 
 // The StatefulSet controller gives a new Pod whichever PVC has the right name.
-void Pass::refuse_foreign_claims() {
+void Pass::prepare_claims() {
+  std::vector<Step> marks = correct_marks(seen_, growth_.brokers);
+  needs_fresh_ |= !marks.empty();
+  add(std::move(marks));
   for (const Claim& claim : seen_.unlabelled_claims)
     if (claim.foreign && claim.ordinal >= current_ && claim.ordinal < growth_.brokers)
       foreign_.push_back(fmt::format("{}/{}", kClaims.plural, claim.name));

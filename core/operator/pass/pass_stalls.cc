@@ -35,6 +35,20 @@ void Pass::note_stalls() {
     plan_.events.push_back({report_.stall->reason, report_.stall->message, true});
 }
 
+// The rollout is complete. What it has left behind must not pass for upgraded, or for closed.
+void Pass::note_spared() {
+  const std::string why = rollout_rules().spared;
+  if (why.empty()) return;
+  const bool open = may_be_open(seen_, blueprint_, *leaver_.pod);
+  const std::string note = fmt::format("{} keeps its old revision{}, because {}", leaver_.name,
+                                       open ? " and may admit clients without credentials" : "", why);
+  report_.message += "; " + note;
+  if (!open) return;
+  report_.stall = Stall{"BrokerOpen", note};
+  if (stored(seen_.queue, "Stalled", "reason") != report_.stall->reason)
+    plan_.events.push_back({report_.stall->reason, note, true});
+}
+
 void Pass::note_hazard() {
   constexpr std::string_view kType = "BrokersReplaceable";
   const auto hazard = placement_->hazard();
@@ -66,6 +80,12 @@ std::optional<Stall> Pass::lasting_backlog(const Pod& pod) const {
 }
 
 std::optional<Stall> Pass::lasting_wait() const {
+  if (const Pod* rival = placement_->rival();
+      rival != nullptr && rival->unready_since && seen_.wall.ns - rival->unready_since->ns >= kPatienceNs)
+    return Stall{"LeavingBrokerNeedsNode",
+                 fmt::format("{} has no Node and would take that of another Broker, so evictions and rollouts wait. Set "
+                             "spec.maxBrokers to {}, then uncordon a Node or give one the label {}",
+                             rival->name, desired_, blueprint_.spec.node_selector)};
   const std::string maintained = maintained_broker();
   for (const Pod& pod : seen_.brokers) {
     const Answer* answer = seen_.answer(pod);

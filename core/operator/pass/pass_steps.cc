@@ -14,43 +14,32 @@
 #include "core/operator/pass/node_guard.h"
 #include "core/operator/pass/pass.h"
 #include "core/operator/pass/reconcile.h"
+#include "core/operator/pass/retained.h"
 #include "core/operator/pass/secrets.h"
 
 namespace rq::op {
+
 namespace {
 
-// Whether the last scale-down of this Broker that the status records was completed. A reinstall begins without records.
-bool was_emptied(const Json& queue, std::string_view broker) {
-  bool emptied = false;
-  const auto read = [&](const Json& record) {
-    if (kube::text_at(record, {"kind"}) == "ScaleDown" && kube::text_at(record, {"target"}) == broker)
-      emptied = api::parse_operation_phase(kube::text_at(record, {"phase"})) == OperationPhase::completed;
-  };
-  for (const Json& record : kube::list_at(queue, {"status", "operationHistory"})) read(record);
-  if (const Json* record = kube::find(queue, {"status", "currentOperation"})) read(*record);
-  return emptied;
+std::string_view rival_in(const Placement& placement) {
+  const Pod* rival = placement.rival();
+  return rival == nullptr ? std::string_view() : rival->name;
 }
 
-Condition orphans_condition(const Observation& seen, const std::vector<std::string>& orphans) {
-  constexpr std::string_view kType = "OrphanedPVCs";
-  if (orphans.empty()) return {kType, false, "None", ""};
-  std::set<std::string> doubtful;
-  std::int64_t needed = 0;
-  for (const Claim& claim : seen.claims) {
-    if (!claim.ordinal || std::ranges::find(orphans, claim.name) == orphans.end()) continue;
-    if (was_emptied(seen.queue, broker_name(kube::name_of(seen.queue), *claim.ordinal))) continue;
-    doubtful.insert(claim.name);
-    needed = std::max(needed, std::int64_t{*claim.ordinal} + 1);
-  }
-  const std::string retained = fmt::format("PVCs of removed Brokers are retained: {}", fmt::join(orphans, ", "));
-  if (doubtful.empty()) return {kType, true, "RetainedAfterScaleDown", retained};
-  return {kType, true, "MayHoldMessages",
-          fmt::format("{}. This RustQueue has no record of emptying {}, which may hold messages. To deliver them, raise "
-                      "spec.maxBrokers to at least {} and label as many Nodes",
-                      retained, fmt::join(doubtful, ", "), needed)};
+std::optional<Condition> definitions_condition(const Observation& seen) {
+  if (seen.definitions == nullptr || seen.definitions->state == Definitions::State::unasked) return std::nullopt;
+  const Definitions::State state = seen.definitions->state;
+  return Condition{.type = "CRDsCurrent",
+                   .holds = state == Definitions::State::current,
+                   .reason = state == Definitions::State::current    ? "Current"
+                             : state == Definitions::State::outdated ? "Outdated"
+                                                                     : "NotReadable",
+                   .message = seen.definitions->message,
+                   .unknown = state == Definitions::State::unreadable};
 }
 
 }  // namespace
+
 void Pass::add(std::vector<Step> steps) { std::ranges::move(steps, std::back_inserter(plan_.steps)); }
 
 void Pass::apply(const kube::Resource& resource, Object wanted) {
@@ -88,6 +77,9 @@ void Pass::put_back_all_but(std::string_view name, std::string_view emptied) {
   for (const Pod& pod : seen_.brokers) {
     if (is_out_of_service(seen_, pod) && pod.name != name && pod.name != emptied && pod.name != maintained)
       steps.push_back({.what = Step::What::command, .command = {.pod = pod.name}, .best_effort = true});
+    // A rollout has frozen the leaving Broker, and does not go on.
+    if (pod.name == emptied && pod.name != name && is_out_of_service(seen_, pod) && !is_emptying(seen_, pod))
+      steps.push_back({.what = Step::What::command, .command = {.pod = pod.name, .drain = true}, .best_effort = true});
   }
   plan_.steps.insert(plan_.steps.begin(), std::make_move_iterator(steps.begin()), std::make_move_iterator(steps.end()));
 }
@@ -112,26 +104,37 @@ void Pass::apply_brokers() {
   if (config != nullptr && !waits) {
     const std::string keys = changed_keys(kube::text_at(*config, {"data", "rustqueue.toml"}), blueprint_.config);
     if (!keys.empty()) plan_.events.push_back({"ConfigurationChanged", "changed for all Brokers: " + keys});
+    if (const std::string fields = dropped_protections(kube::text_at(*config, {"data", "rustqueue.toml"}), blueprint_.config);
+        !fields.empty())
+      plan_.events.push_back(
+          {"ProtectionTurnedOff",
+           fmt::format("this change turns off {}. If a helm upgrade has reset your values, undo it with helm rollback", fields),
+           true});
   }
-  refuse_foreign_claims();
+  prepare_claims();
   if (!waits) {
     note_level();
-    apply(kube::kConfigMaps, config_map(blueprint_));
+    apply(kube::kConfigMaps, config_map(blueprint_, leaver_.kept_drained()));
+  } else {
+    add(end_drained_starts(seen_, leaver_.kept_drained()));
   }
   apply_if(blueprint_.spec.has_policies, kPolicies, broker_policy(blueprint_));
   if (!waits) apply(kStatefulSets, broker_set(blueprint_));
   if (waits && growth_.brokers > current_) add({scale_to(growth_.brokers)});
-  apply_if(has_broker_budget(blueprint_), kBudgets, broker_budget(blueprint_, leaver_.kept_drained()));
+  apply_if(has_broker_budget(blueprint_), kBudgets, broker_budget(blueprint_, leaver_.kept_drained(), rival_in(*placement_)));
 }
 
 // For a pass that stops early. A leaving Broker that serves again may be the only one, so the budget has to cover it.
 void Pass::repair_budget() {
   const Json* live = seen_.object(kBudgets, brokers_name(blueprint_.queue));
   const std::string_view emptied = leaver_.kept_drained();
-  if (live == nullptr || !is_own(*live, blueprint_.queue) || excluded_from(*live) == emptied) return;
+  if (live == nullptr || !is_own(*live, blueprint_.queue)) return;
+  if (excluded_from(*live) == emptied &&
+      kube::text_at(*live, {"metadata", "annotations", kHeldAnnotation}) == rival_in(*placement_))
+    return;
   Blueprint present = blueprint_;
   present.brokers = current_;
-  apply(kBudgets, broker_budget(present, emptied));
+  apply(kBudgets, broker_budget(present, emptied, rival_in(*placement_)));
 }
 
 void Pass::apply_front(const Blueprint& from) {
@@ -169,7 +172,7 @@ bool Pass::repair_front() {
     keep_profile(live.spec);
     adjust(live.spec, floor_);
     live.config = config_text(live.spec, live.secret);
-    apply(kube::kConfigMaps, config_map(live));
+    apply(kube::kConfigMaps, config_map(live, leaver_.kept_drained()));
   }
   return true;
 }
@@ -212,7 +215,9 @@ void Pass::add_choice() {
   }
   if (!disruption_) return;
   needs_fresh_ = true;
+  const Claim* left = disruption_->request.resource == kStatefulSets ? placement_->claim(current_ - 1) : nullptr;
   plan_.steps.push_back(std::move(*disruption_));
+  if (left != nullptr) add({mark_emptied(seen_, *left, true)});
 }
 
 // A cluster is not Ready while discovery or the proxy cannot get the Pods that the spec asks for.
@@ -237,8 +242,10 @@ Plan Pass::finish() {
   add_choice();
   wait_for_cutover();
   wait_for_front();
+  if (const std::string doubt = doubt_about(seen_, volumes_.orphans); !doubt.empty() && !choice_.lone)
+    report_.message += "; " + doubt;
   report_.desired = desired_;
-  report_.ready = count_ready();
+  report_.ready = std::ranges::count_if(seen_.brokers, &Pod::ready);
   report_.level = floor_;
   const bool maintained = blueprint_.spec.maintenance && blueprint_.spec.maintenance->enabled;
   report_.conditions.push_back(
@@ -258,8 +265,8 @@ Plan Pass::conclude() {
                     fmt::join(foreign_, ", ")),
         "NameConflict");
   const std::int64_t generation = kube::number_at(seen_.queue, {"metadata", "generation"}).value_or(0);
-  note_definitions();
   users_.add_conditions(current_, report_.conditions);
+  if (auto current = definitions_condition(seen_)) report_.conditions.push_back(std::move(*current));
   if (auto applied = topics_->condition(current_)) report_.conditions.push_back(std::move(*applied));
   if (auto applied = broker_config_.condition(seen_, current_)) report_.conditions.push_back(std::move(*applied));
   if (auto applied = level_->condition()) report_.conditions.push_back(std::move(*applied));
@@ -267,6 +274,7 @@ Plan Pass::conclude() {
   const bool alone = report_.phase == Phase::draining && choice_.outcome != Outcome::waiting && !is_outdated();
   if (auto leaving = scaling_down(seen_, leaver_, alone); leaving && report_.phase)
     report_.conditions.push_back(std::move(*leaving));
+  if (report_.phase == Phase::draining && !is_outdated()) note_spared();
   note_refusals();
   note_stalls();
   warn_of_memory();

@@ -118,7 +118,11 @@ std::optional<Hazard> Placement::node_hazard(const Pod& pod) const {
   // The first Broker beyond the target runs on the Node that was meant, or has left its volume there.
   for (const auto& [name, node] : *seen_.nodes)
     if (is_eligible(node) && has_volume(desired_) && reaches(desired_, node, false))
-      return Hazard{Hazard::kNode, message + fmt::format(". To scale down, unlabel Node {} of the highest Broker instead", name)};
+      return Hazard{
+          Hazard::kNode,
+          message +
+              fmt::format(". To scale down, lower spec.maxBrokers, and unlabel Node {} of the highest Broker once that has gone",
+                          name)};
   return Hazard{Hazard::kNode, std::move(message)};
 }
 
@@ -151,6 +155,18 @@ bool Placement::gains_node_by_scale_down(const Pod& pod) const {
            return leaving.ordinal >= desired_ && node != nullptr && reaches(*pod.ordinal, *node, true) &&
                   defect_of_node(*node, &leaving).empty();
          });
+}
+
+// A cordon does not count, because a drain begins with one and ends without it.
+const Pod* Placement::rival() const {
+  for (const Pod& pod : seen_.brokers) {
+    if (!pod.unschedulable || pod.ordinal < desired_ || pod.ordinal >= current_) continue;
+    for (const Pod& staying : seen_.brokers) {
+      const Json* node = staying.ordinal < desired_ ? node_named(staying.node) : nullptr;
+      if (node != nullptr && is_eligible(*node) && reaches(*pod.ordinal, *node, false)) return &pod;
+    }
+  }
+  return nullptr;
 }
 
 // The name of a Broker that has a volume and is about to need a Node; empty: there is none.

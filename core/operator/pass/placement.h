@@ -49,6 +49,8 @@ class Placement {
   bool is_stranded(const Pod& pod) const;
   // A Broker that the scale-down removes runs on a Node that this one could use.
   bool gains_node_by_scale_down(const Pod& pod) const;
+  // A Pod that the scale-down is to remove, that has no Node, and that is known to fit that of a Broker which stays; null: none.
+  const Pod* rival() const;
 
  private:
   const Json* node_named(const std::string& name) const;

@@ -164,6 +164,10 @@ Plan Pass::fail(const std::string& why, std::string_view stall) {
   judge_leaver();
   if (!stall.empty()) report_.stall = Stall{std::string(stall), why};
   put_back_all_but({}, leaver_.kept_drained());
+  add(end_drained_starts(seen_, leaver_.kept_drained()));
+  close_external();
+  repair_budget();
+  for (Step& step : plan_.steps) step.best_effort = true;  // The status is to name the first failure.
   report_.phase = Phase::reconcile_error;
   report_.message = why;
   if (was_ == nullptr || kube::number_at(*was_, {"observedGeneration"}).value_or(-1) < 0) {
@@ -181,6 +185,7 @@ Plan Pass::pause() {
     return kube::text_at(condition, {"type"}) == kPaused && kube::text_at(condition, {"reason"}) == kRests;
   });
   if (!rests) put_back_all_but({}, {});
+  add(end_drained_starts(seen_, {}));
   const bool ends = !rests && (!plan_.steps.empty() || is_own_drain_unknown());
   report_.conditions.push_back({kPaused, true, ends ? "EndingDrains" : std::string(kRests),
                                 fmt::format("nothing is changed while the annotation {} is true", kPauseAnnotation)});
@@ -201,12 +206,13 @@ Plan Pass::stop(Phase phase, std::string message) {
   report_.phase = phase;
   report_.message = std::move(message);
   report_.desired = desired_;
-  report_.ready = std::min(count_ready(), current_);
+  report_.ready = std::min(std::ranges::count_if(seen_.brokers, &Pod::ready), current_);
   const bool lost = seen_.object(kube::kConfigMaps, config_name(blueprint_.queue)) == nullptr;
   if (current_ > 0 && lost && !seen_.fresh) return look_first();
   if (current_ > 0) apply_external();
   if (current_ > 0 && !repair_front()) return fail(fmt::format("StatefulSet {} has no container named broker", blueprint_.queue));
   repair_budget();
+  add(end_drained_starts(seen_, leaver_.kept_drained()));
   add_choice();
   return conclude();
 }
@@ -294,19 +300,21 @@ RolloutRules Pass::rollout_rules() const {
   std::string leaving(leaver_.kept_drained());
   // One that cannot start may need its new revision to deliver its backlog.
   if (const Pod* pod = leaver_.pod; pod != nullptr && is_broken(seen_, *pod) && !placement_->is_stranded(*pod)) leaving.clear();
-  return {.revision = blueprint_.revision,
-          .inputs = blueprint_.inputs,
-          .brokers = current_,
-          .resized = volumes_.to_restart,
-          .misconfigured = misconfigured_brokers(seen_, blueprint_),
-          .discovery_lacks_token = discovery_lacks_token(seen_, blueprint_),
-          .discovery_lacks_secret = discovery_lacks_secret(seen_, blueprint_),
-          .paused = rollout.paused,
-          .needs_approval = rollout.needs_approval,
-          .approved = rollout.approved == blueprint_.revision,
-          .restarts_lone = rollout.restarts_lone,
-          .quiesce_ns = rollout.quiesce_seconds * kSecond,
-          .leaving = std::move(leaving)};
+  RolloutRules rules{.revision = blueprint_.revision,
+                     .inputs = blueprint_.inputs,
+                     .brokers = current_,
+                     .resized = volumes_.to_restart,
+                     .misconfigured = misconfigured_brokers(seen_, blueprint_),
+                     .discovery_lacks_token = discovery_lacks_token(seen_, blueprint_),
+                     .discovery_lacks_secret = discovery_lacks_secret(seen_, blueprint_),
+                     .paused = rollout.paused,
+                     .needs_approval = rollout.needs_approval,
+                     .approved = rollout.approved == blueprint_.revision,
+                     .restarts_lone = rollout.restarts_lone,
+                     .quiesce_ns = rollout.quiesce_seconds * kSecond,
+                     .leaving = std::move(leaving)};
+  if (!rules.leaving.empty() && leaver_.pod != nullptr) rules.spared = why_spared(seen_, *placement_, rules, *leaver_.pod);
+  return rules;
 }
 
 void Pass::roll_out() {

@@ -6,6 +6,7 @@
 //  I3 Whatever stops the pass early puts every Broker back into service, except one in maintenance, and keeps discovery and
 //     proxy in order. Configuration and Brokers are written only when the image, the Brokers and their volumes allow it.
 //  I4 It writes and deletes no object that belongs to somebody else.
+//  I5 A pass that fails still removes external access that is turned off, and narrows its ranges. It opens nothing.
 #pragma once
 
 #include <string>

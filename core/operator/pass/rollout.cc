@@ -88,6 +88,7 @@ Choice replace(const Observation& seen, const Pod& pod, const RolloutRules& rule
 struct Survey {
   std::vector<const Pod*> old;
   std::vector<const Pod*> drained, ailing, broken;  // of the old ones
+  const Pod* leaving = nullptr;                     // if it is to be replaced; it is in no list
   const Pod* unready = nullptr;                     // for another cause than a drain or an ailment of an old one
 };
 
@@ -95,9 +96,13 @@ Survey survey_of(const Observation& seen, const RolloutRules& rules) {
   Survey out;
   for (auto pod = seen.brokers.rbegin(); pod != seen.brokers.rend(); ++pod) {
     const bool old = rules.is_outdated(*pod);
+    if (pod->name == rules.leaving) {
+      if (old) out.leaving = &*pod;
+      continue;
+    }
     if (old) out.old.push_back(&*pod);
     if (old && is_broken(seen, *pod)) out.broken.push_back(&*pod);
-    if (pod->ready || pod->name == rules.leaving) continue;
+    if (pod->ready) continue;
     if (old && is_draining(seen, *pod)) {
       out.drained.push_back(&*pod);
     } else if (old && is_ailing(seen, *pod) && !pod->terminating) {
@@ -235,7 +240,10 @@ Choice choose_replacement(const Observation& seen, const Placement& placement, c
   const Survey survey = survey_of(seen, rules);
   if (survey.old.empty()) {
     if (survey.unready != nullptr) return {.message = why_not(seen, *survey.unready)};
-    return {.outcome = Outcome::completed, .message = "all Brokers are on the desired revision"};
+    if (survey.leaving != nullptr && rules.discovery_lacks_token) return {.message = kAwaitsDiscovery};
+    if (survey.leaving != nullptr) return replace_one_of(seen, placement, {survey.leaving}, rules);
+    return {.outcome = Outcome::completed,
+            .message = fmt::format("{} Brokers are on the desired revision", rules.spared.empty() ? "all" : "the other")};
   }
   // Only its new template can help it, and nobody has less of it when it goes.
   for (const Pod* pod : survey.broken) {

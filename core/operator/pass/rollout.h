@@ -45,12 +45,14 @@ struct RolloutRules {
   bool discovery_lacks_token = false, discovery_lacks_secret = false;
   bool paused = false, needs_approval = false, approved = false, restarts_lone = false;
   std::int64_t quiesce_ns = 0;  // the longest wait for in-flight messages; 0: no limit
-  std::string leaving{};        // The rollout skips this Broker (I3).
+  std::string leaving{};        // This Broker comes last, and is neither a canary nor a second Broker (I3).
+  std::string spared{};         // why the rollout completes without it, although it is behind; empty: it does not
 
   std::int64_t staying() const { return leaving.empty() ? brokers : brokers - 1; }
-  bool is_outdated(const Pod& pod) const {
-    return pod.name != leaving && (pod.revision != revision || resized.contains(pod.name) || misconfigured.contains(pod.name));
+  bool is_behind(const Pod& pod) const {
+    return pod.revision != revision || resized.contains(pod.name) || misconfigured.contains(pod.name);
   }
+  bool is_outdated(const Pod& pod) const { return is_behind(pod) && (pod.name != leaving || spared.empty()); }
 };
 
 // Exactly the ordinals 0 to n - 1.

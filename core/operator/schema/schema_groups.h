@@ -197,6 +197,11 @@ inline constexpr Field kProxyService[] = {
               "have a proxy take connections.",
      .preset = "[]",
      .limits = {.pattern = kNetwork}},
+    {.name = "loadBalancerClass",
+     .type = Type::text,
+     .about = "The controller that makes the load balancer; empty means the default one. Kubernetes refuses to change it on an "
+              "existing load balancer.",
+     .preset = R"("")"},
 };
 inline constexpr Field kExternalAccess[] = {
     {.name = "enabled",
@@ -231,6 +236,11 @@ inline constexpr Field kExternalAccess[] = {
      .about = "Local keeps a consumer's address, and only a Node that has the Pod takes its connections.",
      .preset = R"("Local")",
      .limits = {.choices = kTrafficPolicies}},
+    {.name = "loadBalancerClass",
+     .type = Type::text,
+     .about = "The controller that makes the load balancers; empty means the default one. Kubernetes refuses to change it on an "
+              "existing load balancer.",
+     .preset = R"("")"},
 };
 inline constexpr Field kNetworkPolicy[] = {
     {.name = "enabled",

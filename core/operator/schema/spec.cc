@@ -94,7 +94,8 @@ void read_access(Spec& out, const Members& from) {
 
 void read_network(Spec& out, const Members& from) {
   const Members service = from["proxyService"], policy = from["networkPolicy"];
-  out.proxy_service = {service["type"].text(), service["annotations"].object(), service["sourceRanges"].list()};
+  out.proxy_service = {service["type"].text(), service["annotations"].object(), service["sourceRanges"].list(),
+                       service["loadBalancerClass"].text()};
   const Members external = from["externalAccess"];
   out.external = {.enabled = external["enabled"].flag(),
                   .type = external["type"].text(),
@@ -102,7 +103,8 @@ void read_network(Spec& out, const Members& from) {
                   .traffic_policy = external["externalTrafficPolicy"].text(),
                   .annotations = external["annotations"].object(),
                   .lookup_annotations = external["lookupAnnotations"].object(),
-                  .ranges = external["sourceRanges"].list()};
+                  .ranges = external["sourceRanges"].list(),
+                  .balancer_class = external["loadBalancerClass"].text()};
   out.has_policies = policy["enabled"].flag();
   out.more_peers = policy["extraFrom"].list();
   out.family_policy = from["ipFamilyPolicy"].text();

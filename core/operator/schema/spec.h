@@ -56,6 +56,7 @@ struct Spec {
     std::string type;
     boost::json::object annotations;
     boost::json::array ranges;
+    std::string balancer_class;
     bool external() const { return type != "ClusterIP"; }
   } proxy_service;
 
@@ -65,6 +66,7 @@ struct Spec {
     std::string type, host_template, traffic_policy;
     boost::json::object annotations, lookup_annotations;
     boost::json::array ranges;
+    std::string balancer_class;
   } external;
 
   bool has_policies = true;

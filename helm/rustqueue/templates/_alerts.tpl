@@ -87,7 +87,7 @@
   labels: {severity: warning}
   annotations:
     summary: "A drain or a rollout of {{ $queue }} needs a person: {{ "{{ $labels.reason }}" }}"
-    description: Delayed messages, dead letters or a Channel without consumers may hold a Broker. The condition Stalled in rustqueuectl status names the ways out.
+    description: Delayed messages, dead letters or a Channel without consumers may hold a Broker, or a leaving one is open or lacks a Node. The condition Stalled in rustqueuectl status names the ways out.
 - alert: RustQueueBacklogAge
   expr: rustqueue_oldest_waiting_age_seconds{{ $brokers }} > 1800
   for: 5m
@@ -264,6 +264,20 @@
   annotations:
     summary: "Consumers outside the cluster cannot find {{ $broker }}"
     description: Their messages wait on that Broker. The condition ExternalAccessReady of {{ $queue }} says what is missing.
+- alert: RustQueueExternalAccessNotReady
+  expr: min by (queue) (rustqueue_operator_queue_external_ready{ {{- $ofQueue -}} }) == 0
+  for: 10m
+  labels: {severity: warning}
+  annotations:
+    summary: External access to {{ $queue }} is not as its spec says
+    description: A Service was refused or has no load balancer. The condition ExternalAccessReady names it.
+- alert: RustQueueVolumeNotRead
+  expr: max by (queue) (rustqueue_operator_queue_unread_volume{ {{- $ofQueue -}} }) == 1
+  for: 5m
+  labels: {severity: warning}
+  annotations:
+    summary: A retained volume of {{ $queue }} may hold messages that no Broker delivers
+    description: The condition OrphanedPVCs names it. Raise maxBrokers, or mark the PVC if it is empty.
 - alert: RustQueueProxyHasNoPublishBackend
   expr: (min(rustqueue_proxy_publish_backends{{ $proxy }}) or vector(0)) < 1
   for: 1m

@@ -10,6 +10,7 @@
 #include "core/broker/broker.h"
 #include "core/broker/http/native_json.h"
 #include "core/config/level_choice.h"
+#include "core/config/start_drained.h"
 #include "core/discovery/discovery.h"
 #include "core/gateway/gateway.h"
 #include "core/operator/operator.h"
@@ -134,8 +135,10 @@ std::unique_ptr<io::Program> make_broker(const Container& container, io::Host& h
   config->storage.journal_bytes = storage::kJournalBytesMin;
   if (config->storage.feature_level >= storage::kJournalLevel) config->storage.max_segment_bytes = 1'000;
   const auto parser = container.variable(kSmallLimitsVariable).empty() ? &service::parse_topics_file : &parse_with_small_limits;
-  return std::make_unique<broker::Broker>(host, turn, std::move(*config),
-                                          broker::Process{.topics_parser = parser, .users_parser = &service::parse_users_file});
+  auto made = std::make_unique<broker::Broker>(
+      host, turn, std::move(*config), broker::Process{.topics_parser = parser, .users_parser = &service::parse_users_file});
+  if (broker::starts_drained(variables)) made->set_drain(true, false);
+  return made;
 }
 
 std::unique_ptr<io::Program> make_discovery(const Container& container, io::Host& host, io::Turn&) {
