@@ -16,6 +16,7 @@ constexpr Plan::Key kOperatorKeys[] = {
     RQ_KEY(operators),
     RQ_KEY(min_brokers),
     RQ_KEY(safety_ms),
+    RQ_KEY(tail_s),
     RQ_KEY(timeout_s),
     RQ_KEY(walk),
     RQ_KEY(journal),
@@ -107,6 +108,7 @@ Plan Plan::draw(const Random& random) {
   plan.producers = draws.one_of("producers", {1, 1, 2});
   plan.topics = draws.one_of("topics", {1, 2});
   plan.safety_ms = draws.one_of("safety_ms", {60'000, 90'000, 120'000, 180'000});
+  plan.tail_s = draws.one_of("tail_s", {20, 60});
   plan.publishes = draws.one_of("publishes", {100, 150, 200});
   plan.timeout_s = draws.one_of("timeout_s", {60, 120, 600});
   plan.spec_ms = draws.maybe("spec_ms", 7, 5'000, 60'000);

@@ -15,6 +15,7 @@ namespace rq::sim::ops {
 struct Plan : WrittenPlan<Plan> {
   std::int64_t nodes = 3, operators = 2, min_brokers = 1;
   std::int64_t safety_ms = 120'000;
+  std::int64_t tail_s = 0;        // The producers go on for so long in the settled cluster, beside what stays broken.
   std::int64_t timeout_s = 120;   // of a rollout
   std::int64_t walk = 0;          // so many events in storms (walk.h), instead of safety_ms and the pauses below
   std::int64_t journal = 0;       // 1: storage feature level 3

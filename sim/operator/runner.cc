@@ -28,7 +28,7 @@ Plan plan_of(const World& world, const RunOptions& options) {
   const bool only_the_level = options.overrides == "journal=0" || options.overrides == "journal=1";
   if (!options.plain && !options.overrides.empty() && !only_the_level) plan.planned = plan.journal = 0;
   if (!options.overrides.empty() && options.overrides != "journal=1") {
-    plan.declared = plan.linger = plan.reinstall = plan.secure = plan.external = plan.stall_ms = 0;
+    plan.declared = plan.linger = plan.reinstall = plan.secure = plan.external = plan.tail_s = plan.stall_ms = 0;
     if (plan.lost == 4) plan.lost = 0;
   }
   std::string error;
@@ -97,6 +97,10 @@ class OperatorRun {
     traffic_.heal();
     for (const auto& part : parts_) part->heal();
     await_spec();
+    if (plan_.tail_s > 0) {
+      site_.wait([] { return false; }, plan_.tail_s * kSecond);
+      await_spec();
+    }
     traffic_.stop_producers();
     for (const auto& part : parts_)
       if (!site_.failed()) part->probe();

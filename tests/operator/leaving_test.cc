@@ -282,7 +282,7 @@ TEST_F(Leaving, its_eviction_holds_up_no_rollout_and_loses_nothing) {
   change(R"({"maxBrokers":2})");
   label(node, true);
   ASSERT_TRUE(stalls("BacklogNotDue", 120)) << story();
-  EXPECT_TRUE(says("reminders/mail: 1", 1)) << story();
+  EXPECT_TRUE(says("reminders/mail: 1")) << story();
 }
 
 TEST_F(Leaving, its_eviction_from_the_unlabelled_Node_asks_for_the_label_without_delay) {

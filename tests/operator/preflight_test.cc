@@ -283,7 +283,7 @@ TEST(Status, OP74_OP51_takes_one_Broker_away_and_waits_for_it_for_ever) {
   EXPECT_EQ(scene.phase(), "Draining");
   scene.answers["q-4"].drain->empty = true;
   scene.pass();
-  EXPECT_EQ(scene.done, Texts{"patch statefulsets/q"});
+  EXPECT_EQ(scene.done, (Texts{"patch statefulsets/q", "patch persistentvolumeclaims/data-q-4"}));
   // The answer was lost: the next pass sees four Brokers, and leaves them.
   scene.run_pods();
   scene.settle();

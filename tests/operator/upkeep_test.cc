@@ -20,14 +20,14 @@ TEST(Reconcile, OP49_OP50_scales_down_from_the_top_once_it_is_empty) {
   EXPECT_TRUE(scene.done.empty());
   scene.brokers.at(1).ready = true;
   scene.pass();
-  EXPECT_EQ(scene.done, (Texts{"apply poddisruptionbudgets/q-brokers", "drain q-4"}));
+  EXPECT_EQ(scene.done, (Texts{"apply configmaps/q-config", "apply poddisruptionbudgets/q-brokers", "drain q-4"}));
   scene.answers["q-4"].drain->holding = "orders/billing: 12";
   scene.pass();
   EXPECT_TRUE(scene.done.empty());
   EXPECT_NE(scene.message().find("orders/billing: 12"), std::string::npos);
   scene.answers["q-4"].drain->empty = true;
   scene.pass();
-  EXPECT_EQ(scene.done, Texts{"patch statefulsets/q"});
+  EXPECT_EQ(scene.done, (Texts{"patch statefulsets/q", "patch persistentvolumeclaims/data-q-4"}));
   scene.run_pods();
   EXPECT_EQ(scene.brokers.size(), 4U);
   scene.pass();
@@ -44,10 +44,10 @@ TEST(Reconcile, OP52_puts_a_Broker_back_that_is_wanted_again) {
   scene.settle();
   scene.nodes = 3;
   scene.pass();
-  EXPECT_EQ(scene.done, (Texts{"apply poddisruptionbudgets/q-brokers", "drain q-3"}));
+  EXPECT_EQ(scene.done, (Texts{"apply configmaps/q-config", "apply poddisruptionbudgets/q-brokers", "drain q-3"}));
   scene.nodes = 4;
   scene.pass();
-  EXPECT_EQ(scene.done, (Texts{"resume q-3", "apply poddisruptionbudgets/q-brokers"}));
+  EXPECT_EQ(scene.done, (Texts{"resume q-3", "apply configmaps/q-config", "apply poddisruptionbudgets/q-brokers"}));
 }
 
 TEST(Reconcile, OP54_OP55_OP57_holds_one_Broker_for_maintenance) {
